@@ -1,23 +1,30 @@
-"""The marker of tests that not every machine can run.
+"""Markers that select tests. tests/conftest.py applies them.
 
-    @pytest.mark.needs_kernel("vrf")      a kernel with this type of link
+    @pytest.mark.full        runs only in `hack/test full`, or when named on the command line
+    @requires(check)         check() returns None, or the reason why this machine cannot run the test
+    @requires_link("vrf")    needs a kernel that supports this link type
 
-Such a test is not collected elsewhere, and the end of the run says how many were left out and why.
+A test whose requirement is not met is listed as not run, with the reason.
 """
 
-import collections
 import functools
+
+import pytest
 
 from .netns import Netns, NetnsError
 
 
-def register(config):
-    config.addinivalue_line("markers", "needs_kernel(type): the test needs a kernel with this type of link")
+def requires(check):
+    return pytest.mark.requires.with_args(check)
+
+
+def requires_link(link_type):
+    return requires(lambda: None if kernel_has(link_type) else f"the kernel has no {link_type} links")
 
 
 @functools.cache
 def kernel_has(link_type):
-    """Whether the kernel knows links of a type, tried in a namespace of its own."""
+    """Returns whether the kernel supports a link type, by creating such a link in a new namespace."""
     ns = Netns.create("kernel")
     try:
         ns.ip(f"link add probe type {link_type}" + (" table 10" if link_type == "vrf" else ""))
@@ -28,20 +35,3 @@ def kernel_has(link_type):
         return False
     finally:
         ns.close()
-
-
-def left_out(item):
-    """Why the test cannot run here; None if it can."""
-    marker = item.get_closest_marker("needs_kernel")
-    if marker and not kernel_has(marker.args[0]):
-        return f"needs_kernel: {marker.args[0]}"
-    return None
-
-
-def deselect(config, items):
-    """Takes the tests out of `items` that cannot run here."""
-    reasons = [left_out(item) for item in items]
-    gone = [item for item, reason in zip(items, reasons) if reason]
-    config.hook.pytest_deselected(items=gone)
-    items[:] = [item for item, reason in zip(items, reasons) if not reason]
-    return collections.Counter(reason for reason in reasons if reason)

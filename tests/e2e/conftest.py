@@ -5,15 +5,13 @@ METALLB_E2E_LOGS names a directory for the logs of everything, else only failure
 """
 
 import os
-import signal
 
 import pytest
 
-from tests.cluster import Cluster, markers
+from tests.cluster import Cluster
 from tests.cluster.images import helper_images, other_images, product_image
 from tests.e2e.lab import Lab, install, tidy
 
-LEFT_OUT = pytest.StashKey()
 # What takes minutes begins early, so that it is not what all wait for in the end.
 LONG = {
     "test_chart_cluster.py", "test_connections_kept.py", "test_layer2_filters.py", "test_layer2_failover.py",
@@ -23,33 +21,9 @@ LONG = {
 NEXT_VERSION = "9.9.9"  # of the image metallb-c-next
 
 
-def pytest_configure(config):
-    markers.register(config)
-    # So that an end by SIGTERM takes the cluster down and tells what has failed, as Ctrl-C does.
-    signal.signal(signal.SIGTERM, lambda *_: pytest.exit("ended by SIGTERM", pytest.ExitCode.INTERRUPTED))
-
-
-def pytest_collection_modifyitems(config, items):
+def pytest_collection_modifyitems(items):
     """First what needs the common cluster not, or where several run side by side, each has one that idles at the end."""
     items.sort(key=lambda item: ("cluster" in item.fixturenames, item.path.name not in LONG))
-    config.stash[LEFT_OUT] = markers.deselect(config, items)
-
-
-@pytest.hookimpl(trylast=True)
-def pytest_sessionfinish(session):
-    if hasattr(session.config, "workeroutput"):
-        session.config.workeroutput["left out"] = dict(session.config.stash.get(LEFT_OUT, {}))
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_testnodedown(node):
-    """All of them leave out the same."""
-    node.config.stash[LEFT_OUT] = getattr(node, "workeroutput", {}).get("left out", {})
-
-
-def pytest_terminal_summary(terminalreporter, config):
-    for reason, count in sorted(config.stash.get(LEFT_OUT, {}).items()):
-        terminalreporter.write_line(f"not for this machine: {count} test(s): {reason}")
 
 
 @pytest.fixture(scope="session")

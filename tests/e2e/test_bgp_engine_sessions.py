@@ -8,6 +8,7 @@ import pytest
 
 from tests.bgp.matrix import PASSWORD, Matrix
 from tests.bgp.probe import Probe, wait_for
+from tests.cluster.markers import requires_link
 
 EBGP = [("ebgp", "v4", "plain")]
 
@@ -231,7 +232,7 @@ def test_router_without_four_octet_as_numbers(lab, kind, my_asn):
     assert route["communities"] == {"65000:1"}
 
 
-@pytest.mark.parametrize("vrf", [pytest.param("blue", marks=pytest.mark.needs_kernel("vrf")), ""])
+@pytest.mark.parametrize("vrf", [pytest.param("blue", marks=requires_link("vrf")), ""])
 def test_session_in_a_vrf(lab, vrf):
     """Bound to the VRF's device, the session finds its router where the main table leads astray.
 
