@@ -21,7 +21,7 @@ The servers are those of $KUBEBUILDER_ASSETS, or of hack/kube-assets (real.py).
 Methods: kubectl apply get wait_for · api (api.py: request get list create patch delete) · node client ·
   pods containers signal_container log save_logs · restart_api · faults.set/clear/cut/state
 Addresses: cluster.plan.pool4(first, count) and pool6 give ranges of the LAN for Services (plan.py).
-Nodes (node.py): kill start partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
+Nodes (node.py): kill start set_not_ready partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
 Clients (client.py): run curl arping ndisc neighbour forget_neighbours; make as many as wanted by name.
 Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (who answers, every 10 ms), Sniffer (frames).
 """

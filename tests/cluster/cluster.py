@@ -227,8 +227,8 @@ class Cluster:
 
     @property
     def kubectl_path(self):
-        """$KUBECTL, or what is on the PATH, or the one next to the control plane's programs."""
-        return os.environ.get("KUBECTL") or shutil.which("kubectl") or str(self.control_plane.assets / "kubectl")
+        """$KUBECTL, else the kubectl that matches the control plane. The demo's control plane has none and uses PATH."""
+        return os.environ.get("KUBECTL") or (shutil.which("kubectl") if self.imitation else str(self.control_plane.assets / "kubectl"))
 
     def kubectl_env(self):
         cache = {"KUBECACHEDIR": str(self.state / "kubectl-cache"), "HOME": str(self.state)}

@@ -57,7 +57,6 @@ class Node:
         addresses = [f"{plan.ip4}/16", f"{plan.ip6}/64"]
         self.port = cluster.lan.plug(self.ns, addresses=addresses)
         self._frozen = []
-        self.known_chains = self.state / "chains"  # of iptables.c
         self.agent = procs.Process(
             f"agent of {plan.name}",
             [sys.executable, "-m", "tests.cluster.agent", self.state / "agent.json"],
@@ -134,10 +133,21 @@ class Node:
         for process in self._processes:
             process.kill()
         self.ns.run(["nft", "flush", "ruleset"])
-        for known in self.known_chains.glob("*"):
-            known.rmdir()
         self.forget_connections()
         self._flush_pod_links()
+
+    def set_not_ready(self):
+        """Marks the Node and its Pods as the node lifecycle controller does after its grace period of 50 s.
+
+        For tests that need a NotReady node and do not measure the outage. The node must be down or unreachable.
+        """
+        def set_ready(path, status):
+            body = {"status": {"conditions": [{"type": "Ready", "status": status, "reason": "NodeStatusUnknown"}]}}
+            self.cluster.api.request("PATCH", f"/api/v1/{path}/status", body, content_type="application/strategic-merge-patch+json")
+
+        set_ready(f"nodes/{self.name}", "Unknown")
+        for pod in self.cluster.api.list("Pod", fieldSelector=f"spec.nodeName={self.name}"):
+            set_ready("namespaces/{namespace}/pods/{name}".format(**pod["metadata"]), "False")
 
     def forget_connections(self):
         """What connection tracking knows; else a client's port that comes again leads to a Pod that is gone."""

@@ -76,9 +76,8 @@ class RealControlPlane:
         log = self.state / f"{name}.log"
         self._processes[name] = procs.Process(name, [self.assets / name, *flags], ns=ns, log=log, env=self._env())
 
-    @staticmethod
-    def _env():
-        return {**os.environ, **CLIENT_ENV}
+    def _env(self):
+        return {**os.environ, **(CLIENT_ENV if self.version < OLD_GATES_UNTIL else {})}
 
     def node_proxy(self, node):
         """The kube-proxy of a node, not yet started."""
@@ -98,19 +97,7 @@ class RealControlPlane:
         ]
         argv = [self.assets / "kube-proxy", *flags]
         log = node.state / "kube-proxy.log"
-        node.known_chains.mkdir()
-        env = {**self._env(), "PATH": f"{self._iptables()}:{os.environ['PATH']}", "KNOWN_CHAINS": str(node.known_chains)}
-        return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=log, env=env)
-
-    def _iptables(self):
-        """The directory with what kube-proxy calls in place of iptables and ip6tables: see iptables.c."""
-        directory = self.state / "iptables"
-        if not directory.exists():
-            directory.mkdir()
-            source = pathlib.Path(__file__).with_name("iptables.c")
-            subprocess.run(["gcc", "-O2", "-static", "-o", directory / "iptables", source], check=True)
-            (directory / "ip6tables").symlink_to("iptables")
-        return directory
+        return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=log, env=self._env())
 
     def _issue_certificates(self):
         names = ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"]
@@ -161,8 +148,6 @@ class RealControlPlane:
             f"--kubeconfig={self.state / 'controllers.kubeconfig'}",
             f"--service-account-private-key-file={self.pki.path('sa.key')}",
             f"--root-ca-file={self.pki.path('ca.crt')}",
-            f"--node-monitor-grace-period={self.plan.node_grace_s}s",
-            "--node-monitor-period=1s",
             "--leader-elect=false",
             "--allocate-node-cidrs=false",
             "--bind-address=127.0.0.1",

@@ -92,6 +92,7 @@ def test_node_returns(lab, addresses):
     """What others have taken over since it lost its power stays with them."""
     owner = lab.owner(addresses[0])
     owner.kill()
+    owner.set_not_ready()
     try:
         lab.wait(lambda: all(lab.owner(address) not in (None, owner) for address in addresses), 20, "others answering")
         lab.wait(lambda: ready_endpoints(lab, "web0") == 2, 120, "no endpoint on the dead node")

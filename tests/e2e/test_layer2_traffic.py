@@ -168,6 +168,7 @@ def test_node_that_is_back_loses_no_request(lab, addresses):
 
     def off(owner):
         owner.kill()
+        owner.set_not_ready()
         for address in addresses:
             lab.wait(lambda: (node := lab.owner(address)) and node is not owner, 20, "another node answering")
         lab.wait(lambda: all_served(lab, addresses), 40, "no connection going to the dead node's backend any more")

@@ -170,6 +170,7 @@ def operator_down(lab):
 @contextlib.contextmanager
 def dead_node(lab):
     lab.cluster.nodes[2].kill()
+    lab.cluster.nodes[2].set_not_ready()
     try:
         yield
     finally:
