@@ -288,9 +288,7 @@ def make_speaker(cluster, number, keys):
     make_node(cluster.api, f"real{number}", number, machine.ip4)
     make_speaker_pod(cluster.api, name, f"real{number}", machine.ip4)
     argv = [program_path("speaker"), f"--kubeconfig={cluster.kubeconfig}", f"--namespace={SYSTEM}"]
-    argv += [f"--node-name=real{number}", f"--pod-name={name}", "--port=0"]
-    if "--state-dir" in subprocess.run([argv[0], "--help"], capture_output=True, text=True, check=True).stdout:
-        argv.append("--state-dir=/nonexistent")  # not in 0.1
+    argv += [f"--node-name=real{number}", f"--pod-name={name}", "--port=0", "--state-dir=/nonexistent"]
     argv += ["--ml-labels=app=metallb,component=speaker", f"--ml-bindaddr={machine.ip4}", f"--ml-secret-key-path={keys}"]
     return Program(machine, argv, 17472)
 
@@ -445,8 +443,6 @@ def bench_death(cluster, programs):
 def bench_status(cluster):
     """What an on-call engineer types first."""
     tool, took = program_path("kubectl-metallb"), []
-    if "\n  status" not in subprocess.run([tool, "--help"], capture_output=True, text=True, check=True).stdout:
-        return  # 0.1
     for _ in range(3):
         began = time.monotonic()
         command = [tool, "status", f"--kubeconfig={cluster.kubeconfig}"]
