@@ -41,7 +41,7 @@ static usec_t pace_of(const struct liveness *l, const struct peer *p)
 static bool is_fresh(const struct liveness *l, const struct peer *p, usec_t when, usec_t now)
 {
 	usec_t crowd = 6 * crowd_of(l, p);
-	usec_t window = (p->n_thorough >= VOTES ? 1 : 2) * l->cfg.timeout;
+	usec_t window = (p->reports >= VOTES ? 1 : 2) * l->cfg.timeout;
 
 	return when && session_time(l, now) - when < (crowd > window ? crowd : window);
 }
@@ -144,12 +144,6 @@ static bool is_asked_enough(const struct liveness *l, const struct peer *p, usec
 	       (late || session_time(l, now) - p->check.since >= l->cfg.timeout);
 }
 
-/* Others miss it, and have asked it on every way, or it has not answered this node, either. */
-static bool is_known_silent(const struct peer *p)
-{
-	return p->n_thorough >= VOTES || (p->reports >= VOTES && p->check.rounds >= OPEN_ROUNDS);
-}
-
 enum judge_ping check_ping(const struct liveness *l, const struct peer *p, usec_t now)
 {
 	const struct check *c = &p->check;
@@ -157,7 +151,7 @@ enum judge_ping check_ping(const struct liveness *l, const struct peer *p, usec_
 	if (is_fresh(l, p, c->acked, now))
 		return PING_ANSWERED;
 	if (!is_asked_enough(l, p, now))
-		return is_known_silent(p) ? PING_STOPPED : PING_OPEN;
+		return p->reports >= VOTES ? PING_STOPPED : PING_OPEN;
 	if (c->taken)
 		return PING_STOPPED;
 	/* a firewall may refuse in the name of a speaker that runs */

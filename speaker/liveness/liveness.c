@@ -338,7 +338,6 @@ void liveness_set_self(struct liveness *l, const struct liveness_state *self, us
 	next.stays = l->self.stays;
 	next.keeps = l->self.keeps;
 	next.all_keep = l->self.all_keep;
-	next.thorough = true;
 	if (!liveness_state_eq(&next, &l->self)) {
 		l->self = next;
 		self_changed(l, now);

@@ -8,17 +8,14 @@
 #include "metallb/wire.h"
 #include "metallb/xalloc.h"
 
-#define FLAG_ABLE      1u
-#define FLAG_ANNOUNCES 2u
-#define FLAG_THOROUGH  4u
-#define FLAG_STAYS     8u
-#define FLAG_SILENT    16u
-/* since 0.2.0; older speakers set and read none of them */
-#define FLAG_TELLS_NETWORK 32u
-#define FLAG_NO_NETWORK    64u
-#define FLAG_STRAYS        128u
+#define FLAG_ABLE       1u
+#define FLAG_ANNOUNCES  2u
+#define FLAG_STAYS      4u
+#define FLAG_SILENT     8u
+#define FLAG_NO_NETWORK 16u
+#define FLAG_STRAYS     32u
 
-/* In the token of an ANSWER, beside the claim; 0 from versions before 0.2.0. */
+/* In the token of an ANSWER, beside the claim. */
 #define TOKEN_KEEPS    ((uint64_t)1 << 63)
 #define TOKEN_ALL_KEEP ((uint64_t)1 << 62)
 
@@ -26,11 +23,10 @@ static const char magic[4] = {'M', 'L', 'C', 'L'};
 
 bool liveness_state_eq(const struct liveness_state *a, const struct liveness_state *b)
 {
-	if (a->able != b->able || a->thorough != b->thorough || a->stays != b->stays ||
-	    a->keeps != b->keeps || a->all_keep != b->all_keep || a->silent != b->silent ||
-	    a->tells_network != b->tells_network || a->no_network != b->no_network ||
-	    a->strays != b->strays || a->n_macs != b->n_macs || a->n_lost != b->n_lost ||
-	    a->n_down != b->n_down)
+	if (a->able != b->able || a->stays != b->stays || a->keeps != b->keeps ||
+	    a->all_keep != b->all_keep || a->silent != b->silent ||
+	    a->no_network != b->no_network || a->strays != b->strays || a->n_macs != b->n_macs ||
+	    a->n_lost != b->n_lost || a->n_down != b->n_down)
 		return false;
 	for (size_t i = 0; i < a->n_macs; i++)
 		if (!mac_eq(&a->macs[i], &b->macs[i]))
@@ -67,10 +63,8 @@ static void put_state(struct wr *w, const struct liveness_message *m)
 
 	wr_u32(w, m->generation);
 	wr_u8(w, (uint8_t)((s->able ? FLAG_ABLE : 0) | (m->announces ? FLAG_ANNOUNCES : 0) |
-			   (s->thorough ? FLAG_THOROUGH : 0) | (s->stays ? FLAG_STAYS : 0) |
-			   (s->silent ? FLAG_SILENT : 0) | (s->strays ? FLAG_STRAYS : 0) |
-			   (s->tells_network ? FLAG_TELLS_NETWORK : 0) |
-			   (s->no_network ? FLAG_NO_NETWORK : 0)));
+			   (s->stays ? FLAG_STAYS : 0) | (s->silent ? FLAG_SILENT : 0) |
+			   (s->strays ? FLAG_STRAYS : 0) | (s->no_network ? FLAG_NO_NETWORK : 0)));
 	put_ip(w, &m->ip);
 	wr_u8(w, (uint8_t)s->n_macs);
 	wr_bytes(w, s->macs, s->n_macs * sizeof(s->macs[0]));
@@ -176,10 +170,8 @@ static bool take_state(struct rd *r, struct liveness_message *m)
 	uint8_t flags = rd_u8(r);
 
 	s->able = flags & FLAG_ABLE;
-	s->thorough = flags & FLAG_THOROUGH;
 	s->stays = flags & FLAG_STAYS;
 	s->silent = flags & FLAG_SILENT;
-	s->tells_network = flags & FLAG_TELLS_NETWORK;
 	s->no_network = flags & FLAG_NO_NETWORK;
 	s->strays = flags & FLAG_STRAYS;
 	m->announces = flags & FLAG_ANNOUNCES;

@@ -43,8 +43,7 @@ enum liveness_type {
 
 /* What a node says of itself and of those it watches. */
 struct liveness_state {
-	bool able;     /* would announce what it is elected for */
-	bool thorough; /* asks a node on every way before it misses it */
+	bool able; /* would announce what it is elected for */
 	/* Its node keeps its addresses while no speaker runs there, and others those of theirs. */
 	bool stays;
 	bool strays; /* has the rules by which packets find the node of their connection (stray/) */
@@ -58,7 +57,7 @@ struct liveness_state {
 	char down[LIVENESS_DOWN_MAX][LIVENESS_NAME_MAX + 1]; /* nodes not heard any more */
 	size_t n_down;
 	/* The condition NetworkUnavailable of its Node, which others then need not read. */
-	bool tells_network, no_network;
+	bool no_network;
 };
 
 bool liveness_state_eq(const struct liveness_state *a, const struct liveness_state *b);

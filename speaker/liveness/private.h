@@ -78,9 +78,9 @@ struct peer {
 	usec_t heard;              /* the last proof that it runs on this port; 0: never */
 	usec_t lapsed;             /* the one that was too old when it was called dead or away */
 	struct check check;
-	bool missed;                /* it answers this node on no way */
-	size_t reports, n_thorough; /* others that miss it; of them such as ask on every way */
-	size_t n_silent;            /* ... and such as miss its node, too */
+	bool missed;     /* it answers this node on no way */
+	size_t reports;  /* peers that report this node as down */
+	size_t n_silent; /* ... and such as miss its node, too */
 
 	struct liveness_state *state; /* NULL: it never said */
 	uint32_t generation;

@@ -154,12 +154,11 @@ static size_t votes_needed(const struct liveness *l, const struct peer *x)
 
 static void reports_count(struct peer *x, const struct peer *const *reporters, size_t n)
 {
-	x->reports = x->n_thorough = x->n_silent = 0;
+	x->reports = x->n_silent = 0;
 	for (size_t i = 0; i < n; i++) {
 		if (reporters[i] == x || !names_contain(reporters[i]->state, x->name))
 			continue;
 		x->reports++;
-		x->n_thorough += reporters[i]->state->thorough;
 		x->n_silent += reporters[i]->state->silent;
 	}
 }

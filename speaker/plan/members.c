@@ -329,7 +329,6 @@ void members_set_self(struct members *m, const struct links *links, bool able, u
 		return;
 	memset(&self, 0, sizeof(self));
 	self.able = able;
-	self.tells_network = true;
 	self.no_network = m->no_network;
 	self.strays = m->strays;
 	for (size_t pos = 0;
@@ -414,8 +413,8 @@ const char *members_untold(const struct members *m)
 		const struct liveness_state *s = liveness_state_of(m->liveness, name);
 		enum liveness_verdict v = liveness_verdict(m->liveness, name);
 
-		if (liveness_counts(v) && (v != LIVENESS_UP || !s || !s->tells_network ||
-					   !liveness_answers(m->liveness, name)))
+		if (liveness_counts(v) &&
+		    (v != LIVENESS_UP || !s || !liveness_answers(m->liveness, name)))
 			return name;
 	}
 	return NULL;

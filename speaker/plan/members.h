@@ -22,7 +22,7 @@ struct members_answer {
 	const char *node;
 	struct ip ip;
 	bool answered, announces;
-	uint64_t claim; /* with `announces`; 0 from versions before 0.2 */
+	uint64_t claim; /* with `announces` */
 	usec_t now;
 };
 
