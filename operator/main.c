@@ -62,7 +62,7 @@ static void on_readyz(struct serve_request *r, void *user)
 	else if (p->webhook && !webhook_is_ready(p->webhook))
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
 	else if (p->keeper && !webhook_keeper_is_relieved(p->keeper))
-		/* The replicas of an earlier version may be the last that serve. */
+		/* Scripts for MetalLB create pools as soon as the controller is ready. */
 		serve_reply_text(r, 503, "the webhooks' Deployment has no ready pod yet\n");
 	else
 		serve_reply_text(r, 200, "ok\n");

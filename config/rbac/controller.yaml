@@ -64,11 +64,6 @@ rules:
     resources: [clusterroles]
     resourceNames: [metallb-system:speaker-frr-k8s]
     verbs: [bind]
-  # The rights of speakers before version 0.2, once nothing can bring them back.
-  - apiGroups: [rbac.authorization.k8s.io]
-    resources: [clusterrolebindings]
-    resourceNames: [metallb-system:speaker]
-    verbs: [delete, get]
   # Who may read /metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -151,10 +146,6 @@ rules:
     resources: [serviceaccounts]
     resourceNames: [node-speaker]
     verbs: [list, watch]
-  - apiGroups: [rbac.authorization.k8s.io]
-    resources: [rolebindings]
-    resourceNames: [pod-lister, speaker]
-    verbs: [delete, get]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     resourceNames: [controller]

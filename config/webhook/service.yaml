@@ -6,8 +6,8 @@ metadata:
   labels:
     app: metallb
 spec:
-  # By the port's name: the pods that serve have it, among them the operator's of version 0.1.0. So an upgrade
-  # never leaves the API server without an answer.
+  # The named target port selects the pods that serve the webhooks. During a migration that includes MetalLB's
+  # controller, so the API server always has an endpoint.
   selector:
     app: metallb
   ports:

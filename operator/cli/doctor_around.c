@@ -258,7 +258,6 @@ static bool is_of_late(const struct doctor *d, json_object *event)
 	       (!d->f->now || d->f->now - at <= EVENT_AGE);
 }
 
-/* Earlier versions tell of gossip only. */
 void doctor_check_ports(struct doctor *d)
 {
 	json_object *events = doctor_need(d, FACT_EVENTS);
@@ -268,9 +267,8 @@ void doctor_check_ports(struct doctor *d)
 		json_object *e = doctor_item(events, i);
 		const char *reason = kube_json_str(e, "reason");
 
-		if ((strcmp(reason, "portClosed") != 0 &&
-		     strcmp(reason, "gossipUnreachable") != 0) ||
-		    !is_of_late(d, e) || is_over(events, e, "portOpen", " is "))
+		if (strcmp(reason, "portClosed") != 0 || !is_of_late(d, e) ||
+		    is_over(events, e, "portOpen", " is "))
 			continue;
 		n++;
 		doctor_say(d, BAD, "open TCP and UDP port 7946 and UDP port 7947 between the nodes",

@@ -465,7 +465,7 @@ bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o)
 	       strcmp(component(o), "webhook-server") == 0;
 }
 
-/* Absent before 0.2: the operator served the webhooks. */
+/* The Deployment is absent if the webhooks are disabled or served by the operator. */
 static void check_webhook_server(struct doctor *d)
 {
 	json_object *list = d->f->known[FACT_DEPLOYMENTS].value;

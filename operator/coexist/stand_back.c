@@ -1,6 +1,6 @@
 /*
  * A look at the Deployments of our namespace every few seconds; the judgement is rival.c's. Where
- * we may not look (roles of an older version) we go on as if there were none, and say so.
+ * RBAC denies the list, the operator logs that and continues as if there were none.
  */
 #include "operator/coexist/stand_back.h"
 

@@ -39,20 +39,6 @@ const struct history_entry *history_choose(const struct history *h,
 	return NULL;
 }
 
-static bool entry_has_account(const struct history_entry *e, const char *account)
-{
-	struct json_object *ds = *e->daemonset ? json_tokener_parse(e->daemonset) : NULL;
-	bool same = ds && strcmp(daemonset_account(ds), account) == 0;
-
-	json_object_put(ds);
-	return same;
-}
-
-bool history_has_account(const struct history *h, const char *account)
-{
-	return entry_has_account(&h->current, account) || entry_has_account(&h->previous, account);
-}
-
 static void add_member(struct json_object *o, const char *name, const char *value)
 {
 	json_object_object_add(o, name, json_object_new_string(value));

@@ -4,8 +4,7 @@
  * speakers are told to take back what they announce, and when they have (or have had their time)
  * they and everything made for them go. What a person made stays, and so do the CRDs.
  *
- * With one: monitors of other settings, and the rights of earlier speakers, among them to read all
- * Secrets, once nothing brings such a speaker back: no pod, no DaemonSet, no rollback.
+ * With a MetalLB resource: monitors that the current settings no longer ask for are deleted.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -13,8 +12,7 @@
 #include "metallb/xalloc.h"
 #include "operator/install/install_plan.h"
 
-#define LOOK_INTERVAL  (300 * USEC_PER_MSEC)
-#define FORMER_ACCOUNT "speaker"
+#define LOOK_INTERVAL (300 * USEC_PER_MSEC)
 
 static const struct kube_resource *const statuses[] = {&kube_servicel2statuses,
 						       &kube_servicebgpstatuses};
@@ -113,76 +111,32 @@ bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step)
 
 /* ---- leftovers: looked for once by each leader, one after the other ---- */
 
-/* Monitors that an operator with other settings has made (those of the present ones are watched
- * like all else that is ours), then the rights of earlier speakers. */
+/* Monitors that an operator with different settings may have created. */
 static const struct leftover {
 	const struct kube_resource *resource;
 	const char *name;
-	enum keep_verb question;
 } leftovers[] = {
-	{&render_pod_monitors, "controller", KEEP_LIST},
-	{&render_pod_monitors, RENDER_SPEAKER, KEEP_LIST},
-	{&render_service_monitors, "controller-monitor", KEEP_LIST},
-	{&render_service_monitors, "speaker-monitor", KEEP_LIST},
-	{&kube_services, "controller-monitor-service", KEEP_LIST},
-	{&kube_services, "speaker-monitor-service", KEEP_LIST},
-	{&kube_services, "webhook-monitor-service", KEEP_LIST},
-	{&kube_rolebindings, "pod-lister", KEEP_GET},
-	{&kube_rolebindings, "speaker", KEEP_GET},
-	{&kube_clusterrolebindings, "metallb-system:speaker", KEEP_GET},
+	{&render_pod_monitors, "controller"},
+	{&render_pod_monitors, RENDER_SPEAKER},
+	{&render_service_monitors, "controller-monitor"},
+	{&render_service_monitors, "speaker-monitor"},
+	{&kube_services, "controller-monitor-service"},
+	{&kube_services, "speaker-monitor-service"},
+	{&kube_services, "webhook-monitor-service"},
 };
-
-static bool is_monitor(const struct leftover *l)
-{
-	return l->question == KEEP_LIST;
-}
 
 static bool is_wanted(const struct install_plan *p, const struct leftover *l)
 {
-	return is_monitor(l) &&
-	       (l->resource == &render_pod_monitors ? p->options->deploy_podmonitors
-						    : p->options->deploy_servicemonitors);
-}
-
-static bool is_former_needed(struct install_plan *p)
-{
-	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
-	struct history h;
-
-	for (size_t i = 0; i < p->n_pods; i++)
-		if (strcmp(p->pods[i]->account, FORMER_ACCOUNT) == 0)
-			return true;
-	history_read(install_live(p, &kube_configmaps, HISTORY_NAME), &h);
-	return !live || strcmp(daemonset_account(live), FORMER_ACCOUNT) == 0 ||
-	       !rollout_is_done(&p->rollout) || history_has_account(&h, FORMER_ACCOUNT);
-}
-
-/* Another installation may have given its binding the same name. */
-static bool binds_ours(const struct install_plan *p, struct json_object *binding)
-{
-	struct json_object *list = kube_json_get(binding, "subjects");
-
-	for (size_t i = 0;
-	     json_object_is_type(list, json_type_array) && i < json_object_array_length(list);
-	     i++) {
-		struct json_object *subject = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(subject, "kind"), "ServiceAccount") != 0 ||
-		    strcmp(kube_json_str(subject, "namespace"), p->ns) != 0)
-			return false;
-	}
-	return true;
+	return l->resource == &render_pod_monitors ? p->options->deploy_podmonitors
+						   : p->options->deploy_servicemonitors;
 }
 
 static void on_found(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
-	bool monitor = is_monitor(&leftovers[p->n_leftovers]);
-	struct json_object *live = monitor ? first_of(result) : result->body;
+	struct json_object *live = first_of(result);
 
 	(void)now;
-	if (result->ok &&
-	    (monitor ? *render_annotation(live, RENDER_SUM) && !render_is_unmanaged(live)
-		     : binds_ours(p, live)))
+	if (result->ok && *render_annotation(live, RENDER_SUM) && !render_is_unmanaged(live))
 		p->uid = xstrdup(kube_meta_str(live, "uid"));
 	else
 		p->n_leftovers += result->ok || result->status == 404;
@@ -202,8 +156,7 @@ bool install_drop_leftovers(struct install_plan *p, struct keep_step *step)
 
 	while (p->n_leftovers < ARRAY_SIZE(leftovers) && is_wanted(p, l))
 		l = &leftovers[++p->n_leftovers];
-	if (p->n_leftovers == ARRAY_SIZE(leftovers) ||
-	    (!is_monitor(l) && (!install_has_account(p->options) || is_former_needed(p))))
+	if (p->n_leftovers == ARRAY_SIZE(leftovers))
 		return false;
 	if (p->uid) {
 		install_step(p, step, KEEP_DELETE, l->resource, l->name,
@@ -211,7 +164,7 @@ bool install_drop_leftovers(struct install_plan *p, struct keep_step *step)
 		step->uid = p->uid;
 		p->answer = on_removed;
 	} else {
-		install_step(p, step, l->question, l->resource, l->name, NULL);
+		install_step(p, step, KEEP_LIST, l->resource, l->name, NULL);
 		p->answer = on_found;
 	}
 	return true;

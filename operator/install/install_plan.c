@@ -336,15 +336,8 @@ bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
 
 /* ---- rights ---- */
 
-bool install_has_account(const struct options *o)
-{
-	return strcmp(o->speaker_account, "speaker") != 0;
-}
-
 const char *install_lacks(struct install_plan *p)
 {
-	if (!install_has_account(p->options))
-		return NULL;
 	if (!install_live(p, &kube_serviceaccounts, p->options->speaker_account))
 		return "the speakers' ServiceAccount is missing: kubectl apply -k config/rbac";
 	if (!install_live(p, &kube_clusterrolebindings, INSTALL_FRR))

@@ -81,8 +81,6 @@ void install_plan_done(struct install_plan *p, const struct kube_result *result,
 /* The version of what the last step was about (keep.h). */
 const char *install_plan_version(struct install_plan *p);
 
-/* The speakers have an account that those of earlier versions did not have. */
-bool install_has_account(const struct options *o);
 /* What has to be applied by a person before speakers can be made; NULL: nothing. */
 const char *install_lacks(struct install_plan *p);
 /* The object that is there; NULL when there is none. */
@@ -115,7 +113,7 @@ bool install_settle_owner(struct install_plan *p, struct keep_step *step);
 
 /* install_cleanup.c: the resource is not there. */
 bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step);
-/* Remove what other settings, or earlier speakers, have left behind. */
+/* Deletes monitors that the current settings no longer ask for. */
 bool install_drop_leftovers(struct install_plan *p, struct keep_step *step);
 
 #endif

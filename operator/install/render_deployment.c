@@ -65,12 +65,11 @@ static bool says_nothing(const struct metallb *m, const struct render_deployment
 		      !*m->controller_tolerations);
 }
 
-/* Earlier versions remembered nothing: what is there then may be an override. */
+/* Returns the original values of the overridden fields as JSON. The caller frees it. */
 static char *remember(const struct metallb *m, const struct render_deployment *d,
 		      struct json_object *live)
 {
 	struct json_object *before = replaced(live), *now = json_object_new_object();
-	bool trusted = before || !*render_annotation(live, RENDER_SUM);
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		const struct field *f = &fields[i];
@@ -78,7 +77,7 @@ static char *remember(const struct metallb *m, const struct render_deployment *d
 
 		if (!is_overridden(m, f))
 			continue;
-		if (!json_object_object_get_ex(before, f->name, &value) && trusted)
+		if (!json_object_object_get_ex(before, f->name, &value))
 			value = kube_json_get(parent_of(f, live, d->container), f->name);
 		json_object_object_add(now, f->name, json_object_get(value));
 	}

@@ -124,7 +124,6 @@ void *speaker_pod_decode(struct json_object *o, struct err *err)
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
 	p->node = xstrdup(*node ? node : intended_node(spec));
-	p->account = xstrdup(str(spec, "serviceAccountName"));
 	p->problem = problem_of(o);
 	p->ready = !*p->problem;
 	return p;
@@ -138,7 +137,6 @@ void speaker_pod_free(void *pod)
 		return;
 	free(p->node);
 	free(p->name);
-	free(p->account);
 	free(p->problem);
 	free(p);
 }
@@ -155,11 +153,6 @@ static int64_t number(struct json_object *o, const char *name)
 static struct json_object *pod_spec(struct json_object *daemonset)
 {
 	return kube_json_get(kube_json_get(kube_json_get(daemonset, "spec"), "template"), "spec");
-}
-
-const char *daemonset_account(struct json_object *daemonset)
-{
-	return str(pod_spec(daemonset), "serviceAccountName");
 }
 
 bool daemonset_uses_frrk8s(struct json_object *daemonset)

@@ -11,7 +11,7 @@
 
 /* A speaker pod: what is looked at. */
 struct speaker_pod {
-	char *node, *name, *account;
+	char *node, *name;
 	char *problem; /* why it is not ready, for a person; "" when it is */
 	bool ready;
 };
@@ -26,7 +26,6 @@ struct rollout {
 	int64_t desired, updated, ready, available;
 };
 
-const char *daemonset_account(struct json_object *daemonset);
 /* Its speakers leave BGP to frr-k8s. */
 bool daemonset_uses_frrk8s(struct json_object *daemonset);
 void rollout_read(struct json_object *daemonset, struct rollout *out);
@@ -110,8 +109,6 @@ struct history_question {
 };
 const struct history_entry *history_choose(const struct history *h,
 					   const struct history_question *q);
-/* One of its entries runs under this ServiceAccount. */
-bool history_has_account(const struct history *h, const char *account);
 /* The ConfigMap for server-side apply after `sum` was all ready; false: nothing new. */
 bool history_format(const struct history *h, const char *ns, const char *sum,
 		    struct json_object *daemonset, struct buf *out);

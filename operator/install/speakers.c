@@ -108,10 +108,8 @@ static void watch_all(struct speakers *s)
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
 		watch(s, &kube_deployments, o->webhook_deployment);
-	if (install_has_account(o)) {
-		watch(s, &kube_serviceaccounts, o->speaker_account);
-		watch(s, &kube_clusterrolebindings, INSTALL_FRR);
-	}
+	watch(s, &kube_serviceaccounts, o->speaker_account);
+	watch(s, &kube_clusterrolebindings, INSTALL_FRR);
 	if (o->deploy_podmonitors) {
 		watch(s, &render_pod_monitors, "controller");
 		watch(s, &render_pod_monitors, RENDER_SPEAKER);

@@ -24,7 +24,7 @@ struct webhook_keeper *webhook_keeper_new(struct ev_loop *loop,
 struct webhook_keeper *webhook_keeper_free(struct webhook_keeper *k);
 /* This replica leads from now on, or no longer. */
 void webhook_keeper_set_leader(struct webhook_keeper *k, bool leads);
-/* options->server has had a ready pod once: a replica that serves itself is not needed any more. */
+/* Returns whether the Deployment options->server has had a ready pod since startup. */
 bool webhook_keeper_is_relieved(const struct webhook_keeper *k);
 /* See webhook_register_stop(). */
 void webhook_keeper_stop(struct webhook_keeper *k, void (*done)(void *user), void *user);

@@ -37,10 +37,7 @@ def program_ready(cluster, component, count):
 def wait_installed(cluster, timeout=60):
     nodes = sum(made.agent.alive() for made in cluster.nodes)
     for name in ("webhook-server", "controller"):
-        found = cluster.get("Deployment", name, SYSTEM)
-        if name == "webhook-server" and not found:
-            continue  # 0.1.0 has none
-        replicas = found["spec"]["replicas"]
+        replicas = cluster.get("Deployment", name, SYSTEM)["spec"]["replicas"]
         cluster.wait_for(lambda: program_ready(cluster, name, replicas), timeout, f"{name} Ready")  # noqa: B023
     cluster.wait_for(lambda: program_ready(cluster, "speaker", nodes), timeout, "all speakers Ready")
 

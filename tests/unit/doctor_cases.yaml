@@ -277,8 +277,8 @@ cases:
     facts:
       events:
         items:
-          - {reason: gossipUnreachable, lastTimestamp: "2025-12-31T23:59:30Z", message: n1 does not reach n2}
-          - {reason: gossipUnreachable, lastTimestamp: "2025-12-31T23:00:00Z", message: long ago}
+          - {reason: portClosed, lastTimestamp: "2025-12-31T23:59:30Z", message: n1 does not reach n2}
+          - {reason: portClosed, lastTimestamp: "2025-12-31T23:00:00Z", message: long ago}
           - {reason: Other, lastTimestamp: "2025-12-31T23:59:30Z", message: other}
     says: ["bad speaker-ports: n1 does not reach n2"]
   - id: port-closed

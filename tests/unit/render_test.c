@@ -502,8 +502,6 @@ static void test_overrides_are_given_back(void **state)
 		 PODS("\"" RENDER_SUM "\":\"1\",\"" RENDER_REPLACED "\":\"{\\\"resources\\\":1}\"",
 		      ""),
 		 "{\"resources\":1}", ""},
-		/* nor of one of an earlier version */
-		{RESOURCES, PODS("\"" RENDER_SUM "\":\"1\"", ""), "{\"resources\":null}", ""},
 		{"{}", PODS("\"" RENDER_REPLACED "\":\"{\\\"resources\\\":{}}\"", ""), NULL,
 		 ",{\"op\":\"add\",\"path\":\"/spec/template/spec/containers/1/"
 		 "resources\",\"value\":{}}"

@@ -3204,16 +3204,6 @@ rules:
   - list
   - watch
 - apiGroups:
-  - rbac.authorization.k8s.io
-  resourceNames:
-  - pod-lister
-  - speaker
-  resources:
-  - rolebindings
-  verbs:
-  - delete
-  - get
-- apiGroups:
   - networking.k8s.io
   resourceNames:
   - controller
@@ -3550,15 +3540,6 @@ rules:
   - clusterroles
   verbs:
   - bind
-- apiGroups:
-  - rbac.authorization.k8s.io
-  resourceNames:
-  - metallb-system:speaker
-  resources:
-  - clusterrolebindings
-  verbs:
-  - delete
-  - get
 - apiGroups:
   - authentication.k8s.io
   resources:
