@@ -86,7 +86,7 @@
 
 {{- /* In older values.yaml files it stands in another place. */ -}}
 {{- define "metallb.metricsSecret" -}}
-{{- .Values.tls.controllerMetricsTLSSecret | default .Values.prometheus.controllerMetricsTLSSecret }}
+{{- .Values.tls.controllerMetricsTLSSecret | default .Values.prometheus.controllerMetricsTLSSecret | default "" }}
 {{- end }}
 
 {{- /* "true" while the Deployment of that name runs another program than ours. */ -}}
