@@ -158,10 +158,8 @@ void addresses_sync_metrics(struct addresses *a)
 
 	metric_add(operator_metrics.updates, NULL, (double)(f.updates - a->shown.updates));
 	metric_add(operator_metrics.update_errors, NULL, (double)(f.errors - a->shown.errors));
-	if (f.loaded) {
-		metric_set(operator_metrics.config_loaded, NULL, 1);
-		metric_set(operator_metrics.config_stale, NULL, f.faulty);
-	}
+	metric_set(operator_metrics.config_loaded, NULL, f.loaded);
+	metric_set(operator_metrics.config_stale, NULL, f.loaded && f.faulty);
 	a->shown = f;
 	operator_metrics_clear_pools();
 	for (size_t i = 0; i < allocator_n_pools(allocator); i++) {
@@ -255,6 +253,8 @@ struct addresses *addresses_free(struct addresses *a)
 	ev_timer_stop(loop, &a->nodes);
 	addresses_sync_metrics(a);
 	operator_metrics_clear_pools();
+	metric_clear(operator_metrics.config_loaded);
+	metric_clear(operator_metrics.config_stale);
 	kube_client_cancel(a->memory);
 	world_watch_free(a->watch);
 	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)

@@ -44,8 +44,6 @@ void operator_metrics_init(void)
 				     NULL, NULL, 0);
 	m->leader = metric_new(METRIC_GAUGE, "metallb_operator_leader_bool",
 			       "1 while this replica leads", NULL, NULL, 0);
-	metric_set(m->config_loaded, NULL, 0);
-	metric_set(m->config_stale, NULL, 0);
 	metric_set(m->leader, NULL, 0);
 	metric_add(m->updates, NULL, 0);
 	metric_add(m->update_errors, NULL, 0);

@@ -8,7 +8,9 @@
 #include "operator/ipam/allocator.h"
 
 struct operator_metrics {
-	struct metric *updates, *update_errors, *config_loaded, *config_stale;
+	struct metric *updates, *update_errors;
+	/* Exported only by the replica that allocates IPs: the others load no configuration. */
+	struct metric *config_loaded, *config_stale;
 	struct metric *leader;
 };
 

@@ -1,0 +1,98 @@
+"""A real Prometheus scrapes the pods that config/monitoring selects and evaluates its alerting rules."""
+
+import base64
+import json
+import urllib.parse
+
+import pytest
+import yaml
+
+from tests.cluster import procs
+from tests.cluster.images import PROJECT
+from tests.e2e.lab import SYSTEM
+from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
+
+MONITORING = PROJECT / "config/monitoring"
+
+
+def scrape_config(cluster, monitor):
+    """Translates a PodMonitor into a scrape job for the pods that exist now."""
+    spec = monitor["spec"]
+    (endpoint,) = spec["podMetricsEndpoints"]
+    terms = [f"{key}={value}" for key, value in spec["selector"]["matchLabels"].items()]
+    for term in spec["selector"].get("matchExpressions", []):
+        terms.append(f"{term['key']} {term['operator'].lower()} ({','.join(term['values'])})")
+    targets = []
+    for pod in cluster.api.list("Pod", SYSTEM, labelSelector=",".join(terms)):
+        (port,) = [p["containerPort"] for p in pod["spec"]["containers"][0]["ports"] if p["name"] == endpoint["port"]]
+        targets.append({"targets": [f"{pod['status']['podIP']}:{port}"], "labels": {"pod": pod["metadata"]["name"]}})
+    secret = endpoint["bearerTokenSecret"]
+    data = cluster.wait_for(lambda: cluster.get("Secret", secret["name"], SYSTEM).get("data"), 30, "the metrics token")
+    return {
+        "job_name": monitor["metadata"]["name"],
+        "scheme": endpoint["scheme"],
+        "metrics_path": endpoint["path"],
+        "tls_config": {"insecure_skip_verify": endpoint["tlsConfig"]["insecureSkipVerify"]},
+        "authorization": {"credentials": base64.b64decode(data[secret["key"]]).decode()},
+        "static_configs": targets,
+    }
+
+
+@pytest.fixture
+def query(cluster, tmp_path):
+    """Starts Prometheus. Yields a function that returns the label sets of an instant query's result."""
+    cluster.kubectl("apply", "-f", MONITORING / "reader.yaml")
+    rules = yaml.safe_load((MONITORING / "prometheus_rule.yaml").read_text())["spec"]
+    monitors = yaml.safe_load_all((MONITORING / "pod_monitor.yaml").read_text())
+    config = {
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+        "rule_files": ["rules.yaml"],
+        "scrape_configs": [scrape_config(cluster, monitor) for monitor in monitors],
+    }
+    (tmp_path / "rules.yaml").write_text(yaml.safe_dump(rules))
+    (tmp_path / "config.yaml").write_text(yaml.safe_dump(config))
+    argv = ["prometheus", "--config.file=config.yaml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:9090"]
+    server = procs.Process("prometheus", argv, ns=cluster.control, log=tmp_path / "log", cwd=tmp_path).start()
+
+    def get(path, check=True):
+        server.check()
+        return cluster.control.run(["curl", "-sf", "-m", "10", f"http://127.0.0.1:9090/{path}"], check=check).stdout
+
+    def run(expression):
+        reply = json.loads(get("api/v1/query?" + urllib.parse.urlencode({"query": expression})))
+        return [sample["metric"] for sample in reply["data"]["result"]]
+
+    try:
+        cluster.wait_for(lambda: get("-/ready", check=False), 60, "Prometheus ready")
+        yield run
+    finally:
+        server.kill()
+        cluster.kubectl("delete", "-f", MONITORING / "reader.yaml")
+
+
+def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
+    """ALERTS includes pending alerts, so the test does not have to wait for the rules' `for` durations."""
+    def alerts():
+        return {labels["alertname"] for labels in query("ALERTS")}
+
+    pods = len(lab.cluster.pods(SYSTEM, app="metallb"))
+    lab.wait(lambda: len(query("sum_over_time(up[1m]) >= 3")) == pods, 60, "three scrapes of every pod")
+    assert alerts() == set(), "without any configuration"
+
+    frr = router()
+    peer(lab, frr.machine.ip4)
+    lab.pool()
+    lab.l2()
+    lab.custom("BGPAdvertisement", "all", {})
+    lab.backend("web")
+    lab.service("web")
+    lab.wait_answering(lab.wait_addresses("web")[0])
+    wait_sessions(lab, frr)
+    for metric in ("metallb_bgp_session_up", "metallb_speaker_announced"):
+        settled = f"count by (pod) (sum_over_time({metric}[1m]) >= 4)"
+        lab.wait(lambda: len(query(settled)) == len(lab.cluster.nodes), 60, f"four scrapes of {metric}")  # noqa: B023
+    assert alerts() == set(), "with a Service on layer 2 and BGP"
+    assert len(query("metallb_k8s_client_config_loaded_bool == 1")) == len(lab.cluster.nodes) + 1
+
+    frr.kill()
+    lab.wait(lambda: alerts() == {"MetalLBBGPSessionDown"}, 60, "an alert for the BGP sessions")
