@@ -1,6 +1,6 @@
-# Routers to speak BGP with. The operator adds the conversion webhook between the two versions,
-# and the deprecation warning of v1beta1 where the server knows such. Checks that one field cannot
-# express are made by the admission webhook and when the configuration is built.
+# Routers to speak BGP with. The operator adds the conversion webhook between the two versions.
+# Checks that one field cannot express are made by the admission webhook and when the configuration
+# is built.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -20,6 +20,8 @@ spec:
   - name: v1beta1
     served: true
     storage: false
+    deprecated: true
+    deprecationWarning: metallb.io/v1beta1 BGPPeer is deprecated, use metallb.io/v1beta2 BGPPeer
     schema:
       openAPIV3Schema:
         description: A BGP router to peer with. Superseded by v1beta2.

@@ -36,32 +36,12 @@ static struct json_object *copy_of(struct json_object *o)
 	return copy;
 }
 
-/* What the operator itself has added since: see webhook_register.c. */
-static void carry_deprecation(struct json_object *from, struct json_object *to)
-{
-	static const char *const names[] = {"deprecated", "deprecationWarning"};
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		struct json_object *value = kube_json_get(from, names[i]);
-
-		if (value && !kube_json_get(to, names[i]))
-			json_object_object_add(to, names[i], json_object_get(value));
-	}
-}
-
 static struct json_object *merge_versions(struct json_object *live, struct json_object *ours)
 {
 	struct json_object *have = kube_json_get(kube_json_get(live, "spec"), "versions");
 	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
 	struct json_object *out = copy_of(kube_json_get(kube_json_get(ours, "spec"), "versions"));
 
-	for (size_t i = 0; i < length(out); i++) {
-		struct json_object *v = json_object_array_get_idx(out, i);
-		struct json_object *old = find_version(have, kube_json_str(v, "name"));
-
-		if (old)
-			carry_deprecation(old, v);
-	}
 	for (size_t i = 0; i < length(stored); i++) {
 		const char *name = json_object_get_string(json_object_array_get_idx(stored, i));
 		struct json_object *old = find_version(have, name);

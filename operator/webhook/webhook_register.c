@@ -13,7 +13,6 @@
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
-#include "operator/webhook/admission/review.h"
 #include "operator/webhook/covers.h"
 #include "operator/webhook/webhook_rules.h"
 
@@ -24,7 +23,6 @@
 /* How long the serving Deployment may be without pods before the registration goes. */
 #define UNSERVED_TIME (5 * USEC_PER_SEC)
 #define FIELD_MANAGER "metallb-operator"
-#define WARNING       "metallb.io/v1beta1 BGPPeer is deprecated, use metallb.io/v1beta2 BGPPeer"
 
 enum { WATCH_CONFIGURATION, WATCH_CRD, WATCH_SERVER, WATCH_COUNT };
 
@@ -37,7 +35,7 @@ struct webhook_register {
 	char *ns_uid;
 	/* What is wanted of both; neither: they stay as they are. */
 	bool removes, fails; /* fails: registered with failurePolicy Fail */
-	bool has_endpoint, deprecation_tried, relieved;
+	bool has_endpoint, relieved;
 	usec_t ask_at;         /* for the endpoints */
 	usec_t unserved_since; /* the Deployment that serves is to have no pods; 0: it has */
 	usec_t fail_at;        /* 0: not registered by us with Ignore */
@@ -262,30 +260,6 @@ static void next_configuration(struct webhook_register *r, usec_t now, struct ke
 
 /* ---- the conversion ---- */
 
-/* Once: an API server that does not know the field drops it. */
-static void write_deprecation(struct json_object *crd, struct keep_step *step)
-{
-	struct json_object *spec = review_get(crd, "spec", json_type_object);
-	struct json_object *versions = review_get(spec, "versions", json_type_array);
-
-	for (size_t i = 0; versions && i < json_object_array_length(versions); i++) {
-		struct json_object *v = json_object_array_get_idx(versions, i);
-
-		if (strcmp(review_str(v, "name"), "v1beta1") != 0 ||
-		    review_get(v, "deprecated", json_type_boolean))
-			continue;
-		step->verb = KEEP_JSON_PATCH;
-		buf_clear(&step->body);
-		buf_json(&step->body,
-			 "[{'op':'test','path':'/spec/versions/%zu/name','value':'v1beta1'},"
-			 "{'op':'add','path':'/spec/versions/%zu/deprecated','value':true},"
-			 "{'op':'add','path':'/spec/versions/%zu/deprecationWarning',"
-			 "'value':'" WARNING "'}]",
-			 i, i, i);
-		return;
-	}
-}
-
 static void next_crd(struct webhook_register *r, struct keep_step *step)
 {
 	struct json_object *crd = live(r, WATCH_CRD);
@@ -303,9 +277,6 @@ static void next_crd(struct webhook_register *r, struct keep_step *step)
 		if (!covers(crd, &step->body)) {
 			log_info("webhook: registering the conversion of BGPPeer", NULL);
 			step->verb = KEEP_MERGE;
-		} else if (!r->deprecation_tried) {
-			r->deprecation_tried = true;
-			write_deprecation(crd, step);
 		}
 	}
 }

@@ -419,7 +419,7 @@ static void test_crds(void **state)
 		{CRD("", "{\"name\":\"v1\"}", "}"), CRD_WRITE,
 		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
 		{CRD(AT("1"), "{\"name\":\"v1\",\"deprecated\":true}", "}"), CRD_WRITE,
-		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1,\"deprecated\":true}]"},
+		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
 		/* objects are stored in a version that we do not know */
 		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
 		     "},\"status\":{\"storedVersions\":[\"v0\",\"v1\"]}"),

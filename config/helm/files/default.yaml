@@ -347,6 +347,9 @@ spec:
     - jsonPath: .spec.ebgpMultiHop
       name: Multi Hops
       type: string
+    deprecated: true
+    deprecationWarning: metallb.io/v1beta1 BGPPeer is deprecated, use metallb.io/v1beta2
+      BGPPeer
     name: v1beta1
     schema:
       openAPIV3Schema:

@@ -13,11 +13,6 @@ takes pools and peers away. How BGPPeers are converted is written by the operato
 {{- end }}
 {{- $_ := set $o.spec "conversion" . }}
 {{- end }}
-{{- if eq $o.metadata.name "bgppeers.metallb.io" }}
-{{- $old := first $o.spec.versions }}
-{{- $_ := set $old "deprecated" true }}
-{{- $_ := set $old "deprecationWarning" "metallb.io/v1beta1 BGPPeer is deprecated, use metallb.io/v1beta2 BGPPeer" }}
-{{- end }}
 ---
 {{ toYaml $o }}
 {{- else if include "metallb.isDoomed" (dict "root" $ "live" $live) }}
