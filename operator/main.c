@@ -183,6 +183,7 @@ static bool start_webhook(struct program *p, struct err *err)
 		.deployment = o->deployment,
 		.server = o->webhook_mode == WEBHOOK_ONLY ? "" : o->webhook_deployment,
 		.follows = is_follower(o),
+		.fail_open = o->webhook_fail_open,
 		.port = (uint16_t)o->webhook_port,
 		.tls = &p->tls,
 		.backend = o->backend,

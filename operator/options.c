@@ -39,6 +39,9 @@ static const struct flag table[] = {
 	 "write only while holding the Lease metallb-controller"},
 	{"webhook-mode", NULL, "enabled", FLAG_TEXT, AT(webhook_mode_text),
 	 "enabled, disabled or onlywebhook"},
+	{"webhook-failure-policy", "METALLB_WEBHOOK_FAILURE_POLICY", "Fail", FLAG_TEXT,
+	 AT(webhook_policy_text),
+	 "Fail or Ignore: how the API server handles a write when the webhook is unreachable"},
 	{"webhook-port", NULL, "9443", FLAG_NUMBER, AT(webhook_port), "HTTPS port of the webhooks"},
 	{"webhook-http2", NULL, "false", FLAG_BOOL, AT(webhook_http2),
 	 "accepted and ignored: webhooks are served by HTTP/1.1"},
@@ -116,6 +119,10 @@ static bool check_words(struct options *o, struct err *err)
 	if (mode == ARRAY_SIZE(modes))
 		return err_set(err, "--webhook-mode: unknown mode \"%s\"", o->webhook_mode_text);
 	o->webhook_mode = (enum webhook_mode)mode;
+	o->webhook_fail_open = strcmp(o->webhook_policy_text, "Ignore") == 0;
+	if (!o->webhook_fail_open && strcmp(o->webhook_policy_text, "Fail") != 0)
+		return err_set(err, "--webhook-failure-policy: \"%s\" is neither Fail nor Ignore",
+			       o->webhook_policy_text);
 	if (!config_parse_backend(o->bgp_type, &o->backend))
 		return err_set(err, "METALLB_BGP_TYPE: \"%s\" is none of " CONFIG_BACKENDS,
 			       o->bgp_type);

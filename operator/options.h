@@ -28,6 +28,8 @@ struct options {
 	const char *tls_min_version, *tls_cipher_suites, *tls_curve_preferences;
 	const char *pprof; /* accepted for compatibility; there is no Go profiler */
 	enum webhook_mode webhook_mode;
+	const char *webhook_policy_text;
+	bool webhook_fail_open;
 	const char *webhook_deployment; /* that serves the webhooks; "": this one */
 	enum bgp_backend backend;
 	bool leader_elect;

@@ -564,7 +564,9 @@ static void check_webhook(struct doctor *d)
 		doctor_say(d, BAD, NULL,
 			   "a pool that is no pool was accepted: the webhook is not asked");
 	else if (strstr(message, "failed calling webhook"))
-		doctor_say(d, BAD, "let the API server reach the operator's pods on TCP port 9443",
+		doctor_say(d, BAD,
+			   "let the API server reach the webhook-server pods on TCP port 9443, or "
+			   "run the operator with --webhook-failure-policy=Ignore",
 			   "the API server cannot reach it: %s", message);
 	else
 		doctor_say(d, UNKNOWN, NULL, "not checked: %s", message);

@@ -26,6 +26,7 @@ struct webhook_options {
 	 * operators keep certificate and registration. */
 	const char *server;
 	bool follows;
+	bool fail_open; /* Register every webhook with failurePolicy Ignore. */
 	uint16_t port;
 	const struct serve_tls *tls;
 	enum bgp_backend backend;

@@ -34,7 +34,7 @@ struct webhook_register {
 	bool leads;
 	char *ns_uid;
 	/* What is wanted of both; neither: they stay as they are. */
-	bool removes, fails; /* fails: registered with failurePolicy Fail */
+	bool removes, fails; /* fails: served long enough for failurePolicy Fail */
 	bool has_endpoint, relieved;
 	usec_t ask_at;         /* for the endpoints */
 	usec_t unserved_since; /* the Deployment that serves is to have no pods; 0: it has */
@@ -176,7 +176,7 @@ static struct webhook_target target(const struct webhook_register *r)
 		.ns_uid = r->ns_uid,
 		.service = r->spec.options->service_name,
 		.ca_bundle = r->spec.bundle(r->spec.user),
-		.fail = r->fails,
+		.fail = r->fails && !r->spec.options->fail_open,
 	};
 }
 

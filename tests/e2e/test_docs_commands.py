@@ -16,7 +16,7 @@ from tests.e2e.test_docs_pages import ROOT, read
 from tests.e2e.test_lifecycle_doctor import proxy_config  # noqa: F401
 
 PAGES = ("bgp", "configuration", "connections", "getting-started", "troubleshooting")
-WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch) "
+WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
 ELSEWHERE = (
     "kubectl metallb dashboard",  # goes on: test_lifecycle_dashboard.py
     "kubectl metallb even-out",  # test_layer2_shares.py
