@@ -18,6 +18,8 @@
 #include "operator/install/render_impl.h"
 #include "operator/install/secrets/gossip_keys.h"
 
+#define HEARTBEAT_ALTERNATE_PORT 7949 /* 7948 is used by flow forwarding */
+
 struct json_object *render_at(struct json_object *o, const char *path)
 {
 	while (*path) {
@@ -211,6 +213,36 @@ static void set_number(struct json_object *o, const char *name, int64_t value)
 	json_object_object_add(o, name, json_object_new_int64(value));
 }
 
+static void remove_named(struct json_object *list, const char *name)
+{
+	for (size_t i = json_object_array_length(list); i-- > 0;)
+		if (strcmp(kube_json_str(json_object_array_get_idx(list, i), "name"), name) == 0)
+			json_object_array_del_idx(list, i, 1);
+}
+
+/* Port 0 disables a listener and is not a valid containerPort. */
+static void set_port(struct json_object *ports, const char *name, int64_t port)
+{
+	if (port)
+		set_number(render_named(ports, name), "containerPort", port);
+	else
+		remove_named(ports, name);
+}
+
+/* Heartbeats use another port if gossip is configured with their default one. */
+static void set_heartbeat_port(struct json_object *box, const struct metallb *m, int64_t gossip)
+{
+	const struct speaker_setting *setting = &speaker_settings[SETTING_BEAT_PORT];
+	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_BEAT_PORT]);
+	int64_t port = strtol(*given ? given : setting->fallback, NULL, 10);
+
+	if (!*given && port == gossip) {
+		port = HEARTBEAT_ALTERNATE_PORT;
+		add_port_arg(kube_json_get(box, "args"), setting->flag, port);
+	}
+	set_port(kube_json_get(box, "ports"), "liveness", port);
+}
+
 static void set_ports(struct json_object *template, struct json_object *box,
 		      const struct render_env *env)
 {
@@ -218,9 +250,9 @@ static void set_ports(struct json_object *template, struct json_object *box,
 	_cleanup_free_ char *metrics = xasprintf("%" PRId64, env->metrics_port);
 	_cleanup_free_ char *gossip = xasprintf("%" PRId64, env->ml_port);
 
-	set_number(render_named(ports, "metricshttps"), "containerPort", env->metrics_port);
-	set_number(render_named(ports, "memberlist-tcp"), "containerPort", env->ml_port);
-	set_number(render_named(ports, "memberlist-udp"), "containerPort", env->ml_port);
+	set_port(ports, "metricshttps", env->metrics_port);
+	set_port(ports, "memberlist-tcp", env->ml_port);
+	set_port(ports, "memberlist-udp", env->ml_port);
 	set_number(render_at(box, "livenessProbe.httpGet"), "port", env->health_port);
 	set_number(render_at(box, "readinessProbe.httpGet"), "port", env->health_port);
 	render_set(render_at(template, "metadata.annotations"), "prometheus.io/port", metrics);
@@ -287,6 +319,7 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	render_set(box, "image", env->image);
 	json_object_object_add(box, "args", speaker_args(m, env));
 	set_ports(template, box, env);
+	set_heartbeat_port(box, m, env->ml_port);
 	if (*backend && strcmp(backend, "native") != 0)
 		add_env(box, "METALLB_BGP_TYPE", backend);
 	set_parsed(spec, "imagePullSecrets", env->pull_secrets);

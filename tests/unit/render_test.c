@@ -98,6 +98,37 @@ static const char *look(json_object *o, const char *path)
 
 #define BOX "spec.template.spec.containers[speaker]"
 
+static void test_ports(void **state)
+{
+	static const struct {
+		int gossip, metrics;
+		const char *spec, *path, *want;
+	} cases[] = {
+		{7946, 9120, "{}", BOX ".ports[liveness].containerPort", "7947"},
+		{7947, 9120, "{}", BOX ".ports[liveness].containerPort", "7949"},
+		{7947, 9120, "{}", BOX ".args[3]", "--liveness-port=7949"},
+		{7947, 9120, "{\"speakerConfig\":{\"livenessPort\":8000}}",
+		 BOX ".ports[liveness].containerPort", "8000"},
+		{7946, 9120, "{\"speakerConfig\":{\"livenessPort\":0}}", BOX ".ports[liveness]",
+		 ""},
+		{7946, 0, "{}", BOX ".ports[metricshttps]", ""},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct metallb *m = resource(cases[i].spec);
+		struct render_env env = plain;
+		struct rendered r;
+
+		env.ml_port = cases[i].gossip;
+		env.metrics_port = cases[i].metrics;
+		render_installation(m, &env, &r);
+		assert_string_equal(look(r.items[r.n - 1].json, cases[i].path), cases[i].want);
+		rendered_fini(&r);
+		resource_free(m);
+	}
+}
+
 static void test_speaker(void **state)
 {
 	static const struct {
@@ -663,6 +694,7 @@ static void test_chart(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_ports),
 		cmocka_unit_test(test_speaker),
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_environment),
