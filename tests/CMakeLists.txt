@@ -10,10 +10,6 @@ if(METALLB_TESTS)
     set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 240)
   endfunction()
   add_subdirectory(unit)
-  # What config/helm has taken from elsewhere is up to date: else run hack/chart.
-  add_test(NAME chart_files COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/helm
-    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(chart_files PROPERTIES LABELS unit TIMEOUT 240)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/sim/CMakeLists.txt)
     add_subdirectory(sim)
   endif()

@@ -1,7 +1,6 @@
-# The values have the names of MetalLB's chart, and its values.yaml files can be used as they are. What has another
-# meaning here, or none, is named after the installation.
+# The names are those of MetalLB's chart. A key that is not listed here has no effect and is named in the release notes.
 
-# Of the operator and, unless SPEAKER_IMAGE says otherwise, of the speakers. tag: the chart's appVersion when empty.
+# One image for all components. The tag defaults to the chart's appVersion. A digest takes precedence over the tag.
 image:
   repository: metallb-c
   tag: ""
@@ -12,42 +11,48 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# Serve only Services of this class; when empty, only those without one.
+# Serve only Services of this class; when empty, only Services without a class.
 loadBalancerClass: ""
 
 rbac:
   create: true
 
 crds:
-  # They stay when the chart goes, and all pools and peers with them.
+  # Uninstalling keeps the CRDs, and with them all pools and peers.
   enabled: true
+  # Ignore: the API server accepts writes when the webhook is unreachable.
+  validationFailurePolicy: Fail
 
 tls:
   minVersion: ""
   cipherSuites: ""
   curvePreferences: ""
-  # Secret with tls.crt and tls.key for the operator's metrics
+  # Secrets with tls.crt and tls.key for the metrics endpoints. The default is a self-signed certificate.
   controllerMetricsTLSSecret: ""
+  speakerMetricsTLSSecret: ""
 
 networkpolicies:
-  # Nothing said: the operator makes one for itself, which lets metrics and webhooks in.
-  # enabled: true
+  # Restrict ingress to the operator and the webhook server to the metrics and webhook ports.
+  enabled: true
   defaultDeny: false
 
-# Which BGP router MetalLB ran: `frr` is our own engine with the defaults of FRR, and holds unless one of these is
-# false and none is true. frrk8s.external leaves BGP to an frr-k8s that is installed already.
+# FRR is never installed. The built-in BGP implementation uses FRR's defaults, unless frrk8s.enabled or
+# speaker.frr.enabled is false and neither is true: then it uses those of MetalLB's native mode.
 frrk8s:
-  # enabled: false
+  enabled: null
+  # Leave BGP to an existing frr-k8s installation in this namespace.
   external: false
   namespace: ""
   secretPassthrough: false
 
+# The operator and the webhook server.
 controller:
   enabled: true
   logLevel: info
   webhookMode: enabled
   replicas: 2
   strategy: {}
+  image: {pullPolicy: ""}
   serviceAccount: {create: true, name: "", annotations: {}}
   securityContext: {}
   resources: {}
@@ -59,49 +64,92 @@ controller:
   podAnnotations: {}
   labels: {}
   extraContainers: []
-  livenessProbe: {enabled: true, port: 17472}
-  readinessProbe: {enabled: true}
+  # Both probes use livenessProbe.port.
+  livenessProbe:
+    {enabled: true, port: 17472, initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 1, successThreshold: 1, failureThreshold: 3}
+  readinessProbe:
+    {enabled: true, initialDelaySeconds: 0, periodSeconds: 2, timeoutSeconds: 1, successThreshold: 1, failureThreshold: 3}
+  # Older names of tls.minVersion and tls.cipherSuites.
+  tlsMinVersion: ""
+  tlsCipherSuites: ""
 
 speaker:
   enabled: true
+  logLevel: info
+  # Tolerate the taints of control plane nodes.
+  tolerateMaster: true
+  updateStrategy: {}
+  image: {pullPolicy: ""}
+  serviceAccount: {create: true, name: "", annotations: {}}
+  securityContext: {}
+  resources: {}
   nodeSelector: {}
   tolerations: []
   affinity: {}
-  resources: {}
   priorityClassName: ""
   runtimeClassName: ""
   podAnnotations: {}
-  serviceAccount: {create: true, name: "", annotations: {}}
+  labels: {}
+  extraContainers: []
+  livenessProbe:
+    {enabled: true, port: 17472, initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 1, successThreshold: 1, failureThreshold: 3}
+  readinessProbe:
+    {enabled: true, initialDelaySeconds: 0, periodSeconds: 2, timeoutSeconds: 1, successThreshold: 1, failureThreshold: 3}
+  memberlist:
+    # false also disables heartbeats, so failover depends on pod readiness.
+    enabled: true
+    # With 7947, heartbeats move to port 7949.
+    mlBindPort: 7946
+    mlBindAddrOverride: ""
+    mlSecretKeyPath: /etc/ml_secret_key
+  # The Secret with the gossip key. The default is FULLNAME-memberlist.
+  secretName: ""
+  wanConfig: false
+  # Do not announce on the interfaces of container runtimes.
+  excludeInterfaces: {enabled: true}
   ignoreExcludeLB: false
-  # Open connections live on when an address moves; the speakers get the capability NET_ADMIN.
+  # Open connections survive when a VIP moves. Adds the capability NET_ADMIN.
   keepConnections: false
-  # seconds; 0: the speakers' own default
+  # In seconds; 0 selects the speaker's default.
   gratuitousARPInterval: 0
-  # Further fields of the MetalLB resource's speakerConfig, such as l2UplinkCheck: 1s.
+  # Speaker settings, named as in speakerConfig (docs/configuration.md). Example: {l2UplinkCheck: 1s}
   settings: {}
-  livenessProbe: {port: 17472}
-  memberlist: {mlBindPort: 7946}
-  # frr: {enabled: false}
+  frr: {enabled: null}
 
 prometheus:
+  # 0 disables metrics.
   metricsPort: 9120
+  scrapeAnnotations: false
+  # With a monitor enabled, allow this ServiceAccount of Prometheus to discover targets in the release's namespace.
+  rbacPrometheus: true
+  serviceAccount: ""
+  namespace: ""
   podMonitor:
     enabled: false
-    additionalLabels: {}
-    annotations: {}
+    jobLabel: app.kubernetes.io/name
     interval: null
     relabelings: []
     metricRelabelings: []
+    additionalLabels: {}
+    annotations: {}
+    # Merged into {insecureSkipVerify: true}, as is the tlsConfig of the ServiceMonitors.
+    tlsConfig: {}
   serviceMonitor:
     enabled: false
+    jobLabel: app.kubernetes.io/name
+    interval: null
+    relabelings: []
+    metricRelabelings: []
+    controller: {additionalLabels: {}, annotations: {}, tlsConfig: {}}
+    speaker: {additionalLabels: {}, annotations: {}, tlsConfig: {}}
   prometheusRule:
     enabled: false
     additionalLabels: {}
     annotations: {}
     extraAlerts: []
-    staleConfig: {enabled: true}
-    configNotLoaded: {enabled: true}
-    addressPoolExhausted: {enabled: true, excludePools: ""}
+    staleConfig: {enabled: true, labels: {}}
+    configNotLoaded: {enabled: true, labels: {}}
+    addressPoolExhausted: {enabled: true, labels: {}, excludePools: ""}
     addressPoolUsage:
       enabled: true
       excludePools: ""
@@ -109,4 +157,7 @@ prometheus:
         - {percent: 75, labels: {severity: warning}}
         - {percent: 85, labels: {severity: warning}}
         - {percent: 95, labels: {severity: critical}}
-    bgpSessionDown: {enabled: true}
+    bgpSessionDown: {enabled: true, labels: {}}
+  # Older names of the same keys under tls.
+  controllerMetricsTLSSecret: ""
+  speakerMetricsTLSSecret: ""

@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "metallb/xalloc.h"
 #include "operator/cli/calls.h"
-#include "operator/install/render.h"
+#include "operator/install/install_plan.h"
 #include "operator/webhook/webhook_rules.h"
 
 #define WAIT_TIME (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
@@ -29,6 +30,48 @@ static bool stop_webhooks(struct calls *c, const char *ns)
 				 "{\"spec\":{\"replicas\":0}}");
 	json_object_put(found);
 	return ok;
+}
+
+/* Polls until the speakers have deleted all status objects of a kind, or until the deadline. */
+static bool wait_withdrawn(struct calls *c, const struct kube_resource *status, const char *ns,
+			   usec_t deadline)
+{
+	static const struct kube_list_options first = {.limit = 1};
+
+	while (calls_list(c, status, ns, &first)) {
+		if (!calls_item(c->body, 0))
+			return true;
+		if (clock_now() >= deadline) {
+			fprintf(stderr,
+				"kubectl-metallb: timed out waiting for the speakers to withdraw: "
+				"a %s remains\n",
+				status->kind);
+			return true;
+		}
+		usleep(LOOK_US);
+	}
+	return false;
+}
+
+/* Withdraws and deletes the speakers of the Helm chart, which the operator does not manage. */
+static bool remove_chart_speakers(struct calls *c, const char *ns)
+{
+	static const struct kube_list_options chart = {
+		.label_selector = "app=metallb,component=speaker,helm.sh/chart"};
+	static const char withdraw[] =
+		"{\"metadata\":{\"annotations\":{\"" INSTALL_WITHDRAW "\":\"remove\"}}}";
+	usec_t deadline = clock_now() + INSTALL_WITHDRAW_TIME;
+
+	if (!calls_list(c, &kube_daemonsets, ns, &chart))
+		return false;
+	if (!calls_item(c->body, 0))
+		return true;
+	_cleanup_free_ char *name = xstrdup(kube_meta_str(calls_item(c->body, 0), "name"));
+
+	return calls_patch(c, &kube_daemonsets, ns, name, withdraw) &&
+	       wait_withdrawn(c, &kube_servicel2statuses, ns, deadline) &&
+	       wait_withdrawn(c, &kube_servicebgpstatuses, ns, deadline) &&
+	       calls_delete(c, &kube_daemonsets, ns, name);
 }
 
 /* Ours, that is: a DaemonSet that the operator has applied, a registration that has an owner.
@@ -66,7 +109,8 @@ static bool remove_all(struct calls *c, const char *ns)
 	usec_t end = clock_now() + WAIT_TIME;
 	bool speakers, webhooks;
 
-	if (!calls_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
+	if (!calls_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns) ||
+	    !remove_chart_speakers(c, ns))
 		return false;
 	while (look(c, ns, &speakers, &webhooks)) {
 		if (!speakers && !webhooks)

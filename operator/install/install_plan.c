@@ -14,7 +14,6 @@
 void install_plan_fini(struct install_plan *p)
 {
 	free(p->invalid);
-	free(p->blocked);
 	free(p->image);
 	free(p->pull_secrets);
 	free(p->uid);
@@ -422,9 +421,8 @@ static bool settle_all(struct install_plan *p, struct keep_step *step)
 	for (size_t i = 0; i + 1 < r.n && !busy; i++)
 		busy = settle(p, step, &r.items[i]);
 	busy = busy || install_settle_frr(p, step, r.items[r.n - 1].json) ||
-	       settle_daemonset(p, step, &r.items[r.n - 1]) || install_settle_owner(p, step) ||
-	       drop_policy(p, step) || install_settle_deployments(p, step) ||
-	       install_drop_leftovers(p, step);
+	       settle_daemonset(p, step, &r.items[r.n - 1]) || drop_policy(p, step) ||
+	       install_settle_deployments(p, step) || install_drop_leftovers(p, step);
 	rendered_fini(&r);
 	return busy;
 }
@@ -461,7 +459,7 @@ static bool end_removal(struct install_plan *p, struct keep_step *step)
 	       install_annotate(p, step, &kube_daemonsets, RENDER_SPEAKER, INSTALL_WITHDRAW, NULL);
 }
 
-/* There has been a resource: see install_cleanup.c. A chart's mark says more. */
+/* There has been a resource: see install_cleanup.c. */
 static bool mark(struct install_plan *p, struct keep_step *step)
 {
 	const char *name = p->options->deployment;
@@ -472,11 +470,7 @@ static bool mark(struct install_plan *p, struct keep_step *step)
 
 bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step)
 {
-	free(p->blocked);
-	p->blocked = NULL;
 	judge(p);
-	if (install_settle_chart(p, step))
-		return true;
 	if (!p->metallb)
 		return install_absent(p, now, step);
 	p->withdraw_at = 0;

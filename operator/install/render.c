@@ -347,7 +347,7 @@ void render_seal(struct json_object *o, char out[24])
 	render_set(render_at(o, "metadata.annotations"), RENDER_SUM, out);
 }
 
-void render_set_owner(struct json_object *o, const char *version, const char *kind,
+static void set_owner(struct json_object *o, const char *version, const char *kind,
 		      const char *name, const char *uid)
 {
 	struct json_object *refs = json_object_new_array(), *ref = json_object_new_object();
@@ -370,7 +370,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 
 	render_set(render_at(json, "metadata"), "namespace", ns);
 	if (owner && *owner->uid)
-		render_set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
+		set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
 	item->resource = resource;
 	item->json = json;
 	render_seal(json, item->sum);

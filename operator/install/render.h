@@ -90,14 +90,6 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 bool render_give_back(const struct metallb *m, const struct render_deployment *d,
 		      struct json_object *live, struct buf *out);
 
-/* The ConfigMap in which a Helm chart hands over the spec of the MetalLB resource, as JSON. */
-#define RENDER_CHART     "metallb-settings"
-#define RENDER_CHART_KEY "metallb.json"
-/* The resource from it, and its sum; NULL when the text is not a JSON object. */
-struct json_object *render_chart(struct json_object *map, char sum[24], struct err *err);
-/* A merge patch that makes it the owner of a live object; false: it is already. */
-bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
-
 /* The resource that is made when there is none. */
 void render_default(const char *ns, struct buf *out);
 

@@ -15,9 +15,6 @@ struct json_object *render_named(struct json_object *list, const char *name);
 void render_pods(struct json_object *template, const char *container,
 		 const struct metallb_pods *pods, const struct labels *node_selector,
 		 const char *tolerations);
-/* Replaces all owners by this one. */
-void render_set_owner(struct json_object *o, const char *version, const char *kind,
-		      const char *name, const char *uid);
 /* Put the sum of an object into it. */
 void render_seal(struct json_object *o, char out[24]);
 

@@ -104,7 +104,6 @@ static void watch_all(struct speakers *s)
 	watch(s, &kube_daemonsets, RENDER_SPEAKER);
 	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
 	watch(s, &kube_configmaps, HISTORY_NAME);
-	watch(s, &kube_configmaps, RENDER_CHART);
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
 		watch(s, &kube_deployments, o->webhook_deployment);
@@ -164,15 +163,6 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/* Rights from before there was a chart do not include its ConfigMap: then there is none. */
-static bool is_chart_denied(const struct speakers *s, size_t i)
-{
-	const char *error = kube_informer_error(s->informers[i]);
-
-	return strcmp(s->plan.objects[i].name, RENDER_CHART) == 0 && error &&
-	       strstr(error, "403 Forbidden");
-}
-
 /* Monitors may be of kinds that are not there: they wait for theirs alone. */
 static bool is_synced(struct speakers *s)
 {
@@ -182,7 +172,7 @@ static bool is_synced(struct speakers *s)
 		const struct kube_resource *r = s->plan.objects[i].resource;
 
 		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !is_chart_denied(s, i) && !is_known(s, s->informers[i]))
+		    !is_known(s, s->informers[i]))
 			return false;
 	}
 	if (!is_known(s, s->pods) || !has_passwords(s))
@@ -368,8 +358,6 @@ static void next_step(struct speakers *s, usec_t now, struct keep_step *step)
 		s->failure = NULL;
 	}
 	undone_tell(s);
-	if (s->plan.blocked)
-		fail(s, s->plan.blocked);
 	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled && stall_time(s) < step->again)
 		step->again = stall_time(s);
 	while ((set = kube_store_next(store, &pos, NULL)))

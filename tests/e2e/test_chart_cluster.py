@@ -1,5 +1,5 @@
-"""The Helm chart on a cluster, by the commands of docs/helm.md: installed, removed, installed again; and to and
-from a MetalLB that its own chart has installed, with 50 Services under load.
+"""Installation on the lightweight cluster: the commands of docs/helm.md, migration from MetalLB's chart under load, and
+repeated `kubectl apply`. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """
 
 import json
@@ -8,16 +8,19 @@ import re
 import subprocess
 import time
 
+import pytest
+
 from tests.cluster import traffic
 from tests.cluster.images import build_directory
 from tests.e2e.bare import ROOT, addresses, bare, custom, held_addresses, service, workload  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.helm import metallb
+from tests.helm import chart, metallb
+
+pytestmark = [pytest.mark.full, chart.requires_helm()]
 
 SERVICES = 50
 ARP_GAP_S = 3  # clients keep what they know for longer
 OTHER_VALUES = {
-    "fullnameOverride": "lb",
     "controller": {"replicas": 1, "logLevel": "debug"},
     "networkpolicies": {"enabled": False},
     "prometheus": {"metricsPort": 7472},
@@ -30,12 +33,15 @@ OTHER_VALUES = {
 }
 
 
-def clear(cluster):
-    """Back to a cluster without anything of ours or of MetalLB's."""
-    cluster.kubectl("delete", "service,deployment", "--all", "-n", "default")
-    crds = [crd["metadata"]["name"] for crd in cluster.api.list("CustomResourceDefinition")]
-    cluster.kubectl("delete", "crd", "--ignore-not-found", *crds, "none")
-    cluster.kubectl("delete", "namespace", SYSTEM, "--ignore-not-found")
+@pytest.fixture
+def cluster(bare):  # noqa: F811
+    """The module's cluster, without the objects of earlier tests."""
+    bare.kubectl("delete", "namespace", SYSTEM, "net", "--ignore-not-found")
+    bare.kubectl("delete", "service,deployment", "--all", "-n", "default")
+    bare.kubectl("delete", "crd,validatingwebhookconfiguration", "--all")
+    for label in ("app=metallb", "app.kubernetes.io/name=metallb"):
+        bare.kubectl("delete", "clusterrole,clusterrolebinding", "-l", label)
+    return bare
 
 
 def documented(section):
@@ -47,8 +53,8 @@ def documented(section):
 
 
 def typed(cluster, line):
-    """Runs a line in a shell, in the checkout, as the administrator, with tests/helm/bin/helm for Helm."""
-    path = f"{ROOT / 'tests/helm/bin'}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
+    """Runs a line in a shell, in the checkout, as the administrator."""
+    path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
     done = subprocess.run(
         line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
         env={**cluster.kubectl_env(), "PATH": path})
@@ -67,26 +73,16 @@ def all_ours(cluster):
     return len(found) == len(cluster.nodes) and all("metallb-c" in image for image in found.values())
 
 
-def change_values(cluster, install):
-    """Upgrades: what values say of the speakers comes and goes, and what a person has set stays."""
-    upgrade = install.replace("helm install", "helm upgrade")
-    cluster.api.patch("MetalLB", "metallb", {"spec": {"logLevel": "debug"}}, SYSTEM)
-    for more, want in ((" --set speaker.podAnnotations.team=net --set controller.replicas=1", "net"), ("", None)):
-        typed(cluster, upgrade + more)
-
-        def noted():
-            template = cluster.get("DaemonSet", "speaker", SYSTEM)["spec"]["template"]
-            return template["metadata"]["annotations"].get("team") == want  # noqa: B023
-
-        cluster.wait_for(noted, 30, f"the annotation {want}")
-    assert cluster.get("MetalLB", "metallb", SYSTEM)["spec"] == {"bgpBackend": "frr", "logLevel": "debug"}
-    cluster.wait_for(lambda: all_ours(cluster), 60, "the speakers after the upgrades")
-
-
-def registered(cluster):
-    """Whether the API server refuses writes when no webhook answers."""
+def policies(cluster):
+    """The failure policies of the registered webhooks."""
     found = cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration") or {}
-    return any(hook["failurePolicy"] == "Fail" for hook in found.get("webhooks") or [])
+    return {hook["failurePolicy"] for hook in found.get("webhooks") or []}
+
+
+def conversion_namespace(cluster):
+    """The namespace of the conversion webhook, or None. Registering it is the operator's last step."""
+    webhook = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"].get("webhook")
+    return webhook and webhook["clientConfig"]["service"]["namespace"]
 
 
 def serve(cluster):
@@ -100,43 +96,61 @@ def serve(cluster):
     return found
 
 
-def test_install_remove_install_again(bare, tmp_path):  # noqa: F811
-    clear(bare)
-    workload(bare, "web")
-    prepare, install, look = documented("Install")
-    (remove,) = documented("Remove")
-    typed(bare, prepare)
-    typed(bare, install)
-    bare.wait_for(lambda: "True" in typed(bare, look) and all_ours(bare), 60, "our speakers", 0.5)
-    found = serve(bare)
-    bare.wait_for(lambda: registered(bare), 30, "the webhooks registered")
-    change_values(bare, install)
-    told = typed(bare, "kubectl metallb doctor || true")
-    assert "the service accounts have theirs" in told, told
+def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
+    workload(cluster, "web")
+    *prepare, install, wait = documented("Install")
+    files = " ".join(f"-f {chart.VALUES / name}.yaml" for name in ("gossip-7947", "ignore-webhook", "metrics-off"))
+    for line in (*prepare, f"{install} {files}"):
+        typed(cluster, line)
+    assert all_ours(cluster)
+    typed(cluster, wait)
+    typed(cluster, f"kubectl -n {SYSTEM} wait pod --for=condition=Ready -l app.kubernetes.io/component=speaker")
+    found = serve(cluster)
+    cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
+    assert policies(cluster) == {"Ignore"}
+    typed(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
+    cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
+    typed(cluster, "kubectl metallb doctor")
+    custom(cluster, "MetalLB", "metallb", {})
+    typed(cluster, f"kubectl -n {SYSTEM} wait metallb/metallb --for=condition=SpeakersNotManaged")
 
-    typed(bare, remove)
-    bare.wait_for(lambda: not bare.pods(SYSTEM), 30, "all pods gone")
-    assert not bare.api.list("DaemonSet", SYSTEM)
-    # nothing blocks the API: pools are still there, and can be written
-    assert not bare.api.list("ValidatingWebhookConfiguration")
-    assert bare.get("CustomResourceDefinition", "bgppeers.metallb.io")["spec"]["conversion"]["strategy"] == "None"
-    bare.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "a=b", "--overwrite")
-    assert addresses(bare, "web") == found
+    typed(cluster, documented("Uninstall")[0])
+    assert not cluster.api.list("ServiceL2Status", SYSTEM) and not cluster.api.list("DaemonSet", SYSTEM)
+    cluster.wait_for(lambda: not cluster.pods(SYSTEM), 60, "all pods to be deleted")
+    assert not policies(cluster) and not conversion_namespace(cluster)
+    assert addresses(cluster, "web") == found
 
-    # with other values, the way of Helm 3
+    # The CRDs still belong to the first release, so the operator has to upgrade them.
+    crd, version = "ipaddresspools.metallb.io", "metallb.io/schema-version"
+    cluster.kubectl("annotate", "crd", crd, f"{version}-")
     (tmp_path / "values.yaml").write_text(json.dumps(OTHER_VALUES))
-    typed(bare, f"{install} --server-side=false -f {tmp_path / 'values.yaml'}")
-    bare.wait_for(lambda: "True" in typed(bare, look) and all_ours(bare), 60, "our speakers again", 0.5)
-    assert serve(bare) == found
-    assert bare.get("MetalLB", "metallb", SYSTEM)["spec"] == {"bgpBackend": "native"}
-    pod = bare.get("DaemonSet", "speaker", SYSTEM)["spec"]["template"]["spec"]
-    assert pod["serviceAccountName"] == "announcer" and bare.get("Secret", "gossip", SYSTEM)
-    bare.wait_for(lambda: registered(bare), 30, "the webhooks registered")
-    # without hooks nothing is withdrawn, but the speakers go all the same, and pools can be written
-    typed(bare, f"{remove} --no-hooks")
-    bare.wait_for(lambda: not bare.api.list("DaemonSet", SYSTEM) and not bare.pods(SYSTEM), 30, "all pods gone")
-    assert not registered(bare)
-    bare.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "a=c", "--overwrite")
+    typed(cluster, f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}")
+    cluster.wait_for(lambda: conversion_namespace(cluster) == "net", 60, "the webhooks to be registered")
+    cluster.wait_for(lambda: version in cluster.get("CustomResourceDefinition", crd)["metadata"]["annotations"], 60, "the CRD upgrade")
+    typed(cluster, "helm uninstall lb -n net --no-hooks")
+    cluster.wait_for(lambda: not cluster.pods("net"), 60, "all pods to be deleted")
+    assert not cluster.api.list("ValidatingWebhookConfiguration")
+    cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "writable=true")
+
+
+def assert_reapplying_changes_nothing(cluster, arguments):
+    def generations():
+        return typed(cluster, f"kubectl -n {SYSTEM} get daemonset,deployment,crd -o jsonpath={{.items[*].metadata.generation}}")
+
+    before = generations()
+    for verb in ("diff", "apply"):
+        typed(cluster, f"kubectl {verb} {arguments}")
+    assert generations() == before
+
+
+@pytest.mark.parametrize("server_side", ["false", "true"])
+def test_apply_rendered_chart_twice(cluster, tmp_path, server_side):
+    (tmp_path / "all.yaml").write_text(chart.run())
+    arguments = f"--server-side={server_side} -f {tmp_path / 'all.yaml'}"
+    typed(cluster, f"kubectl create namespace {SYSTEM} && kubectl apply {arguments}")
+    typed(cluster, f"kubectl -n {SYSTEM} rollout status daemonset/metallb-speaker")
+    cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
+    assert_reapplying_changes_nothing(cluster, arguments)
 
 
 def versions(cluster):
@@ -146,12 +160,12 @@ def versions(cluster):
     return secret["metadata"]["uid"], secret["data"], pool["metadata"]["uid"], pool["spec"]
 
 
-def install_metallb(cluster, directory, held):
+def install_metallb(cluster, directory, held, helm):
     """MetalLB by its chart, with a pool, Services that hold addresses, and the gossip Secret that its controller makes."""
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     peers = [str(plan.ip4) for plan in cluster.node_plans]
-    chart = metallb.write(directory / "metallb", SYSTEM, peers, held)
-    typed(cluster, f"helm install metallb {chart} --namespace {SYSTEM}")
+    source = metallb.write(directory / "metallb", SYSTEM, peers, held)
+    typed(cluster, f"{helm} install metallb {source} --namespace {SYSTEM}")
     owner = cluster.get("Deployment", "metallb-controller", SYSTEM)["metadata"]["uid"]
     ref = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "metallb-controller", "uid": owner}
     meta = {"name": "metallb-memberlist", "namespace": SYSTEM, "ownerReferences": [ref]}
@@ -172,13 +186,10 @@ def all_metallbs(cluster):
 
 def refuse(cluster, before):
     """What would lose speakers, resources or addresses is not begun; the message names the way."""
-    upgrade = documented("From MetalLB's chart")[-1]
-    beside = documented("Beside MetalLB")[0]
+    (upgrade,) = documented("Migrate from MetalLB's chart")
     for line, words in (
-        (upgrade, "delete daemonset metallb-speaker --cascade=orphan"),
         (f"{upgrade} --set crds.enabled=false", "crds.enabled is false, and Helm would delete the CRD"),
-        (beside.replace(SYSTEM, "default"), f"MetalLB's controller runs in namespace {SYSTEM}"),
-        (beside.replace("--set crds.enabled=false", ""), "invalid ownership metadata"),
+        ("helm install second config/helm", f"Deployment {SYSTEM}/metallb-controller runs MetalLB's controller"),
     ):
         told = typed(cluster, f"{line} 2>&1 || true")
         assert words in told, (line, told)
@@ -196,31 +207,24 @@ def keep_frr_configurations(cluster, upgrade):
     cluster.kubectl("delete", "crd", "frrconfigurations.frrk8s.metallb.io")
 
 
-def test_from_metallbs_chart_and_back(bare, tmp_path):  # noqa: F811
-    clear(bare)
-    held = held_addresses(bare, SERVICES)
-    install_metallb(bare, tmp_path, held)
-    before, client = versions(bare), bare.client()
-    bare.wait_for(lambda: all(client.curl(address, timeout=1) for address in held), 60, "answers through all addresses")
+@chart.both_helms
+def test_from_metallbs_chart_and_back(cluster, tmp_path, helm):
+    held = held_addresses(cluster, SERVICES)
+    install_metallb(cluster, tmp_path, held, helm)
+    before, client = versions(cluster), cluster.client()
+    cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in held), 60, "answers through all addresses")
     targets = [(address, 80) for address in held]
     with traffic.ArpProbe(client, held[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, again=True) as load:
-        refuse(bare, before)
-
-        # beside it ours changes nothing, and can go again
-        typed(bare, documented("Beside MetalLB")[0] + " --wait")
-        time.sleep(2)
-        assert versions(bare) == before and all_metallbs(bare)
-        typed(bare, f"helm uninstall beside --namespace {SYSTEM}")
-
-        for section, arrived in (("From MetalLB's chart", all_ours), ("Back to MetalLB's chart", all_metallbs)):
-            *prepare, change = documented(section)
-            for line in prepare:
-                typed(bare, line)
-            (keep_frr_configurations if "upgrade" in change else typed)(bare, change)
-            bare.wait_for(lambda: arrived(bare), 90, section)  # noqa: B023
+        refuse(cluster, before)
+        for section, arrived in (("Migrate from MetalLB's chart", all_ours), ("Roll back to MetalLB's chart", all_metallbs)):
+            for line in documented(section):
+                if helm == "helm3":
+                    line = re.sub("^helm", helm, line).replace(" --force-conflicts", "")
+                (keep_frr_configurations if " upgrade " in line else typed)(cluster, line)
+            cluster.wait_for(lambda: arrived(cluster), 90, section)  # noqa: B023
             time.sleep(2)
-            assert versions(bare) == before
-            assert [addresses(bare, f"old-{i}") for i in range(SERVICES)] == [[address] for address in held]
+            assert versions(cluster) == before
+            assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in held]
             assert not load.failed(), (section, load.failed()[:5])
     gaps = [probe.longest_gap(address) for address in held[:4]]
     print(f"{len(load.requests)} requests, none failed, {load.resets} sent again; longest time without an answer by ARP: {max(gaps):.2f} s")

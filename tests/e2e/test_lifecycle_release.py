@@ -70,6 +70,7 @@ def test_checksums_and_references(release, reference):
     assert len(krew["spec"]["platforms"]) == len(ARCHS)
 
 
+@chart.requires_helm()
 def test_the_chart_has_the_image(release, reference, tmp_path):
     with tarfile.open(release / f"metallb-c-{VERSION}.tgz") as archive:
         archive.extractall(tmp_path)

@@ -4,13 +4,25 @@ import re
 
 import yaml
 
-from tests.helm.chart import CHART, ROOT, kustomized, objects
+from tests.helm.chart import CHART, ROOT, by_name, kustomized, objects
 
 
 def test_files_are_those_of_config():
     for part in ("default", "monitoring"):
         have = objects((CHART / "files" / f"{part}.yaml").read_text())
-        assert have == kustomized(part), f"config/{part} has changed: run hack/chart"
+        assert by_name(have) == by_name(kustomized(part)), f"config/{part} has changed: run hack/chart"
+
+
+def test_copies_are_current():
+    sources = {name: ROOT / f"operator/install/manifests/{name}.yaml" for name in ("speaker", "exclude_l2", "network_policy")}
+    for name, source in {**sources, "defaults": CHART / "values.yaml"}.items():
+        assert objects((CHART / f"files/{name}.yaml").read_text()) == objects(source.read_text()), "run hack/chart"
+
+
+def test_flags_are_the_speakers():
+    header = (ROOT / "include/metallb/speaker_settings.h").read_text().partition("#define SPEAKER_SETTINGS_OF_CONFIG")[2]
+    flags = dict(re.findall(r'X\(\w+, "(\w+)", "([\w-]+)"', header))
+    assert yaml.safe_load((CHART / "files/flags.yaml").read_text()) == flags, "run hack/chart"
 
 
 def test_version_is_the_projects():

@@ -645,52 +645,6 @@ static void test_gossip_keys(void **state)
 	}
 }
 
-/* What a Helm chart hands over becomes the resource, owned by the chart's ConfigMap. */
-static void test_chart(void **state)
-{
-	static const struct {
-		const char *data, *want; /* the spec; "": refused */
-	} cases[] = {
-		{"{'metallb.json':'{\"bgpBackend\":\"frr\"}'}", "{'bgpBackend':'frr'}"},
-		{"{'metallb.json':'{}'}", "{}"},
-		{"{'metallb.json':'[]'}", ""},
-		{"{'metallb.json':'{'}", ""},
-		{"{}", ""},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_free_ char *text = xasprintf(
-			"{'metadata':{'name':'metallb-settings','namespace':'ns','uid':'u7'},"
-			"'data':%s}",
-			cases[i].data);
-		json_object *map = json_tokener_parse(text);
-		struct buf patch = {0};
-		struct err err = {0};
-		char sum[24];
-		json_object *got = render_chart(map, sum, &err);
-
-		assert_int_equal(got != NULL, *cases[i].want != '\0');
-		if (got) {
-			json_object *want = json_tokener_parse(cases[i].want);
-
-			assert_true(json_object_equal(kube_json_get(got, "spec"), want));
-			assert_string_equal(look(got, "metadata.namespace"), "ns");
-			assert_string_equal(look(got, "metadata.ownerReferences[0].uid"), "u7");
-			assert_string_equal(render_annotation(got, RENDER_SUM), sum);
-			assert_false(render_chart_owner(map, got, &patch));
-			json_object_put(want);
-		} else {
-			assert_non_null(strstr(err.msg, "ConfigMap metallb-settings"));
-			assert_true(render_chart_owner(map, map, &patch));
-			assert_non_null(strstr(buf_str(&patch), "\"uid\":\"u7\""));
-		}
-		buf_fini(&patch);
-		json_object_put(got);
-		json_object_put(map);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -705,7 +659,6 @@ int main(void)
 		cmocka_unit_test(test_overrides_are_given_back),
 		cmocka_unit_test(test_webhooks_follow_the_operator),
 		cmocka_unit_test(test_gossip_keys),
-		cmocka_unit_test(test_chart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3141,7 +3141,6 @@ rules:
   resourceNames:
   - metallb-address-memory
   - metallb-excludel2
-  - metallb-settings
   - metallb-speaker-history
   resources:
   - configmaps
@@ -3226,15 +3225,6 @@ rules:
   - create
   - list
   - watch
-- apiGroups:
-  - metallb.io
-  resourceNames:
-  - metallb
-  resources:
-  - metallbs
-  verbs:
-  - delete
-  - patch
 - apiGroups:
   - metallb.io
   resources:

@@ -7,13 +7,13 @@
 {{- range $alert := .alerts }}
 {{- $own := index $said $alert.alert | default dict }}
 {{- if eq $alert.alert "MetalLBAddressPoolUsage75Percent" }}
-{{- range ternary $r.addressPoolUsage.thresholds list $r.addressPoolUsage.enabled }}
+{{- range ternary list $r.addressPoolUsage.thresholds (not $r.addressPoolUsage.enabled) }}
 {{- $next := toYaml $alert | replace "75" (toString .percent) | fromYaml }}
 {{- $_ := set $next "labels" (.labels | default $next.labels) }}
 {{- $out = append $out (include "metallb.withoutPools" (dict "alert" $next "pools" $r.addressPoolUsage.excludePools) | fromYaml) }}
 {{- end }}
 {{- else if and (not (hasPrefix "MetalLBAddressPoolUsage" $alert.alert)) (ne (toString $own.enabled) "false") }}
-{{- with $own.labels }}{{ $_ := set $alert "labels" . }}{{ end }}
+{{- with $own.labels }}{{ include "metallb.overrideStrings" (dict "in" $alert.labels "by" .) }}{{ end }}
 {{- $out = append $out (include "metallb.withoutPools" (dict "alert" $alert "pools" $own.excludePools) | fromYaml) }}
 {{- end }}
 {{- end }}

@@ -15,8 +15,8 @@
 {{- end }}
 
 {{- define "metallb.selector" -}}
-app.kubernetes.io/name: {{ include "metallb.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ include "metallb.name" . | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "metallb.labels" -}}
@@ -27,9 +27,14 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ include "metallb.selector" . }}
 {{- end }}
 
+{{- /* The release's digest applies only to the release's own repository and tag. */ -}}
 {{- define "metallb.image" -}}
-{{- with .Values.image -}}
-{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- $image := .Values.image }}
+{{- $name := printf "%s:%v" $image.repository ($image.tag | default .Chart.AppVersion) }}
+{{- $released := index .Chart.Annotations "metallb.io/image" }}
+{{- if $image.digest }}{{ $image.repository }}@{{ $image.digest }}
+{{- else if hasPrefix (print $name "@") $released }}{{ $image.repository }}{{ trimPrefix $name $released }}
+{{- else }}{{ $name }}
 {{- end }}
 {{- end }}
 
@@ -43,16 +48,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- .Values.speaker.secretName | default (printf "%s-memberlist" (include "metallb.fullname" .)) }}
 {{- end }}
 
-{{- /* The name here of an object in files/default.yaml. The binding for frr-k8s is the operator's by name. */ -}}
+{{- /* The name here of an object in files/default.yaml. */ -}}
 {{- define "metallb.rename" -}}
 {{- $full := include "metallb.fullname" .root }}
-{{- if eq .name "metallb-system:speaker-frr-k8s" }}
-{{- .name }}
-{{- else if eq .kind "ServiceAccount" }}
+{{- if eq .kind "ServiceAccount" }}
 {{- if eq .name "webhook-server" }}{{ $full }}-webhook-server
 {{- else }}{{ include "metallb.account" (dict "root" .root "program" (.name | trimPrefix "node-")) }}{{ end }}
+{{- else if eq .name "node-speaker" }}
+{{- $full }}-pod-lister
 {{- else if hasPrefix "metallb-system:" .name }}
-{{- .name | replace "metallb-system:" (printf "%s:" $full) }}
+{{- .name | replace ":node-" ":" | replace "metallb-system:" (printf "%s:" $full) }}
 {{- else }}
 {{- printf "%s-%s" $full (.name | trimPrefix "metallb-") }}
 {{- end }}
@@ -80,5 +85,43 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- else if contains "true" $said }}frr
 {{- else if contains "false" $said }}native
 {{- else }}frr
+{{- end }}
+{{- end }}
+
+{{- /*
+Restores the defaults that are missing from .Values: a key was set to null, or --reuse-values brought the values of
+another chart. A missing boolean is false, as in MetalLB's chart. Every template calls this first. Prints nothing.
+*/ -}}
+{{- define "metallb.defaults" -}}
+{{- include "metallb.fill" (dict "values" .Values "defaults" (.Files.Get "files/defaults.yaml" | fromYaml)) }}
+{{- end }}
+
+{{- define "metallb.fill" -}}
+{{- range $key, $default := .defaults }}
+{{- $value := index $.values $key }}
+{{- if and (kindIs "map" $default) (kindIs "map" $value) }}
+{{- include "metallb.fill" (dict "values" $value "defaults" $default) }}
+{{- else if or (kindIs "invalid" $value) (eq (toString $value) "") (and (kindIs "map" $default) (not $value)) }}
+{{- $_ := set $.values $key (ternary false $default (kindIs "bool" $default)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Copies the entries of .by into .in; unlike merge, also false and 0. Prints nothing. */ -}}
+{{- define "metallb.override" -}}
+{{- range $key, $value := .by }}{{ $_ := set $.in $key $value }}{{ end }}
+{{- end }}
+
+{{- /* Like metallb.override, for labels and annotations, whose values must be strings. */ -}}
+{{- define "metallb.overrideStrings" -}}
+{{- range $key, $value := .by }}{{ $_ := set $.in $key (toString $value) }}{{ end }}
+{{- end }}
+
+{{- /* The names of the FRRConfigurations in the cluster, as a YAML list. */ -}}
+{{- define "metallb.frrConfigurations" -}}
+{{- if lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "frrconfigurations.frrk8s.metallb.io" }}
+{{- range dig "items" list (lookup "frrk8s.metallb.io/v1beta1" "FRRConfiguration" "" "") }}
+- {{ quote .metadata.name }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,29 +1,84 @@
-{{- /* config/monitoring, with what the values say of the monitors and the alerts. */ -}}
+{{- /* The alerts and the metrics reader of config/monitoring, and monitors with the names of MetalLB's chart. */ -}}
+{{- include "metallb.defaults" . }}
 {{- $p := .Values.prometheus }}
+{{- $full := include "metallb.fullname" . }}
+{{- $monitored := or $p.podMonitor.enabled $p.serviceMonitor.enabled }}
 {{- range splitList "\n---\n" (.Files.Get "files/monitoring.yaml") }}
 {{- $o := fromYaml . }}
 {{- include "metallb.adopt" (dict "root" $ "o" $o) }}
-{{- if eq $o.kind "PodMonitor" }}
-{{- with $p.podMonitor }}
-{{- $_ := set $o.metadata "labels" (merge (dict) (.additionalLabels | default dict) $o.metadata.labels) }}
-{{- with .annotations }}{{ $_ := set $o.metadata "annotations" . }}{{ end }}
-{{- $endpoint := first $o.spec.podMetricsEndpoints }}
-{{- with .interval }}{{ $_ := set $endpoint "interval" (kindIs "string" . | ternary . (printf "%vs" .)) }}{{ end }}
-{{- with .relabelings }}{{ $_ := set $endpoint "relabelings" . }}{{ end }}
-{{- with .metricRelabelings }}{{ $_ := set $endpoint "metricRelabelings" . }}{{ end }}
-{{- with .tlsConfig }}{{ $_ := set $endpoint "tlsConfig" . }}{{ end }}
-{{- end }}
-{{- else if eq $o.kind "PrometheusRule" }}
-{{- with $p.prometheusRule }}
-{{- $_ := set $o.metadata "labels" (merge (dict) (.additionalLabels | default dict) $o.metadata.labels) }}
-{{- with .annotations }}{{ $_ := set $o.metadata "annotations" . }}{{ end }}
+{{- if and (eq $o.kind "PrometheusRule") $p.prometheusRule.enabled }}
+{{- $_ := set $o "metadata" (include "metallb.monitorMetadata" (dict "root" $ "name" $full "own" $p.prometheusRule) | fromYaml) }}
 {{- $group := first $o.spec.groups }}
-{{- $_ := set $group "rules" (include "metallb.alerts" (dict "rule" . "alerts" $group.rules) | fromYamlArray) }}
-{{- end }}
-{{- end }}
-{{- $for := dict "PodMonitor" $p.podMonitor.enabled "PrometheusRule" $p.prometheusRule.enabled "ConfigMap" false }}
-{{- if index $for $o.kind | default (and (not (hasKey $for $o.kind)) $p.podMonitor.enabled) }}
+{{- $_ := set $group "rules" (include "metallb.alerts" (dict "rule" $p.prometheusRule "alerts" $group.rules) | fromYamlArray) }}
+---
+{{ toYaml $o }}
+{{- else if and $monitored (or (has $o.kind (list "ServiceAccount" "Secret")) (and $.Values.rbac.create (contains "Role" $o.kind))) }}
+{{- range $o.subjects }}{{ $_ := set . "namespace" $.Release.Namespace }}{{ end }}
 ---
 {{ toYaml $o }}
 {{- end }}
+{{- end }}
+
+{{- range $component, $section := dict "controller" "controller" "webhook-server" "controller" "speaker" "speaker" }}
+{{- if (index $.Values $section).enabled }}
+{{- $name := printf "%s-%s" $full $component }}
+{{- $selector := set (include "metallb.selector" $ | fromYaml) "app.kubernetes.io/component" $component }}
+{{- if $p.podMonitor.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata: {{- include "metallb.monitorMetadata" (dict "root" $ "name" $name "labels" $selector "own" $p.podMonitor) | nindent 2 }}
+spec:
+  jobLabel: {{ quote $p.podMonitor.jobLabel }}
+  selector:
+    matchLabels: {{- toYaml $selector | nindent 6 }}
+  podMetricsEndpoints: {{- include "metallb.endpoints" (dict "monitor" $p.podMonitor "own" $p.podMonitor) | nindent 4 }}
+{{- end }}
+{{- if $p.serviceMonitor.enabled }}
+{{- $own := index $p.serviceMonitor $section }}
+{{- $service := print $name "-monitor-service" | trunc 63 | trimSuffix "-" }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata: {{- include "metallb.monitorMetadata" (dict "root" $ "name" (print $name "-monitor") "labels" $selector "own" $own) | nindent 2 }}
+spec:
+  jobLabel: {{ quote $p.serviceMonitor.jobLabel }}
+  selector:
+    matchLabels:
+      name: {{ $service }}
+  endpoints: {{- include "metallb.endpoints" (dict "monitor" $p.serviceMonitor "own" $own) | nindent 4 }}
+---
+apiVersion: v1
+kind: Service
+{{- $labels := merge (dict "name" $service) $selector }}
+metadata: {{- include "metallb.monitorMetadata" (dict "root" $ "name" $service "labels" $labels "own" (pick $own "annotations")) | nindent 2 }}
+spec:
+  clusterIP: None
+  selector: {{- toYaml $selector | nindent 4 }}
+  {{- with int $p.metricsPort }}
+  ports:
+    - {name: metricshttps, port: {{ . }}, protocol: TCP, targetPort: metricshttps}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- if and $monitored $p.rbacPrometheus $p.serviceAccount }}
+{{- $metadata := include "metallb.monitorMetadata" (dict "root" . "name" (print $full "-prometheus") "own" dict) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- nindent 2 $metadata }}
+rules:
+  - {apiGroups: [""], resources: [endpoints, pods, services], verbs: [get, list, watch]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- nindent 2 $metadata }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $full }}-prometheus}
+subjects:
+  - kind: ServiceAccount
+    name: {{ quote $p.serviceAccount }}
+    namespace: {{ required "prometheus.namespace is required with prometheus.serviceAccount" $p.namespace | quote }}
 {{- end }}

@@ -1,14 +1,29 @@
 {{- /* config/rbac with the names of this release. */ -}}
+{{- include "metallb.defaults" . }}
 {{- $full := include "metallb.fullname" . }}
 {{- $secret := include "metallb.gossipSecret" . }}
 {{- $names := dict
   "deployments" (dict "controller" (printf "%s-controller" $full) "webhook-server" (printf "%s-webhook-server" $full))
-  "secrets" (dict "memberlist" $secret "memberlist-keys" (printf "%s-keys" $secret))
-  "serviceaccounts" (dict "node-speaker" (include "metallb.account" (dict "root" . "program" "speaker"))) }}
+  "daemonsets" (dict "speaker" (printf "%s-speaker" $full))
+  "secrets" (dict "memberlist" $secret "memberlist-keys" (printf "%s-keys" $secret)) }}
+{{- /* The operator needs these only when it manages the speakers itself. */}}
+{{- $unneeded := list "clusterrolebindings" "clusterroles" "networkpolicies" "podmonitors" "serviceaccounts" "services" }}
 {{- range splitList "\n---\n" (.Files.Get "files/default.yaml") }}
+{{- $isAccount := contains "\nkind: ServiceAccount\n" . }}
+{{- if or $isAccount (hasPrefix "apiVersion: rbac.authorization.k8s.io/" .) }}
 {{- $o := fromYaml . }}
-{{- $isAccount := eq $o.kind "ServiceAccount" }}
-{{- if or $isAccount (hasPrefix "rbac.authorization.k8s.io/" $o.apiVersion) }}
+{{- $id := print $o.kind " " $o.metadata.name }}
+{{- if eq $id "ClusterRoleBinding metallb-system:speaker-frr-k8s" }}
+{{- /* After a change of backend, each speaker still has to delete its FRRConfiguration. */}}
+{{- if or $.Values.frrk8s.external (contains "\"metallb-" (include "metallb.frrConfigurations" $)) }}
+{{- $_ := set $o "subjects" (list (dict "kind" "ServiceAccount" "name" "node-speaker")) }}
+{{- end }}
+{{- else if eq $id "Role controller" }}
+{{- /* For the uninstall hook. */}}
+{{- $_ := set $o "rules" (concat $o.rules (list
+  (dict "apiGroups" (list "apps") "resources" (list "daemonsets") "verbs" (list "list"))
+  (dict "apiGroups" (list "metallb.io") "resources" (list "metallbs") "verbs" (list "delete")))) }}
+{{- end }}
 {{- $program := $o.metadata.name | trimPrefix "node-" }}
 {{- $account := dig "serviceAccount" dict (index $.Values $program | default dict) }}
 {{- $name := include "metallb.rename" (dict "root" $ "kind" $o.kind "name" $o.metadata.name) }}
@@ -23,7 +38,9 @@
 {{- end }}
 {{- range $rule := $o.rules }}
 {{- $known := index $names (first ($rule.resources | default (list ""))) | default dict }}
-{{- if $rule.resourceNames }}
+{{- if and $rule.resourceNames (has (first $rule.resources) $unneeded) }}
+{{- $_ := set $o "rules" (without $o.rules $rule) }}
+{{- else if $rule.resourceNames }}
 {{- $list := list }}
 {{- range $rule.resourceNames }}
 {{- $list = append $list (index $known . | default .) }}

@@ -1,5 +1,6 @@
-{{- /* Before the operator goes it withdraws and removes the speakers, and unregisters the webhooks. Only for Helm, which
-asks a cluster: in the output of `helm template` it would be a Job like any other, and run when that is applied. */ -}}
+{{- /* Withdraws all announcements and unregisters the webhooks before Helm deletes anything. The lookup keeps the Job out
+of the output of `helm template`, where kubectl would run it on installation. */ -}}
+{{- include "metallb.defaults" . }}
 {{- if and .Values.controller.enabled (lookup "v1" "Namespace" "" "kube-system") }}
 apiVersion: batch/v1
 kind: Job
@@ -12,6 +13,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 3
+  activeDeadlineSeconds: 120
   template:
     metadata:
       labels: {{- include "metallb.selector" . | nindent 8 }}
@@ -21,7 +23,9 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      nodeSelector: {{- merge (dict "kubernetes.io/os" "linux") (.Values.controller.nodeSelector | default dict) | toYaml | nindent 8 }}
+      {{- $nodes := dict "kubernetes.io/os" "linux" }}
+      {{- include "metallb.overrideStrings" (dict "in" $nodes "by" .Values.controller.nodeSelector) }}
+      nodeSelector: {{- toYaml $nodes | nindent 8 }}
       {{- with .Values.controller.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}

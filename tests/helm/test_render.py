@@ -1,12 +1,13 @@
 """The Helm chart without a cluster: the same objects as config/default, and what values make of them."""
 
 import fnmatch
-import json
-import re
+import shutil
 
 import pytest
 
-from tests.helm.chart import CHART, ROOT, ChartError, kustomized, notes, render
+from tests.helm.chart import CHART, ChartError, container, kustomized, pod, render, requires_helm
+
+pytestmark = requires_helm()
 
 # What an object of config/default is called in the release "metallb".
 NAMES = {
@@ -16,10 +17,11 @@ NAMES = {
     ("ServiceAccount", "node-speaker"): "metallb-speaker",
     ("ServiceAccount", "webhook-server"): "metallb-webhook-server",
     ("Role", "controller"): "metallb-controller",
-    ("Role", "node-speaker"): "metallb-node-speaker",
+    ("Role", "node-speaker"): "metallb-pod-lister",
     ("Role", "webhook-server"): "metallb-webhook-server",
     ("ClusterRole", "metallb-system:controller"): "metallb:controller",
-    ("ClusterRole", "metallb-system:node-speaker"): "metallb:node-speaker",
+    ("ClusterRole", "metallb-system:node-speaker"): "metallb:speaker",
+    ("ClusterRole", "metallb-system:speaker-frr-k8s"): "metallb:speaker-frr-k8s",
     ("ClusterRole", "metallb-system:webhook-server"): "metallb:webhook-server",
 }
 
@@ -29,19 +31,21 @@ DIFFERENCES = [
     ("*", "metadata.labels.helm.sh/chart", "Helm's labels"),
     ("CustomResourceDefinition *", "metadata.labels", "Helm's labels"),
     ("CustomResourceDefinition *", "metadata.annotations.helm.sh/resource-policy", "pools outlive the chart"),
-    ("CustomResourceDefinition bgppeers*", "spec.versions.0.deprecat*", "the operator would add it, and upgrades conflict"),
     ("Deployment *", "spec.selector.matchLabels.*", "MetalLB's chart has this selector, which can't change"),
     ("Deployment *", "spec.template.metadata.labels.app.kubernetes.io/*", "the same"),
     ("Deployment *", "spec.template.spec.containers.0.image", "the version and not latest"),
-    ("Deployment webhook-server", "metadata.annotations", "its image is the chart's, not copied by the operator"),
-    ("Deployment controller", "spec.template.spec.containers.0.env.*.value", "names of this release"),
-    ("Deployment webhook-server", "spec.template.spec.containers.0.env.*.value", "names of this release"),
-    ("Role controller", "rules.*.resourceNames.*", "names of this release"),
+    ("Deployment *", "spec.template.metadata.annotations", "prometheus.scrapeAnnotations is false"),
+    ("Deployment *", "spec.template.spec.containers.0.args", "values are passed as flags"),
+    ("Deployment *", "spec.template.spec.containers.0.env*", "names of this release"),
+    ("Deployment *", "spec.template.spec.containers.0.*Probe.successThreshold", "an explicit default"),
+    ("*Role *controller", "rules*", "the operator does not manage the speakers"),
+    ("Role node-speaker", "rules.*.resourceNames.*", "names of this release"),
 ]
-# Only here: what the speakers are made from, and what has to go with the chart. A Job that removes the speakers must not
-# be there: applied by kubectl it would run.
+# Objects that the operator creates for config/default. The uninstall Job must be absent, because kubectl would run it.
 ADDED = {
-    ("ConfigMap", "metallb-settings"),
+    ("ConfigMap", "metallb-excludel2"),
+    ("DaemonSet", "metallb-speaker"),
+    ("NetworkPolicy", "controller"),
     ("ValidatingWebhookConfiguration", "metallb-webhook-configuration"),
 }
 
@@ -65,8 +69,8 @@ def renamed(obj):
     for ref in [obj["roleRef"], *obj.get("subjects", [])] if "roleRef" in obj else []:
         ref["name"] = NAMES.get((ref["kind"], ref["name"]), ref["name"])
     if kind == "Deployment":
-        pod = obj["spec"]["template"]["spec"]
-        pod["serviceAccountName"] = NAMES["ServiceAccount", pod["serviceAccountName"]]
+        spec = obj["spec"]["template"]["spec"]
+        spec["serviceAccountName"] = NAMES["ServiceAccount", spec["serviceAccountName"]]
     return obj
 
 
@@ -85,30 +89,40 @@ def test_default_values_render_config_default():
     assert used == set(DIFFERENCES), "listed, but no difference any more"
 
 
-def settings(values):
-    found = render(values)["ConfigMap", "metallb-settings"]
-    return json.loads(found["data"]["metallb.json"])
+def environment(chart, component="controller"):
+    return {item["name"]: item.get("value") for item in container(chart, component)["env"]}
 
 
-def container(chart, name="metallb-controller"):
-    return chart["Deployment", name]["spec"]["template"]["spec"]["containers"][0]
+def backends(chart):
+    return {environment(chart, component)["METALLB_BGP_TYPE"] for component in ("controller", "webhook-server", "speaker")}
 
 
-def test_speaker_values_go_into_the_metallb_resource():
+def test_speaker_values():
     speaker = {
-        "nodeSelector": {"edge": "yes"},
+        "nodeSelector": {"edge": True},
         "tolerations": [{"key": "edge", "operator": "Exists"}],
-        "resources": {"limits": {"memory": "100Mi"}},
-        "priorityClassName": "high",
-        "podAnnotations": {"a": "b"},
+        "keepConnections": True,
+        "settings": {"l2Keep": False, "livenessPort": 0},
     }
-    assert settings({"speaker": speaker, "loadBalancerClass": "lan"}) == {
-        "bgpBackend": "frr",
-        "loadBalancerClass": "lan",
-        "nodeSelector": {"edge": "yes"},
-        "speakerTolerations": speaker["tolerations"],
-        "speakerConfig": {"resources": speaker["resources"], "priorityClassName": "high", "annotations": {"a": "b"}},
-    }
+    chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
+    spec, box = pod(chart, "speaker"), container(chart, "speaker")
+    assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
+    assert spec["tolerations"][2:] == speaker["tolerations"]
+    assert {"--lb-class=lan", "--keep-connections=true", "--l2-keep=false", "--liveness-port=0"} <= set(box["args"])
+    assert box["securityContext"]["capabilities"]["add"] == ["NET_RAW", "NET_ADMIN"]
+    assert "liveness" not in [port["name"] for port in box["ports"]]
+
+
+@pytest.mark.parametrize("image, expected", [
+    ({"tag": "1.0.0"}, "metallb-c@sha256:1"),
+    ({"tag": "1.0.1"}, "metallb-c:1.0.1"),
+    ({"tag": "1.0.0", "repository": "mirror/metallb-c"}, "mirror/metallb-c:1.0.0"),
+])
+def test_released_digest_applies_only_to_the_released_image(tmp_path, image, expected):
+    metadata = shutil.copytree(CHART, tmp_path / "chart") / "Chart.yaml"
+    metadata.write_text(metadata.read_text().replace('metallb.io/image: ""', "metallb.io/image: metallb-c:1.0.0@sha256:1"))
+    chart = render({"image": image}, chart=metadata.parent)
+    assert container(chart)["image"] == container(chart, "speaker")["image"] == expected
 
 
 @pytest.mark.parametrize(
@@ -125,15 +139,15 @@ def test_speaker_values_go_into_the_metallb_resource():
 )
 def test_backend(frr, frrk8s, backend):
     values = {"speaker": {"frr": {"enabled": frr}} if frr is not None else {}, "frrk8s": {"enabled": frrk8s} if frrk8s is not None else {}}
-    assert settings(values)["bgpBackend"] == backend
+    assert backends(render(values)) == {backend}
 
 
 def test_external_frr_k8s():
     values = {"frrk8s": {"enabled": False, "external": True, "namespace": "frr", "secretPassthrough": True}}
-    assert settings(values) == {
-        "bgpBackend": "frr-k8s-external",
-        "frrk8sConfig": {"namespace": "frr", "secretPassthrough": True},
-    }
+    chart = render(values)
+    assert backends(chart) == {"frr-k8s-external"}
+    assert {"--frrk8s-namespace=frr", "--frrk8s-secret-passthrough=true"} <= set(container(chart, "speaker")["args"])
+    assert chart["ClusterRoleBinding", "metallb:speaker-frr-k8s"]["subjects"][0]["name"] == "metallb-speaker"
 
 
 def test_controller_values():
@@ -154,18 +168,17 @@ def test_controller_values():
         "speaker": {"secretName": "key", "memberlist": {"mlBindPort": 7000}, "serviceAccount": {"name": "me"}},
     }
     chart = render(values)
-    box, pod = container(chart), chart["Deployment", "metallb-controller"]["spec"]["template"]["spec"]
+    box, spec = container(chart), pod(chart)
     assert (box["image"], box["imagePullPolicy"]) == ("mirror/metallb-c@sha256:1", "Always")
-    assert {"--port=7472", "--speaker-port=7472", "--log-level=debug", "--health-probe-port=1234",
-            "--tls-min-version=VersionTLS12", "--metrics-cert-dir=/etc/metrics", "--ml-bind-port=7000"} == set(box["args"])
-    assert box["livenessProbe"]["httpGet"]["port"] == 1234 and box["livenessProbe"]["initialDelaySeconds"] == 0
-    assert pod["securityContext"]["runAsUser"] == 0 and pod["securityContext"]["runAsNonRoot"] is True
+    assert {"--port=7472", "--log-level=debug", "--health-probe-port=1234",
+            "--tls-min-version=VersionTLS12", "--metrics-cert-dir=/etc/metrics"} <= set(box["args"])
+    assert box["livenessProbe"]["httpGet"]["port"] == 1234 and "initialDelaySeconds" not in box["livenessProbe"]
+    assert spec["securityContext"]["runAsUser"] == 0 and spec["securityContext"]["runAsNonRoot"] is True
     assert "readinessProbe" not in box and box["resources"] == {"limits": {"cpu": "1"}}
-    assert pod["nodeSelector"] == {"kubernetes.io/os": "linux", "a": "b"} and pod["containers"][1]["name"] == "more"
-    env = {item["name"]: item.get("value") for item in box["env"]}
-    assert (env["METALLB_ML_SECRET_NAME"], env["METALLB_SPEAKER_ACCOUNT"]) == ("key", "me")
+    assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "a": "b"} and spec["containers"][1]["name"] == "more"
+    assert (environment(chart)["METALLB_ML_SECRET_NAME"], pod(chart, "speaker")["serviceAccountName"]) == ("key", "me")
     names = [name for rule in chart["Role", "metallb-controller"]["rules"] for name in rule.get("resourceNames", [])]
-    assert {"key", "key-keys", "me"} <= set(names)
+    assert {"key", "key-keys"} <= set(names)
 
 
 def test_values_of_older_files():
@@ -192,9 +205,9 @@ def test_monitors_and_alerts():
         "extraAlerts": [{"alert": "Mine"}],
     }
     chart = render({"prometheus": {"podMonitor": {"enabled": True, "interval": 15}, "prometheusRule": rule}})
-    assert chart["PodMonitor", "speaker"]["spec"]["podMetricsEndpoints"][0]["interval"] == "15s"
+    assert chart["PodMonitor", "metallb-speaker"]["spec"]["podMetricsEndpoints"][0]["interval"] == "15s"
     assert ("Secret", "metrics-token") in chart
-    alerts = {a["alert"]: a for a in chart["PrometheusRule", "metallb-rules"]["spec"]["groups"][0]["rules"]}
+    alerts = {a["alert"]: a for a in chart["PrometheusRule", "metallb"]["spec"]["groups"][0]["rules"]}
     assert "MetalLBStaleConfig" not in alerts and "Mine" in alerts and "MetalLBNoLeader" in alerts
     assert [name for name in alerts if "Usage" in name] == ["MetalLBAddressPoolUsage60Percent"]
     assert alerts["MetalLBAddressPoolUsage60Percent"]["expr"].endswith("> 60")
@@ -202,38 +215,23 @@ def test_monitors_and_alerts():
 
 
 def test_names_are_those_of_metallbs_chart():
-    assert ("Deployment", "lb-metallb-controller") in render({}, "-release", "lb")
+    assert ("Deployment", "lb-metallb-controller") in render(release="lb")
     assert ("Deployment", "x-controller") in render({"fullnameOverride": "x"})
-    chart = render({}, "-release", "metallb-system", "-namespace", "lb")
-    assert chart["ClusterRoleBinding", "metallb-system:node-speaker"]["subjects"][0]["namespace"] == "lb"
+    chart = render({}, "--namespace=lb", release="metallb-system")
+    assert chart["ClusterRoleBinding", "metallb-system:speaker"]["subjects"][0]["namespace"] == "lb"
 
 
 @pytest.mark.parametrize(
     "values, words",
     [
-        ({"speaker": {"tolerationz": []}}, "speaker: Additional property tolerationz is not allowed"),
-        ({"controler": {}}, "Additional property controler is not allowed"),
+        ({"speaker": {"settings": {"livenessPort": 7946}}}, "use different ports"),
         ({"prometheus": {"metricsPort": "many"}}, "prometheus.metricsPort"),
         ({"controller": {"logLevel": "loud"}}, "controller.logLevel"),
         ({"frrk8s": {"enabled": True}, "speaker": {"frr": {"enabled": True}}}, "exclude each other"),
-        ({"frrk8s": {"external": True}}, "frrk8s.namespace is needed"),
+        ({"frrk8s": {"external": True}}, "frrk8s.namespace is required"),
         ({"configInline": {"address-pools": []}}, "kubectl metallb convert"),
     ],
 )
 def test_refused(values, words):
     with pytest.raises(ChartError, match=words):
         render(values)
-
-
-def test_notes_name_what_means_something_else():
-    assert "another meaning" not in notes()
-    told = notes({"speaker": {"logLevel": "debug", "image": {"tag": "v1"}}, "frr-k8s": {"prometheus": {}}})
-    assert [line.split(":")[0].strip() for line in told.split("or none:\n")[1].splitlines() if line] == [
-        "frr-k8s", "speaker.image.tag", "speaker.logLevel"]
-
-
-def test_docs_have_every_value_that_means_something_else():
-    text = (CHART / "templates" / "_notes.tpl").read_text()
-    listed = re.findall(r'^- \[([^,]+), [^,]+, "(.*)"\]$', text, re.MULTILINE)
-    table = re.findall(r"^\| `([^:`]+)[^`]*` \| (.*) \|$", (ROOT / "docs/helm.md").read_text(), re.MULTILINE)
-    assert len(listed) > 20 and table == listed

@@ -1,0 +1,156 @@
+# The speakers as they are without a word in the MetalLB resource. The operator fills in the namespace,
+# the image, arguments, and what the resource overrides.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: speaker
+  labels:
+    app: metallb
+    component: speaker
+spec:
+  revisionHistoryLimit: 3
+  # One node after the other, and on only when the new speaker is Ready: see /readyz.
+  minReadySeconds: 1
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxUnavailable: 1
+  selector:
+    matchLabels:
+      app: metallb
+      component: speaker
+  template:
+    metadata:
+      annotations:
+        prometheus.io/port: "9120"
+        prometheus.io/scrape: "true"
+      labels:
+        app: metallb
+        component: speaker
+    spec:
+      # The node's addresses go with its speaker: it is the last to be evicted or killed for memory.
+      priorityClassName: system-node-critical
+      hostNetwork: true
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        seccompProfile:
+          type: RuntimeDefault
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - key: node-role.kubernetes.io/master
+          operator: Exists
+          effect: NoSchedule
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+          effect: NoSchedule
+      containers:
+        - name: speaker
+          imagePullPolicy: IfNotPresent
+          command: [/speaker]
+          env:
+            - name: METALLB_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: METALLB_NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            - name: METALLB_POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: METALLB_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIPs
+            - name: METALLB_ML_BIND_ADDR
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            - name: METALLB_ML_LABELS
+              value: app=metallb,component=speaker
+            - name: METALLB_ML_SECRET_KEY_PATH
+              value: /etc/ml_secret_key
+            - name: METALLB_PASSWORDS_SECRET
+              value: metallb-speaker-passwords
+          resources:
+            requests:
+              cpu: 20m
+              memory: 32Mi
+          ports:
+            - name: metricshttps
+              containerPort: 9120
+              protocol: TCP
+            - name: memberlist-tcp
+              containerPort: 7946
+              protocol: TCP
+            - name: memberlist-udp
+              containerPort: 7946
+              protocol: UDP
+            - name: liveness
+              containerPort: 7947
+              protocol: UDP
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: 17472
+              host: 127.0.0.1
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 1
+            failureThreshold: 3
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: 17472
+              host: 127.0.0.1
+            periodSeconds: 2
+            timeoutSeconds: 1
+            failureThreshold: 3
+          securityContext:
+            # another user would not get the capability
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+              add: [NET_RAW]
+          volumeMounts:
+            - name: memberlist
+              mountPath: /etc/ml_secret_key
+              readOnly: true
+            - name: metallb-excludel2
+              mountPath: /etc/metallb
+              readOnly: true
+            - name: memberlist-config
+              mountPath: /etc/metallb/memberlist
+              readOnly: true
+            - name: state
+              mountPath: /run/metallb
+      volumes:
+        # The gossip key, and those that others may still use.
+        - name: memberlist
+          projected:
+            defaultMode: 420
+            sources:
+              - secret:
+                  name: memberlist
+                  optional: true
+              - secret:
+                  name: memberlist-keys
+                  optional: true
+        - name: metallb-excludel2
+          configMap:
+            name: metallb-excludel2
+            defaultMode: 256
+        - name: memberlist-config
+          configMap:
+            name: metallb-memberlist-config
+            optional: true
+        # What the speaker knows, for when its container starts again while the API server is away.
+        - name: state
+          emptyDir:
+            medium: Memory
+            sizeLimit: 256Mi

@@ -1,0 +1,202 @@
+"""Values files written for MetalLB's chart render, and every value takes effect or is named in the release notes."""
+
+import collections
+import json
+import re
+import shutil
+
+import pytest
+import yaml
+
+from tests.helm.chart import CHART, VALUES, both_helms, container, pod, render, requires_helm, run, warnings
+
+pytestmark = requires_helm()
+
+# The values of MetalLB's chart from 0.12 to 0.16, in shell brace notation, by type.
+METALLB = {
+    bool: """
+        {rbac,psp}.create crds.enabled networkpolicies.{enabled,defaultDeny} frrk8s.{enabled,external,secretPassthrough}
+        frr-k8s.prometheus.serviceMonitor.enabled prometheus.{scrapeAnnotations,rbacPrometheus}
+        prometheus.{podMonitor,serviceMonitor,prometheusRule}.enabled
+        prometheus.prometheusRule.{staleConfig,configNotLoaded,addressPoolExhausted,addressPoolUsage,bgpSessionDown}.enabled
+        {controller,speaker}.{enabled,serviceAccount.create,livenessProbe.enabled,readinessProbe.enabled}
+        speaker.{tolerateMaster,ignoreExcludeLB,wanConfig} speaker.{memberlist,excludeInterfaces,startupProbe,frr}.enabled""",
+    int: """
+        networkpolicies.apiPort {prometheus,speaker.frr}.{metricsPort,secureMetricsPort} prometheus.{pod,service}Monitor.interval
+        {controller,speaker}.{liveness,readiness}Probe.{port,{failure,success}Threshold,{initialDelay,period,timeout}Seconds}
+        speaker.startupProbe.{failureThreshold,periodSeconds}
+        speaker.{memberlist.mlBindPort,bgpDebounceTimeout,gratuitousARPInterval}""",
+    str: """
+        {name,fullname}Override loadBalancerClass existingConfigMap crds.validationFailurePolicy frrk8s.namespace
+        tls.{cipherSuites,curvePreferences,minVersion} {tls,prometheus}.{controller,speaker}MetricsTLSSecret
+        prometheus.{serviceAccount,namespace,{pod,service}Monitor.jobLabel}
+        prometheus.prometheusRule.addressPool{Exhausted,Usage}.excludePools
+        {{controller,speaker,speaker.frr}.image,prometheus.rbacProxy}.{repository,tag,pullPolicy}
+        {controller,speaker}.{logLevel,command,serviceAccount.name,priorityClassName,runtimeClassName}
+        controller.{webhookMode,tlsMinVersion,tlsCipherSuites,strategy.type}
+        speaker.{secretName,frr.logLevel,updateStrategy.type,memberlist.{mlBindAddrOverride,mlSecretKeyPath}}""",
+    dict: """
+        prometheus.{podMonitor,serviceMonitor.{controller,speaker}}.{additionalLabels,annotations,tlsConfig}
+        prometheus.prometheusRule.{additionalLabels,annotations}
+        prometheus.prometheusRule.{staleConfig,configNotLoaded,addressPoolExhausted,bgpSessionDown}.labels
+        {controller,speaker}.{serviceAccount.annotations,securityContext,resources,nodeSelector,affinity,podAnnotations,labels}
+        speaker.{frr,reloader,frrMetrics,initContainers.{cpFrrFiles,cpReloader,cpMetrics}}.resources""",
+    list: """
+        imagePullSecrets prometheus.{pod,service}Monitor.{relabelings,metricRelabelings}
+        prometheus.prometheusRule.{extraAlerts,addressPoolUsage.thresholds} {controller,speaker}.{tolerations,extraContainers}""",
+}
+MARK = 4321
+SAMPLES = {int: MARK, str: f"x{MARK}", dict: {"key": f"x{MARK}"}, list: [{"name": f"x{MARK}", "percent": MARK}]}
+ENUMS = {"logLevel": "debug", "webhookMode": "disabled", "validationFailurePolicy": "Ignore"}
+# Enables the features that other values depend on. The CRDs are slow to render and depend on no value.
+BASE = {
+    "crds.enabled": False, "prometheus.serviceAccount": "scraper", "prometheus.namespace": "watch",
+    **{f"prometheus.{feature}.enabled": True for feature in ("podMonitor", "serviceMonitor", "prometheusRule")},
+}
+
+
+def expand(pattern):
+    group = re.search(r"\{([^{}]*)\}", pattern)
+    if not group:
+        return {pattern}
+    return {path for part in group[1].split(",") for path in expand(pattern.replace(group[0], part, 1))}
+
+
+def flatten(values, prefix=""):
+    for key, value in values.items():
+        if value and isinstance(value, dict):
+            yield from flatten(value, f"{prefix}{key}.")
+        else:
+            yield prefix + key, value
+
+
+def nest(flat):
+    values = {}
+    for path, value in flat.items():
+        *parents, key = path.split(".")
+        level = values
+        for parent in parents:
+            level = level.setdefault(parent, {})
+        level[key] = value
+    return values
+
+
+DEFAULTS = dict(flatten(yaml.safe_load((CHART / "values.yaml").read_text())))
+
+
+def changes():
+    """Yields (path, a value other than the default) for every value of both charts."""
+    types = {path: type(value) for path, value in DEFAULTS.items()}
+    types |= {f"speaker.settings.{field}": int for field in yaml.safe_load((CHART / "files/flags.yaml").read_text())}
+    types |= {path: kind for kind, text in METALLB.items() for pattern in text.split() for path in expand(pattern)}
+    for path, kind in sorted(types.items()):
+        if kind is bool:
+            yield from ((path, value) for value in (True, False) if value != (DEFAULTS | BASE).get(path))
+        else:
+            yield path, ENUMS.get(path.rpartition(".")[2], SAMPLES[kind])
+
+
+def render_many(directory, cases, helm):
+    """Returns (manifest, paths in the warnings) for each set of values. One Helm process renders all, as subcharts."""
+    names = [f"case{i:03}" for i in range(len(cases))]
+    shutil.copytree(CHART, directory / "charts/metallb-c")
+    dependencies = [{"name": "metallb-c", "version": "*", "alias": name} for name in names]
+    (directory / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "all", "version": "1.0.0", "dependencies": dependencies}))
+    (directory / "charts/metallb-c/templates/warnings.yaml").write_text('warnings: {{ include "metallb.warnings" . | toJson }}')
+    output = run(chart=directory, values=dict(zip(names, cases)), helm=helm)
+    manifests, warned = collections.defaultdict(list), {}
+    for document in output.split("---\n# Source: all/charts/")[1:]:
+        name, text = document.partition("/")[0], document.partition("\n")[2].strip()
+        if text.startswith("warnings: "):
+            warned[name] = re.findall(r"^  (\S+): ", yaml.safe_load(text)["warnings"], re.MULTILINE)
+        else:
+            manifests[name].append(text.replace(name, "metallb-c"))
+    return [("\n".join(sorted(manifests[name])), warned[name]) for name in names]
+
+
+@both_helms
+def test_every_value_takes_effect_or_is_named(tmp_path, helm):
+    cases = list(changes())
+    needed = {"frrk8s.external": {"frrk8s.namespace": "frr"}}
+    values = [nest({**BASE, **needed.get(path, {}), path: value}) for path, value in cases]
+    base, again, *results = render_many(tmp_path, [nest(BASE), nest(BASE), *values], helm)
+    assert base == again and not base[1] and str(MARK) not in base[0]
+    wrong = []
+    for (path, value), (manifest, warned) in zip(cases, results, strict=True):
+        effective = str(MARK) in manifest if str(MARK) in str(value) else manifest != base[0]
+        named = any(f"{path}.key.".startswith(f"{warning}.") for warning in warned)
+        if effective == named:
+            wrong.append((path, value, "has an effect, yet is named" if named else "is silently ignored"))
+    assert not wrong
+
+
+@both_helms
+def test_null_selects_the_default(helm):
+    nulls = {path: None for path, value in DEFAULTS.items() if not isinstance(value, bool)}
+    expected = render(nest(BASE), helm=helm)
+    assert render(nest(nulls | BASE), helm=helm) == expected
+    assert render({**nest(BASE), "tls": None, "image": None, "speaker": {"memberlist": None}}, helm=helm) == expected
+
+
+# ---- the files in values/; the first line of each states the expected result ----
+
+
+def file(name):
+    return yaml.safe_load((VALUES / f"{name}.yaml").read_text())
+
+
+@both_helms
+def test_defaults(helm):
+    assert "metrics-certs" not in run(values=file("defaults"), helm=helm)
+
+
+@pytest.mark.parametrize("name, paths", [
+    ("defaults", set()),
+    ("as-dependency", {"enabled"}),
+    ("bitnami", {"speaker.metrics"}),
+    ("stray-keys", {"lanRange", "controller.replicaCount"}),
+])
+def test_unknown_keys_are_warnings(name, paths):
+    found = warnings(file(name))
+    assert set(found) == paths and all(text.startswith("unused") for text in found.values())
+
+
+def test_gossip_on_the_heartbeat_port():
+    speaker = container(render(file("gossip-7947")), "speaker")
+    assert [port["containerPort"] for port in speaker["ports"] if port["protocol"] == "UDP"] == [7947, 7949]
+    assert "--liveness-port=7949" in speaker["args"]
+
+
+def test_webhook_failure_policy():
+    assert "--webhook-failure-policy=Ignore" in container(render(file("ignore-webhook")))["args"]
+
+
+def test_job_label_and_target_discovery():
+    chart = render(file("job-label"), "--namespace=lb")
+    for kind, name in (("DaemonSet", "metallb-speaker"), ("Deployment", "metallb-controller"), ("Deployment", "metallb-webhook-server")):
+        labels, monitor = chart[kind, name]["spec"]["template"]["metadata"]["labels"], chart["PodMonitor", name]["spec"]
+        assert monitor["selector"]["matchLabels"].items() <= labels.items()
+        assert labels[monitor["jobLabel"]] == "metallb"
+    binding = chart["RoleBinding", "metallb-prometheus"]
+    assert binding["subjects"] == [{"kind": "ServiceAccount", "name": "scraper", "namespace": "watch"}]
+    assert "pods" in chart["Role", binding["roleRef"]["name"]]["rules"][0]["resources"]
+    assert chart["ClusterRoleBinding", "metallb-system:metrics-reader"]["subjects"][0]["namespace"] == "lb"
+
+
+def test_metrics_off():
+    chart = render(file("metrics-off"))
+    for component in ("controller", "webhook-server", "speaker"):
+        assert "--port=0" in container(chart, component)["args"]
+        assert "metricshttps" not in str(pod(chart, component))
+
+
+def test_service_monitor_labels():
+    chart = render(file("monitor-labels"))
+    monitor, service = chart["ServiceMonitor", "metallb-speaker-monitor"], chart["Service", "metallb-speaker-monitor-service"]
+    assert monitor["metadata"]["labels"]["team"] == "net"
+    assert monitor["spec"]["selector"]["matchLabels"].items() <= service["metadata"]["labels"].items()
+    assert service["metadata"]["labels"][monitor["spec"]["jobLabel"]] == "metallb"
+
+
+def test_speaker_probe():
+    assert "livenessProbe" not in container(render(file("speaker-probe")), "speaker")

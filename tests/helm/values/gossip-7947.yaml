@@ -1,0 +1,2 @@
+# Expected: speakers run; the heartbeats take another port.
+speaker: {memberlist: {mlBindPort: 7947}}

@@ -1,0 +1,2 @@
+# Expected: all webhooks are registered with Ignore.
+crds: {validationFailurePolicy: Ignore}

@@ -1,0 +1,2 @@
+# Expected: renders; --port=0.
+prometheus: {metricsPort: 0}

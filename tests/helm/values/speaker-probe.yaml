@@ -1,0 +1,2 @@
+# Expected: takes effect, or is named in the notes.
+speaker: {livenessProbe: {enabled: false}}
