@@ -4,7 +4,9 @@ Times are time.monotonic() seconds. Each is a context manager; what it saw is re
 """
 
 import asyncio
+import contextlib
 import dataclasses
+import itertools
 import select
 import socket
 import struct
@@ -164,49 +166,87 @@ class Load(Worker):
 
 
 class Streams(Worker):
-    """Connections that stay open, to the given (address, port)s in turn; each gets a line every `each` seconds.
+    """Long-lived connections to the backend image, distributed over the given (address, port) pairs.
 
-    Each also sends a little now and then. One that got nothing for `patience` seconds, or was reset, is broken.
+    Every `each` seconds a connection sends a numbered line of at least `size` bytes and waits for its echo. It is
+    broken if it is reset or closed, or if the echo is wrong or takes more than `patience` seconds. `broken` is
+    conclusive only after verify(), which runs when the `with` block ends.
     """
 
-    def __init__(self, client, targets, count=60, patience=10.0, each=0.1):
+    # Flow forwarding resets an unclaimed connection only after a retransmission, so one round trip proves too little.
+    VERIFY_S = 2.0
+
+    def __init__(self, client, targets, count=60, patience=10.0, each=0.1, size=0):
         super().__init__(client.ns)
         self._targets = list(targets)
         self._count = count
         self._patience = patience
-        self._request = f"GET /stream?each={each} HTTP/1.1\r\nHost: test\r\n\r\n".encode()
-        self.backends = {}  # number of the connection -> name of the Pod
-        self.broken = {}  # number of the connection -> (when, why)
+        self._each = each
+        self._size = size
+        self._echoed = [0.0] * count  # per connection: when the last echoed line was sent
+        self.backends = {}  # connection number -> Pod name
+        self.broken = {}  # connection number -> (time, reason)
+
+    def __enter__(self):
+        super().__enter__()
+        self._wait_echoes(time.monotonic())
+        if self.broken:
+            super().__exit__(None)
+            raise ConnectionError(f"connections failed before the test began: {self.broken}")
+        return self
+
+    def __exit__(self, *exc):
+        if exc[0] is None:
+            self.verify()
+        super().__exit__(*exc)
+
+    def verify(self):
+        """Waits until every connection has exchanged data for another VERIFY_S seconds or is broken; returns `broken`."""
+        self._wait_echoes(time.monotonic() + self.VERIFY_S)
+        return self.broken
+
+    def _wait_echoes(self, since):
+        def pending():
+            return any(sent < since and number not in self.broken for number, sent in enumerate(self._echoed))
+
+        while pending():
+            if not self._thread.is_alive() and pending():
+                raise RuntimeError("the connections are no longer running") from self._error
+            time.sleep(0.05)
 
     def body(self):
+        self.ready()
         asyncio.run(self._run())
 
     async def _run(self):
-        tasks = [asyncio.create_task(self._one(i)) for i in range(self._count)]
-        while len(self.backends) + len(self.broken) < self._count:
-            await asyncio.sleep(0.05)
-        self.ready()
-        while not self.stopping.is_set():
-            await asyncio.sleep(0.05)
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await asyncio.gather(*map(self._one, range(self._count)))
 
     async def _one(self, number):
         try:
-            reader, writer = await asyncio.open_connection(*self._targets[number % len(self._targets)])
-            writer.write(self._request)
-            await reader.readuntil(b"\r\n\r\n")
-            while line := await asyncio.wait_for(reader.readline(), self._patience):
-                self.backends.setdefault(number, line.split()[1].decode())
-                if int(line.split()[0]) % 10 == 0:
-                    writer.write(b"x")
-            why = "closed"
+            connecting = asyncio.open_connection(*self._targets[number % len(self._targets)])
+            reader, writer = await asyncio.wait_for(connecting, self._patience)
+            with contextlib.closing(writer):
+                await self._exchange(number, reader, writer)
         except asyncio.TimeoutError:
-            why = f"nothing for {self._patience} s"
+            self.broken[number] = (time.monotonic(), f"no reply for {self._patience} s")
         except (OSError, asyncio.IncompleteReadError) as caught:
-            why = repr(caught)
-        self.broken[number] = (time.monotonic(), why)
+            self.broken[number] = (time.monotonic(), repr(caught))
+
+    async def _exchange(self, number, reader, writer):
+        def read_line():
+            return asyncio.wait_for(reader.readuntil(b"\n"), self._patience)
+
+        writer.write(b"GET /echo HTTP/1.1\r\nHost: test\r\n\r\n")
+        self.backends[number] = (await read_line()).decode().strip()
+        for sequence in itertools.count():
+            sent, line = time.monotonic(), f"{sequence}\n".rjust(self._size).encode()
+            writer.write(line)
+            if await read_line() != line:
+                raise ConnectionError(f"wrong echo of line {sequence}")
+            self._echoed[number] = sent
+            await asyncio.sleep(self._each)
+            if self.stopping.is_set():
+                return
 
 
 def arp_frame(source_mac, source_ip, target_ip):

@@ -4,14 +4,11 @@ And connections to one address are spread over all nodes, which needs it: spread
 """
 
 import collections
-import fcntl
 import json
 import os
 import socket
 import struct
 import subprocess
-import termios
-import threading
 import time
 
 import pytest
@@ -133,10 +130,9 @@ def withdraw_route(lab, router, until_ready):  # noqa: F811
         with streams(remote, [address]) as open_ones:
             set_label(lab, leaving, "")
             lab.wait(lambda: leaving.plan.ip4 not in hops(frr, prefix), 15, "withdrawn")
-            time.sleep(3)
+            open_ones.verify()
             set_label(lab, leaving, None)
             lab.wait(lambda: leaving.plan.ip4 in hops(frr, prefix), 15, "announced again")
-            time.sleep(3)
     finally:
         set_label(lab, leaving, None)
     return open_ones
@@ -147,7 +143,7 @@ def test_without_keeping(lab):
     address = serve_layer2(lab)[0]
     with streams(lab.cluster.client(), [address]) as open_ones:
         node = move(lab, address)
-        time.sleep(3)
+        open_ones.verify()
         set_label(lab, node, None)
     print(f"1 move without keeping: {len(open_ones.broken)} of {CONNECTIONS} connections broken")
     assert len(open_ones.broken) > CONNECTIONS / 2
@@ -169,51 +165,24 @@ def test_route_withdrawn_without_keeping(lab, router):  # noqa: F811
     assert open_ones.broken
 
 
-class Uploads(traffic.Worker):
-    """Open connections by which the client sends packets of full size once begin() is called."""
-
-    SIZE = 40000  # less than a backend takes that does not read
-
-    def __init__(self, client, addresses):
-        super().__init__(client.ns)
-        self._addresses = addresses
-        self._begun = threading.Event()
-        self._left = []  # of each connection, what was not acknowledged
-
-    def begin(self):
-        self._begun.set()
-
-    def check(self):
-        assert self._left and not any(self._left), self._left
-
-    def body(self):
-        open_ones = [socket.create_connection((address, 80), 5) for address in self._addresses for _ in range(6)]
-        for sock in open_ones:
-            sock.sendall(b"GET /stream HTTP/1.1\r\n\r\n")
-            sock.recv(1)
-        self.ready()
-        self._begun.wait(60 + 2 * MOVES)
-        for sock in open_ones:
-            sock.sendall(bytes(self.SIZE))
-        time.sleep(2)
-        self._left = [struct.unpack("i", fcntl.ioctl(sock, termios.TIOCOUTQ, bytes(4)))[0] for sock in open_ones]
+def bulk_streams(client, addresses):
+    """Connections that carry full-size packets in both directions."""
+    return traffic.Streams(client, [(address, 80) for address in addresses], 12, each=0.5, size=40000)
 
 
 def test_moves(lab, addresses):
     """By the exclude label, set and removed."""
     before = sum(packets(node, "forwarded") for node in lab.cluster.nodes)
     client = lab.cluster.client()
-    with Uploads(client, addresses) as uploads, streams(client, addresses) as open_ones:
+    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
         for _ in range(MOVES):
             node = move(lab, addresses[0])
             time.sleep(0.3)
             set_label(lab, node, None)  # it may come back, which is one more
             time.sleep(0.3)
-        uploads.begin()
-        time.sleep(2)
     assert sum(packets(node, "forwarded") for node in lab.cluster.nodes) > before
     check(f"{MOVES} moves", open_ones)
-    uploads.check()
+    assert not bulk.broken
 
 
 def test_speakers_replaced_afterwards(lab, addresses):
@@ -227,9 +196,8 @@ def test_speakers_replaced_afterwards(lab, addresses):
             time.sleep(1)
             wait_installed(lab.cluster)
         wait_rules(lab.cluster)
-        time.sleep(3)
+        open_ones.verify()
         set_label(lab, node, None)
-        time.sleep(2)
     check("moved, then all speakers replaced and killed", open_ones)
 
 
@@ -313,14 +281,12 @@ def test_nodes_behind_a_router(lab, racks):
     addresses = serve_layer2(lab)
     wait_known(lab, addresses[0])
     client = lab.cluster.client()
-    with Uploads(client, addresses) as uploads, streams(client, addresses) as open_ones:
+    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
         node = move(lab, addresses[0])
-        time.sleep(1)
-        uploads.begin()
-        time.sleep(2)
+        bulk.verify()
         set_label(lab, node, None)
     check("nodes behind a router, 1 move", open_ones)
-    uploads.check()
+    assert not bulk.broken
 
 
 def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
@@ -503,9 +469,9 @@ def test_spread(lab, kept):
 
     with streams(client, addresses) as open_ones:
         back = move(lab, addresses[0])
-        time.sleep(3)
+        open_ones.verify()
         set_label(lab, back, None)
-        time.sleep(3)
+        open_ones.verify()
         check("exclude label set and removed while connections are spread", open_ones)
         shares = collections.Counter(nodes[pod] for pod in open_ones.backends.values())
         talks = Talks(client, addresses[0])
@@ -514,7 +480,7 @@ def test_spread(lab, kept):
         owner.kill()
         try:
             lab.wait(lambda: lab.owner(addresses[0]) not in (None, owner), 10, "another node answering")
-            time.sleep(12)  # until a connection counts as broken
+            open_ones.verify()
             after = talks.pods()
         finally:
             owner.start()

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""A small HTTP backend: says who it is and who asked. Also streams, and echoes UDP on the same port.
+"""A small HTTP backend: says who it is and who asked. Also echoes UDP on the same port.
 
 GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"
-GET /stream    one line each 100 ms until the client goes: a connection to watch while things move;
-               /stream?each=2: each 2 s
+GET /echo      a line with HOSTNAME, then everything that the client sends (no HTTP header)
 GET /fill      as much as the client takes
 GET /unready   from now on /healthz answers 503; GET /ready ends that
 """
@@ -31,14 +30,11 @@ def respond(path, peer):
     return answer("200 OK", f"{socket.gethostname()} {peer[0]} {peer[1]}\n")
 
 
-async def stream(writer, pause):
-    writer.write(b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n")
-    number = 0
-    while True:
-        writer.write(f"{number} {socket.gethostname()}\n".encode())
+async def echo(reader, writer):
+    writer.write(f"{socket.gethostname()}\n".encode())
+    while data := await reader.read(65536):
+        writer.write(data)
         await writer.drain()
-        number += 1
-        await asyncio.sleep(pause)
 
 
 async def fill(writer):
@@ -51,8 +47,9 @@ async def serve(reader, writer):
     try:
         request = await reader.readuntil(b"\r\n\r\n")
         path = request.split(b" ")[1].decode()
-        if path.startswith("/stream"):
-            await stream(writer, float(path.partition("=")[2] or 0.1))
+        if path == "/echo":
+            await echo(reader, writer)
+            return
         if path == "/fill":
             await fill(writer)
         writer.write(respond(path, writer.get_extra_info("peername")))
