@@ -17,6 +17,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "speaker/spread/rows.h"
+#include "speaker/stray/mark.h"
 
 #define ACTIVE_MS 300000 /* a speaker's restart may take so long */
 
@@ -269,6 +270,7 @@ static void add_node(struct nft *n, const struct family *f, const struct spread_
 		return;
 	node_chain(f, i, chain);
 	nft_add_chain(n, chain);
+	mark_add_clamp_rule(n, chain);
 	nft_rule_begin(n, chain);
 	nft_count(n, spread_counter_names[SPREAD_PASSED]);
 	nft_value(n, REST, &way, sizeof(way));

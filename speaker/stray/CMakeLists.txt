@@ -1,5 +1,5 @@
 # Packets of connections that entered by another node: the rules for the kernel. Pure.
-add_library(stray_core STATIC gather.c nft.c program.c rules.c tunnel.c)
+add_library(stray_core STATIC gather.c mark.c nft.c program.c rules.c tunnel.c)
 target_link_libraries(stray_core PUBLIC base plan_core PRIVATE PkgConfig::MNL)
 
 add_library(stray_io STATIC io.c)

@@ -19,19 +19,13 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/stray/mark.h"
 #include "speaker/stray/tunnel.h"
 
 #define PRIORITY  (-150) /* tracking is at -200, destination NAT at -100 */
 #define ADDRESS   NFT_REG32_10
 #define REST      NFT_REG32_14
-#define TCP_WORD  12 /* offset of header length, reserved bits and flags */
-#define TCP_FLAGS 13
-
-/* Reserved bits of TCP (RFC 9293 3.1). The lowest of the four belongs to accurate ECN. */
-#define MARKS      0x0c
-#define MARK_WHOSE 0x0c
-#define MARK_YOURS 0x08
-#define MARK_MINE  0x04
+#define TCP_FLAGS 13 /* offset in the TCP header */
 
 #define FLAG_FIN 0x01
 #define FLAG_SYN 0x02
@@ -111,14 +105,13 @@ static void load_sender(struct nft *n)
 	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, REST);
 }
 
-/* One octet of the TCP header has these bits. */
-static void match_bits(struct nft *n, uint32_t offset, uint8_t mask, bool equal, uint8_t value)
+static void match_flag(struct nft *n, uint8_t flag)
 {
 	static const uint8_t none;
 
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, offset, 1, REST);
-	nft_bitwise(n, REST, &mask, &none, 1);
-	nft_cmp(n, equal, REST, &value, 1);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, REST);
+	nft_bitwise(n, REST, &flag, &none, 1);
+	nft_cmp(n, true, REST, &flag, 1);
 }
 
 static void match_state(struct nft *n, uint32_t states)
@@ -128,27 +121,6 @@ static void match_state(struct nft *n, uint32_t states)
 	nft_ct_state(n, REST);
 	nft_bitwise(n, REST, &states, &none, sizeof(states));
 	nft_cmp(n, false, REST, &none, sizeof(none));
-}
-
-/* Two octets at once: the checksum is over such. */
-static void set_mark(struct nft *n, uint8_t mark)
-{
-	const uint8_t mask[2] = {(uint8_t)~MARKS, 0xff}, flip[2] = {mark, 0};
-
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_WORD, 2, REST);
-	nft_bitwise(n, REST, mask, flip, 2);
-	nft_payload_set(n, TCP_WORD, 2, REST);
-}
-
-/* nft prints this as it is; a mask that clears bits it prints the wrong way round. */
-static void flip_mark(struct nft *n, uint8_t mark)
-{
-	static const uint8_t all[2] = {0xff, 0xff};
-	const uint8_t flip[2] = {mark, 0};
-
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_WORD, 2, REST);
-	nft_bitwise(n, REST, all, flip, 2);
-	nft_payload_set(n, TCP_WORD, 2, REST);
 }
 
 static void rule_end(struct nft *n, int32_t code)
@@ -228,7 +200,7 @@ static void match_protocol(struct nft *n, bool equal, uint8_t protocol)
 static void jump_if_marked(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
-	match_bits(n, TCP_WORD, MARKS, false, 0);
+	mark_match(n, false, MARK_NONE);
 	nft_verdict(n, NFT_JUMP, "marked");
 	nft_rule_end(n);
 }
@@ -316,7 +288,7 @@ static void add_marked(struct nft *n)
 	rule_end(n, NFT_RETURN);
 
 	nft_rule_begin(n, "marked");
-	match_bits(n, TCP_WORD, MARKS, true, MARK_MINE);
+	mark_match(n, true, MARK_MINE);
 	nft_verdict(n, NFT_GOTO, "mine");
 	nft_rule_end(n);
 
@@ -327,19 +299,20 @@ static void add_marked(struct nft *n)
 
 	/* It is known here, and goes on as the client sent it. */
 	nft_rule_begin(n, "marked");
-	match_bits(n, TCP_WORD, MARKS, true, MARK_WHOSE);
+	mark_match(n, true, MARK_WHOSE);
 	load_sender(n);
 	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
-	set_mark(n, MARK_MINE);
-	nft_dup(n, ADDRESS);
-	flip_mark(n, MARK_MINE);
+	mark_send_copy(n, MARK_MINE, ADDRESS);
+	nft_rule_end(n);
+
+	nft_rule_begin(n, "marked");
+	mark_set(n, MARK_NONE);
 	nft_count(n, stray_counter_names[STRAY_TAKEN]);
 	rule_end(n, NF_ACCEPT);
 
+	/* The mark could not be removed. */
 	nft_rule_begin(n, "marked");
-	flip_mark(n, MARK_YOURS);
-	nft_count(n, stray_counter_names[STRAY_TAKEN]);
-	rule_end(n, NF_ACCEPT);
+	rule_end(n, NF_DROP);
 }
 
 /*
@@ -352,7 +325,7 @@ static void add_reset(struct nft *n, bool invalid)
 	nft_rule_begin(n, "stray");
 	match_state(n, invalid ? STATE_INVALID : STATE_NEW);
 	if (invalid)
-		match_bits(n, TCP_FLAGS, FLAG_FIN, true, FLAG_FIN);
+		match_flag(n, FLAG_FIN);
 	load_connection(n);
 	nft_lookup(n, "asked", true, NFT_REG32_00, 0);
 	nft_lookup(n, "asking", false, NFT_REG32_00, 0);
@@ -377,11 +350,12 @@ static void add_stray(struct nft *n)
 	rule_end(n, NFT_RETURN);
 
 	nft_rule_begin(n, "stray");
-	match_bits(n, TCP_FLAGS, FLAG_SYN, false, 0);
+	match_flag(n, FLAG_SYN);
 	rule_end(n, NFT_RETURN);
 
 	add_reset(n, false);
 	add_reset(n, true);
+	mark_add_clamp_rule(n, "stray");
 	for (int sure = 1; sure >= 0; sure--) {
 		nft_rule_begin(n, "stray");
 		load_connection(n);
@@ -390,8 +364,7 @@ static void add_stray(struct nft *n)
 		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
 		if (!sure)
 			expect_answer(n);
-		set_mark(n, sure ? MARK_YOURS : MARK_WHOSE);
-		nft_dup(n, ADDRESS);
+		mark_send_copy(n, sure ? MARK_YOURS : MARK_WHOSE, ADDRESS);
 		nft_count(n, stray_counter_names[STRAY_FORWARDED]);
 		rule_end(n, NF_DROP);
 	}
@@ -426,7 +399,6 @@ static void add_ask(struct nft *n, const struct stray_peer *peers, size_t n_peer
 	rule_end(n, NF_DROP);
 
 	nft_rule_begin(n, "ask");
-	set_mark(n, MARK_WHOSE);
 	nft_count(n, stray_counter_names[STRAY_ASKED]);
 	load_connection(n);
 	expect_answer(n);
@@ -437,7 +409,7 @@ static void add_ask(struct nft *n, const struct stray_peer *peers, size_t n_peer
 			continue;
 		nft_rule_begin(n, "ask");
 		nft_value(n, ADDRESS, peer_ip(n, &peers[i])->b, layout(n)->len);
-		nft_dup(n, ADDRESS);
+		mark_send_copy(n, MARK_WHOSE, ADDRESS);
 		nft_rule_end(n);
 	}
 	nft_rule_begin(n, "ask");

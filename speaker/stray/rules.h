@@ -8,9 +8,8 @@
  *	this node		copies what follows to that peer alone, marked "yours"
  *	the others		drop what is marked and unknown to them
  *
- * A connection that no node claims within ASK_MS is reset. The marks are two reserved bits of the
- * TCP header; what carries one is never copied again. All of it ends by itself when the speaker
- * does not renew it.
+ * A connection that no node claims within ASK_MS is reset. A segment that carries a mark (mark.h)
+ * is never copied again. The rules expire unless the speaker renews them.
  *
  * Here: what is wanted and what the kernel has, to the messages that make them equal. Pure.
  */

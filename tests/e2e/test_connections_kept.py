@@ -294,7 +294,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     check("nodes behind a router, one of three BGP routes withdrawn and back", open_ones)
 
 
-WHOSE, YOURS, MINE = 0xC, 0x8, 0x4  # the marks of copies, see speaker/stray/program.c
+WHOSE, YOURS, MINE = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/stray/mark.h
 
 
 def ip_packet(source, target, protocol, data):
@@ -306,7 +306,7 @@ def ip_packet(source, target, protocol, data):
 def packet(address, port, mark=0):
     """From the middle of a connection that never was."""
     source = f"10.99.{port >> 8}.{port & 255}"
-    tcp = struct.pack(">HHIIBBHHH", 1024 + port, 80, 1, 1, 5 << 4 | mark, 0x10, 1000, 0, 0)
+    tcp = struct.pack(">HHIIBBHHH", 1024 + port, 80, 1, 1, 5 << 4, 0x10, 1000, 0, mark)
     ends = socket.inet_aton(source) + socket.inet_aton(address)
     total = checksum(ends + struct.pack(">BBH", 0, 6, len(tcp)) + tcp)
     return ip_packet(source, address, 6, tcp[:16] + struct.pack(">H", total) + tcp[18:])

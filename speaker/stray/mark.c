@@ -1,0 +1,47 @@
+#include "speaker/stray/mark.h"
+
+#include <assert.h>
+
+#define SCRATCH        NFT_REG32_14
+#define URGENT_POINTER 18 /* offset in the TCP header */
+
+static const uint8_t mark_bits[2] = {0xc0, 0x00}, pointer_bits[2] = {0x3f, 0xff};
+
+void mark_match(struct nft *n, bool equal, enum mark mark)
+{
+	const uint8_t zero[2] = {0}, value[2] = {(uint8_t)mark, 0};
+
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, URGENT_POINTER, 2, SCRATCH);
+	nft_bitwise(n, SCRATCH, mark_bits, zero, 2);
+	nft_cmp(n, equal, SCRATCH, value, 2);
+}
+
+void mark_set(struct nft *n, enum mark mark)
+{
+	const uint8_t value[2] = {(uint8_t)mark, 0};
+
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, URGENT_POINTER, 2, SCRATCH);
+	nft_bitwise(n, SCRATCH, pointer_bits, value, 2);
+	nft_payload_set(n, URGENT_POINTER, 2, SCRATCH);
+	mark_match(n, true, mark);
+}
+
+void mark_send_copy(struct nft *n, enum mark mark, uint32_t address)
+{
+	assert(mark != MARK_NONE);
+	mark_set(n, mark);
+	nft_dup(n, address);
+}
+
+void mark_add_clamp_rule(struct nft *n, const char *chain)
+{
+	static const uint8_t tcp = IPPROTO_TCP;
+
+	nft_rule_begin(n, chain);
+	nft_meta(n, NFT_META_L4PROTO, SCRATCH);
+	nft_cmp(n, true, SCRATCH, &tcp, sizeof(tcp));
+	mark_match(n, false, MARK_NONE);
+	nft_value(n, SCRATCH, pointer_bits, 2);
+	nft_payload_set(n, URGENT_POINTER, 2, SCRATCH);
+	nft_rule_end(n);
+}
