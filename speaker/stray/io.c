@@ -13,6 +13,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/nfnetlink.h"
 #include "speaker/net/nftable.h"
+#include "speaker/stray/selftest.h"
 #include "speaker/stray/tunnel.h"
 
 #define LOOK_EACH 1.
@@ -32,7 +33,9 @@ struct stray_io {
 	bool began;
 	struct stray_nodes *nodes;
 	struct nftable *table;
-	bool bypassed; /* Services' packets are kept from connection tracking */
+	struct selftest *selftest;
+	int selftest_result; /* see selftest_poll() */
+	bool bypassed;       /* Services' packets are kept from connection tracking */
 	char tunnel_problem[160];
 	struct metric *active;
 };
@@ -92,10 +95,13 @@ static const char *error_text(int error)
 	case -EPROTONOSUPPORT:
 	case -EAFNOSUPPORT:
 	case -EOPNOTSUPP:
-	case -EINVAL: /* to a question */
+	case -EINVAL:
 		return "the kernel has no nftables, or it is older than Linux 5.9";
 	case -ENOENT:
 		return "the kernel's nftables lack a part that is needed (dup, reject, limit, ct)";
+	case -ENOMSG:
+		return "the flow forwarding self-test failed: the kernel did not deliver a marked "
+		       "copy of a TCP segment over the loopback interface";
 	default:
 		return strerror(-error);
 	}
@@ -140,19 +146,10 @@ static void counters_read(struct stray_io *io)
 	}
 }
 
-/* Whether the kernel answers at all: it has nf_tables, and we may use them. 0 or -errno. */
-static int kernel_ask(void)
-{
-	uint64_t packets[STRAY_COUNTERS];
-	struct nfnetlink_totals totals = {stray_counter_names, STRAY_COUNTERS, packets, 0};
-
-	return nfnetlink_counters(STRAY_TABLE, &totals);
-}
-
 /* All of it or nothing: where something is in the way, no rule stays. */
 static const char *rules_write(struct stray_io *io, const struct buf *batch)
 {
-	int r = kernel_ask();
+	int r = io->selftest_result;
 	const char *why = r < 0 ? NULL : obstacle_find(io);
 
 	if (r == 0 && !why)
@@ -247,7 +244,8 @@ static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (!may_begin(io, now))
+	io->selftest_result = selftest_poll(io->selftest, now);
+	if (!may_begin(io, now) || io->selftest_result == -EINPROGRESS)
 		return;
 	counters_read(io);
 	rules_update(io, now);
@@ -305,6 +303,7 @@ struct stray_io *stray_io_new(struct ev_loop *loop, const struct stray_io_option
 	io->rules = stray_rules_new();
 	io->nodes = stray_nodes_new(options->opt->node_name);
 	io->table = nftable_new(&table);
+	io->selftest = selftest_new(clock_now());
 	io->active =
 		metric_new(METRIC_GAUGE, "metallb_keeps_connections",
 			   "1 while this node takes part in keeping connections", NULL, NULL, 0);
@@ -334,6 +333,7 @@ struct stray_io *stray_io_free(struct stray_io *io)
 	ev_timer_stop(io->loop, &io->look);
 	if (!stray_io_leaves_rules(io))
 		rules_remove(io);
+	selftest_free(io->selftest);
 	stray_rules_free(io->rules);
 	stray_nodes_free(io->nodes);
 	nftable_free(io->table);

@@ -541,6 +541,33 @@ def test_not_tracked(lab, addresses):
     wait_rules(lab.cluster)
 
 
+def wait_condition(lab, name):
+    """Returns the message of a condition of the MetalLB resource."""
+    return lab.wait(lambda: conditions(lab.cluster).get(name), 60, f"condition {name}")["message"]
+
+
+def wait_recovered(lab):
+    names = {"ConnectionsNotKept", "ConnectionsNotSpread"}
+    lab.wait(lambda: not names & set(conditions(lab.cluster)), 60, "the conditions cleared")
+    wait_rules(lab.cluster)
+
+
+@pytest.mark.parametrize("family", ("ip", pytest.param("ip6", marks=pytest.mark.full)))
+def test_self_test_fails(lab, kept, family):
+    """A node on which copies lose their mark disables the feature until the self-test passes."""
+    node = lab.cluster.nodes[0]
+    chain = "chain out { type filter hook postrouting priority 0; tcp urgptr set 0; }"
+    node.ns.run(["nft", "-f", "-"], input=f"table {family} scrub {{ {chain}; }}")
+    try:
+        replace_speaker(lab.cluster, node)
+        assert f"{node.name}: the flow forwarding self-test failed" in wait_condition(lab, "ConnectionsNotKept")
+        assert tables(node) == []
+    finally:
+        node.ns.run(["nft", "delete", "table", family, "scrub"])
+    wait_recovered(lab)
+    assert "metallb-selftest" not in node.ns.run(["nft", "list", "tables"]).stdout
+
+
 def test_rules_removed_by_others(lab, addresses):
     """nft flush ruleset is how many machines reload their firewall."""
     node = lab.cluster.nodes[0]
