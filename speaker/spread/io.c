@@ -98,7 +98,9 @@ static void update(struct spread_io *io)
 	case STRAY_IO_OFF:
 		if (spread_rules_are_made(io->rules) || !*nftable_problem(io->table))
 			rules_remove(io);
-		nftable_set_problem(io->table, "connections are not kept on this node, either");
+		/* Spreading depends on flow forwarding, so the reason is the same. */
+		nftable_set_problem(io->table,
+				    stray_io_problem(io->o.strays) + strlen(CONFIG_STATE_NOT_KEPT));
 		return;
 	case STRAY_IO_ON:
 		break;

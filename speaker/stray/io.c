@@ -58,8 +58,8 @@ static bool file_has_line(const char *path, const char *line)
 }
 
 /*
- * In its modes iptables (by either program), nftables and IPVS. The old iptables does not tell its
- * chains here; Cilium uses it, too, also where it takes the place of kube-proxy.
+ * Detects kube-proxy in iptables or nftables mode. Legacy iptables does not expose its chains here,
+ * and Cilium has a legacy nat table even when it replaces kube-proxy.
  */
 static bool has_kube_proxy(void)
 {
@@ -70,17 +70,31 @@ static bool has_kube_proxy(void)
 	       nfnetlink_has_chain(NFPROTO_IPV4, "kube-proxy", "services") ||
 	       nfnetlink_has_chain(NFPROTO_IPV6, "kube-proxy", "services") ||
 	       (!cilium && (file_has_line("/proc/net/ip_tables_names", "nat") ||
-			    file_has_line("/proc/net/ip6_tables_names", "nat"))) ||
-	       if_nametoindex("kube-ipvs0") != 0;
+			    file_has_line("/proc/net/ip6_tables_names", "nat")));
+}
+
+/* Returns why this node's service proxy rules out flow forwarding, or NULL. Cheap enough to poll.
+ */
+static const char *unsupported_proxy(void)
+{
+	/* IPVS intercepts the "mine" copy in the output hook and delivers it to the pod. */
+	if (if_nametoindex("kube-ipvs0") != 0)
+		return "kube-proxy's IPVS mode is not supported (interface kube-ipvs0 exists); "
+		       "use iptables or nftables mode";
+	if (if_nametoindex("bpfin.cali") != 0)
+		return "Calico's eBPF data plane handles Services before nftables";
+	return NULL;
 }
 
 static const char *obstacle_find(const struct stray_io *io)
 {
+	const char *proxy = unsupported_proxy();
+
 	if (io->bypassed)
 		return "packets to Services bypass connection tracking (NOTRACK); after a change "
 		       "restart the speaker";
-	if (if_nametoindex("bpfin.cali") != 0)
-		return "Calico's eBPF data plane handles Services before nftables";
+	if (proxy)
+		return proxy;
 	if (!has_kube_proxy())
 		return "there are no rules of kube-proxy on this node (does the CNI take its "
 		       "place?)";
@@ -202,6 +216,8 @@ static void rules_update(struct stray_io *io, usec_t now)
 	stray_rules_set_ports(io->rules, ports, n_ports);
 	if (stray_rules_are_made(io->rules) && tunnel_local(peers, n_peers) &&
 	    if_nametoindex(TUNNEL_NAME) == 0)
+		stray_rules_lost(io->rules);
+	if (stray_rules_are_made(io->rules) && unsupported_proxy())
 		stray_rules_lost(io->rules);
 	if (!stray_rules_output(io->rules, now, &batch))
 		return;

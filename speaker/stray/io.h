@@ -25,7 +25,7 @@ struct stray_io *stray_io_new(struct ev_loop *loop, const struct stray_io_option
  * work on for five minutes.
  */
 struct stray_io *stray_io_free(struct stray_io *io);
-/* Why connections are not kept on this node; "": they are. */
+/* Returns CONFIG_STATE_NOT_KEPT followed by the reason, or "" if there is no problem. */
 const char *stray_io_problem(const struct stray_io *io);
 /* The rules are there: other nodes can be sent connections of this one. Not known at first. */
 enum stray_io_state { STRAY_IO_STARTING, STRAY_IO_ON, STRAY_IO_OFF };

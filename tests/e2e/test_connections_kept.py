@@ -15,7 +15,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.spread import Downloads, Talks, pod_nodes, serve_spread, udp_backends, wait_spread
+from tests.e2e.spread import Downloads, Talks, pod_nodes, rows, serve_spread, udp_backends, wait_spread
 from tests.e2e.test_bgp_drain import announced, behind, hops, set_label
 from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (a fixture)
 from tests.e2e.test_layer2_flood import FLOOD, own_mac
@@ -566,6 +566,22 @@ def test_self_test_fails(lab, kept, family):
         node.ns.run(["nft", "delete", "table", family, "scrub"])
     wait_recovered(lab)
     assert "metallb-selftest" not in node.ns.run(["nft", "list", "tables"]).stdout
+
+
+def test_ipvs_appears(lab, kept):
+    """A running speaker disables both features. tests/kernel covers the real kube-proxy in IPVS mode."""
+    serve_spread(lab)
+    wait_spread(lab)
+    node = lab.cluster.nodes[0]
+    node.ns.ip("link add kube-ipvs0 type bridge")
+    try:
+        for name in ("ConnectionsNotKept", "ConnectionsNotSpread"):
+            assert f"{node.name}: kube-proxy's IPVS mode is not supported" in wait_condition(lab, name)
+        assert tables(node) == [] and rows(node) == 0
+    finally:
+        node.ns.ip("link delete kube-ipvs0")
+    wait_recovered(lab)
+    wait_spread(lab)
 
 
 def test_rules_removed_by_others(lab, addresses):
