@@ -4,6 +4,7 @@ And connections to one address are spread over all nodes, which needs it: spread
 """
 
 import collections
+import contextlib
 import json
 import os
 import socket
@@ -111,7 +112,8 @@ def move(lab, address):
     """To another node, and the node that it was on is free again."""
     node = lab.wait_answering(address)
     set_label(lab, node, "")
-    lab.wait(lambda: lab.owner(address) not in (node, None), 10, "the address on another node")
+    lab.wait(lambda: lab.owner(address) not in (node, None), 30, "the address on another node")
+    lab.wait(lambda: lab.cluster.client().neighbour(address) != node.mac, 30, "the client sending to the new node")
     return node
 
 
@@ -183,6 +185,31 @@ def test_moves(lab, addresses):
     assert sum(packets(node, "forwarded") for node in lab.cluster.nodes) > before
     check(f"{MOVES} moves", open_ones)
     assert not bulk.broken
+
+
+@pytest.mark.parametrize("spread", (False, True), ids=("moved", "spread"))
+def test_urgent_data(lab, kept, spread):
+    """The mark shares a field with the urgent pointer: the pod must skip exactly the out-of-band byte."""
+    address = next(found for found in serve_spread(lab, spread) if ":" not in found)
+    wait_known(lab, address)
+    if spread:
+        wait_spread(lab)
+    with contextlib.ExitStack() as stack:
+        connections = []
+        for _ in range(12):
+            sock = stack.enter_context(lab.cluster.client().ns.call(lambda: socket.create_connection((address, 80), 30)))
+            sock.sendall(b"GET /echo HTTP/1.1\r\n\r\n")
+            reader = stack.enter_context(sock.makefile("rb"))
+            reader.readline()
+            connections.append((sock, reader))
+        if not spread:
+            stack.callback(set_label, lab, move(lab, address), None)
+        for size in (10, 20000, 40000):
+            for sock, reader in connections:
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 17)  # a partial send has its own urgent byte
+                sock.sendall(bytes(size) + b"!", socket.MSG_OOB)
+                sock.sendall(b"\n")
+                assert reader.readline() == bytes(size) + b"\n"
 
 
 def test_speakers_replaced_afterwards(lab, addresses):
