@@ -9,6 +9,28 @@ export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
 # The distribution's Python: its packages are those that hack/deps installs.
 # shellcheck disable=SC2034
 PYTHON=/usr/bin/python3
+# shellcheck disable=SC2034
+CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/metallb-c
+
+die() {
+    echo "hack/${0##*/}: $*" >&2
+    exit 1
+}
+
+# Prints the script's header comment and exits with status 2.
+usage_error() {
+    sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$ROOT/hack/${0##*/}" >&2
+    exit 2
+}
+
+# quietly COMMAND...: shows the command's output only if it fails.
+quietly() {
+    local output
+    if ! output=$("$@" 2>&1); then
+        tail -n 40 <<<"$output" >&2
+        return 1
+    fi
+}
 
 # build PRESET [TARGET...]: configure when needed, then build quietly; the log on failure.
 build() {

@@ -1,0 +1,144 @@
+"""hack/kube-assets: the order of sources, and release downloads from a local HTTP server."""
+
+import functools
+import hashlib
+import http.server
+import io
+import pathlib
+import platform
+import re
+import shutil
+import subprocess
+import tarfile
+import threading
+
+import pytest
+
+HACK = pathlib.Path(__file__).resolve().parents[2] / "hack"
+VERSIONS = dict(re.findall(r"\[(\w+)\]=(\d+\.\d+\.\d+)", (HACK / "kube-assets").read_text()))
+ARCH = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+OLDEST = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubectl"]
+DEFAULT = [*OLDEST, "kubeadm", "kubelet", "helm"]
+FULL = [*DEFAULT, "helm3", "actionlint"]
+# The script's entire PATH, which hides this machine's micromamba.
+UTILITIES = "awk bash chmod curl cut dirname flock gzip ln mkdir nproc realpath rm sed sha256sum sort tail tar touch uname"
+
+
+def script(command):
+    return f"#!/bin/sh\n{command}\n".encode()
+
+
+def write(path, data):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(data)
+    path.chmod(0o755)
+
+
+def publish_archive(path, checksums, member, program):
+    data = script(f"echo release {program}")
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with tarfile.open(path, "w:gz") as archive:
+        info = tarfile.TarInfo(member)
+        info.size = len(data)
+        archive.addfile(info, io.BytesIO(data))
+    digest = hashlib.sha256(path.read_bytes()).hexdigest()
+    path.with_name(checksums).write_text(f"{'0' * 64}  other.zip\n{digest}  {path.name}\n")
+
+
+def publish(site):
+    """Creates the files of all releases in the layout of the projects' download sites."""
+    for name in (name for name in DEFAULT if name.startswith("kube")):
+        path = site / f"dl.k8s.io/release/v{VERSIONS['kubernetes']}/bin/linux/{ARCH}/{name}"
+        write(path, script(f"echo release {name}"))
+        path.with_suffix(".sha256").write_text(hashlib.sha256(path.read_bytes()).hexdigest())
+    for name in ("helm", "helm3"):
+        path = site / f"get.helm.sh/helm-v{VERSIONS[name]}-linux-{ARCH}.tar.gz"
+        publish_archive(path, f"{path.name}.sha256sum", f"linux-{ARCH}/helm", name)
+    name = f"etcd-v{VERSIONS['etcd']}-linux-{ARCH}"
+    path = site / f"github.com/etcd-io/etcd/releases/download/v{VERSIONS['etcd']}/{name}.tar.gz"
+    publish_archive(path, "SHA256SUMS", f"{name}/etcd", "etcd")
+    name = f"actionlint_{VERSIONS['actionlint']}"
+    path = site / f"github.com/rhysd/actionlint/releases/download/v{VERSIONS['actionlint']}/{name}_linux_{ARCH}.tar.gz"
+    publish_archive(path, f"{name}_checksums.txt", "actionlint", "actionlint")
+
+
+@pytest.fixture
+def assets(tmp_path):
+    """Returns a function that runs a copy of the script. The server serves tmp_path/site."""
+    publish(tmp_path / "site")
+    for name in ("kube-assets", "lib.sh"):
+        write(tmp_path / "hack" / name, (HACK / name).read_bytes())
+    write(tmp_path / "hack/kube-from-debian", script(f"echo {tmp_path}/debian"))
+    for name in OLDEST:
+        write(tmp_path / "debian" / name, script(f"echo debian {name}"))
+    (tmp_path / "bin").mkdir()
+    for name in UTILITIES.split():
+        (tmp_path / "bin" / name).symlink_to(shutil.which(name))
+
+    def run(*args, **env):
+        env.update(PATH=tmp_path / "bin", HOME=tmp_path, KUBE_ASSETS_MIRROR=f"http://127.0.0.1:{server.server_port}")
+        argv = [tmp_path / "hack/kube-assets", *args]
+        return subprocess.run(argv, env=env, capture_output=True, text=True, timeout=120, check=False)
+
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path / "site")
+    with http.server.HTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,)).start()
+        yield run
+        server.shutdown()
+
+
+def sources(result):
+    """Runs each program of the printed directory and returns {program: source}."""
+    assert result.returncode == 0, result.stderr
+    found = {}
+    for path in pathlib.Path(result.stdout.strip()).iterdir():
+        source, name = subprocess.check_output([path], text=True).split()
+        assert name == path.name
+        found[name] = source
+    return found
+
+
+def test_downloads_are_cached(assets, tmp_path):
+    assert sources(assets()) == dict.fromkeys(DEFAULT, "release")
+    assert sources(assets("--full")) == dict.fromkeys(FULL, "release")
+    shutil.rmtree(tmp_path / "site")
+    assert sources(assets("--full")) == dict.fromkeys(FULL, "release")
+
+
+@pytest.mark.parametrize("pattern", ["kubelet", "kubectl.sha256", "SHA256SUMS", "helm-v4*.gz"])
+def test_bad_checksum_is_fatal_and_not_cached(assets, tmp_path, pattern):
+    next((tmp_path / "site").rglob(pattern)).write_bytes(b"")
+    result = assets()
+    assert (result.returncode, result.stdout) == (1, "")
+    assert "checksum mismatch" in result.stderr
+    publish(tmp_path / "site")
+    assert sources(assets()) == dict.fromkeys(DEFAULT, "release")
+
+
+def test_download_without_checksum_is_not_used(assets, tmp_path):
+    next((tmp_path / "site").rglob("*_checksums.txt")).unlink()
+    result = assets("actionlint")
+    assert (result.returncode, result.stdout) == (1, "")
+
+
+@pytest.mark.parametrize("given", [["etcd", "kube-apiserver", "kubectl"], DEFAULT])
+def test_given_programs_take_precedence(assets, tmp_path, given):
+    for name in given:
+        write(tmp_path / "given" / name, script(f"echo given {name}"))
+    found = sources(assets(KUBEBUILDER_ASSETS=tmp_path / "given"))
+    assert found == {name: "given" if name in given else "release" for name in DEFAULT}
+
+
+def test_micromamba_failure_falls_back_to_downloads(assets, tmp_path):
+    write(tmp_path / "bin/micromamba", script("echo no such package; exit 1"))
+    result = assets("helm")
+    assert sources(result) == {"helm": "release"}
+    assert "no such package" in result.stderr
+
+
+def test_debian_is_the_last_fallback(assets, tmp_path):
+    assert sources(assets("--oldest")) == dict.fromkeys(OLDEST, "debian")
+    shutil.rmtree(tmp_path / "site")
+    result = assets()
+    assert sources(result) == dict.fromkeys(OLDEST, "debian")
+    assert "helm is unavailable" in result.stderr
