@@ -473,8 +473,9 @@ static int serve_start_lws(struct serve *s)
 		.timeout_secs_ah_idle = LWS_TIMEOUT_S,
 		.alpn = "http/1.1",
 		.vhost_name = s->name,
-		.gid = -1,
-		.uid = -1,
+		/* Keep the UID and GID. The field types differ between library versions. */
+		.gid = (__typeof__(info.gid))-1,
+		.uid = (__typeof__(info.uid))-1,
 		.user = s,
 	};
 
