@@ -1,0 +1,18 @@
+# Builds the contents of hack/image's container image on any host. From the top of the source tree:
+#
+#     docker build -f hack/Dockerfile -t metallb-c:latest .
+ARG BASE=docker.io/library/debian:12
+FROM ${BASE} AS build
+WORKDIR /src
+# The packages and libraries change less often than the sources, so they get their own layer.
+COPY hack/deps hack/lib.sh hack/sysroot hack/
+RUN hack/deps image && hack/sysroot "$(dpkg --print-architecture)"
+COPY . .
+# Only the root file system is used, so the timestamp of hack/image's archive does not matter.
+RUN SOURCE_DATE_EPOCH=0 hack/image && mv "build/image/$(dpkg --print-architecture)" /rootfs
+
+FROM scratch
+COPY --from=build /rootfs /
+LABEL org.opencontainers.image.title=metallb-c
+USER 65534:65534
+ENTRYPOINT ["/operator"]
