@@ -11,7 +11,7 @@ import sys
 import time
 
 from . import Cluster, traffic
-from .images import PROJECT, find_program, helper_images, product_image
+from .images import PROJECT
 
 POOL = """\
 apiVersion: metallb.io/v1beta1
@@ -207,12 +207,6 @@ def leftovers(state):
     return found
 
 
-def images():
-    release = PROJECT / "build" / "release"
-    built = release if find_program(release, "speaker") else None
-    return {"metallb-c": product_image(built), **helper_images()}
-
-
 def main():
     parser = argparse.ArgumentParser(prog="hack/demo")
     parser.add_argument("--check", action="store_true", help="do not wait at the end")
@@ -220,7 +214,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     show = Show()
     show.step("Raise a cluster: three nodes and a client, each a network namespace")
-    cluster = Cluster(nodes=3, images=images(), faults=False, imitation=not os.environ.get("KUBEBUILDER_ASSETS"))
+    cluster = Cluster(nodes=3, faults=False, imitation=not os.environ.get("KUBEBUILDER_ASSETS"))
     try:
         with cluster:
             show.done("the nodes are Ready")
