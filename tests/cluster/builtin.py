@@ -32,7 +32,6 @@ class BuiltinControlPlane:
             f"--tls-key={pki('apiserver.key')}",
             f"--root-ca={pki('ca.crt')}",
             f"--ready-file={self.state / 'apiserver.ready'}",
-            f"--node-monitor-grace-period={plan.node_grace_s}",
         ]
         argv = [sys.executable, "-m", "tests.cluster.apiserver", *flags]
         log = self.state / "apiserver.log"

@@ -35,7 +35,6 @@ class Plan:
     pod_cidr6 = "fd00:244::/48"
     service_cidr4 = "10.96.0.0/16"
     service_cidr6 = "fd00:96::/112"
-    node_grace_s = 4
 
     def __init__(self, tag=None):
         self._claim = None

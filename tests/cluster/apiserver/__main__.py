@@ -26,14 +26,13 @@ def arguments():
     parser.add_argument("--listen", action="append", required=True, metavar="ADDRESS:PORT")
     for name in ("--tls-cert", "--tls-key", "--root-ca", "--ready-file"):
         parser.add_argument(name, required=True)
-    parser.add_argument("--node-monitor-grace-period", type=float, default=40.0)
     return parser.parse_args()
 
 
 async def serve(args):
     store = Store()
     with open(args.root_ca, encoding="utf-8") as file:
-        controllers = Controllers(store, file.read(), args.node_monitor_grace_period)
+        controllers = Controllers(store, file.read())
     runner = web.AppRunner(Server(store).application(), access_log=None)
     await runner.setup()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -15,6 +15,7 @@ COALESCE_S = 0.02
 TICK_S = 0.5
 SERVICE_LABEL = "kubernetes.io/service-name"
 HASH_LABEL = "pod-template-hash"
+NODE_GRACE_S = 50  # kube-controller-manager's default
 
 
 def condition(obj, kind):
@@ -40,10 +41,9 @@ def leaving(obj):
 
 
 class Controllers:
-    def __init__(self, store, root_ca, grace_s):
+    def __init__(self, store, root_ca):
         self.store = store
         self._root_ca = root_ca
-        self._grace_s = grace_s
 
     async def run(self):
         steps = (
@@ -126,7 +126,7 @@ class Controllers:
         for lease in self._all("leases", "kube-node-lease"):
             renewed = datetime.datetime.fromisoformat(lease["spec"]["renewTime"].replace("Z", "+00:00"))
             node = self.store.find(self.store.builtin("nodes"), "", lease["metadata"]["name"])
-            if node is None or time.time() - renewed.timestamp() < self._grace_s:
+            if node is None or time.time() - renewed.timestamp() < NODE_GRACE_S:
                 continue
             lost = [node] if is_ready(node) else []
             on_it = [pod for pod in self._all("pods") if pod["spec"].get("nodeName") == node["metadata"]["name"]]
