@@ -71,7 +71,17 @@ def apply(cluster, row, obj):
     return apply_try(cluster, json.dumps(obj), *(["--dry-run=server"] if row.get("dryRun") else []))
 
 
-@pytest.mark.parametrize("row", [row for row in TABLE if not row.get("delete")], ids=lambda row: row["id"])
+def written_rows():
+    """tests/unit/admit_cases_test.c checks the rules. The default run sends one row of each shape through the API server."""
+    seen = set()
+    for row in TABLE:
+        if not row.get("delete"):
+            shape = (row["kind"], row.get("version"), frozenset(row))
+            yield pytest.param(row, id=row["id"], marks=[pytest.mark.full] if shape in seen else [])
+            seen.add(shape)
+
+
+@pytest.mark.parametrize("row", written_rows())
 def test_written(registered, clean, row):
     create(registered, clean, given_objects(row))
     if "old" in row:
