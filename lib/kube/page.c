@@ -37,7 +37,6 @@ void kube_page_init(struct kube_page *p)
 	*p = (struct kube_page){.tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX)};
 	if (!p->tokener)
 		abort();
-	json_tokener_set_flags(p->tokener, JSON_TOKENER_STRICT | JSON_TOKENER_ALLOW_TRAILING_CHARS);
 }
 
 void kube_page_fini(struct kube_page *p)

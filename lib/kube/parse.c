@@ -32,7 +32,7 @@ size_t kube_json_scan(struct kube_json_scan *s, const char *text, size_t len, bo
 
 struct json_object *kube_json_parse_with(struct json_tokener *t, const char *text, size_t len)
 {
-	const char *end = text + len, *managed;
+	const char *end = text + len, *managed, *parsed;
 	struct json_object *value;
 
 	json_tokener_reset(t);
@@ -45,11 +45,16 @@ struct json_object *kube_json_parse_with(struct json_tokener *t, const char *tex
 		if (managed)
 			n = (size_t)(managed - text) + strlen(MANAGED_FIELDS);
 		value = json_tokener_parse_ex(t, text, (int)n);
+		parsed = text + json_tokener_get_parse_end(t);
 		text += n;
 		if (managed)
 			text += kube_json_scan(&scan, text, (size_t)(end - text), &ends);
 		text -= ends; /* its bracket is parsed again */
 	} while (managed && json_tokener_get_error(t) == json_tokener_continue);
+	if (parsed != end) {
+		json_object_put(value);
+		return NULL;
+	}
 	return value;
 }
 
@@ -63,7 +68,6 @@ struct json_object *kube_json_parse(const char *text, size_t len)
 	tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	if (!tokener)
 		return NULL;
-	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT);
 	value = kube_json_parse_with(tokener, text, len);
 	/* A number at the very end is complete only now. */
 	if (json_tokener_get_error(tokener) == json_tokener_continue)

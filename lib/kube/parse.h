@@ -25,7 +25,11 @@ size_t kube_json_scan(struct kube_json_scan *s, const char *text, size_t len, bo
  * are half of what the server sends, and no program of ours reads them.
  */
 struct json_object *kube_json_parse(const char *text, size_t len);
-/* The same by a tokener of the caller's, which tells the error. */
+/*
+ * Like kube_json_parse(), with the caller's tokener, which reports syntax errors. Trailing data
+ * gives NULL without a tokener error. Do not set JSON_TOKENER_STRICT: with that flag, json-c 0.18
+ * rejects every non-ASCII character.
+ */
 struct json_object *kube_json_parse_with(struct json_tokener *t, const char *text, size_t len);
 
 #endif

@@ -44,7 +44,6 @@ struct kube_watch *kube_watch_new(const struct kube_informer_spec *spec,
 	w->tokener = json_tokener_new_ex(KUBE_JSON_DEPTH_MAX);
 	if (!w->tokener)
 		abort();
-	json_tokener_set_flags(w->tokener, JSON_TOKENER_STRICT);
 	kube_page_init(&w->page);
 	kube_frame_init(&w->frame);
 	return w;

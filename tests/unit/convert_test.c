@@ -204,7 +204,9 @@ static void test_bad_bodies(void **state)
 		 "not a ConversionReview of apiextensions.k8s.io: apiVersion and kind are of "
 		 "something else\n"},
 		{"{\"a\":\"\xff\"}", "the body is not JSON: invalid utf-8 string at byte 6\n"},
-		{"{} {}", "the body is not JSON: unexpected character at byte 3\n"},
+		{"{\"ü\":\"日本\"}", "not a ConversionReview of apiextensions.k8s.io: apiVersion "
+				     "and kind are of something else\n"},
+		{"{} {}", "the body is not JSON: something follows at byte 3\n"},
 		{FRAME("v1", "u",
 		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{a}]"),
 		 "the body is not JSON: quoted object property name expected at byte 1\n"},

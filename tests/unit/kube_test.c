@@ -95,8 +95,21 @@ static void test_json_text(void **state)
 	static const struct {
 		const char *text;
 		bool ok;
-	} cases[] = {{"{}", true}, {" [1]\n", true}, {"7", true},     {"", false},
-		     {"{", false}, {"{} x", false},  {"[1,]", false}, {"nul", false}};
+	} cases[] = {
+		{"{}", true},
+		{" [1]\n", true},
+		{"7", true},
+		{"", false},
+		{"{", false},
+		{"{} x", false},
+		{"[1 2]", false},
+		{"nul", false},
+		{"{} {}", false},
+		{"{\"ü\":\"日本\"}", true},
+		{"{\"managedFields\":[1]}", true},
+		{"{\"managedFields\":[1]}}", false},
+		{"{} {\"managedFields\":[]}", false},
+	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

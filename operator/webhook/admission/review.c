@@ -104,7 +104,8 @@ struct json_object *review_parse(const char *body, size_t len, struct err *err)
 		err_set(err, "%s body", len ? "too large a" : "no");
 		return NULL;
 	}
-	json_tokener_set_flags(t, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
+	/* Not JSON_TOKENER_STRICT: json-c 0.18 would reject every non-ASCII character. */
+	json_tokener_set_flags(t, JSON_TOKENER_VALIDATE_UTF8);
 	root = json_tokener_parse_ex(t, body, (int)len);
 	if (json_tokener_get_error(t) == json_tokener_success &&
 	    json_tokener_get_parse_end(t) == len)
