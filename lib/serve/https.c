@@ -136,9 +136,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
 	case LWS_CALLBACK_HTTP:
 		return on_http(wsi, c, in, len);
 	case LWS_CALLBACK_HTTP_BODY:
-		if (r)
-			request_body(r, in, len);
-		return 0;
+		return r && request_body(r, in, len) ? on_body_end(r) : 0;
 	case LWS_CALLBACK_HTTP_BODY_COMPLETION:
 		return on_body_end(r);
 	case LWS_CALLBACK_HTTP_WRITEABLE:

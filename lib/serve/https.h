@@ -73,6 +73,7 @@ struct serve_request {
 	char *path, *authorization;
 	struct ip source;
 	struct buf body;
+	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
 	bool is_large; /* counts among n_large, since `began` */
 	usec_t began;
 	bool is_held; /* its large body has to wait */
@@ -89,7 +90,11 @@ struct serve_request {
 struct serve_request *request_new(struct conn *conn, const char *path, size_t len);
 /* Look at the header. The end of a body is told by request_body_end(). */
 void request_start(struct serve_request *r);
-void request_body(struct serve_request *r, const void *data, size_t len);
+/*
+ * Adds received bytes to the body and returns true if the body is complete. Discards bytes beyond
+ * the Content-Length, which libwebsockets 4.3 delivers as part of the body.
+ */
+bool request_body(struct serve_request *r, const void *data, size_t len);
 void request_body_end(struct serve_request *r);
 /* Answer a request that is still in STAGE_BODY with an error. */
 void request_refuse(struct serve_request *r, int status);

@@ -286,6 +286,7 @@ void request_start(struct serve_request *r)
 		request_body_end(r);
 		return;
 	}
+	r->body_left = (size_t)length;
 	if (length > (int64_t)SERVE_BODY_SMALL && !large_may_come(r)) {
 		r->is_held = true;
 		lws_rx_flow_control(wsi, 0);
@@ -297,11 +298,14 @@ void request_start(struct serve_request *r)
 		request_continue(r);
 }
 
-void request_body(struct serve_request *r, const void *data, size_t len)
+bool request_body(struct serve_request *r, const void *data, size_t len)
 {
-	/* the header's length has been checked, and libwebsockets gives no more than that */
+	size_t n = len < r->body_left ? len : r->body_left;
+
+	r->body_left -= n;
 	if (r->stage == STAGE_BODY && !r->status)
-		buf_add(&r->body, data, len);
+		buf_add(&r->body, data, n);
+	return r->body_left == 0;
 }
 
 void request_body_end(struct serve_request *r)

@@ -420,7 +420,7 @@ static void client_pipeline(struct client *c)
 		char *first = strstr(all, "HTTP/1.1 200 OK");
 
 		CHECK(c, first && strcasestr(first, "connection: close"));
-		CHECK(c, !strstr(first + 1, "HTTP/1.1"));
+		CHECK(c, first && !strstr(first + 1, "HTTP/1.1"));
 		link_close(&l);
 	}
 }
@@ -530,7 +530,7 @@ static void client_no_read(struct client *c)
 	link_close(&l);
 }
 
-/* Never reads its answer, and has sent bytes behind the request, which keep the loop awake. */
+/* Never reads the response and keeps sending after the request, which keeps the loop awake. */
 static void client_ahead(struct client *c)
 {
 	_cleanup_free_ char *body = xcalloc(1, SERVE_BODY_MAX + 1);
@@ -544,8 +544,10 @@ static void client_ahead(struct client *c)
 	link_open(&l, serve_port(c->s), false);
 	setsockopt(l.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	CHECK(c, link_send(&l, head, strlen(head)) && link_send(&l, body, SERVE_BODY_MAX + 1));
-	for (int i = 0; i < 250 && serve_connections(c->s) > 0; i++)
+	for (int i = 0; i < 250 && serve_connections(c->s) > 0; i++) {
+		link_send(&l, "x", 1); /* Fails after the server has closed the connection. */
 		usleep(20000);
+	}
 	CHECK(c, serve_connections(c->s) == 0);
 	link_close(&l);
 }
