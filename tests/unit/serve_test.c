@@ -777,7 +777,7 @@ static const struct {
 	{"big", client_big, {0}},
 	{"slow", client_slow, {.head_timeout = SHORT, .body_timeout = SHORT}},
 	{"flood", client_flood, {.max_connections = 8}},
-	{"noise", client_noise, {.head_timeout = SHORT}},
+	{"noise", client_noise, {0}},
 	{"impatient", client_impatient, {0}},
 	{"busy", client_busy, {.max_connections = 8}},
 	{"large", client_large, {0}},
