@@ -4,7 +4,9 @@ Times, owners and orders are fixed, so that the same sources and Debian packages
 """
 
 import collections
+import contextlib
 import datetime
+import fcntl
 import functools
 import gzip
 import hashlib
@@ -30,7 +32,6 @@ DESCRIPTION = "Load balancer for bare-metal Kubernetes clusters, compatible with
 # By Debian source package. One that is missing here stops the build: its licence has to be looked up.
 LICENCES = {
     "base-files": "GPL-2.0-or-later",
-    "c-ares": "MIT",
     "ca-certificates": "MPL-2.0 AND GPL-2.0-or-later",
     "curl": "curl",
     "glibc": "LGPL-2.1-or-later",
@@ -72,6 +73,15 @@ def sysroot(arch):
 # ---- programs ----
 
 
+@contextlib.contextmanager
+def build_lock():
+    """Serializes the users of build/cross, whose programs carry the version that was built last."""
+    (ROOT / "build/cross").mkdir(parents=True, exist_ok=True)
+    with open(ROOT / "build/cross/lock", "w", encoding="ascii") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
 def compile_programs(arch, release="", static=False):
     """Build for `arch`; the directory with stripped programs. `release`: its version, "" for a development build."""
     root, top = sysroot(arch), ROOT / "build/cross" / arch
@@ -80,17 +90,18 @@ def compile_programs(arch, release="", static=False):
     if not stamp.exists() or stamp.read_text() != str(root):
         shutil.rmtree(tree, ignore_errors=True)
     programs = IMAGE_PROGRAMS[-1:] if static else IMAGE_PROGRAMS
-    flags = f"-ffile-prefix-map={ROOT}=. -ffile-prefix-map={root}="
+    # ccache makes source paths relative, so that other clones and the static build reuse the objects. Both forms map
+    # to the same __FILE__. The linker strips, which keeps the paths in the debug information out of the build ID.
+    flags = f"-ffile-prefix-map={ROOT}=. -ffile-prefix-map={os.path.relpath(ROOT, tree)}=. -ffile-prefix-map={root}="
     run("cmake", "-G", "Ninja", "-S", ROOT, "-B", tree, f"-DCMAKE_TOOLCHAIN_FILE={root}/toolchain.cmake",
-        "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", "-DMETALLB_WERROR=ON",
+        "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_C_FLAGS={flags}", "-DCMAKE_EXE_LINKER_FLAGS=-s", "-DMETALLB_WERROR=ON",
         f"-DMETALLB_STATIC={'ON' if static else 'OFF'}", f"-DMETALLB_RELEASE={release}")
-    # ccache may be set to make paths relative, which would then be in the programs.
     run("cmake", "--build", tree, "-j", os.cpu_count(), "--target", *[pathlib.Path(name).name for name in programs],
-        env={**os.environ, "CCACHE_BASEDIR": ""})
+        env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1"})
     stamp.write_text(str(root))
     out.mkdir(exist_ok=True)
     for name in programs:
-        run("install", "-s", f"--strip-program={TRIPLETS[arch]}-strip", "-m", "0755", tree / name, out)
+        shutil.copy(tree / name, out)
     return out
 
 
@@ -214,8 +225,17 @@ def tar_files(directory, paths, epoch, prefix=""):
     return out.getvalue()
 
 
+@functools.cache
 def gzipped(data):
-    return gzip.compress(data, 9, mtime=0)
+    return gzip.compress(data, 6, mtime=0)
+
+
+def qualified(name):
+    """Returns an image reference in the form that containerd looks up: "a:1" is "docker.io/library/a:1"."""
+    host, slash, path = name.partition("/")
+    if not slash or not re.search(r"[.:]|^localhost$", host):
+        host, path = "docker.io", name
+    return f"{host}/library/{path}" if host == "docker.io" and "/" not in path else f"{host}/{path}"
 
 
 class Archive:
@@ -231,15 +251,16 @@ class Archive:
         self.blobs[digest] = data
         return {"mediaType": f"application/vnd.oci.image.{media_type}", "digest": f"sha256:{digest}", "size": len(data)}
 
-    def save(self, path, top, name, docker=None):
-        """`top`: the descriptor that `name` stands for; `docker`: what older versions of Docker read as well."""
-        top = {**top, "annotations": {"io.containerd.image.name": name,
-                                      "org.opencontainers.image.ref.name": name}}
+    def save(self, path, names, docker):
+        """Writes the archive. `names`: {image reference: descriptor}; `docker`: an entry of manifest.json, or None."""
+        entries = [{**descriptor, "annotations": {"io.containerd.image.name": qualified(name),
+                                                  "org.opencontainers.image.ref.name": name}}
+                   for name, descriptor in names.items()]
         files = {f"blobs/sha256/{digest}": data for digest, data in self.blobs.items()}
         files["oci-layout"] = b'{"imageLayoutVersion":"1.0.0"}'
-        files["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [top]}).encode()
+        files["index.json"] = json.dumps({"schemaVersion": 2, "manifests": entries}).encode()
         if docker:
-            files["manifest.json"] = json.dumps([{**docker, "RepoTags": [name]}]).encode()
+            files["manifest.json"] = json.dumps([docker]).encode()
         with tarfile.open(path, "w", format=tarfile.GNU_FORMAT) as archive:
             for inside, data in sorted(files.items()):
                 member = tarfile.TarInfo(inside)
@@ -303,15 +324,22 @@ def add_index(archive, manifests):
                         "manifests": manifests}, "index.v1+json")
 
 
-def save_image(images, build, name, path):
-    """`images`: {architecture: RootFs}. The digest that `name` has once it is pushed as it is."""
+def save_image(images, build, name, path, only=None, pinned=False):
+    """Writes `images` ({architecture: RootFs}) as the archive `path` and returns the digest of the whole image.
+
+    `name` is NAME:TAG. `only` keeps the layers of just that architecture, without changing the digest. `pinned` adds
+    the name NAME@DIGEST: containerd resolves a pod's digest reference only to an image that was imported by that name.
+    """
     archive = Archive()
-    made = [add_image(archive, arch, root, build) for arch, root in sorted(images.items())]
-    if len(made) == 1:
-        top, docker = made[0]
-    else:
-        top, docker = add_index(archive, [manifest for manifest, _ in made]), None
-    archive.save(path, top, name, docker)
+    made = {arch: add_image(archive if only in (None, arch) else Archive(), arch, root, build)
+            for arch, root in sorted(images.items())}
+    manifests = [manifest for manifest, _ in made.values()]
+    top = add_index(archive, manifests) if len(made) > 1 else manifests[0]
+    tagged, docker = made[only or next(iter(made))] if only or len(made) == 1 else (top, None)
+    names = {name: tagged}
+    if pinned:
+        names[f"{name.rpartition(':')[0]}@{top['digest']}"] = top
+    archive.save(path, names, docker and {**docker, "RepoTags": [name]})
     return top["digest"]
 
 

@@ -34,7 +34,7 @@ jobs:
       - name: Push the image
         run: |
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          skopeo copy --all --preserve-digests "oci-archive:/tmp/release/metallb-c-image-$VERSION.tar" \
+          skopeo copy --all --preserve-digests "oci-archive:/tmp/release/metallb-c-image-$VERSION.tar:$IMAGE:$VERSION" \
             "docker://$IMAGE:$VERSION"
         shell: bash
       - name: Publish the files

@@ -32,5 +32,6 @@ add_executable(kubectl-metallb archive.c bundle.c calls.c cluster.c completion.c
 target_link_libraries(kubectl-metallb PRIVATE bundle_core page_core cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)
+  target_sources(kubectl-metallb PRIVATE static_resolver.c)
   target_link_options(kubectl-metallb PRIVATE -static-pie -Wl,-Map=${PROJECT_BINARY_DIR}/kubectl-metallb.map)
 endif()
