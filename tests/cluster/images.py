@@ -66,22 +66,8 @@ def helper_images():
     }
 
 
-def other_images(directory, version):
-    """More images of the product, with files made in `directory`: for upgrades.
-
-    `metallb-c-next` is the same programs that call themselves another, shorter version;
-    `metallb-c-stuck` has that operator, and a speaker that never gets ready.
-    """
+def stuck_image():
+    """Returns the project's image with a speaker that never becomes ready."""
     image = product_image()
-    files = {}
-    for inside, path in image["files"].items():
-        found = pathlib.Path(path).read_bytes()
-        own = subprocess.run([path, "--version"], capture_output=True, check=True).stdout.split()[1].rstrip(b",")
-        assert found.count(own + b"\0") == 1 and len(version) <= len(own), (path, own)
-        found = found.replace(own + b"\0", version.encode().ljust(len(own) + 1, b"\0"))
-        made = pathlib.Path(directory, pathlib.Path(path).name)
-        made.write_bytes(found)
-        made.chmod(0o755)
-        files[inside] = str(made)
-    stuck = {**files, "/speaker": str(pathlib.Path(__file__).with_name("images") / "never_ready.sh")}
-    return {"metallb-c-next": {**image, "files": files}, "metallb-c-stuck": {**image, "files": stuck}}
+    image["files"]["/speaker"] = str(pathlib.Path(__file__).with_name("images") / "never_ready.sh")
+    return image

@@ -9,7 +9,7 @@ import os
 import pytest
 
 from tests.cluster import Cluster
-from tests.cluster.images import helper_images, other_images, product_image
+from tests.cluster.images import helper_images, product_image, stuck_image
 from tests.e2e.lab import Lab, install, tidy
 
 # What takes minutes begins early, so that it is not what all wait for in the end.
@@ -18,7 +18,6 @@ LONG = {
     "test_layer2_keys.py", "test_lifecycle_upgrade.py", "test_main_faults.py", "test_main_restart.py", "test_webhook_life.py",
     "test_webhook_rules.py",
 }
-NEXT_VERSION = "9.9.9"  # of the image metallb-c-next
 
 
 def pytest_collection_modifyitems(items):
@@ -27,10 +26,9 @@ def pytest_collection_modifyitems(items):
 
 
 @pytest.fixture(scope="session")
-def cluster(tmp_path_factory):
+def cluster():
     """Three nodes with the product installed from config/default, all its Pods Ready."""
-    images = {"metallb-c": product_image(), **helper_images()}
-    images.update(other_images(tmp_path_factory.mktemp("images"), NEXT_VERSION))
+    images = {"metallb-c": product_image(), "metallb-c-stuck": stuck_image(), **helper_images()}
     with Cluster(nodes=3, images=images) as made:
         try:
             install(made)

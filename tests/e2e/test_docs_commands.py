@@ -1,7 +1,7 @@
 """The commands that docs/ tells to type, typed as they stand there, on a cluster with what they speak of.
 
 Those that write are tried on the server, which stores nothing. Not here: what changes a cluster in steps is carried
-out by test_lifecycle_readme.py, test_lifecycle_migration.py and test_chart_cluster.py.
+out by tests/kubeadm, test_lifecycle_migration.py and test_chart_cluster.py.
 """
 
 import json
@@ -15,7 +15,7 @@ from tests.cluster.images import build_directory
 from tests.e2e.test_docs_pages import ROOT, read
 from tests.e2e.test_lifecycle_doctor import proxy_config  # noqa: F401
 
-PAGES = ("bgp", "configuration", "connections", "getting-started", "troubleshooting")
+PAGES = ("bgp", "configuration", "connections", "troubleshooting")
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
 ELSEWHERE = (
     "kubectl metallb dashboard",  # goes on: test_lifecycle_dashboard.py
@@ -24,12 +24,6 @@ ELSEWHERE = (
     "kubectl get frrconfigurations",  # test_bgp_frrk8s.py has that kind
     "kubectl -n metallb-system exec",  # by SPDY, which our agent does not speak: test_lifecycle_bundle.py does the same
     "kubectl -n metallb-system rollout restart",  # stores something: test_lifecycle_resource.py
-)
-# What is there already, or not yet.
-NEW = (
-    (" create deployment web", " create deployment another"),
-    (" expose deployment web", " expose deployment web --name=another"),
-    (" delete ", " delete --ignore-not-found "),
 )
 
 
@@ -53,7 +47,6 @@ def spoken_of(lab, proxy_config, tmp_path):  # noqa: F811
     page = read(ROOT / "docs/getting-started.md")
     (pool,) = [text for text, _ in page.manifests() if "kind: IPAddressPool" in text]
     (tmp_path / "pool.yaml").write_text(pool.replace("192.168.1.240-192.168.1.242", "203.0.113.0/30"))
-    subprocess.run([ROOT / "hack/render", tmp_path / "metallb-c.yaml"], check=True, capture_output=True)
     config = json.loads(lab.cluster.kubeconfig.read_text())
     config["contexts"][0]["context"]["namespace"] = lab.namespace
     (tmp_path / "kubeconfig").write_text(json.dumps(config))
@@ -65,7 +58,7 @@ def test_each_can_be_typed(spoken_of, tmp_path):
     wrong, typed = [], 0
     for page, line in lines():
         command = line
-        for written, real in ((" NAME", " tor"), (" FILE", " pool.yaml"), ("-n default", ""), *NEW):
+        for written, real in ((" NAME", " tor"), (" FILE", " pool.yaml"), ("-n default", ""), (" delete ", " delete --ignore-not-found ")):
             command = command.replace(written, real)
         if re.match(WRITES, command):
             command = command.replace("kubectl ", "kubectl --dry-run=server ", 1)
@@ -74,5 +67,5 @@ def test_each_can_be_typed(spoken_of, tmp_path):
         # 1: something is bad, or grep found nothing
         if done.returncode > 1 or re.search(r"^(error|Error|kubectl-metallb:)", done.stderr, re.MULTILINE):
             wrong.append(f"docs/{page}.md: {line}\n{done.stdout[-300:]}{done.stderr}")
-    assert typed > 30
+    assert typed > 20
     assert not wrong, "\n".join(wrong)

@@ -19,7 +19,7 @@ PAGES = sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob(".github
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # stands in the section of what belongs to other projects and is not run by our tests
-FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium", "ctr")
+FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 KUBERNETES_GROUPS = ("", "apps", "batch", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Of Services and Nodes: pages name them beside ours.
 KUBERNETES_FIELDS = {

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from tests.cluster.images import PROJECT, built_image
+from tests.kubeadm import release
 
 ROOT = pathlib.Path(PROJECT)
 GOAL = 8 << 20  # bytes, compressed
@@ -47,16 +48,20 @@ def test_every_package_is_told_with_its_version_and_licence(built):
     assert "\nSource: curl\n" in found["libcurl4"]
 
 
-@pytest.mark.parametrize("transport", ["docker-archive", "oci-archive"])
-def test_others_can_read_it(built, transport):
-    name = run("buildah", "pull", "-q", f"{transport}:{ROOT}/build/image.tar").strip()
-    try:
-        image = json.loads(run("buildah", "inspect", "--type", "image", name))["OCIv1"]
-    finally:
-        run("buildah", "rmi", "-f", name)
+@pytest.mark.full
+@pytest.mark.parametrize("source", [
+    "docker-archive:{development}", "oci-archive:{development}",
+    "docker-archive:{release.image_archive}", "oci-archive:{release.image_archive}:metallb-c:{release.version}",
+])
+def test_others_can_read_it(built, source, tmp_path):
+    """buildah reads archives with the same library as skopeo and podman."""
+    buildah = ("buildah", "--root", tmp_path / "root", "--runroot", tmp_path / "run")
+    name = run(*buildah, "pull", "-q", source.format(development=ROOT / "build/image.tar", release=release.build())).strip()
+    image = json.loads(run(*buildah, "inspect", "--type", "image", name))["OCIv1"]
+    root = run(*buildah, "mount", run(*buildah, "from", name).strip()).strip()
     config = image["config"]
     assert config["User"] == "65534:65534" and config["Entrypoint"] == ["/operator"]
     marks = {key.rsplit(".", 1)[1]: value for key, value in config["Labels"].items()}
-    said = run(built / "operator", "--version")
+    said = run("chroot", root, "/operator", "--version")
     assert f"operator {marks['version']}, commit {marks['revision']}\n" == said
     assert "LGPL-2.1-or-later" in marks["licenses"] and marks["created"] == image["created"]

@@ -21,6 +21,8 @@ from tests.e2e.bare import (  # noqa: F401
     service,
 )
 from tests.e2e.lab import SYSTEM, pod_ready, program_ready
+from tests.kubeadm import release
+from tests.kubeadm.node import run_shell
 
 LABELS = {"app": "metallb", "component": "speaker"}
 SETTLE_S = 40
@@ -159,14 +161,12 @@ def documented(number):
 
 
 def typed(cluster, number, **names):
-    from tests.e2e.test_lifecycle_readme import typed as run
-
     lines = documented(number)
     assert lines, number
     for line in lines:
         for name, value in names.items():
             line = line.replace(name, value)
-        run(cluster, line)
+        run_shell([], line, cluster.kubectl_env(), cwd=release.build().directory)
 
 
 def test_node_by_node(bare):  # noqa: F811

@@ -1,12 +1,11 @@
-"""hack/release: what it makes is installed as it is, and is the same each time.
+"""The files of hack/release are consistent and reproducible. tests/kubeadm installs them.
 
-For this machine's architecture; METALLB_SOAK=1: for both, the other one emulated, and twice from clean clones. The
-emulator has no seccomp, so there the programs run without their filter of system calls.
+METALLB_SOAK=1 also builds both architectures, and runs the foreign one under QEMU, which has no seccomp.
 """
 
 import json
 import os
-import pathlib
+import re
 import shutil
 import subprocess
 import tarfile
@@ -14,70 +13,69 @@ import tarfile
 import pytest
 import yaml
 
-from tests.cluster import Cluster
-from tests.cluster.images import PROJECT, helper_images
+from tests.cluster import Cluster, real
+from tests.cluster.images import PROJECT as ROOT, helper_images
+from tests.cluster.markers import requires
 from tests.e2e.bare import addresses, custom, service, workload
 from tests.e2e.lab import SYSTEM
-from tests.helm import chart
-from tests.helm.chart import objects
+from tests.kubeadm.images import ARCH
+from tests.kubeadm.release import Release, build
 
-ROOT = pathlib.Path(PROJECT)
 SOAK = os.environ.get("METALLB_SOAK") == "1"
-OWN = subprocess.run(["dpkg", "--print-architecture"], capture_output=True, text=True, check=True).stdout.strip()
-ARCHS = ["amd64", "arm64"] if SOAK else [OWN]
 VERSION = "1.2.3"
 IMAGE = "registry.example.org/lb/metallb-c"
-SOURCE = "https://example.org/metallb-c"
 
 
-def make(root, out, *words):
-    done = subprocess.run([root / "hack/release", VERSION, "--image", IMAGE, "--source", SOURCE, "--out", out, *words],
-                          capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return out
+def release_from_clone(clone, *options, **env):
+    subprocess.run(["git", "clone", "-q", ROOT, clone], check=True)
+    subprocess.run([clone / "hack/release", VERSION, "--image", IMAGE, *options], env={**os.environ, **env}, check=True)
+    return clone / f"build/metallb-c-{VERSION}"
 
 
-def clone(target):
-    subprocess.run(["git", "clone", "-q", ROOT, target], check=True)
-    return target
+def assert_references(release, image, imported_as):
+    """The manifests and the chart refer to one digest, and every archive registers it with containerd."""
+    chart = release.directory / f"metallb-c-{release.version}.tgz"
+    texts = [(release.directory / name).read_text() for name in ("metallb-c.yaml", "metallb-c-migration.yaml")]
+    texts.append(subprocess.check_output([real.assets_directory() / "helm", "template", chart], text=True))
+    for text in texts:
+        found = {name.replace(f":{release.version}@", "@") for name in re.findall(r" image: (\S+)", text)}
+        assert found == {f"{image}@{release.digest}"}
+    for path in release.directory.glob("*.tar"):
+        with tarfile.open(path) as archive:
+            entries = json.load(archive.extractfile("index.json"))["manifests"]
+        names = {entry["annotations"]["io.containerd.image.name"] for entry in entries}
+        assert names == {f"{imported_as}:{release.version}", f"{imported_as}@{release.digest}"}
 
 
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("release")
-    if SOAK:
-        return make(clone(folder / "clone"), folder / "out")
-    return make(ROOT, folder / "out", "--uncommitted", "--arch", OWN)
+def test_image_references():
+    assert_references(build(), "metallb-c", "docker.io/library/metallb-c")
 
 
-@pytest.fixture(scope="module")
-def reference(release):
-    """The image as the manifest names it."""
-    with tarfile.open(release / f"metallb-c-image-{VERSION}.tar") as archive:
-        top = json.load(archive.extractfile("index.json"))["manifests"][0]
-    return f"{IMAGE}:{VERSION}@{top['digest']}"
+def test_checksums():
+    directory = build().directory
+    subprocess.run(["sha256sum", "--quiet", "-c", "SHA256SUMS"], cwd=directory, check=True)
+    sums = dict(reversed(line.split()) for line in (directory / "SHA256SUMS").read_text().splitlines())
+    (platform,) = yaml.safe_load((directory / "krew.yaml").read_text())["spec"]["platforms"]
+    assert sums[platform["uri"].rsplit("/", 1)[1]] == platform["sha256"]
 
 
-def test_checksums_and_references(release, reference):
-    subprocess.run(["sha256sum", "--quiet", "-c", "SHA256SUMS"], cwd=release, check=True)
-    deployments = [item for item in objects((release / "metallb-c.yaml").read_text()) if item["kind"] == "Deployment"]
-    found = {box["image"] for item in deployments for box in item["spec"]["template"]["spec"]["containers"]}
-    assert found == {reference}
-    krew = yaml.safe_load((release / "krew.yaml").read_text())
-    sums = dict(reversed(line.split()) for line in (release / "SHA256SUMS").read_text().splitlines())
-    for platform in krew["spec"]["platforms"]:
-        assert sums[platform["uri"].rsplit("/", 1)[1]] == platform["sha256"]
-    assert len(krew["spec"]["platforms"]) == len(ARCHS)
+@pytest.mark.parametrize("page", ["getting-started", "installation", "migration"])
+def test_documented_files_are_in_the_release(page):
+    release = build()
+    text = (ROOT / f"docs/{page}.md").read_text().replace("$VERSION", release.version).replace("amd64", ARCH)
+    named = set(re.findall(r"(?:kubectl-metallb|metallb-c)[\w.-]*\.(?:yaml|tgz|gz|tar)", text))
+    assert named and named <= {path.name for path in release.directory.iterdir()}
+    assert not re.findall(r"^ +(?:kubectl|helm).* config/.*", text, re.MULTILINE), "these commands need a checkout"
 
 
-@chart.requires_helm()
-def test_the_chart_has_the_image(release, reference, tmp_path):
-    with tarfile.open(release / f"metallb-c-{VERSION}.tgz") as archive:
-        archive.extractall(tmp_path)
-    found = objects(chart.run(chart=tmp_path / "metallb-c"))
-    boxes = [box for item in found if item["kind"] == "Deployment"
-             for box in item["spec"]["template"]["spec"]["containers"]]
-    assert {box["image"] for box in boxes} == {reference.replace(f":{VERSION}@", "@")}
+@pytest.mark.full
+def test_reproducible(tmp_path):
+    """The output depends neither on the location of the clone nor on the contents of the compiler cache."""
+    options = [] if SOAK else ["--arch", ARCH]
+    first = release_from_clone(tmp_path / "a", *options)
+    second = release_from_clone(tmp_path / "another/clone", *options, CCACHE_DIR=str(tmp_path / "ccache"))
+    assert (first / "SHA256SUMS").read_text() == (second / "SHA256SUMS").read_text()
+    assert_references(Release(VERSION, first), IMAGE, IMAGE)
 
 
 def unpack(release, arch, root):
@@ -87,8 +85,7 @@ def unpack(release, arch, root):
             return archive.extractfile(descriptor["digest"].replace("sha256:", "blobs/sha256/"))
 
         top = json.load(archive.extractfile("index.json"))["manifests"][0]
-        if len(ARCHS) > 1:
-            top, = [one for one in json.load(read(top))["manifests"] if one["platform"]["architecture"] == arch]
+        top, = [one for one in json.load(read(top))["manifests"] if one["platform"]["architecture"] == arch]
         for layer in json.load(read(top))["layers"]:
             with tarfile.open(fileobj=read(layer), mode="r:gz") as files:
                 files.extractall(root)
@@ -105,12 +102,14 @@ def emulate(root, arch):
         subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/e2e/emulate.c"], check=True)
 
 
-@pytest.mark.parametrize("arch", ARCHS)
-def test_it_serves(release, tmp_path, arch):
+@pytest.mark.full
+@requires(lambda: None if SOAK else "cross-compiles the tree; runs in `hack/test soak`")
+def test_the_other_architecture_serves(tmp_path):
+    (arch,) = {"amd64", "arm64"} - {ARCH}
+    release = release_from_clone(tmp_path / "clone")
     root = unpack(release, arch, tmp_path / "root")
     root.chmod(0o755)
-    if arch != OWN:
-        emulate(root, arch)
+    emulate(root, arch)
     images = {"metallb-c": {"rootfs": str(root), "entrypoint": ["/operator"], "user": 65534}, **helper_images()}
     with Cluster(nodes=2, images=images, faults=False) as cluster:
         cluster.kubectl("apply", "-f", release / "metallb-c.yaml")
@@ -125,10 +124,3 @@ def test_it_serves(release, tmp_path, arch):
         cluster.wait_for(lambda: client.curl(address), 60, "HTTP through the address, which ARP has to find")
         log = cluster.kubectl("-n", SYSTEM, "logs", "-l", "component=speaker", "--tail=-1")
         assert f'"version":"{VERSION}"' in log
-
-
-if SOAK:
-
-    def test_the_same_again(release, tmp_path):
-        again = make(clone(tmp_path / "elsewhere"), tmp_path / "out")
-        assert (again / "SHA256SUMS").read_text() == (release / "SHA256SUMS").read_text()

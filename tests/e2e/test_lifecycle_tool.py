@@ -3,18 +3,14 @@
 import base64
 import json
 import os
-import pathlib
 import re
 import stat
 import subprocess
-import sys
 
 import pytest
 
-from tests.cluster.images import PROJECT, build_directory, find_program
-
-sys.path.insert(0, str(pathlib.Path(PROJECT, "hack")))
-import packing  # noqa: E402
+from tests.cluster.images import build_directory, find_program
+from tests.kubeadm import release
 
 SHELL = """source <(kubectl-metallb completion bash)
 compopt() { :; }
@@ -103,11 +99,11 @@ def test_a_plugin_that_fails_is_named(cluster, installed, tmp_path, script, expe
 
 def test_one_file_is_enough(cluster, tmp_path):
     """Without a C library, a shell or anything else beside it; names are found by /etc/hosts and DNS."""
-    folder = packing.compile_programs(packing.own_architecture(), static=True)
     root = tmp_path / "root"
     (root / "etc").mkdir(parents=True)
-    (root / "kubectl-metallb").write_bytes((folder / "kubectl-metallb").read_bytes())
-    (root / "kubectl-metallb").chmod(0o755)
+    release.build().extract_cli(root)
+    (root / "etc/nsswitch.conf").write_text("hosts: mdns4
+")  # a static program must not depend on the host's modules
     config = json.loads(cluster.kubeconfig.read_text())
     where = config["clusters"][0]["cluster"]
     host = re.match(r"https://([\d.]+):", where["server"])[1]

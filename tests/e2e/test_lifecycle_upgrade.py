@@ -1,18 +1,16 @@
-"""Another operator image brings another speaker, under traffic: no request fails, whatever happens on the way.
+"""A stalled speaker rollout under traffic, and the monitors that the operator manages.
 
-METALLB_SOAK=1: 200 requests a second to 20 Services, and the way back to the first version by the same road.
+tests/kubeadm covers successful upgrades and rollbacks. METALLB_SOAK=1 sends 200 requests per second to 20 Services.
 """
 
 import contextlib
 import os
-import threading
 import time
 
 import pytest
 
 from tests.bgp.routers import beyond_routing
 from tests.cluster import traffic
-from tests.e2e.conftest import NEXT_VERSION
 from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
 from tests.e2e.test_bgp_speaker import kernel_hops, peer, router, wait_sessions  # noqa: F401
 from tests.e2e.test_lifecycle_resource import (
@@ -25,10 +23,11 @@ from tests.e2e.test_lifecycle_resource import (
     wait_available,
 )
 
+pytestmark = pytest.mark.full
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 SERVICES, RATE = (20, 200) if SOAK else (6, 60)
 ROUTED = "198.51.100.0/24"
-FIRST, NEXT, STUCK = "metallb-c:latest", "metallb-c-next:1", "metallb-c-stuck:1"
+FIRST, STUCK = "metallb-c:latest", "metallb-c-stuck:1"
 
 
 def image_of(cluster):
@@ -97,27 +96,6 @@ def monitors(cluster):
         cluster.api.delete("CustomResourceDefinition", f"{kind}.monitoring.coreos.com")
     for name in ("controller-monitor-service", "speaker-monitor-service"):
         cluster.api.delete("Service", name, SYSTEM)
-
-
-class OneAtATime(threading.Thread):
-    """Watches how many nodes were without a ready speaker at once."""
-
-    def __init__(self, cluster):
-        super().__init__(daemon=True)
-        self.cluster, self.most, self.stopping = cluster, 0, threading.Event()
-
-    def run(self):
-        while not self.stopping.wait(0.1):
-            ready = sum(one[2] for one in speakers(self.cluster).values())
-            self.most = max(self.most, len(self.cluster.nodes) - ready)
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *exc):
-        self.stopping.set()
-        self.join(10)
 
 
 @pytest.fixture
@@ -223,40 +201,3 @@ def test_monitors_go_with_their_setting(monitors, upgradable):
     time.sleep(2)
     assert monitors("podmonitors") == ["speaker"]
     cluster.api.request("DELETE", path)
-
-
-def new_version_somewhere(cluster):
-    return any(image == NEXT for image, _, _ in speakers(cluster).values())
-
-
-def kill_leader(lab):
-    leader = lab.wait(lab.leader, 20, "a leader")
-    lab.cluster.signal_container(leader)
-
-
-def test_upgrade_with_the_operator_killed_and_back(lab, monitors, upgradable, loads):
-    """Node by node to the next version, the leader killed in the middle; then back. Zero failed requests."""
-    cluster = upgradable
-    with loads():
-        with OneAtATime(cluster) as watched:
-            set_operator(cluster, NEXT, DEPLOY_PODMONITORS="true")
-            cluster.wait_for(lambda: new_version_somewhere(cluster), 60, "the first new speaker")
-            kill_leader(lab)
-            wait_upgraded(cluster, NEXT)
-        assert watched.most == 1
-        assert monitors("podmonitors") == ["controller", "speaker"]
-        starts = [
-            line
-            for _, line in lab.log_lines("speaker-")
-            if isinstance(line, dict) and line.get("msg") == "speaker starting" and line["version"] == NEXT_VERSION
-        ]
-        assert len(starts) >= 3
-        if SOAK:
-            set_operator(cluster, FIRST)
-            wait_upgraded(cluster, FIRST)
-        # The way back on request: the speakers alone.
-        patch(cluster, annotations={"metallb.io/rollback": "true"})
-        back = NEXT if SOAK else FIRST
-        cluster.wait_for(lambda: image_of(cluster) == back and is_rolled(cluster), 90, "the previous speakers")
-        cluster.wait_for(lambda: is_state(cluster, "Available", "RolledBackOnRequest"), 10, "the status")
-        assert conditions(cluster)["Upgradeable"]["status"] == "False"

@@ -1,0 +1,34 @@
+"""One kubeadm cluster per test module. Each test starts without an installation."""
+
+import pytest
+
+from . import release
+from .admin import SYSTEM, Admin
+from .cluster import KubeadmCluster
+from .node import CommandError
+
+
+@pytest.fixture(scope="module")
+def kubeadm():
+    release.build()
+    with KubeadmCluster() as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def admin(kubeadm, tmp_path):
+    made = Admin(kubeadm, tmp_path)
+    made.reset()
+    return made
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    report = (yield).get_result()
+    if report.failed and (cluster := item.funcargs.get("kubeadm")):
+        try:
+            objects = cluster.shell(f"kubectl get nodes,all -A -o wide; kubectl events -n {SYSTEM} | tail -n 40")
+        except CommandError as error:
+            objects = str(error)
+        report.sections.append(("cluster", objects))
+        report.sections += [(name, text) for name, text in cluster.logs() if SYSTEM in name or "kubelet" in name]

@@ -1,0 +1,26 @@
+"""Extracts commands and examples from docs/, so that the tests run what readers see."""
+
+import re
+
+from tests.cluster.images import PROJECT
+
+
+def section(page, heading):
+    """Returns the text between a heading of docs/PAGE.md and the next heading of any level."""
+    text = (PROJECT / "docs" / f"{page}.md").read_text()
+    found = re.search(rf"^#+ (?:\d\. )?{re.escape(heading)}\n(.*?)(?=^##|\Z)", text, re.MULTILINE | re.DOTALL)
+    assert found, f'docs/{page}.md has no section "{heading}"'
+    return found[1]
+
+
+def commands(page, heading):
+    """Returns the lines of a section's indented code blocks."""
+    prose = re.sub(r"```.*?```", "", section(page, heading), flags=re.DOTALL)
+    found = re.findall(r"^    (\S.*)", prose, re.MULTILINE)
+    assert found, f'docs/{page}.md has no commands in "{heading}"'
+    return found
+
+
+def yaml_example(page, heading):
+    """Returns a section's first YAML block."""
+    return re.search(r"```yaml\n(.*?)```", section(page, heading), re.DOTALL)[1]

@@ -1,0 +1,91 @@
+"""A node of the kubeadm cluster: namespaces, cgroups, and a disk that survives a power cycle."""
+
+import os
+import pathlib
+import subprocess
+
+from tests.cluster import netns, procs
+
+from . import cgroups
+
+INIT = pathlib.Path(__file__).with_name("init.sh")
+# Joins the cgroups before "--" and runs the rest.
+JOIN = 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"'
+
+
+class CommandError(RuntimeError):
+    """A command failed. The message includes its output."""
+
+
+def run_shell(prefix, line, env, cwd=None, stdin="", timeout=600):
+    """Runs a Bash command line behind `prefix` and returns its standard output. Raises CommandError."""
+    done = subprocess.run([*prefix, "bash", "-eo", "pipefail", "-c", line], env=procs.environment(env), cwd=cwd,
+                          input=stdin, capture_output=True, text=True, timeout=timeout, check=False)
+    if done.returncode != 0:
+        raise CommandError(f"{line}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+class Node:
+    """`index` counts from 1. `ns` (network namespace) and `port` (on cluster.lan) are None while the node is off."""
+
+    def __init__(self, cluster, index):
+        self.cluster = cluster
+        self.index = index
+        self.name = f"node{index}"
+        self.ip4 = f"192.168.1.{10 + index}"
+        self.bgp_ip4 = f"192.0.2.{10 + index}"
+        self.mac = f"02:4b:00:01:00:{index:02x}"
+        self.disk = cluster.state / self.name
+        self.disk.mkdir()
+        self.ns = self.port = self._init = None
+        self._groups = [group / self.name for group in cluster.cgroups.values()]
+        self._env = {"PATH": f"/var/bin:{os.environ['PATH']}"}
+
+    def power_on(self):
+        """Boots the node and waits for containerd. The node dies with the calling thread (see procs.py)."""
+        self._connect()
+        for group in self._groups:
+            group.mkdir()
+        booted = self.disk / "var/booted"
+        booted.unlink(missing_ok=True)
+        # The first unshare stays outside of the node's cgroups, where it would block delegation on cgroup v2.
+        argv = ["unshare", "--mount", "--pid", "--uts", "--ipc", "--kill-child", "--mount-proc",
+                "sh", "-ec", JOIN, "sh", *self._groups, "--",
+                "unshare", "--cgroup", INIT, self.index, self.disk, self.cluster.assets, *self.cluster.cgroups]
+        self._init = procs.Process(self.name, argv, self.ns, self.disk / "init.log", self._env, "/").start()
+        procs.wait_until(lambda: self._init.check() or booted.exists(), 180, f"containerd on {self.name}")
+
+    def _connect(self):
+        # A new namespace for every boot, so that no conntrack entry or firewall rule survives.
+        self.ns = netns.Netns.create(self.name)
+        self.ns.sysctl(net__ipv4__ip_forward=1)
+        self.port = self.cluster.lan.plug(self.ns, addresses=[f"{self.ip4}/24", f"{self.bgp_ip4}/24"])
+        peers = [node for node in self.cluster.nodes if node is not self]
+        self.ns.ip(f"link set eth0 address {self.mac}", f"route add default via {self.cluster.router.ip4}",
+                   *(f"route add 10.244.{node.index}.0/24 via {node.ip4}" for node in peers))
+
+    def power_off(self):
+        """Cuts the power: the link goes first, so that peers see no FIN or RST. Does nothing if the node is off."""
+        if self.port:
+            self.cluster.lan.unplug(self.port)
+        if self._init:
+            self._init.kill()
+        cgroups.remove(self._groups)
+        if self.ns:
+            self.ns.close()
+        self.ns = self.port = self._init = None
+
+    def prefix(self):
+        """Returns the words that run a command on this node, in the caller's working directory."""
+        pid = self._init.pid
+        return ["nsenter", f"--target={pid}", "--mount", "--net", "--uts", "--ipc",
+                f"--pid=/proc/{pid}/ns/pid_for_children", "--wd=.", "--"]
+
+    def shell(self, line, env=None, **options):
+        """Runs a command line on this node, with the extra variables `env`; see run_shell()."""
+        return run_shell(self.prefix(), line, {**self._env, **(env or {})}, **options)
+
+    def import_image(self, archive):
+        archive = pathlib.Path(archive)
+        self.shell('ctr -n k8s.io images import "$FILE"', {"FILE": archive.name}, cwd=archive.parent)

@@ -1,0 +1,256 @@
+"""Installs, upgrades, rolls back and removes the output of hack/release with the documented commands."""
+
+import contextlib
+import json
+import re
+
+import pytest
+
+from tests.cluster import real, traffic
+from tests.cluster.markers import requires
+from tests.cluster.workloads import ready
+from tests.e2e.test_docs_bgp import DocumentedFrr
+
+from . import docs, images, release
+from .admin import L2_VIP, SYSTEM
+from .cluster import unavailable
+from .node import CommandError
+
+pytestmark = requires(unavailable)
+CAP_NET_RAW = 1 << 13
+
+
+def helm3_missing():
+    return None if (real.assets_directory() / "helm3").exists() else "the Kubernetes assets have no helm3"
+
+
+@pytest.fixture
+def frr(kubeadm):
+    """FRR on the router, configured as in docs/bgp.md."""
+    with contextlib.closing(DocumentedFrr(kubeadm.router.ns, [{}], bfd=" ")) as router:
+        router.start()
+        yield router
+    kubeadm.router.ns.ip("nexthop flush", "route flush proto bgp")
+
+
+def next_hops(admin, vip):
+    routes = json.loads(admin.cluster.router.run(["ip", "-json", "route", "show", vip]).stdout)
+    return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
+
+
+def wait_for_bgp(admin, vip):
+    workers = {node.bgp_ip4 for node in admin.cluster.nodes[1:]}
+    admin.wait(lambda: next_hops(admin, vip) == workers, f"routes to {vip} through all workers")
+    assert admin.wait(lambda: admin.cluster.router.curl(vip), f"an HTTP reply from {vip}").startswith("web-")
+
+
+def publish_over_bgp(admin):
+    """Applies the example of docs/bgp.md, exposes the web pods through its pool, and returns the VIP."""
+    admin.cluster.apply(docs.yaml_example("bgp", "Two sides of one session"))
+    vip = "203.0.113.1"
+    admin.run(f"kubectl expose deployment web --name=routed --port=80 --type=LoadBalancer --load-balancer-ip={vip}")
+    wait_for_bgp(admin, vip)
+    return vip
+
+
+@contextlib.contextmanager
+def uninterrupted_traffic(admin, bgp_vip):
+    """Asserts that, over layer 2 and BGP, every new request succeeds and open connections keep exchanging data."""
+    paths = [(admin.cluster.client(), [(L2_VIP, 80)]), (admin.cluster.router, [(bgp_vip, 80)])]
+    with contextlib.ExitStack() as stack:
+        streams = [stack.enter_context(traffic.Streams(*path, count=15, each=0.5)) for path in paths]
+        loads = [stack.enter_context(traffic.Load(*path, rate=10)) for path in paths]
+        yield
+    assert [(len(each.backends), each.broken) for each in streams] == [(15, {})] * 2
+    assert all(load.requests for load in loads)
+    assert [load.failed() for load in loads] == [[], []]
+
+
+def assert_confined(cluster):
+    """Checks the user, capabilities, seccomp filters and core dump settings of the running processes."""
+    seen = set()
+    for pod in filter(ready, cluster.pods(SYSTEM, app="metallb")):
+        component = pod["metadata"]["labels"]["component"]
+        node, pid = cluster.process_of(pod)
+        text = node.shell(f"cd /proc/{pid}; cat status limits; stat -c 'Owner: %u' environ")
+        status = dict(re.findall(r"^(\w+):[ \t]+(\S+)", text, re.MULTILINE))
+        assert (status["Uid"], int(status["CapEff"], 16)) == (("0", CAP_NET_RAW) if component == "speaker" else ("65534", 0))
+        assert status["NoNewPrivs"] == "1" and int(status["Seccomp_filters"]) >= 2, "the runtime's filter and our own"
+        assert re.search(r"^Max core file size +0 +0 ", text, re.MULTILINE)
+        assert status["Owner"] == "0", f"{component} is dumpable"
+        seen.add(component)
+    assert seen == {"controller", "speaker", "webhook-server"}
+
+
+def assert_withdrawn(admin, bgp_vip):
+    # Shorter than the 120 s after which the router would drop the routes by itself.
+    admin.cluster.wait_for(lambda: not next_hops(admin, bgp_vip), 60, "withdrawal of the routes")
+    admin.wait(lambda: not admin.cluster.pods(SYSTEM, component="speaker"), "deletion of the speakers")
+    assert not admin.http(L2_VIP)
+    assert (admin.vip("web"), admin.vip("routed")) == (L2_VIP, bgp_vip)
+
+
+def test_getting_started_with_helm(admin):
+    assert "mode: iptables" in admin.follow("getting-started", "kube-proxy in IPVS mode")
+    admin.follow("getting-started", "Install with Helm")
+    assert admin.speakers_run(admin.release), "helm --wait returned before the speakers were ready"
+    admin.publish_web()
+    assert_confined(admin.cluster)
+    output = admin.follow("installation", "Check")
+    assert all(word in output for word in (L2_VIP, "nodeAssigned", "local", "controller")), output
+
+    extract, version = docs.commands("installation", "kubectl metallb")
+    (admin.bin / "kubectl-metallb").unlink()
+    admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
+    assert release.FIRST in admin.run(version)
+
+
+def assert_install_fails_under_pod_security(admin):
+    admin.run(f"kubectl create namespace {SYSTEM}")
+    admin.run(f"kubectl label namespace {SYSTEM} pod-security.kubernetes.io/enforce=baseline")
+    with pytest.raises(CommandError, match="INSTALLATION FAILED"):
+        admin.follow("getting-started", "Install with Helm", "--timeout 30s")
+    assert "violates PodSecurity" in admin.run(f"kubectl events -n {SYSTEM}")
+    admin.follow("installation", "Remove with Helm")
+    admin.follow("installation", "Pod Security")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("helm", [4, pytest.param(3, marks=requires(helm3_missing))])
+def test_helm_lifecycle(admin, frr, helm):
+    first = admin.release
+    if helm == 3:
+        admin.use_helm3()
+    assert admin.run("helm version --short").startswith(f"v{helm}.")
+    assert_install_fails_under_pod_security(admin)
+    admin.follow("getting-started", "Install with Helm")
+    admin.publish_web()
+    bgp_vip = publish_over_bgp(admin)
+
+    admin.use_release(release.SECOND)
+    with uninterrupted_traffic(admin, bgp_vip):
+        admin.follow("installation", "Upgrade with Helm")
+        assert admin.speakers_run(admin.release)
+        admin.follow("installation", "Roll back with Helm")
+        assert admin.speakers_run(first)
+
+    # The operator starts, but runc cannot start a speaker within this limit.
+    broken = "--set speaker.resources.limits.memory=1Mi,speaker.resources.requests.memory=1Mi"
+    with pytest.raises(CommandError, match="has been rolled back"):
+        admin.follow("installation", "Upgrade with Helm", f"{broken} --timeout 60s")
+    assert admin.speakers_run(first)
+    admin.wait_for_http(L2_VIP)
+    wait_for_bgp(admin, bgp_vip)
+
+    admin.follow("installation", "Remove with Helm")
+    assert_withdrawn(admin, bgp_vip)
+    assert {re.split("[./]", name)[0] for name in admin.cluster_scoped_objects()} == {"customresourcedefinition", "namespace"}
+
+    admin.follow("getting-started", "Install with Helm")
+    assert admin.speakers_run(admin.release)
+    admin.wait_for_http(L2_VIP)
+    wait_for_bgp(admin, bgp_vip)
+
+
+def kill_leader(admin):
+    holder = admin.cluster.get("Lease", "metallb-controller", SYSTEM)["spec"]["holderIdentity"]
+    (pod,) = [pod for pod in admin.cluster.pods(SYSTEM) if holder.startswith(pod["metadata"]["name"])]
+    node, pid = admin.cluster.process_of(pod)
+    node.shell(f"kill -KILL {pid}")
+
+
+def wait_for_rollout(admin, target):
+    """Waits for the speakers of a Release, and asserts that they are replaced one at a time."""
+
+    def done():
+        assert len(admin.ready_speakers()) >= len(admin.cluster.nodes) - 1
+        return admin.speakers_run(target) and condition(admin, "Progressing")["status"] == "False"
+
+    admin.wait(done, f"speakers of {target.version}")
+
+
+def condition(admin, name):
+    conditions = admin.cluster.get("MetalLB", "metallb", SYSTEM)["status"]["conditions"]
+    return next(item for item in conditions if item["type"] == name)
+
+
+@pytest.mark.full
+def test_manifest_lifecycle(admin, frr):
+    first = admin.release
+    admin.follow("getting-started", "Install with the manifest")
+    assert admin.speakers_run(first)
+    admin.publish_web()
+    assert_confined(admin.cluster)
+    bgp_vip = publish_over_bgp(admin)
+
+    admin.use_release(release.SECOND)
+    with uninterrupted_traffic(admin, bgp_vip):
+        admin.follow("installation", "Upgrade with the manifest")
+        admin.wait(lambda: admin.release.digest in json.dumps(admin.cluster.pods(SYSTEM, component="speaker")),
+                   "the first new speaker")
+        kill_leader(admin)
+        wait_for_rollout(admin, admin.release)
+
+        admin.follow("installation", "Roll back only the speakers")
+        wait_for_rollout(admin, first)
+        admin.wait(lambda: condition(admin, "Available")["reason"] == "RolledBackOnRequest", "the rollback in the status")
+        assert (condition(admin, "Available")["status"], condition(admin, "Upgradeable")["status"]) == ("True", "False")
+
+        admin.use_release(release.FIRST)
+        admin.follow("installation", "Upgrade with the manifest")
+        admin.run(f"kubectl -n {SYSTEM} annotate metallb metallb metallb.io/rollback-")
+        admin.wait(lambda: condition(admin, "Upgradeable")["status"] == "True", "the end of the rollback")
+        wait_for_rollout(admin, first)
+
+    *withdraw, delete = docs.commands("installation", "Remove with the manifest")
+    for line in withdraw:
+        admin.run(line)
+    assert_withdrawn(admin, bgp_vip)
+    admin.run(delete)
+    admin.wait(lambda: not admin.cluster_scoped_objects(), "deletion of all cluster-scoped objects")
+    assert_reinstall_adopts_existing_objects(admin)
+
+
+def assert_reinstall_adopts_existing_objects(admin):
+    """Installs over what MetalLB would leave behind: CRDs, a pool, the memberlist key, and a Service with a VIP."""
+    vip = "192.168.1.242"  # not the address that a new allocation would pick
+    admin.run(f"kubectl delete service routed; kubectl create namespace {SYSTEM}")
+    admin.run("kubectl apply -f metallb-c-crds.yaml; kubectl wait --for=condition=Established -f metallb-c-crds.yaml")
+    admin.run("kubectl apply -f pool.yaml")
+    admin.run(f"kubectl -n {SYSTEM} create secret generic memberlist --from-literal=secretkey='a key that MetalLB created'")
+    admin.cluster.api.patch("Service", "web", {"status": {"loadBalancer": {"ingress": [{"ip": vip}]}}}, "default", "status")
+    before = admin.cluster.get("Secret", "memberlist", SYSTEM)
+
+    admin.follow("installation", "Install")
+    admin.wait_for_http(vip)
+    admin.wait(lambda: admin.cluster.get("IPAddressPool", "local", SYSTEM).get("status", {}).get("assignedIPv4") == 1,
+               "the VIP in the pool's status")
+    after = admin.cluster.get("Secret", "memberlist", SYSTEM)
+    assert (admin.vip("web"), after["metadata"]["uid"], after["data"]) == (vip, before["metadata"]["uid"], before["data"])
+
+
+@pytest.mark.full
+def test_control_plane_node_alone_and_power_cycle(admin, request):
+    """Without its taint and label, the control plane node runs the operator and serves the VIP by itself."""
+    cluster = admin.cluster
+    control_plane, *workers = cluster.nodes
+    request.addfinalizer(lambda: admin.run(
+        "kubectl uncordon node2 node3; kubectl taint node node1 --overwrite node-role.kubernetes.io/control-plane:NoSchedule;"
+        "kubectl label node node1 node.kubernetes.io/exclude-from-external-load-balancers="))
+    admin.run("kubectl cordon node2 node3")
+    admin.follow("getting-started", "Clusters without worker nodes")
+    admin.follow("getting-started", "Install with the manifest")
+    admin.publish_web()
+
+    try:
+        for node in workers:
+            node.power_off()
+        admin.follow("getting-started", "Speed up failover")
+        admin.wait(lambda: cluster.client().ip4 in (admin.http(L2_VIP) or ""), "a reply with the client's source IP")
+        assert cluster.node_of_mac(cluster.client().neighbour(L2_VIP)) is control_plane
+    finally:
+        for node in workers:
+            node.power_on()
+    admin.wait(lambda: {pod["spec"]["nodeName"] for pod in admin.ready_speakers()
+                        if pod["status"]["containerStatuses"][0]["restartCount"]} == {node.name for node in workers},
+               "restarted speakers on the workers")
