@@ -151,6 +151,7 @@ def test_without_keeping(lab):
     assert len(open_ones.broken) > CONNECTIONS / 2
 
 
+@pytest.mark.full
 def test_spread_without_keeping(lab):
     """The field has no effect then, and a condition says so."""
     lab.l2(spreadConnections=True)
@@ -161,6 +162,7 @@ def test_spread_without_keeping(lab):
     lab.wait(lambda: "ConnectionsNotSpread" not in conditions(lab.cluster), 20, "the condition gone")
 
 
+@pytest.mark.full
 def test_route_withdrawn_without_keeping(lab, router):  # noqa: F811
     open_ones = withdraw_route(lab, router, lambda address: None)
     print(f"one of three BGP routes withdrawn and back, without keeping: {len(open_ones.broken)} of {CONNECTIONS} broken")
@@ -188,6 +190,7 @@ def test_moves(lab, addresses):
 
 
 @pytest.mark.parametrize("spread", (False, True), ids=("moved", "spread"))
+@pytest.mark.full
 def test_urgent_data(lab, kept, spread):
     """The mark shares a field with the urgent pointer: the pod must skip exactly the out-of-band byte."""
     address = next(found for found in serve_spread(lab, spread) if ":" not in found)
@@ -212,6 +215,7 @@ def test_urgent_data(lab, kept, spread):
                 assert reader.readline() == bytes(size) + b"\n"
 
 
+@pytest.mark.full
 def test_speakers_replaced_afterwards(lab, addresses):
     """The rules go on while no speaker is there, and the next one takes them over."""
     with streams(lab.cluster.client(), addresses) as open_ones:
@@ -267,6 +271,7 @@ def test_known_to_no_node(lab, addresses, family):
     assert {end for _, end in talkers.ends} <= set(RESETS), talkers.ends
 
 
+@pytest.mark.full
 def test_route_withdrawn(lab, router, kept):  # noqa: F811
     """The router spreads connections over three nodes, and anew over the two that are left."""
     open_ones = withdraw_route(lab, router, lambda address: wait_known(lab, address))
@@ -303,6 +308,7 @@ def _racks(cluster, kept):
     wait_rules(cluster)
 
 
+@pytest.mark.full
 def test_nodes_behind_a_router(lab, racks):
     """The same where no node reaches another without a router: in layer 2, by BGP, and with packets of full size."""
     addresses = serve_layer2(lab)
@@ -316,6 +322,7 @@ def test_nodes_behind_a_router(lab, racks):
     assert not bulk.broken
 
 
+@pytest.mark.full
 def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     open_ones = withdraw_route(lab, router, lambda address: wait_known(lab, address))
     check("nodes behind a router, one of three BGP routes withdrawn and back", open_ones)
@@ -350,6 +357,7 @@ def checksum(data):
     return ~total & 0xFFFF
 
 
+@pytest.mark.full
 def test_flood(lab, addresses):
     """Forged packets from the middle of no connection: copies are few, and nobody else notices."""
     address = next(found for found in addresses if ":" not in found)
@@ -436,6 +444,7 @@ def echo_replies(client):
     return int(values[names.index("InEchoReps")])
 
 
+@pytest.mark.full
 def test_strangers_in_the_tunnel(lab, racks):
     """A client or a false node sends VXLAN packets: what is in them comes to nothing."""
     client, (node, other, _) = lab.cluster.client(), lab.cluster.nodes
@@ -458,6 +467,7 @@ def test_strangers_in_the_tunnel(lab, racks):
     wait_rules(lab.cluster)
 
 
+@pytest.mark.full
 def test_tunnel_port_taken(lab, racks):
     """Something else has the port: the node takes no part, says why, and begins once it can."""
     node = lab.cluster.nodes[0]
@@ -474,6 +484,7 @@ def test_tunnel_port_taken(lab, racks):
     wait_rules(lab.cluster)
 
 
+@pytest.mark.full
 def test_tunnel_removed_by_others(lab, racks):
     """The device alone; the rules are still there."""
     node = lab.cluster.nodes[0]
@@ -523,6 +534,7 @@ def test_spread(lab, kept):
     assert min(shares.values()) > CONNECTIONS / 3 / 3
 
 
+@pytest.mark.full
 def test_throughput(lab, kept):
     """Answers of one address use the links of all nodes."""
     addresses = serve_spread(lab, spread=False)
@@ -546,6 +558,7 @@ def test_throughput(lab, kept):
     assert rates[1] >= 2.5 * rates[0]
 
 
+@pytest.mark.full
 def test_not_tracked(lab, addresses):
     """A node whose packets bypass connection tracking takes no part, says why, and has no rule left."""
     address = next(found for found in addresses if ":" not in found)
@@ -611,6 +624,7 @@ def test_ipvs_appears(lab, kept):
     wait_spread(lab)
 
 
+@pytest.mark.full
 def test_rules_removed_by_others(lab, addresses):
     """nft flush ruleset is how many machines reload their firewall."""
     node = lab.cluster.nodes[0]
@@ -619,6 +633,7 @@ def test_rules_removed_by_others(lab, addresses):
     lab.wait(lambda: len(tables(node)) == 2, 5, "the rules made again")
 
 
+@pytest.mark.full
 def test_without_the_capability(lab, kept):
     """A speaker that may not write rules says so; here somebody has taken the capability from the DaemonSet."""
     name = "metallb.io/unmanaged"
