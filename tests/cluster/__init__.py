@@ -10,11 +10,12 @@
 
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
 
-Cluster(nodes, images, faults, node_labels, imitation)
+Cluster(nodes, images, faults, node_labels, imitation, proxy_mode)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
   imitation    True: instead of Kubernetes' own servers and kube-proxy the small ones that hack/demo gets on with
+  proxy_mode   kube-proxy's mode: iptables (default) or nftables
 
 The servers are those of $KUBEBUILDER_ASSETS, or of hack/kube-assets (real.py).
 

@@ -58,7 +58,8 @@ class Faults:
 class Cluster:
     """See the package's docstring for the parameters and a tour."""
 
-    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, imitation=False):
+    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, imitation=False, proxy_mode="iptables"):
+        self.proxy_mode = proxy_mode
         self.imitation = imitation
         self.node_count = nodes
         self.images = images if images is not None else {"metallb-c": product_image(), **helper_images()}

@@ -81,11 +81,16 @@ class RealControlPlane:
 
     def node_proxy(self, node):
         """The kube-proxy of a node, not yet started."""
+        argv = self.proxy_command(node.plan, node.cluster.proxy_mode)
+        return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=node.state / "kube-proxy.log", env=self._env())
+
+    def proxy_command(self, node_plan, mode):
+        """Returns kube-proxy's command line for a node; mode is iptables, nftables or ipvs."""
         flags = [
             f"--kubeconfig={self.state / 'kube-proxy.kubeconfig'}",
-            f"--hostname-override={node.name}",
-            f"--bind-address={node.plan.ip4}",
-            "--proxy-mode=iptables",
+            f"--hostname-override={node_plan.name}",
+            f"--bind-address={node_plan.ip4}",
+            f"--proxy-mode={mode}",
             # A second, as is usual, would make every test wait.
             "--iptables-min-sync-period=250ms",
             f"--cluster-cidr={self.plan.pod_cidr4},{self.plan.pod_cidr6}",
@@ -95,9 +100,7 @@ class RealControlPlane:
             "--conntrack-tcp-timeout-close-wait=0",
             *self._gates(),
         ]
-        argv = [self.assets / "kube-proxy", *flags]
-        log = node.state / "kube-proxy.log"
-        return procs.Process(f"kube-proxy of {node.name}", argv, ns=node.ns, log=log, env=self._env())
+        return [self.assets / "kube-proxy", *flags]
 
     def _issue_certificates(self):
         names = ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"]

@@ -1,0 +1,64 @@
+"""kube-proxy in nftables mode: traffic, keepConnections and failover. The other cluster tests use iptables mode."""
+
+import pytest
+
+from tests.cluster import Cluster, real
+from tests.cluster.markers import requires
+from tests.e2e.lab import Lab, install
+from tests.e2e.test_bgp_drain import set_label
+from tests.e2e.test_connections_kept import move, set_keeping, streams, wait_known, wait_rules
+
+
+def no_nftables_mode():
+    return "kube-proxy's nftables mode needs Kubernetes 1.31" if real.server_version(real.assets_directory()) < (1, 31) else None
+
+
+pytestmark = [pytest.mark.full, requires(no_nftables_mode)]
+
+
+@pytest.fixture(name="lab", scope="module")
+def _lab():
+    with Cluster(nodes=2, faults=False, proxy_mode="nftables") as cluster:
+        install(cluster)
+        set_keeping(cluster, True)
+        lab = Lab(cluster)
+        lab.pool()
+        lab.l2()
+        lab.backend("web", replicas=2, apart=True)
+        for policy in ("Cluster", "Local"):
+            name = policy.lower()
+            lab.service(name, selector={"app": "web"}, externalTrafficPolicy=policy, ipFamilyPolicy="RequireDualStack")
+            for address in lab.wait_addresses(name, 2):
+                lab.wait_served(address)
+                lab.wait_answering(address)
+        yield lab
+
+
+def test_traffic(lab):
+    """Only the policy Local preserves the client IP."""
+    for node in lab.cluster.nodes:
+        assert "table ip kube-proxy" in node.ns.run(["nft", "list", "tables"]).stdout
+    client = lab.cluster.client()
+    for name in ("cluster", "local"):
+        for address in lab.addresses(name):
+            source = client.curl(address, timeout=30).split()[1].removeprefix("::ffff:")
+            assert (source in (client.ip4, client.ip6)) == (name == "local")
+
+
+@pytest.mark.parametrize("name", ("cluster", "local"))
+def test_keep_connections(lab, name):
+    addresses = lab.addresses(name)
+    wait_rules(lab.cluster)
+    wait_known(lab, addresses[0])
+    with streams(lab.cluster.client(), addresses) as connections:
+        previous = move(lab, addresses[0])
+    set_label(lab, previous, None)
+    assert not connections.broken
+
+
+def test_failover(lab):
+    """Must be last: the node stays powered off."""
+    client, addresses = lab.cluster.client(), lab.addresses("local")
+    lab.wait_answering(addresses[0]).kill()
+    for address in addresses:
+        lab.wait(lambda address=address: client.curl(address, timeout=1), 30, f"an HTTP reply from {address}")
