@@ -1,0 +1,171 @@
+"""One node on Debian's kernel and one on the host's, judged by client traffic. All tests share one boot."""
+
+import contextlib
+import time
+
+import pytest
+
+from tests.bgp.routers import Frr
+from tests.cluster import Cluster, traffic
+from tests.cluster.markers import requires
+from tests.e2e.lab import SYSTEM, Lab, install
+from tests.e2e.test_bgp_speaker import MY_ASN, peer
+from tests.e2e.test_connections_kept import peers, set_keeping
+from tests.e2e.test_lifecycle_resource import conditions
+from tests.kernel import vm
+from tests.kernel.node import NICS, GuestNode
+
+pytestmark = [pytest.mark.full, requires(vm.unavailable)]
+
+VLAN_VIP, BGP_VIP = "192.0.2.100", "198.51.100.1"
+
+
+@pytest.fixture(name="lab", scope="module")
+def _lab():
+    """Creates all Services up front: the EndpointSlice controller stops when the guest joins."""
+    with Cluster(nodes=1, faults=False) as cluster:
+        install(cluster)
+        # An emulated node can stall for longer than the default timeout.
+        cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"livenessTimeout": "10s"}}}, SYSTEM)
+        set_keeping(cluster, True)
+        lab = Lab(cluster)
+        lab.backend("web", replicas=1)
+        for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"])):
+            lab.pool(name, addresses)
+            policy = "SingleStack" if addresses else "RequireDualStack"
+            lab.service(name, {"metallb.io/address-pool": name}, selector={"app": "web"}, ipFamilyPolicy=policy)
+            lab.wait_addresses(name, 1 if addresses else 2)
+        lab.l2("lan", ipAddressPools=["lan"])
+        yield lab
+
+
+@pytest.fixture(name="guest", scope="module")
+def _guest(lab):
+    cluster = lab.cluster
+    with vm.boot(cluster.lan.ns, cluster.state, NICS) as machine:
+        print("guest kernel:", machine.run("uname -r"))
+        guest = GuestNode(cluster, machine)
+        guest.join()
+        guest.use_proxy("nftables")
+        yield guest
+
+
+@pytest.fixture(autouse=True)
+def _logs(guest):
+    """pytest shows this output if the test fails."""
+    yield
+    for path in (guest.cluster.state / "console.log", *guest.state.glob("*.log")):
+        print(f"--- {path.name}", *path.read_text(errors="replace").splitlines()[-40:], sep="\n")
+
+
+def only(node):
+    return [{"matchLabels": {"kubernetes.io/hostname": node.name}}]
+
+
+def responders(client, address):
+    """Returns the MAC addresses in all replies to two seconds of ARP requests or neighbor solicitations."""
+    with (traffic.NdpProbe if ":" in address else traffic.ArpProbe)(client, [address], interval=0.2) as probe:
+        time.sleep(2)
+    return {mac for _, mac in probe.answers[address]}
+
+
+def wait_served(guest, client, address, node):
+    """Waits until `node` is the only responder for the VIP and an HTTP request through that node succeeds."""
+    guest.wait(lambda: responders(client, address) == {node.mac}, f"only {node.name} replying for {address}")
+    guest.wait(lambda: client.curl(address) and client.neighbour(address) == node.mac, f"an HTTP reply from {address}")
+
+
+def announce_from(lab, guest, node):
+    """Moves the IPv4 and IPv6 VIPs of the LAN to a node."""
+    lab.api.patch("L2Advertisement", "lan", {"spec": {"nodeSelectors": only(node)}}, SYSTEM)
+    for address in lab.addresses("lan"):
+        wait_served(guest, lab.cluster.client(), address, node)
+
+
+def streams(lab):
+    targets = [(address, 80) for address in lab.addresses("lan")]
+    return traffic.Streams(lab.cluster.client(), targets, count=8, patience=60, each=0.3, size=4000)
+
+
+def test_keep_connections(lab, guest):
+    """Each kernel forwards marked copies to the other."""
+    guest.use_proxy("nftables")
+    native = lab.cluster.nodes[0]
+    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb ask"), "rules on both nodes")
+    announce_from(lab, guest, native)
+    for successor in (guest, native):
+        with streams(lab) as connections:
+            announce_from(lab, guest, successor)
+        assert not connections.broken, f"after the move to {successor.name}"
+
+
+def test_bond(lab, guest):
+    """Open and new connections work after the active member fails."""
+    announce_from(lab, guest, guest)
+    active = guest.run("cat /sys/class/net/bond0/bonding/active_slave").strip()
+    with streams(lab) as connections:
+        guest.run(f"ip link set {active} down")
+        lab.cluster.client().forget_neighbours()
+        for address in lab.addresses("lan"):
+            wait_served(guest, lab.cluster.client(), address, guest)
+    guest.run(f"ip link set {active} up")
+    assert not connections.broken
+
+
+def test_vlan(lab, guest):
+    """A VIP advertised on a VLAN interface is reachable in that VLAN only."""
+    client = guest.attach(3, "192.0.2.2")
+    guest.run(
+        "ip link add bond0.100 link bond0 up type vlan id 100",
+        "ip address add 192.0.2.1/24 dev bond0.100",
+        # The host may lack VLAN support, so the client's switch is in the guest: eth2 is the trunk, eth3 the access port.
+        "ip netns add switch",
+        "ip link set eth2 netns switch up",
+        "ip link set eth3 netns switch up",
+        "ip -n switch link add br0 up type bridge",
+        "ip -n switch link add eth2.100 link eth2 master br0 up type vlan id 100",
+        "ip -n switch link set eth3 master br0",
+    )
+    lab.l2("vlan", ipAddressPools=["vlan"], interfaces=["bond0.100"], nodeSelectors=only(guest))
+    wait_served(guest, client, VLAN_VIP, guest)
+    assert responders(lab.cluster.client(), VLAN_VIP) == set()
+
+
+def test_vrf(lab, guest):
+    """A router that is reachable only in a VRF learns the VIP over BGP and gets an HTTP reply."""
+    local, router = "203.0.113.1", guest.attach(4, "203.0.113.2")
+    guest.run("ip link add red up type vrf table 10", "ip link set eth4 master red up", f"ip address add {local}/24 dev eth4")
+    neighbor = {"address": local, "local": router.ip4, "asn": MY_ASN, "families": "4", "hold": 90}
+    with contextlib.closing(Frr(router.ns, [neighbor])) as frr:
+        frr.start()
+        peer(lab, router.ip4, vrf="red", nodeSelectors=only(guest))
+        lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
+        assert guest.wait(lambda: frr.route(f"{BGP_VIP}/32"), "the route")["next_hops"] == {local}
+        # The pods are in the default VRF. Leak routes only now, so that the session cannot have used them.
+        pods = lab.cluster.nodes[0].plan
+        guest.run(f"ip route add {pods.pod_cidr4} via {pods.ip4} dev bond0 vrf red", f"ip route add {router.ip4} dev eth4")
+        guest.wait(lambda: router.curl(BGP_VIP), f"an HTTP reply from {BGP_VIP}")
+
+
+def test_ipvs_strict_arp(lab, guest):
+    """IPVS assigns every VIP to the guest, but only the announcing node replies."""
+    guest.use_proxy("ipvs")
+    native, client, address = lab.cluster.nodes[0], lab.cluster.client(), lab.addresses("lan")[0]
+    announce_from(lab, guest, guest)
+    assert f"{address}:80" in guest.run("ipvsadm -Lnc"), "the request did not go through IPVS"
+    announce_from(lab, guest, native)
+    # Control: without the sysctl that strictARP sets, the same probe finds both nodes.
+    guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")
+    guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
+    guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
+
+
+def test_ipvs_rejects_connection_features(lab, guest):
+    guest.use_proxy("ipvs")
+    lab.api.patch("L2Advertisement", "lan", {"spec": {"spreadConnections": True}}, SYSTEM)
+    reason = f"{guest.name}: kube-proxy's IPVS mode is not supported"
+    for name in ("ConnectionsNotKept", "ConnectionsNotSpread"):
+        guest.wait(lambda name=name: reason in conditions(lab.cluster).get(name, {}).get("message", ""), name)
+    assert "metallb" not in guest.run("nft list tables")
+    guest.wait(lambda: not peers(lab.cluster.nodes[0]), "no copies to the guest")
+    announce_from(lab, guest, guest)

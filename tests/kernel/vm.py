@@ -1,0 +1,131 @@
+"""A QEMU virtual machine that boots Debian's kernel on the host's file system and runs shell commands."""
+
+import contextlib
+import lzma
+import os
+import pathlib
+import platform
+import re
+import shutil
+import socket
+import subprocess
+import tempfile
+
+from tests.cluster import procs, traffic
+from tests.cluster.images import PROJECT
+
+QEMU = "qemu-system-x86_64"
+BOOT_MODULES = "virtio_pci", "virtio_net", "virtio_console", "9pnet_virtio", "9p", "overlay"
+# The second line only saves time under emulation.
+KERNEL_OPTIONS = (
+    "console=ttyS0 loglevel=4 panic=-1 "
+    "mitigations=off tsc=reliable no_timer_check cryptomgr.notests init_on_alloc=0"
+)
+TIMEOUT_S = 600  # for anything in the guest: emulated programs run about 35 times slower
+
+
+def unavailable():
+    """Returns why this machine cannot run the virtual machine, or None."""
+    if platform.machine() != "x86_64":
+        return "the virtual machine runs the host's programs and is x86-64 only"
+    if not os.access("/dev/net/tun", os.W_OK):
+        return "/dev/net/tun is not available"
+    missing = [name for name in (QEMU, "apt-get", "busybox", "depmod", "ipset", "ipvsadm") if not shutil.which(name)]
+    return f"{', '.join(missing)} not installed (hack/deps full)" if missing else None
+
+
+def _output(*argv, **options):
+    return subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=True, **options).stdout
+
+
+def _accelerator():
+    """KVM needs hardware support: a paravirtualized /dev/kvm (PVM) creates a machine but cannot boot a stock kernel."""
+    hardware = {"vmx", "svm"} & set(pathlib.Path("/proc/cpuinfo").read_text().split())
+    return [*(["-accel", "kvm"] if hardware else []), "-accel", "tcg", "-cpu", "Westmere"]
+
+
+def _unpack_kernel():
+    """Downloads the current kernel package once, without installing it. Returns its directory and version."""
+    package = re.search(r"linux-image-\d\S+", _output("apt-cache", "depends", "linux-image-amd64"))[0]
+    version = package.removeprefix("linux-image-")
+    root = PROJECT / "build/kernel" / version
+    if not root.exists():
+        root.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=root.parent) as work:
+            files = pathlib.Path(work, "files")
+            _output("apt-get", "download", package, cwd=work)
+            _output("dpkg-deb", "-x", *pathlib.Path(work).glob("*.deb"), files)
+            if not (files / "lib").exists():  # Debian 13
+                (files / "lib").symlink_to("usr/lib")
+            _output("depmod", "-b", files, version)
+            files.rename(root)
+    return root, version
+
+
+def _write_initrd(path, root, version):
+    listing = _output("modprobe", "-d", root, "-S", version, "-a", "--show-depends", *BOOT_MODULES)
+    with tempfile.TemporaryDirectory() as work:
+        for number, module in enumerate(dict.fromkeys(re.findall(r"^insmod (\S+)", listing, re.M))):
+            data = pathlib.Path(module).read_bytes()
+            pathlib.Path(work, f"{number:02}.ko").write_bytes(lzma.decompress(data) if module.endswith(".xz") else data)
+        shutil.copy(shutil.which("busybox"), work)
+        shutil.copy(pathlib.Path(__file__).with_name("init.sh"), f"{work}/init")
+        _output("busybox", "cpio", "-o", "-H", "newc", "-F", path, cwd=work, input="\n".join(os.listdir(work)))
+
+
+class VirtualMachine:
+    """A running guest; see boot()."""
+
+    def __init__(self, qemu, control):
+        self._qemu = qemu
+        self._control = control
+
+    def run(self, *commands):
+        """Runs one-line shell commands as root and returns their output. Raises ProcessError if one fails."""
+        line = "; ".join(commands)
+        self._control.sendall(f"{line}\n".encode())
+        reply = b""
+        while not re.search(rb"\0\d+\n$", reply):
+            try:
+                data = self._control.recv(65536)
+            except ConnectionResetError:
+                data = b""
+            if not data:
+                raise procs.ProcessError(f"the virtual machine has stopped:\n{self._qemu.tail(40)}")
+            reply += data
+        output, _, status = reply.decode(errors="replace").rpartition("\0")
+        if int(status) != 0:
+            raise procs.ProcessError(f"{line}: exit {int(status)}: {output}")
+        return output
+
+
+@contextlib.contextmanager
+def boot(ns, share, nics):
+    """Yields a VirtualMachine, which may still be booting.
+
+    The guest's ethN is connected to tapN in the namespace `ns`, for N below `nics`. Only the guest's writes to the
+    directory `share` reach the host.
+    """
+    root, version = _unpack_kernel()
+    _write_initrd(share / "initrd", root, version)
+    export = "local,security_model=none,multidevs=remap"
+    argv = [
+        QEMU, *_accelerator(), "-m", "1G", "-nodefaults", "-display", "none", "-no-reboot", "-serial", "stdio",
+        "-kernel", root / f"boot/vmlinuz-{version}", "-initrd", share / "initrd",
+        "-append", f'{KERNEL_OPTIONS} MODULES="{root}/lib/modules" SHARE="{share}"',
+        "-virtfs", f"{export},path=/,mount_tag=host,readonly=on", "-virtfs", f"{export},path={share},mount_tag=share",
+        "-chardev", f"socket,id=control,path={share}/vm.sock",
+        "-device", "virtio-serial", "-device", "virtserialport,chardev=control",
+    ]
+    for i in range(nics):
+        argv += ["-netdev", f"tap,id=net{i},ifname=tap{i},script=no,downscript=no"]
+        argv += ["-device", f"virtio-net-pci,netdev=net{i},romfile="]
+    with socket.create_server(str(share / "vm.sock"), family=socket.AF_UNIX) as listener:
+        qemu = procs.Process("QEMU", argv, ns=ns, log=share / "console.log").start()
+        try:
+            procs.wait_until(lambda: qemu.check() or traffic.readable(listener, 0), 60, "QEMU's control connection")
+            with listener.accept()[0] as control:
+                control.settimeout(TIMEOUT_S)
+                yield VirtualMachine(qemu, control)
+        finally:
+            qemu.kill()
