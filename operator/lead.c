@@ -19,7 +19,6 @@
 #include "operator/coexist/keep_watch.h"
 #include "operator/coexist/proxy_watch.h"
 #include "operator/coexist/stand_back.h"
-#include "operator/install/crds.h"
 #include "operator/install/notice.h"
 #include "operator/install/render.h"
 #include "operator/install/secrets/passwords.h"
@@ -44,7 +43,6 @@ struct lead {
 	ev_timer restart;            /* of the reconciler, with other settings */
 	struct secret_maker *secret; /* also while MetalLB's controller is in charge */
 	struct speakers *speakers;
-	struct crds *crds; /* Only with --manage-speakers=false; otherwise part of `speakers`. */
 	struct stand_back *stand_back;
 	struct proxy_watch *proxy;
 	struct keep_watch *keep;           /* while there is a MetalLB resource to write it to */
@@ -85,11 +83,6 @@ static void gather_notices(void *user, struct install_notices *out)
 	if (l->stand_back && *stand_back_message(l->stand_back))
 		add_notice(out, INSTALL_STANDING_BACK, STAND_BACK_REASON,
 			   stand_back_message(l->stand_back));
-	if (!l->options->manage_speakers)
-		add_notice(
-			out, INSTALL_NOT_MANAGED, "ManageSpeakersDisabled",
-			"this resource does not configure the speakers because the operator runs "
-			"with --manage-speakers=false; with Helm, use the chart's values");
 	if (l->proxy && proxy_watch_is_loose(l->proxy))
 		add_notice(out, INSTALL_LAYER2, PROXY_WATCH_REASON, proxy_watch_loose);
 	for (enum keep_watch_what i = 0; l->keep && i < KEEP_WATCH_COUNT; i++)
@@ -219,19 +212,6 @@ static void start_speakers(struct lead *l)
 	keep_update(l);
 }
 
-static void start_crds(struct lead *l)
-{
-	struct crds_spec spec = {
-		.client = l->client,
-		.may_write = may_write,
-		.may_write_user = l,
-		.on_change = on_notice,
-		.user = l,
-	};
-
-	l->crds = crds_new(&spec);
-}
-
 static bool works(void *user)
 {
 	const struct lead *l = user;
@@ -270,8 +250,6 @@ static void begin(struct lead *l)
 		secret_maker_look(l->secret);
 	if (o->manage_speakers && *o->deployment && (*o->pod_name || *o->speaker_image))
 		start_speakers(l);
-	else if (!o->manage_speakers && *o->deployment)
-		start_crds(l);
 }
 
 static void end(struct lead *l)
@@ -281,7 +259,6 @@ static void end(struct lead *l)
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
 	l->addresses = addresses_free(l->addresses);
 	l->speakers = speakers_free(l->speakers);
-	l->crds = crds_free(l->crds);
 	keep_update(l);
 	l->proxy = proxy_watch_free(l->proxy);
 }
@@ -481,7 +458,6 @@ struct lead *lead_free(struct lead *l)
 	addresses_free(l->addresses);
 	secret_maker_free(l->secret);
 	speakers_free(l->speakers);
-	crds_free(l->crds);
 	password_keeper_free(l->passwords);
 	proxy_watch_free(l->proxy);
 	keep_watch_free(l->keep);

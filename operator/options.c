@@ -72,6 +72,8 @@ static const struct flag table[] = {
 	 "image of the speakers; default: the own pod's"},
 	{"speaker-account", "METALLB_SPEAKER_ACCOUNT", "node-speaker", FLAG_TEXT,
 	 AT(speaker_account), "ServiceAccount that the speakers run under"},
+	{"speaker-daemonset", "METALLB_DAEMONSET", "speaker", FLAG_TEXT, AT(daemonset),
+	 "name of the speaker DaemonSet"},
 	{"speaker-port", "METRICS_PORT", "9120", FLAG_NUMBER, AT(speaker_metrics_port),
 	 "HTTPS port of the speakers' metrics"},
 	{"speaker-health-probe-port", "OPERAND_LIVENESS_PORT", "17472", FLAG_NUMBER,

@@ -113,10 +113,10 @@ rules:
     resourceNames: [memberlist, memberlist-keys, metallb-speaker-passwords, metallb-webhook-cert]
     verbs: [create, get, patch]
   # The addresses that Services had and may get back; interfaces that layer 2 leaves alone; the last speakers
-  # that were all ready.
+  # that were all ready; what a Helm chart says of the speakers.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [metallb-address-memory, metallb-excludel2, metallb-speaker-history]
+    resourceNames: [metallb-address-memory, metallb-excludel2, metallb-settings, metallb-speaker-history]
     verbs: [create, delete, get, list, patch, watch]
   # The speakers' pods, and its own: who owns what it writes, and which image the speakers get.
   - apiGroups: [""]
@@ -150,10 +150,15 @@ rules:
     resources: [networkpolicies]
     resourceNames: [controller]
     verbs: [create, delete, list, patch, watch]
-  # How they are run. The default one is made when there is none.
+  # How they are run. The default one is made when there is none; a Helm chart's is kept up to date, and removed
+  # before the chart is.
   - apiGroups: [metallb.io]
     resources: [metallbs]
     verbs: [create, list, watch]
+  - apiGroups: [metallb.io]
+    resources: [metallbs]
+    resourceNames: [metallb]
+    verbs: [delete, patch]
   - apiGroups: [metallb.io]
     resources: [metallbs/status, bgppeers/status, ipaddresspools/status]
     verbs: [patch]

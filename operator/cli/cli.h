@@ -44,6 +44,7 @@ int cli_even_out(const struct cli_options *opt);   /* even_out.c */
 int cli_plan(const struct cli_options *opt);       /* plan.c */
 int cli_remove(const struct cli_options *opt);     /* remove.c */
 int cli_status(const struct cli_options *opt);     /* status.c */
+int cli_wait(const struct cli_options *opt);       /* wait.c */
 int cli_why(const struct cli_options *opt);        /* why.c */
 
 /* Print a JSON value as JSON or YAML. */

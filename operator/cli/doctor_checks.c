@@ -490,10 +490,7 @@ static void check_rollout(struct doctor *d)
 
 	if (!list)
 		return;
-	if (doctor_count(list) == 0 &&
-	    strcmp(doctor_arg(d, FACT_DEPLOYMENTS, "manage-speakers"), "false") == 0)
-		doctor_say(d, OK, NULL, "the speakers are managed by Helm or another tool");
-	else if (doctor_count(list) == 0)
+	if (doctor_count(list) == 0)
 		doctor_say(d, NOTE, "kubectl apply -f config/samples/metallb.yaml",
 			   "there is no MetalLB resource: the operator keeps no speakers");
 	for (size_t i = 0; i < doctor_count(list); i++) {

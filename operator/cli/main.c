@@ -125,7 +125,7 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		{"doctor", cli_doctor},   {"even-out", cli_even_out},
 		{"plan", cli_plan},       {"remove", cli_remove},
 		{"status", cli_status},   {"validate", cli_validate},
-		{"why", cli_why},
+		{"wait", cli_wait},       {"why", cli_why},
 	};
 
 	if (opt->n_paths < command->min && !opt->cluster && !opt->bundle)

@@ -46,6 +46,7 @@ static const struct cli_command commands[] = {
 	 "those that move end",
 	 0,
 	 0},
+	{"wait", {0}, "wait until all speakers are up to date and ready", 0, 0},
 	{"remove",
 	 {0},
 	 "withdraw and remove speakers and webhooks, before an uninstallation",

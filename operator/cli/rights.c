@@ -148,6 +148,7 @@ json_object *rights_names(json_object *deployment)
 	set(names, "serviceaccounts/webhook-server", webhooks);
 	set(names, "deployments/controller", kube_meta_str(deployment, "name"));
 	set(names, "deployments/webhook-server", webhooks);
+	set(names, "daemonsets/speaker", variable(box, "METALLB_DAEMONSET"));
 	set(names, "secrets/memberlist", secret);
 	set(names, "secrets/memberlist-keys", keys);
 	return names;

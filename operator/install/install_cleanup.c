@@ -68,10 +68,10 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct keep_ste
 		p->withdraw_at = now;
 		p->n_silent = 0;
 	}
-	return install_annotate(p, step, &kube_daemonsets, RENDER_SPEAKER, INSTALL_WITHDRAW,
+	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
 				INSTALL_REMOVAL) ||
 	       wait_for_silence(p, now, step) ||
-	       remove_object(p, step, &kube_daemonsets, RENDER_SPEAKER,
+	       remove_object(p, step, &kube_daemonsets, p->options->daemonset,
 			     p->n_silent == ARRAY_SIZE(statuses)
 				     ? "removing"
 				     : "removing, though not all announcements were withdrawn in "
@@ -87,7 +87,7 @@ static bool is_ours(const struct install_object *o)
 
 bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step)
 {
-	struct json_object *ds = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
+	struct json_object *ds = install_live(p, &kube_daemonsets, p->options->daemonset);
 	struct json_object *own = install_live(p, &kube_deployments, p->options->deployment);
 
 	if (!own)

@@ -14,6 +14,7 @@
 void install_plan_fini(struct install_plan *p)
 {
 	free(p->invalid);
+	free(p->blocked);
 	free(p->image);
 	free(p->pull_secrets);
 	free(p->uid);
@@ -230,7 +231,7 @@ static bool settle(struct install_plan *p, struct keep_step *step, const struct 
 
 static struct history_question question(struct install_plan *p, const char *wanted)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
+	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 	const struct labels *a = &p->metallb->obj.meta.annotations;
 	const char *asked = labels_get(a, HISTORY_ROLLBACK);
 	const char *automatic = labels_get(a, HISTORY_AUTO_ROLLBACK);
@@ -247,7 +248,7 @@ static struct history_question question(struct install_plan *p, const char *want
 static bool keep_history(struct install_plan *p, struct keep_step *step,
 			 const struct render_object *ds, const struct history *h)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
+	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
 	if (!rollout_is_done(&p->rollout) ||
 	    strcmp(render_annotation(live, RENDER_SUM), ds->sum) != 0 ||
@@ -347,7 +348,7 @@ const char *install_lacks(struct install_plan *p)
 
 bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct json_object *wanted)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
+	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 	struct json_object *binding = install_live(p, &kube_clusterrolebindings, INSTALL_FRR);
 	struct json_object *subjects = kube_json_get(binding, "subjects");
 	bool granted = json_object_is_type(subjects, json_type_array) &&
@@ -417,12 +418,14 @@ static bool settle_all(struct install_plan *p, struct keep_step *step)
 	struct rendered r;
 	bool busy = false;
 
+	env.chart = install_live(p, &kube_configmaps, RENDER_CHART);
 	render_installation(p->metallb, &env, &r);
 	for (size_t i = 0; i + 1 < r.n && !busy; i++)
 		busy = settle(p, step, &r.items[i]);
 	busy = busy || install_settle_frr(p, step, r.items[r.n - 1].json) ||
-	       settle_daemonset(p, step, &r.items[r.n - 1]) || drop_policy(p, step) ||
-	       install_settle_deployments(p, step) || install_drop_leftovers(p, step);
+	       settle_daemonset(p, step, &r.items[r.n - 1]) || install_settle_owner(p, step) ||
+	       drop_policy(p, step) || install_settle_deployments(p, step) ||
+	       install_drop_leftovers(p, step);
 	rendered_fini(&r);
 	return busy;
 }
@@ -453,13 +456,14 @@ static void judge(struct install_plan *p)
 /* The resource is back before the speakers were gone. */
 static bool end_removal(struct install_plan *p, struct keep_step *step)
 {
-	struct json_object *live = install_live(p, &kube_daemonsets, RENDER_SPEAKER);
+	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
 	return strcmp(render_annotation(live, INSTALL_WITHDRAW), INSTALL_REMOVAL) == 0 &&
-	       install_annotate(p, step, &kube_daemonsets, RENDER_SPEAKER, INSTALL_WITHDRAW, NULL);
+	       install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
+				NULL);
 }
 
-/* There has been a resource: see install_cleanup.c. */
+/* There has been a resource: see install_cleanup.c. A chart's mark says more. */
 static bool mark(struct install_plan *p, struct keep_step *step)
 {
 	const char *name = p->options->deployment;
@@ -470,7 +474,11 @@ static bool mark(struct install_plan *p, struct keep_step *step)
 
 bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step)
 {
+	free(p->blocked);
+	p->blocked = NULL;
 	judge(p);
+	if (install_settle_chart(p, step))
+		return true;
 	if (!p->metallb)
 		return install_absent(p, now, step);
 	p->withdraw_at = 0;

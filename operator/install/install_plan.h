@@ -50,6 +50,7 @@ struct install_plan {
 
 	/* For the status of the resource. */
 	char *invalid; /* what is wrong with it; NULL: nothing */
+	char *blocked; /* why there is no next step, though not all is well; NULL: it is not so */
 	char *image;   /* of the speakers that are wanted; NULL until our own pod is known */
 	bool rolled_back, rollback_asked;
 
@@ -104,6 +105,11 @@ bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct j
 /* install_undone.c: what has been changed by hand, and the field of the resource for it. */
 void install_undone_format(const struct kube_resource *resource, struct json_object *live,
 			   struct json_object *want, struct buf *out);
+
+/* install_chart.c: the MetalLB resource as a Helm chart wants it, and who owns the speakers then.
+ */
+bool install_settle_chart(struct install_plan *p, struct keep_step *step);
+bool install_settle_owner(struct install_plan *p, struct keep_step *step);
 
 /* install_cleanup.c: the resource is not there. */
 bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step);

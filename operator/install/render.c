@@ -147,12 +147,21 @@ void render_pods(struct json_object *template, const char *container,
 		set_parsed(box, "resources", pods->resources);
 }
 
+/* Sets a flag, replacing an earlier value. An empty value changes nothing. */
 static void add_arg(struct json_object *args, const char *flag, const char *value)
 {
 	_cleanup_free_ char *text = xasprintf("--%s=%s", flag, value);
+	size_t i, prefix = strlen(text) - strlen(value);
 
-	if (*value)
-		json_object_array_add(args, json_object_new_string(text));
+	if (!*value)
+		return;
+	for (i = 0; i < json_object_array_length(args); i++) {
+		const char *arg = json_object_get_string(json_object_array_get_idx(args, i));
+
+		if (arg && strncmp(arg, text, prefix) == 0)
+			break;
+	}
+	json_object_array_put_idx(args, i, json_object_new_string(text));
 }
 
 static void add_port_arg(struct json_object *args, const char *flag, int64_t port)
@@ -176,14 +185,12 @@ static void add_settings(struct json_object *args, const struct metallb *m)
 	}
 }
 
-static struct json_object *speaker_args(const struct metallb *m, const struct render_env *env)
+static void add_resource_args(struct json_object *args, const struct metallb *m,
+			      const struct render_env *env)
 {
-	struct json_object *args = json_object_new_array();
 	const char *frr_ns = *m->frrk8s_namespace ? m->frrk8s_namespace : env->frrk8s_namespace;
 
-	add_port_arg(args, "port", env->metrics_port);
-	add_port_arg(args, "health-probe-port", env->health_port);
-	add_arg(args, "log-level", render_log_level(m, env->log_level));
+	add_arg(args, "log-level", m->log_level);
 	add_arg(args, "lb-class", render_lb_class(m, env->lb_class));
 	if (is_frrk8s(render_backend(m, env->backend)) && *frr_ns) {
 		add_arg(args, "frrk8s-namespace", frr_ns);
@@ -196,7 +203,6 @@ static struct json_object *speaker_args(const struct metallb *m, const struct re
 	add_arg(args, "tls-min-version", env->tls_min_version);
 	add_arg(args, "tls-cipher-suites", env->tls_cipher_suites);
 	add_arg(args, "tls-curve-preferences", env->tls_curves);
-	return args;
 }
 
 static void add_env(struct json_object *box, const char *name, const char *value)
@@ -223,6 +229,8 @@ static void remove_named(struct json_object *list, const char *name)
 /* Port 0 disables a listener and is not a valid containerPort. */
 static void set_port(struct json_object *ports, const char *name, int64_t port)
 {
+	if (!render_named(ports, name))
+		return;
 	if (port)
 		set_number(render_named(ports, name), "containerPort", port);
 	else
@@ -236,7 +244,9 @@ static void set_heartbeat_port(struct json_object *box, const struct metallb *m,
 	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_BEAT_PORT]);
 	int64_t port = strtol(*given ? given : setting->fallback, NULL, 10);
 
-	if (!*given && port == gossip) {
+	if (!*given && port != gossip)
+		return;
+	if (!*given) {
 		port = HEARTBEAT_ALTERNATE_PORT;
 		add_port_arg(kube_json_get(box, "args"), setting->flag, port);
 	}
@@ -307,24 +317,43 @@ static void keep_connections(struct json_object *o, struct json_object *box)
 	render_set(render_at(o, "metadata.annotations"), RENDER_KEEP, "true");
 }
 
+/* The DaemonSet before the fields of the MetalLB resource are applied. */
+static struct json_object *speaker_base(const struct render_env *env)
+{
+	struct json_object *o = render_chart_speaker(env->chart);
+
+	if (o)
+		return o;
+	o = manifest("speaker.yaml");
+	struct json_object *template = render_at(o, "spec.template");
+	struct json_object *spec = render_at(template, "spec"), *args = json_object_new_array();
+	struct json_object *box = render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
+
+	render_set(spec, "serviceAccountName", env->account);
+	render_set(box, "image", env->image);
+	json_object_object_add(box, "args", args);
+	add_port_arg(args, "port", env->metrics_port);
+	add_port_arg(args, "health-probe-port", env->health_port);
+	add_arg(args, "log-level", env->log_level);
+	set_ports(template, box, env);
+	set_parsed(spec, "imagePullSecrets", env->pull_secrets);
+	if (*env->ml_secret)
+		set_gossip_secret(spec, env->ml_secret);
+	return o;
+}
+
 static struct json_object *speaker(const struct metallb *m, const struct render_env *env)
 {
-	struct json_object *o = manifest("speaker.yaml");
+	struct json_object *o = speaker_base(env);
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec");
 	struct json_object *box = render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
 	const char *backend = render_backend(m, env->backend);
 
-	render_set(spec, "serviceAccountName", env->account);
-	render_set(box, "image", env->image);
-	json_object_object_add(box, "args", speaker_args(m, env));
-	set_ports(template, box, env);
+	add_resource_args(kube_json_get(box, "args"), m, env);
 	set_heartbeat_port(box, m, env->ml_port);
 	if (*backend && strcmp(backend, "native") != 0)
 		add_env(box, "METALLB_BGP_TYPE", backend);
-	set_parsed(spec, "imagePullSecrets", env->pull_secrets);
-	if (*env->ml_secret)
-		set_gossip_secret(spec, env->ml_secret);
 	render_set(render_at(o, "metadata.annotations"), RENDER_VERSION, env->version);
 	restart_for_interfaces(m, template);
 	if (m->keep_connections)
@@ -347,7 +376,7 @@ void render_seal(struct json_object *o, char out[24])
 	render_set(render_at(o, "metadata.annotations"), RENDER_SUM, out);
 }
 
-static void set_owner(struct json_object *o, const char *version, const char *kind,
+void render_set_owner(struct json_object *o, const char *version, const char *kind,
 		      const char *name, const char *uid)
 {
 	struct json_object *refs = json_object_new_array(), *ref = json_object_new_object();
@@ -370,7 +399,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 
 	render_set(render_at(json, "metadata"), "namespace", ns);
 	if (owner && *owner->uid)
-		set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
+		render_set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
 	item->resource = resource;
 	item->json = json;
 	render_seal(json, item->sum);

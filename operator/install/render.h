@@ -15,6 +15,8 @@
 #define RENDER_WEBHOOKS    "webhook-server"   /* and of those that serve webhooks alone */
 #define RENDER_MANAGER     "metallb-operator" /* field manager of server-side apply */
 
+#define RENDER_SELECTOR "app=metallb,component=speaker" /* the DaemonSet and its pods */
+
 /* On what we apply: the sum of what was asked for, so that a field that is not asked for any more
  * is seen to be a difference. */
 #define RENDER_SUM "metallb.io/applied"
@@ -46,6 +48,8 @@ struct render_env {
 	bool network_policy;
 	bool webhook_pods; /* webhooks have pods of their own */
 	enum render_monitors monitors;
+	/* The Helm chart's ConfigMap, if render_chart() accepted it; otherwise NULL. */
+	struct json_object *chart;
 };
 
 struct render_object {
@@ -89,6 +93,19 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 /* A JSON patch that undoes overrides which the resource has no more; false: there are none. */
 bool render_give_back(const struct metallb *m, const struct render_deployment *d,
 		      struct json_object *live, struct buf *out);
+
+/* The ConfigMap in which a Helm chart hands over the spec of the MetalLB resource, as JSON. */
+#define RENDER_CHART     "metallb-settings"
+#define RENDER_CHART_KEY "metallb.json"
+/* Optional key: a DaemonSet that replaces the built-in one as the base for the resource's fields.
+ */
+#define RENDER_CHART_SPEAKER "speaker.json"
+/* Annotation on the ConfigMap and on that DaemonSet: a checksum of both keys. */
+#define RENDER_CHART_SUM "metallb.io/chart-checksum"
+/* Returns the resource, owned by the caller, and its sum; NULL if either key is malformed. */
+struct json_object *render_chart(struct json_object *map, char sum[24], struct err *err);
+/* A merge patch that makes it the owner of a live object; false: it is already. */
+bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
 
 /* The resource that is made when there is none. */
 void render_default(const char *ns, struct buf *out);

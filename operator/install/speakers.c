@@ -18,7 +18,6 @@
 #include "operator/install/secrets/passwords.h"
 #include "operator/settings.h"
 
-#define SELECTOR "app=metallb,component=speaker"
 /* The key that stands for all but the status of a resource, which cannot have such a name. */
 #define INSTALL     "the speakers"
 #define SETTLE      (50 * USEC_PER_MSEC) /* many pods change together */
@@ -86,7 +85,7 @@ static void watch_all(struct speakers *s)
 		.sources = {{&kube_pods, speaker_pod_decode}},
 		.n_sources = 1,
 		.ns = s->spec.ns,
-		.label_selector = SELECTOR,
+		.label_selector = RENDER_SELECTOR,
 		.free_value = speaker_pod_free,
 		.on_any = on_any,
 		.user = s,
@@ -101,9 +100,10 @@ static void watch_all(struct speakers *s)
 	};
 
 	watch(s, &kube_deployments, o->deployment);
-	watch(s, &kube_daemonsets, RENDER_SPEAKER);
+	watch(s, &kube_daemonsets, s->spec.options->daemonset);
 	watch(s, &kube_configmaps, INSTALL_EXCLUDE);
 	watch(s, &kube_configmaps, HISTORY_NAME);
+	watch(s, &kube_configmaps, RENDER_CHART);
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
 		watch(s, &kube_deployments, o->webhook_deployment);
@@ -163,6 +163,15 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
+/* Rights from before there was a chart do not include its ConfigMap: then there is none. */
+static bool is_chart_denied(const struct speakers *s, size_t i)
+{
+	const char *error = kube_informer_error(s->informers[i]);
+
+	return strcmp(s->plan.objects[i].name, RENDER_CHART) == 0 && error &&
+	       strstr(error, "403 Forbidden");
+}
+
 /* Monitors may be of kinds that are not there: they wait for theirs alone. */
 static bool is_synced(struct speakers *s)
 {
@@ -172,7 +181,7 @@ static bool is_synced(struct speakers *s)
 		const struct kube_resource *r = s->plan.objects[i].resource;
 
 		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !is_known(s, s->informers[i]))
+		    !is_chart_denied(s, i) && !is_known(s, s->informers[i]))
 			return false;
 	}
 	if (!is_known(s, s->pods) || !has_passwords(s))
@@ -194,7 +203,7 @@ static void look_at_rollout(struct speakers *s, usec_t now)
 {
 	struct rollout r;
 
-	rollout_read(install_live(&s->plan, &kube_daemonsets, RENDER_SPEAKER), &r);
+	rollout_read(install_live(&s->plan, &kube_daemonsets, s->spec.options->daemonset), &r);
 	if (!s->progress_at || rollout_is_done(&r) || !rollout_equal(&r, &s->plan.rollout))
 		s->progress_at = now;
 	s->plan.rollout = r;
@@ -284,8 +293,9 @@ static void judge(struct speakers *s, const struct setting *set, struct install_
 			.rolled_back = p->rolled_back,
 			.rollback_asked = p->rollback_asked,
 			.failed_image = p->image ? p->image : "",
-			.image = install_image_of(install_live(p, &kube_daemonsets, RENDER_SPEAKER),
-						  RENDER_SPEAKER),
+			.image = install_image_of(
+				install_live(p, &kube_daemonsets, s->spec.options->daemonset),
+				RENDER_SPEAKER),
 			.frr_missing = lacks_frr(s, set->metallb),
 			.note = note(s, set),
 		},
@@ -358,6 +368,8 @@ static void next_step(struct speakers *s, usec_t now, struct keep_step *step)
 		s->failure = NULL;
 	}
 	undone_tell(s);
+	if (s->plan.blocked)
+		fail(s, s->plan.blocked);
 	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled && stall_time(s) < step->again)
 		step->again = stall_time(s);
 	while ((set = kube_store_next(store, &pos, NULL)))

@@ -96,6 +96,17 @@ def serve(cluster):
     return found
 
 
+def assert_upgrade_fails_with_the_cause(cluster):
+    """A single unready speaker fails the upgrade. Fields set on the MetalLB resource survive the rollback."""
+    cluster.api.patch("MetalLB", "metallb", {"spec": {"logLevel": "debug"}}, SYSTEM)
+    broken = "--set speaker.priorityClassName=missing"
+    typed(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --timeout 10s")
+    assert "no PriorityClass with name missing" in typed(cluster, "! timeout 5 kubectl-metallb wait 2>&1")
+    typed(cluster, f"helm rollback metallb -n {SYSTEM}")
+    assert all_ours(cluster)
+    assert all("--log-level=debug" in pod["spec"]["containers"][0]["args"] for pod in cluster.pods(SYSTEM, component="speaker"))
+
+
 def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     workload(cluster, "web")
     *prepare, install, wait = documented("Install")
@@ -111,8 +122,7 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     typed(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
     cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
     typed(cluster, "kubectl metallb doctor")
-    custom(cluster, "MetalLB", "metallb", {})
-    typed(cluster, f"kubectl -n {SYSTEM} wait metallb/metallb --for=condition=SpeakersNotManaged")
+    assert_upgrade_fails_with_the_cause(cluster)
 
     typed(cluster, documented("Uninstall")[0])
     assert not cluster.api.list("ServiceL2Status", SYSTEM) and not cluster.api.list("DaemonSet", SYSTEM)
@@ -144,11 +154,15 @@ def assert_reapplying_changes_nothing(cluster, arguments):
 
 
 @pytest.mark.parametrize("server_side", ["false", "true"])
-def test_apply_rendered_chart_twice(cluster, tmp_path, server_side):
-    (tmp_path / "all.yaml").write_text(chart.run())
-    arguments = f"--server-side={server_side} -f {tmp_path / 'all.yaml'}"
-    typed(cluster, f"kubectl create namespace {SYSTEM} && kubectl apply {arguments}")
-    typed(cluster, f"kubectl -n {SYSTEM} rollout status daemonset/metallb-speaker")
+@pytest.mark.parametrize("source", ["manifests", "chart"])
+def test_apply_twice(cluster, tmp_path, source, server_side):
+    arguments = f"--server-side={server_side} -k config/default"
+    if source == "chart":
+        (tmp_path / "all.yaml").write_text(chart.run())
+        arguments = f"--server-side={server_side} -f {tmp_path / 'all.yaml'}"
+        cluster.kubectl("create", "namespace", SYSTEM)
+    typed(cluster, f"kubectl apply {arguments} && kubectl metallb wait")
+    assert all_ours(cluster)
     cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
     assert_reapplying_changes_nothing(cluster, arguments)
 
@@ -186,8 +200,9 @@ def all_metallbs(cluster):
 
 def refuse(cluster, before):
     """What would lose speakers, resources or addresses is not begun; the message names the way."""
-    (upgrade,) = documented("Migrate from MetalLB's chart")
+    *_, upgrade = documented("Migrate from MetalLB's chart")
     for line, words in (
+        (upgrade, "delete daemonset metallb-speaker --cascade=orphan"),
         (f"{upgrade} --set crds.enabled=false", "crds.enabled is false, and Helm would delete the CRD"),
         ("helm install second config/helm", f"Deployment {SYSTEM}/metallb-controller runs MetalLB's controller"),
     ):

@@ -71,9 +71,17 @@ def kustomized(part):
     return objects(done.stdout)
 
 
+def settings(chart, key="metallb.json"):
+    return json.loads(chart["ConfigMap", "metallb-settings"]["data"][key])
+
+
+def pod_template(chart, component):
+    workload = settings(chart, "speaker.json") if component == "speaker" else chart["Deployment", f"metallb-{component}"]
+    return workload["spec"]["template"]
+
+
 def pod(chart, component="controller"):
-    kind = "DaemonSet" if component == "speaker" else "Deployment"
-    return chart[kind, f"metallb-{component}"]["spec"]["template"]["spec"]
+    return pod_template(chart, component)["spec"]
 
 
 def container(chart, component="controller"):

@@ -14,7 +14,7 @@ def test_files_are_those_of_config():
 
 
 def test_copies_are_current():
-    sources = {name: ROOT / f"operator/install/manifests/{name}.yaml" for name in ("speaker", "exclude_l2", "network_policy")}
+    sources = {name: ROOT / f"operator/install/manifests/{name}.yaml" for name in ("speaker", "network_policy")}
     for name, source in {**sources, "defaults": CHART / "values.yaml"}.items():
         assert objects((CHART / f"files/{name}.yaml").read_text()) == objects(source.read_text()), "run hack/chart"
 

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from tests.helm.chart import CHART, ChartError, container, kustomized, pod, render, requires_helm
+from tests.helm.chart import CHART, ChartError, container, kustomized, pod, render, requires_helm, settings
 
 pytestmark = requires_helm()
 
@@ -21,7 +21,6 @@ NAMES = {
     ("Role", "webhook-server"): "metallb-webhook-server",
     ("ClusterRole", "metallb-system:controller"): "metallb:controller",
     ("ClusterRole", "metallb-system:node-speaker"): "metallb:speaker",
-    ("ClusterRole", "metallb-system:speaker-frr-k8s"): "metallb:speaker-frr-k8s",
     ("ClusterRole", "metallb-system:webhook-server"): "metallb:webhook-server",
 }
 
@@ -38,13 +37,13 @@ DIFFERENCES = [
     ("Deployment *", "spec.template.spec.containers.0.args", "values are passed as flags"),
     ("Deployment *", "spec.template.spec.containers.0.env*", "names of this release"),
     ("Deployment *", "spec.template.spec.containers.0.*Probe.successThreshold", "an explicit default"),
-    ("*Role *controller", "rules*", "the operator does not manage the speakers"),
+    ("Deployment webhook-server", "metadata.annotations", "its image is set by Helm, not by the operator"),
+    ("Role controller", "rules*", "names of this release, and permissions for the hooks"),
     ("Role node-speaker", "rules.*.resourceNames.*", "names of this release"),
 ]
-# Objects that the operator creates for config/default. The uninstall Job must be absent, because kubectl would run it.
+# Only in the chart. The hook Jobs must be absent, because kubectl would run them.
 ADDED = {
-    ("ConfigMap", "metallb-excludel2"),
-    ("DaemonSet", "metallb-speaker"),
+    ("ConfigMap", "metallb-settings"),
     ("NetworkPolicy", "controller"),
     ("ValidatingWebhookConfiguration", "metallb-webhook-configuration"),
 }
@@ -94,7 +93,8 @@ def environment(chart, component="controller"):
 
 
 def backends(chart):
-    return {environment(chart, component)["METALLB_BGP_TYPE"] for component in ("controller", "webhook-server", "speaker")}
+    return {environment(chart, component)["METALLB_BGP_TYPE"] for component in ("controller", "webhook-server")} | {
+        settings(chart)["bgpBackend"]}
 
 
 def test_speaker_values():
@@ -108,8 +108,8 @@ def test_speaker_values():
     spec, box = pod(chart, "speaker"), container(chart, "speaker")
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
-    assert {"--lb-class=lan", "--keep-connections=true", "--l2-keep=false", "--liveness-port=0"} <= set(box["args"])
-    assert box["securityContext"]["capabilities"]["add"] == ["NET_RAW", "NET_ADMIN"]
+    assert {"--lb-class=lan", "--l2-keep=false", "--liveness-port=0"} <= set(box["args"])
+    assert settings(chart) == {"bgpBackend": "frr", "keepConnections": True, "loadBalancerClass": "lan"}
     assert "liveness" not in [port["name"] for port in box["ports"]]
 
 
@@ -146,8 +146,7 @@ def test_external_frr_k8s():
     values = {"frrk8s": {"enabled": False, "external": True, "namespace": "frr", "secretPassthrough": True}}
     chart = render(values)
     assert backends(chart) == {"frr-k8s-external"}
-    assert {"--frrk8s-namespace=frr", "--frrk8s-secret-passthrough=true"} <= set(container(chart, "speaker")["args"])
-    assert chart["ClusterRoleBinding", "metallb:speaker-frr-k8s"]["subjects"][0]["name"] == "metallb-speaker"
+    assert settings(chart)["frrk8sConfig"] == {"namespace": "frr", "secretPassthrough": True}
 
 
 def test_controller_values():

@@ -8,7 +8,7 @@ import shutil
 import pytest
 import yaml
 
-from tests.helm.chart import CHART, VALUES, both_helms, container, pod, render, requires_helm, run, warnings
+from tests.helm.chart import CHART, VALUES, both_helms, container, pod, pod_template, render, requires_helm, run, warnings
 
 pytestmark = requires_helm()
 
@@ -110,7 +110,7 @@ def render_many(directory, cases, helm):
         if text.startswith("warnings: "):
             warned[name] = re.findall(r"^  (\S+): ", yaml.safe_load(text)["warnings"], re.MULTILINE)
         else:
-            manifests[name].append(text.replace(name, "metallb-c"))
+            manifests[name].append(re.sub(rf"{name}|[0-9a-f]{{64}}", "", text))
     return [("\n".join(sorted(manifests[name])), warned[name]) for name in names]
 
 
@@ -173,8 +173,8 @@ def test_webhook_failure_policy():
 
 def test_job_label_and_target_discovery():
     chart = render(file("job-label"), "--namespace=lb")
-    for kind, name in (("DaemonSet", "metallb-speaker"), ("Deployment", "metallb-controller"), ("Deployment", "metallb-webhook-server")):
-        labels, monitor = chart[kind, name]["spec"]["template"]["metadata"]["labels"], chart["PodMonitor", name]["spec"]
+    for component in ("controller", "webhook-server", "speaker"):
+        labels, monitor = pod_template(chart, component)["metadata"]["labels"], chart["PodMonitor", f"metallb-{component}"]["spec"]
         assert monitor["selector"]["matchLabels"].items() <= labels.items()
         assert labels[monitor["jobLabel"]] == "metallb"
     binding = chart["RoleBinding", "metallb-prometheus"]

@@ -220,6 +220,7 @@ static void start(struct server *s)
 	install_plan_add(&s->p, &kube_daemonsets, RENDER_SPEAKER);
 	install_plan_add(&s->p, &kube_configmaps, INSTALL_EXCLUDE);
 	install_plan_add(&s->p, &kube_configmaps, HISTORY_NAME);
+	install_plan_add(&s->p, &kube_configmaps, RENDER_CHART);
 	install_plan_add(&s->p, &kube_networkpolicies, "controller");
 	install_plan_add(&s->p, &kube_serviceaccounts, "node-speaker");
 	install_plan_add(&s->p, &kube_clusterrolebindings, INSTALL_FRR);
@@ -373,6 +374,26 @@ static void disable_policies(struct server *s)
 	s->options.disable_network_policies = true;
 }
 
+static void set_chart(struct server *s, const char *spec)
+{
+	_cleanup_(buf_fini) struct buf map = {0};
+
+	buf_json(&map, "{'metadata':{'name':%s,'uid':'c1'},'data':{%s:%s}}", RENDER_CHART,
+		 RENDER_CHART_KEY, spec);
+	put(s, &kube_configmaps, RENDER_CHART, buf_str(&map));
+}
+
+static void install_chart(struct server *s)
+{
+	set_chart(s, "{\"logLevel\":\"debug\"}");
+}
+
+static void break_chart(struct server *s)
+{
+	change_level(s);
+	set_chart(s, "[");
+}
+
 /* The present speaker never becomes ready. */
 static void stall(struct server *s)
 {
@@ -398,6 +419,8 @@ static void test_each_reason(void **state)
 		{change_level_before_crds, ""},
 		{refuse_resource, ""},
 		{disable_policies, "removing NetworkPolicy controller"},
+		{install_chart, "updating the resource from the Helm chart MetalLB metallb"},
+		{break_chart, ""},
 		{stall, "updating DaemonSet speaker"},
 	};
 
@@ -410,6 +433,7 @@ static void test_each_reason(void **state)
 		cases[i].change(&s);
 		assert_string_equal(first(&s), cases[i].step);
 		settle(&s);
+		assert_true(!s.p.blocked == (cases[i].change != break_chart));
 		assert_true(s.p.rolled_back == (cases[i].change == stall));
 		assert_true(!s.p.invalid == (cases[i].change != refuse_resource));
 		finish(&s);

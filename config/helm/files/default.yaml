@@ -3141,6 +3141,7 @@ rules:
   resourceNames:
   - metallb-address-memory
   - metallb-excludel2
+  - metallb-settings
   - metallb-speaker-history
   resources:
   - configmaps
@@ -3225,6 +3226,15 @@ rules:
   - create
   - list
   - watch
+- apiGroups:
+  - metallb.io
+  resourceNames:
+  - metallb
+  resources:
+  - metallbs
+  verbs:
+  - delete
+  - patch
 - apiGroups:
   - metallb.io
   resources:

@@ -51,7 +51,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* The name here of an object in files/default.yaml. */ -}}
 {{- define "metallb.rename" -}}
 {{- $full := include "metallb.fullname" .root }}
-{{- if eq .kind "ServiceAccount" }}
+{{- if eq .name "metallb-system:speaker-frr-k8s" }}
+{{- /* The operator refers to this binding by name. */}}
+{{- .name }}
+{{- else if eq .kind "ServiceAccount" }}
 {{- if eq .name "webhook-server" }}{{ $full }}-webhook-server
 {{- else }}{{ include "metallb.account" (dict "root" .root "program" (.name | trimPrefix "node-")) }}{{ end }}
 {{- else if eq .name "node-speaker" }}

@@ -42,6 +42,9 @@
   frrk8s.{{ $key }}: unused without frrk8s.external
 {{- end }}
 {{- end }}
+{{- if and $v.speaker.enabled (or (not $v.controller.enabled) (eq $v.controller.webhookMode "onlywebhook")) }}
+  speaker.enabled: no speakers are created, because the operator is disabled or only serves webhooks
+{{- end }}
 {{- range $section := list "controller" "speaker" }}
 {{- range $key, $_ := pick (index $v $section).labels "app" "component" }}
   {{ $section }}.labels.{{ $key }}: unused (the chart sets this label)

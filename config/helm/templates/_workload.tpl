@@ -80,7 +80,7 @@ Applies the values that all workloads have in common, and prints the workload.
 {{- end }}
 
 {{- define "metallb.env" -}}
-{{- $given := set .env "METALLB_BGP_TYPE" (include "metallb.backend" .root) }}
+{{- $given := .env }}
 {{- $env := list }}
 {{- range .container.env }}
 {{- if not (hasKey $given .name) }}{{ $env = append $env . }}{{ end }}

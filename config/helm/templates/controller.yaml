@@ -17,11 +17,14 @@
 {{- with $c.strategy }}{{ $_ := set $o.spec "strategy" . }}{{ end }}
 {{- $flags := dict "webhook-mode" "onlywebhook" }}
 {{- $env := dict "METALLB_WEBHOOK_DEPLOYMENT" (ternary (print $full "-webhook-server") "" $hasServer) }}
+{{- $_ := set $env "METALLB_BGP_TYPE" (include "metallb.backend" $) }}
 {{- if $isOperator }}
-{{- $flags = dict "manage-speakers" "false" "webhook-mode" $c.webhookMode "webhook-failure-policy" $.Values.crds.validationFailurePolicy }}
+{{- $flags = dict "manage-speakers" (toString $.Values.speaker.enabled) "disable-network-policies" true
+  "webhook-mode" $c.webhookMode "webhook-failure-policy" $.Values.crds.validationFailurePolicy }}
 {{- $_ := set $env "METALLB_DEPLOYMENT" (print $full "-controller") }}
+{{- $_ := set $env "METALLB_DAEMONSET" (print $full "-speaker") }}
 {{- $_ := set $env "METALLB_ML_SECRET_NAME" (include "metallb.gossipSecret" $) }}
-{{- $_ := set $env "METALLB_SPEAKER_ACCOUNT" "" }}
+{{- $_ := set $env "METALLB_SPEAKER_ACCOUNT" (include "metallb.account" (dict "root" $ "program" "speaker")) }}
 {{- if eq $c.webhookMode "onlywebhook" }}
 {{- $container := first $o.spec.template.spec.containers }}
 {{- $_ := set $container "ports" (append $container.ports (dict "name" "webhook-server" "containerPort" 9443)) }}
@@ -33,6 +36,9 @@
 {{- $_ := set $o.spec "strategy" (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" "100%")) }}
 {{- end }}
 {{- end }}
+{{- else }}
+{{- /* Otherwise the operator would share ownership of the image field, and the next upgrade would conflict. */}}
+{{- $_ := set $o.metadata "annotations" (dict "metallb.io/unmanaged" "true") }}
 {{- end }}
 {{- if or $isOperator $hasServer }}
 ---

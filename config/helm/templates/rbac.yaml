@@ -5,24 +5,17 @@
 {{- $names := dict
   "deployments" (dict "controller" (printf "%s-controller" $full) "webhook-server" (printf "%s-webhook-server" $full))
   "daemonsets" (dict "speaker" (printf "%s-speaker" $full))
-  "secrets" (dict "memberlist" $secret "memberlist-keys" (printf "%s-keys" $secret)) }}
-{{- /* The operator needs these only when it manages the speakers itself. */}}
-{{- $unneeded := list "clusterrolebindings" "clusterroles" "networkpolicies" "podmonitors" "serviceaccounts" "services" }}
+  "secrets" (dict "memberlist" $secret "memberlist-keys" (printf "%s-keys" $secret))
+  "serviceaccounts" (dict "node-speaker" (include "metallb.account" (dict "root" . "program" "speaker"))) }}
 {{- range splitList "\n---\n" (.Files.Get "files/default.yaml") }}
 {{- $isAccount := contains "\nkind: ServiceAccount\n" . }}
 {{- if or $isAccount (hasPrefix "apiVersion: rbac.authorization.k8s.io/" .) }}
 {{- $o := fromYaml . }}
-{{- $id := print $o.kind " " $o.metadata.name }}
-{{- if eq $id "ClusterRoleBinding metallb-system:speaker-frr-k8s" }}
-{{- /* After a change of backend, each speaker still has to delete its FRRConfiguration. */}}
-{{- if or $.Values.frrk8s.external (contains "\"metallb-" (include "metallb.frrConfigurations" $)) }}
-{{- $_ := set $o "subjects" (list (dict "kind" "ServiceAccount" "name" "node-speaker")) }}
-{{- end }}
-{{- else if eq $id "Role controller" }}
-{{- /* For the uninstall hook. */}}
+{{- if and (eq $o.kind "Role") (eq $o.metadata.name "controller") }}
+{{- /* For the hooks. */}}
 {{- $_ := set $o "rules" (concat $o.rules (list
   (dict "apiGroups" (list "apps") "resources" (list "daemonsets") "verbs" (list "list"))
-  (dict "apiGroups" (list "metallb.io") "resources" (list "metallbs") "verbs" (list "delete")))) }}
+  (dict "apiGroups" (list "") "resources" (list "events") "verbs" (list "list")))) }}
 {{- end }}
 {{- $program := $o.metadata.name | trimPrefix "node-" }}
 {{- $account := dig "serviceAccount" dict (index $.Values $program | default dict) }}
@@ -38,9 +31,7 @@
 {{- end }}
 {{- range $rule := $o.rules }}
 {{- $known := index $names (first ($rule.resources | default (list ""))) | default dict }}
-{{- if and $rule.resourceNames (has (first $rule.resources) $unneeded) }}
-{{- $_ := set $o "rules" (without $o.rules $rule) }}
-{{- else if $rule.resourceNames }}
+{{- if $rule.resourceNames }}
 {{- $list := list }}
 {{- range $rule.resourceNames }}
 {{- $list = append $list (index $known . | default .) }}

@@ -1,4 +1,7 @@
-{{- /* The DaemonSet belongs to the release, so that Helm waits for it and rolls it back. */ -}}
+{{- /*
+The operator creates the MetalLB resource from metallb.json, and the DaemonSet from speaker.json plus the fields of that
+resource. The resource cannot be a template, because Helm resolves all kinds before it creates the CRDs.
+*/ -}}
 {{- include "metallb.defaults" . }}
 {{- $s := .Values.speaker }}
 {{- if $s.enabled }}
@@ -9,18 +12,10 @@
 {{- $_ := set $o.spec "updateStrategy" (ternary . (merge (deepCopy .) $o.spec.updateStrategy) (eq (toString .type) "OnDelete")) }}
 {{- end }}
 {{- if not $s.tolerateMaster }}{{ $_ := unset $pod "tolerations" }}{{ end }}
-{{- if $s.keepConnections }}
-{{- $capabilities := $container.securityContext.capabilities }}
-{{- $_ := set $capabilities "add" (append $capabilities.add "NET_ADMIN") }}
-{{- $_ := set $o.metadata "annotations" (dict "metallb.io/keep-connections" "true") }}
-{{- end }}
 
 {{- $gossip := int $s.memberlist.mlBindPort }}
 {{- $flags := dict
-  "frrk8s-secret-passthrough" (and .Values.frrk8s.external .Values.frrk8s.secretPassthrough)
-  "gratuitous-arp-interval" (int $s.gratuitousARPInterval)
   "ignore-exclude-lb" $s.ignoreExcludeLB
-  "keep-connections" $s.keepConnections
   "liveness-port" (ternary 7949 7947 (eq $gossip 7947))
   "ml-wan-config" $s.wanConfig }}
 {{- range $field, $flag := .Files.Get "files/flags.yaml" | fromYaml }}
@@ -55,16 +50,26 @@
 {{- end }}
 {{- end }}
 
-{{- $exclude := .Files.Get "files/exclude_l2.yaml" | fromYaml }}
-{{- $_ := set $exclude.metadata "namespace" .Release.Namespace }}
-{{- include "metallb.adopt" (dict "root" . "o" $exclude) }}
+{{- $spec := dict "bgpBackend" (include "metallb.backend" .) }}
+{{- with .Values.loadBalancerClass }}{{ $_ := set $spec "loadBalancerClass" . }}{{ end }}
+{{- with $s.keepConnections }}{{ $_ := set $spec "keepConnections" . }}{{ end }}
+{{- with int $s.gratuitousARPInterval }}{{ $_ := set $spec "speakerGratuitousARPInterval" (printf "%ds" (min . 86400)) }}{{ end }}
+{{- if .Values.frrk8s.external }}{{ $_ := set $spec "frrk8sConfig" (pick .Values.frrk8s "namespace" "secretPassthrough") }}{{ end }}
 {{- if or $s.settings.excludeInterfaces (not $s.excludeInterfaces.enabled) }}
-{{- $text := printf "announcedInterfacesToExclude: %s\n" (toJson ($s.settings.excludeInterfaces | default list)) }}
-{{- $_ := set $exclude.data "excludel2.yaml" $text }}
-{{- /* Speakers read the list only at startup. */}}
-{{- $_ := set $o.spec.template.metadata.annotations "metallb.io/exclude-interfaces" (sha256sum $text) }}
+{{- /* An empty list would select the default list; ^$ matches no interface. */}}
+{{- $_ := set $spec "speakerConfig" (dict "excludeInterfaces" ($s.settings.excludeInterfaces | default (list "^$"))) }}
 {{- end }}
-{{ toYaml $exclude }}
----
-{{ include "metallb.workload" (dict "root" . "o" $o "section" "speaker" "flags" $flags "env" $env "ports" $ports) }}
+
+{{- $text := include "metallb.workload" (dict "root" . "o" $o "section" "speaker" "flags" $flags "env" $env "ports" $ports) }}
+{{- $_ := set $o.metadata "annotations" (dict "metallb.io/chart-checksum" (print $text (toJson $spec) | sha256sum)) }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: metallb-settings
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "metallb.labels" . | nindent 4 }}
+  annotations: {{- toYaml $o.metadata.annotations | nindent 4 }}
+data:
+  metallb.json: {{ toJson $spec | quote }}
+  speaker.json: | {{- toPrettyJson $o | nindent 4 }}
 {{- end }}
