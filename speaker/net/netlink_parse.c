@@ -29,7 +29,7 @@ static bool attr_next(const uint8_t **p, size_t *len, struct attr *a)
 		return false;
 	*a = (struct attr){(uint16_t)(head.nla_type & (uint16_t)NLA_TYPE_MASK), *p + sizeof(head),
 			   head.nla_len - sizeof(head)};
-	size_t step = NLA_ALIGN(head.nla_len);
+	size_t step = (size_t)NLA_ALIGN(head.nla_len);
 
 	step = step < *len ? step : *len;
 	*p += step;
