@@ -269,15 +269,11 @@ static void crds_name_their_kinds(void **state)
 	}
 }
 
-/* Nothing that a server of 1.16 does not know may be in the files. */
+/* Nothing that a server of 1.20 does not know may be in the files. */
 static void refuse_new_words(const char *kind, json_object *v)
 {
-	static const char *const words[] = {"x-kubernetes-validations",
-					    "x-kubernetes-map-type",
-					    "deprecated",
-					    "deprecationWarning",
-					    "conversion",
-					    "selectableFields"};
+	static const char *const words[] = {"x-kubernetes-validations", "x-kubernetes-map-type",
+					    "conversion", "selectableFields"};
 
 	if (json_object_is_type(v, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(v); i++)
