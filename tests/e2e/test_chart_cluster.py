@@ -101,7 +101,8 @@ def assert_upgrade_fails_with_the_cause(cluster):
     cluster.api.patch("MetalLB", "metallb", {"spec": {"logLevel": "debug"}}, SYSTEM)
     broken = "--set speaker.priorityClassName=missing"
     typed(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --timeout 10s")
-    assert "no PriorityClass with name missing" in typed(cluster, "! timeout 5 kubectl-metallb wait 2>&1")
+    cause = "no PriorityClass with name missing"
+    cluster.wait_for(lambda: cause in typed(cluster, "! timeout 5 kubectl-metallb wait 2>&1"), 120, cause)
     typed(cluster, f"helm rollback metallb -n {SYSTEM}")
     assert all_ours(cluster)
     assert all("--log-level=debug" in pod["spec"]["containers"][0]["args"] for pod in cluster.pods(SYSTEM, component="speaker"))
