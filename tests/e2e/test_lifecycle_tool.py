@@ -102,8 +102,7 @@ def test_one_file_is_enough(cluster, tmp_path):
     root = tmp_path / "root"
     (root / "etc").mkdir(parents=True)
     release.build().extract_cli(root)
-    (root / "etc/nsswitch.conf").write_text("hosts: mdns4
-")  # a static program must not depend on the host's modules
+    (root / "etc/nsswitch.conf").write_text("hosts: mdns4\n")  # a static program must not depend on the host's modules
     config = json.loads(cluster.kubeconfig.read_text())
     where = config["clusters"][0]["cluster"]
     host = re.match(r"https://([\d.]+):", where["server"])[1]
