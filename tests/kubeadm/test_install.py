@@ -108,7 +108,7 @@ def test_getting_started_with_helm(admin):
 def assert_install_fails_under_pod_security(admin):
     admin.run(f"kubectl create namespace {SYSTEM}")
     admin.run(f"kubectl label namespace {SYSTEM} pod-security.kubernetes.io/enforce=baseline")
-    with pytest.raises(CommandError, match="INSTALLATION FAILED"):
+    with pytest.raises(CommandError, match="post-install"):
         admin.follow("getting-started", "Install with Helm", "--timeout 30s")
     assert "violates PodSecurity" in admin.run(f"kubectl events -n {SYSTEM}")
     admin.follow("installation", "Remove with Helm")
@@ -134,9 +134,10 @@ def test_helm_lifecycle(admin, frr, helm):
         admin.follow("installation", "Roll back with Helm")
         assert admin.speakers_run(first)
 
-    # The operator starts, but runc cannot start a speaker within this limit.
+    # runc cannot start a speaker within this limit. Nothing else changes, because --timeout also bounds the rollback.
+    admin.use_release(release.FIRST)
     broken = "--set speaker.resources.limits.memory=1Mi,speaker.resources.requests.memory=1Mi"
-    with pytest.raises(CommandError, match="has been rolled back"):
+    with pytest.raises(CommandError, match="has been rolled back.*post-upgrade"):
         admin.follow("installation", "Upgrade with Helm", f"{broken} --timeout 60s")
     assert admin.speakers_run(first)
     admin.wait_for_http(L2_VIP)
