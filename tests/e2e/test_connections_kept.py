@@ -368,13 +368,14 @@ def test_flood(lab, addresses):
     try:
         with streams(lab.cluster.client(), addresses) as open_ones:
             with traffic.Load(lab.cluster.client(), [(address, 80)], rate=50) as load:
-                done = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
+                sent = 0
+                while sent < 40000:
+                    done = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
+                    sent += sum(map(int, done.stdout.split()))
     finally:
         set_label(lab, back, None)
-    sent = sum(map(int, done.stdout.split()))
     counted = {name: packets(node, name) - old for name, old in before.items()}
-    print(f"{sent} forged packets in 3 s: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
-    assert sent > 20000  # how many it can be is for tests/bench
+    print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
     assert counted["asked"] < max(sent / 5, 20000)
     assert load.failed() == []
     check("flood", open_ones)
