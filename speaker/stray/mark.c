@@ -16,20 +16,31 @@ void mark_match(struct nft *n, bool equal, enum mark mark)
 	nft_cmp(n, equal, SCRATCH, value, 2);
 }
 
-void mark_set(struct nft *n, enum mark mark)
+/* urgent pointer = (urgent pointer & keep) ^ flip */
+static void rewrite(struct nft *n, const uint8_t keep[2], enum mark flip)
 {
-	const uint8_t value[2] = {(uint8_t)mark, 0};
+	const uint8_t value[2] = {(uint8_t)flip, 0};
 
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, URGENT_POINTER, 2, SCRATCH);
-	nft_bitwise(n, SCRATCH, pointer_bits, value, 2);
+	nft_bitwise(n, SCRATCH, keep, value, 2);
 	nft_payload_set(n, URGENT_POINTER, 2, SCRATCH);
+}
+
+/* Uses XOR because nft 1.0.6 lists a plain AND with its mask inverted. */
+void mark_remove(struct nft *n, enum mark mark)
+{
+	static const uint8_t all_bits[2] = {0xff, 0xff};
+
 	mark_match(n, true, mark);
+	rewrite(n, all_bits, mark);
+	mark_match(n, true, MARK_NONE);
 }
 
 void mark_send_copy(struct nft *n, enum mark mark, uint32_t address)
 {
 	assert(mark != MARK_NONE);
-	mark_set(n, mark);
+	rewrite(n, pointer_bits, mark);
+	mark_match(n, true, mark);
 	nft_dup(n, address);
 }
 

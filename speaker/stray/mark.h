@@ -20,8 +20,8 @@ enum mark { MARK_NONE = 0, MARK_MINE = 0x40, MARK_YOURS = 0x80, MARK_WHOSE = 0xc
 /* Continues the rule only if the segment has (equal) or does not have (!equal) this mark. */
 void mark_match(struct nft *n, bool equal, enum mark mark);
 
-/* Writes the mark and reads it back. The rule continues only if the write took effect. */
-void mark_set(struct nft *n, enum mark mark);
+/* Removes this mark. The rule continues only if the segment had it and is now unmarked. */
+void mark_remove(struct nft *n, enum mark mark);
 
 /*
  * Marks the segment and sends a copy to the next hop in register `address`. Use this instead of

@@ -303,10 +303,12 @@ static void add_marked(struct nft *n)
 	load_sender(n);
 	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
 	mark_send_copy(n, MARK_MINE, ADDRESS);
-	nft_rule_end(n);
+	mark_remove(n, MARK_MINE);
+	nft_count(n, stray_counter_names[STRAY_TAKEN]);
+	rule_end(n, NF_ACCEPT);
 
 	nft_rule_begin(n, "marked");
-	mark_set(n, MARK_NONE);
+	mark_remove(n, MARK_YOURS);
 	nft_count(n, stray_counter_names[STRAY_TAKEN]);
 	rule_end(n, NF_ACCEPT);
 

@@ -72,8 +72,7 @@ static void table_add(struct nft *n, const struct probe *p, const char *counter)
 	nft_add_prerouting(n, CHAIN, PRIORITY);
 
 	rule_begin(n, p);
-	mark_match(n, true, MARK_WHOSE);
-	mark_set(n, MARK_NONE);
+	mark_remove(n, MARK_WHOSE);
 	nft_count(n, counter);
 	rule_drop(n);
 
