@@ -18,9 +18,10 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster import Cluster
+from tests.e2e.keep import set_keeping, wait_rules
 from tests.e2e.lab import SYSTEM, Lab, install
 from tests.e2e.spread import serve_spread, wait_spread
-from tests.e2e.test_connections_kept import SEND_IP, checksum, frame, set_keeping, wait_rules
+from tests.e2e.test_connections_kept import SEND_IP, checksum, frame
 from tests.e2e.test_layer2_flood import FLOOD, own_mac
 
 

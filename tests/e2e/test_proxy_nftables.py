@@ -4,9 +4,9 @@ import pytest
 
 from tests.cluster import Cluster, real
 from tests.cluster.markers import requires
+from tests.e2e.keep import move, set_keeping, streams, wait_known, wait_rules
 from tests.e2e.lab import Lab, install
 from tests.e2e.test_bgp_drain import set_label
-from tests.e2e.test_connections_kept import move, set_keeping, streams, wait_known, wait_rules
 
 
 def no_nftables_mode():

@@ -8,9 +8,9 @@ import pytest
 from tests.bgp.routers import Frr
 from tests.cluster import Cluster, traffic
 from tests.cluster.markers import requires
+from tests.e2e.keep import peers, set_keeping
 from tests.e2e.lab import SYSTEM, Lab, install
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
-from tests.e2e.test_connections_kept import peers, set_keeping
 from tests.e2e.test_lifecycle_resource import conditions
 from tests.kernel import vm
 from tests.kernel.node import NICS, GuestNode
