@@ -20,6 +20,7 @@ SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # stands in the section of what belongs to other projects and is not run by our tests
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
+HELM_FLAGS = {"atomic", "force-conflicts", "no-hooks", "values", "wait"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Of Services and Nodes: pages name them beside ours.
 KUBERNETES_FIELDS = {
@@ -181,7 +182,7 @@ def known_flags(code):
         return script_flags(script[0])
     if code.startswith("-"):
         scripts = (script_flags(path) for path in (ROOT / "hack").iterdir() if path.is_file())
-        return set().union(*(flags(program) for program in PROGRAMS), *scripts)
+        return HELM_FLAGS.union(*(flags(program) for program in PROGRAMS), *scripts)
     return None
 
 
