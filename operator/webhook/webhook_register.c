@@ -22,6 +22,9 @@
 #define SETTLE_TIME (10 * USEC_PER_SEC)
 /* How long the serving Deployment may be without pods before the registration goes. */
 #define UNSERVED_TIME (5 * USEC_PER_SEC)
+/* Delay before a deleted registration is restored. An uninstallation deletes it shortly before the
+ * operator, and a restored one would be left behind. */
+#define RESTORE_DELAY (10 * USEC_PER_SEC)
 #define FIELD_MANAGER "metallb-operator"
 
 enum { WATCH_CONFIGURATION, WATCH_CRD, WATCH_SERVER, WATCH_COUNT };
@@ -38,6 +41,7 @@ struct webhook_register {
 	bool has_endpoint, relieved;
 	usec_t ask_at;         /* for the endpoints */
 	usec_t unserved_since; /* the Deployment that serves is to have no pods; 0: it has */
+	usec_t restore_at;     /* earliest time to create a missing registration */
 	usec_t fail_at;        /* 0: not registered by us with Ignore */
 	char *candidate;       /* the bundle that is registered everywhere, since */
 	usec_t candidate_since;
@@ -204,6 +208,7 @@ static void ask(struct webhook_register *r, struct keep_step *step,
 static void unregister(struct webhook_register *r, struct keep_step *step)
 {
 	r->has_endpoint = false;
+	r->restore_at = 0;
 	if (!live(r, WATCH_CONFIGURATION))
 		return;
 	log_info("webhook: taking the registration away", "reason",
@@ -244,6 +249,10 @@ static void next_configuration(struct webhook_register *r, usec_t now, struct ke
 	if (r->removes)
 		unregister(r, step);
 	if (gone || r->stopping || !r->spec.bundle(r->spec.user))
+		return;
+	if (live(r, WATCH_CONFIGURATION))
+		r->restore_at = now + RESTORE_DELAY;
+	else if (now < r->restore_at)
 		return;
 	if (!r->ns_uid) {
 		ask(r, step, &kube_namespaces, NULL, o->ns);
