@@ -115,6 +115,7 @@ def render_many(directory, cases, helm):
 
 
 @both_helms
+@pytest.mark.full
 def test_every_value_takes_effect_or_is_named(tmp_path, helm):
     cases = list(changes())
     needed = {"frrk8s.external": {"frrk8s.namespace": "frr"}}
