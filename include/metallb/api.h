@@ -270,6 +270,7 @@ struct service {
 	const char *load_balancer_ip;    /* "" when absent */
 	const char *cluster_ip;          /* "" when absent; may be "None" */
 	struct strs cluster_ips;
+	struct strs external_ips;
 	const char *ip_family_policy; /* "" when absent */
 	struct strs ip_families;      /* "IPv4", "IPv6" */
 	const char *external_traffic_policy;
@@ -279,6 +280,9 @@ struct service {
 	size_t n_ports;
 	struct strs ingress;           /* ingress[].ip, "" where an entry has only a host name */
 	struct strs ingress_hostnames; /* parallel to ingress */
+	/* Parallel to ingress: the JSON text of an entry with a hostname, ports or a nondefault
+	 * ipMode, otherwise "". api_encode() does not write it. */
+	struct strs ingress_json;
 	const struct api_condition *conditions;
 	size_t n_conditions;
 };
@@ -349,7 +353,10 @@ struct configmap {
 
 /* ---- decoding ---- */
 
-/* Bounds on what one object may hold; beyond them it is refused with a reason. */
+/*
+ * Bounds on the content of our own kinds and of Secrets. They do not apply to metadata and to other
+ * built-in kinds: whatever the API server accepts there is decoded, with U+FFFD in place of NUL.
+ */
 #define API_STRING_MAX (2u << 20) /* bytes of one string */
 #define API_LIST_MAX   100000u    /* elements of one list */
 #define API_DEPTH_MAX  64u

@@ -95,6 +95,17 @@ static const struct field port_fields[] = {
 };
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 
+static const char *ingress_json(const struct decoder *d, json_object *entry)
+{
+	json_object *mode = decode_member(entry, "ipMode");
+
+	if (!decode_member(entry, "hostname") && !decode_member(entry, "ports") &&
+	    (!mode || strcmp(json_object_get_string(mode), "VIP") == 0))
+		return "";
+	return arena_strdup(d->arena,
+			    json_object_to_json_string_ext(entry, JSON_C_TO_STRING_PLAIN));
+}
+
 static bool service_ingress(struct decoder *d, json_object *value, void *base)
 {
 	struct service *svc = base;
@@ -104,6 +115,7 @@ static bool service_ingress(struct decoder *d, json_object *value, void *base)
 		return false;
 	const char **ips = arena_calloc(d->arena, n, sizeof(*ips));
 	const char **names = arena_calloc(d->arena, n, sizeof(*names));
+	const char **texts = arena_calloc(d->arena, n, sizeof(*texts));
 
 	for (size_t i = 0; i < n; i++) {
 		json_object *entry = json_object_array_get_idx(value, i);
@@ -113,12 +125,14 @@ static bool service_ingress(struct decoder *d, json_object *value, void *base)
 
 		ips[i] = ip ? decode_string(d, ip) : "";
 		names[i] = name ? decode_string(d, name) : "";
+		texts[i] = ingress_json(d, entry);
 		if (!ips[i] || !names[i])
 			return false;
 		decode_leave(d, mark);
 	}
 	svc->ingress = (struct strs){ips, n};
 	svc->ingress_hostnames = (struct strs){names, n};
+	svc->ingress_json = (struct strs){texts, n};
 	return true;
 }
 
@@ -150,6 +164,7 @@ static const struct field service_spec_fields[] = {
 	{"loadBalancerIP", FT_STRING, 0, SVC(load_balancer_ip)},
 	{"clusterIP", FT_STRING, 0, SVC(cluster_ip)},
 	{"clusterIPs", FT_STRINGS, 0, SVC(cluster_ips)},
+	{"externalIPs", FT_STRINGS, 0, SVC(external_ips)},
 	{"ipFamilyPolicy", FT_STRING, 0, SVC(ip_family_policy)},
 	{"ipFamilies", FT_STRINGS, 0, SVC(ip_families)},
 	{"externalTrafficPolicy", FT_STRING, 0, SVC(external_traffic_policy)},

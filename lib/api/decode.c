@@ -117,6 +117,20 @@ static const char *keep(const struct decoder *d, const char *s, size_t len)
 	return arena_strndup(d->arena, s, len);
 }
 
+static const char *replace_nul(const struct decoder *d, const char *s, size_t *len)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	for (size_t i = 0; i < *len; i++) {
+		if (s[i])
+			buf_add_char(&text, s[i]);
+		else
+			buf_add_str(&text, "\xef\xbf\xbd"); /* U+FFFD */
+	}
+	*len = text.len;
+	return arena_strdup(d->arena, buf_str(&text));
+}
+
 const char *decode_borrow(struct decoder *d, json_object *value, size_t *length)
 {
 	if (!json_object_is_type(value, json_type_string)) {
@@ -126,13 +140,16 @@ const char *decode_borrow(struct decoder *d, json_object *value, size_t *length)
 	size_t len = (size_t)json_object_get_string_len(value);
 	const char *s = json_object_get_string(value);
 
-	if (len > API_STRING_MAX) {
+	if (len > API_STRING_MAX && !d->any_content) {
 		decode_refuse(d, "text of %zu bytes is longer than %u", len, API_STRING_MAX);
 		return NULL;
 	}
 	if (memchr(s, '\0', len)) {
-		decode_refuse(d, "text holds a NUL character");
-		return NULL;
+		if (!d->any_content) {
+			decode_refuse(d, "text holds a NUL character");
+			return NULL;
+		}
+		s = replace_nul(d, s, &len);
 	}
 	if (length)
 		*length = len;
@@ -167,7 +184,7 @@ bool decode_list_size(struct decoder *d, json_object *value, size_t *n)
 	if (!json_object_is_type(value, json_type_array))
 		return decode_refuse_type(d, value, "a list");
 	*n = json_object_array_length(value);
-	if (*n > API_LIST_MAX)
+	if (*n > API_LIST_MAX && !d->any_content)
 		return decode_refuse(d, "%zu elements are more than %u", *n, API_LIST_MAX);
 	return true;
 }
@@ -186,7 +203,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 		return decode_refuse_type(d, value, "an object");
 	size_t n = (size_t)json_object_object_length(value), i = 0;
 
-	if (n > API_LIST_MAX)
+	if (n > API_LIST_MAX && !d->any_content)
 		return decode_refuse(d, "%zu entries are more than %u", n, API_LIST_MAX);
 	struct kv *items = arena_calloc(d->arena, n, sizeof(*items));
 
@@ -215,7 +232,10 @@ bool decode_time(struct decoder *d, json_object *value, usec_t *out)
 {
 	if (!json_object_is_type(value, json_type_string))
 		return decode_refuse_type(d, value, "a string");
-	if (!clock_parse_rfc3339(json_object_get_string(value), out))
+	if (clock_parse_rfc3339(json_object_get_string(value), out))
+		return true;
+	*out = 0; /* The API server also emits years outside 0000-9999. */
+	if (!d->any_content)
 		return decode_refuse(d, "not a time: \"%.40s\"", json_object_get_string(value));
 	return true;
 }

@@ -184,8 +184,6 @@ static bool endpoints_subsets(struct decoder *d, json_object *value, void *base)
 		total += list_length(decode_member(s, "addresses")) +
 			 list_length(decode_member(s, "notReadyAddresses"));
 	}
-	if (total > API_LIST_MAX)
-		return decode_refuse(d, "%zu addresses are more than %u", total, API_LIST_MAX);
 	for (size_t i = 0; i < n; i++) {
 		json_object *s = json_object_array_get_idx(value, i);
 

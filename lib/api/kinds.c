@@ -156,6 +156,7 @@ static bool decode_all(struct decoder *d, enum api_kind kind, json_object *json,
 
 	*obj = head;
 	*out = obj;
+	d->any_content = kind >= API_SERVICE && kind != API_SECRET;
 	return ok && decode_shape(d, shape, json, obj);
 }
 
@@ -175,7 +176,7 @@ static void expect_size(enum api_kind kind, size_t used)
 struct api_object *api_decode(enum api_kind kind, struct json_object *json, struct err *err)
 {
 	struct arena *arena = arena_new_for(expected_size[kind]);
-	struct decoder d = {.arena = arena, .err = err};
+	struct decoder d = {.arena = arena, .err = err, .any_content = true};
 	struct api_object *obj = NULL;
 	bool ok = decode_all(&d, kind, json, &obj);
 

@@ -88,6 +88,7 @@ struct decoder {
 	struct arena *arena;
 	struct buf path;
 	struct err *err;
+	bool any_content; /* no size limits, NUL is replaced: see API_STRING_MAX */
 };
 
 /* Refuse with "path: reason". */

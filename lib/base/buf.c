@@ -128,6 +128,8 @@ void buf_add_json_str(struct buf *b, const char *str, size_t len)
 		if (n == 0) {
 			buf_add_str(b, "\\ufffd");
 			n = 1;
+		} else if (n == 3 && memcmp(s + i, "\xef\xbf\xbd", n) == 0) {
+			buf_add_str(b, "\\ufffd"); /* so that a round trip encodes identically */
 		} else if (s[i] == '"' || s[i] == '\\') {
 			buf_add_char(b, '\\');
 			buf_add_char(b, (char)s[i]);

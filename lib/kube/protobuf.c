@@ -90,6 +90,7 @@ static const struct member service_spec[] = {
 	{2, PB_MAP, .name = "selector"},
 	{3, PB_STRING, .name = "clusterIP"},
 	{4, PB_STRING, .name = "type"},
+	{5, PB_STRING, true, "externalIPs"},
 	{7, PB_STRING, .name = "sessionAffinity"},
 	{8, PB_STRING, .name = "loadBalancerIP"},
 	{11, PB_STRING, .name = "externalTrafficPolicy"},
@@ -100,9 +101,17 @@ static const struct member service_spec[] = {
 };
 static const struct pb_message service_spec_message = MESSAGE(service_spec);
 
+static const struct member port_status[] = {
+	{1, PB_INT, .name = "port"},
+	{2, PB_STRING, .name = "protocol"},
+	{3, PB_STRING, .name = "error"},
+};
+static const struct pb_message port_status_message = MESSAGE(port_status);
 static const struct member ingress[] = {
 	{1, PB_STRING, .name = "ip"},
 	{2, PB_STRING, .name = "hostname"},
+	{3, PB_STRING, .name = "ipMode"},
+	{4, PB_MESSAGE, true, "ports", &port_status_message},
 };
 static const struct pb_message ingress_message = MESSAGE(ingress);
 static const struct member load_balancer[] = {{1, PB_MESSAGE, true, "ingress", &ingress_message}};
