@@ -218,6 +218,9 @@ const struct config_peer *config_find_peer(const struct config *cfg, const char 
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
 /* The pool whose ranges contain ip, or NULL; avoidBuggyIPs and avoidAddresses not looked at. */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
+/* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
+bool config_pool_selects(const struct config_pool *pool, const char *ns,
+			 const struct labels *labels);
 /* A range of another pool than `except` that has an address in common with r, or NULL. */
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except);

@@ -1,5 +1,5 @@
 /*
- * Only what admission asks for is kept: of a Service its name and addresses. Secrets are not
+ * Only what admission asks for is kept: of a Service its name, labels and IPs. Secrets are not
  * watched: any pod can reach this process, so its account may not read them.
  */
 #include "operator/webhook/webhook_store.h"
@@ -40,24 +40,50 @@ static size_t read_ips(struct json_object *o, struct ip ips[SERVICE_IPS_MAX])
 	return n;
 }
 
-/* In one piece of memory: the struct, its addresses, its names. */
+static const char *pack_text(char **at, const char *text)
+{
+	char *copy = *at;
+
+	*at = stpcpy(copy, text) + 1;
+	return copy;
+}
+
+/* Returns a single allocation: the struct, its labels, its IPs, its strings. */
+static struct admit_service *pack_service(const struct meta *meta, const struct ip *ips, size_t n)
+{
+	const struct labels *from = &meta->labels;
+	size_t size = n * sizeof(*ips) + strlen(meta->namespace) + strlen(meta->name) + 2;
+
+	for (size_t i = 0; i < from->n; i++)
+		size += sizeof(struct kv) + strlen(from->items[i].key) +
+			strlen(from->items[i].value) + 2;
+	struct admit_service *s = xmalloc(sizeof(*s) + size);
+	struct kv *labels = (void *)(s + 1);
+	struct ip *copies = memcpy(labels + from->n, ips, n * sizeof(*ips));
+	char *text = (char *)(copies + n);
+
+	*s = (struct admit_service){.ips = copies, .n_ips = n, .labels = {labels, from->n}};
+	s->namespace = pack_text(&text, meta->namespace);
+	s->name = pack_text(&text, meta->name);
+	for (size_t i = 0; i < from->n; i++) {
+		labels[i].key = pack_text(&text, from->items[i].key);
+		labels[i].value = pack_text(&text, from->items[i].value);
+	}
+	return s;
+}
+
 static void *decode_service(struct json_object *o, struct err *err)
 {
-	const char *ns = kube_meta_str(o, "namespace"), *name = kube_meta_str(o, "name");
 	struct ip ips[SERVICE_IPS_MAX];
-	size_t n = read_ips(o, ips), ns_size = strlen(ns) + 1, name_size = strlen(name) + 1;
+	size_t n = read_ips(o, ips);
 
 	err->msg[0] = '\0';
 	if (n == 0)
 		return NULL; /* not of interest */
-	struct admit_service *s = xmalloc(sizeof(*s) + n * sizeof(*ips) + ns_size + name_size);
-	struct ip *addresses = (struct ip *)(void *)(s + 1);
-	char *text = (char *)(addresses + n);
+	struct api_object *obj = api_decode(API_SERVICE, o, err);
+	struct admit_service *s = obj ? pack_service(&obj->meta, ips, n) : NULL;
 
-	memcpy(addresses, ips, n * sizeof(*ips));
-	memcpy(text, ns, ns_size);
-	memcpy(text + ns_size, name, name_size);
-	*s = (struct admit_service){text, text + ns_size, addresses, n};
+	api_object_free(obj);
 	return s;
 }
 

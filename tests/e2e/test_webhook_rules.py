@@ -177,6 +177,7 @@ def test_pool_in_use_warns(lab, registered):
     lab.pool("used", [wide])
     for number in range(12):
         lab.service(f"svc{number}")
+    lab.api.patch("Service", "svc0", {"metadata": {"labels": {"tier": "edge"}}}, lab.namespace)
     for number in range(12):
         lab.wait_addresses(f"svc{number}")
     time.sleep(0.5)
@@ -184,5 +185,8 @@ def test_pool_in_use_warns(lab, registered):
     code, text = apply_try(registered, json.dumps(other), "--dry-run=server")
     assert code == 0, text
     assert "12 Services lose their addresses" in text and text.count(f"{lab.namespace}/svc") == 10
+    spec = {"addresses": [wide], "serviceAllocation": {"serviceSelectors": [{"matchLabels": {"tier": "edge"}}]}}
+    code, text = apply_try(registered, json.dumps(manifest("IPAddressPool", "used", {"spec": spec})), "--dry-run=server")
+    assert code == 0 and "11 Services lose their addresses" in text, text
     code, text = kubectl_try(registered, "delete", "ipaddresspool", "used", "-n", SYSTEM)
     assert code == 0 and "12 Services lose their addresses" in text, text

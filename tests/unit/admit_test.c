@@ -16,6 +16,10 @@
 #define POOL(name, addresses)                                                                      \
 	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\"," META(                 \
 		name) ",\"spec\":{\"addresses\":[" addresses "]}}"
+#define SELECTIVE(allocation)                                                                      \
+	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\"," META(                 \
+		"a") ",\"spec\":{\"addresses\":[\"10.0.0.0/"                                       \
+		     "24\"],\"serviceAllocation\":{" allocation "}}}"
 #define PEER(name, more)                                                                           \
 	"{\"apiVersion\":\"metallb.io/v1beta2\",\"kind\":\"BGPPeer\"," META(                       \
 		name) ",\"spec\":{\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"192.0.2.1\"" more    \
@@ -120,6 +124,14 @@ static const struct {
 	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
 		      "addresses: " FIRST_TEN ", ...\"]")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("b", "\"10.1.0.0/24\""))),
+	 ANSWER("v1", "\"allowed\":true")},
+	/* serviceAllocation no longer selects the Services, or still does */
+	{API_IPADDRESSPOOL,
+	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"typo\"]"), POOL("a", "\"10.0.0.0/24\""))),
+	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
+		      "addresses: " FIRST_TEN ", ...\"]")},
+	{API_IPADDRESSPOOL,
+	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"ns\"]"), POOL("a", "\"10.0.0.0/24\""))),
 	 ANSWER("v1", "\"allowed\":true")},
 	/* made up: the uid is not the stored one, or there is no such pool */
 	{API_IPADDRESSPOOL,

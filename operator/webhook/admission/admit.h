@@ -22,6 +22,7 @@ struct admit_service {
 	const char *namespace, *name;
 	const struct ip *ips;
 	size_t n_ips;
+	struct labels labels;
 };
 
 /* What there is now; everything is borrowed. */

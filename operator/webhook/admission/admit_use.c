@@ -15,10 +15,14 @@ static void config_freep(struct config **c)
 	*c = config_free(*c);
 }
 
-/* A configuration of pools alone, for their ranges. */
-static struct config *build_pools_of(const struct ipaddresspool *const *pools, size_t n)
+/* Builds a configuration from pools and the namespaces that they may select. */
+static struct config *build_pools_of(const struct admit_snapshot *s,
+				     const struct ipaddresspool *const *pools, size_t n)
 {
-	struct objects objs = {.pools = pools, .n_pools = n};
+	struct objects objs = {.pools = pools,
+			       .n_pools = n,
+			       .namespaces = s->objs.namespaces,
+			       .n_namespaces = s->objs.n_namespaces};
 	struct config_options opt = {.ignore_references = true};
 	struct config_report *report;
 	struct config *cfg;
@@ -28,14 +32,10 @@ static struct config *build_pools_of(const struct ipaddresspool *const *pools, s
 	return cfg;
 }
 
-static bool same_addresses(const struct ipaddresspool *a, const struct ipaddresspool *b)
+static bool may_revoke(const struct ipaddresspool *object, const struct ipaddresspool *old)
 {
-	if (a->addresses.n != b->addresses.n)
-		return false;
-	for (size_t i = 0; i < a->addresses.n; i++)
-		if (strcmp(a->addresses.items[i], b->addresses.items[i]) != 0)
-			return false;
-	return true;
+	return !object || !strs_equal(&object->addresses, &old->addresses) ||
+	       object->has_allocation || (object->avoid_buggy_ips && !old->avoid_buggy_ips);
 }
 
 /* All pools but the one of this name, then the new one when there is. */
@@ -51,7 +51,7 @@ static struct config *build_rest(const struct admit_snapshot *s, const struct ip
 			pools[n++] = s->objs.pools[i];
 	if (object)
 		pools[n++] = object;
-	return build_pools_of(pools, n);
+	return build_pools_of(s, pools, n);
 }
 
 static bool is_stored(const struct admit_snapshot *s, const struct meta *old)
@@ -65,12 +65,20 @@ static bool is_stored(const struct admit_snapshot *s, const struct meta *old)
 	return false;
 }
 
+static bool allows(const struct config *cfg, const struct admit_service *svc, const struct ip *ip)
+{
+	const struct config_pool *pool = config_pool_of(cfg, ip);
+
+	return pool && !(pool->avoid_buggy_ips && config_ip_is_buggy(ip)) &&
+	       config_pool_selects(pool, svc->namespace, &svc->labels);
+}
+
 /* An address of the Service that is in `had` and not in `has`. */
 static bool loses(const struct admit_service *svc, const struct config *had,
 		  const struct config *has)
 {
 	for (size_t i = 0; i < svc->n_ips; i++)
-		if (config_pool_of(had, &svc->ips[i]) && !config_pool_of(has, &svc->ips[i]))
+		if (allows(had, svc, &svc->ips[i]) && !allows(has, svc, &svc->ips[i]))
 			return true;
 	return false;
 }
@@ -83,10 +91,9 @@ void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddressp
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
 
-	if (!old || s->n_services == 0 || (object && same_addresses(object, old)) ||
-	    !is_stored(s, &old->obj.meta))
+	if (!old || s->n_services == 0 || !may_revoke(object, old) || !is_stored(s, &old->obj.meta))
 		return;
-	had = build_pools_of(&old, 1);
+	had = build_pools_of(s, &old, 1);
 	has = build_rest(s, object, old);
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct admit_service *svc = s->services[i];
