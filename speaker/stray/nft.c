@@ -179,6 +179,11 @@ void nft_add_prerouting(struct nft *n, const char *name, int32_t priority)
 	add_hooked(n, name, NF_INET_PRE_ROUTING, priority, NULL);
 }
 
+void nft_add_input(struct nft *n, const char *name, int32_t priority)
+{
+	add_hooked(n, name, NF_INET_LOCAL_IN, priority, NULL);
+}
+
 void nft_add_ingress(struct nft *n, const char *name, const char *interface)
 {
 	add_hooked(n, name, NF_NETDEV_INGRESS, 0, interface);

@@ -33,6 +33,8 @@ void nft_clear_table(struct nft *n); /* it is gone then, whether it was there or
 void nft_add_chain(struct nft *n, const char *name);
 /* One that the kernel calls itself, for what comes in. */
 void nft_add_prerouting(struct nft *n, const char *name, int32_t priority);
+/* Adds a base chain for packets that are delivered to a local socket. */
+void nft_add_input(struct nft *n, const char *name, int32_t priority);
 
 /* What comes in on an interface, before the IP layer sees it; of NFPROTO_NETDEV. */
 void nft_add_ingress(struct nft *n, const char *name, const char *interface);

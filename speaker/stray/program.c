@@ -219,6 +219,9 @@ static void add_prerouting(struct nft *n)
 	nft_rule_end(n);
 }
 
+/* By then, DNAT and IPVS have diverted the traffic of Services that use the tunnel's port. */
+#define PRIORITY_AFTER_IPVS 200
+
 /* From the tunnel come copies, and into it comes what nodes send. */
 static void add_tunnel(struct nft *n, const struct stray_peer *peers, size_t n_peers)
 {
@@ -241,7 +244,8 @@ static void add_tunnel(struct nft *n, const struct stray_peer *peers, size_t n_p
 	rule_end(n, NF_DROP);
 
 	add_ends(n, peers, n_peers);
-	nft_rule_begin(n, "prerouting");
+	nft_add_input(n, "input", PRIORITY_AFTER_IPVS);
+	nft_rule_begin(n, "input");
 	match_protocol(n, true, IPPROTO_UDP);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), REST);
 	nft_cmp(n, true, REST, port, sizeof(port));

@@ -404,9 +404,32 @@ def test_strangers_in_the_tunnel(lab, racks):
     assert answers(client.ip4) == 0
     assert answers(other.plan.ip4) == 0
     node.ns.run(["nft", "insert", "rule", "ip", "metallb", "prerouting", "accept"])
+    assert answers(client.ip4) == 0, "only nodes reach the tunnel's socket"
+    node.ns.run(["nft", "insert", "rule", "ip", "metallb", "input", "accept"])
     assert answers(client.ip4) == 1, "without the rules they are answered"
     node.ns.run(["nft", "delete", "table", "ip", "metallb"])
     wait_rules(lab.cluster)
+
+
+@pytest.mark.full
+def test_service_on_the_tunnel_port(lab, racks):
+    """The rule that protects the tunnel's socket does not drop the traffic of a UDP Service."""
+    lab.pool()
+    lab.l2()
+    lab.backend("echo", replicas=3, apart=True)
+    lab.service("echo", ports=[{"port": 7948, "targetPort": 8080, "protocol": "UDP"}], externalTrafficPolicy="Local")
+    (address,) = lab.wait_addresses("echo")
+
+    def echoed():
+        with lab.cluster.client().ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as udp:
+            udp.settimeout(1)
+            udp.sendto(b"ping", (address, 7948))
+            try:
+                return udp.recv(100)
+            except TimeoutError:
+                return None
+
+    lab.wait(echoed, 60, "a reply")
 
 
 @pytest.mark.full

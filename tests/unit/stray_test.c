@@ -220,7 +220,7 @@ static void test_behind_a_router(void **state)
 	struct counts c = sent(r, 2 * SECOND, true);
 
 	/* of each family the tunnel's own, and of peers: the second in both, the third in IPv6 */
-	assert_int_equal(c.all.types[NFT_MSG_NEWCHAIN], chains + 2 + 3);
+	assert_int_equal(c.all.types[NFT_MSG_NEWCHAIN], chains + 4 + 3);
 	assert_int_equal(seen_set(&c.all, "ends")->added, 2);
 
 	tunnel_add(&b, "node1", peers, 3);
