@@ -1,6 +1,7 @@
 # The operator program and its pure parts.
-add_library(operator_core STATIC ipam/allocator.c ipam/books.c ipam/choose.c ipam/explain.c ipam/memory.c
-  ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c services/outcome.c services/patch.c)
+add_library(operator_core STATIC ipam/allocator.c ipam/books.c ipam/choose.c ipam/claims.c ipam/explain.c
+  ipam/ip_history.c ipam/memory.c ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c
+  services/outcome.c services/ownership.c services/patch.c services/restore.c)
 target_link_libraries(operator_core PUBLIC config api base)
 # What the operator wants written for Services and pools, and why. Pure.
 add_library(reconcile_core STATIC services/gather.c services/pool_status.c services/reconcile.c

@@ -25,6 +25,7 @@ struct model {
 	struct config *cfg;
 	struct config_report *report;
 	struct balancers *services;
+	usec_t wall; /* the time of day */
 	struct arena *arena;
 	struct announce_view **views; /* one per node */
 	const struct node *const *nodes;

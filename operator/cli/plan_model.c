@@ -216,21 +216,48 @@ static void set_node_addresses(struct model *m)
 	free(names);
 }
 
+/* Older first, then as the documents come: that is how the operator gets to see them. */
+static const struct service **services_in_order(struct model *m)
+{
+	size_t n = m->lists.n[API_SERVICE];
+	const struct service **order = arena_calloc(m->arena, n, sizeof(*order));
+
+	for (size_t i = 0; i < n; i++) {
+		const struct service *svc = m->lists.items[API_SERVICE][i];
+		size_t at = i;
+
+		for (; at > 0 && order[at - 1]->obj.meta.created > svc->obj.meta.created; at--)
+			order[at] = order[at - 1];
+		order[at] = svc;
+	}
+	return order;
+}
+
 static void start_services(struct model *m)
 {
 	struct balancers_options opt = {
-		.alloc = {.two_pools = true, .avoid_addresses = true, .avoid_nodes = true},
+		.alloc = {.two_pools = true,
+			  .avoid_addresses = true,
+			  .avoid_nodes = true,
+			  .strict_sharing = true},
+		.protect = true,
 		.explain = true,
 		.lb_class = m->opt->lb_class,
 	};
 	struct strs broken = broken_pools(m);
+	const struct service **order = services_in_order(m);
 	size_t n = m->lists.n[API_SERVICE];
 
+	m->wall = clock_wall();
 	m->services = balancers_new(&opt);
 	set_node_addresses(m);
 	balancers_set_config(m->services, m->cfg, &broken);
 	for (size_t i = 0; i < n; i++)
-		balancers_adopt(m->services, m->lists.items[API_SERVICE][i]);
+		balancers_observe(m->services, order[i], m->wall);
+	for (int rank = 0; rank < 2; rank++)
+		for (size_t i = 0; i < n; i++)
+			if (balancers_precedence(order[i]) == rank)
+				balancers_adopt(m->services, order[i]);
 }
 
 /* Why it has not got what it asks for: the condition's words, else the last warning's. */
@@ -261,39 +288,30 @@ static struct service *as_allocated(struct model *m, const struct service *svc,
 		}
 		next->ingress = (struct strs){ips, r->ips.n};
 		next->ingress_hostnames = (struct strs){hosts, r->ips.n};
+		next->ingress_json = (struct strs){0};
 	}
 	for (size_t i = 0; i < next->ingress.n; i++)
 		if (*next->ingress.items[i])
 			json_object_array_add(list, text(next->ingress.items[i]));
 	set(out, "addresses", list);
+	if (svc->external_ips.n > 0) {
+		json_object *external = json_object_new_array();
+
+		for (size_t i = 0; i < svc->external_ips.n; i++)
+			json_object_array_add(external, text(svc->external_ips.items[i]));
+		set(out, "externalIPs", external);
+	}
 	set(out, "pool", r->pool ? text(r->pool) : NULL);
 	if (*failure(r))
 		set(out, "reason", text(failure(r)));
 	return next;
 }
 
-/* Older first, then as the documents come: that is how the operator gets to see them. */
-static const struct service **services_in_order(struct model *m)
-{
-	size_t n = m->lists.n[API_SERVICE];
-	const struct service **order = arena_calloc(m->arena, n, sizeof(*order));
-
-	for (size_t i = 0; i < n; i++) {
-		const struct service *svc = m->lists.items[API_SERVICE][i];
-		size_t at = i;
-
-		for (; at > 0 && order[at - 1]->obj.meta.created > svc->obj.meta.created; at--)
-			order[at] = order[at - 1];
-		order[at] = svc;
-	}
-	return order;
-}
-
 static void plan_service(struct model *m, const struct service *svc)
 {
 	struct balancers_result r;
 
-	balancers_converge(m->services, svc, 0, &r);
+	balancers_converge(m->services, svc, m->wall, &r);
 	if (r.ours && strcmp(svc->type, "LoadBalancer") == 0) {
 		struct item *item = &m->items[m->n_items++];
 		const struct slice_list *slices;
@@ -309,6 +327,7 @@ static void plan_service(struct model *m, const struct service *svc)
 			slices ? slices->items : &m->assumed,
 			slices ? slices->n : m->assumed != NULL,
 		};
+		balancers_observe(m->services, item->in.svc, m->wall);
 		table_set(&m->by_key, item->key, item);
 	} else if (!r.ours) {
 		note_class(m, svc);

@@ -152,6 +152,13 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	printf("%s/%s\n", t->ns, t->name);
 	printf("    address: %s%s%s\n", *addresses ? addresses : "none", *pool ? " from pool " : "",
 	       pool);
+	if (plan_member(svc, "externalIPs")) {
+		_cleanup_free_ char *external = plan_join(plan_member(svc, "externalIPs"));
+
+		printf("    spec.externalIPs: %s (not announced; request a load balancer IP with "
+		       "metallb.io/loadBalancerIPs)\n",
+		       external);
+	}
 	if (*plan_str(svc, "reason"))
 		printf("    pending: %s\n", plan_str(svc, "reason"));
 	if (!*addresses)

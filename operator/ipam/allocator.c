@@ -22,6 +22,22 @@ void alloc_ips_format(const struct alloc_ips *ips, struct buf *out)
 	}
 }
 
+bool alloc_ips_contain(const struct alloc_ips *ips, const struct ip *ip)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (ip_eq(&ips->ip[i], ip))
+			return true;
+	return false;
+}
+
+bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
+{
+	for (size_t i = 0; i < a->n; i++)
+		if (!alloc_ips_contain(b, &a->ip[i]))
+			return false;
+	return a->n == b->n;
+}
+
 static struct address *find_address(const struct allocator *a, const struct ip *ip)
 {
 	return table_find_n(&a->addresses, ip, sizeof(*ip));
@@ -92,6 +108,7 @@ static void user_add(struct allocator *a, struct booking *b, struct user *u, con
 
 	if (!addr) {
 		const struct place *place = allocator_place_of(a, ip);
+		enum ip_usage before = allocator_usage(a, ip);
 
 		assert(place);
 		addr = xcalloc(1, sizeof(*addr));
@@ -100,7 +117,7 @@ static void user_add(struct allocator *a, struct booking *b, struct user *u, con
 		addr->range = place->number;
 		list_init(&addr->users);
 		table_set_n(&a->addresses, ip, sizeof(*ip), addr);
-		pool_take(addr->pool, ip);
+		allocator_usage_changed(a, ip, before);
 		if (b->sharing_key[0])
 			share_add(a, b->sharing_key, ip);
 	}
@@ -117,11 +134,11 @@ static void user_del(struct allocator *a, struct user *u)
 	list_del(&u->link);
 	if (!list_is_empty(&addr->users))
 		return;
-	if (addr->pool)
-		pool_release(addr->pool, &addr->ip, addr->range);
 	if (u->booking->sharing_key[0])
 		share_del(a, u->booking->sharing_key, &addr->ip);
 	table_del_n(&a->addresses, &addr->ip, sizeof(addr->ip));
+	if (addr->pool)
+		allocator_usage_changed(a, &addr->ip, USAGE_TAKEN);
 	free(addr);
 }
 
@@ -159,6 +176,13 @@ void allocator_release(struct allocator *a, const char *key)
 	booking_free(b);
 }
 
+static int port_cmp(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
 void allocator_book(struct allocator *a, const struct alloc_service *svc,
 		    const struct alloc_ips *ips)
 {
@@ -171,24 +195,29 @@ void allocator_book(struct allocator *a, const struct alloc_service *svc,
 	b->ports = xreallocarray(NULL, svc->n_ports ? svc->n_ports : 1, sizeof(*b->ports));
 	for (size_t i = 0; i < svc->n_ports; i++)
 		b->ports[i] = (uint32_t)svc->ports[i].protocol << 16 | svc->ports[i].port;
+	qsort(b->ports, b->n_ports, sizeof(*b->ports), port_cmp);
+	b->local = svc->local;
 	allocator_release(a, svc->key);
 	for (; b->n < ips->n; b->n++)
 		user_add(a, b, &b->users[b->n], &ips->ip[b->n]);
 	table_set(&a->bookings, b->key, b);
 }
 
-bool allocator_block(struct allocator *a, const char *key, const struct alloc_ips *ips)
+const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
 {
-	struct alloc_service nobody = {.key = key, .ns = "", .sharing_key = "", .backend_key = ""};
-	struct alloc_ips free_ = {0};
+	const struct address *addr = find_address(a, ip);
+	const char *owner = NULL;
+	struct list *l;
 
-	allocator_release(a, key);
-	for (size_t i = 0; i < ips->n; i++)
-		if (allocator_place_of(a, &ips->ip[i]) && !find_address(a, &ips->ip[i]))
-			free_.ip[free_.n++] = ips->ip[i];
-	if (free_.n > 0)
-		allocator_book(a, &nobody, &free_);
-	return free_.n > 0;
+	if (!addr)
+		return NULL;
+	list_for_each (l, &addr->users) {
+		const char *key = container_of(l, struct user, link)->booking->key;
+
+		if (!owner || strcmp(key, owner) < 0)
+			owner = key;
+	}
+	return owner;
 }
 
 bool allocator_find(const struct allocator *a, const char *key, struct alloc_booking *out)
@@ -210,26 +239,15 @@ bool allocator_find(const struct allocator *a, const char *key, struct alloc_boo
 
 bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc)
 {
-	const struct config_pool *c = p->cfg;
+	return config_pool_selects(p->cfg, svc->ns, svc->labels);
+}
 
-	if (c->namespaces.n > 0) {
-		size_t lo = 0, hi = c->namespaces.n;
+bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
+		      const struct ip *ip)
+{
+	const struct place *place = allocator_place_of(a, ip);
 
-		while (lo < hi) {
-			size_t mid = lo + (hi - lo) / 2;
-
-			if (strcmp(c->namespaces.items[mid], svc->ns) < 0)
-				lo = mid + 1;
-			else
-				hi = mid;
-		}
-		if (lo == c->namespaces.n || strcmp(c->namespaces.items[lo], svc->ns) != 0)
-			return false;
-	}
-	if (c->service_selectors.n > 0)
-		return selectors_match_any(&c->service_selectors, svc->labels);
-	/* With an allocation but neither list, its namespaceSelectors match no namespace. */
-	return c->namespaces.n > 0 || !c->has_allocation;
+	return place && !pool_is_buggy(place->pool, ip) && allocator_pool_serves(place->pool, svc);
 }
 
 static const char *protocol_name(enum svc_protocol p)
@@ -246,24 +264,45 @@ static bool check_ports(const struct alloc_service *svc, const struct booking *o
 		const struct service_port *p = &svc->ports[i];
 		uint32_t id = (uint32_t)p->protocol << 16 | p->port;
 
-		for (size_t j = 0; j < other->n_ports; j++)
-			if (other->ports[j] == id)
-				return err_set(err, "port %s/%u of %s is already in use by %s",
-					       protocol_name(p->protocol), p->port,
-					       ip_format(ip, text), other->key);
+		if (bsearch(&id, other->ports, other->n_ports, sizeof(id), port_cmp))
+			return err_set(err, "port %s/%u of %s is already in use by %s",
+				       protocol_name(p->protocol), p->port, ip_format(ip, text),
+				       other->key);
 	}
 	return true;
 }
 
-bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
-			     const struct ip *ip, struct err *err)
+/*
+ * Under policy Local a Service attracts all traffic for its IP to the nodes of its own endpoints.
+ * Equal selectors imply equal endpoints only if they are not empty and in the same namespace.
+ */
+static bool may_divert_traffic(const struct alloc_service *svc, const struct booking *other)
 {
+	bool same_namespace = strncmp(svc->key, other->key, strlen(svc->ns) + 1) == 0;
+
+	return (svc->local || other->local) && (!same_namespace || !svc->backend_key[0]);
+}
+
+/* Services that already share an IP, for example after a migration, continue to do so. */
+static bool is_joining(const struct allocator *a, const struct alloc_service *svc,
+		       enum alloc_assign why)
+{
+	const struct booking *own = allocator_booking(a, svc->key);
+
+	return why == ALLOC_REQUESTED ||
+	       (why == ALLOC_HELD && (!own || (svc->local && !own->local)));
+}
+
+bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
+			     const struct ip *ip, enum alloc_assign why, struct err *err)
+{
+	bool strict = a->opt.strict_sharing && is_joining(a, svc, why);
 	const struct address *addr = find_address(a, ip);
 	char text[IP_STR_MAX];
 	struct list *l;
 
 	if (!addr)
-		return true;
+		return allocator_check_claims(a, svc, ip, why, err);
 	list_for_each (l, &addr->users) {
 		const struct booking *o = container_of(l, struct user, link)->booking;
 
@@ -279,10 +318,16 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 				       "%s is in use by %s, which has the same sharing key but "
 				       "another externalTrafficPolicy or, under Local, selector",
 				       ip_format(ip, text), o->key);
+		if (strict && may_divert_traffic(svc, o))
+			return err_set(err,
+				       "%s is in use by %s; with externalTrafficPolicy Local, "
+				       "sharing requires the same namespace and the same "
+				       "nonempty spec.selector",
+				       ip_format(ip, text), o->key);
 		if (!check_ports(svc, o, ip, err))
 			return false;
 	}
-	return true;
+	return allocator_check_claims(a, svc, ip, why, err);
 }
 
 /* The pool that contains ip, if svc may have it. */
@@ -302,13 +347,14 @@ static const struct place *check_address(const struct allocator *a, const struct
 
 	if (pool_is_buggy(place->pool, ip))
 		err_set(err, "%s is excluded by avoidBuggyIPs of pool %s", text, pool);
-	else if (why == ALLOC_REQUESTED && pool_is_avoided(place->pool, ip))
+	else if ((why == ALLOC_REQUESTED || why == ALLOC_RESTORED) &&
+		 pool_is_avoided(place->pool, ip))
 		err_set(err, "%s is in avoidAddresses of pool %s", text, pool);
 	else if (!allocator_pool_serves(place->pool, svc))
 		err_set(err,
 			"%s is in pool %s, whose serviceAllocation does not select the service",
 			text, pool);
-	else if (allocator_check_sharing(a, svc, ip, err))
+	else if (allocator_check_sharing(a, svc, ip, why, err))
 		return place;
 	return NULL;
 }
@@ -382,6 +428,9 @@ struct allocator *allocator_new(const struct allocator_options *opt)
 	table_init(&a->bookings);
 	table_init(&a->addresses);
 	table_init(&a->shares);
+	table_init(&a->claimed);
+	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
+		table_init(&a->claims[kind]);
 	return a;
 }
 
@@ -394,6 +443,7 @@ struct allocator *allocator_free(struct allocator *a)
 	assert(table_count(&a->bookings) == 0 && table_count(&a->addresses) == 0);
 	assert(table_count(&a->shares) == 0);
 	allocator_drop_pools(a);
+	allocator_free_claims(a);
 	table_fini(&a->by_ns);
 	table_fini(&a->bookings);
 	table_fini(&a->addresses);
@@ -420,6 +470,12 @@ void allocator_check(const struct allocator *a)
 			assert(u->address == addr);
 			assert(allocator_booking(a, u->booking->key) == u->booking);
 		}
+	}
+	table_for_each (&a->claimed, e) {
+		const struct ip *ip = (const void *)e->key;
+
+		counted[fam_of(ip)] +=
+			!find_address(a, ip) && allocator_usage(a, ip) == USAGE_TAKEN;
 	}
 	for (size_t i = 0; i < a->n_pools; i++)
 		for (unsigned f = 0; f < FAM_COUNT; f++)

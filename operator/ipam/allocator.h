@@ -20,6 +20,7 @@ struct allocator_options {
 	bool two_pools;       /* dual stack from two pools when no single one has both families */
 	bool avoid_addresses; /* spec.avoidAddresses counts */
 	bool avoid_nodes;     /* a node's own address is never given out automatically */
+	bool strict_sharing;  /* under policy Local, only Services with the same pods share an IP */
 };
 
 /* Who asks. All borrowed for the call. */
@@ -30,6 +31,7 @@ struct alloc_service {
 	const char *backend_key; /* "" unless externalTrafficPolicy is Local */
 	const struct service_port *ports;
 	size_t n_ports;
+	bool local; /* externalTrafficPolicy is Local */
 };
 
 enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
@@ -49,6 +51,12 @@ struct alloc_ips {
 	size_t n;
 };
 
+bool alloc_ips_contain(const struct alloc_ips *ips, const struct ip *ip);
+/* Compares as sets. */
+bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b);
+/* Appends "a, b" to out. */
+void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
+
 /* A booking as others may see it. */
 struct alloc_booking {
 	struct alloc_ips ips;
@@ -56,8 +64,23 @@ struct alloc_booking {
 	const char *sharing_key, *backend_key;
 };
 
-/* Are addresses that a Service holds checked, or ones that it asks for? */
-enum alloc_assign { ALLOC_HELD, ALLOC_REQUESTED };
+/* Where the IPs of an assignment come from; this decides which checks apply. */
+enum alloc_assign {
+	ALLOC_ADOPTED,   /* the status, when a configuration is loaded */
+	ALLOC_HELD,      /* the status, at any later time */
+	ALLOC_RESTORED,  /* the allocation history */
+	ALLOC_REQUESTED, /* new to the Service */
+};
+
+/* A claim keeps an IP from being allocated to other Services. It never revokes an allocation. */
+enum alloc_claim {
+	CLAIM_STATUS,      /* in status.loadBalancer.ingress, whoever wrote it */
+	CLAIM_UNCONFIRMED, /* in a status write that the watch has not confirmed yet */
+	CLAIM_EXTERNAL,    /* in spec.externalIPs */
+	CLAIM_RESERVED,    /* a previous IP that is to be restored */
+	CLAIM_FORMER,      /* any other previous IP: still available, but allocated last */
+	CLAIM_KIND_COUNT
+};
 
 struct alloc_counters {
 	const char *pool;
@@ -88,9 +111,22 @@ bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 			  struct alloc_ips *out, struct err *err);
 void allocator_release(struct allocator *a, const char *key);
-/* Keep everybody off those of the addresses that are free in a pool, until the key is released.
- * false: there are none. */
-bool allocator_block(struct allocator *a, const char *key, const struct alloc_ips *ips);
+/*
+ * Replaces the Service's claims of one kind with a copy of ips; with n 0 only svc->key is read.
+ * Claims survive configuration changes. Returns true if an IP may have become available.
+ */
+bool allocator_claim(struct allocator *a, const struct alloc_service *svc, enum alloc_claim kind,
+		     const struct ip *ips, size_t n);
+/*
+ * Suspends or resumes a Service's claims, so that they do not block its own allocation. The calls
+ * must be paired; claims, configuration and nodes must not change in between.
+ */
+void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend);
+/* Returns whether the configuration lets svc keep ip, regardless of other Services. */
+bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
+		      const struct ip *ip);
+/* Returns the smallest key among the Services that ip is allocated to (borrowed), or NULL. */
+const char *allocator_owner_of(const struct allocator *a, const struct ip *ip);
 /* False when nothing is booked under the key. Strings are valid until the booking changes. */
 bool allocator_find(const struct allocator *a, const char *key, struct alloc_booking *out);
 /* Name of the pool whose ranges hold ip, or NULL. */

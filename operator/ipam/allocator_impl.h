@@ -25,8 +25,9 @@ struct address {
 
 struct booking {
 	char *key, *sharing_key, *backend_key;
-	uint32_t *ports; /* protocol << 16 | port */
+	uint32_t *ports; /* protocol << 16 | port, ascending */
 	size_t n_ports;
+	bool local;
 	struct user users[ALLOC_IPS_MAX];
 	size_t n;
 };
@@ -51,7 +52,8 @@ struct pool_list {
 
 struct allocator {
 	struct allocator_options opt;
-	struct pool *pools; /* by name */
+	struct pool *pools;     /* by name */
+	struct pool *unclaimed; /* parallel to pools; USAGE_LAST_RESORT also counts as taken */
 	size_t n_pools;
 	struct place *places;
 	size_t n_places;
@@ -59,9 +61,11 @@ struct allocator {
 	struct pool_list selector; /* autoAssign, serviceAllocation without namespaces */
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
 	struct node_ips nodes;
-	struct table bookings;  /* key -> booking */
-	struct table addresses; /* bytes of struct ip -> address */
-	struct table shares;    /* sharing key -> share */
+	struct table bookings;                 /* key -> booking */
+	struct table addresses;                /* bytes of struct ip -> address */
+	struct table shares;                   /* sharing key -> share */
+	struct table claims[CLAIM_KIND_COUNT]; /* key -> claim_set */
+	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };
 
 const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip);
@@ -69,12 +73,25 @@ struct booking *allocator_booking(const struct allocator *a, const char *key);
 bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc);
 /* May svc use this address beside those who have it? */
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
-			     const struct ip *ip, struct err *err);
+			     const struct ip *ip, enum alloc_assign why, struct err *err);
 /* Put it into the books, replacing svc's booking; all checks have been made. */
 void allocator_book(struct allocator *a, const struct alloc_service *svc,
 		    const struct alloc_ips *ips);
 void allocator_drop_pools(struct allocator *a);
-/* "a, b" */
-void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
+
+/* ---- claims.c ---- */
+
+enum ip_usage { USAGE_FREE, USAGE_LAST_RESORT, USAGE_TAKEN };
+
+enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip);
+/* Updates the pool of ip, which must exist, after an allocation or a claim changed. */
+void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_usage before);
+/* Enters all allocations and claims into freshly initialized pools. */
+void allocator_rebuild_usage(struct allocator *a);
+/* Returns false, with the claimant in err, if a claim keeps svc from getting ip. */
+bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
+			    const struct ip *ip, enum alloc_assign why, struct err *err);
+/* Frees all claims. There must be no pools. */
+void allocator_free_claims(struct allocator *a);
 
 #endif

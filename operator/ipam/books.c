@@ -38,8 +38,11 @@ static void pool_list_add(struct pool_list *l, struct pool *p)
 
 void allocator_drop_pools(struct allocator *a)
 {
-	for (size_t i = 0; i < a->n_pools; i++)
+	for (size_t i = 0; i < a->n_pools; i++) {
 		pool_fini(&a->pools[i]);
+		pool_fini(&a->unclaimed[i]);
+	}
+	free(a->unclaimed);
 	free(a->pools);
 	free(a->places);
 	free(a->generic.items);
@@ -52,7 +55,7 @@ void allocator_drop_pools(struct allocator *a)
 	}
 	table_fini(&a->by_ns);
 	table_init(&a->by_ns);
-	a->pools = NULL;
+	a->pools = a->unclaimed = NULL;
 	a->places = NULL;
 	a->generic = a->selector = (struct pool_list){0};
 	a->n_pools = a->n_places = 0;
@@ -90,11 +93,13 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 		n_places += cfg->pools[i].n_ranges;
 	a->n_pools = cfg ? cfg->n_pools : 0;
 	a->pools = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->pools));
+	a->unclaimed = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->unclaimed));
 	a->places = xcalloc(n_places ? n_places : 1, sizeof(*a->places));
 	for (size_t i = 0; i < a->n_pools; i++) {
 		struct pool *p = &a->pools[i];
 
 		pool_init(p, &cfg->pools[i], &a->nodes, a->opt.avoid_addresses);
+		pool_init(&a->unclaimed[i], p->cfg, &a->nodes, a->opt.avoid_addresses);
 		for (size_t j = 0; j < p->cfg->n_ranges; j++)
 			a->places[a->n_places++] = (struct place){p->cfg->ranges[j].range, p, j};
 		index_pool(a, p);
@@ -140,8 +145,8 @@ static void rehome(struct allocator *a)
 		assert(place);
 		addr->pool = place->pool;
 		addr->range = place->number;
-		pool_take(addr->pool, &addr->ip);
 	}
+	allocator_rebuild_usage(a);
 }
 
 void allocator_set_config(struct allocator *a, const struct config *cfg)
@@ -196,10 +201,8 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 
 		pool_fini(&a->pools[i]);
 		pool_init(&a->pools[i], cfg, &a->nodes, a->opt.avoid_addresses);
+		pool_fini(&a->unclaimed[i]);
+		pool_init(&a->unclaimed[i], cfg, &a->nodes, a->opt.avoid_addresses);
 	}
-	table_for_each (&a->addresses, e) {
-		struct address *addr = e->value;
-
-		pool_take(addr->pool, &addr->ip);
-	}
+	allocator_rebuild_usage(a);
 }

@@ -117,7 +117,7 @@ static bool lowest_shared(const struct allocator *a, const struct alloc_service 
 		const struct ip *ip = &s->items[lo];
 
 		if (pool_is_buggy(p, ip) || pool_is_avoided(p, ip) || allocator_node_of(a, ip) ||
-		    !allocator_check_sharing(a, svc, ip, NULL))
+		    !allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, NULL))
 			continue;
 		*out = *ip;
 		return true;
@@ -125,8 +125,8 @@ static bool lowest_shared(const struct allocator *a, const struct alloc_service 
 	return false;
 }
 
-bool allocator_offer(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
-		     unsigned fam, struct ip *out)
+static bool offer_lowest(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
+			 unsigned fam, struct ip *out)
 {
 	const struct share *s =
 		svc->sharing_key[0] ? table_find(&a->shares, svc->sharing_key) : NULL;
@@ -153,6 +153,13 @@ bool allocator_offer(const struct allocator *a, struct pool *p, const struct all
 		}
 	}
 	return false;
+}
+
+bool allocator_offer(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
+		     unsigned fam, struct ip *out)
+{
+	return offer_lowest(a, &a->unclaimed[p - a->pools], svc, fam, out) ||
+	       offer_lowest(a, p, svc, fam, out);
 }
 
 /* ---- among several ---- */
@@ -286,7 +293,7 @@ static bool may_prefer(const struct allocator *a, const struct alloc_service *sv
 {
 	const struct place *place = allocator_place_of(a, ip);
 
-	if (!place || table_find_n(&a->addresses, ip, sizeof(*ip)))
+	if (!place || allocator_usage(a, ip) == USAGE_TAKEN)
 		return false;
 	if (pool_is_buggy(place->pool, ip) || pool_is_avoided(place->pool, ip) ||
 	    allocator_node_of(a, ip))

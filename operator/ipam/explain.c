@@ -65,7 +65,7 @@ static void explain_requested(const struct allocator *a, const struct pool *p,
 			buf_printf(out, "%s is in avoidAddresses", ip_format(ip, text));
 		else if (!allocator_pool_serves(p, svc))
 			explain_selection(p, svc, out);
-		else if (!allocator_check_sharing(a, svc, ip, &err))
+		else if (!allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, &err))
 			buf_add_str(out, err.msg);
 		else
 			buf_printf(out, "has %s", ip_format(ip, text));

@@ -57,6 +57,7 @@ void balancers_set_config(struct balancers *s, const struct config *cfg, const s
 	for (size_t i = 0; i < broken->n; i++)
 		table_set(&s->broken, broken->items[i], s);
 	allocator_set_config(s->alloc, cfg);
+	s->seen_pool |= allocator_n_pools(s->alloc) > 0;
 	s->recheck = true;
 }
 
@@ -94,51 +95,18 @@ bool balancers_has_class(const struct balancers *s, const struct service *svc)
 	return s->opt.lb_class[0] && strcmp(svc->load_balancer_class, s->opt.lb_class) == 0;
 }
 
-/* ---- what a Service loses, but still has in its status ---- */
-
-static char *lost_key(const char *key)
+bool balancers_serves(const struct balancers *s, const struct service *svc)
 {
-	return xasprintf("%s until its status is written", key);
-}
-
-/* true: something was blocked. */
-static bool lost_release(struct balancers *s, const char *key)
-{
-	_cleanup_free_ char *lost = lost_key(key);
-	struct alloc_booking b;
-
-	if (!allocator_find(s->alloc, lost, &b))
-		return false;
-	allocator_release(s->alloc, lost);
-	return true;
-}
-
-static bool has_ip(const struct alloc_ips *ips, const struct ip *ip)
-{
-	for (size_t i = 0; i < ips->n; i++)
-		if (ip_eq(&ips->ip[i], ip))
-			return true;
-	return false;
-}
-
-static bool lost_block(struct balancers *s, const char *key, const struct service *svc,
-		       const struct balancers_result *r)
-{
-	_cleanup_free_ char *lost = lost_key(key);
-	struct alloc_ips ips = {0};
-	struct ip ip;
-
-	for (size_t i = 0; i < svc->ingress.n && ips.n < ALLOC_IPS_MAX; i++)
-		if (ip_parse(svc->ingress.items[i], &ip) && !has_ip(&r->ips, &ip))
-			ips.ip[ips.n++] = ip;
-	return ips.n > 0 && allocator_block(s->alloc, lost, &ips);
+	return strcmp(svc->type, "LoadBalancer") == 0 && balancers_has_class(s, svc);
 }
 
 void balancers_forget(struct balancers *s, const char *key, usec_t wall)
 {
 	struct alloc_booking b;
 
-	s->recheck |= lost_release(s, key);
+	for (enum alloc_claim kind = 0; kind < CLAIM_KIND_COUNT; kind++)
+		s->recheck |= allocator_claim(s->alloc, &(struct alloc_service){.key = key}, kind,
+					      NULL, 0);
 	free(table_del(&s->waiting, key));
 	if (!allocator_find(s->alloc, key, &b))
 		return;
@@ -188,6 +156,9 @@ static bool pass_guard(struct pass *p)
 	}
 	if (allocator_n_pools(p->s->alloc) == 0) {
 		pass_end_empty(p, BALANCERS_NO_POOLS, "there is no valid IPAddressPool");
+		/* During an installation or migration the pools may not have been created yet. */
+		if (p->s->opt.protect && !p->s->seen_pool && svc->ingress.n > 0)
+			p->out->keep = p->out->keep_condition = true;
 		return false;
 	}
 	if (svc->cluster_ips.n == 0 && !svc->cluster_ip[0]) {
@@ -228,12 +199,12 @@ static bool read_status(const struct service *svc, struct alloc_ips *out, struct
 	return out->n == 0 || request_families_of(out, fam, err);
 }
 
-/* Do the held addresses still fit the families of the Service? */
-static bool fits_families(const struct pass *p, const bool want[FAM_COUNT])
+bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 {
+	const bool *want = p->want.fam;
 	bool have[FAM_COUNT];
 
-	if (!request_families_of(&p->held, have, NULL))
+	if (!request_families_of(ips, have, NULL))
 		return false;
 	if (have[FAM_V4] == want[FAM_V4] && have[FAM_V6] == want[FAM_V6])
 		return true;
@@ -243,35 +214,20 @@ static bool fits_families(const struct pass *p, const bool want[FAM_COUNT])
 /* Read the status and drop addresses of the wrong family. False: the pass ends here. */
 static bool pass_families(struct pass *p)
 {
-	struct err err = {0};
-	bool readable = read_status(p->svc, &p->held, &err);
+	bool has_status = !p->status_ok || p->status.n > 0;
 
-	if (!readable) {
+	p->held = p->status;
+	if (!p->status_ok)
 		pass_event(p, true, BALANCERS_STATUS_FAMILY,
-			   "the addresses in the status are cleared: %s", err.msg);
-		p->held.n = 0;
-	}
-	p->families_known = request_families(p->svc, p->want.fam, &p->why_families);
-	bool has_status = !readable || p->held.n > 0;
-
+			   "the addresses in the status are cleared: %s", p->why_status.msg);
 	if (has_status && !p->families_known) {
 		pass_event(p, true, BALANCERS_SERVICE_FAMILY,
 			   "the families of the service are unknown: %s", p->why_families.msg);
 		p->out->failed = p->out->keep = p->out->keep_condition = true;
 		return false;
 	}
-	if (p->held.n == 0 || !fits_families(p, p->want.fam))
+	if (p->held.n == 0 || !pass_fits_families(p, &p->held))
 		pass_clear(p);
-	return true;
-}
-
-static bool ips_equal_set(const struct alloc_ips *a, const struct alloc_ips *b)
-{
-	if (a->n != b->n)
-		return false;
-	for (size_t i = 0; i < a->n; i++)
-		if (!ip_eq(&a->ip[i], &b->ip[0]) && !ip_eq(&a->ip[i], &b->ip[b->n - 1]))
-			return false;
 	return true;
 }
 
@@ -295,6 +251,11 @@ static bool pass_held(struct pass *p)
 	if (p->held.n == 0)
 		return true;
 	if (!allocator_assign(p->s->alloc, &p->who, &p->held, ALLOC_HELD, &err)) {
+		for (size_t i = 0; i < p->held.n; i++)
+			p->duplicate |= allocator_allows(p->s->alloc, &p->who, &p->held.ip[i]) &&
+					allocator_owner_of(p->s->alloc, &p->held.ip[i]);
+		if (p->duplicate && pass_allows(p, &p->held))
+			ip_history_remove(&p->history, ip_history_find(&p->history, &p->held));
 		pass_event(p, false, BALANCERS_CLEARED,
 			   "the current address is not allowed any more, another one is looked "
 			   "for: %s",
@@ -317,7 +278,7 @@ static bool pass_held(struct pass *p)
 				     p->why_request.msg)};
 		return false;
 	}
-	if (p->request.n > 0 && !ips_equal_set(&p->held, &p->request))
+	if (p->request.n > 0 && !alloc_ips_equal(&p->held, &p->request))
 		pass_clear(p);
 	return true;
 }
@@ -369,16 +330,10 @@ static void pass_allocate(struct pass *p)
 
 static void pass_run(struct pass *p)
 {
-	if (!pass_guard(p))
+	if (!pass_guard(p) || !pass_families(p) || !pass_held(p))
 		return;
-	p->want.policy = request_policy(p->svc);
-	p->want.v6_first =
-		p->svc->ip_families.n > 0 && strcmp(p->svc->ip_families.items[0], "IPv6") == 0;
-	p->want.pool = request_annotation(p->svc, ANNOTATION_POOL);
-	p->request_ok = request_ips(p->svc, &p->request, &p->why_request);
-	if (!pass_families(p) || !pass_held(p))
-		return;
-	pass_top_up(p);
+	if (!pass_restore(p))
+		pass_top_up(p);
 	pass_allocate(p);
 }
 
@@ -393,18 +348,18 @@ static bool helps_others(const struct pass *p, const struct pass_before *before)
 	if (strcmp(before->identity, pass_identity(p, &after)) != 0)
 		return true;
 	for (size_t i = 0; i < before->ips.n; i++)
-		if (!has_ip(&after.ips, &before->ips.ip[i]) &&
+		if (!alloc_ips_contain(&after.ips, &before->ips.ip[i]) &&
 		    allocator_pool_of(p->s->alloc, &before->ips.ip[i]))
 			return true;
 	return false;
 }
 
-static void note_waiting(struct pass *p)
+static void note_waiting(struct pass *p, bool awaits_restore)
 {
 	struct balancers *s = p->s;
 	struct waiting *w = table_find(&s->waiting, p->who.key);
 
-	if (!p->out->failed && !p->partial) {
+	if (!p->out->failed && !p->partial && !awaits_restore) {
 		free(table_del(&s->waiting, p->who.key));
 		return;
 	}
@@ -426,69 +381,100 @@ static void note_waiting(struct pass *p)
 		memcpy(w->said, w->next, sizeof(w->said));
 }
 
-static struct alloc_service make_who(const struct service *svc, const char *key,
-				     const char *backend_key)
+/* Reads the Service. The strings of p->who are allocated in `a`. */
+static void pass_init(struct pass *p, struct arena *a)
 {
-	return (struct alloc_service){
-		.key = key,
+	const struct service *svc = p->svc;
+	_cleanup_free_ char *backend_key = request_backend_key(svc);
+
+	p->who = (struct alloc_service){
+		.key = arena_printf(a, "%s/%s", svc->obj.meta.namespace, svc->obj.meta.name),
 		.ns = svc->obj.meta.namespace,
 		.labels = &svc->obj.meta.labels,
 		.sharing_key = request_annotation(svc, ANNOTATION_SHARING),
-		.backend_key = backend_key,
+		.backend_key = arena_strdup(a, backend_key),
 		.ports = svc->ports,
 		.n_ports = svc->n_ports,
+		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
 	};
+	p->want.policy = request_policy(svc);
+	p->want.v6_first = svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
+	p->want.pool = request_annotation(svc, ANNOTATION_POOL);
+	p->request_ok = request_ips(svc, &p->request, &p->why_request);
+	p->families_known = request_families(svc, p->want.fam, &p->why_families);
+	p->status_ok = read_status(svc, &p->status, &p->why_status);
+	if (!p->status_ok)
+		p->status.n = 0;
+	if (p->s->opt.protect)
+		pass_load_history(p);
 }
 
 void balancers_adopt(struct balancers *s, const struct service *svc)
 {
-	_cleanup_free_ char *backend_key = request_backend_key(svc);
-	_cleanup_free_ char *key = xasprintf("%s/%s", svc->obj.meta.namespace, svc->obj.meta.name);
-	struct alloc_service who = make_who(svc, key, backend_key);
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct pass p = {.s = s, .svc = svc};
 	struct alloc_booking b;
-	struct alloc_ips held;
-	struct err err = {0};
 
-	if (allocator_find(s->alloc, key, &b) || strcmp(svc->type, "LoadBalancer") != 0 ||
-	    !balancers_has_class(s, svc) || !read_status(svc, &held, &err) || held.n == 0)
+	pass_init(&p, a);
+	if (allocator_find(s->alloc, p.who.key, &b) || !balancers_serves(s, svc) || p.status.n == 0)
 		return;
 	/* When it may not keep them, the pass over it will say so. */
-	(void)allocator_assign(s->alloc, &who, &held, ALLOC_HELD, &err);
+	(void)allocator_assign(s->alloc, &p.who, &p.status, ALLOC_ADOPTED, NULL);
+}
+
+void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct pass p = {.s = s, .svc = svc, .wall = wall};
+
+	pass_init(&p, a);
+	pass_claim_fields(&p);
+	(void)pass_claim_history(&p, &p.status);
+}
+
+/* Completes the result under opt.protect. Returns true if the Service waits for a previous IP. */
+static bool pass_protect(struct pass *p, const struct alloc_ips *allocated)
+{
+	struct balancers_result *out = p->out;
+
+	out->keep_ingress_fields = true;
+	pass_keep_foreign_status(p, allocated);
+	pass_report_conflicts(p, allocated);
+	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip,
+		   alloc_ips_equal(&out->ips, &p->status) ? 0 : out->ips.n);
+	if (out->keep)
+		return false;
+	pass_store_history(p);
+	return pass_claim_history(p, &out->ips);
 }
 
 void balancers_converge(struct balancers *s, const struct service *svc, usec_t wall,
 			struct balancers_result *out)
 {
-	_cleanup_free_ char *backend_key = request_backend_key(svc);
-	_cleanup_free_ char *key = xasprintf("%s/%s", svc->obj.meta.namespace, svc->obj.meta.name);
 	struct pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
-	struct pass_before before;
 	struct alloc_booking b = {.sharing_key = "", .backend_key = ""};
-	bool blocked = s->opt.writes_take_time && lost_release(s, key);
-	bool booked = allocator_find(s->alloc, key, &b);
 
 	*out = (struct balancers_result){.arena = arena_new()};
-	p.who = make_who(svc, key, backend_key);
-	before = (struct pass_before){.ips = b.ips, .identity = pass_identity(&p, &b)};
-	if (!balancers_has_class(s, svc)) {
-		/* Kubernetes drops the class of a Service that is no load balancer any more. */
-		bool was_ours = booked && strcmp(svc->type, "LoadBalancer") != 0;
+	pass_init(&p, out->arena);
+	bool booked = allocator_find(s->alloc, p.who.key, &b);
+	struct pass_before before = {.ips = b.ips, .identity = pass_identity(&p, &b)};
 
-		allocator_release(s->alloc, key);
-		free(table_del(&s->waiting, key));
-		s->recheck |= booked || blocked;
-		if (!was_ours)
-			return;
+	/* Kubernetes drops the class of a Service that is no load balancer any more. */
+	out->ours =
+		balancers_has_class(s, svc) || (booked && strcmp(svc->type, "LoadBalancer") != 0);
+	if (out->ours) {
+		allocator_suspend_claims(s->alloc, p.who.key, true);
+		pass_run(&p);
+		allocator_suspend_claims(s->alloc, p.who.key, false);
+	} else {
+		pass_clear(&p);
 	}
-	out->ours = true;
-	pass_run(&p);
+	bool awaits_restore = s->opt.protect && pass_protect(&p, &before.ips);
+
 	if (request_has_deprecated(svc) && balancers_patch(svc, out, false, wall, NULL))
 		pass_event(&p, true, BALANCERS_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX
 			   " are deprecated, use metallb.io/");
-	note_waiting(&p);
+	note_waiting(&p, awaits_restore);
 	s->recheck |= helps_others(&p, &before);
-	if (s->opt.writes_take_time && !out->keep)
-		blocked &= !lost_block(s, key, svc, out);
-	s->recheck |= blocked;
 }

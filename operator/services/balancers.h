@@ -19,13 +19,15 @@ struct balancers_options {
 	struct allocator_options alloc;
 	bool remember; /* a Service made again within a day gets its old addresses */
 	bool explain;  /* the condition, and the reason of every pool in the event */
-	/* Nobody gets what a Service loses before the next look at it, without it in the status. */
-	bool writes_take_time;
+	/* Honor claims, restore IPs and preserve foreign status. False gives MetalLB's behavior,
+	 * for comparison with its recorded results. */
+	bool protect;
 	const char *lb_class; /* "" = Services without a class; borrowed */
 };
 
-#define BALANCERS_EVENTS_MAX 6
+#define BALANCERS_EVENTS_MAX 8
 #define BALANCERS_CONDITION  "metallb.io/Allocated"
+#define BALANCERS_HISTORY    "metallb.io/AllocationHistory" /* condition; see ip_history.h */
 
 /* Of Events and of the condition; users search for these words, and most are MetalLB's. */
 enum balancers_reason {
@@ -46,6 +48,7 @@ enum balancers_reason {
 	BALANCERS_STATUS_FAMILY,
 	BALANCERS_SERVICE_FAMILY,
 	BALANCERS_DEPRECATED,
+	BALANCERS_IP_CONFLICT,
 	BALANCERS_REASON_COUNT
 };
 const char *balancers_reason_text(enum balancers_reason reason); /* NULL: none */
@@ -55,6 +58,7 @@ struct balancers_event {
 	bool again; /* said before, when this Service was last looked at */
 	enum balancers_reason reason;
 	const char *message;
+	const char *also_on; /* key of a second Service that gets this Event, or NULL */
 };
 
 struct balancers_condition {
@@ -70,7 +74,9 @@ struct balancers_result {
 	bool ours;           /* false: leave it alone */
 	bool keep;           /* leave the addresses and the annotation as they are */
 	struct alloc_ips ips;
-	const char *pool; /* for the annotation; NULL = none */
+	const char *pool;         /* for the annotation; NULL = none */
+	const char *history;      /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
+	bool keep_ingress_fields; /* hostname, ports and ipMode of IPs that stay */
 	bool keep_condition;
 	struct balancers_condition condition;
 	struct balancers_event events[BALANCERS_EVENTS_MAX];
@@ -94,6 +100,16 @@ void balancers_set_config(struct balancers *s, const struct config *cfg, const s
  * that lacks an address could get what another one holds.
  */
 void balancers_adopt(struct balancers *s, const struct service *svc);
+/*
+ * Returns the rank of svc in the order of adoption, which decides between duplicates: 0 if we
+ * assigned its IPs, 1 if another controller did, 2 if it has none. Within a rank, older goes first.
+ */
+int balancers_precedence(const struct service *svc);
+/*
+ * Claims the IPs that svc uses or is to get back, whatever its type and class. Call this as soon as
+ * a Service changes, and for all Services after a new configuration. wall is the time of day.
+ */
+void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall);
 /* The addresses that nodes have, see allocator_set_nodes(). */
 void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *const *names,
 			 size_t n);

@@ -1,10 +1,11 @@
 /*
- * Inside of balancers.c and outcome.c: one pass over one Service.
+ * Inside of balancers.c and its helpers: one pass over one Service.
  */
 #ifndef OPERATOR_BALANCERS_IMPL_H
 #define OPERATOR_BALANCERS_IMPL_H
 
 #include "metallb/table.h"
+#include "operator/ipam/ip_history.h"
 #include "operator/services/balancers.h"
 
 struct balancers {
@@ -14,6 +15,7 @@ struct balancers {
 	struct table waiting; /* key -> struct waiting */
 	struct table broken;  /* names of invalid pools */
 	bool recheck;
+	bool seen_pool; /* some configuration so far had a valid pool */
 };
 
 /* Events of a waiting Service's last pass, so that a repetition can be told from news. */
@@ -30,9 +32,13 @@ struct pass {
 	struct alloc_want want;
 	struct alloc_ips held; /* what it has, checked so far */
 	struct alloc_ips request;
+	struct alloc_ips status; /* empty unless status_ok */
+	struct ip_history history;
+	bool status_ok;
+	bool duplicate; /* the pools allow its IPs, but another Service owns one */
 	bool request_ok, families_known, partial;
 	bool by_pools; /* it is the pools that decided about the outcome */
-	struct err why_request, why_families;
+	struct err why_request, why_families, why_status;
 };
 
 /* What was booked before the pass. */
@@ -55,5 +61,35 @@ void pass_sort_as_text(struct alloc_ips *ips);
 bool pass_get_addresses(struct pass *p, struct err *err);
 void pass_explain_failure(struct pass *p, const struct err *err);
 void pass_explain_allocated(struct pass *p, const struct alloc_booking *b);
+/* Returns whether ips suit the Service's IP families and policy. */
+bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
+/* Returns whether svc is a LoadBalancer of our class. */
+bool balancers_serves(const struct balancers *s, const struct service *svc);
+/* Returns the first status condition of this type, or NULL. */
+const struct api_condition *balancers_find_condition(const struct service *svc, const char *type);
+
+/* ---- ownership.c; `allocated` is the Service's allocation before the pass ---- */
+
+/* Calls allocator_claim() and wakes waiting Services if that released an IP. */
+void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
+/* Claims the IPs in the status and in spec.externalIPs. */
+void pass_claim_fields(struct pass *p);
+/* Changes a result that would erase another controller's status into one that keeps it. */
+void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated);
+/* Emits an Event on both Services if this one lists an IP that is allocated to another. */
+void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
+
+/* ---- restore.c ---- */
+
+/* Returns whether the pools, and the pool annotation, allow the Service all of these IPs. */
+bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
+/* Reads the history, adds IPs that are about to be lost, and drops those the spec rules out. */
+void pass_load_history(struct pass *p);
+/* Claims the IPs in the history. Returns true if an allowed one is preferred over `current`. */
+bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
+/* Allocates the first available entry that is preferred over p->held; false if there is none. */
+bool pass_restore(struct pass *p);
+/* Adds the resulting IPs to the history and sets p->out->history. */
+void pass_store_history(struct pass *p);
 
 #endif

@@ -78,7 +78,7 @@ static bool pool_changed(struct gather *g, const struct api_object *before,
 			 const struct api_object *after)
 {
 	if (before && after && before->meta.generation == after->meta.generation &&
-	    before->meta.generation != 0)
+	    before->meta.generation != 0 && strcmp(before->meta.uid, after->meta.uid) == 0)
 		return false; /* nothing but its status */
 	if (before && after && was_good(g, before->meta.name)) {
 		arena_hold(before->arena); /* the world lets go of it */

@@ -34,6 +34,7 @@ const char *balancers_reason_text(enum balancers_reason reason)
 		[BALANCERS_STATUS_FAMILY] = "nolbIPsIPFamily",
 		[BALANCERS_SERVICE_FAMILY] = "noclusterIPsIPFamily",
 		[BALANCERS_DEPRECATED] = "deprecatedAnnotation",
+		[BALANCERS_IP_CONFLICT] = "IPConflict",
 	};
 
 	return text[reason];

@@ -6,7 +6,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
-#include "operator/services/balancers.h"
+#include "operator/services/balancers_impl.h"
 
 static bool ingress_differs(const struct service *svc, const struct balancers_result *r)
 {
@@ -15,8 +15,8 @@ static bool ingress_differs(const struct service *svc, const struct balancers_re
 	if (svc->ingress.n != r->ips.n)
 		return true;
 	for (size_t i = 0; i < r->ips.n; i++)
-		if (svc->ingress_hostnames.items[i][0] || !ip_parse(svc->ingress.items[i], &ip) ||
-		    !ip_eq(&ip, &r->ips.ip[i]))
+		if ((svc->ingress_hostnames.items[i][0] && !r->keep_ingress_fields) ||
+		    !ip_parse(svc->ingress.items[i], &ip) || !ip_eq(&ip, &r->ips.ip[i]))
 			return true;
 	return false;
 }
@@ -28,17 +28,36 @@ static bool pool_differs(const struct service *svc, const struct balancers_resul
 	return now && r->pool ? strcmp(now, r->pool) != 0 : now || r->pool;
 }
 
-static const struct api_condition *find_condition(const struct service *svc)
+const struct api_condition *balancers_find_condition(const struct service *svc, const char *type)
 {
 	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, BALANCERS_CONDITION) == 0)
+		if (strcmp(svc->conditions[i].type, type) == 0)
 			return &svc->conditions[i];
 	return NULL;
 }
 
+/* Compares as JSON: a message may quote invalid or truncated UTF-8, which is stored as U+FFFD. */
+static bool message_differs(const char *stored, const char *wanted)
+{
+	_cleanup_(buf_fini) struct buf a = {0}, b = {0};
+
+	buf_json(&a, "%s", stored);
+	buf_json(&b, "%s", wanted);
+	return strcmp(buf_str(&a), buf_str(&b)) != 0;
+}
+
+/* Returns whether the history condition must be written. Its time is that of the last IP change. */
+static bool history_differs(const struct service *svc, const struct balancers_result *r)
+{
+	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_HISTORY);
+
+	return r->history && (strcmp(now ? now->message : "", r->history) != 0 ||
+			      (now && ingress_differs(svc, r)));
+}
+
 static bool condition_differs(const struct service *svc, const struct balancers_result *r)
 {
-	const struct api_condition *now = find_condition(svc);
+	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_CONDITION);
 	const struct balancers_condition *want = &r->condition;
 
 	if (r->keep_condition)
@@ -47,23 +66,38 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 		return want->wanted != (now != NULL);
 	return strcmp(now->status, want->status ? "True" : "False") != 0 ||
 	       strcmp(now->reason, balancers_reason_text(want->reason)) != 0 ||
-	       strcmp(now->message, want->message) != 0;
+	       message_differs(now->message, want->message);
 }
 
 /* The whole list: a merge patch replaces lists. Conditions of others stay as they are. */
 static void add_conditions(struct buf *out, const struct service *svc,
 			   const struct balancers_result *r, usec_t wall)
 {
-	const struct api_condition *now = find_condition(svc);
+	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_CONDITION);
 	const char *status = r->condition.status ? "True" : "False";
 	const char *sep = "";
+	bool history = history_differs(svc, r);
 
 	buf_add_str(out, "\"conditions\":[");
 	for (size_t i = 0; i < svc->n_conditions; i++) {
-		if (&svc->conditions[i] == now)
+		if (&svc->conditions[i] == now ||
+		    (history && strcmp(svc->conditions[i].type, BALANCERS_HISTORY) == 0))
 			continue;
 		buf_add_str(out, sep);
 		api_condition_format(&svc->conditions[i], out);
+		sep = ",";
+	}
+	if (history && r->history[0]) {
+		buf_add_str(out, sep);
+		api_condition_format(
+			&(struct api_condition){
+				.type = BALANCERS_HISTORY,
+				.status = "True",
+				.reason = "ConfigurationChanged",
+				.message = r->history,
+				.last_transition = wall,
+			},
+			out);
 		sep = ",";
 	}
 	if (r->condition.wanted) {
@@ -84,15 +118,34 @@ static void add_conditions(struct buf *out, const struct service *svc,
 	buf_add_char(out, ']');
 }
 
-static void add_ingress(struct buf *out, const struct alloc_ips *ips)
+static void add_ingress_entry(struct buf *out, const struct service *svc, const struct ip *ip,
+			      bool keep_fields)
 {
 	char text[IP_STR_MAX];
+	struct ip old;
+
+	for (size_t i = 0; keep_fields && i < svc->ingress_json.n; i++) {
+		if (svc->ingress_json.items[i][0] && ip_parse(svc->ingress.items[i], &old) &&
+		    ip_eq(&old, ip)) {
+			buf_add_str(out, svc->ingress_json.items[i]);
+			return;
+		}
+	}
+	buf_json(out, "{'ip':%s}", ip_format(ip, text));
+}
+
+static void add_ingress(struct buf *out, const struct service *svc,
+			const struct balancers_result *r)
+{
+	const struct alloc_ips *ips = &r->ips;
 
 	buf_add_str(out, "\"loadBalancer\":{\"ingress\":");
 	if (ips->n == 0)
 		buf_add_str(out, "null");
-	for (size_t i = 0; i < ips->n; i++)
-		buf_printf(out, "%s{\"ip\":\"%s\"}", i ? "," : "[", ip_format(&ips->ip[i], text));
+	for (size_t i = 0; i < ips->n; i++) {
+		buf_add_char(out, i ? ',' : '[');
+		add_ingress_entry(out, svc, &ips->ip[i], r->keep_ingress_fields);
+	}
 	buf_add_str(out, ips->n ? "]}" : "}");
 }
 
@@ -101,7 +154,8 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 {
 	bool ingress = r->ours && !r->keep && ingress_differs(svc, r);
 	bool pool = r->ours && !r->keep && pool_differs(svc, r);
-	bool condition = r->ours && conditions && condition_differs(svc, r);
+	bool condition =
+		r->ours && conditions && (condition_differs(svc, r) || history_differs(svc, r));
 
 	if (!ingress && !pool && !condition)
 		return false;
@@ -112,7 +166,7 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 		buf_json(out, ",'annotations':{'" ANNOTATION_FROM "':%s}", r->pool);
 	buf_add_str(out, "},\"status\":{");
 	if (ingress)
-		add_ingress(out, &r->ips);
+		add_ingress(out, svc, r);
 	buf_add_str(out, ingress && condition ? "," : "");
 	if (condition)
 		add_conditions(out, svc, r, wall);

@@ -40,8 +40,9 @@ static void touch(const struct reconcile *r, const char *key)
 
 /* ---- inputs ---- */
 
-/* Addresses in the status; "metallb.io/..." of our annotations and conditions. */
-static const char *const service_marks[] = {"LoadBalancer", "\"ingress\"", "metallb", NULL};
+/* IPs in the status or the spec; "metallb.io/..." of our annotations and conditions. */
+static const char *const service_marks[] = {"LoadBalancer", "\"ingress\"", "\"externalIPs\"",
+					    "metallb", NULL};
 
 static bool has_our_marks(struct json_object *json)
 {
@@ -49,11 +50,12 @@ static bool has_our_marks(struct json_object *json)
 	struct json_object *meta = kube_json_get(json, "metadata");
 
 	return kube_json_get(kube_json_get(status, "loadBalancer"), "ingress") ||
+	       kube_json_get(kube_json_get(json, "spec"), "externalIPs") ||
 	       kube_json_get(kube_json_get(meta, "annotations"), ANNOTATION_FROM) ||
 	       writes_find_condition(json);
 }
 
-/* Services that are no load balancers and never were are not kept; most are of these. */
+/* Most Services have no external IP and never were load balancers; those are not cached. */
 static void *decode_service(struct json_object *json, struct err *err)
 {
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
@@ -100,8 +102,10 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 		pool_status_touch(&r->parts);
 		touch(r, WAITING);
 	}
-	if (after)
-		touch(r, key);
+	if (!after)
+		return;
+	balancers_observe(r->parts.balancers, after, wall);
+	touch(r, key);
 }
 
 static bool node_changed(const struct node *before, const struct node *after)
@@ -153,14 +157,15 @@ void reconcile_leave(struct reconcile *r)
 struct turn {
 	const char *key;
 	const struct service *svc;
+	int precedence;
 };
 
 static int turn_cmp(const void *a, const void *b)
 {
 	const struct turn *x = a, *y = b;
 
-	if (x->svc->ingress.n != y->svc->ingress.n)
-		return x->svc->ingress.n > y->svc->ingress.n ? -1 : 1;
+	if (x->precedence != y->precedence)
+		return x->precedence - y->precedence;
 	if (x->svc->obj.meta.created != y->svc->obj.meta.created)
 		return x->svc->obj.meta.created < y->svc->obj.meta.created ? -1 : 1;
 	return strcmp(x->key, y->key);
@@ -170,17 +175,18 @@ static int turn_cmp(const void *a, const void *b)
  * Those with addresses first, then the older first. What they have is booked before anything is
  * given out: also that of a pool which was invalid until now.
  */
-static void touch_all(struct reconcile *r)
+static void touch_all(struct reconcile *r, usec_t wall)
 {
 	const struct kube_store *store = world_store(r->parts.world, API_SERVICE);
 	size_t n = 0, pos = 0;
 	_cleanup_free_ struct turn *turns = xcalloc(kube_store_count(store) + 1, sizeof(*turns));
 
 	for (struct turn *t = turns; (t->svc = kube_store_next(store, &pos, &t->key)) != NULL; t++)
-		n++;
+		turns[n++].precedence = balancers_precedence(t->svc);
 	qsort(turns, n, sizeof(*turns), turn_cmp);
 	for (size_t i = 0; i < n; i++) {
 		balancers_adopt(r->parts.balancers, turns[i].svc);
+		balancers_observe(r->parts.balancers, turns[i].svc, wall);
 		touch(r, turns[i].key);
 	}
 }
@@ -237,7 +243,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	config_free(old);
 	r->figures.updates++;
 	log_count(r, "configuration loaded", "pools", gather_config(r->gather)->n_pools);
-	touch_all(r);
+	touch_all(r, wall);
 }
 
 /* Bring all up to date that the decision about any Service needs; false: not all is known. */
@@ -270,6 +276,8 @@ static void look_at(struct reconcile *r, const char *key, usec_t wall, struct ke
 	r->figures.updates++;
 	r->figures.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
+	if (svc->external_ips.n > 0 || !result.ours || result.keep)
+		pool_status_touch(&r->parts); /* claims change the counters without a write */
 	balancers_result_fini(&result);
 	touch(r, WAITING);
 }
@@ -376,7 +384,7 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 	};
 
 	r->spec = *spec;
-	r->spec.services.writes_take_time = true;
+	r->spec.services.protect = r->spec.services.alloc.strict_sharing = true;
 	r->parts = (struct parts){
 		.spec = &r->spec,
 		.balancers = balancers_new(&r->spec.services),

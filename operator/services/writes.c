@@ -43,6 +43,9 @@ static void tell(const struct writes *w, const char *key, const struct balancers
 		if (is_allocated(e) || e->again)
 			continue;
 		news_event(w->p->news, API_SERVICE, key, e->warning, reason, e->message);
+		if (e->also_on)
+			news_event(w->p->news, API_SERVICE, e->also_on, e->warning, reason,
+				   e->message);
 		if (e->warning)
 			news_log(w->p->news, LOG_WARN, "service not converged", "service", key,
 				 "reason", reason, "message", e->message, NULL);
@@ -86,9 +89,9 @@ bool writes_find_condition(struct json_object *service)
 	if (!json_object_is_type(list, json_type_array))
 		return false;
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		struct json_object *c = json_object_array_get_idx(list, i);
+		const char *type = kube_json_str(json_object_array_get_idx(list, i), "type");
 
-		if (strcmp(kube_json_str(c, "type"), BALANCERS_CONDITION) == 0)
+		if (strcmp(type, BALANCERS_CONDITION) == 0 || strcmp(type, BALANCERS_HISTORY) == 0)
 			return true;
 	}
 	return false;
@@ -138,7 +141,7 @@ struct writes *writes_new(const struct parts *p)
 	struct writes *w = xcalloc(1, sizeof(*w));
 
 	w->p = p;
-	w->conditions = p->spec->services.explain;
+	w->conditions = true;
 	table_init(&w->under_way);
 	return w;
 }

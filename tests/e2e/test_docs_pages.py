@@ -25,7 +25,7 @@ KUBERNETES_GROUPS = ("", "apps", "batch", "kustomize.config.k8s.io", "rbac.autho
 # Of Services and Nodes: pages name them beside ours.
 KUBERNETES_FIELDS = {
     "ipMode", "spec.loadBalancerClass", "spec.loadBalancerIP", "spec.ipFamilyPolicy", "spec.externalTrafficPolicy", "spec.type",
-    "spec.loadBalancerSourceRanges", "spec.selector", "status.addresses", "status.conditions",
+    "spec.loadBalancerSourceRanges", "spec.selector", "spec.externalIPs", "status.addresses", "status.conditions",
 }
 
 

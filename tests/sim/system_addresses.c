@@ -3,7 +3,8 @@
  * late or not at all; people create, change and delete Services and pools meanwhile, and restore
  * etcd from a backup. Promises, at the API server:
  * 1. no address is given twice;
- * 2. none changes without a reason: the Service asks for another, or the pool has it no more;
+ * 2. none changes without a reason: the Service asks for another, the pool has it no more, or
+ * the Service returns to an IP that a pool edit took away;
  * 3. once it is quiet, each Service that can have an address has one, soon, the pool's status is
  * right, and speakers announce what was given;
  * 4. a Service that is made again gets its address back, also from the next leader.
@@ -30,6 +31,7 @@ struct story {
 	struct backup backup;
 	unsigned pool_then; /* when it was made; 0: there is none */
 	usec_t restored;
+	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to pool edits */
 };
 
 static void service_key(unsigned k, char out[16])
@@ -85,9 +87,13 @@ static void look(struct sim *s, enum api_kind kind, struct json_object *was,
 	if (kind != API_SERVICE || !now || before == after)
 		return;
 	say(s, "%s has 192.0.2.%u", kube_meta_str(now, "name"), after);
+	unsigned *displaced = &t->displaced[atoi(kube_meta_str(now, "name") + 1)];
+
+	if (before && may_lose(t, NULL, before))
+		*displaced |= 1u << before;
 	if (t->restored && s->now - t->restored < LIST_KNOWN)
 		return; /* what was given since the backup is only learnt to be gone */
-	if (before && !may_lose(t, now, before))
+	if (before && !may_lose(t, now, before) && !(*displaced >> after & 1))
 		fail(s, "%s had 192.0.2.%u and lost it", kube_meta_str(now, "name"), before);
 	for (unsigned k = 0; k < SERVICES && after; k++) {
 		struct json_object *other = service_find(s, k);
@@ -362,6 +368,11 @@ static unsigned leader_find(struct sim *s)
 static void memory_check(struct story *t)
 {
 	struct sim *s = &t->s;
+
+	s->prompt = true; /* the leader waits for what it remembers, but not for long */
+	leader_find(s);
+	run(s, 5 * S); /* for what it has to read first, and for requests that were late before */
+	unsigned leader = leader_find(s);
 	unsigned first = easy_find(t, SERVICES), k = easy_find(t, first);
 	unsigned had = address_of(service_find(s, k));
 
@@ -370,10 +381,6 @@ static void memory_check(struct story *t)
 			return; /* it waits for what they leave */
 	if (k == SERVICES)
 		return;
-	s->prompt = true; /* the leader waits for what it remembers, but not for long */
-	leader_find(s);
-	run(s, 5 * S); /* for what it has to read first, and for requests that were late before */
-	unsigned leader = leader_find(s);
 
 	service_delete(s, first);
 	run(s, between(s, 0, 2 * S));

@@ -257,7 +257,10 @@ static const struct reason_case {
 	 "IPAllocated; ",
 	 {POOL("'192.0.2.1/32','fd00:1::1/128'"),
 	  SERVICE("web", "", DUAL("RequireDualStack"), IP("192.0.2.1"))}},
-	{"web: 192.0.2.1 Allocated; ",
+	{"old: - Allocated; web: none AllocationFailed; ",
+	 "ClearAssignment; AllocationFailed; IPConflict; IPConflict; ",
+	 {V4, SERVICE("web", "", LB, IP("192.0.2.1")), SERVICE("old", "", LB, IP("192.0.2.1"))}},
+	{"web: 192.0.2.1 ConfigurationChanged Allocated; ",
 	 "ClearAssignment; IPAllocated; ",
 	 {V4, SERVICE("web", "", LB, IP("198.51.100.1"))}},
 	{"web: 192.0.2.1 Allocated; ",
@@ -425,7 +428,8 @@ static void test_invalid_pool(void **ctx)
 	put_pool(lab, 4, "198.51.100.1/32", 0);
 	run(lab, 6 * S); /* the watch does not show that "a" was written */
 	assert_false(reconcile_figures(lab->reconcile).faulty);
-	assert_non_null(strstr(buf_str(&lab->wrote), "a: 198.51.100.1 Allocated; "));
+	assert_non_null(
+		strstr(buf_str(&lab->wrote), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
 	lab_free(lab);
 
 	/* "a" would like what "b" has, which is not known to be in a pool before that is valid */

@@ -1,0 +1,222 @@
+/*
+ * Claims: IPs that a Service uses or has used without having them allocated. Claims are stored per
+ * Service and kind. Only claims inside a pool are indexed by IP.
+ */
+#include "metallb/xalloc.h"
+#include "operator/ipam/allocator_impl.h"
+
+struct claim {
+	struct ip ip;     /* first member: claim_cmp() also takes a plain IP */
+	struct list link; /* in claimed_ip.claims while indexed */
+	const struct claim_set *set;
+};
+
+struct claim_set {
+	char *key, *sharing_key;
+	enum alloc_claim kind;
+	size_t n;
+	struct claim items[]; /* ascending, unique */
+};
+
+struct claimed_ip {
+	struct list claims;
+	size_t n_blocking; /* claims other than CLAIM_FORMER */
+};
+
+static int claim_cmp(const void *a, const void *b)
+{
+	return ip_cmp(a, b);
+}
+
+static struct claimed_ip *claimed_find(const struct allocator *a, const struct ip *ip)
+{
+	return table_find_n(&a->claimed, ip, sizeof(*ip));
+}
+
+enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip)
+{
+	const struct claimed_ip *c = claimed_find(a, ip);
+
+	if ((c && c->n_blocking > 0) || table_find_n(&a->addresses, ip, sizeof(*ip)))
+		return USAGE_TAKEN;
+	return c ? USAGE_LAST_RESORT : USAGE_FREE;
+}
+
+static void pool_update(struct pool *p, const struct ip *ip, size_t range, bool was, bool is)
+{
+	if (is && !was)
+		pool_take(p, ip);
+	else if (was && !is)
+		pool_release(p, ip, range);
+}
+
+void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_usage before)
+{
+	const struct place *place = allocator_place_of(a, ip);
+	enum ip_usage after = allocator_usage(a, ip);
+
+	pool_update(place->pool, ip, place->number, before == USAGE_TAKEN, after == USAGE_TAKEN);
+	pool_update(&a->unclaimed[place->pool - a->pools], ip, place->number, before != USAGE_FREE,
+		    after != USAGE_FREE);
+}
+
+static void index_add(struct allocator *a, struct claim *claim)
+{
+	struct claimed_ip *c = claimed_find(a, &claim->ip);
+
+	if (!c) {
+		c = xcalloc(1, sizeof(*c));
+		list_init(&c->claims);
+		table_set_n(&a->claimed, &claim->ip, sizeof(claim->ip), c);
+	}
+	list_add_tail(&c->claims, &claim->link);
+	c->n_blocking += claim->set->kind != CLAIM_FORMER;
+}
+
+static void index_del(struct allocator *a, struct claim *claim)
+{
+	struct claimed_ip *c = claimed_find(a, &claim->ip);
+
+	list_del(&claim->link);
+	c->n_blocking -= claim->set->kind != CLAIM_FORMER;
+	if (list_is_empty(&c->claims))
+		free(table_del_n(&a->claimed, &claim->ip, sizeof(claim->ip)));
+}
+
+static void set_index(struct allocator *a, struct claim_set *set, bool add)
+{
+	for (size_t i = 0; set && i < set->n; i++) {
+		struct claim *claim = &set->items[i];
+
+		if (!allocator_place_of(a, &claim->ip))
+			continue;
+		enum ip_usage before = allocator_usage(a, &claim->ip);
+
+		if (add)
+			index_add(a, claim);
+		else
+			index_del(a, claim);
+		allocator_usage_changed(a, &claim->ip, before);
+	}
+}
+
+static struct claim_set *set_new(const struct alloc_service *svc, enum alloc_claim kind,
+				 const struct ip *ips, size_t n)
+{
+	struct claim_set *set = xcalloc(1, sizeof(*set) + n * sizeof(*set->items));
+
+	set->key = xstrdup(svc->key);
+	set->kind = kind;
+	if (kind == CLAIM_EXTERNAL && svc->sharing_key[0])
+		set->sharing_key = xstrdup(svc->sharing_key);
+	for (size_t i = 0; i < n; i++)
+		set->items[i] = (struct claim){.ip = ips[i], .set = set};
+	qsort(set->items, n, sizeof(*set->items), claim_cmp);
+	for (size_t i = 0; i < n; i++)
+		if (i == 0 || !ip_eq(&set->items[i].ip, &set->items[set->n - 1].ip))
+			set->items[set->n++] = set->items[i];
+	return set;
+}
+
+static void set_free(struct claim_set *set)
+{
+	if (!set)
+		return;
+	free(set->key);
+	free(set->sharing_key);
+	free(set);
+}
+
+static bool is_allocated_to(const struct allocator *a, const char *key, const struct ip *ip)
+{
+	struct alloc_booking b;
+
+	return allocator_find(a, key, &b) && alloc_ips_contain(&b.ips, ip);
+}
+
+bool allocator_claim(struct allocator *a, const struct alloc_service *svc, enum alloc_claim kind,
+		     const struct ip *ips, size_t n)
+{
+	struct claim_set *set = n > 0 ? set_new(svc, kind, ips, n) : NULL;
+	struct claim_set *old = set ? table_set(&a->claims[kind], svc->key, set)
+				    : table_del(&a->claims[kind], svc->key);
+	bool released = false;
+
+	set_index(a, set, true);
+	set_index(a, old, false);
+	for (size_t i = 0; old && i < old->n && !released; i++) {
+		const struct ip *ip = &old->items[i].ip;
+
+		released =
+			!is_allocated_to(a, svc->key, ip) &&
+			!(set && bsearch(ip, set->items, set->n, sizeof(*set->items), claim_cmp));
+	}
+	set_free(old);
+	return released;
+}
+
+void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend)
+{
+	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
+		set_index(a, table_find(&a->claims[kind], key), !suspend);
+}
+
+static bool blocks(const struct claim_set *set, const struct alloc_service *svc,
+		   enum alloc_assign why)
+{
+	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED)
+		return true;
+	/* Any tenant can set spec.externalIPs, so that field cannot prevent a restoration. */
+	if (set->kind == CLAIM_FORMER || why == ALLOC_RESTORED)
+		return false;
+	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;
+}
+
+bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
+			    const struct ip *ip, enum alloc_assign why, struct err *err)
+{
+	static const char *const relation[CLAIM_KIND_COUNT] = {
+		[CLAIM_STATUS] = "in status.loadBalancer.ingress of",
+		[CLAIM_UNCONFIRMED] = "being assigned to",
+		[CLAIM_EXTERNAL] = "in spec.externalIPs of",
+		[CLAIM_RESERVED] = "reserved for its previous owner",
+	};
+	const struct claimed_ip *c = claimed_find(a, ip);
+	char text[IP_STR_MAX];
+	struct list *l;
+
+	if (!c || why == ALLOC_HELD || why == ALLOC_ADOPTED)
+		return true;
+	list_for_each (l, &c->claims) {
+		const struct claim_set *set = container_of(l, struct claim, link)->set;
+
+		/* If the IP is allocated to the claimant, the sharing rules decide. */
+		if (blocks(set, svc, why) && !is_allocated_to(a, set->key, ip))
+			return err_set(err, "%s is %s %s", ip_format(ip, text), relation[set->kind],
+				       set->key);
+	}
+	return true;
+}
+
+void allocator_rebuild_usage(struct allocator *a)
+{
+	table_for_each (&a->claimed, e)
+		free(e->value);
+	table_fini(&a->claimed);
+	table_init(&a->claimed);
+	table_for_each (&a->addresses, e)
+		allocator_usage_changed(a, &((const struct address *)e->value)->ip, USAGE_FREE);
+	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
+		table_for_each (&a->claims[kind], e)
+			set_index(a, e->value, true);
+}
+
+void allocator_free_claims(struct allocator *a)
+{
+	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++) {
+		table_for_each (&a->claims[kind], e)
+			set_free(e->value);
+		table_fini(&a->claims[kind]);
+	}
+	table_fini(&a->claimed);
+}

@@ -1,0 +1,124 @@
+/*
+ * Restores IPs that a configuration change took away. The allocation history is stored in a status
+ * condition: the write that removes an IP also records it, so a crash cannot lose the record, and a
+ * tenant cannot forge it as it could an annotation.
+ */
+#include "metallb/xalloc.h"
+#include "operator/ipam/request.h"
+#include "operator/services/balancers_impl.h"
+
+/* After this time a replacement IP is presumed to be in DNS, and is kept while it is allowed. */
+#define REPLACEMENT_FINAL_AFTER (24 * 3600 * USEC_PER_SEC)
+
+static bool is_allowed(const struct pass *p, const struct ip *ip)
+{
+	return allocator_allows(p->s->alloc, &p->who, ip) &&
+	       (!p->want.pool[0] || strcmp(allocator_pool_of(p->s->alloc, ip), p->want.pool) == 0);
+}
+
+bool pass_allows(const struct pass *p, const struct alloc_ips *ips)
+{
+	for (size_t i = 0; i < ips->n; i++)
+		if (!is_allowed(p, &ips->ip[i]))
+			return false;
+	return true;
+}
+
+static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
+{
+	return pass_fits_families(p, ips) &&
+	       (p->request.n == 0 || alloc_ips_equal(ips, &p->request));
+}
+
+static bool requests_other_pool(const struct pass *p)
+{
+	const char *current = request_annotation(p->svc, ANNOTATION_FROM);
+
+	return p->want.pool[0] && current[0] && strcmp(current, p->want.pool) != 0;
+}
+
+void pass_load_history(struct pass *p)
+{
+	const struct api_condition *c = balancers_find_condition(p->svc, BALANCERS_HISTORY);
+	struct ip_history *h = &p->history;
+
+	if (!balancers_serves(p->s, p->svc) || !p->families_known || requests_other_pool(p))
+		return;
+	if (c && ip_history_parse(c->message, h) &&
+	    p->wall - c->last_transition >= REPLACEMENT_FINAL_AFTER)
+		ip_history_promote(h, ip_history_find(h, &p->status), 0);
+	if (!pass_allows(p, &p->status))
+		ip_history_add(h, &p->status);
+	else if (p->status.n > 0 && ip_history_find(h, &p->status) == h->n)
+		h->n = 0; /* Another controller has assigned the current IPs since. */
+	for (size_t i = h->n; i-- > 0;)
+		if (!matches_spec(p, &h->entries[i]))
+			ip_history_remove(h, i);
+}
+
+bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
+{
+	const struct ip_history *h = &p->history;
+	struct ip reserved[IP_HISTORY_MAX * ALLOC_IPS_MAX], former[ARRAY_SIZE(reserved)];
+	size_t n_preferred = pass_allows(p, current) ? ip_history_find(h, current) : h->n;
+	size_t n_reserved = 0, n_former = 0;
+
+	for (size_t i = 0; i < h->n; i++) {
+		for (size_t j = 0; j < h->entries[i].n; j++) {
+			const struct ip *ip = &h->entries[i].ip[j];
+
+			if (i < n_preferred && is_allowed(p, ip))
+				reserved[n_reserved++] = *ip;
+			else
+				former[n_former++] = *ip;
+		}
+	}
+	pass_claim(p, CLAIM_RESERVED, reserved, n_reserved);
+	pass_claim(p, CLAIM_FORMER, former, n_former);
+	return n_reserved > 0;
+}
+
+static bool try_restore(struct pass *p, const struct alloc_ips *ips)
+{
+	if (!matches_spec(p, ips) || !pass_allows(p, ips) ||
+	    !allocator_assign(p->s->alloc, &p->who, ips, ALLOC_RESTORED, NULL))
+		return false;
+	p->held = *ips;
+	pass_event_allocated(p);
+	return true;
+}
+
+bool pass_restore(struct pass *p)
+{
+	const struct ip_history *h = &p->history;
+	size_t n_preferred = ip_history_find(h, &p->held);
+
+	for (size_t i = 0; i < n_preferred; i++)
+		if (try_restore(p, &h->entries[i]))
+			return true;
+	/* A PreferDualStack Service that loses one family keeps the IP of the other. */
+	for (size_t i = 0; p->held.n == 0 && i < h->n; i++)
+		for (size_t j = 0; j < h->entries[i].n; j++)
+			if (try_restore(p, &(struct alloc_ips){{h->entries[i].ip[j]}, 1}))
+				return true;
+	return false;
+}
+
+void pass_store_history(struct pass *p)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	const struct alloc_ips *ips = &p->out->ips;
+	struct ip_history *h = &p->history;
+
+	ip_history_add(h, ips);
+	/* Both families are preferred over the single one, which an undo has to return to. */
+	if (p->status.n == 1 && ips->n == 2 && matches_spec(p, &p->status) &&
+	    alloc_ips_contain(ips, &p->status.ip[0])) {
+		ip_history_add(h, &p->status);
+		ip_history_promote(h, ip_history_find(h, ips), ip_history_find(h, &p->status));
+	}
+	if (h->n == 1 && ips->n > 0)
+		h->n = 0;
+	ip_history_format(h, &text);
+	p->out->history = arena_strdup(p->out->arena, buf_str(&text));
+}

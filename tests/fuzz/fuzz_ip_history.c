@@ -1,0 +1,26 @@
+/*
+ * The text of an allocation history: whatever parses must survive a round trip.
+ */
+#include <assert.h>
+
+#include "metallb/xalloc.h"
+#include "operator/ipam/ip_history.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	_cleanup_(buf_fini) struct buf input = {0}, text = {0};
+	struct ip_history first, second;
+
+	buf_add(&input, data, size);
+	if (!ip_history_parse(buf_str(&input), &first))
+		return 0;
+	ip_history_format(&first, &text);
+	bool ok = ip_history_parse(buf_str(&text), &second);
+
+	assert(ok && first.n == second.n);
+	for (size_t i = 0; i < first.n; i++)
+		assert(alloc_ips_equal(&first.entries[i], &second.entries[i]));
+	return 0;
+}

@@ -1,0 +1,200 @@
+/*
+ * Claims, foreign status, duplicates, sharing and restoration: Services in, status patches out.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <json-c/json.h>
+
+#include "metallb/xalloc.h"
+#include "operator/ipam/request.h"
+#include "operator/services/balancers.h"
+
+#define NOW      (48 * 3600 * USEC_PER_SEC)
+#define RECENTLY "1970-01-02T23:00:00Z"
+#define LONG_AGO "1970-01-01T23:00:00Z"
+
+/* The Service under test is d/web. */
+#define SERVICE(ns, name, annotations, spec, status)                                               \
+	"{'metadata':{'namespace':'" ns "','name':'" name "','annotations':{" annotations          \
+	"}},'spec':{'type':'LoadBalancer','clusterIP':'10.9.0.1'" spec "},'status':{" status "}}"
+#define WEB(annotations, spec, status)   SERVICE("d", "web", annotations, spec, status)
+#define OTHER(annotations, spec, status) SERVICE("e", "other", annotations, spec, status)
+#define INGRESS(entry)                   "'loadBalancer':{'ingress':[{" entry "}]}"
+#define HAS(n)                           INGRESS("'ip':'192.0.2." #n "'")
+#define CLEARED                          "'ingress':null"
+#define REQUESTS(n)                      ",'loadBalancerIP':'192.0.2." #n "'"
+#define EXTERNAL(n)                      ",'externalIPs':['192.0.2." #n "']"
+#define OURS                             "'" ANNOTATION_FROM "':'pool'"
+#define NO_SUCH_POOL                     "'" ANNOTATION_POOL "':'none'"
+#define SHARES                           "'" ANNOTATION_SHARING "':'k'"
+#define LOCAL                            ",'externalTrafficPolicy':'Local'"
+#define PODS                             LOCAL ",'selector':{'app':'web'}"
+#define DUAL                             ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilyPolicy':'PreferDualStack'"
+#define HISTORY(text, time)                                                                        \
+	"'conditions':[{'type':'" BALANCERS_HISTORY "','message':'" text                           \
+	"','lastTransitionTime':'" time "'}]"
+#define EXTRAS "'ip':'192.0.2.1','hostname':'h','ipMode':'Proxy','ports':[{'port':80}]"
+
+/* The pool is 192.0.2.1-192.0.2.3 and one IPv6 address. */
+static const struct test_case {
+	const char *name, *other, *web;
+	const char *patch; /* part of the patch; NULL: the ingress list is not written */
+	bool conflict;     /* reported on both Services */
+} cases[] = {
+	{"NUL in an annotation", OTHER("'a':'\\u0000'", "", HAS(1)), WEB("", "", ""), HAS(2)},
+	{"external IP", OTHER("", EXTERNAL(1), ""), WEB("", "", ""), HAS(2)},
+	{"leading zeros", OTHER("", EXTERNAL(001), ""), WEB("", "", ""), HAS(2)},
+	{"other class", OTHER("", ",'loadBalancerClass':'x'", HAS(1)), WEB("", "", ""), HAS(2)},
+	{"request for an external IP", OTHER("", EXTERNAL(1), ""), WEB("", REQUESTS(1), ""),
+	 "192.0.2.1 is in spec.externalIPs of e/other"},
+	{"own external IP", NULL, WEB("", EXTERNAL(2) REQUESTS(2), ""), HAS(2)},
+	{"shared external IP", OTHER(SHARES, EXTERNAL(2), ""), WEB(SHARES, REQUESTS(2), ""),
+	 HAS(2)},
+	{"external IP does not evict", OTHER("", EXTERNAL(1), ""), WEB("", "", HAS(1)), NULL},
+	{"external IP conflict", OTHER("", "", HAS(1)), WEB("", EXTERNAL(1), HAS(2)), NULL, true},
+	{"duplicate", OTHER("", "", HAS(1)), WEB("", "", HAS(1)), HAS(2), true},
+	{"pinned duplicate", OTHER("", "", HAS(1)), WEB("", REQUESTS(1), HAS(1)), CLEARED, true},
+	{"foreign IP", NULL, WEB(NO_SUCH_POOL, "", HAS(9)), NULL},
+	{"foreign hostname", NULL, WEB(NO_SUCH_POOL, "", INGRESS("'hostname':'h'")), NULL},
+	{"our IP", NULL, WEB(OURS, REQUESTS(9), HAS(9)), CLEARED},
+	{"foreign fields", NULL, WEB("", "", INGRESS(EXTRAS)), NULL},
+	{"foreign fields in a write", NULL, WEB("", DUAL, INGRESS(EXTRAS)), EXTRAS},
+	{"sharing, Cluster", OTHER(SHARES, "", HAS(1)), WEB(SHARES, "", ""), HAS(1)},
+	{"sharing, same pods", SERVICE("d", "other", SHARES, PODS, HAS(1)), WEB(SHARES, PODS, ""),
+	 HAS(1)},
+	{"sharing, other namespace", OTHER(SHARES, PODS, HAS(1)), WEB(SHARES, PODS, ""), HAS(2)},
+	{"sharing, no selector", OTHER(SHARES, "", HAS(1)), WEB(SHARES, LOCAL, ""), HAS(2)},
+	{"existing sharing", OTHER(SHARES, PODS, HAS(1)), WEB(SHARES, PODS, HAS(1)), NULL},
+	{"loss is recorded", NULL, WEB(OURS, "", HAS(9)), "'192.0.2.9; 192.0.2.1'"},
+	{"pending", NULL, WEB("", "", HISTORY("192.0.2.3", LONG_AGO)), HAS(3)},
+	{"recent replacement", NULL,
+	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", RECENTLY)), HAS(3)},
+	{"final replacement", NULL,
+	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", LONG_AGO)), NULL},
+	{"pinned replacement", NULL,
+	 WEB("", REQUESTS(1), HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", RECENTLY)), NULL},
+	{"stale history", NULL, WEB("", "", HAS(1) "," HISTORY("192.0.2.3", RECENTLY)), NULL},
+	{"reservation", OTHER("", "", HISTORY("192.0.2.1", RECENTLY)), WEB("", REQUESTS(1), ""),
+	 "reserved for its previous owner e/other"},
+	{"former IP goes last", OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.1", RECENTLY)),
+	 WEB("", "", ""), HAS(2)},
+	{"former IP is available",
+	 OTHER(NO_SUCH_POOL, "", HISTORY("192.0.2.1; 192.0.2.2; 192.0.2.3", RECENTLY)),
+	 WEB("", "", ""), HAS(1)},
+};
+
+static char *double_quoted(const char *text)
+{
+	char *copy = xstrdup(text);
+
+	for (char *p = copy; *p; p++)
+		*p = *p == '\'' ? '"' : *p;
+	return copy;
+}
+
+static void *decode(enum api_kind kind, const char *text)
+{
+	_cleanup_free_ char *quoted = double_quoted(text);
+	struct json_object *json = json_tokener_parse(quoted);
+	struct err err = {0};
+	struct api_object *obj = api_decode(kind, json, &err);
+
+	json_object_put(json);
+	if (!obj)
+		fail_msg("%s", err.msg);
+	return obj;
+}
+
+static struct service *adopt(struct balancers *s, const char *text)
+{
+	struct service *svc = decode(API_SERVICE, text);
+
+	balancers_adopt(s, svc);
+	balancers_observe(s, svc, NOW);
+	return svc;
+}
+
+static void check(const struct config *cfg, const struct test_case *c)
+{
+	const struct balancers_options opt = {
+		.alloc.strict_sharing = true, .explain = true, .protect = true, .lb_class = ""};
+	_cleanup_free_ char *part = double_quoted(c->patch ? c->patch : "'ingress'");
+	_cleanup_(buf_fini) struct buf patch = {0};
+	struct balancers *s = balancers_new(&opt);
+	struct balancers_result result;
+	bool conflict = false;
+
+	balancers_set_config(s, cfg, &(struct strs){0});
+	if (c->other)
+		api_object_free(&adopt(s, c->other)->obj);
+	struct service *web = adopt(s, c->web);
+
+	balancers_converge(s, web, NOW, &result);
+	(void)balancers_patch(web, &result, true, NOW, &patch);
+	for (size_t i = 0; i < result.n_events; i++)
+		conflict |= result.events[i].also_on != NULL;
+	if (!strstr(buf_str(&patch), part) != !c->patch || conflict != c->conflict)
+		fail_msg("%s: conflict %d, patch %s", c->name, conflict, buf_str(&patch));
+	allocator_check(balancers_allocator(s));
+	balancers_result_fini(&result);
+	api_object_free(&web->obj);
+	balancers_free(s);
+}
+
+static void test_cases(void **state)
+{
+	struct ipaddresspool *pool =
+		decode(API_IPADDRESSPOOL,
+		       "{'metadata':{'namespace':'n','name':'pool','annotations':{'a':'\\u0000'}},"
+		       "'spec':{'addresses':['192.0.2.1-192.0.2.3','2001:db8::1/128']}}");
+	const struct ipaddresspool *pools[] = {pool};
+	struct objects objs = {.pools = pools, .n_pools = 1, .bgp_extras = ""};
+	struct config_report *report;
+	struct config *cfg;
+
+	(void)state;
+	config_build(&objs, &(struct config_options){0}, &cfg, &report);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		check(cfg, &cases[i]);
+	config_report_free(report);
+	config_free(cfg);
+	api_object_free(&pool->obj);
+}
+
+static void test_nothing_is_cleared_before_the_first_pool(void **state)
+{
+	(void)state;
+	check(NULL, &(struct test_case){"no pool yet", NULL, WEB(OURS, "", HAS(1)), NULL});
+}
+
+static void test_services_have_no_size_limit(void **state)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	(void)state;
+	buf_printf(&text,
+		   "{'metadata':{'name':'big'},'spec':{'loadBalancerIP':'%*s','externalIPs':[",
+		   (int)API_STRING_MAX + 1, "");
+	for (size_t i = 0; i < API_LIST_MAX; i++)
+		buf_add_str(&text, "'1::',");
+	buf_add_str(&text, "'1::']}}");
+	struct service *svc = decode(API_SERVICE, buf_str(&text));
+
+	assert_int_equal(svc->external_ips.n, API_LIST_MAX + 1);
+	api_object_free(&svc->obj);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_cases),
+		cmocka_unit_test(test_nothing_is_cleared_before_the_first_pool),
+		cmocka_unit_test(test_services_have_no_size_limit),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
