@@ -200,5 +200,7 @@ struct keep *operator_keeper(struct operator_sim *op, unsigned keeper);
 
 /* Addresses that two operators in turn give to Services (system_addresses.c). */
 void addresses_run(unsigned seed, bool trace);
+/* Runs hostile Services and random pool edits against the operators (system_tenants.c). */
+void tenants_run(unsigned seed, bool trace);
 
 #endif

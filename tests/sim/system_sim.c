@@ -867,6 +867,7 @@ int main(int argc, char **argv)
 
 		longest = t > longest ? t : longest;
 		addresses_run(first + i, trace);
+		tenants_run(first + i, trace);
 		single_run(first + i, trace);
 	}
 	printf("%u seeds, %u faults each: never more than %.2f s without exactly one answer\n",
