@@ -24,7 +24,6 @@ const char *announce_reason_text(enum announce_reason reason)
 		[ANNOUNCE_WITHDRAWN] = "speakersWithdraw",
 		[ANNOUNCE_NOT_OWNER] = "notOwner",
 		[ANNOUNCE_NO_ADVERTISEMENT] = "noMatchingAdvertisement",
-		[ANNOUNCE_SHARED_IP_SELECTOR] = "sharedIPWithServiceSelector",
 		[ANNOUNCE_CONFLICTING] = "conflictingAdvertisements",
 		[ANNOUNCE_NETWORK_UNAVAILABLE] = "nodeNetworkUnavailable",
 		[ANNOUNCE_NODE_EXCLUDED] = "nodeLabeledExcludeBalancers",

@@ -21,9 +21,6 @@ static const char *reason_sentence(enum announce_reason reason)
 		[ANNOUNCE_WITHDRAWN] = "the speakers are being removed",
 		[ANNOUNCE_NOT_OWNER] = "no advertisement of its pool selects this node",
 		[ANNOUNCE_NO_ADVERTISEMENT] = "no advertisement selects this service on this node",
-		[ANNOUNCE_SHARED_IP_SELECTOR] =
-			"it shares an address (allow-shared-ip), which an L2Advertisement "
-			"with serviceSelectors does not allow",
 		[ANNOUNCE_CONFLICTING] =
 			"its BGPAdvertisements give one prefix different localPref values",
 		[ANNOUNCE_NETWORK_UNAVAILABLE] = "the node's network is unavailable",

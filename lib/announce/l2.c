@@ -14,7 +14,6 @@
 struct matching {
 	const struct config_l2adv **advs;
 	size_t n;
-	bool any_service_selector;
 };
 
 static struct matching matching_collect(const struct config_pool *pool, const struct service *svc,
@@ -30,7 +29,6 @@ static struct matching matching_collect(const struct config_pool *pool, const st
 		    !selectors_match_any(&adv->service_selectors, &svc->obj.meta.labels))
 			continue;
 		m.advs[m.n++] = adv;
-		m.any_service_selector |= adv->service_selectors.n > 0;
 	}
 	return m;
 }
@@ -188,7 +186,6 @@ struct part {
 	const struct config_pool *pool;
 	const struct ip *first;
 	struct matching m;
-	bool refused; /* ANNOUNCE_SHARED_IP_SELECTOR */
 	struct announce_candidate *candidates;
 	size_t n;
 	struct strs kept;   /* nodes that have one of the addresses and keep it */
@@ -242,9 +239,7 @@ static struct parts parts_collect(const struct announce_view *view,
 		p->pool = d->pools[i];
 		p->first = &d->ips[i];
 		p->m = matching_collect(p->pool, in->svc, a);
-		p->refused = p->m.any_service_selector && announce_service_may_share(in->svc);
-		if (!p->refused)
-			p->candidates = candidates_collect(view, in, &p->m, a, &p->n);
+		p->candidates = candidates_collect(view, in, &p->m, a, &p->n);
 		kept_collect(p, in, d, a);
 	}
 	return parts;
@@ -438,9 +433,7 @@ static struct announce_l2_ip part_judge(const struct announce_view *view,
 
 	if (!p)
 		return (struct announce_l2_ip){.reason = ANNOUNCE_IP_NOT_ALLOWED};
-	if (p->refused) {
-		out.reason = ANNOUNCE_SHARED_IP_SELECTOR;
-	} else if (!matching_has_node(&p->m, view->opt.node)) {
+	if (!matching_has_node(&p->m, view->opt.node)) {
 		out.reason = ANNOUNCE_NO_ADVERTISEMENT;
 		out.detail = p->n > 0 ? ANNOUNCE_DETAIL_LOST : ANNOUNCE_DETAIL_NONE;
 	} else if (p->n == 0) {

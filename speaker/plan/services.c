@@ -268,8 +268,7 @@ static bool says(const struct announce_decision *d, enum announce_reason reason)
 static void refusal_tell(const struct services *s, const char *key,
 			 const struct announce_decision *old, const struct announce_decision *d)
 {
-	static const enum announce_reason bad[] = {ANNOUNCE_INVALID_IP, ANNOUNCE_IP_NOT_ALLOWED,
-						   ANNOUNCE_SHARED_IP_SELECTOR};
+	static const enum announce_reason bad[] = {ANNOUNCE_INVALID_IP, ANNOUNCE_IP_NOT_ALLOWED};
 
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
 		if (says(d, bad[i]) && !says(old, bad[i]))

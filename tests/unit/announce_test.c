@@ -241,14 +241,14 @@ static void test_reasons(void **state)
 		{POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 			 SLICE("s", "{addresses: [10.0.0.1], conditions: {ready: false}}"),
 		 ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, ANNOUNCE_NO_ENDPOINTS},
-		/* serviceSelectors and a shared address exclude each other in layer 2 */
+		/* serviceSelectors apply to a shared IP, as in MetalLB 0.16.1 */
 		{POOL CUSTOM("L2Advertisement", "l2",
 			     "{serviceSelectors: [{matchLabels: {app: a}}]}")
 			 SERVICE("s",
 				 ", labels: {app: a}, annotations: "
 				 "{metallb.io/allow-shared-ip: k}",
 				 "", "192.168.1.240") SLICE("s", READY("node1")),
-		 ANNOUNCE_YES, ANNOUNCE_SHARED_IP_SELECTOR, ANNOUNCE_NOT_OWNER},
+		 ANNOUNCE_YES, ANNOUNCE_YES, ANNOUNCE_NOT_OWNER},
 		{POOL CUSTOM("BGPAdvertisement", "bgp",
 			     "{serviceSelectors: [{matchLabels: {app: b}}]}")
 			 SERVICE("s", ", labels: {app: a}", "", "192.168.1.240")

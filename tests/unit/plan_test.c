@@ -286,7 +286,7 @@ static const struct reason_case {
 	  SLICE("{'addresses':['10.1.0.2'],'nodeName':'node2','conditions':{'ready':true}}")}},
 	{ANNOUNCE_NOT_OWNER, ANNOUNCE_NO_ENDPOINTS, {SLICE("")}},
 	{ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, {BGPADV("bgp", "'nodeSelectors':[" LABELLED "]")}},
-	{ANNOUNCE_SHARED_IP_SELECTOR,
+	{ANNOUNCE_YES,
 	 ANNOUNCE_YES,
 	 {L2ADV("'serviceSelectors':[" LABELLED "]"), LABELLED_SERVICE}},
 	{ANNOUNCE_YES,
