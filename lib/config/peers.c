@@ -43,6 +43,25 @@ static bool check_values(struct build *b, const struct bgppeer *p, const struct 
 			     : build_refuse_ours(b, &p->obj, fault.field, "%s", fault.message);
 }
 
+/* MetalLB's FRR mode writes the password to frr.conf, whose parser drops surrounding whitespace. */
+static const char *copy_password(struct build *b, const struct bgppeer *p, const char *field,
+				 const char *password)
+{
+	static const char whitespace[] = " \t\r\n";
+	const char *start = password + strspn(password, whitespace);
+	size_t len = strlen(start);
+
+	while (len > 0 && strchr(whitespace, start[len - 1]))
+		len--;
+	if (b->opt->backend == BACKEND_FRR && len > 0)
+		return arena_strndup(b->arena, start, len);
+	if (b->opt->backend == BACKEND_NATIVE && len != strlen(password))
+		build_warn(b, &p->obj, field,
+			   "the password starts or ends with a space or newline, which the native "
+			   "backend uses as part of the key");
+	return copy_str(b->arena, password);
+}
+
 static const struct secret *find_secret(const struct build *b, const char *name)
 {
 	for (size_t i = 0; i < b->objs->n_secrets; i++)
@@ -71,7 +90,7 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 		if (memchr(item->value, '\0', item->len))
 			return build_refuse_ours(b, &p->obj, field,
 						 "the password in Secret %s has a NUL octet", name);
-		out->password = copy_str(b->arena, (const char *)item->value);
+		out->password = copy_password(b, p, field, (const char *)item->value);
 		out->password_from_secret = true;
 		return check_values(b, p, out);
 	}
@@ -107,7 +126,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 		.port = (uint16_t)p->peer_port,
 		.bfd_profile = copy_str(b->arena, p->bfd_profile),
 		.vrf = copy_str(b->arena, p->vrf),
-		.password = copy_str(b->arena, p->password),
+		.password = copy_password(b, p, "spec.password", p->password),
 		.graceful_restart = p->graceful_restart,
 		.ebgp_multihop = p->ebgp_multihop,
 		.disable_mp = p->disable_mp,

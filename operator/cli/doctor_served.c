@@ -216,6 +216,11 @@ static const char *session_fix(const char *error)
 		{"refused",
 		 "start BGP on the router, allow TCP port 179 from the nodes, or correct "
 		 "spec.peerAddress"},
+		{"contains a newline",
+		 "remove the newline from the password (echo adds one; use printf)"},
+		{"the TTL is 1",
+		 "set spec.ebgpMultiHop if the peer is not directly connected; otherwise check "
+		 "spec.peerAddress, the link, firewalls and the password"},
 		{"no answer", "check the link, firewalls, and that both have the same password"},
 		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
 		{"closed the connection",

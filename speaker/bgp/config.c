@@ -81,9 +81,11 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 		out->router_id = (uint32_t)id[0] << 24 | (uint32_t)id[1] << 16 |
 				 (uint32_t)id[2] << 8 | id[3];
 	set_timers(peer, d, out);
-	out->ttl = is_internal(out)      ? d->ttl_ibgp
-		   : peer->ebgp_multihop ? d->ttl_multihop
-					 : d->ttl_ebgp;
+	/* ebgpMultiHop is invalid if peerASN equals myASN, even if localASN makes the session eBGP.
+	 */
+	bool same_as = is_internal(out) || peer->peer_asn == peer->my_asn;
+
+	out->ttl = same_as ? d->ttl_ibgp : peer->ebgp_multihop ? d->ttl_multihop : d->ttl_ebgp;
 }
 
 #define SEC_NS INT64_C(1000000000)

@@ -349,6 +349,22 @@ void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local 
 	finish(p, now);
 }
 
+static const char *ttl_hint(const struct bgp_peer *p)
+{
+	return p->cfg.ttl == 1 && !*p->cfg.interface ? "; the TTL is 1, so a peer behind a router "
+						       "needs spec.ebgpMultiHop"
+						     : "";
+}
+
+static const char *password_hint(const char *password)
+{
+	if (!*password)
+		return ", or it expects an MD5 password";
+	if (strpbrk(password, "\r\n"))
+		return ", or an MD5 mismatch: the configured password contains a newline";
+	return ", or another MD5 password there";
+}
+
 /* What an errno of a connection means for a person who has to mend it. */
 static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int error,
 		    char out[BGP_TEXT_MAX])
@@ -363,7 +379,10 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 			 "connection refused by %s port %u: no BGP there, or a packet filter", a,
 			 p->cfg.port);
 		return;
-	case EHOSTUNREACH:
+	case EHOSTUNREACH: /* also the result of ICMP Time Exceeded */
+		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s%s", a, strerror(error),
+			 ttl_hint(p));
+		return;
 	case ENETUNREACH:
 		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s", a, strerror(error));
 		return;
@@ -376,10 +395,8 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 			 *p->cfg.interface ? p->cfg.interface : p->cfg.vrf);
 		return;
 	case ETIMEDOUT:
-		snprintf(out, BGP_TEXT_MAX, "no answer from %s port %u: down, filtered%s", a,
-			 p->cfg.port,
-			 *p->cfg.password ? ", or another MD5 password there"
-					  : ", or it expects an MD5 password");
+		snprintf(out, BGP_TEXT_MAX, "no answer from %s port %u: down, filtered%s%s", a,
+			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p));
 		return;
 	case 0:
 	case ECONNRESET:
