@@ -63,7 +63,8 @@ static bool is_wanted(const struct world *w, const struct api_object *obj)
 		return world_has_password_copies(w) ||
 		       strcmp(((const struct secret *)obj)->type, "kubernetes.io/basic-auth") == 0;
 	if (obj->kind != API_ENDPOINTSLICE)
-		return obj->kind != API_SERVICEBGPSTATUS && obj->kind != API_BGPSESSION;
+		return obj->kind != API_SERVICEBGPSTATUS && obj->kind != API_BGPSESSION &&
+		       obj->kind != API_CONFIGURATIONSTATE;
 	_cleanup_free_ char *service = world_service_of(obj);
 
 	return kube_store_find(world_store(w, API_SERVICE), service) != NULL;

@@ -213,6 +213,13 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 {
 	struct speaker *s = user;
 
+	if (kind == API_CONFIGURATIONSTATE) {
+		if (!after) {
+			config_state_deleted(s->state);
+			keeper_touch(s->state_keeper, s->state_name);
+		}
+		return;
+	}
 	if (kind == API_BGPSESSION) {
 		session_status_changed(s->session_status, before, after);
 		return;
@@ -477,6 +484,8 @@ static void world_begin(struct speaker *s)
 		{API_DAEMONSET, ns, .only = o->daemonset, .optional = true},
 		{API_SERVICEL2STATUS, ns, .optional = true},
 		{API_SERVICEBGPSTATUS, ns, s->own_selector, .optional = true},
+		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true,
+		 .may_lack = true},
 		/* last: see below */
 		{API_BGPSESSION, ns, s->own_selector, .optional = true, .may_lack = true},
 	};

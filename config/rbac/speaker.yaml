@@ -100,7 +100,7 @@ rules:
   # To change its owner some clusters ask for the right to delete.
   - apiGroups: [metallb.io]
     resources: [configurationstates]
-    verbs: [create, delete, patch]
+    verbs: [create, delete, list, patch, watch]
   - apiGroups: [metallb.io]
     resources: [configurationstates/status]
     verbs: [patch]

@@ -16,6 +16,7 @@ struct config_state {
 	usec_t since;  /* the time of day when they became so */
 	char *pod_uid; /* "" when there is no pod to own it; NULL: not known yet */
 	bool created, dirty;
+	bool was_deleted;
 };
 
 /* Server-side apply: made when absent, and taken over from the pod that wrote it before. */
@@ -84,7 +85,13 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 
 	(void)key;
 	if (verb == KEEP_GET) {
-		if (result->ok || result->status == 404)
+		bool terminating =
+			result->status == 404 ||
+			(result->ok && *kube_meta_str(result->body, "deletionTimestamp"));
+
+		if (s->was_deleted && terminating)
+			s->dirty = false; /* do not fight the garbage collector */
+		else if (result->ok || result->status == 404)
 			s->pod_uid = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
 	} else if (verb == KEEP_APPLY) {
 		s->created = result->ok;
@@ -103,6 +110,15 @@ bool config_state_set(struct config_state *s, const char *errors, usec_t wall)
 	s->since = wall;
 	s->dirty = true;
 	return true;
+}
+
+void config_state_deleted(struct config_state *s)
+{
+	free(s->pod_uid);
+	s->pod_uid = NULL;
+	s->created = false;
+	s->was_deleted = true;
+	s->dirty = s->errors != NULL;
 }
 
 struct keep_spec config_state_keep_spec(struct config_state *s)

@@ -74,6 +74,8 @@ size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCIL
 		{API_IPADDRESSPOOL, r->spec.ns},
 		{API_COMMUNITY, r->spec.ns},
 		{API_NAMESPACE},
+		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true,
+		 .may_lack = true},
 		/*
 		 * No address is given before all are known, and each page takes a turn. Last, since
 		 * libcurl begins with the newest of several requests.
@@ -119,6 +121,11 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 	r->parts.epoch = wall - now;
 	if (kind == API_SERVICE) {
 		service_changed(r, key, before, after, wall);
+	} else if (kind == API_CONFIGURATIONSTATE) {
+		if (after)
+			return;
+		config_state_deleted(r->state);
+		parts_touch(&r->parts, RECONCILE_STATE, "controller");
 	} else if (kind == API_NODE) {
 		if (!node_changed(before, after))
 			return;

@@ -17,7 +17,7 @@
 struct reconcile;
 
 #define RECONCILE_MEMORY_NAME "metallb-address-memory"
-#define RECONCILE_WANTS_MAX   5
+#define RECONCILE_WANTS_MAX   6
 
 /* What it keeps, each by a keeper of its own. */
 enum reconcile_kept {
