@@ -127,8 +127,9 @@ static void next_object(struct frrk8s *f, struct keep_step *step)
 	f->sending = json_object_get(f->sync.wanted);
 }
 
-void frrk8s_set(struct frrk8s *f, const struct config *cfg, const struct config_peer *const *peers,
-		size_t n_peers, const struct announce_route *const *routes, size_t n_routes)
+void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
+		const struct config_peer *const *peers, size_t n_peers,
+		const struct announce_route *const *routes, size_t n_routes)
 {
 	struct frr_input in = {
 		.cfg = cfg,
@@ -137,6 +138,7 @@ void frrk8s_set(struct frrk8s *f, const struct config *cfg, const struct config_
 		.routes = routes,
 		.n_routes = n_routes,
 		.node = f->o.opt->node_name,
+		.node_labels = node ? &node->obj.meta.labels : NULL,
 		.pass_secrets = f->o.opt->frrk8s_passthrough || strcmp(f->ns, f->o.opt->ns) == 0,
 	};
 	json_object *spec = frr_configuration_spec(&in);

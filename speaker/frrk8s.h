@@ -26,9 +26,10 @@ struct frrk8s_options {
 struct frrk8s *frrk8s_new(const struct frrk8s_options *options);
 struct frrk8s *frrk8s_free(struct frrk8s *f);
 /* Peers with a session on this node, and the routes of all Services announced here. Only with the
- * backend frr-k8s. Without peers the object is removed. */
-void frrk8s_set(struct frrk8s *f, const struct config *cfg, const struct config_peer *const *peers,
-		size_t n_peers, const struct announce_route *const *routes, size_t n_routes);
+ * backend frr-k8s. Without peers the object is removed. `node` is this node, or NULL if unknown. */
+void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
+		const struct config_peer *const *peers, size_t n_peers,
+		const struct announce_route *const *routes, size_t n_routes);
 /* No object is there, as far as is known. */
 bool frrk8s_is_gone(const struct frrk8s *f);
 /* No object is left of another backend or namespace. */

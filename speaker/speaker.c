@@ -11,6 +11,7 @@
 #include "metallb/kube_event.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
+#include "metallb/name.h"
 #include "metallb/trim.h"
 #include "metallb/world_watch.h"
 #include "metallb/xalloc.h"
@@ -108,7 +109,8 @@ static void frrk8s_update(struct speaker *s)
 
 	if (sessions_get_mode(sessions) == SESSIONS_END)
 		n_peers = 0;
-	frrk8s_set(s->frrk8s, plan_config(s->plan), peers, n_peers, routes, n_routes);
+	frrk8s_set(s->frrk8s, world_find(s->world, API_NODE, NULL, s->opt->node_name),
+		   plan_config(s->plan), peers, n_peers, routes, n_routes);
 }
 
 /* The reasons for which something that was asked for is not in force. */
@@ -593,13 +595,14 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 		 const struct exclude *exclude, struct speaker **out, struct err *err)
 {
 	struct speaker *s = xcalloc(1, sizeof(*s));
+	_cleanup_free_ char *node_label = name_format(LABEL_NAME_MAX, "%s", opt->node_name);
 
 	s->loop = loop;
 	s->client = client;
 	s->opt = opt;
 	s->flushing = true; /* not before all is there */
-	s->own_selector = xasprintf(WORLD_LABEL_NODE "=%s", opt->node_name);
-	s->state_name = xasprintf("speaker-%s", opt->node_name);
+	s->own_selector = xasprintf(WORLD_LABEL_NODE "=%s", node_label);
+	s->state_name = name_format(SUBDOMAIN_MAX, "speaker-%s", opt->node_name);
 	ev_timer_init(&s->turn, on_turn, 0., 0.);
 	ev_timer_init(&s->gateways, on_gateways, GATEWAYS_EACH, GATEWAYS_EACH);
 	s->turn.data = s->gateways.data = s;

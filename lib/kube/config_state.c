@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "metallb/clock.h"
+#include "metallb/name.h"
 #include "metallb/xalloc.h"
 
 #define STATE_ERRORS_MAX 8192u
@@ -29,8 +30,11 @@ static void create(const struct config_state *s, struct keep_step *step)
 		 "{'apiVersion':'metallb.io/v1beta1','kind':'ConfigurationState',"
 		 "'metadata':{'name':%s,'labels':{'metallb.io/component-type':%s",
 		 s->spec.name, s->spec.component);
-	if (s->spec.node)
-		buf_json(&step->body, ",'" CONFIG_STATE_NODE "':%s", s->spec.node);
+	if (s->spec.node) {
+		_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", s->spec.node);
+
+		buf_json(&step->body, ",'" CONFIG_STATE_NODE "':%s", label);
+	}
 	buf_json(&step->body, "}");
 	if (s->pod_uid[0])
 		buf_json(&step->body,

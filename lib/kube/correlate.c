@@ -16,6 +16,7 @@
 
 #include "metallb/hash.h"
 #include "metallb/list.h"
+#include "metallb/name.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
@@ -241,7 +242,7 @@ static struct said *say_first(struct kube_correlate *k, usec_t wall, uint64_t ke
 
 	said_trim(k);
 	cache_add(&k->said, &s->node, key);
-	s->event.event_name = xasprintf("%s.%llx", object->name, stamp);
+	s->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx", object->name, stamp);
 	s->event.first = wall;
 	return s;
 }

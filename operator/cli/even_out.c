@@ -32,6 +32,15 @@ static const char *label_of(struct json_object *obj, const char *label)
 	return kube_json_str(kube_json_get(kube_json_get(obj, "metadata"), "labels"), label);
 }
 
+/* A node name that is too long for the label is in the annotation with the same key. */
+static const char *node_of(struct json_object *status)
+{
+	struct json_object *meta = kube_json_get(status, "metadata");
+	const char *full = kube_json_str(kube_json_get(meta, "annotations"), WORLD_LABEL_NODE);
+
+	return *full ? full : label_of(status, WORLD_LABEL_NODE);
+}
+
 static bool has_speaker(struct json_object *pods, const char *node)
 {
 	struct json_object *each;
@@ -111,7 +120,7 @@ static bool held_read(struct evening *e)
 		struct held h = {
 			.ns = arena_strdup(e->arena, label_of(each, WORLD_LABEL_NAMESPACE)),
 			.name = arena_strdup(e->arena, label_of(each, WORLD_LABEL_SERVICE)),
-			.node = arena_strdup(e->arena, label_of(each, WORLD_LABEL_NODE)),
+			.node = arena_strdup(e->arena, node_of(each)),
 		};
 
 		addresses_read(e, service_find(services, &h), &h);
@@ -132,7 +141,7 @@ static const char *node_now(struct evening *e, const struct held *h)
 	if (!calls_list(&e->calls, &kube_servicel2statuses, e->ns, &options) ||
 	    !calls_item(e->calls.body, 0))
 		return "";
-	return arena_strdup(e->arena, label_of(calls_item(e->calls.body, 0), WORLD_LABEL_NODE));
+	return arena_strdup(e->arena, node_of(calls_item(e->calls.body, 0)));
 }
 
 static bool elect_again(struct evening *e, struct held *h)

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/name.h"
 #include "metallb/xalloc.h"
 
 #define HOSTNAME_LABEL "kubernetes.io/hostname"
@@ -353,6 +354,14 @@ static json_object *bfd_json(const struct config_bfd *b)
 
 /* ---- the whole ---- */
 
+/* MetalLB assumes that the hostname label equals the node name, which a long name cannot. */
+static const char *hostname_of(const struct frr_input *in)
+{
+	const char *label = in->node_labels ? labels_get(in->node_labels, HOSTNAME_LABEL) : NULL;
+
+	return label && strlen(in->node) > LABEL_NAME_MAX ? label : in->node;
+}
+
 json_object *frr_configuration_spec(const struct frr_input *in)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
@@ -371,7 +380,7 @@ json_object *frr_configuration_spec(const struct frr_input *in)
 	add_unless_empty(bgp, "bfdProfiles", bfds);
 	json_object_object_add(spec, "bgp", bgp);
 	json_object_object_add(spec, "raw", json_object_new_object());
-	add_text(labels, HOSTNAME_LABEL, in->node);
+	add_text(labels, HOSTNAME_LABEL, hostname_of(in));
 	json_object_object_add(selector, "matchLabels", labels);
 	json_object_object_add(spec, "nodeSelector", selector);
 	return spec;
@@ -379,7 +388,7 @@ json_object *frr_configuration_spec(const struct frr_input *in)
 
 char *frr_configuration_name(const char *node)
 {
-	return xasprintf("metallb-%s", node);
+	return name_format(SUBDOMAIN_MAX, "metallb-%s", node);
 }
 
 static void mask(json_object *v)

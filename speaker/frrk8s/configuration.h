@@ -18,6 +18,7 @@ struct frr_input {
 	size_t n_routes;
 	const char *node;
 	bool pass_secrets; /* name password Secrets in place of writing the passwords */
+	const struct labels *node_labels; /* NULL if unknown */
 };
 
 /* The object's spec; NULL when there is no peer, thus nothing to say. The caller's to put. */

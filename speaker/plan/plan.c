@@ -519,11 +519,6 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 	return true;
 }
 
-static const char *status_node(const struct api_object *status)
-{
-	return labels_get(&status->meta.labels, WORLD_LABEL_NODE);
-}
-
 /* A status object that the plan may have to write, or that says who announces a Service. */
 static bool status_changed(struct plan *p, const struct api_object *before,
 			   const struct api_object *after)
@@ -541,9 +536,9 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 					 p->now);
 		statuses_touch(p->statuses, service);
 		if (l2 && !before)
-			services_rival(p->services, service, status_node(after));
+			services_rival(p->services, service, statuses_node_of(after));
 		else if (l2 && !after)
-			services_rival_gone(p->services, service, status_node(before), p->now);
+			services_rival_gone(p->services, service, statuses_node_of(before), p->now);
 		if (l2)
 			holders_shown(p->holders, service, p->now);
 	}

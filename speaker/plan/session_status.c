@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "metallb/name.h"
 #include "metallb/xalloc.h"
 
 #define SETTLE     (1 * USEC_PER_SEC) /* most sessions are up a moment after they are made */
@@ -217,14 +218,16 @@ static void status_format(const struct session_status *s, const char *peer,
 static void create(const struct session_status *s, const char *peer, const struct pod *pod,
 		   const struct wanted *want, struct keep_step *step)
 {
-	const char *name = arena_printf(step->arena, "%s-%s-", s->spec.opt->node_name, peer);
+	const char *node = s->spec.opt->node_name;
+	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", node);
+	_cleanup_free_ char *name = name_format(SUBDOMAIN_MAX, "%s-%s-", node, peer);
 
 	step->verb = KEEP_CREATE;
 	buf_json(&step->body,
 		 "{'apiVersion':'metallb.io/v1beta1','kind':'BGPSession','metadata':{"
 		 "'generateName':%s,'labels':{'" WORLD_LABEL_NODE "':%s},'ownerReferences':[{"
 		 "'apiVersion':'v1','kind':'Pod','name':%s,'uid':%s}]},",
-		 name, s->spec.opt->node_name, pod->obj.meta.name, pod->obj.meta.uid);
+		 name, label, pod->obj.meta.name, pod->obj.meta.uid);
 	status_format(s, peer, want, false, &step->body);
 	buf_add_char(&step->body, '}');
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "metallb/name.h"
 #include "metallb/xalloc.h"
 #include "speaker/plan/record.h"
 
@@ -67,14 +68,16 @@ void statuses_touch_all(struct statuses *st)
 
 /* ---- objects ---- */
 
-static const char *node_of(const struct service_status *s)
+const char *statuses_node_of(const struct api_object *status)
 {
-	return labels_get(&s->obj.meta.labels, WORLD_LABEL_NODE);
+	const char *full = labels_get(&status->meta.annotations, WORLD_LABEL_NODE);
+
+	return full ? full : labels_get(&status->meta.labels, WORLD_LABEL_NODE);
 }
 
 static bool is_of(const struct service_status *s, const char *node)
 {
-	return node && strcmp(node_of(s), node) == 0;
+	return node && strcmp(statuses_node_of(&s->obj), node) == 0;
 }
 
 /* The node is elected for one of the service's addresses; not if `but` (or NULL) is among them. */
@@ -95,7 +98,8 @@ static bool is_elected(const struct announce_l2 *l2, const char *node, const str
 static bool shows(const struct statuses *st, const struct service_status *s, bool own_too,
 		  const struct announce_l2 *l2, const struct ip *ip)
 {
-	return (own_too || !is_of(s, st->p->opt->node_name)) && !is_elected(l2, node_of(s), ip);
+	return (own_too || !is_of(s, st->p->opt->node_name)) &&
+	       !is_elected(l2, statuses_node_of(&s->obj), ip);
 }
 
 bool statuses_show_l2(const struct statuses *st, const char *service, bool own_too,
@@ -118,7 +122,7 @@ struct strs statuses_l2_nodes(const struct statuses *st, const char *service, st
 
 	/* by the label: an object that was just made has no status yet */
 	for (size_t i = 0; i < list.n; i++)
-		if ((names[n] = node_of(list.items[i])))
+		if ((names[n] = statuses_node_of(list.items[i])))
 			n++;
 	return (struct strs){names, n};
 }
@@ -267,7 +271,8 @@ static const struct service_status *superfluous_find(const struct statuses *st,
 			*found = s;
 		} else if (is_of(s, own) ||
 			   (about->proto->elects && want->node &&
-			    !is_elected(&r->d.l2, node_of(s), NULL) && !is_rival(st, r, s))) {
+			    !is_elected(&r->d.l2, statuses_node_of(&s->obj), NULL) &&
+			    !is_rival(st, r, s))) {
 			return s;
 		}
 	}
@@ -279,6 +284,7 @@ static void create(const struct statuses *st, const struct wanted *want, const s
 {
 	const struct options *opt = st->p->opt;
 	const struct pod *pod = world_find(st->p->world, API_POD, opt->ns, opt->pod_name);
+	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 
 	if (!pod) { /* without its owner the object would stay for ever */
 		step->again = now + LOOK_AGAIN;
@@ -289,11 +295,13 @@ static void create(const struct statuses *st, const struct wanted *want, const s
 		 "{'apiVersion':'metallb.io/v1beta1','kind':%s,'metadata':{'generateName':",
 		 step->ref.resource->kind);
 	buf_printf(&step->body, "\"%s-\"", about->proto->prefix);
+	if (strcmp(label, want->node) != 0)
+		buf_json(&step->body, ",'annotations':{'" WORLD_LABEL_NODE "':%s}", want->node);
 	buf_json(&step->body,
 		 ",'labels':{'" WORLD_LABEL_NODE "':%s,'" WORLD_LABEL_SERVICE
 		 "':%s,'" WORLD_LABEL_NAMESPACE "':%s},'ownerReferences':[{'apiVersion':'v1',"
 		 "'kind':'Pod','name':%s,'uid':%s}]},",
-		 want->node, about->name, about->ns, pod->obj.meta.name, pod->obj.meta.uid);
+		 label, about->name, about->ns, pod->obj.meta.name, pod->obj.meta.uid);
 	status_format(want, about, &step->body);
 	buf_add_char(&step->body, '}');
 }

@@ -42,4 +42,11 @@ bool statuses_show_l2(const struct statuses *st, const char *service, bool own_t
 /* The nodes that the service's layer 2 objects name. In `a`, until the next change of one. */
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a);
 
+/*
+ * Returns the node of a ServiceL2Status or ServiceBGPStatus (borrowed), or NULL. It reads the
+ * metadata because a new object has no status yet: the node label or, for a name that is too long
+ * for a label, the annotation with the same key.
+ */
+const char *statuses_node_of(const struct api_object *status);
+
 #endif
