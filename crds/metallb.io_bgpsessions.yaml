@@ -60,6 +60,12 @@ spec:
                 description: Since when it has been in this state.
                 type: string
                 format: date-time
+              ipv4Error:
+                description: Why the established session cannot carry IPv4 routes although the BGPPeer enables them.
+                type: string
+              ipv6Error:
+                description: Why the established session cannot carry IPv6 routes although the BGPPeer enables them.
+                type: string
               lastError:
                 description: Why the session is not up. Of one that is up, why it was last down.
                 type: string

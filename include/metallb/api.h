@@ -203,6 +203,7 @@ struct bgp_session_status {
 	const char *state; /* BGP_SESSION_* */
 	usec_t since;      /* wall clock, of the state; 0 when absent */
 	const char *last_error;
+	const char *ipv4_error, *ipv6_error; /* why routes of a configured family are not sent */
 };
 #define BGP_SESSION_ESTABLISHED "Established"
 #define BGP_SESSION_CONNECTING  "Connecting" /* no attempt has ended yet */

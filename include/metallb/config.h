@@ -118,6 +118,9 @@ struct config_fault {
 bool config_peer_check(const struct config_peer *p, struct config_fault *fault)
 	__attribute__((warn_unused_result));
 
+/* Returns whether the peer is configured to receive routes of the address family of `ip`. */
+bool config_peer_carries(const struct config_peer *p, const struct ip *ip);
+
 struct config {
 	struct arena *arena;
 	enum bgp_backend backend;

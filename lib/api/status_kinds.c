@@ -103,6 +103,8 @@ static const char *const session_states[] = {BGP_SESSION_ESTABLISHED, BGP_SESSIO
 
 static const struct field session_status_fields[] = {
 	{"address", FT_STRING, 0, SESSION(address)},
+	{"ipv4Error", FT_STRING, 0, SESSION(ipv4_error)},
+	{"ipv6Error", FT_STRING, 0, SESSION(ipv6_error)},
 	{"lastError", FT_STRING, 0, SESSION(last_error)},
 	{"node", FT_STRING, 0, SESSION(node)},
 	{"peer", FT_STRING, 0, SESSION(peer)},

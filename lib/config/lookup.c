@@ -140,3 +140,8 @@ bool config_ip_is_buggy(const struct ip *ip)
 {
 	return ip->family == IP_V4 && (ip->b[3] == 0 || ip->b[3] == 255);
 }
+
+bool config_peer_carries(const struct config_peer *p, const struct ip *ip)
+{
+	return p->dual_stack || p->address.family == IP_NONE || p->address.family == ip->family;
+}

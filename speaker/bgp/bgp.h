@@ -109,6 +109,8 @@ struct bgp_peer_status {
 	struct ip local_address;       /* while up */
 	size_t announced, pending; /* prefixes: the router has them / it lacks or must lose them */
 	struct bgp_counters counters;
+	/* Why the established session cannot carry a configured family (static); "" otherwise. */
+	const char *ipv4_error, *ipv6_error;
 };
 
 enum bgp_event_type {

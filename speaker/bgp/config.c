@@ -47,9 +47,10 @@ static bool is_internal(const struct bgp_peer_config *c)
 
 static unsigned families_of(const struct config_peer *peer)
 {
-	if (peer->dual_stack || peer->address.family == IP_NONE)
-		return BGP_FAMILY_V4 | BGP_FAMILY_V6;
-	return peer->address.family == IP_V6 ? BGP_FAMILY_V6 : BGP_FAMILY_V4;
+	const struct ip v4 = {.family = IP_V4}, v6 = {.family = IP_V6};
+
+	return (config_peer_carries(peer, &v4) ? BGP_FAMILY_V4 : 0u) |
+	       (config_peer_carries(peer, &v6) ? BGP_FAMILY_V6 : 0u);
 }
 
 void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend backend,

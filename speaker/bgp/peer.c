@@ -678,6 +678,17 @@ void bgp_peer_bfd(struct bgp_peer *p, bool up, usec_t now)
 	finish(p, now);
 }
 
+static const char *family_error(const struct bgp_peer *p, unsigned family)
+{
+	if (!p->up || !(p->cfg.families & family))
+		return "";
+	if (!(p->families & family))
+		return "the router did not negotiate this address family";
+	if (p->enc.next_hop[family == BGP_FAMILY_V6].family == IP_NONE)
+		return "the node's interface has no address of this family to use as the next hop";
+	return "";
+}
+
 void bgp_peer_get_status(const struct bgp_peer *p, struct bgp_peer_status *out)
 {
 	const struct bgp_conn *best = &p->conn[0];
@@ -699,6 +710,8 @@ void bgp_peer_get_status(const struct bgp_peer *p, struct bgp_peer_status *out)
 		.announced = p->rib.n_sent,
 		.pending = bgp_rib_pending(&p->rib),
 		.counters = p->counters,
+		.ipv4_error = family_error(p, BGP_FAMILY_V4),
+		.ipv6_error = family_error(p, BGP_FAMILY_V6),
 	};
 	if (!p->up)
 		return;

@@ -29,7 +29,7 @@ struct session_status {
 
 /* What an object should say. */
 struct wanted {
-	const char *address, *vrf, *state, *last_error; /* "": none */
+	const char *address, *vrf, *state, *last_error, *ipv4_error, *ipv6_error; /* "": none */
 	usec_t since;
 };
 
@@ -137,6 +137,8 @@ static struct wanted wanted_of(const struct bgp_peer *peer, const struct note *n
 			 : error[0]                     ? BGP_SESSION_DOWN
 							: BGP_SESSION_CONNECTING,
 		.last_error = error,
+		.ipv4_error = st.ipv4_error,
+		.ipv6_error = st.ipv6_error,
 		.since = n->since,
 	};
 }
@@ -145,6 +147,8 @@ static bool says(const struct bgp_session_status *has, const struct wanted *want
 {
 	return has && strcmp(has->state, want->state) == 0 && has->since == want->since &&
 	       strcmp(has->last_error, want->last_error) == 0 &&
+	       strcmp(has->ipv4_error, want->ipv4_error) == 0 &&
+	       strcmp(has->ipv6_error, want->ipv6_error) == 0 &&
 	       strcmp(has->address, want->address) == 0 && strcmp(has->vrf, want->vrf) == 0;
 }
 
@@ -211,6 +215,8 @@ static void status_format(const struct session_status *s, const char *peer,
 		 peer, want->state, clock_format_rfc3339(want->since, since));
 	text_add(out, "address", want->address, patch);
 	text_add(out, "vrf", want->vrf, patch);
+	text_add(out, "ipv4Error", want->ipv4_error, patch);
+	text_add(out, "ipv6Error", want->ipv6_error, patch);
 	text_add(out, "lastError", want->last_error, patch);
 	buf_add_char(out, '}');
 }

@@ -699,6 +699,14 @@ spec:
                 description: The router's address. Where it is still to be found,
                   the interface that it is looked for on.
                 type: string
+              ipv4Error:
+                description: Why the established session cannot carry IPv4 routes
+                  although the BGPPeer enables them.
+                type: string
+              ipv6Error:
+                description: Why the established session cannot carry IPv6 routes
+                  although the BGPPeer enables them.
+                type: string
               lastError:
                 description: Why the session is not up. Of one that is up, why it
                   was last down.
@@ -3378,7 +3386,9 @@ rules:
   verbs:
   - create
   - delete
+  - list
   - patch
+  - watch
 - apiGroups:
   - metallb.io
   resources:
