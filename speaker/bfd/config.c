@@ -34,7 +34,7 @@ static bool is_internal(const struct config_peer *peer)
 
 	if (peer->dynamic_asn && *peer->dynamic_asn)
 		return strcmp(peer->dynamic_asn, "internal") == 0;
-	return peer->peer_asn == local;
+	return peer->peer_asn == local || peer->peer_asn == peer->my_asn;
 }
 
 void bfd_session_config_build(const struct config_peer *peer, const struct config_bfd *profile,

@@ -292,7 +292,8 @@ static void test_config(void **ctx)
 		{1, 0, 1, "", true, false, 0, false},
 		{1, 0, 1, "", false, false, 0, true},
 		{1, 0, 1, "", false, false, 3, false},
-		{1, 2, 1, "", false, false, 0, false}, /* localASN makes it external */
+		{1, 2, 1, "", false, false, 0, true}, /* eBGP by localASN, but ebgpMultiHop is
+							 invalid */
 		{1, 2, 2, "", false, false, 0, true},
 		{1, 0, 0, "internal", false, false, 0, true},
 		{1, 0, 0, "external", false, false, 0, false},

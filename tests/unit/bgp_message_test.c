@@ -538,6 +538,11 @@ static void test_peer_fields(void **state)
 	assert_string_equal(got.interface, "eth1");
 	assert_string_equal(got.vrf, "red");
 	assert_string_equal(got.password, "secret");
+	assert_int_equal(got.ttl, 1);
+	peer.dynamic_asn = "";
+	peer.peer_asn = peer.my_asn; /* rules out ebgpMultiHop */
+	bgp_peer_config_build(&peer, BACKEND_FRR, &got);
+	assert_int_equal(got.ttl, 255);
 }
 
 int main(void)
