@@ -22,6 +22,7 @@
 #include "operator/cli/mask.h"
 #include "operator/cli/status.h"
 #include "operator/cli/tar.h"
+#include "operator/cli/terminal.h"
 
 #define LOG_LINES_MAX 5000
 #define LOG_LINES_ALL 500000             /* of all pods together: some 100 MB */
@@ -303,13 +304,14 @@ static char *default_name(usec_t now)
 
 static void report(const struct bundle *b, const char *path)
 {
-	printf("%s\n", path);
+	terminal_printf(stdout, "%s\n", path);
 	json_object_object_foreach(b->missing, name, why)
 	{
-		fprintf(stderr, "left out: %s: %s\n", name, json_object_get_string(why));
+		terminal_printf(stderr, "left out: %s: %s\n", name, json_object_get_string(why));
 	}
 	if (!b->opt->mask)
-		fprintf(stderr,
+		terminal_printf(
+			stderr,
 			"It has no passwords and no Secrets, but the addresses and names of "
 			"your cluster; --mask puts others in place of the addresses.\n");
 }
@@ -338,7 +340,7 @@ int cli_bundle(const struct cli_options *opt)
 	if (ok)
 		report(&b, path);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	free(path);
 	buf_fini(&b.tar);
 	mask_fini(&b.mask);

@@ -10,6 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/credentials.h"
 #include "operator/cli/input.h"
+#include "operator/cli/terminal.h"
 
 #define PAGE     500
 #define SPEAKERS "app=metallb,component=speaker"
@@ -89,7 +90,7 @@ static bool load_ours(struct load *l)
 		}
 		if (!l->missing)
 			return false;
-		fprintf(stderr, "kubectl-metallb: %s\n", l->err->msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", l->err->msg);
 	}
 	return true;
 }

@@ -8,6 +8,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
 #include "operator/cli/options.h"
+#include "operator/cli/terminal.h"
 
 static const char bash[] =
 	"# bash completion: source <(kubectl-metallb completion bash)\n"
@@ -80,16 +81,17 @@ int cli_completion(const struct cli_options *opt)
 		_cleanup_(buf_fini) struct buf out = {0};
 
 		cli_manual(&out);
-		fputs(buf_str(&out), stdout);
+		terminal_write_trusted(buf_str(&out));
 		return 0;
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(scripts); i++) {
 		if (strcmp(wanted, scripts[i].name) == 0) {
-			fputs(scripts[i].text, stdout);
+			terminal_write_trusted(scripts[i].text);
 			return 0;
 		}
 	}
-	fprintf(stderr,
+	terminal_printf(
+		stderr,
 		"kubectl-metallb: completion: \"%s\" is none of bash, zsh, fish, kubectl, man\n",
 		wanted);
 	return 2;

@@ -8,6 +8,7 @@
 
 #include "operator/cli/cli.h"
 #include "operator/cli/old_config.h"
+#include "operator/cli/terminal.h"
 
 struct convert {
 	const struct cli_options *opt;
@@ -56,8 +57,8 @@ static void print(const struct convert *c)
 	size_t n = json_object_array_length(c->items);
 
 	for (size_t i = 0; i < json_object_array_length(c->notes); i++)
-		fprintf(stderr, "note: %s\n",
-			json_object_get_string(json_object_array_get_idx(c->notes, i)));
+		terminal_printf(stderr, "note: %s\n",
+				json_object_get_string(json_object_array_get_idx(c->notes, i)));
 	if (c->opt->output == OUTPUT_JSON) {
 		json_object *list = json_object_new_object();
 
@@ -70,7 +71,7 @@ static void print(const struct convert *c)
 	}
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0)
-			puts("---");
+			terminal_printf(stdout, "---\n");
 		cli_print(json_object_array_get_idx(c->items, i), OUTPUT_YAML);
 	}
 }
@@ -93,7 +94,7 @@ int cli_convert(const struct cli_options *opt)
 	if (read && ok)
 		print(&c);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	docs_fini(&docs);
 	json_object_put(c.items);
 	json_object_put(c.notes);

@@ -16,6 +16,7 @@
 #include "operator/cli/moves.h"
 #include "operator/cli/page_server.h"
 #include "operator/cli/status.h"
+#include "operator/cli/terminal.h"
 #include "operator/cli/watched.h"
 #include "operator/install/manifests/embed.h"
 
@@ -172,12 +173,14 @@ int cli_dashboard(const struct cli_options *opt)
 	d.server = page_server_new(loop, &spec, &err);
 	d.watched = d.server ? watched_new(opt, on_change, &d, &err) : NULL;
 	if (d.watched) {
-		printf("%s\nOpen this address in a browser on this machine. Ctrl-C ends it.\n",
-		       page_server_url(d.server));
+		terminal_printf(stdout, "%s\n", page_server_url(d.server));
+		terminal_printf(
+			stdout,
+			"Open this address in a browser on this machine. Ctrl-C ends it.\n");
 		fflush(stdout);
 		ev_run(loop, 0);
 	} else {
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 		rc = 2;
 	}
 	watched_free(d.watched);

@@ -13,6 +13,7 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/credentials.h"
 #include "operator/cli/doctor_gather.h"
+#include "operator/cli/terminal.h"
 #include "operator/coexist/kube_proxy.h"
 
 static const char *get(json_object *o, const char *key)
@@ -33,13 +34,16 @@ static const struct {
 
 static void print_finding(json_object *f, bool coloured)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(looks); i++)
-		if (strcmp(looks[i].verdict, get(f, "verdict")) == 0)
-			printf("%s%-4s%s  %-17s  %s\n", coloured ? looks[i].colour : "",
-			       looks[i].shown, coloured ? "\033[0m" : "", get(f, "check"),
-			       get(f, "message"));
+	for (size_t i = 0; i < ARRAY_SIZE(looks); i++) {
+		if (strcmp(looks[i].verdict, get(f, "verdict")) != 0)
+			continue;
+		terminal_write_trusted(coloured ? looks[i].colour : "");
+		terminal_printf(stdout, "%-4s", looks[i].shown);
+		terminal_write_trusted(coloured ? "\033[0m" : "");
+		terminal_printf(stdout, "  %-17s  %s\n", get(f, "check"), get(f, "message"));
+	}
 	if (*get(f, "fix"))
-		printf("%25s-> %s\n", "", get(f, "fix"));
+		terminal_printf(stdout, "%25s-> %s\n", "", get(f, "fix"));
 }
 
 static void print_text(json_object *findings)
@@ -57,7 +61,7 @@ static int examine(const struct cli_options *opt, struct kube_client *client)
 	struct err err;
 
 	if (!doctor_gather(client, opt->ns, &facts, &err)) {
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 		doctor_facts_fini(&facts);
 		return 2;
 	}
@@ -134,10 +138,13 @@ static bool fix_strict_arp(struct kube_client *client, struct err *err)
 
 	json_object_put(a.body);
 	if (ok && loose)
-		puts("strictARP is set. Now let kube-proxy read it:\n"
-		     "  kubectl -n kube-system rollout restart daemonset kube-proxy");
+		terminal_write_trusted(
+			"strictARP is set. Now let kube-proxy read it:\n"
+			"  kubectl -n kube-system rollout restart daemonset kube-proxy\n");
 	else if (ok)
-		puts("nothing to do: kube-proxy is not in IPVS mode without strictARP");
+		terminal_printf(
+			stdout,
+			"nothing to do: kube-proxy is not in IPVS mode without strictARP\n");
 	return ok;
 }
 
@@ -146,13 +153,13 @@ static int fix(const struct cli_options *opt, struct kube_client *client)
 	struct err err;
 
 	if (strcmp(opt->fix, "strict-arp") != 0) {
-		fprintf(stderr, "kubectl-metallb: nothing known to fix: %s (strict-arp)\n",
-			opt->fix);
+		terminal_printf(stderr, "kubectl-metallb: nothing known to fix: %s (strict-arp)\n",
+				opt->fix);
 		return 2;
 	}
 	if (fix_strict_arp(client, &err))
 		return 0;
-	fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+	terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	return 2;
 }
 
@@ -167,7 +174,7 @@ int cli_doctor(const struct cli_options *opt)
 	int rc = 2;
 
 	if (!client)
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	else
 		rc = opt->fix ? fix(opt, client) : examine(opt, client);
 	kube_client_free(client);

@@ -13,6 +13,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/calls.h"
 #include "operator/cli/evenness.h"
+#include "operator/cli/terminal.h"
 
 #define MOVE_TIME (5 * USEC_PER_SEC)
 #define LOOK_US   200000
@@ -162,7 +163,7 @@ static bool elect_again(struct evening *e, struct held *h)
 	}
 	if (!*now || strcmp(now, h->node) == 0)
 		return true;
-	printf("%s/%s: %s -> %s\n", h->ns, h->name, h->node, now);
+	terminal_printf(stdout, "%s/%s: %s -> %s\n", h->ns, h->name, h->node, now);
 	h->node = now;
 	e->n_moved++;
 	return true;
@@ -176,9 +177,10 @@ int cli_even_out(const struct cli_options *opt)
 	for (struct held *next; ok && (next = evenness_next(e.held, e.n, &e.nodes));)
 		ok = elect_again(&e, next);
 	if (ok)
-		printf("%zu Service%s moved\n", e.n_moved, e.n_moved == 1 ? "" : "s");
+		terminal_printf(stdout, "%zu Service%s moved\n", e.n_moved,
+				e.n_moved == 1 ? "" : "s");
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", e.calls.err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", e.calls.err.msg);
 	calls_end(&e.calls);
 	arena_free(e.arena);
 	return ok ? 0 : 2;

@@ -10,11 +10,12 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
 #include "operator/cli/options.h"
+#include "operator/cli/terminal.h"
 
 static int usage_error(const char *what, const char *arg)
 {
-	fprintf(stderr, "kubectl-metallb: %s%s%s\nTry kubectl metallb --help.\n", what,
-		arg ? ": " : "", arg ? arg : "");
+	terminal_printf(stderr, "kubectl-metallb: %s%s%s\n", what, arg ? ": " : "", arg ? arg : "");
+	terminal_printf(stderr, "Try kubectl metallb --help.\n");
 	return 2;
 }
 
@@ -24,7 +25,8 @@ static int no_such_command(const char *name)
 
 	if (!meant)
 		return usage_error("no such command", name);
-	fprintf(stderr, "kubectl-metallb: no such command: %s. Did you mean %s?\n", name, meant);
+	terminal_printf(stderr, "kubectl-metallb: no such command: %s. Did you mean %s?\n", name,
+			meant);
 	return 2;
 }
 
@@ -104,7 +106,8 @@ static int parse_option(struct cli_options *opt, int c)
 	case OPT_PORT:
 		return parse_port(optarg, &opt->port) ? -1 : usage_error("no such port", optarg);
 	case OPT_VERSION:
-		printf("kubectl-metallb %s, commit %s\n", metallb_version, metallb_commit);
+		terminal_printf(stdout, "kubectl-metallb %s, commit %s\n", metallb_version,
+				metallb_commit);
 		return 0;
 	case 'h':
 		opt->help = true;
@@ -156,7 +159,7 @@ static void fill_options(struct option *longs, struct buf *letters)
 
 static int print(struct buf *text)
 {
-	fputs(buf_str(text), stdout);
+	terminal_write_trusted(buf_str(text));
 	buf_fini(text);
 	return 0;
 }

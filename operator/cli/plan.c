@@ -12,6 +12,7 @@
 #include "operator/cli/explain.h"
 #include "operator/cli/plan_model.h"
 #include "operator/cli/plan_text.h"
+#include "operator/cli/terminal.h"
 
 static char *bgp_text(json_object *svc)
 {
@@ -34,18 +35,18 @@ static void print_service(json_object *svc)
 	_cleanup_free_ char *name =
 		xasprintf("%s/%s", plan_str(svc, "namespace"), plan_str(svc, "name"));
 
-	printf("%-40s %-40s %s\n", name, *addresses ? addresses : "<none>",
-	       *plan_str(svc, "pool") ? plan_str(svc, "pool") : "-");
+	terminal_printf(stdout, "%-40s %-40s %s\n", name, *addresses ? addresses : "<none>",
+			*plan_str(svc, "pool") ? plan_str(svc, "pool") : "-");
 	if (*plan_str(svc, "reason"))
-		printf("    pending: %s\n", plan_str(svc, "reason"));
+		terminal_printf(stdout, "    pending: %s\n", plan_str(svc, "reason"));
 	if (!*addresses)
 		return;
 	if (*layer2)
-		printf("    layer 2: %s\n", layer2);
+		terminal_printf(stdout, "    layer 2: %s\n", layer2);
 	for (size_t i = 0; i < json_object_array_length(routes); i++) {
 		_cleanup_free_ char *route = plan_route_text(json_object_array_get_idx(routes, i));
 
-		printf("    bgp: %s\n", route);
+		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	plan_print_group(svc);
 	plan_print_partial(svc);
@@ -60,7 +61,7 @@ static void print_plan(json_object *plan)
 	json_object *services = plan_member(plan, "services");
 
 	plan_print_findings(plan_member(plan, "findings"), true);
-	printf("%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
+	terminal_printf(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
 	for (size_t i = 0; i < json_object_array_length(services); i++)
 		print_service(json_object_array_get_idx(services, i));
 }
@@ -148,13 +149,14 @@ static json_object *changes_of(json_object *before, json_object *after)
 static void print_changes(json_object *list)
 {
 	if (json_object_array_length(list) == 0)
-		puts("no change");
+		terminal_printf(stdout, "no change\n");
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		json_object *c = json_object_array_get_idx(list, i);
 		const char *before = plan_str(c, "before"), *after = plan_str(c, "after");
 
-		printf("%s/%s: %s: %s -> %s\n", plan_str(c, "namespace"), plan_str(c, "name"),
-		       plan_str(c, "what"), *before ? before : "none", *after ? after : "none");
+		terminal_printf(stdout, "%s/%s: %s: %s -> %s\n", plan_str(c, "namespace"),
+				plan_str(c, "name"), plan_str(c, "what"), *before ? before : "none",
+				*after ? after : "none");
 	}
 }
 
@@ -198,7 +200,7 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 	if (ok)
 		plan = plan_model(opt, &docs);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	docs_fini(&docs);
 	doctor_facts_fini(&facts);
 	return plan;

@@ -8,6 +8,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/terminal.h"
 
 json_object *plan_member(json_object *o, const char *name)
 {
@@ -76,13 +77,14 @@ void plan_print_reasons(const char *what, json_object *reasons)
 	{
 		size_t n = json_object_array_length(nodes);
 
-		printf("    %s: %s (", what, why);
+		terminal_printf(stdout, "    %s: %s (", what, why);
 		for (size_t i = 0; i < n && i < NODES_SHOWN; i++)
-			printf("%s%s", i ? ", " : "",
-			       json_object_get_string(json_object_array_get_idx(nodes, i)));
+			terminal_printf(
+				stdout, "%s%s", i ? ", " : "",
+				json_object_get_string(json_object_array_get_idx(nodes, i)));
 		if (n > NODES_SHOWN)
-			printf(" and %zu more", n - NODES_SHOWN);
-		puts(")");
+			terminal_printf(stdout, " and %zu more", n - NODES_SHOWN);
+		terminal_printf(stdout, ")\n");
 	}
 }
 
@@ -98,7 +100,7 @@ void plan_print_partial(json_object *svc)
 	_cleanup_free_ char *missing = plan_join(plan_member(svc, "unannounced"));
 
 	if (plan_is_partial(svc))
-		printf("    announced by no node: %s\n", missing);
+		terminal_printf(stdout, "    announced by no node: %s\n", missing);
 }
 
 void plan_print_findings(json_object *list, bool notes)
@@ -109,14 +111,15 @@ void plan_print_findings(json_object *list, bool notes)
 		if (!notes && strcmp(plan_str(f, "severity"), "note") == 0)
 			continue;
 		if (!*plan_str(f, "kind")) {
-			printf("%s: %s\n", plan_str(f, "severity"), plan_str(f, "reason"));
+			terminal_printf(stdout, "%s: %s\n", plan_str(f, "severity"),
+					plan_str(f, "reason"));
 			continue;
 		}
 		const char *ns = plan_str(f, "namespace"), *field = plan_str(f, "field");
 
-		printf("%s: %s %s%s%s: %s%s%s\n", plan_str(f, "severity"), plan_str(f, "kind"), ns,
-		       *ns ? "/" : "", plan_str(f, "name"), field, *field ? ": " : "",
-		       plan_str(f, "reason"));
+		terminal_printf(stdout, "%s: %s %s%s%s: %s%s%s\n", plan_str(f, "severity"),
+				plan_str(f, "kind"), ns, *ns ? "/" : "", plan_str(f, "name"), field,
+				*field ? ": " : "", plan_str(f, "reason"));
 	}
 }
 
@@ -129,7 +132,9 @@ void plan_print_group(json_object *svc)
 	_cleanup_free_ char *names = plan_join(others);
 
 	if (json_object_get_boolean(plan_member(svc, "electedTogether")))
-		printf("    layer 2: elected together with %s\n", names);
+		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);
 	else
-		printf("    layer 2: elected alone, no node could announce %s, too\n", names);
+		terminal_printf(stdout,
+				"    layer 2: elected alone, no node could announce %s, too\n",
+				names);
 }

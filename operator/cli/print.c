@@ -8,6 +8,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
+#include "operator/cli/terminal.h"
 
 /* Texts that YAML could take for something else are quoted; JSON strings are YAML strings. */
 static bool is_plain(const char *s)
@@ -33,11 +34,11 @@ static void print_scalar(json_object *v)
 	struct buf b = {0};
 
 	if (!json_object_is_type(v, json_type_string) || is_plain(s)) {
-		fputs(v ? s : "null", stdout);
+		terminal_printf(stdout, "%s", v ? s : "null");
 		return;
 	}
 	buf_add_json_str(&b, s, (size_t)json_object_get_string_len(v));
-	fputs(buf_str(&b), stdout);
+	terminal_printf(stdout, "%s", buf_str(&b));
 	buf_fini(&b);
 }
 
@@ -61,17 +62,18 @@ static void print_value(json_object *v, int indent)
 	bool first = true;
 
 	if (is_empty(v)) {
-		puts(json_object_is_type(v, json_type_array) ? "[]" : "{}");
+		terminal_printf(stdout, "%s\n",
+				json_object_is_type(v, json_type_array) ? "[]" : "{}");
 		return;
 	}
 	if (!is_block(v)) {
 		print_scalar(v);
-		putchar('\n');
+		terminal_printf(stdout, "\n");
 		return;
 	}
 	if (json_object_is_type(v, json_type_array)) {
 		for (size_t i = 0; i < json_object_array_length(v); i++) {
-			printf("%*s- ", i ? indent : 0, "");
+			terminal_printf(stdout, "%*s- ", i ? indent : 0, "");
 			print_value(json_object_array_get_idx(v, i), indent + 2);
 		}
 		return;
@@ -80,24 +82,36 @@ static void print_value(json_object *v, int indent)
 	{
 		json_object *name = json_object_new_string(key);
 
-		printf("%*s", first ? 0 : indent, "");
+		terminal_printf(stdout, "%*s", first ? 0 : indent, "");
 		first = false;
 		print_scalar(name);
 		json_object_put(name);
-		if (is_block(item))
-			printf(":\n%*s", indent + 2, "");
-		else
-			fputs(": ", stdout);
+		if (is_block(item)) {
+			terminal_printf(stdout, ":\n");
+			terminal_printf(stdout, "%*s", indent + 2, "");
+		} else {
+			terminal_printf(stdout, ": ");
+		}
 		print_value(item, indent + 2);
+	}
+}
+
+static void print_lines(const char *text)
+{
+	while (*text) {
+		size_t len = strcspn(text, "\n");
+
+		terminal_printf(stdout, "%.*s\n", (int)len, text);
+		text += len + (text[len] == '\n');
 	}
 }
 
 void cli_print(json_object *v, enum output output)
 {
 	if (output == OUTPUT_JSON)
-		puts(json_object_to_json_string_ext(v, JSON_C_TO_STRING_PRETTY |
-							       JSON_C_TO_STRING_SPACED |
-							       JSON_C_TO_STRING_NOSLASHESCAPE));
+		print_lines(json_object_to_json_string_ext(
+			v, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED |
+				   JSON_C_TO_STRING_NOSLASHESCAPE));
 	else
 		print_value(v, 0);
 }

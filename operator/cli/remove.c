@@ -10,6 +10,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/calls.h"
+#include "operator/cli/terminal.h"
 #include "operator/install/render.h"
 #include "operator/webhook/webhook_rules.h"
 
@@ -54,9 +55,10 @@ static bool look(struct calls *c, const char *ns, struct buf *speakers, bool *we
 
 static bool remove_rest(struct calls *c, const char *ns, const char *speakers, bool webhooks)
 {
-	fprintf(stderr, "kubectl-metallb: not removed by the operator in time, deleting:%s%s%s\n",
-		*speakers ? " DaemonSet " : "", speakers,
-		webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
+	terminal_printf(stderr,
+			"kubectl-metallb: not removed by the operator in time, deleting:%s%s%s\n",
+			*speakers ? " DaemonSet " : "", speakers,
+			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
 	return (!*speakers || calls_delete(c, &kube_daemonsets, ns, speakers)) &&
 	       (!webhooks ||
 		(calls_patch(c, &kube_crds, ns, WEBHOOK_CRD, webhook_conversion_none) &&
@@ -87,9 +89,11 @@ int cli_remove(const struct cli_options *opt)
 	bool ok = calls_begin(&c, opt) && remove_all(&c, opt->ns);
 
 	if (ok)
-		printf("speakers and webhooks are removed from %s; pools and CRDs stay\n", opt->ns);
+		terminal_printf(stdout,
+				"speakers and webhooks are removed from %s; pools and CRDs stay\n",
+				opt->ns);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
 	calls_end(&c);
 	return ok ? 0 : 2;
 }

@@ -12,6 +12,8 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/doctor_gather.h"
+#include "operator/cli/escape.h"
+#include "operator/cli/terminal.h"
 #include "operator/cli/watched.h"
 
 static struct status_look look_of(const struct cli_options *opt, const struct doctor_facts *facts)
@@ -34,7 +36,7 @@ static int show(const struct cli_options *opt, const struct doctor_facts *facts)
 
 	if (opt->output == OUTPUT_TEXT) {
 		status_format(status, &look, &text);
-		fputs(buf_str(&text), stdout);
+		terminal_write_trusted(buf_str(&text));
 	} else {
 		cli_print(status, opt->output);
 	}
@@ -54,18 +56,20 @@ struct screen {
 static void screen_draw(const struct buf *text)
 {
 	if (!isatty(STDOUT_FILENO)) {
-		printf("%s\n", buf_str(text));
+		terminal_write_trusted(buf_str(text));
+		terminal_printf(stdout, "\n");
 		fflush(stdout);
 		return;
 	}
-	fputs("\033[H", stdout);
+	terminal_write_trusted("\033[H");
 	for (const char *line = buf_str(text); *line;) {
 		size_t len = strcspn(line, "\n");
+		_cleanup_free_ char *cleared = xasprintf("%.*s\033[K\n", (int)len, line);
 
-		printf("%.*s\033[K\n", (int)len, line);
+		terminal_write_trusted(cleared);
 		line += len + (line[len] == '\n');
 	}
-	fputs("\033[J", stdout);
+	terminal_write_trusted("\033[J");
 	fflush(stdout);
 }
 
@@ -79,10 +83,15 @@ static void screen_update(void *user)
 	struct buf text = {0};
 
 	if (s->opt->output != OUTPUT_TEXT) { /* a document in each line */
-		buf_add_str(&text, json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
+		const char *json = json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN);
+
+		escape_text(json, strlen(json), &text);
 	} else {
-		if (problem)
-			buf_printf(&text, "NOT UP TO DATE: %s\n\n", problem);
+		if (problem) {
+			buf_add_str(&text, "NOT UP TO DATE: ");
+			escape_text(problem, strlen(problem), &text);
+			buf_add_str(&text, "\n\n");
+		}
 		if (!isatty(STDOUT_FILENO))
 			look.now = 0; /* ages change all the time */
 		status_format(status, &look, &text);
@@ -101,11 +110,11 @@ static int watch(const struct cli_options *opt)
 
 	s.watched = watched_new(opt, screen_update, &s, &err);
 	if (!s.watched) {
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 		return 2;
 	}
 	if (isatty(STDOUT_FILENO))
-		fputs("\033[2J", stdout);
+		terminal_write_trusted("\033[2J");
 	ev_run(ev_default_loop(0), 0);
 	watched_free(s.watched);
 	buf_fini(&s.shown);
@@ -120,14 +129,13 @@ int cli_status(const struct cli_options *opt)
 	struct err err;
 	int rc = 2;
 
-	if (doctor_ask_served(opt, &facts, &err))
+	if (doctor_ask_served(opt, &facts, &err)) {
 		rc = show(opt, &facts);
-	else
-		fprintf(stderr,
-			"kubectl-metallb: %s\nFix: check that the API server runs, or choose "
-			"another "
-			"one by --kubeconfig or --context\n",
-			err.msg);
+	} else {
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "Fix: check that the API server runs, or choose another "
+					"one by --kubeconfig or --context\n");
+	}
 	doctor_facts_fini(&facts);
 	return rc;
 }

@@ -36,6 +36,7 @@ struct status_look {
 	bool all;   /* every pool and every Service */
 	bool coloured;
 };
-void status_format(struct json_object *status, const struct status_look *look, struct buf *out);
+/* Appends the result of status_model() as text, with its control characters escaped. */
+void status_format(struct json_object *model, const struct status_look *look, struct buf *out);
 
 #endif

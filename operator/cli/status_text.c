@@ -8,6 +8,7 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/doctor_impl.h"
+#include "operator/cli/escape.h"
 #include "operator/cli/status.h"
 
 #define WIDTH        80
@@ -37,7 +38,8 @@ static void add_wrapped(const char *text, size_t indent, struct buf *out)
 	while (*text) {
 		size_t len = strcspn(text, " ");
 
-		if (column > indent && column + 1 + len > WIDTH) {
+		/* A padded annotation must not wrap into a line that looks like our advice. */
+		if (column > indent && column + 1 + len > WIDTH && strncmp(text, "Fix:", 4) != 0) {
 			buf_printf(out, "\n%*s", (int)indent, "");
 			column = indent;
 		} else if (column > indent) {
@@ -459,8 +461,10 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 	add_rows(rows, n + 1, out);
 }
 
-void status_format(json_object *status, const struct status_look *look, struct buf *out)
+void status_format(json_object *model, const struct status_look *look, struct buf *out)
 {
+	json_object *status = escape_values(model);
+
 	add_problems(kube_json_get(status, "problems"), look, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
 	add_parts(status, look, out);
@@ -468,4 +472,5 @@ void status_format(json_object *status, const struct status_look *look, struct b
 	add_services(kube_json_get(status, "services"), look, out);
 	if (look->all)
 		add_session_table(kube_json_get(status, "sessions"), look->now, out);
+	json_object_put(status);
 }

@@ -12,6 +12,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
 #include "operator/cli/notes.h"
+#include "operator/cli/terminal.h"
 #include "operator/webhook/admission/admit.h"
 
 struct validate {
@@ -259,14 +260,15 @@ static void print_text(const struct validate *v)
 		const char *ns = json_object_get_string(json_object_object_get(f, "namespace"));
 		const char *field = json_object_get_string(json_object_object_get(f, "field"));
 
-		printf("%s:%lld: %s: %s %s%s%s: %s%s%s\n",
-		       json_object_get_string(json_object_object_get(f, "file")),
-		       (long long)json_object_get_int64(json_object_object_get(f, "line")),
-		       json_object_get_string(json_object_object_get(f, "severity")),
-		       json_object_get_string(json_object_object_get(f, "kind")), ns,
-		       *ns ? "/" : "", json_object_get_string(json_object_object_get(f, "name")),
-		       field, *field ? ": " : "",
-		       json_object_get_string(json_object_object_get(f, "reason")));
+		terminal_printf(stdout, "%s:%lld: %s: %s %s%s%s: %s%s%s\n",
+				json_object_get_string(json_object_object_get(f, "file")),
+				(long long)json_object_get_int64(json_object_object_get(f, "line")),
+				json_object_get_string(json_object_object_get(f, "severity")),
+				json_object_get_string(json_object_object_get(f, "kind")), ns,
+				*ns ? "/" : "",
+				json_object_get_string(json_object_object_get(f, "name")), field,
+				*field ? ": " : "",
+				json_object_get_string(json_object_object_get(f, "reason")));
 	}
 }
 
@@ -289,7 +291,7 @@ int cli_validate(const struct cli_options *opt)
 		else
 			cli_print(v.findings, opt->output);
 	} else {
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	}
 	docs_fini(&v.docs);
 	json_object_put(v.findings);

@@ -9,6 +9,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/calls.h"
+#include "operator/cli/terminal.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
 
@@ -99,7 +100,7 @@ static bool wait_ready(struct calls *c, const char *ns)
 			deadline = clock_now() + PROGRESS_DEADLINE;
 		updated = r.updated;
 		if (strcmp(printed, buf_str(&state)) != 0)
-			fprintf(stderr, "%s\n", buf_str(&state));
+			terminal_printf(stderr, "%s\n", buf_str(&state));
 		free(printed);
 		printed = buf_steal(&state);
 	}
@@ -112,9 +113,9 @@ int cli_wait(const struct cli_options *opt)
 	int status = !calls_begin(&c, opt) ? 2 : !wait_ready(&c, opt->ns);
 
 	if (status == 0)
-		printf("all speakers in %s are up to date and ready\n", opt->ns);
+		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
 	calls_end(&c);
 	return status;
 }

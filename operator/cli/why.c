@@ -10,6 +10,7 @@
 #include "operator/cli/plan_model.h"
 #include "operator/cli/plan_text.h"
 #include "operator/cli/status.h"
+#include "operator/cli/terminal.h"
 
 struct target {
 	const char *ns, *name;
@@ -107,8 +108,9 @@ static void print_statuses(const char *what, json_object *list, const char *of)
 		json_object *o = json_object_array_get_idx(list, i);
 		_cleanup_free_ char *names = plan_join(plan_member(o, of));
 
-		printf("    %s: node %s says that it announces%s%s\n", what, plan_str(o, "node"),
-		       *names ? (strcmp(of, "peers") == 0 ? " to " : " on ") : "", names);
+		terminal_printf(stdout, "    %s: node %s says that it announces%s%s\n", what,
+				plan_str(o, "node"),
+				*names ? (strcmp(of, "peers") == 0 ? " to " : " on ") : "", names);
 	}
 }
 
@@ -149,26 +151,28 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	json_object *routes = plan_member(svc, "bgp");
 	const char *pool = plan_str(svc, "pool");
 
-	printf("%s/%s\n", t->ns, t->name);
-	printf("    address: %s%s%s\n", *addresses ? addresses : "none", *pool ? " from pool " : "",
-	       pool);
+	terminal_printf(stdout, "%s/%s\n", t->ns, t->name);
+	terminal_printf(stdout, "    address: %s%s%s\n", *addresses ? addresses : "none",
+			*pool ? " from pool " : "", pool);
 	if (plan_member(svc, "externalIPs")) {
 		_cleanup_free_ char *external = plan_join(plan_member(svc, "externalIPs"));
 
-		printf("    spec.externalIPs: %s (not announced; request a load balancer IP with "
-		       "metallb.io/loadBalancerIPs)\n",
-		       external);
+		terminal_printf(
+			stdout,
+			"    spec.externalIPs: %s (not announced; request a load balancer IP with "
+			"metallb.io/loadBalancerIPs)\n",
+			external);
 	}
 	if (*plan_str(svc, "reason"))
-		printf("    pending: %s\n", plan_str(svc, "reason"));
+		terminal_printf(stdout, "    pending: %s\n", plan_str(svc, "reason"));
 	if (!*addresses)
 		return;
 	if (state && *kube_json_str(state, "why"))
-		printf("    NOT announced: %s\n        %s\n", kube_json_str(state, "why"),
-		       kube_json_str(state, "fix"));
+		terminal_printf(stdout, "    NOT announced: %s\n        %s\n",
+				kube_json_str(state, "why"), kube_json_str(state, "fix"));
 	plan_print_partial(svc);
 	if (*layer2)
-		printf("    layer 2: %s\n", layer2);
+		terminal_printf(stdout, "    layer 2: %s\n", layer2);
 	plan_print_group(svc);
 	print_statuses("layer 2", plan_member(svc, "layer2Status"), "interfaces");
 	plan_print_reasons(*layer2 ? "not by layer 2 elsewhere" : "no layer 2",
@@ -176,7 +180,7 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	for (size_t i = 0; i < json_object_array_length(routes); i++) {
 		_cleanup_free_ char *route = plan_route_text(json_object_array_get_idx(routes, i));
 
-		printf("    bgp: %s\n", route);
+		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	print_statuses("bgp", plan_member(svc, "bgpStatus"), "peers");
 	plan_print_reasons(is_empty(routes) ? "no bgp" : "not by bgp elsewhere",
@@ -190,16 +194,21 @@ static int not_ours(const struct cli_options *opt, const struct docs *docs, cons
 	const char *class = svc && svc->load_balancer_class ? svc->load_balancer_class : "";
 
 	if (!svc) {
-		fprintf(stderr, "kubectl-metallb: there is no Service %s/%s\n", t->ns, t->name);
+		terminal_printf(stderr, "kubectl-metallb: there is no Service %s/%s\n", t->ns,
+				t->name);
 		return 2;
 	}
 	if (strcmp(svc->type, "LoadBalancer") != 0)
-		printf("%s/%s is of type %s: only Services of type LoadBalancer get an address\n",
-		       t->ns, t->name, svc->type);
+		terminal_printf(
+			stdout,
+			"%s/%s is of type %s: only Services of type LoadBalancer get an address\n",
+			t->ns, t->name, svc->type);
 	else
-		printf("%s/%s has the loadBalancerClass \"%s\", the class served here is \"%s\" "
-		       "(--lb-class)\n",
-		       t->ns, t->name, class, opt->lb_class);
+		terminal_printf(
+			stdout,
+			"%s/%s has the loadBalancerClass \"%s\", the class served here is \"%s\" "
+			"(--lb-class)\n",
+			t->ns, t->name, class, opt->lb_class);
 	return 1;
 }
 
@@ -248,7 +257,7 @@ int cli_why(const struct cli_options *opt)
 	    docs_load_cluster(&docs, opt->kubeconfig, opt->context, &err))
 		rc = answer(opt, &docs, &t);
 	else
-		fprintf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
 	target_fini(&t);
 	docs_fini(&docs);
 	return rc;
