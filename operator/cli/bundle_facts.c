@@ -3,7 +3,9 @@
 #include <json-c/json.h>
 #include <string.h>
 
+#include "metallb/arena.h"
 #include "metallb/kube.h"
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/doctor_impl.h"
 #include "operator/coexist/rival.h"
@@ -110,6 +112,36 @@ static void clean(json_object *v)
 	}
 }
 
+/* A sharing key lets any Service join an IP. Equal keys get equal aliases, so `plan` still works.
+ */
+static void alias_sharing_keys(json_object *items)
+{
+	static const char *const names[] = {"metallb.io/allow-shared-ip",
+					    "metallb.universe.tf/allow-shared-ip"};
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct table aliases;
+
+	table_init(&aliases);
+	for (size_t i = 0; i < doctor_count(items); i++) {
+		json_object *meta = kube_json_get(doctor_item(items, i), "metadata");
+		json_object *annotations = kube_json_get(meta, "annotations");
+
+		for (size_t k = 0; k < ARRAY_SIZE(names); k++) {
+			json_object *key = kube_json_get(annotations, names[k]);
+
+			if (json_object_get_string_len(key) == 0)
+				continue;
+			const char *quoted = json_object_to_json_string(key); /* may contain NUL */
+
+			if (!table_find(&aliases, quoted))
+				table_set(&aliases, quoted,
+					  arena_printf(a, REMOVED "-%zu", table_count(&aliases)));
+			json_object_set_string(key, table_find(&aliases, quoted));
+		}
+	}
+	table_fini(&aliases);
+}
+
 json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact)
 {
 	json_object *from = f->known[fact].value, *copy = NULL, *items;
@@ -129,6 +161,7 @@ json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact)
 		clean(o);
 		json_object_array_add(items, o);
 	}
+	alias_sharing_keys(items);
 	copy = json_object_new_object();
 	json_object_object_add(copy, "items", items);
 	return copy;
