@@ -12,12 +12,11 @@
 #include <string.h>
 
 #include "metallb/config.h"
+#include "metallb/name.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/old_walk.h"
-
-#define NAME_LEN_MAX 60 /* of a name made here; room for what is added to it */
 
 struct conv {
 	struct old_walk walk; /* the first member: callbacks get a pointer to it */
@@ -61,7 +60,7 @@ static void set_text(json_object *o, const char *key, const char *s)
 /* What a resource may be called: lower case letters, digits, '-' and '.', no other at the ends. */
 static char *clean_name(const char *old)
 {
-	char *s = xstrndup(old, NAME_LEN_MAX);
+	char *s = xstrndup(old, SUBDOMAIN_MAX);
 	size_t n = 0;
 
 	for (char *p = s; *p; p++) {
@@ -82,7 +81,8 @@ static char *clean_name(const char *old)
 static char *new_name(struct conv *c, const char *kind, const char *wanted)
 {
 	for (unsigned i = 1;; i++) {
-		char *name = i == 1 ? xstrdup(wanted) : xasprintf("%s-%u", wanted, i);
+		char *name =
+			i == 1 ? xstrdup(wanted) : name_format(SUBDOMAIN_MAX, "%s-%u", wanted, i);
 		_cleanup_free_ char *key = xasprintf("%s/%s", kind, name);
 
 		if (!table_find(&c->taken, key)) {
@@ -108,7 +108,8 @@ static const char *give_name(struct conv *c, const char *kind, struct table *nam
 		old_fail(&c->walk, "\"%.100s\" is there already", old);
 		return NULL;
 	}
-	_cleanup_free_ char *clean = clean_name(old);
+	_cleanup_free_ char *clean =
+		label_check_subdomain(old, strlen(old)) ? xstrdup(old) : clean_name(old);
 	char *name = new_name(c, kind, *clean ? clean : "unnamed");
 
 	table_set(names, old, name);
@@ -273,7 +274,8 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 		old_enter_key(&c->walk, "protocol");
 		return old_fail(&c->walk, "\"%.100s\" is neither layer2 nor bgp", protocol);
 	}
-	if (adverts) {
+	if (adverts && (!json_object_is_type(adverts, json_type_array) ||
+			json_object_array_length(adverts) > 0)) {
 		old_enter_key(&c->walk, "bgp-advertisements");
 		return old_fail(&c->walk, "a layer2 pool has none");
 	}
@@ -285,7 +287,7 @@ static const struct old_field pool_fields[] = {
 	{"name", OLD_ELSEWHERE, NULL, 0},
 	{"protocol", OLD_ELSEWHERE, NULL, 0},
 	{"bgp-advertisements", OLD_ELSEWHERE, NULL, 0},
-	{"addresses", OLD_TEXTS, "addresses", 0},
+	{"addresses", OLD_IPS, "addresses", 0},
 	{"auto-assign", OLD_BOOL, "autoAssign", 0},
 	{"avoid-buggy-ips", OLD_BOOL, "avoidBuggyIPs", 0},
 	{0},
@@ -354,9 +356,10 @@ static bool convert_labels(struct conv *c, json_object *in, json_object *out)
 		{
 			size_t before = old_enter_key(&c->walk, key);
 
-			if (!old_need_text(&c->walk, v))
+			if (v && !old_need_text(&c->walk, v))
 				return false;
-			json_object_object_add(copy, key, json_object_get(v));
+			json_object_object_add(copy, key,
+					       v ? json_object_get(v) : json_object_new_string(""));
 			old_leave(&c->walk, before);
 		}
 	}
@@ -382,7 +385,10 @@ static bool convert_selector(struct old_walk *w, json_object *in, void *user)
 	json_object *reqs = json_object_new_array();
 
 	json_object_object_add(one, "matchExpressions", reqs);
-	return old_each(&c->walk, in, "match-expressions", convert_requirement, reqs);
+	if (!old_each(&c->walk, in, "match-expressions", convert_requirement, reqs))
+		return false;
+	old_drop_duplicates(reqs);
+	return true;
 }
 
 static void add_password(struct conv *c, const char *peer, json_object *spec)
@@ -428,12 +434,12 @@ static bool check_peer(struct conv *c, json_object *spec)
 static const struct old_field peer_fields[] = {
 	{"my-asn", OLD_NUMBER, "myASN", UINT32_MAX},
 	{"peer-asn", OLD_NUMBER, "peerASN", UINT32_MAX},
-	{"peer-address", OLD_TEXT, "peerAddress", 0},
-	{"source-address", OLD_TEXT, "sourceAddress", 0},
+	{"peer-address", OLD_IP, "peerAddress", 0},
+	{"source-address", OLD_IP, "sourceAddress", 0},
 	{"peer-port", OLD_NUMBER, "peerPort", 16384},
 	{"hold-time", OLD_DURATION, "holdTime", 0},
 	{"keepalive-time", OLD_DURATION, "keepaliveTime", 0},
-	{"router-id", OLD_TEXT, "routerID", 0},
+	{"router-id", OLD_IP, "routerID", 0},
 	{"node-selectors", OLD_ELSEWHERE, NULL, 0},
 	{"password", OLD_TEXT, "password", 0},
 	{"bfd-profile", OLD_TEXT, "bfdProfile", 0},
@@ -456,7 +462,10 @@ static bool convert_peer(struct old_walk *w, json_object *in, void *user)
 		json_object_object_add(spec, "nodeSelectors", selectors);
 		if (!old_each(&c->walk, in, "node-selectors", convert_selector, selectors))
 			goto bad;
+		old_drop_duplicates(selectors);
 	}
+	if (json_object_get_int(old_get(spec, "peerPort")) == 0)
+		json_object_object_del(spec, "peerPort");
 	if (*get_text(spec, "password"))
 		add_password(c, name, spec);
 	else

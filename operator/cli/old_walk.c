@@ -3,11 +3,13 @@
  */
 #include "operator/cli/old_walk.h"
 
+#include <ctype.h>
 #include <json-c/json.h>
 #include <stdarg.h>
 #include <string.h>
 
 #include "metallb/duration.h"
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
@@ -59,19 +61,20 @@ json_object *old_get(json_object *o, const char *key)
 
 /* ---- values ---- */
 
+/* Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and 6.5e+4; fractions are dropped. */
 static bool read_number(struct old_walk *c, const char *s, uint64_t max, json_object **out)
 {
-	uint64_t v = 0;
+	struct err err;
+	json_object *parsed = yaml_parse_one(s, strlen(s), &err);
+	bool numeric = json_object_is_type(parsed, json_type_int) ||
+		       json_object_is_type(parsed, json_type_double);
+	double v = json_object_get_double(parsed);
 
-	if (!*s || (s[0] == '0' && s[1]))
-		return old_fail(c, "must be a decimal number");
-	for (; *s; s++) {
-		if (*s < '0' || *s > '9')
-			return old_fail(c, "must be a decimal number");
-		v = v * 10 + (uint64_t)(*s - '0');
-		if (v > max)
-			return old_fail(c, "is larger than %llu", (unsigned long long)max);
-	}
+	json_object_put(parsed);
+	if (!numeric || !(v >= 0))
+		return old_fail(c, "must be a non-negative number");
+	if (v > (double)max)
+		return old_fail(c, "is larger than %llu", (unsigned long long)max);
 	*out = json_object_new_int64((int64_t)v);
 	return true;
 }
@@ -114,7 +117,37 @@ bool old_need_text(struct old_walk *c, json_object *v)
 	return !has_nul(v) || old_fail(c, "holds a NUL");
 }
 
-static bool read_texts(struct old_walk *c, json_object *v, json_object **out)
+/* Go before 1.17 read IPv4 octets with leading zeros as decimal; current parsers reject them. */
+static json_object *normalize_ip(const char *s)
+{
+	_cleanup_(buf_fini) struct buf out = {0};
+	bool ipv4 = !strchr(s, ':'), in_number = false;
+
+	for (; *s; s++) {
+		if (ipv4 && !in_number && s[0] == '0' && isdigit((unsigned char)s[1]))
+			continue;
+		in_number = isdigit((unsigned char)*s);
+		buf_add_char(&out, *s);
+	}
+	return json_object_new_string(buf_str(&out));
+}
+
+void old_drop_duplicates(json_object *list)
+{
+	struct table seen;
+
+	table_init(&seen);
+	for (size_t i = 0; i < json_object_array_length(list);) {
+		if (table_set(&seen, json_object_to_json_string(json_object_array_get_idx(list, i)),
+			      list))
+			json_object_array_del_idx(list, i, 1);
+		else
+			i++;
+	}
+	table_fini(&seen);
+}
+
+static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object **out)
 {
 	bool ok = true;
 
@@ -129,9 +162,11 @@ static bool read_texts(struct old_walk *c, json_object *v, json_object **out)
 		ok = old_need_text(c, item);
 		if (!ok)
 			break;
-		json_object_array_add(list, json_object_get(item));
+		json_object_array_add(list, ips ? normalize_ip(json_object_get_string(item))
+						: json_object_get(item));
 		old_leave(c, before);
 	}
+	old_drop_duplicates(list);
 	if (ok)
 		*out = list;
 	else
@@ -139,11 +174,12 @@ static bool read_texts(struct old_walk *c, json_object *v, json_object **out)
 	return ok;
 }
 
+/* Leaves *out NULL for an empty string that MetalLB treated as unset. */
 static bool read_value(struct old_walk *c, const struct old_field *f, json_object *v,
 		       json_object **out)
 {
-	if (f->type == OLD_TEXTS)
-		return read_texts(c, v, out);
+	if (f->type == OLD_TEXTS || f->type == OLD_IPS)
+		return read_texts(c, v, f->type == OLD_IPS, out);
 	if (!old_need_text(c, v))
 		return false;
 	const char *s = json_object_get_string(v);
@@ -154,7 +190,10 @@ static bool read_value(struct old_walk *c, const struct old_field *f, json_objec
 	case OLD_BOOL:
 		return read_bool(c, s, out);
 	case OLD_DURATION:
-		return read_duration(c, s, out);
+		return !*s || read_duration(c, s, out);
+	case OLD_IP:
+		*out = *s ? normalize_ip(s) : NULL;
+		return true;
 	default:
 		*out = json_object_get(v);
 		return true;
@@ -173,6 +212,8 @@ static const struct old_field *find_field(const struct old_field *fields, const 
 bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_object *in,
 		     json_object *out)
 {
+	if (!in)
+		return true; /* an empty list item has all the defaults */
 	if (!json_object_is_type(in, json_type_object))
 		return old_fail(c, "must be a map");
 	json_object_object_foreach(in, key, v)
@@ -187,7 +228,8 @@ bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_ob
 		if (v && f->type != OLD_ELSEWHERE) {
 			if (!read_value(c, f, v, &made))
 				return false;
-			json_object_object_add(out, f->to, made);
+			if (made)
+				json_object_object_add(out, f->to, made);
 		}
 		old_leave(c, before);
 	}

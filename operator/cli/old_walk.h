@@ -21,7 +21,16 @@ struct old_walk {
 	struct err *err;
 };
 
-enum old_type { OLD_TEXT, OLD_NUMBER, OLD_BOOL, OLD_DURATION, OLD_TEXTS, OLD_ELSEWHERE };
+enum old_type {
+	OLD_TEXT,
+	OLD_IP,
+	OLD_IPS,
+	OLD_NUMBER,
+	OLD_BOOL,
+	OLD_DURATION,
+	OLD_TEXTS,
+	OLD_ELSEWHERE
+};
 
 /* A table of them ends with a row without key. */
 struct old_field {
@@ -48,5 +57,8 @@ bool old_read_fields(struct old_walk *c, const struct old_field *fields, struct 
 typedef bool (*old_item_fn)(struct old_walk *c, struct json_object *item, void *user);
 bool old_each(struct old_walk *c, struct json_object *in, const char *key, old_item_fn fn,
 	      void *user);
+
+/* Removes repeated items from a JSON array: the ConfigMap allowed them, the resources do not. */
+void old_drop_duplicates(struct json_object *list);
 
 #endif

@@ -443,8 +443,8 @@
   config: "bgp-communities: {x: 1}"
   error: 'line 1: bgp-communities.x: "1" is not a community'
 - id: number-bad
-  config: "peers: [{peer-address: 10.0.0.1, peer-asn: 0x10, my-asn: 2}]"
-  error: "peers[0].peer-asn: must be a decimal number"
+  config: "peers: [{peer-address: 10.0.0.1, peer-asn: AS16, my-asn: 2}]"
+  error: "peers[0].peer-asn: must be a non-negative number"
 - id: number-too-large
   config: "peers: [{peer-address: 10.0.0.1, peer-asn: 4294967296, my-asn: 2}]"
   error: "peers[0].peer-asn: is larger than 4294967295"
@@ -463,3 +463,38 @@
 - id: broken
   config: "peers: [\n"
   error: "line 2:"
+
+# Unusual input that MetalLB v0.9.5 accepted.
+- id: zero-values-of-a-generated-peer
+  config: |
+    peers: [{my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1, hold-time: "", router-id: "", password: "", peer-port: 0}]
+  makes:
+    BGPPeer peer-1: {myASN: 1, peerASN: 2, peerAddress: 10.0.0.1}
+- id: number-notations-and-leading-zeros
+  config: "peers: [{my-asn: 0x10, peer-asn: 64_512, peer-port: 0263, peer-address: 010.000.0.100}]"
+  makes:
+    BGPPeer peer-1: {myASN: 16, peerASN: 64512, peerPort: 179, peerAddress: 10.0.0.100}
+- id: repeated-selector-with-null-label
+  config: |
+    peers: [{my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1, node-selectors: [{match-labels: {a: ~}}, {match-labels: {a: ""}}]}]
+  makes:
+    BGPPeer peer-1: {myASN: 1, peerASN: 2, peerAddress: 10.0.0.1, nodeSelectors: [{matchLabels: {a: ""}}]}
+- id: layer2-pool-with-empty-advertisements-keeps-its-valid-name
+  config: |
+    address-pools:
+    - name: a--bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb
+      protocol: layer2
+      addresses: [10.1.0.001-10.1.0.020]
+      bgp-advertisements: []
+  makes:
+    IPAddressPool a--bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb: {addresses: [10.1.0.1-10.1.0.20]}
+    L2Advertisement layer2: {ipAddressPools: [a--bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb]}
+- id: null-advertisement-and-repeated-community
+  config: |
+    peers: [{my-asn: 1, peer-asn: 2, peer-address: 10.0.0.1}]
+    address-pools: [{name: a, protocol: bgp, addresses: [10.1.0.0/24], bgp-advertisements: [~, {communities: ["1:2", "1:2"]}]}]
+  makes:
+    BGPPeer peer-1: {myASN: 1, peerASN: 2, peerAddress: 10.0.0.1}
+    IPAddressPool a: {addresses: [10.1.0.0/24]}
+    BGPAdvertisement a: {ipAddressPools: [a]}
+    BGPAdvertisement a-2: {ipAddressPools: [a], communities: ["1:2"]}
