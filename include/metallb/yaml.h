@@ -34,6 +34,14 @@ bool yaml_parse_stream(const char *text, size_t len, yaml_document_fn fn, void *
 		       struct err *err);
 
 /*
+ * Like yaml_parse_stream(), but the last value of a duplicate key wins, as with `kubectl apply`.
+ * on_duplicate gets each repeated key (borrowed) and its line before fn gets the document.
+ */
+typedef void (*yaml_duplicate_fn)(void *user, const char *key, size_t line);
+bool yaml_parse_manifests(const char *text, size_t len, yaml_document_fn fn,
+			  yaml_duplicate_fn on_duplicate, void *user, struct err *err);
+
+/*
  * As yaml_parse_one(), but every scalar other than null stays the text that was written: what a
  * decoder into texts wants, where 0123 is not 83. *value gets JSON's null, NULL, for an empty text.
  */

@@ -35,6 +35,9 @@ struct reader {
 	const char *wanted; /* the path whose line is asked for, or NULL */
 	struct buf path;    /* of the current value, while one is asked for */
 	size_t line;        /* the answer */
+
+	yaml_duplicate_fn on_duplicate; /* NULL: a duplicate key is an error */
+	void *user;
 };
 
 static bool read_node(struct reader *r, unsigned depth, struct json_object **out);
@@ -254,11 +257,15 @@ static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
 		*merged = value;
 		return true;
 	}
-	if (merge || json_object_object_get_ex(map, key, NULL)) {
+	bool duplicate = json_object_object_get_ex(map, key, NULL);
+
+	if (merge || (duplicate && !r->on_duplicate)) {
 		json_object_put(value);
 		return err_set(r->err, "line %zu: key \"%.100s\" is %s", line, key,
 			       merge ? "given twice or null" : "already set in this map");
 	}
+	if (duplicate)
+		r->on_duplicate(r->user, key, line);
 	json_object_object_add(map, key, value);
 	return true;
 }
@@ -385,7 +392,13 @@ static bool read_text(struct reader *r, const char *text, size_t len, yaml_docum
 bool yaml_parse_stream(const char *text, size_t len, yaml_document_fn fn, void *user,
 		       struct err *err)
 {
-	struct reader r = {.err = err};
+	return yaml_parse_manifests(text, len, fn, NULL, user, err);
+}
+
+bool yaml_parse_manifests(const char *text, size_t len, yaml_document_fn fn,
+			  yaml_duplicate_fn on_duplicate, void *user, struct err *err)
+{
+	struct reader r = {.err = err, .on_duplicate = on_duplicate, .user = user};
 
 	return read_text(&r, text, len, fn, user);
 }

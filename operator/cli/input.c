@@ -26,6 +26,7 @@ void docs_fini(struct docs *d)
 		json_object_put(d->items[i].json);
 		free(d->items[i].file);
 		api_object_free(d->items[i].obj);
+		free(d->items[i].duplicate_keys);
 	}
 	free(d->items);
 	*d = (struct docs){0};
@@ -127,14 +128,27 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 struct source {
 	struct docs *docs;
 	const char *file;
+	struct buf *duplicates; /* keys repeated in the current document */
 };
+
+static void on_duplicate(void *user, const char *key, size_t line)
+{
+	struct source *s = user;
+
+	buf_printf(s->duplicates, "%s\"%.100s\" on line %zu", s->duplicates->len ? ", " : "", key,
+		   line);
+}
 
 static bool on_document(void *user, json_object *value, size_t line, struct err *err)
 {
 	struct source *s = user;
+	size_t first = s->docs->n;
 
 	(void)err;
 	docs_add(s->docs, json_object_get(value), s->file, line);
+	if (s->duplicates->len > 0 && first < s->docs->n)
+		s->docs->items[first].duplicate_keys = buf_steal(s->duplicates);
+	buf_clear(s->duplicates);
 	return true;
 }
 
@@ -154,12 +168,13 @@ static bool read_all(FILE *f, struct buf *out, const char *file, struct err *err
 
 static bool load_stream(struct docs *d, FILE *f, const char *file, struct err *err)
 {
-	_cleanup_(buf_fini) struct buf content = {0};
-	struct source s = {d, file};
+	_cleanup_(buf_fini) struct buf content = {0}, duplicates = {0};
+	struct source s = {d, file, &duplicates};
 
 	if (!read_all(f, &content, file, err))
 		return false;
-	if (!yaml_parse_stream(buf_str(&content), content.len, on_document, &s, err))
+	if (!yaml_parse_manifests(buf_str(&content), content.len, on_document, on_duplicate, &s,
+				  err))
 		return err_wrap(err, "%s", file);
 	return true;
 }

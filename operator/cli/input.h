@@ -20,6 +20,7 @@ struct doc {
 	bool ns_is_assumed;                              /* the document has none */
 	enum api_kind kind;
 	struct api_object *obj; /* decoded; NULL: not yet, or refused */
+	char *duplicate_keys;   /* with their lines, for a warning; NULL if there are none */
 };
 
 struct docs {

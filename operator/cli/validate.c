@@ -171,6 +171,9 @@ static void check_doc(struct validate *v, struct doc *doc)
 
 	_cleanup_(buf_fini) struct buf why = {0};
 
+	if (doc->duplicate_keys)
+		add(v, doc, WARNING, "", "duplicate key %s: the last value is used",
+		    doc->duplicate_keys);
 	if (doc_explain_unknown(doc, &why))
 		add(v, doc, ERROR, "", "%s", buf_str(&why));
 	if (!doc->known)

@@ -137,7 +137,7 @@ def test_lines_files_and_directories(tmp_path):
     assert (tmp_path / "a.yaml").read_text().splitlines()[int(line) - 1].startswith("apiVersion")
 
 
-@pytest.mark.parametrize("text", ["a: [", "a: 1\na: 2\n", "\t- x"])
+@pytest.mark.parametrize("text", ["a: [", "a: 1\n b: 2\n", "\t- x"])
 def test_what_is_no_yaml_is_told(text):
     status, out, err = run("validate", "-", stdin=text)
     assert status == 2 and out == "" and "line" in err
