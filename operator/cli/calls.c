@@ -12,6 +12,7 @@ static void on_answer(void *user, const struct kube_result *r)
 	json_object_put(c->body);
 	c->body = r->ok ? json_object_get(r->body) : NULL;
 	c->ok = r->ok || r->status == 404;
+	c->forbidden = r->status == 403;
 	if (!c->ok)
 		err_set(&c->err, "%s", r->message);
 	ev_break(kube_client_loop(c->client), EVBREAK_ALL);

@@ -11,7 +11,7 @@ struct calls {
 	struct kube_config *config;
 	struct kube_client *client;
 	struct json_object *body; /* of the last answer; NULL: there was nothing */
-	bool ok;
+	bool ok, forbidden;
 	struct err err;
 };
 

@@ -13,7 +13,7 @@ enum output { OUTPUT_TEXT, OUTPUT_JSON, OUTPUT_YAML };
 struct cli_options {
 	const char *ns;        /* MetalLB's namespace */
 	const char *given_ns;  /* -n; NULL: not given */
-	const char *system_ns; /* --system-namespace; NULL: not given */
+	const char *system_ns; /* ns as given on the command line; NULL: detect it */
 	enum bgp_backend backend;
 	enum output output;
 	const char *before; /* plan: directory of the state to compare with; NULL: none */
@@ -46,6 +46,13 @@ int cli_remove(const struct cli_options *opt);     /* remove.c */
 int cli_status(const struct cli_options *opt);     /* status.c */
 int cli_wait(const struct cli_options *opt);       /* wait.c */
 int cli_why(const struct cli_options *opt);        /* why.c */
+
+/*
+ * Returns the namespace of the installation in the cluster; the caller frees it. Falls back to
+ * opt->ns if there is none or the cluster is unreachable, which the command then reports.
+ * Returns NULL and sets `err` if several namespaces qualify.
+ */
+char *cli_locate(const struct cli_options *opt, struct err *err); /* locate.c */
 
 /* Print a JSON value as JSON or YAML. */
 void cli_print(json_object *v, enum output output); /* print.c */

@@ -58,8 +58,7 @@ static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
 		if (kind != RIVAL_METALLB_CONTROLLER && kind != RIVAL_METALLB_SPEAKER)
 			continue;
 		n++;
-		doctor_say(d, BAD, "docs/migration.md",
-			   "MetalLB's %s runs beside us: %s/%s with image %s",
+		doctor_say(d, BAD, FIX_MIGRATE, "MetalLB's %s runs beside us: %s/%s with image %s",
 			   kind == RIVAL_METALLB_SPEAKER ? "speaker" : "controller",
 			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
 	}

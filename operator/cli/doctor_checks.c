@@ -13,8 +13,7 @@
 #include "operator/cli/served.h"
 #include "operator/coexist/rival.h"
 
-#define INSTALL "kubectl apply -k config/default"
-#define NAMED   5 /* how many of many are named */
+#define NAMED 5 /* how many of many are named */
 
 const char *const doctor_fact_names[FACT_COUNT] = {
 	[FACT_VERSION] = "version",
@@ -231,8 +230,7 @@ static void check_kinds(struct doctor *d)
 			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
 				   kinds[i].resource->plural);
 	if (names.len > 0)
-		doctor_say(d, BAD, "kubectl apply -k crds", "the server has no CRD %s",
-			   buf_str(&names));
+		doctor_say(d, BAD, FIX_CRDS, "the server has no CRD %s", buf_str(&names));
 }
 
 static void check_crds(struct doctor *d)
@@ -257,7 +255,7 @@ static void check_crds(struct doctor *d)
 		if (why.len == 0)
 			continue;
 		bad++;
-		doctor_say(d, BAD, "kubectl apply -k crds", "%s %s", name, buf_str(&why));
+		doctor_say(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
 	}
 	if (bad == 0)
 		doctor_say(d, OK, NULL, "all %zu are served as version %s needs", n,
@@ -443,6 +441,21 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 			   (long long)want);
 }
 
+/* Never advises a second installation when the wrong namespace was given. */
+static char *missing_program_fix(const struct doctor *d)
+{
+	json_object *list = d->f->known[FACT_DEPLOYMENTS].value;
+	const char *image;
+
+	if (doctor_find_ours(d, FACT_DEPLOYMENTS, &image))
+		return xasprintf("kubectl -n %s describe metallb", d->f->ns);
+	for (size_t i = 0; i < doctor_count(list); i++)
+		if (rival_of(doctor_item(list, i), &image) == RIVAL_OUR_OPERATOR)
+			return xasprintf("kubectl metallb status -n %s",
+					 kube_meta_str(doctor_item(list, i), "namespace"));
+	return xstrdup(FIX_INSTALL);
+}
+
 static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_kind kind,
 			  const char *what)
 {
@@ -451,12 +464,12 @@ static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_ki
 	if (!doctor_need(d, fact))
 		return;
 	json_object *o = doctor_find_ours(d, fact, &image);
+	_cleanup_free_ char *fix = missing_program_fix(d);
 
 	if (o)
 		check_workload(d, o, kind, what);
 	else
-		doctor_say(d, BAD, INSTALL, "there is no %s of ours in namespace %s", what,
-			   d->f->ns);
+		doctor_say(d, BAD, fix, "there is no %s of ours in namespace %s", what, d->f->ns);
 }
 
 bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o)
@@ -491,7 +504,9 @@ static void check_rollout(struct doctor *d)
 	if (!list)
 		return;
 	if (doctor_count(list) == 0)
-		doctor_say(d, NOTE, "kubectl apply -f config/samples/metallb.yaml",
+		doctor_say(d, NOTE,
+			   "create a MetalLB resource (metallb.io/v1beta1) named metallb in the "
+			   "operator's namespace",
 			   "there is no MetalLB resource: the operator keeps no speakers");
 	for (size_t i = 0; i < doctor_count(list); i++) {
 		json_object *o = doctor_item(list, i);
@@ -515,8 +530,15 @@ char *doctor_leader(const struct doctor *d)
 	return xstrndup(holder, strcspn(holder, "_")); /* POD_UID_RANDOM */
 }
 
+static char *operator_logs_command(const struct doctor *d)
+{
+	return xasprintf("kubectl -n %s logs -l component=controller --prefix --tail=100",
+			 d->f->ns);
+}
+
 static void check_leader(struct doctor *d)
 {
+	_cleanup_free_ char *logs = operator_logs_command(d);
 	json_object *lease = doctor_need(d, FACT_LEASE);
 	int64_t duration = small_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
 	_cleanup_free_ char *pod = doctor_leader(d);
@@ -535,7 +557,7 @@ static void check_leader(struct doctor *d)
 	    d->f->now == 0)
 		doctor_say(d, UNKNOWN, NULL, "not checked: the time of the renewal is not known");
 	else if (d->f->now - renewed > duration + USEC_PER_SEC)
-		doctor_say(d, BAD, "kubectl -n metallb-system logs deployment/controller",
+		doctor_say(d, BAD, logs,
 			   "the Lease of %s ran out %lld s ago: no Service gets an address", pod,
 			   (long long)((d->f->now - renewed - duration) / USEC_PER_SEC));
 	else
@@ -546,13 +568,14 @@ static void check_leader(struct doctor *d)
 
 static void check_webhook(struct doctor *d)
 {
+	_cleanup_free_ char *logs = operator_logs_command(d);
 	const struct doctor_known *config = &d->f->known[FACT_WEBHOOK];
 	json_object *probe = d->f->known[FACT_PROBE].value;
 	const char *message = kube_json_str(probe, "message");
 	int64_t status = json_object_get_int64(kube_json_get(probe, "status"));
 
 	if (!config->value && !config->problem) {
-		doctor_say(d, BAD, "kubectl -n metallb-system logs deployment/controller",
+		doctor_say(d, BAD, logs,
 			   "no webhook is registered: nothing checks what is applied");
 		return;
 	}
@@ -598,8 +621,8 @@ static void check_rights(struct doctor *d)
 				   kube_json_str(r, "right"));
 	}
 	if (n_missing > 0)
-		doctor_say(d, BAD, "kubectl apply -k config/rbac (with Helm: helm upgrade)", "%s%s",
-			   buf_str(&missing), n_missing > NAMED ? " and more" : "");
+		doctor_say(d, BAD, FIX_INSTALL, "%s%s", buf_str(&missing),
+			   n_missing > NAMED ? " and more" : "");
 	else if (n_asked > 0)
 		doctor_say(d, OK, NULL, "%zu rights looked at, the service accounts have theirs",
 			   n_asked);
@@ -628,7 +651,7 @@ static void check_config(struct doctor *d)
 	if (states && bad == 0)
 		doctor_say(d, OK, NULL, "no program reports a mistake in it");
 	if (d->f->known[FACT_POOLS].value && doctor_count(d->f->known[FACT_POOLS].value) == 0)
-		doctor_say(d, NOTE, "kubectl apply -f config/samples/layer2.yaml, after adjusting",
+		doctor_say(d, NOTE, FIX_POOL,
 			   "there is no IPAddressPool: no Service can get an address");
 }
 

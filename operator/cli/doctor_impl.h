@@ -10,6 +10,12 @@
 
 #include "operator/cli/doctor.h"
 
+/* Advice must work without a source checkout. */
+#define FIX_INSTALL "apply metallb-c.yaml from the release, or run helm upgrade --install"
+#define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
+#define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
+#define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
+
 enum verdict { OK, BAD, NOTE, UNKNOWN };
 
 struct served;

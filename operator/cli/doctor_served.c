@@ -87,9 +87,8 @@ static const char *pending_fix(const char *reason)
 	static const struct {
 		const char *words, *fix;
 	} known[] = {
-		{"there is no valid IPAddressPool",
-		 "create an IPAddressPool: config/samples/layer2.yaml"},
-		{"there is no pool", "create an IPAddressPool: config/samples/layer2.yaml"},
+		{"there is no valid IPAddressPool", FIX_POOL},
+		{"there is no pool", FIX_POOL},
 		{"already in use by", "choose another address or port, or let them share one "
 				      "(metallb.io/allow-shared-ip)"},
 		{"is in use by", "choose another address, or let them share it "

@@ -117,18 +117,36 @@ static int parse_option(struct cli_options *opt, int c)
 	}
 }
 
+static int run_in_cluster(const struct cli_options *opt, int (*command)(const struct cli_options *))
+{
+	struct cli_options located = *opt;
+	struct err err;
+
+	if (opt->system_ns || opt->bundle)
+		return command(opt);
+	_cleanup_free_ char *ns = cli_locate(opt, &err);
+
+	if (!ns) {
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		return 2;
+	}
+	located.ns = ns;
+	return command(&located);
+}
+
 static int run(const struct cli_options *opt, const struct cli_command *command)
 {
 	static const struct {
 		const char *name;
 		int (*run)(const struct cli_options *opt);
+		bool needs_cluster;
 	} runs[] = {
-		{"bundle", cli_bundle},   {"completion", cli_completion},
-		{"convert", cli_convert}, {"dashboard", cli_dashboard},
-		{"doctor", cli_doctor},   {"even-out", cli_even_out},
-		{"plan", cli_plan},       {"remove", cli_remove},
-		{"status", cli_status},   {"validate", cli_validate},
-		{"wait", cli_wait},       {"why", cli_why},
+		{"bundle", cli_bundle, true},    {"completion", cli_completion, false},
+		{"convert", cli_convert, false}, {"dashboard", cli_dashboard, true},
+		{"doctor", cli_doctor, true},    {"even-out", cli_even_out, true},
+		{"plan", cli_plan, false},       {"remove", cli_remove, true},
+		{"status", cli_status, true},    {"validate", cli_validate, false},
+		{"wait", cli_wait, true},        {"why", cli_why, true},
 	};
 
 	if (opt->n_paths < command->min && !opt->cluster && !opt->bundle)
@@ -139,7 +157,9 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		return usage_error("validate takes neither --cluster nor --before", NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(runs); i++)
 		if (strcmp(runs[i].name, command->name) == 0)
-			return runs[i].run(opt);
+			return runs[i].needs_cluster || opt->cluster
+				       ? run_in_cluster(opt, runs[i].run)
+				       : runs[i].run(opt);
 	return usage_error("no such command", command->name);
 }
 
@@ -196,9 +216,9 @@ int main(int argc, char **argv)
 		command = cli_command_find("status");
 	opt.paths = argv + optind + (optind < argc);
 	opt.n_paths = (size_t)(argv + argc - opt.paths);
+	if (!opt.system_ns && strcmp(command->name, "why") != 0)
+		opt.system_ns = opt.given_ns;
 	if (opt.system_ns)
 		opt.ns = opt.system_ns;
-	else if (opt.given_ns && strcmp(command->name, "why") != 0)
-		opt.ns = opt.given_ns;
 	return run(&opt, command);
 }

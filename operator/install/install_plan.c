@@ -339,10 +339,11 @@ bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
 const char *install_lacks(struct install_plan *p)
 {
 	if (!install_live(p, &kube_serviceaccounts, p->options->speaker_account))
-		return "the speakers' ServiceAccount is missing: kubectl apply -k config/rbac";
+		return "the speakers' ServiceAccount is missing: reapply metallb-c.yaml or run "
+		       "helm upgrade";
 	if (!install_live(p, &kube_clusterrolebindings, INSTALL_FRR))
 		return "the ClusterRoleBinding " INSTALL_FRR
-		       " is missing: kubectl apply -k config/rbac";
+		       " is missing: reapply metallb-c.yaml or run helm upgrade";
 	return NULL;
 }
 

@@ -292,8 +292,8 @@ void install_judge(const struct install_facts *f, struct install_verdict *v)
 		buf_add_str(&v->message, f->failure);
 		if (f->forbidden)
 			buf_add_str(&v->message,
-				    "; the operator's ServiceAccount needs this right: apply "
-				    "config/rbac");
+				    "; the operator's ServiceAccount needs this right: reapply "
+				    "metallb-c.yaml or run helm upgrade");
 	} else {
 		judge_rollout(f, v);
 	}

@@ -214,7 +214,7 @@ OUTAGES = {
     webhook_down: ("the webhook server has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment webhook-server"),
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is not Ready", "Fix: kubectl describe node node3"),
-    metallb_beside: ("MetalLB's controller runs beside us: {ns}/controller", "Fix: docs/migration.md"),
+    metallb_beside: ("MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
     loose_kube_proxy: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 
@@ -291,7 +291,7 @@ def test_without_a_crd(lab):
     cluster = lab.cluster
     cluster.kubectl("delete", "crd", "l2advertisements.metallb.io")
     try:
-        check(lab, ("the server has no CRD l2advertisements.metallb.io", "Fix: kubectl apply -k crds"))
+        check(lab, ("the server has no CRD l2advertisements.metallb.io", "Fix: apply metallb-c-crds.yaml"))
     finally:
         cluster.kubectl("apply", "-k", PROJECT / "crds")
         install(cluster)

@@ -370,7 +370,7 @@ cases:
     facts: {pools: null, l2advertisements: null}
     names:
       - "BAD the server has no CRD ipaddresspools.metallb.io, l2advertisements.metallb.io"
-      - "Fix: kubectl apply -k crds"
+      - "Fix: apply metallb-c-crds.yaml"
   - id: speaker-crashes
     exit: 1
     facts:
@@ -428,7 +428,7 @@ cases:
       deployments:
         items:
           - {metadata: {name: controller, namespace: ns}, spec: {template: {spec: {containers: [{image: quay.io/metallb/controller:v0.14.9}]}}}}
-    names: ["MetalLB's controller runs beside us: ns/controller", "Fix: docs/migration.md"]
+    names: ["MetalLB's controller runs beside us: ns/controller", "Fix: finish the migration"]
 
   # no failures
   - id: no-ready-pod
