@@ -418,6 +418,53 @@ static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind
 	return n;
 }
 
+/* A Deployment's pods are created by a ReplicaSet named DEPLOYMENT-HASH. */
+static bool is_about_workload(json_object *event, json_object *workload)
+{
+	const char *about = doctor_text(event, "involvedObject", "name");
+	const char *name = kube_meta_str(workload, "name"), *dash = strrchr(about, '-');
+	bool replica_set = strcmp(doctor_text(event, "involvedObject", "kind"), "ReplicaSet") == 0;
+	size_t len = replica_set && dash ? (size_t)(dash - about) : strlen(about);
+
+	return len == strlen(name) && strncmp(about, name, len) == 0;
+}
+
+const char *doctor_create_failure(const struct doctor *d, json_object *workload, struct buf *fix)
+{
+	json_object *events = d->f->known[FACT_EVENTS].value, *pods = d->f->known[FACT_PODS].value;
+	/* Timestamps are RFC 3339 in UTC and compare as strings. */
+	const char *since = kube_meta_str(workload, "creationTimestamp"), *message = NULL;
+
+	for (size_t i = 0; i < doctor_count(pods); i++) {
+		json_object *pod = doctor_item(pods, i);
+		const char *created = kube_meta_str(pod, "creationTimestamp");
+
+		if (strcmp(component(pod), component(workload)) == 0 && strcmp(created, since) > 0)
+			since = created;
+	}
+	for (size_t i = 0; workload && i < doctor_count(events); i++) {
+		json_object *e = doctor_item(events, i);
+
+		if (strcmp(kube_json_str(e, "reason"), "FailedCreate") != 0 ||
+		    !is_about_workload(e, workload) ||
+		    strcmp(kube_json_str(e, "lastTimestamp"), since) < 0)
+			continue;
+		since = kube_json_str(e, "lastTimestamp");
+		message = kube_json_str(e, "message");
+	}
+	if (message && strstr(message, "violates PodSecurity")) {
+		buf_printf(fix,
+			   "kubectl label --overwrite namespace %s "
+			   "pod-security.kubernetes.io/enforce=privileged",
+			   d->f->ns);
+		return "Pod Security admission rejects the pods in this namespace";
+	}
+	if (message)
+		buf_printf(fix, "kubectl -n %s get events --field-selector reason=FailedCreate",
+			   d->f->ns);
+	return message;
+}
+
 static void check_workload(struct doctor *d, json_object *o, enum rival_kind kind, const char *what)
 {
 	bool set_of_nodes = kind == RIVAL_OUR_SPEAKER;
@@ -426,8 +473,12 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 	int64_t have = small_int(o, "status", set_of_nodes ? "numberReady" : "readyReplicas");
 	_cleanup_free_ char *scale = xasprintf("kubectl -n %s scale deployment %s --replicas=2",
 					       d->f->ns, kube_meta_str(o, "name"));
+	_cleanup_(buf_fini) struct buf fix = {0};
+	const char *failure = doctor_create_failure(d, o, &fix);
 
-	if (want == 0 && set_of_nodes)
+	if (failure && (have < want || (want == 0 && set_of_nodes)))
+		doctor_say(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", what, failure);
+	else if (want == 0 && set_of_nodes)
 		doctor_say(d, BAD, "correct spec.nodeSelector of the MetalLB resource",
 			   "the %s is wanted on no node", what);
 	else if (want == 0)

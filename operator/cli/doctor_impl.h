@@ -8,6 +8,7 @@
 #include <json-c/json.h>
 #include <stddef.h>
 
+#include "metallb/buf.h"
 #include "operator/cli/doctor.h"
 
 /* Advice must work without a source checkout. */
@@ -55,6 +56,12 @@ char *doctor_leader(const struct doctor *d);
 const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name);
 /* The loadBalancerClass that is served, "" for Services without one. */
 const char *doctor_class(const struct doctor *d);
+
+/*
+ * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
+ * Returns NULL if the workload is NULL or has no FailedCreate event since its newest pod.
+ */
+const char *doctor_create_failure(const struct doctor *d, json_object *workload, struct buf *fix);
 
 /* Run one check of doctor_check() by its name. */
 void doctor_run(struct doctor *d, const char *check);

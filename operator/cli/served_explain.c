@@ -180,8 +180,15 @@ void served_explain(struct served *s, const struct served_service *service, stru
 	size_t n = speakers_asked(s);
 
 	if (s->knows_speakers && s->speakers.n == 0) {
+		const char *image;
+		json_object *speakers = doctor_find_ours(s->d, FACT_DAEMONSETS, &image);
+		const char *failure = doctor_create_failure(s->d, speakers, fix);
+
 		buf_add_str(why, "no speaker is Ready");
-		buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->d->f->ns);
+		if (failure)
+			buf_printf(why, ": %s", failure);
+		else
+			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->d->f->ns);
 		return;
 	}
 	make_views(s);

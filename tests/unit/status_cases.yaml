@@ -463,3 +463,20 @@ cases:
     exit: 2
     facts: {services: "services is forbidden", lease: "leases is forbidden"}
     names: ["? you may not read lease, services", "Fix: ask an administrator for the verbs get and list"]
+
+  - id: pod-security-rejects-speakers
+    exit: 1
+    facts: &rejected
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 0}}]}
+      pods: {items: []}
+      events:
+        items:
+          - {reason: FailedCreate, involvedObject: {kind: DaemonSet, name: speaker}, lastTimestamp: "2025-12-31T23:50:00Z",
+             message: 'Error creating: pods "speaker-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces'}
+    names: ["BAD speaker pods cannot be created: Pod Security", "Fix: kubectl label --overwrite namespace ns pod-security"]
+  - id: pod-created-after-the-rejection
+    exit: 1
+    facts:
+      <<: *rejected
+      pods: {items: [{<<: *speaker1, metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:55:00Z"}}]}
+    names: ["BAD 0 of 2 pods of the speaker are Ready"]
