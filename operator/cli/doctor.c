@@ -26,10 +26,8 @@ static const char *get(json_object *o, const char *key)
 static const struct {
 	const char *verdict, *shown, *colour;
 } looks[] = {
-	{"ok", "ok", "\033[32m"},
-	{"bad", "BAD", "\033[31m"},
-	{"note", "note", "\033[33m"},
-	{"unknown", "?", "\033[33m"},
+	{"ok", "ok", "\033[32m"},     {"bad", "BAD", "\033[31m"},   {"warning", "WARN", "\033[33m"},
+	{"note", "note", "\033[33m"}, {"unknown", "?", "\033[33m"},
 };
 
 static void print_finding(json_object *f, bool coloured)

@@ -65,7 +65,8 @@ struct doctor_facts {
 
 /*
  * Appends {check, verdict, message, fix} for everything that was looked at; verdict is "ok", "bad",
- * "note" (worth knowing) or "unknown" (could not be checked). Whether nothing is bad.
+ * "warning" (needs attention, but is no outage), "note" (worth knowing) or "unknown" (could not be
+ * checked). Whether nothing is bad.
  */
 bool doctor_check(const struct doctor_facts *f, struct json_object *findings);
 void doctor_facts_fini(struct doctor_facts *f);

@@ -54,8 +54,11 @@ static void set(json_object *o, const char *key, const char *value)
 
 void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const char *fmt, ...)
 {
-	static const char *const names[] = {
-		[OK] = "ok", [BAD] = "bad", [NOTE] = "note", [UNKNOWN] = "unknown"};
+	static const char *const names[] = {[OK] = "ok",
+					    [BAD] = "bad",
+					    [WARN] = "warning",
+					    [NOTE] = "note",
+					    [UNKNOWN] = "unknown"};
 	json_object *o = json_object_new_object();
 	va_list ap;
 

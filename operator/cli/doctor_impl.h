@@ -17,7 +17,7 @@
 #define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
 #define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
 
-enum verdict { OK, BAD, NOTE, UNKNOWN };
+enum verdict { OK, BAD, WARN, NOTE, UNKNOWN };
 
 struct served;
 

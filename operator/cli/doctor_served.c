@@ -6,6 +6,7 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/served.h"
+#include "operator/ipam/request.h"
 
 #define NAMED 3 /* how many of many are named */
 
@@ -19,6 +20,7 @@ struct group {
 
 struct groups {
 	struct table by_cause;
+	bool warnings;
 };
 
 static void groups_add(struct groups *g, const char *why, const char *fix, const char *name)
@@ -47,8 +49,8 @@ static size_t groups_say(struct groups *g, struct doctor *d, const char *one, co
 						    ? xasprintf(" and %zu more", group->n - NAMED)
 						    : xstrdup("");
 
-		doctor_say(d, BAD, group->fix, "%s%s %s: %s", buf_str(&group->names), more,
-			   group->n > 1 ? many : one, group->why);
+		doctor_say(d, g->warnings ? WARN : BAD, group->fix, "%s%s %s: %s",
+			   buf_str(&group->names), more, group->n > 1 ? many : one, group->why);
 		n += group->n;
 		buf_fini(&group->names);
 		free(group->why);
@@ -100,6 +102,8 @@ static const char *pending_fix(const char *reason)
 		 "correct the pool's spec.serviceAllocation, or the Service's labels"},
 		{" does not exist", "correct metallb.io/address-pool, or create that pool"},
 		{"does not contain", "ask for an address that is in an IPAddressPool"},
+		{"is not an IP address",
+		 "correct metallb.io/loadBalancerIPs or spec.loadBalancerIP"},
 		{"no IPv", "add addresses of this family to a pool"},
 	};
 
@@ -107,6 +111,23 @@ static const char *pending_fix(const char *reason)
 		if (strstr(reason, known[i].words))
 			return known[i].fix;
 	return "";
+}
+
+/*
+ * Returns whether a Service is pending because of its own spec or annotations, as opposed to a
+ * silent operator or missing or exhausted pools. The reason quotes an invalid request, so it is
+ * only searched once the request is known to be valid.
+ */
+static bool is_request_error(const struct served *s, const struct service *svc, const char *reason)
+{
+	const char *pool = request_annotation(svc, ANNOTATION_POOL);
+
+	if (!*reason || s->config->n_pools == 0)
+		return false;
+	if (*svc->load_balancer_ip || *request_annotation(svc, ANNOTATION_IPS) ||
+	    (*pool && !config_find_pool(s->config, pool)))
+		return true;
+	return !strstr(reason, " in use");
 }
 
 /* Services of another class that no controller has given an address. */
@@ -143,7 +164,7 @@ void doctor_check_services(struct doctor *d)
 {
 	const struct served *s = d->served;
 	_cleanup_free_ char *logs = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
-	struct groups g = {0};
+	struct groups g = {0}, requests = {.warnings = true};
 
 	if (!doctor_need(d, FACT_SERVICES))
 		return;
@@ -153,11 +174,14 @@ void doctor_check_services(struct doctor *d)
 		_cleanup_free_ char *key = kube_key(svc->obj.meta.namespace, svc->obj.meta.name);
 
 		if (s->services[i].state == SERVED_PENDING)
-			groups_add(&g, *reason ? reason : "the operator has not said why",
+			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
+				   *reason ? reason : "the operator has not said why",
 				   *reason ? pending_fix(reason) : logs, key);
 	}
-	foreign_add(d, &g);
-	if (groups_say(&g, d, "has no address", "have no address") == 0)
+	foreign_add(d, &requests);
+	size_t n = groups_say(&g, d, "has no address", "have no address");
+
+	if (n + groups_say(&requests, d, "has no address", "have no address") == 0)
 		doctor_say(d, OK, NULL, "%zu of type LoadBalancer, all with an address",
 			   s->n_services);
 }

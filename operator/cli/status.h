@@ -2,7 +2,7 @@
  * kubectl metallb status: facts of a cluster as one JSON value, and that value as text. Pure.
  *
  *   {complete, problems: [{check, message, fix}], notChecked: [{check, message}],
- *    forbidden: [FACT],
+ *    warnings: [{check, message, fix}], forbidden: [FACT],
  *    speakers: {ready, total}, leader, version,
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
  *    nodes: [{name, ready, speaker}], peers: [{name, address, asn, sessions: [{node, up, error}]}],

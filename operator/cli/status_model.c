@@ -236,6 +236,7 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	run_checks(&d);
 	set(out, "complete", json_object_new_boolean(is_complete(f)));
 	set(out, "problems", pick(d.findings, "bad"));
+	set(out, "warnings", pick(d.findings, "warning"));
 	set(out, "notChecked", pick(d.findings, "unknown"));
 	set(out, "forbidden", forbidden_json(f));
 	set(out, "speakers", speakers_json(&d));

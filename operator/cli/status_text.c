@@ -65,14 +65,15 @@ static void add_fix(const char *fix, struct buf *out)
 		add_wrapped(fix, 10, out);
 }
 
-static void add_problems(json_object *list, const struct status_look *look, struct buf *out)
+static void add_problems(json_object *list, const char *tag, const struct status_look *look,
+			 struct buf *out)
 {
 	size_t n = doctor_count(list), shown = look->all || n <= PROBLEMS_MAX ? n : PROBLEMS_MAX;
 
 	for (size_t i = 0; i < shown; i++) {
 		json_object *p = doctor_item(list, i);
 
-		buf_add_str(out, look->coloured ? "\033[31mBAD\033[0m  " : "BAD  ");
+		buf_add_str(out, tag);
 		add_wrapped(get(p, "message"), 5, out);
 		add_fix(get(p, "fix"), out);
 	}
@@ -465,7 +466,10 @@ void status_format(json_object *model, const struct status_look *look, struct bu
 {
 	json_object *status = escape_values(model);
 
-	add_problems(kube_json_get(status, "problems"), look, out);
+	add_problems(kube_json_get(status, "problems"),
+		     look->coloured ? "\033[31mBAD\033[0m  " : "BAD  ", look, out);
+	add_problems(kube_json_get(status, "warnings"),
+		     look->coloured ? "\033[33mWARN\033[0m " : "WARN ", look, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
 	add_parts(status, look, out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);

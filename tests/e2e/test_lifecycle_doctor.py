@@ -98,7 +98,7 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
         lab.wait(lambda: "autoAssign" in str(examine(cluster)[1]["services"]), 20, "the reason of the pending Service")
         status, found = examine(cluster)
         assert status == 1
-        said = {check: rows[0][1] for check, rows in found.items() if rows[0][0] == "bad"}
+        said = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
         assert set(said) == {"kube-proxy", "rights", "metallb", "other-controllers", "node-addresses", "services"}, found
         assert "mode ipvs without strictARP" in said["kube-proxy"]
         assert "controller may not patch services/status" in said["rights"]

@@ -203,9 +203,9 @@ OUTAGES = {
     no_such_interface: (WEB + "the interfaces specified by", "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
     pool_full: ("{ns}/late has no address: ", "small", "1 of 1", "Fix: add addresses to the pool"),
-    no_such_pool: ("{ns}/late has no address: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
-    address_taken: ("{ns}/late has no address: ", "{ns}/web", "Fix: choose another address"),
-    foreign_class: ("{ns}/late has no address: only Services of loadBalancerClass example.org/metallb are served here",
+    no_such_pool: ("WARN {ns}/late has no address: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
+    address_taken: ("WARN {ns}/late has no address: ", "{ns}/web", "Fix: choose another address"),
+    foreign_class: ("WARN {ns}/late has no address: only Services of loadBalancerClass example.org/metallb are served here",
                     "Fix: create it again with spec.loadBalancerClass: example.org/metallb"),
     address_in_use: (WEB + "address in use: ", "{found}", "Fix: take the address from that machine"),
     closed_ports: ("closed between", "Fix: open TCP and UDP port 7946"),
@@ -226,7 +226,8 @@ def check(lab, wanted, found=None):
 
     def said():
         code, out = beginning(lab.cluster.kubeconfig)
-        return code == 1 and out.startswith("BAD ") and all(text in out for text in texts)
+        expected = (0, "WARN") if texts[0].startswith("WARN ") else (1, "BAD ")
+        return (code, out[:4]) == expected and all(text in out for text in texts)
 
     try:
         lab.wait(said, 30, "")

@@ -63,7 +63,7 @@ def test_outages_and_their_fixes(lab):
             cluster.api.patch("Node", node.name, {"metadata": {"labels": {EXCLUDE: None}}})
 
     lab.service("asks", annotations={"metallb.io/address-pool": "none"})
-    wait_shows(lab, 1, f"BAD {lab.namespace}/asks has no address: ")
+    wait_shows(lab, 0, f"WARN {lab.namespace}/asks has no address: ")
     cluster.api.delete("Service", "asks", lab.namespace)
 
     cluster.api.patch("Deployment", "web", {"spec": {"replicas": 0}}, lab.namespace)

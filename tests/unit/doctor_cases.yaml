@@ -358,7 +358,7 @@ cases:
           - {reason: AllocationFailed, involvedObject: {uid: u1}, message: no pool}
           - {reason: Other, involvedObject: {uid: u1}, message: other}
           - {involvedObject: {uid: u2}, message: other}
-    says: ["bad services: a/s has no address: no pool"]
+    says: ["warning services: a/s has no address: no pool"]
   - id: seven-pending
     facts:
       services:

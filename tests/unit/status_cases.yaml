@@ -308,14 +308,14 @@ cases:
     names: ["a/web has no address: there is no pool", "Fix: create an IPAddressPool"]
 
   - id: nobody-serves-its-class
-    exit: 1
+    exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}
     names:
-      - "BAD a/web has no address: spec.loadBalancerClass is x.y/z, which is not served here"
+      - "WARN a/web has no address: spec.loadBalancerClass is x.y/z, which is not served here"
       - "Fix: create it again without spec.loadBalancerClass"
 
   - id: only-a-class-is-served
-    exit: 1
+    exit: 0
     facts:
       metallbs: {items: [{metadata: {name: metallb}, spec: {loadBalancerClass: x.y/z}}]}
       services:
@@ -323,7 +323,7 @@ cases:
           - {metadata: {name: waits, namespace: a}, spec: {type: LoadBalancer}}
           - {metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}}
     text: |
-      BAD  a/waits has no address: only Services of loadBalancerClass x.y/z are served
+      WARN a/waits has no address: only Services of loadBalancerClass x.y/z are served
            here
            Fix: create it again with spec.loadBalancerClass: x.y/z
 
@@ -480,3 +480,13 @@ cases:
       <<: *rejected
       pods: {items: [{<<: *speaker1, metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:55:00Z"}}]}
     names: ["BAD 0 of 2 pods of the speaker are Ready"]
+
+  - id: tenant-text-is-escaped-and-cannot-pose-as-an-outage
+    exit: 0
+    facts:
+      services:
+        items:
+          - metadata: {name: web, namespace: a, annotations: {metallb.io/address-pool: "\e[2J\n in use"}}
+            spec: {type: LoadBalancer}
+            status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool \e[2J\n in use does not exist"}]}
+    names: ['WARN a/web has no address: pool \u001b[2J\n in use does not exist']

@@ -30,10 +30,11 @@ function drawFacts() {
 }
 
 function drawProblems() {
-  const problems = state.problems ?? [], unread = state.notChecked ?? [];
+  const problems = state.problems ?? [], warnings = state.warnings ?? [], unread = state.notChecked ?? [];
   const fix = (text) => text && element("div", {}, "Fix: ", text.startsWith("kubectl ") ? element("code", {}, text) : text);
-  byId("problems").hidden = problems.length === 0;
-  byId("problems").replaceChildren(...problems.map((one) => element("div", { class: "problem" }, one.message, fix(one.fix))));
+  const rows = (list, style) => list.map((one) => element("div", { class: style }, one.message, fix(one.fix)));
+  byId("problems").hidden = problems.length + warnings.length === 0;
+  byId("problems").replaceChildren(...rows(problems, "problem"), ...rows(warnings, "problem warning"));
   const lines = [
     state.lost && "The command has ended, or its connection is lost. This is what it showed last.",
     state.problem && `Not up to date, trying again: ${state.problem}`,
