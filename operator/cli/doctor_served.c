@@ -206,11 +206,17 @@ void doctor_check_announced(struct doctor *d)
 
 		if (service->state != SERVED_UNANNOUNCED && service->state != SERVED_ANNOUNCED)
 			continue;
-		_cleanup_free_ char *name = xasprintf("%s/%s (%s)", meta->namespace, meta->name,
-						      service->svc->ingress.items[0]);
+		const char *unsent = service->state == SERVED_ANNOUNCED
+					     ? served_unsent_ip(s, service, &why, &fix)
+					     : NULL;
+		_cleanup_free_ char *name =
+			xasprintf("%s/%s (%s)", meta->namespace, meta->name,
+				  unsent ? unsent : service->svc->ingress.items[0]);
 
 		if (service->state == SERVED_UNANNOUNCED) {
 			served_explain(s, service, &why, &fix);
+			groups_add(&g, buf_str(&why), buf_str(&fix), name);
+		} else if (unsent) {
 			groups_add(&g, buf_str(&why), buf_str(&fix), name);
 		} else if (served_conflict(s, service)) {
 			groups_add(&conflicts, served_conflict(s, service), TAKE_AWAY, name);

@@ -84,8 +84,6 @@ json_object *explain_service(const struct cli_options *opt, const struct doctor_
 {
 	const struct doctor d = {.f = f};
 	struct cli_options own = *opt;
-	_cleanup_free_ char *copy = xstrdup(service);
-	const char *ns, *name;
 	struct docs docs;
 
 	own.only = service;
@@ -96,8 +94,7 @@ json_object *explain_service(const struct cli_options *opt, const struct doctor_
 	json_object *out = json_object_get(doctor_item(kube_json_get(plan, "services"), 0));
 
 	if (out) {
-		kube_key_split(copy, &ns, &name);
-		json_object_object_add(out, "reported", status_service(f, ns, name));
+		json_object_object_add(out, "reported", status_service(f, out));
 		json_object_object_add(out, "events", events_of(f, service));
 	}
 	json_object_put(plan);

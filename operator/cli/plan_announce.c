@@ -148,10 +148,22 @@ static void add_route(json_object *list, json_object *route, const char *node)
 	json_object_array_add(list, route);
 }
 
+static void add_family_reason(json_object *reasons, const struct prefix *prefix, const char *peer,
+			      const char *node)
+{
+	char buf[PREFIX_STR_MAX];
+	_cleanup_free_ char *why = xasprintf("%s is not sent to %s: the BGPPeer has an address of "
+					     "the other family and no spec.dualStackAddressFamily",
+					     prefix_format(prefix, buf), peer);
+
+	add_reason(reasons, why, node);
+}
+
 /* Marks the addresses that a route leads to. */
 static void add_bgp(struct model *m, const struct announce_decision *d, const struct node *node,
-		    json_object *list, bool *served)
+		    json_object *list, json_object *reasons, bool *served)
 {
+	bool has_peer = false;
 	const struct announce_route **routes =
 		arena_calloc(m->arena, d->bgp.n_routes, sizeof(*routes));
 
@@ -165,12 +177,22 @@ static void add_bgp(struct model *m, const struct announce_decision *d, const st
 		if (!announce_peer_runs(peer, &node->obj.meta.labels))
 			continue;
 		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, m->arena, &n);
+		has_peer |= n > 0;
 		for (size_t j = 0; j < n; j++) {
+			if (!config_peer_carries(peer, &paths[j].prefix.ip)) {
+				add_family_reason(reasons, &paths[j].prefix, peer->name,
+						  node->obj.meta.name);
+				continue;
+			}
 			add_route(list, path_json(&paths[j], peer->name), node->obj.meta.name);
 			for (size_t k = 0; k < d->n_ips; k++)
 				served[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
 		}
 	}
+	if (d->bgp.n_routes > 0 && !has_peer)
+		add_reason(reasons,
+			   "its BGPAdvertisements select no BGPPeer that runs on this node",
+			   node->obj.meta.name);
 }
 
 /* ---- Services that share an address, elected together ---- */
@@ -275,7 +297,7 @@ void plan_announce(struct model *m, const struct item *item)
 		}
 		together &= decide(m, i, item, &group, &shared, &d);
 		add_l2(&d, node, l2, served);
-		add_bgp(m, &d, m->nodes[i], bgp, served);
+		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
 		add_reasons(&d, node, &no);
 	}
 	set(item->out, "layer2", l2);

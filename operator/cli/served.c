@@ -97,10 +97,11 @@ const struct served_session *served_find_session(const struct served *s, const c
 	return NULL;
 }
 
-static bool all_are_down(const struct served *s, const struct service_status *status)
+static bool sends_nothing(const struct served *s, const struct service *svc,
+			  const struct service_status *status)
 {
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (!served_find_session(s, status->peers.items[i], status->node))
+		if (served_peer_carries(s, svc, status->peers.items[i], status->node))
 			return false;
 	return status->peers.n > 0;
 }
@@ -179,8 +180,9 @@ static void add_statuses(struct served *s, enum doctor_fact fact, enum api_kind 
 		if (!service || !served_has_speaker(s, all[i]->node))
 			continue;
 		ARRAY_GROW(service->by, service->n_by, service->cap_by);
-		service->by[service->n_by++] = (struct served_by){
-			all[i], kind == API_SERVICEBGPSTATUS && all_are_down(s, all[i])};
+		service->by[service->n_by++] =
+			(struct served_by){all[i], kind == API_SERVICEBGPSTATUS &&
+							   sends_nothing(s, service->svc, all[i])};
 	}
 }
 
@@ -193,7 +195,7 @@ static bool has_endpoint(const struct served_service *service)
 	return false;
 }
 
-static bool is_known(const struct served *s, enum doctor_fact fact)
+bool served_is_known(const struct served *s, enum doctor_fact fact)
 {
 	const struct doctor_known *k = &s->d->f->known[fact];
 
@@ -207,10 +209,11 @@ static enum served_state judge(const struct served *s, const struct served_servi
 			return SERVED_ANNOUNCED;
 	if (service->svc->ingress.n == 0)
 		return SERVED_PENDING;
-	if (is_known(s, FACT_SLICES) && !has_endpoint(service))
+	if (served_is_known(s, FACT_SLICES) && !has_endpoint(service))
 		return SERVED_NO_ENDPOINT;
-	return is_known(s, FACT_L2STATUSES) && is_known(s, FACT_BGPSTATUSES) ? SERVED_UNANNOUNCED
-									     : SERVED_UNKNOWN;
+	return served_is_known(s, FACT_L2STATUSES) && served_is_known(s, FACT_BGPSTATUSES)
+		       ? SERVED_UNANNOUNCED
+		       : SERVED_UNKNOWN;
 }
 
 struct served *served_new(const struct doctor *d)
@@ -221,6 +224,7 @@ struct served *served_new(const struct doctor *d)
 	s->d = d;
 	s->arena = arena;
 	table_init(&s->by_key);
+	table_init(&s->established);
 	table_init(&s->assigned);
 	build_config(s);
 	find_speakers(s);
@@ -247,6 +251,7 @@ struct served *served_free(struct served *s)
 		free(s->services[i].slices);
 	}
 	table_fini(&s->by_key);
+	table_fini(&s->established);
 	table_fini(&s->assigned);
 	config_report_free(s->report);
 	config_free(s->config);

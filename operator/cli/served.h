@@ -20,7 +20,7 @@ enum served_state {
 /* What one speaker reports of one Service. */
 struct served_by {
 	const struct service_status *status; /* its kind is the protocol */
-	bool down;                           /* every BGP session that it names */
+	bool down; /* none of its BGP sessions carries an IP of the Service */
 };
 
 #define MOVE_SLACK (5 * USEC_PER_SEC) /* between a move and its event */
@@ -62,6 +62,7 @@ struct served {
 	struct served_session *sessions; /* by peer, error and node */
 	size_t n_sessions, cap_sessions;
 	size_t n_up;                  /* others, as far as speakers write BGPSessions */
+	struct table established;     /* "PEER NODE" -> struct bgp_session_status */
 	struct table assigned;        /* "NS/SERVICE NODE" -> its last event nodeAssigned */
 	struct announce_view **views; /* of the speakers' nodes; NULL: not needed so far */
 };
@@ -76,10 +77,32 @@ const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind
 void served_find_sessions(struct served *s);
 void served_find_moves(struct served *s);
 
+/* Returns whether the list was read completely. */
+bool served_is_known(const struct served *s, enum doctor_fact fact);
 bool served_has_speaker(const struct served *s, const char *node);
+/* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
+bool served_peer_runs(const struct served *s, const char *name, const char *node);
 /* NULL: it is up, as far as known. */
 const struct served_session *served_find_session(const struct served *s, const char *peer,
 						 const char *node);
+
+/* ---- served_routes.c ---- */
+
+/* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */
+bool served_peer_carries(const struct served *s, const struct service *svc, const char *peer,
+			 const char *node);
+/*
+ * Returns an IP of the Service (borrowed) that depends on BGP but whose address family no session
+ * carries, and appends the reason and the advice. Returns NULL if there is none.
+ */
+const char *served_unsent_ip(const struct served *s, const struct served_service *service,
+			     struct buf *why, struct buf *fix);
+/*
+ * Reduces "bgp" of a planned Service (plan_model.h) to the routes that the speakers send, and
+ * explains the other routes in "bgpReasons".
+ */
+void served_confirm_routes(const struct served *s, const struct served_service *service,
+			   json_object *planned);
 
 /* Why no node announces the Service's address, and what to do about it. */
 void served_explain(struct served *s, const struct served_service *service, struct buf *why,

@@ -77,6 +77,7 @@ struct outcome {
 	size_t rank; /* in `reasons`; ARRAY_SIZE: none of them */
 	const char *node, *pool;
 	bool l2, bgp;    /* some node would announce it so */
+	bool has_peer;   /* a route is for a peer that runs on its node */
 	bool unselected; /* no advertisement has its pool */
 };
 
@@ -88,6 +89,16 @@ static void note(struct outcome *v, enum announce_reason reason, const char *nod
 		v->rank = i;
 		v->node = node;
 	}
+}
+
+static bool has_peer(const struct served *s, const struct announce_bgp *bgp, const char *node)
+{
+	for (size_t i = 0; i < bgp->n_routes; i++)
+		for (size_t k = 0; k < s->config->n_peers; k++)
+			if (announce_route_is_for(&bgp->routes[i], s->config->peers[k].name) &&
+			    served_peer_runs(s, s->config->peers[k].name, node))
+				return true;
+	return false;
 }
 
 static void ask(const struct served *s, size_t speaker, const struct announce_service *in,
@@ -102,6 +113,7 @@ static void ask(const struct served *s, size_t speaker, const struct announce_se
 		note(v, d.gate, node);
 		return;
 	}
+	v->has_peer = v->has_peer || has_peer(s, &d.bgp, node);
 	for (size_t i = 0; i < d.n_ips; i++) {
 		const struct announce_l2_ip *l2 = &d.l2.ips[i];
 
@@ -159,11 +171,17 @@ static void explain_silence(const struct served *s, const struct served_service 
 		buf_add_str(why, failed);
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_by > 0) {
+		if (served_unsent_ip(s, service, why, fix))
+			return;
 		buf_add_str(why, "it is announced by BGP only, and all sessions are down");
 		buf_add_str(fix, "bring up the BGP sessions");
 	} else if (!v->l2 && s->config->n_peers == 0) {
 		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
 		buf_add_str(fix, "create a BGPPeer, or an L2Advertisement");
+	} else if (!v->l2 && v->bgp && !v->has_peer) {
+		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
+		buf_add_str(fix, "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
+				 "of the BGPPeer");
 	} else {
 		buf_add_str(why, "the speakers do not report it, though they should announce it");
 		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",

@@ -29,8 +29,7 @@ static const struct labels *labels_of_node(const struct served *s, const char *n
 	return NULL;
 }
 
-/* The peer is configured and its session runs on the node. */
-static bool should_run(const struct served *s, const char *name, const char *node)
+bool served_peer_runs(const struct served *s, const char *name, const char *node)
 {
 	const struct config_peer *peer = config_find_peer(s->config, name);
 
@@ -72,11 +71,11 @@ static void objects_read(struct served *s, struct table *known)
 		const struct bgp_session_status *o = all[i];
 		_cleanup_free_ char *key = xasprintf("%s %s", o->peer, o->node);
 
-		if (!should_run(s, o->peer, o->node))
+		if (!served_peer_runs(s, o->peer, o->node))
 			continue;
 		table_set(known, key, s);
 		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0)
-			s->n_up++;
+			s->n_up += !table_set(&s->established, key, (void *)(uintptr_t)o);
 		else
 			session_add(s, o->peer, o->node,
 				    *o->last_error ? o->last_error : "not connected yet");
@@ -98,7 +97,7 @@ static void events_read(struct served *s, const struct table *known, struct tabl
 
 		if ((strcmp(reason, "sessionDown") != 0 && strcmp(reason, "sessionUp") != 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) ||
-		    table_find(known, key) || !should_run(s, peer, node))
+		    table_find(known, key) || !served_peer_runs(s, peer, node))
 			continue;
 		other = table_find(last, key);
 		if (!other ||

@@ -25,9 +25,11 @@ struct moves;
 
 /* moves: looks, too, and its list is "moves"; NULL: none. */
 struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
-/* One of its services; unannounced has its reason and remedy in "why" and "fix". NULL: not there.
+/*
+ * Returns the entry of "services" for a planned Service (plan_model.h), or NULL; the caller owns
+ * it. If an IP is not announced, "why" and "fix" explain it. Removes unsent routes from `planned`.
  */
-struct json_object *status_service(const struct doctor_facts *f, const char *ns, const char *name);
+struct json_object *status_service(const struct doctor_facts *f, struct json_object *planned);
 /* 0: nothing is wrong, 1: there are problems, 2: too little could be read to say. */
 int status_exit(struct json_object *status);
 

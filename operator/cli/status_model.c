@@ -165,19 +165,20 @@ static json_object *strs_json(const struct strs *s)
 	return list;
 }
 
-/* Those of the status' peers whose session is down, or is not. */
-static json_object *peers_json(const struct served *s, const struct service_status *status,
-			       bool down)
+/* Lists the peers whose session is down, or else those that receive a route for the Service. */
+static json_object *peers_json(const struct served *s, const struct service *svc,
+			       const struct service_status *status, bool down)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < status->peers.n; i++)
-		if ((served_find_session(s, status->peers.items[i], status->node) != NULL) == down)
+		if (down ? served_find_session(s, status->peers.items[i], status->node) != NULL
+			 : served_peer_carries(s, svc, status->peers.items[i], status->node))
 			json_object_array_add(list, text(status->peers.items[i]));
 	return list;
 }
 
-static json_object *by_json(const struct served *s, const struct meta *service,
+static json_object *by_json(const struct served *s, const struct service *svc,
 			    const struct service_status *status)
 {
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
@@ -191,11 +192,11 @@ static json_object *by_json(const struct served *s, const struct meta *service,
 	if (created)
 		set(o, "since", text(clock_format_rfc3339(created, since)));
 	if (bgp) {
-		set(o, "peers", peers_json(s, status, false));
-		set(o, "peersDown", peers_json(s, status, true));
+		set(o, "peers", peers_json(s, svc, status, false));
+		set(o, "peersDown", peers_json(s, svc, status, true));
 	} else {
 		set(o, "interfaces", strs_json(&status->interfaces));
-		if (served_last_move(s, service, status->node, created, &move)) {
+		if (served_last_move(s, &svc->obj.meta, status->node, created, &move)) {
 			set(o, "from", text(move.from));
 			set(o, "why", text(move.why));
 		}
@@ -217,8 +218,7 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	set(o, "addresses", strs_json(&service->svc->ingress));
 	set(o, "state", text(states[service->state]));
 	for (size_t i = 0; i < service->n_by; i++)
-		json_object_array_add(by,
-				      by_json(s, &service->svc->obj.meta, service->by[i].status));
+		json_object_array_add(by, by_json(s, service->svc, service->by[i].status));
 	set(o, "announcedBy", by);
 	return o;
 }
@@ -259,9 +259,10 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	return out;
 }
 
-json_object *status_service(const struct doctor_facts *f, const char *ns, const char *name)
+json_object *status_service(const struct doctor_facts *f, json_object *planned)
 {
-	_cleanup_free_ char *key = kube_key(ns, name);
+	_cleanup_free_ char *key =
+		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	struct doctor d = {.f = f, .findings = json_object_new_array()};
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 	json_object *out = NULL;
@@ -269,10 +270,15 @@ json_object *status_service(const struct doctor_facts *f, const char *ns, const 
 	d.served = served_new(&d);
 	const struct served_service *service = table_find(&d.served->by_key, key);
 
-	if (service)
+	if (service) {
 		out = service_json(d.served, service);
-	if (service && service->state == SERVED_UNANNOUNCED) {
-		served_explain(d.served, service, &why, &fix);
+		served_confirm_routes(d.served, service, planned);
+		if (service->state == SERVED_UNANNOUNCED)
+			served_explain(d.served, service, &why, &fix);
+		else
+			served_unsent_ip(d.served, service, &why, &fix);
+	}
+	if (why.len > 0) {
 		set(out, "why", text(buf_str(&why)));
 		set(out, "fix", text(buf_str(&fix)));
 	}

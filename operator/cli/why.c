@@ -7,6 +7,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/cli/doctor_gather.h"
+#include "operator/cli/doctor_impl.h"
 #include "operator/cli/plan_model.h"
 #include "operator/cli/plan_text.h"
 #include "operator/cli/status.h"
@@ -104,8 +105,11 @@ static json_object *statuses(const struct docs *docs, const struct target *t, en
 
 static void print_statuses(const char *what, json_object *list, const char *of)
 {
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
+	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		json_object *o = json_object_array_get_idx(list, i);
+
+		if (strcmp(of, "peers") == 0 && doctor_count(plan_member(o, of)) == 0)
+			continue;
 		_cleanup_free_ char *names = plan_join(plan_member(o, of));
 
 		terminal_printf(stdout, "    %s: node %s says that it announces%s%s\n", what,
@@ -115,13 +119,12 @@ static void print_statuses(const char *what, json_object *list, const char *of)
 }
 
 /* Whether it is announced, by what the cluster reports; NULL when that cannot be read. */
-static json_object *state_find(const struct cli_options *opt, const struct target *t)
+static json_object *state_find(const struct cli_options *opt, json_object *planned)
 {
 	struct doctor_facts facts = {0};
 	struct err err;
-	json_object *state = doctor_ask_served(opt, &facts, &err)
-				     ? status_service(&facts, t->ns, t->name)
-				     : NULL;
+	json_object *state =
+		doctor_ask_served(opt, &facts, &err) ? status_service(&facts, planned) : NULL;
 
 	doctor_facts_fini(&facts);
 	return state;
@@ -134,7 +137,7 @@ static bool is_announced(json_object *svc, json_object *state)
 	if (strcmp(s, "unknown") == 0) /* then what should be */
 		return json_object_array_length(plan_member(svc, "addresses")) > 0 &&
 		       json_object_array_length(plan_member(svc, "unannounced")) == 0;
-	return strcmp(s, "announced") == 0;
+	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why");
 }
 
 /* ---- the answer ---- */
@@ -167,9 +170,10 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 		terminal_printf(stdout, "    pending: %s\n", plan_str(svc, "reason"));
 	if (!*addresses)
 		return;
-	if (state && *kube_json_str(state, "why"))
-		terminal_printf(stdout, "    NOT announced: %s\n        %s\n",
-				kube_json_str(state, "why"), kube_json_str(state, "fix"));
+	if (state && *kube_json_str(state, "why")) {
+		terminal_printf(stdout, "    NOT announced: %s\n", kube_json_str(state, "why"));
+		terminal_printf(stdout, "        %s\n", kube_json_str(state, "fix"));
+	}
 	plan_print_partial(svc);
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
@@ -182,7 +186,7 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
-	print_statuses("bgp", plan_member(svc, "bgpStatus"), "peers");
+	print_statuses("bgp", plan_member(state, "announcedBy"), "peers");
 	plan_print_reasons(is_empty(routes) ? "no bgp" : "not by bgp elsewhere",
 			   plan_member(svc, "bgpReasons"));
 }
@@ -228,7 +232,7 @@ static int answer(const struct cli_options *opt, struct docs *docs, const struct
 	} else {
 		json_object_object_add(svc, "layer2Status", statuses(docs, t, API_SERVICEL2STATUS));
 		json_object_object_add(svc, "bgpStatus", statuses(docs, t, API_SERVICEBGPSTATUS));
-		json_object *state = state_find(opt, t);
+		json_object *state = state_find(opt, svc);
 
 		rc = !is_announced(svc, state);
 		if (state)

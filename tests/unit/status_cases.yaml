@@ -490,3 +490,20 @@ cases:
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool \e[2J\n in use does not exist"}]}
     names: ['WARN a/web has no address: pool \u001b[2J\n in use does not exist']
+
+  - id: ipv6-service-with-only-an-ipv4-peer
+    exit: 1
+    facts:
+      <<: *bgp
+      events: {items: []}
+      pools: {items: [{<<: *pool, spec: {addresses: ["2001:db8::/120"]}}]}
+      services: {items: [{<<: *web, status: {loadBalancer: {ingress: [{ip: "2001:db8::1"}]}}}]}
+    names: ["a/web (2001:db8::1) is not announced: no IPv6 route is sent to BGPPeer tor", "Fix: set spec.dualStackAddressFamily"]
+  - id: advertisement-names-no-peer
+    exit: 1
+    facts:
+      <<: *bgp
+      events: {items: []}
+      servicebgpstatuses: {items: []}
+      bgpadvertisements: {items: [{metadata: {name: all, namespace: ns}, spec: {peers: [top]}}]}
+    names: ["its BGPAdvertisements select no BGPPeer", "Fix: check spec.peers"]
