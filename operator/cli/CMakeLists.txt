@@ -27,7 +27,7 @@ target_link_libraries(bundle_core PUBLIC doctor_core base)
 add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
-add_executable(kubectl-metallb archive.c bundle.c calls.c cluster.c completion.c convert.c credentials.c dashboard.c doctor.c doctor_gather.c even_out.c explain.c fact_sources.c input.c locate.c main.c notes.c plan.c
+add_executable(kubectl-metallb archive.c bundle.c calls.c cluster.c completion.c convert.c credentials.c dashboard.c doctor.c doctor_gather.c even_out.c explain.c fact_sources.c input.c locate.c main.c migration.c notes.c plan.c
   page_server.c plan_announce.c plan_model.c plan_text.c print.c remove.c status.c terminal.c validate.c wait.c watched.c why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE bundle_core page_core cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)

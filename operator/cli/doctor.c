@@ -13,6 +13,7 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/credentials.h"
 #include "operator/cli/doctor_gather.h"
+#include "operator/cli/migration.h"
 #include "operator/cli/terminal.h"
 #include "operator/coexist/kube_proxy.h"
 
@@ -55,7 +56,7 @@ static void print_text(json_object *findings)
 
 static int examine(const struct cli_options *opt, struct kube_client *client)
 {
-	struct doctor_facts facts = {0};
+	struct doctor_facts facts = {.plans = true};
 	struct err err;
 
 	if (!doctor_gather(client, opt->ns, &facts, &err)) {
@@ -66,6 +67,7 @@ static int examine(const struct cli_options *opt, struct kube_client *client)
 	json_object *findings = json_object_new_array();
 	bool well = doctor_check(&facts, findings);
 
+	well &= migration_check(&facts, findings);
 	if (opt->output == OUTPUT_TEXT)
 		print_text(findings);
 	else

@@ -42,6 +42,9 @@ enum doctor_fact {
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,
+	/* only for the migration check; never part of a bundle */
+	FACT_CONFIGMAPS,
+	FACT_PASSWORDS, /* Secrets of type basic-auth */
 	FACT_COUNT
 };
 

@@ -43,6 +43,8 @@ const char *const doctor_fact_names[FACT_COUNT] = {
 	[FACT_NAMESPACES] = "namespaces",
 	[FACT_BFDS] = "bfdprofiles",
 	[FACT_COMMUNITIES] = "communities",
+	[FACT_CONFIGMAPS] = "configmaps",
+	[FACT_PASSWORDS] = "passwords",
 };
 
 /* ---- saying and reading ---- */
@@ -267,9 +269,9 @@ static void check_crds(struct doctor *d)
 
 /* ---- programs ---- */
 
-json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image)
+static json_object *find_workload(const struct doctor *d, enum doctor_fact fact,
+				  enum rival_kind kind, const char **image)
 {
-	enum rival_kind kind = fact == FACT_DAEMONSETS ? RIVAL_OUR_SPEAKER : RIVAL_OUR_OPERATOR;
 	json_object *list = d->f->known[fact].value;
 
 	for (size_t i = 0; i < doctor_count(list); i++) {
@@ -282,10 +284,36 @@ json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, con
 	return NULL;
 }
 
+json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image)
+{
+	return find_workload(
+		d, fact, fact == FACT_DAEMONSETS ? RIVAL_OUR_SPEAKER : RIVAL_OUR_OPERATOR, image);
+}
+
+json_object *doctor_find_metallb(const struct doctor *d, enum doctor_fact fact)
+{
+	const char *image;
+
+	return find_workload(
+		d, fact, fact == FACT_DAEMONSETS ? RIVAL_METALLB_SPEAKER : RIVAL_METALLB_CONTROLLER,
+		&image);
+}
+
+bool doctor_has_metallb(const struct doctor *d)
+{
+	return doctor_find_metallb(d, FACT_DEPLOYMENTS) || doctor_find_metallb(d, FACT_DAEMONSETS);
+}
+
 const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name)
 {
 	const char *image;
-	json_object *o = doctor_find_ours(d, fact, &image);
+	json_object *ours = doctor_find_ours(d, fact, &image);
+
+	return doctor_workload_arg(ours ? ours : doctor_find_metallb(d, fact), name);
+}
+
+const char *doctor_workload_arg(json_object *o, const char *name)
+{
 	json_object *template = kube_json_get(kube_json_get(o, "spec"), "template");
 	json_object *containers = kube_json_get(kube_json_get(template, "spec"), "containers");
 	size_t len = strlen(name);
@@ -714,24 +742,25 @@ static void check_config(struct doctor *d)
 static const struct {
 	const char *name;
 	void (*check)(struct doctor *d);
+	bool preflight; /* also applies while only MetalLB is installed */
 } checks[] = {
-	{"crds", check_crds},
-	{"programs", check_programs},
-	{"rollout", check_rollout},
-	{"leader", check_leader},
-	{"webhook", check_webhook},
-	{"rights", check_rights},
-	{"kube-proxy", doctor_check_kube_proxy},
-	{"metallb", doctor_check_metallb},
-	{"other-controllers", doctor_check_others},
-	{"speaker-ports", doctor_check_ports},
-	{"layer2-shares", doctor_check_shares},
-	{"node-addresses", doctor_check_nodes},
-	{"clocks", doctor_check_clocks},
-	{"configuration", check_config},
-	{"services", doctor_check_services},
-	{"announced", doctor_check_announced},
-	{"bgp-sessions", doctor_check_sessions},
+	{"crds", check_crds, false},
+	{"programs", check_programs, false},
+	{"rollout", check_rollout, false},
+	{"leader", check_leader, false},
+	{"webhook", check_webhook, false},
+	{"rights", check_rights, false},
+	{"kube-proxy", doctor_check_kube_proxy, true},
+	{"metallb", doctor_check_metallb, false},
+	{"other-controllers", doctor_check_others, false},
+	{"speaker-ports", doctor_check_ports, false},
+	{"layer2-shares", doctor_check_shares, false},
+	{"node-addresses", doctor_check_nodes, true},
+	{"clocks", doctor_check_clocks, true},
+	{"configuration", check_config, false},
+	{"services", doctor_check_services, false},
+	{"announced", doctor_check_announced, false},
+	{"bgp-sessions", doctor_check_sessions, false},
 };
 
 void doctor_run(struct doctor *d, const char *check)
@@ -747,10 +776,15 @@ void doctor_run(struct doctor *d, const char *check)
 bool doctor_check(const struct doctor_facts *f, struct json_object *findings)
 {
 	struct doctor d = {.f = f, .findings = findings};
+	const char *image;
+	bool only_metallb = doctor_has_metallb(&d) &&
+			    !doctor_find_ours(&d, FACT_DEPLOYMENTS, &image) &&
+			    !doctor_find_ours(&d, FACT_DAEMONSETS, &image);
 
 	d.served = served_new(&d);
 	for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
-		doctor_run(&d, checks[i].name);
+		if (checks[i].preflight || !only_metallb)
+			doctor_run(&d, checks[i].name);
 	served_free(d.served);
 	return d.n_bad == 0;
 }

@@ -12,6 +12,7 @@
 #include "metallb/yaml.h"
 #include "operator/cli/bundle.h"
 #include "operator/cli/credentials.h"
+#include "operator/cli/doctor_impl.h"
 #include "operator/cli/fact_sources.h"
 #include "operator/coexist/rival.h"
 #include "operator/install/manifests/embed.h"
@@ -354,6 +355,11 @@ static void ask_around(struct gather *g)
 	ask_list(g, FACT_NODE_LEASES, &kube_leases, "kube-node-lease", NULL);
 	ask_object(g, FACT_WEBHOOK, &kube_validating_webhooks, NULL, WEBHOOK_CONFIGURATION);
 	ask_probe(g);
+	if (doctor_has_metallb(&(struct doctor){.f = g->facts})) {
+		ask_list(g, FACT_CONFIGMAPS, &kube_configmaps, g->facts->ns, NULL);
+		ask_list(g, FACT_PASSWORDS, &kube_secrets, g->facts->ns,
+			 "type=kubernetes.io/basic-auth");
+	}
 }
 
 static bool parse_crds(struct json_object *list, struct err *err)

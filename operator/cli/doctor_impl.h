@@ -52,8 +52,14 @@ bool doctor_is_speaker(json_object *pod);
 /* The Pod that holds the operator's Lease, "" when none does. The caller frees. */
 char *doctor_leader(const struct doctor *d);
 /* The value of --NAME=VALUE of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS), "true"
- * of --NAME alone, "" without either. */
+ * of --NAME alone, "" without either. Before a migration, MetalLB's workload is used. */
 const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name);
+/* Like doctor_arg(), for any Deployment or DaemonSet, which may be NULL. */
+const char *doctor_workload_arg(json_object *o, const char *name);
+/* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
+ * NULL. */
+json_object *doctor_find_metallb(const struct doctor *d, enum doctor_fact fact);
+bool doctor_has_metallb(const struct doctor *d);
 /* The loadBalancerClass that is served, "" for Services without one. */
 const char *doctor_class(const struct doctor *d);
 

@@ -37,7 +37,11 @@ static void add_fact(struct docs *docs, const struct fact_source *source, json_o
 
 void explain_add_facts(struct docs *docs, const struct doctor_facts *f)
 {
-	docs->stored = docs->lacks_secrets = true;
+	const struct fact_source passwords = {.fact = FACT_PASSWORDS, .resource = &kube_secrets};
+
+	docs->stored = true;
+	docs->lacks_secrets = !f->known[FACT_PASSWORDS].value;
+	add_fact(docs, &passwords, f->known[FACT_PASSWORDS].value);
 	docs->knows_speakers = f->known[FACT_PODS].value != NULL;
 	for (size_t i = 0; i < fact_sources_n; i++)
 		if (!fact_sources[i].name && f->known[fact_sources[i].fact].value)
