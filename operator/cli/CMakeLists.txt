@@ -3,7 +3,8 @@ add_library(old_config_core STATIC old_config.c old_walk.c)
 target_link_libraries(old_config_core PUBLIC config yaml base PkgConfig::JSONC)
 
 # What facts about a cluster mean. Pure.
-add_library(doctor_core STATIC doctor_around.c doctor_checks.c doctor_served.c escape.c evenness.c moves.c rights.c served.c
+add_library(doctor_core STATIC doctor_around.c doctor_checks.c doctor_crds.c doctor_served.c doctor_workloads.c
+  escape.c evenness.c moves.c rights.c served.c
   served_explain.c served_moves.c served_routes.c served_sessions.c status_model.c status_network.c status_text.c)
 target_link_libraries(doctor_core PUBLIC operator_core surroundings_core announce config api yaml kube_core base version
   PkgConfig::JSONC)

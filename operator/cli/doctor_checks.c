@@ -1,5 +1,5 @@
 /*
- * What follows from the facts about ourselves: CRDs, programs, leader, webhooks, rights, pools and
+ * What follows from the facts about ourselves: programs, leader, webhooks, rights, pools and
  * pending Services. Pure.
  */
 #include <stdarg.h>
@@ -8,7 +8,6 @@
 #include "metallb/buf.h"
 #include "metallb/clock.h"
 #include "metallb/kube.h"
-#include "metallb/version.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/served.h"
 #include "operator/coexist/rival.h"
@@ -118,7 +117,7 @@ static int64_t small_int(json_object *o, const char *outer, const char *inner)
 	return v < 0 ? 0 : v > INT32_MAX ? INT32_MAX : v;
 }
 
-static json_object *find(json_object *list, const char *name)
+json_object *doctor_find(json_object *list, const char *name)
 {
 	for (size_t i = 0; i < doctor_count(list); i++)
 		if (strcmp(kube_meta_str(doctor_item(list, i), "name"), name) == 0)
@@ -152,200 +151,7 @@ bool doctor_is_true(json_object *o, const char *type)
 	return true_condition(o, type) != NULL;
 }
 
-/* ---- CRDs ---- */
-
-static json_object *properties(json_object *version)
-{
-	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
-}
-
-/* The first field of ours that theirs does not have, as a path in `path`. */
-static bool find_missing(json_object *ours, json_object *theirs, struct buf *path)
-{
-	json_object *fields = kube_json_get(ours, "properties");
-	json_object *items = kube_json_get(ours, "items");
-	size_t before = path->len;
-
-	if (items)
-		return find_missing(items, kube_json_get(theirs, "items"), path);
-	if (!json_object_is_type(fields, json_type_object))
-		return false;
-	json_object_object_foreach(fields, name, field)
-	{
-		json_object *other = kube_json_get(kube_json_get(theirs, "properties"), name);
-
-		buf_printf(path, "%s%s", before ? "." : "", name);
-		if (!other || find_missing(field, other, path))
-			return true;
-		path->len = before;
-	}
-	return false;
-}
-
-static json_object *find_version(json_object *crd, const char *name)
-{
-	json_object *list = kube_json_get(kube_json_get(crd, "spec"), "versions");
-
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (strcmp(kube_json_str(doctor_item(list, i), "name"), name) == 0)
-			return doctor_item(list, i);
-	return NULL;
-}
-
-/* What is wrong with theirs, in `why`; nothing when it is empty. */
-static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
-{
-	json_object *versions = kube_json_get(kube_json_get(ours, "spec"), "versions");
-	_cleanup_(buf_fini) struct buf path = {0};
-
-	if (!theirs)
-		buf_add_str(why, "is not there");
-	else if (!doctor_is_true(theirs, "Established"))
-		buf_add_str(why, "is not served yet");
-	for (size_t i = 0; i < doctor_count(versions) && why->len == 0; i++) {
-		json_object *version = doctor_item(versions, i);
-		const char *v = kube_json_str(version, "name");
-		json_object *other = find_version(theirs, v);
-
-		buf_clear(&path);
-		if (!json_object_get_boolean(kube_json_get(other, "served")))
-			buf_printf(why, "does not serve %s", v);
-		else if (find_missing(properties(version), properties(other), &path))
-			buf_printf(why,
-				   "does not know %s of %s: it is MetalLB's, or of an older "
-				   "version",
-				   buf_str(&path), v);
-	}
-}
-
-/* Without the CRDs themselves: a list of objects that is neither there nor refused. */
-static void check_kinds(struct doctor *d)
-{
-	static const struct {
-		enum doctor_fact fact;
-		const struct kube_resource *resource;
-	} kinds[] = {{FACT_POOLS, &kube_ipaddresspools},
-		     {FACT_L2ADVS, &kube_l2advertisements},
-		     {FACT_BGPADVS, &kube_bgpadvertisements},
-		     {FACT_PEERS, &kube_bgppeers}};
-	_cleanup_(buf_fini) struct buf names = {0};
-
-	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (!d->f->known[kinds[i].fact].value && !d->f->known[kinds[i].fact].problem)
-			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
-				   kinds[i].resource->plural);
-	if (names.len > 0)
-		doctor_say(d, BAD, FIX_CRDS, "the server has no CRD %s", buf_str(&names));
-}
-
-static void check_crds(struct doctor *d)
-{
-	const struct doctor_known *known = &d->f->known[FACT_CRDS];
-	size_t n = doctor_count(d->f->crds), bad = 0;
-
-	if (!known->value && !known->problem) {
-		check_kinds(d);
-		return;
-	}
-	json_object *have = doctor_need(d, FACT_CRDS);
-
-	if (!have)
-		return;
-	for (size_t i = 0; i < n; i++) {
-		json_object *ours = doctor_item(d->f->crds, i);
-		const char *name = kube_meta_str(ours, "name");
-		_cleanup_(buf_fini) struct buf why = {0};
-
-		judge_crd(ours, find(have, name), &why);
-		if (why.len == 0)
-			continue;
-		bad++;
-		doctor_say(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
-	}
-	if (bad == 0)
-		doctor_say(d, OK, NULL, "all %zu are served as version %s needs", n,
-			   metallb_version);
-}
-
 /* ---- programs ---- */
-
-static json_object *find_workload(const struct doctor *d, enum doctor_fact fact,
-				  enum rival_kind kind, const char **image)
-{
-	json_object *list = d->f->known[fact].value;
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
-
-		if (strcmp(kube_meta_str(o, "namespace"), d->f->ns) == 0 &&
-		    rival_of(o, image) == kind)
-			return o;
-	}
-	return NULL;
-}
-
-json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image)
-{
-	return find_workload(
-		d, fact, fact == FACT_DAEMONSETS ? RIVAL_OUR_SPEAKER : RIVAL_OUR_OPERATOR, image);
-}
-
-json_object *doctor_find_metallb(const struct doctor *d, enum doctor_fact fact)
-{
-	const char *image;
-
-	return find_workload(
-		d, fact, fact == FACT_DAEMONSETS ? RIVAL_METALLB_SPEAKER : RIVAL_METALLB_CONTROLLER,
-		&image);
-}
-
-bool doctor_has_metallb(const struct doctor *d)
-{
-	return doctor_find_metallb(d, FACT_DEPLOYMENTS) || doctor_find_metallb(d, FACT_DAEMONSETS);
-}
-
-const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name)
-{
-	const char *image;
-	json_object *ours = doctor_find_ours(d, fact, &image);
-
-	return doctor_workload_arg(ours ? ours : doctor_find_metallb(d, fact), name);
-}
-
-const char *doctor_workload_arg(json_object *o, const char *name)
-{
-	json_object *template = kube_json_get(kube_json_get(o, "spec"), "template");
-	json_object *containers = kube_json_get(kube_json_get(template, "spec"), "containers");
-	size_t len = strlen(name);
-
-	for (size_t c = 0; c < doctor_count(containers); c++) {
-		json_object *args = kube_json_get(doctor_item(containers, c), "args");
-
-		for (size_t i = 0; i < doctor_count(args); i++) {
-			const char *arg = json_object_get_string(doctor_item(args, i));
-
-			if (!arg)
-				continue;
-			arg += strspn(arg, "-");
-			if (strncmp(arg, name, len) == 0 && (arg[len] == '=' || !arg[len]))
-				return arg[len] ? arg + len + 1 : "true";
-		}
-	}
-	return "";
-}
-
-const char *doctor_class(const struct doctor *d)
-{
-	json_object *list = d->f->known[FACT_METALLBS].value;
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		const char *class = doctor_text(doctor_item(list, i), "spec", "loadBalancerClass");
-
-		if (*class)
-			return class;
-	}
-	return doctor_arg(d, FACT_DEPLOYMENTS, "lb-class");
-}
 
 /* Why a container does not run: "ErrImagePull: ...". */
 static const char *waiting_reason(json_object *pod, const char **message)
@@ -384,7 +190,7 @@ static char *pod_fix(const struct doctor *d, json_object *pod, const char *reaso
 static bool has_no_node(const struct doctor *d, json_object *pod)
 {
 	json_object *node =
-		find(d->f->known[FACT_NODES].value, doctor_text(pod, "spec", "nodeName"));
+		doctor_find(d->f->known[FACT_NODES].value, doctor_text(pod, "spec", "nodeName"));
 
 	return node && !doctor_is_true(node, "Ready") && !doctor_is_true(pod, "Ready");
 }
@@ -416,15 +222,6 @@ static void say_nodes(struct doctor *d)
 	}
 }
 
-/* Of a pod, or of a workload's pods. */
-static const char *component(json_object *o)
-{
-	json_object *template = kube_json_get(kube_json_get(o, "spec"), "template");
-	json_object *meta = kube_json_get(template ? template : o, "metadata");
-
-	return kube_json_str(kube_json_get(meta, "labels"), "component");
-}
-
 /* Those of the workload that are not Ready; how many there are. */
 static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind kind)
 {
@@ -436,7 +233,7 @@ static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind
 		json_object *pod = doctor_item(pods, i);
 
 		if (rival_of(pod, &image) != kind || doctor_is_true(pod, "Ready") ||
-		    strcmp(component(pod), component(workload)) != 0 || ++n > NAMED ||
+		    strcmp(doctor_component(pod), doctor_component(workload)) != 0 || ++n > NAMED ||
 		    has_no_node(d, pod))
 			continue;
 		const char *reason = waiting_reason(pod, &message);
@@ -447,53 +244,6 @@ static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind
 			   *message ? ": " : "", message);
 	}
 	return n;
-}
-
-/* A Deployment's pods are created by a ReplicaSet named DEPLOYMENT-HASH. */
-static bool is_about_workload(json_object *event, json_object *workload)
-{
-	const char *about = doctor_text(event, "involvedObject", "name");
-	const char *name = kube_meta_str(workload, "name"), *dash = strrchr(about, '-');
-	bool replica_set = strcmp(doctor_text(event, "involvedObject", "kind"), "ReplicaSet") == 0;
-	size_t len = replica_set && dash ? (size_t)(dash - about) : strlen(about);
-
-	return len == strlen(name) && strncmp(about, name, len) == 0;
-}
-
-const char *doctor_create_failure(const struct doctor *d, json_object *workload, struct buf *fix)
-{
-	json_object *events = d->f->known[FACT_EVENTS].value, *pods = d->f->known[FACT_PODS].value;
-	/* Timestamps are RFC 3339 in UTC and compare as strings. */
-	const char *since = kube_meta_str(workload, "creationTimestamp"), *message = NULL;
-
-	for (size_t i = 0; i < doctor_count(pods); i++) {
-		json_object *pod = doctor_item(pods, i);
-		const char *created = kube_meta_str(pod, "creationTimestamp");
-
-		if (strcmp(component(pod), component(workload)) == 0 && strcmp(created, since) > 0)
-			since = created;
-	}
-	for (size_t i = 0; workload && i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
-
-		if (strcmp(kube_json_str(e, "reason"), "FailedCreate") != 0 ||
-		    !is_about_workload(e, workload) ||
-		    strcmp(kube_json_str(e, "lastTimestamp"), since) < 0)
-			continue;
-		since = kube_json_str(e, "lastTimestamp");
-		message = kube_json_str(e, "message");
-	}
-	if (message && strstr(message, "violates PodSecurity")) {
-		buf_printf(fix,
-			   "kubectl label --overwrite namespace %s "
-			   "pod-security.kubernetes.io/enforce=privileged",
-			   d->f->ns);
-		return "Pod Security admission rejects the pods in this namespace";
-	}
-	if (message)
-		buf_printf(fix, "kubectl -n %s get events --field-selector reason=FailedCreate",
-			   d->f->ns);
-	return message;
 }
 
 static void check_workload(struct doctor *d, json_object *o, enum rival_kind kind, const char *what)
@@ -557,7 +307,7 @@ static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_ki
 bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o)
 {
 	return strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
-	       strcmp(component(o), "webhook-server") == 0;
+	       strcmp(doctor_component(o), "webhook-server") == 0;
 }
 
 /* The Deployment is absent if the webhooks are disabled or served by the operator. */
@@ -744,7 +494,7 @@ static const struct {
 	void (*check)(struct doctor *d);
 	bool preflight; /* also applies while only MetalLB is installed */
 } checks[] = {
-	{"crds", check_crds, false},
+	{"crds", doctor_check_crds, false},
 	{"programs", check_programs, false},
 	{"rollout", check_rollout, false},
 	{"leader", check_leader, false},

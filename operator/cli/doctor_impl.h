@@ -38,6 +38,7 @@ json_object *doctor_need(struct doctor *d, enum doctor_fact fact);
 /* Lists: the items of a fact, or of a plain array. */
 size_t doctor_count(json_object *list);
 json_object *doctor_item(json_object *list, size_t i);
+json_object *doctor_find(json_object *list, const char *name); /* NULL if absent */
 /* A member's member as text, "" when absent: doctor_text(o, "status", "phase"). */
 const char *doctor_text(json_object *o, const char *outer, const char *inner);
 int64_t doctor_int(json_object *o, const char *outer, const char *inner);
@@ -48,6 +49,8 @@ bool doctor_node_is_ready(json_object *nodes, const char *name);
 json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image);
 /* The Deployment of the webhooks, which the operator does not serve itself. */
 bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o);
+/* Returns the component label of a pod or of a workload's pod template, or "". */
+const char *doctor_component(json_object *o);
 bool doctor_is_speaker(json_object *pod);
 /* The Pod that holds the operator's Lease, "" when none does. The caller frees. */
 char *doctor_leader(const struct doctor *d);
@@ -71,6 +74,9 @@ const char *doctor_create_failure(const struct doctor *d, json_object *workload,
 
 /* Run one check of doctor_check() by its name. */
 void doctor_run(struct doctor *d, const char *check);
+
+/* doctor_crds.c */
+void doctor_check_crds(struct doctor *d);
 
 /* doctor_served.c */
 void doctor_check_sessions(struct doctor *d);

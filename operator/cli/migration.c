@@ -46,10 +46,7 @@ static const char *configmap_value(const struct migration *m, const char *name, 
 {
 	json_object *maps = m->d->f->known[FACT_CONFIGMAPS].value;
 
-	for (size_t i = 0; i < doctor_count(maps); i++)
-		if (strcmp(kube_meta_str(doctor_item(maps, i), "name"), name) == 0)
-			return doctor_text(doctor_item(maps, i), "data", key);
-	return "";
+	return doctor_text(doctor_find(maps, name), "data", key);
 }
 
 /* Until the ConfigMap of v0.9 to v0.12 has been converted, evaluates what `convert` would write. */
