@@ -21,8 +21,7 @@ from tests.e2e.bare import (  # noqa: F401
     service,
 )
 from tests.e2e.lab import SYSTEM, pod_ready, program_ready
-from tests.kubeadm import release
-from tests.kubeadm.node import run_shell
+from tests.e2e.test_migration_preflight import run_with_release_files
 
 LABELS = {"app": "metallb", "component": "speaker"}
 SETTLE_S = 40
@@ -162,11 +161,9 @@ def documented(number):
 
 def typed(cluster, number, **names):
     lines = documented(number)
-    assert lines, number
-    for line in lines:
-        for name, value in names.items():
-            line = line.replace(name, value)
-        run_shell([], line, cluster.kubectl_env(), cwd=release.build().directory)
+    for name, value in names.items():
+        lines = [line.replace(name, value) for line in lines]
+    run_with_release_files(cluster, lines)
 
 
 def test_node_by_node(bare):  # noqa: F811

@@ -280,7 +280,7 @@ def test_a_missing_right_is_told(installed):
         installed.wait_for(lambda: not may_patch_daemonsets(installed), 20, "the right gone")
         patch(installed, {"speakerConfig": {"annotations": {"test": "right"}}})
         degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "Forbidden"), 10, "Degraded")
-        assert "patch daemonsets.apps" in degraded["message"] and "config/rbac" in degraded["message"]
+        assert "patch daemonsets.apps" in degraded["message"] and "metallb-c.yaml" in degraded["message"]
         events = installed.api.list("Event", SYSTEM)
         assert any(item["reason"] == "Forbidden" and item["type"] == "Warning" for item in events)
     finally:

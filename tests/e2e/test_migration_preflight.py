@@ -1,0 +1,101 @@
+"""doctor on a cluster that still has MetalLB, and the documented migration from v0.9.
+
+MetalLB's workloads and the Service status that it wrote exist in the API server, but its pods do not run.
+"""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from tests.cluster import Cluster
+from tests.e2e.bare import ROOT, addresses, custom, held_addresses, service
+from tests.e2e.lab import SYSTEM, Lab, wait_installed
+from tests.e2e.test_ipam_cli import PROGRAM, obj, slice_of
+from tests.e2e.test_lifecycle_cli import config_map
+from tests.e2e.test_lifecycle_doctor import examine, workload
+
+
+@pytest.fixture
+def old():
+    with Cluster(nodes=1, faults=False) as cluster:
+        cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
+        cluster.api.create(workload("Deployment", "controller", SYSTEM, "quay.io/metallb/controller"))
+        cluster.api.create(workload("DaemonSet", "speaker", SYSTEM, "quay.io/metallb/speaker"))
+        yield cluster
+
+
+def run_with_release_files(cluster, lines):
+    """Runs shell commands in a directory that contains only the manifests of a release."""
+    env = cluster.kubectl_env()
+    env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
+    assert lines
+    sources = {"metallb-c.yaml": "config/default", "metallb-c-migration.yaml": "config/migration", "metallb-c-crds.yaml": "crds"}
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.copy(ROOT / "config/migration/metallb.yaml", f"{folder}/metallb-c-migration-handover.yaml")
+        for name, source in sources.items():
+            if any(name in line for line in lines):
+                cluster.kubectl("kustomize", ROOT / source, "-o", f"{folder}/{name}")
+        for line in lines:
+            done = subprocess.run(line, shell=True, cwd=folder, env=env, capture_output=True, text=True, timeout=180, check=False)
+            assert done.returncode == 0, f"{line}\n{done.stdout}{done.stderr}"
+
+
+def expect(cluster, status, *wanted):
+    """Checks doctor's exit status and the start of each of its migration findings."""
+    code, found = examine(cluster)
+    lines = [f"{verdict} {message}" for verdict, message in found["migration"]]
+    assert code == status and len(lines) == len(wanted), found
+    assert all(map(str.startswith, lines, wanted)), lines
+
+
+def add_endpoint(cluster, name):
+    endpoints = slice_of(name, "node1")
+    cluster.apply(json.dumps({**endpoints, "addressType": "IPv4"}))
+
+
+def test_migration_from_a_configmap_keeps_every_ip(old):
+    held = dict(zip(("web", "mail", "dns"), held_addresses(old, 3)))
+    old.apply(config_map(f"address-pools: [{{name: old, protocol: layer2, addresses: [{old.plan.pool4()}]}}]"))
+    for name, ip in held.items():
+        service(old, name, ip)
+    add_endpoint(old, "web")
+    expect(old, 1, "bad ConfigMap config has not been converted")
+
+    section = (ROOT / "docs/migration.md").read_text().split("## From the ConfigMap")[1]
+    run_with_release_files(old, re.findall(r"^    (kubectl .*)$", section, re.MULTILINE))
+    wait_installed(old, 120)
+    service(old, "new")
+    assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in held.values()
+    assert {name: addresses(old, name)[0] for name in held} == held
+    Lab(old).wait_answering(held["web"])
+
+
+def test_doctor_lists_what_would_change(old):
+    old.kubectl("apply", "-k", ROOT / "crds")
+    old.kubectl("wait", "--for=condition=Established", "crd", "--all")
+    custom(old, "IPAddressPool", "old", {"addresses": ["198.51.100.0/24"], "autoAssign": False})
+    custom(old, "BGPAdvertisement", "all", {})
+    peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
+    old.api.create(obj("BGPPeer", "tor", peer, "metallb.io/v1beta2"))
+    service(old, "web", "198.51.100.7")
+    add_endpoint(old, "web")
+    expect(old, 0, "ok no Service or BGPPeer would behave differently")
+
+    old.kubectl("-n", SYSTEM, "set", "env", "daemonset/speaker", "METALLB_BGP_TYPE=frr")
+    old.kubectl("-n", SYSTEM, "create", "configmap", "bgpextras", "--from-literal=extras=router bgp 64512")
+    old.api.patch("BGPPeer", "tor", {"spec": {"holdTime": "24h"}}, SYSTEM)
+    nobody = {"namespaceSelectors": [{"matchLabels": {"no": "match"}}]}
+    custom(old, "IPAddressPool", "unselected", {"addresses": ["203.0.113.0/24"], "serviceAllocation": nobody})
+    service(old, "named", "203.0.113.7")
+    expect(old, 1,
+           "bad BGPPeer tor would be rejected: spec.holdTime",
+           "bad BGPPeer tor: the raw FRR configuration",
+           "warning BGPPeer tor: the native backend has other defaults",
+           "warning BGPPeer tor: the router ID",
+           "bad Service default/named would lose 203.0.113.7",
+           "warning Service default/web: 198.51.100.7 would not be announced")
