@@ -113,7 +113,7 @@ class Agent:
     def _node_object(self):
         name = self.node["name"]
         labels = {
-            "kubernetes.io/hostname": name,
+            "kubernetes.io/hostname": name.partition(".")[0],
             "kubernetes.io/os": "linux",
             "kubernetes.io/arch": "amd64",
             **self.config["labels"],

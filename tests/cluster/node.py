@@ -93,7 +93,7 @@ class Node:
     @property
     def _socket(self):
         # Short: the path of a unix socket has at most 107 bytes.
-        return pathlib.Path(self.cluster.state, f"{self.name}.sock")
+        return pathlib.Path(self.cluster.state, f"node{self.plan.index}.sock")
 
     def agent_config(self):
         cluster, pki = self.cluster, self.cluster.pki.path

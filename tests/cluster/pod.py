@@ -57,7 +57,7 @@ class Pod:
         self._dirty.set()
 
     def hostname(self):
-        return self.agent.node["name"] if self.host_network() else self.pod["metadata"]["name"]
+        return self.agent.node["name"].partition(".")[0] if self.host_network() else self.pod["metadata"]["name"]
 
     def host_network(self):
         return bool(self.pod["spec"].get("hostNetwork"))
