@@ -138,6 +138,29 @@ static bool same_ips(const struct strs *current, json_object *planned)
 	return matches == current->n && matches == doctor_count(planned);
 }
 
+/* Existing Services keep a shared IP, but our rule for joining one is stricter than MetalLB's. */
+static void check_local_sharing(struct doctor *d, const struct service *svc, const char *key)
+{
+	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
+		return;
+	for (size_t i = 0; announce_service_may_share(svc) && i < d->served->n_services; i++) {
+		const struct service *other = d->served->services[i].svc;
+		const struct meta *meta = &other->obj.meta;
+
+		if (other == svc || other->ingress.n == 0 ||
+		    strcmp(other->ingress.items[0], svc->ingress.items[0]) != 0 ||
+		    (svc->selector.n > 0 && strcmp(meta->namespace, svc->obj.meta.namespace) == 0))
+			continue;
+		doctor_say(
+			d, WARN,
+			"use externalTrafficPolicy: Cluster, or one namespace and the same "
+			"nonempty selector",
+			"Service %s could not share its IP with %s/%s again if it were recreated",
+			key, meta->namespace, meta->name);
+		return;
+	}
+}
+
 static void check_service(const struct migration *m, json_object *planned)
 {
 	_cleanup_free_ char *key =
@@ -159,6 +182,7 @@ static void check_service(const struct migration *m, json_object *planned)
 	const struct strs *current = &now->svc->ingress;
 	bool same = same_ips(current, plan_member(planned, "addresses"));
 
+	check_local_sharing(m->d, now->svc, key);
 	if (!same && current->n == 0)
 		doctor_say(m->d, WARN, why, "Service %s is pending and would get %s", key, ips);
 	else if (!same && *ips)
