@@ -6,13 +6,14 @@
 #include "speaker/plan/claim.h"
 #include "speaker/plan/record.h"
 
-#define ELECT_AGAIN "metallb.io/elect-again"
-#define LOOK_EACH   (100 * USEC_PER_MSEC)
-#define ASK_FIRST   (300 * USEC_PER_MSEC)
-#define ASK_EACH    (10 * USEC_PER_SEC)
-#define DENIED_FOR  (1 * USEC_PER_SEC) /* a speaker that has just started has not decided yet */
-#define SHOWN_AFTER (2 * USEC_PER_SEC)
-#define NEWS_WITHIN (500 * USEC_PER_MSEC) /* of a node that has only just taken over */
+#define ELECT_AGAIN     "metallb.io/elect-again"
+#define LOOK_EACH       (100 * USEC_PER_MSEC)
+#define ASK_FIRST       (300 * USEC_PER_MSEC)
+#define ASK_EACH        (10 * USEC_PER_SEC)
+#define DENIED_FOR      (1 * USEC_PER_SEC) /* a speaker that has just started has not decided yet */
+#define SHOWN_AFTER     (2 * USEC_PER_SEC)
+#define CONTESTED_RETRY (1 * USEC_PER_SEC)
+#define NEWS_WITHIN     (500 * USEC_PER_MSEC) /* of a node that has only just taken over */
 
 struct holder {
 	struct ip ip;
@@ -231,7 +232,29 @@ static void look_by(struct holders *h, usec_t when)
 		h->due = when;
 }
 
-static void ip_decided(struct holders *h, const struct announce_l2_ip *ip, usec_t now)
+/*
+ * Enqueues the Services that share an IP whose owner changed. If this Service only insists on its
+ * previous node, the sharers may have no node in common and would enqueue each other in a busy
+ * loop.
+ */
+static void sharers_enqueue(struct holders *h, const struct announce_decision *old,
+			    const struct announce_l2_ip *ip, usec_t now)
+{
+	size_t i;
+	bool contested = record_find_ip(old, &ip->ip, &i) && i < old->l2.n_ips &&
+			 old->l2.ips[i].winner && strcmp(old->l2.ips[i].winner, ip->winner) == 0;
+
+	if (!contested) {
+		services_touch(h, holder_find(h, &ip->ip));
+		return;
+	}
+	table_for_each (&h->p->records, e)
+		if (record_find_ip(&((const struct record *)e->value)->d, &ip->ip, &i))
+			kube_queue_add_after(h->p->services, e->key, now + CONTESTED_RETRY);
+}
+
+static void ip_decided(struct holders *h, const struct announce_decision *old,
+		       const struct announce_l2_ip *ip, usec_t now)
 {
 	struct holder *holder = holder_find(h, &ip->ip);
 
@@ -243,7 +266,7 @@ static void ip_decided(struct holders *h, const struct announce_l2_ip *ip, usec_
 	if (ip->winner || holder->n == 1)
 		node_set(holder, ip->winner, now);
 	if (moves && holder->n > 1)
-		services_touch(h, holder); /* they share it */
+		sharers_enqueue(h, old, ip, now);
 	holder->guarded =
 		ip->best && is_own(h, ip->best) && !is_own(h, ip->winner) && !ip->stand_in;
 	holder->stood_in = is_own(h, ip->stand_in);
@@ -304,7 +327,8 @@ void holders_decided(struct holders *h, const char *key, const struct announce_d
 	for (size_t i = 0; old && i < old->n_ips; i++)
 		service_drop(h, &old->ips[i]);
 	for (size_t i = 0; d && i < d->n_ips; i++)
-		ip_decided(h, i < d->l2.n_ips ? &d->l2.ips[i] : &(struct announce_l2_ip){d->ips[i]},
+		ip_decided(h, old,
+			   i < d->l2.n_ips ? &d->l2.ips[i] : &(struct announce_l2_ip){d->ips[i]},
 			   now);
 }
 

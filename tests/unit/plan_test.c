@@ -664,9 +664,49 @@ static void test_label_keys(void **ctx)
 	lab_free(lab);
 }
 
+static void test_sharers_without_a_common_node_do_not_spin(void **state)
+{
+	static const struct {
+		enum api_kind kind;
+		const char *text; /* # is replaced with 2 and 3 */
+	} objects[] = {
+		{API_NODE, "{'metadata':{'name':'node#','labels':{'n':'#'}},'status':{'conditions':"
+			   "[{'type':'Ready','status':'True'}]}}"},
+		{API_POD, "{'metadata':{'namespace':'" NS
+			  "','name':'speaker-#'},'spec':{'nodeName':'node#'},'status':{'conditions'"
+			  ":[{'type':'Ready','status':'True'}]}}"},
+		{API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS
+				      "','name':'l#'},'spec':{'nodeSelectors':[{'matchLabels':{'n':"
+				      "'#'}}],'serviceSelectors':[{'matchLabels':{'n':'#'}}]}}"},
+		{API_ENDPOINTSLICE,
+		 "{'metadata':{'namespace':'d','name':'s#','labels':{'kubernetes.io/"
+		 "service-name':'s#'}},'addressType':'IPv4','endpoints':[{'addresses':['10.1.0.#']}"
+		 "]}"},
+		{API_SERVICE, "{'metadata':{'namespace':'d','name':'s#','labels':{'n':'#'},'"
+			      "annotations':{'metallb.io/allow-shared-ip':'k'}},'spec':{" LB
+			      "},'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.9'}]}}}"},
+	};
+	struct lab *lab = lab_new();
+
+	(void)state;
+	world_remove(lab->world, API_L2ADVERTISEMENT, NS "/l2");
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(objects); i++) {
+		_cleanup_free_ char *text = xstrdup(objects[i / 2].text);
+
+		for (char *p = text; (p = strchr(p, '#'));)
+			*p = "23"[i % 2];
+		put(lab, objects[i / 2].kind, text);
+	}
+	run(lab, 5 * S);
+	plan_turn(lab->plan, lab->now);
+	assert_true(plan_deadline(lab->plan) > lab->now);
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
 		cmocka_unit_test(test_ending),
 		cmocka_unit_test(test_weights),
