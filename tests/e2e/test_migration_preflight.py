@@ -7,7 +7,6 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import tempfile
 
 import pytest
@@ -18,6 +17,8 @@ from tests.e2e.lab import SYSTEM, Lab, wait_installed
 from tests.e2e.test_ipam_cli import PROGRAM, obj, slice_of
 from tests.e2e.test_lifecycle_cli import config_map
 from tests.e2e.test_lifecycle_doctor import examine, workload
+from tests.kubeadm import release
+from tests.kubeadm.node import run_shell
 
 
 @pytest.fixture
@@ -30,19 +31,14 @@ def old():
 
 
 def run_with_release_files(cluster, lines):
-    """Runs shell commands in a directory that contains only the manifests of a release."""
+    """Runs shell commands in a directory that contains only the files of a release."""
     env = cluster.kubectl_env()
     env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
     assert lines
-    sources = {"metallb-c.yaml": "config/default", "metallb-c-migration.yaml": "config/migration", "metallb-c-crds.yaml": "crds"}
     with tempfile.TemporaryDirectory() as folder:
-        shutil.copy(ROOT / "config/migration/metallb.yaml", f"{folder}/metallb-c-migration-handover.yaml")
-        for name, source in sources.items():
-            if any(name in line for line in lines):
-                cluster.kubectl("kustomize", ROOT / source, "-o", f"{folder}/{name}")
+        shutil.copytree(release.build().directory, folder, dirs_exist_ok=True)
         for line in lines:
-            done = subprocess.run(line, shell=True, cwd=folder, env=env, capture_output=True, text=True, timeout=180, check=False)
-            assert done.returncode == 0, f"{line}\n{done.stdout}{done.stderr}"
+            run_shell([], line, env, cwd=folder)
 
 
 def expect(cluster, status, *wanted):
