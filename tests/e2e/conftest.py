@@ -12,6 +12,14 @@ from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image, stuck_image
 from tests.e2e.lab import Lab, install, tidy
 
+# The default run covers the main path of each feature. The other files in this directory are marked "full".
+DEFAULT_RUN = {
+    "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_connections_kept.py", "test_docs_pages.py",
+    "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
+    "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
+    "test_lifecycle_rights.py", "test_lifecycle_status.py", "test_main_addresses.py", "test_main_dual.py",
+    "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
+}
 # What takes minutes begins early, so that it is not what all wait for in the end.
 LONG = {
     "test_chart_cluster.py", "test_connections_kept.py", "test_layer2_filters.py", "test_layer2_failover.py",
@@ -20,8 +28,12 @@ LONG = {
 }
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """First what needs the common cluster not, or where several run side by side, each has one that idles at the end."""
+    for item in items:
+        if item.path.parent.name == "e2e" and item.path.name not in DEFAULT_RUN:
+            item.add_marker(pytest.mark.full)
+    # Tests without the shared cluster come first, so that it does not idle beside them.
     items.sort(key=lambda item: ("cluster" in item.fixturenames, item.path.name not in LONG))
 
 

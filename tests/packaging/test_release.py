@@ -99,7 +99,7 @@ def emulate(root, arch):
     shutil.copy(f"/usr/bin/qemu-{machine}-static", root / "qemu")
     for name in ("operator", "speaker", "kubectl-metallb"):
         (root / name).rename(root / "arm64" / name)
-        subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/e2e/emulate.c"], check=True)
+        subprocess.run(["gcc", "-static", "-o", root / name, ROOT / "tests/packaging/emulate.c"], check=True)
 
 
 @pytest.mark.full
