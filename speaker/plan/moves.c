@@ -62,9 +62,10 @@ void moves_explain(const struct parts *p, const struct move *move, usec_t now, s
 		return;
 	buf_printf(out, "; before on node \"%s\": ", from);
 	objection = objection_find(p, move->service, from);
-	if (losses_explain(members_losses(p->members), from, now - RECENT, out))
-		return;
-	buf_add_str(out, objection ? objection : "this node comes first in the election");
+	if (objection)
+		buf_add_str(out, objection);
+	else if (!losses_explain(members_losses(p->members), from, now - RECENT, out))
+		buf_add_str(out, "this node comes first in the election");
 }
 
 void moves_explain_return(const struct parts *p, const char *from, usec_t now, struct buf *out)

@@ -3,6 +3,7 @@
 import time
 
 from tests.e2e.lab import SYSTEM
+from tests.e2e.test_bgp_speaker import replace_speaker
 from tests.e2e.test_layer2_moves import announced, label_node
 
 
@@ -33,6 +34,9 @@ def test_there_and_back_by_the_label(lab):
     address = announced(lab)
     owner = lab.owner(address)
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
+    replace_speaker(lab.cluster, owner)  # a recent restart must not be given as the reason
+    lab.wait(lambda: shown(lab) == {owner.name}, 20, "the owner in the status")
+    time.sleep(1)
     before = len(moves(lab))
     label_node(lab, owner.name, "")
     try:
