@@ -55,7 +55,7 @@ def test_every_package_is_told_with_its_version_and_licence(built):
 ])
 def test_others_can_read_it(built, source, tmp_path):
     """buildah reads archives with the same library as skopeo and podman."""
-    buildah = ("buildah", "--root", tmp_path / "root", "--runroot", tmp_path / "run")
+    buildah = ("buildah", "--root", tmp_path / "root", "--runroot", tmp_path / "run", "--storage-driver", "vfs")
     name = run(*buildah, "pull", "-q", source.format(development=ROOT / "build/image.tar", release=release.build())).strip()
     image = json.loads(run(*buildah, "inspect", "--type", "image", name))["OCIv1"]
     root = run(*buildah, "mount", run(*buildah, "from", name).strip()).strip()
