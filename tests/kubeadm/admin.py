@@ -92,7 +92,10 @@ class Admin:
         """Removes what an earlier test left, whether it passed or failed."""
         if not self.cluster.get("Namespace", SYSTEM) and not self.cluster.pods("default"):
             return
-        self.run(f"kubectl -n {SYSTEM} delete deployments,daemonsets,jobs --all")
+        # A running operator would recreate the DaemonSet.
+        self.run(f"kubectl -n {SYSTEM} delete deployments --all")
+        self.wait(lambda: not self.cluster.pods(SYSTEM, component="controller"), "deletion of the operator")
+        self.run(f"kubectl -n {SYSTEM} delete deployments,daemonsets,jobs,pods --all --wait=false")
         self.run("kubectl delete deployments,services -l app")
         self.wait(lambda: not self.cluster.pods(SYSTEM) and not self.cluster.pods("default"), "deletion of the pods")
         if self.cluster.get("MetalLB", "metallb", SYSTEM):
