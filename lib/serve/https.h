@@ -74,7 +74,7 @@ struct serve_request {
 	struct ip source;
 	struct buf body;
 	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
-	bool is_large; /* counts among n_large, since `began` */
+	bool is_large;    /* counts among n_large, since `began` */
 	usec_t began;
 	bool is_held; /* its large body has to wait */
 	void *state;  /* the handler's */
