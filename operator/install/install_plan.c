@@ -17,6 +17,7 @@ void install_plan_fini(struct install_plan *p)
 	free(p->blocked);
 	free(p->image);
 	free(p->pull_secrets);
+	free(p->own_image);
 	free(p->uid);
 	free(p->undone);
 }
@@ -50,10 +51,9 @@ struct json_object *install_live(struct install_plan *p, const struct kube_resou
 	return o ? o->live : NULL;
 }
 
-const char *install_image_of(struct json_object *workload, const char *container)
+static const char *image_in(struct json_object *pod_spec, const char *container)
 {
-	struct json_object *spec = kube_json_get(kube_json_get(workload, "spec"), "template");
-	struct json_object *list = kube_json_get(kube_json_get(spec, "spec"), "containers");
+	struct json_object *list = kube_json_get(pod_spec, "containers");
 
 	for (size_t i = 0;
 	     json_object_is_type(list, json_type_array) && i < json_object_array_length(list);
@@ -64,6 +64,13 @@ const char *install_image_of(struct json_object *workload, const char *container
 			return kube_json_str(item, "image");
 	}
 	return "";
+}
+
+const char *install_image_of(struct json_object *workload, const char *container)
+{
+	struct json_object *template = kube_json_get(kube_json_get(workload, "spec"), "template");
+
+	return image_in(kube_json_get(template, "spec"), container);
 }
 
 /* ---- steps ---- */
@@ -114,21 +121,13 @@ bool install_annotate(struct install_plan *p, struct keep_step *step,
 static void on_pod(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
 	struct json_object *spec = kube_json_get(result->body, "spec");
-	struct json_object *list = kube_json_get(spec, "containers");
 	struct json_object *secrets = kube_json_get(spec, "imagePullSecrets");
 
 	(void)now;
 	if (!result->ok)
 		return;
-	p->image = xstrdup(p->options->speaker_image);
-	for (size_t i = 0; !*p->image && i < json_object_array_length(list); i++) {
-		struct json_object *item = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(item, "name"), RENDER_CONTAINER) != 0)
-			continue;
-		free(p->image);
-		p->image = xstrdup(kube_json_str(item, "image"));
-	}
+	p->own_image = xstrdup(image_in(spec, RENDER_CONTAINER));
+	p->image = xstrdup(*p->options->speaker_image ? p->options->speaker_image : p->own_image);
 	p->pull_secrets = xstrdup(secrets ? render_text(secrets) : "");
 }
 
@@ -315,23 +314,42 @@ static bool settle_deployment(struct install_plan *p, struct keep_step *step,
 	return busy;
 }
 
+/*
+ * Upgrades the webhook server after `kubectl set image` on the operator. Only an upgraded operator
+ * does so, and only if the image differs: owning the field would make the next server-side apply of
+ * the manifests conflict.
+ */
+static bool settle_webhook_image(struct install_plan *p, struct keep_step *step)
+{
+	const char *name = p->options->webhook_deployment;
+	struct json_object *own = install_live(p, &kube_deployments, p->options->deployment);
+	struct json_object *live = install_live(p, &kube_deployments, name);
+	const char *wanted = install_image_of(own, RENDER_CONTAINER);
+	const char *actual = install_image_of(live, RENDER_WEBHOOKS);
+	bool upgraded = *wanted && p->own_image && strcmp(p->own_image, wanted) == 0;
+
+	if (!upgraded || !*actual || strcmp(actual, wanted) == 0 || render_is_unmanaged(live))
+		return false;
+	render_image_patch(live, RENDER_WEBHOOKS, wanted, &step->body);
+	return install_step(p, step, KEEP_JSON_PATCH, &kube_deployments, name, "updating");
+}
+
 bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
 {
 	const struct options *o = p->options;
-	struct json_object *own = install_live(p, &kube_deployments, o->deployment);
-	struct render_deployment controller = {p->ns, o->deployment, RENDER_CONTAINER, "", "", ""};
-	/* What is set for our image or environment holds for the webhooks, too. */
+	struct render_deployment controller = {p->ns, o->deployment, RENDER_CONTAINER, "", ""};
+	/* The operator's environment also applies to the webhook server. */
 	struct render_deployment webhooks = {
 		.ns = p->ns,
 		.name = o->webhook_deployment,
 		.container = RENDER_WEBHOOKS,
-		.image = install_image_of(own, RENDER_CONTAINER),
 		.backend = o->bgp_type,
 		.frrk8s_namespace = o->frrk8s_namespace,
 	};
 
 	return settle_deployment(p, step, &controller) ||
-	       (*o->webhook_deployment && settle_deployment(p, step, &webhooks));
+	       (*o->webhook_deployment &&
+		(settle_deployment(p, step, &webhooks) || settle_webhook_image(p, step)));
 }
 
 /* ---- rights ---- */

@@ -60,6 +60,7 @@ struct install_plan {
 
 	/* What was done before. */
 	char *pull_secrets;
+	char *own_image; /* of the operator's pod; NULL if unknown */
 	void (*answer)(struct install_plan *p, const struct kube_result *result, usec_t now);
 	const struct kube_resource *resource; /* and name: what the last step was about */
 	const char *name;

@@ -79,7 +79,6 @@ const struct render_object *rendered_find(const struct rendered *r,
 /* One of the operator's own Deployments. */
 struct render_deployment {
 	const char *ns, *name, *container;
-	const char *image; /* "": its own */
 	/* What admission has to know of the operator's environment. "": not set. */
 	const char *backend, *frrk8s_namespace;
 };
@@ -93,6 +92,9 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
 /* A JSON patch that undoes overrides which the resource has no more; false: there are none. */
 bool render_give_back(const struct metallb *m, const struct render_deployment *d,
 		      struct json_object *live, struct buf *out);
+/* Appends a JSON patch that sets the image of a container. `live` must have that container. */
+void render_image_patch(struct json_object *live, const char *container, const char *image,
+			struct buf *out);
 
 /* The ConfigMap in which a Helm chart hands over the spec of the MetalLB resource, as JSON. */
 #define RENDER_CHART     "metallb-settings"

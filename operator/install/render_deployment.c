@@ -54,9 +54,14 @@ static struct json_object *replaced(struct json_object *live)
 	return NULL;
 }
 
+static bool has_variables(const struct render_deployment *d)
+{
+	return *d->backend || *d->frrk8s_namespace;
+}
+
 static bool says_nothing(const struct metallb *m, const struct render_deployment *d)
 {
-	if (*d->image)
+	if (has_variables(d))
 		return false;
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
 		if (is_overridden(m, &fields[i]))
@@ -107,13 +112,11 @@ static void add_container(struct json_object *spec, const struct metallb *m,
 {
 	struct json_object *list, *box;
 
-	if (!*d->image && !(m && *m->controller.resources))
+	if (!has_variables(d) && !(m && *m->controller.resources))
 		return;
 	list = json_object_new_array();
 	box = json_object_new_object();
 	render_set(box, "name", d->container);
-	if (*d->image)
-		render_set(box, "image", d->image);
 	add_variable(box, "METALLB_BGP_TYPE", d->backend);
 	add_variable(box, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
 	json_object_array_add(list, box);
@@ -201,4 +204,16 @@ bool render_give_back(const struct metallb *m, const struct render_deployment *d
 	}
 	json_object_put(before);
 	return n > 0;
+}
+
+void render_image_patch(struct json_object *live, const char *container, const char *image,
+			struct buf *out)
+{
+	_cleanup_free_ char *path =
+		xasprintf("/spec/template/spec/containers/%zu/image", index_of(live, container));
+
+	buf_json(out,
+		 "[{'op':'test','path':'/metadata/resourceVersion','value':%s},"
+		 "{'op':'replace','path':%s,'value':%s}]",
+		 kube_meta_str(live, "resourceVersion"), path, image);
 }

@@ -168,6 +168,22 @@ def test_apply_twice(cluster, tmp_path, source, server_side):
     assert_reapplying_changes_nothing(cluster, arguments)
 
 
+def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
+    def wait_for_image(image):
+        def images():
+            return {pod["spec"]["containers"][0]["image"] for pod in cluster.pods(SYSTEM, app="metallb")}
+
+        cluster.wait_for(lambda: images() == {image} and all_ours(cluster), 120, f"all pods on {image}")
+
+    for image in ("metallb-c:1", "metallb-c:2"):
+        typed(cluster, f"hack/render --image {image} - | kubectl apply --server-side -f -")
+        wait_for_image(image)
+        fields = cluster.get("Deployment", "webhook-server", SYSTEM)["metadata"]["managedFields"]
+        assert [entry["manager"] for entry in fields if "'f:image'" in str(entry)] == ["kubectl"]
+    cluster.kubectl("-n", SYSTEM, "set", "image", "deployment/controller", "controller=metallb-c:3")
+    wait_for_image("metallb-c:3")
+
+
 def versions(cluster):
     """What an installation of ours must not touch: the same uid, and for the key the same data."""
     secret = cluster.get("Secret", "metallb-memberlist", SYSTEM)

@@ -533,7 +533,7 @@ static void test_controller(void **state)
 			xasprintf("{\"metadata\":{\"annotations\":{\"" RENDER_SUM "\":\"%s\"}}}",
 				  cases[i].live);
 		json_object *live = json_tokener_parse(text);
-		struct render_deployment d = {"ns", "controller", "controller", "", "", ""};
+		struct render_deployment d = {"ns", "controller", "controller", "", ""};
 		json_object *o = render_deployment(m, &d, live);
 
 		if (!cases[i].path)
@@ -586,7 +586,7 @@ static void test_overrides_are_given_back(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct render_deployment d = {"ns", "controller", "controller", "", "", ""};
+		struct render_deployment d = {"ns", "controller", "controller", "", ""};
 		struct metallb *m = resource(cases[i].spec);
 		json_object *live = json_tokener_parse(cases[i].live);
 		json_object *o = render_deployment(m, &d, live);
@@ -608,15 +608,13 @@ static void test_overrides_are_given_back(void **state)
  */
 static void test_webhooks_follow_the_operator(void **state)
 {
-	struct render_deployment d = {"ns", "webhook-server", "webhook-server", "reg/x:2", "frr",
-				      ""};
+	struct render_deployment d = {"ns", "webhook-server", "webhook-server", "frr", ""};
 	json_object *live = json_object_new_object(), *o = render_deployment(NULL, &d, live);
 
 	(void)state;
-	assert_string_equal(
-		look(o, "spec.template.spec"),
-		"{\"containers\":[{\"name\":\"webhook-server\",\"image\":\"reg/x:2\",\"env\":["
-		"{\"name\":\"METALLB_BGP_TYPE\",\"value\":\"frr\"}]}]}");
+	assert_string_equal(look(o, "spec.template.spec"),
+			    "{\"containers\":[{\"name\":\"webhook-server\",\"env\":["
+			    "{\"name\":\"METALLB_BGP_TYPE\",\"value\":\"frr\"}]}]}");
 	json_object_put(o);
 	json_object_put(live);
 }
