@@ -309,15 +309,14 @@ def test_flood(lab, addresses):
     try:
         with streams(lab.cluster.client(), addresses) as open_ones:
             with traffic.Load(lab.cluster.client(), [(address, 80)], rate=50) as load:
-                sent = 0
-                while sent < 40000:
-                    done = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
-                    sent += sum(map(int, done.stdout.split()))
+                done = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
+                sent = sum(map(int, done.stdout.split()))
     finally:
         set_label(lab, back, None)
     counted = {name: packets(node, name) - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
-    assert counted["asked"] < max(sent / 5, 20000)
+    # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000, and are then reset.
+    assert 0 < counted["asked"] < 20000 and counted["reset"] > 0
     assert load.failed() == []
     check("flood", open_ones)
 
