@@ -67,7 +67,8 @@ def query(cluster, tmp_path):
         yield run
     finally:
         server.kill()
-        cluster.kubectl("delete", "-f", MONITORING / "reader.yaml")
+        # Kubernetes deletes the token together with its ServiceAccount.
+        cluster.kubectl("delete", "--ignore-not-found", "-f", MONITORING / "reader.yaml")
 
 
 def test_alerts_only_on_faults(lab, router, query):  # noqa: F811
