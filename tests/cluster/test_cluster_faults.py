@@ -74,7 +74,7 @@ def timed(ask, options, path):
 
 
 def test_watch_cut_stalled_and_gone(cluster, ask):
-    path = CONFIGMAPS + "?watch=true&timeoutSeconds=20"
+    path = CONFIGMAPS + "?watch=true&resourceVersion=0&timeoutSeconds=20"
     cluster.faults.set({"match": {"watch": True}, "cut_after": 1})
     done, seconds = timed(ask, "-N -m 10", path)
     assert done.returncode in (18, 56) and 0.8 < seconds < 4, done.returncode
@@ -101,7 +101,7 @@ def test_slow_delayed_garbage_and_hang_up(cluster, ask):
 
 def test_cut_ends_open_connections(cluster, ask):
     item = cluster.containers("default", "asker")[0]
-    watch = f'{CURL} -N -m 8 "{API}{CONFIGMAPS}?watch=true"; echo code $?'
+    watch = f'{CURL} -N -m 8 "{API}{CONFIGMAPS}?watch=true&resourceVersion=0"; echo code $?'
     with cluster.background(item, ["/bin/sh", "-c", watch]) as process:
         cluster.wait_for(lambda: cluster.faults.state()["connections"] > 0, 5, "a connection")
         time.sleep(0.5)

@@ -58,6 +58,8 @@ def test_local_policy_keeps_to_the_node_and_the_client(cluster, web):
     cluster.wait_for(only_local, 10, "answers of local backends alone, to the client itself")
     cluster.api.patch("Service", web, {"spec": {"externalTrafficPolicy": "Cluster"}}, "default")
     workloads.point(cluster, [address], cluster.node(1))
+    # Until kube-proxy has seen the change, a node without a local backend drops the requests.
+    cluster.wait_for(lambda: client.curl(address, timeout=1), 10, "a reply through node1")
     cluster.wait_for(lambda: len(answers(cluster, address)) == 3, 10, "answers of all backends")
 
 
