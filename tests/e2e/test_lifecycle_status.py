@@ -22,15 +22,17 @@ def status(config, *args):
 
 def wait_shows(lab, code, *texts):
     """Until it shows all of the texts with this exit status; all that it shows."""
+    got = out = None
 
     def shows():
+        nonlocal got, out
         got, out = status(lab.cluster.kubeconfig)
         return out if got == code and all(text in out for text in texts) else None
 
     try:
         return lab.wait(shows, 30, f"status {code} with {texts}")
     except TimeoutError as error:
-        raise AssertionError(status(lab.cluster.kubeconfig)) from error
+        raise AssertionError(f"exit {got}: {out}") from error
 
 
 def test_outages_and_their_fixes(lab):
