@@ -24,7 +24,7 @@ static const char *reason_sentence(enum announce_reason reason)
 		[ANNOUNCE_CONFLICTING] =
 			"its BGPAdvertisements give one prefix different localPref values",
 		[ANNOUNCE_NETWORK_UNAVAILABLE] = "the node's network is unavailable",
-		[ANNOUNCE_NODE_EXCLUDED] = "the node has the label " ANNOUNCE_EXCLUDE_LABEL,
+		[ANNOUNCE_NODE_EXCLUDED] = ("the node has the label " ANNOUNCE_EXCLUDE_LABEL),
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] =
 			"externalTrafficPolicy is Local and no endpoint on this node can serve",
 		[ANNOUNCE_NO_ENDPOINTS] = "no endpoint can serve",
