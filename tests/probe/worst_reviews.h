@@ -80,8 +80,8 @@ static inline void world_make_services(struct world *w, size_t n)
 	w->addresses = xcalloc(n, sizeof(*w->addresses));
 	for (size_t i = 0; i < n; i++) {
 		w->addresses[i] = (struct ip){IP_V4, {10, 0, 0, (uint8_t)i}};
-		w->services[i] = (struct admit_service){"default", xasprintf("s%zu", i),
-							&w->addresses[i], 1};
+		w->services[i] = (struct admit_service){
+			"default", xasprintf("s%zu", i), &w->addresses[i], 1, {0}};
 		list[i] = &w->services[i];
 	}
 	w->snapshot.services = list;
