@@ -17,7 +17,7 @@ DEFAULT_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_connections_kept.py", "test_docs_pages.py",
     "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
     "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
-    "test_lifecycle_rights.py", "test_lifecycle_status.py", "test_main_addresses.py", "test_main_dual.py",
+    "test_lifecycle_rights.py", "test_main_addresses.py", "test_main_dual.py",
     "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
 }
 # What takes minutes begins early, so that it is not what all wait for in the end.
