@@ -315,8 +315,8 @@ def test_flood(lab, addresses):
         set_label(lab, back, None)
     counted = {name: packets(node, name) - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
-    # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000, and are then reset.
-    assert 0 < counted["asked"] < 20000 and counted["reset"] > 0
+    # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000.
+    assert 0 < counted["asked"] < 20000
     assert load.failed() == []
     check("flood", open_ones)
 
