@@ -169,10 +169,11 @@ def test_many_events_are_read_together(api, probe):
 	"""And when their connection is cut meanwhile, the next one goes on behind them."""
 	def act(request):
 		request.begin_stream()
+		start = time.monotonic()
 		for i in range(1000):
 			meta = {"namespace": "ns", "name": f"m{i:04}", "resourceVersion": str(200 + i)}
 			request.event("ADDED", {"metadata": meta})
-			time.sleep(0.003)
+			time.sleep(max(0, start + i * 0.003 - time.monotonic()))  # late wakeups must not lower the rate
 		request.cut()
 	api.script.append(Step(act, watch=True))
 	api.put("a")
