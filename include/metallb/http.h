@@ -65,6 +65,9 @@ struct http_request {
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* do not queue behind others (a lease's renewal) */
 	bool patient;         /* let the others go first (an Event) */
+	/* Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
+	 * never complete. */
+	bool large_reply;
 	/* With on_data: when much comes, read it some ms later and in larger pieces. */
 	bool unhurried;
 	/* Turn the connection into a WebSocket of this subprotocol: the answer is 101, the body

@@ -255,6 +255,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 .body = r->body,
 						 .body_len = r->body ? strlen(r->body) : 0,
 						 .total_timeout = KUBE_REQUEST_TIMEOUT,
+						 .large_reply = strcmp(r->verb, "list") == 0,
 						 /* thousands of writes must not cost us the lead */
 						 .urgent = call->resource == &kube_leases,
 						 /* and nobody waits for an Event */

@@ -3,7 +3,7 @@
  * by libev. This is the only file that knows libcurl.
  *
  * Owned: two pools of connections (curl multi handles) take the new requests: one for requests,
- * which share an HTTP/2 connection, one for streams, each on an HTTP/1.1 connection of its own. A
+ * which share an HTTP/2 connection, one for streams and lists, each on its own HTTP/1.1 one. A
  * stream that shared a connection could starve behind others: libcurl 7.88 leaves what it has read
  * for another transfer in its buffer until that socket is readable again. When a connection hangs
  * or a certificate file changes the pools are retired: what is on them ends there, new
@@ -400,7 +400,7 @@ static void set_tls(const struct http *h, CURL *easy)
 
 static enum pool_kind kind_of(const struct http_call *c)
 {
-	return c->req.on_data ? POOL_STREAMS : POOL_REQUESTS;
+	return c->req.on_data || c->req.large_reply ? POOL_STREAMS : POOL_REQUESTS;
 }
 
 static void set_transport(struct http_call *c)
