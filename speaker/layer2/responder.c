@@ -94,17 +94,17 @@ bool link_carries(const struct responder_link *link, enum ip_family family)
 	return family == IP_V4 ? link->arp : link->ndp;
 }
 
-static bool names_allow(bool all, const struct strs *names, const char *name)
+static bool names_allow(bool all, const struct strs *names, const struct responder_link *link)
 {
-	for (size_t i = 0; !all && i < names->n; i++)
-		if (strcmp(names->items[i], name) == 0)
+	for (size_t i = 0; i < names->n; i++)
+		if (strcmp(names->items[i], link->name) == 0)
 			return true;
-	return all;
+	return all && !link->named_only;
 }
 
 bool binding_allows(const struct binding *b, const struct responder_link *link)
 {
-	return names_allow(b->all_interfaces, &b->interfaces, link->name);
+	return names_allow(b->all_interfaces, &b->interfaces, link);
 }
 
 bool address_allows(const struct address *addr, const struct responder_link *link)
@@ -119,7 +119,8 @@ bool address_allows(const struct address *addr, const struct responder_link *lin
 static bool link_needs_burst(const struct responder_link *old, const struct responder_link *new)
 {
 	return !mac_eq(&old->mac, &new->mac) || strcmp(old->name, new->name) != 0 ||
-	       (new->arp && !old->arp) || (new->ndp && !old->ndp);
+	       (new->arp && !old->arp) || (new->ndp && !old->ndp) ||
+	       (old->named_only && !new->named_only) || old->failover != new->failover;
 }
 
 void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now)
@@ -329,7 +330,7 @@ void responder_probe(struct responder *r, const struct announce_l2_ip *where, us
 
 	for (size_t i = 0; i < r->n_links; i++)
 		if (link_carries(&r->links[i], where->ip.family) &&
-		    names_allow(where->all_interfaces, &where->interfaces, r->links[i].name))
+		    names_allow(where->all_interfaces, &where->interfaces, &r->links[i]))
 			ifindexes[n++] = r->links[i].ifindex;
 	probes_start(r->probes, &where->ip, ifindexes, n, now);
 	free(ifindexes);

@@ -33,6 +33,8 @@ struct responder_link {
 	struct mac mac;
 	bool arp, ndp;
 	struct ip link_local; /* with ndp: source of what is sent */
+	bool named_only;      /* used only by advertisements that name this interface */
+	unsigned failover;    /* changes whenever the link moves to another switch port */
 };
 
 struct responder_options {

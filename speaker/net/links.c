@@ -1,8 +1,9 @@
 /*
  * Which interfaces may be used, as MetalLB chooses them: not excluded by name, up, no member of
- * another (bridge port, bond slave, VRF member: the master is used), not NOARP. ARP needs a
+ * another (bridge port, bond slave: the master is used), not NOARP. ARP needs a
  * broadcast interface (an IPv4 address it needs not), NDP a link-local address. Of ours: Ethernet
  * only, since the frames are; and no carrier means not usable, so that its return announces anew.
+ * Unlike MetalLB, we use VRF members: a VRF is a routing domain and does not handle ARP or NDP.
  */
 #include "speaker/net/links.h"
 
@@ -28,6 +29,7 @@ struct link_ {
 	struct nl_event info;
 	bool known; /* the link itself was told of, not only its addresses */
 	bool excluded, seen;
+	unsigned failover; /* see struct responder_link */
 	enum responder_uplink uplink;
 	struct link_address *addrs;
 	size_t n_addrs, cap_addrs;
@@ -38,6 +40,7 @@ struct links {
 	void *user;
 	struct link_ *items;
 	size_t n, cap;
+	unsigned failovers;
 };
 
 struct links *links_new(links_excluded_fn excluded, void *user)
@@ -91,7 +94,31 @@ static bool info_differs(const struct nl_event *a, const struct nl_event *b)
 {
 	return strcmp(a->name, b->name) != 0 || a->flags != b->flags || a->master != b->master ||
 	       a->has_mac != b->has_mac || memcmp(a->mac, b->mac, sizeof(a->mac)) != 0 ||
-	       a->hardware != b->hardware;
+	       a->hardware != b->hardware || a->parent != b->parent || a->in_vrf != b->in_vrf;
+}
+
+/* Records a failover on a link and on all links above it, such as a bridge on a VLAN on a bond. */
+static void failover_record(struct links *l, struct link_ *origin)
+{
+	struct link_ **queue = xcalloc(l->n, sizeof(*queue));
+	size_t n = 0;
+
+	origin->failover = ++l->failovers;
+	queue[n++] = origin;
+	while (n > 0) {
+		const struct nl_event *lower = &queue[--n]->info;
+
+		for (struct link_ *link = l->items; link < l->items + l->n; link++) {
+			bool above = link->info.parent == lower->ifindex ||
+				     link->info.ifindex == lower->master;
+
+			if (above && link->failover != l->failovers) {
+				link->failover = l->failovers;
+				queue[n++] = link;
+			}
+		}
+	}
+	free(queue);
 }
 
 static bool link_apply(struct links *l, const struct nl_event *e)
@@ -105,7 +132,9 @@ static bool link_apply(struct links *l, const struct nl_event *e)
 	link->info = *e;
 	link->known = link->seen = true;
 	link->excluded = l->excluded && l->excluded(l->user, e->name);
-	return changed;
+	if (e->failover)
+		failover_record(l, link);
+	return changed || e->failover;
 }
 
 /* An interface can have an address in several subnets, as while its prefix is changed. */
@@ -273,7 +302,7 @@ static struct ip link_local_of(const struct link_ *link)
 /* All but the carrier. */
 static bool link_is_fit(const struct link_ *link)
 {
-	return link->known && !link->excluded && link->info.master == 0 &&
+	return link->known && !link->excluded && (link->info.master == 0 || link->info.in_vrf) &&
 	       (link->info.flags & IFF_UP) && !(link->info.flags & IFF_NOARP) &&
 	       link->info.has_mac && link->info.hardware == ARPHRD_ETHER;
 }
@@ -281,6 +310,41 @@ static bool link_is_fit(const struct link_ *link)
 static bool link_is_usable(const struct link_ *link)
 {
 	return link_is_fit(link) && (link->info.flags & IFF_LOWER_UP);
+}
+
+static unsigned segment_of(const struct link_ *link)
+{
+	return link->info.shares_segment && link->info.parent ? link->info.parent
+							      : link->info.ifindex;
+}
+
+/* Prefers the link with addresses of more IP families, since routes use it, then the parent. */
+static int segment_rank(const struct link_ *link)
+{
+	bool v4 = false, v6 = false;
+
+	for (size_t i = 0; i < link->n_addrs; i++) {
+		const struct ip *ip = &link->addrs[i].ip;
+
+		v4 |= ip->family == IP_V4;
+		v6 |= ip->family == IP_V6 && !ip_is_link_local(ip);
+	}
+	return 2 * (v4 + v6) + !link->info.shares_segment;
+}
+
+/* A link and its macvlan and ipvlan devices receive the same requests, so only one may reply. */
+static bool link_is_redundant(const struct links *l, const struct link_ *link)
+{
+	for (const struct link_ *other = l->items; other < l->items + l->n; other++) {
+		if (other == link || segment_of(other) != segment_of(link) ||
+		    !link_is_usable(other))
+			continue;
+		int lead = segment_rank(other) - segment_rank(link);
+
+		if (lead > 0 || (lead == 0 && other->info.ifindex < link->info.ifindex))
+			return true;
+	}
+	return false;
 }
 
 bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state)
@@ -333,7 +397,9 @@ bool links_usable_next(const struct links *l, size_t *pos, struct responder_link
 			continue;
 		*out = (struct responder_link){.ifindex = link->info.ifindex,
 					       .arp = link->info.flags & IFF_BROADCAST,
-					       .link_local = link_local_of(link)};
+					       .link_local = link_local_of(link),
+					       .named_only = link_is_redundant(l, link),
+					       .failover = link->failover};
 		out->ndp = out->link_local.family == IP_V6;
 		memcpy(out->name, link->info.name, sizeof(out->name));
 		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));

@@ -54,8 +54,27 @@ static void attr_ip(const struct attr *a, int family, struct ip *out)
 	*out = family == AF_INET ? ip_from_v4(a->data) : ip_from_v6(a->data);
 }
 
+static bool attr_is(const struct attr *a, const char *text)
+{
+	return a->len == strlen(text) + 1 && memcmp(a->data, text, a->len) == 0;
+}
+
+static void link_info_parse(const uint8_t *p, size_t len, struct nl_event *e)
+{
+	struct attr a;
+
+	while (attr_next(&p, &len, &a)) {
+		if (a.type == IFLA_INFO_KIND)
+			e->shares_segment = attr_is(&a, "macvlan") || attr_is(&a, "macvtap") ||
+					    attr_is(&a, "ipvlan") || attr_is(&a, "ipvtap");
+		else if (a.type == IFLA_INFO_SLAVE_KIND)
+			e->in_vrf = attr_is(&a, "vrf");
+	}
+}
+
 static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 {
+	bool foreign_parent = false;
 	struct ifinfomsg info;
 	struct attr a;
 
@@ -82,8 +101,19 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 		} else if (a.type == IFLA_ADDRESS && a.len == sizeof(e->mac)) {
 			e->has_mac = true;
 			memcpy(e->mac, a.data, a.len);
+		} else if (a.type == IFLA_LINK) {
+			e->parent = attr_u32(&a);
+		} else if (a.type == IFLA_LINK_NETNSID) {
+			foreign_parent = true;
+		} else if (a.type == IFLA_LINKINFO) {
+			link_info_parse(a.data, a.len, e);
+		} else if (a.type == IFLA_EVENT) {
+			e->failover = attr_u32(&a) == IFLA_EVENT_BONDING_FAILOVER ||
+				      attr_u32(&a) == IFLA_EVENT_NOTIFY_PEERS;
 		}
 	}
+	if (foreign_parent)
+		e->parent = 0;
 	return e->name[0] ? NULL : "link without a name";
 }
 

@@ -36,6 +36,10 @@ struct nl_event {
 	unsigned master;   /* ifindex, or 0 */
 	bool has_mac;      /* of six bytes */
 	uint8_t mac[6];
+	unsigned parent;     /* ifindex of the underlying link; 0 if none or in another namespace */
+	bool in_vrf;         /* the master is a VRF device */
+	bool shares_segment; /* macvlan or ipvlan: in the same broadcast domain as the parent */
+	bool failover;       /* the link moved to another switch port, as in a bond failover */
 	/* addresses */
 	struct ip ip;
 	unsigned prefix;     /* length of its subnet's */

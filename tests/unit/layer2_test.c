@@ -637,6 +637,25 @@ static void test_link_changes(void **state)
 	responder_free(r);
 }
 
+static void test_link_failover_and_named_only(void **state)
+{
+	struct responder *r = responder_make(0);
+	struct responder_link shim = {
+		.ifindex = 4, .name = "shim", .mac = our_mac, .arp = true, .named_only = true};
+	usec_t now = 100 * USEC_PER_SEC;
+
+	(void)state;
+	responder_link_set(r, &shim, 0);
+	announce(r, "default/all", "192.0.2.8", NULL, 0);
+	announce(r, "default/named", "192.0.2.9", "shim", 0);
+	for (int i = 0; i < RESPONDER_ROUNDS; i++)
+		assert_int_equal(drain(r, i * RESPONDER_INTERVAL), 2 * 3); /* one VIP per link */
+	shim.failover++;
+	responder_link_set(r, &shim, now);
+	assert_int_equal(drain(r, now), 2);
+	responder_free(r);
+}
+
 static void test_refresh(void **state)
 {
 	const usec_t refresh = 180 * USEC_PER_SEC;
@@ -752,6 +771,7 @@ int main(void)
 		cmocka_unit_test(test_burst),
 		cmocka_unit_test(test_bursts_together),
 		cmocka_unit_test(test_link_changes),
+		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),
 		cmocka_unit_test(test_groups),
 		cmocka_unit_test(test_deadlines),

@@ -329,6 +329,7 @@ struct device {
 	const char *name, *kind, *slave_kind; /* kinds may be NULL */
 	unsigned flags, lower, master;        /* 0: none */
 	uint16_t hardware;                    /* 0: Ethernet */
+	uint32_t event, lower_netns;          /* 0: none */
 };
 
 static size_t attribute(uint8_t *at, uint16_t type, const void *value, size_t n)
@@ -378,6 +379,10 @@ static bool device_tell(struct links *links, const struct device *d)
 		n += attribute(msg + n, IFLA_LINK, &d->lower, sizeof(d->lower));
 	if (d->master)
 		n += attribute(msg + n, IFLA_MASTER, &d->master, sizeof(d->master));
+	if (d->event)
+		n += attribute(msg + n, IFLA_EVENT, &d->event, sizeof(d->event));
+	if (d->lower_netns)
+		n += attribute(msg + n, IFLA_LINK_NETNSID, &d->lower_netns, sizeof(d->lower_netns));
 	n += link_info(msg + n, d);
 	struct nlmsghdr head = {.nlmsg_len = (uint32_t)n, .nlmsg_type = RTM_NEWLINK};
 
@@ -455,7 +460,63 @@ static void test_bond(void **state)
 	links_free(links);
 }
 
-/* A VRF itself does no ARP, and its members are not used, as with MetalLB. */
+static void test_bond_failover(void **state)
+{
+	struct links *links = links_new(NULL, NULL);
+	struct device devices[] = {
+		{7, "bond0", "bond", .flags = UP | CARRIER},
+		{3, "br0", "bridge", .flags = UP | CARRIER},
+		{8, "bond0.1", "vlan", .flags = UP | CARRIER, .lower = 7},
+		{9, "bond0.2", "vlan", "bridge", UP | CARRIER, .lower = 7, .master = 3},
+		{4, "veth", "veth", .flags = UP | CARRIER, .lower = 7, .lower_netns = 1},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+		device_tell(links, &devices[i]);
+	devices[0].event = IFLA_EVENT_FEATURES;
+	assert_false(device_tell(links, &devices[0]));
+	for (unsigned n = 1; n <= 2; n++) {
+		devices[0].event = n == 1 ? IFLA_EVENT_BONDING_FAILOVER : IFLA_EVENT_NOTIFY_PEERS;
+		assert_true(device_tell(links, &devices[0]));
+		assert_int_equal(usable(links, "bond0").failover, n);
+		assert_int_equal(usable(links, "bond0.1").failover, n);
+		assert_int_equal(usable(links, "br0").failover, n);
+		assert_int_equal(usable(links, "veth").failover, 0);
+	}
+	links_free(links);
+}
+
+static void test_one_link_per_segment(void **state)
+{
+	static const struct device devices[] = {
+		{5, "eth0", .flags = UP | CARRIER},
+		{3, "mac0", "macvlan", .flags = UP | CARRIER, .lower = 5},
+		{4, "ip0", "ipvlan", .flags = UP | CARRIER, .lower = 5},
+		{6, "eth0.1", "vlan", .flags = UP | CARRIER, .lower = 5},
+		{7, "guest", "macvlan", .flags = UP | CARRIER, .lower = 5, .lower_netns = 1},
+	};
+	/* The links get an address in this order, and each then becomes the one that replies. */
+	static const unsigned order[] = {4, 3, 5};
+	struct links *links = links_new(NULL, NULL);
+	struct nl_event address = {.type = NL_ADDR_NEW, .prefix = 24};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+		device_tell(links, &devices[i]);
+	assert_false(usable(links, "eth0").named_only);
+	assert_true(ip_parse("192.0.2.1", &address.ip));
+	for (size_t k = 0; k < ARRAY_SIZE(order); k++) {
+		address.ifindex = order[k];
+		links_apply(links, &address);
+		for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
+			assert_int_equal(usable(links, devices[i].name).named_only,
+					 devices[i].ifindex <= 5 && devices[i].ifindex != order[k]);
+	}
+	links_free(links);
+}
+
+/* A VRF device does no ARP; its members do. */
 static void test_vrf(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
@@ -471,8 +532,8 @@ static void test_vrf(void **state)
 	eth.master = 8;
 	eth.slave_kind = "vrf";
 	assert_true(device_tell(links, &eth));
-	assert_int_equal(usable(links, "eth0").ifindex, 0);
-	assert_int_equal(links_names(links, a).n, 2); /* but both are there */
+	assert_true(usable(links, "eth0").arp);
+	assert_int_equal(links_names(links, a).n, 2);
 	eth.master = 0;
 	eth.slave_kind = NULL;
 	assert_true(device_tell(links, &eth));
@@ -536,6 +597,8 @@ int main(void)
 		cmocka_unit_test(test_cut),
 		cmocka_unit_test(test_vlan),
 		cmocka_unit_test(test_bond),
+		cmocka_unit_test(test_bond_failover),
+		cmocka_unit_test(test_one_link_per_segment),
 		cmocka_unit_test(test_vrf),
 		cmocka_unit_test(test_other_hardware),
 	};
