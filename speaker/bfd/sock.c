@@ -61,7 +61,39 @@ static int ttl_set(int fd, int family)
 	return r < 0 ? r : option_set(fd, IPPROTO_IP, IP_TOS, TOS_NETWORK);
 }
 
-static int rx_prepare(int fd, int family, uint16_t port)
+/* Sets SO_REUSEADDR on `fd` and on our sockets for the same family and port in other VRFs. */
+static int port_share(const struct bfd_rx *rx, int fd, bool share)
+{
+	struct list *pos;
+	int r = 0;
+
+	list_for_each (pos, &rx->net->bfd->nets) {
+		int other = container_of(pos, struct bfd_net, link)->rx[rx - rx->net->rx].fd;
+
+		if (r == 0 && other >= 0)
+			r = option_set(other, SOL_SOCKET, SO_REUSEADDR, share);
+		if (r == 0 && other >= 0)
+			r = option_set(fd, SOL_SOCKET, SO_REUSEADDR, share);
+	}
+	return r;
+}
+
+/*
+ * The default VRF's socket is bound to no device, so it conflicts with the socket of any other VRF
+ * unless both allow reuse. Reuse is allowed only during the bind: otherwise another process could
+ * bind the port as well and take our packets.
+ */
+static int rx_bind(const struct bfd_rx *rx, int fd, int family)
+{
+	int r = port_share(rx, fd, true), restored;
+
+	if (r == 0)
+		r = address_bind(fd, family, rx->port);
+	restored = port_share(rx, fd, false);
+	return r < 0 ? r : restored;
+}
+
+static int rx_prepare(const struct bfd_rx *rx, int fd, int family)
 {
 	int r;
 
@@ -74,7 +106,7 @@ static int rx_prepare(int fd, int family, uint16_t port)
 		if (r == 0)
 			r = option_set(fd, IPPROTO_IP, IP_RECVTTL, 1);
 	}
-	return r < 0 ? r : address_bind(fd, family, port);
+	return r < 0 ? r : rx_bind(rx, fd, family);
 }
 
 static int tx_prepare(int fd, int family)
@@ -195,7 +227,7 @@ static bool rx_open(struct bfd_rx *rx, int family)
 		return true;
 	r = socket_open(rx->net->vrf, family, &fd);
 	if (r == 0)
-		r = rx_prepare(fd, family, rx->port);
+		r = rx_prepare(rx, fd, family);
 	if (r < 0) {
 		if (fd >= 0)
 			close(fd);
