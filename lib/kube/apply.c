@@ -95,11 +95,27 @@ static void put_object(struct kube_watch *w, struct json_object *object)
 	}
 }
 
+/* Replaces the "cells" array of a Table row with an object keyed by column name. */
+static void cells_name(struct json_object *row, struct json_object *columns)
+{
+	struct json_object *cells = kube_json_get(row, "cells"), *named;
+
+	if (!columns || !json_object_is_type(cells, json_type_array))
+		return;
+	named = json_object_new_object();
+	for (size_t i = 0; i < json_object_array_length(cells); i++)
+		json_object_object_add(named,
+				       kube_json_str(json_object_array_get_idx(columns, i), "name"),
+				       json_object_get(json_object_array_get_idx(cells, i)));
+	json_object_object_add(row, "cells", named);
+}
+
 /* The caller puts it. */
 static struct json_object *object_of(const struct kube_watch *w, struct json_object *item)
 {
 	const struct kube_source *source = &w->spec.sources[w->source];
 
+	cells_name(item, w->page.columns);
 	return source->object_of ? source->object_of(item) : json_object_get(item);
 }
 
@@ -208,6 +224,8 @@ static bool apply_event(struct kube_watch *w, struct json_object *event, struct 
 
 	if (strcmp(type, "ERROR") == 0)
 		return apply_error(w, object, err);
+	/* Only the first event of a watch defines the columns. */
+	kube_page_set_columns(&w->page, kube_json_get(object, "columnDefinitions"));
 	if (strcmp(type, "ADDED") == 0 || strcmp(type, "MODIFIED") == 0) {
 		put(w, item_of(object));
 	} else if (strcmp(type, "DELETED") == 0) {

@@ -42,6 +42,7 @@ void kube_page_init(struct kube_page *p)
 void kube_page_fini(struct kube_page *p)
 {
 	json_tokener_free(p->tokener);
+	json_object_put(p->columns);
 	buf_fini(&p->key);
 	buf_fini(&p->item);
 	free(p->continue_token);
@@ -77,6 +78,15 @@ static void keep_meta(struct kube_page *p, struct json_object *meta)
 	p->resource_version = xstrdup(kube_json_str(meta, "resourceVersion"));
 }
 
+void kube_page_set_columns(struct kube_page *p, struct json_object *columns)
+{
+	if (!json_object_is_type(columns, json_type_array) ||
+	    json_object_array_length(columns) == 0)
+		return;
+	json_object_put(p->columns);
+	p->columns = json_object_get(columns);
+}
+
 /* A table, as the server makes it for people to read, has rows. */
 static bool is_items_key(const struct kube_page *p)
 {
@@ -97,6 +107,8 @@ static bool finish(struct kube_page *p, struct json_object *value, kube_item_fn 
 		p->state = ST_COMMA;
 		if (strcmp(buf_str(&p->key), "metadata") == 0)
 			keep_meta(p, value);
+		else if (strcmp(buf_str(&p->key), "columnDefinitions") == 0)
+			kube_page_set_columns(p, value);
 		else if (is_items_key(p) && value)
 			return refuse(p, "not an array", err);
 		else if (is_items_key(p))

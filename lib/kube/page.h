@@ -35,6 +35,7 @@ struct kube_page {
 	char *continue_token;   /* "" at the last page; owned */
 	char *resource_version; /* owned */
 	bool has_items;
+	struct json_object *columns; /* the latest columnDefinitions of a Table; owned, or NULL */
 };
 
 void kube_page_init(struct kube_page *p);
@@ -42,6 +43,8 @@ void kube_page_fini(struct kube_page *p);
 void kube_page_reset(struct kube_page *p); /* for the next page */
 bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item_fn on_item,
 		    void *user, struct err *err);
+/* Keeps a reference to a Table's columnDefinitions. Ignores anything but a non-empty array. */
+void kube_page_set_columns(struct kube_page *p, struct json_object *columns);
 /* The body has ended: was it a whole list? */
 bool kube_page_end(const struct kube_page *p, struct err *err);
 

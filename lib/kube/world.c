@@ -89,7 +89,7 @@ static const struct kube_source sources[API_KIND_COUNT][3] = {
 	[API_METALLB] = {{&kube_metallbs, decode_metallb}},
 };
 
-/* The first cell is the name. Its "version" changes with what the row tells, not by heartbeats. */
+/* A row without metadata gets a version that changes with its content, not with heartbeats. */
 static struct json_object *metadata_of_row(struct json_object *row, struct json_object *status)
 {
 	struct json_object *metadata = kube_json_get(kube_json_get(row, "object"), "metadata");
@@ -99,7 +99,7 @@ static struct json_object *metadata_of_row(struct json_object *row, struct json_
 
 	if (metadata)
 		return json_object_get(metadata);
-	name = json_object_array_get_idx(kube_json_get(row, "cells"), 0);
+	name = kube_json_get(kube_json_get(row, "cells"), "Name");
 	told = hash_text(HASH_START,
 			 json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
 	snprintf(version, sizeof(version), "%" PRIx64, told);
@@ -109,30 +109,35 @@ static struct json_object *metadata_of_row(struct json_object *row, struct json_
 	return metadata;
 }
 
+static void entry_add(struct json_object *list, const char *type, const char *key,
+		      const char *value)
+{
+	struct json_object *entry = json_object_new_object();
+
+	json_object_object_add(entry, "type", json_object_new_string(type));
+	json_object_object_add(entry, key, json_object_new_string(value));
+	json_object_array_add(list, entry);
+}
+
+static void address_add(struct json_object *addresses, const char *type, const char *cell)
+{
+	struct ip ip;
+
+	if (ip_parse(cell, &ip)) /* otherwise "<none>" */
+		entry_add(addresses, type, "address", cell);
+}
+
 /* What a row of a table tells: a Node object with its metadata, condition Ready and addresses. */
 static struct json_object *node_of_row(struct json_object *row, struct json_object *cells)
 {
 	struct json_object *node = json_object_new_object(), *status = json_object_new_object();
 	struct json_object *addresses = json_object_new_array(), *ready = json_object_new_array();
+	const char *state = kube_json_str(cells, "Status"); /* such as "Ready,SchedulingDisabled" */
 
-	for (size_t i = 0; i < json_object_array_length(cells); i++) {
-		struct json_object *cell = json_object_array_get_idx(cells, i), *entry;
-		const char *text = json_object_get_string(cell);
-		struct ip ip;
-
-		/* "Ready,SchedulingDisabled"; names and roles have no capital letters */
-		if (text && strncmp(text, "Ready", strlen("Ready")) == 0) {
-			entry = json_object_new_object();
-			json_object_object_add(entry, "type", json_object_new_string("Ready"));
-			json_object_object_add(entry, "status", json_object_new_string("True"));
-			json_object_array_add(ready, entry);
-		} else if (text && ip_parse(text, &ip)) {
-			entry = json_object_new_object();
-			json_object_object_add(entry, "type", json_object_new_string("InternalIP"));
-			json_object_object_add(entry, "address", json_object_get(cell));
-			json_object_array_add(addresses, entry);
-		}
-	}
+	if (strcmp(state, "Ready") == 0 || strncmp(state, "Ready,", strlen("Ready,")) == 0)
+		entry_add(ready, "Ready", "status", "True");
+	address_add(addresses, "InternalIP", kube_json_str(cells, "Internal-IP"));
+	address_add(addresses, "ExternalIP", kube_json_str(cells, "External-IP"));
 	json_object_object_add(status, "conditions", ready);
 	json_object_object_add(status, "addresses", addresses);
 	json_object_object_add(node, "status", status);
@@ -144,8 +149,8 @@ static struct json_object *node_of_item(struct json_object *item)
 {
 	struct json_object *cells = kube_json_get(item, "cells");
 
-	return json_object_is_type(cells, json_type_array) ? node_of_row(item, cells)
-							   : json_object_get(item);
+	return json_object_is_type(cells, json_type_object) ? node_of_row(item, cells)
+							    : json_object_get(item);
 }
 
 static bool is_listed(const struct strs *list, const char *text)

@@ -15,10 +15,14 @@
 #include "lib/kube/watch.h"
 #include "metallb/xalloc.h"
 
-#define TABLE(rv, rows)                                                                            \
-	"{\"kind\":\"Table\",\"apiVersion\":\"meta.k8s.io/v1\",\"metadata\":{\"resourceVersion\":" \
-	"\"" rv                                                                                    \
-	"\"},\"columnDefinitions\":[{\"name\":\"Name\",\"type\":\"string\"}],\"rows\":[" rows "]}"
+#define COLUMN(name) "{\"name\":\"" name "\"}"
+#define COLUMNS                                                                                    \
+	"[{\"name\":\"Name\"},{\"name\":\"Status\"},{\"name\":\"Roles\"},{\"name\":\"Age\"},"      \
+	"{\"name\":\"Version\"},{\"name\":\"Internal-IP\"},{\"name\":\"External-IP\"}]"
+#define TABLE_OF(columns, rv, rows)                                                                \
+	"{\"kind\":\"Table\",\"metadata\":{\"resourceVersion\":\"" rv                              \
+	"\"},\"columnDefinitions\":" columns ",\"rows\":[" rows "]}"
+#define TABLE(rv, rows) TABLE_OF(COLUMNS, rv, rows)
 #define ROW(name, rv, status, label)                                                               \
 	"{\"cells\":[\"" name "\",\"" status "\",\"\\u003cnone\\u003e\",\"10d\",\"v1.20.2\","      \
 	"\"10.0.0.7\",\"192.0.2.7\",\"Debian GNU/Linux 12 (bookworm)\",\"6.1.0-30-amd64\","        \
@@ -253,6 +257,29 @@ static void test_bare_nodes(void **state)
 	lab_fini(&lab);
 }
 
+#define REORDERED "[" COLUMN("Roles") "," COLUMN("Status") "," COLUMN("Name") "]"
+
+static void test_node_columns(void **state)
+{
+	static const struct world_want want = {API_NODE, .bare = true, .listed = true};
+	struct lab lab;
+
+	(void)state;
+	lab_init_with(&lab, &want, 1);
+	assert_request(&lab, 0, "nodes?includeObject=None");
+	answer(&lab, 0, 200, TABLE("9", CELLS("192.0.2.1", "Ready", "10d", "10.0.0.7")));
+	assert_int_equal(node(&lab, "192.0.2.1")->addresses.n, 1);
+	assert_string_equal(node(&lab, "192.0.2.1")->addresses.items[0], "10.0.0.7");
+	events(&lab, 0,
+	       EVENT("ADDED",
+		     TABLE_OF(REORDERED, "10", "{\"cells\":[\"Ready\",\"NotReady\",\"a\"]}"))
+		       EVENT("ADDED",
+			     TABLE_OF("null", "11", "{\"cells\":[\"\",\"Ready\",\"b\"]}")));
+	assert_false(node(&lab, "a")->ready);
+	assert_true(node(&lab, "b")->ready);
+	lab_fini(&lab);
+}
+
 static void on_label(void *user, const char *key, void *before, void *after)
 {
 	(void)before;
@@ -372,6 +399,7 @@ int main(void)
 		cmocka_unit_test(test_other_nodes_are_rows),
 		cmocka_unit_test(test_detail_can_be_changed),
 		cmocka_unit_test(test_bare_nodes),
+		cmocka_unit_test(test_node_columns),
 		cmocka_unit_test(test_labels_of_bare_nodes),
 		cmocka_unit_test(test_server_without_tables),
 		cmocka_unit_test(test_selector_that_older_servers_refuse),
