@@ -1,5 +1,5 @@
 # Our speakers on the nodes that are ours already. METALLB_ML_LABELS selects the pods to gossip with:
-# MetalLB's as its own manifests label them (with Helm app.kubernetes.io/component=speaker), and ours.
+# MetalLB's as its own manifests label them, and ours.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

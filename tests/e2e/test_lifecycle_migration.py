@@ -35,6 +35,7 @@ def metallb(cluster, held):
     env = [
         {"name": "METALLB_NODE_NAME", "valueFrom": field("spec.nodeName")},
         {"name": "METALLB_HOST", "valueFrom": field("status.hostIP")},
+        {"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"},
         {"name": "ADDRESSES", "value": ",".join(held)},
         {"name": "PEERS", "value": peers},
     ]
@@ -95,6 +96,16 @@ class Step:
                 since = time.monotonic()
             assert time.monotonic() < end, (step, found, self.wanted)
             time.sleep(0.05)
+        self.check_discovery(step)
+
+    def check_discovery(self, step):
+        """Every speaker's peer selector matches all speakers. A speaker that starts without peers announces every VIP."""
+        pods = self.cluster.pods(SYSTEM, component="speaker")
+        variables = [item for pod in pods for item in pod["spec"]["containers"][0]["env"]]
+        for selector in {item["value"] for item in variables if item["name"] == "METALLB_ML_LABELS"}:
+            selected = {pod["metadata"]["name"] for pod in self.cluster.api.list("Pod", SYSTEM, labelSelector=selector)}
+            missed = {pod["metadata"]["name"] for pod in pods} - selected
+            assert not [name for name in missed if self.cluster.get("Pod", name, SYSTEM)], (step, selector)
 
     def stays(self, step, seconds):
         """The same for a while, in which nothing may change. An answer may be late on a busy machine."""
