@@ -332,6 +332,27 @@ static void test_drain_and_another_configuration(void **state)
 	world_free(w);
 }
 
+/* RFC 4271, section 4.2. The router proposes 90 s and then stays silent. */
+static void test_the_smaller_hold_time_applies(void **state)
+{
+	static const struct {
+		uint16_t configured_s, negotiated_s;
+	} cases[] = {{9, 9}, {90, 90}, {240, 90}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct world *w = world_new(false);
+
+		w->peer->cfg.hold_s = cases[i].configured_s;
+		come_up(w);
+		run_until(w, w->now + cases[i].negotiated_s * USEC_PER_SEC - 1);
+		assert_non_null(w->peer->up);
+		run_until(w, w->now + 1);
+		assert_null(w->peer->up);
+		world_free(w);
+	}
+}
+
 static void test_shutdown(void **state)
 {
 	(void)state;
@@ -518,6 +539,7 @@ int main(void)
 		cmocka_unit_test(test_drain_is_told_to_end),
 		cmocka_unit_test(test_drain_without_routes_waits_for_nothing),
 		cmocka_unit_test(test_drain_and_another_configuration),
+		cmocka_unit_test(test_the_smaller_hold_time_applies),
 		cmocka_unit_test(test_shutdown),
 		cmocka_unit_test(test_messages_in_pieces),
 		cmocka_unit_test(test_notification_flood),
