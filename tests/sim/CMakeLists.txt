@@ -23,6 +23,7 @@ target_link_libraries(handover_sim PRIVATE layer2_core warnings)
 add_test(NAME handover_sim COMMAND handover_sim)
 set_tests_properties(handover_sim PROPERTIES LABELS sim TIMEOUT 900)
 add_executable(system_sim system_sim.c system.c system_addresses.c system_api.c system_node.c system_operator.c
+  system_failover.c system_kubelet.c system_labels.c system_network.c system_proxy.c system_scenarios.c
   system_tenants.c)
 target_link_libraries(system_sim PRIVATE plan_core reconcile_core snapshot_core speaker_options warnings PkgConfig::JSONC)
 # By far the longest: two halves at a time, before everything else.

@@ -3,11 +3,18 @@
  */
 #include "tests/sim/system.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
+
+#define INSTANT_EVENTS_MAX 100000
+#define IDLE_SECONDS       5
+#define IDLE_WINDOWS       4
+#define IDLE_PACKETS_MAX   150 /* per node and second */
+#define IDLE_WAKEUPS_MAX   500 /* per node and second */
 
 static uint64_t rng_next(struct sim *s)
 {
@@ -20,6 +27,13 @@ static uint64_t rng_next(struct sim *s)
 unsigned below(struct sim *s, unsigned n)
 {
 	return (unsigned)((rng_next(s) >> 32) % n);
+}
+
+unsigned one_of(struct sim *s, unsigned set)
+{
+	for (unsigned skip = below(s, (unsigned)__builtin_popcount(set)); skip > 0; skip--)
+		set &= set - 1;
+	return (unsigned)__builtin_ctz(set);
 }
 
 usec_t between(struct sim *s, usec_t min, usec_t max)
@@ -62,7 +76,8 @@ void fail(struct sim *s, const char *fmt, ...)
 	va_start(ap, fmt);
 	vprintf(fmt, ap);
 	va_end(ap);
-	printf("\nAll of it: system_sim --seed %u --trace\n", s->seed);
+	printf("\nAll of it: system_sim%s --seed %u --trace\n", s->arguments, s->seed);
+	fflush(stdout);
 	exit(1);
 }
 
@@ -111,6 +126,20 @@ struct event *event_add(struct sim *s, usec_t at, void (*happen)(struct sim *, s
 	return e;
 }
 
+struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
+			 void (*happen)(struct sim *, struct event *))
+{
+	struct event *e;
+
+	if (!s->nodes[to].p)
+		return NULL;
+	e = event_add(s, s->now + after, happen);
+	e->from = from;
+	e->to = to;
+	e->life = s->nodes[to].life;
+	return e;
+}
+
 static void event_free(struct event *e)
 {
 	buf_fini(&e->data);
@@ -153,8 +182,12 @@ static usec_t next_time(const struct sim *s)
 void run(struct sim *s, usec_t time)
 {
 	usec_t end = s->now + time;
+	unsigned at_instant = 0;
 
 	for (usec_t next; (next = next_time(s)) <= end;) {
+		at_instant = next > s->now ? 0 : at_instant + 1;
+		if (at_instant > INSTANT_EVENTS_MAX)
+			fail(s, "busy loop: a deadline does not advance");
 		s->now = next > s->now ? next : s->now;
 		s->n_events++;
 		if (s->n_heap > 0 && s->heap[0]->at <= s->now)
@@ -169,11 +202,38 @@ void run(struct sim *s, usec_t time)
 	s->now = end;
 }
 
+static bool is_idle(const struct work *w)
+{
+	return w->plans == 0 && w->requests == 0 && w->packets / IDLE_SECONDS <= IDLE_PACKETS_MAX &&
+	       w->wakeups / IDLE_SECONDS <= IDLE_WAKEUPS_MAX;
+}
+
+void expect_idle(struct sim *s)
+{
+	unsigned busy = 0;
+
+	for (unsigned window = 0; window < IDLE_WINDOWS; window++) {
+		for (unsigned i = 0; i < s->n; i++)
+			s->nodes[i].work = (struct work){0};
+		run(s, IDLE_SECONDS * S);
+		for (busy = 0; busy < s->n && is_idle(&s->nodes[busy].work);)
+			busy++;
+		if (busy == s->n)
+			return;
+	}
+	const struct work *w = &s->nodes[busy].work;
+
+	fail(s,
+	     "node%u is not idle: %" PRIu64 " plans, %" PRIu64 " API requests, %" PRIu64
+	     " packets and %" PRIu64 " wakeups in %d s",
+	     busy, w->plans, w->requests, w->packets, w->wakeups, IDLE_SECONDS);
+}
+
 /* ---- life ---- */
 
 void sim_init(struct sim *s, unsigned seed, unsigned n)
 {
-	*s = (struct sim){.seed = seed, .n = n, .now = S};
+	*s = (struct sim){.seed = seed, .n = n, .now = S, .n_networks = 1};
 	s->rng = seed * 0x9e3779b97f4a7c15u + 1;
 	for (int i = 0; i < 8; i++)
 		rng_next(s);

@@ -43,12 +43,16 @@ static struct world *world_of(const struct station *n)
 	return n->p ? n->p->world : n->op ? operator_world(n->op) : NULL;
 }
 
-/* As a speaker reads other Nodes that tell themselves whether they have a network. */
-static void network_hide(const struct station *n, const struct event *e, struct api_object *obj)
+/* A speaker reads other Nodes as table rows, which have no metadata and only the Ready condition.
+ */
+static void reduce_to_row(const struct station *n, const struct event *e, struct api_object *obj)
 {
-	if (e->kind == API_NODE && n->p && !n->p->full_nodes &&
-	    strcmp(obj->meta.name, n->name) != 0)
-		((struct node *)(void *)obj)->network_unavailable = false;
+	if (e->kind != API_NODE || !n->p || n->p->full_nodes ||
+	    strcmp(obj->meta.name, n->name) == 0)
+		return;
+	obj->meta.uid = "";
+	obj->meta.labels = (struct labels){0};
+	((struct node *)(void *)obj)->network_unavailable = false;
 }
 
 static void change_arrives(struct sim *s, struct event *e)
@@ -58,6 +62,8 @@ static void change_arrives(struct sim *s, struct event *e)
 
 	if (e->term != s->nodes[e->to].term || e->id != s->nodes[e->to].watch)
 		return;
+	if (e->version)
+		s->nodes[e->to].delivered[e->kind] = e->version;
 	if (!e->key) {
 		world_set_listed(w, e->kind, s->now);
 	} else if (!e->json) {
@@ -66,19 +72,24 @@ static void change_arrives(struct sim *s, struct event *e)
 		struct api_object *obj = api_decode(e->kind, e->json, &err);
 
 		if (obj) {
-			network_hide(&s->nodes[e->to], e, obj);
+			reduce_to_row(&s->nodes[e->to], e, obj);
 			world_put(w, obj);
 		} else
 			say(s, "node%u cannot read %s: %s", e->to, e->key, err.msg);
 	}
 }
 
+usec_t watch_delay(struct sim *s)
+{
+	return between(s, MS, below(s, 20) ? 30 * MS : 400 * MS);
+}
+
 /* News of one kind keep their order; those of different kinds do not. */
-static void change_send(struct sim *s, unsigned i, enum api_kind kind, const char *key,
-			struct json_object *json)
+static struct event *change_send(struct sim *s, unsigned i, enum api_kind kind, const char *key,
+				 struct json_object *json)
 {
 	struct station *n = &s->nodes[i];
-	usec_t late = below(s, 20) ? between(s, MS, 30 * MS) : between(s, MS, 400 * MS);
+	usec_t late = watch_delay(s);
 	usec_t at = s->now + late > n->listed[kind] ? s->now + late : n->listed[kind];
 	struct event *e = event_add(s, at, change_arrives);
 
@@ -90,6 +101,7 @@ static void change_send(struct sim *s, unsigned i, enum api_kind kind, const cha
 	e->kind = kind;
 	e->key = key ? xstrdup(key) : NULL;
 	e->json = json_object_get(json);
+	return e;
 }
 
 static void change_tell(struct sim *s, enum api_kind kind, const char *key,
@@ -97,7 +109,11 @@ static void change_tell(struct sim *s, enum api_kind kind, const char *key,
 {
 	for (unsigned i = 0; i < STATIONS; i++)
 		if (world_of(&s->nodes[i]) && !s->nodes[i].cut && !s->nodes[i].off)
-			change_send(s, i, kind, key, json);
+			change_send(s, i, kind, key, json)->version = s->version;
+	for (unsigned i = 0; kind == API_NODE && i < s->n; i++)
+		label_watches_notify(s, i);
+	if (kind == API_SERVICE || kind == API_ENDPOINTSLICE)
+		proxies_notify(s);
 }
 
 static void kind_list(struct sim *s, unsigned i, enum api_kind k)
@@ -111,7 +127,9 @@ static void kind_list(struct sim *s, unsigned i, enum api_kind k)
 		    strncmp(e->key, kind, strlen(kind)) == 0)
 			change_send(s, i, k, key, e->value);
 	}
-	change_send(s, i, k, NULL, NULL);
+	change_send(s, i, k, NULL, NULL)->version = s->version;
+	if (k == API_NODE && s->nodes[i].p)
+		change_send(s, i, k, NULL, NULL); /* The speaker lists its own Node separately. */
 }
 
 void api_list(struct sim *s, unsigned i)
@@ -132,6 +150,7 @@ void api_relist(struct sim *s, unsigned i)
 	const struct world *w = world_of(&s->nodes[i]);
 
 	s->nodes[i].watch++;
+	label_watches_notify(s, i);
 	for (int k = 0; w && k < API_KIND_COUNT; k++) {
 		const struct kube_store *store = world_store(w, (enum api_kind)k);
 		const char *key;
@@ -142,6 +161,16 @@ void api_relist(struct sim *s, unsigned i)
 	}
 	if (w)
 		api_list(s, i);
+}
+
+void api_set_cut(struct sim *s, unsigned i, bool cut)
+{
+	if (s->nodes[i].cut == cut)
+		return;
+	s->nodes[i].cut = cut;
+	say(s, "node%u: the API server is %s", i, cut ? "unreachable" : "reachable");
+	if (!cut)
+		api_relist(s, i);
 }
 
 /* ---- objects ---- */
@@ -221,6 +250,7 @@ void api_del(struct sim *s, enum api_kind kind, const char *key)
 	if (s->look)
 		s->look(s, kind, old, NULL);
 	json_object_put(old);
+	s->version++;
 	change_tell(s, kind, key, NULL);
 }
 
@@ -296,6 +326,7 @@ void api_restore(struct sim *s, struct backup *b)
 	s->lease = b->lease;
 	*b = (struct backup){0};
 	backup_fini(&now);
+	proxies_notify(s);
 	for (unsigned i = 0; i < STATIONS; i++)
 		if (!s->nodes[i].cut && !s->nodes[i].off)
 			api_relist(s, i);
@@ -454,6 +485,7 @@ void api_call(struct sim *s, unsigned i, unsigned keeper, const char *key,
 		e = event_add(s, s->now + between(s, MS, late ? 4 * S : 20 * MS), request_arrives);
 		e->id = n->life;
 		e->taken = late;
+		n->work.requests++;
 	}
 	e->to = i;
 	e->call = c;

@@ -1,28 +1,20 @@
 /*
  * One speaker with its engines, fed and emptied as speaker/speaker.c and members_io.c do it with
- * sockets; the kernel under it; and its kubelet.
+ * sockets. No other file of the simulation calls the engines.
  */
-#include <linux/if.h>
-#include <linux/if_arp.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/layer2/arp.h"
+#include "speaker/plan/sessions.h"
 #include "speaker/snapshot.h"
 #include "tests/sim/system.h"
 
-#define KEYS_EACH  (15 * S)
-#define PORT       7946
-#define HEARTBEATS 7947
-#define LEAVE_MAX  (1500 * MS) /* as in speaker/main.c */
-
-struct ip node_ip(unsigned i)
-{
-	uint8_t b[4] = {10, 0, 0, (uint8_t)(i + 1)};
-
-	return ip_from_v4(b);
-}
+#define KEYS_EACH      (15 * S)
+#define PORT           7946
+#define HEARTBEATS     7947
+#define LEAVE_MAX      (1500 * MS) /* as in speaker/main.c */
+#define ITERATIONS_MAX 1000        /* of the event loop at one instant */
 
 static unsigned node_of(const struct ip *ip)
 {
@@ -34,31 +26,30 @@ bool node_runs(const struct sim *s, unsigned i)
 	return s->nodes[i].p && !s->nodes[i].off && s->nodes[i].runs_again <= s->now;
 }
 
-/* ---- the wire ---- */
-
-static bool connected(const struct sim *s, unsigned a, unsigned b)
+bool node_has_planned(const struct sim *s, unsigned i)
 {
-	return !s->nodes[a].off && !s->nodes[b].off && s->nodes[a].side == s->nodes[b].side;
+	return node_runs(s, i) && !s->nodes[i].leaving && plan_figures(s->nodes[i].p->plan).passed;
 }
+
+bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip)
+{
+	const struct plan *plan = s->nodes[i].p->plan;
+
+	table_for_each (plan_records(plan), e) {
+		const struct announce_bgp *bgp = &((const struct record *)e->value)->d.bgp;
+
+		for (size_t k = 0; k < bgp->n_routes; k++)
+			if (ip_eq(&bgp->routes[k].prefix.ip, vip))
+				return sessions_get_mode(plan_sessions(plan)) == SESSIONS_ANNOUNCE;
+	}
+	return false;
+}
+
+/* ---- the wire ---- */
 
 static usec_t delay(struct sim *s)
 {
 	return below(s, 100) ? between(s, 200, 3 * MS) : between(s, 200, 40 * MS);
-}
-
-/* To the process that runs there now; NULL: none does. */
-static struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
-				void (*happen)(struct sim *, struct event *))
-{
-	struct event *e;
-
-	if (!s->nodes[to].p)
-		return NULL;
-	e = event_add(s, s->now + after, happen);
-	e->from = from;
-	e->to = to;
-	e->life = s->nodes[to].life;
-	return e;
 }
 
 static void datagram_arrives(struct sim *s, struct event *e)
@@ -78,7 +69,8 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 	unsigned to = node_of(addr);
 	struct event *e;
 
-	if (to >= s->n || !connected(s, from, to) || s->closed[port][from][to] ||
+	s->nodes[from].work.packets++;
+	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[port][from][to] ||
 	    below(s, 100) < s->loss || (port == BEATS && s->nodes[to].opt.liveness_port == 0))
 		return;
 	e = packet_add(s, from, to, delay(s), datagram_arrives);
@@ -129,7 +121,7 @@ static void dial(struct sim *s, unsigned from, struct swim_output *o)
 	struct event *e = packet_add(s, from, from, o->deadline - s->now, stream_ends);
 
 	e->id = o->id;
-	if (to >= s->n || !connected(s, from, to) || s->closed[GOSSIP_TCP][from][to])
+	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[GOSSIP_TCP][from][to])
 		return;
 	if (!s->nodes[to].p) {
 		packet_add(s, to, from, delay(s), stream_is_refused)->id = o->id;
@@ -148,57 +140,25 @@ static void echo_arrives(struct sim *s, struct event *e)
 	liveness_echoed(s->nodes[e->to].p->liveness, &from, s->now);
 }
 
-static void frame_arrives(struct sim *s, struct event *e)
+bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
+		   struct l2_frame *reply)
 {
-	struct responder *r = s->nodes[e->to].p->responder;
+	return responder_recv_arp(s->nodes[i].p->responder, ifindex, frame, len, s->now, reply) ==
+	       RESPONDER_ANSWER;
+}
+
+void node_frame_arrives(struct sim *s, struct event *e)
+{
+	struct speaker_sim *p = s->nodes[e->to].p;
 	struct responder_claim claim;
 	struct l2_frame reply;
 
-	responder_recv_arp(r, 2, e->frame.data, e->frame.len, s->now, &reply);
-	while (responder_claim_next(r, &claim))
-		plan_claimed(s->nodes[e->to].p->plan, &claim, s->now);
-}
-
-/* The kernel answers for the node's own address, whatever runs above it. */
-static void kernel_answer(struct sim *s, unsigned from, unsigned to, const struct l2_frame *frame)
-{
-	struct ip own = node_ip(to);
-	struct arp_packet q;
-	struct event *e;
-
-	if (arp_decode(&q, frame->data, frame->len) || q.op != ARP_OP_REQUEST ||
-	    !ip_eq(&q.target_ip, &own))
+	if (e->ethertype != ETHERTYPE_ARP_VALUE)
 		return;
-	struct arp_packet a = {
-		.eth_dst = q.sender_mac,
-		.eth_src = {{2, 0, 0, 0, 0, (uint8_t)(to + 1)}},
-		.op = ARP_OP_REPLY,
-		.sender_mac = {{2, 0, 0, 0, 0, (uint8_t)(to + 1)}},
-		.sender_ip = own,
-		.target_mac = q.sender_mac,
-		.target_ip = q.sender_ip,
-	};
-
-	e = packet_add(s, to, from, between(s, 200, 2 * MS), frame_arrives);
-	if (!e)
-		return;
-	e->frame.len = ARP_FRAME_LEN;
-	arp_encode(&a, e->frame.data);
-}
-
-static void frame_send(struct sim *s, unsigned from, const struct l2_frame *frame)
-{
-	for (unsigned to = 0; to < s->n; to++) {
-		if (to != from && connected(s, from, to))
-			kernel_answer(s, from, to, frame);
-		struct event *e =
-			to != from && connected(s, from, to)
-				? packet_add(s, from, to, between(s, 100, MS), frame_arrives)
-				: NULL;
-
-		if (e)
-			e->frame = *frame;
-	}
+	if (node_recv_arp(s, e->to, e->ifindex, e->data.data, e->data.len, &reply))
+		frame_send(s, e->to, reply.ifindex, reply.data, reply.len);
+	while (responder_claim_next(p->responder, &claim))
+		plan_claimed(p->plan, &claim, s->now);
 }
 
 /* ---- what the engines put out ---- */
@@ -250,7 +210,7 @@ static bool liveness_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 		} else if (o.type == LIVENESS_OUT_ECHO) {
 			unsigned to = node_of(&o.addr);
 
-			if (to < s->n && connected(s, i, to))
+			if (to < s->n && nodes_connected(s, i, to))
 				packet_add(s, to, i, 2 * delay(s), echo_arrives);
 		} else {
 			members_detected(plan_members(p->plan), &o, s->now);
@@ -269,7 +229,7 @@ static void responder_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 	while (responder_group_next(p->responder, &group))
 		;
 	while (responder_output(p->responder, s->now, &frame))
-		frame_send(s, i, &frame);
+		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	while (responder_probe_next(p->responder, &result))
 		plan_probed(p->plan, &result, s->now);
 	if (responder_take_uplink_change(p->responder))
@@ -355,6 +315,9 @@ void node_wake(struct sim *s, unsigned i)
 
 	if (!node_runs(s, i))
 		return;
+	uint64_t updates = plan_figures(p->plan).updates;
+	unsigned iterations = 0, changes;
+
 	if (p->keys_at <= s->now)
 		keys_mount(s, i);
 	if (swim_deadline(p->swim) <= s->now)
@@ -364,6 +327,8 @@ void node_wake(struct sim *s, unsigned i)
 	if (bgp_router_deadline(&p->router) <= s->now)
 		bgp_router_tick(&p->router, s->now);
 	for (bool more = true; more;) {
+		if (++iterations > ITERATIONS_MAX)
+			fail(s, "node%u is in a busy loop: its deadline does not advance", i);
 		if (plan_deadline(p->plan) <= s->now)
 			plan_turn(p->plan, s->now);
 		responder_empty(s, i, p);
@@ -378,102 +343,16 @@ void node_wake(struct sim *s, unsigned i)
 	p->news = false;
 	news_say(s, i, p);
 	p->full_nodes = plan_wants_full_nodes(p->plan);
-	if (plan_take_changes(p->plan) & PLAN_NODES)
+	s->nodes[i].work.plans += plan_figures(p->plan).updates - updates;
+	s->nodes[i].work.wakeups++;
+	changes = plan_take_changes(p->plan);
+	if (changes & PLAN_LABELS)
+		label_watches_set(s, i, plan_label_keys(p->plan));
+	if (changes & PLAN_NODES)
 		api_relist_nodes(s, i);
 	p->due = deadline(p);
 	if (s->nodes[i].leaving && (plan_has_left(p->plan) || p->leave_by <= s->now))
 		node_crash(s, i);
-}
-
-/* ---- kubelets ---- */
-
-static void pod_put(struct sim *s, unsigned i)
-{
-	const struct station *n = &s->nodes[i];
-	struct ip ip = node_ip(i);
-	char text[IP_STR_MAX];
-
-	api_putf(s, API_POD,
-		 "{'metadata':{'namespace':'" NS "','name':'speaker-%u','uid':'pod%u'%s},'spec':{"
-		 "'nodeName':'%s','containers':[{'name':'speaker','ports':[{'name':'%s',"
-		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"
-		 "'status':'%s'}]}}",
-		 i, i, n->deleted ? ",'deletionTimestamp':'2026-01-01T00:00:00Z'" : "", n->name,
-		 n->opt.liveness_port ? "liveness" : "monitoring", ip_format(&ip, text),
-		 n->ready ? "True" : "False");
-}
-
-/*
- * A speaker that decides is Ready at the next probe; one that ended is not within a moment, one
- * that hangs after three probes. Of a node without power nothing is heard for 40 s.
- */
-static void readiness_look(struct sim *s, unsigned i)
-{
-	struct station *n = &s->nodes[i];
-	bool hangs = n->p && n->runs_again - s->now > S;
-	bool ready = n->p && !hangs && !n->off && plan_is_ready(n->p->plan, s->now);
-
-	if (ready == n->ready) {
-		n->ready_at = 0;
-		return;
-	}
-	if (n->ready_at == 0)
-		n->ready_at = s->now + (ready    ? between(s, 0, 2 * S)
-					: n->off ? 40 * S
-					: n->p   ? 6 * S
-						 : between(s, 500 * MS, 1500 * MS));
-	if (s->now < n->ready_at)
-		return;
-	n->ready = ready;
-	n->ready_at = 0;
-	pod_put(s, i);
-}
-
-static void secret_look(struct sim *s, unsigned i)
-{
-	struct station *n = &s->nodes[i];
-
-	if (n->off || n->mount_at > s->now)
-		return;
-	n->mount_at = USEC_NEVER;
-	n->mounted = s->secret;
-	say(s, "node%u: the kubelet has mounted the gossip Secret", i);
-}
-
-void secret_change(struct sim *s, usec_t spread)
-{
-	for (unsigned i = 0; i < s->n; i++)
-		s->nodes[i].mount_at = s->now + between(s, 0, spread);
-}
-
-void nodes_tick(struct sim *s)
-{
-	for (unsigned i = 0; i < s->n; i++) {
-		struct station *n = &s->nodes[i];
-
-		readiness_look(s, i);
-		secret_look(s, i);
-		if (!n->off && n->start_at <= s->now)
-			node_start(s, i);
-		if (n->p && n->p->due <= s->now)
-			node_wake(s, i);
-	}
-}
-
-usec_t nodes_deadline(const struct sim *s)
-{
-	usec_t first = (s->now / (100 * MS) + 1) * 100 * MS; /* kubelets */
-
-	for (unsigned i = 0; i < s->n; i++) {
-		const struct station *n = &s->nodes[i];
-		usec_t due = !n->p || n->off ? USEC_NEVER : n->p->due;
-
-		if (due < n->runs_again && due != USEC_NEVER)
-			due = n->runs_again;
-		if (due < first)
-			first = due;
-	}
-	return first > s->now ? first : s->now;
 }
 
 /* ---- a process ---- */
@@ -497,27 +376,29 @@ static void on_status(void *user, const char *key)
 	keep_touch(p->statuses, key, p->sim->now);
 }
 
-/* eth0 with one address, up. */
-static void interface_add(struct speaker_sim *p, unsigned i)
+static void links_sync(struct sim *s, unsigned i)
 {
-	struct nl_event link = {
-		.type = NL_LINK_NEW,
-		.ifindex = 2,
-		.name = "eth0",
-		.flags = IFF_UP | IFF_LOWER_UP | IFF_BROADCAST,
-		.hardware = ARPHRD_ETHER,
-		.has_mac = true,
-		.mac = {2, 0, 0, 0, 0, (uint8_t)(i + 1)},
-	};
-	struct nl_event address = {.type = NL_ADDR_NEW, .ifindex = 2, .ip = node_ip(i)};
+	struct speaker_sim *p = s->nodes[i].p;
 	struct responder_link usable;
-	size_t pos = 0;
+	struct nl_event link, address;
 
-	links_apply(p->links, &link);
-	links_apply(p->links, &address);
-	while (links_usable_next(p->links, &pos, &usable))
-		responder_link_set(p->responder, &usable, p->sim->now);
-	plan_links_changed(p->plan, p->sim->now);
+	links_dump_begin(p->links);
+	for (unsigned network = 0; network < s->n_networks; network++) {
+		nic_describe(s, i, network, &link, &address);
+		links_apply(p->links, &link);
+		links_apply(p->links, &address);
+		if (s->nodes[i].nics[network] == NIC_NO_CARRIER)
+			responder_link_del(p->responder, link.ifindex);
+	}
+	links_dump_end(p->links);
+	for (size_t pos = 0; links_usable_next(p->links, &pos, &usable);)
+		responder_link_set(p->responder, &usable, s->now);
+	plan_links_changed(p->plan, s->now);
+}
+
+void node_links_changed(struct sim *s, struct event *e)
+{
+	links_sync(s, e->to);
 }
 
 static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
@@ -535,7 +416,8 @@ static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
 	const struct world_want wants[] = {
 		{API_SERVICE},
 		{API_ENDPOINTSLICE},
-		{API_NODE},
+		{API_NODE, .only = n->name},
+		{API_NODE, .except = n->name, .bare = true},
 		{API_POD},
 		{API_IPADDRESSPOOL},
 		{API_L2ADVERTISEMENT},
@@ -657,7 +539,7 @@ void node_start(struct sim *s, unsigned i)
 		version_swap(n);
 	if (n->deleted) {
 		n->deleted = false; /* another Pod */
-		pod_put(s, i);
+		speaker_pod_put(s, i);
 	}
 	n->start_at = USEC_NEVER;
 	n->p = p;
@@ -666,12 +548,14 @@ void node_start(struct sim *s, unsigned i)
 	n->started = s->now;
 	n->runs_again = 0;
 	memset(n->listed, 0, sizeof(n->listed));
+	memset(n->delivered, 0, sizeof(n->delivered));
 	p->sim = s;
 	p->responder = responder_new(&responder);
 	p->links = links_new(NULL, NULL);
 	bgp_router_init(&p->router, &s->random, n->name, true);
 	plan_begin(s, n, p);
-	interface_add(p, i);
+	links_sync(s, i);
+	label_watches_set(s, i, plan_label_keys(p->plan));
 	gossip_begin(s, i, p);
 	if (!n->cut)
 		api_list(s, i);
@@ -716,22 +600,6 @@ void node_crash(struct sim *s, unsigned i)
 	free(p);
 }
 
-/* The kubelet is there some seconds after the kernel, and the speaker's pod Ready until then. */
-void node_power(struct sim *s, unsigned i, bool on)
-{
-	struct station *n = &s->nodes[i];
-
-	say(s, "node%u: power %s", i, on ? "on" : "off");
-	n->off = !on;
-	if (on) {
-		n->ready_at = s->now + between(s, S, 5 * S);
-		n->start_at = n->ready_at + between(s, 0, 5 * S);
-	} else {
-		n->off_since = s->now;
-		node_crash(s, i);
-	}
-}
-
 /* The API server tells the kubelet and the speaker of it at about the same time. */
 static void sigterm_arrives(struct sim *s, struct event *e)
 {
@@ -754,7 +622,7 @@ void node_leave(struct sim *s, unsigned i, bool deleted)
 		return;
 	s->nodes[i].deleted = deleted;
 	if (deleted)
-		pod_put(s, i);
+		speaker_pod_put(s, i);
 	e = event_add(s, s->now + between(s, 0, 100 * MS), sigterm_arrives);
 	e->to = i;
 	e->life = s->nodes[i].life;
@@ -787,19 +655,6 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 	n->args[1] = args[2];
 	n->mount_at = USEC_NEVER;
 	n->mounted = s->secret;
-	pod_put(s, i);
+	speaker_pod_put(s, i);
 	node_put(s, i, "", true);
-}
-
-void node_put(struct sim *s, unsigned i, const char *labels, bool has_network)
-{
-	struct ip ip = node_ip(i);
-	char text[IP_STR_MAX];
-
-	api_putf(
-		s, API_NODE,
-		"{'metadata':{'name':'node%u','uid':'node%u','labels':{'number':'%u'%s}},'status':{"
-		"'addresses':[{'type':'InternalIP','address':'%s'}],'conditions':[{'type':'Ready',"
-		"'status':'True'},{'type':'NetworkUnavailable','status':'%s'}]}}",
-		i, i, i, labels, ip_format(&ip, text), has_network ? "False" : "True");
 }

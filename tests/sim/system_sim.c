@@ -13,14 +13,17 @@
  *
  * One fault alone has narrower bounds: see `singles`.
  *
- * system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace]
+ * system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [--partial-faults] [--scenario
+ * NAME]
+ *
+ * --partial-faults adds kubelet, kube-proxy, pod network and carrier faults to every third seed.
+ * --scenario runs a scenario of system_scenarios.c instead; NAME can also be "all" or "list".
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "speaker/layer2/arp.h"
 #include "tests/sim/system.h"
 
 #define SERVICES  5
@@ -44,6 +47,7 @@ struct story {
 	usec_t away_max; /* of the speakers; 0: the default */
 	bool calm; /* speakers come, go and hang, and nothing else happens: no address moves */
 	unsigned holders[ADDRESSES]; /* in a calm story: those that answered, as a set of bits */
+	bool partial;                /* with partial node failures */
 	bool excluded[NODES_MAX];
 	bool wanted[SERVICES];
 	/* 1 + the node of the last Event nodeAssigned; 0: none. One that has not written its status
@@ -82,44 +86,15 @@ static bool can_serve(const struct story *t, unsigned i, unsigned k)
 {
 	const struct station *n = &t->s.nodes[i];
 
-	return node_runs(&t->s, i) && !n->leaving && plan_figures(n->p->plan).passed &&
-	       !t->excluded[i] && (k != t->local || t->pods[i]);
-}
-
-/* The node to which the answer of node i leads, or -1: it gives none. */
-static int answer_of(const struct sim *s, unsigned i, unsigned k)
-{
-	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
-	struct arp_packet q = {
-		.eth_dst = broadcast,
-		.eth_src = {{2, 0, 0, 0, 9, 9}},
-		.op = ARP_OP_REQUEST,
-		.sender_mac = {{2, 0, 0, 0, 9, 9}},
-		.sender_ip = address(200),
-		.target_ip = address(k),
-	};
-	uint8_t frame[ARP_FRAME_LEN];
-	struct arp_packet a;
-	struct l2_frame reply;
-
-	arp_encode(&q, frame);
-	if (!node_runs(s, i) ||
-	    responder_recv_arp(s->nodes[i].p->responder, 2, frame, sizeof(frame), s->now, &reply) !=
-		    RESPONDER_ANSWER)
-		return -1;
-	return arp_decode(&a, reply.data, reply.len) ? -1 : a.sender_mac.b[5] - 1;
+	return node_has_planned(&t->s, i) && !t->excluded[i] && n->nics[1] == NIC_UP &&
+	       (k != t->local || (t->pods[i] && !n->not_ready));
 }
 
 unsigned answers(const struct sim *s, unsigned side, unsigned k)
 {
-	unsigned set = 0;
+	struct ip vip = address(k);
 
-	for (unsigned i = 0; i < s->n; i++) {
-		int to = s->nodes[i].side == side ? answer_of(s, i, k) : -1;
-
-		set |= to < 0 ? 0 : 1u << to;
-	}
-	return set;
+	return vip_resolve(s, side, &vip);
 }
 
 static unsigned answers_all(const struct sim *s, unsigned a)
@@ -379,19 +354,19 @@ static void service_put(struct story *t, unsigned k)
 
 static void endpoints_put(struct story *t, unsigned k)
 {
-	struct buf list = {0};
+	unsigned nodes = 0;
 
 	for (unsigned i = 0; i < t->s.n; i++)
 		if (k != t->local || t->pods[i])
-			buf_printf(&list,
-				   "%s{'addresses':['10.8.0.%u'],'nodeName':'node%u','conditions':{"
-				   "'ready':true}}",
-				   list.len ? "," : "", i + 1, i);
-	api_putf(&t->s, API_ENDPOINTSLICE,
-		 "{'metadata':{'namespace':'default','name':'s%u-x','labels':{"
-		 "'kubernetes.io/service-name':'s%u'}},'addressType':'IPv4','endpoints':[%s]}",
-		 k, k, buf_str(&list));
-	buf_fini(&list);
+			nodes |= 1u << i;
+	slice_put(&t->s, "default", k, nodes, 0);
+}
+
+static void on_node_readiness(struct sim *s, unsigned node)
+{
+	(void)node;
+	for (unsigned k = 0; k < SERVICES; k++)
+		endpoints_put(container_of(s, struct story, s), k);
 }
 
 static void peer_put(struct story *t, const char *name, const char *spec)
@@ -499,11 +474,8 @@ static void filter_fault(struct story *t)
 
 static void api_set_away(struct story *t, unsigned i, bool away)
 {
-	t->s.nodes[i].cut = away;
 	t->n_cut += away ? 1 : -1u;
-	say(&t->s, "node%u: the API server is %s", i, away ? "away" : "back");
-	if (!away)
-		api_relist(&t->s, i);
+	api_set_cut(&t->s, i, away);
 }
 
 static void api_fault(struct story *t, unsigned i)
@@ -663,6 +635,51 @@ static void fault(struct story *t)
 	}
 }
 
+static void partial_fault(struct story *t, unsigned i)
+{
+	struct sim *s = &t->s;
+
+	if (!somebody_else_serves(t, i))
+		return;
+	t->last = s->now;
+	switch (below(s, 5)) {
+	case 0:
+		kubelet_set_dead(s, i, true);
+		if (below(s, 2))
+			node_crash(s, i);
+		break;
+	case 1:
+		proxy_stop(s, i);
+		break;
+	case 2:
+		proxy_flush(s, i);
+		break;
+	case 3:
+		s->nodes[i].pod_network = below(s, 2) ? PODS_LOCAL_ONLY : PODS_UNREACHABLE;
+		say(s, "node%u: the pod network fails (mode %d)", i, (int)s->nodes[i].pod_network);
+		break;
+	case 4:
+		second_nic_set(s, i, s->nodes[i].nics[1] == NIC_UP ? NIC_NO_CARRIER : NIC_UP);
+		break;
+	}
+}
+
+/* Every VIP leads to a working node if an eligible node works. */
+static void delivery_check(struct story *t)
+{
+	struct sim *s = &t->s;
+
+	for (unsigned a = 0; a < ADDRESSES; a++) {
+		struct ip vip = address(number_of(a));
+		unsigned working = vip_working_nodes(s, &vip, 80);
+
+		for (unsigned i = 0; i < s->n && !(answers_all(s, a) & working); i++)
+			if (working >> i & 1 && can_serve(t, i, service_of(a)))
+				fail(s, "the owner of s%u cannot deliver, but node%u can",
+				     service_of(a), i);
+	}
+}
+
 static void calm_fault(struct story *t)
 {
 	struct sim *s = &t->s;
@@ -690,8 +707,7 @@ static void all_mended(struct story *t)
 
 		if (n->cut)
 			api_set_away(t, i, false);
-		if (n->off)
-			node_power(s, i, true);
+		node_repair(s, i);
 	}
 	t->last = s->now;
 }
@@ -734,7 +750,7 @@ static void story_begin(struct story *t)
 	s->check = check;
 }
 
-static usec_t story_run(unsigned seed, bool trace)
+static usec_t story_run(unsigned seed, bool trace, bool partial_faults)
 {
 	struct story *t = story_new(seed, trace);
 	struct sim *s = &t->s;
@@ -747,13 +763,26 @@ static usec_t story_run(unsigned seed, bool trace)
 	t->mixed = below(s, 6) == 0;
 	t->calm = !t->mixed && below(s, 5) == 0;
 	t->n_peers = below(s, 3);
+	t->partial = partial_faults && seed % 3 == 0 && !t->mixed && !t->calm;
+	if (t->partial) {
+		strcpy(s->arguments, " --partial-faults");
+		s->n_networks = 2;
+		s->strict_arp = below(s, 2);
+		s->on_node_readiness = on_node_readiness;
+	}
 	story_begin(t);
 	for (unsigned i = 0; i < FAULTS; i++) {
 		if (t->calm)
 			calm_fault(t);
+		else if (t->partial && below(s, 3) == 0)
+			partial_fault(t, below(s, s->n));
 		else
 			fault(t);
 		run(s, below(s, 3) ? between(s, 0, 2 * S) : between(s, 2 * S, 15 * S));
+	}
+	if (t->partial && !t->parted) {
+		run(s, QUIET);
+		delivery_check(t);
 	}
 	all_mended(t);
 	run(s, QUIET);
@@ -765,6 +794,8 @@ static usec_t story_run(unsigned seed, bool trace)
 		event_check(t, k);
 	}
 	peers_check(t);
+	delivery_check(t);
+	expect_idle(s);
 	longest = t->longest;
 	story_free(t);
 	return longest;
@@ -846,13 +877,18 @@ int main(int argc, char **argv)
 {
 	unsigned seeds = 200, first = 1;
 	usec_t longest = 0;
-	bool trace = false;
+	bool trace = false, partial_faults = false;
+	const char *scenario = NULL;
 
 	for (int i = 1; i < argc; i++) {
 		if (strcmp(argv[i], "--trace") == 0)
 			trace = true;
+		else if (strcmp(argv[i], "--partial-faults") == 0)
+			partial_faults = true;
 		else if (i + 1 == argc)
 			return 2;
+		else if (strcmp(argv[i], "--scenario") == 0)
+			scenario = argv[++i];
 		else if (strcmp(argv[i], "--seeds") == 0)
 			seeds = (unsigned)strtoul(argv[++i], NULL, 10);
 		else if (strcmp(argv[i], "--first") == 0)
@@ -862,8 +898,10 @@ int main(int argc, char **argv)
 			seeds = 1;
 		}
 	}
+	if (scenario)
+		return failover_run(scenario, first, seeds, trace) ? 0 : 2;
 	for (unsigned i = 0; i < seeds; i++) {
-		usec_t t = story_run(first + i, trace);
+		usec_t t = story_run(first + i, trace, partial_faults);
 
 		longest = t > longest ? t : longest;
 		addresses_run(first + i, trace);

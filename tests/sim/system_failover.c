@@ -1,0 +1,302 @@
+#include "tests/sim/system_failover.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "metallb/xalloc.h"
+
+#define SAMPLE     (50 * MS)
+#define GAP_MAX    S         /* A client repeats an ARP request or a SYN after this time. */
+#define REPAIR_MAX (300 * S) /* Allows for a hold-down. */
+
+/* ---- objects ---- */
+
+void trial_put_service(struct trial *t, unsigned k, const char *annotations, const char *spec)
+{
+	const struct trial_service *svc = &t->services[k];
+	bool shared = k == SVC_SHARED_A || k == SVC_SHARED_B;
+	char vip[IP_STR_MAX];
+
+	api_putf(&t->s, API_SERVICE,
+		 "{'metadata':{'namespace':'%s','name':'s%u','uid':'s%u','annotations':{'%s':'a'%s}"
+		 "},"
+		 "'spec':{'type':'LoadBalancer','clusterIP':'10.9.0.%u','externalTrafficPolicy':'%"
+		 "s',"
+		 "'ports':[{'protocol':'TCP','port':%u}]%s},"
+		 "'status':{'loadBalancer':{'ingress':[{'ip':'%s'}]}}}",
+		 svc->ns, k, k, shared ? "metallb.io/allow-shared-ip" : "note", annotations, k + 1,
+		 svc->local ? "Local" : "Cluster", svc->port, spec, ip_format(&svc->vip, vip));
+}
+
+void trial_put_endpoints(struct trial *t, unsigned k)
+{
+	const struct trial_service *svc = &t->services[k];
+
+	slice_put(&t->s, svc->ns, k, svc->pods, svc->generation);
+}
+
+static void on_node_readiness(struct sim *s, unsigned node)
+{
+	struct trial *t = container_of(s, struct trial, s);
+
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		if (t->services[k].pods >> node & 1)
+			trial_put_endpoints(t, k);
+}
+
+static void objects_create(struct trial *t, bool off_subnet)
+{
+	static const char *const namespaces[SVC_COUNT] = {"shop", "shop", "mail",
+							  "mail", "mail", "tenant"};
+	struct sim *s = &t->s;
+	unsigned first_host = 20 + below(s, 150);
+
+	api_putf(s, API_IPADDRESSPOOL,
+		 "{'metadata':{'namespace':'" NS "','name':'pool'},'spec':{'addresses':["
+		 "'10.0.0.20-10.0.0.199','192.0.2.20-192.0.2.199','10.0.101.20-10.0.101.199']}}");
+	api_putf(s, API_L2ADVERTISEMENT,
+		 "{'metadata':{'namespace':'" NS "','name':'all'},'spec':{}}");
+	api_putf(s, API_BGPADVERTISEMENT,
+		 "{'metadata':{'namespace':'" NS "','name':'all'},'spec':{}}");
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct trial_service *svc = &t->services[k];
+		unsigned network = k == SVC_OTHER || k == SVC_TENANT ? 0 : s->n_networks - 1;
+
+		svc->ns = namespaces[k];
+		svc->vip = network_ip(off_subnet ? 1 : network,
+				      first_host + (k == SVC_SHARED_B ? SVC_SHARED_A : k));
+		svc->port = 80 + k;
+		svc->local = k == SVC_LOCAL;
+		while (__builtin_popcount(svc->pods) < 2)
+			svc->pods = below(s, 1u << s->n);
+		client_entry(s, &svc->vip);
+		trial_put_service(t, k, "", "");
+		trial_put_endpoints(t, k);
+	}
+}
+
+/* ---- expectations ---- */
+
+__attribute__((noreturn)) static void service_fail(struct trial *t, unsigned k, const char *problem)
+{
+	const struct trial_service *svc = &t->services[k];
+	struct sim *s = &t->s;
+	char vip[IP_STR_MAX];
+
+	fail(s,
+	     "%s/s%u (%s) %s; victim node%u, ARP cache node%u; node sets: ARP %#x, pinned %#x, "
+	     "BGP %#x, working %#x, pods %#x",
+	     svc->ns, k, ip_format(&svc->vip, vip), problem, t->victim,
+	     client_entry(s, &svc->vip)->node, vip_resolve(s, 0, &svc->vip), svc->pinned,
+	     vip_next_hops(s, &svc->vip), vip_working_nodes(s, &svc->vip, svc->port), svc->pods);
+}
+
+unsigned trial_owner(struct trial *t, unsigned k)
+{
+	unsigned owners = vip_resolve(&t->s, 0, &t->services[k].vip);
+
+	if (__builtin_popcount(owners) != 1)
+		service_fail(t, k, "does not have exactly one owner");
+	return (unsigned)__builtin_ctz(owners);
+}
+
+void trial_pin(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct trial_service *svc = &t->services[k];
+
+		svc->pinned = 1u << trial_owner(t, k);
+		svc->replied_at = t->s.now;
+		client_entry(&t->s, &svc->vip)->history = 0;
+	}
+}
+
+void trial_unpin(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].pinned = 0;
+}
+
+/* Returns why the VIP is not served, or NULL. */
+static const char *outage_of(struct sim *s, const struct trial_service *svc)
+{
+	unsigned owners = vip_resolve(s, 0, &svc->vip), hops = vip_next_hops(s, &svc->vip);
+	unsigned working = vip_working_nodes(s, &svc->vip, svc->port);
+	unsigned cached = client_entry(s, &svc->vip)->node;
+
+	if (owners & (owners - 1))
+		return "has duplicate owners";
+	if (svc->unservable)
+		return NULL;
+	if (!owners)
+		return "gets no ARP reply";
+	if (owners != 1u << cached)
+		return "has a stale entry in the client's ARP cache";
+	if (!(owners & working) || s->nodes[cached].nics[network_of(s, &svc->vip)] != NIC_UP)
+		return "has an owner that cannot deliver";
+	if (hops & ~working)
+		return "has a BGP next hop that cannot deliver";
+	return hops ? NULL : "has no BGP route";
+}
+
+static void stability_check(struct trial *t, unsigned k)
+{
+	struct sim *s = &t->s;
+	struct trial_service *svc = &t->services[k];
+	unsigned owners = vip_resolve(s, 0, &svc->vip), hops = vip_next_hops(s, &svc->vip);
+	unsigned withdrawn = svc->next_hops & ~hops & ~t->may_withdraw;
+
+	if (owners)
+		svc->replied_at = s->now;
+	if (svc->pinned && (owners | client_entry(s, &svc->vip)->history) & ~svc->pinned)
+		service_fail(t, k, "has moved");
+	if (svc->pinned && s->now - svc->replied_at > GAP_MAX)
+		service_fail(t, k, "has had no ARP reply for 1 s");
+	if ((owners | hops) & t->forbidden)
+		service_fail(t, k, "is advertised by a node that cannot deliver yet");
+	/* Graceful restart keeps the routes until the next speaker has made its first plan. */
+	for (unsigned i = 0; i < s->n; i++)
+		if (withdrawn >> i & 1 && node_has_planned(s, i))
+			service_fail(t, k, "lost the BGP route of a healthy node");
+}
+
+void trial_observe(struct trial *t, usec_t time)
+{
+	for (; time > 0; time -= SAMPLE) {
+		run(&t->s, time < SAMPLE ? time : SAMPLE);
+		for (unsigned k = 0; k < SVC_COUNT; k++)
+			stability_check(t, k);
+	}
+}
+
+void expect_served(struct trial *t, usec_t time)
+{
+	usec_t outage[SVC_COUNT] = {0};
+
+	say(&t->s, "all VIPs must be served from now on");
+	for (usec_t elapsed = 0; elapsed <= time; elapsed += SAMPLE) {
+		for (unsigned k = 0; k < SVC_COUNT; k++) {
+			const char *problem = outage_of(&t->s, &t->services[k]);
+
+			outage[k] += problem ? SAMPLE : 0;
+			if (problem && (elapsed == 0 || outage[k] > GAP_MAX))
+				service_fail(t, k, problem);
+		}
+		trial_observe(t, SAMPLE);
+	}
+}
+
+void expect_recovery(struct trial *t, usec_t goal, usec_t time)
+{
+	t->may_withdraw |= 1u << t->victim;
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].pinned &= ~(1u << t->victim);
+	trial_observe(t, goal);
+	expect_served(t, time);
+}
+
+/* ---- a run ---- */
+
+void trial_displace(struct trial *t)
+{
+	unsigned owner = trial_owner(t, SVC_MAIN);
+
+	say(&t->s, "node%u: excluded for 3 s", owner);
+	trial_unpin(t);
+	node_put(&t->s, owner, ",'" ANNOUNCE_EXCLUDE_LABEL "':''", true);
+	run(&t->s, 3 * S);
+	node_put(&t->s, owner, "", true);
+	run(&t->s, 3 * S);
+	if (trial_owner(t, SVC_MAIN) == owner)
+		service_fail(t, SVC_MAIN, "was preempted");
+}
+
+static void cluster_start(struct trial *t, const struct failover_scenario *scenario)
+{
+	struct sim *s = &t->s;
+	unsigned min_nodes = scenario->min_nodes ? scenario->min_nodes : 2;
+
+	s->n = min_nodes + (s->seed + 1) % (NODES_MAX + 1 - min_nodes);
+	s->n_networks = scenario->networks ? scenario->networks : 1 + below(s, 2);
+	s->strict_arp = scenario->strict_arp || below(s, 2);
+	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
+	s->on_node_readiness = on_node_readiness;
+	for (unsigned i = 0; i < s->n; i++) {
+		node_init(s, i, true);
+		s->nodes[i].proxy.no_health_port = scenario->no_health_port;
+	}
+	objects_create(t, scenario->off_subnet);
+	for (unsigned i = 0; i < s->n; i++)
+		node_start(s, i);
+	run(s, between(s, 10 * S, 12 * S));
+	if (s->seed & 1 && !scenario->hash_owners)
+		trial_displace(t);
+	expect_idle(s);
+	trial_pin(t);
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->services[k].next_hops = vip_next_hops(s, &t->services[k].vip);
+	t->victim = trial_owner(t, SVC_MAIN);
+	expect_served(t, 0);
+	say(s, "the scenario starts: %u networks, strictARP %d", s->n_networks, s->strict_arp);
+}
+
+/* After the repair, all BGP routes return and the pinned VIPs still stay. */
+static void cluster_repair(struct trial *t)
+{
+	struct sim *s = &t->s;
+	usec_t deadline = s->now + REPAIR_MAX;
+
+	say(s, "all faults are repaired");
+	t->forbidden = 0;
+	s->api_down = false;
+	memset(s->apps, 0, sizeof(s->apps));
+	for (unsigned i = 0; i < s->n; i++)
+		node_repair(s, i);
+	trial_observe(t, 5 * S);
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		while (t->services[k].next_hops & ~vip_next_hops(s, &t->services[k].vip)) {
+			if (s->now > deadline)
+				service_fail(t, k, "did not get its BGP routes back");
+			trial_observe(t, S);
+		}
+	}
+	expect_idle(s);
+	expect_served(t, 0);
+}
+
+static void trial_run(const struct failover_scenario *scenario, unsigned seed, bool trace)
+{
+	struct trial *t = xcalloc(1, sizeof(*t));
+
+	sim_init(&t->s, seed, 0);
+	t->s.trace = trace;
+	snprintf(t->s.arguments, sizeof(t->s.arguments), " --scenario %s", scenario->name);
+	cluster_start(t, scenario);
+	scenario->run(t);
+	expect_idle(&t->s);
+	expect_served(t, 0);
+	cluster_repair(t);
+	sim_fini(&t->s);
+	free(t);
+}
+
+bool failover_run(const char *name, unsigned first, unsigned seeds, bool trace)
+{
+	bool list = strcmp(name, "list") == 0, found = list;
+
+	for (const struct failover_scenario *c = failover_scenarios; c->name; c++) {
+		unsigned n = c->every ? (seeds + c->every - 1) / c->every : seeds;
+
+		if (list)
+			puts(c->name);
+		if (strcmp(name, "all") != 0 && strcmp(name, c->name) != 0)
+			continue;
+		for (unsigned i = 0; i < n; i++)
+			trial_run(c, first + i, trace);
+		printf("%s: %u seeds passed\n", c->name, n);
+		found = true;
+	}
+	if (!found)
+		fprintf(stderr, "unknown scenario \"%s\"; try --scenario list\n", name);
+	return found;
+}

@@ -1,0 +1,205 @@
+/*
+ * Kubelets, and the controllers that react when a kubelet stops reporting.
+ */
+#include "metallb/xalloc.h"
+#include "tests/sim/system.h"
+
+void speaker_pod_put(struct sim *s, unsigned i)
+{
+	const struct station *n = &s->nodes[i];
+	struct ip ip = node_ip(i);
+	char text[IP_STR_MAX];
+
+	api_putf(s, API_POD,
+		 "{'metadata':{'namespace':'" NS "','name':'speaker-%u','uid':'pod%u'%s},'spec':{"
+		 "'nodeName':'%s','containers':[{'name':'speaker','ports':[{'name':'%s',"
+		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"
+		 "'status':'%s'}]}}",
+		 i, i, n->deleted ? ",'deletionTimestamp':'2026-01-01T00:00:00Z'" : "", n->name,
+		 n->opt.liveness_port ? "liveness" : "monitoring", ip_format(&ip, text),
+		 n->ready ? "True" : "False");
+}
+
+/*
+ * A speaker that decides is Ready at the next probe; one that ended is not within a moment, one
+ * that hangs after three probes. Of a node without power nothing is heard for 50 s.
+ */
+static void readiness_look(struct sim *s, unsigned i)
+{
+	struct station *n = &s->nodes[i];
+	bool hangs = n->p && n->runs_again - s->now > S;
+	bool ready = n->p && !hangs && !n->off && plan_is_ready(n->p->plan, s->now);
+
+	if (ready == n->ready) {
+		n->ready_at = 0;
+		return;
+	}
+	if (n->ready_at == 0)
+		n->ready_at = s->now + (ready    ? between(s, 0, 2 * S)
+					: n->off ? NODE_GRACE_PERIOD
+					: n->p   ? 6 * S
+						 : between(s, 500 * MS, 1500 * MS));
+	if (s->now < n->ready_at)
+		return;
+	n->ready = ready;
+	n->ready_at = 0;
+	speaker_pod_put(s, i);
+}
+
+static void secret_look(struct sim *s, unsigned i)
+{
+	struct station *n = &s->nodes[i];
+
+	if (n->off || n->kubelet_dead || n->mount_at > s->now)
+		return;
+	n->mount_at = USEC_NEVER;
+	n->mounted = s->secret;
+	say(s, "node%u: the kubelet has mounted the gossip Secret", i);
+}
+
+void secret_change(struct sim *s, usec_t spread)
+{
+	for (unsigned i = 0; i < s->n; i++)
+		s->nodes[i].mount_at = s->now + between(s, 0, spread);
+}
+
+static bool kubelet_reports(const struct station *n)
+{
+	return !n->off && !n->cut && !n->kubelet_dead;
+}
+
+static void node_condition_put(struct sim *s, unsigned i)
+{
+	const struct station *n = &s->nodes[i];
+	struct json_object *node = NULL, *conditions;
+
+	say(s, "node%u: the Node is %s", i, n->not_ready ? "NotReady" : "Ready");
+	json_object_deep_copy(api_get(s, API_NODE, n->name), &node, NULL);
+	conditions = kube_json_get(kube_json_get(node, "status"), "conditions");
+	json_object_object_add(json_object_array_get_idx(conditions, 0), "status",
+			       json_object_new_string(n->not_ready ? "Unknown" : "True"));
+	api_put(s, API_NODE, node);
+}
+
+/* The node lifecycle controller. The grace period starts again after an API server outage. */
+static void lifecycle_tick(struct sim *s, unsigned i)
+{
+	struct station *n = &s->nodes[i];
+
+	if (kubelet_reports(n) || (s->api_down && !n->not_ready))
+		n->lease_renewed = s->now;
+	if (n->not_ready == (s->now - n->lease_renewed >= NODE_GRACE_PERIOD))
+		return;
+	n->not_ready = !n->not_ready;
+	node_condition_put(s, i);
+	if (n->not_ready) {
+		n->ready = false;
+		speaker_pod_put(s, i);
+	}
+	s->on_node_readiness(s, i);
+}
+
+void nodes_tick(struct sim *s)
+{
+	for (unsigned i = 0; i < s->n; i++) {
+		struct station *n = &s->nodes[i];
+
+		if (!s->on_node_readiness || kubelet_reports(n))
+			readiness_look(s, i);
+		if (s->on_node_readiness)
+			lifecycle_tick(s, i);
+		proxy_tick(s, i);
+		secret_look(s, i);
+		if (!n->off && !n->kubelet_dead && n->start_at <= s->now)
+			node_start(s, i);
+		if (n->p && n->p->due <= s->now)
+			node_wake(s, i);
+	}
+}
+
+usec_t nodes_deadline(const struct sim *s)
+{
+	usec_t first = (s->now / (100 * MS) + 1) * 100 * MS; /* kubelets */
+
+	for (unsigned i = 0; i < s->n; i++) {
+		const struct station *n = &s->nodes[i];
+		usec_t due = !n->p || n->off ? USEC_NEVER : n->p->due;
+
+		if (due < n->runs_again && due != USEC_NEVER)
+			due = n->runs_again;
+		if (due < first)
+			first = due;
+	}
+	return first > s->now ? first : s->now;
+}
+
+/* The kubelet is there some seconds after the kernel, and the speaker's pod Ready until then. */
+void node_power(struct sim *s, unsigned i, bool on)
+{
+	struct station *n = &s->nodes[i];
+
+	say(s, "node%u: power %s", i, on ? "on" : "off");
+	n->off = !on;
+	if (on) {
+		n->ready_at = s->now + between(s, S, 5 * S);
+		n->start_at = n->ready_at + between(s, 0, 5 * S);
+		proxy_start(s, i, n->ready_at - s->now);
+	} else {
+		n->off_since = s->now;
+		proxy_flush(s, i);
+		node_crash(s, i);
+	}
+}
+
+void node_put(struct sim *s, unsigned i, const char *labels, bool has_network)
+{
+	struct ip ip = node_ip(i);
+	char text[IP_STR_MAX];
+
+	api_putf(
+		s, API_NODE,
+		"{'metadata':{'name':'node%u','uid':'node%u','labels':{'number':'%u'%s}},'status':{"
+		"'addresses':[{'type':'InternalIP','address':'%s'}],'conditions':[{'type':'Ready',"
+		"'status':'%s'},{'type':'NetworkUnavailable','status':'%s'}]}}",
+		i, i, i, labels, ip_format(&ip, text), s->nodes[i].not_ready ? "Unknown" : "True",
+		has_network ? "False" : "True");
+}
+
+void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsigned generation)
+{
+	_cleanup_(buf_fini) struct buf list = {0};
+
+	for (unsigned i = 0; i < s->n; i++)
+		if (nodes >> i & 1)
+			buf_printf(&list,
+				   "%s{'addresses':['10.8.%u.%u'],'nodeName':'node%u',"
+				   "'conditions':{'ready':%s}}",
+				   list.len ? "," : "", generation, i + 1, i,
+				   s->nodes[i].not_ready ? "false" : "true");
+	api_putf(s, API_ENDPOINTSLICE,
+		 "{'metadata':{'namespace':'%s','name':'s%u-x','uid':'s%u-x','labels':{"
+		 "'kubernetes.io/service-name':'s%u'}},'addressType':'IPv4','endpoints':[%s]}",
+		 ns, k, k, k, buf_str(&list));
+}
+
+void kubelet_set_dead(struct sim *s, unsigned i, bool dead)
+{
+	if (s->nodes[i].kubelet_dead != dead)
+		say(s, "node%u: the kubelet %s", i, dead ? "stops" : "starts");
+	s->nodes[i].kubelet_dead = dead;
+}
+
+void node_repair(struct sim *s, unsigned i)
+{
+	struct station *n = &s->nodes[i];
+
+	if (n->off)
+		node_power(s, i, true);
+	else if (n->proxy.stopped || n->proxy.rules.n == 0)
+		proxy_start(s, i, between(s, 0, S));
+	cluster_nic_set(s, i, NIC_UP);
+	second_nic_set(s, i, NIC_UP);
+	node_set_ip_lost(s, i, false);
+	kubelet_set_dead(s, i, false);
+	n->pod_network = PODS_REACHABLE;
+}

@@ -1,0 +1,332 @@
+/*
+ * Ethernet segments, the replies of node kernels, and the client's view of a VIP.
+ */
+#include <assert.h>
+#include <linux/if.h>
+#include <linux/if_arp.h>
+#include <linux/if_ether.h>
+#include <stdio.h>
+
+#include "metallb/wire.h"
+#include "speaker/layer2/arp.h"
+#include "tests/sim/system.h"
+
+#define CLIENT_HOST 250
+#define NODE_HOSTS  211 /* First last octet of the addresses that are not node IPs. */
+
+/* Offsets in a frame with IPv4 (RFC 791, no options) and TCP (RFC 9293). */
+enum { AT_TYPE = 12, AT_IP = 14, AT_PROTOCOL = 23, AT_SRC = 26, AT_DST = 30, AT_TCP = 34 };
+enum { HEADER_LEN = 20, AT_FLAGS = AT_TCP + 13, PROTOCOL_TCP = 6 };
+enum { FLAG_SYN = 0x02, FLAG_RST = 0x04, FLAG_ACK = 0x10 };
+
+static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
+		     size_t len);
+
+/* ---- interfaces ---- */
+
+struct ip network_ip(unsigned network, unsigned host)
+{
+	uint8_t b[4] = {network == 1 ? 192 : 10, 0, (uint8_t)(network == 1 ? 2 : network),
+			(uint8_t)host};
+
+	return ip_from_v4(b);
+}
+
+unsigned network_of(const struct sim *s, const struct ip *ip)
+{
+	unsigned network = ip->b[0] == 192 ? 1 : ip->b[2];
+
+	return network < s->n_networks ? network : 0;
+}
+
+struct ip node_ip(unsigned i)
+{
+	return network_ip(0, i + 1);
+}
+
+static struct ip nic_ip(const struct sim *s, unsigned i, unsigned network)
+{
+	return network == 0 && !s->nodes[i].ip_lost ? node_ip(i)
+						    : network_ip(network, NODE_HOSTS + i);
+}
+
+static struct mac nic_mac(unsigned i, unsigned network)
+{
+	return (struct mac){{2, 0, 0, 0, (uint8_t)network, (uint8_t)(i + 1)}};
+}
+
+static bool nic_works(const struct sim *s, unsigned i, unsigned network)
+{
+	return !s->nodes[i].off && s->nodes[i].nics[network] == NIC_UP;
+}
+
+void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
+		  struct nl_event *address)
+{
+	struct mac mac = nic_mac(i, network);
+
+	*link = (struct nl_event){
+		.type = NL_LINK_NEW,
+		.ifindex = FIRST_IFINDEX + network,
+		.flags = IFF_UP | IFF_BROADCAST,
+		.hardware = ARPHRD_ETHER,
+		.has_mac = true,
+	};
+	if (s->nodes[i].nics[network] != NIC_NO_CARRIER)
+		link->flags |= IFF_LOWER_UP | IFF_RUNNING;
+	memcpy(link->mac, mac.b, MAC_LEN);
+	snprintf(link->name, sizeof(link->name), network < 2 ? "eth%u" : "eth1.%u", network);
+	*address = (struct nl_event){
+		.type = NL_ADDR_NEW,
+		.ifindex = link->ifindex,
+		.ip = nic_ip(s, i, network),
+		.prefix = network == 1 ? 23 : 24,
+	};
+}
+
+static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, enum nic_state state)
+{
+	static const char *const text[] = {"is up", "has no carrier", "is black-holed"};
+	enum nic_state *nics = s->nodes[i].nics;
+
+	if (first == end || nics[first] == state)
+		return;
+	say(s, "node%u: eth%u %s", i, first, text[state]);
+	if (nics[first] == NIC_NO_CARRIER || state == NIC_NO_CARRIER)
+		packet_add(s, i, i, MS, node_links_changed);
+	for (unsigned network = first; network < end; network++)
+		nics[network] = state;
+}
+
+void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state)
+{
+	nics_set(s, i, 0, 1, state);
+	api_set_cut(s, i, state != NIC_UP);
+}
+
+void second_nic_set(struct sim *s, unsigned i, enum nic_state state)
+{
+	nics_set(s, i, 1, s->n_networks, state);
+}
+
+void node_set_ip_lost(struct sim *s, unsigned i, bool lost)
+{
+	if (s->nodes[i].ip_lost == lost)
+		return;
+	say(s, "node%u: the node IP is %s", i, lost ? "replaced" : "restored");
+	s->nodes[i].ip_lost = lost;
+	packet_add(s, i, i, MS, node_links_changed);
+}
+
+static bool frames_pass(const struct sim *s, unsigned a, unsigned b, unsigned network)
+{
+	return nic_works(s, a, network) && nic_works(s, b, network) &&
+	       s->nodes[a].side == s->nodes[b].side;
+}
+
+bool nodes_connected(const struct sim *s, unsigned a, unsigned b)
+{
+	return frames_pass(s, a, b, 0) && !s->nodes[a].ip_lost && !s->nodes[b].ip_lost;
+}
+
+/* ---- kernels ---- */
+
+/* Linux replies for an address of any interface, unless arp_ignore is 1 (strictARP). */
+static void kernel_recv_arp(struct sim *s, unsigned i, unsigned network,
+			    const struct arp_packet *request)
+{
+	struct ip own = nic_ip(s, i, s->strict_arp ? network : network_of(s, &request->target_ip));
+	uint8_t frame[ARP_FRAME_LEN];
+
+	if (request->op != ARP_OP_REQUEST || !ip_eq(&request->target_ip, &own))
+		return;
+	struct arp_packet reply = {
+		.eth_dst = request->sender_mac,
+		.eth_src = nic_mac(i, network),
+		.op = ARP_OP_REPLY,
+		.sender_mac = nic_mac(i, network),
+		.sender_ip = own,
+		.target_mac = request->sender_mac,
+		.target_ip = request->sender_ip,
+	};
+
+	arp_encode(&reply, frame);
+	transmit(s, i, network, frame, sizeof(frame));
+}
+
+static unsigned u16_at(const uint8_t *p)
+{
+	return (unsigned)p[0] << 8 | p[1];
+}
+
+/* RFC 1071; len is even. */
+static uint16_t checksum(size_t sum, const uint8_t *data, size_t len)
+{
+	for (size_t i = 0; i < len; i += 2)
+		sum += u16_at(data + i);
+	while (sum >> 16)
+		sum = (sum & 0xffff) + (sum >> 16);
+	return (uint16_t)~sum;
+}
+
+static uint16_t tcp_checksum(const uint8_t *frame)
+{
+	size_t len = u16_at(frame + AT_IP + 2) - HEADER_LEN;
+
+	return checksum(PROTOCOL_TCP + len, frame + AT_SRC, AT_TCP - AT_SRC + len);
+}
+
+static bool is_syn(const uint8_t *frame, size_t len)
+{
+	return len >= AT_TCP + HEADER_LEN && u16_at(frame + AT_TYPE) == ETH_P_IP &&
+	       frame[AT_PROTOCOL] == PROTOCOL_TCP && frame[AT_FLAGS] == FLAG_SYN;
+}
+
+static void syn_reply(struct sim *s, unsigned i, unsigned network, const uint8_t *syn,
+		      uint8_t flags)
+{
+	uint8_t frame[ETH_ZLEN] = {0};
+	struct wr w = wr_init(frame, sizeof(frame));
+	struct rd sequence = rd_init(syn + AT_TCP + 4, 4);
+	struct mac mac = nic_mac(i, network);
+
+	wr_bytes(&w, syn + MAC_LEN, MAC_LEN);
+	wr_bytes(&w, mac.b, MAC_LEN);
+	wr_u16(&w, ETH_P_IP);
+	wr_u16(&w, 0x4500); /* version, header length */
+	wr_u16(&w, 2 * HEADER_LEN);
+	wr_u32(&w, 0x4000); /* don't fragment */
+	wr_u8(&w, 63);      /* TTL */
+	wr_u8(&w, PROTOCOL_TCP);
+	wr_u16(&w, 0);
+	wr_bytes(&w, syn + AT_DST, 4);
+	wr_bytes(&w, syn + AT_SRC, 4);
+	wr_bytes(&w, syn + AT_TCP + 2, 2);
+	wr_bytes(&w, syn + AT_TCP, 2);
+	wr_u32(&w, below(s, UINT32_MAX));
+	wr_u32(&w, rd_u32(&sequence) + 1);
+	wr_u8(&w, HEADER_LEN / 4 << 4);
+	wr_u8(&w, flags);
+	wr_u16(&w, UINT16_MAX); /* window */
+	wr_patch_u16(frame + AT_IP + 10, checksum(0, frame + AT_IP, HEADER_LEN));
+	wr_patch_u16(frame + AT_TCP + 16, tcp_checksum(frame));
+	transmit(s, i, network, frame, sizeof(frame));
+}
+
+/* A node without a rule for the VIP routes the SYN to the owner, which replies directly. */
+static void kernel_recv_syn(struct sim *s, unsigned i, unsigned network, const uint8_t *syn)
+{
+	struct ip vip = ip_from_v4(syn + AT_DST);
+	unsigned port = u16_at(syn + AT_TCP + 2);
+	enum syn_result result = proxy_probe(s, i, &vip, port);
+
+	if (checksum(0, syn + AT_IP, HEADER_LEN) || tcp_checksum(syn))
+		fail(s, "node%u received a SYN with a bad checksum", i);
+	if (result == SYN_NO_RULE) {
+		unsigned owners = vip_resolve(s, s->nodes[i].side, &vip) & ~(1u << i);
+
+		if (!owners)
+			return;
+		i = (unsigned)__builtin_ctz(owners);
+		result = proxy_probe(s, i, &vip, port);
+	}
+	if (result == SYN_ACCEPTED || result == SYN_RESET)
+		syn_reply(s, i, network, syn,
+			  FLAG_ACK | (result == SYN_RESET ? FLAG_RST : FLAG_SYN));
+}
+
+/* ---- the client ---- */
+
+unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
+{
+	unsigned network = network_of(s, vip), nodes = 0;
+	struct arp_packet reply, request = {
+					 .eth_dst = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}},
+					 .eth_src = nic_mac(CLIENT_HOST, network),
+					 .op = ARP_OP_REQUEST,
+					 .sender_mac = nic_mac(CLIENT_HOST, network),
+					 .sender_ip = network_ip(network, CLIENT_HOST),
+					 .target_ip = *vip,
+				 };
+	uint8_t frame[ARP_FRAME_LEN];
+	struct l2_frame out;
+
+	arp_encode(&request, frame);
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].side == side && node_runs(s, i) && nic_works(s, i, network) &&
+		    node_recv_arp(s, i, FIRST_IFINDEX + network, frame, sizeof(frame), &out) &&
+		    !arp_decode(&reply, out.data, out.len) && reply.sender_mac.b[4] == network)
+			nodes |= 1u << (reply.sender_mac.b[5] - 1);
+	return nodes;
+}
+
+struct client_entry *client_entry(struct sim *s, const struct ip *vip)
+{
+	for (size_t k = 0; k < s->n_client; k++)
+		if (ip_eq(&s->client[k].vip, vip))
+			return &s->client[k];
+	assert(s->n_client < VIPS_MAX);
+	s->client[s->n_client] = (struct client_entry){.vip = *vip, .node = NODES_MAX};
+	return &s->client[s->n_client++];
+}
+
+static void client_recv_arp(struct sim *s, unsigned network, const struct arp_packet *arp)
+{
+	for (size_t k = 0; k < s->n_client; k++) {
+		struct client_entry *entry = &s->client[k];
+
+		if (!ip_eq(&entry->vip, &arp->sender_ip) || network_of(s, &entry->vip) != network)
+			continue;
+		entry->node = arp->sender_mac.b[5] - 1u;
+		entry->history |= 1u << entry->node;
+	}
+}
+
+unsigned vip_next_hops(const struct sim *s, const struct ip *vip)
+{
+	unsigned nodes = 0;
+
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].p && nodes_connected(s, i, i) && node_has_route(s, i, vip))
+			nodes |= 1u << i;
+	return nodes;
+}
+
+/* ---- the switch ---- */
+
+static void transmit(struct sim *s, unsigned from, unsigned network, const uint8_t *data,
+		     size_t len)
+{
+	struct arp_packet arp;
+	bool is_arp = !arp_decode(&arp, data, len), flooded = data[0] & 1;
+
+	if (is_arp && flooded && nic_works(s, from, network) && s->nodes[from].side == 0 &&
+	    below(s, 100) >= s->loss)
+		client_recv_arp(s, network, &arp);
+	for (unsigned to = 0; to < s->n; to++) {
+		struct mac mac = nic_mac(to, network);
+
+		if (to == from || (!flooded && memcmp(data, mac.b, MAC_LEN) != 0) ||
+		    !frames_pass(s, from, to, network) || below(s, 100) < s->loss)
+			continue;
+		if (is_arp)
+			kernel_recv_arp(s, to, network, &arp);
+		else if (!flooded && is_syn(data, len))
+			kernel_recv_syn(s, to, network, data);
+		struct event *e = packet_add(s, from, to, between(s, 100, MS), node_frame_arrives);
+
+		if (!e)
+			continue;
+		e->ifindex = FIRST_IFINDEX + network;
+		e->ethertype = u16_at(data + AT_TYPE);
+		buf_add(&e->data, data, len);
+	}
+}
+
+void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data, size_t len)
+{
+	if (len < ETH_HLEN || len > ETH_FRAME_LEN || ifindex - FIRST_IFINDEX >= s->n_networks)
+		fail(s, "node%u sent a frame of %zu bytes on interface %u", from, len, ifindex);
+	s->nodes[from].work.packets++;
+	transmit(s, from, ifindex - FIRST_IFINDEX, data, len);
+}

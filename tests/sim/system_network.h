@@ -1,0 +1,114 @@
+/*
+ * The data path of the system simulation: Ethernet segments, node kernels, kube-proxy, pods and a
+ * client. IPv4 only. Sets of nodes are bit sets. Nothing here calls a speaker's engines.
+ *
+ * Network 0 (eth0, 10.0.0.0/24) carries the node IPs, the pod network, BGP and the API connection.
+ * Network 1 is eth1, 192.0.2.0/23. Network k > 1 is the VLAN eth1.k, 10.0.k.0/24.
+ */
+#ifndef SIM_SYSTEM_NETWORK_H
+#define SIM_SYSTEM_NETWORK_H
+
+#include "metallb/clock.h"
+#include "metallb/ip.h"
+#include "speaker/layer2/frame.h"
+
+#define NODES_MAX     6
+#define NETWORKS_MAX  102
+#define FIRST_IFINDEX 2 /* of network 0 */
+#define VIPS_MAX      16
+
+struct sim;
+struct nl_event;
+
+/* ---- networks (system_network.c) ---- */
+
+enum nic_state {
+	NIC_UP,
+	NIC_NO_CARRIER,
+	NIC_BLACK_HOLE, /* The carrier is up, but the switch drops all frames. */
+};
+
+/* An entry of the client's ARP cache. It follows gratuitous ARP and never expires. */
+struct client_entry {
+	struct ip vip;
+	unsigned node;
+	unsigned history; /* All nodes that the entry has pointed to. */
+};
+
+/* Returns the IP with the given last octet in a network's subnet. */
+struct ip network_ip(unsigned network, unsigned host);
+/* Returns the network whose subnet contains the IP, or 0 if there is none. */
+unsigned network_of(const struct sim *s, const struct ip *ip);
+/* Fills in the netlink messages that describe an interface of node i. */
+void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
+		  struct nl_event *address);
+/* Changes eth0 (with the API connection), or eth1 with all its VLANs. */
+void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state);
+void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
+/* Replaces or restores the IP of eth0. The Node and the speaker's sockets keep the original IP. */
+void node_set_ip_lost(struct sim *s, unsigned i, bool lost);
+/* Returns whether IP packets pass between the node IPs of a and b. */
+bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
+/*
+ * Sends a copy of an Ethernet frame of any EtherType, header included, subject to packet loss.
+ * Kernels reply to ARP and TCP SYN; speakers receive every frame in node_frame_arrives().
+ */
+void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data, size_t len);
+/* Returns the nodes whose MAC addresses an ARP request on one side of a partition yields. */
+unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip);
+/* Returns the client's cache entry for a VIP, creating it if needed. The client is on side 0. */
+struct client_entry *client_entry(struct sim *s, const struct ip *vip);
+/* Returns the nodes that reach the router and whose plans have a BGP route for the VIP. */
+unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
+
+/* ---- kube-proxy and pods (system_proxy.c) ---- */
+
+enum pod_network { PODS_REACHABLE, PODS_LOCAL_ONLY, PODS_UNREACHABLE };
+enum sim_proxy_health { SIM_PROXY_ABSENT, SIM_PROXY_NOT_READY, SIM_PROXY_HEALTHY };
+enum syn_result { SYN_NO_RULE, SYN_DROPPED, SYN_RESET, SYN_ACCEPTED };
+
+struct proxy_rule {
+	struct ip vip;
+	unsigned port;
+	bool local;                /* externalTrafficPolicy: Local */
+	bool source_ranges;        /* loadBalancerSourceRanges admits the client, but no node. */
+	struct ip pods[NODES_MAX]; /* At most one pod per node. */
+	unsigned ready;            /* Nodes with a ready endpoint. */
+};
+
+struct proxy_rules {
+	struct proxy_rule items[VIPS_MAX];
+	size_t n;
+};
+
+struct sim_proxy {
+	bool stopped, no_health_port;
+	bool synced;    /* This process has written its rules at least once. */
+	usec_t sync_at; /* USEC_NEVER: the rules are up to date. */
+	struct proxy_rules rules;
+};
+
+/* The behavior of the pods behind a VIP. */
+struct application {
+	bool down;           /* Resets connections, although the endpoints are ready. */
+	bool blocks_probes;  /* A NetworkPolicy admits only the client. */
+	unsigned drops_from; /* Drops traffic that enters the cluster through these nodes. */
+};
+
+/* Schedules a sync on each node within 1 s, after a Service or EndpointSlice has changed. */
+void proxies_notify(struct sim *s);
+/* Syncs the rules if that is due and kube-proxy runs and reaches the API server. */
+void proxy_tick(struct sim *s, unsigned i);
+/* Starts kube-proxy, which writes its rules after the delay. Stopping it leaves the rules. */
+void proxy_start(struct sim *s, unsigned i, usec_t delay);
+void proxy_stop(struct sim *s, unsigned i);
+/* Deletes the rules. A running kube-proxy stays healthy and restores them after 30 s. */
+void proxy_flush(struct sim *s, unsigned i);
+/* Returns the result of polling kube-proxy's health port on node i. */
+enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i);
+/* Passes a SYN from another node to a random endpoint in the rules of node i. */
+enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, unsigned port);
+/* Returns the nodes through which a client's request reaches at least one endpoint. */
+unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port);
+
+#endif

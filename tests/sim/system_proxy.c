@@ -1,0 +1,174 @@
+/*
+ * kube-proxy and the pod network. Each node forwards by its own snapshot of the Services and
+ * EndpointSlices. A pod exists while the API server lists it in the slice "<Service>-x".
+ */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "metallb/xalloc.h"
+#include "tests/sim/system.h"
+
+#define LAG_MAX     (900 * MS) /* Plus up to 100 ms until the next tick. */
+#define SYNC_PERIOD (30 * S)
+
+static void endpoints_read(struct proxy_rule *rule, struct json_object *slice)
+{
+	struct json_object *list = kube_json_get(slice, "endpoints");
+
+	for (size_t k = 0; list && k < json_object_array_length(list); k++) {
+		struct json_object *ep = json_object_array_get_idx(list, k);
+		struct json_object *ip =
+			json_object_array_get_idx(kube_json_get(ep, "addresses"), 0);
+		int node = atoi(kube_json_str(ep, "nodeName") + strlen("node"));
+
+		if (ip_parse(json_object_get_string(ip), &rule->pods[node]) &&
+		    json_object_get_boolean(
+			    kube_json_get(kube_json_get(ep, "conditions"), "ready")))
+			rule->ready |= 1u << node;
+	}
+}
+
+static void service_read(struct sim *s, const char *key, struct json_object *service)
+{
+	_cleanup_free_ char *slice = xasprintf("%s-x", key);
+	struct json_object *spec = kube_json_get(service, "spec"),
+			   *ports = kube_json_get(spec, "ports");
+	struct json_object *ingress = kube_json_get(
+		kube_json_get(kube_json_get(service, "status"), "loadBalancer"), "ingress");
+	struct proxy_rule rule = {
+		.local = strcmp(kube_json_str(spec, "externalTrafficPolicy"), "Local") == 0,
+		.source_ranges = kube_json_get(spec, "loadBalancerSourceRanges") != NULL,
+	};
+
+	if (!ports || !ingress)
+		return;
+	rule.port = (unsigned)json_object_get_int(
+		kube_json_get(json_object_array_get_idx(ports, 0), "port"));
+	endpoints_read(&rule, api_get(s, API_ENDPOINTSLICE, slice));
+	for (size_t k = 0; k < json_object_array_length(ingress); k++) {
+		assert(s->rules.n < VIPS_MAX);
+		if (ip_parse(kube_json_str(json_object_array_get_idx(ingress, k), "ip"), &rule.vip))
+			s->rules.items[s->rules.n++] = rule;
+	}
+}
+
+static const struct proxy_rules *current_rules(struct sim *s)
+{
+	static const char prefix[] = "Service ";
+
+	if (s->rules_valid)
+		return &s->rules;
+	s->rules_valid = true;
+	s->rules.n = 0;
+	table_for_each (&s->objects, e)
+		if (strncmp(e->key, prefix, strlen(prefix)) == 0)
+			service_read(s, e->key + strlen(prefix), e->value);
+	return &s->rules;
+}
+
+void proxies_notify(struct sim *s)
+{
+	s->rules_valid = false;
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].proxy.sync_at == USEC_NEVER)
+			s->nodes[i].proxy.sync_at = s->now + between(s, 0, LAG_MAX);
+}
+
+void proxy_tick(struct sim *s, unsigned i)
+{
+	struct station *n = &s->nodes[i];
+
+	if (n->proxy.sync_at > s->now || n->proxy.stopped || n->off || n->cut)
+		return;
+	n->proxy.rules = *current_rules(s);
+	n->proxy.synced = true;
+	n->proxy.sync_at = USEC_NEVER;
+}
+
+void proxy_start(struct sim *s, unsigned i, usec_t delay)
+{
+	struct sim_proxy *proxy = &s->nodes[i].proxy;
+
+	say(s, "node%u: kube-proxy starts", i);
+	proxy->stopped = proxy->synced = false;
+	proxy->sync_at = s->now + delay;
+}
+
+void proxy_stop(struct sim *s, unsigned i)
+{
+	say(s, "node%u: kube-proxy stops", i);
+	s->nodes[i].proxy.stopped = true;
+}
+
+void proxy_flush(struct sim *s, unsigned i)
+{
+	say(s, "node%u: the kube-proxy rules are deleted", i);
+	s->nodes[i].proxy.rules.n = 0;
+	s->nodes[i].proxy.sync_at = s->now + SYNC_PERIOD;
+}
+
+enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i)
+{
+	const struct sim_proxy *proxy = &s->nodes[i].proxy;
+
+	if (proxy->stopped || proxy->no_health_port)
+		return SIM_PROXY_ABSENT;
+	return proxy->synced ? SIM_PROXY_HEALTHY : SIM_PROXY_NOT_READY;
+}
+
+/* ---- forwarding ---- */
+
+static const struct proxy_rule *rule_find(const struct proxy_rules *rules, const struct ip *vip,
+					  unsigned port)
+{
+	for (size_t k = 0; k < rules->n; k++)
+		if (rules->items[k].port == port && ip_eq(&rules->items[k].vip, vip))
+			return &rules->items[k];
+	return NULL;
+}
+
+static unsigned rule_endpoints(const struct proxy_rule *rule, unsigned i)
+{
+	return rule->local ? rule->ready & 1u << i : rule->ready;
+}
+
+static bool pod_is_reachable(struct sim *s, const struct proxy_rule *rule, unsigned from,
+			     unsigned to)
+{
+	const struct proxy_rule *current = rule_find(current_rules(s), &rule->vip, rule->port);
+
+	if (!current || !ip_eq(&current->pods[to], &rule->pods[to]) ||
+	    s->apps[rule->vip.b[3]].drops_from >> from & 1)
+		return false;
+	if (from == to)
+		return s->nodes[from].pod_network != PODS_UNREACHABLE;
+	return nodes_connected(s, from, to) && s->nodes[from].pod_network == PODS_REACHABLE &&
+	       s->nodes[to].pod_network == PODS_REACHABLE;
+}
+
+enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, unsigned port)
+{
+	const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
+	const struct application *app = &s->apps[vip->b[3]];
+
+	if (!rule)
+		return SYN_NO_RULE;
+	if (!rule_endpoints(rule, i) || rule->source_ranges || app->blocks_probes ||
+	    !pod_is_reachable(s, rule, i, one_of(s, rule_endpoints(rule, i))))
+		return SYN_DROPPED;
+	return app->down ? SYN_RESET : SYN_ACCEPTED;
+}
+
+unsigned vip_working_nodes(struct sim *s, const struct ip *vip, unsigned port)
+{
+	unsigned nodes = 0;
+
+	for (unsigned i = 0; i < s->n && !s->apps[vip->b[3]].down; i++) {
+		const struct proxy_rule *rule = rule_find(&s->nodes[i].proxy.rules, vip, port);
+
+		for (unsigned to = 0; rule && to < s->n && !(nodes >> i & 1); to++)
+			if (rule_endpoints(rule, i) >> to & 1 && pod_is_reachable(s, rule, i, to))
+				nodes |= 1u << i;
+	}
+	return nodes;
+}

@@ -1,0 +1,438 @@
+/*
+ * The failover scenarios and their goals. After each scenario the cluster must become idle, both
+ * with the fault and after its repair.
+ */
+#include "metallb/xalloc.h"
+#include "tests/sim/system_failover.h"
+
+#define POWER_GOAL     (650 * MS)
+#define LINK_GOAL      S
+#define DATA_PATH_GOAL (10 * S)
+
+#define BRIEFLY       (15 * S)
+#define PAST_NOTREADY (NODE_GRACE_PERIOD + 10 * S)
+#define PAST_RESTART  (130 * S) /* Proxy ARP for a restarting speaker ends after 120 s. */
+
+static unsigned all_but_victim(const struct trial *t)
+{
+	return ((1u << t->s.n) - 1) & ~(1u << t->victim);
+}
+
+static void api_server_stop(struct trial *t)
+{
+	t->s.api_down = true;
+	for (unsigned i = 0; i < t->s.n; i++)
+		api_set_cut(&t->s, i, true);
+}
+
+static void advertisement_set(struct trial *t, const char *spec)
+{
+	say(&t->s, "L2Advertisement: %s", spec);
+	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
+}
+
+/* ---- the owner fails ---- */
+
+static void power_loss(struct trial *t)
+{
+	node_power(&t->s, t->victim, false);
+	expect_recovery(t, POWER_GOAL, PAST_NOTREADY);
+	trial_pin(t);
+}
+
+static void runtime_stop(struct trial *t)
+{
+	kubelet_set_dead(&t->s, t->victim, true);
+	node_crash(&t->s, t->victim);
+}
+
+static void runtime_dead(struct trial *t)
+{
+	runtime_stop(t);
+	expect_recovery(t, LINK_GOAL, PAST_RESTART);
+}
+
+static void runtime_dead_no_api(struct trial *t)
+{
+	api_server_stop(t);
+	runtime_dead(t);
+}
+
+static void runtime_dead_no_rules(struct trial *t)
+{
+	runtime_stop(t);
+	proxy_stop(&t->s, t->victim);
+	proxy_flush(&t->s, t->victim);
+	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
+}
+
+static void runtime_dead_no_rules_no_api(struct trial *t)
+{
+	api_server_stop(t);
+	runtime_dead_no_rules(t);
+}
+
+static void pod_network(struct trial *t)
+{
+	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
+	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
+}
+
+static void pod_network_remote(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		if (k != SVC_LOCAL)
+			t->services[k].pods &= all_but_victim(t);
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+	say(&t->s, "node%u: remote pods are unreachable", t->victim);
+	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+static void rules_flushed(struct trial *t)
+{
+	proxy_flush(&t->s, t->victim);
+	expect_recovery(t, DATA_PATH_GOAL, 30 * S);
+}
+
+/* Frozen rules do no harm until the pods change, so nothing may move before. */
+static void pods_replace(struct trial *t)
+{
+	t->may_withdraw = 1u << t->victim;
+	expect_served(t, between(&t->s, 0, BRIEFLY));
+	say(&t->s, "the pods of s%u are replaced", SVC_MAIN);
+	t->services[SVC_MAIN].generation++;
+	trial_put_endpoints(t, SVC_MAIN);
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+static void proxy_dead(struct trial *t)
+{
+	proxy_stop(&t->s, t->victim);
+	pods_replace(t);
+}
+
+static void api_cut(struct trial *t)
+{
+	api_set_cut(&t->s, t->victim, true);
+	pods_replace(t);
+	expect_served(t, 40 * S);
+}
+
+static void reboot(struct trial *t)
+{
+	node_power(&t->s, t->victim, false);
+	expect_recovery(t, POWER_GOAL, between(&t->s, 5 * S, BRIEFLY));
+	trial_pin(t);
+	node_power(&t->s, t->victim, true);
+	t->forbidden = 1u << t->victim;
+}
+
+static void boot_before_proxy(struct trial *t)
+{
+	reboot(t);
+	proxy_stop(&t->s, t->victim);
+	expect_served(t, 30 * S);
+}
+
+static void boot_proxy_not_ready(struct trial *t)
+{
+	reboot(t);
+	proxy_start(&t->s, t->victim, 3600 * S);
+	expect_served(t, 30 * S);
+}
+
+/* ---- links ---- */
+
+static void carrier_loss(struct trial *t)
+{
+	second_nic_set(&t->s, t->victim, NIC_NO_CARRIER);
+	expect_recovery(t, LINK_GOAL, BRIEFLY);
+	trial_pin(t);
+}
+
+/* The advertisement names only the last interface, so the VIPs on network 0 are not announced. */
+static void carrier_loss_named(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		if (network_of(&t->s, &t->services[k].vip) != 0)
+			continue;
+		t->services[k].unservable = true;
+		t->services[k].pinned = 0;
+	}
+	advertisement_set(t, t->s.n_networks == 2 ? "'interfaces':['eth1']"
+						  : "'interfaces':['eth1.101']");
+	expect_served(t, 2 * S);
+	second_nic_set(&t->s, t->victim, NIC_NO_CARRIER);
+	expect_recovery(t, LINK_GOAL, BRIEFLY);
+}
+
+static void black_hole(struct trial *t)
+{
+	second_nic_set(&t->s, t->victim, NIC_BLACK_HOLE);
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+static void peer_link_fails(struct trial *t, enum nic_state state)
+{
+	t->victim = one_of(&t->s, all_but_victim(t));
+	cluster_nic_set(&t->s, t->victim, state);
+	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
+}
+
+static void peer_link_loss(struct trial *t)
+{
+	peer_link_fails(t, NIC_NO_CARRIER);
+}
+
+static void peer_black_hole(struct trial *t)
+{
+	peer_link_fails(t, NIC_BLACK_HOLE);
+}
+
+static void peer_ip_change(struct trial *t)
+{
+	t->victim = one_of(&t->s, all_but_victim(t));
+	node_set_ip_lost(&t->s, t->victim, true);
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+/* The isolated node cannot see the link return, so it has 4 s to release its VIPs. */
+static void isolation_heals(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	cluster_nic_set(s, t->victim, NIC_BLACK_HOLE);
+	expect_recovery(t, LINK_GOAL, between(s, 2 * S, PAST_NOTREADY));
+	trial_pin(t);
+	cluster_nic_set(s, t->victim, NIC_UP);
+	run(s, 4 * S);
+	for (size_t k = 0; k < s->n_client; k++)
+		s->client[k].history = 0;
+	expect_served(t, BRIEFLY);
+}
+
+/* ---- no VIP moves ---- */
+
+static void speaker_await(struct trial *t, unsigned i, unsigned old_life)
+{
+	const struct station *n = &t->s.nodes[i];
+	usec_t deadline = t->s.now + 30 * S;
+
+	while (n->life == old_life || !n->ready || !node_has_planned(&t->s, i)) {
+		if (t->s.now > deadline)
+			fail(&t->s, "the new speaker of node%u did not become Ready", i);
+		trial_observe(t, 100 * MS);
+	}
+}
+
+static void restart_speakers(struct trial *t)
+{
+	for (unsigned k = 0; k < t->s.n; k++) {
+		unsigned i = (t->victim + k) % t->s.n;
+
+		node_leave(&t->s, i, true);
+		speaker_await(t, i, t->s.nodes[i].life);
+	}
+}
+
+static void restart_proxies(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++) {
+		proxy_stop(&t->s, i);
+		expect_served(t, between(&t->s, S, BRIEFLY));
+		proxy_start(&t->s, i, between(&t->s, 0, 2 * S));
+		expect_served(t, 2 * S);
+	}
+}
+
+static void restart_kubelets(struct trial *t)
+{
+	for (unsigned i = 0; i < t->s.n; i++) {
+		kubelet_set_dead(&t->s, i, true);
+		expect_served(t, between(&t->s, S, BRIEFLY));
+		kubelet_set_dead(&t->s, i, false);
+	}
+}
+
+/* The nodes reconnect one by one, as their backoff timers expire. */
+static void api_outage(struct trial *t)
+{
+	api_server_stop(t);
+	expect_served(t, PAST_NOTREADY);
+	t->s.api_down = false;
+	for (unsigned i = 0; i < t->s.n; i++) {
+		api_set_cut(&t->s, i, false);
+		expect_served(t, between(&t->s, 0, 6 * S));
+	}
+}
+
+static void packet_loss(struct trial *t)
+{
+	t->s.loss = 5;
+	trial_observe(t, 600 * S);
+	t->s.loss = 0;
+}
+
+static void application_down(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		struct application *app = &t->s.apps[t->services[k].vip.b[3]];
+
+		app->down = true;
+		app->drops_from = below(&t->s, 2) ? ~0u : 0; /* Timeouts or resets. */
+		t->services[k].unservable = true;
+	}
+	expect_served(t, 30 * S);
+}
+
+static void network_policy(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		t->s.apps[t->services[k].vip.b[3]].blocks_probes = true;
+	expect_served(t, 30 * S);
+}
+
+static void source_ranges(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++)
+		trial_put_service(t, k, "", ",'loadBalancerSourceRanges':['198.51.100.0/24']");
+	expect_served(t, 30 * S);
+}
+
+static void pod_churn(struct trial *t)
+{
+	for (unsigned round = 0; round < 10; round++) {
+		unsigned k = below(&t->s, SVC_COUNT);
+
+		t->services[k].generation++;
+		trial_put_endpoints(t, k);
+		trial_observe(t, between(&t->s, S, 4 * S));
+	}
+}
+
+static void no_health_port(struct trial *t)
+{
+	pod_churn(t);
+	restart_speakers(t);
+}
+
+/* ---- tenants ---- */
+
+static void service_ignore(struct trial_service *svc)
+{
+	svc->unservable = true;
+	svc->pinned = svc->next_hops = 0;
+}
+
+static void tenant_drops(struct trial *t)
+{
+	struct trial_service *svc = &t->services[SVC_TENANT];
+	const unsigned targets[] = {trial_owner(t, SVC_TENANT), t->victim};
+
+	service_ignore(svc);
+	for (size_t k = 0; k < ARRAY_SIZE(targets); k++) {
+		say(&t->s, "the tenant drops traffic from node%u", targets[k]);
+		t->s.apps[svc->vip.b[3]].drops_from = 1u << targets[k];
+		expect_served(t, 20 * S);
+	}
+}
+
+/* Two Services with policy Local share a VIP, but no node has pods of both. */
+static void shared_ip_disjoint(struct trial *t)
+{
+	for (unsigned k = SVC_SHARED_A; k <= SVC_SHARED_B; k++) {
+		service_ignore(&t->services[k]);
+		t->services[k].local = true;
+		t->services[k].pods = 1u << (t->victim + k) % t->s.n;
+		trial_put_service(t, k, "", "");
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+}
+
+/* ---- the election ---- */
+
+static void labels_throttled(struct trial *t)
+{
+	unsigned life = t->s.nodes[t->victim].life;
+
+	t->s.labels_throttled = true;
+	node_leave(&t->s, t->victim, true);
+	trial_observe(t, 30 * S);
+	t->s.labels_throttled = false;
+	speaker_await(t, t->victim, life);
+}
+
+/* All Nodes match. A speaker that elects before it has their labels finds only its own Node. */
+static void labels_awaited(struct trial *t)
+{
+	t->s.labels_throttled = true;
+	advertisement_set(
+		t, "'nodeSelectors':[{'matchExpressions':[{'key':'number','operator':'Exists'}]}]");
+	expect_served(t, 3 * S);
+	t->s.labels_throttled = false;
+	expect_served(t, 3 * S);
+}
+
+static void reelect_with(struct trial *t, const char *annotation)
+{
+	trial_displace(t);
+	trial_put_service(t, SVC_MAIN, annotation, "");
+	trial_observe(t, 5 * S);
+	if (trial_owner(t, SVC_MAIN) != t->victim)
+		fail(&t->s, "the VIP did not return to the hash winner after %s", annotation + 1);
+}
+
+static void reelect_after_future(struct trial *t)
+{
+	reelect_with(t, ",'metallb.io/elect-again':'2026-01-01T20:00:00Z'");
+	if (below(&t->s, 2))
+		trial_put_service(t, SVC_MAIN, "", "");
+	reelect_with(t, ",'metallb.io/elect-again':'2026-01-01T12:00:00Z'");
+}
+
+const struct failover_scenario failover_scenarios[] = {
+	{"power-loss", power_loss},
+	{"runtime-dead", runtime_dead},
+	{"runtime-dead-no-api", runtime_dead_no_api},
+	{"runtime-dead-no-rules", runtime_dead_no_rules},
+	{"runtime-dead-no-rules-no-api", runtime_dead_no_rules_no_api},
+	{"pod-network", pod_network},
+	{"pod-network-remote", pod_network_remote},
+	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
+	{"rules-flushed", rules_flushed},
+	{"proxy-dead", proxy_dead},
+	{"proxy-dead-no-health-port", proxy_dead, .no_health_port = true},
+	{"api-cut", api_cut},
+	{"boot-before-proxy", boot_before_proxy},
+	{"boot-proxy-not-ready", boot_proxy_not_ready},
+	{"carrier-loss", carrier_loss, .networks = 2},
+	{"carrier-loss-named", carrier_loss_named, .networks = 2},
+	{"carrier-loss-vlans", carrier_loss, .networks = NETWORKS_MAX, .every = 5},
+	{"carrier-loss-vlans-named", carrier_loss_named, .networks = NETWORKS_MAX, .every = 5},
+	{"black-hole", black_hole, .networks = 2, .min_nodes = 3},
+	{"peer-link-loss", peer_link_loss, .networks = 2},
+	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
+	{"peer-ip-change", peer_ip_change},
+	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
+	{"restart-speakers", restart_speakers, .networks = 1},
+	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
+	{"restart-proxies", restart_proxies},
+	{"restart-kubelets", restart_kubelets},
+	{"api-outage", api_outage},
+	{"packet-loss", packet_loss, .every = 10},
+	{"application-down", application_down},
+	{"network-policy", network_policy},
+	{"source-ranges", source_ranges},
+	{"pod-churn", pod_churn},
+	{"no-health-port", no_health_port, .networks = 1, .no_health_port = true},
+	{"tenant-drops", tenant_drops},
+	{"shared-ip-disjoint", shared_ip_disjoint},
+	{"labels-throttled", labels_throttled, .networks = 1},
+	{"labels-awaited", labels_awaited},
+	{"reelect-after-future", reelect_after_future, .hash_owners = true},
+	{NULL},
+};
