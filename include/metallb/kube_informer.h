@@ -97,6 +97,10 @@ void kube_informer_restore(struct kube_informer *i, const char *key, void *value
 void kube_informer_prefer(struct kube_informer *i, size_t source);
 /* Decode all objects anew. What is known stays until then. */
 void kube_informer_list_again(struct kube_informer *i);
+/* Ends the backoff if the informer is waiting to retry. */
+void kube_informer_retry(struct kube_informer *i);
+/* Returns the resourceVersion up to which it has received changes, or 0 if unknown. */
+uint64_t kube_informer_position(const struct kube_informer *i);
 /* The server is answering its request. */
 bool kube_informer_is_reached(const struct kube_informer *i);
 const struct kube_store *kube_informer_store(const struct kube_informer *i);

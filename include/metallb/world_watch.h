@@ -14,6 +14,10 @@ struct world_watch *world_watch_new(struct kube_client *client, struct world *wo
 struct world_watch *world_watch_free(struct world_watch *w); /* returns NULL; NULL is fine */
 /* Some list is on its way, or here. */
 bool world_watch_is_coming(const struct world_watch *w);
+/* Returns the resourceVersion up to which a kind has been received, or 0 if unknown. */
+uint64_t world_watch_position(const struct world_watch *w, enum api_kind kind);
+/* Ends the backoff of all watches that are waiting to retry. */
+void world_watch_retry(struct world_watch *w);
 /* Brief wants of the kind: read briefly what comes from now on (so it begins), or all of it. */
 void world_watch_set_brief(struct world_watch *w, enum api_kind kind, bool brief);
 /* ... also what is known already. */

@@ -249,6 +249,17 @@ void kube_informer_list_again(struct kube_informer *i)
 	timer_set(i);
 }
 
+void kube_informer_retry(struct kube_informer *i)
+{
+	kube_watch_hurry(i->watch, clock_now());
+	timer_set(i);
+}
+
+uint64_t kube_informer_position(const struct kube_informer *i)
+{
+	return kube_watch_position(i->watch);
+}
+
 bool kube_informer_is_reached(const struct kube_informer *i)
 {
 	return kube_watch_is_reached(i->watch);

@@ -91,6 +91,8 @@ const char *kube_watch_accept(const struct kube_watch *w);
 enum kube_watch_state kube_watch_state(const struct kube_watch *w);
 /* The request under way is being answered. */
 bool kube_watch_is_reached(const struct kube_watch *w);
+/* See kube_informer_position(). */
+uint64_t kube_watch_position(const struct kube_watch *w);
 const struct kube_store *kube_watch_store(const struct kube_watch *w);
 bool kube_watch_is_synced(const struct kube_watch *w);
 const char *kube_watch_error(const struct kube_watch *w);

@@ -161,6 +161,20 @@ void world_watch_list_again(struct world_watch *w, enum api_kind kind)
 			kube_informer_list_again(w->watches[i].informer);
 }
 
+uint64_t world_watch_position(const struct world_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind)
+			return kube_informer_position(w->watches[i].informer);
+	return 0;
+}
+
+void world_watch_retry(struct world_watch *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		kube_informer_retry(w->watches[i].informer);
+}
+
 void world_watch_restore(struct world_watch *w, struct api_object *obj)
 {
 	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
