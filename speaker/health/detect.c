@@ -1,0 +1,265 @@
+/*
+ * Turns replies and their absence into events of the node state machine.
+ *
+ * A silent peer is polled with heartbeats, gossip pings and ICMP echo requests. The poll ends with
+ * the reply that confirms the peer's state, or with a timeout, which the other replies classify.
+ */
+#include "metallb/xalloc.h"
+#include "speaker/health/private.h"
+
+/* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
+#define GOSSIP_ACKS_MIN 4
+#define BROADCAST_EVERY 8 /* requests, once a poll has timed out */
+
+bool peer_expects_heartbeats(const struct health *h, const struct peer *p)
+{
+	return health_sends_heartbeats(h) && !p->no_heartbeats;
+}
+
+static bool lacks_speaker(const struct peer *p)
+{
+	return p->node.state == NODE_RESTARTING || p->node.state == NODE_STOPPED;
+}
+
+static void transition(struct health *h, struct peer *p, enum node_event event, usec_t now)
+{
+	enum node_state from = p->node.state, to = node_next_state(from, event);
+
+	if (to == from)
+		return;
+	p->node.state = to;
+	p->node.reason = event;
+	p->node.since = now;
+	if (p != &h->self) {
+		h->n_in_state[from]--;
+		h->n_in_state[to]++;
+		h->ring_changed = true;
+		if (node_is_active(from) != node_is_active(to))
+			records_set_visible(h, p, node_is_active(to));
+	}
+	h->cfg.observer.on_transition(h->cfg.observer.user, &p->node, from, now);
+}
+
+void peer_event(struct health *h, struct peer *p, enum node_event event, usec_t now)
+{
+	transition(h, p, event, now);
+	if (now - p->node.since >= h->cfg.restart_grace)
+		transition(h, p, NODE_EV_GRACE_EXPIRED, now);
+}
+
+void peer_apply_status(struct health *h, struct peer *p, usec_t now)
+{
+	struct rd value = health_record(&p->node, RECORD_STATUS, ""), r = value;
+	struct node_status *status = &p->node.status, old = *status;
+
+	status->phase = rd_u8(&r);
+	status->faults = rd_u16(&r);
+	status->flags = rd_u16(&r);
+	if (status->faults & FAULTS_FROZEN && !(old.faults & FAULTS_FROZEN))
+		p->node.frozen_since = now;
+	/* The record may have arrived in an earlier message than the last one of this transfer. */
+	if (status->faults != old.faults || status->flags != old.flags)
+		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, RECORD_STATUS, "", value);
+	if (status->phase == PHASE_READY)
+		peer_event(h, p, health_faults(h, &p->node) ? NODE_EV_FAULTY : NODE_EV_HEALTHY,
+			   now);
+	else
+		peer_event(h, p,
+			   status->phase == PHASE_SHUTDOWN ? NODE_EV_SHUTDOWN : NODE_EV_NOT_READY,
+			   now);
+}
+
+/* ---- scheduling ---- */
+
+static void timer_set(struct health *h, struct peer *p, usec_t due)
+{
+	usec_t grace_end = p->node.since + h->cfg.restart_grace;
+
+	if (p->node.state == NODE_RESTARTING && grace_end < due)
+		due = grace_end;
+	deadlines_set(&h->timers, &p->timer, h->self.node.addr.family ? due : USEC_NEVER);
+}
+
+static usec_t background_interval(const struct health *h, const struct peer *p)
+{
+	usec_t spaced = (usec_t)(p->node.watched ? h->n_watched : h->n_ring) * POLL_SPACING;
+
+	return spaced > POLL_AFTER(h->cfg.timeout) ? spaced : POLL_AFTER(h->cfg.timeout);
+}
+
+void peer_schedule(struct health *h, struct peer *p, usec_t now)
+{
+	usec_t due = now + background_interval(h, p);
+
+	if (node_is_active(p->node.state))
+		due = p->node.watched ? now + POLL_AFTER(h->cfg.timeout) : USEC_NEVER;
+	else if (p->node.state == NODE_GOSSIP_ONLY && p->node.gossip == GOSSIP_ALIVE &&
+		 !peer_expects_heartbeats(h, p))
+		due = USEC_NEVER;
+	timer_set(h, p, due);
+}
+
+void peer_replied(struct health *h, struct peer *p, usec_t now)
+{
+	p->poll = (struct poll){.ping_pending = p->poll.ping_pending};
+	p->node.last_reply = now;
+	peer_schedule(h, p, now);
+}
+
+void peer_verify(struct health *h, struct peer *p, bool confirmed)
+{
+	usec_t suspect = SUSPECT_AFTER(h->cfg.timeout);
+	bool expired = p->poll.silence >= h->cfg.timeout;
+
+	if (expired || (confirmed && p->poll.silence < suspect))
+		p->poll = (struct poll){.silence = suspect};
+	if (p->poll.sent == 0)
+		timer_set(h, p, 0);
+}
+
+void health_poll(struct health *h, const char *name, usec_t now)
+{
+	struct peer *p = table_find(&h->peers, name);
+
+	if (p && now - p->node.last_reply >= POLL_INTERVAL(h->cfg.timeout))
+		peer_verify(h, p, false);
+}
+
+/* ---- polling ---- */
+
+static void poll_send(struct health *h, struct peer *p)
+{
+	const struct poll *poll = &p->poll;
+	bool expired = poll->silence >= h->cfg.timeout;
+	bool late = poll->silence > POLL_AFTER(h->cfg.timeout);
+	/* After a vote every node polls this peer, so only its neighbors use the costly methods. */
+	bool thorough = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
+			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
+
+	if (late)
+		p->session.keys = (struct gsp_peer_keys){0};
+	if (health_sends_heartbeats(h) && (p->session.id || !p->no_heartbeats))
+		session_send(h, p, HEARTBEAT_REPLY | (late || poll->sent ? HEARTBEAT_USE_LINK : 0),
+			     thorough);
+	if (!late && !lacks_speaker(p) && p->node.state != NODE_GOSSIP_ONLY)
+		return;
+	if (p->node.state != NODE_DOWN)
+		output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
+	struct health_output *o = output_add(h, HEALTH_OUT_PING);
+
+	o->addr = p->node.addr;
+	o->indirect = thorough || p->gossip_tcp_only ||
+		      (p->gossip_acks > 0 && (late || p->node.state != NODE_GOSSIP_ONLY));
+	buf_add_str(&o->data, p->node.name);
+	p->poll.ping_pending = true;
+}
+
+/* A distant peer fails only if another node or gossip also misses it. */
+static bool may_time_out(const struct health *h, const struct peer *p)
+{
+	return p->node.watched || p->node.state == NODE_UNKNOWN || p->node.gossip != GOSSIP_ALIVE ||
+	       health_count(h, RECORD_VOTE, p->node.name) > 0;
+}
+
+static usec_t initial_silence(const struct health *h, const struct peer *p, usec_t now)
+{
+	usec_t since =
+		p->node.last_reply > p->watched_since ? p->node.last_reply : p->watched_since;
+	usec_t limit = POLL_AFTER(h->cfg.timeout);
+
+	if (!p->node.watched || p->node.state == NODE_GOSSIP_ONLY)
+		return 0;
+	return now - since < limit ? now - since : limit;
+}
+
+/* Returns whether the peer entered a state that the replies to this poll confirm. */
+static bool poll_expire(struct health *h, struct peer *p, usec_t now)
+{
+	if (p->node.state != NODE_GOSSIP_ONLY && p->gossip_acks >= GOSSIP_ACKS_MIN) {
+		peer_event(h, p, NODE_EV_GOSSIP_ALIVE, now);
+		return true;
+	}
+	if (p->node.state == NODE_DOWN || !may_time_out(h, p))
+		return false;
+	if (p->node.state == NODE_GOSSIP_ONLY || !p->poll.kernel_replied)
+		p->gossip_acks = 0;
+	peer_event(h, p, p->poll.kernel_replied ? NODE_EV_SPEAKER_TIMEOUT : NODE_EV_NODE_TIMEOUT,
+		   now);
+	return p->poll.kernel_replied;
+}
+
+void peer_timer(struct health *h, struct peer *p, usec_t now)
+{
+	struct poll *poll = &p->poll;
+	usec_t timeout = h->cfg.timeout, step = POLL_INTERVAL(timeout);
+
+	if (now - p->node.since >= h->cfg.restart_grace)
+		peer_event(h, p, NODE_EV_GRACE_EXPIRED, now);
+	if (poll->sent == 0 && poll->silence == 0)
+		poll->silence = initial_silence(h, p, now);
+	if (poll->sent > 0)
+		poll->silence += step - poll->silence % step;
+	if (poll->sent > 0 && poll->silence >= SUSPECT_AFTER(timeout))
+		peer_event(h, p, NODE_EV_OVERDUE, now);
+	if (poll->silence >= timeout && poll_expire(h, p, now)) {
+		peer_replied(h, p, now);
+		return;
+	}
+	poll_send(h, p);
+	poll->sent++;
+	timer_set(h, p,
+		  now + (poll->silence < timeout ? step - poll->silence % step
+						 : background_interval(h, p)));
+}
+
+/* ---- replies other than heartbeats ---- */
+
+void peer_reached_by_ip(struct health *h, struct peer *p)
+{
+	h->intervals_without_ip = 0;
+	p->session.ip_missed = 0;
+}
+
+static void kernel_replied(struct health *h, struct peer *p, usec_t now)
+{
+	peer_reached_by_ip(h, p);
+	if (lacks_speaker(p))
+		peer_replied(h, p, now);
+	else if (p->poll.sent > 0)
+		p->poll.kernel_replied = true;
+}
+
+void health_echo_reply(struct health *h, const struct ip *from, usec_t now)
+{
+	for (size_t i = 0; i < h->n_ring; i++)
+		if (ip_eq(&h->ring[i]->node.addr, from))
+			kernel_replied(h, h->ring[i], now);
+}
+
+void health_gossip_ack(struct health *h, const char *name, usec_t now)
+{
+	struct peer *p = table_find(&h->peers, name);
+
+	if (!p || !p->poll.ping_pending)
+		return;
+	p->poll.ping_pending = false;
+	kernel_replied(h, p, now);
+	if (p->node.gossip == GOSSIP_LEFT)
+		return;
+	p->gossip_acks += peer_expects_heartbeats(h, p) ? 1 : GOSSIP_ACKS_MIN;
+	if (p->gossip_acks >= GOSSIP_ACKS_MIN && !node_is_active(p->node.state))
+		peer_event(h, p, NODE_EV_GOSSIP_ALIVE, now);
+	if (p->node.state == NODE_GOSSIP_ONLY)
+		peer_replied(h, p, now);
+}
+
+void peer_gossip_changed(struct health *h, struct peer *p, usec_t now)
+{
+	if (p->node.gossip == GOSSIP_LEFT) {
+		p->gossip_acks = 0;
+		peer_event(h, p, NODE_EV_GOSSIP_LEFT, now);
+	} else if (p->node.gossip == GOSSIP_ALIVE && !peer_expects_heartbeats(h, p)) {
+		peer_event(h, p, NODE_EV_GOSSIP_ALIVE, now);
+	}
+	peer_verify(h, p, false);
+}

@@ -1,0 +1,49 @@
+/*
+ * The node state machine: one instance per peer. See docs/design/failover.md.
+ */
+#ifndef SPEAKER_HEALTH_FSM_H
+#define SPEAKER_HEALTH_FSM_H
+
+#include <stdbool.h>
+
+enum node_state {
+	NODE_UNKNOWN,  /* Discovered, but not contacted yet. */
+	NODE_STARTING, /* The speaker replies but is not ready. The node owns no VIP. */
+	NODE_UP,
+	NODE_DEGRADED,    /* The speaker is ready, but the node has a fault. */
+	NODE_SUSPECT,     /* Heartbeats are overdue. The node still takes part in elections. */
+	NODE_RESTARTING,  /* No ready speaker, but the kernel replies. The node keeps its VIPs. */
+	NODE_STOPPED,     /* No speaker, but the kernel replies. The node owns no VIP. */
+	NODE_DOWN,        /* Neither the speaker nor the kernel replies. */
+	NODE_GOSSIP_ONLY, /* A live speaker without heartbeats, such as MetalLB's. */
+	NODE_STATE_COUNT
+};
+
+enum node_event {
+	NODE_EV_HEALTHY,
+	NODE_EV_FAULTY,
+	NODE_EV_NOT_READY,
+	NODE_EV_SHUTDOWN,
+	NODE_EV_OVERDUE,
+	NODE_EV_SPEAKER_TIMEOUT,
+	NODE_EV_NODE_TIMEOUT,
+	NODE_EV_GRACE_EXPIRED,
+	NODE_EV_GOSSIP_ALIVE,
+	NODE_EV_GOSSIP_LEFT,
+	NODE_EVENT_COUNT
+};
+
+/* Returns the state after the event, which is `state` if that state ignores the event. */
+enum node_state node_next_state(enum node_state state, enum node_event event);
+
+/* Return static strings for logs and status: "Up", "heartbeats are overdue". */
+const char *node_state_name(enum node_state state);
+const char *node_event_text(enum node_event event);
+
+/* Reports whether the node has a ready speaker whose records are current. */
+static inline bool node_is_active(enum node_state state)
+{
+	return state == NODE_UP || state == NODE_DEGRADED || state == NODE_SUSPECT;
+}
+
+#endif

@@ -1,0 +1,416 @@
+/*
+ * The set of peers, the ring that determines which of them this node watches, and periodic work.
+ */
+#include <assert.h>
+
+#include "metallb/hash.h"
+#include "metallb/xalloc.h"
+#include "speaker/health/private.h"
+
+#define POLLS_PER_TICK     64 /* so that the replies fit into the socket buffer */
+#define ISOLATED_INTERVALS 4
+#define BLOCKED_MESSAGES   25
+
+struct health_output *output_add(struct health *h, enum health_output_type type)
+{
+	ARRAY_GROW(h->outputs, h->n_outputs, h->cap_outputs);
+	h->outputs[h->n_outputs] = (struct health_output){.type = type};
+	return &h->outputs[h->n_outputs++];
+}
+
+bool health_next_output(struct health *h, struct health_output *out)
+{
+	if (h->next_output == h->n_outputs) {
+		h->next_output = h->n_outputs = 0;
+		return false;
+	}
+	*out = h->outputs[h->next_output++];
+	return true;
+}
+
+uint64_t random_id(const struct health *h)
+{
+	uint64_t id;
+
+	h->cfg.random->fill(h->cfg.random->user, &id, sizeof(id));
+	return id | 1;
+}
+
+/* ---- members ---- */
+
+/* Mixes the hash, so that consecutively named nodes (often one rack) are far apart. */
+static uint64_t ring_hash(const char *name)
+{
+	uint64_t x = hash_text(HASH_START, name);
+
+	x = (x ^ x >> 33) * 0xff51afd7ed558ccdu;
+	return x ^ x >> 33;
+}
+
+static void peer_init(struct peer *p, const char *name)
+{
+	p->node.name = xstrdup(name);
+	table_init(&p->links);
+	table_init(&p->records);
+}
+
+static void peer_fini(struct peer *p)
+{
+	records_free(p);
+	free(p->node.name);
+}
+
+struct peer *peer_get(struct health *h, const char *name, const struct ip *addr, usec_t now)
+{
+	struct peer *p = table_find(&h->peers, name);
+	size_t i = h->n_ring;
+
+	if (p || i == HEALTH_PEERS_MAX || strlen(name) > NODE_NAME_MAX ||
+	    strcmp(name, h->self.node.name) == 0)
+		return p;
+	p = xcalloc(1, sizeof(*p));
+	peer_init(p, name);
+	p->node.addr = *addr;
+	p->node.since = p->gossip_since = now;
+	p->session.challenge = random_id(h);
+	p->ring_position = ring_hash(name) - ring_hash(h->self.node.name);
+	table_set(&h->peers, name, p);
+	h->ring = xreallocarray(h->ring, ++h->n_ring, sizeof(struct peer *));
+	for (; i > 0 && h->ring[i - 1]->ring_position > p->ring_position; i--)
+		h->ring[i] = h->ring[i - 1];
+	h->ring[i] = p;
+	h->n_in_state[NODE_UNKNOWN]++;
+	h->ring_changed = true;
+	peer_verify(h, p, false);
+	return p;
+}
+
+static void member_update(struct health *h, struct peer *p, const struct health_member *m,
+			  usec_t now)
+{
+	bool changed = p->node.gossip != m->gossip || p->no_heartbeats != m->no_heartbeats;
+
+	if (p->node.gossip != m->gossip)
+		p->gossip_since = now;
+	if (!node_is_active(p->node.state))
+		p->node.addr = m->addr;
+	p->node.gossip = m->gossip;
+	p->gossip_tcp_only = m->gossip_tcp_only;
+	p->no_heartbeats = m->no_heartbeats;
+	if (changed)
+		peer_gossip_changed(h, p, now);
+}
+
+/* Returns whether the peer was freed. */
+static bool member_remove(struct health *h, struct peer *p, usec_t now)
+{
+	struct health_member gone = {.addr = p->node.addr, .no_heartbeats = p->no_heartbeats};
+
+	member_update(h, p, &gone, now);
+	if (!h->self.node.addr.family)
+		peer_event(h, p, NODE_EV_SHUTDOWN, now);
+	if (p->node.state != NODE_DOWN && p->node.state != NODE_STOPPED)
+		return false;
+	health_publish_key(h, RECORD_VOTE, p->node.name, false);
+	deadlines_set(&h->timers, &p->timer, USEC_NEVER);
+	table_del(&h->peers, p->node.name);
+	h->n_in_state[p->node.state]--;
+	h->n_watched = 0;
+	h->ring_changed = true;
+	peer_fini(p);
+	free(p);
+	return true;
+}
+
+void health_set_members(struct health *h, const struct health_member *members, size_t n, usec_t now)
+{
+	for (size_t i = 0; i < h->n_ring; i++)
+		h->ring[i]->listed = false;
+	for (size_t i = 0; i < n; i++) {
+		struct peer *p = peer_get(h, members[i].name, &members[i].addr, now);
+
+		if (!p)
+			continue;
+		p->listed = true;
+		member_update(h, p, &members[i], now);
+	}
+	for (size_t i = h->n_ring; i-- > 0;)
+		if (!h->ring[i]->listed && member_remove(h, h->ring[i], now))
+			memmove(&h->ring[i], &h->ring[i + 1],
+				(--h->n_ring - i) * sizeof(struct peer *));
+}
+
+/* ---- the ring ---- */
+
+/* Returns how many peers to watch in one direction: all up to the last responsive neighbor. */
+static size_t ring_reach(const struct health *h, bool forward)
+{
+	size_t n = 0;
+
+	for (unsigned found = 0; found < HEALTH_NEIGHBORS && n < h->n_ring; n++) {
+		enum node_state state = h->ring[forward ? n : h->n_ring - 1 - n]->node.state;
+
+		found += state == NODE_UP || state == NODE_DEGRADED || state == NODE_UNKNOWN;
+	}
+	return n;
+}
+
+/* A vote asks all nodes to poll the peer. Its value changes when the kernel goes silent, too. */
+static void vote_update(struct health *h, const struct peer *p)
+{
+	enum node_state state = p->node.state;
+	uint8_t value = state == NODE_DOWN ? 2 : 1;
+	bool silent = state == NODE_SUSPECT || state == NODE_RESTARTING || state == NODE_STOPPED ||
+		      state == NODE_DOWN;
+
+	health_publish(h, RECORD_VOTE, p->node.name, &value, silent && p->node.watched);
+}
+
+static void ring_update(struct health *h, usec_t now)
+{
+	size_t ahead = ring_reach(h, true), behind = ring_reach(h, false);
+
+	h->ring_changed = false;
+	h->watched = xreallocarray(h->watched, ahead + behind + 1, sizeof(struct peer *));
+	h->n_watched = 0;
+	for (size_t i = 0; i < h->n_ring; i++) {
+		struct peer *p = h->ring[i];
+		bool was = p->node.watched;
+
+		p->node.watched = i < ahead || i >= h->n_ring - behind;
+		if (p->node.watched)
+			h->watched[h->n_watched++] = p;
+		else
+			p->node.udp_blocked = p->node.gossip_blocked = p->node.ip_unreachable =
+				false;
+		if (p->node.watched && !was) {
+			p->watched_since = now;
+			peer_verify(h, p, false);
+		}
+		if (p->node.watched || was)
+			vote_update(h, p);
+	}
+	h->cfg.observer.on_connectivity(h->cfg.observer.user);
+}
+
+/* ---- periodic work ---- */
+
+static void flag_set(struct health *h, bool *flag, bool value)
+{
+	if (*flag == value)
+		return;
+	*flag = value;
+	h->cfg.observer.on_connectivity(h->cfg.observer.user);
+}
+
+static void ports_check(struct health *h, struct peer *p, usec_t now)
+{
+	struct health_node *node = &p->node;
+	bool active = node_is_active(node->state), settled = now - node->since >= FAULT_DELAY;
+	bool no_gossip = node->gossip != GOSSIP_ALIVE && now - p->gossip_since >= FAULT_DELAY;
+	bool no_ip = active && p->session.ip_missed >= BLOCKED_MESSAGES;
+	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
+			     : node->state == NODE_GOSSIP_ONLY && settled &&
+				       peer_expects_heartbeats(h, p);
+
+	flag_set(h, &node->ip_unreachable, no_ip);
+	flag_set(h, &node->udp_blocked, no_udp);
+	flag_set(h, &node->gossip_blocked, active && settled && (no_gossip || p->gossip_tcp_only));
+}
+
+static void heartbeats_send(struct health *h, usec_t now)
+{
+	bool no_ip = h->intervals_without_ip + 1 >= ISOLATED_INTERVALS;
+
+	h->heartbeat_at = now + HEARTBEAT_INTERVAL(h->cfg.timeout);
+	h->broadcasts = 0;
+	for (size_t i = 0; i < h->n_watched; i++) {
+		struct peer *p = h->watched[i];
+
+		ports_check(h, p, now);
+		if (!node_is_active(p->node.state))
+			continue;
+		session_send(h, p, 0, false);
+		if (p->session.udp_missed > 0)
+			output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
+	}
+	flag_set(h, &h->isolated, no_ip && (h->isolated || h->peer_has_ip));
+	/* Without an active peer, there is no traffic that could be missing. */
+	if (h->n_in_state[NODE_UP] + h->n_in_state[NODE_DEGRADED] > 0 && !no_ip)
+		h->intervals_without_ip++;
+	h->peer_has_ip = false;
+}
+
+/* Schedules the transfer of new records. Peers that are being polled get them with the poll. */
+static void records_announce(struct health *h)
+{
+	records_compact(h);
+	h->announced = h->head;
+	for (size_t i = 0; i < h->n_ring; i++) {
+		struct peer *p = h->ring[i];
+
+		if (p->session.id && p->session.acked < h->head && p->poll.sent == 0)
+			peer_verify(h, p, false);
+	}
+}
+
+void health_tick(struct health *h, usec_t now)
+{
+	struct deadline *d;
+
+	if (h->ring_changed)
+		ring_update(h, now);
+	if (h->heartbeat_at <= now)
+		heartbeats_send(h, now);
+	if (h->announced != h->head)
+		records_announce(h);
+	for (int i = 0; i < POLLS_PER_TICK && (d = deadlines_first(&h->timers)) && d->due <= now;
+	     i++)
+		peer_timer(h, container_of(d, struct peer, timer), now);
+}
+
+usec_t health_deadline(const struct health *h)
+{
+	const struct deadline *d = deadlines_first(&h->timers);
+
+	if (h->ring_changed || h->announced != h->head)
+		return 0;
+	return d && d->due < h->heartbeat_at ? d->due : h->heartbeat_at;
+}
+
+void health_start(struct health *h, const struct ip *addr, const struct gsp_keyring *keys,
+		  usec_t now)
+{
+	h->self.node.addr = *addr;
+	h->keys = *keys;
+	h->heartbeat_at = keys->n > 0 ? now : USEC_NEVER;
+	for (size_t i = 0; i < h->n_ring; i++) {
+		h->ring[i]->session.keys = (struct gsp_peer_keys){0};
+		peer_verify(h, h->ring[i], false);
+	}
+}
+
+void health_set_status(struct health *h, struct node_status status, usec_t now)
+{
+	uint8_t value[5];
+	struct wr w = wr_init(value, sizeof(value));
+
+	wr_u8(&w, (uint8_t)status.phase);
+	wr_u16(&w, (uint16_t)status.faults);
+	wr_u16(&w, (uint16_t)status.flags);
+	health_publish(h, RECORD_STATUS, "", value, sizeof(value));
+	peer_apply_status(h, &h->self, now);
+}
+
+/* ---- queries ---- */
+
+const struct health_node *health_self(const struct health *h)
+{
+	return &h->self.node;
+}
+
+const struct health_node *health_find(const struct health *h, const char *name)
+{
+	const struct peer *p =
+		strcmp(name, h->self.node.name) == 0 ? &h->self : table_find(&h->peers, name);
+
+	return p ? &p->node : NULL;
+}
+
+const struct health_node *health_next_peer(const struct health *h, size_t *pos)
+{
+	return *pos < h->n_ring ? &h->ring[(*pos)++]->node : NULL;
+}
+
+size_t health_peer_count(const struct health *h)
+{
+	return h->n_ring;
+}
+
+size_t health_state_count(const struct health *h, enum node_state state)
+{
+	return h->n_in_state[state];
+}
+
+unsigned health_faults(const struct health *h, const struct health_node *node)
+{
+	return node->status.faults |
+	       (health_count(h, RECORD_PATH_FAILED, node->name) ? FAULT_DATA_PATH : 0);
+}
+
+enum quorum health_quorum(const struct health *h)
+{
+	size_t reached = 1, total = h->n_ring + 1;
+
+	for (size_t i = 0; i < h->n_ring; i++) {
+		const struct peer *p = h->ring[i];
+
+		reached += p->node.state != NODE_DOWN && p->node.state != NODE_UNKNOWN &&
+			   (p->poll.sent < 3 || p->poll.kernel_replied);
+	}
+	if (2 * reached == total)
+		return QUORUM_HALF;
+	return 2 * reached > total ? QUORUM_MAJORITY : QUORUM_MINORITY;
+}
+
+bool health_is_isolated(const struct health *h)
+{
+	return h->isolated;
+}
+
+bool health_sends_heartbeats(const struct health *h)
+{
+	return h->keys.n > 0;
+}
+
+bool health_is_flushed(const struct health *h)
+{
+	for (size_t i = 0; i < h->n_ring; i++) {
+		const struct peer *p = h->ring[i];
+
+		if ((p->node.state == NODE_UP || p->node.state == NODE_DEGRADED) &&
+		    p->session.acked < h->head)
+			return false;
+	}
+	return true;
+}
+
+struct health *health_new(const struct health_config *cfg)
+{
+	struct health *h = xcalloc(1, sizeof(*h));
+
+	assert(strlen(cfg->name) <= NODE_NAME_MAX);
+	h->cfg = *cfg;
+	peer_init(&h->self, cfg->name);
+	h->self.node.state = NODE_STARTING;
+	h->session = random_id(h);
+	h->head = 1; /* gives each new session something to acknowledge */
+	h->heartbeat_at = USEC_NEVER;
+	table_init(&h->peers);
+	table_init(&h->counts);
+	list_init(&h->log);
+	return h;
+}
+
+struct health *health_free(struct health *h)
+{
+	struct health_output o;
+
+	if (!h)
+		return NULL;
+	while (health_next_output(h, &o))
+		buf_fini(&o.data);
+	for (size_t i = 0; i < h->n_ring; i++) {
+		peer_fini(h->ring[i]);
+		free(h->ring[i]);
+	}
+	peer_fini(&h->self);
+	table_fini(&h->peers);
+	table_fini(&h->counts);
+	deadlines_fini(&h->timers);
+	free(h->ring);
+	free(h->watched);
+	free(h->outputs);
+	free(h);
+	return NULL;
+}

@@ -1,0 +1,189 @@
+/*
+ * Tracks the state of every node and replicates each speaker's records (status, links, VIP claims,
+ * probe results) to its peers. See docs/design/failover.md.
+ *
+ * The engine does no I/O. After any input, drain health_next_output(), and call health_tick() at
+ * health_deadline(). Times are monotonic.
+ */
+#ifndef SPEAKER_HEALTH_HEALTH_H
+#define SPEAKER_HEALTH_HEALTH_H
+
+#include "metallb/clock.h"
+#include "metallb/table.h"
+#include "speaker/health/fsm.h"
+#include "speaker/health/wire.h"
+#include "speaker/layer2/frame.h"
+
+#define HEALTH_NEIGHBORS 2     /* active peers that a node watches on each side of the ring */
+#define HEALTH_PEERS_MAX 20000 /* the same limit as gossip */
+
+enum node_phase { PHASE_NOT_READY, PHASE_READY, PHASE_SHUTDOWN };
+
+enum node_fault {
+	FAULT_NODE_IP = 1,
+	FAULT_ISOLATED = 2,
+	FAULT_LINK = 4,
+	FAULT_STALE_CACHE = 8,
+	FAULT_PROXY_NOT_READY = 16,
+	FAULT_PROXY_DOWN = 32,
+	FAULT_DATA_PATH = 64, /* Found by peers. A node reports all other faults itself. */
+	/* With these faults, the node's forwarding rules no longer follow the API server. */
+	FAULTS_FROZEN = FAULT_STALE_CACHE | FAULT_PROXY_DOWN,
+};
+
+enum node_flag {
+	FLAG_HASH_ELECTION = 1, /* The node has a GossipOnly peer. */
+	FLAG_NO_NETWORK = 2,    /* The Node has the NetworkUnavailable condition. */
+	FLAG_KUBE_PROXY = 4,    /* kube-proxy reports that it is healthy. */
+	FLAG_FLOW_FORWARDING = 8,
+};
+
+/* The value of RECORD_STATUS. */
+struct node_status {
+	enum node_phase phase;
+	unsigned faults, flags;
+};
+
+enum gossip_state { GOSSIP_NONE, GOSSIP_ALIVE, GOSSIP_SUSPECT, GOSSIP_DEAD, GOSSIP_LEFT };
+
+/* A peer or this node. Read-only for callers, and valid until the next health_set_members(). */
+struct health_node {
+	char *name;
+	struct ip addr;
+	enum node_state state;
+	enum node_event reason; /* the event that caused the last transition */
+	usec_t since;           /* the time of that transition */
+	usec_t last_reply;
+	struct node_status status;
+	usec_t frozen_since; /* when one of FAULTS_FROZEN was first reported */
+	enum gossip_state gossip;
+	bool watched;     /* a ring neighbor of this node */
+	bool udp_blocked; /* Its heartbeats do not arrive over UDP. */
+	bool gossip_blocked;
+	bool ip_unreachable; /* It replies over Ethernet only. */
+};
+
+/* Callbacks may query the engine but must not pass input to it. */
+struct health_observer {
+	void (*on_transition)(void *user, const struct health_node *node, enum node_state from,
+			      usec_t now);
+	/*
+	 * A record of this node or an active peer changed. An empty value means that the record was
+	 * deleted or that the peer is no longer active.
+	 */
+	void (*on_record)(void *user, const struct health_node *node, enum record_type type,
+			  const char *key, struct rd value);
+	/* The watched peers, their blocked ports, or health_is_isolated() changed. */
+	void (*on_connectivity)(void *user);
+	void (*get_cache)(void *user, struct cache_version out[CACHE_KINDS]);
+	void (*on_peer_cache)(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now);
+	void *user;
+};
+
+struct health_config {
+	const char *name;     /* copied; at most NODE_NAME_MAX bytes */
+	usec_t timeout;       /* the silence after which a peer has failed */
+	usec_t restart_grace; /* the longest time in NODE_RESTARTING */
+	const struct random_source *random;
+	struct health_observer observer;
+};
+
+struct health;
+
+struct health *health_new(const struct health_config *cfg);
+struct health *health_free(struct health *h); /* Accepts and returns NULL. */
+
+/* ---- inputs ---- */
+
+/*
+ * Starts polling peers from this address, with heartbeats if the key ring is not empty. Call it
+ * again when the keys change. Before the first call, health_set_members() alone determines states.
+ */
+void health_start(struct health *h, const struct ip *addr, const struct gsp_keyring *keys,
+		  usec_t now);
+
+struct health_member {
+	const char *name;
+	struct ip addr;
+	enum gossip_state gossip;
+	bool gossip_tcp_only;
+	bool no_heartbeats; /* The speaker is known not to send heartbeats. */
+};
+
+/* Sets the expected peers. An unlisted peer is removed once it is Stopped or Down. */
+void health_set_members(struct health *h, const struct health_member *members, size_t n,
+			usec_t now);
+
+/* Handles a message. `link` is the source of an Ethernet frame, or NULL for UDP. */
+void health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+		 usec_t now);
+void health_echo_reply(struct health *h, const struct ip *from, usec_t now);
+void health_gossip_ack(struct health *h, const char *name, usec_t now);
+/* Polls a peer now, because unauthenticated traffic suggests that its state is outdated. */
+void health_poll(struct health *h, const char *name, usec_t now);
+
+void health_set_status(struct health *h, struct node_status status, usec_t now);
+/* Publishes a record, or deletes it if `len` is 0. Key and value total at most RECORD_MAX bytes. */
+void health_publish(struct health *h, enum record_type type, const char *key, const void *value,
+		    size_t len);
+/* Publishes or deletes a record that consists only of its key. */
+void health_publish_key(struct health *h, enum record_type type, const char *key, bool present);
+/* Replace all records of a type: those not published again between the two calls are deleted. */
+void health_replace_begin(struct health *h, enum record_type type);
+void health_replace_end(struct health *h, enum record_type type);
+
+void health_tick(struct health *h, usec_t now);
+usec_t health_deadline(const struct health *h);
+
+/* ---- outputs ---- */
+
+enum health_output_type {
+	HEALTH_OUT_UDP,   /* Send `data` to `addr`. */
+	HEALTH_OUT_FRAME, /* Send `data` to `link`; with ifindex 0, broadcast it on all links. */
+	HEALTH_OUT_ECHO,  /* Send an ICMP echo request to `addr`. */
+	HEALTH_OUT_PING,  /* Send a gossip ping to the node that `data` names, at `addr`. */
+	HEALTH_OUT_DROP,  /* A message was dropped for `reason`. */
+};
+
+struct health_output {
+	enum health_output_type type;
+	struct ip addr;
+	struct link_peer link;
+	struct buf data; /* The caller frees it. */
+	bool indirect;   /* Also ping through other members and over TCP. */
+	const char *reason;
+};
+
+bool health_next_output(struct health *h, struct health_output *out);
+
+/* ---- queries ---- */
+
+const struct health_node *health_self(const struct health *h);
+/* Returns this node or a peer, or NULL if the name is unknown. */
+const struct health_node *health_find(const struct health *h, const char *name);
+/* Iterates over the peers in ring order, starting after this node. Set *pos to 0 first. */
+const struct health_node *health_next_peer(const struct health *h, size_t *pos);
+size_t health_peer_count(const struct health *h);
+size_t health_state_count(const struct health *h, enum node_state state);
+/* Returns the node's enum node_fault bits, including FAULT_DATA_PATH. */
+unsigned health_faults(const struct health *h, const struct health_node *node);
+
+/* Returns the last known value of a record, borrowed until the next input; empty if absent. */
+struct rd health_record(const struct health_node *node, enum record_type type, const char *key);
+/* Iterates over a node's records of one type. Returns the key, or NULL at the end. */
+const char *health_next_record(const struct health_node *node, enum record_type type, size_t *pos,
+			       struct rd *value);
+/* Returns how many active nodes publish a record. Only for RECORD_BGP and later types. */
+size_t health_count(const struct health *h, enum record_type type, const char *key);
+
+enum quorum { QUORUM_MINORITY, QUORUM_HALF, QUORUM_MAJORITY };
+
+/* Returns the share of all nodes that this node currently reaches, counting itself. */
+enum quorum health_quorum(const struct health *h);
+/* Reports whether this node reaches no peer over IP although its peers reach each other. */
+bool health_is_isolated(const struct health *h);
+bool health_sends_heartbeats(const struct health *h);
+/* Reports whether every responsive peer has acknowledged all of this node's records. */
+bool health_is_flushed(const struct health *h);
+
+#endif

@@ -1,0 +1,314 @@
+#include "speaker/health/io.h"
+
+#include <errno.h>
+#include <ev.h>
+#include <linux/filter.h>
+#include <linux/if_packet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "metallb/log.h"
+#include "metallb/loop.h"
+#include "metallb/sockaddr.h"
+#include "metallb/xalloc.h"
+#include "speaker/health/echo.h"
+#include "speaker/health/tcp.h"
+
+#define PACKETS_PER_WAKE 256
+#define PROBES_PER_FLUSH 64
+#define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
+#define RECEIVE_BUFFER   (2 << 20)
+
+struct health_io {
+	struct ev_loop *loop;
+	struct health_io_config cfg;
+	struct echo *echo;
+	uint16_t port;
+	ev_io udp, ethernet;        /* inactive while closed */
+	struct table probe_sockets; /* {ifindex, EtherType} -> ev_io */
+	ev_timer timer;
+};
+
+/* Sets the socket up and starts its watcher. On failure, closes it and returns -errno. */
+static int socket_start(struct health_io *io, ev_io *w, int fd, struct sock_fprog filter,
+			const void *addr, socklen_t addr_len)
+{
+	int priority = SEND_PRIORITY, size = RECEIVE_BUFFER;
+
+	if (fd < 0)
+		return -errno;
+	if (setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &priority, sizeof(priority)) < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ||
+	    bind(fd, addr, addr_len) < 0) {
+		int r = -errno;
+
+		close(fd);
+		return r;
+	}
+	ev_io_set(w, fd, EV_READ);
+	w->data = io;
+	ev_io_start(io->loop, w);
+	return 0;
+}
+
+static void socket_stop(struct health_io *io, ev_io *w)
+{
+	if (!ev_is_active(w))
+		return;
+	ev_io_stop(io->loop, w);
+	close(w->fd);
+}
+
+static struct sockaddr_ll packet_address(unsigned ifindex, uint16_t ethertype)
+{
+	return (struct sockaddr_ll){.sll_family = AF_PACKET,
+				    .sll_protocol = htons(ethertype),
+				    .sll_ifindex = (int)ifindex,
+				    .sll_halen = MAC_LEN};
+}
+
+/* ---- heartbeats ---- */
+
+static void heartbeats_read(struct health_io *io, const ev_io *w)
+{
+	uint8_t data[HEARTBEAT_MAX + 1];
+
+	for (int i = 0; ev_is_active(w) && i < PACKETS_PER_WAKE; i++) {
+		struct sockaddr_ll from = {0};
+		socklen_t len = sizeof(from);
+		ssize_t n = recvfrom(w->fd, data, sizeof(data), 0, (struct sockaddr *)&from, &len);
+		struct link_peer link = {.ifindex = (unsigned)from.sll_ifindex};
+
+		if (n < 0)
+			return;
+		memcpy(link.mac.b, from.sll_addr, MAC_LEN);
+		if (w == &io->udp)
+			health_recv(io->cfg.health, data, (size_t)n, NULL, clock_now());
+		else if (from.sll_pkttype < PACKET_OTHERHOST)
+			health_recv(io->cfg.health, data, (size_t)n, &link, clock_now());
+	}
+}
+
+/* Reads before it handles timers: a reply that waited in a socket arrived in time. */
+static void engine_run(struct health_io *io, bool ethernet)
+{
+	heartbeats_read(io, &io->udp);
+	if (ethernet)
+		heartbeats_read(io, &io->ethernet);
+	health_tick(io->cfg.health, clock_now());
+	io->cfg.on_input(io->cfg.user);
+}
+
+static void on_heartbeat(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct health_io *io = w->data;
+
+	(void)loop;
+	(void)revents;
+	engine_run(io, w == &io->ethernet);
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	engine_run(w->data, true);
+}
+
+static void on_echo(void *user, const struct ip *from)
+{
+	struct health_io *io = user;
+
+	health_echo_reply(io->cfg.health, from, clock_now());
+	io->cfg.on_input(io->cfg.user);
+}
+
+static int heartbeat_socket_open(struct health_io *io, ev_io *w, int family, const void *addr,
+				 socklen_t len)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, family == AF_PACKET ? 0 : 8), /* UDP header */
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, HEARTBEAT_MAGIC, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+
+	ev_init(w, on_heartbeat);
+	return socket_start(io, w, socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
+			    (struct sock_fprog){ARRAY_SIZE(code), code}, addr, len);
+}
+
+bool health_io_listen(struct health_io *io, uint16_t port, struct err *err)
+{
+	struct sockaddr_ll all_links = packet_address(0, HEARTBEAT_ETHERTYPE);
+	struct sockaddr_storage ss;
+	socklen_t len = sockaddr_from_ip(&io->cfg.addr, port, &ss);
+	char text[IP_STR_MAX];
+	int r;
+
+	if (ev_is_active(&io->udp))
+		return true;
+	r = heartbeat_socket_open(io, &io->udp, ss.ss_family, &ss, len);
+	if (r < 0)
+		return err_set(err, "cannot bind %s port %u: %s", ip_format(&io->cfg.addr, text),
+			       port, strerror(-r));
+	io->port = port;
+	r = heartbeat_socket_open(io, &io->ethernet, AF_PACKET, &all_links, sizeof(all_links));
+	if (r < 0)
+		log_error("failed to open packet socket, sending heartbeats over UDP only", "error",
+			  strerror(-r), NULL);
+	return true;
+}
+
+static void heartbeat_send(struct health_io *io, const ev_io *w, const struct buf *data,
+			   const void *addr, socklen_t len)
+{
+	if (ev_is_active(w) && sendto(w->fd, data->data, data->len, 0, addr, len) < 0)
+		io->cfg.on_output(io->cfg.user, &(struct health_output){.type = HEALTH_OUT_DROP,
+									.reason = "send failed"});
+}
+
+static void frame_send(struct health_io *io, const struct health_output *o)
+{
+	struct sockaddr_ll to = packet_address(o->link.ifindex, HEARTBEAT_ETHERTYPE);
+	struct responder_link link;
+
+	if (o->link.ifindex) {
+		memcpy(to.sll_addr, o->link.mac.b, MAC_LEN);
+		heartbeat_send(io, &io->ethernet, &o->data, &to, sizeof(to));
+		return;
+	}
+	memset(to.sll_addr, 0xff, MAC_LEN);
+	for (size_t pos = 0; links_usable_next(io->cfg.links, &pos, &link);) {
+		to.sll_ifindex = (int)link.ifindex;
+		heartbeat_send(io, &io->ethernet, &o->data, &to, sizeof(to));
+	}
+}
+
+/* ---- probes ---- */
+
+static void on_probe_reply(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct health_io *io = w->data;
+	uint8_t frame[L2_FRAME_MAX];
+	ssize_t n;
+
+	(void)loop;
+	(void)revents;
+	for (int i = 0; i < PACKETS_PER_WAKE && (n = recv(w->fd, frame, sizeof(frame), 0)) >= 0;
+	     i++)
+		prober_recv(io->cfg.prober, frame, (size_t)n);
+	io->cfg.on_input(io->cfg.user);
+}
+
+/* A packet socket also sees replies that IP input drops because IPVS makes the VIP local. */
+static int probe_socket_open(struct health_io *io, ev_io *w, const struct l2_frame *f)
+{
+	bool v4 = f->ethertype == ETHERTYPE_IPV4_VALUE;
+	unsigned protocol = v4 ? 23 : 20, tcp = v4 ? 34 : 54;
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, tcp + 13),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SEGMENT_SYN | SEGMENT_ACK, 0, 5),
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, protocol),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_TCP, 0, 3),
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, tcp + 2),
+		BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, PROBER_PORT_MIN, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, L2_FRAME_MAX),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+	struct sockaddr_ll addr = packet_address(f->ifindex, f->ethertype);
+
+	ev_init(w, on_probe_reply);
+	return socket_start(io, w, socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
+			    (struct sock_fprog){ARRAY_SIZE(code), code}, &addr, sizeof(addr));
+}
+
+/* Closes the probe sockets of deleted links, or all of them. */
+static void probe_sockets_close(struct health_io *io, bool all)
+{
+	table_for_each (&io->probe_sockets, e) {
+		unsigned key[2];
+
+		memcpy(key, e->key, sizeof(key));
+		if (!all && *links_name(io->cfg.links, key[0]))
+			continue;
+		socket_stop(io, e->value);
+		free(table_del_n(&io->probe_sockets, key, sizeof(key)));
+	}
+}
+
+static void probe_send(struct health_io *io, const struct l2_frame *f)
+{
+	const unsigned key[] = {f->ifindex, f->ethertype};
+	ev_io *w = table_find_n(&io->probe_sockets, key, sizeof(key));
+
+	if (!w) {
+		probe_sockets_close(io, false);
+		w = xcalloc(1, sizeof(*w));
+		table_set_n(&io->probe_sockets, key, sizeof(key), w);
+	}
+	int r = ev_is_active(w) ? 0 : probe_socket_open(io, w, f);
+
+	if (r == 0 && send(w->fd, f->data, f->len, 0) < 0)
+		r = -errno;
+	if (r < 0)
+		log_limited(LOG_WARN, "failed to send data path probe", "interface",
+			    links_name(io->cfg.links, f->ifindex), "error", strerror(-r), NULL);
+}
+
+void health_io_flush(struct health_io *io)
+{
+	struct sockaddr_storage ss;
+	struct health_output o;
+	struct l2_frame frame;
+	int n = 0;
+
+	while (health_next_output(io->cfg.health, &o)) {
+		if (o.type == HEALTH_OUT_UDP)
+			heartbeat_send(io, &io->udp, &o.data, &ss,
+				       sockaddr_from_ip(&o.addr, io->port, &ss));
+		else if (o.type == HEALTH_OUT_FRAME)
+			frame_send(io, &o);
+		else if (o.type != HEALTH_OUT_ECHO)
+			io->cfg.on_output(io->cfg.user, &o);
+		else if (io->echo)
+			echo_send(io->echo, &o.addr);
+		buf_fini(&o.data);
+	}
+	for (; n < PROBES_PER_FLUSH && prober_next_frame(io->cfg.prober, &frame); n++)
+		probe_send(io, &frame);
+	loop_timer_at(io->loop, &io->timer,
+		      n == PROBES_PER_FLUSH ? 0 : health_deadline(io->cfg.health));
+}
+
+struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg)
+{
+	struct health_io *io = xcalloc(1, sizeof(*io));
+	struct err err;
+
+	io->loop = loop;
+	io->cfg = *cfg;
+	table_init(&io->probe_sockets);
+	if (echo_new(loop, &cfg->addr, on_echo, io, &io->echo, &err) < 0)
+		log_error("a restarting speaker will look like a dead node", "error", err.msg,
+			  NULL);
+	ev_timer_init(&io->timer, on_timer, 0., 0.);
+	io->timer.data = io;
+	return io;
+}
+
+struct health_io *health_io_free(struct health_io *io)
+{
+	if (!io)
+		return NULL;
+	ev_timer_stop(io->loop, &io->timer);
+	socket_stop(io, &io->udp);
+	socket_stop(io, &io->ethernet);
+	probe_sockets_close(io, true);
+	table_fini(&io->probe_sockets);
+	echo_free(io->echo);
+	free(io);
+	return NULL;
+}

@@ -1,0 +1,34 @@
+/*
+ * The sockets and timers of the health engine and the prober.
+ */
+#ifndef SPEAKER_HEALTH_IO_H
+#define SPEAKER_HEALTH_IO_H
+
+#include "metallb/err.h"
+#include "speaker/health/prober.h"
+#include "speaker/net/links.h"
+
+struct ev_loop;
+struct health_io;
+
+/* All pointers are borrowed for the life of the result. */
+struct health_io_config {
+	struct health *health;
+	struct prober *prober;
+	const struct links *links;
+	struct ip addr; /* this node's IP */
+	/* Receives HEALTH_OUT_PING and HEALTH_OUT_DROP. */
+	void (*on_output)(void *user, const struct health_output *o);
+	/* Called after an engine has received input. It must lead to health_io_flush(). */
+	void (*on_input)(void *user);
+	void *user;
+};
+
+struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_config *cfg);
+struct health_io *health_io_free(struct health_io *io); /* Accepts and returns NULL. */
+/* Opens the heartbeat sockets unless they are open. Returns false and sets `err` on failure. */
+bool health_io_listen(struct health_io *io, uint16_t port, struct err *err);
+/* Sends the engines' output and sets the timer. */
+void health_io_flush(struct health_io *io);
+
+#endif

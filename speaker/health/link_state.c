@@ -1,0 +1,224 @@
+#include "speaker/health/link_state.h"
+
+#include <stdio.h>
+
+struct subnet {
+	char link[LINK_NAME_MAX];
+	struct prefix prefix;
+};
+
+static bool link_decode(struct rd r, struct link_state *out)
+{
+	rd_copy(&r, out->mac.b, MAC_LEN);
+	out->flags = rd_u8(&r);
+	return !r.bad;
+}
+
+bool link_state_find(const struct health_node *node, const char *name, struct link_state *out)
+{
+	return link_decode(health_record(node, RECORD_LINK, name), out);
+}
+
+const char *link_state_next(const struct health_node *node, size_t *pos, struct link_state *out)
+{
+	const char *name;
+	struct rd value;
+
+	while ((name = health_next_record(node, RECORD_LINK, pos, &value)))
+		if (link_decode(value, out))
+			break;
+	return name;
+}
+
+static bool subnet_next(const struct health_node *node, size_t *pos, struct subnet *out)
+{
+	const char *key;
+	struct rd value;
+
+	while ((key = health_next_record(node, RECORD_SUBNET, pos, &value))) {
+		unsigned len = rd_u8(&value);
+		struct ip ip = wire_take_ip(value);
+
+		if (!ip.family || len > IP_BITS(ip.family) ||
+		    !wire_take_string(rd_init(key, strcspn(key, " ")), out->link, LINK_NAME_MAX))
+			continue;
+		out->prefix = prefix_of(&ip, len);
+		return true;
+	}
+	return false;
+}
+
+bool link_state_has_subnet(const struct health_node *node, const char *name)
+{
+	struct subnet subnet;
+
+	for (size_t pos = 0; subnet_next(node, &pos, &subnet);)
+		if (strcmp(subnet.link, name) == 0)
+			return true;
+	return false;
+}
+
+/* ---- publishing ---- */
+
+static void subnets_publish(struct health *h, const struct links *links,
+			    const struct link_info *link)
+{
+	struct prefix subnet;
+	struct ip ip;
+
+	for (size_t pos = 0; links_address_next(links, link->ifindex, &pos, &ip, &subnet);) {
+		char text[PREFIX_STR_MAX], key[LINK_NAME_MAX + PREFIX_STR_MAX];
+		uint8_t value[1 + sizeof(ip.b)];
+		struct wr w = wr_init(value, sizeof(value));
+
+		if (subnet.len == IP_BITS(ip.family))
+			continue;
+		snprintf(key, sizeof(key), "%s %s", link->name, prefix_format(&subnet, text));
+		wr_u8(&w, subnet.len);
+		wire_put_ip(&w, &subnet.ip);
+		health_publish(h, RECORD_SUBNET, key, value, wr_len(&w));
+	}
+}
+
+static unsigned flags_of(const struct health *h, const struct link_info *link, bool settled)
+{
+	struct link_state old;
+	bool recovering = link_state_find(health_self(h), link->name, &old) &&
+			  (!(old.flags & LINK_UP) || (old.flags & LINK_RECOVERING && !settled));
+
+	if (!link->up)
+		return 0;
+	return LINK_UP | (recovering ? LINK_RECOVERING : 0) |
+	       (link->uplink == RESPONDER_UPLINK_ALIVE ? LINK_GATEWAY_ALIVE : 0) |
+	       (link->uplink == RESPONDER_UPLINK_DEAD ? LINK_GATEWAY_DEAD : 0);
+}
+
+bool link_state_publish(struct health *h, const struct links *links, bool settled)
+{
+	struct link_info link;
+	bool recovering = false;
+
+	health_replace_begin(h, RECORD_LINK);
+	health_replace_begin(h, RECORD_SUBNET);
+	for (size_t pos = 0; links_info_next(links, &pos, &link);) {
+		uint8_t value[MAC_LEN + 1];
+
+		memcpy(value, link.mac.b, MAC_LEN);
+		value[MAC_LEN] = (uint8_t)flags_of(h, &link, settled);
+		recovering |= (value[MAC_LEN] & LINK_RECOVERING) != 0;
+		health_publish(h, RECORD_LINK, link.name, value, sizeof(value));
+		subnets_publish(h, links, &link);
+	}
+	health_replace_end(h, RECORD_LINK);
+	health_replace_end(h, RECORD_SUBNET);
+	return recovering;
+}
+
+/* ---- evaluating ---- */
+
+static bool is_allowed(const struct strs *allowed, const char *name)
+{
+	for (size_t i = 0; allowed && i < allowed->n; i++)
+		if (strcmp(allowed->items[i], name) == 0)
+			return true;
+	return !allowed;
+}
+
+/* Returns the best state among the node's links that are named in `names` (NULL: all links). */
+static enum vip_link best_of(const struct health_node *node, const struct strs *names,
+			     const char **best_name)
+{
+	enum vip_link best = VIP_LINK_MISSING;
+	const char *name, *dead_gateway = NULL;
+	bool live_gateway = false;
+	struct link_state link;
+
+	for (size_t pos = 0; (name = link_state_next(node, &pos, &link));) {
+		enum vip_link state =
+			link.flags & LINK_RECOVERING ? VIP_LINK_RECOVERING : VIP_LINK_UP;
+
+		if (!is_allowed(names, name))
+			continue;
+		if (!(link.flags & LINK_UP) || link.flags & LINK_GATEWAY_DEAD)
+			state = VIP_LINK_DOWN;
+		live_gateway |= (link.flags & LINK_GATEWAY_ALIVE) != 0;
+		dead_gateway = link.flags & LINK_GATEWAY_DEAD ? name : dead_gateway;
+		if (state < best) {
+			best = state;
+			*best_name = name;
+		}
+	}
+	if (names || !dead_gateway || live_gateway)
+		return best;
+	*best_name = dead_gateway;
+	return VIP_LINK_DOWN;
+}
+
+/* Evaluates the links of `node` that have the names of the links of `reference` in the subnet. */
+static enum vip_link best_in_subnet(const struct health_node *node,
+				    const struct health_node *reference, const struct ip *vip,
+				    const struct strs *allowed, const char **best_name)
+{
+	enum vip_link best = VIP_LINK_MISSING;
+	struct subnet subnet;
+
+	for (size_t pos = 0; subnet_next(reference, &pos, &subnet);) {
+		const char *link = subnet.link, *name = NULL;
+
+		if (!prefix_contains(&subnet.prefix, vip) || !is_allowed(allowed, link))
+			continue;
+		enum vip_link state = best_of(node, &(struct strs){&link, 1}, &name);
+
+		if (state < best) {
+			best = state;
+			*best_name = name;
+		}
+	}
+	return best;
+}
+
+enum vip_link link_state_for_vip(const struct health *h, const struct health_node *node,
+				 const struct ip *vip, const struct strs *allowed,
+				 const char **name)
+{
+	enum vip_link state = best_in_subnet(node, node, vip, allowed, name);
+	const struct health_node *reference = health_self(h);
+
+	/* A link can lose its addresses with its carrier. Other nodes still show which it was. */
+	for (size_t pos = 0; state == VIP_LINK_MISSING && reference && pos <= HEALTH_NEIGHBORS;
+	     reference = health_next_peer(h, &pos))
+		state = best_in_subnet(node, reference, vip, allowed, name);
+	return state == VIP_LINK_MISSING ? best_of(node, allowed, name) : state;
+}
+
+bool link_state_peer_mac(const struct health *h, const struct health_node *peer,
+			 const char *local_link, struct mac *out)
+{
+	struct subnet own, theirs;
+	struct link_state link;
+	bool found = false;
+
+	for (size_t i = 0; !found && subnet_next(health_self(h), &i, &own);) {
+		if (strcmp(own.link, local_link) != 0)
+			continue;
+		for (size_t j = 0; !found && subnet_next(peer, &j, &theirs);)
+			found = prefix_overlaps(&own.prefix, &theirs.prefix) &&
+				link_state_find(peer, theirs.link, &link) && link.flags & LINK_UP;
+	}
+	found = found || (link_state_find(peer, local_link, &link) && link.flags & LINK_UP);
+	if (found)
+		*out = link.mac;
+	return found;
+}
+
+const struct health_node *link_state_find_mac(const struct health *h, const struct mac *mac)
+{
+	const struct health_node *peer;
+	struct link_state link;
+
+	for (size_t i = 0; (peer = health_next_peer(h, &i));)
+		for (size_t j = 0; link_state_next(peer, &j, &link);)
+			if (mac_eq(&link.mac, mac))
+				return peer;
+	return NULL;
+}

@@ -1,0 +1,116 @@
+/*
+ * State shared by health.c (members and the ring), detect.c (failure detection), session.c (the
+ * message exchange) and records.c (record storage).
+ */
+#ifndef SPEAKER_HEALTH_PRIVATE_H
+#define SPEAKER_HEALTH_PRIVATE_H
+
+#include "metallb/deadlines.h"
+#include "metallb/list.h"
+#include "speaker/gossip/peer_keys.h"
+#include "speaker/health/health.h"
+#include "speaker/health/timers.h"
+
+struct stored_record {
+	struct list in_log; /* this node's records only, ordered by seq */
+	uint64_t seq;
+	const char *id; /* the type byte followed by the key; owned by the table */
+	bool obsolete;  /* to be deleted unless it is written again */
+	uint16_t len;   /* 0 for a tombstone */
+	uint8_t value[];
+};
+
+struct session {
+	uint64_t id, counter; /* of the last accepted message */
+	uint64_t challenge,
+		response; /* ours for the peer's next session, and the peer's for ours */
+	uint64_t applied; /* We have the peer's records up to this sequence number. */
+	uint64_t acked;   /* The peer has ours up to this one. */
+	bool complete;    /* All records of this session have arrived at least once. */
+	struct gsp_peer_keys keys;
+	struct link_peer link;
+	bool wants_link;
+	unsigned udp_missed, ip_missed; /* consecutive messages that arrived over Ethernet only */
+};
+
+/* A series of requests that ends with a reply or a timeout. */
+struct poll {
+	unsigned sent;  /* 0 if no poll is running */
+	usec_t silence; /* Grows per request, so a stall of this process does not count. */
+	bool kernel_replied, ping_pending;
+};
+
+struct peer {
+	struct health_node node;
+	struct table links, records; /* id -> struct stored_record */
+	struct session session;
+	struct poll poll;
+	struct deadline timer;
+	uint64_t ring_position;
+	usec_t watched_since, gossip_since;
+	unsigned gossip_acks; /* since the last heartbeat */
+	bool listed, no_heartbeats, gossip_tcp_only;
+};
+
+struct health {
+	struct health_config cfg;
+	struct gsp_keyring keys;
+	struct peer self;
+	struct table peers; /* name -> struct peer */
+	struct peer **ring, **watched;
+	size_t n_ring, n_watched, n_in_state[NODE_STATE_COUNT];
+	struct deadlines timers;
+	bool ring_changed;
+
+	uint64_t session, counter;
+	struct list log;
+	uint64_t head, announced; /* the last sequence number, and the last that was scheduled */
+	size_t n_tombstones;
+	struct table counts; /* record id -> number of publishers */
+
+	usec_t heartbeat_at;
+	unsigned broadcasts; /* in this heartbeat interval */
+	unsigned intervals_without_ip;
+	bool peer_has_ip, isolated;
+
+	struct health_output *outputs;
+	size_t n_outputs, cap_outputs, next_output;
+};
+
+/* health.c */
+struct health_output *output_add(struct health *h, enum health_output_type type);
+uint64_t random_id(const struct health *h); /* never 0 */
+/* Finds or adds a peer. Returns NULL for this node's own name and at HEALTH_PEERS_MAX. */
+struct peer *peer_get(struct health *h, const char *name, const struct ip *addr, usec_t now);
+
+/* detect.c */
+void peer_event(struct health *h, struct peer *p, enum node_event event, usec_t now);
+/* Raises the event that corresponds to the node's published status. */
+void peer_apply_status(struct health *h, struct peer *p, usec_t now);
+void peer_replied(struct health *h, struct peer *p, usec_t now);
+/* Sets the timer of a peer that is not being polled. */
+void peer_schedule(struct health *h, struct peer *p, usec_t now);
+/* Polls the peer at the next tick. If others have `confirmed` its silence, the poll is short. */
+void peer_verify(struct health *h, struct peer *p, bool confirmed);
+void peer_timer(struct health *h, struct peer *p, usec_t now);
+void peer_gossip_changed(struct health *h, struct peer *p, usec_t now);
+void peer_reached_by_ip(struct health *h, struct peer *p);
+bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
+
+/* session.c */
+void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast);
+
+/* records.c */
+void records_store(struct health *h, struct peer *p, uint8_t type, const char *key,
+		   struct rd value);
+/* Marks or deletes obsolete records of one type, or of all types if `type` is 0. */
+void records_mark(struct peer *p, uint8_t type);
+void records_sweep(struct health *h, struct peer *p, uint8_t type);
+/* Reports all of a peer's records as added or removed. */
+void records_set_visible(struct health *h, struct peer *p, bool visible);
+/* Writes this node's records after `base`. Returns the sequence number that they reach. */
+uint64_t records_write(const struct health *h, uint64_t base, struct wr *w);
+void records_compact(struct health *h);
+void records_free(struct peer *p);
+
+#endif

@@ -1,0 +1,57 @@
+/*
+ * Tests whether other nodes forward traffic for a VIP. A probe is a TCP SYN for the VIP, sent to
+ * the node's MAC address. After a lost probe, the prober compares the node with a control node,
+ * which separates a broken node from a broken application or a filter. Results are published as
+ * health records. No I/O. See docs/design/failover.md.
+ */
+#ifndef SPEAKER_HEALTH_PROBER_H
+#define SPEAKER_HEALTH_PROBER_H
+
+#include "metallb/api.h"
+#include "speaker/health/health.h"
+
+#define PROBER_PORT_MIN     61000 /* source ports are above Linux's ephemeral range */
+#define PROBER_ROUTINE_MAX  2     /* SYNs per PROBE_ROUND while all probes succeed */
+#define PROBER_ROUND_MAX    512   /* SYNs per PROBE_ROUND in any case */
+#define PROBER_CONTROLS_MAX 2
+
+enum path_result { PATH_UNKNOWN, PATH_REACHABLE, PATH_INCONCLUSIVE, PATH_FAILED };
+
+/* A path is a VIP reached through one node. */
+struct path_spec {
+	struct ip vip, source;
+	uint16_t port;
+	unsigned ifindex;
+	struct mac source_mac, node_mac, controls[PROBER_CONTROLS_MAX];
+	size_t n_controls;
+	bool in_use; /* The node attracts the VIP's traffic. Unused paths are probed until they
+			work. */
+};
+
+struct prober;
+
+/* Borrows both arguments. */
+struct prober *prober_new(struct health *health, const struct random_source *random);
+struct prober *prober_free(struct prober *p); /* Accepts and returns NULL. */
+
+/* Sets the nodes to probe (copied), and removes the paths through all others. */
+void prober_set_targets(struct prober *p, const struct strs *nodes);
+struct strs prober_targets(const struct prober *p);
+/* Adds or updates a path. Its failure affects at most the VIPs of `tenant` (63 bytes at most). */
+void prober_set_path(struct prober *p, const char *node, const char *tenant,
+		     const struct path_spec *spec);
+void prober_remove(struct prober *p, const char *node, const struct ip *vip);
+
+void prober_recv(struct prober *p, const void *frame, size_t len);
+/* Call every PROBE_ROUND. Returns whether any result has changed since the last call. */
+bool prober_round(struct prober *p, usec_t now);
+bool prober_next_frame(struct prober *p, struct l2_frame *out);
+
+/* Iterates over the paths through a node. Returns the borrowed VIP, or NULL at the end. */
+const struct ip *prober_next_result(const struct prober *p, const char *node, size_t *pos,
+				    enum path_result *result);
+/* Reports whether any node's prober has found that `node` cannot forward the VIP's traffic. */
+bool path_has_failed(const struct health *h, const char *node, const char *tenant,
+		     const struct ip *vip);
+
+#endif

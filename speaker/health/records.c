@@ -1,0 +1,239 @@
+/*
+ * Stores each node's records. This node's own records also form a log in the order of their last
+ * change, from which each peer receives what it has not acknowledged.
+ */
+#include <assert.h>
+
+#include "metallb/xalloc.h"
+#include "speaker/health/private.h"
+
+#define TOMBSTONES_MAX 4096
+
+struct record_id {
+	char text[RECORD_MAX + 2];
+};
+
+static const char *id_format(struct record_id *id, uint8_t type, const char *key)
+{
+	size_t n = strlen(key);
+
+	assert(n <= RECORD_MAX);
+	id->text[0] = (char)type;
+	memcpy(id->text + 1, key, n + 1);
+	return id->text;
+}
+
+static uint8_t type_of(const struct stored_record *r)
+{
+	return (uint8_t)r->id[0];
+}
+
+/* Link records are scanned for each VIP, so they are stored apart from the many claims. */
+static struct table *table_of(const struct health_node *node, uint8_t type)
+{
+	struct peer *p = container_of(node, struct peer, node);
+
+	return type == RECORD_LINK || type == RECORD_SUBNET ? &p->links : &p->records;
+}
+
+struct rd health_record(const struct health_node *node, enum record_type type, const char *key)
+{
+	struct record_id id;
+	const struct stored_record *r =
+		strlen(key) > RECORD_MAX
+			? NULL
+			: table_find(table_of(node, type), id_format(&id, type, key));
+
+	return r ? rd_init(r->value, r->len) : rd_init("", 0);
+}
+
+const char *health_next_record(const struct health_node *node, enum record_type type, size_t *pos,
+			       struct rd *value)
+{
+	for (struct table_entry *e; (e = table_next(table_of(node, type), pos));) {
+		const struct stored_record *r = e->value;
+
+		if (type_of(r) != type || r->len == 0)
+			continue;
+		*value = rd_init(r->value, r->len);
+		return r->id + 1;
+	}
+	return NULL;
+}
+
+size_t health_count(const struct health *h, enum record_type type, const char *key)
+{
+	struct record_id id;
+	const size_t *n = table_find(&h->counts, id_format(&id, type, key));
+
+	return n ? *n : 0;
+}
+
+static void count_update(struct health *h, const char *id, bool add)
+{
+	size_t *n = table_record(&h->counts, id, sizeof(*n));
+
+	if (add)
+		++*n;
+	else if (--*n == 0)
+		table_del(&h->counts, id);
+}
+
+static void notify(struct health *h, struct peer *p, const char *id, bool existed, struct rd value)
+{
+	enum record_type type = (uint8_t)id[0];
+	bool exists = rd_left(&value) > 0;
+	struct peer *subject = table_find(&h->peers, id + 1);
+
+	if (type >= RECORD_BGP && exists != existed)
+		count_update(h, id, exists);
+	if (subject && type == RECORD_VOTE && p != &h->self && !subject->node.watched)
+		peer_verify(h, subject, exists && health_count(h, type, id + 1) >= 2);
+	if (subject && type == RECORD_PATH_FAILED)
+		peer_verify(h, subject, false);
+	h->cfg.observer.on_record(h->cfg.observer.user, &p->node, type, id + 1, value);
+}
+
+static void record_unlink(struct health *h, struct stored_record *r)
+{
+	h->n_tombstones -= r->len == 0;
+	list_del(&r->in_log);
+	free(r);
+}
+
+void records_store(struct health *h, struct peer *p, uint8_t type, const char *key, struct rd value)
+{
+	struct table *table = table_of(&p->node, type);
+	struct record_id id;
+	struct stored_record *r = table_find(table, id_format(&id, type, key));
+	size_t len = rd_left(&value);
+	bool own = p == &h->self, existed = r && r->len > 0;
+
+	if (r)
+		r->obsolete = false;
+	if (r ? r->len == len && memcmp(r->value, value.p, len) == 0 : len == 0)
+		return;
+	if (r)
+		record_unlink(h, r);
+	if (len == 0 && !own) {
+		table_del(table, id.text);
+	} else {
+		r = xcalloc(1, sizeof(*r) + len);
+		r->len = (uint16_t)len;
+		memcpy(r->value, value.p, len);
+		table_set(table, id.text, r);
+		r->id = table_find_entry(table, id.text)->key;
+		list_init(&r->in_log);
+	}
+	if (own) {
+		r->seq = ++h->head;
+		h->n_tombstones += len == 0;
+		list_add_tail(&h->log, &r->in_log);
+	}
+	if (own || node_is_active(p->node.state))
+		notify(h, p, id.text, existed, value);
+}
+
+/* Iterates over both tables of a peer; pos[] starts as zeros. */
+static struct stored_record *next_stored(const struct peer *p, size_t pos[2])
+{
+	struct table_entry *e = table_next(&p->links, &pos[0]);
+
+	e = e ? e : table_next(&p->records, &pos[1]);
+	return e ? e->value : NULL;
+}
+
+void records_mark(struct peer *p, uint8_t type)
+{
+	size_t pos[2] = {0};
+
+	for (struct stored_record *r; (r = next_stored(p, pos));)
+		r->obsolete |= !type || type_of(r) == type;
+}
+
+void records_sweep(struct health *h, struct peer *p, uint8_t type)
+{
+	size_t pos[2] = {0};
+
+	for (struct stored_record *r; (r = next_stored(p, pos));)
+		if (r->obsolete && (!type || type_of(r) == type))
+			records_store(h, p, type_of(r), r->id + 1, rd_init("", 0));
+}
+
+void records_set_visible(struct health *h, struct peer *p, bool visible)
+{
+	size_t pos[2] = {0};
+
+	for (struct stored_record *r; (r = next_stored(p, pos));)
+		notify(h, p, r->id, !visible, rd_init(r->value, visible ? r->len : 0));
+}
+
+void records_free(struct peer *p)
+{
+	size_t pos[2] = {0};
+
+	for (struct stored_record *r; (r = next_stored(p, pos));)
+		free(r);
+	table_fini(&p->links);
+	table_fini(&p->records);
+}
+
+static struct stored_record *in_log(const struct list *item)
+{
+	return container_of(item, struct stored_record, in_log);
+}
+
+uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
+{
+	const struct list *item = h->log.prev;
+
+	while (item != &h->log && in_log(item)->seq > base)
+		item = item->prev;
+	for (item = item->next; item != &h->log; item = item->next) {
+		const struct stored_record *r = in_log(item);
+
+		if (!heartbeat_put_record(w, type_of(r), r->id + 1, rd_init(r->value, r->len)))
+			return r->seq - 1;
+	}
+	return h->head;
+}
+
+/* Drops the tombstones. A new session makes the peers fetch all records again. */
+void records_compact(struct health *h)
+{
+	size_t pos[2] = {0};
+
+	if (h->n_tombstones < TOMBSTONES_MAX)
+		return;
+	for (struct stored_record *r; (r = next_stored(&h->self, pos));) {
+		if (r->len > 0)
+			continue;
+		table_del(table_of(&h->self.node, type_of(r)), r->id);
+		record_unlink(h, r);
+	}
+	h->session = random_id(h);
+	for (size_t i = 0; i < h->n_ring; i++)
+		h->ring[i]->session.acked = 0;
+}
+
+void health_publish(struct health *h, enum record_type type, const char *key, const void *value,
+		    size_t len)
+{
+	assert(strlen(key) + len <= RECORD_MAX);
+	records_store(h, &h->self, type, key, rd_init(len ? value : "", len));
+}
+
+void health_publish_key(struct health *h, enum record_type type, const char *key, bool present)
+{
+	health_publish(h, type, key, "\1", present);
+}
+
+void health_replace_begin(struct health *h, enum record_type type)
+{
+	records_mark(&h->self, type);
+}
+
+void health_replace_end(struct health *h, enum record_type type)
+{
+	records_sweep(h, &h->self, type);
+}

@@ -1,0 +1,210 @@
+/*
+ * The message exchange with one peer: replay protection, record transfer and the choice between UDP
+ * and Ethernet.
+ */
+#include "metallb/xalloc.h"
+#include "speaker/health/private.h"
+
+#define BROADCASTS_MAX 16 /* per heartbeat interval */
+
+static void drop(struct health *h, const char *reason)
+{
+	output_add(h, HEALTH_OUT_DROP)->reason = reason;
+}
+
+static struct heartbeat message_for(struct health *h, const struct peer *p, unsigned flags)
+{
+	const struct session *s = &p->session;
+	struct heartbeat m = {
+		.flags = (uint8_t)(flags | (h->intervals_without_ip < 2 ? HEARTBEAT_HAS_IP : 0)),
+		.session = h->session,
+		.counter = ++h->counter,
+		.challenge = s->challenge,
+		.response = s->response,
+		.ack_session = s->id,
+		.ack = s->applied,
+		.head = h->head,
+		.from_ip = h->self.node.addr,
+		.to_ip = p->node.addr,
+	};
+
+	memcpy(m.from, h->self.node.name, strlen(h->self.node.name));
+	memcpy(m.to, p->node.name, strlen(p->node.name));
+	h->cfg.observer.get_cache(h->cfg.observer.user, m.cache);
+	return m;
+}
+
+/* Sends the message over UDP and, unless `link` is NULL, over Ethernet. */
+static void transmit(struct health *h, struct peer *p, const struct heartbeat *m,
+		     const struct link_peer *link)
+{
+	const struct gsp_key *keys[GSP_KEYS_MAX];
+	size_t n = gsp_peer_next_keys(&p->session.keys, &h->keys, keys);
+
+	for (size_t i = 0; i < n; i++) {
+		struct health_output *o;
+		struct buf data = {0};
+
+		if (!heartbeat_encode(m, keys[i], h->cfg.random, &data)) {
+			buf_fini(&data);
+			drop(h, "encryption failed");
+			continue;
+		}
+		o = output_add(h, HEALTH_OUT_UDP);
+		o->addr = m->to_ip;
+		o->data = data;
+		if (!link)
+			continue;
+		o = output_add(h, HEALTH_OUT_FRAME);
+		o->link = *link;
+		buf_add(&o->data, data.data, data.len);
+	}
+}
+
+void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast)
+{
+	static const struct link_peer all_links;
+	const struct session *s = &p->session;
+	const struct link_peer *link = NULL;
+	struct heartbeat m = message_for(h, p, flags);
+	uint8_t records[HEARTBEAT_MAX];
+	struct wr w = wr_init(records, heartbeat_capacity(&m));
+
+	if (s->acked < h->head)
+		m.flags |= HEARTBEAT_REPLY;
+	if (s->udp_missed > 0)
+		m.flags |= HEARTBEAT_USE_LINK;
+	m.base = m.last = s->acked;
+	if (s->id && p->poll.silence < h->cfg.timeout)
+		m.last = records_write(h, m.base, &w);
+	m.records = rd_init(records, wr_len(&w));
+	if (broadcast && h->broadcasts++ < BROADCASTS_MAX)
+		link = &all_links;
+	else if (s->link.ifindex && (s->wants_link || m.flags & HEARTBEAT_USE_LINK))
+		link = &s->link;
+	transmit(h, p, &m, link);
+}
+
+/* Replies to an unknown session. The message may be a replay, so the session stays unchanged. */
+static void challenge_send(struct health *h, struct peer *p, const struct heartbeat *request,
+			   const struct link_peer *link)
+{
+	struct heartbeat m = message_for(h, p, HEARTBEAT_REPLY | (link ? HEARTBEAT_USE_LINK : 0));
+
+	m.response = request->challenge;
+	m.to_ip = request->from_ip;
+	transmit(h, p, &m, link);
+}
+
+static void session_begin(struct health *h, struct peer *p, uint64_t id)
+{
+	struct session *s = &p->session;
+
+	*s = (struct session){
+		.id = id, .challenge = random_id(h), .keys = s->keys, .link = s->link};
+	records_mark(p, 0);
+}
+
+static void records_apply(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
+{
+	struct session *s = &p->session;
+	struct wire_record r;
+
+	if (m->base <= s->applied && m->last > s->applied) {
+		while (heartbeat_next_record(&m->records, &r))
+			records_store(h, p, r.type, r.key, r.value);
+		s->applied = m->last;
+	}
+	if (s->applied != m->head)
+		return;
+	if (!s->complete)
+		records_sweep(h, p, 0);
+	s->complete = true;
+	peer_apply_status(h, p, now);
+}
+
+static void message_accept(struct health *h, struct peer *p, struct heartbeat *m, usec_t now)
+{
+	struct session *s = &p->session;
+	usec_t interval = HEARTBEAT_INTERVAL(h->cfg.timeout);
+
+	s->counter = m->counter;
+	s->response = m->challenge;
+	s->acked = m->ack_session == h->session && m->ack <= h->head ? m->ack : 0;
+	s->wants_link = m->flags & HEARTBEAT_USE_LINK;
+	p->node.addr = m->from_ip;
+	p->gossip_acks = 0;
+	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
+	records_apply(h, p, m, now);
+	if (node_is_active(p->node.state))
+		h->cfg.observer.on_peer_cache(h->cfg.observer.user, m->cache, now);
+	peer_replied(h, p, now);
+	if (s->acked < h->head)
+		peer_timer(h, p, now);
+	else if (m->flags & HEARTBEAT_REPLY)
+		session_send(h, p, 0, false);
+	/* Neighbors fall into step, so that a node wakes up once per interval. */
+	if (h->heartbeat_at - now < interval / 4)
+		h->heartbeat_at = now;
+}
+
+static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
+			 const struct link_peer *link, usec_t now)
+{
+	struct session *s = &p->session;
+
+	if (m->session != s->id && m->response != s->challenge) {
+		challenge_send(h, p, m, link);
+		return;
+	}
+	if (m->session != s->id)
+		session_begin(h, p, m->session);
+	if (m->counter < s->counter) {
+		drop(h, "replayed or reordered");
+		return;
+	}
+	if (!link) {
+		s->udp_missed = 0;
+		peer_reached_by_ip(h, p);
+	}
+	if (m->counter == s->counter)
+		return; /* the same message over another transport or with another key */
+	if (link) {
+		s->link = *link;
+		s->udp_missed++;
+		s->ip_missed++;
+	}
+	message_accept(h, p, m, now);
+}
+
+void health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+		 usec_t now)
+{
+	_cleanup_(buf_fini) struct buf plain = {0};
+	struct heartbeat m;
+	size_t key;
+	const char *error = heartbeat_decrypt(data, len, &h->keys, &plain, &key);
+
+	if (error || !heartbeat_decode(buf_str(&plain), plain.len, &m)) {
+		drop(h, error ? error : "malformed");
+		return;
+	}
+	bool for_us = strcmp(m.to, h->self.node.name) == 0 && ip_eq(&m.to_ip, &h->self.node.addr);
+	struct peer *p =
+		for_us ? peer_get(h, m.from, &m.from_ip, now) : table_find(&h->peers, m.from);
+
+	/* A broadcast to another node still shows how to reach the sender without broadcasting. */
+	if (p && link &&
+	    (m.session != p->session.id ? !p->session.link.ifindex
+					: m.counter > p->session.counter))
+		p->session.link = *link;
+	if (!p || !for_us) {
+		if (!link)
+			drop(h, "wrong sender or recipient");
+		return;
+	}
+	if (m.session != p->session.id)
+		p->session.keys = (struct gsp_peer_keys){0};
+	gsp_peer_used(&p->session.keys, key);
+	session_recv(h, p, &m, link, now);
+}

@@ -1,0 +1,75 @@
+#include "speaker/health/tcp.h"
+
+#include "speaker/health/wire.h"
+
+enum { ETH_LEN = 14, IPV4_LEN = 20, TCP_LEN = 20, PROTOCOL_TCP = 6, HOP_LIMIT = 16 };
+
+uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum)
+{
+	for (size_t i = 0; i + 1 < len; i += 2)
+		sum += (uint32_t)data[i] << 8 | data[i + 1];
+	while (sum >> 16)
+		sum = (sum & 0xffff) + (sum >> 16);
+	return (uint16_t)~sum;
+}
+
+void tcp_encode(const struct tcp_segment *s, struct l2_frame *out)
+{
+	struct wr w = wr_init(out->data, sizeof(out->data));
+	bool v4 = s->dst.family == IP_V4;
+
+	out->ethertype = v4 ? ETHERTYPE_IPV4_VALUE : ETHERTYPE_IPV6_VALUE;
+	wr_bytes(&w, s->eth_dst.b, MAC_LEN);
+	wr_bytes(&w, s->eth_src.b, MAC_LEN);
+	wr_u16(&w, out->ethertype);
+	if (v4) {
+		wr_u32(&w, 0x45000000 | (IPV4_LEN + TCP_LEN));
+		wr_u32(&w, 0x4000); /* don't fragment */
+		wr_u32(&w, HOP_LIMIT << 24 | PROTOCOL_TCP << 16);
+	} else {
+		wr_u32(&w, 0x60000000);
+		wr_u32(&w, TCP_LEN << 16 | PROTOCOL_TCP << 8 | HOP_LIMIT);
+	}
+	size_t addresses = wr_len(&w);
+
+	wire_put_ip(&w, &s->src);
+	wire_put_ip(&w, &s->dst);
+	wr_u16(&w, s->src_port);
+	wr_u16(&w, s->dst_port);
+	wr_u32(&w, s->seq);
+	wr_u32(&w, s->ack);
+	wr_u8(&w, TCP_LEN / 4 << 4);
+	wr_u8(&w, s->flags);
+	wr_u16(&w, UINT16_MAX); /* window */
+	wr_u32(&w, 0);          /* checksum and urgent pointer */
+	out->len = (uint16_t)wr_len(&w);
+	wr_patch_u16(
+		out->data + out->len - 4,
+		inet_checksum(out->data + addresses, out->len - addresses, PROTOCOL_TCP + TCP_LEN));
+	if (v4)
+		wr_patch_u16(out->data + addresses - 2,
+			     inet_checksum(out->data + ETH_LEN, IPV4_LEN, 0));
+}
+
+bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out)
+{
+	struct rd r = rd_init(frame, len);
+
+	rd_copy(&r, out->eth_dst.b, MAC_LEN);
+	rd_copy(&r, out->eth_src.b, MAC_LEN);
+	uint16_t type = rd_u16(&r);
+	bool v4 = type == ETHERTYPE_IPV4_VALUE;
+	const uint8_t *ip = rd_take(&r, v4 ? IPV4_LEN : 40);
+
+	if (!ip || (v4 ? ip[0] != 0x45 : type != ETHERTYPE_IPV6_VALUE) ||
+	    ip[v4 ? 9 : 6] != PROTOCOL_TCP)
+		return false;
+	out->src = v4 ? ip_from_v4(ip + 12) : ip_from_v6(ip + 8);
+	out->dst = v4 ? ip_from_v4(ip + 16) : ip_from_v6(ip + 24);
+	out->src_port = rd_u16(&r);
+	out->dst_port = rd_u16(&r);
+	out->seq = rd_u32(&r);
+	out->ack = rd_u32(&r);
+	out->flags = (uint8_t)rd_u16(&r);
+	return !r.bad;
+}

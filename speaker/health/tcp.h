@@ -1,0 +1,29 @@
+/*
+ * Ethernet frames with an empty TCP segment, for data path probes (RFC 9293, section 3.1).
+ */
+#ifndef SPEAKER_HEALTH_TCP_H
+#define SPEAKER_HEALTH_TCP_H
+
+#include "metallb/ip.h"
+#include "speaker/layer2/frame.h"
+
+#define ETHERTYPE_IPV4_VALUE 0x0800
+
+enum { SEGMENT_SYN = 0x02, SEGMENT_RST = 0x04, SEGMENT_ACK = 0x10 };
+
+struct tcp_segment {
+	struct mac eth_dst, eth_src;
+	struct ip src, dst;
+	uint16_t src_port, dst_port;
+	uint32_t seq, ack;
+	uint8_t flags;
+};
+
+/* Fills in all of `out` except ifindex. */
+void tcp_encode(const struct tcp_segment *s, struct l2_frame *out);
+/* Returns false unless the frame holds TCP. Checksums are not verified: they may be offloaded. */
+bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out);
+/* Returns the Internet checksum (RFC 1071) of an even number of bytes plus `sum`. */
+uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum);
+
+#endif

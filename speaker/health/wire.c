@@ -1,0 +1,187 @@
+#include "speaker/health/wire.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "metallb/xalloc.h"
+
+enum { TLV_FROM = 1, TLV_TO, TLV_FROM_IP, TLV_TO_IP, TLV_CACHE, TLV_RECORD };
+enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 16 * CACHE_KINDS };
+
+static const uint8_t preamble[] = {'M', 'L', 'C', 'H', HEARTBEAT_VERSION};
+
+static size_t ip_len(const struct ip *ip)
+{
+	return IP_BITS(ip->family) / 8;
+}
+
+void wire_put_ip(struct wr *w, const struct ip *ip)
+{
+	wr_bytes(w, ip->b, ip_len(ip));
+}
+
+struct ip wire_take_ip(struct rd r)
+{
+	if (rd_left(&r) == 4)
+		return ip_from_v4(r.p);
+	return rd_left(&r) == 16 ? ip_from_v6(r.p) : (struct ip){0};
+}
+
+bool wire_take_string(struct rd r, char *out, size_t size)
+{
+	size_t n = rd_left(&r);
+
+	if (r.bad || n >= size)
+		return false;
+	if (n > 0)
+		memcpy(out, r.p, n);
+	out[n] = '\0';
+	return strlen(out) == n;
+}
+
+static void put_header(struct wr *w, uint8_t type, size_t len)
+{
+	wr_u8(w, type);
+	wr_u16(w, (uint16_t)len);
+}
+
+static void put_tlv(struct wr *w, uint8_t type, const void *value, size_t len)
+{
+	put_header(w, type, len);
+	wr_bytes(w, value, len);
+}
+
+size_t heartbeat_capacity(const struct heartbeat *m)
+{
+	return HEARTBEAT_MAX - sizeof(preamble) - GSP_SEAL_OVERHEAD_V1 - FIXED_LEN -
+	       5 * (size_t)TLV_HEADER - 2 * sizeof(m->to_ip.b) - CACHE_LEN - strlen(m->from) -
+	       strlen(m->to);
+}
+
+bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd value)
+{
+	size_t len = TLV_HEADER + strlen(key) + rd_left(&value);
+
+	if (wr_left(w) < TLV_HEADER + len)
+		return false;
+	put_header(w, TLV_RECORD, len);
+	put_tlv(w, type, key, strlen(key));
+	wr_bytes(w, value.p, rd_left(&value));
+	return true;
+}
+
+bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
+		      const struct random_source *random, struct buf *out)
+{
+	const uint64_t fixed[] = {m->session, m->counter, m->challenge, m->response, m->ack_session,
+				  m->ack,     m->base,    m->last,      m->head};
+	uint8_t plain[HEARTBEAT_MAX - sizeof(preamble) - GSP_SEAL_OVERHEAD_V1];
+	struct wr w = wr_init(plain, sizeof(plain));
+
+	wr_u8(&w, m->flags);
+	for (size_t i = 0; i < ARRAY_SIZE(fixed); i++)
+		wr_u64(&w, fixed[i]);
+	put_tlv(&w, TLV_FROM, m->from, strlen(m->from));
+	put_tlv(&w, TLV_TO, m->to, strlen(m->to));
+	put_tlv(&w, TLV_FROM_IP, m->from_ip.b, ip_len(&m->from_ip));
+	put_tlv(&w, TLV_TO_IP, m->to_ip.b, ip_len(&m->to_ip));
+	put_header(&w, TLV_CACHE, CACHE_LEN);
+	for (size_t i = 0; i < CACHE_KINDS; i++) {
+		wr_u64(&w, m->cache[i].position);
+		wr_u64(&w, m->cache[i].digest);
+	}
+	if (m->records.p)
+		wr_bytes(&w, m->records.p, rd_left(&m->records));
+	assert(!w.bad);
+	buf_add(out, preamble, sizeof(preamble));
+	return gsp_seal(key, 1, random, plain, wr_len(&w), preamble, sizeof(preamble), out);
+}
+
+const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_keyring *ring,
+			      struct buf *plain, size_t *key)
+{
+	struct rd r = rd_init(data, len);
+
+	if (rd_u32(&r) != HEARTBEAT_MAGIC || len > HEARTBEAT_MAX)
+		return "not a heartbeat";
+	if (rd_u8(&r) != HEARTBEAT_VERSION)
+		return "unsupported version";
+	return gsp_open(ring, r.p, rd_left(&r), preamble, sizeof(preamble), plain, key);
+}
+
+static bool next_tlv(struct rd *r, uint8_t *type, struct rd *value)
+{
+	if (r->bad || rd_left(r) == 0)
+		return false;
+	*type = rd_u8(r);
+	*value = rd_sub(r, rd_u16(r));
+	return !r->bad;
+}
+
+static bool take_record(struct rd r, struct wire_record *out)
+{
+	struct rd key;
+
+	if (rd_left(&r) > TLV_HEADER + RECORD_MAX || !next_tlv(&r, &out->type, &key))
+		return false;
+	out->value = r;
+	return out->type != 0 && wire_take_string(key, out->key, sizeof(out->key));
+}
+
+bool heartbeat_next_record(struct rd *records, struct wire_record *out)
+{
+	struct rd value;
+	uint8_t type;
+
+	while (next_tlv(records, &type, &value))
+		if (type == TLV_RECORD)
+			return take_record(value, out);
+	return false;
+}
+
+static bool take_tlv(struct heartbeat *m, uint8_t type, struct rd value)
+{
+	struct wire_record record;
+
+	switch (type) {
+	case TLV_FROM:
+		return wire_take_string(value, m->from, sizeof(m->from));
+	case TLV_TO:
+		return wire_take_string(value, m->to, sizeof(m->to));
+	case TLV_FROM_IP:
+		m->from_ip = wire_take_ip(value);
+		return true;
+	case TLV_TO_IP:
+		m->to_ip = wire_take_ip(value);
+		return true;
+	case TLV_CACHE:
+		for (size_t i = 0; i < CACHE_KINDS; i++) {
+			m->cache[i].position = rd_u64(&value);
+			m->cache[i].digest = rd_u64(&value);
+		}
+		return !value.bad;
+	case TLV_RECORD:
+		return take_record(value, &record);
+	default:
+		return true; /* added by a later version */
+	}
+}
+
+bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m)
+{
+	uint64_t *const fixed[] = {&m->session,  &m->counter,     &m->challenge,
+				   &m->response, &m->ack_session, &m->ack,
+				   &m->base,     &m->last,        &m->head};
+	struct rd r = rd_init(plain, len), value;
+	uint8_t type;
+
+	*m = (struct heartbeat){.flags = rd_u8(&r)};
+	for (size_t i = 0; i < ARRAY_SIZE(fixed); i++)
+		*fixed[i] = rd_u64(&r);
+	m->records = r;
+	while (next_tlv(&r, &type, &value))
+		if (!take_tlv(m, type, value))
+			return false;
+	return !r.bad && m->session && m->from[0] && m->to[0] && m->from_ip.family &&
+	       m->to_ip.family && m->base <= m->last && m->last <= m->head;
+}

@@ -1,0 +1,87 @@
+/*
+ * Encodes and decodes heartbeat messages. docs/design/failover.md specifies the format.
+ */
+#ifndef SPEAKER_HEALTH_WIRE_H
+#define SPEAKER_HEALTH_WIRE_H
+
+#include "metallb/ip.h"
+#include "speaker/gossip/seal.h"
+
+#define HEARTBEAT_MAGIC     0x4d4c4348u /* "MLCH" */
+#define HEARTBEAT_VERSION   1
+#define HEARTBEAT_ETHERTYPE 0x88b5 /* IEEE 802 local experimental EtherType 1 */
+#define HEARTBEAT_MAX       1200   /* bytes; fits the minimum IPv6 MTU */
+#define NODE_NAME_MAX       253
+#define RECORD_MAX          400 /* bytes of key and value; one record always fits a message */
+
+enum heartbeat_flag {
+	HEARTBEAT_REPLY = 1,    /* The sender requests an immediate reply. */
+	HEARTBEAT_USE_LINK = 2, /* The sender requests a copy of each message over Ethernet. */
+	HEARTBEAT_HAS_IP = 4,   /* The sender currently reaches at least one peer over IP. */
+};
+
+enum record_type {
+	RECORD_STATUS = 1,
+	RECORD_LINK,
+	RECORD_SUBNET,
+	RECORD_CLAIM,
+	RECORD_BGP,
+	RECORD_VOTE,
+	RECORD_PATH_FAILED,
+	RECORD_PATH_OK,
+	RECORD_CONTROL_REQUEST,
+	RECORD_CONTROL_OK,
+};
+
+enum { CACHE_SERVICES, CACHE_ENDPOINTS, CACHE_KINDS };
+
+/* Identifies the content of a speaker's cache of one kind of API object. */
+struct cache_version {
+	uint64_t position; /* the latest resourceVersion received; 0 if unknown */
+	uint64_t digest;   /* equal for caches with the same objects */
+};
+
+struct heartbeat {
+	uint8_t flags;
+	uint64_t session, counter, challenge, response;
+	uint64_t ack_session, ack; /* The sender has the receiver's records up to `ack`. */
+	uint64_t base, last, head; /* The message has the records after `base` up to `last`. */
+	char from[NODE_NAME_MAX + 1], to[NODE_NAME_MAX + 1];
+	struct ip from_ip, to_ip;
+	struct cache_version cache[CACHE_KINDS];
+	struct rd records; /* borrowed TLVs */
+};
+
+/* A record in a message. An empty value deletes the record. */
+struct wire_record {
+	uint8_t type; /* enum record_type, or a type from a later version */
+	char key[RECORD_MAX + 1];
+	struct rd value; /* borrowed */
+};
+
+/* Returns how many bytes of records fit into a message with these node names. */
+size_t heartbeat_capacity(const struct heartbeat *m);
+/* Appends a record TLV. Returns false and writes nothing if it does not fit. */
+bool heartbeat_put_record(struct wr *w, uint8_t type, const char *key, struct rd value);
+/* Reads the next record of a decoded message. Returns false at the end. */
+bool heartbeat_next_record(struct rd *records, struct wire_record *out);
+
+/* Appends the encrypted message to `out`. Returns false if encryption fails. */
+bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
+		      const struct random_source *random, struct buf *out);
+/*
+ * Authenticates and decrypts a message into `plain`, and sets *key to the index of the key used.
+ * Returns NULL, or a static string with the reason for dropping the message.
+ */
+const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_keyring *ring,
+			      struct buf *plain, size_t *key);
+/* Parses the plaintext, into which m->records then points. Returns false if it is malformed. */
+bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m);
+
+/* Writes an IP address as 4 or 16 bytes; reads one from the rest of `r` (IP_NONE if invalid). */
+void wire_put_ip(struct wr *w, const struct ip *ip);
+struct ip wire_take_ip(struct rd r);
+/* Copies the rest of `r` as a string. Returns false if it is too long or contains NUL. */
+bool wire_take_string(struct rd r, char *out, size_t size);
+
+#endif
