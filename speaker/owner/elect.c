@@ -1,0 +1,96 @@
+#include "speaker/owner/elect.h"
+
+#include <string.h>
+
+struct best {
+	const struct candidate *candidate;
+	enum impairment impairment;
+};
+
+bool impairment_justifies_move(enum impairment node, enum impairment other)
+{
+	/* A node at risk may be just as outdated. */
+	if (node == IMPAIRED_OUTDATED)
+		return other == IMPAIRED_NOT;
+	return node > IMPAIRED_OUTDATED && other < node;
+}
+
+static struct best best_active(const struct election *e)
+{
+	struct best best = {0};
+
+	for (size_t i = 0; i < e->n_candidates && (!best.candidate || best.impairment); i++) {
+		struct fitness f = e->assess(e->user, e->candidates[i].node);
+
+		if (f.presence == PRESENCE_ACTIVE &&
+		    (!best.candidate || f.impairment < best.impairment))
+			best = (struct best){&e->candidates[i], f.impairment};
+	}
+	return best;
+}
+
+/* Returns the node if it may keep the VIP, and otherwise the best node and the reason. */
+static struct choice defend(const struct election *e, const char *node, struct best best)
+{
+	struct choice lost = {best.candidate ? best.candidate->node : NULL, MOVE_UNOWNED};
+	const struct candidate *c = NULL;
+
+	if (!node)
+		return lost;
+	struct fitness f = e->assess(e->user, node);
+
+	for (size_t i = 0; !c && i < e->n_candidates; i++)
+		if (strcmp(e->candidates[i].node, node) == 0)
+			c = &e->candidates[i];
+	if (f.presence == PRESENCE_NONE)
+		lost.reason = MOVE_OWNER_GONE;
+	else if (!c)
+		lost.reason = MOVE_OWNER_INELIGIBLE;
+	else if (best.candidate && impairment_justifies_move(f.impairment, best.impairment))
+		lost.reason = MOVE_OWNER_IMPAIRED;
+	else if (best.candidate && !best.impairment && best.candidate->score > c->score)
+		lost.reason = MOVE_PREFERRED;
+	else
+		return (struct choice){c->node, MOVE_NONE};
+	return lost;
+}
+
+struct choice elect(const struct election *e, const char *owner)
+{
+	struct best best = best_active(e);
+	struct choice choice = defend(e, owner, best);
+
+	if (!choice.node)
+		return (struct choice){NULL, MOVE_NO_CANDIDATE};
+	/* Reuniting related VIPs is not worth dropping connections, so only a moving VIP follows.
+	 */
+	if (choice.reason == MOVE_NONE || !e->follow)
+		return choice;
+	struct choice followed = defend(e, e->follow, best);
+
+	if (followed.reason == MOVE_NONE)
+		choice.node = followed.node;
+	return choice;
+}
+
+const char *move_reason_text(enum move_reason reason)
+{
+	static const char *const texts[MOVE_REASON_COUNT] = {
+		[MOVE_NONE] = "the owner keeps the VIP",
+		[MOVE_UNOWNED] = "the VIP had no owner",
+		[MOVE_OWNER_GONE] = "the owner is down or has no speaker",
+		[MOVE_OWNER_INELIGIBLE] = "the owner is no longer eligible",
+		[MOVE_OWNER_IMPAIRED] = "the owner cannot deliver the traffic",
+		[MOVE_PREFERRED] = "another node has a higher preference",
+		[MOVE_REQUESTED] = "a re-election was requested",
+		[MOVE_HASH] = "the hash election chose another node",
+		[MOVE_HANDOVER] = "the owner handed the VIP over",
+		[MOVE_UNCLAIMED] = "the elected node did not claim the VIP",
+		[MOVE_SUPERSEDED] = "another node claimed the VIP",
+		[MOVE_RELEASE_TIMEOUT] = "the successor did not confirm the takeover",
+		[MOVE_OWNER_RESTARTING] = "the owner's speaker is restarting",
+		[MOVE_NO_CANDIDATE] = "no node is eligible",
+	};
+
+	return texts[reason];
+}
