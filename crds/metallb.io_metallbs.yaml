@@ -747,20 +747,10 @@ spec:
                       most, and another speaker answers with its hardware address; 0: they move
                       at once. Default: 120s.
                     type: string
-                  l2Keep:
-                    description: >-
-                      In layer 2 a node that comes (back) takes no addresses of others, once all
-                      speakers do so. Default: true.
-                    type: boolean
                   l2UplinkCheck:
                     description: >-
                       Hand layer 2 addresses over when the default gateway has not answered for
                       about so long; 0: it is not asked. Default: 0.
-                    type: string
-                  livenessInterval:
-                    description: >-
-                      Between two heartbeats from speaker to speaker; 0: a third of livenessTimeout,
-                      at most 2s. Default: 0.
                     type: string
                   livenessPort:
                     description: >-
@@ -776,11 +766,6 @@ spec:
                     description: >-
                       Gossip with timings for slow networks. Default: false.
                     type: boolean
-                  sharedAddressElection:
-                    description: >-
-                      How Services that share an address find their node: service (each its own, as
-                      with MetalLB) or group (one for all). Default: service.
-                    type: string
                   excludeInterfaces:
                     description: >-
                       Interfaces that layer 2 leaves alone, as regular expressions on their names. Takes the place of the

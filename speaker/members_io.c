@@ -11,7 +11,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/gossip/gossip.h"
 #include "speaker/gossip/settings.h"
-#include "speaker/liveness/io.h"
+#include "speaker/health/io.h"
 
 #define SETTINGS_FILE "/etc/metallb/memberlist/config.json"
 #define FILE_MAX      ((size_t)1 << 20)
@@ -21,12 +21,11 @@
 struct members_io {
 	struct ev_loop *loop;
 	struct members_io_options o;
-	struct gossip *gossip;        /* NULL: not configured, or its key is not there yet */
-	struct liveness_io *liveness; /* with gossip */
-	struct ip own;
+	struct gossip *gossip;    /* NULL: not configured, or its key is not there yet */
+	struct health_io *health; /* with gossip */
 	ev_timer keys;
 	struct log_limit drops;
-	struct metric *gossip_dropped, *by_state, *health;
+	struct metric *gossip_dropped, *by_state, *score;
 	struct metric *dropped, *sessions;
 };
 
@@ -104,7 +103,7 @@ static bool keys_load(const struct members_io *io, struct err *err)
 		return true;
 	if (!keys_read(io->o.opt, &keys, &found, err))
 		return false;
-	if (members_set_keys(io->o.members, &keys))
+	if (members_set_keys(plan_members(io->o.plan), &keys, clock_now()))
 		io->o.on_keys(io->o.user);
 	return true;
 }
@@ -115,8 +114,6 @@ static bool config_make(struct members_io *io, struct swim_config *cfg, struct e
 
 	if (!settings_read(o, cfg, err) || !keys_load(io, err))
 		return false;
-	if (strlen(o->node_name) > SWIM_NAME_MAX)
-		return err_set(err, "--node-name is longer than %d bytes", SWIM_NAME_MAX);
 	memcpy(cfg->name, o->node_name, strlen(o->node_name) + 1);
 	if (!ip_parse(o->ml_bind_address, &cfg->addr))
 		return err_set(err, "--ml-bindaddr: \"%s\" is not an address", o->ml_bind_address);
@@ -129,7 +126,7 @@ static bool config_make(struct members_io *io, struct swim_config *cfg, struct e
 		cfg->port = (uint16_t)port;
 	}
 	cfg->port = cfg->port ? cfg->port : SWIM_PORT_DEFAULT;
-	cfg->keyring = *members_keyring(io->o.members);
+	cfg->keyring = *members_keyring(plan_members(io->o.plan));
 	if (!o->ml_secret_key_path[0])
 		log_warn("no --ml-secret-key-path: gossip is not encrypted", NULL);
 	else if (cfg->keyring.n == 0)
@@ -150,7 +147,7 @@ static void on_gossip(void *user, const struct swim_output *o)
 		metric_add(io->gossip_dropped, METRIC_VALUES(o->why), 1);
 		return;
 	}
-	members_gossiped(io->o.members, o, clock_now());
+	members_gossip_output(plan_members(io->o.plan), o, clock_now());
 	io->o.on_output(io->o.user);
 }
 
@@ -163,15 +160,20 @@ static void drop_count(struct members_io *io, const char *why)
 		log_debug("liveness: dropped", "reason", why, "suppressed", log_int(held), NULL);
 }
 
-static void on_liveness(void *user, const struct liveness_output *o)
+static void on_health_output(void *user, const struct health_output *o)
 {
 	struct members_io *io = user;
 
-	if (o->type == LIVENESS_OUT_DROP) {
-		drop_count(io, o->why);
-		return;
-	}
-	members_detected(io->o.members, o, clock_now());
+	if (o->type == HEALTH_OUT_DROP)
+		drop_count(io, o->reason);
+	else
+		members_ping(plan_members(io->o.plan), o, clock_now());
+}
+
+static void on_health_input(void *user)
+{
+	const struct members_io *io = user;
+
 	io->o.on_output(io->o.user);
 }
 
@@ -179,8 +181,8 @@ void members_io_flush(struct members_io *io)
 {
 	if (!io->gossip)
 		return;
+	health_io_flush(io->health);
 	gossip_flush(io->gossip);
-	liveness_io_flush(io->liveness);
 }
 
 /* ---- beginning ---- */
@@ -191,53 +193,38 @@ static void heartbeats_begin(struct members_io *io, uint16_t gossip_port)
 	const struct options *opt = io->o.opt;
 	struct err err;
 
-	if (liveness_io_is_open(io->liveness) || opt->liveness_port == 0 ||
-	    members_keyring(io->o.members)->n == 0)
+	if (opt->liveness_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
 		return;
 	if (opt->liveness_port == gossip_port)
 		log_error("liveness: --liveness-port is the port of gossip", NULL);
-	else if (liveness_io_open(io->liveness, &io->own, (uint16_t)opt->liveness_port, &err) < 0)
+	else if (!health_io_listen(io->health, (uint16_t)opt->liveness_port, &err))
 		log_error("liveness: cannot start, trying again", "error", err.msg, NULL);
 	else
-		members_speak(io->o.members, clock_now());
-}
-
-static bool detector_begin(struct members_io *io, struct err *err)
-{
-	const struct options *opt = io->o.opt;
-	struct liveness_config cfg = {
-		.interval = opt->liveness_interval,
-		.timeout = opt->liveness_timeout,
-		.away_max = opt->away_max,
-		.keyring = *members_keyring(io->o.members),
-		.keeps = opt->l2_keep,
-		.claim = members_claim,
-		.user = io->o.members,
-	};
-
-	if (strlen(opt->node_name) > LIVENESS_NAME_MAX)
-		return err_set(err, "liveness: the node's name is longer than %d bytes",
-			       LIVENESS_NAME_MAX);
-	memcpy(cfg.name, opt->node_name, strlen(opt->node_name) + 1);
-	io->liveness = liveness_io_new(io->loop, &cfg, &io->own, on_liveness, io);
-	return true;
+		members_enable_heartbeats(plan_members(io->o.plan), clock_now());
 }
 
 static bool gossip_begin(struct members_io *io, struct err *err)
 {
 	struct swim_config cfg;
+	struct swim_member self;
 
-	if (!config_make(io, &cfg, err))
+	if (!config_make(io, &cfg, err) ||
+	    gossip_new(io->loop, &cfg, on_gossip, io, &io->gossip, err) < 0)
 		return false;
-	io->own = cfg.addr;
-	if (!detector_begin(io, err))
-		return false;
-	if (gossip_new(io->loop, &cfg, on_gossip, io, &io->gossip, err) < 0) {
-		io->liveness = liveness_io_free(io->liveness);
-		return false;
-	}
-	members_begin(io->o.members, gossip_swim(io->gossip), liveness_io_engine(io->liveness),
-		      &io->own, cfg.port, clock_now());
+	/* Gossip chooses the address to advertise if it is bound to all of them. */
+	if (swim_member_find(gossip_swim(io->gossip), cfg.name, &self))
+		cfg.addr = self.addr;
+	io->health = health_io_new(io->loop, &(struct health_io_config){
+						     .health = plan_health(io->o.plan),
+						     .prober = plan_prober(io->o.plan),
+						     .links = io->o.links,
+						     .addr = cfg.addr,
+						     .on_output = on_health_output,
+						     .on_input = on_health_input,
+						     .user = io,
+					     });
+	members_begin(plan_members(io->o.plan), gossip_swim(io->gossip), &cfg.addr, cfg.port,
+		      clock_now());
 	heartbeats_begin(io, cfg.port);
 	return true;
 }
@@ -254,7 +241,7 @@ static void keys_refresh(struct members_io *io)
 
 	if (!keys_load(io, &err))
 		log_error("gossip: cannot read the key", "error", err.msg, NULL);
-	heartbeats_begin(io, members_port(io->o.members));
+	heartbeats_begin(io, members_port(plan_members(io->o.plan)));
 }
 
 static void on_keys(struct ev_loop *loop, ev_timer *w, int revents)
@@ -287,7 +274,7 @@ static void metrics_init(struct members_io *io)
 					"Gossip messages that were dropped", reason, NULL, 0);
 	io->by_state = metric_new(METRIC_GAUGE, "metallb_memberlist_members",
 				  "Nodes by what gossip holds of their speaker", state, NULL, 0);
-	io->health =
+	io->score =
 		metric_new(METRIC_GAUGE, "metallb_memberlist_health_score",
 			   "Trouble of this speaker itself to keep up, 0 is none", NULL, NULL, 0);
 	io->dropped = metric_new(METRIC_COUNTER, "metallb_liveness_dropped_total",
@@ -307,7 +294,8 @@ void members_io_sync_metrics(const struct members_io *io)
 	};
 	double n[ARRAY_SIZE(names)] = {0};
 	struct swim_member member;
-	size_t up, all;
+	const struct health_node *peer;
+	size_t up = 0, all = 0;
 
 	if (!io->gossip)
 		return;
@@ -317,8 +305,11 @@ void members_io_sync_metrics(const struct members_io *io)
 		n[member.state]++;
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		metric_set(io->by_state, METRIC_VALUES(names[i]), n[i]);
-	metric_set(io->health, NULL, swim_health_score(s));
-	liveness_count_sessions(liveness_io_engine(io->liveness), &up, &all);
+	metric_set(io->score, NULL, swim_health_score(s));
+	for (size_t pos = 0; (peer = health_next_peer(plan_health(io->o.plan), &pos));) {
+		all += peer->watched;
+		up += peer->watched && node_is_active(peer->state);
+	}
 	metric_set(io->sessions, METRIC_VALUES("up"), (double)up);
 	metric_set(io->sessions, METRIC_VALUES("down"), (double)(all - up));
 }
@@ -352,7 +343,7 @@ struct members_io *members_io_free(struct members_io *io)
 	if (!io)
 		return NULL;
 	ev_timer_stop(io->loop, &io->keys);
-	liveness_io_free(io->liveness);
+	health_io_free(io->health);
 	gossip_free(io->gossip);
 	free(io);
 	return NULL;

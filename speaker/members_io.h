@@ -6,7 +6,7 @@
 #define SPEAKER_MEMBERS_IO_H
 
 #include "metallb/err.h"
-#include "speaker/plan/members.h"
+#include "speaker/plan/plan.h"
 
 struct ev_loop;
 struct members_io;
@@ -16,7 +16,8 @@ bool members_io_can_begin(const struct options *opt);
 
 struct members_io_options {
 	const struct options *opt;
-	struct members *members;
+	struct plan *plan;
+	const struct links *links;
 	void (*on_output)(void *user); /* the members have been told something */
 	void (*on_keys)(void *user);   /* ... and have other keys */
 	void *user;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "metallb/name.h"
 #include "metallb/typo.h"
 #include "metallb/xalloc.h"
 
@@ -19,7 +20,6 @@
 #define FLAG_OF_PORT  FLAG_OWN
 #define FLAG_OF_TIME  FLAG_OWN
 #define FLAG_OF_ALONG FLAG_OWN
-#define FLAG_OF_GROUP FLAG_OWN
 
 static const struct flag table[] = {
 	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_TEXT, AT(bgp_debounce),
@@ -96,7 +96,7 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
 	if (!speaker_setting_parse(s, value, &v, err))
 		return err_wrap(err, "--%s", f->name);
 	o->settings[f->own] = v;
-	if (s->type == SETTING_BOOL || s->type == SETTING_GROUP)
+	if (s->type == SETTING_BOOL)
 		*(bool *)field = v != 0;
 	else if (s->type == SETTING_PORT)
 		memcpy(field, &(int){(int)v}, sizeof(int));
@@ -182,6 +182,8 @@ static bool values_check(struct options *o, struct err *err)
 		return err_set(err, "--log-format: \"%s\" is neither json nor text", o->log_format);
 	if (!o->node_name[0])
 		return err_set(err, "--node-name or METALLB_NODE_NAME must be set");
+	if (strlen(o->node_name) > SUBDOMAIN_MAX)
+		return err_set(err, "--node-name is longer than %d bytes", SUBDOMAIN_MAX);
 	return host_check(o, err) && garp_check(o, err) && settings_check(o, err) &&
 	       backend_check(o, err);
 }

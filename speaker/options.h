@@ -39,11 +39,9 @@ struct options {
 	usec_t uplink;     /* a gateway that does not answer for so long is dead; 0 = off */
 	usec_t drain_wait; /* between GRACEFUL_SHUTDOWN and the withdrawal */
 	int liveness_port; /* 0 = off */
-	usec_t liveness_interval, liveness_timeout;
-	bool l2_keep;
+	usec_t liveness_timeout;
 	bool keep_connections;
-	usec_t away_max;   /* a node keeps its addresses without a speaker for so long; 0: not */
-	bool group_shared; /* services that share an address are elected together */
+	usec_t away_max; /* a node keeps its addresses without a speaker for so long; 0: not */
 	int64_t settings[SPEAKER_SETTINGS_N];
 	const char *unknown[8]; /* flags that mean nothing to us */
 	size_t n_unknown;

@@ -19,6 +19,7 @@
 #include "speaker/bgp/bgp.h"
 #include "speaker/frrk8s.h"
 #include "speaker/handover.h"
+#include "speaker/health/kube_proxy.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/netlink.h"
@@ -54,6 +55,7 @@ struct speaker {
 	struct responder *responder;
 	struct l2_io *l2;
 	struct members_io *members;
+	struct kube_proxy_check *kube_proxy;
 	struct bgp *bgp; /* NULL: could not be started, or frr-k8s does it */
 	struct bfd *bfd; /* with bgp */
 	struct frrk8s *frrk8s;
@@ -143,6 +145,8 @@ static void changes_carry_out(struct speaker *s)
 		spread_io_touch(s->spread);
 	if (changes & PLAN_NODES)
 		world_watch_list_again(s->watch, API_NODE);
+	if (changes & PLAN_RECONNECT)
+		world_watch_retry(s->watch);
 	if (changes & PLAN_LABELS)
 		world_watch_read_labels(s->watch, plan_label_keys(s->plan));
 	if (plan_wants_past(s->plan))
@@ -308,6 +312,21 @@ static void on_uplink(void *user)
 static void on_members(void *user)
 {
 	flush(user);
+}
+
+static void on_kube_proxy(void *user, enum kube_proxy_state state)
+{
+	struct speaker *s = user;
+
+	plan_set_kube_proxy(s->plan, state, clock_now());
+	schedule(s);
+}
+
+static uint64_t cache_position(void *user, enum api_kind kind)
+{
+	const struct speaker *s = user;
+
+	return world_watch_position(s->watch, kind);
 }
 
 static void on_keys(void *user)
@@ -542,8 +561,7 @@ static void bgp_begin(struct speaker *s)
 
 static void engines_begin(struct speaker *s, const struct exclude *exclude)
 {
-	struct responder_options responder = {s->opt->node_name, s->opt->refresh, s->opt->uplink,
-					      &random_system};
+	struct responder_options responder = {s->opt->refresh, s->opt->uplink, &random_system};
 	struct l2_callbacks l2 = {on_claim, on_probe, on_uplink, s};
 
 	s->responder = responder_new(&responder);
@@ -562,6 +580,7 @@ static void plan_begin(struct speaker *s)
 		.gossips = members_io_can_begin(s->opt),
 		.random = &random_system,
 		.touch_status = on_status,
+		.cache_position = cache_position,
 		.user = s,
 	};
 	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_gone, s};
@@ -581,14 +600,16 @@ static void plan_begin(struct speaker *s)
 /* The interfaces are known before any other speaker is told of this one. */
 static bool network_begin(struct speaker *s, struct err *err)
 {
-	struct members_io_options members = {s->opt, plan_members(s->plan), on_members, on_keys, s};
+	struct members_io_options members = {s->opt, s->plan, s->links, on_members, on_keys, s};
 	int r = netlink_new(s->loop, s->links, on_links, s, &s->netlink);
 
 	if (r < 0)
 		return err_set(err, "cannot follow the network interfaces: %s", strerror(-r));
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
-	return members_io_new(s->loop, &members, &s->members, err);
+	plan_set_kube_proxy(s->plan, KUBE_PROXY_PENDING, clock_now());
+	s->kube_proxy = kube_proxy_check_new(s->loop, on_kube_proxy, s, err);
+	return s->kube_proxy && members_io_new(s->loop, &members, &s->members, err);
 }
 
 bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
@@ -645,6 +666,7 @@ struct speaker *speaker_free(struct speaker *s)
 	spread_io_free(s->spread);
 	stray_io_free(s->strays);
 	world_watch_free(s->watch);
+	kube_proxy_check_free(s->kube_proxy);
 	members_io_free(s->members);
 	if (s->bgp) {
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker stops", clock_now());

@@ -44,6 +44,7 @@ enum announce_reason {
 	/* conflictPolicy Refuse, decided by the speaker */
 	ANNOUNCE_ADDRESS_PROBED,
 	ANNOUNCE_ADDRESS_IN_USE,
+	ANNOUNCE_NODE_UNHEALTHY, /* BGP, decided by the speaker */
 	ANNOUNCE_REASON_COUNT
 };
 
@@ -57,16 +58,6 @@ struct announce_options {
 	bool several_pools; /* a service's addresses may lie in several pools; MetalLB: in one */
 };
 
-/*
- * Interfaces on which a node cannot be heard, since it has lost the carrier, or not from afar,
- * since the gateway there does not answer it.
- */
-#define ANNOUNCE_LOST_WAYS_OUT "*" /* among them: no gateway of the node answers any more */
-struct announce_lost {
-	const char *node;
-	struct strs interfaces;
-};
-
 /* The options' strings and the configuration are borrowed for the life of the view, the rest only
  * while it is made. */
 struct announce_world {
@@ -74,11 +65,8 @@ struct announce_world {
 	const struct node *const *nodes;
 	size_t n_nodes;
 	const struct strs *speakers; /* names of nodes with a live speaker; NULL: all nodes */
-	struct strs away;       /* of nodes that go on without one and keep what they answer for */
-	struct strs interfaces; /* names of this node's interfaces that may be used */
-	bool withdraw;          /* all speakers shall withdraw everything */
-	const struct announce_lost *lost; /* a node at most once */
-	size_t n_lost;
+	struct strs interfaces;      /* names of this node's interfaces that may be used */
+	bool withdraw;               /* all speakers shall withdraw everything */
 };
 
 struct announce_view;
@@ -96,13 +84,6 @@ struct announce_service {
 	const struct service *svc;
 	const struct endpointslice *const *slices;
 	size_t n_slices;
-	struct strs holders; /* nodes that announce it in layer 2, as far as known */
-	/* For each address the nodes that have it: the best of them keeps it, but for a node with a
-	 * higher score. NULL: the best node of all gets it, as MetalLB elects. */
-	const struct strs *kept;
-	/* Other Services have some of its addresses but not all: with addresses from several pools
-	 * each is elected for itself, so that all of them find the same node. */
-	bool apart;
 };
 
 /* What `reason` does not tell of an address in layer 2. */
@@ -132,9 +113,13 @@ struct announce_l2_ip {
 	enum announce_detail detail;
 	enum announce_reason objection; /* ANNOUNCE_YES: none is known */
 	const char *winner;             /* the elected node; NULL: there is no election */
-	const char *best;               /* ... if none kept what it has */
-	/* No speaker runs on the winner: this node's answers with the winner's hardware address. */
-	const char *stand_in;
+	const char *best;               /* the first candidate */
+	bool proxied;          /* This node replies for the winner, whose speaker is restarting. */
+	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
+	/* The advertisements that apply and the ranked candidates. Copies do not keep them. */
+	const struct config_l2adv *const *advs;
+	size_t n_advs;
+	const struct announce_candidate *candidates;
 	size_t n_candidates;
 	bool is_candidate;    /* this node is among them */
 	bool refuse_conflict; /* an advertisement has conflictPolicy: Refuse */
@@ -143,10 +128,11 @@ struct announce_l2_ip {
 	size_t n_shares;
 };
 
-static inline bool announce_l2_stands_in(const struct announce_l2_ip *ip, const char *node)
-{
-	return ip->stand_in && strcmp(ip->stand_in, node) == 0;
-}
+/* Replaces the result of the election, if there was one. `winner` may be NULL. */
+void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self);
+/* Returns true if the node may announce on all interfaces, and otherwise lists them in `a`. */
+bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
+			    struct strs *out);
 
 static inline bool announce_l2_answers(const struct announce_l2_ip *ip)
 {
@@ -199,14 +185,15 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 		     struct arena *a, struct announce_decision *out);
 
 /*
- * Services that share an address, elected as a group: on their smallest shared address, over the
- * nodes that are candidates for each of them, so that one node answers for the address. Changes
- * l2 of each decision as announce_decide() made it. false when no node is a candidate for all: the
- * decisions stay as they are.
+ * A shared IP has one owner, which is elected for its oldest Service. This adds another Service's
+ * advertisements to that election and, with `narrow`, drops the candidates that cannot serve it.
+ * Returns false, and keeps the candidates, if none can.
  */
-bool announce_decide_group(const struct announce_view *view, const struct announce_service *in,
-			   size_t n, const struct ip *shared, struct arena *a,
-			   struct announce_decision *decisions);
+bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *other, bool narrow,
+		       const char *self, struct arena *a);
+/* Orders Services by creation time, then by "namespace/name". */
+bool announce_precedes(usec_t created, const char *key, usec_t other_created,
+		       const char *other_key);
 
 enum announce_protocol { ANNOUNCE_LAYER2, ANNOUNCE_BGP };
 /* Why the protocol announces address i of the service here (ANNOUNCE_YES), or does not. */
@@ -232,13 +219,12 @@ struct announce_candidate {
 	const char *node;
 	int64_t score;
 	uint8_t hash[ANNOUNCE_HASH_SIZE];
-	bool away; /* no speaker runs there */
 };
 /* Fills the hashes and sorts: higher score first, then the smaller hash. */
 void announce_elect_rank(struct announce_candidate *candidates, size_t n, const struct ip *ip);
 
-/* It asks for an address that other services may have, too (allow-shared-ip). */
-bool announce_service_may_share(const struct service *svc);
+/* Reports whether the Service has a serving endpoint on the node. */
+bool announce_node_serves(const struct announce_service *in, const char *node);
 /* Can this endpoint serve: ready absent or true, or serving true. */
 bool announce_endpoint_serves(const struct endpoint *ep);
 

@@ -18,7 +18,6 @@ enum setting_type {
 	SETTING_PORT,  /* 0 to 65535 */
 	SETTING_TIME,  /* 0, or from least to most; as text such as "1m30s" */
 	SETTING_ALONG, /* the same without 0 */
-	SETTING_GROUP, /* "service" or "group" */
 };
 
 /*
@@ -39,20 +38,14 @@ enum setting_type {
 	  ignore_exclude_lb, "announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers, too") \
 	X(AWAY, "l2Away", "l2-away", "METALLB_L2_AWAY", "120s", TIME, 1000, 600000,                    \
 	  away_max, "a node whose speaker restarts keeps its layer 2 addresses for so long at most, and another speaker answers with its hardware address; 0: they move at once") \
-	X(KEEP, "l2Keep", "l2-keep", "METALLB_L2_KEEP", "true", BOOL, 0, 0,                           \
-	  l2_keep, "in layer 2 a node that comes (back) takes no addresses of others, once all speakers do so") \
 	X(UPLINK, "l2UplinkCheck", "l2-uplink-check", "METALLB_L2_UPLINK_CHECK", "0", TIME, 200, 60000, \
 	  uplink, "hand layer 2 addresses over when the default gateway has not answered for about so long; 0: it is not asked") \
-	X(BEAT_INTERVAL, "livenessInterval", "liveness-interval", "METALLB_LIVENESS_INTERVAL", "0", TIME, 20, 2000, \
-	  liveness_interval, "between two heartbeats from speaker to speaker; 0: a third of livenessTimeout, at most 2s") \
 	X(BEAT_PORT, "livenessPort", "liveness-port", "METALLB_LIVENESS_PORT", "7947", PORT, 0, 0,     \
 	  liveness_port, "UDP port of the heartbeats, the same on all nodes; 0: gossip alone finds dead nodes") \
 	X(BEAT_TIMEOUT, "livenessTimeout", "liveness-timeout", "METALLB_LIVENESS_TIMEOUT", "600ms", ALONG, 60, 100000, \
-	  liveness_timeout, "a speaker that was not heard for so long is dead; 3 to 50 intervals")     \
+	  liveness_timeout, "time without a heartbeat before a speaker is declared dead")     \
 	X(WAN, "memberlistWAN", "ml-wan-config", NULL, "false", BOOL, 0, 0,                            \
-	  ml_wan_config, "gossip with timings for slow networks")                                      \
-	X(SHARED, "sharedAddressElection", "shared-address-election", NULL, "service", GROUP, 0, 0,    \
-	  group_shared, "how Services that share an address find their node: service (each its own, as with MetalLB) or group (one for all)")
+	  ml_wan_config, "gossip with timings for slow networks")
 /* clang-format on */
 
 #define SPEAKER_SETTINGS(X) SPEAKER_SETTINGS_OF_SPEC(X) SPEAKER_SETTINGS_OF_CONFIG(X)
@@ -65,7 +58,7 @@ enum speaker_setting_id {
 };
 
 struct speaker_setting {
-	const char *field; /* "speakerConfig.l2Keep", below spec */
+	const char *field; /* "speakerConfig.l2Away", below spec */
 	const char *flag, *env, *fallback, *help;
 	enum setting_type type;
 	int64_t least, most; /* ms */

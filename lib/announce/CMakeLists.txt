@@ -1,3 +1,3 @@
 # Who announces what, where, and why not. Pure.
-add_library(announce STATIC decide.c elect.c explain.c l2.c routes.c share.c)
+add_library(announce STATIC decide.c elect.c explain.c l2.c routes.c)
 target_link_libraries(announce PUBLIC base api config PRIVATE PkgConfig::CRYPTO)

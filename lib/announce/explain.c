@@ -31,6 +31,8 @@ static const char *reason_sentence(enum announce_reason reason)
 		[ANNOUNCE_ADDRESS_PROBED] =
 			"its address is being probed before it is used for the first time",
 		[ANNOUNCE_ADDRESS_IN_USE] = "another station uses its address",
+		[ANNOUNCE_NODE_UNHEALTHY] =
+			"this node cannot deliver its traffic, and another node can",
 	};
 
 	assert(reason < ANNOUNCE_REASON_COUNT && text[reason]);
@@ -55,12 +57,11 @@ static void l2_sentence(const struct announce_l2_ip *ip, struct buf *out)
 					 : reason_sentence(ip->objection));
 		return;
 	case ANNOUNCE_DETAIL_LOST:
-		if (ip->stand_in) {
-			buf_printf(
-				out,
-				"node %s has it; no speaker runs there at the moment, and that of "
-				"node %s answers with its hardware address",
-				ip->winner, ip->stand_in);
+		if (ip->proxied) {
+			buf_printf(out,
+				   "node %s owns it; this node replies with that node's MAC "
+				   "address while its speaker restarts",
+				   ip->winner);
 			return;
 		}
 		if (ip->reason == ANNOUNCE_NOT_OWNER)

@@ -2,8 +2,7 @@
  * Layer 2: does this node answer for a service's addresses, and on which interfaces. Addresses of
  * one pool are elected together, on the first of them, as MetalLB does. A service with addresses of
  * several pools, which MetalLB does not announce, gets one node for all of them where one may
- * announce them all, else one for each pool. Services that share an address can be elected as a
- * group.
+ * announce them all, else one for each pool.
  */
 #include <string.h>
 
@@ -33,12 +32,13 @@ static struct matching matching_collect(const struct config_pool *pool, const st
 	return m;
 }
 
-bool announce_service_may_share(const struct service *svc)
+bool announce_node_serves(const struct announce_service *in, const char *node)
 {
-	const struct labels *notes = &svc->obj.meta.annotations;
-
-	return labels_get(notes, "metallb.io/allow-shared-ip") ||
-	       labels_get(notes, "metallb.universe.tf/allow-shared-ip");
+	for (size_t i = 0; i < in->n_slices; i++)
+		slice_for_each (in->slices[i], ep)
+			if (strcmp(ep.node_name, node) == 0 && announce_endpoint_serves(&ep))
+				return true;
+	return false;
 }
 
 static bool any_endpoint_serves(const struct announce_service *in)
@@ -85,76 +85,6 @@ static struct strs serving_nodes(const struct announce_service *in, struct arena
 	return strs_sorted(&(struct strs){names, n}, a);
 }
 
-static const struct strs *lost_of(const struct announce_view *view, const char *node)
-{
-	for (size_t i = 0; i < view->n_lost; i++)
-		if (strcmp(view->lost[i].node, node) == 0)
-			return &view->lost[i].interfaces;
-	return NULL;
-}
-
-/* On no interface that the advertisements name for the node it can be heard there. */
-static bool node_is_silent(const struct announce_view *view, const struct matching *m,
-			   const char *node)
-{
-	const struct strs *lost = lost_of(view, node);
-	size_t named = 0;
-
-	for (size_t i = 0; lost && i < m->n; i++) {
-		const struct config_l2adv *adv = m->advs[i];
-
-		if (!strs_contains(&adv->nodes, node))
-			continue;
-		if (adv->all_interfaces && !strs_contains(lost, ANNOUNCE_LOST_WAYS_OUT))
-			return false;
-		named += adv->all_interfaces;
-		for (size_t j = 0; j < adv->interfaces.n; j++, named++)
-			if (!strs_contains(lost, adv->interfaces.items[j]))
-				return false;
-	}
-	return named > 0;
-}
-
-/* Those that can be heard; all, when none can. */
-static void silent_remove(const struct announce_view *view, const struct matching *m,
-			  struct announce_candidate *candidates, size_t *n)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; view->n_lost > 0 && i < *n; i++)
-		kept += !node_is_silent(view, m, candidates[i].node);
-	if (kept == 0 || kept == *n)
-		return;
-	kept = 0;
-	for (size_t i = 0; i < *n; i++)
-		if (!node_is_silent(view, m, candidates[i].node))
-			candidates[kept++] = candidates[i];
-	*n = kept;
-}
-
-static bool is_among(const struct strs *names, const char *name)
-{
-	for (size_t i = 0; i < names->n; i++)
-		if (strcmp(names->items[i], name) == 0)
-			return true;
-	return false;
-}
-
-/* Nodes without a speaker that hold it go on doing so. serving: they must be among these. */
-static void away_add(const struct announce_view *view, const struct announce_service *in,
-		     const struct matching *m, const struct strs *serving,
-		     struct announce_candidate *out, size_t *n)
-{
-	for (size_t i = 0; i < view->away.n; i++) {
-		const char *node = view->away.items[i];
-
-		if (is_among(&in->holders, node) && matching_has_node(m, node) &&
-		    (!serving || strs_contains(serving, node)))
-			out[(*n)++] = (struct announce_candidate){
-				.node = node, .score = matching_score(m, node), .away = true};
-	}
-}
-
 static struct announce_candidate *candidates_collect(const struct announce_view *view,
 						     const struct announce_service *in,
 						     const struct matching *m, struct arena *a,
@@ -162,8 +92,7 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 {
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
 	struct strs serving = local ? serving_nodes(in, a) : (struct strs){0};
-	struct announce_candidate *out =
-		arena_calloc(a, view->usable.n + view->away.n, sizeof(*out));
+	struct announce_candidate *out = arena_calloc(a, view->usable.n, sizeof(*out));
 
 	*n = 0;
 	for (size_t i = 0; i < view->usable.n; i++) {
@@ -174,8 +103,6 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 		out[(*n)++] =
 			(struct announce_candidate){.node = node, .score = matching_score(m, node)};
 	}
-	away_add(view, in, m, local ? &serving : NULL, out, n);
-	silent_remove(view, m, out, n);
 	return out;
 }
 
@@ -188,10 +115,6 @@ struct part {
 	struct matching m;
 	struct announce_candidate *candidates;
 	size_t n;
-	struct strs kept;   /* nodes that have one of the addresses and keep it */
-	const char *winner; /* NULL: there are no candidates */
-	const char *best;
-	const char *stand_in;
 };
 
 struct parts {
@@ -205,24 +128,6 @@ static struct part *part_find(const struct parts *p, const struct config_pool *p
 		if (p->items[i].pool == pool)
 			return &p->items[i];
 	return NULL;
-}
-
-/* In `a`; names may come twice. */
-static struct strs strs_join(const struct strs *x, const struct strs *y, struct arena *a)
-{
-	const char **items = arena_calloc(a, x->n + y->n, sizeof(*items));
-
-	for (size_t i = 0; i < x->n + y->n; i++)
-		items[i] = i < x->n ? x->items[i] : y->items[i - x->n];
-	return (struct strs){items, x->n + y->n};
-}
-
-static void kept_collect(struct part *p, const struct announce_service *in,
-			 const struct announce_decision *d, struct arena *a)
-{
-	for (size_t i = 0; in->kept && i < d->n_ips; i++)
-		if (d->pools[i] == p->pool)
-			p->kept = strs_join(&p->kept, &in->kept[i], a);
 }
 
 static struct parts parts_collect(const struct announce_view *view,
@@ -240,7 +145,6 @@ static struct parts parts_collect(const struct announce_view *view,
 		p->first = &d->ips[i];
 		p->m = matching_collect(p->pool, in->svc, a);
 		p->candidates = candidates_collect(view, in, &p->m, a, &p->n);
-		kept_collect(p, in, d, a);
 	}
 	return parts;
 }
@@ -263,142 +167,89 @@ static size_t candidates_intersect(struct announce_candidate *all, size_t n,
 	return kept;
 }
 
-/* Nodes that are candidates for several parts, of one service or more. */
-struct common {
-	struct announce_candidate *items; /* NULL: no part with candidates was added */
-	size_t n;
-	const struct ip *key; /* the first address of the one part; of several the smallest */
-	struct strs kept;
-};
-
-static void common_add(struct common *c, const struct parts *parts, struct arena *a)
+/* Ranks the nodes that are candidates for all pools or, if there are none, each pool's own. */
+static void parts_rank(const struct parts *parts, struct arena *a)
 {
+	struct announce_candidate *common = NULL;
+	const struct ip *key = NULL;
+	size_t n = 0;
+
 	for (size_t i = 0; i < parts->n; i++) {
 		const struct part *p = &parts->items[i];
 
 		if (p->n == 0)
 			continue;
-		c->kept = strs_join(&c->kept, &p->kept, a);
-		if (!c->items) {
-			c->items = arena_memdup(a, p->candidates, p->n * sizeof(*p->candidates));
-			c->n = p->n;
-			c->key = p->first;
-			continue;
-		}
-		c->n = candidates_intersect(c->items, c->n, p->candidates, p->n);
-		c->key = ip_cmp(p->first, c->key) < 0 ? p->first : c->key;
+		n = common ? candidates_intersect(common, n, p->candidates, p->n) : p->n;
+		common = common ? common : arena_memdup(a, p->candidates, n * sizeof(*common));
+		key = !key || ip_cmp(p->first, key) < 0 ? p->first : key;
 	}
-}
-
-struct elected {
-	const char *node;
-	const char *best;     /* ... if none kept what it has */
-	const char *stand_in; /* the next one with a speaker, when the node has none */
-};
-
-/* The best of those that have it comes first, unless others have a higher score. */
-static void kept_first(struct announce_candidate *ranked, size_t n, const struct strs *kept)
-{
-	for (size_t i = 0; i < n && ranked[i].score == ranked[0].score; i++) {
-		struct announce_candidate keeper = ranked[i];
-
-		if (!is_among(kept, keeper.node))
-			continue;
-		memmove(&ranked[1], &ranked[0], i * sizeof(*ranked));
-		ranked[0] = keeper;
-		return;
-	}
-}
-
-static struct elected elect(struct announce_candidate *candidates, size_t n, const struct ip *key,
-			    const struct strs *kept)
-{
-	struct elected out = {0};
-
-	announce_elect_rank(candidates, n, key);
-	out.best = candidates[0].node;
-	kept_first(candidates, n, kept);
-	out.node = candidates[0].node;
-	for (size_t i = 1; candidates[0].away && !out.stand_in && i < n; i++)
-		if (!candidates[i].away)
-			out.stand_in = candidates[i].node;
-	return out;
-}
-
-/* No other node could take the address over, but any with a speaker can answer for it. */
-static const char *stand_in_find(const struct announce_view *view, const struct matching *m,
-				 const struct ip *key, struct arena *a)
-{
-	struct announce_candidate *list = arena_calloc(a, view->usable.n, sizeof(*list));
-	size_t n = 0;
-
-	for (size_t i = 0; i < view->usable.n; i++)
-		if (matching_has_node(m, view->usable.items[i]))
-			list[n++].node = view->usable.items[i];
-	announce_elect_rank(list, n, key);
-	return n > 0 ? list[0].node : NULL;
-}
-
-static void part_set(const struct announce_view *view, struct part *p, const struct elected *e,
-		     struct arena *a)
-{
-	bool away = strs_contains(&view->away, e->node);
-
-	p->winner = e->node;
-	p->best = e->best;
-	p->stand_in = away && !e->stand_in ? stand_in_find(view, &p->m, p->first, a) : e->stand_in;
-}
-
-static void parts_elect(const struct announce_view *view, const struct parts *parts, bool apart,
-			struct arena *a)
-{
-	struct common all = {0};
-	struct elected one = {0};
-
-	if (!apart)
-		common_add(&all, parts, a);
-	if (all.n > 0)
-		one = elect(all.items, all.n, all.key, &all.kept);
+	if (n > 0)
+		announce_elect_rank(common, n, key);
 	for (size_t i = 0; i < parts->n; i++) {
 		struct part *p = &parts->items[i];
 
-		if (p->n == 0)
-			continue;
-		struct elected e = one.node ? one : elect(p->candidates, p->n, p->first, &p->kept);
-
-		part_set(view, p, &e, a);
+		if (n > 0 && p->n > 0) {
+			p->candidates = common;
+			p->n = n;
+		} else {
+			announce_elect_rank(p->candidates, p->n, p->first);
+		}
 	}
 }
 
 /* ---- the verdicts for this node ---- */
 
-/* On which interfaces this node answers. */
-static void interfaces_decide(const struct announce_view *view, const struct matching *m,
-			      struct arena *a, struct announce_l2_ip *out)
+bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
+			    struct strs *out)
 {
 	size_t max = 0, n = 0;
-	bool any_here = false;
-	const char **names;
 
-	for (size_t i = 0; i < m->n; i++)
-		max += m->advs[i]->interfaces.n;
-	names = arena_calloc(a, max, sizeof(*names));
-	for (size_t i = 0; i < m->n; i++) {
-		const struct config_l2adv *adv = m->advs[i];
+	*out = (struct strs){0};
+	for (size_t i = 0; i < ip->n_advs; i++)
+		max += ip->advs[i]->interfaces.n;
+	const char **names = arena_calloc(a, max, sizeof(*names));
 
-		if (!strs_contains(&adv->nodes, view->opt.node))
+	for (size_t i = 0; i < ip->n_advs; i++) {
+		const struct config_l2adv *adv = ip->advs[i];
+
+		if (!strs_contains(&adv->nodes, node))
 			continue;
-		out->all_interfaces |= adv->all_interfaces;
+		if (adv->all_interfaces)
+			return true;
 		for (size_t j = 0; j < adv->interfaces.n; j++)
 			names[n++] = adv->interfaces.items[j];
 	}
-	if (out->all_interfaces)
+	*out = strs_sorted(&(struct strs){names, n}, a);
+	return false;
+}
+
+void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self)
+{
+	bool selected = ip->all_interfaces || ip->interfaces.n > 0;
+
+	if (ip->n_candidates == 0)
 		return;
-	out->interfaces = strs_sorted(&(struct strs){names, n}, a);
-	for (size_t i = 0; i < out->interfaces.n; i++)
-		any_here |= strs_contains(&view->interfaces, out->interfaces.items[i]);
-	if (!any_here)
-		out->detail = ANNOUNCE_DETAIL_NO_INTERFACE;
+	ip->winner = winner;
+	if (selected && winner && strcmp(winner, self) == 0) {
+		ip->reason = ANNOUNCE_YES;
+		ip->detail =
+			ip->lacks_interfaces ? ANNOUNCE_DETAIL_NO_INTERFACE : ANNOUNCE_DETAIL_NONE;
+		return;
+	}
+	ip->reason = selected ? ANNOUNCE_NOT_OWNER : ANNOUNCE_NO_ADVERTISEMENT;
+	ip->detail = winner ? ANNOUNCE_DETAIL_LOST : ANNOUNCE_DETAIL_NO_CANDIDATES;
+}
+
+static void candidates_set(struct announce_l2_ip *ip, const struct announce_candidate *ranked,
+			   size_t n, const char *self)
+{
+	ip->candidates = ranked;
+	ip->n_candidates = n;
+	ip->best = n > 0 ? ranked[0].node : NULL;
+	ip->is_candidate = false;
+	for (size_t i = 0; i < n; i++)
+		ip->is_candidate |= strcmp(ranked[i].node, self) == 0;
+	announce_l2_set_winner(ip, ip->best, self);
 }
 
 static bool any_refuses(const struct matching *m)
@@ -435,28 +286,17 @@ static struct announce_l2_ip part_judge(const struct announce_view *view,
 		return (struct announce_l2_ip){.reason = ANNOUNCE_IP_NOT_ALLOWED};
 	if (!matching_has_node(&p->m, view->opt.node)) {
 		out.reason = ANNOUNCE_NO_ADVERTISEMENT;
-		out.detail = p->n > 0 ? ANNOUNCE_DETAIL_LOST : ANNOUNCE_DETAIL_NONE;
 	} else if (p->n == 0) {
 		out = not_owner(ANNOUNCE_DETAIL_NO_CANDIDATES);
 		out.objection = objection_find(view, in);
-	} else if (strcmp(p->winner, view->opt.node) != 0) {
-		out = not_owner(ANNOUNCE_DETAIL_LOST);
-	} else {
-		interfaces_decide(view, &p->m, a, &out);
 	}
-	out.winner = p->winner;
-	out.best = p->best;
-	out.stand_in = p->stand_in;
-	if (announce_l2_stands_in(&out, view->opt.node)) {
-		struct announce_l2_ip where = {0};
-
-		interfaces_decide(view, &p->m, a, &where);
-		out.all_interfaces = where.all_interfaces;
-		out.interfaces = where.interfaces;
-	}
-	out.n_candidates = p->n;
-	for (size_t i = 0; i < p->n; i++)
-		out.is_candidate |= strcmp(p->candidates[i].node, view->opt.node) == 0;
+	out.advs = p->m.advs;
+	out.n_advs = p->m.n;
+	out.all_interfaces = announce_l2_interfaces(&out, view->opt.node, a, &out.interfaces);
+	out.lacks_interfaces = !out.all_interfaces;
+	for (size_t i = 0; i < out.interfaces.n; i++)
+		out.lacks_interfaces &= !strs_contains(&view->interfaces, out.interfaces.items[i]);
+	candidates_set(&out, p->candidates, p->n, view->opt.node);
 	out.refuse_conflict = any_refuses(&p->m);
 	return out;
 }
@@ -471,8 +311,7 @@ static bool any_spreads(const struct matching *m)
 
 static bool may_serve(const struct announce_view *view, const struct matching *m, const char *node)
 {
-	return (strs_contains(&view->usable, node) || strs_contains(&view->away, node)) &&
-	       matching_has_node(m, node) && !node_is_silent(view, m, node);
+	return strs_contains(&view->usable, node) && matching_has_node(m, node);
 }
 
 static int name_cmp(const void *a, const void *b)
@@ -553,46 +392,58 @@ void l2_decide(const struct announce_view *view, const struct announce_service *
 	}
 	struct parts parts = parts_collect(view, in, a, d);
 
-	parts_elect(view, &parts, in->apart, a);
+	parts_rank(&parts, a);
 	parts_judge(view, in, &parts, a, d);
 }
 
-/* ---- groups of services ---- */
+/* ---- shared IPs ---- */
 
-/* Does the service take part in an election at all. */
-static bool is_electing(const struct announce_decision *d)
+bool announce_precedes(usec_t created, const char *key, usec_t other_created, const char *other_key)
 {
-	for (size_t i = 0; i < d->l2.n_ips; i++)
-		if (d->l2.ips[i].winner)
-			return true;
-	return false;
+	return created != other_created ? created < other_created : strcmp(key, other_key) < 0;
 }
 
-bool announce_decide_group(const struct announce_view *view, const struct announce_service *in,
-			   size_t n, const struct ip *shared, struct arena *a,
-			   struct announce_decision *decisions)
+static void advertisements_add(struct announce_l2_ip *ip, const struct announce_l2_ip *other,
+			       struct arena *a)
 {
-	struct parts *parts = arena_calloc(a, n, sizeof(*parts));
-	struct common all = {0};
+	const struct config_l2adv **advs =
+		arena_calloc(a, ip->n_advs + other->n_advs, sizeof(struct config_l2adv *));
 
-	for (size_t i = 0; i < n; i++) {
-		if (!is_electing(&decisions[i]))
-			continue;
-		parts[i] = parts_collect(view, &in[i], a, &decisions[i]);
-		common_add(&all, &parts[i], a);
-	}
-	if (!all.items)
-		return true; /* nobody elects: nothing to agree on */
-	if (all.n == 0)
-		return false;
-	struct elected winner = elect(all.items, all.n, shared, &all.kept);
+	memcpy(advs, ip->advs, ip->n_advs * sizeof(struct config_l2adv *));
+	for (size_t i = 0; i < other->n_advs; i++) {
+		size_t k = 0;
 
-	for (size_t i = 0; i < n; i++) {
-		for (size_t j = 0; j < parts[i].n; j++)
-			if (parts[i].items[j].n > 0)
-				part_set(view, &parts[i].items[j], &winner, a);
-		if (parts[i].n > 0)
-			parts_judge(view, &in[i], &parts[i], a, &decisions[i]);
+		while (k < ip->n_advs && advs[k] != other->advs[i])
+			k++;
+		if (k == ip->n_advs)
+			advs[ip->n_advs++] = other->advs[i];
 	}
-	return true;
+	ip->advs = advs;
+}
+
+bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *other, bool narrow,
+		       const char *self, struct arena *a)
+{
+	if (other->n_candidates == 0)
+		return true;
+	if (ip->n_candidates == 0) {
+		*ip = *other;
+		return true;
+	}
+	struct announce_candidate *common = arena_calloc(a, ip->n_candidates, sizeof(*common));
+	const char **names = arena_calloc(a, other->n_candidates, sizeof(*names));
+	size_t n = 0;
+
+	for (size_t i = 0; i < other->n_candidates; i++)
+		names[i] = other->candidates[i].node;
+	struct strs theirs = strs_sorted(&(struct strs){names, other->n_candidates}, a);
+
+	for (size_t i = 0; i < ip->n_candidates; i++)
+		if (strs_contains(&theirs, ip->candidates[i].node))
+			common[n++] = ip->candidates[i];
+	advertisements_add(ip, other, a);
+	ip->all_interfaces = announce_l2_interfaces(ip, self, a, &ip->interfaces);
+	if (narrow && n > 0)
+		candidates_set(ip, common, n, self);
+	return n > 0;
 }

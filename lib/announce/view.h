@@ -10,11 +10,8 @@ struct announce_view {
 	struct arena *arena;
 	struct announce_options opt;
 	const struct config *cfg;
-	struct strs usable;         /* nodes with a live speaker that pass the filters, sorted */
-	struct strs away;           /* those without one that keep what they hold, sorted */
-	struct strs interfaces;     /* sorted */
-	struct announce_lost *lost; /* sorted by node; the names too */
-	size_t n_lost;
+	struct strs usable;     /* nodes with a live speaker that pass the filters, sorted */
+	struct strs interfaces; /* sorted */
 	bool withdraw;
 	enum announce_reason node_says; /* this node's own objection to BGP, or ANNOUNCE_YES */
 };

@@ -32,9 +32,6 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 	case SETTING_PORT:
 		buf_add_str(out, "0 to 65535");
 		return;
-	case SETTING_GROUP:
-		buf_add_str(out, "service or group");
-		return;
 	case SETTING_TIME:
 		buf_add_str(out, "0, ");
 		break;
@@ -84,20 +81,13 @@ static bool time_parse(const struct speaker_setting *s, const char *text, int64_
 	return true;
 }
 
-static bool group_parse(const char *text, int64_t *value)
-{
-	*value = strcmp(text, "group") == 0;
-	return *value || strcmp(text, "service") == 0;
-}
-
 bool speaker_setting_parse(const struct speaker_setting *s, const char *text, int64_t *value,
 			   struct err *err)
 {
 	_cleanup_(buf_fini) struct buf range = {0};
-	bool ok = s->type == SETTING_BOOL    ? bool_parse(text, value)
-		  : s->type == SETTING_PORT  ? port_parse(text, value)
-		  : s->type == SETTING_GROUP ? group_parse(text, value)
-					     : time_parse(s, text, value);
+	bool ok = s->type == SETTING_BOOL   ? bool_parse(text, value)
+		  : s->type == SETTING_PORT ? port_parse(text, value)
+					    : time_parse(s, text, value);
 
 	if (ok)
 		return true;
@@ -116,11 +106,6 @@ char *speaker_setting_text(const char *json)
 bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speaker_setting_id *bad,
 			    struct err *err)
 {
-	int64_t interval = values[SETTING_BEAT_INTERVAL], timeout = values[SETTING_BEAT_TIMEOUT];
-
-	*bad = SETTING_BEAT_TIMEOUT;
-	if (interval > 0 && (timeout < 3 * interval || timeout > 50 * interval))
-		return err_set(err, "must be 3 to 50 times the interval of the heartbeats");
 	*bad = SETTING_UPLINK;
 	if (values[SETTING_UPLINK] > 0 && values[SETTING_BEAT_PORT] == 0)
 		return err_set(err, "needs the heartbeats: by them the other speakers learn that a "

@@ -23,12 +23,11 @@ struct cli_options {
 	bool mask;       /* bundle: other addresses in place of the real ones */
 	const char *kubeconfig, *context;
 	const char *lb_class;
-	const char *only;  /* the plan of this Service, "namespace/name"; NULL: of all */
-	bool group_shared; /* plan, why: Services that share an address are elected together */
-	const char *fix;   /* doctor: what to mend; NULL: only look */
-	bool all;          /* status: list everything */
-	bool watch;        /* status: again with each change */
-	uint16_t port;     /* dashboard; 0: any free one */
+	const char *only; /* the plan of this Service, "namespace/name"; NULL: of all */
+	const char *fix;  /* doctor: what to mend; NULL: only look */
+	bool all;         /* status: list everything */
+	bool watch;       /* status: again with each change */
+	uint16_t port;    /* dashboard; 0: any free one */
 	bool help;
 	char **paths;
 	size_t n_paths;

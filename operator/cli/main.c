@@ -60,11 +60,6 @@ static int parse_option(struct cli_options *opt, int c)
 	case OPT_SYSTEM_NAMESPACE:
 		opt->system_ns = optarg;
 		return -1;
-	case OPT_SHARED:
-		opt->group_shared = strcmp(optarg, "group") == 0;
-		return opt->group_shared || strcmp(optarg, "service") == 0
-			       ? -1
-			       : usage_error("no such election", optarg);
 	case 'o':
 		return parse_output(optarg, &opt->output)
 			       ? -1

@@ -143,7 +143,7 @@ static void check_local_sharing(struct doctor *d, const struct service *svc, con
 {
 	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
 		return;
-	for (size_t i = 0; announce_service_may_share(svc) && i < d->served->n_services; i++) {
+	for (size_t i = 0; i < d->served->n_services; i++) {
 		const struct service *other = d->served->services[i].svc;
 		const struct meta *meta = &other->obj.meta;
 

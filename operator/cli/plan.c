@@ -172,8 +172,6 @@ static bool load_bundle(struct cli_options *opt, struct docs *docs, struct docto
 		return false;
 	docs->ns = facts->ns;
 	opt->lb_class = doctor_class(&d);
-	opt->group_shared =
-		strcmp(doctor_arg(&d, FACT_DAEMONSETS, "shared-address-election"), "group") == 0;
 	explain_add_facts(docs, facts);
 	return true;
 }

@@ -197,52 +197,97 @@ static void add_bgp(struct model *m, const struct announce_decision *d, const st
 
 /* ---- Services that share an address, elected together ---- */
 
-/* Which Services have which address is the same on every node. */
+static int item_cmp(const void *pa, const void *pb)
+{
+	const struct item *a = *(const struct item *const *)pa,
+			  *b = *(const struct item *const *)pb;
+
+	return announce_precedes(b->in.svc->obj.meta.created, b->key, a->in.svc->obj.meta.created,
+				 a->key) -
+	       announce_precedes(a->in.svc->obj.meta.created, a->key, b->in.svc->obj.meta.created,
+				 b->key);
+}
+
 void plan_share_all(struct model *m)
 {
-	m->shares = share_index_new();
-	for (size_t i = 0; i < m->n_items && m->n_nodes > 0; i++) {
-		const struct service *svc = m->items[i].in.svc;
+	const struct item **sorted = arena_calloc(m->arena, m->n_items, sizeof(struct item *));
+
+	for (size_t i = 0; i < m->n_items; i++)
+		sorted[i] = &m->items[i];
+	qsort(sorted, m->n_items, sizeof(struct item *), item_cmp);
+	for (size_t i = 0; i < m->n_items; i++)
+		for (size_t j = 0; j < sorted[i]->in.svc->ingress.n; j++)
+			multimap_add(&m->sharers, sorted[i]->in.svc->ingress.items[j], sorted[i]);
+}
+
+/* Returns the keys of the other Services that have one of the item's IPs. */
+static struct strs sharers_of(struct model *m, const struct item *item)
+{
+	const struct strs *ingress = &item->in.svc->ingress;
+	struct table keys = {0};
+	size_t n = 0;
+
+	for (size_t i = 0; i < ingress->n; i++) {
+		struct multimap_list list = multimap_find(&m->sharers, ingress->items[i]);
+
+		for (size_t j = 0; *ingress->items[i] && j < list.n; j++)
+			if (list.items[j] != item)
+				table_set(&keys, ((const struct item *)list.items[j])->key, m);
+	}
+	const char **names = arena_calloc(m->arena, table_count(&keys), sizeof(*names));
+
+	table_for_each (&keys, e)
+		names[n++] = arena_strdup(m->arena, e->key);
+	table_fini(&keys);
+	return (struct strs){names, n};
+}
+
+/* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
+static bool shared_elect(struct model *m, size_t node, struct multimap_list sharers,
+			 struct announce_l2_ip *ip)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	const char *self = m->nodes[node]->obj.meta.name, *tenant = "";
+	struct announce_l2_ip shared = {0};
+	bool together = true;
+
+	for (size_t i = 0; i < sharers.n; i++) {
+		const struct item *item = sharers.items[i];
+		const char *ns = item->in.svc->obj.meta.namespace;
 		struct announce_decision d;
 
-		if (!m->opt->group_shared && !announce_service_may_share(svc))
+		announce_decide(m->views[node], &item->in, a, &d);
+		tenant = shared.n_candidates > 0 ? tenant : ns;
+		for (size_t j = 0; j < d.l2.n_ips; j++)
+			if (ip_eq(&d.ips[j], &ip->ip))
+				together &= announce_l2_share(&shared, &d.l2.ips[j],
+							      strcmp(ns, tenant) == 0, self, a);
+	}
+	announce_l2_set_winner(ip, shared.winner, self);
+	return together;
+}
+
+/* Decides as the speaker on that node would in a healthy cluster without previous owners. */
+static bool decide(struct model *m, size_t node, const struct item *item,
+		   struct announce_decision *out)
+{
+	bool together = true;
+
+	announce_decide(m->views[node], &item->in, m->arena, out);
+	for (size_t i = 0; i < out->l2.n_ips; i++) {
+		struct multimap_list sharers =
+			multimap_find(&m->sharers, item->in.svc->ingress.items[i]);
+
+		if (sharers.n < 2)
 			continue;
-		announce_decide(m->views[0], &m->items[i].in, m->arena, &d);
-		share_index_set(m->shares, m->items[i].key, d.ips,
-				d.gate == ANNOUNCE_YES ? d.n_ips : 0);
+		struct announce_l2_ip *ips =
+			arena_memdup(m->arena, out->l2.ips, out->l2.n_ips * sizeof(*ips));
+
+		together &= shared_elect(m, node, sharers, &ips[i]);
+		out->l2.ips = ips;
+		out->l2.reason = announce_l2_sum(&out->l2);
 	}
-	for (size_t i = 0; i < m->n_items; i++)
-		m->items[i].in.apart = !share_index_is_alike(m->shares, m->items[i].key);
-}
-
-/* Those that it shares an address with, itself first; none when it is elected alone. */
-static struct strs group_of(struct model *m, const struct item *item, struct ip *shared)
-{
-	struct strs group = {0};
-
-	if (m->opt->group_shared)
-		group = share_index_group(m->shares, item->key, m->arena, shared);
-	return group.n > 1 ? group : (struct strs){0};
-}
-
-/* As the speaker on node i decides. false: no node can announce all of the group. */
-static bool decide(struct model *m, size_t i, const struct item *item, const struct strs *group,
-		   const struct ip *shared, struct announce_decision *out)
-{
-	struct announce_service *in = arena_calloc(m->arena, group->n, sizeof(*in));
-	struct announce_decision *all = arena_calloc(m->arena, group->n, sizeof(*all));
-
-	announce_decide(m->views[i], &item->in, m->arena, out);
-	if (group->n == 0)
-		return true;
-	for (size_t j = 0; j < group->n; j++) {
-		in[j] = ((const struct item *)table_find(&m->by_key, group->items[j]))->in;
-		announce_decide(m->views[i], &in[j], m->arena, &all[j]);
-	}
-	if (!announce_decide_group(m->views[i], in, group->n, shared, m->arena, all))
-		return false;
-	*out = all[0];
-	return true;
+	return together;
 }
 
 /* ---- one Service on all nodes ---- */
@@ -279,8 +324,7 @@ static json_object *unserved_json(const struct strs *ingress, const bool *served
 void plan_announce(struct model *m, const struct item *item)
 {
 	static const char no_speaker[] = "no Ready speaker runs there";
-	struct ip shared = {0};
-	struct strs group = group_of(m, item, &shared), others;
+	struct strs others = sharers_of(m, item);
 	json_object *l2 = json_object_new_array(), *bgp = json_object_new_array();
 	struct reasons no = {json_object_new_object(), json_object_new_object()};
 	const struct strs *ingress = &item->in.svc->ingress;
@@ -295,7 +339,7 @@ void plan_announce(struct model *m, const struct item *item)
 			add_reason(no.bgp, no_speaker, node);
 			continue;
 		}
-		together &= decide(m, i, item, &group, &shared, &d);
+		together &= decide(m, i, item, &d);
 		add_l2(&d, node, l2, served);
 		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
 		add_reasons(&d, node, &no);
@@ -305,9 +349,8 @@ void plan_announce(struct model *m, const struct item *item)
 	set(item->out, "bgp", bgp);
 	set(item->out, "bgpReasons", no.bgp);
 	set(item->out, "unannounced", unserved_json(ingress, served));
-	if (group.n == 0)
+	if (others.n == 0)
 		return;
-	others = (struct strs){group.items + 1, group.n - 1};
 	set(item->out, "sharesWith", strs_json(&others));
 	set(item->out, "electedTogether", json_object_new_boolean(together));
 }

@@ -6,7 +6,7 @@
 #define CLI_PLAN_IMPL_H
 
 #include "metallb/announce.h"
-#include "metallb/share.h"
+#include "metallb/multimap.h"
 #include "metallb/table.h"
 #include "operator/cli/plan_model.h"
 #include "operator/services/balancers.h"
@@ -35,8 +35,8 @@ struct model {
 	const struct endpointslice *assumed; /* of each Service, where none are given; or NULL */
 	struct item *items;
 	size_t n_items;
-	struct table by_key;        /* -> struct item */
-	struct share_index *shares; /* of Services that share an address, or may */
+	struct table by_key;     /* -> struct item */
+	struct multimap sharers; /* IP as text -> struct item, oldest first */
 	json_object *out, *findings;
 };
 

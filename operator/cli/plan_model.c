@@ -373,7 +373,7 @@ static void model_fini(struct model *m)
 	for (size_t i = 0; i < m->n_nodes; i++)
 		announce_view_free(m->views[i]);
 	free(m->views);
-	share_index_free(m->shares);
+	multimap_fini(&m->sharers);
 	table_fini(&m->by_key);
 	balancers_free(m->services);
 	config_report_free(m->report);

@@ -6,7 +6,7 @@
  *               bgp: [{prefix, peer, localPref, communities, nodes}], bgpReasons: ...,
  *               sharesWith: ["namespace/name"], electedTogether}]
  *
- * The last two where Services that share an address are elected together (group_shared).
+ * The last two only for Services that share an IP.
  *   findings: [{severity, kind, namespace, name, field, reason}]
  *
  * severity: error, warning or note; kind is "" for notes about all of it.

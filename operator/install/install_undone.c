@@ -29,7 +29,7 @@ static const struct {
 };
 
 struct change {
-	const char *what;  /* "env METALLB_L2_KEEP" */
+	const char *what;  /* "env METALLB_L2_AWAY" */
 	const char *field; /* below spec; NULL: there is none */
 };
 

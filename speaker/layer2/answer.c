@@ -46,7 +46,6 @@ static bool mac_is_ours(const struct responder *r, const struct mac *mac)
 static enum responder_verdict claim_add(struct responder *r, struct address *addr,
 					const struct mac *mac, unsigned ifindex, usec_t now)
 {
-	linger_heard(r, addr, now);
 	if (r->n_claims < RESPONDER_CLAIMS_MAX)
 		r->claims[r->n_claims++] = (struct responder_claim){addr->ip, *mac, ifindex, now};
 	return RESPONDER_CLAIM;
@@ -67,25 +66,17 @@ static void station_heard(struct responder *r, const struct ip *ip, const struct
 {
 	probes_heard(r->probes, ip, mac, ifindex, now);
 	uplinks_heard(r->uplinks, ip, mac, ifindex);
-	aways_heard(r->aways, ip, mac, ifindex);
 }
 
-/* The hardware address to answer with; NULL: none on this interface. */
-static const struct mac *address_mac(const struct responder *r, const struct address *addr,
-				     const struct responder_link *link, usec_t now)
+/* Returns the MAC address to reply with on the link, or NULL. */
+static const struct mac *address_mac(const struct address *addr, const struct responder_link *link)
 {
-	const struct mac *mac = NULL;
-
-	for (size_t i = 0; i < addr->n_bindings; i++) {
-		const struct binding *b = addr->bindings[i];
-
-		if (!binding_allows(b, link))
-			continue;
-		if (!b->away)
-			return &link->mac;
-		mac = aways_mac(r->aways, b->away, link->ifindex, now);
-	}
-	return mac;
+	if (!address_allows(addr, link))
+		return NULL;
+	for (size_t i = 0; i < addr->entry.n_proxy_macs; i++)
+		if (addr->entry.proxy_macs[i].ifindex == link->ifindex)
+			return &addr->entry.proxy_macs[i].mac;
+	return addr->entry.proxy ? NULL : &link->mac;
 }
 
 /* ---- ARP ---- */
@@ -128,7 +119,7 @@ static enum responder_verdict arp_judge(struct responder *r, const struct respon
 	addr = responder_find_address(r, &q->target_ip);
 	if (!addr)
 		return RESPONDER_OTHER_IP;
-	const struct mac *mac = address_mac(r, addr, link, now);
+	const struct mac *mac = address_mac(addr, link);
 
 	if (!mac)
 		return RESPONDER_OTHER_INTERFACE;
@@ -204,7 +195,7 @@ static enum responder_verdict ndp_judge(struct responder *r, const struct respon
 	}
 	if (!addr)
 		return RESPONDER_OTHER_IP;
-	const struct mac *mac = address_mac(r, addr, link, now);
+	const struct mac *mac = address_mac(addr, link);
 
 	if (!mac)
 		return RESPONDER_OTHER_INTERFACE;

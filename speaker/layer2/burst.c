@@ -33,7 +33,7 @@ void responder_burst_all(struct responder *r, usec_t now, usec_t spread)
 	table_for_each (&r->addresses, e) {
 		usec_t wait = spread ? random_below(r->opt.random, (uint32_t)spread) : 0;
 
-		if (!address_is_lingering(e->value))
+		if (((struct address *)e->value)->announcing)
 			burst_start(r, e->value, now + wait);
 	}
 }
@@ -42,7 +42,7 @@ void responder_burst(struct responder *r, const struct ip *ip, usec_t now)
 {
 	struct address *addr = responder_find_address(r, ip);
 
-	if (addr && !address_is_lingering(addr))
+	if (addr && addr->announcing)
 		burst_start(r, addr, now);
 }
 
@@ -50,7 +50,7 @@ void responder_defend(struct responder *r, const struct responder_claim *claim)
 {
 	struct address *addr = responder_find_address(r, &claim->ip);
 
-	if (!addr || address_is_lingering(addr) || probes_know_node(r->probes, &claim->mac) ||
+	if (!addr || !addr->announcing || probes_know_node(r->probes, &claim->mac) ||
 	    addr->rounds_left > 0 || claim->when < addr->defend_from)
 		return; /* also when a burst is running, which says it again anyway */
 	addr->defend_from = claim->when + RESPONDER_DEFEND_EACH;
@@ -61,15 +61,11 @@ void responder_defend(struct responder *r, const struct responder_claim *claim)
 usec_t responder_deadline(const struct responder *r)
 {
 	const struct deadline *d = deadlines_first(&r->deadlines);
-	const struct deadline *give_up = deadlines_first(&r->giving_up);
 	usec_t due = probes_deadline(r->probes), uplinks = uplinks_deadline(r->uplinks);
-	usec_t aways = aways_deadline(r->aways);
 
 	if (r->sending || r->n_questions > 0)
 		return 0;
 	due = uplinks < due ? uplinks : due;
-	due = aways < due ? aways : due;
-	due = give_up && give_up->due < due ? give_up->due : due;
 	return d && d->due < due ? d->due : due;
 }
 
@@ -139,7 +135,7 @@ static void ndp_fill(const struct responder_link *link, const struct ip *ip, str
 }
 
 /* The next frame of the running round; false when it is complete. */
-static bool round_next(struct responder *r, usec_t now, struct l2_frame *out)
+static bool round_next(struct responder *r, struct l2_frame *out)
 {
 	struct address *addr = r->sending;
 	bool v4 = addr->ip.family == IP_V4;
@@ -158,7 +154,6 @@ static bool round_next(struct responder *r, usec_t now, struct l2_frame *out)
 		out->ifindex = link->ifindex;
 		r->sending_step++;
 		addr->counts->gratuitous++;
-		addr->said = now;
 		return true;
 	}
 	return false;
@@ -181,10 +176,8 @@ static bool question_next(struct responder *r, struct l2_frame *out)
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
-	linger_expire(r, now);
 	if (question_next(r, out) || uplinks_output(r->uplinks, r->links, r->n_links, now, out) ||
-	    probes_output(r->probes, r->links, r->n_links, now, out) ||
-	    aways_output(r->aways, r->links, r->n_links, now, out))
+	    probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
 	for (;;) {
 		if (!r->sending) {
@@ -196,7 +189,7 @@ bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 			r->sending_link = 0;
 			r->sending_step = 0;
 		}
-		if (round_next(r, now, out))
+		if (round_next(r, out))
 			return true;
 		round_done(r, r->sending, now);
 	}

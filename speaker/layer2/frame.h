@@ -17,6 +17,12 @@ struct mac {
 	uint8_t b[MAC_LEN];
 };
 
+/* A neighbor on a local link. */
+struct link_peer {
+	unsigned ifindex;
+	struct mac mac;
+};
+
 struct l2_frame {
 	unsigned ifindex;
 	uint16_t ethertype;

@@ -151,6 +151,16 @@ bool probes_know_node(const struct probes *p, const struct mac *mac)
 	return false;
 }
 
+bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out)
+{
+	const struct node_address *node = table_find_n(&p->node_set, ip, sizeof(*ip));
+
+	if (!node || !mac_is_station(&node->mac))
+		return false;
+	*out = node->mac;
+	return true;
+}
+
 /* ---- who answers ---- */
 
 /*

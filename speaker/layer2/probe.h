@@ -32,6 +32,8 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 /* The station was heard to have an address of a node. */
 bool probes_know_node(const struct probes *p, const struct mac *mac);
+/* See responder_node_mac(). */
+bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out);
 /* A frame said that the station has the address. */
 void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
 		  usec_t now);

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "metallb/announce.h"
+#include "metallb/api.h"
 #include "metallb/clock.h"
 #include "metallb/ip.h"
 #include "speaker/layer2/frame.h"
@@ -38,9 +38,8 @@ struct responder_link {
 };
 
 struct responder_options {
-	const char *node; /* this one's name */
-	usec_t refresh;   /* 0: never say it again unasked */
-	usec_t uplink; /* a gateway that does not answer for about so long is dead; 0: not asked */
+	usec_t refresh; /* 0: never say it again unasked */
+	usec_t uplink;  /* a gateway that does not answer for about so long is dead; 0: not asked */
 	const struct random_source *random;
 };
 
@@ -51,33 +50,24 @@ struct responder *responder_free(struct responder *r);
 void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now);
 void responder_link_del(struct responder *r, unsigned ifindex);
 
-/*
- * What was decided for a service's addresses, in place of what was before. A burst of announcements
- * starts for each address that is new here or has new interfaces. One that was answered for here
- * and that another node has won goes on being answered for, though not announced unasked, until
- * that node is heard, at most for some seconds, whatever else is decided meanwhile.
- */
-void responder_announce(struct responder *r, const char *service, const struct announce_l2_ip *ips,
-			size_t n, usec_t now);
-void responder_withdraw(struct responder *r, const char *service);
-/*
- * Nodes without a speaker, and their addresses: what they hold is answered for with their own
- * hardware address, once they have told it on that interface, where responder_announce() says that
- * this node stands in.
- */
-struct responder_away {
-	const char *node;
+/* A VIP that this node replies for. */
+struct responder_entry {
 	struct ip ip;
+	bool all_interfaces;
+	struct strs interfaces;
+	/* A proxy replies with another node's MAC address, on the links where that is known. */
+	bool proxy;
+	const struct link_peer *proxy_macs;
+	size_t n_proxy_macs;
 };
-void responder_set_away(struct responder *r, const struct responder_away *nodes, size_t n,
-			usec_t now);
-/* It answers on no interface, or not where a client asks for what it holds. */
-bool responder_is_lost(const struct responder *r, const char *node, usec_t now);
-bool responder_has_ip(const struct responder *r, const struct ip *ip);
-/* ... and means to go on answering for it. */
-bool responder_keeps_ip(const struct responder *r, const struct ip *ip);
-/* Some address is still answered for until another node is heard. */
-bool responder_is_lingering(const struct responder *r);
+
+/* Adds or replaces an entry (copied). Unless it is a proxy, it is announced where it is new. */
+void responder_set(struct responder *r, const struct responder_entry *entry, usec_t now);
+/* Keeps replying for the VIP, but sends no more unsolicited announcements. */
+void responder_stop_announcing(struct responder *r, const struct ip *ip);
+void responder_remove(struct responder *r, const struct ip *ip);
+/* Returns the MAC address last seen for one of the IPs of responder_set_nodes(). */
+bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out);
 /* A burst for every address, spread over `spread`: another node may have said it was there. */
 void responder_burst_all(struct responder *r, usec_t now, usec_t spread);
 void responder_burst(struct responder *r, const struct ip *ip, usec_t now); /* for one */
@@ -135,7 +125,7 @@ void responder_defend(struct responder *r, const struct responder_claim *claim);
  * Find out whether another station uses an address before it is announced for the first time, on
  * the interfaces where it would be. The verdict comes within a second.
  */
-void responder_probe(struct responder *r, const struct announce_l2_ip *where, usec_t now);
+void responder_probe(struct responder *r, const struct responder_entry *where, usec_t now);
 /* The addresses of the cluster's nodes, whose claims do not count. */
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n);
 struct responder_probe {

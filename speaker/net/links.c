@@ -299,17 +299,18 @@ static struct ip link_local_of(const struct link_ *link)
 	return (struct ip){0};
 }
 
-/* All but the carrier. */
+/* Reports whether the link is usable once it is up. */
 static bool link_is_fit(const struct link_ *link)
 {
 	return link->known && !link->excluded && (link->info.master == 0 || link->info.in_vrf) &&
-	       (link->info.flags & IFF_UP) && !(link->info.flags & IFF_NOARP) &&
-	       link->info.has_mac && link->info.hardware == ARPHRD_ETHER;
+	       !(link->info.flags & IFF_NOARP) && link->info.has_mac &&
+	       link->info.hardware == ARPHRD_ETHER;
 }
 
 static bool link_is_usable(const struct link_ *link)
 {
-	return link_is_fit(link) && (link->info.flags & IFF_LOWER_UP);
+	return link_is_fit(link) && (link->info.flags & IFF_UP) &&
+	       (link->info.flags & IFF_LOWER_UP);
 }
 
 static unsigned segment_of(const struct link_ *link)
@@ -357,35 +358,47 @@ bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink s
 	return true;
 }
 
-static bool ways_out_are_lost(const struct links *l)
+bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 {
-	bool dead = false;
+	while (*pos < l->n) {
+		const struct link_ *link = &l->items[(*pos)++];
 
-	for (size_t i = 0; i < l->n; i++) {
-		if (!link_is_usable(&l->items[i]))
+		if (!link_is_fit(link))
 			continue;
-		if (l->items[i].uplink == RESPONDER_UPLINK_ALIVE)
-			return false;
-		dead |= l->items[i].uplink == RESPONDER_UPLINK_DEAD;
+		*out = (struct link_info){.ifindex = link->info.ifindex,
+					  .name = link->info.name,
+					  .up = link_is_usable(link),
+					  .uplink = link->uplink};
+		memcpy(out->mac.b, link->info.mac, sizeof(out->mac.b));
+		return true;
 	}
-	return dead;
+	return false;
 }
 
-struct strs links_lost(const struct links *l, struct arena *a)
+bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
+			struct prefix *subnet)
 {
-	const char **names = arena_calloc(a, l->n + 1, sizeof(*names));
-	size_t n = 0;
+	const struct link_ *link = link_find(l, ifindex);
 
-	if (ways_out_are_lost(l))
-		names[n++] = ANNOUNCE_LOST_WAYS_OUT;
-	for (size_t i = 0; i < l->n; i++) {
-		const struct link_ *link = &l->items[i];
+	while (link && *pos < link->n_addrs) {
+		const struct link_address *addr = &link->addrs[(*pos)++];
 
-		if (link_is_fit(link) &&
-		    (!link_is_usable(link) || link->uplink == RESPONDER_UPLINK_DEAD))
-			names[n++] = arena_strdup(a, link->info.name);
+		if (ip_is_link_local(&addr->ip) || addr->prefix > IP_BITS(addr->ip.family))
+			continue;
+		*ip = addr->ip;
+		*subnet = prefix_of(ip, addr->prefix);
+		return true;
 	}
-	return (struct strs){names, n};
+	return false;
+}
+
+bool links_address_is_up(const struct links *l, const struct ip *ip)
+{
+	for (size_t i = 0; i < l->n; i++)
+		if (l->items[i].info.flags & IFF_LOWER_UP &&
+		    links_has_address(l, l->items[i].info.ifindex, ip))
+			return true;
+	return false;
 }
 
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out)

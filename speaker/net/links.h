@@ -34,11 +34,22 @@ struct strs links_names(const struct links *l, struct arena *a);
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
 /* What is found of the way out behind an interface; true when that is another. */
 bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state);
-/*
- * Names of those that would be usable, had they a carrier and a way out;
- * ANNOUNCE_LOST_WAYS_OUT first, when there was a way out and none is left. In `a`.
- */
-struct strs links_lost(const struct links *l, struct arena *a);
+
+/* A link that layer 2 uses while it is up. */
+struct link_info {
+	unsigned ifindex;
+	const char *name; /* borrowed until the next change */
+	struct mac mac;
+	bool up; /* administratively up, with carrier */
+	enum responder_uplink uplink;
+};
+
+/* Iterate over these links, or over a link's global addresses. Set *pos to 0 first. */
+bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
+bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
+			struct prefix *subnet);
+/* Reports whether the address is configured on any link that has carrier. */
+bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);
 /* The interface, if it is not excluded, in whose subnet the address is; 0: none. */
 unsigned links_way(const struct links *l, const struct ip *ip);

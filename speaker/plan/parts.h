@@ -4,10 +4,12 @@
 #ifndef SPEAKER_PLAN_PARTS_H
 #define SPEAKER_PLAN_PARTS_H
 
+#include "metallb/announce.h"
 #include "metallb/kube_queue.h"
 #include "metallb/news.h"
 #include "metallb/table.h"
 #include "metallb/world.h"
+#include "speaker/health/prober.h"
 #include "speaker/layer2/responder.h"
 #include "speaker/net/links.h"
 #include "speaker/options.h"
@@ -19,9 +21,16 @@ struct parts {
 	struct links *links;
 	struct responder *responder;
 	struct members *members;
+	struct health *health;
+	struct prober *prober;
+	struct vips *vips;
 	struct kube_queue *services; /* to be planned again */
 	struct table records;        /* Service -> struct record: the plan in force */
 	struct news *news;
+	usec_t ready_since; /* when elections began; 0 before */
+	bool first_pass_done;
+	bool hash_election;  /* node_health_use_hash_election(), as of the current view */
+	bool labels_missing; /* The configuration was built without the labels of other Nodes. */
 	bool shares_changed; /* announce_l2_ip.shares of any Service */
 };
 

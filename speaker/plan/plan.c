@@ -5,30 +5,31 @@
  */
 #include "speaker/plan/plan.h"
 
+#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/report.h"
 #include "speaker/plan/balance.h"
 #include "speaker/plan/ending.h"
 #include "speaker/plan/findings.h"
 #include "speaker/plan/label_keys.h"
 #include "speaker/plan/node_detail.h"
+#include "speaker/plan/node_health.h"
 #include "speaker/plan/services.h"
+#include "speaker/plan/vips.h"
 
 #define TURN_SERVICES  100
 #define REFRESH_SPREAD (1 * USEC_PER_SEC) /* at most */
 #define REFRESH_EACH   (1 * USEC_PER_MSEC)
 #define SETTLE_MAX     (10 * USEC_PER_SEC) /* a router that was down must not stop a rollout */
 #define FAILOVER_MAX   (5 * USEC_PER_SEC)
-#define LISTEN         (100 * USEC_PER_MSEC) /* heartbeats are as far apart at most */
 #define LOOK_AGAIN     (20 * USEC_PER_MSEC)
-#define AWAY_EACH      (100 * USEC_PER_MSEC)
 #define TOLD_WITHIN    (500 * USEC_PER_MSEC) /* the kubelet may hear first that a Pod is deleted */
 #define PASSWORDS_MAX  (1 * USEC_PER_SEC)
-/* For the status objects after a start: a speaker that takes over does not probe ... */
-#define HOLDERS_MAX      (1 * USEC_PER_SEC)
-#define HOLDERS_MAX_KEEP (3 * USEC_PER_SEC) /* ... and with --l2-keep may not take over at all */
+#define STATUSES_MAX   (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
+#define LABELS_MAX     (10 * USEC_PER_SEC)
 
 #define WITHDRAW_ANNOTATION "metallb.io/withdraw"
 
@@ -40,9 +41,7 @@ struct plan {
 	struct sessions *sessions;
 	struct bfd_peers *bfd;
 	struct statuses *statuses;
-	struct first_use *first_use;
-	struct claims *claims;
-	struct holders *holders;
+	struct node_health nodes;
 	struct balance_watch balance;
 	struct uplink *uplink;
 	struct services *services;
@@ -54,17 +53,14 @@ struct plan {
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
 	bool withdraw; /* the mark is on the speakers' DaemonSet */
-	bool able;     /* decides now what it is elected for; the other speakers are told */
-	bool ready;    /* everything has been looked at once */
 	bool settled;  /* and what was decided was in force once: for good */
 	bool faulty;
-	usec_t now;          /* of the input under way */
-	usec_t due;          /* of the next turn */
-	usec_t settle_by;    /* settled in any case */
-	usec_t holders_by;   /* until then the status objects are waited for; 0: not yet */
+	usec_t now;                    /* of the input under way */
+	usec_t due;                    /* of the next turn */
+	usec_t settle_by;              /* settled in any case */
+	usec_t statuses_by, labels_by; /* when to stop waiting for these lists; 0 if not waiting */
 	usec_t passwords_by; /* until then a new configuration waits for them; 0: for none */
 	usec_t lost_at;      /* plan_take_failover() */
-	usec_t away_at;      /* when nodes without a speaker are looked at again */
 	usec_t leave_by;     /* until then it is found out why this speaker ends */
 	bool leaves, left;   /* the others have been told */
 	enum ending ending;
@@ -118,7 +114,7 @@ static void config_rebuild(struct plan *p)
 		sessions_set_config(p->sessions, old, p->now); /* the node's labels may be new */
 		return;
 	}
-	p->cfg = cfg;
+	p->nodes.cfg = p->cfg = cfg;
 	p->changes |= PLAN_ERRORS; /* what it asks for may not be possible here */
 	sessions_set_config(p->sessions, cfg, p->now);
 	p->view = announce_view_free(p->view); /* it points into the old configuration */
@@ -161,61 +157,33 @@ static void announce_again(struct plan *p)
 			    spread < REFRESH_SPREAD ? spread : REFRESH_SPREAD);
 }
 
-/* An address of the node by which it can be asked; false: it has none. */
-static bool node_address(const struct objects *objects, const char *name, struct ip *out)
+/* A reply from a cluster node is not an address conflict. */
+static void node_ips_set(struct plan *p, const struct objects *objects)
 {
+	_cleanup_free_ struct ip *ips = NULL;
+	size_t n = 0, cap = 0;
+
 	for (size_t i = 0; i < objects->n_nodes; i++) {
-		const struct node *node = objects->nodes[i];
-
-		for (size_t j = 0; strcmp(node->obj.meta.name, name) == 0 && j < node->addresses.n;
-		     j++)
-			if (ip_parse(node->addresses.items[j], out))
-				return true;
+		for (size_t j = 0; j < objects->nodes[i]->addresses.n; j++) {
+			ARRAY_GROW(ips, n, cap);
+			n += ip_parse(objects->nodes[i]->addresses.items[j], &ips[n]);
+		}
 	}
-	return false;
-}
-
-/* Those that keep their addresses without a speaker, as long as they answer in layer 2. */
-static struct strs away_update(struct plan *p, const struct objects *objects, struct arena *a)
-{
-	struct strs all = members_away(p->parts.members, a, p->now);
-	struct responder_away *asked = arena_calloc(a, all.n, sizeof(*asked));
-	const char **names = arena_calloc(a, all.n, sizeof(*names));
-	size_t n_asked = 0, n = 0;
-
-	for (size_t i = 0; i < all.n; i++) {
-		struct responder_away *node = &asked[n_asked];
-
-		node->node = all.items[i];
-		if (!node_address(objects, node->node, &node->ip))
-			continue;
-		n_asked++;
-		if (!responder_is_lost(p->parts.responder, node->node, p->now))
-			names[n++] = node->node;
-	}
-	responder_set_away(p->parts.responder, asked, n_asked, p->now);
-	p->away_at = n_asked > 0 ? p->now + AWAY_EACH : USEC_NEVER;
-	return (struct strs){names, n};
-}
-
-/* The others may know this node's condition from here alone. */
-static void network_tell(struct plan *p)
-{
-	const struct node *me = world_find(p->parts.world, API_NODE, NULL, p->parts.opt->node_name);
-
-	members_set_network(p->parts.members, !me || !me->network_unavailable, p->now);
+	responder_set_nodes(p->parts.responder, ips, n);
 }
 
 static void view_rebuild(struct plan *p)
 {
 	const struct parts *parts = &p->parts;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct strs speakers = members_list(parts->members, parts->world, a);
+	struct strs speakers;
 	struct announce_view *view, *old = p->view;
 	struct objects objects;
 
-	network_tell(p);
-	node_detail_update(&p->detail, !members_untold(parts->members), p->now);
+	p->parts.hash_election = node_health_use_hash_election(parts->health);
+	speakers = node_health_eligible(&p->nodes, a);
+	delivery_select_targets(parts);
+	node_detail_update(&p->detail, !node_health_without_status(parts->health), p->now);
 	world_objects(parts->world, a, &objects);
 	struct announce_world world = {
 		.cfg = p->cfg,
@@ -226,22 +194,17 @@ static void view_rebuild(struct plan *p)
 		.withdraw = p->withdraw,
 	};
 
-	world.away = away_update(p, &objects, a);
-	world.lost = members_lost(parts->members, parts->links, a, &world.n_lost);
 	p->view_dirty = false;
 	p->n_nodes = objects.n_nodes;
 	view = announce_view_new(&p->policy, &world);
-	if (old && !announce_view_same_nodes(old, view)) {
+	if (old && !announce_view_same_nodes(old, view))
 		announce_again(p);
-		holders_nodes_changed(p->holders, p->now);
-	}
 	if (!old || !announce_view_same(old, view))
 		p->all_dirty = true;
-	p->all_dirty |= holders_set_on(p->holders, members_keep_addresses(parts->members));
 	p->view = view;
 	services_set_view(p->services, view);
 	announce_view_free(old);
-	first_use_set_nodes(p->first_use, objects.nodes, objects.n_nodes);
+	node_ips_set(p, &objects);
 	sessions_set_mode(p->sessions,
 			  p->ending == ENDING_SHUTDOWN      ? SESSIONS_SHUTDOWN
 			  : p->withdraw                     ? SESSIONS_END
@@ -271,36 +234,20 @@ static void first_pass_done(struct plan *p)
 
 	snprintf(n, sizeof(n), "%zu", table_count(&p->parts.records));
 	news_log(&p->news, LOG_INFO, "first pass is complete", "services", n, NULL);
-	p->ready = true;
-	holders_started(p->holders, p->now);
+	p->parts.first_pass_done = true;
+	if (!p->left)
+		p->nodes.phase = PHASE_READY;
 	statuses_begin(p->statuses);
 	p->settle_by = p->now + SETTLE_MAX;
 }
 
-/* Nothing is decided before it is known who announces what, if that can be known. */
-static bool holders_are_known(struct plan *p)
+/* Reports whether enough is known about peers, previous owners and kube-proxy to hold elections. */
+static bool may_begin(struct plan *p)
 {
-	if (world_is_listed(p->parts.world, API_SERVICEL2STATUS))
-		return true;
-	if (p->holders_by == 0)
-		p->holders_by = p->now + (p->parts.opt->l2_keep ? HOLDERS_MAX_KEEP : HOLDERS_MAX);
-	return p->now >= p->holders_by;
-}
-
-static bool begin(struct plan *p)
-{
-	if (p->able)
-		return true;
-	if (!members_is_settled(p->parts.members))
-		return false; /* they tell */
-	if (!holders_are_known(p)) {
-		p->due = p->now + LOOK_AGAIN;
-		return false;
-	}
-	p->able = true;
-	network_tell(p);
-	members_set_self(p->parts.members, p->parts.links, true, p->now);
-	return true;
+	if (p->statuses_by == 0)
+		p->statuses_by = p->now + STATUSES_MAX;
+	return members_is_settled(p->parts.members) && p->nodes.local.proxy != KUBE_PROXY_PENDING &&
+	       (world_is_listed(p->parts.world, API_SERVICEL2STATUS) || p->now >= p->statuses_by);
 }
 
 /*
@@ -318,37 +265,40 @@ static bool awaits_labels(struct plan *p)
 {
 	if (p->config_dirty && label_keys_update(&p->label_keys, p->parts.world))
 		p->changes |= PLAN_LABELS;
-	return p->config_dirty && !label_keys_are_known(&p->label_keys, p->parts.world);
-}
-
-/* After a pause of this process the others come first: they may have taken over meanwhile. */
-static usec_t listens_until(const struct plan *p)
-{
-	usec_t woke = members_woke(p->parts.members, p->now);
-
-	return woke ? woke + LISTEN : 0;
+	if (label_keys_are_known(&p->label_keys, p->parts.world)) {
+		p->config_dirty |= p->parts.labels_missing;
+		p->all_dirty |= p->parts.labels_missing;
+		p->parts.labels_missing = false;
+		p->labels_by = 0;
+		return false;
+	}
+	if (p->labels_by == 0)
+		p->labels_by = p->now + LABELS_MAX;
+	if (p->now >= p->labels_by && !p->parts.labels_missing) {
+		news_log(&p->news, LOG_WARN,
+			 "timed out listing Node labels, continuing without them", NULL);
+		p->parts.labels_missing = true;
+	}
+	return !p->parts.labels_missing;
 }
 
 static void work(struct plan *p)
 {
 	if (!world_is_synced(p->parts.world))
 		return;
-	if (p->now < listens_until(p)) {
-		p->due = listens_until(p);
-		return;
-	}
 	if (p->pods_dirty) {
 		p->pods_dirty = false;
 		members_set_pods(p->parts.members, p->parts.world, p->now);
 	}
-	if (!begin(p))
-		return;
 	bool mixed = config_is_mixed(p), unlabelled = awaits_labels(p);
 
-	if (unlabelled && !p->cfg) {
+	if (!p->cfg && (!may_begin(p) || unlabelled)) {
 		p->due = p->now + LOOK_AGAIN;
 		return;
 	}
+	if (!p->cfg)
+		p->parts.ready_since = p->now;
+	node_health_publish(&p->nodes, p->now);
 	if (p->config_dirty && !mixed && !unlabelled && !awaits_passwords(p))
 		config_rebuild(p);
 	if (p->view_dirty && !mixed)
@@ -358,14 +308,17 @@ static void work(struct plan *p)
 		services_touch_all(p->services);
 	}
 	services_turn(p);
-	if (services_take_won(p->services) > 0)
-		p->lost_at = members_take_loss(p->parts.members);
+	if (services_take_won(p->services) > 0) {
+		p->lost_at = p->nodes.failed_at;
+		p->nodes.failed_at = 0;
+	}
 	if (kube_queue_deadline(p->parts.services) > 0) {
 		sessions_flush(p->sessions, p->now);
-		if (!p->ready)
+		if (!p->parts.first_pass_done)
 			first_pass_done(p);
 	}
-	if (p->config_dirty)
+	node_health_publish(&p->nodes, p->now);
+	if (p->config_dirty || p->parts.labels_missing)
 		p->due = p->now + LOOK_AGAIN;
 }
 
@@ -375,8 +328,7 @@ static void work(struct plan *p)
  */
 static bool node_may_stay(const struct plan *p)
 {
-	return !p->withdraw && p->parts.opt->away_max > 0 &&
-	       (!p->able || members_leave_addresses(p->parts.members, p->now));
+	return !p->withdraw && p->parts.opt->away_max > 0 && !p->parts.hash_election;
 }
 
 /* The other speakers are told at once, unless it matters to them whether this node goes on. */
@@ -392,10 +344,10 @@ static void leave(struct plan *p)
 
 		p->left = true;
 		if (stays)
-			services_stay(p->services);
-		else
-			services_leave(p->services, p->now);
-		members_leave(p->parts.members, stays, p->now);
+			services_freeze(p->services);
+		p->nodes.phase = stays ? PHASE_NOT_READY : PHASE_SHUTDOWN;
+		node_health_publish(&p->nodes, p->now);
+		members_leave(p->parts.members, p->now);
 	}
 	if (p->ending == ENDING_SHUTDOWN)
 		sessions_set_mode(p->sessions, SESSIONS_SHUTDOWN, p->now);
@@ -409,7 +361,7 @@ static void detail_turn(struct plan *p)
 		p->changes |= PLAN_NODES;
 	if (!(news & NODE_DETAIL_CHANGED))
 		return;
-	const char *untold = members_untold(p->parts.members);
+	const char *untold = node_health_without_status(p->parts.health);
 
 	if (p->detail.full)
 		news_log(&p->news, LOG_INFO, "reading all of each Node", "reason",
@@ -423,20 +375,20 @@ void plan_turn(struct plan *p, usec_t now)
 {
 	p->now = now;
 	members_tick(p->parts.members, now);
-	first_use_tick(p->first_use, now);
+	node_health_tick(&p->nodes, now);
 	detail_turn(p);
-	holders_tick(p->holders, now);
 	balance_tick(&p->balance, &p->parts, now);
 	leave(p);
 	if (sessions_deadline(p->sessions) <= now) {
 		sessions_touch_routes(p->sessions);
 		p->due = now;
 	}
-	if (p->away_at <= now) {
-		p->away_at = USEC_NEVER;
+	if (p->nodes.replan) {
+		p->nodes.replan = false;
+		p->all_dirty = true;
 		view_touch(p);
 	}
-	if (p->due > now && !(p->able && kube_queue_deadline(p->parts.services) <= now))
+	if (p->due > now && !(p->view && kube_queue_deadline(p->parts.services) <= now))
 		return;
 	p->due = USEC_NEVER;
 	work(p);
@@ -448,15 +400,12 @@ usec_t plan_deadline(const struct plan *p)
 	const usec_t times[] = {
 		p->due,
 		members_deadline(p->parts.members),
-		first_use_deadline(p->first_use),
+		node_health_deadline(&p->nodes),
 		node_detail_deadline(&p->detail),
-		holders_deadline(p->holders),
 		p->balance.due,
 		sessions_deadline(p->sessions),
-		p->away_at,
 		p->leaves && p->ending == ENDING_UNKNOWN ? p->leave_by : USEC_NEVER,
-		p->able && p->now >= listens_until(p) ? kube_queue_deadline(p->parts.services)
-						      : USEC_NEVER,
+		p->view ? kube_queue_deadline(p->parts.services) : USEC_NEVER,
 	};
 	usec_t first = USEC_NEVER;
 
@@ -471,7 +420,8 @@ usec_t plan_deadline(const struct plan *p)
 /* A node's heartbeats change nothing that we look at. */
 static bool node_changed(const struct node *before, const struct node *after)
 {
-	return !before || !after || before->network_unavailable != after->network_unavailable ||
+	return !before || !after || before->ready != after->ready ||
+	       before->network_unavailable != after->network_unavailable ||
 	       !strs_equal(&before->addresses, &after->addresses) ||
 	       !labels_equal(&before->obj.meta.labels, &after->obj.meta.labels);
 }
@@ -496,7 +446,7 @@ static bool owners_touch(struct plan *p, const struct api_object *before,
 
 		if (!service || !kube_store_find(world_store(p->parts.world, API_SERVICE), service))
 			continue;
-		kube_queue_add(p->parts.services, service);
+		services_changed(p->services, service, p->now);
 		any = true;
 	}
 	return any;
@@ -531,16 +481,14 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 
 		if (!service)
 			continue;
-		if (l2 && (after ? i == 1 : i == 0))
-			first_use_status(p->first_use, service, after ? NULL : (const void *)before,
-					 p->now);
 		statuses_touch(p->statuses, service);
 		if (l2 && !before)
 			services_rival(p->services, service, statuses_node_of(after));
 		else if (l2 && !after)
 			services_rival_gone(p->services, service, statuses_node_of(before), p->now);
-		if (l2)
-			holders_shown(p->holders, service, p->now);
+		/* Our own status object confirms a takeover that was made without a majority. */
+		if (l2 && !before && strcmp(statuses_node_of(after), p->parts.opt->node_name) == 0)
+			kube_queue_add(p->parts.services, service);
 	}
 	return l2;
 }
@@ -559,14 +507,19 @@ static bool change(struct plan *p, enum api_kind kind, const char *key, const vo
 {
 	switch (kind) {
 	case API_SERVICE:
-		kube_queue_add(p->parts.services, key);
+		node_health_cache_changed(&p->nodes, kind, before, after);
+		services_changed(p->services, key, p->now);
+		if (before && after)
+			services_updated(p->services, key, before, after);
 		return true;
 	case API_ENDPOINTSLICE:
+		node_health_cache_changed(&p->nodes, kind, before, after);
 		return owners_touch(p, before, after);
 	case API_NODE:
 		if (!node_changed(before, after))
 			return false;
 		p->config_dirty = p->view_dirty = true;
+		p->all_dirty |= after && !((const struct node *)after)->ready;
 		return true;
 	case API_POD:
 		if (!pod_changed(before, after))
@@ -609,7 +562,7 @@ void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
 	uplink_update(p->uplink); /* an interface may be back, and nothing known of it yet */
-	members_set_self(p->parts.members, p->parts.links, p->able, now);
+	node_health_links_changed(&p->nodes, now);
 	view_touch(p);
 }
 
@@ -618,7 +571,7 @@ void plan_uplink_changed(struct plan *p, usec_t now)
 	if (!uplink_update(p->uplink))
 		return;
 	p->now = now;
-	members_set_self(p->parts.members, p->parts.links, p->able, now);
+	node_health_links_changed(&p->nodes, now);
 	view_touch(p);
 }
 
@@ -631,17 +584,12 @@ void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways,
 
 void plan_claimed(struct plan *p, const struct responder_claim *claim, usec_t now)
 {
-	const char *node = members_node_of_mac(p->parts.members, &claim->mac);
-
-	p->now = now;
-	if (node)
-		holders_heard(p->holders, node, &claim->ip, now);
-	claims_heard(p->claims, claim, now);
+	vips_announcement(p->parts.vips, claim, now);
 }
 
 void plan_probed(struct plan *p, const struct responder_probe *result, usec_t now)
 {
-	first_use_probed(p->first_use, result, now);
+	vips_probed(p->parts.vips, result, now);
 }
 
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev)
@@ -693,51 +641,47 @@ void plan_leave(struct plan *p, usec_t now)
 
 bool plan_has_left(const struct plan *p)
 {
+	const struct vip *vip;
+
+	for (size_t pos = 0;
+	     p->nodes.phase == PHASE_SHUTDOWN && (vip = vips_next(p->parts.vips, &pos));)
+		if (vip->state == VIP_OWNER || vip->state == VIP_RELEASING)
+			return false;
 	return p->ending != ENDING_UNKNOWN && members_has_left(p->parts.members) &&
-	       !responder_is_lingering(p->parts.responder) && !sessions_is_draining(p->sessions);
+	       !sessions_is_draining(p->sessions);
 }
 
-/* ---- from the members ---- */
+/* ---- health ---- */
 
-static void on_members(void *user)
+struct health *plan_health(const struct plan *p)
 {
-	view_touch(user);
+	return p->parts.health;
 }
 
-static void on_answer(void *user, const struct members_answer *answer)
+struct prober *plan_prober(const struct plan *p)
 {
-	struct plan *p = user;
-
-	p->now = answer->now;
-	bool claimed = claims_answered(p->claims, answer);
-
-	if (claimed)
-		view_touch(p);
-	if (answer->answered)
-		holders_answered(p->holders, answer, claimed);
+	return p->parts.prober;
 }
 
-static void on_asked(void *user, const char *node, const struct ip *ip, bool announces, usec_t now)
+void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now)
 {
-	struct plan *p = user;
-
-	p->now = now;
-	holders_asked(p->holders, node, ip, announces, now);
+	p->nodes.status_dirty |= state != p->nodes.local.proxy;
+	local_set_kube_proxy(&p->nodes.local, state, now);
 }
 
-static uint64_t on_claim(void *user, const struct ip *ip, usec_t now)
+void plan_set_flow_forwarding(struct plan *p, bool enabled)
 {
-	struct plan *p = user;
-
-	return holders_claim(p->holders, ip, now);
+	p->nodes.status_dirty |= enabled != p->nodes.flow_forwarding;
+	p->nodes.flow_forwarding = enabled;
 }
 
-/* Others may have taken over. */
-static void on_paused(void *user, usec_t now)
+struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 {
-	struct plan *p = user;
+	struct json_object *o = health_report(p->parts.health, p->parts.prober, all_peers);
+	bool hash = node_health_use_hash_election(p->parts.health);
 
-	responder_burst_all(p->parts.responder, now, 0);
+	json_object_object_add(o, "election", json_object_new_string(hash ? "Hash" : "Sticky"));
+	return o;
 }
 
 /* ---- outputs and answers ---- */
@@ -749,10 +693,12 @@ struct news plan_take_news(struct plan *p)
 
 unsigned plan_take_changes(struct plan *p)
 {
-	unsigned changes = p->changes | (p->parts.shares_changed ? PLAN_SHARES : 0);
+	unsigned changes = p->changes | (p->parts.shares_changed ? PLAN_SHARES : 0) |
+			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
+			   (p->nodes.reconnect ? PLAN_RECONNECT : 0);
 
 	p->changes = 0;
-	p->parts.shares_changed = false;
+	p->parts.shares_changed = p->nodes.report_changed = p->nodes.reconnect = false;
 	return changes;
 }
 
@@ -813,7 +759,7 @@ const struct table *plan_records(const struct plan *p)
 
 bool plan_is_ready(struct plan *p, usec_t now)
 {
-	if (p->ready && !p->settled)
+	if (p->parts.first_pass_done && !p->settled)
 		p->settled = sessions_are_settled(p->sessions, now >= p->settle_by);
 	return p->settled;
 }
@@ -840,12 +786,17 @@ size_t plan_node_count(const struct plan *p)
 
 struct plan_figures plan_figures(const struct plan *p)
 {
-	return (struct plan_figures){p->updates, p->ready, p->cfg != NULL, p->faulty};
+	return (struct plan_figures){p->updates, p->parts.first_pass_done, p->cfg != NULL,
+				     p->faulty};
 }
 
 void plan_refused(const struct plan *p, void (*tell)(void *user, const struct ip *ip), void *user)
 {
-	first_use_refused(p->first_use, tell, user);
+	const struct vip *vip;
+
+	for (size_t pos = 0; (vip = vips_next(p->parts.vips, &pos));)
+		if (vip->state == VIP_CONFLICT)
+			tell(user, &vip->ip);
 }
 
 /* ---- life ---- */
@@ -858,22 +809,24 @@ void plan_set_world(struct plan *p, const struct world *world)
 struct plan *plan_new(const struct plan_spec *spec)
 {
 	struct plan *p = xcalloc(1, sizeof(*p));
-	struct members_callbacks members = {on_members, on_answer, on_asked,
-					    on_claim,   on_paused, p};
 
 	p->policy = (struct announce_options){.node = spec->opt->node_name,
 					      .lb_class = spec->opt->lb_class,
 					      .ignore_exclude_lb = spec->opt->ignore_exclude_lb,
 					      .several_pools = true};
-	p->due = p->away_at = USEC_NEVER;
+	p->due = USEC_NEVER;
 	p->parts = (struct parts){
 		.opt = spec->opt,
 		.links = spec->links,
 		.responder = spec->responder,
-		.members = members_new(spec->opt, spec->gossips, &p->news, &members),
 		.services = kube_queue_new(0, 0, spec->random),
 		.news = &p->news,
 	};
+	node_health_init(&p->nodes, &p->parts, spec->random);
+	p->nodes.cache_position = spec->cache_position;
+	p->nodes.user = spec->user;
+	p->parts.members = members_new(p->parts.health, spec->gossips, &p->news);
+	p->parts.vips = vips_new(&p->parts);
 	p->random = spec->random;
 	label_keys_init(&p->label_keys);
 	node_detail_init(&p->detail, !spec->gossips || spec->opt->liveness_port == 0);
@@ -882,14 +835,10 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->bfd = bfd_peers_new(&p->parts, spec->router);
 	p->statuses = statuses_new(&p->parts, p->sessions);
 	statuses_set_touch(p->statuses, spec->touch_status, spec->user);
-	p->first_use = first_use_new(&p->parts, p->statuses);
-	p->claims = claims_new(&p->parts);
 	p->uplink = uplink_new(&p->parts);
 	p->findings = findings_new(&p->parts);
-	p->holders = holders_new(&p->parts, p->statuses);
 	p->services = services_new(&p->parts,
-				   &(struct services_rules){p->sessions, p->statuses, p->first_use,
-							    p->claims, p->uplink, p->holders});
+				   &(struct services_rules){p->sessions, p->statuses, p->uplink});
 	return p;
 }
 
@@ -898,14 +847,13 @@ struct plan *plan_free(struct plan *p)
 	if (!p)
 		return NULL;
 	services_free(p->services);
-	holders_free(p->holders);
 	findings_free(p->findings);
 	uplink_free(p->uplink);
-	claims_free(p->claims);
-	first_use_free(p->first_use);
 	statuses_free(p->statuses);
 	bfd_peers_free(p->bfd);
 	sessions_free(p->sessions);
+	vips_free(p->parts.vips);
+	node_health_fini(&p->nodes);
 	members_free(p->parts.members);
 	kube_queue_free(p->parts.services);
 	announce_view_free(p->view);

@@ -11,6 +11,7 @@
 
 #include "metallb/keep.h"
 #include "metallb/news.h"
+#include "speaker/health/local.h"
 #include "speaker/plan/bfd_peers.h"
 #include "speaker/plan/members.h"
 #include "speaker/plan/readiness.h"
@@ -27,6 +28,8 @@ struct plan_spec {
 	const struct random_source *random;
 	/* Kept by a keeper with plan_status_spec(): look at this key again. */
 	void (*touch_status)(void *user, const char *key);
+	/* Returns the resourceVersion up to which a kind has been received, or 0. May be NULL. */
+	uint64_t (*cache_position)(void *user, enum api_kind kind);
 	void *user;
 };
 
@@ -52,6 +55,12 @@ void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
 /* Of gossip and heartbeats, which tell the members themselves. */
 struct members *plan_members(struct plan *p);
+struct health *plan_health(const struct plan *p);
+struct prober *plan_prober(const struct plan *p);
+/* Sets the result of the last health check. Nothing is announced while it is pending. */
+void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now);
+/* Publishes whether this node has the flow forwarding rules. */
+void plan_set_flow_forwarding(struct plan *p, bool enabled);
 /* With frr-k8s, see sessions.h. */
 void plan_set_frrk8s(struct plan *p, bool gone, bool clean);
 void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text);
@@ -71,12 +80,14 @@ bool plan_has_left(const struct plan *p);
 
 struct news plan_take_news(struct plan *p);
 enum plan_change {
-	PLAN_PEERS = 1,   /* the router's peers, and those that ask for BFD */
-	PLAN_ROUTES = 2,  /* what frr-k8s is to be told */
-	PLAN_ERRORS = 4,  /* plan_errors() */
-	PLAN_NODES = 8,   /* other Nodes are to be listed anew */
-	PLAN_LABELS = 16, /* plan_label_keys() */
-	PLAN_SHARES = 32, /* which nodes serve a Service whose connections are spread */
+	PLAN_PEERS = 1,       /* the router's peers, and those that ask for BFD */
+	PLAN_ROUTES = 2,      /* what frr-k8s is to be told */
+	PLAN_ERRORS = 4,      /* plan_errors() */
+	PLAN_NODES = 8,       /* other Nodes are to be listed anew */
+	PLAN_LABELS = 16,     /* plan_label_keys() */
+	PLAN_SHARES = 32,     /* which nodes serve a Service whose connections are spread */
+	PLAN_HEALTH = 64,     /* plan_health_report(), or the state of any node */
+	PLAN_RECONNECT = 128, /* Watches that are backing off should retry now. */
 };
 /* What has changed since the last call, a set of enum plan_change. */
 unsigned plan_take_changes(struct plan *p);
@@ -93,6 +104,8 @@ usec_t plan_take_failover(struct plan *p);
 const struct config *plan_config(const struct plan *p); /* NULL before the first */
 /* An advertisement asks for it (spreadConnections). */
 bool plan_spreads(const struct plan *p);
+/* Returns health_report() with the additional member "election". The caller owns it. */
+struct json_object *plan_health_report(const struct plan *p, bool all_peers);
 const struct sessions *plan_sessions(const struct plan *p);
 const struct table *plan_records(const struct plan *p); /* Service -> struct record */
 /*

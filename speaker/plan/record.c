@@ -36,7 +36,9 @@ static void l2_copy(struct announce_l2 *to, const struct announce_l2 *from, stru
 		ips[i].interfaces = strs_copy(&from->ips[i].interfaces, a);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		ips[i].best = arena_strdup(a, ips[i].best);
-		ips[i].stand_in = arena_strdup(a, ips[i].stand_in);
+		ips[i].candidates = NULL;
+		ips[i].advs = NULL;
+		ips[i].n_advs = 0;
 		ips[i].shares = shares_copy(&from->ips[i], a);
 	}
 	to->ips = ips;
@@ -139,8 +141,8 @@ static bool l2_ip_same(const struct announce_l2_ip *a, const struct announce_l2_
 	       a->objection == b->objection && a->refuse_conflict == b->refuse_conflict &&
 	       a->all_interfaces == b->all_interfaces &&
 	       strs_equal(&a->interfaces, &b->interfaces) && node_same(a->winner, b->winner) &&
-	       node_same(a->best, b->best) && node_same(a->stand_in, b->stand_in) &&
-	       shares_same(a, b);
+	       node_same(a->best, b->best) && a->proxied == b->proxied &&
+	       a->n_candidates == b->n_candidates && shares_same(a, b);
 }
 
 bool record_same_l2(const struct announce_decision *a, const struct announce_decision *b)

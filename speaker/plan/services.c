@@ -2,22 +2,28 @@
 
 #include <string.h>
 
-#include "metallb/share.h"
 #include "metallb/xalloc.h"
-#include "speaker/plan/moves.h"
 #include "speaker/plan/record.h"
+#include "speaker/plan/vips.h"
+
+#define ELECT_AGAIN "metallb.io/elect-again"
 
 /* An address that moves may go on, or back, at once: the last Event names the node that keeps it.
  */
 #define TELL_AFTER (500 * USEC_PER_MSEC)
 
+struct note {
+	usec_t changed_at;
+	bool split; /* reported as having no node in common with the primary Service of its VIP */
+};
+
 struct services {
 	struct parts *p;
 	struct services_rules r;
 	const struct announce_view *view;
-	struct share_index *shares; /* services that share an address, or may */
+	struct table notes; /* Service key -> struct note */
 	size_t n_won;
-	bool leaving;
+	bool frozen;
 };
 
 static void warn(const struct services *s, const char *key, const char *reason, const char *text)
@@ -84,7 +90,12 @@ static void untold_tell(const struct services *s, const char *key, struct record
 		kube_queue_add_after(s->p->services, key, r->tell_at);
 		return;
 	}
-	assigned_tell(s, key, &r->d, ANNOUNCE_LAYER2, r->untold);
+	const char *why = r->untold;
+
+	for (size_t i = 0; !*why && i < r->d.l2.n_ips; i++)
+		if (r->d.l2.ips[i].reason == ANNOUNCE_YES)
+			why = vips_last_move(s->p->vips, &r->d.ips[i]);
+	assigned_tell(s, key, &r->d, ANNOUNCE_LAYER2, why);
 	free(r->untold);
 	r->untold = NULL;
 }
@@ -107,31 +118,19 @@ static bool announces(const struct announce_decision *d, enum announce_protocol 
 	return record_find_ip(d, ip, &i) && announce_reason_of(d, protocol, i) == ANNOUNCE_YES;
 }
 
-/*
- * The addresses that this node begins to announce; false: none. In layer 2 an Event has yet to say
- * it, and why.
- */
+/* Logs the VIPs that this node starts to announce. Returns whether there are any. */
 static bool gained_tell(const struct services *s, const char *key,
 			const struct announce_decision *old, const struct announce_decision *d,
-			enum announce_protocol protocol, usec_t now, struct buf *why)
+			enum announce_protocol protocol)
 {
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct move move = {key, old, d, statuses_l2_nodes(s->r.statuses, key, a)};
 	bool any = false;
 
-	for (size_t i = 0; i < d->n_ips; i++) {
-		if (announce_reason_of(d, protocol, i) != ANNOUNCE_YES ||
-		    announces(old, protocol, &d->ips[i]))
-			continue;
-		if (protocol == ANNOUNCE_LAYER2)
-			claims_forget(s->r.claims, &d->ips[i]);
-		any = true;
-	}
+	for (size_t i = 0; i < d->n_ips; i++)
+		any |= announce_reason_of(d, protocol, i) == ANNOUNCE_YES &&
+		       !announces(old, protocol, &d->ips[i]);
 	if (!any)
 		return false;
-	if (protocol == ANNOUNCE_LAYER2)
-		moves_explain(s->p, &move, now, why);
-	else
+	if (protocol == ANNOUNCE_BGP)
 		assigned_tell(s, key, d, protocol, "");
 	announced_log(s, key, d, protocol);
 	return true;
@@ -213,30 +212,11 @@ static void uplink_tell(const struct services *s, const char *key,
 
 /* ---- what was decided comes into force ---- */
 
-/* To the responder; while this process leaves, as if the others had won. */
-static void l2_announce(const struct services *s, const char *key, const struct announce_l2 *l2,
-			usec_t now)
-{
-	struct announce_l2_ip *ips = xcalloc(l2->n_ips + 1, sizeof(*ips));
-
-	for (size_t i = 0; i < l2->n_ips; i++) {
-		ips[i] = l2->ips[i];
-		if (!s->leaving || !announce_l2_answers(&ips[i]) || ips[i].n_candidates < 2)
-			continue;
-		ips[i].reason = ANNOUNCE_NOT_OWNER;
-		ips[i].detail = ANNOUNCE_DETAIL_LOST;
-		ips[i].is_candidate = false;
-	}
-	responder_announce(s->p->responder, key, ips, l2->n_ips, now);
-	free(ips);
-}
-
 /* true: this node has begun to announce. */
 static bool l2_apply(struct services *s, const char *key, const struct announce_decision *old,
-		     const struct announce_decision *d, usec_t now, struct buf *why)
+		     const struct announce_decision *d)
 {
-	l2_announce(s, key, &d->l2, now);
-	bool gained = gained_tell(s, key, old, d, ANNOUNCE_LAYER2, now, why);
+	bool gained = gained_tell(s, key, old, d, ANNOUNCE_LAYER2);
 
 	s->n_won += gained;
 	interfaces_missing_tell(s, key, old, d);
@@ -246,11 +226,10 @@ static bool l2_apply(struct services *s, const char *key, const struct announce_
 }
 
 static void bgp_apply(struct services *s, const char *key, const struct announce_decision *old,
-		      const struct announce_decision *d, usec_t now)
+		      const struct announce_decision *d)
 {
-	struct buf none = {0};
 
-	gained_tell(s, key, old, d, ANNOUNCE_BGP, now, &none);
+	gained_tell(s, key, old, d, ANNOUNCE_BGP);
 	lost_tell(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
 		sessions_touch_routes(s->r.sessions);
@@ -297,7 +276,6 @@ void services_rival(struct services *s, const char *key, const char *node)
 void services_rival_gone(struct services *s, const char *key, const char *node, usec_t now)
 {
 	struct record *r = table_find(&s->p->records, key);
-	struct buf why = {0};
 
 	if (!r || !r->rival || strcmp(r->rival, node) != 0)
 		return;
@@ -305,8 +283,9 @@ void services_rival_gone(struct services *s, const char *key, const char *node, 
 	r->rival = NULL;
 	if (r->untold) /* this node's own Event is yet to come */
 		return;
-	moves_explain_return(s->p, node, now, &why);
-	assigned_tell_later(s, key, r, buf_steal(&why), now);
+	assigned_tell_later(s, key, r,
+			    xasprintf("; back from node \"%s\": a split brain was resolved", node),
+			    now);
 }
 
 static void untold_keep(struct record *new, struct record *old)
@@ -316,13 +295,12 @@ static void untold_keep(struct record *new, struct record *old)
 	old->untold = NULL;
 }
 
-static void apply(struct services *s, const char *key, const struct service *svc,
-		  const struct announce_decision *d, usec_t now)
+static void apply(struct services *s, const char *key, const struct announce_decision *d,
+		  usec_t now)
 {
 	struct record *record = table_find(&s->p->records, key);
 	const struct announce_decision *old = record ? &record->d : NULL;
 
-	holders_decided(s->r.holders, key, old, d, svc, now);
 	bool same_ips = old && record_same_ips(old, d);
 	bool l2 = !same_ips || !record_same_l2(old, d);
 	bool bgp = !same_ips || !record_same_bgp(old, d);
@@ -331,11 +309,10 @@ static void apply(struct services *s, const char *key, const struct service *svc
 		return;
 	refusal_tell(s, key, old, d);
 	s->p->shares_changed |= record_has_shares(old) || record_has_shares(d);
-	struct buf why = {0};
-	bool gained = l2 && l2_apply(s, key, old, d, now, &why);
+	bool gained = l2 && l2_apply(s, key, old, d);
 
 	if (bgp)
-		bgp_apply(s, key, old, d, now);
+		bgp_apply(s, key, old, d);
 	struct record *new = record_new(d);
 
 	if (record && record_announces_l2(new)) {
@@ -343,7 +320,7 @@ static void apply(struct services *s, const char *key, const struct service *svc
 		record->rival = NULL;
 	}
 	if (gained)
-		assigned_tell_later(s, key, new, buf_steal(&why), now);
+		assigned_tell_later(s, key, new, xstrdup(""), now);
 	else if (record && record_announces_l2(new))
 		untold_keep(new, record);
 	table_set(&s->p->records, key, new);
@@ -351,44 +328,25 @@ static void apply(struct services *s, const char *key, const struct service *svc
 	statuses_touch(s->r.statuses, key);
 }
 
-static void apply_gone(struct services *s, const char *key, usec_t now)
+static void apply_gone(struct services *s, const char *key)
 {
 	struct record *old = table_del(&s->p->records, key);
 
 	if (!old)
 		return;
-	first_use_forget(s->r.first_use, key);
 	s->p->shares_changed |= record_has_shares(&old->d);
-	responder_withdraw(s->p->responder, key);
 	lost_tell(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
 	if (lost_tell(s, key, &old->d, NULL, ANNOUNCE_BGP))
 		sessions_touch_routes(s->r.sessions);
 	statuses_touch(s->r.statuses, key);
-	holders_decided(s->r.holders, key, &old->d, NULL, NULL, now);
 	record_free(old);
 }
 
 /* ---- deciding ---- */
 
-/* By the status objects, and by what this node has planned last. */
-static struct strs holders_find(const struct services *s, const char *key, struct arena *a)
-{
-	struct strs said = statuses_l2_nodes(s->r.statuses, key, a);
-	const struct record *r = table_find(&s->p->records, key);
-	size_t max = said.n + (r ? r->d.l2.n_ips : 0), n = said.n;
-	const char **names = arena_calloc(a, max, sizeof(*names));
-
-	for (size_t i = 0; i < said.n; i++)
-		names[i] = said.items[i];
-	for (size_t i = 0; r && i < r->d.l2.n_ips; i++)
-		if (r->d.l2.ips[i].winner)
-			names[n++] = r->d.l2.ips[i].winner;
-	return (struct strs){names, n};
-}
-
-/* The service and its slices as the policy takes them; false when it is gone. */
-static bool gather(const struct services *s, const char *key, usec_t now, struct arena *a,
-		   struct announce_service *in)
+/* Evaluates a Service with MetalLB's rules. Returns false if the Service does not exist. */
+static bool decide(const struct services *s, const char *key, struct arena *a,
+		   struct announce_service *in, struct announce_decision *d)
 {
 	struct multimap_list slices = world_of_service(s->p->world, API_ENDPOINTSLICE, key);
 
@@ -397,101 +355,159 @@ static bool gather(const struct services *s, const char *key, usec_t now, struct
 		.slices = (const void *)slices.items,
 		.n_slices = slices.n,
 	};
-	if (!in->svc)
-		return false;
-	in->holders = holders_find(s, key, a);
-	in->apart = !share_index_is_alike(s->shares, key);
-	in->kept = holders_of(s->r.holders, key, in->svc, in->apart, now, a);
-	return true;
+	*d = (struct announce_decision){0};
+	if (in->svc)
+		announce_decide(s->view, in, a, d);
+	return in->svc != NULL;
 }
 
-/* Those that share an address with it decide by who else has their addresses, too. */
-static void sharers_touch(const struct services *s, const char *key, struct arena *a)
+static struct note *note_of(struct services *s, const char *key)
 {
-	struct ip shared;
-	struct strs group = share_index_group(s->shares, key, a, &shared);
-
-	for (size_t i = 1; i < group.n; i++) /* itself comes first */
-		kube_queue_add(s->p->services, group.items[i]);
+	return table_record(&s->notes, key, sizeof(struct note));
 }
 
-/* svc NULL: it is gone. */
-static void shares_update(const struct services *s, const char *key, const struct service *svc,
-			  const struct announce_decision *d, struct arena *a)
+static void vips_sync(struct services *s, const char *key, const struct service *svc,
+		      const struct announce_decision *d)
 {
-	bool counts = svc && d->gate == ANNOUNCE_YES &&
-		      (s->p->opt->group_shared || announce_service_may_share(svc));
-	size_t n = counts ? d->n_ips : 0;
+	const struct record *old = table_find(&s->p->records, key);
+	size_t at;
 
-	if (share_index_has(s->shares, key, d->ips, n))
+	for (size_t i = 0; old && i < old->d.l2.n_ips; i++)
+		if (d->l2.n_ips == 0 || !record_find_ip(d, &old->d.ips[i], &at))
+			vips_remove_service(s->p->vips, &old->d.ips[i], key);
+	for (size_t i = 0; svc && i < d->l2.n_ips; i++)
+		vips_add_service(s->p->vips, &d->ips[i], key, svc->obj.meta.created);
+}
+
+/* Adds a Service to the election of a shared VIP. Only the primary's namespace can move the VIP. */
+static void sharer_add(struct services *s, const char *key, struct service_vip *v)
+{
+	struct announce_service *in = arena_alloc(v->arena, sizeof(*in));
+	struct announce_decision d;
+	size_t i;
+
+	if (!decide(s, key, v->arena, in, &d) || d.l2.n_ips == 0 ||
+	    !record_find_ip(&d, &v->l2->ip, &i))
 		return;
-	sharers_touch(s, key, a);
-	share_index_set(s->shares, key, d->ips, n);
-	sharers_touch(s, key, a);
+	const struct announce_l2_ip *other = &d.l2.ips[i];
+	struct note *note = note_of(s, key);
+
+	/* MetalLB speakers elect each Service separately and rely on the winner to reply. */
+	if (s->p->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
+		v->l2->n_candidates = 0;
+	if (v->l2->n_candidates == 0 && other->n_candidates > 0)
+		v->in = in;
+	bool narrow = !s->p->hash_election &&
+		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
+	bool split = !announce_l2_share(v->l2, other, narrow, s->p->opt->node_name, v->arena);
+
+	if (split && !note->split && v->l2->reason == ANNOUNCE_YES)
+		warn(s, key, "sharedAddressSplit",
+		     "no node can serve both this Service and the older Services that share its "
+		     "load balancer IP; the IP is announced for the older ones");
+	note->split = split;
+	if (narrow && note->changed_at > v->changed_at)
+		v->changed_at = note->changed_at;
 }
 
-/* Elected together: decide all of the group, and look again at those it changes. */
-static void group_decide(const struct services *s, const char *key, struct arena *a,
-			 struct announce_decision *d, usec_t now)
+static void vip_elect(struct services *s, const char *key, struct service_vip v, const char *follow,
+		      usec_t now)
 {
-	struct ip shared;
-	struct strs group = share_index_group(s->shares, key, a, &shared);
-	struct announce_service *in = arena_calloc(a, group.n, sizeof(*in));
-	struct announce_decision *all = arena_calloc(a, group.n, sizeof(*all));
+	struct strs sharers = vips_services(s->p->vips, &v.l2->ip);
+	struct vip_request request = {follow, statuses_l2_nodes(s->r.statuses, key, v.arena)};
+	struct announce_l2_ip shared = *v.l2;
+
+	if (strcmp(sharers.items[0], key) != 0) {
+		vips_enqueue(s->p->vips, &v.l2->ip);
+		return;
+	}
+	v.l2 = &shared;
+	for (size_t i = 1; i < sharers.n; i++)
+		sharer_add(s, sharers.items[i], &v);
+	vips_elect(s->p->vips, &v, &request, now);
+	vips_describe(s->p->vips, &shared);
+	delivery_probe(&v);
+}
+
+static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena *a)
+{
+	enum announce_reason *reasons =
+		arena_memdup(a, d->bgp.reasons, d->n_ips * sizeof(*reasons));
+	struct announce_route *routes = arena_calloc(a, d->bgp.n_routes, sizeof(*routes));
 	size_t n = 0;
 
-	if (group.n < 2)
-		return;
-	for (size_t i = 0; i < group.n; i++) {
-		if (!gather(s, group.items[i], now, a, &in[n]))
-			continue;
-		announce_decide(s->view, &in[n], a, &all[n]);
-		n++;
-	}
-	if (!announce_decide_group(s->view, in, n, &shared, a, all)) {
-		warn(s, key, "sharedAddressSplit",
-		     "the Services that share its address have no node in common that could "
-		     "announce them all: each is announced from a node of its own");
-		return;
-	}
-	*d = all[0]; /* the service itself comes first; its caller judges it */
-	for (size_t i = 1; i < n; i++) {
-		_cleanup_free_ char *other =
-			kube_key(in[i].svc->obj.meta.namespace, in[i].svc->obj.meta.name);
-		const struct record *r = table_find(&s->p->records, other);
+	for (size_t i = 0; i < d->bgp.n_routes; i++)
+		if (!prefix_contains(&d->bgp.routes[i].prefix, &d->ips[ip]))
+			routes[n++] = d->bgp.routes[i];
+	reasons[ip] = ANNOUNCE_NODE_UNHEALTHY;
+	d->bgp = (struct announce_bgp){n > 0 ? ANNOUNCE_YES : reasons[ip], reasons, routes, n};
+}
 
-		first_use_judge(s->r.first_use, other, a, &all[i], now);
-		if (r && !record_same_l2(&r->d, &all[i]))
-			kube_queue_add(s->p->services, other);
+/* Replaces the result of MetalLB's rules with one that accounts for owners and node health. */
+static void failover_apply(struct services *s, const char *key, const struct announce_service *in,
+			   struct announce_decision *d, struct arena *a, usec_t now)
+{
+	struct announce_l2_ip *ips = arena_memdup(a, d->l2.ips, d->l2.n_ips * sizeof(*ips));
+
+	for (size_t i = 0; i < d->l2.n_ips; i++) {
+		struct service_vip v = {s->p, in, d->pools[i], &ips[i], note_of(s, key)->changed_at,
+					a};
+
+		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
+		vips_describe(s->p->vips, &ips[i]);
+		ips[i].winner = arena_strdup(a, ips[i].winner);
+		vips_filter_shares(s->p->vips, &v, now);
+		if (d->bgp.reasons[i] == ANNOUNCE_YES && delivery_should_withdraw(&v))
+			routes_withdraw(d, i, a);
 	}
+	d->l2.ips = ips;
+	d->l2.reason = announce_l2_sum(&d->l2);
 }
 
 void services_plan(struct services *s, const char *key, usec_t now)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct announce_decision d = {0};
+	struct announce_decision d;
 	struct announce_service in;
 
-	if (!gather(s, key, now, a, &in)) {
-		shares_update(s, key, NULL, &d, a);
-		apply_gone(s, key, now);
+	if (s->frozen)
+		return;
+	bool exists = decide(s, key, a, &in, &d);
+
+	vips_sync(s, key, in.svc, &d);
+	if (!exists) {
+		table_del(&s->notes, key);
+		apply_gone(s, key);
 		return;
 	}
-	announce_decide(s->view, &in, a, &d);
-	shares_update(s, key, in.svc, &d, a);
-	if (in.apart != !share_index_is_alike(s->shares, key)) { /* it was not known yet */
-		in.apart = !in.apart;
-		announce_decide(s->view, &in, a, &d);
-	}
-	if (s->p->opt->group_shared)
-		group_decide(s, key, a, &d, now);
-	usec_t again = holders_doubt(s->r.holders, in.kept, &d, now, a);
-
-	if (again != USEC_NEVER)
-		kube_queue_add_after(s->p->services, key, again);
-	first_use_judge(s->r.first_use, key, a, &d, now);
-	apply(s, key, in.svc, &d, now);
+	if (d.gate == ANNOUNCE_YES)
+		failover_apply(s, key, &in, &d, a, now);
+	apply(s, key, &d, now);
 	untold_tell(s, key, table_find(&s->p->records, key), now);
+}
+
+void services_changed(struct services *s, const char *key, usec_t now)
+{
+	if (s->p->first_pass_done)
+		note_of(s, key)->changed_at = now;
+	kube_queue_add(s->p->services, key);
+}
+
+void services_updated(struct services *s, const char *key, const struct service *before,
+		      const struct service *after)
+{
+	const char *old = labels_get(&before->obj.meta.annotations, ELECT_AGAIN);
+	const char *new = labels_get(&after->obj.meta.annotations, ELECT_AGAIN);
+	const struct record *r = table_find(&s->p->records, key);
+
+	if (!r || !new || (old && strcmp(old, new) == 0))
+		return;
+	for (size_t i = 0; i < r->d.l2.n_ips; i++) {
+		const char *primary = vips_services(s->p->vips, &r->d.ips[i]).items[0];
+
+		if (strncmp(primary, key, strcspn(key, "/") + 1) == 0)
+			vips_reelect(s->p->vips, &r->d.ips[i]);
+	}
 }
 
 void services_touch_all(struct services *s)
@@ -519,15 +535,9 @@ size_t services_take_won(struct services *s)
 	return n;
 }
 
-void services_leave(struct services *s, usec_t now)
+void services_freeze(struct services *s)
 {
-	s->leaving = true;
-	table_for_each (&s->p->records, e)
-		l2_announce(s, e->key, &((const struct record *)e->value)->d.l2, now);
-}
-
-void services_stay(struct services *s)
-{
+	s->frozen = true;
 	table_for_each (&s->p->records, e)
 		untold_tell(s, e->key, e->value, USEC_NEVER);
 }
@@ -540,7 +550,7 @@ struct services *services_new(struct parts *p, const struct services_rules *rule
 
 	s->p = p;
 	s->r = *rules;
-	s->shares = share_index_new();
+	table_init(&s->notes);
 	return s;
 }
 
@@ -548,7 +558,7 @@ struct services *services_free(struct services *s)
 {
 	if (!s)
 		return NULL;
-	share_index_free(s->shares);
+	table_fini(&s->notes);
 	table_for_each (&s->p->records, e)
 		record_free(e->value);
 	table_fini(&s->p->records);

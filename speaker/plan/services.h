@@ -6,9 +6,6 @@
 #ifndef SPEAKER_PLAN_SERVICES_H
 #define SPEAKER_PLAN_SERVICES_H
 
-#include "speaker/plan/claims.h"
-#include "speaker/plan/first_use.h"
-#include "speaker/plan/holders.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/statuses.h"
 #include "speaker/plan/uplink.h"
@@ -19,10 +16,7 @@ struct services;
 struct services_rules {
 	struct sessions *sessions;
 	struct statuses *statuses;
-	struct first_use *first_use;
-	struct claims *claims;
 	const struct uplink *uplink;
-	struct holders *holders;
 };
 
 /* Writes p->records. */
@@ -39,9 +33,12 @@ void services_rival(struct services *s, const char *key, const char *node);
 void services_rival_gone(struct services *s, const char *key, const char *node, usec_t now);
 /* Services whose addresses this node began to answer for since the last call. */
 size_t services_take_won(struct services *s);
-/* This process ends soon: hand the addresses over, as if the others had been elected. */
-void services_leave(struct services *s, usec_t now);
-/* ... or its node keeps them: say what waits to be said. */
-void services_stay(struct services *s);
+/* Notes that the Service or its endpoints changed, and enqueues it. */
+void services_changed(struct services *s, const char *key, usec_t now);
+/* Handles an updated Service: a new value of metallb.io/elect-again re-elects its VIPs. */
+void services_updated(struct services *s, const char *key, const struct service *before,
+		      const struct service *after);
+/* Prepares a graceful restart: emits the pending Events and stops all elections. */
+void services_freeze(struct services *s);
 
 #endif

@@ -20,6 +20,7 @@ struct sessions {
 	bool has_extras; /* as last said */
 	bool told_missing;
 	bool frrk8s_gone, frrk8s_clean;
+	struct table established; /* peer names */
 	struct weights *weights;
 	struct arena *past_arena;
 	struct readiness_past past;
@@ -50,17 +51,48 @@ void sessions_set_frrk8s(struct sessions *s, bool gone, bool clean)
 	s->frrk8s_clean = clean;
 }
 
+static bool has_session(const struct sessions *s, const struct config_bgpadv *adv)
+{
+	const struct announce_route route = {.peers = adv->peers};
+
+	/* With frr-k8s, the state of the sessions is unknown. */
+	for (size_t i = 0; i < s->n_peers; i++)
+		if (announce_route_is_for(&route, s->peers[i]->name) &&
+		    (!s->router || table_find(&s->established, s->peers[i]->name)))
+			return true;
+	return false;
+}
+
+/* Publishes the advertisements that this node can serve, so that a degraded peer may withdraw. */
+static void advertisements_publish(const struct sessions *s)
+{
+	health_replace_begin(s->p->health, RECORD_BGP);
+	for (size_t i = 0; s->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->cfg->n_bgpadvs; i++) {
+		const struct config_bgpadv *adv = s->cfg->bgpadvs[i];
+
+		for (size_t j = 0; j < adv->nodes.n && strlen(adv->name) < RECORD_MAX; j++)
+			if (strcmp(adv->nodes.items[j], s->p->opt->node_name) == 0)
+				health_publish_key(s->p->health, RECORD_BGP, adv->name,
+						   has_session(s, adv));
+	}
+	health_replace_end(s->p->health, RECORD_BGP);
+}
+
 void sessions_event(struct sessions *s, const struct bgp_event *ev)
 {
 	struct news *n = s->p->news;
 
 	switch (ev->type) {
 	case BGP_EVENT_UP:
+		table_set(&s->established, ev->peer, s);
+		advertisements_publish(s);
 		news_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
 			 ev->peer, NULL);
 		peer_event(s, ev->peer, false, "sessionUp", "BGP session established");
 		return;
 	case BGP_EVENT_DOWN:
+		table_del(&s->established, ev->peer);
+		advertisements_publish(s);
 		news_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer", ev->peer,
 			 "error", ev->text, NULL);
 		peer_event(s, ev->peer, true, "sessionDown", ev->text);
@@ -153,6 +185,7 @@ void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t no
 	}
 	extras_refuse(s);
 	names_compare(s);
+	advertisements_publish(s);
 	s->routes_dirty = true;
 	s->news |= SESSIONS_NEW_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
@@ -200,6 +233,7 @@ void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 	else if (s->router && mode == SESSIONS_SHUTDOWN)
 		bgp_router_drain(s->router, short_wait, true, "the node shuts down", now);
 	s->mode = mode;
+	advertisements_publish(s);
 	s->routes_dirty = true;
 }
 
@@ -379,6 +413,7 @@ struct sessions *sessions_new(const struct parts *p, struct bgp_router *router)
 	s->p = p;
 	s->router = router;
 	s->frrk8s_gone = true;
+	table_init(&s->established);
 	s->weights = weights_new();
 	return s;
 }
@@ -387,6 +422,7 @@ struct sessions *sessions_free(struct sessions *s)
 {
 	if (!s)
 		return NULL;
+	table_fini(&s->established);
 	weights_free(s->weights);
 	arena_free(s->past_arena);
 	free(s->peers);

@@ -80,38 +80,13 @@ static bool is_of(const struct service_status *s, const char *node)
 	return node && strcmp(statuses_node_of(&s->obj), node) == 0;
 }
 
-/* The node is elected for one of the service's addresses; not if `but` (or NULL) is among them. */
-static bool is_elected(const struct announce_l2 *l2, const char *node, const struct ip *but)
+/* Reports whether the node owns one of the Service's VIPs. */
+static bool is_elected(const struct announce_l2 *l2, const char *node)
 {
-	bool any = false;
-
-	for (size_t i = 0; l2 && i < l2->n_ips; i++) {
-		if (!l2->ips[i].winner || strcmp(l2->ips[i].winner, node) != 0)
-			continue;
-		if (but && ip_eq(&l2->ips[i].ip, but))
-			return false;
-		any = true;
-	}
-	return any;
-}
-
-static bool shows(const struct statuses *st, const struct service_status *s, bool own_too,
-		  const struct announce_l2 *l2, const struct ip *ip)
-{
-	return (own_too || !is_of(s, st->p->opt->node_name)) &&
-	       !is_elected(l2, statuses_node_of(&s->obj), ip);
-}
-
-bool statuses_show_l2(const struct statuses *st, const char *service, bool own_too,
-		      const struct announce_l2 *l2, const struct ip *ip,
-		      const struct service_status *gone)
-{
-	struct multimap_list list = world_of_service(st->p->world, API_SERVICEL2STATUS, service);
-
-	for (size_t i = 0; i < list.n; i++)
-		if (shows(st, list.items[i], own_too, l2, ip))
+	for (size_t i = 0; i < l2->n_ips; i++)
+		if (l2->ips[i].winner && strcmp(l2->ips[i].winner, node) == 0)
 			return true;
-	return gone && shows(st, gone, own_too, l2, ip);
+	return false;
 }
 
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a)
@@ -157,7 +132,7 @@ static struct wanted l2_wanted(const struct record *r, const char *own, struct a
 	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
 		const struct announce_l2_ip *ip = &r->d.l2.ips[i];
 
-		if (!announce_l2_answers(ip) && !announce_l2_stands_in(ip, own))
+		if (!announce_l2_answers(ip) && !ip->proxied)
 			continue;
 		answers |= announce_l2_answers(ip);
 		want.node = answers ? own : ip->winner;
@@ -269,10 +244,9 @@ static const struct service_status *superfluous_find(const struct statuses *st,
 			if (*found)
 				return s;
 			*found = s;
-		} else if (is_of(s, own) ||
-			   (about->proto->elects && want->node &&
-			    !is_elected(&r->d.l2, statuses_node_of(&s->obj), NULL) &&
-			    !is_rival(st, r, s))) {
+		} else if (is_of(s, own) || (about->proto->elects && want->node &&
+					     !is_elected(&r->d.l2, statuses_node_of(&s->obj)) &&
+					     !is_rival(st, r, s))) {
 			return s;
 		}
 	}

@@ -31,14 +31,6 @@ void statuses_begin(struct statuses *st);
 /* The same for all Services that have objects. */
 void statuses_touch_all(struct statuses *st);
 
-/*
- * Some node announces, or announced, the address in layer 2; own_too: this one counts. The objects
- * name the Service: one of a node that has another of its addresses says nothing about this one.
- * gone: an object that was there until now, or NULL.
- */
-bool statuses_show_l2(const struct statuses *st, const char *service, bool own_too,
-		      const struct announce_l2 *l2, const struct ip *ip,
-		      const struct service_status *gone);
 /* The nodes that the service's layer 2 objects name. In `a`, until the next change of one. */
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
 #include "speaker/plan/record.h"
 #include "speaker/stray/tunnel.h"
 
@@ -55,8 +56,6 @@ struct entry {
 	struct stray_peer peer; /* its addresses are those that need no router */
 	struct ip first4, first6;
 	usec_t heard;
-	bool stays; /* its kernel is asked when its speaker is silent: dead is dead */
-	bool away;  /* until that ended, for it is limited in time */
 };
 
 static void address_take(struct ip *to, const struct ip *ip)
@@ -94,7 +93,7 @@ static void entry_forget(struct stray_nodes *nodes, const char *name)
 }
 
 static void entry_set(struct stray_nodes *nodes, const char *name, const struct node *node,
-		      const struct liveness_state *state, const struct links *links)
+		      const struct health_node *peer, const struct links *links)
 {
 	struct entry *e = table_find(&nodes->names, name);
 
@@ -105,47 +104,29 @@ static void entry_set(struct stray_nodes *nodes, const char *name, const struct 
 	memset(&e->peer, 0, sizeof(e->peer)); /* what is between its members is compared, too */
 	e->first4 = e->first6 = (struct ip){0};
 	addresses_find(e, node, links);
-	e->stays = state->stays;
-	for (size_t i = 0; i < state->n_macs && i < STRAY_MACS_MAX; i++)
-		e->peer.macs[e->peer.n_macs++] = state->macs[i];
-}
+	struct link_state link;
 
-static bool is_heard(enum liveness_verdict v)
-{
-	return liveness_counts(v) || v == LIVENESS_AWAY || v == LIVENESS_UNABLE;
-}
-
-static void entry_judge(struct stray_nodes *nodes, const char *name, enum liveness_verdict verdict,
-			usec_t now)
-{
-	struct entry *e = table_find(&nodes->names, name);
-
-	if (!e)
-		return;
-	if (is_heard(verdict)) {
-		e->heard = now;
-		e->away = verdict == LIVENESS_AWAY;
-	} else if (verdict == LIVENESS_DEAD && e->stays && !e->away) {
-		entry_forget(nodes, name);
-	}
+	for (size_t pos = 0; e->peer.n_macs < STRAY_MACS_MAX && link_state_next(peer, &pos, &link);)
+		if (link.flags & LINK_UP)
+			e->peer.macs[e->peer.n_macs++] = link.mac;
 }
 
 void stray_nodes_update(struct stray_nodes *nodes, struct plan *plan, const struct links *links,
 			usec_t now)
 {
-	const struct liveness_state *state;
-	enum liveness_verdict verdict;
-	const char *name;
+	const struct health_node *peer;
 
 	local_find(nodes, world_find(plan_world(plan), API_NODE, NULL, nodes->self), links);
-	for (size_t pos = 0; (name = members_next(plan_members(plan), &pos, &verdict, &state));) {
-		const struct node *node = world_find(plan_world(plan), API_NODE, NULL, name);
+	for (size_t pos = 0; (peer = health_next_peer(plan_health(plan), &pos));) {
+		const struct node *node = world_find(plan_world(plan), API_NODE, NULL, peer->name);
 
-		if (!node || (state && !state->strays))
-			entry_forget(nodes, name);
-		else if (state && is_heard(verdict))
-			entry_set(nodes, name, node, state, links);
-		entry_judge(nodes, name, verdict, now);
+		if (!node || peer->state == NODE_DOWN ||
+		    !(peer->status.flags & FLAG_FLOW_FORWARDING)) {
+			entry_forget(nodes, peer->name);
+		} else if (peer->state != NODE_STOPPED && peer->state != NODE_GOSSIP_ONLY) {
+			entry_set(nodes, peer->name, node, peer, links);
+			((struct entry *)table_find(&nodes->names, peer->name))->heard = now;
+		}
 	}
 	table_for_each (&nodes->names, i)
 		if (now - ((const struct entry *)i->value)->heard > STRAY_GONE)

@@ -233,7 +233,7 @@ static void rules_update(struct stray_io *io, usec_t now)
 		return; /* they were changed by something else: at once again, from the start */
 	if (anew)
 		nftable_made(io->table);
-	members_set_strays(plan_members(io->o.plan), !why, now);
+	plan_set_flow_forwarding(io->o.plan, !why);
 	nftable_set_problem(io->table, why);
 	metric_set(io->active, NULL, !why);
 }
@@ -249,7 +249,7 @@ static bool may_begin(struct stray_io *io, usec_t now)
 	if (io->begin_by == 0 && plan_figures(io->o.plan).passed)
 		io->begin_by = has_table() ? now + WAIT_MAX : now;
 	if (io->begin_by > 0 && !io->began)
-		io->began = now >= io->begin_by || members_are_told(plan_members(io->o.plan));
+		io->began = now >= io->begin_by || members_is_settled(plan_members(io->o.plan));
 	return io->began;
 }
 
@@ -327,7 +327,7 @@ struct stray_io *stray_io_new(struct ev_loop *loop, const struct stray_io_option
 	ev_timer_init(&io->look, on_look, LOOK_EACH, LOOK_EACH);
 	io->look.data = io;
 	ev_timer_start(loop, &io->look);
-	members_set_strays(plan_members(options->plan), has_table(), clock_now());
+	plan_set_flow_forwarding(options->plan, has_table());
 	return io;
 }
 

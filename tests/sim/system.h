@@ -60,15 +60,14 @@ struct speaker_sim {
 	struct responder *responder;
 	struct bgp_router router;
 	struct swim *swim;
-	struct liveness *liveness;
+	const struct station *station;
+	usec_t kube_proxy_at; /* the next health check */
 	struct plan *plan;
 	struct keep *statuses;
 	usec_t keys_at;  /* looks at the mounted keys then */
 	usec_t leave_by; /* 0: it stays */
 	usec_t due;
-	struct buf verdicts; /* as last said */
-	bool news;           /* they may differ now */
-	bool full_nodes;     /* reads all of each Node */
+	bool full_nodes; /* reads all of each Node */
 	struct {
 		struct kube_store *store;
 		bool listed;
@@ -125,7 +124,8 @@ struct sim {
 	struct random_source random;
 	unsigned seed, loss;
 	bool trace;
-	bool prompt; /* no request is late, no answer lost */
+	bool drops_heartbeat_frames; /* The network passes only IP and ARP. */
+	bool prompt;                 /* no request is late, no answer lost */
 	usec_t now;
 	uint64_t n_events, order;
 	struct event **heap;

@@ -56,6 +56,10 @@ static void objects_create(struct trial *t, bool off_subnet)
 		 "'10.0.0.20-10.0.0.199','192.0.2.20-192.0.2.199','10.0.101.20-10.0.101.199']}}");
 	api_putf(s, API_L2ADVERTISEMENT,
 		 "{'metadata':{'namespace':'" NS "','name':'all'},'spec':{}}");
+	api_putf(s, API_BGPPEER,
+		 "{'apiVersion':'metallb.io/v1beta2','metadata':{'namespace':'" NS
+		 "','name':'router'},"
+		 "'spec':{'myASN':64512,'peerASN':64513,'peerAddress':'10.1.0.1'}}");
 	api_putf(s, API_BGPADVERTISEMENT,
 		 "{'metadata':{'namespace':'" NS "','name':'all'},'spec':{}}");
 	for (unsigned k = 0; k < SVC_COUNT; k++) {

@@ -6,11 +6,14 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/tcp.h"
+#include "speaker/health/timers.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/snapshot.h"
 #include "tests/sim/system.h"
 
 #define KEYS_EACH      (15 * S)
+#define ETHERNET_LEN   14
 #define PORT           7946
 #define HEARTBEATS     7947
 #define LEAVE_MAX      (1500 * MS) /* as in speaker/main.c */
@@ -58,7 +61,7 @@ static void datagram_arrives(struct sim *s, struct event *e)
 	struct ip from = node_ip(e->from);
 
 	if (e->port == BEATS)
-		liveness_recv(p->liveness, e->data.data, e->data.len, s->now);
+		health_recv(plan_health(p->plan), e->data.data, e->data.len, NULL, s->now);
 	else
 		swim_recv_packet(p->swim, s->now, &from, PORT, e->data.data, e->data.len);
 }
@@ -137,7 +140,7 @@ static void echo_arrives(struct sim *s, struct event *e)
 {
 	struct ip from = node_ip(e->from);
 
-	liveness_echoed(s->nodes[e->to].p->liveness, &from, s->now);
+	health_echo_reply(plan_health(s->nodes[e->to].p->plan), &from, s->now);
 }
 
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
@@ -153,6 +156,15 @@ void node_frame_arrives(struct sim *s, struct event *e)
 	struct responder_claim claim;
 	struct l2_frame reply;
 
+	if (e->ethertype == HEARTBEAT_ETHERTYPE && !s->drops_heartbeat_frames) {
+		struct link_peer from = {.ifindex = e->ifindex};
+
+		memcpy(from.mac.b, e->data.data + MAC_LEN, MAC_LEN);
+		health_recv(plan_health(p->plan), e->data.data + ETHERNET_LEN,
+			    e->data.len - ETHERNET_LEN, &from, s->now);
+	}
+	if (e->ethertype == ETHERTYPE_IPV4_VALUE)
+		prober_recv(plan_prober(p->plan), e->data.data, e->data.len);
 	if (e->ethertype != ETHERTYPE_ARP_VALUE)
 		return;
 	if (node_recv_arp(s, e->to, e->ifindex, e->data.data, e->data.len, &reply))
@@ -174,50 +186,65 @@ static bool gossip_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 		else if (o.type == SWIM_OUT_DIAL)
 			dial(s, i, &o);
 		else
-			members_gossiped(plan_members(p->plan), &o, s->now);
+			members_gossip_output(plan_members(p->plan), &o, s->now);
 		buf_fini(&o.data);
 	}
 	return any;
 }
 
-/* Who counts for this node, when that has changed. */
-static void verdicts_say(struct sim *s, unsigned i, struct speaker_sim *p)
+static void heartbeat_frame_send(struct sim *s, unsigned i, const struct health_output *o)
 {
-	struct buf line = {0};
-	const char *name;
+	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
+	struct responder_link link;
 
-	for (size_t pos = 0; (name = liveness_next(p->liveness, &pos));)
-		buf_printf(&line, " %s=%s", name,
-			   liveness_verdict_text(liveness_verdict(p->liveness, name)));
-	if (strcmp(buf_str(&line), buf_str(&p->verdicts)) == 0) {
-		buf_fini(&line);
-		return;
+	for (size_t pos = 0; links_usable_next(s->nodes[i].p->links, &pos, &link);) {
+		uint8_t frame[ETHERNET_LEN + HEARTBEAT_MAX];
+		struct wr w = wr_init(frame, sizeof(frame));
+
+		if (o->link.ifindex && o->link.ifindex != link.ifindex)
+			continue;
+		wr_bytes(&w, o->link.ifindex ? o->link.mac.b : broadcast.b, MAC_LEN);
+		wr_bytes(&w, link.mac.b, MAC_LEN);
+		wr_u16(&w, HEARTBEAT_ETHERTYPE);
+		wr_bytes(&w, o->data.data, o->data.len);
+		frame_send(s, i, link.ifindex, frame, wr_len(&w));
 	}
-	say(s, "node%u: the others are%s", i, buf_str(&line));
-	buf_fini(&p->verdicts);
-	p->verdicts = line;
 }
 
-static bool liveness_empty(struct sim *s, unsigned i, struct speaker_sim *p)
+static bool health_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	struct liveness_output o;
-	bool any = false;
+	struct health *h = plan_health(p->plan);
+	struct health_output o;
+	struct l2_frame frame;
+	bool any = health_deadline(h) <= s->now;
 
-	for (; liveness_next_output(p->liveness, &o); any = true) {
-		p->news |= o.type == LIVENESS_OUT_CHANGED;
-		if (o.type == LIVENESS_OUT_PACKET) {
+	if (any)
+		health_tick(h, s->now);
+	for (; health_next_output(h, &o); any = true) {
+		unsigned to = node_of(&o.addr);
+
+		if (o.type == HEALTH_OUT_UDP)
 			datagram_send(s, BEATS, i, &o.addr, &o.data);
-		} else if (o.type == LIVENESS_OUT_ECHO) {
-			unsigned to = node_of(&o.addr);
-
-			if (to < s->n && nodes_connected(s, i, to))
-				packet_add(s, to, i, 2 * delay(s), echo_arrives);
-		} else {
-			members_detected(plan_members(p->plan), &o, s->now);
-		}
+		else if (o.type == HEALTH_OUT_FRAME)
+			heartbeat_frame_send(s, i, &o);
+		else if (o.type == HEALTH_OUT_PING)
+			members_ping(plan_members(p->plan), &o, s->now);
+		else if (o.type == HEALTH_OUT_ECHO && to < s->n && nodes_connected(s, i, to) &&
+			 below(s, 100) >= 2 * s->loss)
+			packet_add(s, to, i, 2 * delay(s), echo_arrives);
 		buf_fini(&o.data);
 	}
+	while (prober_next_frame(plan_prober(p->plan), &frame))
+		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	return any;
+}
+
+static void kube_proxy_check(struct sim *s, unsigned i, struct speaker_sim *p)
+{
+	bool healthy = proxy_healthz(s, i) == SIM_PROXY_HEALTHY;
+
+	plan_set_kube_proxy(p->plan, healthy ? KUBE_PROXY_HEALTHY : KUBE_PROXY_UNHEALTHY, s->now);
+	p->kube_proxy_at = s->now + CHECK_INTERVAL;
 }
 
 static void responder_empty(struct sim *s, unsigned i, struct speaker_sim *p)
@@ -286,7 +313,8 @@ static usec_t deadline(const struct speaker_sim *p)
 	const usec_t times[] = {
 		plan_deadline(p->plan),
 		swim_deadline(p->swim),
-		liveness_deadline(p->liveness),
+		health_deadline(plan_health(p->plan)),
+		p->kube_proxy_at,
 		responder_deadline(p->responder),
 		bgp_router_deadline(&p->router),
 		keep_deadline(p->statuses),
@@ -305,7 +333,7 @@ static void keys_mount(struct sim *s, unsigned i)
 {
 	struct speaker_sim *p = s->nodes[i].p;
 
-	members_set_keys(plan_members(p->plan), &s->nodes[i].mounted);
+	members_set_keys(plan_members(p->plan), &s->nodes[i].mounted, s->now);
 	p->keys_at = s->now + KEYS_EACH;
 }
 
@@ -322,8 +350,8 @@ void node_wake(struct sim *s, unsigned i)
 		keys_mount(s, i);
 	if (swim_deadline(p->swim) <= s->now)
 		swim_tick(p->swim, s->now);
-	if (liveness_deadline(p->liveness) <= s->now)
-		liveness_tick(p->liveness, s->now);
+	if (p->kube_proxy_at <= s->now)
+		kube_proxy_check(s, i, p);
 	if (bgp_router_deadline(&p->router) <= s->now)
 		bgp_router_tick(&p->router, s->now);
 	for (bool more = true; more;) {
@@ -334,13 +362,10 @@ void node_wake(struct sim *s, unsigned i)
 		responder_empty(s, i, p);
 		bgp_empty(p);
 		more = gossip_empty(s, i, p);
-		more |= liveness_empty(s, i, p);
+		more |= health_empty(s, i, p);
 		more |= plan_deadline(p->plan) <= s->now;
 	}
 	requests_send(s, i, p);
-	if (p->news)
-		verdicts_say(s, i, p);
-	p->news = false;
 	news_say(s, i, p);
 	p->full_nodes = plan_wants_full_nodes(p->plan);
 	s->nodes[i].work.plans += plan_figures(p->plan).updates - updates;
@@ -374,6 +399,11 @@ static void on_status(void *user, const char *key)
 	struct speaker_sim *p = user;
 
 	keep_touch(p->statuses, key, p->sim->now);
+}
+
+static uint64_t cache_position(void *user, enum api_kind kind)
+{
+	return ((const struct speaker_sim *)user)->station->delivered[kind];
 }
 
 static void links_sync(struct sim *s, unsigned i)
@@ -411,6 +441,7 @@ static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
 		.gossips = true,
 		.random = &s->random,
 		.touch_status = on_status,
+		.cache_position = cache_position,
 		.user = p,
 	};
 	const struct world_want wants[] = {
@@ -436,6 +467,8 @@ static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
 	p->plan = plan_new(&plan);
 	p->world = world_new(&world);
 	plan_set_world(p->plan, p->world);
+	/* The BGP sessions are not simulated. This peer's counts as established if it exists. */
+	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);
 	struct keep_spec statuses = plan_status_spec(p->plan);
 
@@ -447,28 +480,17 @@ static void gossip_begin(struct sim *s, unsigned i, struct speaker_sim *p)
 	const struct options *opt = &s->nodes[i].opt;
 	struct members *m = plan_members(p->plan);
 	struct swim_config gossip = swim_config_lan();
-	struct liveness_config beats = {
-		.interval = opt->liveness_interval,
-		.timeout = opt->liveness_timeout,
-		.away_max = opt->away_max,
-		.mute = true,
-		.keeps = opt->l2_keep,
-		.claim = members_claim,
-		.user = m,
-	};
 
 	keys_mount(s, i);
 	strcpy(gossip.name, opt->node_name);
-	strcpy(beats.name, opt->node_name);
 	gossip.addr = node_ip(i);
 	gossip.port = PORT;
 	gossip.compression = false;
-	gossip.keyring = beats.keyring = *members_keyring(m);
+	gossip.keyring = *members_keyring(m);
 	p->swim = swim_new(&gossip, &s->random, s->now);
-	p->liveness = liveness_new(&beats, &s->random, s->now);
-	members_begin(m, p->swim, p->liveness, &gossip.addr, PORT, s->now);
+	members_begin(m, p->swim, &gossip.addr, PORT, s->now);
 	if (opt->liveness_port)
-		members_speak(m, s->now);
+		members_enable_heartbeats(m, s->now);
 }
 
 /* ---- what outlives a container: as speaker/snapshot_file.c does it, but at once ---- */
@@ -529,7 +551,7 @@ static void version_swap(struct station *n)
 
 void node_start(struct sim *s, unsigned i)
 {
-	struct responder_options responder = {s->nodes[i].name, RESPONDER_REFRESH, 0, &s->random};
+	struct responder_options responder = {RESPONDER_REFRESH, 0, &s->random};
 	struct speaker_sim *p = xcalloc(1, sizeof(*p));
 	struct station *n = &s->nodes[i];
 	struct event *e;
@@ -550,6 +572,7 @@ void node_start(struct sim *s, unsigned i)
 	memset(n->listed, 0, sizeof(n->listed));
 	memset(n->delivered, 0, sizeof(n->delivered));
 	p->sim = s;
+	p->station = n;
 	p->responder = responder_new(&responder);
 	p->links = links_new(NULL, NULL);
 	bgp_router_init(&p->router, &s->random, n->name, true);
@@ -588,13 +611,11 @@ void node_crash(struct sim *s, unsigned i)
 	knowledge_keep(s, &s->nodes[i]);
 	s->nodes[i].p = NULL;
 	s->nodes[i].start_at = s->now + between(s, 300 * MS, 5 * S);
-	buf_fini(&p->verdicts);
 	keep_free(p->statuses);
 	plan_free(p->plan);
 	world_free(p->world);
 	bgp_router_fini(&p->router);
 	swim_free(p->swim);
-	liveness_free(p->liveness);
 	links_free(p->links);
 	responder_free(p->responder);
 	free(p);

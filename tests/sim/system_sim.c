@@ -133,10 +133,10 @@ static void answers_say(struct sim *s, unsigned a)
 		}
 		const struct announce_l2_ip *d = &r->d.l2.ips[j];
 
-		say(s, "  node%u: %s, elected %s, best %s, stands in %s", i,
+		say(s, "  node%u: %s, elected %s, best %s%s", i,
 		    d->reason == ANNOUNCE_YES ? "answers" : announce_reason_text(d->reason),
 		    d->winner ? d->winner : "none", d->best ? d->best : "none",
-		    d->stand_in ? d->stand_in : "none");
+		    d->proxied ? ", proxy" : "");
 	}
 }
 

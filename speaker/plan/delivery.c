@@ -1,0 +1,183 @@
+#include "speaker/plan/delivery.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
+#include "speaker/health/timers.h"
+
+static bool is_ready(const struct parts *p, const struct health_node *node)
+{
+	const struct node *object = world_find(p->world, API_NODE, NULL, node->name);
+
+	return object && object->ready;
+}
+
+enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node)
+{
+	const struct health *h = v->p->health;
+	unsigned faults = node->status.faults;
+
+	if (faults & (FAULT_NODE_IP | FAULT_ISOLATED) ||
+	    path_has_failed(h, node->name, v->in->svc->obj.meta.namespace, &v->l2->ip))
+		return IMPAIRED_FORWARDING;
+	/* Two nodes cannot tell which of them is isolated, but Kubernetes eventually can. */
+	if (node->ip_unreachable && !is_ready(v->p, node) && is_ready(v->p, health_self(h)))
+		return IMPAIRED_FORWARDING;
+	if (faults & FAULTS_FROZEN && v->changed_at &&
+	    v->changed_at > node->frozen_since - FAULT_DELAY - FAULT_MARGIN)
+		return IMPAIRED_OUTDATED;
+	return faults & (FAULTS_FROZEN | FAULT_PROXY_NOT_READY) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
+}
+
+/* Reports whether the Service's traffic policy lets the node forward. */
+static bool has_backend(const struct service_vip *v, const char *node)
+{
+	if (strcmp(v->in->svc->external_traffic_policy, "Local") != 0)
+		return v->l2->detail != ANNOUNCE_DETAIL_NO_ENDPOINTS;
+	return announce_node_serves(v->in, node);
+}
+
+/* ---- BGP ---- */
+
+static bool can_advertise(const struct service_vip *v, const struct health_node *node)
+{
+	for (size_t i = 0; v->pool && i < v->pool->n_bgpadvs; i++) {
+		const struct config_bgpadv *adv = v->pool->bgpadvs[i];
+		struct rd record = health_record(node, RECORD_BGP, adv->name);
+
+		if (rd_left(&record) > 0 &&
+		    (adv->service_selectors.n == 0 ||
+		     selectors_match_any(&adv->service_selectors, &v->in->svc->obj.meta.labels)))
+			return has_backend(v, node->name);
+	}
+	return false;
+}
+
+static enum impairment bgp_impairment(const struct service_vip *v, const struct health_node *node)
+{
+	enum impairment impairment = delivery_impairment(v, node);
+
+	/* Only the node itself can withdraw, and it does not know which changes it has missed. */
+	if (impairment == IMPAIRED_AT_RISK &&
+	    node->status.faults & (FAULT_STALE_CACHE | FAULT_PROXY_NOT_READY))
+		return IMPAIRED_OUTDATED;
+	return impairment;
+}
+
+bool delivery_should_withdraw(const struct service_vip *v)
+{
+	enum impairment own = bgp_impairment(v, health_self(v->p->health));
+	const struct health_node *peer;
+
+	if (own < IMPAIRED_OUTDATED)
+		return false;
+	for (size_t pos = 0; (peer = health_next_peer(v->p->health, &pos));)
+		if (node_is_active(peer->state) && !(peer->status.flags & FLAG_NO_NETWORK) &&
+		    can_advertise(v, peer) &&
+		    impairment_justifies_move(own, bgp_impairment(v, peer)))
+			return true;
+	return false;
+}
+
+/* ---- probes ---- */
+
+void delivery_select_targets(const struct parts *p)
+{
+	const char *names[2 * HEALTH_NEIGHBORS];
+	const struct health_node *peer;
+	size_t n = 0, active = 0;
+
+	for (size_t pos = 0; active < HEALTH_NEIGHBORS && n < ARRAY_SIZE(names) &&
+			     (peer = health_next_peer(p->health, &pos));) {
+		if ((!node_is_active(peer->state) && peer->state != NODE_RESTARTING) ||
+		    !links_way(p->links, &peer->addr))
+			continue;
+		active += node_is_active(peer->state);
+		names[n++] = peer->name;
+	}
+	prober_set_targets(p->prober, &(struct strs){names, n});
+}
+
+/* Returns 0 if probes would not show whether a particular node can forward. */
+static uint16_t probe_port(const struct service_vip *v)
+{
+	const struct service *svc = v->in->svc;
+	size_t endpoints = 0;
+
+	for (size_t i = 0; i < v->in->n_slices; i++)
+		endpoints += v->in->slices[i]->n_endpoints;
+	/* With affinity, each node would pin the prober to another pod. */
+	if (v->l2->n_shares > 0 ||
+	    (strcmp(svc->session_affinity, "ClientIP") == 0 && endpoints > svc->ingress.n))
+		return 0;
+	for (size_t i = 0; i < svc->n_ports; i++)
+		if (svc->ports[i].protocol == SVC_TCP)
+			return svc->ports[i].port;
+	return 0;
+}
+
+/* Fills in the addresses for probing through the local link that has `neighbor` in its subnet. */
+static bool route_find(const struct parts *p, const struct health_node *target,
+		       const struct ip *neighbor, struct path_spec *spec)
+{
+	struct link_state link;
+	struct prefix subnet;
+	struct ip ip;
+
+	spec->ifindex = links_way(p->links, neighbor);
+	spec->source = (struct ip){0};
+	const char *name = links_name(p->links, spec->ifindex);
+
+	if (!link_state_find(health_self(p->health), name, &link) || !(link.flags & LINK_UP))
+		return false;
+	spec->source_mac = link.mac;
+	for (size_t pos = 0; links_address_next(p->links, spec->ifindex, &pos, &ip, &subnet);)
+		if (ip.family == spec->vip.family && !spec->source.family)
+			spec->source = ip;
+	return spec->source.family && link_state_peer_mac(p->health, target, name, &spec->node_mac);
+}
+
+static void controls_find(const struct service_vip *v, const struct health_node *target,
+			  struct path_spec *spec)
+{
+	const struct parts *p = v->p;
+	const struct health_node *peer;
+
+	for (size_t pos = 0;
+	     spec->n_controls < PROBER_CONTROLS_MAX && (peer = health_next_peer(p->health, &pos));)
+		if (peer != target && node_is_active(peer->state) && has_backend(v, peer->name) &&
+		    links_way(p->links, &peer->addr) &&
+		    delivery_impairment(v, peer) == IMPAIRED_NOT)
+			spec->n_controls += link_state_peer_mac(p->health, peer,
+								links_name(p->links, spec->ifindex),
+								&spec->controls[spec->n_controls]);
+}
+
+void delivery_probe(const struct service_vip *v)
+{
+	const struct parts *p = v->p;
+	struct strs targets = prober_targets(p->prober);
+
+	for (size_t i = 0; i < targets.n; i++) {
+		const struct health_node *node = health_find(p->health, targets.items[i]);
+		struct path_spec spec = {.vip = v->l2->ip, .port = probe_port(v)};
+
+		if (!node || !spec.port || !has_backend(v, node->name) ||
+		    !(route_find(p, node, &spec.vip, &spec) ||
+		      route_find(p, node, &node->addr, &spec))) {
+			prober_remove(p->prober, targets.items[i], &spec.vip);
+			continue;
+		}
+		spec.in_use = (v->l2->winner && strcmp(v->l2->winner, node->name) == 0) ||
+			      can_advertise(v, node) || node->status.faults & FAULT_PROXY_NOT_READY;
+		controls_find(v, node, &spec);
+		prober_set_path(p->prober, node->name, v->in->svc->obj.meta.namespace, &spec);
+	}
+}
+
+void delivery_forget(const struct parts *p, const struct ip *vip)
+{
+	struct strs targets = prober_targets(p->prober);
+
+	for (size_t i = 0; i < targets.n; i++)
+		prober_remove(p->prober, targets.items[i], vip);
+}

@@ -1,0 +1,32 @@
+/*
+ * Evaluates whether a node can deliver a VIP's traffic, for layer 2 and BGP, and selects the paths
+ * that this node probes to find that out. No I/O.
+ */
+#ifndef SPEAKER_PLAN_DELIVERY_H
+#define SPEAKER_PLAN_DELIVERY_H
+
+#include "speaker/owner/elect.h"
+#include "speaker/plan/parts.h"
+
+/* One VIP of a Service while it is being planned. All pointers are borrowed. */
+struct service_vip {
+	const struct parts *p;
+	const struct announce_service *in;
+	const struct config_pool *pool;
+	struct announce_l2_ip *l2;
+	usec_t changed_at; /* when the Service or its endpoints last changed; 0 if unknown */
+	struct arena *arena;
+};
+
+/* Returns the node's impairment, disregarding the link to the VIP's network. */
+enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node);
+/* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
+bool delivery_should_withdraw(const struct service_vip *v);
+
+/* Selects the nodes to probe. Plan all Services afterwards. */
+void delivery_select_targets(const struct parts *p);
+/* Updates the probed paths of a VIP after its election, or removes them. */
+void delivery_probe(const struct service_vip *v);
+void delivery_forget(const struct parts *p, const struct ip *vip);
+
+#endif

@@ -1,0 +1,282 @@
+#include "speaker/plan/node_health.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
+#include "speaker/health/report.h"
+#include "speaker/health/timers.h"
+#include "speaker/plan/vips.h"
+
+/* ---- observing the health engine ---- */
+
+static void on_transition(void *user, const struct health_node *node, enum node_state from,
+			  usec_t now)
+{
+	struct node_health *n = user;
+	_cleanup_(buf_fini) struct buf reason = {0};
+	bool timeout =
+		node->reason == NODE_EV_NODE_TIMEOUT || node->reason == NODE_EV_SPEAKER_TIMEOUT;
+
+	health_explain(n->p->health, node, &reason);
+	news_log(n->p->news, timeout || node->state == NODE_DEGRADED ? LOG_WARN : LOG_INFO,
+		 "node state changed", "node", node->name, "from", node_state_name(from), "to",
+		 node_state_name(node->state), "reason", buf_str(&reason), NULL);
+	if (node->state == NODE_DOWN && node->last_reply) {
+		news_figure(n->p->news, NEWS_DEATHS, "", 1);
+		if (node->watched && node_is_active(from))
+			news_figure(n->p->news, NEWS_FAILOVER, "detect",
+				    (double)(now - node->last_reply) / 1e6);
+	}
+	if (node->state == NODE_DOWN || node->state == NODE_STOPPED)
+		n->failed_at = now;
+	members_node_changed(n->p->members, node, now);
+	n->replan |= !node_is_active(from) || !node_is_active(node->state);
+	n->report_changed = n->status_dirty = true;
+}
+
+/* Pod interfaces come and go all the time, and no election depends on them. */
+static bool link_matters(const struct node_health *n, const struct health_node *node,
+			 const char *name)
+{
+	for (size_t i = 0; n->cfg && i < n->cfg->n_l2advs; i++)
+		for (size_t j = 0; j < n->cfg->l2advs[i]->interfaces.n; j++)
+			if (strcmp(n->cfg->l2advs[i]->interfaces.items[j], name) == 0)
+				return true;
+	return link_state_has_subnet(node, name) ||
+	       link_state_has_subnet(health_self(n->p->health), name);
+}
+
+static void on_record(void *user, const struct health_node *node, enum record_type type,
+		      const char *key, struct rd value)
+{
+	struct node_health *n = user;
+	bool own = node == health_self(n->p->health);
+	const char *space = strchr(key, ' ');
+	struct ip ip;
+
+	switch (type) {
+	case RECORD_CLAIM:
+		if (!own && ip_parse(key, &ip))
+			vips_set_claim(n->p->vips, &ip, node->name, value);
+		return;
+	case RECORD_CONTROL_REQUEST:
+	case RECORD_CONTROL_OK:
+		if (!own && space && ip_parse(space + 1, &ip))
+			vips_enqueue(n->p->vips, &ip);
+		return;
+	case RECORD_LINK:
+		n->replan |= link_matters(n, node, key);
+		return;
+	case RECORD_PATH_OK:
+		n->status_dirty = true;
+		return;
+	case RECORD_STATUS:
+	case RECORD_PATH_FAILED:
+	case RECORD_SUBNET:
+	case RECORD_BGP:
+		n->replan = n->report_changed = n->status_dirty = true;
+		return;
+	case RECORD_VOTE:
+		return;
+	}
+}
+
+static void on_connectivity(void *user)
+{
+	struct node_health *n = user;
+
+	n->report_changed = n->status_dirty = true;
+}
+
+static void get_cache(void *user, struct cache_version out[CACHE_KINDS])
+{
+	static const enum api_kind kinds[CACHE_KINDS] = {API_SERVICE, API_ENDPOINTSLICE};
+	const struct node_health *n = user;
+
+	for (size_t i = 0; i < CACHE_KINDS; i++) {
+		uint64_t position = n->cache_position ? n->cache_position(n->user, kinds[i]) : 0;
+
+		/* After a start from the snapshot, only the objects themselves have versions. */
+		out[i] = n->cache[i];
+		out[i].position = position ? position : out[i].position;
+	}
+}
+
+static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KINDS], usec_t now)
+{
+	struct node_health *n = user;
+	struct cache_version own[CACHE_KINDS];
+
+	get_cache(n, own);
+	if (world_is_synced(n->p->world))
+		local_compare_cache(&n->local, own, peer, now);
+}
+
+void node_health_cache_changed(struct node_health *n, enum api_kind kind,
+			       const struct api_object *before, const struct api_object *after)
+{
+	struct cache_version *v = &n->cache[kind == API_SERVICE ? CACHE_SERVICES : CACHE_ENDPOINTS];
+	uint64_t position = after ? strtoull(after->meta.resource_version, NULL, 10) : 0;
+
+	v->digest += position - (before ? strtoull(before->meta.resource_version, NULL, 10) : 0);
+	v->position = position > v->position ? position : v->position;
+}
+
+/* ---- this node's status ---- */
+
+static void blocked_ports_log(struct node_health *n)
+{
+	const struct health_node *peer;
+	struct buf list = {0};
+
+	for (size_t pos = 0; (peer = health_next_peer(n->p->health, &pos));) {
+		if (peer->udp_blocked)
+			buf_printf(&list, " %s:%d", peer->name, n->p->opt->liveness_port);
+		if (peer->gossip_blocked)
+			buf_printf(&list, " %s:%u", peer->name, members_port(n->p->members));
+	}
+	char *text = buf_steal(&list);
+
+	if (strcmp(text, n->blocked_ports) != 0) {
+		if (*text)
+			news_log(n->p->news, LOG_WARN, "ports between speakers are blocked",
+				 "peers", text + 1, NULL);
+		else
+			news_log(n->p->news, LOG_INFO, "no ports between speakers are blocked",
+				 NULL);
+	}
+	free(n->blocked_ports);
+	n->blocked_ports = text;
+}
+
+void node_health_publish(struct node_health *n, usec_t now)
+{
+	const struct parts *p = n->p;
+	const struct health_node *self = health_self(p->health);
+	const struct node *object = world_find(p->world, API_NODE, NULL, self->name);
+	const char *link = vips_down_link(p->vips);
+	struct node_status status = {n->phase, local_faults(&n->local, p->health, now)};
+
+	if (*link)
+		status.faults |= FAULT_LINK;
+	if (self->addr.family && !links_address_is_up(p->links, &self->addr))
+		status.faults |= FAULT_NODE_IP;
+	if (health_state_count(p->health, NODE_GOSSIP_ONLY) > 0)
+		status.flags |= FLAG_HASH_ELECTION;
+	if (object && object->network_unavailable)
+		status.flags |= FLAG_NO_NETWORK;
+	if (n->local.proxy == KUBE_PROXY_HEALTHY)
+		status.flags |= FLAG_KUBE_PROXY;
+	if (n->flow_forwarding)
+		status.flags |= FLAG_FLOW_FORWARDING;
+	health_publish(p->health, RECORD_STATUS, STATUS_KEY_LINK, link, strlen(link));
+	health_set_status(p->health, status, now);
+	if (n->status_dirty)
+		blocked_ports_log(n);
+	n->status_dirty = false;
+}
+
+void node_health_links_changed(struct node_health *n, usec_t now)
+{
+	if (link_state_publish(n->p->health, n->p->links, false) &&
+	    n->links_settle_at == USEC_NEVER)
+		n->links_settle_at = now + HOLD_DOWN;
+	n->status_dirty = true;
+}
+
+void node_health_tick(struct node_health *n, usec_t now)
+{
+	bool round = n->round_at <= now;
+
+	if (round) {
+		bool lagging = local_cache_lag(&n->local, now) >= CHECK_INTERVAL;
+
+		n->round_at = now + PROBE_ROUND;
+		n->report_changed |= prober_round(n->p->prober, now);
+		n->reconnect |= lagging && !n->lagging;
+		n->lagging = lagging;
+	}
+	if (n->links_settle_at <= now) {
+		n->links_settle_at = USEC_NEVER;
+		link_state_publish(n->p->health, n->p->links, true);
+	}
+	if (round || n->status_dirty)
+		node_health_publish(n, now);
+}
+
+usec_t node_health_deadline(const struct node_health *n)
+{
+	return n->status_dirty || n->replan ? 0 : n->round_at;
+}
+
+/* ---- queries ---- */
+
+bool node_health_use_hash_election(const struct health *h)
+{
+	const struct health_node *peer;
+
+	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
+		if (node_is_active(peer->state) && peer->status.flags & FLAG_HASH_ELECTION)
+			return true;
+	return node_health_without_status(h) != NULL;
+}
+
+const char *node_health_without_status(const struct health *h)
+{
+	const struct health_node *peer;
+
+	for (size_t pos = 0; (peer = health_next_peer(h, &pos));)
+		if (peer->state == NODE_GOSSIP_ONLY)
+			return peer->name;
+	return health_sends_heartbeats(h) ? NULL : health_self(h)->name;
+}
+
+static bool is_eligible(const struct parts *p, const struct health_node *peer)
+{
+	if (peer->state == NODE_GOSSIP_ONLY)
+		return true;
+	if (peer->status.flags & FLAG_NO_NETWORK)
+		return false;
+	if (peer->state != NODE_RESTARTING)
+		return node_is_active(peer->state);
+	const struct node *object = world_find(p->world, API_NODE, NULL, peer->name);
+
+	return !p->hash_election && object && object->ready;
+}
+
+struct strs node_health_eligible(const struct node_health *n, struct arena *a)
+{
+	const char **names = arena_calloc(a, health_peer_count(n->p->health) + 1, sizeof(*names));
+	const struct health_node *peer;
+	size_t count = 0;
+
+	if (n->phase != PHASE_SHUTDOWN)
+		names[count++] = n->p->opt->node_name;
+	for (size_t pos = 0; (peer = health_next_peer(n->p->health, &pos));)
+		if (is_eligible(n->p, peer))
+			names[count++] = peer->name;
+	return (struct strs){names, count};
+}
+
+void node_health_init(struct node_health *n, struct parts *p, const struct random_source *random)
+{
+	struct health_config cfg = {
+		.name = p->opt->node_name,
+		.timeout = p->opt->liveness_timeout,
+		.restart_grace = p->opt->away_max,
+		.random = random,
+		.observer = {on_transition, on_record, on_connectivity, get_cache, on_peer_cache,
+			     n},
+	};
+
+	*n = (struct node_health){
+		.p = p, .links_settle_at = USEC_NEVER, .blocked_ports = xstrdup("")};
+	p->health = health_new(&cfg);
+	p->prober = prober_new(p->health, random);
+}
+
+void node_health_fini(struct node_health *n)
+{
+	prober_free(n->p->prober);
+	health_free(n->p->health);
+	free(n->blocked_ports);
+}

@@ -1,0 +1,54 @@
+/*
+ * Connects the health engine to the plan: publishes this node's status, logs transitions, and
+ * determines what has to be planned again when a node changes. No I/O.
+ */
+#ifndef SPEAKER_PLAN_NODE_HEALTH_H
+#define SPEAKER_PLAN_NODE_HEALTH_H
+
+#include "speaker/health/local.h"
+#include "speaker/plan/parts.h"
+
+struct node_health {
+	struct parts *p;
+	const struct config *cfg; /* NULL before the first configuration */
+	/* Returns the resourceVersion up to which a kind has been received. May be NULL. */
+	uint64_t (*cache_position)(void *user, enum api_kind kind);
+	void *user;
+
+	/* Inputs. Call node_health_publish() after changing them. */
+	enum node_phase phase;
+	bool flow_forwarding;
+	struct local_health local;
+
+	/* Outputs. The caller clears them. */
+	bool replan;         /* The result of any election may have changed. */
+	bool report_changed; /* So may health_report(). */
+	bool reconnect;      /* Peers have newer API data, so the API server is available. */
+	usec_t failed_at;    /* when a peer last failed */
+
+	struct cache_version cache[CACHE_KINDS];
+	usec_t round_at, links_settle_at;
+	bool status_dirty, lagging;
+	char *blocked_ports; /* as last logged */
+};
+
+/* Creates p->health and p->prober, which node_health_fini() frees. */
+void node_health_init(struct node_health *n, struct parts *p, const struct random_source *random);
+void node_health_fini(struct node_health *n);
+
+void node_health_publish(struct node_health *n, usec_t now);
+void node_health_links_changed(struct node_health *n, usec_t now);
+/* Accounts for a changed Service or EndpointSlice. Either object may be NULL. */
+void node_health_cache_changed(struct node_health *n, enum api_kind kind,
+			       const struct api_object *before, const struct api_object *after);
+void node_health_tick(struct node_health *n, usec_t now);
+usec_t node_health_deadline(const struct node_health *n);
+
+/* Reports whether any speaker lacks heartbeats, so that all must use MetalLB's hash election. */
+bool node_health_use_hash_election(const struct health *h);
+/* Returns the nodes that can own VIPs, allocated in `a`. */
+struct strs node_health_eligible(const struct node_health *n, struct arena *a);
+/* Returns a live node that does not publish its NetworkUnavailable condition, or NULL. */
+const char *node_health_without_status(const struct health *h);
+
+#endif

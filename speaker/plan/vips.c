@@ -1,0 +1,567 @@
+#include "speaker/plan/vips.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/health/link_state.h"
+#include "speaker/health/report.h"
+#include "speaker/health/timers.h"
+#include "speaker/layer2/conflict.h"
+
+struct entry {
+	struct vip vip;
+	const char **services; /* owned keys, oldest first */
+	usec_t *created;
+	size_t n_services;
+	char *last_move;
+	char down_link[LINK_NAME_MAX];
+	bool reelect, reannounce;
+};
+
+struct vips {
+	struct parts *p;
+	struct table entries;    /* struct ip -> struct entry */
+	struct table down_links; /* name -> number of VIPs */
+	struct conflicts *conflicts;
+};
+
+struct context {
+	const struct service_vip *v;
+	struct entry *e;
+	usec_t now;
+};
+
+static struct entry *entry_find(const struct vips *t, const struct ip *ip)
+{
+	return table_find_n(&t->entries, ip, sizeof(*ip));
+}
+
+static struct entry *entry_get(struct vips *t, const struct ip *ip)
+{
+	struct entry *e = entry_find(t, ip);
+
+	if (!e) {
+		e = xcalloc(1, sizeof(*e));
+		e->vip.ip = *ip;
+		table_set_n(&t->entries, ip, sizeof(*ip), e);
+	}
+	return e;
+}
+
+static void entry_free(struct vips *t, struct entry *e)
+{
+	table_del_n(&t->entries, &e->vip.ip, sizeof(e->vip.ip));
+	vip_fini(&e->vip);
+	for (size_t i = 0; i < e->n_services; i++)
+		free((char *)e->services[i]);
+	free(e->services);
+	free(e->created);
+	free(e->last_move);
+	free(e);
+}
+
+static void down_link_set(struct vips *t, struct entry *e, const char *name)
+{
+	if (strcmp(name, e->down_link) == 0)
+		return;
+	if (*e->down_link && --*(size_t *)table_find(&t->down_links, e->down_link) == 0)
+		table_del(&t->down_links, e->down_link);
+	if (*name)
+		++*(size_t *)table_record(&t->down_links, name, sizeof(size_t));
+	memcpy(e->down_link, name, strlen(name) + 1);
+}
+
+/* ---- assessing nodes ---- */
+
+static enum vip_link link_of(const struct service_vip *v, const struct health_node *node,
+			     const char **name)
+{
+	struct strs allowed;
+	bool all = announce_l2_interfaces(v->l2, node->name, v->arena, &allowed);
+
+	*name = "";
+	return link_state_for_vip(v->p->health, node, &v->l2->ip, all ? NULL : &allowed, name);
+}
+
+/* A node whose speaker was never heard has published no MAC address, so ARP or NDP finds it. */
+static bool proxy_mac(const struct parts *p, const struct health_node *owner, const char *link,
+		      struct mac *mac)
+{
+	return link_state_peer_mac(p->health, owner, link, mac) ||
+	       (strcmp(link, links_name(p->links, links_way(p->links, &owner->addr))) == 0 &&
+		responder_node_mac(p->responder, &owner->addr, mac));
+}
+
+static bool can_proxy(const struct service_vip *v, const struct health_node *owner)
+{
+	const char *link;
+	struct mac mac;
+
+	link_of(v, health_self(v->p->health), &link);
+	return proxy_mac(v->p, owner, link, &mac);
+}
+
+static enum presence presence_of(const struct context *c, const struct health_node *node)
+{
+	if (node == health_self(c->v->p->health))
+		return node->status.phase == PHASE_SHUTDOWN ? PRESENCE_NONE : PRESENCE_ACTIVE;
+	if (node_is_active(node->state) || node->state == NODE_GOSSIP_ONLY)
+		return PRESENCE_ACTIVE;
+	if (node->state != NODE_RESTARTING || c->v->p->hash_election)
+		return PRESENCE_NONE;
+	/* A restarting owner for which no node can reply is only given a short time. */
+	return c->e->vip.n_claims > 0 || c->now - node->since < FAULT_DELAY || can_proxy(c->v, node)
+		       ? PRESENCE_RESTARTING
+		       : PRESENCE_NONE;
+}
+
+static struct fitness assess(void *user, const char *name)
+{
+	const struct context *c = user;
+	const struct health_node *node = health_find(c->v->p->health, name);
+	const char *link_name;
+
+	if (!node)
+		return (struct fitness){PRESENCE_NONE};
+	struct fitness f = {presence_of(c, node), delivery_impairment(c->v, node)};
+	struct rd status = health_record(node, RECORD_STATUS, "");
+	enum vip_link link = rd_left(&status) ? link_of(c->v, node, &link_name) : VIP_LINK_UP;
+
+	if (link >= VIP_LINK_DOWN)
+		f.impairment = IMPAIRED_LINK;
+	else if (link == VIP_LINK_RECOVERING && !f.impairment)
+		f.impairment = IMPAIRED_AT_RISK;
+	return f;
+}
+
+/* The proxy needs no endpoint, so it is the healthiest of all nodes that may announce the VIP. */
+static bool is_proxy(struct context *c)
+{
+	const struct announce_l2_ip *l2 = c->v->l2;
+	enum impairment least = IMPAIRED_LINK;
+	const char *best = "";
+
+	if (health_state_count(c->v->p->health, NODE_RESTARTING) == 0)
+		return false;
+	for (size_t i = 0; i < l2->n_advs; i++) {
+		for (size_t j = 0; least && j < l2->advs[i]->nodes.n; j++) {
+			struct fitness f = assess(c, l2->advs[i]->nodes.items[j]);
+
+			if (f.presence != PRESENCE_ACTIVE || f.impairment >= least)
+				continue;
+			least = f.impairment;
+			best = l2->advs[i]->nodes.items[j];
+		}
+	}
+	return strcmp(best, c->v->p->opt->node_name) == 0;
+}
+
+/* ---- effects ---- */
+
+static const char *ineligible_text(const struct service_vip *v, const struct health_node *node)
+{
+	const struct node *object = world_find(v->p->world, API_NODE, NULL, node->name);
+
+	if (!object)
+		return "the Node was deleted";
+	if (!v->p->opt->ignore_exclude_lb &&
+	    labels_get(&object->obj.meta.labels, ANNOUNCE_EXCLUDE_LABEL))
+		return "it has the label " ANNOUNCE_EXCLUDE_LABEL;
+	if (object->network_unavailable || node->status.flags & FLAG_NO_NETWORK)
+		return "its network is unavailable";
+	if (node->state == NODE_RESTARTING && !object->ready)
+		return "it has no speaker and is NotReady";
+	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
+	    !announce_node_serves(v->in, node->name))
+		return "no endpoint there can serve";
+	return NULL;
+}
+
+/* Explains the last transition, in which `from` (which may be NULL) lost the VIP. */
+static void reason_explain(const struct context *c, const char *from, struct buf *out)
+{
+	const struct health *h = c->v->p->health;
+	const struct health_node *node = from ? health_find(h, from) : NULL;
+	enum move_reason reason = c->e->vip.reason;
+	const char *ineligible = node ? ineligible_text(c->v, node) : NULL, *link;
+	bool impaired = node && reason == MOVE_OWNER_IMPAIRED;
+
+	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
+		buf_printf(out, "interface %s has no carrier or no gateway", link);
+	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_GONE))
+		health_explain(h, node, out);
+	else
+		buf_add_str(out, ineligible ? ineligible : move_reason_text(reason));
+}
+
+static void transition_log(const struct vips *t, const struct vip *vip, enum vip_state from,
+			   const char *reason)
+{
+	char ip[IP_STR_MAX];
+
+	news_log(t->p->news, LOG_INFO, "VIP state changed", "ip", ip_format(&vip->ip, ip), "from",
+		 vip_state_name(from), "to", vip_state_name(vip->state), "owner",
+		 vip->elected ? vip->elected : "", "reason", reason, NULL);
+}
+
+static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
+{
+	const struct vip *vip = &c->e->vip;
+	_cleanup_(buf_fini) struct buf reason = {0};
+	const char *loser = vip->state == VIP_RELEASING ? t->p->opt->node_name
+			    : vip->state == VIP_OWNER   ? vip->previous
+							: NULL;
+
+	reason_explain(c, loser, &reason);
+	if (from != vip->state)
+		transition_log(t, vip, from, buf_str(&reason));
+	if (vip->state != VIP_OWNER)
+		return;
+	conflicts_forget(t->conflicts, &vip->ip);
+	free(c->e->last_move);
+	c->e->last_move =
+		loser ? xasprintf("; before on node \"%s\": %s", loser, buf_str(&reason)) : NULL;
+}
+
+static void proxy_macs_collect(const struct context *c, struct responder_entry *out)
+{
+	const struct parts *p = c->v->p;
+	const struct health_node *owner = health_find(p->health, c->e->vip.elected);
+	struct responder_link link;
+	size_t max = 0;
+
+	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
+		max++;
+	struct link_peer *macs = arena_calloc(c->v->arena, max, sizeof(*macs));
+
+	out->proxy_macs = macs;
+	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
+		if (proxy_mac(p, owner, link.name, &macs[out->n_proxy_macs].mac))
+			macs[out->n_proxy_macs++].ifindex = link.ifindex;
+	if (can_proxy(c->v, owner))
+		return;
+	responder_ask(p->responder,
+		      &(struct responder_question){links_way(p->links, &owner->addr),
+						   health_self(p->health)->addr, owner->addr});
+	kube_queue_add_after(p->services, c->e->services[0], c->now + PROBE_ROUND);
+}
+
+static void responder_update(const struct context *c, bool probe)
+{
+	struct responder *r = c->v->p->responder;
+	const struct vip *vip = &c->e->vip;
+	struct responder_entry entry = {.ip = vip->ip,
+					.all_interfaces = c->v->l2->all_interfaces,
+					.interfaces = c->v->l2->interfaces,
+					.proxy = vip->state == VIP_PROXY};
+
+	if (probe)
+		responder_probe(r, &entry, c->now);
+	if (entry.proxy)
+		proxy_macs_collect(c, &entry);
+	if (vip->state == VIP_OWNER || entry.proxy)
+		responder_set(r, &entry, c->now);
+	else if (vip->state == VIP_RELEASING)
+		responder_stop_announcing(r, &vip->ip);
+	else
+		responder_remove(r, &vip->ip);
+	if (c->e->reannounce)
+		responder_burst(r, &vip->ip, c->now);
+}
+
+static void claim_publish(const struct vips *t, const struct vip *vip)
+{
+	uint8_t claim[VIP_CLAIM_MAX];
+	char key[IP_STR_MAX];
+
+	health_publish(t->p->health, RECORD_CLAIM, ip_format(&vip->ip, key), claim,
+		       vip_encode_claim(vip, claim));
+}
+
+/* ---- the election ---- */
+
+static struct vip_input input_of(struct context *c, const struct vip_request *request)
+{
+	const struct parts *p = c->v->p;
+	const struct announce_l2_ip *l2 = c->v->l2;
+	struct candidate *ranked = arena_calloc(c->v->arena, l2->n_candidates, sizeof(*ranked));
+	struct vip_input in = {
+		.self = p->opt->node_name,
+		.election = {ranked, l2->n_candidates, request->follow, assess, c},
+		.hash_only = p->hash_election,
+		.reelect = c->e->reelect,
+		.stale = p->labels_missing ||
+			 health_self(p->health)->status.faults & FAULT_STALE_CACHE,
+		.refuse_conflict = l2->refuse_conflict,
+		.is_proxy = is_proxy(c),
+		.quorum = health_quorum(p->health),
+		.ready_since = p->ready_since,
+	};
+
+	for (size_t i = 0; i < l2->n_candidates; i++)
+		ranked[i] = (struct candidate){l2->candidates[i].node, l2->candidates[i].score};
+	for (size_t i = 0; i < request->reported.n; i++) {
+		const char *node = request->reported.items[i];
+		bool own = strcmp(node, in.self) == 0;
+
+		in.confirmed |= own;
+		/* With two status objects, the other node took over while this one was down. */
+		if (!p->first_pass_done && (!in.last_owner || !own))
+			in.last_owner = node;
+	}
+	return in;
+}
+
+void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
+		usec_t now)
+{
+	struct entry *e = entry_find(t, &v->l2->ip);
+	struct context c = {v, e, now};
+	struct vip_input in = input_of(&c, request);
+	_cleanup_free_ char *elected = xstrdup(e->vip.elected ? e->vip.elected : "");
+	enum vip_state from = e->vip.state;
+	const char *link;
+
+	responder_update(&c, vip_update(&e->vip, &in, now));
+	claim_publish(t, &e->vip);
+	e->reelect = e->reannounce = false;
+	/* The cause of a handover can reach this node after the handover itself. */
+	if (e->vip.state != from ||
+	    (e->vip.reason == MOVE_HANDOVER && now - e->vip.since < HOLD_DOWN))
+		transition_report(t, &c, from);
+	if (e->vip.state != from || strcmp(elected, e->vip.elected ? e->vip.elected : "") != 0)
+		for (size_t i = 1; i < e->n_services; i++)
+			kube_queue_add(t->p->services, e->services[i]);
+	if (e->vip.deadline != USEC_NEVER)
+		kube_queue_add_after(t->p->services, e->services[0], e->vip.deadline);
+	bool down = link_of(v, health_self(t->p->health), &link) == VIP_LINK_DOWN;
+
+	down_link_set(t, e, down && v->l2->is_candidate ? link : "");
+}
+
+void vips_describe(const struct vips *t, struct announce_l2_ip *l2)
+{
+	const struct vip *vip = &entry_find(t, &l2->ip)->vip;
+	const char *self = t->p->opt->node_name;
+	bool waiting = vip->state == VIP_BACKUP && vip->elected && strcmp(vip->elected, self) == 0;
+
+	announce_l2_set_winner(l2, waiting ? NULL : vip->elected, self);
+	l2->proxied = l2->winner && vip->state == VIP_PROXY;
+	if (l2->reason == ANNOUNCE_YES && vip->state != VIP_OWNER)
+		l2->reason = vip->state == VIP_PROBING ? ANNOUNCE_ADDRESS_PROBED
+						       : ANNOUNCE_ADDRESS_IN_USE;
+}
+
+void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now)
+{
+	struct announce_share *shares = arena_calloc(v->arena, v->l2->n_shares, sizeof(*shares));
+	struct context c = {v, entry_find(t, &v->l2->ip), now};
+	size_t n = 0;
+
+	for (size_t i = 0; i < v->l2->n_shares; i++)
+		if (assess(&c, v->l2->shares[i].node).impairment < IMPAIRED_OUTDATED)
+			shares[n++] = v->l2->shares[i];
+	if (n == 0)
+		return;
+	v->l2->shares = shares;
+	v->l2->n_shares = n;
+}
+
+/* ---- Services ---- */
+
+void vips_enqueue(struct vips *t, const struct ip *ip)
+{
+	const struct entry *e = entry_find(t, ip);
+
+	if (e && e->n_services > 0)
+		kube_queue_add(t->p->services, e->services[0]);
+}
+
+void vips_reelect(struct vips *t, const struct ip *ip)
+{
+	entry_find(t, ip)->reelect = true;
+	vips_enqueue(t, ip);
+}
+
+static void service_unlist(struct entry *e, const char *key)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < e->n_services; i++) {
+		if (strcmp(e->services[i], key) == 0) {
+			free((char *)e->services[i]);
+			continue;
+		}
+		e->created[n] = e->created[i];
+		e->services[n++] = e->services[i];
+	}
+	e->n_services = n;
+}
+
+void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t created)
+{
+	struct entry *e = entry_get(t, ip);
+
+	service_unlist(e, key);
+	size_t i = e->n_services++;
+
+	e->services = xreallocarray(e->services, e->n_services, sizeof(*e->services));
+	e->created = xreallocarray(e->created, e->n_services, sizeof(*e->created));
+	for (; i > 0 && announce_precedes(created, key, e->created[i - 1], e->services[i - 1]);
+	     i--) {
+		e->services[i] = e->services[i - 1];
+		e->created[i] = e->created[i - 1];
+	}
+	e->services[i] = xstrdup(key);
+	e->created[i] = created;
+}
+
+void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
+{
+	struct entry *e = entry_find(t, ip);
+
+	if (!e)
+		return;
+	enum vip_state from = e->vip.state;
+
+	service_unlist(e, key);
+	vips_enqueue(t, ip);
+	if (e->n_services > 0)
+		return;
+	vip_reset(&e->vip);
+	if (from != e->vip.state)
+		transition_log(t, &e->vip, from, "no Service uses the VIP");
+	responder_remove(t->p->responder, ip);
+	claim_publish(t, &e->vip);
+	delivery_forget(t->p, ip);
+	down_link_set(t, e, "");
+	if (e->vip.n_claims == 0)
+		entry_free(t, e);
+}
+
+struct strs vips_services(const struct vips *t, const struct ip *ip)
+{
+	const struct entry *e = entry_find(t, ip);
+
+	return (struct strs){e->services, e->n_services};
+}
+
+void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value)
+{
+	struct entry *e = entry_get(t, ip);
+
+	e->reannounce |= vip_set_claim(&e->vip, node, value);
+	vips_enqueue(t, ip);
+	if (e->n_services == 0 && e->vip.n_claims == 0)
+		entry_free(t, e);
+}
+
+/* ---- other hosts that use a VIP ---- */
+
+static void conflict_report(const struct vips *t, const struct entry *e, const struct mac *mac,
+			    unsigned ifindex)
+{
+	const struct health_node *node = link_state_find_mac(t->p->health, mac);
+	const char *link = links_name(t->p->links, ifindex);
+	bool refused = e->vip.state != VIP_OWNER;
+	const uint8_t *m = mac->b;
+	char ip[IP_STR_MAX];
+	_cleanup_free_ char *host =
+		xasprintf("%02x:%02x:%02x:%02x:%02x:%02x on interface %s of node \"%s\"", m[0],
+			  m[1], m[2], m[3], m[4], m[5], link, t->p->opt->node_name);
+
+	ip_format(&e->vip.ip, ip);
+	_cleanup_free_ char *text =
+		refused ? xasprintf("%s uses the address %s, which is therefore not announced "
+				    "(conflictPolicy: Refuse)",
+				    host, ip)
+			: xasprintf("another station%s%s, %s, claims the address %s",
+				    node ? ", the speaker of node " : "", node ? node->name : "",
+				    host, ip);
+
+	if (!refused)
+		news_figure(t->p->news, NEWS_CONFLICTS, ip, 1);
+	news_log(t->p->news, LOG_WARN,
+		 refused ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
+		 "interface", link, "reason", text, NULL);
+	for (size_t i = 0; i < e->n_services; i++)
+		news_event(t->p->news, API_SERVICE, e->services[i], true,
+			   refused ? "addressInUse" : "addressConflict", text);
+}
+
+void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)
+{
+	const struct health_node *node = link_state_find_mac(t->p->health, &claim->mac);
+	struct entry *e = entry_find(t, &claim->ip);
+
+	if (!e)
+		return;
+	/* ARP is not authenticated, so it only prompts a heartbeat exchange. */
+	if (node)
+		health_poll(t->p->health, node->name, now);
+	else
+		responder_defend(t->p->responder, claim);
+	vip_announcement_heard(&e->vip, now);
+	if (e->vip.state == VIP_RELEASING)
+		vips_enqueue(t, &claim->ip);
+	else if (e->vip.state == VIP_OWNER && conflicts_add(t->conflicts, claim))
+		conflict_report(t, e, &claim->mac, claim->ifindex);
+}
+
+void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
+{
+	struct entry *e = entry_find(t, &result->ip);
+	bool in_use = result->taken && !link_state_find_mac(t->p->health, &result->mac);
+
+	if (!e)
+		return;
+	if (in_use && (e->vip.state == VIP_PROBING || e->vip.state == VIP_OWNER))
+		conflict_report(t, e, &result->mac, result->ifindex);
+	vip_probe_finished(&e->vip, in_use, now);
+	vips_enqueue(t, &result->ip);
+}
+
+/* ---- queries ---- */
+
+const char *vips_last_move(const struct vips *t, const struct ip *ip)
+{
+	const struct entry *e = entry_find(t, ip);
+
+	return e && e->last_move ? e->last_move : "";
+}
+
+const struct vip *vips_next(const struct vips *t, size_t *pos)
+{
+	const struct table_entry *e = table_next(&t->entries, pos);
+
+	return e ? &((const struct entry *)e->value)->vip : NULL;
+}
+
+const char *vips_down_link(const struct vips *t)
+{
+	const struct table_entry *e = table_next(&t->down_links, &(size_t){0});
+
+	return e ? e->key : "";
+}
+
+struct vips *vips_new(struct parts *p)
+{
+	struct vips *t = xcalloc(1, sizeof(*t));
+
+	t->p = p;
+	t->conflicts = conflicts_new();
+	table_init(&t->entries);
+	table_init(&t->down_links);
+	return t;
+}
+
+struct vips *vips_free(struct vips *t)
+{
+	if (!t)
+		return NULL;
+	table_for_each (&t->entries, e)
+		entry_free(t, e->value);
+	table_fini(&t->entries);
+	table_fini(&t->down_links);
+	conflicts_free(t->conflicts);
+	free(t);
+	return NULL;
+}

@@ -1,0 +1,50 @@
+/*
+ * The table of VIPs. Maps Services to VIP state machines, and applies each state to the responder
+ * and to the published claims. Of the Services that share a VIP, the oldest (the primary) drives
+ * the state machine. No I/O.
+ */
+#ifndef SPEAKER_PLAN_VIPS_H
+#define SPEAKER_PLAN_VIPS_H
+
+#include "speaker/owner/owner.h"
+#include "speaker/plan/delivery.h"
+
+struct vips *vips_new(struct parts *p);
+struct vips *vips_free(struct vips *t); /* Accepts and returns NULL. */
+
+/* Record that a Service ("namespace/name") has a VIP, or no longer has it. */
+void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t created);
+void vips_remove_service(struct vips *t, const struct ip *ip, const char *key);
+/* Returns the keys of the VIP's Services, primary first, borrowed until the next change. */
+struct strs vips_services(const struct vips *t, const struct ip *ip);
+
+/* What the Services contribute to an election, besides struct service_vip. */
+struct vip_request {
+	const char *follow;   /* the owner of the Service's first VIP, or NULL */
+	struct strs reported; /* the nodes that have a ServiceL2Status for the Service */
+};
+
+/* Runs the state machine with the primary Service's candidates and applies the result. */
+void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
+		usec_t now);
+/* Replaces the result of the hash election in `l2` with the state of the VIP. */
+void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
+/* Stops spreading connections to nodes that cannot deliver them, unless no node can. */
+void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
+/* Returns '; before on node "a": REASON' for the last takeover, or "". Borrowed. */
+const char *vips_last_move(const struct vips *t, const struct ip *ip);
+
+void vips_enqueue(struct vips *t, const struct ip *ip);
+/* Makes the next election disregard the current owner. */
+void vips_reelect(struct vips *t, const struct ip *ip);
+void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value);
+/* Handle another host's announcement of a VIP, and the result of a conflict probe. */
+void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now);
+void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now);
+
+/* Iterates over the state machines. Set *pos to 0 first. */
+const struct vip *vips_next(const struct vips *t, size_t *pos);
+/* Returns the name of a local link that is down and carries VIPs, or "". */
+const char *vips_down_link(const struct vips *t);
+
+#endif
