@@ -5,7 +5,7 @@ metadata:
   name: configurationstates.metallb.io
   annotations:
     # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
-    metallb.io/schema-version: "1"
+    metallb.io/schema-version: "2"
 spec:
   group: metallb.io
   scope: Namespaced
@@ -44,6 +44,136 @@ spec:
               errorSummary:
                 description: The reasons, where the configuration is not valid.
                 type: string
+              health:
+                description: >-
+                  A speaker's view of its own node and of its peers. An unreachable node cannot
+                  update its report; kubectl metallb status combines the reports of all speakers.
+                type: object
+                properties:
+                  node:
+                    description: The node of the reporting speaker.
+                    type: string
+                  election:
+                    description: Sticky, or Hash while MetalLB speakers are present.
+                    type: string
+                  state:
+                    description: Starting, Up or Degraded.
+                    type: string
+                  since:
+                    description: When the state or the set of faults last changed.
+                    type: string
+                    format: date-time
+                  faults:
+                    description: Conditions that keep the node from delivering traffic.
+                    type: array
+                    items:
+                      description: One fault.
+                      type: object
+                      properties:
+                        type:
+                          description: >-
+                            NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
+                            KubeProxyDown or DataPath.
+                          type: string
+                        message:
+                          description: The cause in readable form.
+                          type: string
+                  peers:
+                    description: The nodes that this speaker watches.
+                    type: array
+                    items:
+                      description: One node as this speaker sees it.
+                      type: object
+                      properties:
+                        node:
+                          description: The name of the node.
+                          type: string
+                        address:
+                          description: The node IP.
+                          type: string
+                        state:
+                          description: >-
+                            Unknown, Starting, Up, Degraded, Suspect, Restarting, Stopped, Down or
+                            GossipOnly.
+                          type: string
+                        reason:
+                          description: Why the node entered the state.
+                          type: string
+                        since:
+                          description: When the state or the set of faults last changed.
+                          type: string
+                          format: date-time
+                        faults:
+                          description: Conditions that keep the node from delivering traffic.
+                          type: array
+                          items:
+                            description: One fault.
+                            type: object
+                            properties:
+                              type:
+                                description: >-
+                                  NodeIPLost, Isolated, LinkDown, StaleCache, KubeProxyNotReady,
+                                  KubeProxyDown or DataPath.
+                                type: string
+                              message:
+                                description: The cause in readable form.
+                                type: string
+                        heartbeatPortBlocked:
+                          description: UDP heartbeats from the node do not arrive.
+                          type: boolean
+                        gossipPortBlocked:
+                          description: Gossip from the node does not arrive.
+                          type: boolean
+                  probes:
+                    description: The results of this speaker's data path probes.
+                    type: array
+                    items:
+                      description: The results for one node.
+                      type: object
+                      properties:
+                        node:
+                          description: The node through which the VIPs were probed.
+                          type: string
+                        reachable:
+                          description: VIPs that replied.
+                          type: array
+                          items:
+                            type: string
+                        unreachable:
+                          description: VIPs that replied only through another node.
+                          type: array
+                          items:
+                            type: string
+                        inconclusive:
+                          description: VIPs that replied through no node.
+                          type: array
+                          items:
+                            type: string
+                  probesOmitted:
+                    description: The number of probe results left out to limit the size.
+                    type: integer
+                  rpFilter:
+                    description: Interfaces on which reverse path filtering drops VIP traffic.
+                    type: array
+                    items:
+                      description: One interface.
+                      type: object
+                      properties:
+                        interface:
+                          description: The name of the interface.
+                          type: string
+                        pool:
+                          description: An affected IPAddressPool.
+                          type: string
+                        value:
+                          description: The effective rp_filter value.
+                          type: integer
+                        suggestedValue:
+                          description: A value that accepts the traffic.
+                          type: integer
+                        drops:
+                          description: AllClients or RoutedClients.
+                          type: string
               conditions:
                 description: The verdict as conditions.
                 type: array

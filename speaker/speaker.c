@@ -31,6 +31,7 @@
 #include "speaker/snapshot_file.h"
 #include "speaker/speaker_metrics.h"
 #include "speaker/spread/io.h"
+#include "speaker/status/publisher.h"
 #include "speaker/stray/io.h"
 
 #define GATEWAYS_EACH 5. /* s, between two looks at the routes */
@@ -49,6 +50,7 @@ struct speaker {
 	struct session_status *session_status; /* NULL: no sessions, or no pod to own the objects */
 	struct keeper *state_keeper, *statuses, *session_keeper;
 	struct handover *handover;
+	struct publisher *publisher;
 
 	struct links *links;
 	struct netlink *netlink;
@@ -135,6 +137,8 @@ static void changes_carry_out(struct speaker *s)
 
 	if (changes & PLAN_ERRORS)
 		state_write(s);
+	if (changes & PLAN_HEALTH)
+		publisher_schedule(s->publisher);
 	if (changes & PLAN_PEERS)
 		bfd_update(s);
 	if (changes & PLAN_PEERS && s->session_status)
@@ -451,6 +455,7 @@ void speaker_sync_metrics(const struct speaker *s)
 	speaker_metrics_sync(s->plan, s->opt->node_name, world_is_stale(s->world));
 	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2), s->links);
 	members_io_sync_metrics(s->members);
+	publisher_sync_metrics(s->publisher);
 	stray_io_sync_metrics(s->strays);
 	spread_io_sync_metrics(s->spread);
 	bgp_metrics_sync(s->bgp ? bgp_router(s->bgp) : NULL);
@@ -640,6 +645,9 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 		speaker_free(s);
 		return false;
 	}
+	s->publisher = publisher_new(
+		loop, &(struct publisher_options){opt->node_name, s->plan, s->links, s->state,
+						  s->state_keeper, s->state_name});
 	s->watch = world_watch_new(client, s->world);
 	nodes_detail_set(s);
 	world_watch_read_labels(s->watch, plan_label_keys(s->plan));
@@ -662,6 +670,7 @@ struct speaker *speaker_free(struct speaker *s)
 	ev_timer_stop(s->loop, &s->turn);
 	ev_timer_stop(s->loop, &s->gateways);
 	ev_timer_stop(s->loop, &s->trim);
+	publisher_free(s->publisher);
 	snapshot_file_free(s->snapshot);
 	spread_io_free(s->spread);
 	stray_io_free(s->strays);

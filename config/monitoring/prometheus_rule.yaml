@@ -24,6 +24,13 @@ spec:
             severity: warning
           annotations:
             message: '{{ $labels.job }} on {{ $labels.pod }} has loaded no configuration for more than 1 minute'
+        - alert: MetalLBNodeUnhealthy
+          expr: count by (target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"} or metallb_speaker_node_fault)
+          for: 3m
+          labels:
+            severity: warning
+          annotations:
+            message: 'node {{ $labels.target_node }} has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause'
         - alert: MetalLBAddressPoolExhausted
           expr: metallb_allocator_addresses_in_use_total >= on(pool) metallb_allocator_addresses_total
           for: 1m

@@ -36,6 +36,8 @@ struct config_state *config_state_free(struct config_state *s); /* returns NULL;
 /* errors: "" when the configuration is valid; cut after 8 KiB. wall: the time of day. true: it is
  * to be written; touch the key, which is the object's name. */
 bool config_state_set(struct config_state *s, const char *errors, usec_t wall);
+/* Sets status.health to a copy of the JSON object, as a merge patch. Touch the key afterwards. */
+void config_state_set_health(struct config_state *s, const char *json);
 /* Schedules the deleted object to be recreated unless its pod is terminating. Touch the key
  * afterwards. */
 void config_state_deleted(struct config_state *s);

@@ -124,10 +124,57 @@ const struct shape bgp_session_shape = SHAPE(session_fields, struct bgp_session_
 
 static const char *const results[] = {"Valid", "Invalid", "Unknown", NULL};
 
+static const struct field fault_fields[] = {
+	{"type", FT_STRING, FF_SKIP},
+	{"message", FT_STRING, FF_SKIP},
+};
+static const struct shape fault_shape = SHAPE(fault_fields, char);
+
+static const struct field watched_peer_fields[] = {
+	{"node", FT_STRING, FF_SKIP},
+	{"address", FT_STRING, FF_SKIP},
+	{"state", FT_STRING, FF_SKIP},
+	{"reason", FT_STRING, FF_SKIP},
+	{"since", FT_TIME, FF_SKIP | FF_DATETIME},
+	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
+	{"heartbeatPortBlocked", FT_BOOL, FF_SKIP},
+	{"gossipPortBlocked", FT_BOOL, FF_SKIP},
+};
+static const struct shape watched_peer_shape = SHAPE(watched_peer_fields, char);
+
+static const struct field probe_fields[] = {
+	{"node", FT_STRING, FF_SKIP},
+	{"reachable", FT_STRINGS, FF_SKIP},
+	{"unreachable", FT_STRINGS, FF_SKIP},
+	{"inconclusive", FT_STRINGS, FF_SKIP},
+};
+static const struct shape probe_shape = SHAPE(probe_fields, char);
+
+static const struct field rp_filter_fields[] = {
+	{"interface", FT_STRING, FF_SKIP}, {"pool", FT_STRING, FF_SKIP},
+	{"value", FT_INT, FF_SKIP},        {"suggestedValue", FT_INT, FF_SKIP},
+	{"drops", FT_STRING, FF_SKIP},
+};
+static const struct shape rp_filter_shape = SHAPE(rp_filter_fields, char);
+
+static const struct field health_fields[] = {
+	{"node", FT_STRING, FF_SKIP},
+	{"election", FT_STRING, FF_SKIP},
+	{"state", FT_STRING, FF_SKIP},
+	{"since", FT_TIME, FF_SKIP | FF_DATETIME},
+	{"faults", FT_LIST, FF_SKIP, .shape = &fault_shape},
+	{"peers", FT_LIST, FF_SKIP, .shape = &watched_peer_shape},
+	{"probes", FT_LIST, FF_SKIP, .shape = &probe_shape},
+	{"probesOmitted", FT_INT, FF_SKIP},
+	{"rpFilter", FT_LIST, FF_SKIP, .shape = &rp_filter_shape},
+};
+static const struct shape health_shape = SHAPE(health_fields, char);
+
 static const struct field state_status_fields[] = {
 	{"conditions", FT_LIST, FF_LISTMAP, STATE(conditions), .list_key = "type",
 	 .shape = &schema_condition},
 	{"errorSummary", FT_STRING, 0, STATE(error_summary)},
+	{"health", FT_OBJECT, FF_SKIP, .shape = &health_shape},
 	{"result", FT_STRING, 0, STATE(result), .enums = results},
 };
 static const struct shape state_status = SHAPE(state_status_fields, struct configuration_state);

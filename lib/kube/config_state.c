@@ -16,6 +16,7 @@ struct config_state {
 	char *errors;  /* wanted; NULL = nothing known yet */
 	usec_t since;  /* the time of day when they became so */
 	char *pod_uid; /* "" when there is no pod to own it; NULL: not known yet */
+	char *health;  /* JSON, or NULL */
 	bool created, dirty;
 	bool was_deleted;
 };
@@ -56,10 +57,13 @@ static void write_status(struct config_state *s, struct keep_step *step)
 	step->ref.subresource = "status";
 	buf_json(&step->body,
 		 "{'status':{'result':%s,'errorSummary':%s,'conditions':[{'type':%s,'status':%s,"
-		 "'reason':%s,'lastTransitionTime':%s,'message':%s}]}}",
+		 "'reason':%s,'lastTransitionTime':%s,'message':%s}]",
 		 valid ? "Valid" : "Invalid", valid ? NULL : problem, s->spec.condition,
 		 valid ? "True" : "False", valid ? "Reconciled" : "ConfigurationError",
 		 clock_format_rfc3339(s->since, since), valid ? s->spec.valid_text : problem);
+	if (s->health)
+		buf_printf(&step->body, ",\"health\":%s", s->health);
+	buf_json(&step->body, "}}");
 	s->dirty = false;
 }
 
@@ -116,6 +120,13 @@ bool config_state_set(struct config_state *s, const char *errors, usec_t wall)
 	return true;
 }
 
+void config_state_set_health(struct config_state *s, const char *json)
+{
+	free(s->health);
+	s->health = xstrdup(json);
+	s->dirty = s->errors != NULL;
+}
+
 void config_state_deleted(struct config_state *s)
 {
 	free(s->pod_uid);
@@ -149,6 +160,7 @@ struct config_state *config_state_free(struct config_state *s)
 		return NULL;
 	free(s->errors);
 	free(s->pod_uid);
+	free(s->health);
 	free(s);
 	return NULL;
 }

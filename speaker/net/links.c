@@ -269,6 +269,23 @@ bool links_has_address(const struct links *l, unsigned ifindex, const struct ip 
 	return false;
 }
 
+bool links_has_ipv4(const struct links *l, unsigned ifindex)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	for (size_t i = 0; link && i < link->n_addrs; i++)
+		if (link->addrs[i].ip.family == IP_V4)
+			return true;
+	return false;
+}
+
+unsigned links_vrf(const struct links *l, unsigned ifindex)
+{
+	const struct link_ *link = link_find(l, ifindex);
+
+	return link && link->info.in_vrf ? link->info.master : 0;
+}
+
 static bool is_in_subnet(const struct link_address *addr, const struct ip *ip)
 {
 	struct prefix subnet;

@@ -54,5 +54,8 @@ bool links_has_address(const struct links *l, unsigned ifindex, const struct ip 
 /* The interface, if it is not excluded, in whose subnet the address is; 0: none. */
 unsigned links_way(const struct links *l, const struct ip *ip);
 const char *links_name(const struct links *l, unsigned ifindex); /* "" when unknown */
+bool links_has_ipv4(const struct links *l, unsigned ifindex);
+/* Returns the ifindex of the VRF that the interface belongs to, or 0. */
+unsigned links_vrf(const struct links *l, unsigned ifindex);
 
 #endif

@@ -77,3 +77,19 @@ tests:
           - {labels: '{alertname="MetalLBAddressPoolUsage75Percent"}', value: 1}
           - {labels: '{alertname="MetalLBAddressPoolUsage85Percent"}', value: 1}
           - {labels: '{alertname="MetalLBNoLeader"}', value: 1}
+  - name: one alert per failed node, and none for a restart
+    interval: 30s
+    input_series:
+      - {series: 'metallb_speaker_node_state{pod="a",target_node="n1",state="Down"}', values: '1x10'}
+      - {series: 'metallb_speaker_node_state{pod="b",target_node="n1",state="Down"}', values: '1x10'}
+      - {series: 'metallb_speaker_node_fault{pod="a",target_node="n2",type="DataPath"}', values: '1x10'}
+      - {series: 'metallb_speaker_node_state{pod="a",target_node="n3",state="Restarting"}', values: '_x5 1x4'}
+      - {series: 'metallb_speaker_node_state{pod="a",target_node="n4",state="Up"}', values: '1x10'}
+    alert_rule_test:
+      - alertname: MetalLBNodeUnhealthy
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: warning, target_node: n1}
+            exp_annotations: {message: node n1 has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause}
+          - exp_labels: {severity: warning, target_node: n2}
+            exp_annotations: {message: node n2 has been unhealthy for more than 3 minutes. kubectl metallb status shows the cause}

@@ -799,7 +799,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
-    metallb.io/schema-version: "1"
+    metallb.io/schema-version: "2"
   name: configurationstates.metallb.io
 spec:
   group: metallb.io
@@ -889,6 +889,136 @@ spec:
               errorSummary:
                 description: The reasons, where the configuration is not valid.
                 type: string
+              health:
+                description: A speaker's view of its own node and of its peers. An
+                  unreachable node cannot update its report; kubectl metallb status
+                  combines the reports of all speakers.
+                properties:
+                  election:
+                    description: Sticky, or Hash while MetalLB speakers are present.
+                    type: string
+                  faults:
+                    description: Conditions that keep the node from delivering traffic.
+                    items:
+                      description: One fault.
+                      properties:
+                        message:
+                          description: The cause in readable form.
+                          type: string
+                        type:
+                          description: NodeIPLost, Isolated, LinkDown, StaleCache,
+                            KubeProxyNotReady, KubeProxyDown or DataPath.
+                          type: string
+                      type: object
+                    type: array
+                  node:
+                    description: The node of the reporting speaker.
+                    type: string
+                  peers:
+                    description: The nodes that this speaker watches.
+                    items:
+                      description: One node as this speaker sees it.
+                      properties:
+                        address:
+                          description: The node IP.
+                          type: string
+                        faults:
+                          description: Conditions that keep the node from delivering
+                            traffic.
+                          items:
+                            description: One fault.
+                            properties:
+                              message:
+                                description: The cause in readable form.
+                                type: string
+                              type:
+                                description: NodeIPLost, Isolated, LinkDown, StaleCache,
+                                  KubeProxyNotReady, KubeProxyDown or DataPath.
+                                type: string
+                            type: object
+                          type: array
+                        gossipPortBlocked:
+                          description: Gossip from the node does not arrive.
+                          type: boolean
+                        heartbeatPortBlocked:
+                          description: UDP heartbeats from the node do not arrive.
+                          type: boolean
+                        node:
+                          description: The name of the node.
+                          type: string
+                        reason:
+                          description: Why the node entered the state.
+                          type: string
+                        since:
+                          description: When the state or the set of faults last changed.
+                          format: date-time
+                          type: string
+                        state:
+                          description: Unknown, Starting, Up, Degraded, Suspect, Restarting,
+                            Stopped, Down or GossipOnly.
+                          type: string
+                      type: object
+                    type: array
+                  probes:
+                    description: The results of this speaker's data path probes.
+                    items:
+                      description: The results for one node.
+                      properties:
+                        inconclusive:
+                          description: VIPs that replied through no node.
+                          items:
+                            type: string
+                          type: array
+                        node:
+                          description: The node through which the VIPs were probed.
+                          type: string
+                        reachable:
+                          description: VIPs that replied.
+                          items:
+                            type: string
+                          type: array
+                        unreachable:
+                          description: VIPs that replied only through another node.
+                          items:
+                            type: string
+                          type: array
+                      type: object
+                    type: array
+                  probesOmitted:
+                    description: The number of probe results left out to limit the
+                      size.
+                    type: integer
+                  rpFilter:
+                    description: Interfaces on which reverse path filtering drops
+                      VIP traffic.
+                    items:
+                      description: One interface.
+                      properties:
+                        drops:
+                          description: AllClients or RoutedClients.
+                          type: string
+                        interface:
+                          description: The name of the interface.
+                          type: string
+                        pool:
+                          description: An affected IPAddressPool.
+                          type: string
+                        suggestedValue:
+                          description: A value that accepts the traffic.
+                          type: integer
+                        value:
+                          description: The effective rp_filter value.
+                          type: integer
+                      type: object
+                    type: array
+                  since:
+                    description: When the state or the set of faults last changed.
+                    format: date-time
+                    type: string
+                  state:
+                    description: Starting, Up or Degraded.
+                    type: string
+                type: object
               result:
                 description: The verdict in one word.
                 enum:

@@ -748,6 +748,15 @@ spec:
       for: 1m
       labels:
         severity: warning
+    - alert: MetalLBNodeUnhealthy
+      annotations:
+        message: node {{ $labels.target_node }} has been unhealthy for more than 3
+          minutes. kubectl metallb status shows the cause
+      expr: count by (target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"}
+        or metallb_speaker_node_fault)
+      for: 3m
+      labels:
+        severity: warning
     - alert: MetalLBAddressPoolExhausted
       annotations:
         message: pool {{ $labels.pool }} has no free address for more than 1 minute

@@ -1,0 +1,138 @@
+#include "speaker/status/health_status.h"
+
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+
+#define PROBE_WRITE_INTERVAL (5 * USEC_PER_SEC)
+#define PROBE_WRITE_PER_NODE (50 * USEC_PER_MSEC) /* at most 20 writes per second per cluster */
+
+json_object *health_status_item(json_object *o, const char *key, size_t i)
+{
+	json_object *list = kube_json_get(o, key);
+
+	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
+							  : NULL;
+}
+
+static bool same_field(json_object *a, json_object *b, const char *key)
+{
+	return json_object_equal(kube_json_get(a, key), kube_json_get(b, key));
+}
+
+static bool same_condition(json_object *a, json_object *b)
+{
+	for (size_t i = 0;; i++) {
+		json_object *x = health_status_item(a, "faults", i);
+		json_object *y = health_status_item(b, "faults", i);
+
+		if (!x && !y)
+			return same_field(a, b, "state");
+		if (!same_field(x, y, "type"))
+			return false;
+	}
+}
+
+/* `old` is the published entry for the same node, or NULL. */
+static void set_transition(json_object *entry, json_object *old, usec_t wall)
+{
+	char text[32];
+	bool same = old && same_condition(entry, old);
+	const char *since = same ? kube_json_str(old, "since") : clock_format_rfc3339(wall, text);
+
+	json_object_object_add(entry, "since", json_object_new_string(since));
+}
+
+static json_object *find_peer(json_object *report, json_object *wanted)
+{
+	json_object *peer;
+
+	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
+		if (same_field(peer, wanted, "node"))
+			break;
+	return peer;
+}
+
+static void set_peer_transitions(json_object *report, json_object *published, usec_t wall)
+{
+	json_object *peer;
+
+	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++) {
+		json_object *old = find_peer(published, peer);
+
+		/* Suspect ends within the detection timeout. Packet loss must not cause writes. */
+		if (old && strcmp(kube_json_str(peer, "state"), "Suspect") == 0) {
+			json_object_array_put_idx(kube_json_get(report, "peers"), i,
+						  json_object_get(old));
+			continue;
+		}
+		set_transition(peer, old, wall);
+		/* API servers before 1.21 reject empty strings in custom resources. */
+		if (!*kube_json_str(peer, "address"))
+			json_object_object_del(peer, "address");
+		if (!*kube_json_str(peer, "reason"))
+			json_object_object_del(peer, "reason");
+	}
+}
+
+static void truncate_probes(json_object *report)
+{
+	static const char *const results[] = {"unreachable", "inconclusive", "reachable"};
+	size_t room = HEALTH_STATUS_VIPS_MAX, omitted = 0;
+	json_object *probe;
+
+	for (size_t r = 0; r < ARRAY_SIZE(results); r++) {
+		for (size_t i = 0; (probe = health_status_item(report, "probes", i)); i++) {
+			json_object *vips = kube_json_get(probe, results[r]);
+			size_t n = vips ? json_object_array_length(vips) : 0;
+			size_t kept = n < room ? n : room;
+
+			if (kept < n)
+				json_object_array_del_idx(vips, kept, n - kept);
+			omitted += n - kept;
+			room -= kept;
+		}
+	}
+	json_object_object_add(report, "probesOmitted", json_object_new_int64((int64_t)omitted));
+}
+
+static bool only_probes_differ(json_object *report, json_object *published)
+{
+	json_object_object_foreach(report, key, value)
+	{
+		if (strcmp(key, "probes") != 0 && strcmp(key, "probesOmitted") != 0 &&
+		    !json_object_equal(value, kube_json_get(published, key)))
+			return false;
+	}
+	return true;
+}
+
+bool health_status_update(struct health_status *s, json_object *report, size_t n_nodes, usec_t now,
+			  usec_t wall)
+{
+	usec_t probes_due =
+		s->published_at + PROBE_WRITE_INTERVAL + (usec_t)n_nodes * PROBE_WRITE_PER_NODE;
+
+	set_transition(report, s->published, wall);
+	set_peer_transitions(report, s->published, wall);
+	truncate_probes(report);
+	bool changed = !json_object_equal(report, s->published);
+	bool postponed = changed && now < probes_due && only_probes_differ(report, s->published);
+
+	s->retry_at = postponed ? probes_due : USEC_NEVER;
+	if (!changed || postponed) {
+		json_object_put(report);
+		return false;
+	}
+	json_object_put(s->published);
+	s->published = report;
+	s->published_at = now;
+	return true;
+}
+
+void health_status_fini(struct health_status *s)
+{
+	json_object_put(s->published);
+	*s = (struct health_status){0};
+}

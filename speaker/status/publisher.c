@@ -1,0 +1,155 @@
+#include "speaker/status/publisher.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "metallb/file.h"
+#include "metallb/log.h"
+#include "metallb/loop.h"
+#include "metallb/metrics.h"
+#include "metallb/xalloc.h"
+#include "speaker/net/netlink_ask.h"
+#include "speaker/status/health_status.h"
+#include "speaker/status/rp_filter.h"
+
+#define BATCH_DELAY       (500 * USEC_PER_MSEC)
+#define RP_FILTER_FIRST_S 2.
+#define RP_FILTER_EACH_S  15.
+
+struct publisher {
+	struct ev_loop *loop;
+	struct publisher_options o;
+	struct health_status status;
+	json_object *rp_findings;
+	ev_timer update, rp_poll;
+	usec_t update_at;
+	struct metric *states, *faults;
+};
+
+static void schedule_at(struct publisher *p, usec_t at)
+{
+	p->update_at = at;
+	loop_timer_at(p->loop, &p->update, at);
+}
+
+void publisher_schedule(struct publisher *p)
+{
+	usec_t at = clock_now() + BATCH_DELAY;
+
+	if (at < p->update_at)
+		schedule_at(p, at);
+}
+
+static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct publisher *p = w->data;
+	json_object *report = plan_health_report(p->o.plan, false);
+
+	(void)loop;
+	(void)revents;
+	json_object_object_add(report, "node", json_object_new_string(p->o.node));
+	json_object_object_add(report, "rpFilter", json_object_get(p->rp_findings));
+	if (health_status_update(&p->status, report, plan_node_count(p->o.plan), clock_now(),
+				 clock_wall())) {
+		config_state_set_health(p->o.state,
+					json_object_to_json_string_ext(p->status.published,
+								       JSON_C_TO_STRING_PLAIN));
+		keeper_touch(p->o.writer, p->o.state_name);
+	}
+	schedule_at(p, p->status.retry_at);
+}
+
+/* ---- reverse path filtering ---- */
+
+static int read_rp_filter(const char *name)
+{
+	_cleanup_free_ char *path = xasprintf("/proc/sys/net/ipv4/conf/%s/rp_filter", name);
+	_cleanup_(buf_fini) struct buf text = {0};
+	int r = file_read(path, 32, &text);
+
+	if (r < 0 && r != -ENOENT) /* ENOENT: the interface has just been deleted */
+		log_warn("failed to read sysctl", "path", path, "error", strerror(-r), NULL);
+	return r < 0 ? 0 : (int)strtol(buf_str(&text), NULL, 10);
+}
+
+static unsigned find_route(const struct ip *to, unsigned vrf)
+{
+	struct nl_event route;
+
+	return netlink_ask_route(to, &(struct ip){0}, vrf, &route) ? route.ifindex : 0;
+}
+
+static void on_rp_poll(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	static const struct rp_filter_kernel kernel = {read_rp_filter, find_route};
+	struct publisher *p = w->data;
+	json_object *findings =
+		rp_filter_check(plan_config(p->o.plan), p->o.node, p->o.links, &kernel);
+
+	(void)loop;
+	(void)revents;
+	if (!json_object_equal(findings, p->rp_findings))
+		publisher_schedule(p);
+	json_object_put(p->rp_findings);
+	p->rp_findings = findings;
+}
+
+/* ---- metrics ---- */
+
+static void set_node_metrics(const struct publisher *p, const char *node, json_object *entry)
+{
+	json_object *fault;
+
+	metric_set(p->states, METRIC_VALUES(node, kube_json_str(entry, "state")), 1);
+	for (size_t i = 0; (fault = health_status_item(entry, "faults", i)); i++)
+		metric_set(p->faults, METRIC_VALUES(node, kube_json_str(fault, "type")), 1);
+}
+
+void publisher_sync_metrics(const struct publisher *p)
+{
+	json_object *report = plan_health_report(p->o.plan, false), *peer;
+
+	metric_clear(p->states);
+	metric_clear(p->faults);
+	set_node_metrics(p, p->o.node, report);
+	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
+		set_node_metrics(p, kube_json_str(peer, "node"), peer);
+	json_object_put(report);
+}
+
+/* ---- lifecycle ---- */
+
+struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_options *options)
+{
+	static const char *const state_labels[] = {"target_node", "state", NULL};
+	static const char *const fault_labels[] = {"target_node", "type", NULL};
+	struct publisher *p = xcalloc(1, sizeof(*p));
+
+	p->loop = loop;
+	p->o = *options;
+	p->rp_findings = json_object_new_array();
+	p->states = metric_new(METRIC_GAUGE, "metallb_speaker_node_state",
+			       "1 for the state of this node and of each peer that it watches",
+			       state_labels, NULL, 0);
+	p->faults = metric_new(METRIC_GAUGE, "metallb_speaker_node_fault",
+			       "1 for each fault of this node and of the peers that it watches",
+			       fault_labels, NULL, 0);
+	ev_timer_init(&p->update, on_update, 0., 0.);
+	ev_timer_init(&p->rp_poll, on_rp_poll, RP_FILTER_FIRST_S, RP_FILTER_EACH_S);
+	p->update.data = p->rp_poll.data = p;
+	ev_timer_start(loop, &p->rp_poll);
+	schedule_at(p, clock_now());
+	return p;
+}
+
+struct publisher *publisher_free(struct publisher *p)
+{
+	if (!p)
+		return NULL;
+	ev_timer_stop(p->loop, &p->update);
+	ev_timer_stop(p->loop, &p->rp_poll);
+	health_status_fini(&p->status);
+	json_object_put(p->rp_findings);
+	free(p);
+	return NULL;
+}

@@ -1,0 +1,109 @@
+#include "speaker/status/rp_filter.h"
+
+#include <string.h>
+
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+
+enum { RP_OFF, RP_STRICT, RP_LOOSE };
+
+/* Stands for a client behind the default route. No network uses this prefix (RFC 7526). */
+static const struct ip remote_client = {.family = IP_V4, .b = {192, 88, 99, 1}};
+
+struct check {
+	const char *node;
+	const struct links *links;
+	const struct rp_filter_kernel *kernel;
+	struct table checked; /* interface names */
+	struct responder_link *usable;
+	size_t n_usable, cap_usable;
+	json_object *findings;
+};
+
+static bool has_name(const struct strs *names, const char *name)
+{
+	for (size_t i = 0; i < names->n; i++)
+		if (strcmp(names->items[i], name) == 0)
+			return true;
+	return false;
+}
+
+static json_object *check_link(const struct check *c, const struct responder_link *link,
+			       const char *pool, const struct ip *vip)
+{
+	int all = c->kernel->sysctl("all"), own = c->kernel->sysctl(link->name);
+	int value = all > own ? all : own;
+	bool numbered = links_has_ipv4(c->links, link->ifindex);
+	unsigned vrf = links_vrf(c->links, link->ifindex);
+
+	/* On an interface without an address, loose mode behaves like strict mode. */
+	if (value == RP_OFF || (numbered && value != RP_STRICT))
+		return NULL;
+	unsigned way_back = c->kernel->route(&remote_client, vrf);
+	bool on_link = numbered || c->kernel->route(vip, vrf) == link->ifindex;
+
+	if (way_back == link->ifindex || (on_link && !way_back))
+		return NULL;
+	json_object *o = json_object_new_object();
+
+	json_object_object_add(o, "interface", json_object_new_string(link->name));
+	json_object_object_add(o, "pool", json_object_new_string(pool));
+	json_object_object_add(o, "value", json_object_new_int(value));
+	json_object_object_add(o, "suggestedValue",
+			       json_object_new_int(numbered ? RP_LOOSE : RP_OFF));
+	json_object_object_add(o, "drops",
+			       json_object_new_string(on_link ? "RoutedClients" : "AllClients"));
+	return o;
+}
+
+/* Traffic arrives on the link in the VIP's subnet or, without such a link, on any named link. */
+static void check_vip(struct check *c, const struct config_l2adv *adv, const char *pool,
+		      const struct ip *vip)
+{
+	unsigned subnet_link = links_way(c->links, vip);
+
+	for (size_t i = 0; i < c->n_usable; i++) {
+		const struct responder_link *link = &c->usable[i];
+
+		if (subnet_link && subnet_link != link->ifindex)
+			continue;
+		bool receives = adv->all_interfaces ? subnet_link != 0
+						    : has_name(&adv->interfaces, link->name);
+
+		if (!receives || table_set(&c->checked, link->name, c))
+			continue;
+		json_object *finding = check_link(c, link, pool, vip);
+
+		if (finding)
+			json_object_array_add(c->findings, finding);
+	}
+}
+
+static void check_pool(struct check *c, const struct config_pool *pool)
+{
+	for (size_t i = 0; i < pool->n_l2advs; i++) {
+		if (!has_name(&pool->l2advs[i]->nodes, c->node))
+			continue;
+		for (size_t k = 0; k < pool->n_ranges; k++)
+			if (pool->ranges[k].range.last.family == IP_V4)
+				check_vip(c, pool->l2advs[i], pool->name,
+					  &pool->ranges[k].range.last);
+	}
+}
+
+json_object *rp_filter_check(const struct config *config, const char *node,
+			     const struct links *links, const struct rp_filter_kernel *kernel)
+{
+	struct check c = {node, links, kernel, .findings = json_object_new_array()};
+	struct responder_link link;
+
+	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {
+		ARRAY_GROW(c.usable, c.n_usable, c.cap_usable);
+		c.usable[c.n_usable++] = link;
+	}
+	for (size_t i = 0; config && i < config->n_pools; i++)
+		check_pool(&c, &config->pools[i]);
+	table_fini(&c.checked);
+	free(c.usable);
+	return c.findings;
+}
