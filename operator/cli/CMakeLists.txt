@@ -5,7 +5,8 @@ target_link_libraries(old_config_core PUBLIC config yaml base PkgConfig::JSONC)
 # What facts about a cluster mean. Pure.
 add_library(doctor_core STATIC doctor_around.c doctor_checks.c doctor_crds.c doctor_served.c doctor_workloads.c
   escape.c evenness.c moves.c rights.c served.c
-  served_explain.c served_moves.c served_routes.c served_sessions.c status_model.c status_network.c status_text.c)
+  served_explain.c served_moves.c served_routes.c served_sessions.c status_model.c status_network.c status_text.c
+  doctor_health.c node_health.c served_owners.c)
 target_link_libraries(doctor_core PUBLIC operator_core surroundings_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
@@ -29,7 +30,7 @@ add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
 add_executable(kubectl-metallb archive.c bundle.c calls.c cluster.c completion.c convert.c credentials.c dashboard.c doctor.c doctor_gather.c even_out.c explain.c fact_sources.c input.c locate.c main.c migration.c notes.c plan.c
-  page_server.c plan_announce.c plan_model.c plan_text.c print.c remove.c status.c terminal.c validate.c wait.c watched.c why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
+  page_server.c plan_announce.c plan_model.c plan_owners.c plan_text.c print.c remove.c status.c terminal.c validate.c wait.c watched.c why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE bundle_core page_core cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)

@@ -1,6 +1,6 @@
 /*
  * What follows from the facts about the cluster around us: kube-proxy, MetalLB and other load
- * balancers, gossip between the nodes, addresses of nodes, clocks. Pure.
+ * balancers, addresses of nodes, clocks. Pure.
  */
 #include <string.h>
 
@@ -255,28 +255,6 @@ static bool is_of_late(const struct doctor *d, json_object *event)
 
 	return clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &at) &&
 	       (!d->f->now || d->f->now - at <= EVENT_AGE);
-}
-
-void doctor_check_ports(struct doctor *d)
-{
-	json_object *events = doctor_need(d, FACT_EVENTS);
-	size_t n = 0;
-
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
-		const char *reason = kube_json_str(e, "reason");
-
-		if (strcmp(reason, "portClosed") != 0 || !is_of_late(d, e) ||
-		    is_over(events, e, "portOpen", " is "))
-			continue;
-		n++;
-		doctor_say(d, BAD, "open TCP and UDP port 7946 and UDP port 7947 between the nodes",
-			   "%s", kube_json_str(e, "message"));
-	}
-	if (events && n == 0)
-		doctor_say(d, OK, NULL,
-			   "no speaker has told in the last %d s that a port to another is closed",
-			   (int)(EVENT_AGE / USEC_PER_SEC));
 }
 
 void doctor_check_shares(struct doctor *d)

@@ -195,6 +195,22 @@ static bool has_no_node(const struct doctor *d, json_object *pod)
 	return node && !doctor_is_true(node, "Ready") && !doctor_is_true(pod, "Ready");
 }
 
+static const struct node_health *health_of(const struct doctor *d, json_object *pod)
+{
+	return cluster_health_node(&d->served->health, doctor_text(pod, "spec", "nodeName"));
+}
+
+/* Returns whether a failed node or a rolling restart explains why the pod is not Ready. */
+static bool is_explained(const struct doctor *d, json_object *pod)
+{
+	const struct node_health *n = health_of(d, pod);
+
+	if (!*doctor_text(pod, "spec", "nodeName"))
+		return doctor_is_speaker(pod) && d->served->health.n_replacing > 0;
+	return has_no_node(d, pod) ||
+	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
+}
+
 /* One finding for all of our pods on a node. */
 static void say_nodes(struct doctor *d)
 {
@@ -206,7 +222,8 @@ static void say_nodes(struct doctor *d)
 		_cleanup_free_ char *fix = xasprintf("kubectl describe node %s", node);
 		_cleanup_(buf_fini) struct buf names = {0};
 
-		if (doctor_is_true(doctor_item(nodes, i), "Ready"))
+		if (doctor_is_true(doctor_item(nodes, i), "Ready") ||
+		    node_health_has_finding(cluster_health_node(&d->served->health, node)))
 			continue;
 		for (size_t k = 0; k < doctor_count(pods); k++) {
 			json_object *pod = doctor_item(pods, k);
@@ -227,14 +244,16 @@ static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind
 {
 	json_object *pods = d->f->known[FACT_PODS].value;
 	const char *image, *message;
-	int64_t n = 0;
+	int64_t n = 0, named = 0;
 
 	for (size_t i = 0; i < doctor_count(pods); i++) {
 		json_object *pod = doctor_item(pods, i);
 
 		if (rival_of(pod, &image) != kind || doctor_is_true(pod, "Ready") ||
-		    strcmp(doctor_component(pod), doctor_component(workload)) != 0 || ++n > NAMED ||
-		    has_no_node(d, pod))
+		    strcmp(doctor_component(pod), doctor_component(workload)) != 0)
+			continue;
+		n++;
+		if (is_explained(d, pod) || ++named > NAMED)
 			continue;
 		const char *reason = waiting_reason(pod, &message);
 		_cleanup_free_ char *fix = pod_fix(d, pod, reason);
@@ -252,6 +271,7 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 	int64_t want = set_of_nodes ? small_int(o, "status", "desiredNumberScheduled")
 				    : small_int(o, "spec", "replicas");
 	int64_t have = small_int(o, "status", set_of_nodes ? "numberReady" : "readyReplicas");
+	int64_t replacing = set_of_nodes ? (int64_t)d->served->health.n_replacing : 0;
 	_cleanup_free_ char *scale = xasprintf("kubectl -n %s scale deployment %s --replicas=2",
 					       d->f->ns, kube_meta_str(o, "name"));
 	_cleanup_(buf_fini) struct buf fix = {0};
@@ -265,7 +285,7 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 	else if (want == 0)
 		doctor_say(d, BAD, scale, "the %s has spec.replicas: 0", what);
 	else if (have < want)
-		doctor_say(d, say_pods(d, o, kind) < want - have ? BAD : NOTE, NULL,
+		doctor_say(d, say_pods(d, o, kind) + replacing < want - have ? BAD : NOTE, NULL,
 			   "%lld of %lld pods of the %s are Ready", (long long)have,
 			   (long long)want, what);
 	else
@@ -398,6 +418,21 @@ static void check_leader(struct doctor *d)
 
 /* ---- webhooks ---- */
 
+/* Returns the name of a failed node whose webhook pod still gets requests, or NULL. */
+static const char *failed_webhook_node(const struct doctor *d)
+{
+	json_object *pods = d->f->known[FACT_PODS].value;
+
+	for (size_t i = 0; i < doctor_count(pods); i++) {
+		json_object *pod = doctor_item(pods, i);
+
+		if (doctor_is_webhook_server(d->f, pod) && doctor_is_true(pod, "Ready") &&
+		    health_of(d, pod)->failed)
+			return health_of(d, pod)->name;
+	}
+	return NULL;
+}
+
 static void check_webhook(struct doctor *d)
 {
 	_cleanup_free_ char *logs = operator_logs_command(d);
@@ -418,6 +453,9 @@ static void check_webhook(struct doctor *d)
 	else if (status >= 200 && status < 300)
 		doctor_say(d, BAD, NULL,
 			   "a pool that is no pool was accepted: the webhook is not asked");
+	else if (strstr(message, "failed calling webhook") && failed_webhook_node(d))
+		doctor_say(d, NOTE, NULL, "a request failed; one replica is on the failed node %s",
+			   failed_webhook_node(d));
 	else if (strstr(message, "failed calling webhook"))
 		doctor_say(d, BAD,
 			   "let the API server reach the webhook-server pods on TCP port 9443, or "
@@ -495,6 +533,7 @@ static const struct {
 	bool preflight; /* also applies while only MetalLB is installed */
 } checks[] = {
 	{"crds", doctor_check_crds, false},
+	{"node-health", doctor_check_node_health, false},
 	{"programs", check_programs, false},
 	{"rollout", check_rollout, false},
 	{"leader", check_leader, false},
@@ -504,6 +543,7 @@ static const struct {
 	{"metallb", doctor_check_metallb, false},
 	{"other-controllers", doctor_check_others, false},
 	{"speaker-ports", doctor_check_ports, false},
+	{"rp-filter", doctor_check_rp_filter, false},
 	{"layer2-shares", doctor_check_shares, false},
 	{"node-addresses", doctor_check_nodes, true},
 	{"clocks", doctor_check_clocks, true},

@@ -78,6 +78,11 @@ void doctor_run(struct doctor *d, const char *check);
 /* doctor_crds.c */
 void doctor_check_crds(struct doctor *d);
 
+/* doctor_health.c */
+void doctor_check_node_health(struct doctor *d);
+void doctor_check_ports(struct doctor *d);
+void doctor_check_rp_filter(struct doctor *d);
+
 /* doctor_served.c */
 void doctor_check_sessions(struct doctor *d);
 void doctor_check_announced(struct doctor *d);
@@ -87,7 +92,6 @@ void doctor_check_services(struct doctor *d);
 void doctor_check_kube_proxy(struct doctor *d);
 void doctor_check_metallb(struct doctor *d);
 void doctor_check_others(struct doctor *d);
-void doctor_check_ports(struct doctor *d);
 void doctor_check_shares(struct doctor *d);
 void doctor_check_nodes(struct doctor *d);
 void doctor_check_clocks(struct doctor *d);

@@ -20,7 +20,7 @@ struct group {
 
 struct groups {
 	struct table by_cause;
-	bool warnings;
+	bool warnings, history;
 };
 
 static void groups_add(struct groups *g, const char *why, const char *fix, const char *name)
@@ -49,8 +49,12 @@ static size_t groups_say(struct groups *g, struct doctor *d, const char *one, co
 						    ? xasprintf(" and %zu more", group->n - NAMED)
 						    : xstrdup("");
 
-		doctor_say(d, g->warnings ? WARN : BAD, group->fix, "%s%s %s: %s",
-			   buf_str(&group->names), more, group->n > 1 ? many : one, group->why);
+		doctor_say(d,
+			   g->history    ? NOTE
+			   : g->warnings ? WARN
+					 : BAD,
+			   group->fix, "%s%s %s: %s", buf_str(&group->names), more,
+			   group->n > 1 ? many : one, group->why);
 		n += group->n;
 		buf_fini(&group->names);
 		free(group->why);
@@ -190,45 +194,67 @@ void doctor_check_services(struct doctor *d)
 
 #define TAKE_AWAY "take the address from that machine, or out of the pool"
 
+struct announce_findings {
+	struct groups silent, unreported, duplicates, conflicts, past_conflicts;
+};
+
+static void check_announcement(struct served *s, const struct served_service *service,
+			       struct announce_findings *f)
+{
+	const struct meta *meta = &service->svc->obj.meta;
+	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	const char *unsent = service->state == SERVED_ANNOUNCED
+				     ? served_unsent_ip(s, service, &why, &fix)
+				     : NULL;
+	_cleanup_free_ char *name = xasprintf("%s/%s (%s)", meta->namespace, meta->name,
+					      unsent ? unsent : service->svc->ingress.items[0]);
+
+	if (service->state == SERVED_UNANNOUNCED) {
+		bool failure = served_explain(s, service, &why, &fix);
+
+		groups_add(failure ? &f->silent : &f->unreported, buf_str(&why), buf_str(&fix),
+			   name);
+	} else if (unsent) {
+		groups_add(&f->silent, buf_str(&why), buf_str(&fix), name);
+	} else if (served_has_duplicate_owner(s, service, &why)) {
+		groups_add(&f->duplicates, buf_str(&why),
+			   "check that these nodes reach each other and the API server", name);
+	} else {
+		enum served_conflict conflict = served_conflict(s, service, &why);
+
+		if (conflict == CONFLICT_ACTIVE)
+			groups_add(&f->conflicts, buf_str(&why), TAKE_AWAY, name);
+		else if (conflict == CONFLICT_PAST)
+			groups_add(&f->past_conflicts, buf_str(&why), "", name);
+	}
+}
+
 void doctor_check_announced(struct doctor *d)
 {
 	struct served *s = d->served;
-	struct groups g = {0}, conflicts = {0};
-	size_t n = 0;
+	struct announce_findings f = {.unreported.warnings = true, .past_conflicts.history = true};
+	size_t n = 0, reachable = 0, bad_before = d->n_bad;
 
 	if (!doctor_need(d, FACT_SERVICES) || !doctor_need(d, FACT_SLICES) ||
 	    !doctor_need(d, FACT_L2STATUSES) || !doctor_need(d, FACT_BGPSTATUSES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct served_service *service = &s->services[i];
-		const struct meta *meta = &service->svc->obj.meta;
-		_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 
 		if (service->state != SERVED_UNANNOUNCED && service->state != SERVED_ANNOUNCED)
 			continue;
-		const char *unsent = service->state == SERVED_ANNOUNCED
-					     ? served_unsent_ip(s, service, &why, &fix)
-					     : NULL;
-		_cleanup_free_ char *name =
-			xasprintf("%s/%s (%s)", meta->namespace, meta->name,
-				  unsent ? unsent : service->svc->ingress.items[0]);
-
-		if (service->state == SERVED_UNANNOUNCED) {
-			served_explain(s, service, &why, &fix);
-			groups_add(&g, buf_str(&why), buf_str(&fix), name);
-		} else if (unsent) {
-			groups_add(&g, buf_str(&why), buf_str(&fix), name);
-		} else if (served_conflict(s, service)) {
-			groups_add(&conflicts, served_conflict(s, service), TAKE_AWAY, name);
-		}
+		check_announcement(s, service, &f);
 		n += service->state == SERVED_ANNOUNCED;
+		reachable += served_probe(s, service, NULL) == PROBE_REACHABLE;
 	}
-	size_t silent = groups_say(&g, d, "is not announced", "are not announced");
-
-	if (groups_say(&conflicts, d, "has an address conflict", "have an address conflict") +
-		    silent ==
-	    0)
-		doctor_say(d, OK, NULL, "%zu Services are announced", n);
+	groups_say(&f.silent, d, "is not announced", "are not announced");
+	groups_say(&f.duplicates, d, "has duplicate owners", "have duplicate owners");
+	groups_say(&f.conflicts, d, "has an address conflict", "have an address conflict");
+	groups_say(&f.unreported, d, "has no reported owner", "have no reported owner");
+	if (d->n_bad == bad_before)
+		doctor_say(d, OK, NULL, "%zu Services are announced, %zu probed and reachable", n,
+			   reachable);
+	groups_say(&f.past_conflicts, d, "had an address conflict", "had an address conflict");
 }
 
 /* ---- BGP sessions ---- */

@@ -231,7 +231,7 @@ static void look_at_service(struct moves *m, struct served *s, const struct serv
 	const char *from = h->nodes && !h->told ? h->nodes : "";
 
 	if (moved && *from)
-		served_explain_move(s, service, from, nodes, &why);
+		served_explain_move(s, from, &why);
 	if (moved && m->begun)
 		note_service(m, s->d->f->now, meta, from, nodes, buf_str(&why));
 	free(h->nodes);

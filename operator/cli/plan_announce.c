@@ -340,6 +340,7 @@ void plan_announce(struct model *m, const struct item *item)
 			continue;
 		}
 		together &= decide(m, i, item, &d);
+		plan_keep_owners(m, item, node, &d);
 		add_l2(&d, node, l2, served);
 		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
 		add_reasons(&d, node, &no);

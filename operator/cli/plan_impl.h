@@ -11,11 +11,17 @@
 #include "operator/cli/plan_model.h"
 #include "operator/services/balancers.h"
 
+struct reported_owner {
+	const struct service_status *status;
+	struct reported_owner *next;
+};
+
 /* A Service that is ours, as it will be once its status is written. */
 struct item {
 	struct announce_service in;
 	const char *key; /* "namespace/name" */
 	json_object *out;
+	struct reported_owner *owners; /* newest first */
 };
 
 struct model {
@@ -60,5 +66,11 @@ void plan_find_speakers(struct model *m);
 void plan_start_views(struct model *m);
 void plan_share_all(struct model *m); /* once all addresses are known */
 void plan_announce(struct model *m, const struct item *item);
+
+/* plan_owners.c: */
+void plan_find_owners(struct model *m); /* sets item.owners, once all items exist */
+/* Replaces the election result in the decision of `node` with the reported owners. */
+void plan_keep_owners(struct model *m, const struct item *item, const char *node,
+		      struct announce_decision *d);
 
 #endif

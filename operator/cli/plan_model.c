@@ -356,6 +356,7 @@ static json_object *plan_services(struct model *m)
 	for (size_t i = 0; i < m->lists.n[API_SERVICE]; i++)
 		plan_service(m, order[i]);
 	plan_share_all(m);
+	plan_find_owners(m);
 	for (size_t i = 0; i < m->n_items; i++) {
 		if (m->opt->only && strcmp(m->opt->only, m->items[i].key) != 0) {
 			json_object_put(m->items[i].out);

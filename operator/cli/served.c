@@ -177,7 +177,7 @@ static void add_statuses(struct served *s, enum doctor_fact fact, enum api_kind 
 		struct served_service *service =
 			find_service(s, all[i]->service_namespace, all[i]->service_name);
 
-		if (!service || !served_has_speaker(s, all[i]->node))
+		if (!service || !served_status_is_live(s, all[i]))
 			continue;
 		ARRAY_GROW(service->by, service->n_by, service->cap_by);
 		service->by[service->n_by++] =
@@ -228,14 +228,17 @@ struct served *served_new(const struct doctor *d)
 	table_init(&s->assigned);
 	build_config(s);
 	find_speakers(s);
+	cluster_health_init(&s->health, d->f);
 	served_find_sessions(s);
 	served_find_moves(s);
 	find_services(s);
 	add_slices(s);
 	add_statuses(s, FACT_L2STATUSES, API_SERVICEL2STATUS);
 	add_statuses(s, FACT_BGPSTATUSES, API_SERVICEBGPSTATUS);
-	for (size_t i = 0; i < s->n_services; i++)
+	for (size_t i = 0; i < s->n_services; i++) {
+		served_drop_superseded(s, &s->services[i]);
 		s->services[i].state = judge(s, &s->services[i]);
+	}
 	return s;
 }
 
@@ -250,6 +253,7 @@ struct served *served_free(struct served *s)
 		free(s->services[i].by);
 		free(s->services[i].slices);
 	}
+	cluster_health_fini(&s->health);
 	table_fini(&s->by_key);
 	table_fini(&s->established);
 	table_fini(&s->assigned);

@@ -8,6 +8,7 @@
 #include "metallb/announce.h"
 #include "metallb/table.h"
 #include "operator/cli/doctor_impl.h"
+#include "operator/cli/node_health.h"
 
 enum served_state {
 	SERVED_ANNOUNCED,
@@ -28,7 +29,7 @@ struct served_by {
 struct served_service {
 	const struct service *svc;
 	enum served_state state;
-	struct served_by *by; /* of nodes with a Ready speaker */
+	struct served_by *by; /* without the leftovers of failed nodes */
 	size_t n_by, cap_by;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
@@ -54,6 +55,7 @@ struct served {
 	struct config_report *report;
 	struct strs speakers; /* nodes with a Ready speaker, sorted; all when that is not known */
 	bool knows_speakers;
+	struct cluster_health health;
 	const struct node *const *nodes;
 	size_t n_nodes;
 	struct served_service *services; /* ours of type LoadBalancer, by namespace and name */
@@ -86,6 +88,25 @@ bool served_peer_runs(const struct served *s, const char *name, const char *node
 const struct served_session *served_find_session(const struct served *s, const char *peer,
 						 const char *node);
 
+/* ---- served_owners.c ---- */
+
+/* Returns false for a status object that a dead node or a stopped speaker has left behind. */
+bool served_status_is_live(const struct served *s, const struct service_status *status);
+/* Removes former owners that were unable to delete their ServiceL2Status. */
+void served_drop_superseded(const struct served *s, struct served_service *service);
+/* Returns whether the Service has more layer 2 owners than VIPs, and if so names them in `why`. */
+bool served_has_duplicate_owner(const struct served *s, const struct served_service *service,
+				struct buf *why);
+/*
+ * Returns the probe result through `node`, or through the announcing nodes if `node` is NULL.
+ * A Service is reachable only if all of its VIPs are.
+ */
+enum probe_result served_probe(const struct served *s, const struct served_service *service,
+			       const char *node);
+/* Reduces "layer2" of a planned Service (plan_model.h) to the owners that the speakers report. */
+void served_confirm_owners(const struct served *s, const struct served_service *service,
+			   json_object *planned);
+
 /* ---- served_routes.c ---- */
 
 /* Returns whether the session of `node` with `peer` carries at least one IP of the Service. */
@@ -104,8 +125,11 @@ const char *served_unsent_ip(const struct served *s, const struct served_service
 void served_confirm_routes(const struct served *s, const struct served_service *service,
 			   json_object *planned);
 
-/* Why no node announces the Service's address, and what to do about it. */
-void served_explain(struct served *s, const struct served_service *service, struct buf *why,
+/*
+ * Appends why no node reports the Service, and what to do about it. Returns false if that is
+ * expected, because status objects are deleted together with a speaker pod that is being replaced.
+ */
+bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
 		    struct buf *fix);
 
 bool served_parse_move(json_object *event, struct served_move *out);
@@ -113,14 +137,12 @@ bool served_parse_move(json_object *event, struct served_move *out);
 bool served_last_move(const struct served *s, const struct meta *service, const char *to,
 		      usec_t since, struct served_move *out);
 
-/* Why the address went from node `from` to `to`, as long as no speaker has told. */
-void served_explain_move(struct served *s, const struct served_service *service, const char *from,
-			 const char *to, struct buf *why);
+/* Appends the failure of node `from`, if any. Used until the new owner's Event gives the reason. */
+void served_explain_move(const struct served *s, const char *from, struct buf *why);
 
-/*
- * What a speaker has told in the last minutes of another machine that answers for the Service's
- * address; NULL: nothing.
- */
-const char *served_conflict(const struct served *s, const struct served_service *service);
+enum served_conflict { CONFLICT_NONE, CONFLICT_PAST, CONFLICT_ACTIVE };
+/* Evaluates the Service's recent addressConflict Events, and appends the conflicting host. */
+enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
+				     struct buf *why);
 
 #endif

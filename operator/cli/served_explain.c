@@ -11,7 +11,8 @@
 
 #define DECISIONS_MAX 20000 /* for all Services; about a second */
 #define NODES_MIN     3
-#define CONFLICT_AGE  (10 * 60 * USEC_PER_SEC) /* told again every few minutes while it lasts */
+#define CONFLICT_AGE  (330 * USEC_PER_SEC) /* the Event is repeated every 300 s */
+#define HISTORY_AGE   (900 * USEC_PER_SEC)
 
 /* The further a reason is from the announcement the later it comes: the first one is told. */
 static const struct reason {
@@ -151,13 +152,27 @@ static const char *event_of(const struct served *s, const struct meta *meta, con
 	return found;
 }
 
-const char *served_conflict(const struct served *s, const struct served_service *service)
+enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
+				     struct buf *why)
 {
-	return event_of(s, &service->svc->obj.meta, "addressConflict", s->d->f->now - CONFLICT_AGE);
+	const struct meta *meta = &service->svc->obj.meta;
+	const char *text = event_of(s, meta, "addressConflict", s->d->f->now - HISTORY_AGE);
+
+	if (!text)
+		return CONFLICT_NONE;
+	/* Without the VIP and the observer, all conflicts with one host have the same cause. */
+	const char *details = strstr(text, " of node \"");
+
+	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
+	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
+	if (strstr(text, "the speaker of node") ||
+	    !event_of(s, meta, "addressConflict", s->d->f->now - CONFLICT_AGE))
+		return CONFLICT_PAST;
+	return CONFLICT_ACTIVE;
 }
 
 /* The speakers should announce it, and none reports that it does. */
-static void explain_silence(const struct served *s, const struct served_service *service,
+static bool explain_silence(const struct served *s, const struct served_service *service,
 			    const struct outcome *v, struct buf *why, struct buf *fix)
 {
 	const struct meta *meta = &service->svc->obj.meta;
@@ -172,7 +187,7 @@ static void explain_silence(const struct served *s, const struct served_service 
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
 	} else if (service->n_by > 0) {
 		if (served_unsent_ip(s, service, why, fix))
-			return;
+			return true;
 		buf_add_str(why, "it is announced by BGP only, and all sessions are down");
 		buf_add_str(fix, "bring up the BGP sessions");
 	} else if (!v->l2 && s->config->n_peers == 0) {
@@ -182,14 +197,18 @@ static void explain_silence(const struct served *s, const struct served_service 
 		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
 		buf_add_str(fix, "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
 				 "of the BGPPeer");
+	} else if (s->health.n_replacing > 0) {
+		buf_add_str(why, "a speaker pod is being replaced");
+		return false;
 	} else {
 		buf_add_str(why, "the speakers do not report it, though they should announce it");
 		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",
 			   s->d->f->ns);
 	}
+	return true;
 }
 
-void served_explain(struct served *s, const struct served_service *service, struct buf *why,
+bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
 		    struct buf *fix)
 {
 	struct announce_service in = {
@@ -207,7 +226,7 @@ void served_explain(struct served *s, const struct served_service *service, stru
 			buf_printf(why, ": %s", failure);
 		else
 			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->d->f->ns);
-		return;
+		return true;
 	}
 	make_views(s);
 	for (size_t i = 0; i < n; i++)
@@ -216,48 +235,22 @@ void served_explain(struct served *s, const struct served_service *service, stru
 		buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", v.pool);
 		buf_printf(fix, "create an L2Advertisement with spec.ipAddressPools: [%s]", v.pool);
 	} else if (v.l2 || v.bgp || v.rank == ARRAY_SIZE(reasons)) {
-		explain_silence(s, service, &v, why, fix);
+		return explain_silence(s, service, &v, why, fix);
 	} else {
 		const struct reason *r = &reasons[v.rank];
 
 		buf_add_str(why, r->why);
 		buf_printf(fix, "%s%s%s", r->fix, r->rest ? v.node : "", r->rest ? r->rest : "");
 	}
+	return true;
 }
 
-/* What the speaker of a node would do, were all of the Ready speakers alive. */
-static void explain_leaving(const struct announce_decision *d, const char *from, const char *to,
-			    struct buf *why)
+void served_explain_move(const struct served *s, const char *from, struct buf *why)
 {
-	const struct announce_l2_ip *ip =
-		d->gate == ANNOUNCE_YES && d->l2.n_ips > 0 ? d->l2.ips : NULL;
+	const struct node_health *n = cluster_health_node(&s->health, from);
 
-	if (ip && announce_l2_answers(ip))
-		buf_printf(why, "%s stopped answering", from);
-	else if (ip && ip->is_candidate && ip->winner && strcmp(ip->winner, to) == 0)
-		buf_printf(why, "%s is available, and elected before %s", to, from);
-	else
-		announce_explain_missing(d, ANNOUNCE_LAYER2, why);
-}
-
-void served_explain_move(struct served *s, const struct served_service *service, const char *from,
-			 const char *to, struct buf *why)
-{
-	struct announce_service in = {
-		.svc = service->svc, .slices = service->slices, .n_slices = service->n_slices};
-	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct announce_decision d;
-
-	if (!served_has_speaker(s, from)) {
+	if (n->failed)
+		node_health_cause(n, why);
+	else if (n->name && !served_has_speaker(s, from))
 		buf_printf(why, "the speaker on %s is not Ready", from);
-		return;
-	}
-	make_views(s);
-	for (size_t i = 0; i < s->speakers.n; i++) {
-		if (strcmp(s->speakers.items[i], from) != 0)
-			continue;
-		announce_decide(s->views[i], &in, a, &d);
-		explain_leaving(&d, from, to, why);
-		return;
-	}
 }

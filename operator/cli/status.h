@@ -1,13 +1,14 @@
 /*
  * kubectl metallb status: facts of a cluster as one JSON value, and that value as text. Pure.
  *
- *   {complete, problems: [{check, message, fix}], notChecked: [{check, message}],
- *    warnings: [{check, message, fix}], forbidden: [FACT],
+ *   {complete, problems: [{check, message, fix, since}], notChecked: [{check, message}],
+ *    warnings: [{check, message, fix}], history: [{check, message}], forbidden: [FACT],
  *    speakers: {ready, total}, leader, version,
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
- *    nodes: [{name, ready, speaker}], peers: [{name, address, asn, sessions: [{node, up, error}]}],
- *    services: [{namespace, name, addresses, state,
- *                announcedBy: [{node, protocol, since, interfaces, from, why |
+ *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
+ *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
+ *    services: [{namespace, name, addresses, state, probe,
+ *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
  *                               peers, peersDown}]}]}
  *
  * state: announced, unannounced, pending (no address), noReadyPod or unknown. speakers and leader
@@ -27,7 +28,9 @@ struct moves;
 struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
 /*
  * Returns the entry of "services" for a planned Service (plan_model.h), or NULL; the caller owns
- * it. If an IP is not announced, "why" and "fix" explain it. Removes unsent routes from `planned`.
+ * it. If an IP is not announced, "why" and "fix" explain it. "nodeProblems" lists failed nodes, and
+ * "duplicateOwners" describes a split brain. Removes unsent routes and unconfirmed owners from
+ * `planned`.
  */
 struct json_object *status_service(const struct doctor_facts *f, struct json_object *planned);
 /* 0: nothing is wrong, 1: there are problems, 2: too little could be read to say. */

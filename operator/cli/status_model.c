@@ -11,8 +11,9 @@
 
 /* What ends the most Services comes first; the others mostly follow from it. */
 static const char *const checks[] = {
-	"crds",     "metallb",    "programs",      "leader",        "bgp-sessions", "announced",
-	"services", "kube-proxy", "speaker-ports", "configuration", "rollout",      "layer2-shares",
+	"crds",         "metallb",       "node-health", "programs",      "leader",
+	"bgp-sessions", "announced",     "services",    "kube-proxy",    "speaker-ports",
+	"rp-filter",    "configuration", "rollout",     "layer2-shares",
 };
 
 static void set(json_object *o, const char *key, json_object *value)
@@ -38,20 +39,24 @@ static void run_checks(struct doctor *d)
 	}
 }
 
-static json_object *pick(json_object *findings, const char *verdict)
+/* `check` selects the findings of one check; NULL selects all. */
+static json_object *pick(json_object *findings, const char *verdict, const char *check)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
 		json_object *from = json_object_array_get_idx(findings, i), *to;
 
-		if (strcmp(kube_json_str(from, "verdict"), verdict) != 0)
+		if (strcmp(kube_json_str(from, "verdict"), verdict) != 0 ||
+		    (check && strcmp(kube_json_str(from, "check"), check) != 0))
 			continue;
 		to = json_object_new_object();
 		set(to, "check", text(kube_json_str(from, "check")));
 		set(to, "message", text(kube_json_str(from, "message")));
 		if (*kube_json_str(from, "fix"))
 			set(to, "fix", text(kube_json_str(from, "fix")));
+		if (*kube_json_str(from, "since"))
+			set(to, "since", text(kube_json_str(from, "since")));
 		json_object_array_add(list, to);
 	}
 	return list;
@@ -59,8 +64,8 @@ static json_object *pick(json_object *findings, const char *verdict)
 
 static bool is_complete(const struct doctor_facts *f)
 {
-	static const enum doctor_fact needed[] = {FACT_SERVICES, FACT_SLICES, FACT_L2STATUSES,
-						  FACT_BGPSTATUSES, FACT_PODS};
+	static const enum doctor_fact needed[] = {FACT_SERVICES,    FACT_SLICES, FACT_L2STATUSES,
+						  FACT_BGPSTATUSES, FACT_PODS,   FACT_STATES};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (!f->known[needed[i]].value)
@@ -178,9 +183,10 @@ static json_object *peers_json(const struct served *s, const struct service *svc
 	return list;
 }
 
-static json_object *by_json(const struct served *s, const struct service *svc,
+static json_object *by_json(const struct served *s, const struct served_service *service,
 			    const struct service_status *status)
 {
+	const struct service *svc = service->svc;
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
 	usec_t created = status->obj.meta.created;
 	struct served_move move;
@@ -189,6 +195,7 @@ static json_object *by_json(const struct served *s, const struct service *svc,
 
 	set(o, "node", text(status->node));
 	set(o, "protocol", text(bgp ? "bgp" : "layer2"));
+	set(o, "probe", text(probe_result_name(served_probe(s, service, status->node))));
 	if (created)
 		set(o, "since", text(clock_format_rfc3339(created, since)));
 	if (bgp) {
@@ -218,8 +225,10 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	set(o, "addresses", strs_json(&service->svc->ingress));
 	set(o, "state", text(states[service->state]));
 	for (size_t i = 0; i < service->n_by; i++)
-		json_object_array_add(by, by_json(s, service->svc, service->by[i].status));
+		json_object_array_add(by, by_json(s, service, service->by[i].status));
 	set(o, "announcedBy", by);
+	if (service->state == SERVED_ANNOUNCED && s->health.n_reports > 0)
+		set(o, "probe", text(probe_result_name(served_probe(s, service, NULL))));
 	return o;
 }
 
@@ -235,9 +244,10 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	d.served = served_new(&d);
 	run_checks(&d);
 	set(out, "complete", json_object_new_boolean(is_complete(f)));
-	set(out, "problems", pick(d.findings, "bad"));
-	set(out, "warnings", pick(d.findings, "warning"));
-	set(out, "notChecked", pick(d.findings, "unknown"));
+	set(out, "problems", pick(d.findings, "bad", NULL));
+	set(out, "warnings", pick(d.findings, "warning", NULL));
+	set(out, "history", pick(d.findings, "note", "announced"));
+	set(out, "notChecked", pick(d.findings, "unknown", NULL));
 	set(out, "forbidden", forbidden_json(f));
 	set(out, "speakers", speakers_json(&d));
 	set(out, "leader", f->known[FACT_LEASE].problem ? NULL : text(leader));
@@ -248,6 +258,7 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 		json_object_array_add(services, service_json(d.served, &d.served->services[i]));
 	set(out, "services", services);
 	set(out, "nodes", status_nodes(d.served));
+	set(out, "probesTruncated", json_object_new_boolean(d.served->health.probes_truncated));
 	set(out, "peers", status_peers(d.served));
 	if (moves) {
 		moves_look(moves, d.served);
@@ -264,7 +275,7 @@ json_object *status_service(const struct doctor_facts *f, json_object *planned)
 	_cleanup_free_ char *key =
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	struct doctor d = {.f = f, .findings = json_object_new_array()};
-	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
+	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
 	json_object *out = NULL;
 
 	d.served = served_new(&d);
@@ -272,6 +283,11 @@ json_object *status_service(const struct doctor_facts *f, json_object *planned)
 
 	if (service) {
 		out = service_json(d.served, service);
+		doctor_run(&d, "node-health");
+		set(out, "nodeProblems", pick(d.findings, "bad", NULL));
+		if (served_has_duplicate_owner(d.served, service, &owners))
+			set(out, "duplicateOwners", text(buf_str(&owners)));
+		served_confirm_owners(d.served, service, planned);
 		served_confirm_routes(d.served, service, planned);
 		if (service->state == SERVED_UNANNOUNCED)
 			served_explain(d.served, service, &why, &fix);

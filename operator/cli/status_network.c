@@ -11,6 +11,20 @@ static void set(json_object *o, const char *key, json_object *value)
 	json_object_object_add(o, key, value);
 }
 
+static json_object *health_json(const struct node_health *n)
+{
+	json_object *o = json_object_new_object();
+	_cleanup_(buf_fini) struct buf cause = {0};
+
+	if (n->failed || !node_health_is(n, "Up"))
+		node_health_cause(n, &cause);
+	set(o, "state", json_object_new_string(kube_json_str(n->seen, "state")));
+	set(o, "since", json_object_new_string(kube_json_str(n->seen, "since")));
+	set(o, "cause", json_object_new_string(buf_str(&cause)));
+	set(o, "failed", json_object_new_boolean(n->failed));
+	return o;
+}
+
 json_object *status_nodes(const struct served *s)
 {
 	json_object *from = s->d->f->known[FACT_NODES].value, *list = json_object_new_array();
@@ -18,10 +32,13 @@ json_object *status_nodes(const struct served *s)
 	for (size_t i = 0; i < doctor_count(from); i++) {
 		json_object *node = doctor_item(from, i), *o = json_object_new_object();
 		const char *name = kube_meta_str(node, "name");
+		const struct node_health *health = cluster_health_node(&s->health, name);
 
 		set(o, "name", json_object_new_string(name));
 		set(o, "ready", json_object_new_boolean(doctor_is_true(node, "Ready")));
 		set(o, "speaker", json_object_new_boolean(served_has_speaker(s, name)));
+		if (health->seen)
+			set(o, "health", health_json(health));
 		json_object_array_add(list, o);
 	}
 	return list;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "metallb/kube.h"
+#include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/doctor_impl.h"
 #include "operator/cli/escape.h"
@@ -26,6 +27,30 @@ static const char *get(json_object *o, const char *key)
 static size_t number(json_object *o, const char *key)
 {
 	return (size_t)json_object_get_int64(kube_json_get(o, key));
+}
+
+static void add_age(const char *since, usec_t now, struct buf *out)
+{
+	static const struct {
+		usec_t each, below;
+		char unit;
+	} units[] = {{1, 120, 's'}, {60, 7200, 'm'}, {3600, 172800, 'h'}, {86400, USEC_NEVER, 'd'}};
+	usec_t at, age;
+
+	if (now == 0 || !clock_parse_rfc3339(since, &at))
+		return;
+	age = now > at ? (now - at) / USEC_PER_SEC : 0;
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+		if (age >= units[i].below)
+			continue;
+		buf_printf(out, "%lld%c", (long long)(age / units[i].each), units[i].unit);
+		return;
+	}
+}
+
+static void add_comma(struct buf *out)
+{
+	buf_add_str(out, out->len > 0 ? ", " : "");
 }
 
 /* ---- what is wrong ---- */
@@ -72,9 +97,14 @@ static void add_problems(json_object *list, const char *tag, const struct status
 
 	for (size_t i = 0; i < shown; i++) {
 		json_object *p = doctor_item(list, i);
+		_cleanup_(buf_fini) struct buf line = {0}, age = {0};
 
+		add_age(get(p, "since"), look->now, &age);
+		buf_add_str(&line, get(p, "message"));
+		if (age.len > 0)
+			buf_printf(&line, " (for %s)", buf_str(&age));
 		buf_add_str(out, tag);
-		add_wrapped(get(p, "message"), 5, out);
+		add_wrapped(buf_str(&line), 5, out);
 		add_fix(get(p, "fix"), out);
 	}
 	if (shown < n)
@@ -167,6 +197,41 @@ static void add_sessions(json_object *list, struct buf *out)
 		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
 }
 
+static const char *node_state(json_object *node)
+{
+	return doctor_text(node, "health", "state");
+}
+
+static const char *probe_text(json_object *service)
+{
+	return strcmp(get(service, "probe"), "notProbed") == 0 ? "not probed"
+							       : get(service, "probe");
+}
+
+/* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted. */
+static void add_counts(const char *title, json_object *list, const char *(*label)(json_object *),
+		       struct buf *out)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+	_cleanup_(buf_fini) struct buf line = {0};
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		const char *name = label(doctor_item(list, i));
+		size_t n = 0;
+
+		if (!*name || table_set(&seen, name, &seen))
+			continue;
+		for (size_t k = i; k < doctor_count(list); k++)
+			n += strcmp(label(doctor_item(list, k)), name) == 0;
+		add_comma(&line);
+		buf_printf(&line, "%zu %s", n, name);
+	}
+	if (line.len == 0)
+		return;
+	buf_printf(out, "%-10s", title);
+	add_wrapped(buf_str(&line), 10, out);
+}
+
 static void add_parts(json_object *status, const struct status_look *look, struct buf *out)
 {
 	json_object *speakers = kube_json_get(status, "speakers");
@@ -177,6 +242,11 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 			   number(speakers, "total"));
 	else
 		buf_add_str(out, "speakers  not known\n");
+	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
+	add_counts("Services", kube_json_get(status, "services"), probe_text, out);
+	if (json_object_get_boolean(kube_json_get(status, "probesTruncated")))
+		buf_add_str(out,
+			    "          some probe results are omitted and count as not probed\n");
 	buf_printf(out, "leader    %s\n",
 		   !kube_json_get(status, "leader") ? "not known"
 		   : *leader                        ? leader
@@ -188,30 +258,6 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 }
 
 /* ---- Services ---- */
-
-static void add_age(const char *since, usec_t now, struct buf *out)
-{
-	static const struct {
-		usec_t each, below;
-		char unit;
-	} units[] = {{1, 120, 's'}, {60, 7200, 'm'}, {3600, 172800, 'h'}, {86400, USEC_NEVER, 'd'}};
-	usec_t at, age;
-
-	if (now == 0 || !clock_parse_rfc3339(since, &at))
-		return;
-	age = now > at ? (now - at) / USEC_PER_SEC : 0;
-	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-		if (age >= units[i].below)
-			continue;
-		buf_printf(out, "%lld%c", (long long)(age / units[i].each), units[i].unit);
-		return;
-	}
-}
-
-static void add_comma(struct buf *out)
-{
-	buf_add_str(out, out->len > 0 ? ", " : "");
-}
 
 /* "3 nodes to tor"; returns since when the first of them does. */
 static const char *describe_bgp(json_object *list, struct buf *out)
@@ -268,6 +314,8 @@ static void describe_by(json_object *service, usec_t now, struct buf *by, struct
 	json_object *list = kube_json_get(service, "announcedBy");
 	const char *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
 
+	if (*probe_text(service))
+		buf_printf(by, " (%s)", probe_text(service));
 	add_age(*layer2 ? layer2 : bgp, now, age);
 }
 
@@ -345,7 +393,7 @@ static void add_row(const struct row *r, const struct widths *w, struct buf *out
 
 static struct widths measure(const struct row *rows, size_t n)
 {
-	static const size_t max[] = {28, 16, 24}; /* with the age that makes 80 */
+	static const size_t max[] = {26, 15, 28}; /* with the age that makes 80 */
 	struct widths w = {{0}};
 
 	for (size_t c = 0; c < ARRAY_SIZE(max); c++) {
@@ -462,6 +510,26 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 	add_rows(rows, n + 1, out);
 }
 
+static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
+{
+	static const char *const titles[] = {"NODE", "STATE", "SINCE"};
+	struct row *rows = xcalloc(doctor_count(nodes) + 1, sizeof(*rows));
+	size_t n = 1;
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+		buf_add_str(&rows[0].cells[i], titles[i]);
+	for (size_t i = 0; i < doctor_count(nodes); i++) {
+		json_object *node = doctor_item(nodes, i);
+
+		if (!*node_state(node))
+			continue;
+		buf_add_str(&rows[n].cells[0], get(node, "name"));
+		buf_add_str(&rows[n].cells[1], node_state(node));
+		add_age(doctor_text(node, "health", "since"), now, &rows[n++].cells[2]);
+	}
+	add_rows(rows, n, out);
+}
+
 void status_format(json_object *model, const struct status_look *look, struct buf *out)
 {
 	json_object *status = escape_values(model);
@@ -474,7 +542,12 @@ void status_format(json_object *model, const struct status_look *look, struct bu
 	add_parts(status, look, out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);
 	add_services(kube_json_get(status, "services"), look, out);
-	if (look->all)
+	if (look->all) {
+		add_node_table(kube_json_get(status, "nodes"), look->now, out);
 		add_session_table(kube_json_get(status, "sessions"), look->now, out);
+	}
+	if (doctor_count(kube_json_get(status, "history")) > 0)
+		buf_add_char(out, '\n');
+	add_problems(kube_json_get(status, "history"), "PAST ", look, out);
 	json_object_put(status);
 }

@@ -108,7 +108,8 @@ static void print_statuses(const char *what, json_object *list, const char *of)
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		json_object *o = json_object_array_get_idx(list, i);
 
-		if (strcmp(of, "peers") == 0 && doctor_count(plan_member(o, of)) == 0)
+		if (!plan_member(o, of) ||
+		    (strcmp(of, "peers") == 0 && doctor_count(plan_member(o, of)) == 0))
 			continue;
 		_cleanup_free_ char *names = plan_join(plan_member(o, of));
 
@@ -137,7 +138,9 @@ static bool is_announced(json_object *svc, json_object *state)
 	if (strcmp(s, "unknown") == 0) /* then what should be */
 		return json_object_array_length(plan_member(svc, "addresses")) > 0 &&
 		       json_object_array_length(plan_member(svc, "unannounced")) == 0;
-	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why");
+	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&
+	       !kube_json_get(state, "duplicateOwners") &&
+	       strcmp(kube_json_str(state, "probe"), "unreachable") != 0;
 }
 
 /* ---- the answer ---- */
@@ -145,6 +148,29 @@ static bool is_announced(json_object *svc, json_object *state)
 static bool is_empty(json_object *list)
 {
 	return json_object_array_length(list) == 0;
+}
+
+static void print_health(json_object *state)
+{
+	static const struct {
+		const char *result, *text;
+	} probes[] = {
+		{"reachable", "reachable from another node"},
+		{"unreachable", "UNREACHABLE through a node that announces it"},
+		{"inconclusive", "no reply through any node; the application is down or filtered"},
+		{"notProbed", "no result; announced, but not known to be reachable"},
+	};
+	json_object *problems = kube_json_get(state, "nodeProblems");
+
+	for (size_t i = 0; i < ARRAY_SIZE(probes); i++)
+		if (strcmp(kube_json_str(state, "probe"), probes[i].result) == 0)
+			terminal_printf(stdout, "    probe: %s\n", probes[i].text);
+	if (kube_json_get(state, "duplicateOwners"))
+		terminal_printf(stdout, "    SPLIT BRAIN: %s\n",
+				kube_json_str(state, "duplicateOwners"));
+	for (size_t i = 0; i < doctor_count(problems); i++)
+		terminal_printf(stdout, "    health: %s\n",
+				kube_json_str(doctor_item(problems, i), "message"));
 }
 
 static void print_answer(json_object *svc, json_object *state, const struct target *t)
@@ -178,7 +204,7 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
 	plan_print_group(svc);
-	print_statuses("layer 2", plan_member(svc, "layer2Status"), "interfaces");
+	print_statuses("layer 2", plan_member(state, "announcedBy"), "interfaces");
 	plan_print_reasons(*layer2 ? "not by layer 2 elsewhere" : "no layer 2",
 			   plan_member(svc, "layer2Reasons"));
 	for (size_t i = 0; i < json_object_array_length(routes); i++) {
@@ -189,6 +215,7 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	print_statuses("bgp", plan_member(state, "announcedBy"), "peers");
 	plan_print_reasons(is_empty(routes) ? "no bgp" : "not by bgp elsewhere",
 			   plan_member(svc, "bgpReasons"));
+	print_health(state);
 }
 
 /* Why the plan has nothing to say of it. */

@@ -73,6 +73,8 @@ def test_a_dead_node(lab, page):
     print(f"the page shows the move {seen / 1000 - answered:.3f} s after the new node's first answer")
     page.wait(f"{service_text(key)}.includes('{new.name}')")
     page.wait("document.querySelector('#moves li .why').innerText.startsWith('it did not answer for')")
+    page.wait(f"document.getElementById('problems').innerText.includes('node {owner.name} is Down')")
+    page.wait(f"document.querySelector('#nodes [data-key={owner.name}]').innerText.includes('Down')")
     line = page.run("document.querySelector('#moves li').innerText")
     assert key in line and f"{owner.name} → {new.name}" in line, line
 

@@ -5,7 +5,9 @@ import os
 import re
 import subprocess
 
-from tests.e2e.lab import SYSTEM
+import pytest
+
+from tests.e2e.lab import SYSTEM, pod_ready
 from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 from tests.e2e.test_ipam_cli import PROGRAM
 
@@ -70,6 +72,70 @@ def test_outages_and_their_fixes(lab):
 
     cluster.api.patch("Deployment", "web", {"spec": {"replicas": 0}}, lab.namespace)
     wait_shows(lab, 0, f"not announced, since no pod is ready: {lab.namespace}/web")
+
+
+def test_node_that_cannot_forward(lab):
+    """One entry names the node. After the repair, all commands name the new owner, which keeps the VIP."""
+    config, service = lab.cluster.kubeconfig, f"{lab.namespace}/web"
+    lab.pool(addresses=[str(lab.cluster.plan.pool4())])
+    lab.l2()
+    lab.backend("web", replicas=3, apart=True)
+    lab.service("web", externalTrafficPolicy="Local")
+    (vip,) = lab.wait_addresses("web")
+    first = lab.wait_answering(vip)
+    wait_shows(lab, 0, "nodes 3 Up", f"{vip} {first.name} (reachable)")
+    first.ns.sysctls({"net.ipv4.ip_forward": 0})
+    try:
+        out = wait_shows(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "(reachable)")
+        assert out.count("BAD ") == 1, out
+    finally:
+        first.ns.sysctls({"net.ipv4.ip_forward": 1})
+    wait_shows(lab, 0, "nodes 3 Up", "(reachable)")
+    owner = lab.wait_answering(vip)
+    assert owner is not first
+    for command in (["why", service], ["plan", "--cluster"]):
+        code, out = status(config, *command)
+        assert code == 0 and f"layer 2: {vip} by {owner.name} " in out, out
+        assert f"{first.name} is elected" not in out
+
+
+@pytest.mark.full
+def test_rolling_restart_is_no_failure(lab):
+    lab.pool()
+    lab.l2()
+    lab.backend("web")
+    lab.service("web")
+    owner = lab.wait_answering(lab.wait_addresses("web")[0])
+    wait_shows(lab, 0, "nodes 3 Up")
+
+    def pods():
+        return [pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"].get("nodeName") == owner.name]
+
+    def replaced():
+        ready = any(pod["metadata"]["name"] != old and pod_ready(pod) for pod in pods())
+        code, out = status(lab.cluster.kubeconfig)
+        assert code == 0, out
+        return ready and "3 of 3 Ready nodes 3 Up" in out
+
+    old = pods()[0]["metadata"]["name"]
+    lab.api.delete("Pod", old, SYSTEM)
+    lab.wait(replaced, 60, "a new speaker")
+
+
+@pytest.mark.full
+def test_rp_filter_on_an_interface_without_address(lab):
+    node = lab.cluster.nodes[0]
+    node.ns.run(["ip", "link", "add", "dmz0", "type", "veth", "peer", "name", "dmz1"])
+    try:
+        for name in ("dmz0", "dmz1"):
+            node.ns.run(["ip", "link", "set", name, "up"])
+        node.ns.sysctls({"net.ipv4.conf.dmz0.rp_filter": 2})
+        lab.pool(addresses=["198.51.100.0/28"])
+        lab.l2(interfaces=["dmz0"])
+        wait_shows(lab, 1, f"BAD rp_filter=2 on interface dmz0 of {node.name} ")
+    finally:
+        node.ns.run(["ip", "link", "del", "dmz0"])
+    wait_shows(lab, 0)
 
 
 def test_a_session_that_is_refused(lab, router):  # noqa: F811

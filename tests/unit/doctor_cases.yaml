@@ -272,28 +272,7 @@ cases:
       - "bad other-controllers: a/s has 203.0.113.9, which is in no pool of ours"
       - "bad other-controllers: a/t has lb.example.org, which is in no pool of ours"
 
-  # gossip
-  - id: gossip-blocked
-    facts:
-      events:
-        items:
-          - {reason: portClosed, lastTimestamp: "2025-12-31T23:59:30Z", message: n1 does not reach n2}
-          - {reason: portClosed, lastTimestamp: "2025-12-31T23:00:00Z", message: long ago}
-          - {reason: Other, lastTimestamp: "2025-12-31T23:59:30Z", message: other}
-    says: ["bad speaker-ports: n1 does not reach n2"]
-  - id: port-closed
-    facts:
-      events:
-        items:
-          - {reason: portClosed, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
-             message: UDP port 7947 (heartbeats) is closed between node n1 and n2}
-          - {reason: portClosed, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
-             message: TCP and UDP port 7946 (gossip) is closed between node n1 and n2}
-          - {reason: portOpen, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s1},
-             message: TCP and UDP port 7946 (gossip) is open again}
-          - {reason: portOpen, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
-             message: UDP port 7947 (heartbeats) is open again}
-    says: ["bad speaker-ports: UDP port 7947 (heartbeats) is closed between node n1 and n2"]
+  # balance
   - id: uneven
     facts:
       events:

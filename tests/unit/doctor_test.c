@@ -152,6 +152,7 @@ static void run_status_case(json_object *base, json_object *row)
 {
 	struct doctor_facts f = read_facts(base, row);
 	json_object *status = status_model(&f, NULL), *names = kube_json_get(row, "names");
+	json_object *problems = kube_json_get(row, "problems");
 	const char *id = kube_json_str(row, "id"), *whole = kube_json_str(row, "text");
 	struct status_look look = {.now = f.now,
 				   .all = json_object_get_boolean(kube_json_get(row, "all"))};
@@ -169,6 +170,12 @@ static void run_status_case(json_object *base, json_object *row)
 				 buf_str(&text));
 	if (status_exit(status) != json_object_get_int(kube_json_get(row, "exit")))
 		fail_msg("%s: exit status %d\n%s", id, status_exit(status), buf_str(&text));
+	if (problems && json_object_array_length(kube_json_get(status, "problems")) !=
+				(size_t)json_object_get_int(problems))
+		fail_msg("%s: wrong number of problems\n%s", id, buf_str(&text));
+	if (!strstr(buf_str(&text), kube_json_str(row, "contains")))
+		fail_msg("%s: lacks \"%s\"\n%s", id, kube_json_str(row, "contains"),
+			 buf_str(&text));
 	check_width(id, buf_str(&text));
 	buf_fini(&text);
 	buf_fini(&beginning);
@@ -245,12 +252,12 @@ static void test_moves(void **state)
 	set_holder(&f, ""); /* a moment between two statuses is none */
 	expect_move(&f, m, 0, "");
 	set_holder(&f, "n2");
-	expect_move(&f, m, 1, "n1 > n2: n2 is available, and elected before n1");
-	expect_move(&f, m, 1, "n1 > n2: n2 is available, and elected before n1");
+	expect_move(&f, m, 1, "n1 > n2: ");
+	expect_move(&f, m, 1, "n1 > n2: ");
 	set_holder(&f, "n1");
-	expect_move(&f, m, 2, "n2 > n1: n2 stopped answering");
+	expect_move(&f, m, 2, "n2 > n1: ");
 	set_event(&f, "n1", "; before on node \\\"n3\\\": of another move");
-	expect_move(&f, m, 2, "n2 > n1: n2 stopped answering");
+	expect_move(&f, m, 2, "n2 > n1: ");
 	set_event(&f, "n1", "; before on node \\\"n2\\\": it did not answer for 602 ms");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
 	set_holder(&f, "");

@@ -289,6 +289,371 @@ cases:
     facts: {servicel2statuses: {items: []}}
     names: [the speakers do not report it, "Fix: kubectl -n ns logs -l component=speaker"]
 
+  # Node health. `problems` is the number of BAD entries; `contains` is any part of the output.
+  - id: probed-and-reachable
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - &n1-healthy
+            metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Up, since: "2025-12-31T23:00:00Z"}]}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, since: "2025-12-31T23:00:00Z"}],
+              probes: [{node: n1, reachable: [198.51.100.1]}]}}
+    names: ["nodes 2 Up", "Services 1 reachable"]
+    contains: "n1 (reachable)"
+  - id: probe-inconclusive
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, since: "2025-12-31T23:00:00Z"}],
+              probes: [{node: n1, inconclusive: [198.51.100.1]}]}}
+    names: ["1 inconclusive"]
+  - id: probe-of-another-node
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [],
+              probesOmitted: 3, probes: [{node: n2, reachable: [198.51.100.1]}]}}
+    names: ["1 not probed", "results are omitted"]
+  - id: power-off
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: &both-owners
+        items:
+          - *by1
+          - metadata: {name: l2-2, namespace: ns, creationTimestamp: "2025-12-31T23:59:40Z"}
+            status: {node: n2, serviceName: web, serviceNamespace: a}
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+    names: ["node n1 is Down: no reply; its pods still get traffic", "(for 20s)"]
+    contains: "1  n2 (not probed)"
+  - id: power-off-and-not-ready
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      nodes: {items: [{metadata: {name: n1}}, *n2]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, uid: u}
+            status: {phase: Running}
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+    names: ["node n1 is Down: no reply; node n1 is not Ready"]
+  - id: dead-node-with-an-outdated-report
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Down, since: "2025-12-31T23:00:00Z"}]}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+    names: ["node n1 is Down: no reply"]
+  - id: dead-node-with-a-fast-clock
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2026-01-01T05:00:00Z",
+              peers: []}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+    names: ["node n1 is Down"]
+  - id: partition
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Down, since: "2025-12-31T23:59:40Z"}]}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
+    names: ["node n1", "split brain"]
+    contains: "n1, n2"
+  - id: duplicate-owners
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+    names: ["has duplicate owners: announced in layer 2 by n1 and n2"]
+  - id: stale-cache
+    exit: 1
+    problems: 1
+    facts:
+      servicel2statuses: *both-owners
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Degraded, since: "2025-12-31T23:59:40Z", faults: [{type: StaleCache, message: stale cache}]}]}}
+    names: ["node n1 is Degraded: stale cache", "connection to the API server"]
+    contains: "1  n2 ("
+  - id: cannot-forward
+    exit: 1
+    problems: 1
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", faults: [{type: DataPath, message: probes fail}]}],
+              probes: [{node: n1, unreachable: [198.51.100.1]}]}}
+    names: ["node n1", "probes fail"]
+    contains: "n1 (unreachable)"
+  - id: node-ip-lost
+    exit: 1
+    problems: 1
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Degraded, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true, faults: [{type: NodeIPLost, message: no node IP}]}]}}
+    names: ["node n1 is Degraded: no node IP"]
+  - id: isolated-observer
+    exit: 1
+    problems: 1
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Degraded, since: "2025-12-31T23:59:40Z",
+              peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}],
+              faults: [{type: Isolated, message: no peer replies}]}}
+    names: ["node n2 is Degraded: no peer replies"]
+  - id: boot-before-kube-proxy
+    exit: 1
+    problems: 1
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, uid: u}
+            status: {phase: Running}
+      states:
+        items:
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Starting, since: "2025-12-31T23:59:40Z", faults: [{type: KubeProxyNotReady, message: no kube-proxy}]}]}}
+    names: ["node n1 is Starting: no kube-proxy"]
+  - id: suspect
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Suspect, since: "2025-12-31T23:59:40Z"}]}}
+    names: ["1 Suspect"]
+  - id: speaker-and-kubelet-dead
+    exit: 1
+    problems: 1
+    facts:
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:30Z"}
+      states:
+        items:
+          - *n1-healthy
+          - &n1-restarting
+            metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Restarting, since: "2025-12-31T23:59:40Z", reason: only the kernel replies}]}}
+    names: ["node n1 is Restarting: only the kernel replies; its speaker pod is not being replaced"]
+    contains: "1  n1 ("
+  - id: rollout-pod-terminating
+    exit: 0
+    problems: 0
+    facts:
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, deletionTimestamp: "2026-01-01T00:00:01Z"}
+      states:
+        items:
+          - *n1-healthy
+          - *n1-restarting
+    names: ["1 Restarting"]
+  - id: rollout-pod-stuck-terminating
+    exit: 1
+    problems: 1
+    facts:
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, deletionTimestamp: "2025-12-31T23:59:40Z"}
+      states:
+        items:
+          - *n1-healthy
+          - *n1-restarting
+    names: ["node n1 is Restarting"]
+  - id: rollout-between-pods
+    exit: 0
+    problems: 0
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods: {items: [*speaker2]}
+      servicel2statuses: {items: []}
+      states:
+        items:
+          - *n1-restarting
+    names: ["WARN a/web", "a speaker pod is being replaced"]
+  - id: rollout-pod-starting
+    exit: 0
+    problems: 0
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
+            status: {containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
+      states:
+        items:
+          - *n1-restarting
+    names: ["1 Restarting"]
+  - id: rollout-pod-ready-before-the-report
+    exit: 0
+    problems: 0
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
+      states:
+        items:
+          - *n1-restarting
+    names: ["1 Restarting"]
+  - id: rollout-bad-image
+    exit: 1
+    problems: 1
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker2
+          - <<: *speaker1
+            metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
+            status: {containerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}
+      states:
+        items:
+          - *n1-restarting
+    names: ["on node n1 is not Ready: ErrImagePull"]
+  - id: removed-node
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - *n1-healthy
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n3, state: Down, since: "2025-12-31T23:59:40Z"}]}}
+    names: ["nodes 2 Up"]
+  - id: blocked-port
+    exit: 1
+    problems: 1
+    facts:
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n2, state: Up, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [{node: n1, state: Up, since: "2025-12-31T23:59:40Z", heartbeatPortBlocked: true}]}}
+    names: ["the heartbeat port is blocked between n1 and n2 Fix"]
+  - id: rp-filter-strict
+    exit: 0
+    problems: 0
+    facts:
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [],
+              rpFilter: [{interface: eth1.7, pool: p, value: 1, suggestedValue: 2, drops: RoutedClients}]}}
+          - metadata: {resourceVersion: "10"}
+            status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [],
+              rpFilter: [{interface: eth1.7, pool: p, value: 1, suggestedValue: 2, drops: RoutedClients}]}}
+    names: ["WARN rp_filter=1 on interface eth1.7 of n1, n2", "net/ipv4/conf/eth1.7/rp_filter=2"]
+  - id: rp-filter-without-address
+    exit: 1
+    problems: 1
+    facts:
+      states:
+        items:
+          - metadata: {resourceVersion: "9"}
+            status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
+              peers: [],
+              rpFilter: [{interface: eth1.7, pool: p, value: 2, suggestedValue: 0, drops: AllClients}]}}
+    names: ["has no IPv4 address", "all/rp_filter=0"]
+  - id: past-conflict-between-speakers
+    exit: 0
+    problems: 0
+    facts:
+      reasons:
+        items:
+          - {reason: addressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
+             message: "another station, the speaker of node n2, claims the address"}
+    names: ["speakers 2 of 2"]
+    contains: "PAST a/web (198.51.100.1) had an address conflict"
+
   # addresses
   - id: pool-full
     exit: 1

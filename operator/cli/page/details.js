@@ -1,5 +1,5 @@
 // One Service explained as `kubectl metallb why` does.
-import { byId, element } from "./dom.js";
+import { byId, element, probeText } from "./dom.js";
 
 let shown = null; // its key
 let asked = ""; // its state when it was last explained
@@ -35,7 +35,7 @@ function reportedLine(by) {
   const where = by.protocol === "bgp" ? `BGP to ${by.peers.join(", ") || "no router"}`
     : by.interfaces.length ? `layer 2 on ${by.interfaces.join(", ")}` : "layer 2 on all interfaces";
   const down = by.peersDown?.length ? `, session down: ${by.peersDown.join(", ")}` : "";
-  return line(`${by.node}: ${where}${down}`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
+  return line(`${by.node}: ${where}${down} (${probeText(by.probe)})`, note(`since ${new Date(by.since).toLocaleString("en-GB")}`));
 }
 
 function body(key, why) {
@@ -46,8 +46,10 @@ function body(key, why) {
     element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no address"),
     reason && element("p", { class: "problem" }, reason),
     reported?.why && element("div", { class: "problem" }, `Not announced: ${reported.why}`, fixLine(reported)),
+    reported?.duplicateOwners && element("div", { class: "problem" }, `Split brain: ${reported.duplicateOwners}`),
     part("Announced by", announced.slice(0, 8).map(reportedLine),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
+    part("Failed nodes", (reported?.nodeProblems ?? []).map((problem) => line(problem.message))),
     part("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
       note([route.localPref ? `localPref ${route.localPref}` : "", ...route.communities, `from ${nodesText(route.nodes)}`].filter(Boolean).join(", "))))),
     reasons("Layer 2: why not on other nodes", why.layer2Reasons),

@@ -42,4 +42,6 @@ export function age(since, now) {
   return `${Math.floor(seconds / 86400)}d`;
 }
 
+export const probeText = (probe) => (probe === "notProbed" ? "not probed" : probe);
+
 export const count = (n, one, many = `${one}s`) => `${n.toLocaleString("en")} ${n === 1 ? one : many}`;

@@ -1,5 +1,5 @@
 // What the command sends, kept as `state`, and drawn again when it changes.
-import { byId, element } from "./dom.js";
+import { age, byId, count, element } from "./dom.js";
 import { draw, drawLinks, nextService } from "./picture.js";
 import { close, isOpen, open, refresh } from "./details.js";
 import { drawMoves } from "./moves.js";
@@ -32,9 +32,13 @@ function drawFacts() {
 function drawProblems() {
   const problems = state.problems ?? [], warnings = state.warnings ?? [], unread = state.notChecked ?? [];
   const fix = (text) => text && element("div", {}, "Fix: ", text.startsWith("kubectl ") ? element("code", {}, text) : text);
-  const rows = (list, style) => list.map((one) => element("div", { class: style }, one.message, fix(one.fix)));
-  byId("problems").hidden = problems.length + warnings.length === 0;
-  byId("problems").replaceChildren(...rows(problems, "problem"), ...rows(warnings, "problem warning"));
+  const duration = (one) => (one.since ? ` (for ${age(one.since, Date.now())})` : "");
+  const rows = (list, style) => list.map((one) => element("div", { class: style }, one.message, duration(one), fix(one.fix)));
+  const groups = [[problems, "problem", "problem"], [warnings, "warning", "problem warning"], [state.history ?? [], "past problem", "problem past"]]
+    .filter(([list]) => list.length > 0);
+  byId("problems").hidden = byId("problems-count").hidden = groups.length === 0;
+  byId("problems-count").textContent = groups.map(([list, name]) => count(list.length, name)).join(", ");
+  byId("problems").replaceChildren(...groups.flatMap(([list, , style]) => rows(list, style)));
   const lines = [
     state.lost && "The command has ended, or its connection is lost. This is what it showed last.",
     state.problem && `Not up to date, trying again: ${state.problem}`,

@@ -1,5 +1,5 @@
 // Routers and clients, nodes, Services, and the lines between them.
-import { age, byId, count, element, keep } from "./dom.js";
+import { age, byId, count, element, keep, probeText } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
@@ -77,7 +77,9 @@ function loads(services) {
 }
 
 function nodeState(node) {
+  if (node.health?.failed) return [node.health.state, "bad"];
   if (!node.ready) return ["not Ready", "bad"];
+  if (["Starting", "Restarting"].includes(node.health?.state)) return [node.health.state, "warn"];
   return node.speaker ? ["", ""] : ["no speaker", "bad"];
 }
 
@@ -92,15 +94,15 @@ function drawNodes(state, services, onQuery) {
     onpointerenter: () => point(node.name), onpointerleave: () => point(null) });
   keep(byId("nodes"), nodes, (node) => node.name, make, (card, node) => {
     const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node), fill = element("i");
-    const more = !shared && load.bgp.has(node.name) ? `, ${load.bgp.get(node.name)} by BGP` : "";
-    const label = `${node.name}: ${text || count(n, "Service")}${more}`;
+    const unit = !shared && load.bgp.has(node.name) ? `by layer 2, ${load.bgp.get(node.name)} by BGP` : n === 1 ? "Service" : "Services";
+    const label = [node.name, text || `${n} ${unit}`, node.health?.cause].filter(Boolean).join(": ");
     if (card.title === label && card.dataset.most === String(most)) return;
     card.dataset.most = most;
     card.title = label;
     card.classList.toggle("out", kind === "bad");
     fill.style.width = `${(n / most) * 100}%`;
     card.replaceChildren(
-      element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || n, !text && element("span", { class: "more" }, ` ${n === 1 ? "Service" : "Services"}${more}`))),
+      element("div", { class: "title" }, element("b", {}, node.name), element("span", { class: `note state ${kind}` }, text || n, !text && element("span", { class: "more" }, ` ${unit}`))),
       element("div", { class: "bar" }, fill));
   });
 }
@@ -118,14 +120,16 @@ function updateService(card, service, now) {
   const by = byText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
   const chosen = card.classList.contains("chosen"), since = announcers(service).map((one) => one.since).sort().pop();
   card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${chosen ? " chosen" : ""}`;
+  const probe = service.probe ? ` (${probeText(service.probe)})` : "";
+  if (service.state === "announced" && service.probe !== "reachable") card.classList.add(service.probe === "unreachable" ? "unreachable" : "unverified");
   if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
   if (moved) card.dataset.moved = now;
   card.dataset.by = by;
-  card.title = `${service.key}\n${service.addresses.join(", ") || "no address"}\n${by}`;
+  card.title = `${service.key}\n${service.addresses.join(", ") || "no address"}\n${by}${probe}`;
   card.setAttribute("aria-label", card.title.replaceAll("\n", ", "));
   card.replaceChildren(element("i", { class: "mark" }),
     element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name),
-    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by),
+    element("span", { class: "more" }, service.addresses.join(", ")), element("span", { class: "by more" }, by, probe),
     element("span", { class: "age more" }, since ? age(since, now) : ""));
 }
 
