@@ -90,7 +90,7 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 {
 	bool changed = p->node.gossip != m->gossip || p->no_heartbeats != m->no_heartbeats;
 
-	if (p->node.gossip != m->gossip)
+	if ((p->node.gossip == GOSSIP_ALIVE) != (m->gossip == GOSSIP_ALIVE))
 		p->gossip_since = now;
 	if (!node_is_active(p->node.state))
 		p->node.addr = m->addr;
@@ -212,10 +212,13 @@ static void ports_check(struct health *h, struct peer *p, usec_t now)
 	bool no_udp = active ? p->session.udp_missed >= BLOCKED_MESSAGES
 			     : node->state == NODE_GOSSIP_ONLY && settled &&
 				       peer_expects_heartbeats(h, p);
+	bool explained = (node->status.faults | h->self.node.status.faults) &
+			 (FAULT_NODE_IP | FAULT_ISOLATED);
 
 	flag_set(h, &node->ip_unreachable, no_ip);
-	flag_set(h, &node->udp_blocked, no_udp);
-	flag_set(h, &node->gossip_blocked, active && settled && (no_gossip || p->gossip_tcp_only));
+	flag_set(h, &node->udp_blocked, !explained && no_udp);
+	flag_set(h, &node->gossip_blocked,
+		 !explained && active && settled && (no_gossip || p->gossip_tcp_only));
 }
 
 static void heartbeats_send(struct health *h, usec_t now)

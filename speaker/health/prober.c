@@ -9,6 +9,8 @@
 
 #define SWEEP_MAX     32 /* routine probes per round while a failure is being confirmed */
 #define FIRST_BATCH   16 /* probes per node in the first round of a comparison */
+#define LOSSY_BATCH   4  /* the same for a path whose losses were not the node's fault before */
+#define LOSSY_AFTER   2  /* such comparisons in a row */
 #define BATCH         48
 #define SAMPLES_MAX   256
 #define SIGNIFICANCE  4 /* standard deviations */
@@ -36,6 +38,8 @@ struct path {
 	bool is_control; /* The node has asked us to probe this VIP through it. */
 	struct sample sample;
 	unsigned streak; /* consecutive comparisons that contradict the result */
+	unsigned false_alarms,
+		clean; /* recent passed comparisons; routine successes since the last */
 	unsigned control, next_port;
 	usec_t due;
 };
@@ -163,8 +167,12 @@ static enum path_result compare(const struct prober *p, const struct path *path)
 	unsigned n = path->sample.sent, node = successes(p, path), control = path->sample.control;
 	bool routine = path->streak == 0 && path->result != PATH_FAILED;
 
+	if (n == LOSSY_BATCH)
+		return node > 0 ? PATH_REACHABLE : PATH_UNKNOWN;
 	if (node == 0 && control == 0)
 		return has_remote_control(p, path) ? PATH_FAILED : PATH_INCONCLUSIVE;
+	if (node == 0 && path->result == PATH_FAILED)
+		return PATH_FAILED;
 	if (node == n || (routine && node >= control) || (n > BATCH && 4 * node >= 3 * control))
 		return PATH_REACHABLE;
 	if (3 * node <= 2 * control &&
@@ -195,6 +203,8 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 	if (result == PATH_UNKNOWN)
 		return;
 	path->sample = (struct sample){0};
+	path->false_alarms = result == PATH_REACHABLE ? path->false_alarms + 1 : 0;
+	path->clean = 0;
 	if ((result == PATH_FAILED) != (path->result == PATH_FAILED) &&
 	    ++path->streak < CONFIRMATIONS) {
 		path->due = now + HOLD_DOWN;
@@ -211,6 +221,8 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 static void routine_evaluate(struct prober *p, struct path *path)
 {
 	if (successes(p, path) > 0) {
+		if (++path->clean == FIRST_BATCH)
+			path->false_alarms = 0;
 		result_set(p, path, PATH_REACHABLE);
 	} else if (path->group->n_comparing < GROUP_SAMPLE) {
 		comparing_set(p, path, true);
@@ -320,6 +332,13 @@ static void routine_send(struct prober *p, usec_t now)
 	}
 }
 
+static int batch_size(const struct path *path)
+{
+	if (path->sample.sent > 0)
+		return BATCH;
+	return path->false_alarms >= LOSSY_AFTER ? LOSSY_BATCH : FIRST_BATCH;
+}
+
 static void comparisons_send(struct prober *p, usec_t now)
 {
 	const struct list *last = p->comparing.prev, *item = &p->comparing;
@@ -328,8 +347,7 @@ static void comparisons_send(struct prober *p, usec_t now)
 		item = rotate(&p->comparing);
 		struct path *path = container_of(item, struct path, in_comparing);
 
-		for (int n = path->sample.sent ? BATCH : FIRST_BATCH; n > 0 && path->due <= now;
-		     n--) {
+		for (int n = batch_size(path); n > 0 && path->due <= now; n--) {
 			probe_send(p, path, false);
 			if (path->spec.n_controls > 0)
 				probe_send(p, path, true);

@@ -84,9 +84,10 @@ void delivery_select_targets(const struct parts *p)
 {
 	const char *names[2 * HEALTH_NEIGHBORS];
 	const struct health_node *peer;
+	bool cut_off = health_self(p->health)->status.faults & (FAULT_NODE_IP | FAULT_ISOLATED);
 	size_t n = 0, active = 0;
 
-	for (size_t pos = 0; active < HEALTH_NEIGHBORS && n < ARRAY_SIZE(names) &&
+	for (size_t pos = 0; !cut_off && active < HEALTH_NEIGHBORS && n < ARRAY_SIZE(names) &&
 			     (peer = health_next_peer(p->health, &pos));) {
 		if ((!node_is_active(peer->state) && peer->state != NODE_RESTARTING) ||
 		    !links_way(p->links, &peer->addr))
