@@ -26,8 +26,10 @@ add_executable(system_sim system_sim.c system.c system_addresses.c system_api.c 
   system_failover.c system_kubelet.c system_labels.c system_network.c system_proxy.c system_scenarios.c
   system_tenants.c)
 target_link_libraries(system_sim PRIVATE plan_core reconcile_core snapshot_core speaker_options warnings PkgConfig::JSONC)
-# By far the longest: two halves at a time, before everything else.
-foreach(first 1 101)
-  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 100)
+# The longest tests start first.
+foreach(first 1 61)
+  add_test(NAME system_sim_${first} COMMAND system_sim --first ${first} --seeds 60)
   set_tests_properties(system_sim_${first} PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)
 endforeach()
+add_test(NAME system_sim_scenarios COMMAND system_sim --scenario all --first 4 --seeds 2)
+set_tests_properties(system_sim_scenarios PROPERTIES LABELS sim TIMEOUT 1800 COST 1000)

@@ -7,6 +7,7 @@
 
 #define POWER_GOAL     (650 * MS)
 #define LINK_GOAL      S
+#define PARTIAL_GOAL   (10 * S)
 #define DATA_PATH_GOAL (10 * S)
 
 #define BRIEFLY       (15 * S)
@@ -89,6 +90,21 @@ static void pod_network_remote(struct trial *t)
 	say(&t->s, "node%u: remote pods are unreachable", t->victim);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+/* The owner still reaches its own pod, so only success rates tell it from the other nodes. */
+static void pod_network_partial(struct trial *t)
+{
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		t->services[k].pods = (1u << t->s.n) - 1;
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
+	expect_recovery(t, PARTIAL_GOAL, 0);
+	if (trial_owner(t, SVC_MAIN) == t->victim)
+		fail(&t->s, "node%u reaches one pod of %u and keeps the VIP", t->victim, t->s.n);
+	expect_served(t, BRIEFLY);
 }
 
 static void rules_flushed(struct trial *t)
@@ -214,7 +230,26 @@ static void isolation_heals(struct trial *t)
 	expect_served(t, BRIEFLY);
 }
 
+/* Without any heartbeats, gossip and the hash election keep one owner per VIP. */
+static void heartbeats_blocked(struct trial *t)
+{
+	struct sim *s = &t->s;
+
+	trial_unpin(t);
+	s->drops_heartbeat_frames = true;
+	for (unsigned i = 0; i < s->n; i++)
+		s->closed[BEATS][i][t->victim] = true;
+	trial_observe(t, 4 * S);
+	expect_served(t, BRIEFLY);
+}
+
 /* ---- no VIP moves ---- */
+
+static void ports_closed(struct trial *t)
+{
+	memset(t->s.closed, true, sizeof(t->s.closed));
+	expect_served(t, 150 * S);
+}
 
 static void speaker_await(struct trial *t, unsigned i, unsigned old_life)
 {
@@ -403,6 +438,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"pod-network", pod_network},
 	{"pod-network-remote", pod_network_remote},
 	{"pod-network-off-subnet", pod_network, .networks = 1, .off_subnet = true},
+	{"pod-network-partial", pod_network_partial, .min_nodes = 3},
 	{"rules-flushed", rules_flushed},
 	{"proxy-dead", proxy_dead},
 	{"proxy-dead-no-health-port", proxy_dead, .no_health_port = true},
@@ -418,6 +454,8 @@ const struct failover_scenario failover_scenarios[] = {
 	{"peer-black-hole", peer_black_hole, .networks = 2, .min_nodes = 3},
 	{"peer-ip-change", peer_ip_change},
 	{"isolation-heals", isolation_heals, .networks = 1, .min_nodes = 3},
+	{"heartbeats-blocked", heartbeats_blocked},
+	{"ports-closed", ports_closed, .every = 2},
 	{"restart-speakers", restart_speakers, .networks = 1},
 	{"restart-speakers-strict-arp", restart_speakers, .networks = 2, .strict_arp = true},
 	{"restart-proxies", restart_proxies},

@@ -13,10 +13,10 @@
  *
  * One fault alone has narrower bounds: see `singles`.
  *
- * system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [--partial-faults] [--scenario
+ * system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [--speakers-only] [--scenario
  * NAME]
  *
- * --partial-faults adds kubelet, kube-proxy, pod network and carrier faults to every third seed.
+ * --speakers-only skips the simulations of the operator.
  * --scenario runs a scenario of system_scenarios.c instead; NAME can also be "all" or "list".
  */
 #include <stdio.h>
@@ -750,7 +750,7 @@ static void story_begin(struct story *t)
 	s->check = check;
 }
 
-static usec_t story_run(unsigned seed, bool trace, bool partial_faults)
+static usec_t story_run(unsigned seed, bool trace)
 {
 	struct story *t = story_new(seed, trace);
 	struct sim *s = &t->s;
@@ -763,9 +763,8 @@ static usec_t story_run(unsigned seed, bool trace, bool partial_faults)
 	t->mixed = below(s, 6) == 0;
 	t->calm = !t->mixed && below(s, 5) == 0;
 	t->n_peers = below(s, 3);
-	t->partial = partial_faults && seed % 3 == 0 && !t->mixed && !t->calm;
+	t->partial = seed % 3 == 0 && !t->mixed && !t->calm;
 	if (t->partial) {
-		strcpy(s->arguments, " --partial-faults");
 		s->n_networks = 2;
 		s->strict_arp = below(s, 2);
 		s->on_node_readiness = on_node_readiness;
@@ -877,14 +876,14 @@ int main(int argc, char **argv)
 {
 	unsigned seeds = 200, first = 1;
 	usec_t longest = 0;
-	bool trace = false, partial_faults = false;
+	bool trace = false, speakers_only = false;
 	const char *scenario = NULL;
 
 	for (int i = 1; i < argc; i++) {
 		if (strcmp(argv[i], "--trace") == 0)
 			trace = true;
-		else if (strcmp(argv[i], "--partial-faults") == 0)
-			partial_faults = true;
+		else if (strcmp(argv[i], "--speakers-only") == 0)
+			speakers_only = true;
 		else if (i + 1 == argc)
 			return 2;
 		else if (strcmp(argv[i], "--scenario") == 0)
@@ -901,12 +900,14 @@ int main(int argc, char **argv)
 	if (scenario)
 		return failover_run(scenario, first, seeds, trace) ? 0 : 2;
 	for (unsigned i = 0; i < seeds; i++) {
-		usec_t t = story_run(first + i, trace, partial_faults);
+		usec_t t = story_run(first + i, trace);
 
 		longest = t > longest ? t : longest;
+		single_run(first + i, trace);
+		if (speakers_only)
+			continue;
 		addresses_run(first + i, trace);
 		tenants_run(first + i, trace);
-		single_run(first + i, trace);
 	}
 	printf("%u seeds, %u faults each: never more than %.2f s without exactly one answer\n",
 	       seeds, FAULTS, (double)longest / 1e6);
