@@ -11,29 +11,51 @@ struct kube_proxy_check {
 	struct ev_loop *loop;
 	struct http *http;
 	ev_timer timer;
+	bool healthy;
 	void (*on_result)(void *user, enum kube_proxy_state);
 	void *user;
 };
 
-static void on_done(void *user, const struct http_end *end)
+static void get(struct kube_proxy_check *c, const char *url,
+		void (*on_done)(void *user, const struct http_end *end))
+{
+	http_start(c->http, &(struct http_request){.method = "GET",
+						   .url = url,
+						   .total_timeout = CHECK_INTERVAL,
+						   .on_done = on_done,
+						   .user = c});
+}
+
+static void check_finish(struct kube_proxy_check *c, bool healthy)
+{
+	c->healthy = healthy;
+	loop_timer_at(c->loop, &c->timer, clock_now() + CHECK_INTERVAL);
+	c->on_result(c->user, healthy ? KUBE_PROXY_HEALTHY : KUBE_PROXY_UNHEALTHY);
+}
+
+/* Fails open, because the metrics port is often moved or disabled. */
+static void on_metrics(void *user, const struct http_end *end)
+{
+	check_finish(user, end->error || !end->body || !kube_proxy_awaits_sync(end->body));
+}
+
+static void on_healthz(void *user, const struct http_end *end)
 {
 	struct kube_proxy_check *c = user;
+	bool ok = !end->error && end->status == 200;
 
-	loop_timer_at(c->loop, &c->timer, clock_now() + CHECK_INTERVAL);
-	c->on_result(c->user, kube_proxy_parse(end->error ? 0 : end->status, end->body));
+	/* /healthz returns 200 and a current timestamp even before kube-proxy's first sync. */
+	if (ok && !c->healthy)
+		get(c, "http://127.0.0.1:10249/metrics", on_metrics);
+	else
+		check_finish(c, ok);
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct kube_proxy_check *c = w->data;
-
 	(void)loop;
 	(void)revents;
-	http_start(c->http, &(struct http_request){.method = "GET",
-						   .url = "http://127.0.0.1:10256/healthz",
-						   .total_timeout = CHECK_INTERVAL,
-						   .on_done = on_done,
-						   .user = c});
+	get(w->data, "http://127.0.0.1:10256/healthz", on_healthz);
 }
 
 struct kube_proxy_check *kube_proxy_check_new(struct ev_loop *loop,

@@ -2,18 +2,18 @@
 
 #include "speaker/health/timers.h"
 
-enum kube_proxy_state kube_proxy_parse(int http_status, const char *body)
+bool kube_proxy_awaits_sync(const char *metrics)
 {
-	static const char field[] = "\"lastUpdated\":", zero_time[] = "\"0001-";
-	const char *value = body ? strstr(body, field) : NULL;
+	static const char last_sync[] = "\nkubeproxy_sync_proxy_rules_last_timestamp_seconds";
+	static const char any[] = "\nkubeproxy_sync_proxy_rules_";
 
-	/* Until its first sync, kube-proxy returns 200 with Go's zero time. */
-	if (value) {
-		value += strlen(field);
-		if (strncmp(value + (*value == ' '), zero_time, strlen(zero_time)) == 0)
-			return KUBE_PROXY_UNHEALTHY;
+	/* Before the first sync the gauge is 0, or absent if it has an ip_family label. */
+	for (const char *p = metrics; (p = strstr(p, last_sync));) {
+		p += 1 + strcspn(p + 1, " \n");
+		if (*p == ' ' && p[1] >= '1' && p[1] <= '9')
+			return false;
 	}
-	return http_status == 200 ? KUBE_PROXY_HEALTHY : KUBE_PROXY_UNHEALTHY;
+	return strstr(metrics, any) != NULL;
 }
 
 void local_set_kube_proxy(struct local_health *l, enum kube_proxy_state state, usec_t now)

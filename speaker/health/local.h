@@ -24,8 +24,11 @@ struct local_health {
 	} lag[CACHE_KINDS];
 };
 
-/* Interprets a response of kube-proxy's /healthz. `body` is NUL-terminated or NULL. */
-enum kube_proxy_state kube_proxy_parse(int http_status, const char *body);
+/*
+ * Reports whether kube-proxy's /metrics response shows that it has not written any rules yet.
+ * Returns false for text that does not come from kube-proxy.
+ */
+bool kube_proxy_awaits_sync(const char *metrics);
 void local_set_kube_proxy(struct local_health *l, enum kube_proxy_state state, usec_t now);
 
 /* Compares this node's cache with the one that a peer has just reported. */
