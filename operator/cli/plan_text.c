@@ -134,7 +134,8 @@ void plan_print_group(json_object *svc)
 	if (json_object_get_boolean(plan_member(svc, "electedTogether")))
 		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);
 	else
-		terminal_printf(stdout,
-				"    layer 2: elected alone, no node could announce %s, too\n",
-				names);
+		terminal_printf(
+			stdout,
+			"    layer 2: no node can also serve %s; the oldest Service decides\n",
+			names);
 }

@@ -44,19 +44,17 @@ def test_files_on_top_show_what_applying_them_would_do(lab):
 
 
 def test_services_that_share_an_address_are_elected_together():
-    """As speakers with --shared-address-election=group do it; without it each is elected alone."""
+    """A shared IP has one owner. If no node can serve all of its Services, the oldest Service decides."""
     ready = {"a": ["node1", "node2"], "b": ["node2", "node3"]}
-    assert owners(ready) == {"a": ("node1", None), "b": ("node3", None)}
-    assert owners(ready, "--shared-address-election=group") == {"a": ("node2", True), "b": ("node2", True)}
+    assert owners(ready) == {"a": ("node2", True), "b": ("node2", True)}
     apart = {"a": ["node1"], "b": ["node3"]}
-    assert owners(apart, "--shared-address-election=group") == {"a": ("node1", False), "b": ("node3", False)}
+    assert owners(apart) == {"a": ("node1", False), "b": ("node1", False)}
     alone = {"a": ["node1"]}
-    assert owners(alone, "--shared-address-election=group") == {"a": ("node1", None)}
-    done = offline(manifests(ready), "--shared-address-election=group")
+    assert owners(alone) == {"a": ("node1", None)}
+    done = offline(manifests(ready))
     assert "    layer 2: elected together with default/b\n" in done.stdout
-    done = offline(manifests(apart), "--shared-address-election=group")
-    assert "    layer 2: elected alone, no node could announce default/b, too\n" in done.stdout
-    assert offline(manifests(ready), "--shared-address-election=some").returncode == 2
+    done = offline(manifests(apart))
+    assert "    layer 2: no node can also serve default/b; the oldest Service decides\n" in done.stdout
 
 
 def test_addresses_of_two_pools():
@@ -106,9 +104,9 @@ def offline(objects, *args):
     return subprocess.run([PROGRAM, "plan", "-", *args], input=text, capture_output=True, text=True, timeout=60, check=False)
 
 
-def owners(ready, *args):
+def owners(ready):
     """{Service: (its node, elected together?)}"""
-    done = offline(manifests(ready), "-o", "json", *args)
+    done = offline(manifests(ready), "-o", "json")
     assert done.returncode == 0, done.stderr
     return {s["name"]: (s["layer2"][0]["node"], s.get("electedTogether")) for s in json.loads(done.stdout)["services"]}
 
