@@ -4,7 +4,7 @@
 usage: tests/bench/layer2_moves.py [--services N] [--watched N]
 
 A cluster of three nodes and N Services. Of those that one node announces some are asked for every 10 ms while
-the node loses its power, comes back, and its speaker is replaced. The figures are the longest of any address.
+its speaker is replaced, the node loses power, and it comes back. The figures are the longest of any address.
 """
 
 import argparse
@@ -12,13 +12,12 @@ import json
 import pathlib
 import sys
 import time
-import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.bench.layer2_idle import NAMESPACE, make_services, owners
 from tests.cluster import Cluster, traffic
-from tests.e2e.lab import SYSTEM, ingress_of, install, wait_installed
-from tests.e2e.test_layer2_failover import speaker_pod
+from tests.e2e.lab import ingress_of, install, wait_installed
+from tests.e2e.test_bgp_speaker import replace_speaker
 
 
 def addresses_of(cluster, node, count):
@@ -55,24 +54,19 @@ def measure(cluster, count, watched):
     node = cluster.nodes[-1]
     addresses = addresses_of(cluster, node, watched)
 
-    lab = types.SimpleNamespace(cluster=cluster)
+    def answered(probe, address, _began):
+        return len(probe.owner(address)) == 1
 
-    def back(probe, address, began):
-        return time.monotonic() > began + 1 and probe.owner(address) == {node.mac}
+    def power_on():
+        node.start()
+        wait_installed(cluster)
 
     def elsewhere(probe, address, began):
         return probe.first_answer_after(address, began, other_than=node.mac)
 
+    watch(cluster, "speaker replaced", addresses, lambda: replace_speaker(cluster, node), answered)
     watch(cluster, "power off", addresses, node.kill, elsewhere)
-    watch(cluster, "node back", addresses, node.start, back)
-    wait_installed(cluster)
-    watch(
-        cluster,
-        "SIGTERM and back",
-        addresses,
-        lambda: cluster.api.delete("Pod", speaker_pod(lab, node.name), SYSTEM),
-        lambda *args: elsewhere(*args) and back(*args),
-    )
+    watch(cluster, "node back", addresses, power_on, answered)
 
 
 def main():

@@ -272,6 +272,15 @@ class Lab:
         """What the node's speaker answers on /status."""
         return json.loads(node.ns.run(["curl", "-sf", "-m", "5", "http://127.0.0.1:17472/status"]).stdout)
 
+    def peer_health(self, node):
+        """Returns the other nodes' health as this node's speaker reports it, by node name."""
+        return {peer["node"]: peer for peer in self.speaker_status(node)["health"]["peers"]}
+
+    def node_transitions(self, *states):
+        """Returns the log entries of all speakers about nodes that entered one of these states."""
+        lines = [line for _, line in self.log_lines("speaker-") if isinstance(line, dict)]
+        return [line for line in lines if line["msg"] == "node state changed" and line["to"] in states]
+
     def log_lines(self, pod_prefix):
         """All log lines of Pods of ours, decoded where they are JSON: [(source, dict or text)]."""
         lines = []

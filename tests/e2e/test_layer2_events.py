@@ -58,7 +58,7 @@ def test_a_node_that_was_cut_off_changes_nothing(lab):
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
     owner.isolate()
     try:
-        told = wait_last(lab, 20, f'before on node "{owner.name}"', "it did not answer for")
+        told = wait_last(lab, 20, f'before on node "{owner.name}"', "no reply to heartbeats")
         lab.wait(lambda: shown(lab) - {owner.name}, 10, "the other node in the status")  # back at once, the first keeps it
     finally:
         owner.rejoin()

@@ -20,8 +20,6 @@ RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
 BUSY_S = 600 if os.environ.get("METALLB_SOAK") else 5
 # About 0.7 s on an idle machine. Longer than any other work on it may take, as gossip alone would be: both find it.
 CRASH_S = 12
-# How long a node had been silent, when its heartbeats told; gossip takes longer, and says 0.
-GOSSIP_MS = 3000
 # How long two nodes may answer after a fault is over, on a machine as busy.
 TWO_S = 3
 HANDOVER_S = 2
@@ -110,7 +108,7 @@ def measure(lab, addresses, what, fault, restore, bound):
     gaps, together = ({address: [] for address in addresses} for _ in range(2))
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
-        before = deaths(lab)
+        before = failures(lab)
         with Watch(lab, *addresses) as watch:
             time.sleep(0.2)
             began = time.monotonic()
@@ -124,8 +122,8 @@ def measure(lab, addresses, what, fault, restore, bound):
             time.sleep(AFTER_S)
         assert not watch.probed(), "a speaker that takes over does not ask"
         if bound == CRASH_S:
-            silent = [int(line["silent-ms"]) for line in deaths(lab) if line not in before and line["node"] == owner.name]
-            assert any(0 < ms < GOSSIP_MS for ms in silent), f"{owner.name}: {silent}"
+            new = [line for line in failures(lab) if line not in before and line["node"] == owner.name]
+            assert any((line["from"], line["to"]) == ("Suspect", "Down") for line in new), new
         for address, at in zip(addresses, taken):
             took[address].append(at - began)
             gaps[address].append(watch.longest_gap(address))
@@ -167,15 +165,15 @@ def test_partition_and_healed(lab, addresses):
     measure(lab, addresses, "partition", lambda owner: owner.isolate(), lambda owner: owner.rejoin(), CRASH_S)
 
 
-def deaths(lab):
-    """What the speakers have logged so far about nodes found dead."""
-    return [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict) and line["msg"] == "liveness: node is dead"]
+def failures(lab):
+    """Returns the log entries about nodes or speakers that were declared failed."""
+    return lab.node_transitions("Down", "Restarting", "Stopped")
 
 
 def test_busy_machine_is_no_failure(lab, addresses):
     """All cores busy, for 10 minutes in the long form: no node is called dead, and one node answers."""
     owner = lab.wait_answering(addresses[0], 20)
-    before = deaths(lab)
+    before = failures(lab)
     burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(2 * os.cpu_count())]
     try:
         with Watch(lab, *addresses) as watch:
@@ -184,7 +182,7 @@ def test_busy_machine_is_no_failure(lab, addresses):
         for burner in burners:
             burner.kill()
             burner.wait()
-    assert [line for line in deaths(lab) if line not in before] == []
+    assert [line for line in failures(lab) if line not in before] == []
     for address in addresses:
         assert {mac for _, mac in watch.answers(address)} == {owner.mac}
 

@@ -73,13 +73,22 @@ def told(lab, reason):
     return [e["message"] for e in lab.api.list("Event", SYSTEM) if e["reason"] == reason]
 
 
+def reported_blocked(lab, port):
+    return any(peer[f"{port}PortBlocked"] for node in lab.cluster.nodes for peer in lab.peer_health(node).values())
+
+
+def assert_no_move(probe):
+    owners = {address: {mac for _, mac in answers} for address, answers in probe.answers.items()}
+    assert all(len(macs) == 1 for macs in owners.values()), owners
+
+
 CASES = {
-    "heartbeats-one-in": ([BEATS], 1, ["input"], ["UDP port 7947 (heartbeats)"]),
-    "heartbeats-all": ([BEATS], 3, ["input"], ["UDP port 7947 (heartbeats)"]),
-    "gossip-one": ([GOSSIP, GOSSIP_TCP], 1, ["input", "output"], ["TCP and UDP port 7946 (gossip)"]),
-    "udp-one-out": ([BEATS, GOSSIP], 1, ["output"], ["UDP port 7947 (heartbeats)", "UDP port 7946 (gossip)"]),
-    "all-one": ([BEATS, GOSSIP, GOSSIP_TCP], 1, ["input"], ["TCP and UDP port 7946 (gossip)"]),
-    "all-all": ([BEATS, GOSSIP, GOSSIP_TCP], 3, ["input", "output"], ["TCP and UDP port 7946 (gossip)"]),
+    "heartbeats-one-in": ([BEATS], 1, ["input"], ["heartbeat"]),
+    "heartbeats-all": ([BEATS], 3, ["input"], ["heartbeat"]),
+    "gossip-one": ([GOSSIP, GOSSIP_TCP], 1, ["input", "output"], ["gossip"]),
+    "udp-one-out": ([BEATS, GOSSIP], 1, ["output"], ["heartbeat", "gossip"]),
+    "all-one": ([BEATS, GOSSIP, GOSSIP_TCP], 1, ["input"], ["gossip"]),
+    "all-all": ([BEATS, GOSSIP, GOSSIP_TCP], 3, ["input", "output"], ["gossip"]),
 }
 
 
@@ -95,25 +104,25 @@ def test_one_answer_whatever_is_closed(lab, addresses, case):
         with closed(nodes, ports, hooks):
             watch(probe, GIVEN_UP_S, f"{case}, closed")
             for name in names:
-                said = lab.wait(lambda n=name: [m for m in told(lab, "portClosed") if m.startswith(n)], 30, f"event: {name}")
-                assert all("closed between node node" in message for message in said)
-            assert examine(lab.cluster)[1]["speaker-ports"][0][0] == "bad"
+                lab.wait(lambda n=name: reported_blocked(lab, n), 30, f"the {name} port reported as blocked")
+            lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "bad", 30, "doctor reporting the ports")
         watch(probe, 8, f"{case}, open again")
+    assert_no_move(probe)
     lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "ok", 40, "the ports open for the doctor")
 
 
 def test_start_behind_a_firewall(lab, addresses):
-    """No port has reached this speaker since it started: it counts by its readiness and its node's echo."""
-    node = lab.cluster.nodes[0]
+    """A speaker that starts with all ports blocked reaches its peers with Ethernet frames."""
+    node = lab.wait_answering(addresses[0])
+    peer = next(other for other in lab.cluster.nodes if other is not node)
     old = next(pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"]["nodeName"] == node.name)
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
         with closed([node], [BEATS, GOSSIP, GOSSIP_TCP], ["input", "output"]):
             lab.api.delete("Pod", old["metadata"]["name"], SYSTEM)
             watch(probe, 12, "started behind a firewall")
-            speakers = lab.speaker_status(lab.cluster.nodes[1])["speakers"]
-            assert {item["node"]: item["verdict"] for item in speakers}[node.name] == "up, its ports are closed"
-            answering = {mac for address in addresses for mac in probe.owner(address, 1)}
-            assert node.mac in answering, "it has its addresses back"
+            lab.wait(lambda: lab.peer_health(peer)[node.name]["state"] == "Up", 30, "the node Up")
+            lab.wait(lambda: reported_blocked(lab, "heartbeat"), 30, "the heartbeat port reported as blocked")
+    assert_no_move(probe)
 
 
 def test_speakers_that_become_mute(lab, addresses):

@@ -1,4 +1,4 @@
-"""Layer 2 with other flags than by default: --l2-keep=false and --l2-uplink-check."""
+"""Layer 2 with --l2-uplink-check."""
 
 import time
 
@@ -10,7 +10,8 @@ from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_lifecycle_resource import is_rolled
 from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
-FLAGS = {"METALLB_L2_KEEP": "false", "METALLB_L2_UPLINK_CHECK": "600ms"}
+FLAGS = {"METALLB_L2_UPLINK_CHECK": "600ms"}
+LINK_HOLD_DOWN_S = 2  # a link that has recovered attracts no VIP for this long
 UNMANAGED = "metallb.io/unmanaged"
 
 
@@ -106,14 +107,18 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
             heal()
         event = lab.wait_event("web", "uplinkDead")
         lab.wait(lambda: uplink(owner) == 1, 10, "the gateway answering again")
-        lab.wait(lambda: probe.owner(address) == {owner.mac}, 5, "the better node again")  # METALLB_L2_KEEP
+        lab.wait(lambda: lab.peer_health(other)[owner.name]["state"] == "Up", 10, "the first owner healthy again")
+        assert lab.wait_answering(address) is other
+        time.sleep(LINK_HOLD_DOWN_S)
+        lab.elect_again("web")
+        lab.wait(lambda: probe.owner(address) == {owner.mac}, 10, "the first owner re-elected")
     print(f"gateway gone to another node's first answer: {at - cut:.2f} s, longest gap {probe.longest_gap(address):.2f} s")
     for part in (owner.name, flags.ip4, flags.ip6, "eth0"):
         assert part in event["message"]
     assert event["type"] == "Warning"
     assert ["dead"] == [item["uplink"] for item in status["interfaces"] if item["name"] == "eth0"]
     assert [f"node {other.name} is elected"] == [item["layer2"] for item in status["services"]]
-    assert {item["node"]: item["verdict"] for item in status["speakers"]}[other.name] == "up"
+    assert {peer["node"]: peer["state"] for peer in status["health"]["peers"]}[other.name] == "Up"
     assert probe.longest_gap(address) < 1
 
 

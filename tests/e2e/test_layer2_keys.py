@@ -42,9 +42,10 @@ def new_key(lab, key=None):
 
 def called_dead(lab, since):
     """The nodes that a speaker has given up since then, by gossip or heartbeats."""
-    said = ("gossip: node left or died", "liveness: node is dead")
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
-    return {line["node"] for line in lines if line["msg"] in said and line["ts"] >= since}
+    lines = [line for line in lines if line["msg"] == "gossip: node left or died"]
+    lines += lab.node_transitions("Down", "Restarting", "Stopped", "GossipOnly")
+    return {line["node"] for line in lines if line["ts"] >= since}
 
 
 def one_answers(lab, addresses, change, moves=None):
@@ -66,9 +67,11 @@ def one_answers(lab, addresses, change, moves=None):
         assert probe.longest_gap(address) < GAP_S, address
 
 
-def heard(lab, node):
-    """What the node's speaker holds of the others, by gossip and by heartbeats."""
-    return [(item["gossip"], item["verdict"]) for item in lab.speaker_status(node)["speakers"] if item["node"] != node.name]
+def connected(lab, node):
+    """Reports whether the node's speaker exchanges both gossip and heartbeats with the other two."""
+    lines = [line for _, line in lab.log_lines(lab.speaker(node.name)["pod"]) if isinstance(line, dict)]
+    joined = {line["node"] for line in lines if line["msg"] == "gossip: node joined"}
+    return [peer["state"] for name, peer in lab.peer_health(node).items() if name in joined] == ["Up"] * 2
 
 
 def restart_speaker(lab, node):
@@ -95,7 +98,7 @@ def test_key_changed_while_a_speaker_restarts(lab, addresses):
     # An empty key turns nothing off, not even for a speaker that starts with it.
     new_key(lab, "")
     restart_speaker(lab, last)
-    lab.wait(lambda: heard(lab, last) == [("alive", "up")] * 2, 20, "gossip and heartbeats with the others")
+    lab.wait(lambda: connected(lab, last), 20, "gossip and heartbeats with the others")
     new_key(lab)
 
 

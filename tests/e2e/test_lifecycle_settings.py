@@ -43,16 +43,16 @@ def test_a_wrong_value_is_refused(installed):  # noqa: F811
     before = speaker_set(installed)["metadata"]["generation"]
     refused = kubectl_try(
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
-        "-p", '{"spec":{"speakerConfig":{"livenessTimeout":"300ms","livenessInterval":"200ms"}}}',
+        "-p", '{"spec":{"speakerConfig":{"livenessTimeout":"30ms"}}}',
     )  # fmt: skip
-    assert "spec.speakerConfig.livenessTimeout: must be 3 to 50 times" in str(refused)
+    assert 'spec.speakerConfig.livenessTimeout: "30ms" is not 60ms to' in str(refused)
     assert speaker_set(installed)["metadata"]["generation"] == before
 
 
 @pytest.mark.parametrize(
     "words, field",
     [
-        (("env", "daemonset/speaker", "METALLB_L2_KEEP=true"), "spec.speakerConfig.l2Keep"),
+        (("env", "daemonset/speaker", "METALLB_L2_AWAY=60s"), "spec.speakerConfig.l2Away"),
         (("resources", "daemonset/speaker", "--limits=memory=300Mi"), "spec.speakerConfig.resources"),
     ],
 )

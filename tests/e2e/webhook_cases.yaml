@@ -1151,17 +1151,9 @@
   dryRun: true
 - id: metallb-heartbeats
   kind: MetalLB
-  bad: {speakerConfig: {livenessInterval: 1s}}
-  good: {speakerConfig: {livenessInterval: 1s, livenessTimeout: 5s}}
-  message: 'spec.speakerConfig.livenessTimeout: must be 3 to 50 times'
-  badMeta: {name: metallb}
-  goodMeta: {name: metallb}
-  dryRun: true
-- id: metallb-shared
-  kind: MetalLB
-  bad: {speakerConfig: {sharedAddressElection: both}}
-  good: {speakerConfig: {sharedAddressElection: group}}
-  message: 'spec.speakerConfig.sharedAddressElection: "both" is not service or group'
+  bad: {speakerConfig: {livenessTimeout: 30ms}}
+  good: {speakerConfig: {livenessTimeout: 5s}}
+  message: 'spec.speakerConfig.livenessTimeout: "30ms" is not 60ms to'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true

@@ -102,13 +102,13 @@ def test_speaker_values():
         "nodeSelector": {"edge": True},
         "tolerations": [{"key": "edge", "operator": "Exists"}],
         "keepConnections": True,
-        "settings": {"l2Keep": False, "livenessPort": 0},
+        "settings": {"memberlistWAN": False, "livenessPort": 0},
     }
     chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
     spec, box = pod(chart, "speaker"), container(chart, "speaker")
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
-    assert {"--lb-class=lan", "--l2-keep=false", "--liveness-port=0"} <= set(box["args"])
+    assert {"--lb-class=lan", "--ml-wan-config=false", "--liveness-port=0"} <= set(box["args"])
     assert settings(chart) == {"bgpBackend": "frr", "keepConnections": True, "loadBalancerClass": "lan"}
     assert "liveness" not in [port["name"] for port in box["ports"]]
 
