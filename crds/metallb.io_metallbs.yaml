@@ -759,7 +759,7 @@ spec:
                     type: integer
                   livenessTimeout:
                     description: >-
-                      A speaker that was not heard for so long is dead; 3 to 50 intervals.
+                      Time without a heartbeat before a speaker is declared dead.
                       Default: 600ms.
                     type: string
                   memberlistWAN:

@@ -2907,26 +2907,18 @@ spec:
                       addresses for so long at most, and another speaker answers with
                       its hardware address; 0: they move at once. Default: 120s.'
                     type: string
-                  l2Keep:
-                    description: 'In layer 2 a node that comes (back) takes no addresses
-                      of others, once all speakers do so. Default: true.'
-                    type: boolean
                   l2UplinkCheck:
                     description: 'Hand layer 2 addresses over when the default gateway
                       has not answered for about so long; 0: it is not asked. Default:
                       0.'
-                    type: string
-                  livenessInterval:
-                    description: 'Between two heartbeats from speaker to speaker;
-                      0: a third of livenessTimeout, at most 2s. Default: 0.'
                     type: string
                   livenessPort:
                     description: 'UDP port of the heartbeats, the same on all nodes;
                       0: gossip alone finds dead nodes. Default: 7947.'
                     type: integer
                   livenessTimeout:
-                    description: 'A speaker that was not heard for so long is dead;
-                      3 to 50 intervals. Default: 600ms.'
+                    description: 'Time without a heartbeat before a speaker is declared
+                      dead. Default: 600ms.'
                     type: string
                   memberlistWAN:
                     description: 'Gossip with timings for slow networks. Default:
@@ -2975,11 +2967,6 @@ spec:
                     type: object
                   runtimeClassName:
                     description: Runtime class of the pods.
-                    type: string
-                  sharedAddressElection:
-                    description: 'How Services that share an address find their node:
-                      service (each its own, as with MetalLB) or group (one for all).
-                      Default: service.'
                     type: string
                 type: object
               speakerGratuitousARPInterval:

@@ -2,10 +2,7 @@ bgpDrainWait: bgp-drain-wait
 bgpListenPort: bgp-listen-port
 ignoreExcludeLB: ignore-exclude-lb
 l2Away: l2-away
-l2Keep: l2-keep
 l2UplinkCheck: l2-uplink-check
-livenessInterval: liveness-interval
 livenessPort: liveness-port
 livenessTimeout: liveness-timeout
 memberlistWAN: ml-wan-config
-sharedAddressElection: shared-address-election
