@@ -17,7 +17,7 @@ from tests.kernel.node import NICS, GuestNode
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
 
-VLAN_VIP, BGP_VIP = "192.0.2.100", "198.51.100.1"
+VLAN_VIP, BGP_VIP, VRF_VIP = "192.0.2.100", "198.51.100.1", "203.0.113.100"
 
 
 @pytest.fixture(name="lab", scope="module")
@@ -30,7 +30,7 @@ def _lab():
         set_keeping(cluster, True)
         lab = Lab(cluster)
         lab.backend("web", replicas=1)
-        for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"])):
+        for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"]), ("vrf", [f"{VRF_VIP}/32"])):
             lab.pool(name, addresses)
             policy = "SingleStack" if addresses else "RequireDualStack"
             lab.service(name, {"metallb.io/address-pool": name}, selector={"app": "web"}, ipFamilyPolicy=policy)
@@ -112,8 +112,24 @@ def test_bond(lab, guest):
     assert not connections.broken
 
 
+def gratuitous(sniffer, address):
+    return [frame for frame in sniffer.arp(address) if frame.gratuitous]
+
+
+@pytest.mark.parametrize("kind", ["macvlan", "ipvlan"])
+def test_no_duplicate_replies(lab, guest, kind):
+    client, address = lab.cluster.client(), lab.addresses("lan")[0]
+    announce_from(lab, guest, guest)
+    guest.run(f"ip link add {kind}0 link bond0 up type {kind} mode {'l2' if kind == 'ipvlan' else 'bridge'}")
+    guest.wait(lambda: f"{kind}0" in (guest.state / "speaker.log").read_text(), "the speaker using the device")
+    with traffic.ArpProbe(client, [address], interval=3) as probe:
+        time.sleep(1)  # one request
+    guest.run(f"ip link delete {kind}0")
+    assert [mac for _, mac in probe.answers[address]] == [guest.mac]
+
+
 def test_vlan(lab, guest):
-    """A VIP advertised on a VLAN interface is reachable in that VLAN only."""
+    """A VIP advertised on a VLAN interface is reachable in that VLAN only, and is announced after a bond failover."""
     client = guest.attach(3, "192.0.2.2")
     guest.run(
         "ip link add bond0.100 link bond0 up type vlan id 100",
@@ -130,21 +146,44 @@ def test_vlan(lab, guest):
     wait_served(guest, client, VLAN_VIP, guest)
     assert responders(lab.cluster.client(), VLAN_VIP) == set()
 
+    def quiet():
+        with traffic.Sniffer(client.ns) as sniffer:
+            time.sleep(3)
+        return not gratuitous(sniffer, VLAN_VIP)
+
+    guest.wait(quiet, "the end of the initial announcements")
+    (backup,) = {"eth0", "eth1"} - {guest.run("cat /sys/class/net/bond0/bonding/active_slave").strip()}
+    with traffic.Sniffer(client.ns) as sniffer:
+        guest.run(f"ip link set bond0 type bond active_slave {backup}")
+        lab.wait(lambda: gratuitous(sniffer, VLAN_VIP), 30, "gratuitous ARP on the VLAN")
+
+
+@contextlib.contextmanager
+def bfd_router(lab, guest, machine, node_ip, **spec):
+    """Yields an FRR router once its BFD session with the guest is up."""
+    neighbor = {"address": node_ip, "local": machine.ip4, "asn": MY_ASN, "families": "4", "hold": 90, "bfd": ""}
+    with contextlib.closing(Frr(machine.ns, [neighbor], bfd="!")) as frr:
+        frr.start()
+        peer(lab, machine.ip4, machine.name, bfdProfile="slow", nodeSelectors=only(guest), **spec)
+        guest.wait(lambda: frr.bfd_session(node_ip).get("status") == "up", f"BFD with {machine.name}")
+        yield frr
+
 
 def test_vrf(lab, guest):
-    """A router that is reachable only in a VRF learns the VIP over BGP and gets an HTTP reply."""
+    """A router that is reachable only in a VRF gets HTTP replies from a BGP VIP and a layer 2 VIP. BFD runs in both VRFs."""
     local, router = "203.0.113.1", guest.attach(4, "203.0.113.2")
     guest.run("ip link add red up type vrf table 10", "ip link set eth4 master red up", f"ip address add {local}/24 dev eth4")
-    neighbor = {"address": local, "local": router.ip4, "asn": MY_ASN, "families": "4", "hold": 90}
-    with contextlib.closing(Frr(router.ns, [neighbor])) as frr:
-        frr.start()
-        peer(lab, router.ip4, vrf="red", nodeSelectors=only(guest))
+    lab.custom("BFDProfile", "slow", {"receiveInterval": 2000, "transmitInterval": 1000, "detectMultiplier": 10})
+    default_vrf = bfd_router(lab, guest, lab.cluster.client("router"), guest.plan.ip4)
+    with default_vrf, bfd_router(lab, guest, router, local, vrf="red") as frr:
         lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
         assert guest.wait(lambda: frr.route(f"{BGP_VIP}/32"), "the route")["next_hops"] == {local}
         # The pods are in the default VRF. Leak routes only now, so that the session cannot have used them.
         pods = lab.cluster.nodes[0].plan
         guest.run(f"ip route add {pods.pod_cidr4} via {pods.ip4} dev bond0 vrf red", f"ip route add {router.ip4} dev eth4")
         guest.wait(lambda: router.curl(BGP_VIP), f"an HTTP reply from {BGP_VIP}")
+    lab.l2("vrf", ipAddressPools=["vrf"], interfaces=["eth4"], nodeSelectors=only(guest))
+    guest.wait(lambda: router.curl(VRF_VIP), f"an HTTP reply from {VRF_VIP}")
 
 
 def test_ipvs_strict_arp(lab, guest):
@@ -158,6 +197,20 @@ def test_ipvs_strict_arp(lab, guest):
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=0")
     guest.wait(lambda: responders(client, address) == {native.mac, guest.mac}, "two responders without strictARP")
     guest.run("sysctl net.ipv4.conf.all.arp_ignore=1")
+
+
+def test_ipvs_data_path_probe(lab, guest):
+    """A peer's probes pass through IPVS, although the VIPs are local addresses there."""
+    guest.use_proxy("ipvs")
+    announce_from(lab, guest, guest)
+    native, vips = lab.cluster.nodes[0], set(lab.addresses("lan"))
+
+    def reachable():
+        probes = lab.speaker_status(native)["health"]["probes"]
+        return {vip for item in probes if item["node"] == guest.name for vip in item["reachable"]}
+
+    guest.wait(lambda: native.plan.ip4 + ":6" in guest.run("ipvsadm -Lnc"), "a probe (source port 61000 or higher) in IPVS")
+    guest.wait(lambda: vips <= reachable(), "successful probes")
 
 
 def test_ipvs_rejects_connection_features(lab, guest):
