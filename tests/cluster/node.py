@@ -117,12 +117,12 @@ class Node:
             "boot_id": str(uuid.uuid4()),
         }
 
-    def start(self):
-        """Switches the node on."""
+    def start(self, proxy=True):
+        """Switches the node on, optionally without kube-proxy."""
         (self.state / "agent.json").write_text(json.dumps(self.agent_config()), encoding="utf-8")
         self._socket.unlink(missing_ok=True)
         self.cluster.lan.port_set(self.port, True)
-        for process in self._processes:
+        for process in self._processes if proxy else [self.agent]:
             process.start()
 
     def kill(self):

@@ -40,9 +40,9 @@ class Process:
     def pid(self):
         return self._popen.pid
 
-    def start(self):
+    def start(self, *extra_args):
         # nsenter and setpriv replace themselves, so the pid is the program's own.
-        argv = (self.ns.prefix() if self.ns else []) + setpriv_prefix() + self.argv
+        argv = (self.ns.prefix() if self.ns else []) + setpriv_prefix() + self.argv + list(extra_args)
         output = open(self.log, "ab") if self.log else subprocess.DEVNULL
         try:
             self._popen = subprocess.Popen(

@@ -15,14 +15,14 @@ from tests.e2e.lab import Lab, install, tidy
 # The default run covers the main path of each feature. The other files in this directory are marked "full".
 DEFAULT_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_connections_kept.py", "test_docs_pages.py",
-    "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
+    "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
     "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
     "test_lifecycle_rights.py", "test_main_addresses.py", "test_main_dual.py",
     "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
 }
 # What takes minutes begins early, so that it is not what all wait for in the end.
 LONG = {
-    "test_chart_cluster.py", "test_connections_kept.py", "test_layer2_filters.py", "test_layer2_failover.py",
+    "test_chart_cluster.py", "test_connections_kept.py", "test_failover.py", "test_layer2_filters.py", "test_layer2_failover.py",
     "test_layer2_keys.py", "test_lifecycle_upgrade.py", "test_main_faults.py", "test_main_restart.py", "test_webhook_life.py",
     "test_webhook_rules.py",
 }
