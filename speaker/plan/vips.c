@@ -236,7 +236,7 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
 	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
 		if (proxy_mac(p, owner, link.name, &macs[out->n_proxy_macs].mac))
 			macs[out->n_proxy_macs++].ifindex = link.ifindex;
-	if (can_proxy(c->v, owner))
+	if (c->e->vip.n_claims > 0 || can_proxy(c->v, owner))
 		return;
 	responder_ask(p->responder,
 		      &(struct responder_question){links_way(p->links, &owner->addr),
@@ -267,13 +267,14 @@ static void responder_update(const struct context *c, bool probe)
 		responder_burst(r, &vip->ip, c->now);
 }
 
-static void claim_publish(const struct vips *t, const struct vip *vip)
+/* A proxy that does not know the owner's MAC address yet must not displace one that does. */
+static void claim_publish(const struct vips *t, const struct vip *vip, bool effective)
 {
 	uint8_t claim[VIP_CLAIM_MAX];
 	char key[IP_STR_MAX];
 
 	health_publish(t->p->health, RECORD_CLAIM, ip_format(&vip->ip, key), claim,
-		       vip_encode_claim(vip, claim));
+		       effective ? vip_encode_claim(vip, claim) : 0);
 }
 
 /* ---- the election ---- */
@@ -321,7 +322,9 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 	const char *link;
 
 	responder_update(&c, vip_update(&e->vip, &in, now));
-	claim_publish(t, &e->vip);
+	claim_publish(t, &e->vip,
+		      e->vip.state != VIP_PROXY ||
+			      can_proxy(v, health_find(t->p->health, e->vip.elected)));
 	e->reelect = e->reannounce = false;
 	/* The cause of a handover can reach this node after the handover itself. */
 	if (e->vip.state != from ||
@@ -430,7 +433,7 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 	if (from != e->vip.state)
 		transition_log(t, &e->vip, from, "no Service uses the VIP");
 	responder_remove(t->p->responder, ip);
-	claim_publish(t, &e->vip);
+	claim_publish(t, &e->vip, false);
 	delivery_forget(t->p, ip);
 	down_link_set(t, e, "");
 	if (e->vip.n_claims == 0)
