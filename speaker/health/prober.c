@@ -132,7 +132,7 @@ static void result_set(struct prober *p, struct path *path, enum path_result res
 	path->result = result;
 	/* Without a third node, the probed node runs the control probes, through this node. */
 	health_publish_key(p->health, RECORD_CONTROL_REQUEST, path->key,
-			   silent && path->has_worked && path->spec.n_controls == 0);
+			   silent && path->spec.n_controls == 0);
 	health_publish_key(p->health, RECORD_CONTROL_OK, path->key,
 			   path->is_control && result == PATH_REACHABLE);
 }
@@ -143,8 +143,8 @@ static bool has_remote_control(const struct prober *p, const struct path *path)
 	const struct health_node *node = health_find(p->health, path->group->node);
 	_cleanup_free_ char *reverse = path_key(health_self(p->health)->name, &path->spec.vip);
 
-	return path->spec.n_controls == 0 && path->has_worked && node &&
-	       (node->state == NODE_RESTARTING ||
+	return path->spec.n_controls == 0 && node &&
+	       ((node->state == NODE_RESTARTING && path->has_worked) ||
 		node_publishes(p, node->name, RECORD_CONTROL_OK, reverse));
 }
 

@@ -14,6 +14,7 @@
 #define IDLE_SECONDS       5
 #define IDLE_WINDOWS       4
 #define IDLE_PACKETS_MAX   150 /* per node and second */
+#define FAULT_PACKETS_MAX  400 /* the same while probes are being lost */
 #define IDLE_WAKEUPS_MAX   500 /* per node and second */
 
 static uint64_t rng_next(struct sim *s)
@@ -202,9 +203,14 @@ void run(struct sim *s, usec_t time)
 	s->now = end;
 }
 
-static bool is_idle(const struct work *w)
+static bool is_idle(const struct sim *s, const struct work *w)
 {
-	return w->plans == 0 && w->requests == 0 && w->packets / IDLE_SECONDS <= IDLE_PACKETS_MAX &&
+	unsigned packets = IDLE_PACKETS_MAX;
+
+	for (unsigned i = 0; i < s->n; i++)
+		if (s->nodes[i].pod_network || !nodes_connected(s, i, (i + 1) % s->n))
+			packets = FAULT_PACKETS_MAX;
+	return w->plans == 0 && w->requests == 0 && w->packets / IDLE_SECONDS <= packets &&
 	       w->wakeups / IDLE_SECONDS <= IDLE_WAKEUPS_MAX;
 }
 
@@ -216,7 +222,7 @@ void expect_idle(struct sim *s)
 		for (unsigned i = 0; i < s->n; i++)
 			s->nodes[i].work = (struct work){0};
 		run(s, IDLE_SECONDS * S);
-		for (busy = 0; busy < s->n && is_idle(&s->nodes[busy].work);)
+		for (busy = 0; busy < s->n && is_idle(s, &s->nodes[busy].work);)
 			busy++;
 		if (busy == s->n)
 			return;
