@@ -11,6 +11,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import json
+import re
 import subprocess
 import time
 
@@ -172,7 +173,7 @@ class Bed:
         for ip in self.lab.get("lan")["spec"]["clusterIPs"]:
             self.lab.wait_served(ip)
         self.wait(lambda: len(self.next_hops(self.bfd) & self.next_hops(self.graceful)) == 3, "routes from all nodes")
-        self.wait_status(lambda code, _: code == 0, 60)
+        self.wait_status(lambda _, output: re.search(r"^nodes +3 Up$", output, re.M), 60)
         if not owned():
             for selectors in [{"matchLabels": _only(self.owner)}], None:
                 self.advertise("lan", nodeSelectors=selectors)

@@ -32,7 +32,7 @@ def case(fault):
 @pytest.mark.parametrize("fault", map(case, FAULTS))
 def test_recovers(bed, fault):
     def names_cause(code, output):
-        return code == 1 and re.search(rf"^BAD.*{bed.victim(fault).name}.*({fault.cause})", output, re.M | re.I)
+        return code == 1 and re.search(rf"^BAD +node {bed.victim(fault).name} is .*({fault.cause})", output, re.M | re.I)
 
     with bed.suffer(fault) as outages:
         print("outage:", ", ".join(f"{path.name} {seconds:.1f} s" for path, seconds in outages.items()))
