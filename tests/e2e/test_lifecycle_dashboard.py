@@ -72,7 +72,7 @@ def test_a_dead_node(lab, page):
     new = lab.wait_answering(address)
     print(f"the page shows the move {seen / 1000 - answered:.3f} s after the new node's first answer")
     page.wait(f"{service_text(key)}.includes('{new.name}')")
-    page.wait("document.querySelector('#moves li .why').innerText.startsWith('it did not answer for')")
+    page.wait("document.querySelector('#moves li .why').innerText.includes('no reply to heartbeats')")
     page.wait(f"document.getElementById('problems').innerText.includes('node {owner.name} is Down')")
     page.wait(f"document.querySelector('#nodes [data-key={owner.name}]').innerText.includes('Down')")
     line = page.run("document.querySelector('#moves li').innerText")
