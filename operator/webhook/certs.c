@@ -62,7 +62,7 @@ static bool text_equal(const char *a, const char *b)
 
 bool certs_equal(const struct certs *a, const struct certs *b)
 {
-	return text_equal(a->ca_crt, b->ca_crt) && text_equal(a->ca_key, b->ca_key) &&
+	return text_equal(a->ca_crt, b->ca_crt) && a->ca_key_exposed == b->ca_key_exposed &&
 	       text_equal(a->tls_crt, b->tls_crt) && text_equal(a->tls_key, b->tls_key);
 }
 
@@ -207,22 +207,28 @@ static bool read_serving(struct state *s, const struct certs *c, const struct ce
 	return true;
 }
 
+static bool must_sign(const struct state *s, int64_t now)
+{
+	return !s->tls || s->signer != 0 || !is_valid_at(s->tls, now + CERTS_RENEW_DAYS * DAY_S);
+}
+
 static bool read_ca(struct state *s, const struct certs *c, int64_t now, struct err *err)
 {
 	_cleanup_(pkey_freep) EVP_PKEY *key = read_key(c->ca_key);
 
 	if (s->cas.n == 0)
 		return err_set(err, "ca.crt is missing or unreadable");
-	if (!key)
-		return err_set(err, "ca.key is missing or unreadable");
+	if (c->ca_key_exposed)
+		return err_set(err, "the Secret contains ca.key");
 	if (X509_check_ca(s->cas.items[0]) != 1)
 		return err_set(err, "ca.crt is not a CA");
-	if (!is_key_of(s->cas.items[0], key))
-		return err_set(err, "ca.key does not belong to ca.crt");
 	if (!is_valid_at(s->cas.items[0], now))
 		return err_set(err, "ca.crt has expired or is not valid yet");
 	if (!is_valid_at(s->cas.items[0], now + CERTS_RENEW_DAYS * DAY_S))
 		return err_set(err, "the CA expires in less than %d days", CERTS_RENEW_DAYS);
+	if (!is_key_of(s->cas.items[0], key))
+		return !must_sign(s, now) ||
+		       err_set(err, "tls.crt must be replaced, which requires a new CA");
 	s->ca_key = key;
 	key = NULL; /* ownership moved */
 	return true;
@@ -271,7 +277,7 @@ static void replace_ca(struct state *s, const struct certs_spec *spec)
 static void write_ca(const struct state *s, struct certs *next)
 {
 	next->ca_crt = x509_write(s->cas.items, s->cas.n);
-	next->ca_key = x509_write_key(s->ca_key);
+	next->ca_key = s->ca_key ? x509_write_key(s->ca_key) : NULL;
 }
 
 /* Whether the certificate that is served was made more than CERTS_SETTLE_S ago. */
@@ -282,7 +288,7 @@ static bool is_settled(const struct state *s, int64_t now)
 	return X509_cmp_time(X509_get0_notBefore(s->tls), &t) < 0;
 }
 
-/* With a CA that can sign and a certificate that can be served. */
+/* With a valid CA, its key if must_sign(), and a certificate that can be served. */
 static bool next_of_good(struct state *s, const struct certs *have, const struct certs_spec *spec,
 			 struct certs *next, struct err *why)
 {
@@ -371,7 +377,6 @@ void certs_encode_data(const struct certs *c, struct buf *out)
 		const char *key, *text;
 	} items[] = {
 		{"ca.crt", c->ca_crt},
-		{"ca.key", c->ca_key},
 		{"tls.crt", c->tls_crt},
 		{"tls.key", c->tls_key},
 	};

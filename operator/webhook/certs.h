@@ -3,6 +3,9 @@
  * P-256. Decides when to renew them and in which steps, so that the API server trusts what every
  * replica serves at any moment.
  *
+ * The CA's private key is never stored, because the webhook server can read the Secret. The leader
+ * that created a CA keeps the key in memory; any other leader replaces the CA when it has to sign.
+ *
  * Pure but for OpenSSL's random numbers; time is a parameter.
  */
 #ifndef OPERATOR_CERTS_H
@@ -28,8 +31,9 @@
 /* PEM texts; NULL when absent. */
 struct certs {
 	char *ca_crt; /* the CA that signs, then those still to be trusted */
-	char *ca_key;
+	char *ca_key; /* in memory only */
 	char *tls_crt, *tls_key;
+	bool ca_key_exposed; /* the Secret has a ca.key, as MetalLB's does */
 };
 
 struct certs_spec {
@@ -58,7 +62,7 @@ bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, s
 /* Whether every certificate of `bundle` is also in `trusted`. */
 bool certs_is_trusted(const char *bundle, const char *trusted);
 
-/* Append c as the members of a Secret's "data" object (without braces). */
+/* Append c, except ca_key, as the members of a Secret's "data" object (without braces). */
 void certs_encode_data(const struct certs *c, struct buf *out);
 
 #endif

@@ -30,6 +30,7 @@ struct webhook_certs {
 	struct kube_informer *informer; /* of struct seen */
 	struct serve_certdir *certdir;  /* instead, with --disable-cert-rotation */
 	struct certs current;           /* served */
+	char *ca_key; /* PEM, of the last CA that this process created; may be NULL */
 	char *admin_ca;
 	struct keeper *keeper;
 	bool leads;
@@ -44,7 +45,7 @@ static struct certs certs_copy(const struct certs *c)
 {
 	return (struct certs){
 		.ca_crt = xstrdup(c->ca_crt ? c->ca_crt : ""),
-		.ca_key = xstrdup(c->ca_key ? c->ca_key : ""),
+		.ca_key_exposed = c->ca_key_exposed,
 		.tls_crt = xstrdup(c->tls_crt ? c->tls_crt : ""),
 		.tls_key = xstrdup(c->tls_key ? c->tls_key : ""),
 	};
@@ -63,11 +64,11 @@ static void *decode(struct json_object *o, struct err *err)
 		const struct secret_item *item = &s->items[i];
 		struct certs *c = &seen->certs;
 		char **to = strcmp(item->key, "ca.crt") == 0    ? &c->ca_crt
-			    : strcmp(item->key, "ca.key") == 0  ? &c->ca_key
 			    : strcmp(item->key, "tls.crt") == 0 ? &c->tls_crt
 			    : strcmp(item->key, "tls.key") == 0 ? &c->tls_key
 								: NULL;
 
+		c->ca_key_exposed |= strcmp(item->key, "ca.key") == 0 && item->len > 0;
 		if (to && !*to && item->len <= CERTS_PEM_MAX)
 			*to = xstrndup((const char *)item->value, item->len);
 	}
@@ -108,7 +109,7 @@ static void write_secret(const struct webhook_certs *c, const struct certs *cert
 	step->verb = find(c) ? KEEP_MERGE : KEEP_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, o->ns, o->secret_name, NULL};
 	if (step->verb == KEEP_MERGE)
-		buf_json(&step->body, "{'data':{");
+		buf_json(&step->body, "{'data':{'ca.key':null,");
 	else
 		buf_json(&step->body,
 			 "{'apiVersion':'v1','kind':'Secret','type':'Opaque','metadata':{"
@@ -149,9 +150,11 @@ static void repair(struct webhook_certs *c, const struct certs *have, const stru
 	const char *trusted = c->spec.trusted(c->spec.user);
 	_cleanup_(certs_freep) struct certs new = {0};
 	_cleanup_(certs_freep) struct certs other = {0};
+	struct certs with_key = *have;
 	struct err why, unused;
 
-	if (!certs_next(have, trusted, spec, &new, &why))
+	with_key.ca_key = c->ca_key;
+	if (!certs_next(&with_key, trusted, spec, &new, &why))
 		return;
 	if (c->current.tls_crt && !certs_equal(&c->current, have) &&
 	    !certs_next(&c->current, trusted, spec, &other, &unused)) {
@@ -163,6 +166,9 @@ static void repair(struct webhook_certs *c, const struct certs *have, const stru
 	log_info("webhook: new certificates", "secret", c->spec.options->secret_name, "reason",
 		 why.msg, NULL);
 	write_secret(c, &new, step);
+	free(c->ca_key);
+	c->ca_key = new.ca_key;
+	new.ca_key = NULL;
 }
 
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
@@ -261,6 +267,7 @@ struct webhook_certs *webhook_certs_free(struct webhook_certs *c)
 	for (size_t i = 0; i < ARRAY_SIZE(c->names); i++)
 		free(c->names[i]);
 	free(c->selector);
+	free(c->ca_key);
 	free(c->admin_ca);
 	free(c);
 	return NULL;

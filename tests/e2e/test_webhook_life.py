@@ -15,7 +15,7 @@ from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+from cryptography.x509.oid import NameOID
 
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT
@@ -120,49 +120,6 @@ def test_secret_is_healed(registered, how):
     assert not loop.failures, loop.failures
 
 
-def near_expiry(data, days):
-    """The serving certificate again, signed by the same CA, with few days left."""
-    ca = x509.load_pem_x509_certificate(data["ca.crt"])
-    ca_key = serialization.load_pem_private_key(data["ca.key"], None)
-    old = x509.load_pem_x509_certificate(data["tls.crt"])
-    key = ec.generate_private_key(ec.SECP256R1())
-    now = datetime.datetime.utcnow()
-    cert = (
-        x509.CertificateBuilder()
-        .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "soon")]))
-        .issuer_name(ca.subject)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(days=1))
-        .not_valid_after(now + datetime.timedelta(days=days))
-        .add_extension(old.extensions.get_extension_for_class(x509.SubjectAlternativeName).value, False)
-        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), False)
-        .sign(ca_key, hashes.SHA256())
-    )
-    pem = serialization.Encoding.PEM
-    private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    return cert.public_bytes(pem), private
-
-
-def test_renewal(registered):
-    """A certificate near its end is replaced, under a loop of applies of which none fails."""
-    data = secret_data(registered)
-    cert, key = near_expiry(data, 30)
-    encoded = {"tls.crt": base64.b64encode(cert).decode(), "tls.key": base64.b64encode(key).decode()}
-    with ApplyLoop(registered) as loop:
-        loop.run_for(3)
-        registered.kubectl("patch", "secret", SECRET, "-n", SYSTEM, "-p", json.dumps({"data": encoded}))
-
-        def renewed():
-            now = secret_data(registered).get("tls.crt")
-            return now and serial(now) not in (serial(data["tls.crt"]), serial(cert))
-
-        registered.wait_for(renewed, 15, "a new certificate")
-        loop.run_for(10)
-    assert not loop.failures, loop.failures
-    assert secret_data(registered)["ca.crt"] == data["ca.crt"]
-
-
 def reissue(cert, key, subject=None, issuer=None, names=(), days=30, ca=False):
     """A certificate for a public key, signed by `key`."""
     now = datetime.datetime.utcnow()
@@ -199,15 +156,22 @@ def signed_by(pem, ca_pem):
     return True
 
 
-def test_ca_renewal(registered):
-    """A CA near its end is replaced in steps, under a loop of applies of which none fails."""
+@pytest.mark.parametrize("ca_days, days", [(3650, 30), (30, 365)], ids=["certificate", "ca"])
+def test_renewal(registered, ca_days, days):
+    """A certificate or CA that expires soon is replaced without a failed apply. The CA's key is never stored."""
     before = secret_data(registered)
-    key = serialization.load_pem_private_key(before["ca.key"], None)
-    soon = pem_of(reissue(x509.load_pem_x509_certificate(before["ca.crt"]), key, ca=True))
-    patch = json.dumps({"data": encoded({"ca.crt": soon})})
+    ca_key = ec.generate_private_key(ec.SECP256R1())
+    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"test-{ca_days}")])
+    soon = pem_of(reissue(ca_key, ca_key, name, name, days=ca_days, ca=True))
+    served = x509.load_pem_x509_certificate(before["tls.crt"])
+    names = served.extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(x509.DNSName)
+    cert = pem_of(reissue(served, ca_key, issuer=name, names=names, days=days))
+    trusted = encoded({"ca.crt": before["ca.crt"] + soon})
+    registered.api.patch("Secret", SECRET, {"data": trusted}, SYSTEM)
+    registered.wait_for(lambda: bundle(registered) == {trusted["ca.crt"]}, 60, "the test's CA to be trusted")
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
-        registered.kubectl("patch", "secret", SECRET, "-n", SYSTEM, "-p", patch)
+        registered.api.patch("Secret", SECRET, {"data": encoded({"ca.crt": soon + before["ca.crt"], "tls.crt": cert})}, SYSTEM)
 
         def renewed():
             now = secret_data(registered)
@@ -216,6 +180,7 @@ def test_ca_renewal(registered):
         after = registered.wait_for(renewed, 60, "a certificate of a new CA")
         loop.run_for(10)
     assert not loop.failures, loop.failures
+    assert set(before) == set(after) == {"ca.crt", "tls.crt", "tls.key"}
     # Whoever still serves a certificate of the old one is trusted for an hour.
     assert signed_by(after["tls.crt"], after["ca.crt"]) and soon.strip() in after["ca.crt"]
     assert bundle(registered) == {base64.b64encode(after["ca.crt"]).decode()}

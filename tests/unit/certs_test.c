@@ -15,6 +15,8 @@
 #define DAY ((int64_t)86400)
 #define T0  ((int64_t)1700000000)
 
+#define NEEDS_CA "tls.crt must be replaced, which requires a new CA"
+
 static const struct certs_spec spec0 = {
 	.names = {"metallb-webhook-service.metallb-system.svc",
 		  "metallb-webhook-service.metallb-system.svc.cluster.local"},
@@ -162,6 +164,32 @@ static void test_renew_ca(void **state)
 	certs_fini(&c);
 }
 
+/* Leaders change before and during a renewal; the served certificate is trusted at every step. */
+static void test_renew_without_ca_key(void **state)
+{
+	const int64_t late = T0 + 300 * DAY;
+	struct certs c = {0};
+
+	(void)state;
+	step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	struct certs before = copy(&c);
+
+	replace(&c.ca_key, "");
+	no_step(&c, c.ca_crt, T0 + DAY);
+	for (int leader = 0; leader < 2; leader++) {
+		replace(&c.ca_key, "");
+		step(&c, before.ca_crt, late, NEEDS_CA);
+		assert_string_equal(c.tls_crt, before.tls_crt);
+		no_step(&c, before.ca_crt, late);
+	}
+	step(&c, c.ca_crt, late, "the new CA is trusted everywhere: a certificate signed by it");
+	replace(&c.ca_key, "");
+	step(&c, c.ca_crt, late + DAY, "no replica serves a certificate of the former CA any more");
+	no_step(&c, c.ca_crt, late + DAY);
+	certs_fini(&before);
+	certs_fini(&c);
+}
+
 static void test_heal(void **state)
 {
 	struct certs good = {0}, other = {0};
@@ -186,14 +214,9 @@ static void test_heal(void **state)
 		 "tls.key is missing or unreadable", true, false},
 		{offsetof(struct certs, tls_key), other.tls_key,
 		 "tls.key does not belong to tls.crt", true, false},
-		{offsetof(struct certs, ca_key), "", "ca.key is missing or unreadable", false,
-		 true},
-		{offsetof(struct certs, ca_key), other.ca_key, "ca.key does not belong to ca.crt",
-		 false, true},
 		{offsetof(struct certs, ca_crt), "", "ca.crt is missing or unreadable", false,
 		 false},
-		{offsetof(struct certs, ca_crt), other.ca_crt, "ca.key does not belong to ca.crt",
-		 false, false},
+		{offsetof(struct certs, ca_crt), other.ca_crt, NEEDS_CA, false, false},
 		{offsetof(struct certs, ca_crt), good.tls_crt, "ca.crt is not a CA", false, false},
 	};
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -214,7 +237,7 @@ static void test_heal(void **state)
 	certs_fini(&other);
 }
 
-/* However often the CA is lost, the bundle stays bounded, newest first. */
+/* However often the CA is replaced, the bundle stays bounded, newest first. */
 static void test_bounded(void **state)
 {
 	struct certs c = {0};
@@ -223,10 +246,9 @@ static void test_bounded(void **state)
 	for (int i = 0; i < 3 * CERTS_BUNDLE_MAX; i++) {
 		_cleanup_free_ char *trusted = c.ca_crt ? xstrdup(c.ca_crt) : NULL;
 
-		if (c.ca_key)
-			replace(&c.ca_key, "lost");
+		c.ca_key_exposed = true;
 		step(&c, trusted, T0 + i,
-		     i ? "ca.key is missing or unreadable" : "ca.crt is missing or unreadable");
+		     i ? "the Secret contains ca.key" : "ca.crt is missing or unreadable");
 		assert_in_range(count_certs(c.ca_crt), 1, CERTS_BUNDLE_MAX);
 	}
 	certs_fini(&c);
@@ -245,7 +267,7 @@ static void test_encode(void **state)
 
 	(void)state;
 	certs_encode_data(&c, &out);
-	assert_string_equal(buf_str(&out), "\"ca.crt\":\"YQ==\",\"ca.key\":\"YmI=\","
+	assert_string_equal(buf_str(&out), "\"ca.crt\":\"YQ==\","
 					   "\"tls.crt\":\"Y2Nj\",\"tls.key\":\"\"");
 	assert_true(certs_equal(&c, &c));
 	assert_false(certs_equal(&c, &(struct certs){0}));
@@ -255,9 +277,13 @@ static void test_encode(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_first),    cmocka_unit_test(test_renew_serving),
-		cmocka_unit_test(test_renew_ca), cmocka_unit_test(test_heal),
-		cmocka_unit_test(test_bounded),  cmocka_unit_test(test_encode),
+		cmocka_unit_test(test_first),
+		cmocka_unit_test(test_renew_serving),
+		cmocka_unit_test(test_renew_ca),
+		cmocka_unit_test(test_heal),
+		cmocka_unit_test(test_bounded),
+		cmocka_unit_test(test_encode),
+		cmocka_unit_test(test_renew_without_ca_key),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
