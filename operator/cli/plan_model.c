@@ -233,6 +233,20 @@ static const struct service **services_in_order(struct model *m)
 	return order;
 }
 
+struct ranked {
+	int64_t precedence;
+	size_t index;
+};
+
+static int ranked_cmp(const void *a, const void *b)
+{
+	const struct ranked *x = a, *y = b;
+
+	if (x->precedence != y->precedence)
+		return x->precedence < y->precedence ? -1 : 1;
+	return (x->index > y->index) - (x->index < y->index);
+}
+
 static void start_services(struct model *m)
 {
 	struct balancers_options opt = {
@@ -247,6 +261,7 @@ static void start_services(struct model *m)
 	struct strs broken = broken_pools(m);
 	const struct service **order = services_in_order(m);
 	size_t n = m->lists.n[API_SERVICE];
+	struct ranked *ranked = arena_calloc(m->arena, n + 1, sizeof(*ranked));
 
 	m->wall = clock_wall();
 	m->services = balancers_new(&opt);
@@ -254,10 +269,11 @@ static void start_services(struct model *m)
 	balancers_set_config(m->services, m->cfg, &broken);
 	for (size_t i = 0; i < n; i++)
 		balancers_observe(m->services, order[i], m->wall);
-	for (int rank = 0; rank < 2; rank++)
-		for (size_t i = 0; i < n; i++)
-			if (balancers_precedence(order[i]) == rank)
-				balancers_adopt(m->services, order[i]);
+	for (size_t i = 0; i < n; i++)
+		ranked[i] = (struct ranked){balancers_precedence(order[i]), i};
+	qsort(ranked, n, sizeof(*ranked), ranked_cmp);
+	for (size_t i = 0; i < n; i++)
+		balancers_adopt(m->services, order[ranked[i].index]);
 }
 
 /* Why it has not got what it asks for: the condition's words, else the last warning's. */

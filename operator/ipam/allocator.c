@@ -156,8 +156,10 @@ static void key_free(char *key)
 		free(key);
 }
 
-static void booking_free(struct booking *b)
+void booking_free(struct booking *b)
 {
+	if (!b)
+		return;
 	free(b->key);
 	key_free(b->sharing_key);
 	key_free(b->backend_key);
@@ -183,8 +185,7 @@ static int port_cmp(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-void allocator_book(struct allocator *a, const struct alloc_service *svc,
-		    const struct alloc_ips *ips)
+struct booking *booking_new(const struct alloc_service *svc)
 {
 	struct booking *b = xcalloc(1, sizeof(*b));
 
@@ -197,10 +198,24 @@ void allocator_book(struct allocator *a, const struct alloc_service *svc,
 		b->ports[i] = (uint32_t)svc->ports[i].protocol << 16 | svc->ports[i].port;
 	qsort(b->ports, b->n_ports, sizeof(*b->ports), port_cmp);
 	b->local = svc->local;
+	b->since = svc->since;
+	return b;
+}
+
+void allocator_book(struct allocator *a, const struct alloc_service *svc,
+		    const struct alloc_ips *ips)
+{
+	struct booking *b = booking_new(svc);
+
 	allocator_release(a, svc->key);
 	for (; b->n < ips->n; b->n++)
 		user_add(a, b, &b->users[b->n], &ips->ip[b->n]);
 	table_set(&a->bookings, b->key, b);
+}
+
+void allocator_set_since(struct allocator *a, const char *key, usec_t since)
+{
+	allocator_booking(a, key)->since = since;
 }
 
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
@@ -285,20 +300,46 @@ static bool may_divert_traffic(const struct alloc_service *svc, const struct boo
 
 /* Services that already share an IP, for example after a migration, continue to do so. */
 static bool is_joining(const struct allocator *a, const struct alloc_service *svc,
-		       enum alloc_assign why)
+		       const struct booking *other, const struct ip *ip, enum alloc_assign why)
 {
 	const struct booking *own = allocator_booking(a, svc->key);
 
+	if (why == ALLOC_RESTORED)
+		return svc->local != other->local ||
+		       other->since >= ip_history_tenure(svc->history, ip).until;
 	return why == ALLOC_REQUESTED ||
 	       (why == ALLOC_HELD && (!own || (svc->local && !own->local)));
+}
+
+bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
+			  const struct booking *o, const struct ip *ip, enum alloc_assign why,
+			  struct err *err)
+{
+	char text[IP_STR_MAX];
+
+	if (!svc->sharing_key[0] || strcmp(o->sharing_key, svc->sharing_key) != 0)
+		return err_set(err, "%s is in use by %s%s", ip_format(ip, text), o->key,
+			       svc->sharing_key[0] || o->sharing_key[0]
+				       ? " with another sharing key"
+				       : "");
+	if (strcmp(o->backend_key, svc->backend_key) != 0)
+		return err_set(err,
+			       "%s is in use by %s, which has the same sharing key but "
+			       "another externalTrafficPolicy or, under Local, selector",
+			       ip_format(ip, text), o->key);
+	if (a->opt.strict_sharing && may_divert_traffic(svc, o) && is_joining(a, svc, o, ip, why))
+		return err_set(err,
+			       "%s is in use by %s; with externalTrafficPolicy Local, "
+			       "sharing requires the same namespace and the same "
+			       "nonempty spec.selector",
+			       ip_format(ip, text), o->key);
+	return check_ports(svc, o, ip, err);
 }
 
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
 			     const struct ip *ip, enum alloc_assign why, struct err *err)
 {
-	bool strict = a->opt.strict_sharing && is_joining(a, svc, why);
 	const struct address *addr = find_address(a, ip);
-	char text[IP_STR_MAX];
 	struct list *l;
 
 	if (!addr)
@@ -306,25 +347,7 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 	list_for_each (l, &addr->users) {
 		const struct booking *o = container_of(l, struct user, link)->booking;
 
-		if (strcmp(o->key, svc->key) == 0)
-			continue;
-		if (!svc->sharing_key[0] || strcmp(o->sharing_key, svc->sharing_key) != 0)
-			return err_set(err, "%s is in use by %s%s", ip_format(ip, text), o->key,
-				       svc->sharing_key[0] || o->sharing_key[0]
-					       ? " with another sharing key"
-					       : "");
-		if (strcmp(o->backend_key, svc->backend_key) != 0)
-			return err_set(err,
-				       "%s is in use by %s, which has the same sharing key but "
-				       "another externalTrafficPolicy or, under Local, selector",
-				       ip_format(ip, text), o->key);
-		if (strict && may_divert_traffic(svc, o))
-			return err_set(err,
-				       "%s is in use by %s; with externalTrafficPolicy Local, "
-				       "sharing requires the same namespace and the same "
-				       "nonempty spec.selector",
-				       ip_format(ip, text), o->key);
-		if (!check_ports(svc, o, ip, err))
+		if (strcmp(o->key, svc->key) != 0 && !allocator_check_pair(a, svc, o, ip, why, err))
 			return false;
 	}
 	return allocator_check_claims(a, svc, ip, why, err);

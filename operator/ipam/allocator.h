@@ -15,6 +15,7 @@
 #define ALLOC_IPS_MAX 2 /* addresses of one Service: one of each family */
 
 struct allocator;
+struct ip_history;
 
 struct allocator_options {
 	bool two_pools;       /* dual stack from two pools when no single one has both families */
@@ -31,7 +32,9 @@ struct alloc_service {
 	const char *backend_key; /* "" unless externalTrafficPolicy is Local */
 	const struct service_port *ports;
 	size_t n_ports;
-	bool local; /* externalTrafficPolicy is Local */
+	bool local;   /* externalTrafficPolicy is Local */
+	usec_t since; /* when the Service got its current IPs (wall clock); 0 = unknown */
+	const struct ip_history *history; /* may be NULL */
 };
 
 enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
@@ -125,6 +128,10 @@ void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend
 /* Returns whether the configuration lets svc keep ip, regardless of other Services. */
 bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
 		      const struct ip *ip);
+/* Returns the latest time at which a Service other than `key` is known to have got ip, or 0. */
+usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip);
+/* Updates alloc_service.since of an existing allocation. */
+void allocator_set_since(struct allocator *a, const char *key, usec_t since);
 /* Returns the smallest key among the Services that ip is allocated to (borrowed), or NULL. */
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip);
 /* False when nothing is booked under the key. Strings are valid until the booking changes. */

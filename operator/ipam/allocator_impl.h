@@ -6,7 +6,7 @@
 
 #include "metallb/list.h"
 #include "metallb/table.h"
-#include "operator/ipam/allocator.h"
+#include "operator/ipam/ip_history.h"
 
 /* One use of an address by a booking. */
 struct user {
@@ -28,6 +28,7 @@ struct booking {
 	uint32_t *ports; /* protocol << 16 | port, ascending */
 	size_t n_ports;
 	bool local;
+	usec_t since;
 	struct user users[ALLOC_IPS_MAX];
 	size_t n;
 };
@@ -71,6 +72,13 @@ struct allocator {
 const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip);
 struct booking *allocator_booking(const struct allocator *a, const char *key);
 bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc);
+/* Returns a copy of svc without IPs, to be freed with booking_free(), which accepts NULL. */
+struct booking *booking_new(const struct alloc_service *svc);
+void booking_free(struct booking *b);
+/* Returns false, with the reason in err, if svc cannot share ip with the Service `o`. */
+bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
+			  const struct booking *o, const struct ip *ip, enum alloc_assign why,
+			  struct err *err);
 /* May svc use this address beside those who have it? */
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
 			     const struct ip *ip, enum alloc_assign why, struct err *err);
@@ -91,6 +99,10 @@ void allocator_rebuild_usage(struct allocator *a);
 /* Returns false, with the claimant in err, if a claim keeps svc from getting ip. */
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
 			    const struct ip *ip, enum alloc_assign why, struct err *err);
+/* Appends which Service blocks the most IPs of a pool and family through spec.externalIPs, if any.
+ */
+void allocator_explain_claims(const struct allocator *a, const struct pool *p,
+			      const struct alloc_service *svc, unsigned fam, struct buf *out);
 /* Frees all claims. There must be no pools. */
 void allocator_free_claims(struct allocator *a);
 

@@ -9,10 +9,12 @@ struct claim {
 	struct ip ip;     /* first member: claim_cmp() also takes a plain IP */
 	struct list link; /* in claimed_ip.claims while indexed */
 	const struct claim_set *set;
+	struct ip_tenure tenure;
 };
 
 struct claim_set {
 	char *key, *sharing_key;
+	struct booking *terms; /* CLAIM_RESERVED: the claimant, for the sharing rules */
 	enum alloc_claim kind;
 	size_t n;
 	struct claim items[]; /* ascending, unique */
@@ -109,8 +111,12 @@ static struct claim_set *set_new(const struct alloc_service *svc, enum alloc_cla
 	set->kind = kind;
 	if (kind == CLAIM_EXTERNAL && svc->sharing_key[0])
 		set->sharing_key = xstrdup(svc->sharing_key);
+	if (kind == CLAIM_RESERVED)
+		set->terms = booking_new(svc);
 	for (size_t i = 0; i < n; i++)
-		set->items[i] = (struct claim){.ip = ips[i], .set = set};
+		set->items[i] = (struct claim){.ip = ips[i],
+					       .set = set,
+					       .tenure = ip_history_tenure(svc->history, &ips[i])};
 	qsort(set->items, n, sizeof(*set->items), claim_cmp);
 	for (size_t i = 0; i < n; i++)
 		if (i == 0 || !ip_eq(&set->items[i].ip, &set->items[set->n - 1].ip))
@@ -124,6 +130,7 @@ static void set_free(struct claim_set *set)
 		return;
 	free(set->key);
 	free(set->sharing_key);
+	booking_free(set->terms);
 	free(set);
 }
 
@@ -161,9 +168,63 @@ void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend
 		set_index(a, table_find(&a->claims[kind], key), !suspend);
 }
 
-static bool blocks(const struct claim_set *set, const struct alloc_service *svc,
-		   enum alloc_assign why)
+usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip)
 {
+	const struct address *addr = table_find_n(&a->addresses, ip, sizeof(*ip));
+	const struct claimed_ip *c = claimed_find(a, ip);
+	usec_t last = 0;
+	struct list *l;
+
+	if (addr) {
+		list_for_each (l, &addr->users) {
+			const struct booking *b = container_of(l, struct user, link)->booking;
+
+			if (b->since > last && strcmp(b->key, key) != 0)
+				last = b->since;
+		}
+	}
+	if (c) {
+		list_for_each (l, &c->claims) {
+			const struct claim *claim = container_of(l, struct claim, link);
+
+			if (claim->tenure.since > last && strcmp(claim->set->key, key) != 0)
+				last = claim->tenure.since;
+		}
+	}
+	return last;
+}
+
+static bool succeeds(struct ip_tenure later, struct ip_tenure earlier)
+{
+	return later.since >= earlier.until && later.until > earlier.until;
+}
+
+/*
+ * Decides between two Services that both want an IP back. The more recent owner wins. If they
+ * shared the IP but no longer can, the Service that had it first wins.
+ */
+static bool outranks(const struct allocator *a, const struct claim *claim,
+		     const struct alloc_service *svc)
+{
+	struct ip_tenure own = ip_history_tenure(svc->history, &claim->ip);
+
+	if (is_allocated_to(a, svc->key, &claim->ip) || succeeds(own, claim->tenure))
+		return false;
+	return succeeds(claim->tenure, own) ||
+	       (claim->tenure.since < own.since &&
+		!allocator_check_pair(a, svc, claim->set->terms, &claim->ip, ALLOC_RESTORED, NULL));
+}
+
+static bool blocks(const struct allocator *a, const struct claim *claim,
+		   const struct alloc_service *svc, enum alloc_assign why)
+{
+	const struct claim_set *set = claim->set;
+
+	/* If the IP is allocated to the claimant, the sharing rules decide. */
+	if (is_allocated_to(a, set->key, &claim->ip))
+		return false;
+	if (set->kind == CLAIM_RESERVED && why == ALLOC_RESTORED)
+		return outranks(a, claim, svc);
 	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED)
 		return true;
 	/* Any tenant can set spec.externalIPs, so that field cannot prevent a restoration. */
@@ -188,14 +249,60 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 	if (!c || why == ALLOC_HELD || why == ALLOC_ADOPTED)
 		return true;
 	list_for_each (l, &c->claims) {
-		const struct claim_set *set = container_of(l, struct claim, link)->set;
+		const struct claim *claim = container_of(l, struct claim, link);
 
-		/* If the IP is allocated to the claimant, the sharing rules decide. */
-		if (blocks(set, svc, why) && !is_allocated_to(a, set->key, ip))
-			return err_set(err, "%s is %s %s", ip_format(ip, text), relation[set->kind],
-				       set->key);
+		if (blocks(a, claim, svc, why))
+			return err_set(err, "%s is %s %s", ip_format(ip, text),
+				       relation[claim->set->kind], claim->set->key);
 	}
 	return true;
+}
+
+/* Counts the IPs of the set that are in the range and are not allocated. */
+static size_t count_unallocated(const struct allocator *a, const struct claim_set *set,
+				const struct ip_range *range)
+{
+	size_t lo = 0, hi = set->n, n = 0;
+
+	while (lo < hi) {
+		size_t mid = lo + (hi - lo) / 2;
+
+		if (ip_cmp(&set->items[mid].ip, &range->first) < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	for (; lo < set->n && ip_cmp(&set->items[lo].ip, &range->last) <= 0; lo++)
+		n += !table_find_n(&a->addresses, &set->items[lo].ip, sizeof(struct ip));
+	return n;
+}
+
+void allocator_explain_claims(const struct allocator *a, const struct pool *p,
+			      const struct alloc_service *svc, unsigned fam, struct buf *out)
+{
+	const char *top = "";
+	size_t most = 0, claimants = 0;
+
+	table_for_each (&a->claims[CLAIM_EXTERNAL], e) {
+		const struct claim_set *set = e->value;
+		size_t n = 0;
+
+		for (size_t i = 0; i < p->cfg->n_ranges; i++)
+			if (fam_of(&p->cfg->ranges[i].range.first) == fam)
+				n += count_unallocated(a, set, &p->cfg->ranges[i].range);
+		if (n == 0 || strcmp(set->key, svc->key) == 0)
+			continue;
+		claimants++;
+		if (n > most || (n == most && strcmp(set->key, top) < 0)) {
+			most = n;
+			top = set->key;
+		}
+	}
+	if (claimants == 1)
+		buf_printf(out, " (%zu in spec.externalIPs of %s)", most, top);
+	else if (claimants > 1)
+		buf_printf(out, " (%zu in spec.externalIPs of %s, one of %zu such Services)", most,
+			   top, claimants);
 }
 
 void allocator_rebuild_usage(struct allocator *a)

@@ -33,16 +33,17 @@ static void explain_family(struct allocator *a, struct pool *p, const struct all
 {
 	struct ip ip;
 
-	if (!p->has[fam])
+	if (!p->has[fam]) {
 		buf_printf(out, "no %s addresses", fam_name(fam));
-	else if (allocator_offer(a, p, svc, fam, &ip))
+	} else if (allocator_offer(a, p, svc, fam, &ip)) {
 		buf_printf(out, "has %s addresses", fam_name(fam));
-	else if (p->in_use[fam] >= p->capacity[fam])
+	} else {
 		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam],
 			   p->capacity[fam], fam_name(fam));
-	else
-		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use, nodes have the others",
-			   p->in_use[fam], p->capacity[fam], fam_name(fam));
+		allocator_explain_claims(a, p, svc, fam, out);
+		if (p->in_use[fam] < p->capacity[fam])
+			buf_add_str(out, ", nodes have the others");
+	}
 }
 
 static void explain_requested(const struct allocator *a, const struct pool *p,

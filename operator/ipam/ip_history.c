@@ -2,6 +2,32 @@
 
 #include <string.h>
 
+/* Consumes a time, exactly as ip_history_format() writes it, and the character `end`. */
+static bool parse_time(const char **text, char end, usec_t *out)
+{
+	const char *stop = strchr(*text, end);
+	char given[32] = "", canonical[32];
+
+	if (!stop || (size_t)(stop - *text) >= sizeof(given))
+		return false;
+	memcpy(given, *text, (size_t)(stop - *text));
+	*text = stop + 1;
+	return clock_parse_rfc3339(given, out) && *out >= 0 &&
+	       strcmp(clock_format_rfc3339(*out, canonical), given) == 0;
+}
+
+/* Consumes the optional tenure at the end of an entry. */
+static bool parse_tenure(const char **text, struct ip_tenure *out)
+{
+	*out = (struct ip_tenure){0};
+	if (strncmp(*text, " (", 2) == 0) {
+		*text += 2;
+		if (!parse_time(text, '/', &out->since) || !parse_time(text, ')', &out->until))
+			return false;
+	}
+	return **text == ';' || **text == '\0';
+}
+
 bool ip_history_parse(const char *text, struct ip_history *out)
 {
 	struct ip_history h = {0};
@@ -10,14 +36,18 @@ bool ip_history_parse(const char *text, struct ip_history *out)
 	out->n = 0;
 	do {
 		text += strspn(text, " ");
-		size_t len = strcspn(text, ",;");
+		size_t len = strcspn(text, ",; ");
 
 		if (ips.n == ALLOC_IPS_MAX || !ip_parse_n(text, len, &ips.ip[ips.n++]) ||
 		    (ips.n == 2 && ips.ip[0].family == ips.ip[1].family))
 			return false;
 		text += len;
 		if (*text != ',') {
-			ip_history_add(&h, &ips);
+			struct ip_tenure tenure;
+
+			if (!parse_tenure(&text, &tenure))
+				return false;
+			ip_history_set(&h, &ips, tenure);
 			ips.n = 0;
 		}
 	} while (*text++);
@@ -28,8 +58,14 @@ bool ip_history_parse(const char *text, struct ip_history *out)
 void ip_history_format(const struct ip_history *h, struct buf *out)
 {
 	for (size_t i = 0; i < h->n; i++) {
+		const struct ip_tenure *t = &h->tenures[i];
+		char since[32], until[32];
+
 		buf_add_str(out, i ? "; " : "");
 		alloc_ips_format(&h->entries[i], out);
+		if (t->since || t->until)
+			buf_printf(out, " (%s/%s)", clock_format_rfc3339(t->since, since),
+				   clock_format_rfc3339(t->until, until));
 	}
 }
 
@@ -42,13 +78,26 @@ size_t ip_history_find(const struct ip_history *h, const struct alloc_ips *ips)
 	return i;
 }
 
-void ip_history_add(struct ip_history *h, const struct alloc_ips *ips)
+void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip_tenure tenure)
 {
-	if (ips->n == 0 || ip_history_find(h, ips) < h->n)
+	if (ips->n == 0)
 		return;
-	if (h->n == IP_HISTORY_MAX)
-		ip_history_remove(h, IP_HISTORY_MAX / 2);
-	h->entries[h->n++] = *ips;
+	if (ip_history_find(h, ips) == h->n) {
+		if (h->n == IP_HISTORY_MAX)
+			ip_history_remove(h, IP_HISTORY_MAX / 2);
+		h->entries[h->n++] = *ips;
+	}
+	h->tenures[ip_history_find(h, ips)] = tenure;
+}
+
+struct ip_tenure ip_history_tenure(const struct ip_history *h, const struct ip *ip)
+{
+	struct ip_tenure latest = {0};
+
+	for (size_t i = 0; h && i < h->n; i++)
+		if (alloc_ips_contain(&h->entries[i], ip) && h->tenures[i].until > latest.until)
+			latest = h->tenures[i];
+	return latest;
 }
 
 void ip_history_remove(struct ip_history *h, size_t i)
@@ -57,6 +106,7 @@ void ip_history_remove(struct ip_history *h, size_t i)
 		return;
 	h->n--;
 	memmove(&h->entries[i], &h->entries[i + 1], (h->n - i) * sizeof(*h->entries));
+	memmove(&h->tenures[i], &h->tenures[i + 1], (h->n - i) * sizeof(*h->tenures));
 }
 
 void ip_history_promote(struct ip_history *h, size_t from, size_t to)
@@ -64,7 +114,10 @@ void ip_history_promote(struct ip_history *h, size_t from, size_t to)
 	if (from == h->n || from <= to)
 		return;
 	struct alloc_ips ips = h->entries[from];
+	struct ip_tenure tenure = h->tenures[from];
 
 	memmove(&h->entries[to + 1], &h->entries[to], (from - to) * sizeof(*h->entries));
+	memmove(&h->tenures[to + 1], &h->tenures[to], (from - to) * sizeof(*h->tenures));
 	h->entries[to] = ips;
+	h->tenures[to] = tenure;
 }

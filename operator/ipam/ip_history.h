@@ -1,9 +1,10 @@
 /*
- * The allocation history of a Service that lost its IPs to a configuration change: every set of IPs
- * that the Service has had, in order of preference. Because the Service uses the first set that the
- * configuration allows, undoing a change restores the allocation.
+ * The allocation history of a Service that lost its IPs to a change of the pools or of its own
+ * request: every set of IPs that the Service has had, in order of preference. Because the Service
+ * uses the first set that is allowed, undoing a change restores the allocation.
  *
- * The text form is "192.0.2.1, 2001:db8::1; 192.0.2.9, 2001:db8::9". No I/O, no allocation.
+ * In the text form, each set but the current one is followed by its tenure:
+ * "192.0.2.1, 2001:db8::1 (2026-01-01T00:00:00Z/2026-02-01T00:00:00Z); 192.0.2.9". No I/O.
  */
 #ifndef OPERATOR_IP_HISTORY_H
 #define OPERATOR_IP_HISTORY_H
@@ -12,8 +13,14 @@
 
 #define IP_HISTORY_MAX 8
 
+/* When a Service had an IP: wall clock, in whole seconds. All zero if unknown. */
+struct ip_tenure {
+	usec_t since, until;
+};
+
 struct ip_history {
 	struct alloc_ips entries[IP_HISTORY_MAX];
+	struct ip_tenure tenures[IP_HISTORY_MAX]; /* parallel to entries */
 	size_t n;
 };
 
@@ -23,8 +30,10 @@ bool ip_history_parse(const char *text, struct ip_history *out);
 void ip_history_format(const struct ip_history *h, struct buf *out);
 /* Returns the index of the entry with exactly these IPs, or h->n. */
 size_t ip_history_find(const struct ip_history *h, const struct alloc_ips *ips);
-/* Appends ips unless empty or present. A full history drops its middle entry. */
-void ip_history_add(struct ip_history *h, const struct alloc_ips *ips);
+/* Sets the tenure of ips, appending them unless empty. A full history drops its middle entry. */
+void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip_tenure tenure);
+/* Returns the most recent tenure among the entries that contain ip. h may be NULL. */
+struct ip_tenure ip_history_tenure(const struct ip_history *h, const struct ip *ip);
 /* Removes entry i; does nothing if i is h->n. */
 void ip_history_remove(struct ip_history *h, size_t i);
 /* Moves entry `from` forward to index `to`; does nothing if `from` is h->n or not behind `to`. */

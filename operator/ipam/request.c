@@ -3,6 +3,7 @@
  */
 #include "operator/ipam/request.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "metallb/buf.h"
@@ -139,4 +140,18 @@ char *request_backend_key(const struct service *svc)
 			buf_printf(&out, "%s%s=%s", i ? "," : "", svc->selector.items[i].key,
 				   svc->selector.items[i].value);
 	return buf_steal(&out);
+}
+
+bool request_parse_legacy_ip(const char *text, struct ip *ip)
+{
+	char plain[IP_STR_MAX];
+	size_t n = 0;
+
+	for (; *text && n < sizeof(plain); text++) {
+		bool starts_number = n == 0 || plain[n - 1] == '.' || plain[n - 1] == ':';
+
+		if (!starts_number || *text != '0' || !isxdigit((unsigned char)text[1]))
+			plain[n++] = *text;
+	}
+	return n > 0 && ip_parse_n(plain, n, ip);
 }

@@ -27,5 +27,10 @@ bool request_families(const struct service *svc, bool fam[FAM_COUNT], struct err
 enum alloc_policy request_policy(const struct service *svc);
 /* svc's selector as text when externalTrafficPolicy is Local, else "". The caller frees. */
 char *request_backend_key(const struct service *svc);
+/*
+ * Parses an entry of spec.externalIPs or of the status, where the API server and kube-proxy accept
+ * leading zeros (ParseIPSloppy). Returns false if the text is not an IP.
+ */
+bool request_parse_legacy_ip(const char *text, struct ip *ip);
 
 #endif

@@ -396,6 +396,8 @@ static void pass_init(struct pass *p, struct arena *a)
 		.ports = svc->ports,
 		.n_ports = svc->n_ports,
 		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
+		.since = balancers_since(svc),
+		.history = &p->history,
 	};
 	p->want.policy = request_policy(svc);
 	p->want.v6_first = svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
@@ -444,6 +446,7 @@ static bool pass_protect(struct pass *p, const struct alloc_ips *allocated)
 		   alloc_ips_equal(&out->ips, &p->status) ? 0 : out->ips.n);
 	if (out->keep)
 		return false;
+	pass_store_since(p);
 	pass_store_history(p);
 	return pass_claim_history(p, &out->ips);
 }

@@ -53,12 +53,18 @@ enum balancers_reason {
 };
 const char *balancers_reason_text(enum balancers_reason reason); /* NULL: none */
 
+/* An Event with the same reason on another Service. */
+struct balancers_related {
+	const char *key, *message;
+	const struct balancers_related *next;
+};
+
 struct balancers_event {
 	bool warning;
 	bool again; /* said before, when this Service was last looked at */
 	enum balancers_reason reason;
 	const char *message;
-	const char *also_on; /* key of a second Service that gets this Event, or NULL */
+	const struct balancers_related *related;
 };
 
 struct balancers_condition {
@@ -66,6 +72,7 @@ struct balancers_condition {
 	bool status;
 	enum balancers_reason reason;
 	const char *message;
+	usec_t since; /* when the Service got its IPs, stored as lastTransitionTime; 0 = not set */
 };
 
 /* The outcome for one Service. */
@@ -101,10 +108,11 @@ void balancers_set_config(struct balancers *s, const struct config *cfg, const s
  */
 void balancers_adopt(struct balancers *s, const struct service *svc);
 /*
- * Returns the rank of svc in the order of adoption, which decides between duplicates: 0 if we
- * assigned its IPs, 1 if another controller did, 2 if it has none. Within a rank, older goes first.
+ * Returns the rank of svc in the order of adoption, which decides between duplicates; lower goes
+ * first. The order is: IPs that we assigned, earliest first; IPs from MetalLB; IPs from another
+ * controller; no IPs. Within a rank, the older Service goes first.
  */
-int balancers_precedence(const struct service *svc);
+int64_t balancers_precedence(const struct service *svc);
 /*
  * Claims the IPs that svc uses or is to get back, whatever its type and class. Call this as soon as
  * a Service changes, and for all Services after a new configuration. wall is the time of day.

@@ -70,6 +70,8 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 
 /* ---- ownership.c; `allocated` is the Service's allocation before the pass ---- */
 
+/* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
+usec_t balancers_since(const struct service *svc);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */
@@ -83,12 +85,14 @@ void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 
 /* Returns whether the pools, and the pool annotation, allow the Service all of these IPs. */
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
-/* Reads the history, adds IPs that are about to be lost, and drops those the spec rules out. */
+/* Reads the history and adds IPs that are about to be lost. */
 void pass_load_history(struct pass *p);
 /* Claims the IPs in the history. Returns true if an allowed one is preferred over `current`. */
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
 /* Allocates the first available entry that is preferred over p->held; false if there is none. */
 bool pass_restore(struct pass *p);
+/* Sets p->out->condition.since. Call this before pass_store_history(). */
+void pass_store_since(struct pass *p);
 /* Adds the resulting IPs to the history and sets p->out->history. */
 void pass_store_history(struct pass *p);
 

@@ -61,6 +61,8 @@ uint64_t pass_event_hash(const struct balancers_event *e)
 {
 	uint64_t h = hash_text(hash_text(HASH_START, balancers_reason_text(e->reason)), e->message);
 
+	for (const struct balancers_related *r = e->related; r; r = r->next)
+		h = hash_text(h, r->message);
 	return h ? h : 1;
 }
 

@@ -2,26 +2,9 @@
  * IPs that appear in a Service, whoever put them there: claims on them, conflicts over them, and
  * whether this operator may remove them.
  */
-#include <ctype.h>
-
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
-
-/* The API server and kube-proxy accept leading zeros in these fields (ParseIPSloppy). */
-static bool parse_legacy_ip(const char *text, struct ip *ip)
-{
-	char plain[IP_STR_MAX];
-	size_t n = 0;
-
-	for (; *text && n < sizeof(plain); text++) {
-		bool starts_number = n == 0 || plain[n - 1] == '.' || plain[n - 1] == ':';
-
-		if (!starts_number || *text != '0' || !isxdigit((unsigned char)text[1]))
-			plain[n++] = *text;
-	}
-	return n > 0 && ip_parse_n(plain, n, ip);
-}
 
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
 {
@@ -34,7 +17,7 @@ static void claim_field(struct pass *p, enum alloc_claim kind, const struct strs
 	size_t n = 0;
 
 	for (size_t i = 0; i < field->n; i++)
-		n += parse_legacy_ip(field->items[i], &ips[n]);
+		n += request_parse_legacy_ip(field->items[i], &ips[n]);
 	pass_claim(p, kind, ips, n);
 }
 
@@ -66,11 +49,22 @@ static bool status_is_ours(const struct service *svc)
 	       condition_lists(c, svc->ingress.items[0]);
 }
 
-int balancers_precedence(const struct service *svc)
+usec_t balancers_since(const struct service *svc)
 {
+	const struct api_condition *c = balancers_find_condition(svc, BALANCERS_CONDITION);
+
+	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
+}
+
+int64_t balancers_precedence(const struct service *svc)
+{
+	usec_t since = balancers_since(svc);
+
+	if (since)
+		return since;
 	if (svc->ingress.n == 0)
-		return 2;
-	return status_is_ours(svc) ? 0 : 1;
+		return INT64_MAX;
+	return status_is_ours(svc) ? INT64_MAX - 2 : INT64_MAX - 1;
 }
 
 void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated)
@@ -92,28 +86,43 @@ void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated)
 
 /* ---- conflicts ---- */
 
-/* Reports at most one conflict per field. */
+/* Emits one Event per IP on its owner, and one summary on the Service that lists the IPs. */
 static void report_field(struct pass *p, const char *name, const struct strs *field,
 			 const struct alloc_ips *allocated)
 {
-	for (size_t i = 0; i < field->n; i++) {
+	struct arena *arena = p->out->arena;
+	const struct balancers_related *first = NULL;
+	struct table seen = {0};
+
+	for (size_t i = field->n; i-- > 0;) {
 		char text[IP_STR_MAX];
 		struct ip ip;
 
-		if (!parse_legacy_ip(field->items[i], &ip) || alloc_ips_contain(allocated, &ip) ||
-		    alloc_ips_contain(&p->held, &ip))
+		if (!request_parse_legacy_ip(field->items[i], &ip) ||
+		    alloc_ips_contain(allocated, &ip) || alloc_ips_contain(&p->held, &ip))
 			continue;
 		const char *owner = allocator_owner_of(p->s->alloc, &ip);
 
-		if (!owner)
+		if (!owner || table_set(&seen, ip_format(&ip, text), p))
 			continue;
-		pass_event(
-			p, true, BALANCERS_IP_CONFLICT,
+		struct balancers_related *r = arena_alloc(arena, sizeof(*r));
+
+		r->key = arena_strdup(arena, owner);
+		r->message = arena_printf(
+			arena,
 			"%s is in %s of Service %s but is allocated to Service %s, which keeps it",
-			ip_format(&ip, text), name, p->who.key, owner);
-		p->out->events[p->out->n_events - 1].also_on = arena_strdup(p->out->arena, owner);
-		return;
+			text, name, p->who.key, owner);
+		r->next = first;
+		first = r;
 	}
+	size_t n = table_count(&seen);
+
+	table_fini(&seen);
+	if (!first)
+		return;
+	pass_event(p, true, BALANCERS_IP_CONFLICT, "%s%s", first->message,
+		   n > 1 ? arena_printf(arena, " (and %zu more in this field)", n - 1) : "");
+	p->out->events[p->out->n_events - 1].related = first;
 }
 
 void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated)

@@ -102,6 +102,7 @@ static void add_conditions(struct buf *out, const struct service *svc,
 	}
 	if (r->condition.wanted) {
 		bool same = now && strcmp(now->status, status) == 0 && now->last_transition;
+		usec_t changed = same ? now->last_transition : wall;
 
 		buf_add_str(out, sep);
 		api_condition_format(
@@ -111,7 +112,8 @@ static void add_conditions(struct buf *out, const struct service *svc,
 				.reason = balancers_reason_text(r->condition.reason),
 				.message = r->condition.message,
 				.observed_generation = svc->obj.meta.generation,
-				.last_transition = same ? now->last_transition : wall,
+				.last_transition =
+					r->condition.since ? r->condition.since : changed,
 			},
 			out);
 	}

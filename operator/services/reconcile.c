@@ -164,7 +164,7 @@ void reconcile_leave(struct reconcile *r)
 struct turn {
 	const char *key;
 	const struct service *svc;
-	int precedence;
+	int64_t precedence;
 };
 
 static int turn_cmp(const void *a, const void *b)
@@ -172,14 +172,14 @@ static int turn_cmp(const void *a, const void *b)
 	const struct turn *x = a, *y = b;
 
 	if (x->precedence != y->precedence)
-		return x->precedence - y->precedence;
+		return x->precedence < y->precedence ? -1 : 1;
 	if (x->svc->obj.meta.created != y->svc->obj.meta.created)
 		return x->svc->obj.meta.created < y->svc->obj.meta.created ? -1 : 1;
 	return strcmp(x->key, y->key);
 }
 
 /*
- * Those with addresses first, then the older first. What they have is booked before anything is
+ * In the order of balancers_precedence(). What the Services have is booked before anything is
  * given out: also that of a pool which was invalid until now.
  */
 static void touch_all(struct reconcile *r, usec_t wall)

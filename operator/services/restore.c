@@ -1,7 +1,7 @@
 /*
- * Restores IPs that a configuration change took away. The allocation history is stored in a status
- * condition: the write that removes an IP also records it, so a crash cannot lose the record, and a
- * tenant cannot forge it as it could an annotation.
+ * Restores IPs that an edit of a pool or Service took away. The allocation history is stored in a
+ * status condition: the write that removes an IP also records it, so a crash cannot lose the
+ * record, and a tenant cannot forge it as it could an annotation.
  */
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
@@ -30,6 +30,7 @@ static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
 	       (p->request.n == 0 || alloc_ips_equal(ips, &p->request));
 }
 
+/* A tenant can forge the result, so it may affect only the order of its own history. */
 static bool requests_other_pool(const struct pass *p)
 {
 	const char *current = request_annotation(p->svc, ANNOTATION_FROM);
@@ -37,23 +38,35 @@ static bool requests_other_pool(const struct pass *p)
 	return p->want.pool[0] && current[0] && strcmp(current, p->want.pool) != 0;
 }
 
+/* Times are stored in whole seconds. */
+static usec_t current_second(const struct pass *p)
+{
+	return p->wall - p->wall % USEC_PER_SEC;
+}
+
+static void record_status(struct pass *p)
+{
+	usec_t now = current_second(p);
+
+	ip_history_set(&p->history, &p->status,
+		       (struct ip_tenure){p->who.since ? p->who.since : now, now});
+}
+
 void pass_load_history(struct pass *p)
 {
 	const struct api_condition *c = balancers_find_condition(p->svc, BALANCERS_HISTORY);
 	struct ip_history *h = &p->history;
 
-	if (!balancers_serves(p->s, p->svc) || !p->families_known || requests_other_pool(p))
+	if (!balancers_serves(p->s, p->svc) || !p->families_known)
 		return;
 	if (c && ip_history_parse(c->message, h) &&
 	    p->wall - c->last_transition >= REPLACEMENT_FINAL_AFTER)
 		ip_history_promote(h, ip_history_find(h, &p->status), 0);
-	if (!pass_allows(p, &p->status))
-		ip_history_add(h, &p->status);
-	else if (p->status.n > 0 && ip_history_find(h, &p->status) == h->n)
+	if (!pass_allows(p, &p->status) || !matches_spec(p, &p->status) ||
+	    ip_history_find(h, &p->status) < h->n)
+		record_status(p);
+	else if (p->status.n > 0)
 		h->n = 0; /* Another controller has assigned the current IPs since. */
-	for (size_t i = h->n; i-- > 0;)
-		if (!matches_spec(p, &h->entries[i]))
-			ip_history_remove(h, i);
 }
 
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
@@ -67,7 +80,7 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
 		for (size_t j = 0; j < h->entries[i].n; j++) {
 			const struct ip *ip = &h->entries[i].ip[j];
 
-			if (i < n_preferred && is_allowed(p, ip))
+			if (i < n_preferred && matches_spec(p, &h->entries[i]) && is_allowed(p, ip))
 				reserved[n_reserved++] = *ip;
 			else
 				former[n_former++] = *ip;
@@ -104,17 +117,52 @@ bool pass_restore(struct pass *p)
 	return false;
 }
 
+/* A restoration continues the previous tenure, unless another Service has got the IP since. */
+static usec_t acquired_at(const struct pass *p, const struct ip *ip)
+{
+	if (p->who.since && alloc_ips_contain(&p->status, ip))
+		return p->who.since;
+	struct ip_tenure previous = ip_history_tenure(&p->history, ip);
+	usec_t other = allocator_last_acquired(p->s->alloc, p->who.key, ip);
+	usec_t now = current_second(p);
+
+	if (other < previous.until)
+		return previous.since;
+	/* A Service that joins within the same second still ranks behind the owner. */
+	return other >= now ? now + USEC_PER_SEC : now;
+}
+
+void pass_store_since(struct pass *p)
+{
+	struct balancers_result *out = p->out;
+
+	for (size_t i = 0; i < out->ips.n; i++) {
+		usec_t since = acquired_at(p, &out->ips.ip[i]);
+
+		if (since > out->condition.since)
+			out->condition.since = since;
+	}
+	if (out->ips.n > 0)
+		allocator_set_since(p->s->alloc, p->who.key, out->condition.since);
+}
+
 void pass_store_history(struct pass *p)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	const struct alloc_ips *ips = &p->out->ips;
 	struct ip_history *h = &p->history;
 
-	ip_history_add(h, ips);
+	/* A changed request supersedes the previous IPs only once it has been granted. */
+	for (size_t i = h->n; ips->n > 0 && i-- > 0;)
+		if (!matches_spec(p, &h->entries[i]))
+			ip_history_remove(h, i);
+	ip_history_set(h, ips, (struct ip_tenure){0});
+	if (requests_other_pool(p))
+		ip_history_promote(h, ip_history_find(h, ips), 0);
 	/* Both families are preferred over the single one, which an undo has to return to. */
 	if (p->status.n == 1 && ips->n == 2 && matches_spec(p, &p->status) &&
 	    alloc_ips_contain(ips, &p->status.ip[0])) {
-		ip_history_add(h, &p->status);
+		record_status(p);
 		ip_history_promote(h, ip_history_find(h, ips), ip_history_find(h, &p->status));
 	}
 	if (h->n == 1 && ips->n > 0)

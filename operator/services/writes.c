@@ -43,9 +43,8 @@ static void tell(const struct writes *w, const char *key, const struct balancers
 		if (is_allocated(e) || e->again)
 			continue;
 		news_event(w->p->news, API_SERVICE, key, e->warning, reason, e->message);
-		if (e->also_on)
-			news_event(w->p->news, API_SERVICE, e->also_on, e->warning, reason,
-				   e->message);
+		for (const struct balancers_related *r = e->related; r; r = r->next)
+			news_event(w->p->news, API_SERVICE, r->key, e->warning, reason, r->message);
 		if (e->warning)
 			news_log(w->p->news, LOG_WARN, "service not converged", "service", key,
 				 "reason", reason, "message", e->message, NULL);

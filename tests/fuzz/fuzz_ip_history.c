@@ -22,5 +22,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(ok && first.n == second.n);
 	for (size_t i = 0; i < first.n; i++)
 		assert(alloc_ips_equal(&first.entries[i], &second.entries[i]));
+	assert(memcmp(first.tenures, second.tenures, first.n * sizeof(*first.tenures)) == 0);
 	return 0;
 }

@@ -69,7 +69,8 @@ static const struct test_case {
 	{"sharing, other namespace", OTHER(SHARES, PODS, HAS(1)), WEB(SHARES, PODS, ""), HAS(2)},
 	{"sharing, no selector", OTHER(SHARES, "", HAS(1)), WEB(SHARES, LOCAL, ""), HAS(2)},
 	{"existing sharing", OTHER(SHARES, PODS, HAS(1)), WEB(SHARES, PODS, HAS(1)), NULL},
-	{"loss is recorded", NULL, WEB(OURS, "", HAS(9)), "'192.0.2.9; 192.0.2.1'"},
+	{"loss is recorded", NULL, WEB(OURS, "", HAS(9)),
+	 "'192.0.2.9 (1970-01-03T00:00:00Z/1970-01-03T00:00:00Z); 192.0.2.1'"},
 	{"pending", NULL, WEB("", "", HISTORY("192.0.2.3", LONG_AGO)), HAS(3)},
 	{"recent replacement", NULL,
 	 WEB("", "", HAS(1) "," HISTORY("192.0.2.3; 192.0.2.1", RECENTLY)), HAS(3)},
@@ -136,7 +137,7 @@ static void check(const struct config *cfg, const struct test_case *c)
 	balancers_converge(s, web, NOW, &result);
 	(void)balancers_patch(web, &result, true, NOW, &patch);
 	for (size_t i = 0; i < result.n_events; i++)
-		conflict |= result.events[i].also_on != NULL;
+		conflict |= result.events[i].related != NULL;
 	if (!strstr(buf_str(&patch), part) != !c->patch || conflict != c->conflict)
 		fail_msg("%s: conflict %d, patch %s", c->name, conflict, buf_str(&patch));
 	allocator_check(balancers_allocator(s));

@@ -448,7 +448,7 @@ static void test_invalid_pool(void **ctx)
 	expect(&lab->wrote, "");
 	put_pool(lab, 2, "192.0.2.0/24", 0);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: none AllocationFailed; b: - Allocated; ");
+	expect(&lab->wrote, "a: none ConfigurationChanged AllocationFailed; b: - Allocated; ");
 	lab_free(lab);
 }
 

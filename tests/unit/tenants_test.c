@@ -1,0 +1,353 @@
+/*
+ * Scripted contests for an IP between Services of different namespaces. The operator restarts
+ * before every step, so the outcome can depend only on what is stored in the Services.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <json-c/json.h>
+
+#include "metallb/xalloc.h"
+#include "operator/ipam/request.h"
+#include "operator/services/reconcile.h"
+
+#define ANNOTATE(key, value) "{'metadata':{'annotations':{'" key "':" value "}}}"
+#define LABEL(value)         "{'metadata':{'labels':{'lb':'" value "'}}}"
+#define REQUEST(n)           ANNOTATE(ANNOTATION_IPS, "'192.0.2." #n "'")
+#define NO_REQUEST           ANNOTATE(ANNOTATION_IPS, "null")
+#define SHARE                ANNOTATE(ANNOTATION_SHARING, "'key'")
+#define UNSHARE              ANNOTATE(ANNOTATION_SHARING, "null")
+#define LOCAL                "{'spec':{'externalTrafficPolicy':'Local','selector':{'app':'web'}}}"
+#define SELECTS              "'serviceAllocation':{'serviceSelectors':[{'matchLabels':{'lb':'yes'}}]}"
+#define POOL                 "'addresses':['192.0.2.1-192.0.2.4']," SELECTS
+#define MOVED_POOL           "'addresses':['192.0.2.11-192.0.2.14']"
+
+/* The tenant's Service wins every tie of age or name. */
+enum { TENANT, OWNER, THIRD, SERVICES };
+
+static struct {
+	json_object *services[SERVICES];
+	const char *pool; /* spec of the pool "main"; NULL: deleted */
+	struct keep *keep;
+	struct buf events; /* "key: message" of the last step */
+	usec_t wall;
+} cluster;
+
+static json_object *parse(const char *text)
+{
+	json_object *o = json_tokener_parse(text); /* accepts single quotes */
+
+	assert_non_null(o);
+	return o;
+}
+
+/* RFC 7386 */
+static void merge(json_object *target, json_object *patch)
+{
+	json_object_object_foreach(patch, key, value)
+	{
+		json_object *old = json_object_object_get(target, key);
+
+		if (!value)
+			json_object_object_del(target, key);
+		else if (old && json_object_is_type(value, json_type_object))
+			merge(old, value);
+		else
+			json_object_object_add(target, key, json_object_get(value));
+	}
+}
+
+/* Patches a Service, creating it if necessary. */
+static void edit(int k, const char *text)
+{
+	_cleanup_free_ char *initial = xasprintf(
+		"{'metadata':{'namespace':'%d','name':'web','annotations':{},'labels':{'lb':'yes'}}"
+		","
+		"'spec':{'type':'LoadBalancer','clusterIP':'10.9.0.1','ports':[{'port':8%d}]}}",
+		k, k);
+	json_object *patch = parse(text);
+
+	if (!cluster.services[k])
+		cluster.services[k] = parse(initial);
+	merge(cluster.services[k], patch);
+	json_object_put(patch);
+}
+
+static void put(struct world *world, enum api_kind kind, json_object *o)
+{
+	struct err err = {0};
+	struct api_object *obj = api_decode(kind, o, &err);
+
+	if (!obj)
+		fail_msg("%s", err.msg);
+	world_put(world, obj);
+}
+
+static void put_pool(struct world *world, const char *name, const char *spec)
+{
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'namespace':'n','name':'%s'},'spec':{%s}}", name, spec);
+	json_object *o = parse(text);
+
+	put(world, API_IPADDRESSPOOL, o);
+	json_object_put(o);
+}
+
+static void on_touch(void *user, enum reconcile_kept what, const char *key)
+{
+	(void)user;
+	if (what == RECONCILE_SERVICES)
+		keep_touch(cluster.keep, key, 1);
+}
+
+static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
+{
+	reconcile_changed(user, kind, key, before, after, 1, cluster.wall);
+}
+
+static void on_synced(void *user)
+{
+	reconcile_synced(user, 1, cluster.wall);
+}
+
+/* Starts an operator and applies its first write to each Service. Returns the number of writes. */
+static unsigned run_operator(void)
+{
+	struct reconcile *r = reconcile_new(
+		&(struct reconcile_spec){.ns = "n",
+					 .pod_name = "",
+					 .services = {.explain = true, .lb_class = ""},
+					 .touch = on_touch});
+	struct keep_spec spec = reconcile_keep_spec(r, RECONCILE_SERVICES);
+	struct world_want wants[RECONCILE_WANTS_MAX];
+	size_t n = reconcile_wants(r, wants);
+	struct world *world =
+		world_new(&(struct world_spec){wants, n, false, on_change, on_synced, r});
+	unsigned writes = 0;
+	struct keep_step write;
+	const char *key;
+
+	cluster.keep = keep_new(&spec, NULL);
+	reconcile_set_world(r, world);
+	put_pool(world, "spare", "'addresses':['192.0.2.99/32'],'autoAssign':false");
+	if (cluster.pool)
+		put_pool(world, "main", cluster.pool);
+	for (int k = 0; k < SERVICES; k++)
+		if (cluster.services[k])
+			put(world, API_SERVICE, cluster.services[k]);
+	for (size_t i = 0; i < n; i++)
+		world_set_listed(world, wants[i].kind, 1);
+	for (; keep_next(cluster.keep, 1, &key, &write); writes++) {
+		edit(key[0] - '0', buf_str(&write.body));
+		keep_step_fini(&write);
+	}
+	struct news news = reconcile_take_news(r);
+
+	for (size_t i = 0; i < news.n; i++)
+		if (news.items[i].type == NEWS_EVENT)
+			buf_printf(&cluster.events, "%s: %s\n", news.items[i].object,
+				   news.items[i].text);
+	news_fini(&news);
+	keep_free(cluster.keep);
+	reconcile_free(r);
+	world_free(world);
+	return writes;
+}
+
+/* Advances the clock, runs until nothing is written, and checks that the result is stable. */
+static void settle(usec_t delay)
+{
+	cluster.wall += delay;
+	buf_clear(&cluster.events);
+	for (unsigned i = 0; run_operator() > 0; i++)
+		assert_true(i < 3);
+	cluster.wall += USEC_PER_SEC;
+	assert_int_equal(run_operator(), 0);
+	cluster.wall -= USEC_PER_SEC;
+}
+
+static void step(int k, const char *patch)
+{
+	edit(k, patch);
+	settle(10 * USEC_PER_SEC);
+}
+
+static void set_pool(const char *spec)
+{
+	cluster.pool = spec;
+	settle(10 * USEC_PER_SEC);
+}
+
+/* Returns the last octet of the Service's IP, or 0. */
+static int ip_of(int k)
+{
+	json_object *ip;
+
+	if (json_pointer_get(cluster.services[k], "/status/loadBalancer/ingress/0/ip", &ip) < 0)
+		return 0;
+	return atoi(strrchr(json_object_get_string(ip), '.') + 1);
+}
+
+static int reset(void **state)
+{
+	(void)state;
+	for (int k = 0; k < SERVICES; k++)
+		json_object_put(cluster.services[k]);
+	buf_fini(&cluster.events);
+	memset(&cluster, 0, sizeof(cluster));
+	cluster.pool = POOL;
+	return 0;
+}
+
+/* Edits by which a Service gives up its IP, and their undo. */
+static const char *const mistakes[][2] = {
+	{ANNOTATE(ANNOTATION_POOL, "'typo','" ANNOTATION_FROM "':null"),
+	 ANNOTATE(ANNOTATION_POOL, "null")},
+	{LABEL("no"), LABEL("yes")},
+	{ANNOTATE(ANNOTATION_POOL, "'typo'"), ANNOTATE(ANNOTATION_POOL, "'main'")},
+	{ANNOTATE(ANNOTATION_POOL, "'spare'"), ANNOTATE(ANNOTATION_POOL, "'main'")},
+	{REQUEST(200), NO_REQUEST},
+};
+
+static void assign_third_ip(int k)
+{
+	step(k, REQUEST(3));
+	step(k, NO_REQUEST);
+	assert_int_equal(ip_of(k), 3);
+}
+
+static void test_mistakes_in_a_service_are_reversible(void **state)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(mistakes); i++, reset(state)) {
+		assign_third_ip(OWNER);
+		step(OWNER, mistakes[i][0]);
+		assert_int_not_equal(ip_of(OWNER), 3);
+		step(OWNER, mistakes[i][1]);
+		assert_int_equal(ip_of(OWNER), 3);
+	}
+}
+
+static void test_a_move_to_another_pool_outlasts_the_annotation(void **state)
+{
+	(void)state;
+	assign_third_ip(OWNER);
+	step(OWNER, ANNOTATE(ANNOTATION_POOL, "'spare'"));
+	step(OWNER, ANNOTATE(ANNOTATION_POOL, "null"));
+	assert_int_equal(ip_of(OWNER), 99);
+}
+
+static void test_the_most_recent_owner_is_restored(void **state)
+{
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(mistakes); i++, reset(state)) {
+		assign_third_ip(TENANT);
+		step(TENANT, mistakes[i / 2][0]);
+		assign_third_ip(OWNER);
+		step(TENANT, mistakes[i / 2][1]);
+		set_pool(i % 2 ? MOVED_POOL : NULL);
+		set_pool(POOL);
+		assert_int_equal(ip_of(OWNER), 3);
+		assert_int_not_equal(ip_of(TENANT), 3);
+	}
+}
+
+static void test_an_undo_reverses_a_reallocation(void **state)
+{
+	(void)state;
+	assign_third_ip(OWNER);
+	step(TENANT, LABEL("no"));
+	set_pool("'addresses':['192.0.2.3/32'],'serviceAllocation':{'namespaces':['0']}");
+	assert_int_equal(ip_of(TENANT), 3);
+	set_pool(POOL);
+	assert_int_equal(ip_of(OWNER), 3);
+}
+
+static void test_history_does_not_bypass_the_sharing_rules(void **state)
+{
+	(void)state;
+	for (int k = TENANT; k <= OWNER; k++) {
+		edit(k, SHARE);
+		edit(k, LOCAL);
+		assign_third_ip(k);
+		step(TENANT, LABEL("no"));
+	}
+	step(TENANT, LABEL("yes"));
+	assert_int_not_equal(ip_of(TENANT), 3);
+}
+
+static void test_a_joiner_cannot_evict_the_owner(void **state)
+{
+	static const char *const attacks[] = {UNSHARE, LOCAL, "{'spec':{'ports':[{'port':81}]}}"};
+	enum { PLAIN, SAME_SECOND, AFTER_UNDO, BEFORE_UNDO, VARIANTS };
+
+	for (size_t i = 0; i < VARIANTS * ARRAY_SIZE(attacks); i++, reset(state)) {
+		size_t variant = i % VARIANTS;
+
+		step(TENANT, SHARE);
+		edit(OWNER, SHARE);
+		step(OWNER, REQUEST(3));
+		edit(TENANT, REQUEST(3));
+		settle(variant == SAME_SECOND ? 0 : USEC_PER_SEC);
+		if (variant == AFTER_UNDO) {
+			set_pool(NULL);
+			set_pool(POOL);
+		}
+		assert_int_equal(ip_of(TENANT), 3);
+		if (variant == BEFORE_UNDO)
+			set_pool(NULL);
+		edit(TENANT, attacks[i / VARIANTS]);
+		set_pool(POOL);
+		assert_int_equal(ip_of(OWNER), 3);
+		assert_int_equal(ip_of(TENANT), 0);
+	}
+}
+
+static void assert_event(const char *part)
+{
+	if (!strstr(buf_str(&cluster.events), part))
+		fail_msg("\"%s\" is not in:\n%s", part, buf_str(&cluster.events));
+}
+
+#define CLAIM_ALL                                                                                  \
+	"{'spec':{'type':'ClusterIP','externalIPs':['192.0.2.1','192.0.2.2','192.0.2.3','192.0.2." \
+	"4']}}"
+
+static void test_every_conflict_is_reported(void **state)
+{
+	(void)state;
+	step(OWNER, "{}");
+	step(THIRD, "{}");
+	step(TENANT, CLAIM_ALL);
+	assert_event("1/web: 192.0.2.1 is in spec.externalIPs of Service 0/web");
+	assert_event("2/web: 192.0.2.2 is in spec.externalIPs of Service 0/web");
+	assert_event("0/web: 192.0.2.1 is in spec.externalIPs");
+	assert_event("(and 1 more in this field)");
+}
+
+static void test_an_exhausted_pool_names_the_claimant(void **state)
+{
+	(void)state;
+	step(THIRD, "{}");
+	step(TENANT, CLAIM_ALL);
+	step(OWNER, "{}");
+	assert_event("4 of 4 IPv4 in use (3 in spec.externalIPs of 0/web)");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_teardown(test_mistakes_in_a_service_are_reversible, reset),
+		cmocka_unit_test_teardown(test_a_move_to_another_pool_outlasts_the_annotation,
+					  reset),
+		cmocka_unit_test_teardown(test_the_most_recent_owner_is_restored, reset),
+		cmocka_unit_test_teardown(test_an_undo_reverses_a_reallocation, reset),
+		cmocka_unit_test_teardown(test_history_does_not_bypass_the_sharing_rules, reset),
+		cmocka_unit_test_teardown(test_a_joiner_cannot_evict_the_owner, reset),
+		cmocka_unit_test_teardown(test_every_conflict_is_reported, reset),
+		cmocka_unit_test_teardown(test_an_exhausted_pool_names_the_claimant, reset),
+	};
+
+	return cmocka_run_group_tests(tests, reset, NULL);
+}
