@@ -4,7 +4,7 @@ target_link_libraries(old_config_core PUBLIC config yaml base PkgConfig::JSONC)
 
 # What facts about a cluster mean. Pure.
 add_library(doctor_core STATIC doctor_around.c doctor_checks.c doctor_crds.c doctor_served.c doctor_workloads.c
-  escape.c evenness.c moves.c rights.c served.c
+  escape.c evenness.c moves.c rights.c served.c served_claims.c
   served_explain.c served_moves.c served_routes.c served_sessions.c status_model.c status_network.c status_text.c
   doctor_health.c node_health.c served_owners.c)
 target_link_libraries(doctor_core PUBLIC operator_core surroundings_core announce config api yaml kube_core base version

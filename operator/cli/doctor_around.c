@@ -45,6 +45,19 @@ void doctor_check_kube_proxy(struct doctor *d)
 
 /* ---- MetalLB and others ---- */
 
+/*
+ * Any tenant can run another load balancer's image, without the RBAC permissions to do harm. Such a
+ * workload is therefore an error only in a namespace that belongs to the administrator.
+ */
+static enum verdict workload_severity(const struct doctor *d, json_object *workload)
+{
+	const char *ns = kube_meta_str(workload, "namespace");
+	bool trusted = strcmp(ns, d->f->ns) == 0 || strcmp(ns, "kube-system") == 0 ||
+		       strcmp(ns, "metallb-system") == 0;
+
+	return trusted ? BAD : WARN;
+}
+
 static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
 {
 	json_object *list = d->f->known[fact].value;
@@ -58,7 +71,8 @@ static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
 		if (kind != RIVAL_METALLB_CONTROLLER && kind != RIVAL_METALLB_SPEAKER)
 			continue;
 		n++;
-		doctor_say(d, BAD, FIX_MIGRATE, "MetalLB's %s runs beside us: %s/%s with image %s",
+		doctor_say(d, workload_severity(d, o), FIX_MIGRATE,
+			   "MetalLB's %s runs beside us: %s/%s with image %s",
 			   kind == RIVAL_METALLB_SPEAKER ? "speaker" : "controller",
 			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
 	}
@@ -107,7 +121,7 @@ static size_t say_products(struct doctor *d, enum doctor_fact fact)
 		if (!product)
 			continue;
 		n++;
-		doctor_say(d, BAD,
+		doctor_say(d, workload_severity(d, o),
 			   "remove it, or give the operator and the speakers --lb-class=NAME and "
 			   "your Services that loadBalancerClass",
 			   "%s (%s/%s) serves the same Services as we do", product,

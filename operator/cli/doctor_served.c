@@ -10,6 +10,10 @@
 
 #define NAMED 3 /* how many of many are named */
 
+#define FIX_EXTERNAL_IPS                                                                           \
+	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
+	"prevents new entries"
+
 /* ---- things that have the same cause and the same fix ---- */
 
 struct group {
@@ -95,6 +99,7 @@ static const char *pending_fix(const char *reason)
 	} known[] = {
 		{"there is no valid IPAddressPool", FIX_POOL},
 		{"there is no pool", FIX_POOL},
+		{" in spec.externalIPs of ", FIX_EXTERNAL_IPS},
 		{"already in use by", "choose another address or port, or let them share one "
 				      "(metallb.io/allow-shared-ip)"},
 		{"is in use by", "choose another address, or let them share it "
@@ -164,6 +169,27 @@ static void foreign_add(const struct doctor *d, struct groups *g)
 	}
 }
 
+/* Only a warning, because any tenant can cause it. Returns the number of affected Services. */
+static size_t report_claimants(struct doctor *d)
+{
+	struct groups g = {.warnings = true};
+
+	for (size_t i = 0; i < d->served->n_services; i++) {
+		const struct served_service *service = &d->served->services[i];
+		const struct meta *meta = &service->svc->obj.meta;
+
+		if (!service->claimants)
+			continue;
+		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
+		_cleanup_free_ char *why =
+			xasprintf("the load balancer IP is also in spec.externalIPs of %s",
+				  service->claimants);
+
+		groups_add(&g, why, FIX_EXTERNAL_IPS, key);
+	}
+	return groups_say(&g, d, "has an IP conflict", "have an IP conflict");
+}
+
 void doctor_check_services(struct doctor *d)
 {
 	const struct served *s = d->served;
@@ -185,6 +211,7 @@ void doctor_check_services(struct doctor *d)
 	foreign_add(d, &requests);
 	size_t n = groups_say(&g, d, "has no address", "have no address");
 
+	n += report_claimants(d);
 	if (n + groups_say(&requests, d, "has no address", "have no address") == 0)
 		doctor_say(d, OK, NULL, "%zu of type LoadBalancer, all with an address",
 			   s->n_services);

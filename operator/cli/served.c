@@ -141,6 +141,7 @@ static void find_services(struct served *s)
 
 		table_set(&s->by_key, key, &s->services[i]);
 	}
+	served_find_claimants(s, all, n);
 }
 
 static struct served_service *find_service(const struct served *s, const char *ns, const char *name)

@@ -33,6 +33,7 @@ struct served_service {
 	size_t n_by, cap_by;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
+	const char *claimants; /* other Services that list its IPs in spec.externalIPs, or NULL */
 };
 
 /* A BGP session that is not up. */
@@ -78,6 +79,8 @@ struct served *served_free(struct served *s); /* NULL is fine; returns NULL */
 const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind kind, size_t *n);
 void served_find_sessions(struct served *s);
 void served_find_moves(struct served *s);
+/* Sets served_service.claimants. `all` holds the n Services of every type and class. */
+void served_find_claimants(struct served *s, const struct service *const *all, size_t n);
 
 /* Returns whether the list was read completely. */
 bool served_is_known(const struct served *s, enum doctor_fact fact);

@@ -224,6 +224,8 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	set(o, "name", text(service->svc->obj.meta.name));
 	set(o, "addresses", strs_json(&service->svc->ingress));
 	set(o, "state", text(states[service->state]));
+	if (service->claimants)
+		set(o, "externalIPConflict", text(service->claimants));
 	for (size_t i = 0; i < service->n_by; i++)
 		json_object_array_add(by, by_json(s, service, service->by[i].status));
 	set(o, "announcedBy", by);

@@ -200,6 +200,9 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 		terminal_printf(stdout, "    NOT announced: %s\n", kube_json_str(state, "why"));
 		terminal_printf(stdout, "        %s\n", kube_json_str(state, "fix"));
 	}
+	if (state && *kube_json_str(state, "externalIPConflict"))
+		terminal_printf(stdout, "    IP conflict: also in spec.externalIPs of %s\n",
+				kube_json_str(state, "externalIPConflict"));
 	plan_print_partial(svc);
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);

@@ -171,6 +171,9 @@ def test_foreign_ips_and_duplicates(lab):
     assert lab.addresses("shop") == [ip_at(lab, 4)]
     assert lab.addresses("unserved") == ["203.0.113.9"]
 
+    lab.service("claimant", type="ClusterIP", externalIPs=[ip_at(lab, 4)])
+    assert f"IP conflict: also in spec.externalIPs of {lab.namespace}/claimant" in why(lab, f"{lab.namespace}/shop").stdout
+
 
 def test_foreign_status_fields_are_preserved(lab):
     lab.pool(addresses=[lab.cluster.plan.pool4()])

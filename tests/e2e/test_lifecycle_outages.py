@@ -214,7 +214,7 @@ OUTAGES = {
     webhook_down: ("the webhook server has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment webhook-server"),
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
-    metallb_beside: ("MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
+    metallb_beside: ("WARN MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
     loose_kube_proxy: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 

@@ -213,11 +213,11 @@ cases:
           - metadata: {name: speaker, namespace: ns}
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 1, numberReady: 1}
-          - metadata: {name: metallb-speaker, namespace: other}
+          - metadata: {name: metallb-speaker, namespace: metallb-system}
             spec: {template: {spec: {containers: [{image: "docker.io/bitnami/metallb-speaker@sha256:00"}]}}}
     says:
-      - "bad metallb: MetalLB's controller runs beside us: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
-      - "bad metallb: MetalLB's speaker runs beside us: other/metallb-speaker"
+      - "warning metallb: MetalLB's controller runs beside us: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
+      - "bad metallb: MetalLB's speaker runs beside us: metallb-system/metallb-speaker"
   - id: metallb-under-another-name
     facts:
       deployments:
@@ -239,7 +239,9 @@ cases:
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: svclb-web, namespace: kube-system}
             spec: {template: {spec: {containers: [{image: "rancher/klipper-lb:v0.4.9"}]}}}
-    says: ["bad other-controllers: the ServiceLB of k3s (kube-system/svclb-web)"]
+          - metadata: {name: x, namespace: tenant}
+            spec: {template: {spec: {containers: [{image: openelb}]}}}
+    says: ["bad other-controllers: the ServiceLB of k3s (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
   - id: with-a-class-of-our-own-others-do-not-matter
     facts:
       deployments:

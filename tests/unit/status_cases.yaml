@@ -846,6 +846,34 @@ cases:
       pods: {items: [{<<: *speaker1, metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:55:00Z"}}]}
     names: ["BAD 0 of 2 pods of the speaker are Ready"]
 
+  - id: tenant-workloads-cannot-pose-as-an-outage
+    exit: 0
+    facts:
+      daemonsets:
+        items:
+          - *speakers
+          - {metadata: {name: x, namespace: t}, spec: {template: {spec: {containers: [{image: metallb/speaker}, {image: openelb}]}}}}
+    names: ["WARN MetalLB's speaker runs beside us: t/x"]
+  - id: external-ip-conflicts
+    exit: 0
+    facts:
+      services:
+        items:
+          - {<<: *web, spec: {type: LoadBalancer, externalIPs: [198.51.100.1]}}
+          - {metadata: {name: x, namespace: t}, spec: {externalIPs: [203.0.113.1, 198.51.100.001, 198.51.100.1]}}
+          - {metadata: {name: z, namespace: t}, spec: {externalIPs: [198.51.100.1]}}
+    names: ["WARN a/web has an IP conflict: the load balancer IP is also in spec.externalIPs of t/x, t/z", "Fix: remove the IPs from"]
+  - id: external-ips-exhaust-a-pool
+    exit: 1
+    facts:
+      services:
+        items:
+          - metadata: {name: web, namespace: a}
+            spec: {type: LoadBalancer}
+            status:
+              conditions:
+                - {type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 IPv4 in use (16 in spec.externalIPs of t/x)"}
+    names: ["spec.externalIPs of t/x", "Fix: remove the IPs from"]
   - id: tenant-text-is-escaped-and-cannot-pose-as-an-outage
     exit: 0
     facts:
