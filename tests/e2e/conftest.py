@@ -17,15 +17,22 @@ DEFAULT_RUN = {
     "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_connections_kept.py", "test_docs_pages.py",
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
     "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
-    "test_lifecycle_rights.py", "test_main_addresses.py", "test_main_dual.py",
+    "test_lifecycle_rights.py", "test_lifecycle_status.py", "test_main_addresses.py", "test_main_dual.py",
     "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
 }
-# What takes minutes begins early, so that it is not what all wait for in the end.
-LONG = {
-    "test_chart_cluster.py", "test_connections_kept.py", "test_failover.py", "test_layer2_filters.py", "test_layer2_failover.py",
-    "test_layer2_keys.py", "test_lifecycle_upgrade.py", "test_main_faults.py", "test_main_restart.py", "test_webhook_life.py",
-    "test_webhook_rules.py",
-}
+# Files that take more than a minute, longest first. They start early, so that the workers finish together.
+LONG = [f"test_{name}.py" for name in """
+    chart_cluster failover connections_kept main_faults webhook_life layer2_keys layer2_filters webhook_rules main_restart
+    layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics layer2_failover ipam_tenants
+    layer2_gossip lifecycle_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain migration_preflight bfd_engine
+    layer2_traffic bgp_speaker main_wire
+""".split()]
+
+
+def _start_order(item):
+    """Tests without the shared cluster come first, so that it does not idle beside them."""
+    shared = "cluster" in item.fixturenames and "bare" not in item.fixturenames
+    return shared, LONG.index(item.path.name) if item.path.name in LONG else len(LONG)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -33,8 +40,7 @@ def pytest_collection_modifyitems(items):
     for item in items:
         if item.path.parent.name == "e2e" and item.path.name not in DEFAULT_RUN:
             item.add_marker(pytest.mark.full)
-    # Tests without the shared cluster come first, so that it does not idle beside them.
-    items.sort(key=lambda item: ("cluster" in item.fixturenames, item.path.name not in LONG))
+    items.sort(key=_start_order)
 
 
 @pytest.fixture(scope="session")

@@ -1,1 +1,1 @@
-"""Tests of the release files and the Dockerfile. They compile, so they do not run beside the clusters."""
+"""Tests of the release files and the Dockerfile. They compile, so hack/test runs them at idle CPU priority."""
