@@ -33,14 +33,11 @@ def test_dockerfile(buildah):
     buildah("add", base, run("hack/debian-base", "12"), "/")
     buildah("config", "--env", "PATH=/usr/sbin:/usr/bin", base)
     buildah("commit", "--rm", base, "localhost/debian")
-    # The sysroot persists between runs. This machine's compiler cache already has the objects of hack/image.
+    # The sysroot and the compiler cache persist between runs.
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "metallb-c/dockerfile")
     cache.mkdir(parents=True, exist_ok=True)
-    ccache = pathlib.Path(run("ccache", "--get-config", "cache_dir"))
-    ccache.mkdir(parents=True, exist_ok=True)
     buildah("build", "--isolation", "chroot", "--pull-never", "--build-arg", "BASE=localhost/debian",
-            "--volume", f"{cache}:/root/.cache", "--volume", f"{ccache}:/root/.cache/ccache",
-            "-f", "hack/Dockerfile", "-t", "localhost/metallb-c", ".")
+            "--volume", f"{cache}:/root/.cache", "-f", "hack/Dockerfile", "-t", "localhost/metallb-c", ".")
 
     config = json.loads(buildah("inspect", "--type", "image", "localhost/metallb-c"))["OCIv1"]["config"]
     assert (config["User"], config["Entrypoint"]) == ("65534:65534", ["/operator"])
