@@ -284,7 +284,7 @@ void doctor_check_shares(struct doctor *d)
 		    !is_of_late(d, e) || is_over(events, e, "addressesEven", " has "))
 			continue;
 		n++;
-		doctor_say(d, BAD,
+		doctor_say(d, WARN,
 			   "kubectl metallb even-out; open connections of addresses that move end",
 			   "%.*s", (int)strcspn(text, ";"), text);
 	}

@@ -50,7 +50,7 @@ def test_even_out(lab, accounts):  # noqa: F811
         lab.wait(lambda: any(event.startswith(told_now) for event in told(lab, "addressesUneven")), 40, "the event")
         held, share = figures(lab, keeper, words)
         assert held == SERVICES and SERVICES / 3 <= share < SERVICES / 2
-        wait_shows(lab, 1, f"node {keeper.name} has {SERVICES} layer 2 addresses", "kubectl metallb even-out")
+        wait_shows(lab, 0, f"node {keeper.name} has {SERVICES} layer 2 addresses", "kubectl metallb even-out")
         done = subprocess.run(
             [PROGRAM, "even-out", "--kubeconfig", lab.cluster.kubeconfig], capture_output=True, text=True, timeout=120
         )

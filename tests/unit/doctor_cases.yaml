@@ -285,7 +285,7 @@ cases:
              message: node n2 has 9 layer 2 addresses; and more}
           - {reason: addressesEven, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
              message: node n2 has 3 layer 2 addresses}
-    says: ["bad layer2-shares: node n1 has 7 layer 2 addresses"]
+    says: ["warning layer2-shares: node n1 has 7 layer 2 addresses"]
 
   # nodes
   - id: node-in-pool
