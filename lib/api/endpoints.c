@@ -216,7 +216,7 @@ bool slice_is_endpoints(const struct api_object *obj)
 	       !labels_get(&obj->meta.labels, SERVICE_LABEL);
 }
 
-/* Slices are many: of their metadata the names are kept, and the label that names the Service. */
+/* To save memory, a slice keeps only the label that names its Service. */
 static bool slice_labels(struct decoder *d, json_object *value, void *base)
 {
 	json_object *name = decode_member(value, SERVICE_LABEL);
@@ -237,13 +237,14 @@ static bool slice_metadata_finish(struct decoder *d, void *base)
 	struct meta *meta = base;
 
 	(void)d;
-	meta->uid = meta->resource_version = "";
+	meta->uid = "";
 	return true;
 }
 
 static const struct field slice_metadata_fields[] = {
 	{"name", FT_STRING, 0, offsetof(struct meta, name)},
 	{"namespace", FT_STRING, 0, offsetof(struct meta, namespace)},
+	{"resourceVersion", FT_STRING, 0, offsetof(struct meta, resource_version)},
 	{"labels", FT_CUSTOM, .decode = slice_labels},
 };
 static const struct shape slice_metadata =
