@@ -26,6 +26,8 @@
 #define FRAMES_PER_FLUSH 256  /* announcements before questions get their turn */
 #define FRAME_MAX        2048 /* received bytes that are looked at */
 #define RETRY_S          5.
+#define CLOSE_INTERVAL_S 0.1
+#define CLOSING_MAX      1024
 #define SEND_PRIORITY    6 /* TC_PRIO_INTERACTIVE */
 
 struct port;
@@ -55,7 +57,9 @@ struct l2_io {
 	struct memberships *memberships;
 	struct responder_group *failed; /* groups to be joined later */
 	size_t n_failed, cap_failed;
-	ev_timer timer, retry;
+	int closing[CLOSING_MAX]; /* unused sockets; see on_close() */
+	size_t n_closing;
+	ev_timer timer, retry, closer;
 	uint64_t overruns;
 	struct log_limit limit;
 };
@@ -228,13 +232,34 @@ static void socket_overruns_add(struct port_socket *s)
 		s->port->io->overruns += stats.tp_drops;
 }
 
+/*
+ * Closing a packet socket blocks for an RCU grace period, about 15 ms. When a trunk with many VLANs
+ * loses carrier, closing all their sockets at once would delay the failover by seconds.
+ */
+static void on_close(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct l2_io *io = w->data;
+
+	(void)revents;
+	close(io->closing[--io->n_closing]);
+	if (io->n_closing == 0)
+		ev_timer_stop(loop, w);
+}
+
 static void socket_close(struct port_socket *s)
 {
+	struct l2_io *io = s->port->io;
+
 	if (s->fd < 0)
 		return;
 	socket_overruns_add(s);
-	ev_io_stop(s->port->io->loop, &s->io);
-	close(s->fd);
+	ev_io_stop(io->loop, &s->io);
+	if (io->n_closing == 0)
+		ev_timer_again(io->loop, &io->closer);
+	if (io->n_closing < CLOSING_MAX)
+		io->closing[io->n_closing++] = s->fd;
+	else
+		close(s->fd);
 	s->fd = -1;
 }
 
@@ -344,6 +369,8 @@ struct l2_io *l2_io_new(struct ev_loop *loop, struct responder *responder,
 	io->timer.data = io;
 	ev_timer_init(&io->retry, on_retry, 0., RETRY_S);
 	io->retry.data = io;
+	ev_timer_init(&io->closer, on_close, 0., CLOSE_INTERVAL_S);
+	io->closer.data = io;
 	return io;
 }
 
@@ -355,6 +382,9 @@ struct l2_io *l2_io_free(struct l2_io *io)
 	ev_timer_stop(io->loop, &io->retry);
 	for (size_t i = 0; i < io->n_ports; i++)
 		port_free(io->ports[i]);
+	ev_timer_stop(io->loop, &io->closer);
+	while (io->n_closing > 0)
+		close(io->closing[--io->n_closing]);
 	free(io->ports);
 	memberships_free(io->memberships);
 	free(io->failed);
