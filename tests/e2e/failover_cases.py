@@ -45,6 +45,7 @@ def runtime_dead(bed, node, flush=False):
     try:
         if flush:
             node.ns.run(["nft", "flush", "ruleset"])
+            node.ns.ip("neighbor flush all")  # or the node would route the traffic to a previous owner
         else:
             bed.expire_neighbors(6)  # a client that knows the MAC address would not notice
         yield
