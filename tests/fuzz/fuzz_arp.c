@@ -20,14 +20,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (!r) {
 		struct responder_options opt = {0};
-		struct announce_l2_ip where = {.all_interfaces = true};
+		struct responder_entry where = {.all_interfaces = true};
 
 		if (!ip_parse("192.0.2.9", &where.ip))
 			abort();
 		ip = where.ip;
 		r = responder_new(&opt);
 		responder_link_set(r, &link, 0);
-		responder_announce(r, "default/s", &where, 1, 0);
+		responder_set(r, &where, 0);
 	}
 	if (responder_recv_arp(r, 2, data, len, 0, &reply) != RESPONDER_ANSWER)
 		return 0;

@@ -16,7 +16,7 @@ static struct ip ip;
 static struct responder *responder_make(void)
 {
 	struct responder_link link = {.ifindex = 2, .name = "eth0", .mac = our_mac, .ndp = true};
-	struct announce_l2_ip where = {.all_interfaces = true};
+	struct responder_entry where = {.all_interfaces = true};
 	struct responder_options opt = {0};
 	struct responder *r = responder_new(&opt);
 
@@ -24,7 +24,7 @@ static struct responder *responder_make(void)
 		abort();
 	ip = where.ip;
 	responder_link_set(r, &link, 0);
-	responder_announce(r, "default/s", &where, 1, 0);
+	responder_set(r, &where, 0);
 	return r;
 }
 

@@ -75,8 +75,6 @@ struct world {
 	struct announce_service services[8];
 	const struct endpointslice *slices[8][8];
 	size_t n_services;
-	const struct announce_lost *lost;
-	size_t n_lost;
 	struct announce_view *view;
 	struct announce_decision d[8];
 	struct arena *a;
@@ -152,9 +150,7 @@ static void world_decide(struct world *w, const char *node, const char *const *a
 	struct announce_world world = {.cfg = w->cfg,
 				       .nodes = w->nodes,
 				       .n_nodes = w->n_nodes,
-				       .interfaces = {interfaces, 2},
-				       .lost = w->lost,
-				       .n_lost = w->n_lost};
+				       .interfaces = {interfaces, 2}};
 
 	while (alive && alive[speakers.n])
 		speakers.n++;
@@ -332,97 +328,39 @@ static void test_interfaces(void **state)
 #define SHARED(name, slices)                                                                       \
 	SERVICE(name, "", ", externalTrafficPolicy: Local", "192.168.1.240") SLICE(name, slices)
 
-/* A node whose interfaces for the Service are all without carrier is passed over. */
-static void test_lost_carrier(void **state)
+static void test_shared_ip(void **state)
 {
-	static const char *const eth1[] = {"eth1"};
-	const struct announce_lost lost[] = {{"node3", {eth1, 1}}, {"node1", {eth1, 1}}},
-				   all[] = {{"node3", {eth1, 1}},
-					    {"node1", {eth1, 1}},
-					    {"node2", {eth1, 1}}};
-	/* node3 has no way out any more, whatever interface is meant */
-	static const char *const no_way[] = {ANNOUNCE_LOST_WAYS_OUT, "eth1"};
-	const struct announce_lost cut_off[] = {{"node3", {no_way, 2}}};
 	static const struct {
-		const char *spec;
-		size_t n_lost; /* 4: `cut_off` */
+		const char *other;
+		bool narrow, has_common_node;
 		const char *winner;
 	} cases[] = {
-		{"{interfaces: [eth1]}", 0, "node3"},
-		{"{interfaces: [eth1]}", 1, "node1"},
-		{"{interfaces: [eth1]}", 2, "node2"},
-		{"{interfaces: [eth1, eth0]}", 2, "node3"},
-		{"{interfaces: [eth2]}", 2, "node3"},
-		{"{}", 2, "node3"},
-		{"{interfaces: [eth1]}", 3, "node3"}, /* nobody is better off */
-		{"{}", 4, "node1"},
-		{"{interfaces: [eth1]}", 4, "node1"},
-		{"{interfaces: [eth1, eth0]}", 4, "node3"},
+		{SHARED("t", READY("node1") "," READY("node2")), true, true, "node1"},
+		{SHARED("t", READY("node1") "," READY("node2")), false, true, "node3"},
+		{SHARED("t", READY("node2")), true, false, "node3"},
+		{SHARED("t", ""), true, true, "node3"},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *yaml = xasprintf(
-			NODES POOL
-			"---\napiVersion: metallb.io/v1beta1\nkind: L2Advertisement\n"
-			"metadata: {name: a, namespace: metallb-system}\nspec: %s\n" SERVICE(
-				"s", "", "", "192.168.1.240") SLICE("s", READY("node1")),
-			cases[i].spec);
+			"%s%s", NODES POOL L2 SHARED("s", READY("node1") "," READY("node3")),
+			cases[i].other);
 		struct world *w = world_new(yaml);
 
-		w->lost = cases[i].n_lost == 4 ? cut_off : cases[i].n_lost == 3 ? all : lost;
-		w->n_lost = cases[i].n_lost == 4 ? 1 : cases[i].n_lost;
-		world_decide(w, "node3", NULL);
-		assert_string_equal(w->d[0].l2.ips[0].winner, cases[i].winner);
+		world_decide(w, "node1", NULL);
+		struct announce_l2_ip ip = w->d[0].l2.ips[0];
+
+		assert_int_equal(
+			announce_l2_share(&ip, w->d[1].l2.ips, cases[i].narrow, "node1", w->a),
+			cases[i].has_common_node);
+		assert_string_equal(ip.winner, cases[i].winner);
+		assert_int_equal(announce_l2_answers(&ip), strcmp(ip.winner, "node1") == 0);
 		world_free(w);
 	}
-}
-
-/* Who announces already keeps the address, while it is a candidate. */
-static void test_holders(void **state)
-{
-	static const char *const holders[] = {"node2", "node9", "node1"};
-	static const char *const alive[] = {"node2", "node3", NULL};
-	static const char *const only[] = {"node3", NULL};
-	struct world *w = world_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
-					    SLICE("s", READY("node1")));
-
-	(void)state;
-	w->services[0].kept = &(struct strs){holders, 3};
-	world_decide(w, "node1", NULL); /* of two the better one */
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	world_decide(w, "node2", alive);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	world_decide(w, "node3", only);
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	world_free(w);
-}
-
-static void test_groups(void **state)
-{
-	struct ip shared = ip_of("192.168.1.240");
-	struct world *w = world_new(NODES POOL L2 SHARED("s", READY("node1") "," READY("node3"))
-					    SHARED("t", READY("node1") "," READY("node2")));
-
-	(void)state;
-	world_decide(w, "node1", NULL);
-	/* alone, s is node3's and t is node1's: two nodes would answer for one address */
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
-	assert_int_equal(w->d[1].l2.reason, ANNOUNCE_YES);
-	assert_true(announce_decide_group(w->view, w->services, 2, &shared, w->a, w->d));
-	for (size_t i = 0; i < 2; i++) {
-		assert_true(announce_l2_answers(&w->d[i].l2.ips[0]));
-	}
-	world_decide(w, "node3", NULL);
-	assert_true(announce_decide_group(w->view, w->services, 2, &shared, w->a, w->d));
-	for (size_t i = 0; i < 2; i++)
-		assert_int_equal(w->d[i].l2.reason, ANNOUNCE_NOT_OWNER);
-	world_free(w);
-	w = world_new(NODES POOL L2 SHARED("s", READY("node3")) SHARED("t", READY("node2")));
-	world_decide(w, "node3", NULL);
-	assert_false(announce_decide_group(w->view, w->services, 2, &shared, w->a, w->d));
-	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	world_free(w);
+	assert_true(announce_precedes(1, "z/z", 2, "a/a"));
+	assert_true(announce_precedes(1, "a/a", 1, "a/b"));
+	assert_false(announce_precedes(2, "a/a", 1, "z/z"));
 }
 
 static void test_routes(void **state)
@@ -600,29 +538,6 @@ static void test_two_pools(void **state)
 	}
 }
 
-/* Services that have only one of the addresses find the same node for it. */
-static void test_two_pools_apart(void **state)
-{
-	struct world *w = world_new(NODES POOLS L2 DUAL("a", "") SERVICE("b", "", "", SIX)
-					    SLICE("b", READY("node1")));
-
-	(void)state;
-	w->services[0].apart = true;
-	for (size_t i = 0; i < 2; i++) {
-		struct ip ip = ip_of(i ? SIX : FOUR);
-		struct announce_candidate c[] = {
-			{"node1", 0, {0}}, {"node2", 0, {0}}, {"node3", 0, {0}}};
-		_cleanup_free_ char *who = answerers(w, 0, i);
-
-		announce_elect_rank(c, 3, &ip);
-		assert_string_equal(who, c[0].node);
-	}
-	_cleanup_free_ char *a = answerers(w, 0, 1), *b = answerers(w, 1, 0);
-
-	assert_string_equal(a, b);
-	world_free(w);
-}
-
 /* As MetalLB: not announced. And an address that has lost its pool takes the other not along. */
 static void test_two_pools_gate(void **state)
 {
@@ -739,18 +654,15 @@ int main(void)
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_nodes),
 		cmocka_unit_test(test_interfaces),
-		cmocka_unit_test(test_groups),
+		cmocka_unit_test(test_shared_ip),
 		cmocka_unit_test(test_routes),
-		cmocka_unit_test(test_explain),
-		cmocka_unit_test(test_withdraw),
-		cmocka_unit_test(test_lost_carrier),
-		cmocka_unit_test(test_holders),
 		cmocka_unit_test(test_pods),
 		cmocka_unit_test(test_shares),
+		cmocka_unit_test(test_withdraw),
 		cmocka_unit_test(test_two_pools),
-		cmocka_unit_test(test_two_pools_apart),
 		cmocka_unit_test(test_two_pools_gate),
 		cmocka_unit_test(test_two_pools_routes),
+		cmocka_unit_test(test_explain),
 		cmocka_unit_test(test_explain_no_candidates),
 	};
 

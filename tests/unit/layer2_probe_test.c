@@ -174,7 +174,7 @@ static const char *const nodes[] = {"192.0.2.2", "2001:db8:1::2"};
 
 static void probe(struct wire *w, const char *ip, usec_t now)
 {
-	struct announce_l2_ip where = {.ip = ip_of(ip), .all_interfaces = true};
+	struct responder_entry where = {.ip = ip_of(ip), .all_interfaces = true};
 
 	responder_probe(w->r, &where, now);
 }
@@ -273,7 +273,7 @@ static void probes_where_it_would_be(void **state)
 {
 	struct wire w = wire_make(NULL, 0, NULL, 0);
 	const char *names[] = {"eth7"};
-	struct announce_l2_ip elsewhere = {.ip = ip_of("192.0.2.51"), .interfaces = {names, 1}};
+	struct responder_entry elsewhere = {.ip = ip_of("192.0.2.51"), .interfaces = {names, 1}};
 	struct responder_probe result;
 	struct l2_frame f;
 	usec_t took;

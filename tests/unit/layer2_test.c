@@ -196,14 +196,20 @@ static struct responder *responder_make(usec_t refresh)
 	return r;
 }
 
-static void announce(struct responder *r, const char *service, const char *ip, const char *ifname,
-		     usec_t now)
+static void announce(struct responder *r, const char *ip, const char *ifname, usec_t now)
 {
-	struct announce_l2_ip where = {.ip = ip_of(ip),
-				       .all_interfaces = !ifname,
-				       .interfaces = {&ifname, ifname ? 1 : 0}};
+	struct responder_entry where = {.ip = ip_of(ip),
+					.all_interfaces = !ifname,
+					.interfaces = {&ifname, ifname ? 1 : 0}};
 
-	responder_announce(r, service, &where, 1, now);
+	responder_set(r, &where, now);
+}
+
+static void withdraw(struct responder *r, const char *text)
+{
+	struct ip ip = ip_of(text);
+
+	responder_remove(r, &ip);
 }
 
 static enum responder_verdict ask(struct responder *r, unsigned ifindex, uint16_t op,
@@ -230,7 +236,7 @@ static void test_answers(void **state)
 	size_t pos = 0;
 
 	(void)state;
-	announce(r, "default/s", "192.0.2.9", "eth0", 0);
+	announce(r, "192.0.2.9", "eth0", 0);
 	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
 			 RESPONDER_ANSWER);
 	assert_int_equal(reply.ifindex, 2);
@@ -267,7 +273,7 @@ static void test_claims(void **state)
 	struct ip vip = ip_of("192.0.2.9");
 
 	(void)state;
-	announce(r, "default/s", "192.0.2.9", NULL, 0);
+	announce(r, "192.0.2.9", NULL, 0);
 	/* an announcement of somebody else's: told, never answered */
 	assert_int_equal(ask(r, 2, 1, "192.0.2.9", &his_mac, "192.0.2.9", &reply), RESPONDER_CLAIM);
 	assert_true(responder_claim_next(r, &claim));
@@ -295,7 +301,7 @@ static void test_ndp_answers(void **state)
 	size_t n;
 
 	(void)state;
-	announce(r, "default/s", "fd00::5", NULL, 0);
+	announce(r, "fd00::5", NULL, 0);
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", &his_mac);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
 	assert_null(ndp_decode(&a, reply.data, reply.len));
@@ -342,11 +348,10 @@ static void test_bursts_together(void **state)
 
 	(void)state;
 	for (usec_t ms = 0; ms < 90; ms++) {
-		char name[24], ip[24];
+		char ip[24];
 
-		snprintf(name, sizeof(name), "default/s%d", (int)ms);
 		snprintf(ip, sizeof(ip), "192.0.2.%d", (int)ms + 1);
-		announce(r, name, ip, "eth0", ms * USEC_PER_MSEC);
+		announce(r, ip, "eth0", ms * USEC_PER_MSEC);
 		frames += drain(r, ms * USEC_PER_MSEC);
 	}
 	assert_int_equal(frames, 90 * 2);
@@ -365,7 +370,7 @@ static void test_burst(void **state)
 	usec_t now = 0;
 
 	(void)state;
-	announce(r, "default/s", "192.0.2.9", NULL, 0);
+	announce(r, "192.0.2.9", NULL, 0);
 	assert_true(responder_output(r, 0, &f));
 	assert_null(arp_decode(&a, f.data, f.len));
 	assert_int_equal(a.op, ARP_OP_REQUEST);
@@ -382,159 +387,82 @@ static void test_burst(void **state)
 	}
 	assert_true(responder_deadline(r) == USEC_NEVER);
 	/* the same once more is quiet, another interface is not */
-	announce(r, "default/s", "192.0.2.9", NULL, now);
+	announce(r, "192.0.2.9", NULL, now);
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	announce(r, "default/s", "192.0.2.9", "eth0", now);
+	announce(r, "192.0.2.9", "eth0", now);
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	announce(r, "default/t", "192.0.2.9", "eth1", now);
-	assert_int_equal(drain(r, now), 4);
-	responder_withdraw(r, "default/s");
-	responder_withdraw(r, "default/t");
+	announce(r, "192.0.2.9", "eth1", now);
+	assert_int_equal(drain(r, now), 2);
+	withdraw(r, "192.0.2.9");
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	assert_false(responder_has_ip(r, &a.sender_ip));
+	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_OTHER_IP);
 	responder_free(r);
 }
 
-/* ---- another node has won an address ---- */
-
-enum fate {
-	WON,
-	LOST,    /* a better node has come */
-	EXCLUDED /* another one is elected since this node is none that may announce */
-};
-
-static struct announce_l2_ip decision(const char *ip, enum fate fate)
+/* Reports whether any of the events that normally cause announcements sends a frame. */
+static bool can_be_made_to_announce(struct responder *r, const struct ip *vip, usec_t now)
 {
-	struct announce_l2_ip out = {.ip = ip_of(ip), .all_interfaces = true};
-
-	out.is_candidate = fate != EXCLUDED;
-	if (fate != WON) {
-		out.reason = ANNOUNCE_NOT_OWNER;
-		out.detail = ANNOUNCE_DETAIL_LOST;
-	}
-	return out;
+	responder_burst(r, vip, now);
+	responder_burst_all(r, now, 0);
+	responder_defend(r, &(struct responder_claim){*vip, his_mac, 2, now});
+	responder_link_set(r, &(struct responder_link){.ifindex = 4, .name = "new", .arp = true},
+			   now);
+	return drain(r, now) > 0 || responder_deadline(r) != USEC_NEVER;
 }
 
-static void decided(struct responder *r, enum fate four, enum fate six, usec_t now)
+static void test_released_vip_replies_without_announcing(void **state)
 {
-	struct announce_l2_ip ips[] = {decision("192.0.2.9", four), decision("2001:db8::9", six)};
-
-	responder_announce(r, "default/s", ips, 2, now);
-}
-
-static bool answers(struct responder *r, const char *ip)
-{
-	struct ip addr = ip_of(ip);
-
-	return responder_has_ip(r, &addr);
-}
-
-/* One address goes, the other stays; whatever is decided meanwhile, the first goes on for a second.
- */
-static void test_linger(void **state)
-{
-	struct responder *r = responder_make(0);
-	usec_t now = 10 * USEC_PER_SEC, lost = now + 20 * USEC_PER_SEC;
+	struct responder *r = responder_make(RESPONDER_REFRESH);
 	struct ip vip = ip_of("192.0.2.9");
+	struct l2_frame f;
 
 	(void)state;
-	decided(r, LOST, LOST, now); /* never answered for: nothing to hand over */
-	assert_false(responder_is_lingering(r));
-	decided(r, WON, WON, now);
-	for (usec_t t = now; t < lost; t += USEC_PER_SEC)
-		drain(r, t);
-	decided(r, LOST, WON, lost);
-	assert_true(responder_is_lingering(r) && answers(r, "192.0.2.9"));
-	assert_false(responder_keeps_ip(r, &vip));
-	assert_int_equal(drain(r, lost), 0); /* not a word */
-	responder_burst_all(r, lost, 0);
-	assert_int_equal(drain(r, lost), 1); /* but for the other address */
-	decided(r, LOST, WON, lost + 900 * USEC_PER_MSEC);
-	drain(r, lost + 999 * USEC_PER_MSEC);
-	assert_true(answers(r, "192.0.2.9"));
-	drain(r, lost + USEC_PER_SEC);
-	assert_false(answers(r, "192.0.2.9"));
-	assert_true(answers(r, "2001:db8::9"));
-	/* for another reason: at once */
-	decided(r, LOST, LOST, lost + 2 * USEC_PER_SEC);
-	assert_true(answers(r, "2001:db8::9"));
-	responder_withdraw(r, "default/s");
-	assert_false(answers(r, "2001:db8::9"));
-	assert_true(responder_deadline(r) == USEC_NEVER);
+	announce(r, "192.0.2.9", NULL, 0);
+	assert_true(responder_output(r, 0, &f));
+	responder_stop_announcing(r, &vip);
+	assert_false(can_be_made_to_announce(r, &vip, USEC_PER_SEC));
+	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	announce(r, "192.0.2.9", NULL, USEC_PER_SEC);
+	assert_int_equal(drain(r, USEC_PER_SEC), 2 * 3);
 	responder_free(r);
 }
 
-static void claimed(struct responder *r, usec_t now)
+/* The frame's source stays the proxy's, or switches would learn the owner on the wrong port. */
+static void test_proxy_replies_with_the_owners_mac(void **state)
 {
-	struct arp_packet q = {.eth_dst = broadcast,
-			       .eth_src = his_mac,
-			       .op = ARP_OP_REQUEST,
-			       .sender_mac = his_mac,
-			       .sender_ip = ip_of("192.0.2.9"),
-			       .target_ip = ip_of("192.0.2.9")};
-	uint8_t frame[ARP_FRAME_LEN];
-	struct l2_frame reply;
-
-	arp_encode(&q, frame);
-	assert_int_equal(responder_recv_arp(r, 2, frame, sizeof(frame), now, &reply),
-			 RESPONDER_CLAIM);
-}
-
-static void test_linger_until_heard(void **state)
-{
-	struct responder *r = responder_make(0);
-	usec_t now = 10 * USEC_PER_SEC;
+	struct responder *r = responder_make(RESPONDER_REFRESH);
+	struct link_peer owner = {2, {{2, 0, 0, 0, 0, 7}}};
+	struct responder_entry entry = {.ip = ip_of("fd00::5"),
+					.all_interfaces = true,
+					.proxy = true,
+					.proxy_macs = &owner,
+					.n_proxy_macs = 1};
+	uint8_t request[NDP_FRAME_LEN];
+	size_t len =
+		ndp_make(request, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", &his_mac);
+	struct arp_packet arp;
+	struct ndp_packet ndp;
+	struct l2_frame f;
 
 	(void)state;
-	decided(r, WON, WON, now);
-	drain(r, now);
-	decided(r, LOST, WON, now + 1000);
-	claimed(r, now + 2000);
-	assert_int_equal(responder_deadline(r), now + 2000);
-	drain(r, now + 2000);
-	assert_false(answers(r, "192.0.2.9"));
-	/* won again, then heard the winner before it is known that it won */
-	decided(r, WON, WON, now + 3000);
-	drain(r, now + 3000);
-	claimed(r, now + 4000);
-	decided(r, LOST, WON, now + 5000);
-	assert_false(answers(r, "192.0.2.9"));
-	/* what this node has said since takes the other's word back */
-	decided(r, WON, WON, now + 6000);
-	claimed(r, now + 7000);
-	drain(r, now + 8000);
-	decided(r, LOST, WON, now + 9000);
-	assert_true(answers(r, "192.0.2.9"));
-	/* and who is to take over now has not spoken yet */
-	decided(r, WON, WON, now + 10000);
-	drain(r, now + 10000);
-	claimed(r, now + 11000);
-	decided(r, EXCLUDED, WON, now + 12000);
-	assert_true(answers(r, "192.0.2.9"));
-	/* won back while it lingers: said again, refreshed again */
-	decided(r, WON, WON, now + 13000);
-	assert_int_equal(drain(r, now + 13000), 4);
-	responder_free(r);
-}
-
-/* An address that two services use is answered for while one of them keeps it. */
-static void test_linger_shared(void **state)
-{
-	struct responder *r = responder_make(0);
-	usec_t now = 10 * USEC_PER_SEC;
-	struct l2_frame reply;
-
-	(void)state;
-	decided(r, WON, WON, now);
-	announce(r, "default/t", "192.0.2.9", "eth0", now);
-	drain(r, now);
-	decided(r, LOST, WON, now);
-	drain(r, now + 2 * USEC_PER_SEC);
-	assert_true(answers(r, "192.0.2.9"));
-	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
+	responder_set(r, &entry, 0);
+	assert_int_equal(responder_recv_ndp(r, 2, request, len, 0, &f), RESPONDER_ANSWER);
+	assert_null(ndp_decode(&ndp, f.data, f.len));
+	assert_true(mac_eq(&ndp.lla, &owner.mac) && mac_eq(&ndp.eth_src, &our_mac));
+	entry.ip = ip_of("192.0.2.9");
+	responder_set(r, &entry, 0);
+	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	assert_null(arp_decode(&arp, f.data, f.len));
+	assert_true(mac_eq(&arp.sender_mac, &owner.mac) && mac_eq(&arp.eth_src, &our_mac));
+	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f),
 			 RESPONDER_OTHER_INTERFACE);
-	responder_withdraw(r, "default/t");
-	assert_false(answers(r, "192.0.2.9"));
+	assert_false(can_be_made_to_announce(r, &entry.ip, USEC_PER_SEC));
+
+	announce(r, "192.0.2.9", NULL, USEC_PER_SEC);
+	assert_int_equal(drain(r, USEC_PER_SEC), 2 * 3);
+	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	assert_null(arp_decode(&arp, f.data, f.len));
+	assert_true(mac_eq(&arp.sender_mac, &our_mac));
 	responder_free(r);
 }
 
@@ -551,7 +479,8 @@ static void test_defence(void **state)
 	(void)state;
 	responder_set_nodes(r, &node, 1);
 	responder_defend(r, &c); /* not ours */
-	decided(r, WON, WON, now - 50 * USEC_PER_SEC);
+	announce(r, "192.0.2.9", NULL, now - 50 * USEC_PER_SEC);
+	announce(r, "2001:db8::9", NULL, now - 50 * USEC_PER_SEC);
 	for (usec_t t = now - 50 * USEC_PER_SEC; t < now; t += USEC_PER_SEC)
 		drain(r, t);
 	assert_int_equal(drain(r, now), 0);
@@ -622,7 +551,7 @@ static void test_link_changes(void **state)
 	usec_t now = 100 * USEC_PER_SEC;
 
 	(void)state;
-	announce(r, "default/s", "192.0.2.9", "eth0", 0);
+	announce(r, "192.0.2.9", "eth0", 0);
 	for (int i = 0; i < RESPONDER_ROUNDS; i++)
 		assert_int_equal(drain(r, i * RESPONDER_INTERVAL), 2);
 	responder_link_set(r, &eth0, now);
@@ -646,8 +575,8 @@ static void test_link_failover_and_named_only(void **state)
 
 	(void)state;
 	responder_link_set(r, &shim, 0);
-	announce(r, "default/all", "192.0.2.8", NULL, 0);
-	announce(r, "default/named", "192.0.2.9", "shim", 0);
+	announce(r, "192.0.2.8", NULL, 0);
+	announce(r, "192.0.2.9", "shim", 0);
 	for (int i = 0; i < RESPONDER_ROUNDS; i++)
 		assert_int_equal(drain(r, i * RESPONDER_INTERVAL), 2 * 3); /* one VIP per link */
 	shim.failover++;
@@ -663,7 +592,7 @@ static void test_refresh(void **state)
 	usec_t now = 0, last;
 
 	(void)state;
-	announce(r, "default/s", "192.0.2.9", "eth0", 0);
+	announce(r, "192.0.2.9", "eth0", 0);
 	for (int i = 0; i < RESPONDER_ROUNDS; i++, now += RESPONDER_INTERVAL)
 		drain(r, now);
 	last = now - RESPONDER_INTERVAL;
@@ -690,17 +619,17 @@ static void test_groups(void **state)
 	struct responder_group g;
 
 	(void)state;
-	announce(r, "default/s", "fd00::5", NULL, 0);
-	announce(r, "default/t", "fd01::5", NULL, 0); /* the same group */
+	announce(r, "fd00::5", NULL, 0);
+	announce(r, "fd01::5", NULL, 0); /* the same group */
 	assert_true(responder_group_next(r, &g));
 	assert_true(g.join && g.ifindex == 2 && ip_eq(&g.group, &want));
 	assert_false(responder_group_next(r, &g));
 	responder_link_set(r, &eth1, 0); /* an interface that can do it now */
 	assert_true(responder_group_next(r, &g));
 	assert_true(g.join && g.ifindex == 3);
-	responder_withdraw(r, "default/s");
+	withdraw(r, "fd00::5");
 	assert_false(responder_group_next(r, &g));
-	responder_withdraw(r, "default/t");
+	withdraw(r, "fd01::5");
 	for (int i = 0; i < 2; i++) {
 		assert_true(responder_group_next(r, &g));
 		assert_false(g.join);
@@ -768,19 +697,18 @@ int main(void)
 		cmocka_unit_test(test_answers),
 		cmocka_unit_test(test_claims),
 		cmocka_unit_test(test_ndp_answers),
-		cmocka_unit_test(test_burst),
 		cmocka_unit_test(test_bursts_together),
+		cmocka_unit_test(test_burst),
+		cmocka_unit_test(test_released_vip_replies_without_announcing),
+		cmocka_unit_test(test_proxy_replies_with_the_owners_mac),
+		cmocka_unit_test(test_defence),
+		cmocka_unit_test(test_questions),
 		cmocka_unit_test(test_link_changes),
 		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),
 		cmocka_unit_test(test_groups),
-		cmocka_unit_test(test_deadlines),
 		cmocka_unit_test(test_conflicts),
-		cmocka_unit_test(test_linger),
-		cmocka_unit_test(test_questions),
-		cmocka_unit_test(test_linger_until_heard),
-		cmocka_unit_test(test_linger_shared),
-		cmocka_unit_test(test_defence),
+		cmocka_unit_test(test_deadlines),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

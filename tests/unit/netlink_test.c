@@ -245,25 +245,14 @@ static void test_routes(void **state)
 	recording_close(&r);
 }
 
-static bool lost_is(const struct links *links, const char *names)
+static struct link_info info_at(const struct links *links, size_t pos)
 {
-	struct arena *a = arena_new();
-	struct strs lost = links_lost(links, a);
-	_cleanup_free_ char *text = xstrdup("");
+	struct link_info info;
 
-	for (size_t i = 0; i < lost.n; i++) {
-		char *more = xasprintf("%s %s", text, lost.items[i]);
-
-		free(text);
-		text = more;
-	}
-	bool same = strcmp(text, names) == 0;
-
-	arena_free(a);
-	return same;
+	assert_true(links_info_next(links, &pos, &info));
+	return info;
 }
 
-/* An interface behind which no way leads on counts as lost; all of them, as a node without one. */
 static void test_uplinks(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
@@ -278,20 +267,18 @@ static void test_uplinks(void **state)
 		snprintf(e.name, sizeof(e.name), "eth%u", i);
 		links_apply(links, &e);
 	}
-	assert_true(lost_is(links, ""));
+	assert_true(info_at(links, 0).up);
 	assert_true(links_set_uplink(links, 1, RESPONDER_UPLINK_ALIVE));
 	assert_false(links_set_uplink(links, 1, RESPONDER_UPLINK_ALIVE));
 	assert_true(links_set_uplink(links, 2, RESPONDER_UPLINK_DEAD));
-	assert_true(lost_is(links, " eth2"));
-	assert_true(links_set_uplink(links, 1, RESPONDER_UPLINK_DEAD));
-	assert_true(lost_is(links, " * eth1 eth2"));
-	assert_true(links_set_uplink(links, 2, RESPONDER_UPLINK_UNKNOWN));
-	assert_true(lost_is(links, " * eth1"));
+	assert_int_equal(info_at(links, 0).uplink, RESPONDER_UPLINK_ALIVE);
+	assert_int_equal(info_at(links, 1).uplink, RESPONDER_UPLINK_DEAD);
+	assert_int_equal(info_at(links, 2).uplink, RESPONDER_UPLINK_UNKNOWN);
 	e.ifindex = 1;
 	snprintf(e.name, sizeof(e.name), "eth1");
 	e.flags &= ~(unsigned)IFF_LOWER_UP;
 	links_apply(links, &e);
-	assert_true(lost_is(links, " eth1")); /* no carrier, so nothing is known of its gateway */
+	assert_false(info_at(links, 0).up);
 	assert_false(links_set_uplink(links, 9, RESPONDER_UPLINK_DEAD));
 	links_free(links);
 }

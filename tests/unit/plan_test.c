@@ -136,7 +136,7 @@ static struct lab *lab_new(void)
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
 				     ("--namespace=" NS)};
 	static const struct world_want wants[] = {{API_SERVICE}};
-	struct responder_options responder = {"node1", RESPONDER_REFRESH, 0, &no_chance};
+	struct responder_options responder = {RESPONDER_REFRESH, 0, &no_chance};
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 	struct err err;
 
@@ -199,6 +199,23 @@ static const struct announce_decision *decision(const struct lab *lab)
 	const struct record *r = table_find(plan_records(lab->plan), "d/web");
 
 	return r ? &r->d : NULL;
+}
+
+static bool replies_to_arp(struct lab *lab)
+{
+	struct arp_packet request = {
+		.eth_dst = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}},
+		.op = ARP_OP_REQUEST,
+		.sender_mac = {{2, 0, 0, 0, 0, 9}},
+		.sender_ip = {IP_V4, {192, 0, 2, 200}},
+		.target_ip = {IP_V4, {192, 0, 2, 1}},
+	};
+	uint8_t frame[ARP_FRAME_LEN];
+	struct l2_frame reply;
+
+	arp_encode(&request, frame);
+	return responder_recv_arp(lab->responder, 2, frame, sizeof(frame), lab->now, &reply) ==
+	       RESPONDER_ANSWER;
 }
 
 static void expect_event(struct lab *lab, const char *event)
@@ -307,6 +324,7 @@ static const enum announce_reason told_elsewhere[] = {
 	ANNOUNCE_NO_CONFIG,      /* a plan has one before it decides */
 	ANNOUNCE_ADDRESS_PROBED, /* test_address_in_use() */
 	ANNOUNCE_ADDRESS_IN_USE,
+	ANNOUNCE_NODE_UNHEALTHY, /* needs peers: tests/sim/system_scenarios.c */
 };
 
 static void test_reasons_are_complete(void **ctx)
@@ -346,10 +364,7 @@ static void test_reasons(void **ctx)
 				 announce_reason_text(bgp));
 		assert_int_equal(record_is_due(d), some_node_should(c->bgp));
 		/* what was announced and is not any more is withdrawn */
-		struct ip ip;
-
-		ip_parse("192.0.2.1", &ip);
-		assert_int_equal(responder_keeps_ip(lab->responder, &ip), l2 == ANNOUNCE_YES);
+		assert_int_equal(replies_to_arp(lab), l2 == ANNOUNCE_YES);
 		lab_free(lab);
 	}
 }
@@ -672,9 +687,10 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 	} objects[] = {
 		{API_NODE, "{'metadata':{'name':'node#','labels':{'n':'#'}},'status':{'conditions':"
 			   "[{'type':'Ready','status':'True'}]}}"},
-		{API_POD, "{'metadata':{'namespace':'" NS
-			  "','name':'speaker-#'},'spec':{'nodeName':'node#'},'status':{'conditions'"
-			  ":[{'type':'Ready','status':'True'}]}}"},
+		{API_POD,
+		 "{'metadata':{'namespace':'" NS "','name':'speaker-#'},'spec':{'nodeName':'node#'}"
+						 ",'status':{'podIP':'10.0.0.#','conditions'"
+		 ":[{'type':'Ready','status':'True'}]}}"},
 		{API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS
 				      "','name':'l#'},'spec':{'nodeSelectors':[{'matchLabels':{'n':"
 				      "'#'}}],'serviceSelectors':[{'matchLabels':{'n':'#'}}]}}"},

@@ -242,7 +242,8 @@ static void test_speaker(void **state)
 		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", BOX ".args[3]",
 		 "--ignore-exclude-lb=true"},
 		/* what is said is passed on, also when it is the default of today */
-		{"{\"speakerConfig\":{\"l2Keep\":false}}", BOX ".args[3]", "--l2-keep=false"},
+		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", BOX ".args[3]",
+		 "--ml-wan-config=true"},
 		{"{\"speakerConfig\":{\"livenessPort\":7000}}", BOX ".args[3]",
 		 "--liveness-port=7000"},
 		{"{\"speakerGratuitousARPInterval\":\"1m\"}", BOX ".args[3]", "--l2-refresh=1m"},

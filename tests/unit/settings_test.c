@@ -69,19 +69,17 @@ static void test_values(void **state)
 		const char *json;
 		int64_t want; /* -1: refused */
 	} cases[] = {
-		{SETTING_KEEP, "true", 1},
-		{SETTING_KEEP, "\"yes\"", -1},
+		{SETTING_WAN, "true", 1},
+		{SETTING_WAN, "\"yes\"", -1},
 		{SETTING_BEAT_PORT, "0", 0},
 		{SETTING_BEAT_PORT, "65536", -1},
 		{SETTING_REFRESH, "\"1m\"", 60 * USEC_PER_SEC},
 		{SETTING_REFRESH, "\"0\"", 0},
 		{SETTING_REFRESH, "\"0s\"", 0},
 		{SETTING_REFRESH, "\"25h\"", -1},
-		{SETTING_BEAT_INTERVAL, "\"0\"", 0},
 		{SETTING_BEAT_TIMEOUT, "\"0\"", -1},
-		{SETTING_SHARED, "\"group\"", 1},
-		{SETTING_SHARED, "\"gro\\\"up\"", -1},
-		{SETTING_SHARED, "\"", -1},
+		{SETTING_REFRESH, "\"1\\\"m\"", -1},
+		{SETTING_REFRESH, "\"", -1},
 	};
 
 	(void)state;

@@ -9,7 +9,6 @@
 
 #include <cmocka.h>
 
-#include "metallb/share.h"
 #include "metallb/xalloc.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options.h"
@@ -58,9 +57,7 @@ static void test_options(void **state)
 	assert_int_equal(o.refresh, 180 * USEC_PER_SEC);
 	assert_int_equal(o.drain_wait, 5 * USEC_PER_SEC);
 	assert_int_equal(o.liveness_port, 7947);
-	assert_int_equal(o.liveness_interval, 0);
 	assert_int_equal(o.liveness_timeout, 600 * USEC_PER_MSEC);
-	assert_true(o.l2_keep);
 	assert_string_equal(o.daemonset, "speaker");
 	assert_true(
 		parse(&o, no_env, &err, "--node-name=a", "--ignore-exclude-lb", "--l2-refresh=0"));
@@ -72,9 +69,8 @@ static void test_options(void **state)
 	assert_false(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-check=1s",
 			   "--liveness-port=0"));
 	assert_non_null(strstr(err.msg, "--l2-uplink-check"));
-	assert_true(parse(&o, pod_env, &err, "--ignore-exclude-lb=false",
-			  "--shared-address-election=group", NULL));
-	assert_true(!o.ignore_exclude_lb && o.group_shared);
+	assert_true(parse(&o, pod_env, &err, "--ignore-exclude-lb=false", NULL, NULL));
+	assert_false(o.ignore_exclude_lb);
 	assert_true(parse(&o, pod_env, &err, "--host=192.0.2.1,2001:db8::1", NULL, NULL));
 	assert_true(parse(&o, no_env, &err, "-h", NULL, NULL));
 	assert_true(o.help);
@@ -130,11 +126,8 @@ static void test_options_refused(void **state)
 		{"--l2-uplink-check=-1s", "--l2-uplink-check"},
 		{"--l2-uplink-check=on", "--l2-uplink-check"},
 		{"--liveness-port=x", "--liveness-port"},
-		{"--liveness-interval=10ms", "--liveness-interval"},
-		{"--liveness-interval=3s", "--liveness-interval"},
 		{"--liveness-timeout=59ms", "--liveness-timeout"},
 		{"--log-format=xml", "--log-format"},
-		{"--shared-address-election=both", "--shared-address-election"},
 		{"--frrk8s-secret-passthrough", "--frrk8s-secret-passthrough"},
 	};
 	struct err err = {0};
@@ -146,12 +139,6 @@ static void test_options_refused(void **state)
 		if (!strstr(err.msg, cases[i].names))
 			fail_msg("%s: %s", cases[i].arg, err.msg);
 	}
-
-	/* each is fine alone: without an interval there is one that fits the timeout */
-	assert_true(parse(&o, pod_env, &err, "--liveness-timeout=300ms", NULL, NULL));
-	assert_false(parse(&o, pod_env, &err, "--liveness-timeout=300ms",
-			   "--liveness-interval=101ms", NULL));
-	assert_non_null(strstr(err.msg, "--liveness-timeout"));
 
 	assert_false(parse(&o, no_env, &err, NULL, NULL, NULL));
 	assert_non_null(strstr(err.msg, "--node-name"));
@@ -217,67 +204,15 @@ static void test_record(void **state)
 	assert_true(record_same_bgp(&r->d, &d));
 	c.v[1] = 3;
 	assert_false(record_same_bgp(&r->d, &d));
-	where.n_candidates = 2; /* nothing is announced otherwise */
-	assert_true(record_same_l2(&r->d, &d));
+	where.n_candidates = 2;
+	assert_false(record_same_l2(&r->d, &d));
+	where.n_candidates = 3;
 	where.interfaces.items = eth1;
 	assert_false(record_same_l2(&r->d, &d));
 	d.n_ips = 0;
 	assert_false(record_same_ips(&r->d, &d));
 	assert_false(record_announces_l2(NULL));
 	record_free(r);
-}
-
-static void share_set(struct share_index *x, const char *service, const char *a, const char *b)
-{
-	struct ip ips[2];
-	size_t n = 0;
-
-	if (a)
-		assert_true(ip_parse(a, &ips[n++]));
-	if (b)
-		assert_true(ip_parse(b, &ips[n++]));
-	share_index_set(x, service, ips, n);
-}
-
-static void test_share(void **state)
-{
-	struct share_index *x = share_index_new();
-	struct arena *a = arena_new();
-	struct ip shared, want;
-
-	(void)state;
-	share_set(x, "d/a", "192.0.2.1", "fd00::1");
-	share_set(x, "d/b", "fd00::1", "192.0.2.9");
-	share_set(x, "d/c", "192.0.2.9", NULL);
-	share_set(x, "d/z", "192.0.2.7", "192.0.2.7");
-	/* a and c meet through b */
-	struct strs group = share_index_group(x, "d/a", a, &shared);
-
-	assert_int_equal(group.n, 3);
-	assert_string_equal(group.items[0], "d/a");
-	assert_true(ip_parse("192.0.2.9", &want));
-	assert_true(ip_eq(&shared, &want));
-	assert_int_equal(share_index_group(x, "d/z", a, &shared).n, 1);
-	assert_int_equal(shared.family, IP_NONE);
-	assert_int_equal(share_index_group(x, "d/none", a, &shared).n, 0);
-	assert_false(share_index_is_alike(x, "d/a") || share_index_is_alike(x, "d/c"));
-	assert_true(share_index_is_alike(x, "d/z") && share_index_is_alike(x, "d/none"));
-	share_set(x, "d/y", "192.0.2.8", "fd00::8");
-	share_set(x, "d/x", "fd00::8", "192.0.2.8");
-	assert_true(share_index_is_alike(x, "d/x") && share_index_is_alike(x, "d/y"));
-	share_set(x, "d/b", NULL, NULL);
-	assert_int_equal(share_index_group(x, "d/a", a, &shared).n, 1);
-	share_set(x, "d/c", "192.0.2.1", NULL);
-	assert_int_equal(share_index_group(x, "d/c", a, &shared).n, 2);
-	for (int i = 0; i < 2 * SHARE_GROUP_MAX; i++) {
-		char key[16];
-
-		snprintf(key, sizeof(key), "m/%d", i);
-		share_set(x, key, "192.0.2.1", NULL);
-	}
-	assert_int_equal(share_index_group(x, "d/a", a, &shared).n, SHARE_GROUP_MAX);
-	arena_free(a);
-	share_index_free(x);
 }
 
 /* ---- readiness ---- */
@@ -371,7 +306,6 @@ int main(void)
 		cmocka_unit_test(test_options_of_others),
 		cmocka_unit_test(test_exclude),
 		cmocka_unit_test(test_record),
-		cmocka_unit_test(test_share),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
