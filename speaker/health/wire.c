@@ -8,6 +8,8 @@
 enum { TLV_FROM = 1, TLV_TO, TLV_FROM_IP, TLV_TO_IP, TLV_CACHE, TLV_RECORD };
 enum { TLV_HEADER = 3, FIXED_LEN = 1 + 9 * 8, CACHE_LEN = 16 * CACHE_KINDS };
 
+#define SEAL_VERSION 1 /* without padding */
+
 static const uint8_t preamble[] = {'M', 'L', 'C', 'H', HEARTBEAT_VERSION};
 
 static size_t ip_len(const struct ip *ip)
@@ -94,7 +96,8 @@ bool heartbeat_encode(const struct heartbeat *m, const struct gsp_key *key,
 		wr_bytes(&w, m->records.p, rd_left(&m->records));
 	assert(!w.bad);
 	buf_add(out, preamble, sizeof(preamble));
-	return gsp_seal(key, 1, random, plain, wr_len(&w), preamble, sizeof(preamble), out);
+	return gsp_seal(key, SEAL_VERSION, random, plain, wr_len(&w), preamble, sizeof(preamble),
+			out);
 }
 
 const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_keyring *ring,
@@ -104,7 +107,8 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 
 	if (rd_u32(&r) != HEARTBEAT_MAGIC || len > HEARTBEAT_MAX)
 		return "not a heartbeat";
-	if (rd_u8(&r) != HEARTBEAT_VERSION)
+	/* The seal's version is not authenticated, and version 0 would truncate the plaintext. */
+	if (rd_u8(&r) != HEARTBEAT_VERSION || rd_left(&r) == 0 || *r.p != SEAL_VERSION)
 		return "unsupported version";
 	return gsp_open(ring, r.p, rd_left(&r), preamble, sizeof(preamble), plain, key);
 }
