@@ -393,6 +393,7 @@ static struct path *path_new(struct prober *p, const char *key, const char *node
 		table_set(&p->groups, group, g);
 	}
 	g->n_paths++;
+	health_publish_key(p->health, RECORD_PATH_FAILED, g->key, group_has_failed(g));
 	path->group = g;
 	path->key = xstrdup(key);
 	path->next_port = random_u32(p->random);
@@ -433,9 +434,14 @@ static void path_restart(struct prober *p, struct path *path)
 
 static void path_remove(struct prober *p, struct path *path)
 {
+	const struct group *g = path->group;
+	bool last = g->n_paths == 1;
+
 	path_restart(p, path);
 	result_set(p, path, PATH_UNKNOWN);
 	path_free(p, path);
+	if (!last)
+		health_publish_key(p->health, RECORD_PATH_FAILED, g->key, group_has_failed(g));
 }
 
 void prober_set_path(struct prober *p, const char *node, const char *tenant,
