@@ -213,19 +213,28 @@ static struct step step_as_backup(struct vip *v, const struct vip_input *in,
 }
 
 /* Returns when this node stops waiting for the elected node (compare RFC 5798's Skew_Time). */
-static usec_t takeover_time(const struct vip *v, const struct vip_input *in, const char *elected)
+static usec_t takeover_time(const struct vip *v, const struct vip_input *in, const char *elected,
+			    usec_t now)
 {
+	const struct election *e = &in->election;
+	struct fitness own = e->assess(e->user, in->self);
 	usec_t due = v->unclaimed_since + HOLD_DOWN;
+	bool found = false;
 
-	if (in->stale || presence_of(in, in->self) != PRESENCE_ACTIVE)
+	if (in->stale || own.presence != PRESENCE_ACTIVE)
 		return USEC_NEVER;
-	for (size_t i = 0; i < in->election.n_candidates; i++) {
-		if (same(in->election.candidates[i].node, in->self))
-			return due;
-		if (!same(in->election.candidates[i].node, elected))
+	if (now < due)
+		return due; /* A claim normally arrives first, so do not assess every node yet. */
+	for (size_t i = 0; i < e->n_candidates; i++) {
+		const char *node = e->candidates[i].node;
+		struct fitness f = e->assess(e->user, node);
+
+		found |= same(node, in->self);
+		if (f.presence == PRESENCE_ACTIVE && !same(node, elected) &&
+		    (f.impairment == own.impairment ? !found : f.impairment < own.impairment))
 			due += STARTUP_WAIT;
 	}
-	return USEC_NEVER;
+	return found ? due : USEC_NEVER;
 }
 
 /* No active node claims the VIP. */
@@ -248,7 +257,7 @@ static struct step step_unclaimed(struct vip *v, const struct vip_input *in, str
 	if (restarting && v->n_claims > 0)
 		return (struct step){VIP_EV_NOT_ELECTED, proxy.choice};
 	v->unclaimed_since = waiting_since && same(c.node, v->elected) ? waiting_since : now;
-	if (!has_passed(v, takeover_time(v, in, c.node), now))
+	if (!has_passed(v, takeover_time(v, in, c.node, now), now))
 		return stays_proxy ? proxy : (struct step){VIP_EV_NOT_ELECTED, c};
 	if (restarting && v->usage == USAGE_FREE)
 		return proxy;
