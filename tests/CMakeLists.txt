@@ -1,3 +1,6 @@
+add_library(mesh STATIC sim/mesh.c)
+target_link_libraries(mesh PUBLIC health_core PRIVATE warnings)
+
 if(METALLB_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 

@@ -1,0 +1,65 @@
+/*
+ * Health engines on a simulated network with a latency of 1 ms. Nodes are numbered in ring order.
+ * Inject a fault by setting a field. Gossip reports every node as alive throughout.
+ */
+#ifndef TESTS_SIM_MESH_H
+#define TESTS_SIM_MESH_H
+
+#include "speaker/health/health.h"
+
+#define MS           USEC_PER_MSEC
+#define SEC          USEC_PER_SEC
+#define MESH_TIMEOUT (600 * MS)
+#define MESH_GRACE   (10 * SEC)
+
+struct mesh_node {
+	struct mesh *mesh;
+	struct health *health;
+	char name[NODE_NAME_MAX + 1];
+	struct ip addr;
+	struct gsp_keyring keys;
+
+	bool off;     /* no power */
+	bool stalled; /* The speaker does not run, but the kernel does. */
+	bool udp_closed, gossip_closed, no_ip, no_ethernet;
+	unsigned partition;
+	const struct mesh_node *cut_from; /* All direct traffic with this node is lost. */
+
+	size_t sent, broadcasts, dropped;
+	bool timed;
+	double cpu_seconds; /* spent in the engine while `timed` is set */
+};
+
+struct mesh_packets {
+	struct mesh_packet *items;
+	size_t n, cap;
+};
+
+struct mesh {
+	struct mesh_node *nodes;
+	struct health_member *members;
+	size_t n, n_active;
+	usec_t now;
+	unsigned loss_percent, reorder_percent;
+	bool record, replay; /* An attacker records heartbeats, or resends one every 10 ms. */
+	size_t entered[NODE_STATE_COUNT]; /* transitions of peers, summed over all observers */
+	struct random_source random;
+	uint64_t seed;
+	struct mesh_packets in_flight, recorded;
+};
+
+/*
+ * Returns a mesh in which all nodes are Up and the counters are zero. Nodes from `n_active` on only
+ * reply, which makes large clusters affordable. Names are `name_len` bytes long.
+ */
+struct mesh *mesh_new(size_t n, size_t n_active, int name_len);
+void mesh_free(struct mesh *m);
+/* Replaces a node's speaker with a new, ready process. */
+void mesh_restart(struct mesh *m, size_t node);
+/* Advances the clock. Aborts if an engine spins or sends an oversized message. */
+void mesh_run(struct mesh *m, usec_t duration);
+void mesh_reset_counters(struct mesh *m);
+/* Returns `node` as `observer` sees it, or NULL. */
+const struct health_node *mesh_view(const struct mesh *m, size_t observer, size_t node);
+
+#endif

@@ -1,0 +1,201 @@
+/*
+ * The faults that a node finds itself: kube-proxy, a stale cache, and its links.
+ */
+#include <linux/if.h>
+#include <linux/if_arp.h>
+
+#include "speaker/health/link_state.h"
+#include "speaker/health/local.h"
+#include "tests/sim/mesh.h"
+#include "tests/unit/helpers.h"
+
+static void peer_set_flags(struct mesh *m, unsigned flags)
+{
+	health_set_status(m->nodes[1].health, (struct node_status){PHASE_READY, 0, flags}, m->now);
+	mesh_run(m, 5 * MS);
+}
+
+static void test_kube_proxy_faults_are_relative_to_peers(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct local_health l = {0};
+
+	(void)state;
+	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), 0);
+	peer_set_flags(m, FLAG_KUBE_PROXY);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), FAULT_PROXY_NOT_READY);
+	health_publish_key(m->nodes[1].health, RECORD_PATH_OK, m->nodes[0].name, true);
+	mesh_run(m, 5 * MS);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, SEC), 0);
+	local_set_kube_proxy(&l, KUBE_PROXY_HEALTHY, SEC);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, 10 * SEC), 0);
+	local_set_kube_proxy(&l, KUBE_PROXY_UNHEALTHY, 10 * SEC);
+	local_set_kube_proxy(&l, KUBE_PROXY_UNHEALTHY, 14 * SEC);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, 14 * SEC), 0);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, 15 * SEC), FAULT_PROXY_DOWN);
+	peer_set_flags(m, 0);
+	assert_int_equal(local_faults(&l, m->nodes[0].health, 15 * SEC), 0);
+	mesh_free(m);
+}
+
+static void compare(struct local_health *l, struct cache_version own, struct cache_version peer,
+		    usec_t now)
+{
+	local_compare_cache(l, (struct cache_version[CACHE_KINDS]){[CACHE_ENDPOINTS] = own},
+			    (struct cache_version[CACHE_KINDS]){[CACHE_ENDPOINTS] = peer}, now);
+}
+
+static void test_stale_cache(void **state)
+{
+	struct mesh *m = mesh_new(1, 1, 4);
+	const struct cache_version old = {10, 1}, bookmarked = {20, 1}, changed = {20, 2};
+	struct local_health stale = {0}, idle = {0}, ahead = {0}, busy = {0};
+
+	(void)state;
+	for (unsigned i = 1; i <= 8; i++) {
+		usec_t now = i * SEC;
+
+		compare(&stale, old, changed, now);
+		compare(&stale, old, old, now); /* Another peer is just as stale. */
+		compare(&idle, old, bookmarked, now);
+		compare(&ahead, changed, old, now);
+		compare(&busy, (struct cache_version){i, i}, (struct cache_version){i + 1, i + 1},
+			now);
+		assert_int_equal(local_faults(&stale, m->nodes[0].health, now),
+				 i > 5 ? FAULT_STALE_CACHE : 0);
+		assert_int_equal(local_cache_lag(&idle, now), 0);
+		assert_int_equal(local_cache_lag(&ahead, now), 0);
+		assert_int_equal(local_cache_lag(&busy, now), 0);
+	}
+	assert_int_equal(local_cache_lag(&stale, 20 * SEC), 0); /* No peer confirms the lag. */
+	compare(&stale, changed, changed, 9 * SEC);
+	assert_int_equal(local_cache_lag(&stale, 9 * SEC), 0);
+	mesh_free(m);
+}
+
+/* Link N is named ethN. */
+static void link_set(struct links *links, uint8_t n, bool carrier)
+{
+	struct nl_event e = {.type = NL_LINK_NEW,
+			     .ifindex = n,
+			     .flags = IFF_UP | IFF_BROADCAST | (carrier ? IFF_LOWER_UP : 0),
+			     .hardware = ARPHRD_ETHER,
+			     .has_mac = true,
+			     .mac = {2, 0, 0, 0, 0, n}};
+
+	snprintf(e.name, sizeof(e.name), "eth%u", n);
+	links_apply(links, &e);
+}
+
+static void address_event(struct links *links, enum nl_type type, uint8_t link, uint8_t subnet)
+{
+	links_apply(links, &(struct nl_event){.type = type,
+					      .ifindex = link,
+					      .ip = {IP_V4, {10, 0, subnet, 1}},
+					      .prefix = 24});
+}
+
+static struct links *links_with_subnets(uint8_t n)
+{
+	struct links *links = links_new(NULL, NULL);
+
+	for (uint8_t i = 1; i <= n; i++) {
+		link_set(links, i, true);
+		address_event(links, NL_ADDR_NEW, i, i);
+	}
+	return links;
+}
+
+/* Publishes the links of node 0 and returns how node 1 evaluates them. */
+static enum vip_link evaluate(struct mesh *m, const struct links *links, const char *vip,
+			      const char *only)
+{
+	struct ip ip = ip_of(vip);
+	const char *name;
+
+	link_state_publish(m->nodes[0].health, links, false);
+	mesh_run(m, 50 * MS);
+	return link_state_for_vip(m->nodes[1].health, mesh_view(m, 1, 0), &ip,
+				  only ? &(struct strs){&only, 1} : NULL, &name);
+}
+
+static void test_one_of_100_links_loses_carrier(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct links *links = links_with_subnets(100);
+
+	(void)state;
+	link_state_publish(m->nodes[1].health, links, true);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UP);
+	link_set(links, 99, false);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", "eth1"), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, links, "10.0.98.9", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", "eth99"), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", "bond0"), VIP_LINK_MISSING);
+	address_event(links, NL_ADDR_DEL, 99, 99);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
+	link_set(links, 99, true);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_RECOVERING);
+	assert_false(link_state_publish(m->nodes[0].health, links, true));
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UP);
+	links_free(links);
+	mesh_free(m);
+}
+
+static void test_dead_gateway(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct links *links = links_with_subnets(2);
+
+	(void)state;
+	links_set_uplink(links, 1, RESPONDER_UPLINK_DEAD);
+	assert_int_equal(evaluate(m, links, "10.0.1.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, links, "10.0.2.9", NULL), VIP_LINK_UP);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_DOWN);
+	links_set_uplink(links, 2, RESPONDER_UPLINK_ALIVE);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
+	links_free(links);
+	mesh_free(m);
+}
+
+static void test_peer_mac_by_subnet_before_name(void **state)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct links *own = links_with_subnets(3), *theirs = links_new(NULL, NULL);
+	struct mac mac;
+
+	(void)state;
+	link_set(theirs, 1, true);
+	link_set(theirs, 2, true);
+	link_set(theirs, 3, false);
+	link_set(theirs, 7, true);
+	address_event(theirs, NL_ADDR_NEW, 7, 1);
+	link_state_publish(m->nodes[0].health, own, true);
+	link_state_publish(m->nodes[1].health, theirs, true);
+	mesh_run(m, 10 * MS);
+	const struct health_node *peer = mesh_view(m, 0, 1);
+
+	assert_true(link_state_peer_mac(m->nodes[0].health, peer, "eth1", &mac) && mac.b[5] == 7);
+	assert_true(link_state_peer_mac(m->nodes[0].health, peer, "eth2", &mac) && mac.b[5] == 2);
+	assert_ptr_equal(link_state_find_mac(m->nodes[0].health, &mac), peer);
+	assert_null(link_state_find_mac(m->nodes[0].health, &(struct mac){{2, 9}}));
+	assert_false(link_state_peer_mac(m->nodes[0].health, peer, "eth3", &mac));
+	links_free(own);
+	links_free(theirs);
+	mesh_free(m);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_kube_proxy_faults_are_relative_to_peers),
+		cmocka_unit_test(test_stale_cache),
+		cmocka_unit_test(test_one_of_100_links_loses_carrier),
+		cmocka_unit_test(test_dead_gateway),
+		cmocka_unit_test(test_peer_mac_by_subnet_before_name),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,168 @@
+/*
+ * The packet formats of speaker/health: heartbeats, TCP probes and ICMP echo.
+ */
+#include "metallb/xalloc.h"
+#include "speaker/health/icmp.h"
+#include "speaker/health/tcp.h"
+#include "speaker/health/wire.h"
+#include "tests/unit/helpers.h"
+
+/* clang-format off */
+#define U64(x) 0, 0, 0, 0, 0, 0, 0, x
+static const uint8_t message[] = {
+	1, U64(1), U64(2), U64(3), U64(4), U64(5), U64(6), U64(7), U64(8), U64(9),
+	1, 0, 1, 'a',                        /* offset 73: sender */
+	2, 0, 1, 'b',                        /* 77: recipient */
+	99, 0, 2, 0xff, 0xff,                /* 81: unknown TLV */
+	6, 0, 5, 4, 0, 1, 'k', 'v',          /* 86: claim record */
+	5, 0, 32, U64(10), U64(11), U64(12), U64(13), /* 94: cache versions */
+	3, 0, 4, 10, 0, 0, 1,
+	4, 0, 4, 10, 0, 0, 2,
+};
+/* clang-format on */
+
+static void test_heartbeat_layout(void **state)
+{
+	struct wire_record r;
+	struct heartbeat m;
+
+	(void)state;
+	assert_true(heartbeat_decode(message, sizeof(message), &m));
+	assert_true(m.flags == HEARTBEAT_REPLY && m.session == 1 && m.counter == 2);
+	assert_true(m.challenge == 3 && m.response == 4 && m.ack_session == 5 && m.ack == 6);
+	assert_true(m.base == 7 && m.last == 8 && m.head == 9);
+	assert_true(m.cache[CACHE_SERVICES].position == 10 &&
+		    m.cache[CACHE_ENDPOINTS].digest == 13);
+	assert_true(m.from[0] == 'a' && m.to[0] == 'b' && m.to_ip.b[3] == 2);
+	assert_true(heartbeat_next_record(&m.records, &r));
+	assert_true(r.type == RECORD_CLAIM && rd_u8(&r.value) == 'v');
+	assert_string_equal(r.key, "k");
+	assert_false(heartbeat_next_record(&m.records, &r));
+}
+
+static void test_malformed_heartbeats(void **state)
+{
+	static const uint8_t patches[][2] = {
+		{8, 0},   /* session 0 */
+		{56, 9},  /* base after last */
+		{72, 7},  /* last after head */
+		{73, 99}, /* no sender */
+		{80, 0},  /* NUL in a name */
+		{81, 5},  /* short cache versions */
+		{89, 0},  /* record type 0 */
+		{91, 3},  /* key longer than its record */
+	};
+	uint8_t copy[sizeof(message)];
+	struct heartbeat m;
+
+	(void)state;
+	for (size_t len = 0; len < sizeof(message); len++)
+		assert_false(heartbeat_decode(message, len, &m));
+	for (size_t i = 0; i < ARRAY_SIZE(patches); i++) {
+		memcpy(copy, message, sizeof(copy));
+		copy[patches[i][0]] = patches[i][1];
+		assert_false(heartbeat_decode(copy, sizeof(copy), &m));
+	}
+}
+
+static void test_largest_heartbeat_is_fully_authenticated(void **state)
+{
+	static const uint8_t filler[HEARTBEAT_MAX];
+	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
+	struct heartbeat m = {.from_ip = ip_of("fd00::1"), .to_ip = ip_of("fd00::2")};
+	_cleanup_(buf_fini) struct buf sealed = {0}, plain = {0};
+	uint32_t seed = 1;
+	size_t key;
+
+	(void)state;
+	memset(m.from, 'a', NODE_NAME_MAX);
+	memset(m.to, 'b', NODE_NAME_MAX);
+	m.records = rd_init(filler, heartbeat_capacity(&m));
+	assert_true(heartbeat_encode(&m, ring.keys, &(struct random_source){random_fill, &seed},
+				     &sealed));
+	assert_int_equal(sealed.len, HEARTBEAT_MAX);
+	assert_null(heartbeat_decrypt(sealed.data, sealed.len, &ring, &plain, &key));
+	assert_non_null(
+		heartbeat_decrypt(sealed.data, sealed.len, &(struct gsp_keyring){0}, &plain, &key));
+	for (size_t i = 0; i < sealed.len; i++) {
+		sealed.data[i] ^= 1;
+		assert_non_null(heartbeat_decrypt(sealed.data, sealed.len, &ring, &plain, &key));
+		sealed.data[i] ^= 1;
+	}
+}
+
+/* The cipher's version byte is not authenticated, and version 0 would strip trailing "padding". */
+static void test_cipher_version_cannot_be_changed(void **state)
+{
+	const struct gsp_keyring ring = {{{"0123456789abcdef", 16}}, 1};
+	struct heartbeat m = {.from_ip = ip_of("10.0.0.1"), .to_ip = ip_of("10.0.0.2")};
+	uint32_t seed = 1;
+	size_t key;
+
+	(void)state;
+	m.records = rd_init("\1", 1);
+	for (size_t i = 0; i < 16; i++) {
+		_cleanup_(buf_fini) struct buf sealed = {0}, plain = {0};
+
+		m.from[i] = 'a';
+		assert_true(heartbeat_encode(&m, ring.keys,
+					     &(struct random_source){random_fill, &seed}, &sealed));
+		sealed.data[5] = 0;
+		assert_non_null(heartbeat_decrypt(sealed.data, sealed.len, &ring, &plain, &key));
+	}
+}
+
+static void test_tcp_checksums(void **state)
+{
+	static const uint8_t rfc1071[] = {0x00, 0x01, 0xf2, 0x03, 0xf4, 0xf5, 0xf6, 0xf7};
+	struct tcp_segment s = {.src = ip_of("192.0.2.1"), .dst = ip_of("192.0.2.2"), .seq = 7};
+	struct l2_frame f;
+
+	(void)state;
+	assert_int_equal(inet_checksum(rfc1071, sizeof(rfc1071), 0), 0xffff - 0xddf2);
+	tcp_encode(&s, &f);
+	assert_int_equal(f.len, 54);
+	assert_int_equal(inet_checksum(f.data + 14, 20, 0), 0);
+	assert_int_equal(inet_checksum(f.data + 26, 8 + 20, 6 + 20), 0);
+	s.src = ip_of("fd00::1");
+	s.dst = ip_of("fd00::2");
+	tcp_encode(&s, &f);
+	assert_int_equal(f.len, 74);
+	assert_int_equal(inet_checksum(f.data + 22, 32 + 20, 6 + 20), 0);
+	f.data[20] = 17; /* UDP */
+	assert_false(tcp_decode(f.data, f.len, &s));
+}
+
+static void test_echo(void **state)
+{
+	uint8_t v4[20 + ICMP_ECHO_LEN] = {0x45}, v6[ICMP_ECHO_LEN];
+
+	(void)state;
+	icmp_echo_request(IP_V4, 0x0102030405060708, v4 + 20);
+	assert_memory_equal(v4 + 20, "\x8\0\xe7\xeb\0\0\0\0\1\2\3\4\5\6\7\x8", ICMP_ECHO_LEN);
+	assert_false(icmp_echo_is_reply(IP_V4, 0x0102030405060708, v4, sizeof(v4)));
+	v4[20] = 0;
+	assert_true(icmp_echo_is_reply(IP_V4, 0x0102030405060708, v4, sizeof(v4)));
+	assert_false(icmp_echo_is_reply(IP_V4, 0x0102030405060709, v4, sizeof(v4)));
+	assert_false(icmp_echo_is_reply(IP_V4, 0x0102030405060708, v4, sizeof(v4) - 1));
+	v4[0] = 0x44; /* a header that is too short */
+	assert_false(icmp_echo_is_reply(IP_V4, 0x0102030405060708, v4, sizeof(v4)));
+	icmp_echo_request(IP_V6, 7, v6);
+	assert_int_equal(v6[0], 128);
+	v6[0] = 129;
+	assert_true(icmp_echo_is_reply(IP_V6, 7, v6, sizeof(v6)));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_heartbeat_layout),
+		cmocka_unit_test(test_malformed_heartbeats),
+		cmocka_unit_test(test_largest_heartbeat_is_fully_authenticated),
+		cmocka_unit_test(test_cipher_version_cannot_be_changed),
+		cmocka_unit_test(test_tcp_checksums),
+		cmocka_unit_test(test_echo),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
