@@ -40,6 +40,13 @@ def anonymous_mb(pid):
     raise ValueError("no RssAnon")
 
 
+def start_backend(cluster):
+    """Returns the IP of a running pod. Unanswered data path probes would keep the speakers busy."""
+    spec = {"nodeName": "node1", "automountServiceAccountToken": False, "containers": [{"name": "backend", "image": "backend"}]}
+    cluster.api.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "backend", "namespace": "default"}, "spec": spec})
+    return cluster.wait_for(lambda: cluster.get("Pod", "backend", "default")["status"].get("podIP"), 60, "the backend's IP")
+
+
 def make_services(cluster, count):
     api = cluster.api
     api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
@@ -47,20 +54,21 @@ def make_services(cluster, count):
     pool = {"addresses": [cluster.plan.pool4(0, count)]}
     api.create({"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": meta, "spec": pool})
     api.create({"apiVersion": "metallb.io/v1beta1", "kind": "L2Advertisement", "metadata": meta, "spec": {}})
+    backend = start_backend(cluster)
     path = slices_path(api, NAMESPACE)
     for number in range(count):
         name = f"s{number}"
         spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
         meta = {"name": name, "namespace": NAMESPACE}
         api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
-        endpoint = {"addresses": ["10.244.1.9"], "conditions": {"ready": True}, "nodeName": "node1"}
+        endpoint = {"addresses": [backend], "conditions": {"ready": True}, "nodeName": "node1"}
         labels = {"kubernetes.io/service-name": name}
         piece = {
             "kind": "EndpointSlice",
             "metadata": {"name": f"{name}-1", "namespace": NAMESPACE, "labels": labels},
             "addressType": "IPv4",
             "endpoints": [endpoint],
-            "ports": [{"port": 80, "protocol": "TCP"}],
+            "ports": [{"port": 8080, "protocol": "TCP"}],
         }
         post_slice(api, path, piece)
 
