@@ -100,9 +100,10 @@ static void sessions_add(const struct report *r, struct json_object *to, usec_t 
 
 static const char *uplink_text(enum responder_uplink state)
 {
-	return state == RESPONDER_UPLINK_DEAD    ? "dead"
-	       : state == RESPONDER_UPLINK_ALIVE ? "alive"
-						 : "unknown";
+	return state == RESPONDER_UPLINK_DEAD      ? "dead"
+	       : state == RESPONDER_UPLINK_ALIVE   ? "alive"
+	       : state == RESPONDER_UPLINK_SUSPECT ? "suspect"
+						   : "unknown";
 }
 
 static void interfaces_add(const struct report *r, struct json_object *to)

@@ -154,7 +154,7 @@ static void uplinks_sync(const struct responder *r, const struct links *links)
 
 		if (state != RESPONDER_UPLINK_UNKNOWN)
 			metric_set(uplink, METRIC_VALUES(link.name),
-				   state == RESPONDER_UPLINK_ALIVE);
+				   state != RESPONDER_UPLINK_DEAD);
 	}
 }
 

@@ -12,6 +12,7 @@ enum link_flag {
 	LINK_GATEWAY_ALIVE = 2,
 	LINK_GATEWAY_DEAD = 4,
 	LINK_RECOVERING = 8, /* The link came back less than HOLD_DOWN ago. */
+	LINK_GATEWAY_SUSPECT = 16,
 };
 
 /* The value of RECORD_LINK. */
@@ -29,7 +30,13 @@ bool link_state_find(const struct health_node *node, const char *name, struct li
 bool link_state_has_subnet(const struct health_node *node, const char *name);
 
 /* Ordered from best to worst. */
-enum vip_link { VIP_LINK_UP, VIP_LINK_RECOVERING, VIP_LINK_DOWN, VIP_LINK_MISSING };
+enum vip_link {
+	VIP_LINK_UP,
+	VIP_LINK_RECOVERING,
+	VIP_LINK_NO_GATEWAY,
+	VIP_LINK_DOWN,
+	VIP_LINK_MISSING
+};
 
 /*
  * Returns the state of the node's link to a VIP's network. `allowed` lists the interfaces on which

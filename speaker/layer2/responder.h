@@ -157,6 +157,8 @@ void responder_set_gateways(struct responder *r, const struct responder_gateway 
 enum responder_uplink {
 	RESPONDER_UPLINK_UNKNOWN, /* no gateway, or none that ever answered */
 	RESPONDER_UPLINK_ALIVE,
+	/* Missing replies, or just recovered. Other nodes may consider the gateway dead. */
+	RESPONDER_UPLINK_SUSPECT,
 	RESPONDER_UPLINK_DEAD
 };
 enum responder_uplink responder_uplink(const struct responder *r, unsigned ifindex);

@@ -12,9 +12,10 @@ struct gateway {
 	struct responder_gateway cfg;
 	usec_t next_at;
 	bool works, alive; /* it has answered; it does */
+	bool suspect;
 	struct mac mac;    /* of one that works */
 	unsigned asked;    /* since its last answer */
-	unsigned returned; /* answers in a row of one that was dead */
+	unsigned returned; /* answers in a row while it is suspect or dead */
 };
 
 struct uplinks {
@@ -79,9 +80,16 @@ void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac
 	g->asked = 0;
 	g->works = true;
 	g->mac = *mac;
-	if (g->alive || ++g->returned < UPLINK_RETURN)
+	if (!g->suspect)
 		return;
-	g->alive = u->changed = true;
+	g->returned++;
+	if (g->returned == UPLINK_RETURN && !g->alive)
+		g->alive = u->changed = true;
+	/* Nodes poll at different times. By now, all of them have seen the gateway recover. */
+	if (g->returned == 2 * UPLINK_RETURN) {
+		g->suspect = false;
+		u->changed = true;
+	}
 }
 
 /* It is to be asked again: what came of the last questions. */
@@ -89,6 +97,8 @@ static void gateway_judge(struct uplinks *u, struct gateway *g)
 {
 	if (g->asked > 0)
 		g->returned = 0;
+	if (g->works && !g->suspect && g->asked >= UPLINK_MISSES / 2)
+		g->suspect = u->changed = true;
 	if (!g->works || !g->alive || g->asked < UPLINK_MISSES)
 		return;
 	g->alive = false;
@@ -139,9 +149,10 @@ enum responder_uplink uplinks_state(const struct uplinks *u, unsigned ifindex)
 
 		if (g->cfg.ifindex != ifindex || !g->works)
 			continue;
-		if (g->alive)
+		if (!g->suspect)
 			return RESPONDER_UPLINK_ALIVE;
-		state = RESPONDER_UPLINK_DEAD;
+		if (state != RESPONDER_UPLINK_SUSPECT)
+			state = g->alive ? RESPONDER_UPLINK_SUSPECT : RESPONDER_UPLINK_DEAD;
 	}
 	return state;
 }

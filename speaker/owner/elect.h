@@ -13,7 +13,7 @@
 enum impairment {
 	IMPAIRED_NOT,
 	IMPAIRED_AT_RISK, /* No evidence of harm: the node keeps the VIP but does not attract it. */
-	IMPAIRED_OUTDATED, /* The node has missed a change to the VIP's backends. */
+	IMPAIRED_OUTDATED, /* The node has missed a backend change or lost its gateway. */
 	IMPAIRED_FORWARDING,
 	IMPAIRED_LINK,
 };

@@ -81,6 +81,11 @@ static enum vip_link link_of(const struct service_vip *v, const struct health_no
 	return link_state_for_vip(v->p->health, node, &v->l2->ip, all ? NULL : &allowed, name);
 }
 
+static bool link_has_failed(enum vip_link link)
+{
+	return link == VIP_LINK_NO_GATEWAY || link == VIP_LINK_DOWN;
+}
+
 /* A node whose speaker was never heard has published no MAC address, so ARP or NDP finds it. */
 static bool proxy_mac(const struct parts *p, const struct health_node *owner, const char *link,
 		      struct mac *mac)
@@ -127,6 +132,8 @@ static struct fitness assess(void *user, const char *name)
 
 	if (link >= VIP_LINK_DOWN)
 		f.impairment = IMPAIRED_LINK;
+	else if (link == VIP_LINK_NO_GATEWAY && f.impairment < IMPAIRED_OUTDATED)
+		f.impairment = IMPAIRED_OUTDATED;
 	else if (link == VIP_LINK_RECOVERING && !f.impairment)
 		f.impairment = IMPAIRED_AT_RISK;
 	return f;
@@ -184,7 +191,7 @@ static void reason_explain(const struct context *c, const char *from, struct buf
 	const char *ineligible = node ? ineligible_text(c->v, node) : NULL, *link;
 	bool impaired = node && reason == MOVE_OWNER_IMPAIRED;
 
-	if (impaired && link_of(c->v, node, &link) == VIP_LINK_DOWN)
+	if (impaired && link_has_failed(link_of(c->v, node, &link)))
 		buf_printf(out, "interface %s has no carrier or no gateway", link);
 	else if ((impaired && health_faults(h, node)) || (node && reason == MOVE_OWNER_GONE))
 		health_explain(h, node, out);
@@ -335,7 +342,7 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 			kube_queue_add(t->p->services, e->services[i]);
 	if (e->vip.deadline != USEC_NEVER)
 		kube_queue_add_after(t->p->services, e->services[0], e->vip.deadline);
-	bool down = link_of(v, health_self(t->p->health), &link) == VIP_LINK_DOWN;
+	bool down = link_has_failed(link_of(v, health_self(t->p->health), &link));
 
 	down_link_set(t, e, down && v->l2->is_candidate ? link : "");
 }

@@ -11,7 +11,6 @@ from tests.e2e.test_lifecycle_resource import is_rolled
 from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
 FLAGS = {"METALLB_L2_UPLINK_CHECK": "600ms"}
-LINK_HOLD_DOWN_S = 2  # a link that has recovered attracts no VIP for this long
 UNMANAGED = "metallb.io/unmanaged"
 
 
@@ -50,6 +49,11 @@ def _flags(cluster):
 def environment(cluster):
     pod = cluster.get("DaemonSet", "speaker", SYSTEM)["spec"]["template"]["spec"]
     return {item["name"] for item in pod["containers"][0]["env"]}
+
+
+def is_stable(lab, node):
+    """Reports whether the node's gateway has replied for long enough that the node attracts VIPs."""
+    return any(item["uplink"] == "alive" for item in lab.speaker_status(node)["interfaces"])
 
 
 def deaf(gateway, *nodes):
@@ -109,7 +113,7 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
         lab.wait(lambda: uplink(owner) == 1, 10, "the gateway answering again")
         lab.wait(lambda: lab.peer_health(other)[owner.name]["state"] == "Up", 10, "the first owner healthy again")
         assert lab.wait_answering(address) is other
-        time.sleep(LINK_HOLD_DOWN_S)
+        lab.wait(lambda: is_stable(lab, owner), 10, "the gateway stable")
         lab.elect_again("web")
         lab.wait(lambda: probe.owner(address) == {owner.mac}, 10, "the first owner re-elected")
     print(f"gateway gone to another node's first answer: {at - cut:.2f} s, longest gap {probe.longest_gap(address):.2f} s")
@@ -124,13 +128,12 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
 
 def test_gateway_that_is_dead_for_all_moves_nothing(lab, flags, address, uplink):
     owner = lab.wait_answering(address)
-    heal = deaf(flags, *lab.cluster.nodes)
-    try:
-        lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the gateway dead for all")
-        time.sleep(1)
-        assert lab.owner(address) is owner
-    finally:
-        heal()
-    lab.wait(lambda: all(uplink(node) == 1 for node in lab.cluster.nodes), 10, "the gateway alive for all")
-    # The nodes hear the gateway one after another: another one may answer, too, for a moment.
-    lab.wait(lambda: lab.owner(address) is owner, 3, "the owner alone")
+    with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
+        heal = deaf(flags, *lab.cluster.nodes)
+        try:
+            lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the gateway dead for all")
+            assert lab.wait_answering(address) is owner
+        finally:
+            heal()
+        lab.wait(lambda: all(is_stable(lab, node) for node in lab.cluster.nodes), 10, "the gateway alive for all")
+    assert {mac for _, mac in probe.answers[address]} == {owner.mac}

@@ -151,9 +151,9 @@ static void test_dead_gateway(void **state)
 
 	(void)state;
 	links_set_uplink(links, 1, RESPONDER_UPLINK_DEAD);
-	assert_int_equal(evaluate(m, links, "10.0.1.9", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, links, "10.0.1.9", NULL), VIP_LINK_NO_GATEWAY);
 	assert_int_equal(evaluate(m, links, "10.0.2.9", NULL), VIP_LINK_UP);
-	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_DOWN);
+	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_NO_GATEWAY);
 	links_set_uplink(links, 2, RESPONDER_UPLINK_ALIVE);
 	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
 	links_free(links);

@@ -163,17 +163,17 @@ static void test_dead_and_back(void **state)
 	assert_in_range(lab.asked, 100 * UPLINK_MISSES, 140 * UPLINK_MISSES);
 	lab.answers = false;
 	run(&lab, TIMEOUT / 2);
-	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
+	assert_int_not_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	run(&lab, TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
-	assert_int_equal(lab.changes, 2);
+	assert_int_equal(lab.changes, 3);
 	assert_true(lab.asked_all >= 1);
 	lab.answers = true;
 	run(&lab, TIMEOUT / UPLINK_MISSES);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD); /* one is not enough */
-	run(&lab, TIMEOUT);
+	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
-	assert_int_equal(lab.changes, 3);
+	assert_int_equal(lab.changes, 5);
 	responder_free(lab.r);
 }
 
@@ -189,7 +189,7 @@ static void test_another_station(void **state)
 	lab.mac.b[5] = 2;
 	run(&lab, 5 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
-	assert_int_equal(lab.changes, 1);
+	assert_int_equal(lab.changes, 3); /* alive, suspect, alive */
 	responder_free(lab.r);
 }
 
@@ -205,12 +205,14 @@ static void test_no_false_alarm(void **state)
 	for (int i = 0; i < 100; i++) {
 		lab.answers = i % 2;
 		run(&lab, TIMEOUT / UPLINK_MISSES);
+		assert_int_not_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	}
 	lab.answers = true;
-	run(&lab, TIMEOUT);
+	run(&lab, 2 * TIMEOUT);
+	lab.changes = 0;
 	lab.now += 60 * USEC_PER_SEC;
 	run(&lab, TIMEOUT);
-	assert_int_equal(lab.changes, 1);
+	assert_int_equal(lab.changes, 0);
 	responder_free(lab.r);
 }
 
@@ -263,6 +265,27 @@ static void test_link_gone(void **state)
 	responder_free(lab.r);
 }
 
+/* When a gateway fails or recovers for two nodes, it is never dead for one and alive for the other.
+ */
+static void test_common_failure(void **state)
+{
+	struct lab a = lab_make(TIMEOUT), b = lab_make(TIMEOUT);
+
+	(void)state;
+	gateways_set(&a, 1);
+	gateways_set(&b, 1);
+	while (a.now < 600 * TIMEOUT) {
+		a.answers = b.answers = a.now / (3 * TIMEOUT) % 2 == 0;
+		run(&a, 10 * MS);
+		run(&b, 10 * MS);
+		assert_false(responder_uplink(a.r, 1) == RESPONDER_UPLINK_DEAD &&
+			     responder_uplink(b.r, 1) == RESPONDER_UPLINK_ALIVE);
+	}
+	assert_int_equal(responder_uplink(a.r, 1), RESPONDER_UPLINK_DEAD);
+	responder_free(a.r);
+	responder_free(b.r);
+}
+
 static void test_off(void **state)
 {
 	struct lab lab = lab_make(0);
@@ -280,6 +303,7 @@ int main(void)
 		cmocka_unit_test(test_dead_and_back),  cmocka_unit_test(test_another_station),
 		cmocka_unit_test(test_no_false_alarm), cmocka_unit_test(test_two_families),
 		cmocka_unit_test(test_link_gone),      cmocka_unit_test(test_off),
+		cmocka_unit_test(test_common_failure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
