@@ -452,6 +452,32 @@ static void test_invalid_pool(void **ctx)
 	lab_free(lab);
 }
 
+/* Existing IPs are adopted oldest first, regardless of the order of the work queue. */
+static void test_adoption_precedes_queued_work(void **ctx)
+{
+	struct lab *lab = lab_new(false);
+
+	(void)ctx;
+	put_pool(lab, 1, "nonsense", 0);
+	listed(lab);
+	run(lab, 100 * MS);
+	for (int year = 2021; year >= 2020; year--) {
+		_cleanup_free_ char *text =
+			xasprintf("{'metadata':{'namespace':'d','name':'s%d','creationTimestamp':"
+				  "'%d-01-01T00:00:00Z'},'spec':{" LB "},'status':{'loadBalancer':"
+				  "{'ingress':[{'ip':'192.0.2.1'}]}}}",
+				  year, year);
+
+		put(lab, API_SERVICE, text);
+	}
+	put_pool(lab, 2, "192.0.2.1-192.0.2.2", 0);
+	run(lab, 100 * MS);
+	if (!strstr(buf_str(&lab->wrote), "s2020: - Allocated") ||
+	    !strstr(buf_str(&lab->wrote), "s2021: 192.0.2.2"))
+		fail_msg("%s", buf_str(&lab->wrote));
+	lab_free(lab);
+}
+
 /* What one leader remembers the next one knows, but it waits for it; and nobody gives out anything
  * once he leaves. */
 static void test_memory(void **ctx)
@@ -506,6 +532,7 @@ int main(void)
 		cmocka_unit_test(test_cost),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_invalid_pool),
+		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_memory),
 		cmocka_unit_test(test_dropped_conditions),
 	};
