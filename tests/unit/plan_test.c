@@ -20,9 +20,9 @@
 #include "speaker/plan/record.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/weights.h"
+#include "tests/sim/mesh.h"
 
 #define NS   "metallb-system"
-#define MS   USEC_PER_MSEC
 #define S    USEC_PER_SEC
 #define MORE 4 /* objects that a case adds or replaces */
 
@@ -321,10 +321,9 @@ static bool some_node_should(enum announce_reason bgp)
 
 /* What no case of the table has. */
 static const enum announce_reason told_elsewhere[] = {
-	ANNOUNCE_NO_CONFIG,      /* a plan has one before it decides */
-	ANNOUNCE_ADDRESS_PROBED, /* test_address_in_use() */
-	ANNOUNCE_ADDRESS_IN_USE,
-	ANNOUNCE_NODE_UNHEALTHY, /* needs peers: tests/sim/system_scenarios.c */
+	ANNOUNCE_NO_CONFIG,                               /* a plan has one before it decides */
+	ANNOUNCE_ADDRESS_PROBED,                          /* test_address_in_use() */
+	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* test_bgp_waits_for_kube_proxy() */
 };
 
 static void test_reasons_are_complete(void **ctx)
@@ -515,6 +514,45 @@ static void test_no_interface(void **ctx)
 
 /* ---- BGP ---- */
 
+static enum announce_reason bgp_reason_after_exchange(struct lab *lab, struct mesh *m)
+{
+	for (int i = 0; i < 10; i++) {
+		mesh_run(m, 10 * MS);
+		run(lab, 10 * MS);
+	}
+	return decision(lab)->bgp.reason;
+}
+
+/* A node withdraws a route only if a healthier node advertises it. */
+static void test_bgp_waits_for_kube_proxy(void **ctx)
+{
+	struct mesh *m = mesh_new(2, 2, 4);
+	struct mesh_node *self = &m->nodes[0], *peer = &m->nodes[1];
+	struct lab *lab = lab_new();
+
+	(void)ctx;
+	lab->now = m->now;
+	links_apply(lab->links,
+		    &(struct nl_event){
+			    .type = NL_ADDR_NEW, .ifindex = 2, .ip = self->addr, .prefix = 8});
+	health_free(self->health);
+	self->health = plan_health(lab->plan);
+	snprintf(self->name, sizeof(self->name), "node1");
+	health_start(self->health, &self->addr, &self->keys, m->now);
+	mesh_restart(m, 1);
+	health_set_status(peer->health, (struct node_status){PHASE_READY, 0, FLAG_KUBE_PROXY},
+			  m->now);
+	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
+	health_publish_key(peer->health, RECORD_BGP, "bgp", true);
+	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_NODE_UNHEALTHY);
+	assert_int_equal(decision(lab)->bgp.n_routes, 0);
+	plan_set_kube_proxy(lab->plan, KUBE_PROXY_HEALTHY, lab->now);
+	assert_int_equal(bgp_reason_after_exchange(lab, m), ANNOUNCE_YES);
+	self->health = NULL;
+	mesh_free(m);
+	lab_free(lab);
+}
+
 static void test_peers(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -689,7 +727,7 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 			   "[{'type':'Ready','status':'True'}]}}"},
 		{API_POD,
 		 "{'metadata':{'namespace':'" NS "','name':'speaker-#'},'spec':{'nodeName':'node#'}"
-						 ",'status':{'podIP':'10.0.0.#','conditions'"
+		 ",'status':{'podIP':'10.0.0.#','conditions'"
 		 ":[{'type':'Ready','status':'True'}]}}"},
 		{API_L2ADVERTISEMENT, "{'metadata':{'namespace':'" NS
 				      "','name':'l#'},'spec':{'nodeSelectors':[{'matchLabels':{'n':"
@@ -730,6 +768,7 @@ int main(void)
 		cmocka_unit_test(test_address_in_use),
 		cmocka_unit_test(test_conflict),
 		cmocka_unit_test(test_no_interface),
+		cmocka_unit_test(test_bgp_waits_for_kube_proxy),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_back),
 		cmocka_unit_test(test_extras),
