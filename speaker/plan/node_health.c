@@ -1,5 +1,6 @@
 #include "speaker/plan/node_health.h"
 
+#include "metallb/hash.h"
 #include "metallb/xalloc.h"
 #include "speaker/health/link_state.h"
 #include "speaker/health/report.h"
@@ -175,8 +176,27 @@ void node_health_publish(struct node_health *n, usec_t now)
 	n->status_dirty = false;
 }
 
+static uint64_t address_digest(const struct links *links)
+{
+	char text[IP_STR_MAX];
+	struct link_info link;
+	struct prefix subnet;
+	uint64_t digest = 0;
+	struct ip ip;
+
+	for (size_t i = 0; links_info_next(links, &i, &link);)
+		for (size_t j = 0; links_address_next(links, link.ifindex, &j, &ip, &subnet);)
+			digest += hash_text(HASH_START + link.ifindex, ip_format(&ip, text));
+	return digest;
+}
+
 void node_health_links_changed(struct node_health *n, usec_t now)
 {
+	uint64_t digest = address_digest(n->p->links);
+
+	/* Probes from a removed address get no reply, and the probed node would be blamed. */
+	n->replan |= digest != n->address_digest;
+	n->address_digest = digest;
 	if (link_state_publish(n->p->health, n->p->links, false) &&
 	    n->links_settle_at == USEC_NEVER)
 		n->links_settle_at = now + HOLD_DOWN;

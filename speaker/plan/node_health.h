@@ -27,6 +27,7 @@ struct node_health {
 	usec_t failed_at;    /* when a peer last failed */
 
 	struct cache_version cache[CACHE_KINDS];
+	uint64_t address_digest; /* of this node's IP addresses */
 	usec_t round_at, links_settle_at;
 	bool status_dirty, lagging;
 	char *blocked_ports; /* as last logged */

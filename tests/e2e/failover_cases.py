@@ -119,7 +119,13 @@ def ip_change(bed, node):
         bed.expire_neighbors(4)
         yield
     finally:
-        node.ns.ip(f"address add {old}", f"address delete {new}")
+        node.ns.ip(f"address add {old}")
+        time.sleep(1)  # the speaker sees both addresses
+        node.ns.ip(f"address delete {new}")
+    # The bystander must stop probing from the deleted address, which only the owner fails to resolve.
+    with bed.undisturbed(bed.layer2):
+        bed.owner.ns.ip("neighbor flush all")
+        time.sleep(4)
 
 
 # Preconditions of faults.
