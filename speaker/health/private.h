@@ -101,11 +101,11 @@ bool peer_expects_heartbeats(const struct health *h, const struct peer *p);
 void session_send(struct health *h, struct peer *p, unsigned flags, bool broadcast);
 
 /* records.c */
-void records_store(struct health *h, struct peer *p, uint8_t type, const char *key,
+void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 		   struct rd value);
 /* Marks or deletes obsolete records of one type, or of all types if `type` is 0. */
-void records_mark(struct peer *p, uint8_t type);
-void records_sweep(struct health *h, struct peer *p, uint8_t type);
+void records_mark(struct peer *p, enum record_type type);
+void records_sweep(struct health *h, struct peer *p, enum record_type type);
 /* Reports all of a peer's records as added or removed. */
 void records_set_visible(struct health *h, struct peer *p, bool visible);
 /* Writes this node's records after `base`. Returns the sequence number that they reach. */

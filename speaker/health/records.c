@@ -13,7 +13,7 @@ struct record_id {
 	char text[RECORD_MAX + 2];
 };
 
-static const char *id_format(struct record_id *id, uint8_t type, const char *key)
+static const char *id_format(struct record_id *id, enum record_type type, const char *key)
 {
 	size_t n = strlen(key);
 
@@ -29,7 +29,7 @@ static uint8_t type_of(const struct stored_record *r)
 }
 
 /* Link records are scanned for each VIP, so they are stored apart from the many claims. */
-static struct table *table_of(const struct health_node *node, uint8_t type)
+static struct table *table_of(const struct health_node *node, enum record_type type)
 {
 	struct peer *p = container_of(node, struct peer, node);
 
@@ -101,7 +101,8 @@ static void record_unlink(struct health *h, struct stored_record *r)
 	free(r);
 }
 
-void records_store(struct health *h, struct peer *p, uint8_t type, const char *key, struct rd value)
+void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
+		   struct rd value)
 {
 	struct table *table = table_of(&p->node, type);
 	struct record_id id;
@@ -143,7 +144,7 @@ static struct stored_record *next_stored(const struct peer *p, size_t pos[2])
 	return e ? e->value : NULL;
 }
 
-void records_mark(struct peer *p, uint8_t type)
+void records_mark(struct peer *p, enum record_type type)
 {
 	size_t pos[2] = {0};
 
@@ -151,7 +152,7 @@ void records_mark(struct peer *p, uint8_t type)
 		r->obsolete |= !type || type_of(r) == type;
 }
 
-void records_sweep(struct health *h, struct peer *p, uint8_t type)
+void records_sweep(struct health *h, struct peer *p, enum record_type type)
 {
 	size_t pos[2] = {0};
 
