@@ -94,6 +94,31 @@ static unsigned flags_of(const struct health *h, const struct link_info *link, b
 	       (link->uplink == RESPONDER_UPLINK_DEAD ? LINK_GATEWAY_DEAD : 0);
 }
 
+static bool is_present(const struct links *links, const char *name)
+{
+	struct link_info link;
+
+	for (size_t pos = 0; links_info_next(links, &pos, &link);)
+		if (strcmp(link.name, name) == 0)
+			return true;
+	return false;
+}
+
+/* A deleted link stays published as down while a neighbor has a subnet on a link of that name. */
+static void deleted_publish(struct health *h, const struct links *links)
+{
+	static const uint8_t down[MAC_LEN + 1];
+	const struct health_node *peer;
+	struct link_state old;
+	struct subnet subnet;
+
+	for (size_t i = 0; i < HEALTH_NEIGHBORS && (peer = health_next_peer(h, &i));)
+		for (size_t j = 0; subnet_next(peer, &j, &subnet);)
+			if (link_state_find(health_self(h), subnet.link, &old) &&
+			    !is_present(links, subnet.link))
+				health_publish(h, RECORD_LINK, subnet.link, down, sizeof(down));
+}
+
 bool link_state_publish(struct health *h, const struct links *links, bool settled)
 {
 	struct link_info link;
@@ -110,6 +135,7 @@ bool link_state_publish(struct health *h, const struct links *links, bool settle
 		health_publish(h, RECORD_LINK, link.name, value, sizeof(value));
 		subnets_publish(h, links, &link);
 	}
+	deleted_publish(h, links);
 	health_replace_end(h, RECORD_LINK);
 	health_replace_end(h, RECORD_SUBNET);
 	return recovering;

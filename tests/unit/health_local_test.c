@@ -134,6 +134,10 @@ static void test_one_of_100_links_loses_carrier(void **state)
 	assert_int_equal(evaluate(m, links, "192.0.2.1", NULL), VIP_LINK_UP);
 	assert_int_equal(evaluate(m, links, "192.0.2.1", "eth99"), VIP_LINK_DOWN);
 	assert_int_equal(evaluate(m, links, "192.0.2.1", "bond0"), VIP_LINK_MISSING);
+	links_apply(links, &(struct nl_event){.type = NL_LINK_DEL,
+					      .ifindex = links_way(
+						      links, &(struct ip){IP_V4, {10, 0, 98, 9}})});
+	assert_int_equal(evaluate(m, links, "10.0.98.9", NULL), VIP_LINK_DOWN);
 	address_event(links, NL_ADDR_DEL, 99, 99);
 	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
 	link_set(links, 99, true);
