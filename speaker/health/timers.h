@@ -9,7 +9,7 @@
 /* Fractions of the configured failure detection timeout. */
 #define HEARTBEAT_INTERVAL(timeout) ((timeout) / 3)
 #define POLL_AFTER(timeout)         ((timeout) / 2)
-#define POLL_INTERVAL(timeout)      ((timeout) / 12)
+#define POLL_INTERVAL(timeout)      (((timeout) + 11) / 12)
 #define SUSPECT_AFTER(timeout)      (3 * (timeout) / 4)
 
 #define POLL_SPACING   (5 * USEC_PER_MSEC) /* per peer; bounds the background polling rate */
