@@ -149,6 +149,20 @@ static void blocked_ports_log(struct node_health *n)
 	n->blocked_ports = text;
 }
 
+/* A node that is already Degraded makes no transition when its faults change. */
+static void faults_log(struct node_health *n, const struct health_node *self)
+{
+	unsigned faults = health_faults(n->p->health, self);
+	_cleanup_(buf_fini) struct buf reason = {0};
+
+	if (faults && n->faults && faults != n->faults && self->state == NODE_DEGRADED) {
+		health_explain(n->p->health, self, &reason);
+		news_log(n->p->news, LOG_WARN, "node faults changed", "node", self->name, "reason",
+			 buf_str(&reason), NULL);
+	}
+	n->faults = faults;
+}
+
 void node_health_publish(struct node_health *n, usec_t now)
 {
 	const struct parts *p = n->p;
@@ -171,6 +185,7 @@ void node_health_publish(struct node_health *n, usec_t now)
 		status.flags |= FLAG_FLOW_FORWARDING;
 	health_publish(p->health, RECORD_STATUS, STATUS_KEY_LINK, link, strlen(link));
 	health_set_status(p->health, status, now);
+	faults_log(n, self);
 	if (n->status_dirty)
 		blocked_ports_log(n);
 	n->status_dirty = false;

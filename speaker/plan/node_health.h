@@ -30,6 +30,7 @@ struct node_health {
 	uint64_t address_digest; /* of this node's IP addresses */
 	usec_t round_at, links_settle_at;
 	bool status_dirty, lagging;
+	unsigned faults;     /* as last logged */
 	char *blocked_ports; /* as last logged */
 };
 
