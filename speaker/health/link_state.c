@@ -157,7 +157,7 @@ static enum vip_link state_of(unsigned flags)
 		return VIP_LINK_DOWN;
 	if (flags & LINK_GATEWAY_DEAD)
 		return VIP_LINK_NO_GATEWAY;
-	return flags & (LINK_RECOVERING | LINK_GATEWAY_SUSPECT) ? VIP_LINK_RECOVERING : VIP_LINK_UP;
+	return flags & (LINK_RECOVERING | LINK_GATEWAY_SUSPECT) ? VIP_LINK_UNCERTAIN : VIP_LINK_UP;
 }
 
 /* Returns the best state among the node's links that are named in `names` (NULL: all links). */
@@ -207,18 +207,35 @@ static enum vip_link best_in_subnet(const struct health_node *node,
 	return best;
 }
 
+static bool is_on_link(const struct health_node *node, const struct ip *vip)
+{
+	struct subnet subnet;
+
+	for (size_t pos = 0; subnet_next(node, &pos, &subnet);)
+		if (prefix_contains(&subnet.prefix, vip))
+			return true;
+	return false;
+}
+
 enum vip_link link_state_for_vip(const struct health *h, const struct health_node *node,
 				 const struct ip *vip, const struct strs *allowed,
 				 const char **name)
 {
 	enum vip_link state = best_in_subnet(node, node, vip, allowed, name);
 	const struct health_node *reference = health_self(h);
+	bool on_link_elsewhere = false;
 
 	/* A link can lose its addresses with its carrier. Other nodes still show which it was. */
 	for (size_t pos = 0; state == VIP_LINK_MISSING && reference && pos <= HEALTH_NEIGHBORS;
-	     reference = health_next_peer(h, &pos))
+	     reference = health_next_peer(h, &pos)) {
 		state = best_in_subnet(node, reference, vip, allowed, name);
-	return state == VIP_LINK_MISSING ? best_of(node, allowed, name) : state;
+		on_link_elsewhere |= !allowed && is_on_link(reference, vip);
+	}
+	if (state != VIP_LINK_MISSING)
+		return state;
+	state = best_of(node, allowed, name);
+	/* This node is probably not on the VIP's network, so it must not attract the VIP. */
+	return state == VIP_LINK_UP && on_link_elsewhere ? VIP_LINK_UNCERTAIN : state;
 }
 
 bool link_state_peer_mac(const struct health *h, const struct health_node *peer,

@@ -32,7 +32,7 @@ bool link_state_has_subnet(const struct health_node *node, const char *name);
 /* Ordered from best to worst. */
 enum vip_link {
 	VIP_LINK_UP,
-	VIP_LINK_RECOVERING,
+	VIP_LINK_UNCERTAIN,
 	VIP_LINK_NO_GATEWAY,
 	VIP_LINK_DOWN,
 	VIP_LINK_MISSING

@@ -134,7 +134,7 @@ static struct fitness assess(void *user, const char *name)
 		f.impairment = IMPAIRED_LINK;
 	else if (link == VIP_LINK_NO_GATEWAY && f.impairment < IMPAIRED_OUTDATED)
 		f.impairment = IMPAIRED_OUTDATED;
-	else if (link == VIP_LINK_RECOVERING && !f.impairment)
+	else if (link == VIP_LINK_UNCERTAIN && !f.impairment)
 		f.impairment = IMPAIRED_AT_RISK;
 	return f;
 }

@@ -141,7 +141,7 @@ static void test_one_of_100_links_loses_carrier(void **state)
 	address_event(links, NL_ADDR_DEL, 99, 99);
 	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_DOWN);
 	link_set(links, 99, true);
-	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_RECOVERING);
+	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UNCERTAIN);
 	assert_false(link_state_publish(m->nodes[0].health, links, true));
 	assert_int_equal(evaluate(m, links, "10.0.99.9", NULL), VIP_LINK_UP);
 	links_free(links);
