@@ -21,7 +21,7 @@
 struct group {
 	struct list in_rotation, paths;
 	char *key, *node;
-	size_t n_paths, n_failed, n_comparing;
+	size_t n_paths, n_failed, n_inconclusive, n_comparing;
 };
 
 struct sample {
@@ -39,8 +39,9 @@ struct path {
 	struct sample sample;
 	unsigned streak; /* consecutive comparisons that contradict the result */
 	unsigned false_alarms,
-		clean; /* recent passed comparisons; routine successes since the last */
-	unsigned control, next_port;
+		clean;   /* recent passed comparisons; routine successes since the last */
+	unsigned silent; /* consecutive inconclusive comparisons */
+	unsigned control, port, next_port;
 	usec_t due;
 };
 
@@ -94,7 +95,8 @@ bool path_has_failed(const struct health *h, const char *node, const char *tenan
 
 static bool group_has_failed(const struct group *g)
 {
-	return g->n_failed >= GROUP_SAMPLE || (g->n_failed > 0 && g->n_failed == g->n_paths);
+	return g->n_failed >= GROUP_SAMPLE ||
+	       (g->n_failed > 0 && g->n_failed + g->n_inconclusive == g->n_paths);
 }
 
 static void failure_publish(struct prober *p, struct path *path, bool failed)
@@ -109,7 +111,6 @@ static void failure_publish(struct prober *p, struct path *path, bool failed)
 		any |= other->n_failed > 0 && strcmp(other->node, g->node) == 0;
 	}
 	health_publish_key(p->health, RECORD_PATH_FAILED, path->key, failed);
-	health_publish_key(p->health, RECORD_PATH_FAILED, g->key, group_has_failed(g));
 	health_publish_key(p->health, RECORD_PATH_FAILED, g->node, any);
 }
 
@@ -122,19 +123,29 @@ static bool node_publishes(const struct prober *p, const char *name, enum record
 	return rd_left(&value) > 0;
 }
 
+static uint16_t port_of(const struct path *path)
+{
+	return path->spec.ports[path->port % path->spec.n_ports];
+}
+
 static void result_set(struct prober *p, struct path *path, enum path_result result)
 {
 	bool silent = result == PATH_INCONCLUSIVE || result == PATH_FAILED;
+	const uint8_t port[] = {(uint8_t)(port_of(path) >> 8), (uint8_t)port_of(path)};
+	struct group *g = path->group;
 
 	if ((result == PATH_FAILED) != (path->result == PATH_FAILED))
 		failure_publish(p, path, result == PATH_FAILED);
 	p->changed |= path->result != result;
+	g->n_inconclusive -= path->result == PATH_INCONCLUSIVE;
+	g->n_inconclusive += result == PATH_INCONCLUSIVE;
 	path->result = result;
+	health_publish_key(p->health, RECORD_PATH_FAILED, g->key, group_has_failed(g));
 	/* Without a third node, the probed node runs the control probes, through this node. */
 	health_publish_key(p->health, RECORD_CONTROL_REQUEST, path->key,
 			   silent && path->spec.n_controls == 0);
-	health_publish_key(p->health, RECORD_CONTROL_OK, path->key,
-			   path->is_control && result == PATH_REACHABLE);
+	health_publish(p->health, RECORD_CONTROL_OK, path->key, port,
+		       path->is_control && result == PATH_REACHABLE ? sizeof(port) : 0);
 }
 
 /* Reports whether a path without a control node may be assumed to have a working application. */
@@ -143,9 +154,15 @@ static bool has_remote_control(const struct prober *p, const struct path *path)
 	const struct health_node *node = health_find(p->health, path->group->node);
 	_cleanup_free_ char *reverse = path_key(health_self(p->health)->name, &path->spec.vip);
 
-	return path->spec.n_controls == 0 && node &&
-	       ((node->state == NODE_RESTARTING && path->has_worked) ||
-		node_publishes(p, node->name, RECORD_CONTROL_OK, reverse));
+	if (path->spec.n_controls > 0 || !node)
+		return false;
+	if (path->result == PATH_FAILED)
+		return true;
+	if (node->state == NODE_RESTARTING)
+		return path->result == PATH_REACHABLE;
+	struct rd port = health_record(node, RECORD_CONTROL_OK, reverse);
+
+	return rd_u16(&port) == port_of(path);
 }
 
 /*
@@ -196,6 +213,19 @@ static void comparing_set(struct prober *p, struct path *path, bool comparing)
 		list_add_tail(&p->comparing, &path->in_comparing);
 }
 
+/*
+ * The control node may be broken too, or the port closed. Moves on to the next combination and
+ * returns whether it has not been tried yet.
+ */
+static bool alternative_select(struct path *path)
+{
+	size_t controls = path->spec.n_controls ? path->spec.n_controls : 1;
+
+	path->control++;
+	path->port += ++path->silent % controls == 0;
+	return path->silent < controls * path->spec.n_ports;
+}
+
 static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 {
 	enum path_result result = compare(p, path);
@@ -205,6 +235,10 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 	path->sample = (struct sample){0};
 	path->false_alarms = result == PATH_REACHABLE ? path->false_alarms + 1 : 0;
 	path->clean = 0;
+	if (result != PATH_INCONCLUSIVE)
+		path->silent = 0;
+	else if (alternative_select(path))
+		return;
 	if ((result == PATH_FAILED) != (path->result == PATH_FAILED) &&
 	    ++path->streak < CONFIRMATIONS) {
 		path->due = now + HOLD_DOWN;
@@ -212,7 +246,7 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 		return;
 	}
 	path->streak = 0;
-	path->control += result != PATH_FAILED; /* The control node may be broken, too. */
+	path->control += result == PATH_REACHABLE;
 	path->due = result == PATH_REACHABLE ? now : now + RETEST_AFTER;
 	comparing_set(p, path, result == PATH_FAILED);
 	result_set(p, path, result);
@@ -223,6 +257,7 @@ static void routine_evaluate(struct prober *p, struct path *path)
 	if (successes(p, path) > 0) {
 		if (++path->clean == FIRST_BATCH)
 			path->false_alarms = 0;
+		path->silent = 0;
 		result_set(p, path, PATH_REACHABLE);
 	} else if (path->group->n_comparing < GROUP_SAMPLE) {
 		comparing_set(p, path, true);
@@ -243,7 +278,7 @@ static void segment_send(struct prober *p, const struct probe *probe, uint16_t p
 		.src = spec->source,
 		.dst = spec->vip,
 		.src_port = port,
-		.dst_port = spec->port,
+		.dst_port = port_of(probe->path),
 		.seq = seq,
 		.flags = flags,
 	};
@@ -428,7 +463,7 @@ static void path_restart(struct prober *p, struct path *path)
 		if (p->probes[i].path == path)
 			p->probes[i].path = NULL;
 	path->sample = (struct sample){0};
-	path->streak = 0;
+	path->streak = path->silent = 0;
 	path->due = 0;
 }
 

@@ -13,14 +13,16 @@
 #define PROBER_PORT_MIN     61000 /* source ports are above Linux's ephemeral range */
 #define PROBER_ROUTINE_MAX  2     /* SYNs per PROBE_ROUND while all probes succeed */
 #define PROBER_ROUND_MAX    512   /* SYNs per PROBE_ROUND in any case */
-#define PROBER_CONTROLS_MAX 2
+#define PROBER_CONTROLS_MAX 6
+#define PROBER_PORTS_MAX    4
 
 enum path_result { PATH_UNKNOWN, PATH_REACHABLE, PATH_INCONCLUSIVE, PATH_FAILED };
 
 /* A path is a VIP reached through one node. */
 struct path_spec {
 	struct ip vip, source;
-	uint16_t port;
+	uint16_t ports[PROBER_PORTS_MAX]; /* tried in turn until one replies */
+	size_t n_ports;
 	unsigned ifindex;
 	struct mac source_mac, node_mac, controls[PROBER_CONTROLS_MAX];
 	size_t n_controls;

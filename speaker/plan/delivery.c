@@ -98,22 +98,20 @@ void delivery_select_targets(const struct parts *p)
 	prober_set_targets(p->prober, &(struct strs){names, n});
 }
 
-/* Returns 0 if probes would not show whether a particular node can forward. */
-static uint16_t probe_port(const struct service_vip *v)
+void delivery_add_ports(struct service_vip *v, const struct announce_service *in)
 {
-	const struct service *svc = v->in->svc;
+	const struct service *svc = in->svc;
 	size_t endpoints = 0;
 
-	for (size_t i = 0; i < v->in->n_slices; i++)
-		endpoints += v->in->slices[i]->n_endpoints;
+	for (size_t i = 0; i < in->n_slices; i++)
+		endpoints += in->slices[i]->n_endpoints;
 	/* With affinity, each node would pin the prober to another pod. */
 	if (v->l2->n_shares > 0 ||
 	    (strcmp(svc->session_affinity, "ClientIP") == 0 && endpoints > svc->ingress.n))
-		return 0;
-	for (size_t i = 0; i < svc->n_ports; i++)
+		return;
+	for (size_t i = 0; i < svc->n_ports && v->n_ports < PROBER_PORTS_MAX; i++)
 		if (svc->ports[i].protocol == SVC_TCP)
-			return svc->ports[i].port;
-	return 0;
+			v->ports[v->n_ports++] = svc->ports[i].port;
 }
 
 /* Fills in the addresses for probing through the local link that has `neighbor` in its subnet. */
@@ -145,9 +143,10 @@ static void controls_find(const struct service_vip *v, const struct health_node 
 
 	for (size_t pos = 0;
 	     spec->n_controls < PROBER_CONTROLS_MAX && (peer = health_next_peer(p->health, &pos));)
-		if (peer != target && node_is_active(peer->state) && has_backend(v, peer->name) &&
-		    links_way(p->links, &peer->addr) &&
-		    delivery_impairment(v, peer) == IMPAIRED_NOT)
+		if (peer != target &&
+		    (node_is_active(peer->state) || peer->state == NODE_RESTARTING) &&
+		    has_backend(v, peer->name) && links_way(p->links, &peer->addr) &&
+		    delivery_impairment(v, peer) < IMPAIRED_FORWARDING)
 			spec->n_controls += link_state_peer_mac(p->health, peer,
 								links_name(p->links, spec->ifindex),
 								&spec->controls[spec->n_controls]);
@@ -160,9 +159,10 @@ void delivery_probe(const struct service_vip *v)
 
 	for (size_t i = 0; i < targets.n; i++) {
 		const struct health_node *node = health_find(p->health, targets.items[i]);
-		struct path_spec spec = {.vip = v->l2->ip, .port = probe_port(v)};
+		struct path_spec spec = {.vip = v->l2->ip, .n_ports = v->n_ports};
 
-		if (!node || !spec.port || !has_backend(v, node->name) ||
+		memcpy(spec.ports, v->ports, sizeof(spec.ports));
+		if (!node || !spec.n_ports || !has_backend(v, node->name) ||
 		    !(route_find(p, node, &spec.vip, &spec) ||
 		      route_find(p, node, &node->addr, &spec))) {
 			prober_remove(p->prober, targets.items[i], &spec.vip);

@@ -16,6 +16,8 @@ struct service_vip {
 	struct announce_l2_ip *l2;
 	usec_t changed_at; /* when the Service or its endpoints last changed; 0 if unknown */
 	struct arena *arena;
+	uint16_t ports[PROBER_PORTS_MAX]; /* TCP ports to probe */
+	size_t n_ports;
 };
 
 /* Returns the node's impairment, disregarding the link to the VIP's network. */
@@ -25,6 +27,8 @@ bool delivery_should_withdraw(const struct service_vip *v);
 
 /* Selects the nodes to probe. Plan all Services afterwards. */
 void delivery_select_targets(const struct parts *p);
+/* Adds the ports of one of the VIP's Services, if probing them tests a particular node. */
+void delivery_add_ports(struct service_vip *v, const struct announce_service *in);
 /* Updates the probed paths of a VIP after its election, or removes them. */
 void delivery_probe(const struct service_vip *v);
 void delivery_forget(const struct parts *p, const struct ip *vip);

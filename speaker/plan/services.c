@@ -395,8 +395,10 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	/* MetalLB speakers elect each Service separately and rely on the winner to reply. */
 	if (s->p->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
 		v->l2->n_candidates = 0;
-	if (v->l2->n_candidates == 0 && other->n_candidates > 0)
+	if (v->l2->n_candidates == 0 && other->n_candidates > 0) {
 		v->in = in;
+		v->n_ports = 0;
+	}
 	bool narrow = !s->p->hash_election &&
 		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
 	bool split = !announce_l2_share(v->l2, other, narrow, s->p->opt->node_name, v->arena);
@@ -406,6 +408,9 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		     "no node can serve both this Service and the older Services that share its "
 		     "load balancer IP; the IP is announced for the older ones");
 	note->split = split;
+	if (narrow && !split &&
+	    strcmp(in->svc->external_traffic_policy, v->in->svc->external_traffic_policy) == 0)
+		delivery_add_ports(v, in);
 	if (narrow && note->changed_at > v->changed_at)
 		v->changed_at = note->changed_at;
 }
@@ -422,6 +427,7 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		return;
 	}
 	v.l2 = &shared;
+	delivery_add_ports(&v, v.in);
 	for (size_t i = 1; i < sharers.n; i++)
 		sharer_add(s, sharers.items[i], &v);
 	vips_elect(s->p->vips, &v, &request, now);

@@ -429,6 +429,50 @@ static void reelect_after_future(struct trial *t)
 	reelect_with(t, ",'metallb.io/elect-again':'2026-01-01T12:00:00Z'");
 }
 
+/* ---- several faults ---- */
+
+static void pod_network_most(struct trial *t)
+{
+	unsigned healthy = one_of(&t->s, all_but_victim(t));
+
+	trial_unpin(t);
+	t->may_withdraw = ~(1u << healthy);
+	for (unsigned k = 0; k < SVC_COUNT; k++) {
+		t->services[k].pods = (1u << t->s.n) - 1;
+		trial_put_endpoints(t, k);
+	}
+	trial_observe(t, 5 * S);
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (i != healthy)
+			t->s.nodes[i].pod_network = PODS_UNREACHABLE;
+	expect_recovery(t, 90 * S, BRIEFLY);
+}
+
+static void pod_network_during_upgrade(struct trial *t)
+{
+	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
+	expect_recovery(t, DATA_PATH_GOAL, 5 * S);
+	for (unsigned i = 0; i < t->s.n; i++) {
+		node_leave(&t->s, i, true);
+		expect_served(t, 20 * S);
+	}
+}
+
+static void application_and_runtime_down(struct trial *t)
+{
+	application_down(t);
+	runtime_stop(t);
+	trial_observe(t, 15 * S);
+}
+
+static void annotation_without_proxy(struct trial *t)
+{
+	proxy_stop(&t->s, t->victim);
+	trial_observe(t, S);
+	trial_put_service(t, SVC_MAIN, ",'team':'a'", "");
+	expect_served(t, 8 * S);
+}
+
 const struct failover_scenario failover_scenarios[] = {
 	{"power-loss", power_loss},
 	{"runtime-dead", runtime_dead},
@@ -472,5 +516,9 @@ const struct failover_scenario failover_scenarios[] = {
 	{"labels-throttled", labels_throttled, .networks = 1},
 	{"labels-awaited", labels_awaited},
 	{"reelect-after-future", reelect_after_future, .hash_owners = true},
+	{"pod-network-most", pod_network_most, .every = 2},
+	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2},
+	{"application-and-runtime-down", application_and_runtime_down},
+	{"annotation-without-proxy", annotation_without_proxy},
 	{NULL},
 };

@@ -50,7 +50,8 @@ static void path_set(struct lab *lab, uint8_t via, const char *tenant, unsigned 
 	struct path_spec spec = {
 		.vip = vip_of(lab, vip),
 		.source = {lab->family, {32, 2}},
-		.port = 80,
+		.ports = {80},
+		.n_ports = 1,
 		.node_mac = {{2, via}},
 		.controls = {{{2, 2}}},
 		.n_controls = lab->mesh->n - 2,
