@@ -508,9 +508,10 @@ static bool change(struct plan *p, enum api_kind kind, const char *key, const vo
 	switch (kind) {
 	case API_SERVICE:
 		node_health_cache_changed(&p->nodes, kind, before, after);
-		services_changed(p->services, key, p->now);
 		if (before && after)
-			services_updated(p->services, key, before, after);
+			services_updated(p->services, key, before, after, p->now);
+		else
+			services_changed(p->services, key, p->now);
 		return true;
 	case API_ENDPOINTSLICE:
 		node_health_cache_changed(&p->nodes, kind, before, after);

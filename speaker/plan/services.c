@@ -499,13 +499,29 @@ void services_changed(struct services *s, const char *key, usec_t now)
 	kube_queue_add(s->p->services, key);
 }
 
+static bool forwards_alike(const struct service *a, const struct service *b)
+{
+	if (a->n_ports != b->n_ports || strcmp(a->obj.meta.uid, b->obj.meta.uid) != 0)
+		return false;
+	for (size_t i = 0; i < a->n_ports; i++)
+		if (a->ports[i].port != b->ports[i].port ||
+		    a->ports[i].protocol != b->ports[i].protocol)
+			return false;
+	return strs_equal(&a->ingress, &b->ingress) &&
+	       strcmp(a->external_traffic_policy, b->external_traffic_policy) == 0;
+}
+
 void services_updated(struct services *s, const char *key, const struct service *before,
-		      const struct service *after)
+		      const struct service *after, usec_t now)
 {
 	const char *old = labels_get(&before->obj.meta.annotations, ELECT_AGAIN);
 	const char *new = labels_get(&after->obj.meta.annotations, ELECT_AGAIN);
 	const struct record *r = table_find(&s->p->records, key);
 
+	if (forwards_alike(before, after))
+		kube_queue_add(s->p->services, key);
+	else
+		services_changed(s, key, now);
 	if (!r || !new || (old && strcmp(old, new) == 0))
 		return;
 	for (size_t i = 0; i < r->d.l2.n_ips; i++) {

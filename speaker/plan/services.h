@@ -37,7 +37,7 @@ size_t services_take_won(struct services *s);
 void services_changed(struct services *s, const char *key, usec_t now);
 /* Handles an updated Service: a new value of metallb.io/elect-again re-elects its VIPs. */
 void services_updated(struct services *s, const char *key, const struct service *before,
-		      const struct service *after);
+		      const struct service *after, usec_t now);
 /* Prepares a graceful restart: emits the pending Events and stops all elections. */
 void services_freeze(struct services *s);
 
