@@ -185,14 +185,16 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 		     struct arena *a, struct announce_decision *out);
 
 /*
- * A shared IP has one owner, which is elected for its oldest Service. This adds another Service's
+ * A shared IP has one owner, which is elected for its first Service. This adds another Service's
  * advertisements to that election and, with `narrow`, drops the candidates that cannot serve it.
  * Returns false, and keeps the candidates, if none can.
  */
 bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *other, bool narrow,
 		       const char *self, struct arena *a);
-/* Orders Services by creation time, then by "namespace/name". */
-bool announce_precedes(usec_t created, const char *key, usec_t other_created,
+/* Returns when the operator assigned the Service its IPs or, if unknown, the creation time. */
+usec_t announce_assigned_at(const struct service *svc);
+/* Orders Services by that time, then by "namespace/name". */
+bool announce_precedes(usec_t assigned, const char *key, usec_t other_assigned,
 		       const char *other_key);
 
 enum announce_protocol { ANNOUNCE_LAYER2, ANNOUNCE_BGP };

@@ -398,9 +398,19 @@ void l2_decide(const struct announce_view *view, const struct announce_service *
 
 /* ---- shared IPs ---- */
 
-bool announce_precedes(usec_t created, const char *key, usec_t other_created, const char *other_key)
+usec_t announce_assigned_at(const struct service *svc)
 {
-	return created != other_created ? created < other_created : strcmp(key, other_key) < 0;
+	for (size_t i = 0; i < svc->n_conditions; i++)
+		if (strcmp(svc->conditions[i].type, "metallb.io/Allocated") == 0 &&
+		    svc->conditions[i].last_transition)
+			return svc->conditions[i].last_transition;
+	return svc->obj.meta.created;
+}
+
+bool announce_precedes(usec_t assigned, const char *key, usec_t other_assigned,
+		       const char *other_key)
+{
+	return assigned != other_assigned ? assigned < other_assigned : strcmp(key, other_key) < 0;
 }
 
 static void advertisements_add(struct announce_l2_ip *ip, const struct announce_l2_ip *other,

@@ -202,10 +202,10 @@ static int item_cmp(const void *pa, const void *pb)
 	const struct item *a = *(const struct item *const *)pa,
 			  *b = *(const struct item *const *)pb;
 
-	return announce_precedes(b->in.svc->obj.meta.created, b->key, a->in.svc->obj.meta.created,
-				 a->key) -
-	       announce_precedes(a->in.svc->obj.meta.created, a->key, b->in.svc->obj.meta.created,
-				 b->key);
+	return announce_precedes(announce_assigned_at(b->in.svc), b->key,
+				 announce_assigned_at(a->in.svc), a->key) -
+	       announce_precedes(announce_assigned_at(a->in.svc), a->key,
+				 announce_assigned_at(b->in.svc), b->key);
 }
 
 void plan_share_all(struct model *m)

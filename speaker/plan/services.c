@@ -376,7 +376,7 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 		if (d->l2.n_ips == 0 || !record_find_ip(d, &old->d.ips[i], &at))
 			vips_remove_service(s->p->vips, &old->d.ips[i], key);
 	for (size_t i = 0; svc && i < d->l2.n_ips; i++)
-		vips_add_service(s->p->vips, &d->ips[i], key, svc->obj.meta.created);
+		vips_add_service(s->p->vips, &d->ips[i], key, announce_assigned_at(svc));
 }
 
 /* Adds a Service to the election of a shared VIP. Only the primary's namespace can move the VIP. */

@@ -9,7 +9,7 @@
 struct entry {
 	struct vip vip;
 	const char **services; /* owned keys, oldest first */
-	usec_t *created;
+	usec_t *assigned;
 	size_t n_services;
 	char *last_move;
 	char down_link[LINK_NAME_MAX];
@@ -53,7 +53,7 @@ static void entry_free(struct vips *t, struct entry *e)
 	for (size_t i = 0; i < e->n_services; i++)
 		free((char *)e->services[i]);
 	free(e->services);
-	free(e->created);
+	free(e->assigned);
 	free(e->last_move);
 	free(e);
 }
@@ -400,13 +400,13 @@ static void service_unlist(struct entry *e, const char *key)
 			free((char *)e->services[i]);
 			continue;
 		}
-		e->created[n] = e->created[i];
+		e->assigned[n] = e->assigned[i];
 		e->services[n++] = e->services[i];
 	}
 	e->n_services = n;
 }
 
-void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t created)
+void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t assigned)
 {
 	struct entry *e = entry_get(t, ip);
 
@@ -414,14 +414,14 @@ void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec
 	size_t i = e->n_services++;
 
 	e->services = xreallocarray(e->services, e->n_services, sizeof(*e->services));
-	e->created = xreallocarray(e->created, e->n_services, sizeof(*e->created));
-	for (; i > 0 && announce_precedes(created, key, e->created[i - 1], e->services[i - 1]);
+	e->assigned = xreallocarray(e->assigned, e->n_services, sizeof(*e->assigned));
+	for (; i > 0 && announce_precedes(assigned, key, e->assigned[i - 1], e->services[i - 1]);
 	     i--) {
 		e->services[i] = e->services[i - 1];
-		e->created[i] = e->created[i - 1];
+		e->assigned[i] = e->assigned[i - 1];
 	}
 	e->services[i] = xstrdup(key);
-	e->created[i] = created;
+	e->assigned[i] = assigned;
 }
 
 void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)

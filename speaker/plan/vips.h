@@ -1,7 +1,7 @@
 /*
  * The table of VIPs. Maps Services to VIP state machines, and applies each state to the responder
- * and to the published claims. Of the Services that share a VIP, the oldest (the primary) drives
- * the state machine. No I/O.
+ * and to the published claims. Of the Services that share a VIP, the first to get it (the primary)
+ * drives the state machine. No I/O.
  */
 #ifndef SPEAKER_PLAN_VIPS_H
 #define SPEAKER_PLAN_VIPS_H
@@ -13,7 +13,7 @@ struct vips *vips_new(struct parts *p);
 struct vips *vips_free(struct vips *t); /* Accepts and returns NULL. */
 
 /* Record that a Service ("namespace/name") has a VIP, or no longer has it. */
-void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t created);
+void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t assigned);
 void vips_remove_service(struct vips *t, const struct ip *ip, const char *key);
 /* Returns the keys of the VIP's Services, primary first, borrowed until the next change. */
 struct strs vips_services(const struct vips *t, const struct ip *ip);
