@@ -246,7 +246,8 @@ struct metallb {
 	struct strs exclude_interfaces;
 	struct strs always_block;
 	const char *frrk8s_namespace;
-	bool secret_passthrough, keep_connections;
+	bool secret_passthrough;
+	bool data_plane, keep_connections; /* dataPlane.enabled, dataPlane.keepConnections */
 	const struct api_condition *conditions;
 	size_t n_conditions;
 };
@@ -272,6 +273,7 @@ struct service {
 	const char *cluster_ip;          /* "" when absent; may be "None" */
 	struct strs cluster_ips;
 	struct strs external_ips;
+	struct strs source_ranges;    /* loadBalancerSourceRanges, unparsed */
 	const char *ip_family_policy; /* "" when absent */
 	struct strs ip_families;      /* "IPv4", "IPv6" */
 	const char *external_traffic_policy;
@@ -294,7 +296,8 @@ struct endpoint {
 	const char *node_name;               /* "" when unknown */
 	uint8_t ready, serving, terminating; /* enum tristate */
 	bool has_address;
-	const char *next; /* of slice_for_each() */
+	struct ip address; /* the first one, which kube-proxy uses; IP_NONE if it is not an IP */
+	const char *next;  /* of slice_for_each() */
 };
 
 /* Many endpoints in little memory: one after the other, then slice_pack_end(). */
@@ -312,6 +315,9 @@ struct endpointslice {
 	const char *address_type; /* "IPv4", "IPv6", ...; "" of Endpoints */
 	const char *endpoints;    /* packed; NULL: there are none */
 	size_t n_endpoints;
+	/* Target ports, named like the Service's ports; 0 if invalid. Empty for core Endpoints. */
+	const struct service_port *ports;
+	size_t n_ports;
 };
 
 struct node {

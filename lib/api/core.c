@@ -95,6 +95,25 @@ static const struct field port_fields[] = {
 };
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 
+/* The API server does not check the range of an EndpointSlice's port. */
+static bool slice_port_number(struct decoder *d, json_object *value, void *base)
+{
+	int64_t v;
+
+	if (!decode_int(d, value, &v))
+		return false;
+	((struct service_port *)base)->port = v < 0 || v > UINT16_MAX ? 0 : (uint16_t)v;
+	return true;
+}
+
+static const struct field slice_port_fields[] = {
+	{"name", FT_STRING, 0, offsetof(struct service_port, name)},
+	{"protocol", FT_CUSTOM, .decode = service_port_protocol,
+	 .encode = service_port_protocol_encode},
+	{"port", FT_CUSTOM, .decode = slice_port_number, .encode = service_port_number_encode},
+};
+const struct shape slice_port_shape = SHAPE(slice_port_fields, struct service_port);
+
 static const char *ingress_json(const struct decoder *d, json_object *entry)
 {
 	json_object *mode = decode_member(entry, "ipMode");
@@ -162,6 +181,7 @@ static const struct field service_spec_fields[] = {
 	{"type", FT_STRING, 0, SVC(type), .def_text = "ClusterIP"},
 	{"loadBalancerClass", FT_STRING, FF_NULL, SVC(load_balancer_class)},
 	{"loadBalancerIP", FT_STRING, 0, SVC(load_balancer_ip)},
+	{"loadBalancerSourceRanges", FT_STRINGS, 0, SVC(source_ranges)},
 	{"clusterIP", FT_STRING, 0, SVC(cluster_ip)},
 	{"clusterIPs", FT_STRINGS, 0, SVC(cluster_ips)},
 	{"externalIPs", FT_STRINGS, 0, SVC(external_ips)},

@@ -6,6 +6,9 @@
 
 #include "lib/api/schema.h"
 
+/* core.c */
+extern const struct shape slice_port_shape;
+
 /* endpoints.c */
 extern const struct shape endpointslice_shape;
 bool slice_is_endpoints(const struct api_object *obj); /* it came as core Endpoints */

@@ -14,9 +14,17 @@
 
 /* ---- packed ---- */
 
-/* A byte with the conditions, which is never 0, then the node's name and its NUL. */
+/*
+ * Each endpoint is a byte with the conditions (never 0), the node name and its NUL, a byte with the
+ * IP family, and the IP's 0, 4 or 16 bytes.
+ */
 #define IS_ENDPOINT 0x80u
 #define HAS_ADDRESS 0x40u
+
+static size_t address_size(const struct ip *ip)
+{
+	return ip->family == IP_NONE ? 0 : IP_BITS(ip->family) / 8;
+}
 
 void slice_pack(struct buf *out, const struct endpoint *ep)
 {
@@ -25,6 +33,8 @@ void slice_pack(struct buf *out, const struct endpoint *ep)
 
 	buf_add_char(out, (char)bits);
 	buf_add(out, ep->node_name, strlen(ep->node_name) + 1);
+	buf_add_char(out, (char)ep->address.family);
+	buf_add(out, ep->address.b, address_size(&ep->address));
 }
 
 void slice_pack_end(struct buf *out)
@@ -46,6 +56,9 @@ bool slice_read(struct endpoint *ep)
 		.has_address = bits & HAS_ADDRESS,
 		.next = ep->next + 1 + strlen(ep->next + 1) + 1,
 	};
+	ep->address.family = (uint8_t)*ep->next++;
+	memcpy(ep->address.b, ep->next, address_size(&ep->address));
+	ep->next += address_size(&ep->address);
 	return true;
 }
 
@@ -80,6 +93,16 @@ static size_t list_length(json_object *list)
 	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
+static struct ip address_of(json_object *value)
+{
+	struct ip ip;
+
+	if (json_object_is_type(value, json_type_string) &&
+	    ip_parse(json_object_get_string(value), &ip))
+		return ip;
+	return (struct ip){0};
+}
+
 static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *packed)
 {
 	struct endpoint ep = {0};
@@ -98,6 +121,8 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	ep.serving = tristate_of(conditions, "serving");
 	ep.terminating = tristate_of(conditions, "terminating");
 	ep.has_address = list_length(addresses) > 0;
+	if (ep.has_address)
+		ep.address = address_of(json_object_array_get_idx(addresses, 0));
 	slice_pack(packed, &ep);
 	return true;
 }
@@ -127,10 +152,10 @@ static void condition_encode(struct buf *out, const char *name, uint8_t value)
 	buf_add_str(out, value == TRI_TRUE ? "true" : "false");
 }
 
-/* Of the addresses nothing is known but that there are some. */
 static void slice_endpoints_encode(struct buf *out, const void *base)
 {
 	const struct endpointslice *slice = base;
+	char text[IP_STR_MAX];
 
 	encode_name(out, "endpoints");
 	buf_add_char(out, '[');
@@ -144,7 +169,7 @@ static void slice_endpoints_encode(struct buf *out, const void *base)
 		if (ep.node_name[0])
 			encode_string(out, "nodeName", ep.node_name);
 		if (ep.has_address)
-			buf_add_str(out, ",\"addresses\":[\"\"]");
+			buf_printf(out, ",\"addresses\":[\"%s\"]", ip_format(&ep.address, text));
 		buf_add_char(out, '}');
 	}
 	buf_add_char(out, ']');
@@ -264,6 +289,7 @@ static bool slice_finish(struct decoder *d, void *base)
 static const struct field slice_fields[] = {
 	{"addressType", FT_STRING, 0, offsetof(struct endpointslice, address_type)},
 	{"endpoints", FT_CUSTOM, .decode = slice_endpoints, .encode = slice_endpoints_encode},
+	{"ports", FT_LIST, 0, offsetof(struct endpointslice, ports), .shape = &slice_port_shape},
 	{"subsets", FT_CUSTOM, .decode = endpoints_subsets},
 	{"kind", FT_CUSTOM, .decode = is_endpoints},
 };

@@ -93,6 +93,7 @@ static const struct member service_spec[] = {
 	{5, PB_STRING, true, "externalIPs"},
 	{7, PB_STRING, .name = "sessionAffinity"},
 	{8, PB_STRING, .name = "loadBalancerIP"},
+	{9, PB_STRING, true, "loadBalancerSourceRanges"},
 	{11, PB_STRING, .name = "externalTrafficPolicy"},
 	{17, PB_STRING, .name = "ipFamilyPolicy"},
 	{18, PB_STRING, true, "clusterIPs"},
@@ -145,6 +146,7 @@ static const struct pb_message endpoint_message = MESSAGE(endpoint);
 static const struct member endpointslice[] = {
 	{1, PB_MESSAGE, false, "metadata", &metadata_message},
 	{2, PB_MESSAGE, true, "endpoints", &endpoint_message},
+	{3, PB_MESSAGE, true, "ports", &port_message},
 	{4, PB_STRING, .name = "addressType"},
 };
 static const struct pb_message endpointslice_message = MESSAGE(endpointslice);
