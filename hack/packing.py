@@ -39,6 +39,7 @@ LICENCES = {
     "libcap2": "BSD-3-Clause OR GPL-2.0-only",
     "libev": "BSD-2-Clause OR GPL-2.0-or-later",
     "libmnl": "LGPL-2.1-or-later",
+    "libnftnl": "GPL-2.0-or-later",
     "libwebsockets": "MIT",
     "libyaml": "MIT",
     "msgpack-c": "BSL-1.0",
