@@ -220,7 +220,7 @@ spec:
                 description: >-
                   Spreads the connections to each address over all nodes with ready pods of the
                   Service, for Services with externalTrafficPolicy Local. Needs
-                  spec.keepConnections of the MetalLB resource. An extension of this
+                  spec.dataPlane.keepConnections of the MetalLB resource. An extension of this
                   implementation.
                 type: boolean
           status:

@@ -99,11 +99,19 @@ spec:
                 description: How much the programs log; info when absent.
                 type: string
                 enum: [all, debug, info, warn, error, none]
-              keepConnections:
-                description: >-
-                  Open TCP connections live on when an address moves to another node that can be reached
-                  without a router. Gives the speakers the capability NET_ADMIN, for nftables.
-                type: boolean
+              dataPlane:
+                description: Features that the speakers implement with nftables rules. An extension of this project.
+                type: object
+                properties:
+                  enabled:
+                    description: >-
+                      Grants the speakers the capability NET_ADMIN. New connections bypass the endpoints on
+                      dead nodes, VIPs reply to ping, and traffic to unused ports is rejected.
+                    type: boolean
+                  keepConnections:
+                    description: >-
+                      Open TCP connections survive when a VIP moves between running nodes. Requires enabled.
+                    type: boolean
               loadBalancerClass:
                 description: >-
                   Serve only Services of this class; when absent, only those without one.

@@ -78,6 +78,11 @@ static void add_notice(struct install_notices *out, const char *type, const char
 
 static void gather_notices(void *user, struct install_notices *out)
 {
+	static const char *const types[KEEP_WATCH_COUNT] = {
+		[KEEP_WATCH_DATA_PLANE] = INSTALL_NO_DATA_PLANE,
+		[KEEP_WATCH_KEPT] = INSTALL_NOT_KEPT,
+		[KEEP_WATCH_SPREAD] = INSTALL_NOT_SPREAD,
+	};
 	const struct lead *l = user;
 
 	if (l->stand_back && *stand_back_message(l->stand_back))
@@ -87,9 +92,8 @@ static void gather_notices(void *user, struct install_notices *out)
 		add_notice(out, INSTALL_LAYER2, PROXY_WATCH_REASON, proxy_watch_loose);
 	for (enum keep_watch_what i = 0; l->keep && i < KEEP_WATCH_COUNT; i++)
 		if (*keep_watch_message(l->keep, i))
-			add_notice(out,
-				   i == KEEP_WATCH_KEPT ? INSTALL_NOT_KEPT : INSTALL_NOT_SPREAD,
-				   KEEP_WATCH_REASON, keep_watch_message(l->keep, i));
+			add_notice(out, types[i], KEEP_WATCH_REASON,
+				   keep_watch_message(l->keep, i));
 }
 
 static void on_notice(void *user)

@@ -27,6 +27,9 @@ static const struct flag table[] = {
 	{"context", NULL, "", FLAG_TEXT, AT(context), "context of the kubeconfig"},
 	{"daemonset", "METALLB_DAEMONSET", "speaker", FLAG_TEXT, AT(daemonset),
 	 "the speakers' DaemonSet: with the annotation metallb.io/withdraw all is withdrawn"},
+	{"data-plane", "METALLB_DATA_PLANE", "false", FLAG_BOOL, AT(data_plane),
+	 "bypass endpoints on dead nodes and reply to ping on VIPs; needs the capability "
+	 "NET_ADMIN"},
 	{"exclude-l2-file", NULL, "/etc/metallb/excludel2.yaml", FLAG_TEXT, AT(exclude_file),
 	 "list of interfaces that are not used in layer 2"},
 	{"frrk8s-namespace", "FRRK8S_NAMESPACE", "", FLAG_TEXT, AT(frrk8s_namespace),
@@ -41,7 +44,7 @@ static const struct flag table[] = {
 	 "the node's addresses that /metrics is served on, comma-separated; default: all"},
 	{"keep-connections", "METALLB_KEEP_CONNECTIONS", "false", FLAG_BOOL, AT(keep_connections),
 	 "packets of TCP connections that entered by another node find it when an address has "
-	 "moved; needs the capability NET_ADMIN"},
+	 "moved; needs --data-plane"},
 	{"kubeconfig", NULL, "", FLAG_TEXT, AT(kubeconfig), "default: the pod's service account"},
 	{"lb-class", NULL, "", FLAG_TEXT, AT(lb_class),
 	 "announce Services of this spec.loadBalancerClass; default: those without one"},

@@ -40,7 +40,7 @@ struct options {
 	usec_t drain_wait; /* between GRACEFUL_SHUTDOWN and the withdrawal */
 	int liveness_port; /* 0 = off */
 	usec_t liveness_timeout;
-	bool keep_connections;
+	bool data_plane, keep_connections;
 	usec_t away_max; /* a node keeps its addresses without a speaker for so long; 0: not */
 	int64_t settings[SPEAKER_SETTINGS_N];
 	const char *unknown[8]; /* flags that mean nothing to us */

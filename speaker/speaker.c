@@ -17,6 +17,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
 #include "speaker/bgp/bgp.h"
+#include "speaker/dataplane/dataplane.h"
 #include "speaker/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/kube_proxy.h"
@@ -30,9 +31,7 @@
 #include "speaker/report.h"
 #include "speaker/snapshot_file.h"
 #include "speaker/speaker_metrics.h"
-#include "speaker/spread/io.h"
 #include "speaker/status/publisher.h"
-#include "speaker/stray/io.h"
 
 #define GATEWAYS_EACH 5. /* s, between two looks at the routes */
 
@@ -61,8 +60,7 @@ struct speaker {
 	struct bgp *bgp; /* NULL: could not be started, or frr-k8s does it */
 	struct bfd *bfd; /* with bgp */
 	struct frrk8s *frrk8s;
-	struct stray_io *strays; /* NULL: connections are not kept */
-	struct spread_io *spread;
+	struct dataplane *dataplane;
 
 	struct plan *plan;
 	ev_timer turn, gateways, trim;
@@ -120,13 +118,10 @@ static void frrk8s_update(struct speaker *s)
 /* The reasons for which something that was asked for is not in force. */
 static void state_write(struct speaker *s)
 {
-	const char *const problems[] = {plan_errors(s->plan), stray_io_problem(s->strays),
-					spread_io_problem(s->spread)};
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	for (size_t i = 0; i < ARRAY_SIZE(problems); i++)
-		if (*problems[i])
-			buf_printf(&text, "%s%s", text.len > 0 ? "\n" : "", problems[i]);
+	buf_add_str(&text, plan_errors(s->plan));
+	dataplane_append_problems(s->dataplane, &text);
 	if (config_state_set(s->state, buf_str(&text), clock_wall()))
 		keeper_touch(s->state_keeper, s->state_name);
 }
@@ -137,8 +132,10 @@ static void changes_carry_out(struct speaker *s)
 
 	if (changes & PLAN_ERRORS)
 		state_write(s);
-	if (changes & PLAN_HEALTH)
+	if (changes & PLAN_HEALTH) {
 		publisher_schedule(s->publisher);
+		dataplane_changed(s->dataplane, DATAPLANE_NODES);
+	}
 	if (changes & PLAN_PEERS)
 		bfd_update(s);
 	if (changes & PLAN_PEERS && s->session_status)
@@ -146,7 +143,9 @@ static void changes_carry_out(struct speaker *s)
 	if (changes & PLAN_ROUTES && s->opt->backend == BACKEND_FRR_K8S)
 		frrk8s_update(s);
 	if (changes & PLAN_SHARES)
-		spread_io_touch(s->spread);
+		dataplane_changed(s->dataplane, DATAPLANE_SHARES);
+	if (changes & PLAN_RECORDS)
+		dataplane_changed(s->dataplane, DATAPLANE_RECORDS);
 	if (changes & PLAN_NODES)
 		world_watch_list_again(s->watch, API_NODE);
 	if (changes & PLAN_RECONNECT)
@@ -189,7 +188,7 @@ static void flush(struct speaker *s)
 	schedule(s);
 }
 
-/* Briefly told, a Node has one address only, and strays of the other family need that, too. */
+/* A brief Node has only one IP, but flow forwarding needs one of each family. */
 static void nodes_detail_set(struct speaker *s)
 {
 	world_watch_set_brief(s->watch, API_NODE,
@@ -234,8 +233,10 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 		session_status_changed(s->session_status, before, after);
 		return;
 	}
-	if (plan_changed(s->plan, kind, key, before, after, clock_now()))
+	if (plan_changed(s->plan, kind, key, before, after, clock_now())) {
 		snapshot_file_touch(s->snapshot);
+		dataplane_object_changed(s->dataplane, kind);
+	}
 	schedule(s);
 }
 
@@ -371,7 +372,7 @@ static void on_frrk8s_gone(void *user)
 	flush(user);
 }
 
-static void on_strays(void *user)
+static void on_dataplane_problem(void *user)
 {
 	state_write(user);
 }
@@ -456,8 +457,7 @@ void speaker_sync_metrics(const struct speaker *s)
 	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2), s->links);
 	members_io_sync_metrics(s->members);
 	publisher_sync_metrics(s->publisher);
-	stray_io_sync_metrics(s->strays);
-	spread_io_sync_metrics(s->spread);
+	dataplane_sync_metrics(s->dataplane);
 	bgp_metrics_sync(s->bgp ? bgp_router(s->bgp) : NULL);
 	if (s->bfd)
 		bfd_metrics_sync(s->bfd);
@@ -637,10 +637,8 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	state_begin(s);
 	engines_begin(s, exclude);
 	plan_begin(s);
-	s->strays = stray_io_new(loop,
-				 &(struct stray_io_options){opt, s->plan, s->links, on_strays, s});
-	s->spread = spread_io_new(
-		loop, &(struct spread_io_options){opt, s->plan, s->links, s->strays, on_strays, s});
+	s->dataplane = dataplane_new(
+		loop, &(struct dataplane_options){opt, s->plan, s->links, on_dataplane_problem, s});
 	if (!network_begin(s, err)) {
 		speaker_free(s);
 		return false;
@@ -672,8 +670,7 @@ struct speaker *speaker_free(struct speaker *s)
 	ev_timer_stop(s->loop, &s->trim);
 	publisher_free(s->publisher);
 	snapshot_file_free(s->snapshot);
-	spread_io_free(s->spread);
-	stray_io_free(s->strays);
+	dataplane_free(s->dataplane);
 	world_watch_free(s->watch);
 	kube_proxy_check_free(s->kube_proxy);
 	members_io_free(s->members);

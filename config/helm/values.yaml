@@ -108,8 +108,12 @@ speaker:
   # Do not announce on the interfaces of container runtimes.
   excludeInterfaces: {enabled: true}
   ignoreExcludeLB: false
-  # Open connections survive when a VIP moves. Adds the capability NET_ADMIN.
-  keepConnections: false
+  dataPlane:
+    # Recommended. New connections bypass the endpoints on dead nodes, and VIPs reply to ping.
+    # Adds the capability NET_ADMIN.
+    enabled: false
+    # Open TCP connections survive when a VIP moves. Requires enabled.
+    keepConnections: false
   # In seconds; 0 selects the speaker's default.
   gratuitousARPInterval: 0
   # Speaker settings, named as in speakerConfig (docs/configuration.md). Example: {l2UplinkCheck: 1s}

@@ -179,7 +179,7 @@ rules:
     resources: [configurationstates, configurationstates/status]
     resourceNames: [controller]
     verbs: [create, patch]
-  # With spec.keepConnections: where that cannot work, and why.
+  # With spec.dataPlane: where that cannot work, and why.
   - apiGroups: [metallb.io]
     resources: [configurationstates]
     verbs: [list, watch]

@@ -14,6 +14,8 @@ struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* label */
 
+/* Starts a line of a speaker's ConfigurationState that explains why it installs no rules. */
+#define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
 /* In the ConfigurationState of a speaker that was told to keep connections and cannot; the reason
  * follows, up to the end of the line. */
 #define CONFIG_STATE_NOT_KEPT "connections are not kept when an address moves: "

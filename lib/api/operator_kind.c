@@ -43,15 +43,21 @@ static const struct field frrk8s_fields[] = {
 };
 static const struct shape frrk8s_shape = SHAPE(frrk8s_fields, struct metallb);
 
+static const struct field data_plane_fields[] = {
+	{"enabled", FT_BOOL, 0, MLB(data_plane)},
+	{"keepConnections", FT_BOOL, 0, MLB(keep_connections)},
+};
+static const struct shape data_plane_shape = SHAPE(data_plane_fields, struct metallb);
+
 static const struct field spec_fields[] = {
 	{"bgpBackend", FT_STRING, 0, MLB(bgp_backend)},
 	{"controllerConfig", FT_OBJECT, .shape = &controller_config},
 	{"controllerNodeSelector", FT_MAP, 0, MLB(controller_node_selector)},
 	{"controllerTolerations", FT_LIST, FF_RAW, MLB(controller_tolerations),
 	 .shape = &schema_toleration},
+	{"dataPlane", FT_OBJECT, .shape = &data_plane_shape},
 	{"frrk8sConfig", FT_OBJECT, .shape = &frrk8s_shape},
 	{"image", FT_STRING, FF_SKIP},
-	{"keepConnections", FT_BOOL, 0, MLB(keep_connections)},
 	{"loadBalancerClass", FT_STRING, 0, MLB(load_balancer_class),
 	 .pattern = "^([a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?/"
 		    ")?[a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?$"},

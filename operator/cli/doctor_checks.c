@@ -348,6 +348,23 @@ static void check_programs(struct doctor *d)
 	check_program(d, FACT_DAEMONSETS, RIVAL_OUR_SPEAKER, "speaker");
 }
 
+static void check_data_plane(struct doctor *d, json_object *metallb)
+{
+	json_object *settings = kube_json_get(kube_json_get(metallb, "spec"), "dataPlane");
+	json_object *unavailable = true_condition(metallb, "DataPlaneUnavailable");
+	_cleanup_free_ char *fix = xasprintf("kubectl -n %s patch metallb metallb --type=merge -p "
+					     "'{\"spec\":{\"dataPlane\":{\"enabled\":true}}}' "
+					     "(Helm value: speaker.dataPlane.enabled)",
+					     d->f->ns);
+
+	if (unavailable)
+		doctor_say(d, WARN, NULL, "%s", kube_json_str(unavailable, "message"));
+	else if (!json_object_get_boolean(kube_json_get(settings, "enabled")))
+		doctor_say(d, NOTE, fix,
+			   "the data plane is disabled: requests go to the pods of a dead node for "
+			   "about 50 s, and VIPs do not reply to ping");
+}
+
 /* What the operator says about the speakers in the MetalLB resource. */
 static void check_rollout(struct doctor *d)
 {
@@ -372,6 +389,7 @@ static void check_rollout(struct doctor *d)
 				   kube_json_str(c, "message"));
 		else
 			doctor_say(d, OK, NULL, "MetalLB %s is as it should be", name);
+		check_data_plane(d, o);
 	}
 }
 

@@ -1,7 +1,6 @@
 /*
- * Tells on which nodes open connections are not kept, or connections not spread over nodes,
- * although the configuration wants it, and why: what their speakers say in their
- * ConfigurationStates.
+ * Reports the nodes on which an enabled data plane feature does not work, and why. The source is
+ * the speakers' ConfigurationStates.
  */
 #ifndef OPERATOR_KEEP_WATCH_H
 #define OPERATOR_KEEP_WATCH_H
@@ -10,7 +9,12 @@
 
 #define KEEP_WATCH_REASON "NotPossible"
 
-enum keep_watch_what { KEEP_WATCH_KEPT, KEEP_WATCH_SPREAD, KEEP_WATCH_COUNT };
+enum keep_watch_what {
+	KEEP_WATCH_DATA_PLANE,
+	KEEP_WATCH_KEPT,
+	KEEP_WATCH_SPREAD,
+	KEEP_WATCH_COUNT
+};
 
 struct keep_watch;
 

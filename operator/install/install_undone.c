@@ -55,7 +55,8 @@ static const char *field_find(const char *name)
 		      {"METALLB_BGP_TYPE", "bgpBackend"},
 		      {"frrk8s-namespace", "frrk8sConfig.namespace"},
 		      {"frrk8s-secret-passthrough", "frrk8sConfig.secretPassthrough"},
-		      {"keep-connections", "keepConnections"}};
+		      {"data-plane", "dataPlane.enabled"},
+		      {"keep-connections", "dataPlane.keepConnections"}};
 	const char *flag = name + strspn(name, "-");
 	size_t n = strcspn(flag, "=");
 

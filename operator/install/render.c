@@ -197,6 +197,8 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 		if (m->secret_passthrough)
 			add_arg(args, "frrk8s-secret-passthrough", "true");
 	}
+	if (m->data_plane)
+		add_arg(args, "data-plane", "true");
 	if (m->keep_connections)
 		add_arg(args, "keep-connections", "true");
 	add_settings(args, m);
@@ -309,12 +311,12 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 }
 
 /* The mark tells a speaker that ends whether another will go on with its rules. */
-static void keep_connections(struct json_object *o, struct json_object *box)
+static void enable_data_plane(struct json_object *o, struct json_object *box)
 {
 	struct json_object *caps = render_at(box, "securityContext.capabilities");
 
 	json_object_array_add(kube_json_get(caps, "add"), json_object_new_string("NET_ADMIN"));
-	render_set(render_at(o, "metadata.annotations"), RENDER_KEEP, "true");
+	render_set(render_at(o, "metadata.annotations"), RENDER_DATA_PLANE, "true");
 }
 
 /* The DaemonSet before the fields of the MetalLB resource are applied. */
@@ -356,8 +358,8 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 		add_env(box, "METALLB_BGP_TYPE", backend);
 	render_set(render_at(o, "metadata.annotations"), RENDER_VERSION, env->version);
 	restart_for_interfaces(m, template);
-	if (m->keep_connections)
-		keep_connections(o, box);
+	if (m->data_plane)
+		enable_data_plane(o, box);
 	render_pods(template, RENDER_SPEAKER, &m->speaker, &m->node_selector,
 		    m->speaker_tolerations);
 	return o;

@@ -24,9 +24,9 @@
 #define RENDER_UNMANAGED "metallb.io/unmanaged"
 /* On the speakers' pods: another one when they are to read another list of interfaces. */
 #define RENDER_EXCLUDE "metallb.io/exclude-interfaces"
-/* On the speakers' DaemonSet: as spec.keepConnections. */
-#define RENDER_KEEP    "metallb.io/keep-connections"
-#define RENDER_VERSION "metallb.io/version"
+/* On the speakers' DaemonSet: as spec.dataPlane.enabled. */
+#define RENDER_DATA_PLANE "metallb.io/data-plane"
+#define RENDER_VERSION    "metallb.io/version"
 /* On our own Deployments: JSON of what the MetalLB resource's overrides have replaced. */
 #define RENDER_REPLACED "metallb.io/replaced"
 

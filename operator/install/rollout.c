@@ -348,7 +348,8 @@ static bool add_notices(const struct metallb *m, const struct install_notices *n
 static bool is_notice(const char *type)
 {
 	return strcmp(type, INSTALL_STANDING_BACK) == 0 || strcmp(type, INSTALL_LAYER2) == 0 ||
-	       strcmp(type, INSTALL_NOT_KEPT) == 0 || strcmp(type, INSTALL_NOT_SPREAD) == 0;
+	       strcmp(type, INSTALL_NOT_KEPT) == 0 || strcmp(type, INSTALL_NOT_SPREAD) == 0 ||
+	       strcmp(type, INSTALL_NO_DATA_PLANE) == 0;
 }
 
 bool install_notices_patch(const struct metallb *m, const struct install_notices *notices,

@@ -65,7 +65,8 @@ void install_judge(const struct install_facts *f, struct install_verdict *out);
 #define INSTALL_LAYER2        "Layer2Hindered"
 #define INSTALL_NOT_KEPT      "ConnectionsNotKept"
 #define INSTALL_NOT_SPREAD    "ConnectionsNotSpread"
-#define INSTALL_NOTICES_MAX   4
+#define INSTALL_NO_DATA_PLANE "DataPlaneUnavailable"
+#define INSTALL_NOTICES_MAX   5
 
 struct install_notices {
 	struct install_notice {

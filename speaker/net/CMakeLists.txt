@@ -8,9 +8,3 @@ target_link_libraries(netlink_ask PUBLIC links_core PRIVATE PkgConfig::MNL)
 # Interfaces excluded by name; the only user of PCRE2.
 add_library(exclude STATIC exclude.c)
 target_link_libraries(exclude PUBLIC base_shell PRIVATE yaml PkgConfig::PCRE2)
-
-add_library(nfnetlink STATIC nfnetlink.c)
-target_link_libraries(nfnetlink PUBLIC base PRIVATE PkgConfig::MNL)
-
-add_library(nftable STATIC nftable.c)
-target_link_libraries(nftable PUBLIC base_shell PRIVATE nfnetlink)

@@ -32,6 +32,7 @@ struct parts {
 	bool hash_election;  /* node_health_use_hash_election(), as of the current view */
 	bool labels_missing; /* The configuration was built without the labels of other Nodes. */
 	bool shares_changed; /* announce_l2_ip.shares of any Service */
+	bool records_changed;
 };
 
 #endif

@@ -695,10 +695,12 @@ struct news plan_take_news(struct plan *p)
 unsigned plan_take_changes(struct plan *p)
 {
 	unsigned changes = p->changes | (p->parts.shares_changed ? PLAN_SHARES : 0) |
+			   (p->parts.records_changed ? PLAN_RECORDS : 0) |
 			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
 			   (p->nodes.reconnect ? PLAN_RECONNECT : 0);
 
 	p->changes = 0;
+	p->parts.records_changed = false;
 	p->parts.shares_changed = p->nodes.report_changed = p->nodes.reconnect = false;
 	return changes;
 }

@@ -88,6 +88,7 @@ enum plan_change {
 	PLAN_SHARES = 32,     /* which nodes serve a Service whose connections are spread */
 	PLAN_HEALTH = 64,     /* plan_health_report(), or the state of any node */
 	PLAN_RECONNECT = 128, /* Watches that are backing off should retry now. */
+	PLAN_RECORDS = 256,   /* plan_records() */
 };
 /* What has changed since the last call, a set of enum plan_change. */
 unsigned plan_take_changes(struct plan *p);

@@ -308,6 +308,7 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	if (!l2 && !bgp && old->gate == d->gate)
 		return;
 	refusal_tell(s, key, old, d);
+	s->p->records_changed = true;
 	s->p->shares_changed |= record_has_shares(old) || record_has_shares(d);
 	bool gained = l2 && l2_apply(s, key, old, d);
 
@@ -334,6 +335,7 @@ static void apply_gone(struct services *s, const char *key)
 
 	if (!old)
 		return;
+	s->p->records_changed = true;
 	s->p->shares_changed |= record_has_shares(&old->d);
 	lost_tell(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
 	if (lost_tell(s, key, &old->d, NULL, ANNOUNCE_BGP))

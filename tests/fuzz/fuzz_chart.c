@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static const char resource[] =
 	"{'apiVersion':'metallb.io/v1beta1','kind':'MetalLB',"
 	"'metadata':{'name':'metallb','namespace':'ns','uid':'u'},"
-	"'spec':{'keepConnections':true,'logLevel':'debug','bgpBackend':'frr',"
+	"'spec':{'dataPlane':{'enabled':true},'logLevel':'debug','bgpBackend':'frr',"
 	"'nodeSelector':{'a':'b'},'speakerTolerations':[{'operator':'Exists'}],"
 	"'speakerConfig':{'annotations':{'a':'b'},'livenessPort':7000}}}";
 

@@ -1,10 +1,33 @@
 /*
- * Any bytes as the kernel's answer to the question for counters: the walk stays within them.
+ * Any bytes as the kernel's dump of counters or of conntrack entries.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "speaker/net/nfnetlink.h"
+#include "speaker/dataplane/conntrack.h"
+#include "speaker/dataplane/nfnetlink.h"
+
+static int on_entry(const struct nlmsghdr *entry, void *stale)
+{
+	struct buf request = {0};
+	bool selected = conntrack_select(entry, stale, &request);
+
+	if (selected != (request.len > 0))
+		abort();
+	buf_fini(&request);
+	return 1;
+}
+
+static void parse_conntrack(const uint8_t *data, size_t len)
+{
+	static const uint8_t key[] = {192, 0, 2, 1, 17, 0, 0, 0, 0, 53, 0, 0, 10, 0, 0, 2};
+	struct table stale;
+
+	table_init(&stale);
+	table_set_n(&stale, key, sizeof(key), &stale);
+	nfnetlink_parse(data, len, on_entry, &stale);
+	table_fini(&stale);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -14,6 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	uint64_t packets[2] = {0};
 	struct nfnetlink_totals totals = {names, 2, packets, 0};
 
+	parse_conntrack(data, len);
 	nfnetlink_count(data, len, &totals);
 	if (totals.found > len / 16 || (totals.found == 0 && (packets[0] || packets[1])))
 		abort();

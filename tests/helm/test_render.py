@@ -101,7 +101,7 @@ def test_speaker_values():
     speaker = {
         "nodeSelector": {"edge": True},
         "tolerations": [{"key": "edge", "operator": "Exists"}],
-        "keepConnections": True,
+        "dataPlane": {"enabled": True, "keepConnections": True},
         "settings": {"memberlistWAN": False, "livenessPort": 0},
     }
     chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
@@ -109,7 +109,7 @@ def test_speaker_values():
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
     assert {"--lb-class=lan", "--ml-wan-config=false", "--liveness-port=0"} <= set(box["args"])
-    assert settings(chart) == {"bgpBackend": "frr", "keepConnections": True, "loadBalancerClass": "lan"}
+    assert settings(chart) == {"bgpBackend": "frr", "dataPlane": {"enabled": True, "keepConnections": True}, "loadBalancerClass": "lan"}
     assert "liveness" not in [port["name"] for port in box["ports"]]
 
 

@@ -19,6 +19,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/ruleset.h"
 
 struct seen {
 	size_t types[NFT_MSG_MAX], messages;
@@ -26,7 +27,6 @@ struct seen {
 		char name[32];
 		size_t added, removed;
 	} sets[64];
-	bool asks; /* its last message but the end wants an answer */
 };
 
 static inline struct seen_set *seen_set(struct seen *s, const char *name)
@@ -72,35 +72,34 @@ static inline size_t attrs_walk(const uint8_t *p, size_t len)
 	return n;
 }
 
-/* Table, set, list: the name and the number of elements. */
+/* Returns the number of elements in a message, and the name of their set. */
 static inline size_t elements_count(const uint8_t *p, size_t len, const char **set)
 {
-	struct nlattr a = attr_at(p, len);
+	size_t n = 0;
 
-	p += NLA_ALIGN(a.nla_len);
-	len -= (size_t)NLA_ALIGN(a.nla_len);
-	a = attr_at(p, len);
-	*set = (const char *)p + sizeof(a);
-	p += NLA_ALIGN(a.nla_len);
-	len -= (size_t)NLA_ALIGN(a.nla_len);
-	if (len == 0)
-		return 0;
-	a = attr_at(p, len);
-	return attrs_walk(p + sizeof(a), a.nla_len - sizeof(a));
+	for (size_t at = 0; at < len;) {
+		struct nlattr a = attr_at(p + at, len - at);
+
+		if (a.nla_type == NFTA_SET_ELEM_LIST_SET)
+			*set = (const char *)p + at + sizeof(a);
+		if (a.nla_type == (NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED))
+			n = attrs_walk(p + at + sizeof(a), a.nla_len - sizeof(a));
+		at += (size_t)NLA_ALIGN(a.nla_len);
+	}
+	return n;
 }
 
 static inline void message_look(const struct nlmsghdr *head, const uint8_t *p, struct seen *s)
 {
 	size_t len = head->nlmsg_len - sizeof(*head) - sizeof(struct nfgenmsg);
 	unsigned type = head->nlmsg_type & 0xff;
-	const char *set;
+	const char *set = "";
 
 	p += sizeof(*head) + sizeof(struct nfgenmsg);
 	attrs_walk(p, len);
 	assert_int_equal(head->nlmsg_type >> 8, NFNL_SUBSYS_NFTABLES);
 	assert_in_range(type, 0, NFT_MSG_MAX - 1);
 	s->types[type]++;
-	s->asks = head->nlmsg_flags & NLM_F_ACK;
 	if (type != NFT_MSG_NEWSETELEM && type != NFT_MSG_DELSETELEM)
 		return;
 	size_t n = elements_count(p, len, &set);
@@ -118,17 +117,30 @@ static inline struct seen look(const struct buf *b)
 
 		memcpy(&head, p + at, sizeof(head));
 		assert_in_range(head.nlmsg_len, sizeof(head), b->len - at);
-		if (at == 0)
-			assert_int_equal(head.nlmsg_type, NFNL_MSG_BATCH_BEGIN);
-		else if (at + head.nlmsg_len == b->len)
-			assert_int_equal(head.nlmsg_type, NFNL_MSG_BATCH_END);
-		else
-			message_look(&head, p + at, &s);
+		message_look(&head, p + at, &s);
 		s.messages++;
 		at += head.nlmsg_len;
 	}
-	assert_true(s.asks);
 	return s;
+}
+
+/* Replaces `*current` with `next`, and returns the messages that this takes. */
+static inline struct seen change(struct ruleset **current, struct ruleset *next)
+{
+	_cleanup_(buf_fini) struct buf b = {0};
+
+	ruleset_diff(*current, next, &b);
+	ruleset_free(*current);
+	*current = next;
+	return look(&b);
+}
+
+static inline struct ip ip_of(const char *text)
+{
+	struct ip ip = {0};
+
+	assert_true(!text || ip_parse(text, &ip));
+	return ip;
 }
 
 #endif

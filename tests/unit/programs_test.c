@@ -37,7 +37,8 @@ static const struct render_env env = {
 static json_object *resource(void)
 {
 	json_object *spec = json_tokener_parse(
-		"{\"logLevel\":\"debug\",\"keepConnections\":true,\"bgpBackend\":\"frr-k8s-"
+		"{\"logLevel\":\"debug\",\"dataPlane\":{\"enabled\":true,\"keepConnections\":true},"
+		"\"bgpBackend\":\"frr-k8s-"
 		"external\","
 		"\"frrk8sConfig\":{\"namespace\":\"f\",\"secretPassthrough\":true},"
 		"\"speakerConfig\":{}}");
@@ -100,7 +101,7 @@ static void test_arguments_fit(void **state)
 		fail_msg("%s", err.msg);
 	if (opt.n_unknown > 0)
 		fail_msg("unknown to the speaker: %s", opt.unknown[0]);
-	assert_true(opt.keep_connections);
+	assert_true(opt.data_plane && opt.keep_connections);
 	assert_string_equal(opt.frrk8s_namespace, "f");
 	rendered_fini(&r);
 	arena_free(o->arena);

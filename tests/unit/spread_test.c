@@ -2,11 +2,9 @@
  * One address on all nodes: how rows are shared out, and what the kernel is told when. That it
  * takes the rules and what they do is tried in tests/e2e/test_connections_kept.py.
  */
-#include "speaker/spread/rows.h"
-#include "speaker/spread/rules.h"
+#include "speaker/dataplane/rows.h"
+#include "speaker/dataplane/tables.h"
 #include "tests/unit/nft_seen.h"
-
-#define SECOND USEC_PER_SEC
 
 /* ---- rows ---- */
 
@@ -84,67 +82,35 @@ static void test_least_movement(void **state)
 
 /* ---- rules ---- */
 
-static struct stray_peer peer(const char *v4, const char *v6, uint8_t mac)
-{
-	struct stray_peer p = {.macs = {{{2, 0, 0, 0, 0, mac}}}, .n_macs = 1};
-
-	assert_true(ip_parse(v4, &p.v4) && ip_parse(v6, &p.v6));
-	return p;
-}
-
-static struct spread_port port(const char *ip, uint16_t number, const struct announce_share *shares,
-			       size_t n)
-{
-	struct spread_port p = {.port = number, .protocol = 6, .shares = shares, .n_shares = n};
-
-	assert_true(ip_parse(ip, &p.ip));
-	return p;
-}
-
-/* What is due now, and the kernel's answer. */
-static struct seen sent(struct spread_rules *r, const struct spread_wanted *w, usec_t now, bool ok)
-{
-	_cleanup_(buf_fini) struct buf b = {0};
-
-	assert_true(spread_rules_output(r, w, now, &b));
-	spread_rules_done(r, ok, now);
-	return look(&b);
-}
-
-static void assert_rests(struct spread_rules *r, const struct spread_wanted *w, usec_t now)
-{
-	_cleanup_(buf_fini) struct buf b = {0};
-
-	assert_false(spread_rules_output(r, w, now, &b));
-	assert_int_equal(b.len, 0);
-}
-
-static const char *const interfaces[] = {"eth0", "eth1"};
+static const struct service_port http = {"", SVC_TCP, 80};
+static const struct service service = {.session_affinity = "", .ports = &http, .n_ports = 1};
 
 static void test_rules(void **state)
 {
 	const struct announce_share shares[] = {
 		{"node1", 1}, {"node2", 1}, {"node3", 1}, {"elsewhere", 9}};
-	struct stray_peer peers[] = {peer("10.0.0.2", "fd00::2", 2),
-				     peer("10.0.0.3", "fd00::3", 3)};
-	struct spread_node nodes[] = {{"node2", &peers[0], 2, 2}, {"node3", &peers[1], 2, 0}};
-	struct spread_port ports[] = {port("192.0.2.1", 80, shares, 4),
-				      port("192.0.2.2", 443, shares, 4),
-				      port("2001:db8::1", 80, shares, 4)};
-	struct spread_wanted w = {"node1", nodes, 2, ports, 3, {interfaces, 2}};
-	struct spread_rules *r = spread_rules_new();
-	size_t rows[SPREAD_ROWS], counts[3];
+	const struct flow_peer peers[] = {
+		{"node2", ip_of("10.0.0.2"), ip_of("fd00::2"), 2, 2, .macs = {{{2}}}, .n_macs = 1},
+		{"node3", ip_of("10.0.0.3"), ip_of("fd00::3"), 2, 0, .macs = {{{6}}}, .n_macs = 1},
+	};
+	const struct vip vips[] = {
+		{ip_of("192.0.2.9"), &service},
+		{ip_of("192.0.2.1"), &service, .shares = shares, .n_shares = 4},
+		{ip_of("192.0.2.2"), &service, .shares = shares, .n_shares = 4},
+		{ip_of("2001:db8::1"), &service, .shares = shares, .n_shares = 4},
+	};
+	struct dataplane_view v = {"node1", .peers = peers, .n_peers = 2, .vips = vips,
+				   .n_vips = 4};
+	size_t rows[SPREAD_ROWS], counts[3], skipped;
+	struct ruleset *r = NULL;
+	struct seen s = change(&r, spread_build(&v, &skipped));
 
 	(void)state;
-	struct seen s = sent(r, &w, SECOND, true);
-
-	assert_int_equal(s.types[NFT_MSG_DELTABLE], 1);
-	assert_int_equal(s.types[NFT_MSG_NEWTABLE], 2); /* once to delete, once to stay */
 	assert_int_equal(seen_set(&s, "services4")->added, 2);
 	assert_int_equal(seen_set(&s, "services6")->added, 1);
 	assert_int_equal(seen_set(&s, "nodes")->added, 2);
 
-	/* those of other nodes; of one that is not reached there are none */
+	/* Only the rows of on-link peers have elements. */
 	spread_rows_build(shares, 3, rows);
 	rows_count(3, rows, counts);
 	assert_int_equal(seen_set(&s, "rows-0")->added, counts[1] + counts[2]);
@@ -152,76 +118,44 @@ static void test_rules(void **state)
 	rows_count(2, rows, counts);
 	assert_int_equal(seen_set(&s, "rows-1")->added, counts[1]);
 
-	/* it is renewed in time, and otherwise rests until something changes */
-	assert_rests(r, &w, 2 * SECOND);
-	s = sent(r, &w, 62 * SECOND, true);
-	assert_int_equal(s.types[NFT_MSG_NEWTABLE], 0);
-	assert_int_equal(seen_set(&s, "active")->added, 4);
-	w.n_nodes = 1;
-	assert_int_equal(sent(r, &w, 63 * SECOND, true).types[NFT_MSG_DELTABLE], 1);
-
-	/* the last Service goes, and with it the table */
-	w.n_ports = 0;
-	s = sent(r, &w, 64 * SECOND, true);
-	assert_int_equal(s.messages, 4);
-	assert_false(spread_rules_are_made(r));
-	assert_rests(r, &w, 640 * SECOND);
-	w.n_ports = 3;
-	sent(r, &w, 640 * SECOND, true);
-	w.n_ports = 0;
-	sent(r, &w, 641 * SECOND, true);
-	w.n_ports = 3; /* at once */
-	sent(r, &w, 641 * SECOND, true);
-	spread_rules_free(r);
+	assert_int_equal(change(&r, spread_build(&v, &skipped)).messages, 0);
+	v.n_peers = 1;
+	assert_true(change(&r, spread_build(&v, &skipped)).types[NFT_MSG_NEWRULE] > 0);
+	v.n_vips = 1;
+	assert_int_equal(change(&r, spread_build(&v, &skipped)).types[NFT_MSG_DELTABLE], 1);
+	assert_null(r);
 }
 
-static void test_refused(void **state)
-{
-	const struct announce_share share = {"node1", 1};
-	struct spread_port ports = port("192.0.2.1", 80, &share, 1);
-	struct spread_wanted w = {"node1", NULL, 0, &ports, 1, {interfaces, 1}};
-	struct spread_rules *r = spread_rules_new();
-
-	(void)state;
-	sent(r, &w, SECOND, false);
-	assert_rests(r, &w, 2 * SECOND); /* not again and again */
-	sent(r, &w, 7 * SECOND, true);
-	assert_true(spread_rules_are_made(r));
-	sent(r, &w, 68 * SECOND, false); /* the table may be gone: at once anew */
-	assert_int_equal(sent(r, &w, 68 * SECOND, true).types[NFT_MSG_DELTABLE], 1);
-	spread_rules_lost(r);
-	assert_int_equal(sent(r, &w, 69 * SECOND, true).types[NFT_MSG_DELTABLE], 1);
-	spread_rules_free(r);
-}
-
-/* More ways to share out than a node holds: what is beyond stays on the node that answers. */
 static void test_too_many(void **state)
 {
 	enum { N = SPREAD_GROUPS_MAX + 3 };
-	struct announce_share *shares = xcalloc(N, sizeof(*shares));
-	struct spread_port *ports = xcalloc(N, sizeof(*ports));
-	struct spread_wanted w = {"node1", NULL, 0, ports, N, {interfaces, 1}};
-	struct spread_rules *r = spread_rules_new();
+	struct announce_share shares[N];
+	struct vip vips[N];
+	struct dataplane_view v = {"node1", .vips = vips, .n_vips = N};
+	struct ruleset *r = NULL;
+	size_t skipped;
 
 	(void)state;
 	for (uint16_t i = 0; i < N; i++) {
 		shares[i] = (struct announce_share){"node1", i + 1u};
-		ports[i] = port("192.0.2.1", i, &shares[i], 1);
+		vips[i] = (struct vip){{IP_V4, {10, 0, (uint8_t)(i >> 8), (uint8_t)i}},
+				       &service,
+				       .shares = &shares[i],
+				       .n_shares = 1};
 	}
-	struct seen s = sent(r, &w, SECOND, true);
+	struct seen s = change(&r, spread_build(&v, &skipped));
 
 	assert_int_equal(seen_set(&s, "services4")->added, SPREAD_GROUPS_MAX);
-	assert_int_equal(spread_rules_left_out(r), 3);
-	spread_rules_free(r);
-	free(shares);
-	free(ports);
+	assert_int_equal(skipped, 3);
+	ruleset_free(r);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_fair),     cmocka_unit_test(test_least_movement),
-		cmocka_unit_test(test_rules),    cmocka_unit_test(test_refused),
+		cmocka_unit_test(test_fair),
+		cmocka_unit_test(test_least_movement),
+		cmocka_unit_test(test_rules),
 		cmocka_unit_test(test_too_many),
 	};
 

@@ -1477,8 +1477,8 @@ spec:
               spreadConnections:
                 description: Spreads the connections to each address over all nodes
                   with ready pods of the Service, for Services with externalTrafficPolicy
-                  Local. Needs spec.keepConnections of the MetalLB resource. An extension
-                  of this implementation.
+                  Local. Needs spec.dataPlane.keepConnections of the MetalLB resource.
+                  An extension of this implementation.
                 type: boolean
             type: object
           status:
@@ -2225,6 +2225,20 @@ spec:
                       type: string
                   type: object
                 type: array
+              dataPlane:
+                description: Features that the speakers implement with nftables rules.
+                  An extension of this project.
+                properties:
+                  enabled:
+                    description: Grants the speakers the capability NET_ADMIN. New
+                      connections bypass the endpoints on dead nodes, VIPs reply to
+                      ping, and traffic to unused ports is rejected.
+                    type: boolean
+                  keepConnections:
+                    description: Open TCP connections survive when a VIP moves between
+                      running nodes. Requires enabled.
+                    type: boolean
+                type: object
               frrk8sConfig:
                 description: Settings for frr-k8s.
                 properties:
@@ -2244,11 +2258,6 @@ spec:
               image:
                 description: Ignored; kept for manifests that have it.
                 type: string
-              keepConnections:
-                description: Open TCP connections live on when an address moves to
-                  another node that can be reached without a router. Gives the speakers
-                  the capability NET_ADMIN, for nftables.
-                type: boolean
               loadBalancerClass:
                 description: Serve only Services of this class; when absent, only
                   those without one.

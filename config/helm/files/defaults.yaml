@@ -80,7 +80,9 @@ speaker:
   wanConfig: false
   excludeInterfaces: {enabled: true}
   ignoreExcludeLB: false
-  keepConnections: false
+  dataPlane:
+    enabled: false
+    keepConnections: false
   gratuitousARPInterval: 0
   settings: {}
   frr: {enabled: null}

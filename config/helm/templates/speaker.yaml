@@ -52,7 +52,7 @@ resource. The resource cannot be a template, because Helm resolves all kinds bef
 
 {{- $spec := dict "bgpBackend" (include "metallb.backend" .) }}
 {{- with .Values.loadBalancerClass }}{{ $_ := set $spec "loadBalancerClass" . }}{{ end }}
-{{- with $s.keepConnections }}{{ $_ := set $spec "keepConnections" . }}{{ end }}
+{{- if or $s.dataPlane.enabled $s.dataPlane.keepConnections }}{{ $_ := set $spec "dataPlane" (pick $s.dataPlane "enabled" "keepConnections") }}{{ end }}
 {{- with int $s.gratuitousARPInterval }}{{ $_ := set $spec "speakerGratuitousARPInterval" (printf "%ds" (min . 86400)) }}{{ end }}
 {{- if .Values.frrk8s.external }}{{ $_ := set $spec "frrk8sConfig" (pick .Values.frrk8s "namespace" "secretPassthrough") }}{{ end }}
 {{- if or $s.settings.excludeInterfaces (not $s.excludeInterfaces.enabled) }}

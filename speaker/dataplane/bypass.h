@@ -1,0 +1,40 @@
+/*
+ * Sends new connections past the endpoints on dead nodes, by DNAT ahead of kube-proxy. No I/O.
+ *
+ * A Service port is bypassed if it has ready endpoints both on a dead node and elsewhere. Services
+ * with session affinity or externalTrafficPolicy: Local are left to kube-proxy.
+ */
+#ifndef SPEAKER_DATAPLANE_BYPASS_H
+#define SPEAKER_DATAPLANE_BYPASS_H
+
+#include "speaker/dataplane/ruleset.h"
+#include "speaker/dataplane/view.h"
+
+/* Time for kube-proxy to apply the EndpointSlice update that ends a bypass. */
+#define BYPASS_LINGER (10 * USEC_PER_SEC)
+
+/* Limits on ports * (endpoints + source ranges), which bound the duration of the transaction. */
+#define BYPASS_VIP_COST_MAX   10000
+#define BYPASS_TOTAL_COST_MAX 50000
+
+extern const struct table_spec bypass_table;
+
+/* The result of the last bypass_build(). Zero it before the first. */
+struct bypass {
+	struct arena *arena;
+	struct table ports; /* private */
+	struct table
+		stale; /* a set of VIP . protocol . port . dead endpoint IP, as struct set_key */
+	size_t n_bypassed; /* ports */
+	size_t n_skipped;  /* VIPs beyond the limits; the most expensive are skipped first */
+	usec_t deadline;   /* of the next build; USEC_NEVER if nothing lingers */
+};
+
+/* Returns a ruleset that the caller owns, or NULL if no port is bypassed. */
+struct ruleset *bypass_build(struct bypass *b, const struct dataplane_view *v, usec_t now);
+void bypass_fini(struct bypass *b);
+
+/* Returns a ruleset that needs the same kernel features, for the self-test. */
+struct ruleset *bypass_sample(void);
+
+#endif

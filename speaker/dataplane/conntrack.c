@@ -1,0 +1,73 @@
+#include "speaker/dataplane/conntrack.h"
+
+#include "speaker/dataplane/ruleset.h"
+
+#include <libmnl/libmnl.h>
+#include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <string.h>
+
+#define HEADERS_LEN (sizeof(struct nlmsghdr) + sizeof(struct nfgenmsg))
+
+struct span {
+	const uint8_t *data; /* NULL: absent */
+	size_t len;
+};
+
+/* Returns the payload of an attribute in a list of attributes. */
+static struct span find(struct span list, uint16_t type)
+{
+	for (size_t at = 0; at < list.len;) {
+		const struct nlattr *a = (const void *)(list.data + at);
+
+		if (!mnl_attr_ok(a, (int)(list.len - at)))
+			break;
+		if (mnl_attr_get_type(a) == type)
+			return (struct span){mnl_attr_get_payload(a), mnl_attr_get_payload_len(a)};
+		at += (a->nla_len + 3u) & ~3u;
+	}
+	return (struct span){0};
+}
+
+static bool add_field(struct set_key *key, struct span field, size_t len)
+{
+	if (!field.data || field.len != len)
+		return false;
+	key_add(key, field.data, len);
+	return true;
+}
+
+static bool is_stale(struct span attributes, bool v4, const struct table *stale)
+{
+	struct span original = find(attributes, CTA_TUPLE_ORIG);
+	struct span reply_ips = find(find(attributes, CTA_TUPLE_REPLY), CTA_TUPLE_IP);
+	struct span ips = find(original, CTA_TUPLE_IP), ports = find(original, CTA_TUPLE_PROTO);
+	struct span protocol = find(ports, CTA_PROTO_NUM), status = find(attributes, CTA_STATUS);
+	struct set_key key = {0};
+	size_t len = v4 ? 4 : 16;
+
+	if (!add_field(&key, find(ips, v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST), len) ||
+	    !add_field(&key, protocol, 1) || !add_field(&key, find(ports, CTA_PROTO_DST_PORT), 2) ||
+	    !add_field(&key, find(reply_ips, v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), len) ||
+	    status.len != 4 || !table_find_n(stale, key.b, key.len))
+		return false;
+	return protocol.data[0] == IPPROTO_UDP || !(status.data[3] & IPS_SEEN_REPLY);
+}
+
+bool conntrack_select(const struct nlmsghdr *entry, const struct table *stale, struct buf *out)
+{
+	const struct nlmsghdr request = {
+		entry->nlmsg_len, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, NLM_F_REQUEST};
+	const struct nfgenmsg *payload = mnl_nlmsg_get_payload(entry);
+
+	if (entry->nlmsg_len < HEADERS_LEN || entry->nlmsg_len % 4 != 0)
+		return false;
+	struct span attributes = {(const void *)(payload + 1), entry->nlmsg_len - HEADERS_LEN};
+
+	if (!is_stale(attributes, payload->nfgen_family == NFPROTO_IPV4, stale))
+		return false;
+	/* The dumped attributes identify the entry by tuple, zone and ID. */
+	buf_add(out, &request, sizeof(request));
+	buf_add(out, payload, entry->nlmsg_len - sizeof(request));
+	return true;
+}

@@ -1,0 +1,41 @@
+/*
+ * Owns all nftables rules of the speaker (docs/design/dataplane.md). Without --data-plane it never
+ * touches the kernel, and only reports the options that depend on it.
+ */
+#ifndef SPEAKER_DATAPLANE_DATAPLANE_H
+#define SPEAKER_DATAPLANE_DATAPLANE_H
+
+#include "speaker/plan/plan.h"
+
+struct dataplane;
+struct ev_loop;
+
+/* All pointers are borrowed. */
+struct dataplane_options {
+	const struct options *opt;
+	struct plan *plan;
+	const struct links *links;
+	void (*on_problem)(void *user); /* the output of dataplane_append_problems() has changed */
+	void *user;
+};
+
+struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options);
+/* Deletes the rules, unless the DaemonSet shows that a successor will adopt them. Returns NULL. */
+struct dataplane *dataplane_free(struct dataplane *d);
+
+enum dataplane_input {
+	DATAPLANE_NODES = 1,     /* node states; applied without delay */
+	DATAPLANE_OBJECTS = 2,   /* Services and Nodes */
+	DATAPLANE_ENDPOINTS = 4, /* EndpointSlices */
+	DATAPLANE_RECORDS = 8,   /* PLAN_RECORDS */
+	DATAPLANE_SHARES = 16,   /* PLAN_SHARES */
+};
+/* These schedule an update of the rules that depend on the input. */
+void dataplane_changed(struct dataplane *d, enum dataplane_input input);
+void dataplane_object_changed(struct dataplane *d, enum api_kind kind);
+
+/* Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason. */
+void dataplane_append_problems(const struct dataplane *d, struct buf *out);
+void dataplane_sync_metrics(struct dataplane *d);
+
+#endif

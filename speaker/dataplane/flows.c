@@ -1,0 +1,550 @@
+/*
+ * Flow forwarding (docs/design/dataplane.md). Chains:
+ *
+ *	prerouting	after conntrack, before kube-proxy; dispatches to the others
+ *	marked		copies from a peer, marked WHOSE or YOURS
+ *	mine, peer-N	copies marked MINE: the sender owns the connection
+ *	misdirected	segments of a connection that this node does not track
+ *	ask		sends a copy to every peer
+ *	tunnel		admits only copies from the VXLAN interface
+ *	before-ipvs, after-ipvs	hide outgoing copies from IPVS
+ *
+ * The registers from 00 hold the connection (source . port . destination . port), whose second half
+ * is the key of SET_SERVICES. ADDRESS holds the next hop of a copy, and REST is scratch space.
+ */
+#include "speaker/dataplane/tables.h"
+
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "speaker/dataplane/mark.h"
+#include "speaker/dataplane/tunnel.h"
+
+#define PRIORITY  (-150) /* tracking is at -200, destination NAT at -100 */
+#define ADDRESS   NFT_REG32_10
+#define REST      NFT_REG32_14
+#define TCP_FLAGS 13 /* offset in the TCP header */
+
+#define FLAG_FIN 0x01
+#define FLAG_SYN 0x02
+#define FLAG_RST 0x04
+
+/* Bits of a connection's state, see nft_ct.c. */
+#define STATE_INVALID   1u
+#define STATE_NEW       8u
+#define STATE_UNTRACKED 64u
+
+/* A client sends again after 0.2 s, 0.6 s, 1.4 s: the third time it is reset. */
+#define ASK_MS      700
+#define ASKED_MS    4000
+#define SURE_MS     500 /* then the peer has to say again that the connection is its own */
+#define KNOWN_MS    60000
+#define CONNECTIONS 131072 /* that each set holds */
+
+/* Copies a second, over all peers. */
+#define COPIES  20000
+#define ASK_MAX 10000
+
+#define SET_SERVICES "services" /* VIP . port */
+#define SET_NODE_IPS "node-ips"
+
+/* Peers, by the MAC addresses from which they send. */
+#define SET_NODES     "nodes"
+#define SET_ADDRESSES "addresses" /* to each, where it is copied to */
+#define SET_CHAINS    "chains"    /* to each, its own */
+#define SET_ENDS      "ends"      /* of the tunnel */
+#define CHAIN_MAX     32
+
+static const char *const flow_counter_names[FLOW_COUNTERS] = {
+	[FLOW_ASKED] = "asked",         [FLOW_FORWARDED] = "forwarded", [FLOW_TAKEN] = "taken",
+	[FLOW_UNKNOWN] = "unknown",     [FLOW_RESET] = "reset",         [FLOW_LIMITED] = "limited",
+	[FLOW_UNTRACKED] = "untracked",
+};
+
+struct layout {
+	uint32_t type, len;           /* of an address */
+	uint32_t source, destination; /* in the IP header */
+	uint32_t port, to, to_port;   /* registers; the source is in 00 */
+	uint32_t connection, service; /* lengths of keys */
+};
+
+static const struct layout *layout(const struct nft *n)
+{
+	static const struct layout v4 = {TYPE_IPV4,    4,  12, 16, NFT_REG32_01, NFT_REG32_02,
+					 NFT_REG32_03, 16, 8};
+	static const struct layout v6 = {TYPE_IPV6,    16,           8,  24, NFT_REG32_04,
+					 NFT_REG32_05, NFT_REG32_09, 40, 20};
+
+	return n->family == NFPROTO_IPV4 ? &v4 : &v6;
+}
+
+/* ---- what rules have in common ---- */
+
+static void load_service(struct nft *n)
+{
+	const struct layout *l = layout(n);
+
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->destination, l->len, l->to);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, l->to_port);
+}
+
+static void load_connection(struct nft *n)
+{
+	const struct layout *l = layout(n);
+
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->source, l->len, NFT_REG32_00);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 2, l->port);
+	load_service(n);
+}
+
+static void load_sender(struct nft *n)
+{
+	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, REST);
+}
+
+static void match_flag(struct nft *n, uint8_t flag)
+{
+	static const uint8_t none;
+
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, REST);
+	nft_bitwise(n, REST, &flag, &none, 1);
+	nft_cmp(n, true, REST, &flag, 1);
+}
+
+static void match_state(struct nft *n, uint32_t states)
+{
+	static const uint32_t none;
+
+	nft_ct_state(n, REST);
+	nft_bitwise(n, REST, &states, &none, sizeof(states));
+	nft_cmp(n, false, REST, &none, sizeof(none));
+}
+
+static void rule_end(struct nft *n, int32_t code)
+{
+	nft_verdict(n, code, NULL);
+	nft_rule_end(n);
+}
+
+/* Most packets that come here are none of ours. */
+static void add_returns(struct nft *n, const char *chain)
+{
+	nft_rule_begin(n, chain);
+	load_service(n);
+	nft_lookup(n, SET_SERVICES, false, layout(n)->to, 0);
+	rule_end(n, NFT_RETURN);
+	nft_rule_begin(n, chain);
+	ruleset_match_lease(n, false);
+	rule_end(n, NFT_RETURN);
+}
+
+/* ---- sets ---- */
+
+static void add_sets(struct nft *n)
+{
+	const struct layout *l = layout(n);
+	uint32_t service = TYPE_CONCAT(l->type, TYPE_PORT), learnt = NFT_SET_EVAL | NFT_SET_TIMEOUT;
+	uint32_t connection = service << 12 | service;
+	const struct nft_set sets[] = {
+		{SET_SERVICES, 0, service, l->service, 0, 0, 0},
+		{SET_NODE_IPS, 0, l->type, l->len, 0, 0, 0},
+		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
+		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
+		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
+		/* connections: of which a peer has lately said that they are its own ... */
+		{"known", learnt | NFT_SET_MAP, connection, l->connection, l->type, l->len,
+		 CONNECTIONS},
+		/* ... just now */
+		{"sure", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		/* no answer yet, and one may still come; no answer yet */
+		{"asking", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		{"asked", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		nft_add_set(n, &sets[i]);
+}
+
+/* ---- chains ---- */
+
+/* The nodes behind a router, by their addresses. */
+static void add_ends(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+{
+	const struct layout *l = layout(n);
+	const struct nft_set ends = {SET_ENDS, 0, l->type, l->len, 0, 0, 0};
+
+	nft_add_set(n, &ends);
+	for (size_t i = 0; i < n_peers; i++) {
+		if (peers[i].remote.family != (l->len == 4 ? IP_V4 : IP_V6))
+			continue;
+		nft_add_element(n, SET_ENDS, (struct nft_element){peers[i].remote.b, l->len});
+	}
+}
+
+static void jump_if_marked(struct nft *n, const char *chain)
+{
+	nft_rule_begin(n, chain);
+	mark_match(n, false, MARK_NONE);
+	nft_verdict(n, NFT_JUMP, "marked");
+	nft_rule_end(n);
+}
+
+static void add_prerouting(struct nft *n)
+{
+	nft_rule_begin(n, "prerouting");
+	nft_match_protocol(n, false, IPPROTO_TCP);
+	rule_end(n, NF_ACCEPT);
+
+	jump_if_marked(n, "prerouting");
+
+	nft_rule_begin(n, "prerouting");
+	match_state(n, STATE_NEW | STATE_INVALID | STATE_UNTRACKED);
+	nft_verdict(n, NFT_JUMP, "misdirected");
+	nft_rule_end(n);
+}
+
+/* By then, DNAT and IPVS have diverted the traffic of Services that use the tunnel's port. */
+#define PRIORITY_AFTER_IPVS 200
+
+/* From the tunnel come copies, and into it comes what nodes send. */
+static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+{
+	static const char device[IFNAMSIZ] = TUNNEL_NAME;
+	static const uint8_t port[2] = {TUNNEL_PORT >> 8, TUNNEL_PORT & 0xff};
+	const struct layout *l = layout(n);
+
+	nft_add_chain(n, "tunnel");
+	nft_rule_begin(n, "prerouting");
+	nft_meta(n, NFT_META_IIFNAME, NFT_REG_1);
+	nft_cmp(n, true, NFT_REG_1, device, sizeof(device));
+	nft_verdict(n, NFT_GOTO, "tunnel");
+	nft_rule_end(n);
+
+	nft_rule_begin(n, "tunnel");
+	nft_match_protocol(n, false, IPPROTO_TCP);
+	rule_end(n, NF_DROP);
+	jump_if_marked(n, "tunnel");
+	nft_rule_begin(n, "tunnel");
+	rule_end(n, NF_DROP);
+
+	add_ends(n, peers, n_peers);
+	nft_add_base_chain(n, "input", "filter", NF_INET_LOCAL_IN, PRIORITY_AFTER_IPVS);
+	nft_rule_begin(n, "input");
+	nft_match_protocol(n, true, IPPROTO_UDP);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), REST);
+	nft_cmp(n, true, REST, port, sizeof(port));
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->source, l->len, ADDRESS);
+	nft_lookup(n, SET_ENDS, false, ADDRESS, 0);
+	rule_end(n, NF_DROP);
+}
+
+/* A chain of its own for each peer, as nft cannot print a map's result that goes into another. */
+static void add_mine(struct nft *n)
+{
+	nft_rule_begin(n, "mine");
+	load_connection(n);
+	nft_lookup(n, "asked", false, NFT_REG32_00, 0);
+	rule_end(n, NF_DROP);
+
+	nft_rule_begin(n, "mine");
+	load_sender(n);
+	nft_lookup_goto(n, SET_CHAINS, REST);
+	nft_rule_end(n);
+
+	nft_rule_begin(n, "mine");
+	rule_end(n, NF_DROP);
+}
+
+static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
+{
+	nft_rule_begin(n, chain);
+	load_connection(n);
+	nft_value(n, ADDRESS, ip->b, layout(n)->len);
+	nft_dynset(n, "known", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, ADDRESS, KNOWN_MS);
+	nft_dynset(n, "sure", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, SURE_MS);
+	nft_dynset(n, "asking", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
+	nft_dynset(n, "asked", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
+	rule_end(n, NF_DROP);
+}
+
+static void add_marked(struct nft *n)
+{
+	add_returns(n, "marked");
+	nft_rule_begin(n, "marked");
+	load_sender(n);
+	nft_lookup(n, SET_NODES, false, REST, 0);
+	rule_end(n, NFT_RETURN);
+
+	nft_rule_begin(n, "marked");
+	mark_match(n, true, MARK_MINE);
+	nft_verdict(n, NFT_GOTO, "mine");
+	nft_rule_end(n);
+
+	nft_rule_begin(n, "marked");
+	match_state(n, STATE_NEW | STATE_INVALID | STATE_UNTRACKED);
+	nft_count(n, flow_counter_names[FLOW_UNKNOWN]);
+	rule_end(n, NF_DROP);
+
+	/* It is known here, and goes on as the client sent it. */
+	nft_rule_begin(n, "marked");
+	mark_match(n, true, MARK_WHOSE);
+	load_sender(n);
+	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
+	mark_send_copy(n, MARK_MINE, ADDRESS);
+	mark_remove(n, MARK_MINE);
+	nft_count(n, flow_counter_names[FLOW_TAKEN]);
+	rule_end(n, NF_ACCEPT);
+
+	nft_rule_begin(n, "marked");
+	mark_remove(n, MARK_YOURS);
+	nft_count(n, flow_counter_names[FLOW_TAKEN]);
+	rule_end(n, NF_ACCEPT);
+
+	/* The mark could not be removed. */
+	nft_rule_begin(n, "marked");
+	rule_end(n, NF_DROP);
+}
+
+/*
+ * Asked for, and no node has answered. A packet may be invalid because it is out of the window of a
+ * connection that lives here: only its end, which repeated means that nothing moves any more, is
+ * reset then.
+ */
+static void add_reset(struct nft *n, bool invalid)
+{
+	nft_rule_begin(n, "misdirected");
+	match_state(n, invalid ? STATE_INVALID : STATE_NEW);
+	if (invalid)
+		match_flag(n, FLAG_FIN);
+	load_connection(n);
+	nft_lookup(n, "asked", true, NFT_REG32_00, 0);
+	nft_lookup(n, "asking", false, NFT_REG32_00, 0);
+	nft_count(n, flow_counter_names[FLOW_RESET]);
+	nft_tcp_reset(n);
+	nft_rule_end(n);
+}
+
+/* An answer is waited for from now on, if none was before. */
+static void expect_answer(struct nft *n)
+{
+	nft_dynset(n, "asked", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASKED_MS);
+	nft_dynset(n, "asking", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASK_MS);
+}
+
+static void add_misdirected(struct nft *n)
+{
+	add_returns(n, "misdirected");
+	nft_rule_begin(n, "misdirected");
+	match_state(n, STATE_UNTRACKED);
+	nft_count(n, flow_counter_names[FLOW_UNTRACKED]);
+	rule_end(n, NFT_RETURN);
+
+	nft_rule_begin(n, "misdirected");
+	match_flag(n, FLAG_SYN);
+	rule_end(n, NFT_RETURN);
+
+	/* The health probes of other speakers end with resets that belong to no connection. */
+	nft_rule_begin(n, "misdirected");
+	match_flag(n, FLAG_RST);
+	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, layout(n)->source, layout(n)->len, ADDRESS);
+	nft_lookup(n, SET_NODE_IPS, true, ADDRESS, 0);
+	rule_end(n, NF_DROP);
+
+	add_reset(n, false);
+	add_reset(n, true);
+	mark_add_clamp_rule(n, "misdirected");
+	for (int sure = 1; sure >= 0; sure--) {
+		nft_rule_begin(n, "misdirected");
+		load_connection(n);
+		if (sure)
+			nft_lookup(n, "sure", true, NFT_REG32_00, 0);
+		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
+		if (!sure)
+			expect_answer(n);
+		mark_send_copy(n, sure ? MARK_YOURS : MARK_WHOSE, ADDRESS);
+		nft_count(n, flow_counter_names[FLOW_FORWARDED]);
+		rule_end(n, NF_DROP);
+	}
+	nft_rule_begin(n, "misdirected");
+	nft_verdict(n, NFT_GOTO, "ask");
+	nft_rule_end(n);
+}
+
+/* ---- peers ---- */
+
+static const struct ip *peer_ip(const struct nft *n, const struct flow_peer *peer)
+{
+	return n->family == NFPROTO_IPV4 ? &peer->v4 : &peer->v6;
+}
+
+static bool is_asked(const struct nft *n, const struct flow_peer *peer)
+{
+	return peer_ip(n, peer)->family != IP_NONE && peer->n_macs > 0;
+}
+
+static void add_ask(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+{
+	uint32_t asked = 0, rate;
+
+	for (size_t i = 0; i < n_peers; i++)
+		asked += is_asked(n, &peers[i]);
+	rate = COPIES / (asked ? asked : 1);
+	rate = rate > ASK_MAX ? ASK_MAX : rate;
+	nft_rule_begin(n, "ask");
+	nft_limit_over(n, rate, rate);
+	nft_count(n, flow_counter_names[FLOW_LIMITED]);
+	rule_end(n, NF_DROP);
+
+	nft_rule_begin(n, "ask");
+	nft_count(n, flow_counter_names[FLOW_ASKED]);
+	load_connection(n);
+	expect_answer(n);
+	nft_rule_end(n);
+
+	for (size_t i = 0; i < n_peers; i++) {
+		if (!is_asked(n, &peers[i]))
+			continue;
+		nft_rule_begin(n, "ask");
+		nft_value(n, ADDRESS, peer_ip(n, &peers[i])->b, layout(n)->len);
+		mark_send_copy(n, MARK_WHOSE, ADDRESS);
+		nft_rule_end(n);
+	}
+	nft_rule_begin(n, "ask");
+	rule_end(n, NF_DROP);
+}
+
+/* Two that say the same: the first has it. */
+static bool is_taken(const struct nft *n, const struct flow_peer *peers, size_t i, size_t k)
+{
+	const struct mac *mac = &peers[i].macs[k];
+
+	for (size_t p = 0; p <= i; p++)
+		for (size_t m = 0; is_asked(n, &peers[p]) && m < (p < i ? peers[p].n_macs : k); m++)
+			if (mac_eq(&peers[p].macs[m], mac))
+				return true;
+	return false;
+}
+
+static void add_macs(struct nft *n, const char *set, const struct flow_peer *peers, size_t n_peers)
+{
+	for (size_t i = 0; i < n_peers; i++) {
+		const struct flow_peer *p = &peers[i];
+		char chain[CHAIN_MAX];
+
+		snprintf(chain, sizeof(chain), "peer-%zu", i);
+		for (size_t k = 0; is_asked(n, p) && k < p->n_macs; k++) {
+			struct nft_element element = {p->macs[k].b, MAC_LEN,
+						      .data_len = layout(n)->len};
+
+			if (strcmp(set, SET_CHAINS) == 0)
+				element.chain = chain;
+			else if (strcmp(set, SET_ADDRESSES) == 0)
+				element.data = peer_ip(n, p)->b;
+			if (!is_taken(n, peers, i, k))
+				nft_add_element(n, set, element);
+		}
+	}
+}
+
+static void add_peers(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+{
+	static const char *const sets[] = {SET_NODES, SET_ADDRESSES, SET_CHAINS};
+
+	for (size_t i = 0; i < n_peers; i++) {
+		char chain[CHAIN_MAX];
+
+		if (!is_asked(n, &peers[i]))
+			continue;
+		snprintf(chain, sizeof(chain), "peer-%zu", i);
+		nft_add_chain(n, chain);
+		add_peer(n, chain, peer_ip(n, &peers[i]));
+		nft_add_element(n, SET_NODE_IPS,
+				(struct nft_element){peer_ip(n, &peers[i])->b, layout(n)->len});
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		add_macs(n, sets[i], peers, n_peers);
+}
+
+/* ---- IPVS ---- */
+
+/* IPVS hooks into the output path at priorities -99 and -98. */
+#define OUTPUT_BEFORE_IPVS (-101)
+#define OUTPUT_AFTER_IPVS  (-97)
+
+/*
+ * IPVS would deliver an outgoing copy to the pod if it recognized the connection. One such chain
+ * inverts the copy's destination port before IPVS sees it, and a second one restores it.
+ */
+static void add_port_inversion(struct nft *n, const char *chain, int32_t priority)
+{
+	static const uint8_t all_bits[2] = {0xff, 0xff};
+
+	nft_add_base_chain(n, chain, "filter", NF_INET_LOCAL_OUT, priority);
+	nft_rule_begin(n, chain);
+	match_state(n, STATE_UNTRACKED);
+	nft_match_protocol(n, true, IPPROTO_TCP);
+	mark_match(n, false, MARK_NONE);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, REST);
+	nft_bitwise(n, REST, all_bits, all_bits, 2);
+	nft_payload_set(n, 2, 2, REST);
+	nft_rule_end(n);
+}
+
+/* ---- the table ---- */
+
+static void add_rules(struct nft *n, const struct dataplane_view *v)
+{
+	static const char *const chains[] = {"marked", "mine", "misdirected", "ask"};
+
+	add_sets(n);
+	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);
+	for (size_t i = 0; i < ARRAY_SIZE(chains); i++)
+		nft_add_chain(n, chains[i]);
+	if (tunnel_local(v->peers, v->n_peers))
+		add_tunnel(n, v->peers, v->n_peers);
+	if (v->ipvs) {
+		add_port_inversion(n, "before-ipvs", OUTPUT_BEFORE_IPVS);
+		add_port_inversion(n, "after-ipvs", OUTPUT_AFTER_IPVS);
+	}
+	add_prerouting(n);
+	add_mine(n);
+	add_marked(n);
+	add_misdirected(n);
+	add_ask(n, v->peers, v->n_peers);
+	add_peers(n, v->peers, v->n_peers);
+}
+
+static void add_ports(struct ruleset *rules, const struct vip *vip)
+{
+	for (size_t i = 0; i < vip->service->n_ports; i++) {
+		struct set_key key = key_of_ip(&vip->ip);
+
+		key_add_port(&key, vip->service->ports[i].port);
+		if (vip->service->ports[i].protocol == SVC_TCP)
+			ruleset_add_member(rules, SET_SERVICES, &key);
+	}
+}
+
+const struct table_spec flows_table = {
+	.name = "metallb-flows",
+	.lease = RESTART_LEASE,
+	.counters = flow_counter_names,
+	.n_counters = FLOW_COUNTERS,
+	.metric = "metallb_flow_forwarding_packets_total",
+	.help = "Packets of connections that entered through another node, by result",
+};
+
+struct ruleset *flows_build(const struct dataplane_view *v)
+{
+	struct ruleset *rules = ruleset_new(&flows_table);
+
+	for (const struct nft_family *f = nft_families; f < nft_families + NFT_FAMILIES; f++) {
+		add_rules(ruleset_add_family(rules, f->nfproto), v);
+		for (size_t i = 0; i < v->n_vips; i++)
+			if (v->vips[i].ip.family == f->ip)
+				add_ports(rules, &v->vips[i]);
+	}
+	return ruleset_finish(rules);
+}

@@ -1,0 +1,40 @@
+/*
+ * The mark that distinguishes a forwarded copy of a TCP segment from the original, as nftables
+ * expressions. No I/O.
+ *
+ * The mark is the two high bits of the urgent pointer, a field that only the endpoints interpret
+ * and only if URG is set (RFC 9293, section 3.1). The reserved header bits are not an option: Linux
+ * 7.3 accepts a rule that writes them, but aborts that rule for every packet.
+ *
+ * All functions overwrite register NFT_REG32_14. Except for mark_add_clamp_rule(), they append to
+ * an open rule that only TCP segments reach.
+ */
+#ifndef SPEAKER_DATAPLANE_MARK_H
+#define SPEAKER_DATAPLANE_MARK_H
+
+#include "speaker/dataplane/nft.h"
+
+/* Values of the urgent pointer's first byte. docs/design/dataplane.md describes the protocol. */
+enum mark { MARK_NONE = 0, MARK_MINE = 0x40, MARK_YOURS = 0x80, MARK_WHOSE = 0xc0 };
+
+/* Continues the rule only if the segment has (equal) or does not have (!equal) this mark. */
+void mark_match(struct nft *n, bool equal, enum mark mark);
+
+/* Removes this mark. The rule continues only if the segment had it and is now unmarked. */
+void mark_remove(struct nft *n, enum mark mark);
+
+/*
+ * Marks the segment and sends a copy to the next hop in register `address`. Use this instead of
+ * nft_dup(): no copy is sent unless it is marked, because every peer would copy it again.
+ */
+void mark_send_copy(struct nft *n, enum mark mark, uint32_t address);
+
+/*
+ * Appends a rule to `chain` that limits a client's urgent pointer to 16383, so that a peer cannot
+ * mistake it for a mark. It must precede every rule that passes client traffic to a peer. A clamped
+ * pointer still points beyond its segment, and later segments advance it to the exact position
+ * (the technique of RFC 2675, section 5.2).
+ */
+void mark_add_clamp_rule(struct nft *n, const char *chain);
+
+#endif

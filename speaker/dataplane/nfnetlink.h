@@ -1,0 +1,54 @@
+/*
+ * Netlink requests to nf_tables and conntrack. No call waits for a reply, because the kernel
+ * processes requests synchronously. Unless noted, functions return 0 or -errno.
+ */
+#ifndef SPEAKER_DATAPLANE_NFNETLINK_H
+#define SPEAKER_DATAPLANE_NFNETLINK_H
+
+#include <stdbool.h>
+
+#include "metallb/buf.h"
+
+struct nlmsghdr;
+
+/*
+ * Zero it; the socket opens on first use. Keep it open: after a transaction that deleted rules,
+ * close() blocks for an RCU grace period.
+ */
+struct nfnetlink {
+	struct mnl_socket *socket;
+};
+void nfnetlink_close(struct nfnetlink *nl);
+
+/* Sends a transaction or independent requests, and returns the first error. */
+int nfnetlink_send(struct nfnetlink *nl, const struct buf *requests);
+/* The same for links, routes and neighbors, on a temporary socket. */
+int rtnetlink_send(const struct buf *requests);
+
+/* Returns whether the chain exists, or the table if `chain` is NULL. False on errors. */
+bool nfnetlink_exists(struct nfnetlink *nl, uint8_t family, const char *table, const char *chain);
+
+/* The values of a table's named counters, summed over the families. */
+struct nfnetlink_totals {
+	const char *const *names;
+	size_t n;
+	uint64_t *packets; /* n results */
+	size_t found;      /* counters of any name */
+};
+int nfnetlink_counters(struct nfnetlink *nl, const char *table, struct nfnetlink_totals *totals);
+
+/* Checks that the kernel has the conntrack netlink interface. */
+int nfnetlink_check_conntrack(struct nfnetlink *nl);
+/* Starts a dump for nfnetlink_receive(). Returns the file descriptor to poll, or -errno. */
+int nfnetlink_dump_conntrack(struct nfnetlink *nl);
+
+/*
+ * These process one datagram, aligned as an nlmsghdr. They return 1 if more follow, 0 at the end of
+ * a dump, or -errno (-ENODATA: nothing is queued). `each` returns MNL_CB_OK and may be NULL.
+ */
+typedef int nfnetlink_fn(const struct nlmsghdr *message, void *user);
+int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user);
+int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user);
+int nfnetlink_count(const void *data, size_t len, struct nfnetlink_totals *totals);
+
+#endif

@@ -1,0 +1,138 @@
+/*
+ * A compact notation for libnftnl: each call appends an nf_tables netlink message to a buffer, or
+ * an expression to the open rule. The same calls always produce the same bytes. No I/O; allocation
+ * failures abort.
+ */
+#ifndef SPEAKER_DATAPLANE_NFT_H
+#define SPEAKER_DATAPLANE_NFT_H
+
+#include <netinet/in.h>
+
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+
+#include "metallb/buf.h"
+#include "metallb/ip.h"
+
+/* Set the first three fields and zero the rest. Call nft_flush() before you read `out`. */
+struct nft {
+	struct buf *out;
+	const char *table;
+	uint8_t family; /* NFPROTO_IPV4, NFPROTO_IPV6 or NFPROTO_NETDEV */
+
+	struct nftnl_rule *rule;
+	struct nftnl_set *pending; /* elements that will share a message */
+	uint16_t pending_type;
+	uint32_t n_pending, n_sets;
+};
+
+/* The data types of nft(8), which only affect how it lists a set. */
+enum {
+	TYPE_NFPROTO = 2,
+	TYPE_INTEGER = 4,
+	TYPE_IPV4 = 7,
+	TYPE_IPV6 = 8,
+	TYPE_ETHER = 9,
+	TYPE_PROTOCOL = 12,
+	TYPE_PORT = 13,
+	TYPE_MARK = 19,
+};
+#define TYPE_CONCAT(a, b) ((a) << 6 | (b))
+
+struct nft_family {
+	uint8_t nfproto, ip, icmp;    /* NFPROTO_*, enum ip_family, IPPROTO_* */
+	uint32_t type, len;           /* of an address; bytes */
+	uint32_t source, destination; /* offsets in the IP header */
+};
+#define NFT_FAMILIES 2
+extern const struct nft_family nft_families[NFT_FAMILIES]; /* IPv4, IPv6 */
+
+/* ---- messages ---- */
+
+/* The kernel applies the messages between these two atomically. Without the end, it checks them. */
+void nft_batch_begin(struct buf *out);
+void nft_batch_end(struct buf *out);
+/* Writes the pending set elements. Every other message does that first. */
+void nft_flush(struct nft *n);
+
+void nft_add_table(struct nft *n);
+/* Deletes the table if it exists. */
+void nft_clear_table(struct nft *n);
+void nft_add_counter(struct nft *n, const char *name);
+void nft_add_chain(struct nft *n, const char *name);
+/* Adds a chain of type "filter" or "nat" on an NF_INET_* hook, with the policy accept. */
+void nft_add_base_chain(struct nft *n, const char *name, const char *type, uint32_t hook,
+			int32_t priority);
+/* Adds a netdev chain that sees an interface's frames before the IP layer. */
+void nft_add_ingress(struct nft *n, const char *name, const char *interface);
+
+struct nft_set {
+	const char *name;
+	uint32_t flags; /* NFT_SET_* */
+	uint32_t key_type, key_len;
+	uint32_t data_type, data_len; /* maps only; NFT_DATA_VERDICT maps to chains */
+	uint32_t size;                /* maximum number of elements; 0: unlimited */
+};
+void nft_add_set(struct nft *n, const struct nft_set *set);
+void nft_empty_set(struct nft *n, const char *name);
+
+struct nft_element {
+	const void *key;
+	size_t key_len;
+	const void *data; /* maps only */
+	size_t data_len;
+	const char *chain;   /* verdict maps only: goto */
+	uint64_t timeout_ms; /* 0: permanent */
+};
+void nft_add_element(struct nft *n, const char *set, struct nft_element element);
+void nft_delete_element(struct nft *n, const char *set, struct nft_element element);
+
+/* ---- rules: the kernel evaluates expressions in order until one does not match ---- */
+
+void nft_rule_begin(struct nft *n, const char *chain);
+void nft_rule_end(struct nft *n);
+
+/* These load register `reg`. Offsets and lengths are in bytes. */
+void nft_payload(struct nft *n, enum nft_payload_bases base, uint32_t offset, uint32_t len,
+		 uint32_t reg);
+void nft_meta(struct nft *n, enum nft_meta_keys key, uint32_t reg);
+void nft_ct_state(struct nft *n, uint32_t reg);
+void nft_ct_original_destination(struct nft *n, uint32_t reg);
+void nft_destination_type(struct nft *n, uint32_t reg); /* RTN_* */
+void nft_value(struct nft *n, uint32_t reg, const void *value, size_t len);
+void nft_random(struct nft *n, uint32_t modulus, uint32_t reg);
+/* Hashes `len` bytes, starting at register `from`. All nodes get the same result. */
+void nft_jhash(struct nft *n, uint32_t from, uint32_t len, uint32_t modulus, uint32_t reg);
+/* reg = (reg & mask) ^ flip */
+void nft_bitwise(struct nft *n, uint32_t reg, const void *mask, const void *flip, uint32_t len);
+
+void nft_cmp(struct nft *n, bool equal, uint32_t reg, const void *value, size_t len);
+/* Matches the transport protocol. Overwrites NFT_REG32_14. */
+void nft_match_protocol(struct nft *n, bool equal, uint8_t protocol);
+/* Matches if register `key` is (not) in the set. A map loads register `data`, unless that is 0. */
+void nft_lookup(struct nft *n, const char *set, bool in, uint32_t key, uint32_t data);
+/* Matches the packets that exceed `rate` per second. */
+void nft_limit_over(struct nft *n, uint64_t rate, uint32_t burst);
+
+/* Writes to the TCP header and updates its checksum. */
+void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
+void nft_meta_set(struct nft *n, enum nft_meta_keys key, uint32_t reg);
+/* NFT_DYNSET_OP_UPDATE restarts the timeout of an existing element; NFT_DYNSET_OP_ADD does not. */
+void nft_dynset(struct nft *n, const char *set, enum nft_dynset_ops op, uint32_t key, uint32_t data,
+		uint64_t timeout_ms);
+void nft_count(struct nft *n, const char *counter);
+/* Sends a copy to the next hop in register `address`. */
+void nft_dup(struct nft *n, uint32_t address);
+
+/* These end the evaluation of the chain. `ifindex`, `address`, `port` and `key` are registers. */
+void nft_fwd(struct nft *n, uint32_t ifindex, uint32_t address, uint8_t family);
+void nft_dnat(struct nft *n, uint32_t address, uint32_t port); /* port 0: unchanged */
+void nft_redirect(struct nft *n);
+void nft_masquerade(struct nft *n);
+void nft_tcp_reset(struct nft *n);
+void nft_port_unreachable(struct nft *n);
+void nft_lookup_goto(struct nft *n, const char *map, uint32_t key);
+/* NF_ACCEPT, NF_DROP or NFT_RETURN without a chain; NFT_JUMP or NFT_GOTO with one. */
+void nft_verdict(struct nft *n, int32_t code, const char *chain);
+
+#endif

@@ -1,0 +1,53 @@
+#include "speaker/dataplane/proxy.h"
+
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "speaker/dataplane/nft.h"
+
+static bool file_has_line(const char *path, const char *line)
+{
+	FILE *f = fopen(path, "re");
+	char text[64];
+	bool found = false;
+
+	while (f && !found && fgets(text, sizeof(text), f)) {
+		text[strcspn(text, "\n")] = '\0';
+		found = strcmp(text, line) == 0;
+	}
+	if (f)
+		fclose(f);
+	return found;
+}
+
+/*
+ * Detects kube-proxy in any mode. Legacy iptables does not expose its chains here,
+ * and Cilium has a legacy nat table even when it replaces kube-proxy.
+ */
+static bool has_kube_proxy(struct nfnetlink *netlink)
+{
+	bool cilium = if_nametoindex("cilium_host") != 0;
+
+	return nfnetlink_exists(netlink, NFPROTO_IPV4, "nat", "KUBE-SERVICES") ||
+	       nfnetlink_exists(netlink, NFPROTO_IPV6, "nat", "KUBE-SERVICES") ||
+	       nfnetlink_exists(netlink, NFPROTO_IPV4, "kube-proxy", "services") ||
+	       nfnetlink_exists(netlink, NFPROTO_IPV6, "kube-proxy", "services") ||
+	       (!cilium && (file_has_line("/proc/net/ip_tables_names", "nat") ||
+			    file_has_line("/proc/net/ip6_tables_names", "nat")));
+}
+
+const char *proxy_check(struct nfnetlink *netlink)
+{
+	if (if_nametoindex("bpfin.cali") != 0)
+		return "Calico's eBPF data plane handles Services before nftables";
+	if (!has_kube_proxy(netlink))
+		return "found no kube-proxy rules; eBPF replacements such as Cilium's are not "
+		       "supported";
+	return NULL;
+}
+
+bool proxy_is_ipvs(void)
+{
+	return if_nametoindex("kube-ipvs0") != 0;
+}

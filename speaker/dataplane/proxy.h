@@ -1,0 +1,13 @@
+/*
+ * Detects this node's service proxy from its interfaces and rules. Cheap enough to poll.
+ */
+#ifndef SPEAKER_DATAPLANE_PROXY_H
+#define SPEAKER_DATAPLANE_PROXY_H
+
+#include "speaker/dataplane/nfnetlink.h"
+
+/* Returns a static text that explains why the data plane cannot work here, or NULL. */
+const char *proxy_check(struct nfnetlink *netlink);
+bool proxy_is_ipvs(void);
+
+#endif

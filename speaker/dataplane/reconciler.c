@@ -1,0 +1,105 @@
+#include "speaker/dataplane/reconciler.h"
+
+#include "metallb/log.h"
+#include "metallb/metrics.h"
+#include "metallb/xalloc.h"
+
+#define RENEWALS_PER_LEASE 5
+
+void reconciler_read(struct reconciler *r)
+{
+	const struct table_spec *spec = r->spec;
+	uint64_t packets[TABLE_COUNTERS_MAX];
+	struct nfnetlink_totals totals = {spec->counters, spec->n_counters, packets};
+
+	/* Another program's transaction can interrupt the dump. The next one catches up. */
+	if (!r->installed || !r->synced || nfnetlink_counters(r->netlink, spec->name, &totals) < 0)
+		return;
+	if (totals.found < spec->n_counters * ruleset_family_count(r->installed)) {
+		log_warn("nftables table was deleted by another program", "table", spec->name,
+			 NULL);
+		r->synced = false;
+		return;
+	}
+	for (size_t i = 0; i < spec->n_counters; i++) {
+		uint64_t before = packets[i] < r->counters[i] ? 0 : r->counters[i];
+
+		metric_add(r->metric, METRIC_VALUES(spec->counters[i]),
+			   (double)(packets[i] - before));
+		r->counters[i] = packets[i];
+	}
+}
+
+static void delete_leftovers(const struct reconciler *r, struct buf *batch)
+{
+	static const uint8_t families[] = {NFPROTO_IPV4, NFPROTO_IPV6, NFPROTO_NETDEV};
+
+	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
+		if (nfnetlink_exists(r->netlink, families[i], r->spec->name, NULL))
+			nft_clear_table(&(struct nft){batch, r->spec->name, families[i]});
+}
+
+static int transact(struct reconciler *r, const struct ruleset *rules, usec_t now)
+{
+	_cleanup_(buf_fini) struct buf batch = {0};
+	int result = 0;
+
+	nft_batch_begin(&batch);
+	size_t empty = batch.len;
+
+	if (!r->synced)
+		delete_leftovers(r, &batch);
+	bool replaces = ruleset_diff(r->synced ? r->installed : NULL, rules, &batch) || !r->synced;
+
+	if (replaces) {
+		reconciler_read(r);
+		memset(r->counters, 0, sizeof(r->counters));
+	}
+	if (replaces || now >= r->renew_at) {
+		ruleset_renew(rules, &batch);
+		r->renew_at = now + r->spec->lease / RENEWALS_PER_LEASE;
+	}
+	if (batch.len > empty) {
+		nft_batch_end(&batch);
+		result = nfnetlink_send(r->netlink, &batch);
+	}
+	r->synced = result == 0;
+	return result < 0 ? result : replaces;
+}
+
+int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now)
+{
+	bool incremental = r->synced && r->installed;
+	int result = transact(r, rules, now);
+
+	/* A difference does not apply to a table that another program has edited: replace it. */
+	if (result < 0 && incremental)
+		result = transact(r, rules, now);
+	ruleset_free(r->installed);
+	r->installed = result < 0 ? ruleset_free(rules) : rules;
+	return result;
+}
+
+void reconciler_renew(struct reconciler *r, usec_t now)
+{
+	int result = r->synced && now >= r->renew_at ? transact(r, r->installed, now) : 0;
+
+	if (result < 0)
+		log_warn("failed to renew nftables table", "table", r->spec->name, "error",
+			 strerror(-result), NULL);
+}
+
+void reconciler_init(struct reconciler *r, const struct table_spec *spec, struct nfnetlink *netlink)
+{
+	static const char *const labels[] = {"result", NULL};
+
+	*r = (struct reconciler){spec, netlink};
+	r->metric = metric_new(METRIC_COUNTER, spec->metric, spec->help, labels, NULL, 0);
+	for (size_t i = 0; i < spec->n_counters; i++)
+		metric_add(r->metric, METRIC_VALUES(spec->counters[i]), 0);
+}
+
+void reconciler_fini(struct reconciler *r)
+{
+	r->installed = ruleset_free(r->installed);
+}

@@ -1,0 +1,54 @@
+/*
+ * Weighted rendezvous hashing: in each row every node draws a number between 0 and 1, and the
+ * smallest -ln(number) / pods wins. A node's numbers are spread evenly over its rows, in an order
+ * of its own, which makes the shares more even than numbers that are drawn each for itself.
+ */
+#include "speaker/dataplane/rows.h"
+
+#include <math.h>
+
+#include "metallb/hash.h"
+
+/* splitmix64 */
+static uint64_t next(uint64_t *state)
+{
+	uint64_t z = *state += 0x9e3779b97f4a7c15u;
+
+	z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
+	z = (z ^ z >> 27) * 0x94d049bb133111ebu;
+	return z ^ z >> 31;
+}
+
+static void order_shuffle(uint64_t *state, uint16_t order[SPREAD_ROWS])
+{
+	for (size_t i = 0; i < SPREAD_ROWS; i++)
+		order[i] = (uint16_t)i;
+	for (size_t i = SPREAD_ROWS - 1; i > 0; i--) {
+		size_t k = (size_t)(next(state) % (i + 1));
+		uint16_t row = order[i];
+
+		order[i] = order[k];
+		order[k] = row;
+	}
+}
+
+void spread_rows_build(const struct announce_share *shares, size_t n, size_t rows[SPREAD_ROWS])
+{
+	double best[SPREAD_ROWS];
+
+	for (size_t i = 0; i < n; i++) {
+		uint64_t state = hash_text(HASH_START, shares[i].node);
+		uint16_t order[SPREAD_ROWS];
+
+		order_shuffle(&state, order);
+		for (size_t row = 0; row < SPREAD_ROWS; row++) {
+			double within = ((double)(next(&state) >> 32) + 0.5) / 4294967296.;
+			double cost = -log((order[row] + within) / SPREAD_ROWS) / shares[i].pods;
+
+			if (i > 0 && cost >= best[row])
+				continue;
+			best[row] = cost;
+			rows[row] = i;
+		}
+	}
+}

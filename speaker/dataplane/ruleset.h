@@ -1,0 +1,65 @@
+/*
+ * The desired content of one nftables table as a value, and the messages that turn one such value
+ * into another. NULL stands for "no table". No I/O.
+ *
+ * A ruleset has a program (chains, rules and fixed sets) and members (set elements that change with
+ * every Service). A different program replaces the table, which resets its counters and dynamic
+ * sets. Different members are added and deleted in place.
+ */
+#ifndef SPEAKER_DATAPLANE_RULESET_H
+#define SPEAKER_DATAPLANE_RULESET_H
+
+#include "metallb/api.h"
+#include "speaker/dataplane/nft.h"
+
+#define TABLE_COUNTERS_MAX 8
+
+struct table_spec {
+	const char *name;
+	usec_t lease;                /* the rules stop matching this long after the last renewal */
+	const char *const *counters; /* at least one */
+	size_t n_counters;
+	const char *metric, *help; /* exports the counters, with the label "result" */
+};
+
+/* A concatenation as nftables stores it: each field is padded to a multiple of four bytes. */
+struct set_key {
+	uint8_t len, b[40];
+};
+void key_add(struct set_key *key, const void *field, size_t len);
+void key_add_port(struct set_key *key, uint16_t port); /* host byte order */
+struct set_key key_of_ip(const struct ip *ip);
+/* Returns IP . protocol . port. */
+struct set_key key_of_port(const struct ip *ip, const struct service_port *port);
+#define PORT_KEY_TYPE(family) TYPE_CONCAT(TYPE_CONCAT((family)->type, TYPE_PROTOCOL), TYPE_PORT)
+#define PORT_KEY_LEN(family)  ((family)->len + 8)
+/* Loads that key for the packet's destination, starting at NFT_REG32_00. */
+void key_load_port(struct nft *n, const struct nft_family *f);
+
+struct ruleset;
+
+/* ---- building ---- */
+
+struct ruleset *ruleset_new(const struct table_spec *spec); /* borrows the spec */
+struct ruleset *ruleset_free(struct ruleset *r);            /* accepts and returns NULL */
+/* Starts the table of a family (NFPROTO_*), with counters and lease. Returns its builder. */
+struct nft *ruleset_add_family(struct ruleset *r, uint8_t family);
+/* Adds to a set of the current family. `set` must be a static string. Duplicates are ignored. */
+void ruleset_add_member(struct ruleset *r, const char *set, const struct set_key *key);
+/* Continues the open rule only if the lease is valid (or expired). Overwrites NFT_REG32_14. */
+void ruleset_match_lease(struct nft *n, bool valid);
+/* Makes the ruleset immutable and returns it. Frees it and returns NULL if it has no family. */
+struct ruleset *ruleset_finish(struct ruleset *r);
+
+/* ---- applying ---- */
+
+size_t ruleset_family_count(const struct ruleset *r);
+/*
+ * Appends the messages that turn `from` into `to`, or nothing if they are equal. Returns true if
+ * they create, replace or delete the table. A new table is inactive until its lease is renewed.
+ */
+bool ruleset_diff(const struct ruleset *from, const struct ruleset *to, struct buf *out);
+/* Appends the messages that renew the lease. */
+void ruleset_renew(const struct ruleset *r, struct buf *out);
+
+#endif

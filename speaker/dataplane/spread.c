@@ -1,0 +1,426 @@
+/*
+ * Chains:
+ *
+ *	in-INTERFACE	what comes in there; on to:
+ *	spread		finds packets to ports that are spread, and ICMP errors about them
+ *	group-N		of all ports that are shared out alike: the hash, and the row's node
+ *	node-N-F	on to another node, for IPv4 or IPv6
+ *
+ * A row of this node has no element: the packet goes on here. So do fragments, of which only the
+ * first has ports, and what comes from another node, which has chosen already.
+ */
+#include "speaker/dataplane/tables.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+#include "speaker/dataplane/mark.h"
+#include "speaker/dataplane/rows.h"
+
+#define NAME_MAX_ 64
+
+#define FIRST NFT_REG32_00
+#define ROW   NFT_REG32_14
+#define REST  NFT_REG32_14
+
+#define SET_NODES  "nodes"  /* MAC addresses from which the other nodes send */
+#define SET_ERRORS "errors" /* types of ICMP and ICMPv6 messages with a packet inside */
+
+enum { SPREAD_PASSED, SPREAD_KEPT, SPREAD_COUNTERS };
+static const char *const spread_counter_names[SPREAD_COUNTERS] = {
+	[SPREAD_PASSED] = "passed",
+	[SPREAD_KEPT] = "kept",
+};
+
+/* Where a packet has what the rules want to know; of an ICMP error, the packet inside. */
+struct place {
+	enum nft_payload_bases base;
+	uint32_t address, protocol;
+	enum nft_payload_bases port_base;
+	uint32_t port;
+};
+
+struct family {
+	uint8_t nfproto, family; /* NFPROTO_*, IP_V* */
+	uint16_t ether;          /* in network order */
+	uint8_t icmp;            /* the protocol */
+	uint32_t type, len;      /* of an address */
+	const char *services;    /* the map: address . protocol . port -> group */
+	struct place to, from;   /* the Service and the client; its protocol is not read there */
+	struct place in_to, in_from; /* ... in an ICMP error */
+};
+
+#define NET   NFT_PAYLOAD_NETWORK_HEADER
+#define TRANS NFT_PAYLOAD_TRANSPORT_HEADER
+
+static const struct family families[] = {
+	{NFPROTO_IPV4,
+	 IP_V4,
+	 0x0800,
+	 IPPROTO_ICMP,
+	 TYPE_IPV4,
+	 4,
+	 "services4",
+	 {NET, 16, 9, TRANS, 2},
+	 {NET, 12, 9, TRANS, 0},
+	 {TRANS, 8 + 12, 8 + 9, TRANS, 8 + 20},
+	 {TRANS, 8 + 16, 8 + 9, TRANS, 8 + 22}},
+	{NFPROTO_IPV6,
+	 IP_V6,
+	 0x86dd,
+	 IPPROTO_ICMPV6,
+	 TYPE_IPV6,
+	 16,
+	 "services6",
+	 {NET, 24, 6, TRANS, 2},
+	 {NET, 8, 6, TRANS, 0},
+	 {TRANS, 8 + 8, 8 + 6, TRANS, 8 + 40},
+	 {TRANS, 8 + 24, 8 + 6, TRANS, 8 + 42}},
+};
+
+static const struct family *family_of(const struct ip *ip)
+{
+	return &families[ip->family == IP_V6];
+}
+
+/* ---- sets ---- */
+
+static void add_sets(struct nft *n)
+{
+	static const uint8_t errors[] = {1, 2, 3, 4, 11, 12};
+	const struct nft_set sets[] = {
+		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
+		{SET_ERRORS, 0, TYPE_INTEGER, 1, 0, 0, 0},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		nft_add_set(n, &sets[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
+		const struct family *f = &families[i];
+
+		nft_add_set(n, &(struct nft_set){f->services, NFT_SET_MAP,
+						 (f->type << 6 | TYPE_PROTOCOL) << 6 | TYPE_PORT,
+						 f->len + 8, NFT_DATA_VERDICT, 0, 0});
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
+		nft_add_element(n, SET_ERRORS, (struct nft_element){&errors[i], 1});
+}
+
+static void fill_nodes(struct nft *n, const struct dataplane_view *v)
+{
+	for (size_t i = 0; i < v->n_peers; i++)
+		for (size_t k = 0; k < v->peers[i].n_macs; k++)
+			nft_add_element(n, SET_NODES,
+					(struct nft_element){v->peers[i].macs[k].b, MAC_LEN});
+}
+
+/* ---- what rules have in common ---- */
+
+static void match_family(struct nft *n, const struct family *f)
+{
+	const uint8_t ether[2] = {(uint8_t)(f->ether >> 8), (uint8_t)f->ether};
+
+	nft_meta(n, NFT_META_PROTOCOL, REST);
+	nft_cmp(n, true, REST, ether, 2);
+}
+
+static void rule_accept(struct nft *n)
+{
+	nft_verdict(n, NF_ACCEPT, NULL);
+	nft_rule_end(n);
+}
+
+/* ---- chains ---- */
+
+static void add_fragments(struct nft *n)
+{
+	static const uint8_t none[2], offset_and_more[2] = {0x3f, 0xff}, header = IPPROTO_FRAGMENT;
+
+	nft_rule_begin(n, "spread");
+	match_family(n, &families[0]);
+	nft_payload(n, NET, 6, 2, REST);
+	nft_bitwise(n, REST, offset_and_more, none, 2);
+	nft_cmp(n, false, REST, none, 2);
+	rule_accept(n);
+
+	nft_rule_begin(n, "spread");
+	match_family(n, &families[1]);
+	nft_payload(n, NET, 6, 1, REST);
+	nft_cmp(n, true, REST, &header, 1);
+	rule_accept(n);
+}
+
+/* On to the group of the Service's port. */
+static void add_find(struct nft *n, const struct family *f, bool error)
+{
+	const struct place *p = error ? &f->in_to : &f->to;
+	uint32_t protocol = FIRST + f->len / 4;
+
+	nft_rule_begin(n, "spread");
+	match_family(n, f);
+	if (error) {
+		nft_match_protocol(n, true, f->icmp);
+		nft_payload(n, TRANS, 0, 1, REST);
+		nft_lookup(n, SET_ERRORS, true, REST, 0);
+	}
+	nft_payload(n, p->base, p->address, f->len, FIRST);
+	if (error)
+		nft_payload(n, p->base, p->protocol, 1, protocol);
+	else
+		nft_meta(n, NFT_META_L4PROTO, protocol);
+	nft_payload(n, p->port_base, p->port, 2, protocol + 1);
+	nft_lookup_goto(n, f->services, FIRST);
+	nft_rule_end(n);
+}
+
+static void add_spread(struct nft *n)
+{
+	nft_rule_begin(n, "spread");
+	ruleset_match_lease(n, false);
+	rule_accept(n);
+
+	nft_rule_begin(n, "spread");
+	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, FIRST);
+	nft_lookup(n, SET_NODES, true, FIRST, 0);
+	rule_accept(n);
+
+	add_fragments(n);
+	for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
+		add_find(n, &families[i], false);
+		add_find(n, &families[i], true);
+	}
+}
+
+static void add_interfaces(struct nft *n, const struct strs *interfaces)
+{
+	for (size_t i = 0; i < interfaces->n; i++) {
+		char chain[NAME_MAX_];
+
+		snprintf(chain, sizeof(chain), "in-%s", interfaces->items[i]);
+		nft_add_ingress(n, chain, interfaces->items[i]);
+		nft_rule_begin(n, chain);
+		nft_verdict(n, NFT_GOTO, "spread");
+		nft_rule_end(n);
+	}
+}
+
+/* ---- nodes ---- */
+
+static unsigned ifindex_of(const struct flow_peer *node, const struct family *f)
+{
+	return f->family == IP_V4 ? node->ifindex4 : node->ifindex6;
+}
+
+static void node_chain(const struct family *f, size_t i, char chain[NAME_MAX_])
+{
+	snprintf(chain, NAME_MAX_, "node-%zu-%s", i, f->family == IP_V4 ? "ip" : "ip6");
+}
+
+static void add_node(struct nft *n, const struct family *f, const struct dataplane_view *v,
+		     size_t i)
+{
+	const struct flow_peer *node = &v->peers[i];
+	const struct ip *ip = f->family == IP_V4 ? &node->v4 : &node->v6;
+	uint32_t ifindex = ifindex_of(node, f);
+	char chain[NAME_MAX_];
+
+	if (!ifindex)
+		return;
+	node_chain(f, i, chain);
+	nft_add_chain(n, chain);
+	mark_add_clamp_rule(n, chain);
+	nft_rule_begin(n, chain);
+	nft_count(n, spread_counter_names[SPREAD_PASSED]);
+	nft_value(n, REST, &ifindex, sizeof(ifindex));
+	nft_value(n, FIRST, ip->b, f->len);
+	nft_fwd(n, REST, FIRST, f->nfproto);
+	nft_rule_end(n);
+}
+
+/* ---- groups ---- */
+
+/* VIPs with the same nodes behind them. */
+struct group {
+	const struct family *f;
+	const struct vip *vip;         /* the first */
+	struct announce_share *shares; /* nodes that packets can go to */
+	size_t *nodes;                 /* of each share, as an index of peers, or SELF */
+	size_t n;
+	char chain[NAME_MAX_], rows[NAME_MAX_];
+};
+#define SELF SIZE_MAX
+
+static size_t node_find(const struct dataplane_view *v, const struct family *f, const char *name)
+{
+	if (strcmp(name, v->self) == 0)
+		return SELF;
+	for (size_t i = 0; i < v->n_peers; i++)
+		if (ifindex_of(&v->peers[i], f) && strcmp(v->peers[i].name, name) == 0)
+			return i;
+	return v->n_peers;
+}
+
+static struct group *group_new(const struct dataplane_view *v, const struct vip *vip, size_t number,
+			       struct arena *a)
+{
+	struct group *g = arena_alloc(a, sizeof(*g));
+
+	*g = (struct group){.f = family_of(&vip->ip), .vip = vip};
+	g->shares = arena_calloc(a, vip->n_shares, sizeof(*g->shares));
+	g->nodes = arena_calloc(a, vip->n_shares, sizeof(*g->nodes));
+	for (size_t i = 0; i < vip->n_shares; i++) {
+		size_t node = node_find(v, g->f, vip->shares[i].node);
+
+		if (node == v->n_peers)
+			continue;
+		g->shares[g->n] = vip->shares[i];
+		g->nodes[g->n++] = node;
+	}
+	snprintf(g->chain, sizeof(g->chain), "group-%zu", number);
+	snprintf(g->rows, sizeof(g->rows), "rows-%zu", number);
+	return g;
+}
+
+/* Rows of this node have no element. */
+static void fill_rows(struct nft *n, const struct group *g)
+{
+	size_t rows[SPREAD_ROWS];
+
+	if (g->n == 0)
+		return;
+	spread_rows_build(g->shares, g->n, rows);
+	for (uint32_t row = 0; row < SPREAD_ROWS; row++) {
+		size_t node = g->nodes[rows[row]];
+		char chain[NAME_MAX_];
+
+		if (node == SELF)
+			continue;
+		node_chain(g->f, node, chain);
+		nft_add_element(n, g->rows,
+				(struct nft_element){&row, sizeof(row), .chain = chain});
+	}
+}
+
+/* On to the row's node. */
+static void add_pick(struct nft *n, const struct group *g, bool error)
+{
+	const struct family *f = g->f;
+	const struct place *p = error ? &f->in_from : &f->from;
+	uint32_t len = f->len;
+
+	nft_rule_begin(n, g->chain);
+	nft_match_protocol(n, error, f->icmp);
+	nft_payload(n, p->base, p->address, f->len, FIRST);
+	if (!has_affinity(g->vip->service)) {
+		nft_payload(n, p->port_base, p->port, 2, FIRST + f->len / 4);
+		len += 4;
+	}
+	nft_jhash(n, FIRST, len, SPREAD_ROWS, ROW);
+	nft_lookup_goto(n, g->rows, ROW);
+	nft_rule_end(n);
+}
+
+static void add_group(struct nft *n, const struct group *g)
+{
+	nft_add_set(n, &(struct nft_set){g->rows, NFT_SET_MAP, TYPE_INTEGER, 4, NFT_DATA_VERDICT, 0,
+					 SPREAD_ROWS});
+	fill_rows(n, g);
+	nft_add_chain(n, g->chain);
+	add_pick(n, g, false);
+	add_pick(n, g, true);
+	nft_rule_begin(n, g->chain);
+	nft_count(n, spread_counter_names[SPREAD_KEPT]);
+	nft_rule_end(n);
+}
+
+static void group_key(const struct vip *vip, struct buf *key)
+{
+	buf_printf(key, "%d %d", vip->ip.family, has_affinity(vip->service));
+	for (size_t i = 0; i < vip->n_shares; i++)
+		buf_printf(key, " %s %u", vip->shares[i].node, vip->shares[i].pods);
+}
+
+/* NULL: there are too many. */
+static const struct group *group_get(struct nft *n, const struct dataplane_view *v,
+				     const struct vip *vip, struct table *groups, struct arena *a)
+{
+	_cleanup_(buf_fini) struct buf key = {0};
+	struct group *g;
+
+	group_key(vip, &key);
+	g = table_find(groups, buf_str(&key));
+	if (g || table_count(groups) == SPREAD_GROUPS_MAX)
+		return g;
+	g = group_new(v, vip, table_count(groups), a);
+	table_set(groups, buf_str(&key), g);
+	add_group(n, g);
+	return g;
+}
+
+static bool is_spread(const struct vip *vip)
+{
+	return vip->n_shares > 0;
+}
+
+/* Returns the number of VIPs that exceed SPREAD_GROUPS_MAX. */
+static size_t add_vips(struct nft *n, const struct dataplane_view *v)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	_cleanup_(table_fini) struct table groups;
+	size_t skipped = 0;
+
+	table_init(&groups);
+	for (const struct vip *vip = v->vips; vip < v->vips + v->n_vips; vip++) {
+		if (!is_spread(vip))
+			continue;
+		const struct group *g = group_get(n, v, vip, &groups, a);
+
+		skipped += !g;
+		for (size_t i = 0; g && i < vip->service->n_ports; i++) {
+			struct set_key key = key_of_port(&vip->ip, &vip->service->ports[i]);
+
+			if (vip->service->ports[i].protocol != SVC_SCTP)
+				nft_add_element(
+					n, g->f->services,
+					(struct nft_element){key.b, key.len, .chain = g->chain});
+		}
+	}
+	return skipped;
+}
+
+/* ---- the table ---- */
+
+const struct table_spec spread_table = {
+	.name = "metallb-spread",
+	.lease = RESTART_LEASE,
+	.counters = spread_counter_names,
+	.n_counters = SPREAD_COUNTERS,
+	.metric = "metallb_spread_packets_total",
+	.help = "Packets to Services whose connections are spread over nodes, by destination",
+};
+
+struct ruleset *spread_build(const struct dataplane_view *v, size_t *skipped)
+{
+	bool any = false;
+
+	*skipped = 0;
+	for (size_t i = 0; i < v->n_vips; i++)
+		any |= is_spread(&v->vips[i]);
+	if (!any)
+		return NULL;
+	struct ruleset *rules = ruleset_new(&spread_table);
+	struct nft *n = ruleset_add_family(rules, NFPROTO_NETDEV);
+
+	add_sets(n);
+	fill_nodes(n, v);
+	for (size_t i = 0; i < v->n_peers; i++)
+		for (size_t k = 0; k < ARRAY_SIZE(families); k++)
+			add_node(n, &families[k], v, i);
+	*skipped = add_vips(n, v);
+	nft_add_chain(n, "spread");
+	add_spread(n);
+	add_interfaces(n, &v->interfaces);
+	return ruleset_finish(rules);
+}

@@ -1,0 +1,112 @@
+#include "speaker/dataplane/sweep.h"
+
+#include <errno.h>
+#include <libmnl/libmnl.h>
+
+#include "metallb/log.h"
+#include "metallb/loop.h"
+#include "metallb/xalloc.h"
+#include "speaker/dataplane/conntrack.h"
+#include "speaker/dataplane/nfnetlink.h"
+
+/* If the node is alive after all, the exchanges that began before the bypass finish meanwhile. */
+#define DELAY (USEC_PER_SEC / 10)
+
+struct sweep {
+	struct ev_loop *loop;
+	struct nfnetlink *netlink, dump;
+	const struct table *stale;
+	ev_timer start;
+	ev_io readable;
+	bool again; /* requested during a pass */
+	long long deleted;
+	int error; /* of a deletion in this pass */
+};
+
+static int on_entry(const struct nlmsghdr *entry, void *user)
+{
+	_cleanup_(buf_fini) struct buf request = {0};
+	struct sweep *s = user;
+
+	if (!conntrack_select(entry, s->stale, &request))
+		return MNL_CB_OK;
+	int r = nfnetlink_send(s->netlink, &request);
+
+	if (r == 0)
+		s->deleted++;
+	else if (r != -ENOENT) /* ENOENT: it has expired */
+		s->error = r;
+	return MNL_CB_OK;
+}
+
+static void finish(struct sweep *s, int result)
+{
+	ev_io_stop(s->loop, &s->readable);
+	if (result < 0) {
+		nfnetlink_close(&s->dump);
+		log_warn("failed to delete conntrack entries of dead endpoints", "error",
+			 strerror(-result), NULL);
+	} else if (s->deleted > 0) {
+		log_info("deleted conntrack entries of dead endpoints", "count",
+			 log_int(s->deleted), NULL);
+	}
+	if (s->again)
+		sweep_request(s);
+}
+
+static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct sweep *s = w->data;
+	int r = nfnetlink_receive(&s->dump, on_entry, s);
+
+	(void)loop;
+	(void)revents;
+	if (r <= 0 && r != -ENODATA)
+		finish(s, r < 0 ? r : s->error);
+}
+
+static void on_start(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct sweep *s = w->data;
+	int fd = nfnetlink_dump_conntrack(&s->dump);
+
+	(void)revents;
+	s->again = false;
+	s->deleted = s->error = 0;
+	if (fd < 0) {
+		finish(s, fd);
+		return;
+	}
+	ev_io_set(&s->readable, fd, EV_READ);
+	ev_io_start(loop, &s->readable);
+}
+
+void sweep_request(struct sweep *s)
+{
+	if (ev_is_active(&s->readable))
+		s->again = true;
+	else if (!ev_is_active(&s->start) && table_count(s->stale) > 0)
+		loop_timer_at(s->loop, &s->start, clock_now() + DELAY);
+}
+
+struct sweep *sweep_new(struct ev_loop *loop, struct nfnetlink *netlink, const struct table *stale)
+{
+	struct sweep *s = xmalloc(sizeof(*s));
+
+	*s = (struct sweep){.loop = loop, .netlink = netlink, .stale = stale};
+	ev_init(&s->start, on_start);
+	ev_init(&s->readable, on_readable);
+	s->start.data = s->readable.data = s;
+	return s;
+}
+
+struct sweep *sweep_free(struct sweep *s)
+{
+	if (!s)
+		return NULL;
+	ev_timer_stop(s->loop, &s->start);
+	ev_io_stop(s->loop, &s->readable);
+	nfnetlink_close(&s->dump);
+	free(s);
+	return NULL;
+}

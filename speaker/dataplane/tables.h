@@ -1,0 +1,42 @@
+/*
+ * The tables that depend only on the view; bypass.h has the fourth. Each function returns a ruleset
+ * that the caller owns, or NULL if no rules are needed. No I/O.
+ */
+#ifndef SPEAKER_DATAPLANE_TABLES_H
+#define SPEAKER_DATAPLANE_TABLES_H
+
+#include "speaker/dataplane/ruleset.h"
+#include "speaker/dataplane/view.h"
+
+/* Long enough to replace a speaker, including an image pull. */
+#define RESTART_LEASE (300 * USEC_PER_SEC)
+
+extern const struct table_spec vips_table, flows_table, spread_table;
+
+/* Replies to ping on all VIPs, and rejects unused ports of those that this node announces. */
+struct ruleset *vips_build(const struct dataplane_view *v);
+
+/* Forwards TCP segments to the node that tracks their connection (keepConnections). */
+struct ruleset *flows_build(const struct dataplane_view *v);
+
+/* Indexes of flows_table.counters. */
+enum flow_counter {
+	FLOW_ASKED,     /* copied to all peers */
+	FLOW_FORWARDED, /* copied to the peer that tracks the connection */
+	FLOW_TAKEN,     /* from a peer, tracked here */
+	FLOW_UNKNOWN,   /* from a peer, not tracked here */
+	FLOW_RESET,     /* no node tracks the connection */
+	FLOW_LIMITED,   /* dropped by the rate limit */
+	FLOW_UNTRACKED, /* exempt from conntrack, which rules out flow forwarding */
+	FLOW_COUNTERS
+};
+
+#define SPREAD_GROUPS_MAX 256 /* distinct distributions of pods over nodes */
+
+/*
+ * Hashes connections to the nodes with ready pods (spreadConnections). Sets `skipped` to the number
+ * of VIPs beyond SPREAD_GROUPS_MAX, which their owner serves alone.
+ */
+struct ruleset *spread_build(const struct dataplane_view *v, size_t *skipped);
+
+#endif

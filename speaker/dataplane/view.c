@@ -1,0 +1,198 @@
+#include "speaker/dataplane/view.h"
+
+#include "metallb/xalloc.h"
+#include "speaker/dataplane/members.h"
+#include "speaker/dataplane/tunnel.h"
+#include "speaker/plan/plan.h"
+#include "speaker/plan/record.h"
+
+#define PROXY_NAME_LABEL "service.kubernetes.io/service-proxy-name"
+
+/* ---- nodes ---- */
+
+/* Returns the first IP of a family. With `links`, it must be on-link. */
+static struct ip node_ip(const struct node *node, uint8_t family, const struct links *links)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < node->addresses.n; i++)
+		if (ip_parse(node->addresses.items[i], &ip) && ip.family == family &&
+		    (!links || links_way(links, &ip)))
+			return ip;
+	return (struct ip){0};
+}
+
+/* Returns this node's first on-link IP, of any family if `family` is IP_NONE. */
+static struct ip own_ip(const struct node *self, uint8_t family, const struct links *links)
+{
+	struct ip ip;
+
+	for (size_t i = 0; self && i < self->addresses.n; i++)
+		if (ip_parse(self->addresses.items[i], &ip) &&
+		    (family == IP_NONE || ip.family == family) && links_way(links, &ip))
+			return ip;
+	return (struct ip){0};
+}
+
+/* Uses the tunnel for each family in which the peer has an IP, but none that is on-link. */
+static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const struct ip *local,
+			    size_t number)
+{
+	struct ip remote = node_ip(node, local->family, NULL);
+	bool routed4 = !p->ifindex4 && node_ip(node, IP_V4, NULL).family != IP_NONE;
+	bool routed6 = !p->ifindex6 && node_ip(node, IP_V6, NULL).family != IP_NONE;
+
+	if (remote.family == IP_NONE || (!routed4 && !routed6))
+		return;
+	p->local = *local;
+	p->remote = remote;
+	p->macs[p->n_macs++] = tunnel_mac(p->name);
+	if (routed4)
+		p->v4 = tunnel_address(IP_V4, number);
+	if (routed6)
+		p->v6 = tunnel_address(IP_V6, number);
+}
+
+static void add_peers(struct dataplane_view *v, const struct member_list *members,
+		      const struct world *world, const struct links *links, struct arena *a)
+{
+	struct flow_peer *peers = arena_calloc(a, members->n, sizeof(*peers));
+	struct ip local = own_ip(world_find(world, API_NODE, NULL, v->self), IP_NONE, links);
+
+	for (size_t i = 0; i < members->n && v->n_peers < FLOW_PEERS_MAX; i++) {
+		const struct member_info *m = &members->items[i];
+		const struct node *node =
+			m->forwards_flows ? world_find(world, API_NODE, NULL, m->name) : NULL;
+
+		if (!node)
+			continue;
+		struct flow_peer p = {m->name, node_ip(node, IP_V4, links),
+				      node_ip(node, IP_V6, links)};
+
+		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_way(links, &p.v4);
+		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_way(links, &p.v6);
+		peer_add_tunnel(&p, node, &local, v->n_peers);
+		for (size_t k = 0; k < m->n_macs && p.n_macs < FLOW_MACS_MAX; k++)
+			p.macs[p.n_macs++] = m->macs[k];
+		if (p.v4.family != IP_NONE || p.v6.family != IP_NONE)
+			peers[v->n_peers++] = p;
+	}
+	v->peers = peers;
+}
+
+static struct strs usable_interfaces(const struct links *links, struct arena *a)
+{
+	struct responder_link link;
+	const char **names;
+	size_t n = 0;
+
+	for (size_t pos = 0; links_usable_next(links, &pos, &link);)
+		n++;
+	names = arena_calloc(a, n, sizeof(*names));
+	n = 0;
+	for (size_t pos = 0; links_usable_next(links, &pos, &link);)
+		names[n++] = arena_strdup(a, link.name);
+	return (struct strs){names, n};
+}
+
+static int member_cmp(const void *a, const void *b)
+{
+	return strcmp(((const struct member_info *)a)->name, ((const struct member_info *)b)->name);
+}
+
+void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
+		    struct arena *a, usec_t now)
+{
+	const struct node *self = world_find(plan_world(plan), API_NODE, NULL, v->self);
+	struct member_list members = member_list_read(plan, a, now);
+	const char **dead = arena_calloc(a, members.n, sizeof(*dead));
+
+	if (members.n > 1)
+		qsort(members.items, members.n, sizeof(*members.items), member_cmp);
+	for (size_t i = 0; i < members.n; i++)
+		if (members.items[i].down && !members.isolated)
+			dead[v->dead.n++] = members.items[i].name;
+	v->dead.items = dead;
+	v->self4 = own_ip(self, IP_V4, links);
+	v->self6 = own_ip(self, IP_V6, links);
+	if (plan_spreads(plan))
+		v->interfaces = usable_interfaces(links, a);
+	add_peers(v, &members, plan_world(plan), links, a);
+}
+
+uint64_t view_hash_nodes(const struct dataplane_view *v)
+{
+	_cleanup_(buf_fini) struct buf b = {0};
+
+	buf_add(&b, &v->ipvs, sizeof(v->ipvs));
+	buf_add(&b, &v->self4, sizeof(v->self4));
+	buf_add(&b, &v->self6, sizeof(v->self6));
+	for (size_t i = 0; i < v->interfaces.n; i++)
+		buf_printf(&b, "interface %s\n", v->interfaces.items[i]);
+	for (size_t i = 0; i < v->dead.n; i++)
+		buf_printf(&b, "dead %s\n", v->dead.items[i]);
+	for (size_t i = 0; i < v->n_peers; i++) {
+		const struct flow_peer *p = &v->peers[i];
+		const struct ip ips[] = {p->v4, p->v6, p->local, p->remote};
+
+		buf_printf(&b, "peer %s %u %u\n", p->name, p->ifindex4, p->ifindex6);
+		buf_add(&b, ips, sizeof(ips));
+		buf_add(&b, p->macs, p->n_macs * sizeof(*p->macs));
+	}
+	return table_hash(b.data, b.len);
+}
+
+/* ---- VIPs ---- */
+
+/* kube-proxy ignores Services of another proxy, and IPs with ipMode: Proxy. */
+static bool uses_kube_proxy(const struct service *s)
+{
+	for (size_t i = 0; i < s->ingress_json.n; i++)
+		if (strstr(s->ingress_json.items[i], "\"ipMode\":\"Proxy\""))
+			return false;
+	return !labels_get(&s->obj.meta.labels, PROXY_NAME_LABEL);
+}
+
+static void collect_node_ips(const struct world *world, struct table *out)
+{
+	const struct node *node;
+	struct ip ip;
+
+	for (size_t pos = 0; (node = kube_store_next(world_store(world, API_NODE), &pos, NULL));)
+		for (size_t i = 0; i < node->addresses.n; i++)
+			if (ip_parse(node->addresses.items[i], &ip))
+				table_set_n(out, &ip, sizeof(ip), out);
+}
+
+void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct arena *a)
+{
+	const struct world *world = plan_world(plan);
+	_cleanup_(table_fini) struct table node_ips;
+	struct vip *vips;
+	size_t max = 0;
+
+	table_init(&node_ips);
+	collect_node_ips(world, &node_ips);
+	table_for_each (plan_records(plan), e)
+		max += ((const struct record *)e->value)->d.n_ips;
+	v->vips = vips = arena_calloc(a, max, sizeof(*vips));
+	table_for_each (plan_records(plan), e) {
+		const struct announce_decision *d = &((const struct record *)e->value)->d;
+		const struct service *s = kube_store_find(world_store(world, API_SERVICE), e->key);
+
+		if (!s || d->gate != ANNOUNCE_YES || !uses_kube_proxy(s))
+			continue;
+		for (size_t i = 0; i < d->n_ips; i++)
+			vips[v->n_vips++] = (struct vip){
+				.ip = d->ips[i],
+				.service = s,
+				.slices = world_of_service(world, API_ENDPOINTSLICE, e->key),
+				.announced = announce_l2_answers(&d->l2.ips[i]) ||
+					     d->bgp.reasons[i] == ANNOUNCE_YES,
+				.is_node_ip =
+					table_find_n(&node_ips, &d->ips[i], sizeof(struct ip)),
+				.shares = d->l2.ips[i].shares,
+				.n_shares = d->l2.ips[i].n_shares,
+			};
+	}
+}

@@ -1,0 +1,66 @@
+/*
+ * The input from which all rules are computed: VIPs, nodes and interfaces. A view lives in an arena
+ * and borrows from the plan, so it is valid only until the next event. No I/O.
+ */
+#ifndef SPEAKER_DATAPLANE_VIEW_H
+#define SPEAKER_DATAPLANE_VIEW_H
+
+#include "metallb/announce.h"
+#include "metallb/multimap.h"
+#include "speaker/layer2/frame.h"
+
+#define FLOW_PEERS_MAX 250
+#define FLOW_MACS_MAX  16
+
+struct links;
+struct plan;
+
+/* One load balancer IP of one Service. A shared IP appears once per Service. */
+struct vip {
+	struct ip ip;
+	const struct service *service;
+	struct multimap_list slices;         /* of struct endpointslice */
+	bool announced;                      /* by this node, in layer 2 or BGP */
+	bool is_node_ip;                     /* also the address of a Node */
+	const struct announce_share *shares; /* the nodes that spreadConnections uses */
+	size_t n_shares;
+};
+
+/* Another node that has the flow forwarding rules. */
+struct flow_peer {
+	const char *name;
+	struct ip v4, v6;            /* next hops, on-link or in the tunnel; IP_NONE: unreachable */
+	unsigned ifindex4, ifindex6; /* 0 unless that next hop is on-link */
+	struct ip local, remote;     /* tunnel endpoints; IP_NONE if no tunnel is needed */
+	struct mac macs[FLOW_MACS_MAX]; /* with `remote`, the first is the tunnel's */
+	size_t n_macs;
+};
+
+struct dataplane_view {
+	const char *self;
+	bool ipvs; /* kube-proxy's mode */
+
+	struct ip self4, self6;        /* node IPs; IP_NONE if unknown */
+	struct strs interfaces;        /* usable for layer 2; only with spreadConnections */
+	struct strs dead;              /* sorted node names; empty while this node is isolated */
+	const struct flow_peer *peers; /* sorted by name */
+	size_t n_peers;
+
+	const struct vip *vips; /* of all nodes, so that the rules are ready when a VIP moves */
+	size_t n_vips;
+};
+
+static inline bool has_affinity(const struct service *service)
+{
+	return strcmp(service->session_affinity, "ClientIP") == 0;
+}
+
+/* Fills in the second group of fields. The caller sets the first. */
+void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
+		    struct arena *a, usec_t now);
+/* Fills in the VIPs. Omits those that kube-proxy does not handle. */
+void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct arena *a);
+/* Returns a hash of everything but the VIPs, to detect changes. */
+uint64_t view_hash_nodes(const struct dataplane_view *v);
+
+#endif
