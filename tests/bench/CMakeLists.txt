@@ -8,3 +8,4 @@ bench(webhook_bench admit_core serve x509 PkgConfig::SSL PkgConfig::CRYPTO PkgCo
 bench(admit_bench admit_core)
 bench(allocator_bench operator_core)
 bench(health_bench mesh)
+bench(bypass_bench dataplane_kernel)

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""What keeping and spreading connections costs each packet to a Service.
+"""What the data plane costs each packet to a Service.
 
 usage: tests/bench/connections.py [--seconds S] [--runs N]
 
 A cluster of three nodes with the real kube-proxy, and one Service with a pod on each node. A client sends small
-datagrams from 256 ports as fast as it can, and those are counted that reach a pod: without the rules, with those
-that keep connections, and with those that spread them, too. All runs on one machine, sender and kernels alike.
+datagrams from 256 ports as fast as it can, and those are counted that reach a pod: without the rules, with the data
+plane, with keepConnections, and with spreadConnections. All runs on one machine, sender and kernels alike.
 """
 
 import argparse
@@ -18,7 +18,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster import Cluster
-from tests.e2e.keep import set_keeping, wait_rules
+from tests.e2e.keep import pings, set_data_plane, set_keeping, wait_rules
 from tests.e2e.lab import SYSTEM, Lab, install
 from tests.e2e.spread import serve_spread, wait_spread
 from tests.e2e.test_connections_kept import SEND_IP, checksum, frame
@@ -62,6 +62,9 @@ def measure(cluster, seconds, runs):
     lab = Lab(cluster)
     address = next(found for found in serve_spread(lab, spread=False) if ":" not in found)
     show("without rules", rates(lab, address, seconds, runs))
+    set_data_plane(cluster, True)
+    lab.wait(lambda: pings(cluster.client(), address), 30, "the data plane")
+    show("data plane enabled", rates(lab, address, seconds, runs))
     set_keeping(cluster, True)
     wait_rules(cluster)
     show("connections kept", rates(lab, address, seconds, runs))

@@ -1,15 +1,19 @@
 """Measures how long HTTP requests fail after each fault of tests/e2e/failover_cases.py, with a resolution of 0.1 s.
 
 The layer 2 value is the longest outage of four VIPs: IPv4 and IPv6 on two networks. The BGP router uses BFD.
+The first rows are power-offs on the kubeadm cluster, with and without the data plane: the failed requests within 70 s,
+and the start of the last one.
 """
 
 import json
 
 from tests.e2e import failover_bed
 from tests.e2e.failover_cases import FAULTS
+from tests.kubeadm import node_loss
 
 
 def main():
+    node_loss.main()
     with failover_bed.create() as bed:
         for fault in FAULTS:
             with bed.suffer(fault) as outages:

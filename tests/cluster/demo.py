@@ -6,12 +6,16 @@ Every step says what it does and how long it took; kubectl and the client's comm
 import argparse
 import os
 import pathlib
+import shlex
 import signal
 import sys
 import time
 
 from . import Cluster, traffic
 from .images import PROJECT
+from .workloads import ready
+
+DATA_PLANE = '{"spec":{"dataPlane":{"enabled":true}}}'
 
 POOL = """\
 apiVersion: metallb.io/v1beta1
@@ -94,11 +98,12 @@ class Demo:
 
     def kubectl(self, *words, stdin=None):
         output = self.cluster.kubectl(*words, stdin=stdin)
-        self.show.command("kubectl " + " ".join(map(str, words)), output)
+        self.show.command("kubectl " + shlex.join(map(str, words)), output)
         return output
 
     def run(self):
         self.install()
+        self.enable_data_plane()
         self.configure()
         self.serve()
         owner = self.answer()
@@ -113,6 +118,17 @@ class Demo:
             self.cluster.kubectl("-n", "metallb-system", "rollout", "status", workload, "--timeout=60s", timeout=70)
         self.kubectl("-n", "metallb-system", "get", "pods", "-o", "wide")
         self.show.done("operator and speakers are ready")
+
+    def enable_data_plane(self):
+        self.show.step("Enable the data plane, which bypasses the pods on dead nodes")
+        self.kubectl("-n", "metallb-system", "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
+
+        def updated():
+            pods = filter(ready, self.cluster.pods("metallb-system", component="speaker"))
+            return sum("--data-plane=true" in pod["spec"]["containers"][0]["args"] for pod in pods) == len(self.cluster.nodes)
+
+        self.cluster.wait_for(updated, 90, "the updated speakers")
+        self.show.done("the operator has replaced the speakers")
 
     def configure(self):
         addresses = self.cluster.plan.pool4()
@@ -157,23 +173,32 @@ class Demo:
     def fail_over(self, owner):
         self.show.step(f"Pull the plug of {owner.name}")
         client, mac = self.cluster.client(), owner.mac
-        with traffic.ArpProbe(client, [self.address]) as probe:
-            time.sleep(0.5)
+        load = traffic.Load(client, [(self.address, 80)], rate=20, patience=5)
+        with load, traffic.ArpProbe(client, [self.address]) as probe:
+            time.sleep(1)
             died = time.monotonic()
             owner.kill()
             taken = self.cluster.wait_for(
                 lambda: probe.first_answer_after(self.address, died, other_than=mac), 30, "another node answering"
             )
+            time.sleep(3)
         successor = self.cluster.node_of_mac(probe.answers[self.address][-1][1])
         print(f"   another node answers ARP {taken - died:.2f} s after the plug was pulled", flush=True)
-        with traffic.Load(client, [(self.address, 80)], rate=30, patience=1) as load:
-            time.sleep(2)
-        served = sum(request.ok for request in load.requests)
-        if not served:
-            raise StepFailed(f"no HTTP reply from {self.address} after the failover")
-        print(f"   {served} of the next {len(load.requests)} HTTP requests succeed. With externalTrafficPolicy: Cluster, the pod on")
-        print(f"   {owner.name} receives its share until Kubernetes marks the node NotReady, after about 50 s.")
+        self.report(load, died, owner)
         self.show.done(f"{successor.name} answers for {self.address} now")
+
+    def report(self, load, died, node):
+        """Prints the requests around the power-off, by the second in which they started."""
+        print("   second   requests   failed   slowest")
+        for second in range(-1, 4):
+            if started := [request for request in load.requests if second <= request.at - died < second + 1]:
+                failed, slowest = sum(not request.ok for request in started), max(request.seconds for request in started)
+                print(f"   {second:>+6} {len(started):>10} {failed:>8} {slowest:>7.2f} s")
+        if any(request.at > died + 1 for request in load.failed()):
+            raise StepFailed("requests failed after the failover")
+        listed = [pod for pod in self.cluster.pods("default", app="web") if pod["spec"]["nodeName"] == node.name and ready(pod)]
+        print(f"   Kubernetes still lists {len(listed)} web pod(s) on {node.name} as ready: its node grace period is 50 s.")
+        print("   Without the data plane, their share of the requests would fail for that long.")
 
 
 def leave_up(cluster):

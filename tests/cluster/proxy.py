@@ -13,20 +13,21 @@ LOG = logging.getLogger("proxy")
 COALESCE_S = 0.02
 SERVICE_LABEL = "kubernetes.io/service-name"
 # Replaced as a whole, in one transaction; the kernel knows the open connections without it.
+# The speaker recognizes a supported proxy by the names of this table and its first chain.
 TABLE = """
-table inet services
-delete table inet services
-table inet services {{
-	chain lead {{
+table {family} kube-proxy
+delete table {family} kube-proxy
+table {family} kube-proxy {{
+	chain services {{
 {rules}
 	}}
 	chain before {{
 		type nat hook prerouting priority dstnat; policy accept
-		jump lead
+		jump services
 	}}
 	chain out {{
 		type nat hook output priority -100; policy accept
-		jump lead
+		jump services
 	}}
 	chain after {{
 		type nat hook postrouting priority srcnat; policy accept
@@ -69,7 +70,8 @@ class ServiceProxy:
             await self._dirty.wait()
             await asyncio.sleep(COALESCE_S)
             self._dirty.clear()
-            await self._load(TABLE.format(rules="\n".join(self._rules())))
+            tables = (TABLE.format(family=family, rules="\n".join(self._rules(family))) for family in ("ip", "ip6"))
+            await self._load("".join(tables))
 
     @staticmethod
     async def _load(text):
@@ -80,9 +82,11 @@ class ServiceProxy:
         if process.returncode != 0:
             LOG.error("nft: %s", output.decode()[:2000])
 
-    def _rules(self):
+    def _rules(self, family):
         for key, service in self._services.objects.items():
             for address in addresses_of(service):
+                if (":" in address) != (family == "ip6"):
+                    continue
                 for port in service["spec"].get("ports") or []:
                     if targets := self._targets(key, port, "IPv6" if ":" in address else "IPv4"):
                         yield rule(address, port, targets)

@@ -18,14 +18,14 @@ DEFAULT_RUN = {
     "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
     "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
     "test_lifecycle_rights.py", "test_lifecycle_status.py", "test_main_addresses.py", "test_main_dual.py",
-    "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
+    "test_data_plane.py", "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """
     chart_cluster failover connections_kept main_faults webhook_life layer2_keys layer2_filters webhook_rules main_restart
     layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics layer2_failover ipam_tenants
     layer2_gossip lifecycle_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain migration_preflight bfd_engine
-    layer2_traffic bgp_speaker main_wire
+    layer2_traffic bgp_speaker main_wire data_plane
 """.split()]
 
 

@@ -1,6 +1,12 @@
-"""Helpers for tests of keepConnections."""
+"""Helpers for tests of the data plane."""
 
+import collections
+import json
 import os
+import random
+import socket
+import struct
+import time
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
@@ -11,22 +17,22 @@ CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.
 
 def peers(node):
     """The nodes that a node asks, as the kernel has them."""
-    text = node.ns.run(["nft", "list", "chain", "ip6", "metallb", "ask"], check=False).stdout
+    text = node.ns.run(["nft", "list", "chain", "ip6", "metallb-flows", "ask"], check=False).stdout
     return [line for line in text.splitlines() if "dup to" in line]
 
 
 def tables(node):
     text = node.ns.run(["nft", "list", "tables"]).stdout
-    return [line for line in text.splitlines() if line.endswith(" metallb")]
+    return [line for line in text.splitlines() if line.endswith(" metallb-flows")]
 
 
-def packets(node, counter):
-    """Counted so far by one of the rules' counters, both families together."""
-    text = "".join(
-        node.ns.run(["nft", "list", "counter", family, "metallb", counter], check=False).stdout for family in ("ip", "ip6")
-    )
-    words = text.split()
-    return sum(int(words[i + 1]) for i, word in enumerate(words) if word == "packets")
+def counters(node):
+    """Returns the packet counts of flow forwarding by name, summed over both families."""
+    found = collections.Counter()
+    for item in json.loads(node.ns.run(["nft", "-j", "list", "counters"]).stdout)["nftables"]:
+        if item.get("counter", {}).get("table") == "metallb-flows":
+            found[item["counter"]["name"]] += item["counter"]["packets"]
+    return found
 
 
 def wait_rules(cluster):
@@ -34,22 +40,58 @@ def wait_rules(cluster):
     cluster.wait_for(lambda: all(len(peers(node)) == others for node in cluster.nodes), 30, "rules on all nodes")
 
 
-def set_keeping(cluster, on):
-    cluster.api.patch("MetalLB", "metallb", {"spec": {"keepConnections": on or None}}, SYSTEM)
+def set_data_plane(cluster, enabled, keep_connections=False):
+    """Waits until all speakers run with these settings."""
+    spec = {"enabled": True, "keepConnections": keep_connections} if enabled else None
+    cluster.api.patch("MetalLB", "metallb", {"spec": {"dataPlane": spec}}, SYSTEM)
 
-    def done():
-        pods = cluster.pods(SYSTEM, component="speaker")
-        return all(("--keep-connections=true" in pod["spec"]["containers"][0]["args"]) == on for pod in pods)
+    def current(pod):
+        args = pod["spec"]["containers"][0]["args"]
+        return ("--data-plane=true" in args, "--keep-connections=true" in args) == (enabled, keep_connections)
 
-    cluster.wait_for(done, 60, "speakers replaced")
+    cluster.wait_for(lambda: all(map(current, cluster.pods(SYSTEM, component="speaker"))), 120, "speakers replaced")
     wait_installed(cluster)
+
+
+def set_keeping(cluster, on):
+    set_data_plane(cluster, on, keep_connections=on)
+
+
+def bypasses(node):
+    return "metallb-bypass" in node.ns.run(["nft", "list", "tables"]).stdout
+
+
+def pings(machine, address):
+    """Returns whether an echo request gets a reply from that address."""
+    v6 = ":" in address
+    family, protocol = (socket.AF_INET6, socket.IPPROTO_ICMPV6) if v6 else (socket.AF_INET, socket.IPPROTO_ICMP)
+    identifier = random.randrange(0xF000)
+    with machine.ns.call(lambda: socket.socket(family, socket.SOCK_RAW, protocol)) as sock:
+        sock.sendto(struct.pack("!BBHHH", 128 if v6 else 8, 0, 0xF7FF - identifier, identifier, 0), (address, 0))
+        deadline = time.monotonic() + 3
+        while traffic.readable(sock, max(0, deadline - time.monotonic())):
+            data, sender = sock.recvfrom(2000)
+            if (sender[0], data[0 if v6 else 20]) == (address, 129 if v6 else 0):
+                return True
+    return False
+
+
+def backends(client, address, port=80, count=20):
+    """Returns the pods that reply to `count` requests, all of which must succeed."""
+
+    def request():
+        with socket.create_connection((address, port), 20) as sock, sock.makefile() as reader:
+            sock.sendall(b"GET /echo HTTP/1.1\r\n\r\n")
+            return reader.readline().split()[0]
+
+    return client.ns.call(lambda: {request() for _ in range(count)})
 
 
 def wait_known(lab, address):
     """The rules follow the Services within a second or so."""
 
     def known():
-        sets = [node.ns.run(["nft", "list", "set", "ip", "metallb", "services"], check=False) for node in lab.cluster.nodes]
+        sets = [node.ns.run(["nft", "list", "set", "ip", "metallb-flows", "services"], check=False) for node in lab.cluster.nodes]
         return all(f"{address} . 80" in found.stdout for found in sets)
 
     lab.wait(known, 10, f"{address} in all rules")
@@ -59,10 +101,22 @@ def streams(client, addresses):
     return traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=EACH_S)
 
 
+def wait_owner(lab, address, other_than=None):
+    """Returns the only node that replies for a VIP. Faster than Lab.wait_answering(), which listens for a second."""
+
+    def owner():
+        with (traffic.NdpProbe if ":" in address else traffic.ArpProbe)(lab.cluster.client(), [address], interval=0.05) as probe:
+            time.sleep(0.2)
+        nodes = {lab.cluster.node_of_mac(mac) for _, mac in probe.answers[address]}
+        return nodes.pop() if len(nodes) == 1 and other_than not in nodes else None
+
+    return lab.wait(owner, 45, f"one node replying for {address}")
+
+
 def move(lab, address):
     """To another node, and the node that it was on is free again."""
-    node = lab.wait_answering(address)
+    node = wait_owner(lab, address)
     set_label(lab, node, "")
-    lab.wait(lambda: lab.owner(address) not in (node, None), 30, "the address on another node")
+    wait_owner(lab, address, other_than=node)
     lab.wait(lambda: lab.cluster.client().neighbour(address) != node.mac, 30, "the client sending to the new node")
     return node

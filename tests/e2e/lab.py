@@ -162,6 +162,7 @@ class Lab:
         container = {
             "name": "backend",
             "image": "backend",
+            "ports": [{"name": "http", "containerPort": 8080}],
             "readinessProbe": {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 1},
         }
         template = {

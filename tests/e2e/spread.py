@@ -5,6 +5,7 @@ import socket
 import time
 
 from tests.cluster import traffic
+from tests.e2e.keep import wait_owner
 
 
 def serve_spread(lab, spread=True):
@@ -16,7 +17,7 @@ def serve_spread(lab, spread=True):
     lab.service("web", externalTrafficPolicy="Local", ipFamilyPolicy="RequireDualStack", ports=ports)
     found = lab.wait_addresses("web", 2)
     for address in found:
-        lab.wait_answering(address)
+        wait_owner(lab, address)
         lab.wait(lambda: lab.cluster.client().curl(address), 20, f"{address} served")  # noqa: B023
     return found
 

@@ -1,4 +1,4 @@
-"""Open connections live on while their address moves from node to node: spec.keepConnections.
+"""Open connections live on while their address moves from node to node: spec.dataPlane.keepConnections.
 
 And connections to one address are spread over all nodes, which needs it: spreadConnections of the L2Advertisement.
 """
@@ -15,15 +15,16 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.keep import CONNECTIONS, move, packets, peers, set_keeping, streams, tables, wait_known, wait_rules
+from tests.e2e.keep import CONNECTIONS, counters, move, peers, set_keeping, streams, tables, wait_known, wait_owner, wait_rules
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.spread import Downloads, Talks, pod_nodes, rows, serve_spread, udp_backends, wait_spread
+from tests.e2e.spread import Downloads, Talks, pod_nodes, serve_spread, udp_backends, wait_spread
 from tests.e2e.test_bgp_drain import announced, behind, hops, set_label
 from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (a fixture)
 from tests.e2e.test_layer2_flood import FLOOD, own_mac
 from tests.e2e.test_lifecycle_resource import conditions
 
 MOVES = 20 if os.environ.get("METALLB_SOAK") else 4
+CONDITIONS = {"DataPlaneUnavailable", "ConnectionsNotKept", "ConnectionsNotSpread"}
 HANGS_S = 6
 RESETS = "ConnectionResetError", "BrokenPipeError"
 
@@ -36,7 +37,8 @@ def _kept(cluster):
     wait_rules(cluster)
     yield
     set_keeping(cluster, False)
-    assert [tables(node) for node in cluster.nodes] == [[]] * len(cluster.nodes)
+    for node in cluster.nodes:
+        assert "metallb" not in node.ns.run(["nft", "list", "tables"]).stdout
 
 
 def serve_layer2(lab):
@@ -47,7 +49,8 @@ def serve_layer2(lab):
     lab.service("web", selector={"app": "web"}, ipFamilyPolicy="RequireDualStack")
     found = lab.wait_addresses("web", 2)
     for address in found:
-        lab.wait_answering(address)
+        wait_owner(lab, address)
+        lab.wait_served(address)
     return found
 
 
@@ -98,7 +101,7 @@ def test_spread_without_keeping(lab):
     lab.l2(spreadConnections=True)
     told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotSpread"), 20, "the condition")
     print(told["message"])
-    assert "spec.keepConnections of the MetalLB resource is not set" in told["message"]
+    assert "spec.dataPlane.keepConnections of the MetalLB resource is not set" in told["message"]
     lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
     lab.wait(lambda: "ConnectionsNotSpread" not in conditions(lab.cluster), 20, "the condition gone")
 
@@ -117,7 +120,7 @@ def bulk_streams(client, addresses):
 
 def test_moves(lab, addresses):
     """By the exclude label, set and removed."""
-    before = sum(packets(node, "forwarded") for node in lab.cluster.nodes)
+    before = sum(counters(node)["forwarded"] for node in lab.cluster.nodes)
     client = lab.cluster.client()
     with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
         for _ in range(MOVES):
@@ -125,7 +128,7 @@ def test_moves(lab, addresses):
             time.sleep(0.3)
             set_label(lab, node, None)  # it may come back, which is one more
             time.sleep(0.3)
-    assert sum(packets(node, "forwarded") for node in lab.cluster.nodes) > before
+    assert sum(counters(node)["forwarded"] for node in lab.cluster.nodes) > before
     check(f"{MOVES} moves", open_ones)
     assert not bulk.broken
 
@@ -200,16 +203,15 @@ class Talkers(traffic.Worker):
             self.ends.append((time.monotonic() - self.began, end))
 
 
-@pytest.mark.parametrize("family", (4, 6))
-def test_known_to_no_node(lab, addresses, family):
+def test_known_to_no_node(lab, addresses):
     """Each node forgets all connections: the client is told, and does not hang."""
-    address = next(found for found in addresses if (":" in found) == (family == 6))
-    with Talkers(lab.cluster.client(), address) as talkers:
-        for node in lab.cluster.nodes:
-            node.forget_connections()
-        talkers.began = time.monotonic()
-    print(f"IPv{family}, known to no node: reset after {max(after for after, _ in talkers.ends):.2f} s at most")
-    assert {end for _, end in talkers.ends} <= set(RESETS), talkers.ends
+    for address in addresses:
+        with Talkers(lab.cluster.client(), address) as talkers:
+            for node in lab.cluster.nodes:
+                node.forget_connections()
+            talkers.began = time.monotonic()
+        print(f"{address}, known to no node: reset after {max(after for after, _ in talkers.ends):.2f} s at most")
+        assert {end for _, end in talkers.ends} <= set(RESETS), talkers.ends
 
 
 @pytest.mark.full
@@ -269,7 +271,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     check("nodes behind a router, one of three BGP routes withdrawn and back", open_ones)
 
 
-WHOSE, YOURS, MINE = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/stray/mark.h
+WHOSE, YOURS, MINE = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
 
 
 def ip_packet(source, target, protocol, data):
@@ -303,9 +305,9 @@ def test_flood(lab, addresses):
     """Forged packets from the middle of no connection: copies are few, and nobody else notices."""
     address = next(found for found in addresses if ":" not in found)
     back = move(lab, address)
-    node, client = lab.wait_answering(address), lab.cluster.client("attacker")
+    node, client = wait_owner(lab, address), lab.cluster.client("attacker")
     frames = "\n".join(frame(node, own_mac(client), packet(address, port)).hex() for port in range(256))
-    before = {name: packets(node, name) for name in ("asked", "forwarded", "limited", "reset")}
+    before = {name: counters(node)[name] for name in ("asked", "forwarded", "limited", "reset")}
     try:
         with streams(lab.cluster.client(), addresses) as open_ones:
             with traffic.Load(lab.cluster.client(), [(address, 80)], rate=50) as load:
@@ -313,7 +315,7 @@ def test_flood(lab, addresses):
                 sent = sum(map(int, done.stdout.split()))
     finally:
         set_label(lab, back, None)
-    counted = {name: packets(node, name) - old for name, old in before.items()}
+    counted = {name: counters(node)[name] - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
     # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000.
     assert 0 < counted["asked"] < 20000
@@ -332,14 +334,15 @@ for line in sys.stdin:
 
 def totals(lab):
     names = "asked", "forwarded", "taken", "unknown", "reset", "limited"
-    return {name: sum(packets(node, name) for node in lab.cluster.nodes) for name in names}
+    total = sum(map(counters, lab.cluster.nodes), collections.Counter())
+    return {name: total[name] for name in names}
 
 
 def asked_about(lab):
     """The clients of the connections that nodes have asked each other about in the last seconds."""
     found = set()
     for node in lab.cluster.nodes:
-        listed = json.loads(node.ns.run(["nft", "-j", "list", "set", "ip", "metallb", "asked"]).stdout)["nftables"]
+        listed = json.loads(node.ns.run(["nft", "-j", "list", "set", "ip", "metallb-flows", "asked"]).stdout)["nftables"]
         for item in next(entry["set"] for entry in listed if "set" in entry).get("elem", []):
             found.add(item["elem"]["val"]["concat"][0])
     return found
@@ -348,7 +351,7 @@ def asked_about(lab):
 def test_strangers_send_copies(lab, addresses):
     """A pod, a client, and one with a node's hardware address: nothing is copied twice, and nothing goes round."""
     address = next(found for found in addresses if ":" not in found)
-    client, node = lab.cluster.client(), lab.wait_answering(address)
+    client, node = lab.cluster.client(), wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
     pod = next(item for item in lab.cluster.containers(lab.namespace, "web-") if item["node"] == others[0].name)
     marks = WHOSE, YOURS, MINE
@@ -402,11 +405,11 @@ def test_strangers_in_the_tunnel(lab, racks):
 
     assert answers(client.ip4) == 0
     assert answers(other.plan.ip4) == 0
-    node.ns.run(["nft", "insert", "rule", "ip", "metallb", "prerouting", "accept"])
+    node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "prerouting", "accept"])
     assert answers(client.ip4) == 0, "only nodes reach the tunnel's socket"
-    node.ns.run(["nft", "insert", "rule", "ip", "metallb", "input", "accept"])
+    node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "input", "accept"])
     assert answers(client.ip4) == 1, "without the rules they are answered"
-    node.ns.run(["nft", "delete", "table", "ip", "metallb"])
+    node.ns.run(["nft", "delete", "table", "ip", "metallb-flows"])
     wait_rules(lab.cluster)
 
 
@@ -439,10 +442,10 @@ def test_tunnel_port_taken(lab, racks):
         node.ns.run(["ip", "link", "delete", TUNNEL])
         taken.bind(("", 7948))
         for family in ("ip", "ip6"):
-            node.ns.run(["nft", "delete", "table", family, "metallb"])
+            node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
         told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotKept"), 15, "the condition")
         print(told["message"])
-        assert f"{node.name}: cannot make the VXLAN device {TUNNEL}" in told["message"]
+        assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in told["message"]
         assert tables(node) == [] and node not in tunnels(lab.cluster)
     lab.wait(lambda: "ConnectionsNotKept" not in conditions(lab.cluster), 20, "the condition gone")
     wait_rules(lab.cluster)
@@ -526,7 +529,7 @@ def test_throughput(lab, kept):
 def test_not_tracked(lab, addresses):
     """A node whose packets bypass connection tracking takes no part, says why, and has no rule left."""
     address = next(found for found in addresses if ":" not in found)
-    node = lab.wait_answering(address)
+    node = wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
     rules = f"table ip bypass {{ chain in {{ type filter hook prerouting priority -300; ip daddr {address} notrack; }}; }}"
     node.ns.run(["nft", "-f", "-"], input=rules)
@@ -551,8 +554,7 @@ def wait_condition(lab, name):
 
 
 def wait_recovered(lab):
-    names = {"ConnectionsNotKept", "ConnectionsNotSpread"}
-    lab.wait(lambda: not names & set(conditions(lab.cluster)), 60, "the conditions cleared")
+    lab.wait(lambda: not CONDITIONS & set(conditions(lab.cluster)), 60, "the conditions cleared")
     wait_rules(lab.cluster)
 
 
@@ -572,28 +574,28 @@ def test_self_test_fails(lab, kept, family):
     assert "metallb-selftest" not in node.ns.run(["nft", "list", "tables"]).stdout
 
 
-def test_ipvs_appears(lab, kept):
-    """A running speaker disables both features. tests/kernel covers the real kube-proxy in IPVS mode."""
+def test_ebpf_proxy_appears(lab, kept):
+    """A running speaker removes all of its rules and reports why."""
     serve_spread(lab)
     wait_spread(lab)
     node = lab.cluster.nodes[0]
-    node.ns.ip("link add kube-ipvs0 type bridge")
+    node.ns.ip("link add bpfin.cali type bridge")
     try:
-        for name in ("ConnectionsNotKept", "ConnectionsNotSpread"):
-            assert f"{node.name}: kube-proxy's IPVS mode is not supported" in wait_condition(lab, name)
-        assert tables(node) == [] and rows(node) == 0
+        for name in CONDITIONS:
+            assert f"{node.name}: Calico's eBPF data plane" in wait_condition(lab, name)
+        assert "metallb" not in node.ns.run(["nft", "list", "tables"]).stdout
     finally:
-        node.ns.ip("link delete kube-ipvs0")
+        node.ns.ip("link delete bpfin.cali")
     wait_recovered(lab)
     wait_spread(lab)
 
 
 @pytest.mark.full
-def test_rules_removed_by_others(lab, addresses):
+def test_rules_removed_by_others(lab, kept):
     """nft flush ruleset is how many machines reload their firewall."""
     node = lab.cluster.nodes[0]
     for family in ("ip", "ip6"):
-        node.ns.run(["nft", "delete", "table", family, "metallb"])
+        node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
     lab.wait(lambda: len(tables(node)) == 2, 5, "the rules made again")
 
 

@@ -27,12 +27,14 @@ class Ends:
 class DocumentedFrr(Frr):
     """Daemons that know nothing, and then what the page says."""
 
+    page = PAGE
+
     def config(self):
         return "hostname router\n"
 
     def start(self):
         super().start()
-        (self.dir / "page.conf").write_text(re.search(r"```frr\n(.*?)```", PAGE, re.DOTALL)[1])
+        (self.dir / "page.conf").write_text(re.search(r"```frr\n(.*?)```", self.page, re.DOTALL)[1])
         self.ns.run(["vtysh", "--vty_socket", str(self.dir), "-f", str(self.dir / "page.conf")])
 
 

@@ -13,3 +13,4 @@ def test_demo():
     done = subprocess.run(argv, cwd=PROJECT, env=env, capture_output=True, text=True, timeout=180, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "another node answers ARP" in done.stdout
+    assert "Kubernetes still lists 1 web pod" in done.stdout

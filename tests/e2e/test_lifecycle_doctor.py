@@ -67,6 +67,7 @@ def test_a_good_cluster_is_well(cluster):
     assert found["kube-proxy"] == [("unknown", "not checked: the server does not have it")]
     status, text = run_doctor(cluster)
     assert status == 0 and "ok    leader             controller-" in text and "BAD" not in text
+    assert "the data plane is disabled" in text and "speaker.dataPlane.enabled" in text
 
 
 @pytest.fixture

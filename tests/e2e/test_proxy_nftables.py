@@ -1,10 +1,10 @@
-"""kube-proxy in nftables mode: traffic, keepConnections and failover. The other cluster tests use iptables mode."""
+"""kube-proxy in nftables mode: traffic, the data plane and failover. The other cluster tests use iptables mode."""
 
 import pytest
 
 from tests.cluster import Cluster, real
 from tests.cluster.markers import requires
-from tests.e2e.keep import move, set_keeping, streams, wait_known, wait_rules
+from tests.e2e.keep import backends, bypasses, move, pings, set_keeping, streams, wait_known, wait_rules
 from tests.e2e.lab import Lab, install
 from tests.e2e.test_bgp_drain import set_label
 
@@ -43,6 +43,7 @@ def test_traffic(lab):
         for address in lab.addresses(name):
             source = client.curl(address, timeout=30).split()[1].removeprefix("::ffff:")
             assert (source in (client.ip4, client.ip6)) == (name == "local")
+            lab.wait(lambda address=address: pings(client, address), 30, f"an echo reply from {address}")
 
 
 @pytest.mark.parametrize("name", ("cluster", "local"))
@@ -59,6 +60,10 @@ def test_keep_connections(lab, name):
 def test_failover(lab):
     """Must be last: the node stays powered off."""
     client, addresses = lab.cluster.client(), lab.addresses("local")
+    lab.cluster.control_plane.stop_controllers()  # The dead pod stays ready.
     lab.wait_answering(addresses[0]).kill()
+    lab.wait(lambda: any(map(bypasses, lab.cluster.nodes)), 30, "the bypass")
+    for address in lab.addresses("cluster"):
+        assert len(backends(client, address)) == 1
     for address in addresses:
         lab.wait(lambda address=address: client.curl(address, timeout=1), 30, f"an HTTP reply from {address}")

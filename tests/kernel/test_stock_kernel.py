@@ -1,23 +1,27 @@
 """One node on Debian's kernel and one on the host's, judged by client traffic. All tests share one boot."""
 
 import contextlib
+import subprocess
+import sys
 import time
 
 import pytest
 
 from tests.bgp.routers import Frr
 from tests.cluster import Cluster, traffic
+from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
-from tests.e2e.keep import peers, set_keeping
+from tests.e2e.keep import backends, peers, pings, set_keeping
 from tests.e2e.lab import SYSTEM, Lab, install
+from tests.e2e.spread import Talks, rows
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
-from tests.e2e.test_lifecycle_resource import conditions
 from tests.kernel import vm
 from tests.kernel.node import NICS, GuestNode
 
 pytestmark = [pytest.mark.full, requires(vm.unavailable)]
 
 VLAN_VIP, BGP_VIP, VRF_VIP = "192.0.2.100", "198.51.100.1", "203.0.113.100"
+PORTS = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
 
 
 @pytest.fixture(name="lab", scope="module")
@@ -33,7 +37,7 @@ def _lab():
         for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"]), ("vrf", [f"{VRF_VIP}/32"])):
             lab.pool(name, addresses)
             policy = "SingleStack" if addresses else "RequireDualStack"
-            lab.service(name, {"metallb.io/address-pool": name}, selector={"app": "web"}, ipFamilyPolicy=policy)
+            lab.service(name, {"metallb.io/address-pool": name}, selector={"app": "web"}, ipFamilyPolicy=policy, ports=PORTS)
             lab.wait_addresses(name, 1 if addresses else 2)
         lab.l2("lan", ipAddressPools=["lan"])
         yield lab
@@ -82,21 +86,25 @@ def announce_from(lab, guest, node):
         wait_served(guest, lab.cluster.client(), address, node)
 
 
-def streams(lab):
+def streams(lab, count=8):
     targets = [(address, 80) for address in lab.addresses("lan")]
-    return traffic.Streams(lab.cluster.client(), targets, count=8, patience=60, each=0.3, size=4000)
+    return traffic.Streams(lab.cluster.client(), targets, count=count, patience=60, each=0.3, size=4000)
 
 
-def test_keep_connections(lab, guest):
+def assert_keeps_connections(lab, guest):
     """Each kernel forwards marked copies to the other."""
-    guest.use_proxy("nftables")
     native = lab.cluster.nodes[0]
-    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb ask"), "rules on both nodes")
+    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows ask || true"), "rules on both nodes")
     announce_from(lab, guest, native)
     for successor in (guest, native):
         with streams(lab) as connections:
             announce_from(lab, guest, successor)
         assert not connections.broken, f"after the move to {successor.name}"
+
+
+def test_keep_connections(lab, guest):
+    guest.use_proxy("nftables")
+    assert_keeps_connections(lab, guest)
 
 
 def test_bond(lab, guest):
@@ -213,12 +221,68 @@ def test_ipvs_data_path_probe(lab, guest):
     guest.wait(lambda: vips <= reachable(), "successful probes")
 
 
-def test_ipvs_rejects_connection_features(lab, guest):
+def test_ipvs_keep_connections(lab, guest):
     guest.use_proxy("ipvs")
-    lab.api.patch("L2Advertisement", "lan", {"spec": {"spreadConnections": True}}, SYSTEM)
-    reason = f"{guest.name}: kube-proxy's IPVS mode is not supported"
-    for name in ("ConnectionsNotKept", "ConnectionsNotSpread"):
-        guest.wait(lambda name=name: reason in conditions(lab.cluster).get(name, {}).get("message", ""), name)
-    assert "metallb" not in guest.run("nft list tables")
-    guest.wait(lambda: not peers(lab.cluster.nodes[0]), "no copies to the guest")
+    assert_keeps_connections(lab, guest)
+
+
+@pytest.fixture(name="guest_pod", scope="module")
+def _guest_pod(lab, guest):
+    """Adds an endpoint on the guest to the Service "lan", and returns its name. The server runs natively, behind the guest."""
+    pod, client = lab.cluster.client("pod"), lab.cluster.client()
+    for kind, ip, peer_ip, gateway in ("IPv4", pod.ip4, client.ip4, guest.plan.ip4), ("IPv6", pod.ip6, client.ip6, guest.plan.ip6):
+        pod.run(["ip", "route", "add", peer_ip, "via", gateway])
+        lab.api.request("POST", f"/apis/discovery.k8s.io/v1/namespaces/{lab.namespace}/endpointslices", {
+            "metadata": {"name": f"guest-{kind.lower()}", "labels": {"kubernetes.io/service-name": "lan"}},
+            "addressType": kind,
+            "ports": [{"name": port["name"], "protocol": port["protocol"], "port": 8080} for port in PORTS],
+            "endpoints": [{"addresses": [ip], "nodeName": guest.name, "conditions": {"ready": True}}],
+        })
+    with subprocess.Popen([*pod.prefix, sys.executable, PROJECT / "tests/cluster/images/backend.py"]) as server:
+        try:
+            yield guest.wait(lambda: pod.curl(pod.ip4, 8080), "the server").split()[0]
+        finally:
+            server.kill()
+
+
+def wait_backends(lab, guest, count):
+    def reached(address):
+        with contextlib.suppress(OSError):  # kube-proxy does not change IPVS and iptables atomically.
+            return len(backends(lab.cluster.client(), address)) == count
+        return False
+
+    guest.wait(lambda: all(map(reached, lab.addresses("lan"))), f"replies from {count} pod(s)")
+
+
+def test_ipvs_spread_connections(lab, guest, guest_pod):
+    """Connections that IPVS tracks survive when they are hashed to the other node, and when the VIP moves."""
+    guest.use_proxy("ipvs")
+    native = lab.cluster.nodes[0]
     announce_from(lab, guest, guest)
+    wait_backends(lab, guest, 2)
+    lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Local"}}, lab.namespace)
+    wait_backends(lab, guest, 1)
+    with streams(lab, 16) as connections:
+        lab.api.patch("L2Advertisement", "lan", {"spec": {"spreadConnections": True, "nodeSelectors": None}}, SYSTEM)
+        guest.wait(lambda: rows(native), "the spreading rules")
+        wait_backends(lab, guest, 2)
+        connections.verify()
+        announce_from(lab, guest, native)
+    assert set(connections.backends.values()) == {guest_pod} and not connections.broken
+
+
+def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
+    """Must be last: the other node, which runs the operator, stays off."""
+    guest.use_proxy("ipvs")
+    client, addresses = lab.cluster.client(), lab.addresses("lan")
+    lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Cluster"}}, lab.namespace)
+    announce_from(lab, guest, guest)
+    wait_backends(lab, guest, 2)
+    guest.wait(lambda: all(pings(client, address) for address in addresses), "echo replies")
+    with contextlib.ExitStack() as stack:
+        flows = [stack.enter_context(contextlib.closing(Talks(client, address, 6))) for address in addresses]
+        assert all(len(set(talks.pods())) == 2 for talks in flows)
+        lab.cluster.nodes[0].kill()
+        guest.wait(lambda: "deleted conntrack entries" in (guest.state / "speaker.log").read_text(), "the bypass")
+        assert all(backends(client, address) == {guest_pod} for address in addresses)
+        assert all(set(talks.pods()) == {guest_pod} for talks in flows)

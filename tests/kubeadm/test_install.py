@@ -11,10 +11,11 @@ from tests.cluster.markers import requires
 from tests.cluster.workloads import ready
 from tests.e2e.test_docs_bgp import DocumentedFrr
 
-from . import docs, images, release
+from . import docs, images, node_loss, release
 from .admin import L2_VIP, SYSTEM
 from .cluster import unavailable
 from .node import CommandError
+from .node_loss import next_hops
 
 pytestmark = requires(unavailable)
 CAP_NET_RAW = 1 << 13
@@ -31,11 +32,6 @@ def frr(kubeadm):
         router.start()
         yield router
     kubeadm.router.ns.ip("nexthop flush", "route flush proto bgp")
-
-
-def next_hops(admin, vip):
-    routes = json.loads(admin.cluster.router.run(["ip", "-json", "route", "show", vip]).stdout)
-    return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
 
 
 def wait_for_bgp(admin, vip):
@@ -246,7 +242,7 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
     try:
         for node in workers:
             node.power_off()
-        admin.follow("getting-started", "Speed up failover")
+        admin.follow("getting-started", "Speed up failover without the data plane")
         admin.wait(lambda: cluster.client().ip4 in (admin.http(L2_VIP) or ""), "a reply with the client's source IP")
         assert cluster.node_of_mac(cluster.client().neighbour(L2_VIP)) is control_plane
     finally:
@@ -255,3 +251,15 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
     admin.wait(lambda: {pod["spec"]["nodeName"] for pod in admin.ready_speakers()
                         if pod["status"]["containerStatuses"][0]["restartCount"]} == {node.name for node in workers},
                "restarted speakers on the workers")
+
+
+@pytest.mark.full
+def test_node_loss(admin):
+    """Must be last: the control plane node stays off. Only the first loss lasts until Kubernetes catches up."""
+    with node_loss.prepared(admin, data_plane=True) as router:
+        for role in node_loss.ROLES:
+            with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, patience=1) as blocked:
+                results = node_loss.power_off(admin, router, role, until_caught_up=role == node_loss.ROLES[0])
+            print(role, results)
+            assert all(result.requests and result.last_failure <= 1 for result in results.values())
+            assert blocked.requests and blocked.failed() == blocked.requests

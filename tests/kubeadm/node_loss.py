@@ -1,0 +1,156 @@
+"""Powers off nodes under load, with default timers, a pod on every node and externalTrafficPolicy: Cluster.
+
+test_install.py asserts on the results. `python3 -m tests.kubeadm.node_loss` prints them for hack/bench.
+"""
+
+import collections
+import contextlib
+import json
+import pathlib
+import sys
+import tempfile
+import time
+
+from tests.cluster import traffic
+from tests.cluster.workloads import ready
+from tests.e2e.keep import bypasses, pings
+from tests.e2e.test_docs_bgp import DocumentedFrr
+
+from . import docs, release
+from .admin import L2_VIP, Admin
+from .cluster import KubeadmCluster, unavailable
+
+BGP_VIP = "203.0.113.1"
+ROLES = "VIP owner", "other worker", "control plane"
+
+# Covers the requests that started after the loss. last_failure is the start of the last failed one, in seconds.
+Result = collections.namedtuple("Result", "requests failed last_failure")
+
+WEB = """
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: web}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      tolerations: [{operator: Exists}]
+      containers:
+      - name: web
+        image: nginx:stable
+        ports: [{name: http, containerPort: 80}]
+        readinessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 1, timeoutSeconds: 10}
+"""
+
+
+class Router(DocumentedFrr):
+    """As in docs/bgp.md, but BFD removes the routes of a dead node: no graceful restart."""
+
+    page = DocumentedFrr.page.replace(" neighbor KUBERNETES bfd check-control-plane-failure\n", "")
+
+
+def next_hops(admin, vip):
+    routes = json.loads(admin.cluster.router.run(["ip", "-json", "route", "show", vip]).stdout)
+    return {hop["gateway"] for route in routes for hop in route.get("nexthops", [route])}
+
+
+def paths(cluster):
+    return {"layer 2": (cluster.client(), L2_VIP), "BGP": (cluster.router, BGP_VIP)}
+
+
+@contextlib.contextmanager
+def prepared(admin, data_plane):
+    """Starts the router, installs the release and publishes a VIP on each path. Yields the router."""
+    ns = admin.cluster.router.ns
+    ns.sysctls({"net.ipv4.fib_multipath_hash_fields": 0x37, "net.ipv4.fib_multipath_hash_policy": 3})  # ECMP by 5-tuple
+    with contextlib.closing(Router(ns, [{}], bfd=" ")) as router:
+        router.start()
+        install(admin, data_plane)
+        yield router
+
+
+def install(admin, data_plane):
+    cluster = admin.cluster
+    admin.follow("getting-started", "Install with the manifest")
+    if data_plane:
+        admin.follow("getting-started", "Enable the data plane")
+        admin.wait(lambda: sum("--data-plane=true" in pod["spec"]["containers"][0]["args"]
+                               for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
+    cluster.apply(WEB, docs.yaml_example("getting-started", "Create an address pool"),
+                  docs.yaml_example("bgp", "Two sides of one session").replace("  enableGracefulRestart: true\n", ""))
+    for name, vip, ranges in ("web", L2_VIP, [f"{cluster.client().ip4}/32"]), ("routed", BGP_VIP, []):
+        spec = {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}],
+                "loadBalancerIP": vip, "loadBalancerSourceRanges": ranges}
+        cluster.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec})
+    wait_healthy(admin)
+    if data_plane:
+        admin.wait(lambda: all(pings(*path) for path in paths(cluster).values()), "echo replies")
+
+
+def wait_healthy(admin):
+    cluster = admin.cluster
+
+    def all_pods_reply(client, vip):
+        with traffic.Load(client, [(vip, 80)], rate=30, patience=1) as load:
+            time.sleep(1.5)
+        return not load.failed() and len({request.backend for request in load.requests}) == len(cluster.nodes)
+
+    admin.wait(lambda: len(next_hops(admin, BGP_VIP)) == len(cluster.nodes) - 1, "routes through all workers")
+    admin.wait(lambda: len(admin.ready_speakers()) == len(cluster.nodes), "all speakers")
+    admin.wait(lambda: all(all_pods_reply(*path) for path in paths(cluster).values()), "replies from all pods")
+    admin.wait(lambda: not any(map(bypasses, cluster.nodes)), "no bypass rules")
+
+
+def power_off(admin, router, role, until_caught_up=False, seconds=5):
+    """Returns a Result per path. The load runs for `seconds`, counted from the catch-up if requested. Restarts a worker."""
+    cluster = admin.cluster
+    control_plane, *workers = cluster.nodes
+    admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")
+    owner = cluster.node_of_mac(cluster.client().neighbour(L2_VIP))
+    victim = (owner, next(node for node in workers if node is not owner), control_plane)[ROLES.index(role)]
+    with contextlib.ExitStack() as stack:
+        loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, patience=5))
+                 for name, (client, vip) in paths(cluster).items()}
+        lost = time.monotonic()
+        victim.power_off()
+        if until_caught_up:
+            admin.wait(lambda: not all(map(ready, cluster.pods("default", app="web"))), "an unready pod")
+            admin.wait(lambda: not any(bypasses(node) for node in cluster.nodes if node is not victim), "removal of the bypass")
+        time.sleep(seconds)
+        for load in loads.values():
+            load.stopping.set()
+    if victim is not control_plane:
+        victim.power_on()
+        wait_healthy(admin)
+    results = {}
+    for name, load in loads.items():
+        failures = [request.at - lost for request in load.failed() if request.at >= lost]
+        results[name] = Result(sum(request.at >= lost for request in load.requests), len(failures), max(failures, default=0))
+    return results
+
+
+def measure(data_plane):
+    with KubeadmCluster() as cluster, tempfile.TemporaryDirectory() as home:
+        admin = Admin(cluster, pathlib.Path(home))
+        with contextlib.redirect_stdout(sys.stderr), prepared(admin, data_plane) as router:
+            results = {role: power_off(admin, router, role, seconds=70) for role in ROLES}
+    for role, by_path in results.items():
+        for path, result in by_path.items():
+            metric = f"{role} off, data plane {'on' if data_plane else 'off'}: {path}"
+            for value, unit in (result.failed, f"failed of {result.requests}"), (round(result.last_failure, 1), "s"):
+                entry = {"bench": "failover", "metric": metric, "unit": unit, "runs": 1}
+                print(json.dumps({**entry, "value": value, "min": value, "max": value}), flush=True)
+
+
+def main():
+    if reason := unavailable():
+        print(f"node loss not measured: {reason}", file=sys.stderr)
+        return
+    release.build()
+    for data_plane in True, False:
+        measure(data_plane)
+
+
+if __name__ == "__main__":
+    main()
