@@ -24,12 +24,12 @@ OPENAPI_2 = b"\x0a\x032.0\x12\x0e\x0a\x04Kube\x12\x06v1.32."
 
 
 class Selection:
-    """The label and field selectors of a request: equality and presence."""
+    """The label and field selectors of a request: equality, presence and "in"."""
 
     def __init__(self, query):
-        terms = [("labels", term) for term in query.get("labelSelector", "").split(",") if term]
+        terms = [("labels", term) for term in re.split(r",(?![^(]*\))", query.get("labelSelector", "")) if term]
         terms += [("fields", term) for term in query.get("fieldSelector", "").split(",") if term]
-        self._terms = [(where, *re.fullmatch(r"(!?[^=!]+)(==|=|!=)?(.*)", term).groups()) for where, term in terms]
+        self._terms = [(where, *re.fullmatch(r"(!?[^=! ]+)(==|=|!=| in )?(.*)", term).groups()) for where, term in terms]
 
     def __call__(self, obj):
         return all(self._holds(obj, *term) for term in self._terms)
@@ -42,6 +42,8 @@ class Selection:
                 value = (value or {}).get(part)
         else:
             value = (obj["metadata"].get("labels") or {}).get(key.lstrip("!"))
+        if operator == " in ":
+            return value in wanted.strip("()").split(",")
         if operator is None:
             return (value is None) == key.startswith("!")
         return ((value or "") == wanted) == (operator != "!=")
