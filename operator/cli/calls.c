@@ -63,7 +63,8 @@ bool calls_begin(struct calls *c, const struct cli_options *opt)
 {
 	struct kube_config_options where = {.kubeconfig = opt->kubeconfig, .context = opt->context};
 
-	*c = (struct calls){.config = credentials_load(&where, &c->err)};
+	*c = (struct calls){0};
+	c->config = credentials_load(&where, &c->err);
 	if (c->config)
 		c->client =
 			kube_client_new(ev_default_loop(0), c->config, "kubectl-metallb", &c->err);

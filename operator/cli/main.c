@@ -144,7 +144,8 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		{"wait", cli_wait, true},        {"why", cli_why, true},
 	};
 
-	if (opt->n_paths < command->min && !opt->cluster && !opt->bundle)
+	if (opt->n_paths < command->min &&
+	    !(strcmp(command->name, "plan") == 0 && (opt->cluster || opt->bundle)))
 		return usage_error("missing operand", command->operand.name);
 	if (opt->n_paths > command->max)
 		return usage_error("unexpected operand", opt->paths[command->max]);

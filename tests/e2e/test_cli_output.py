@@ -61,3 +61,13 @@ def test_plan_lists_only_the_address_families_of_a_session(dual_stack):
                        peer(peerAddress="2001:db8::1", dualStackAddressFamily=dual_stack))
     out = run("plan", "-", stdin=manifests)[1]
     assert ("10.0.0.1/32 to tor" in out, "dualStackAddressFamily" in out) == (dual_stack, not dual_stack)
+
+
+@pytest.mark.parametrize("args, error", [
+    (("wait", "--kubeconfig", "/nonexistent"), "/nonexistent"),
+    (("completion", "--cluster"), "missing operand"),
+    (("why", "--cluster"), "missing operand"),
+])
+def test_invalid_arguments_are_explained(args, error):
+    status, _, err = run(*args)
+    assert status > 0 and error in err
