@@ -164,5 +164,7 @@ json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact)
 	alias_sharing_keys(items);
 	copy = json_object_new_object();
 	json_object_object_add(copy, "items", items);
+	if (json_object_get_boolean(kube_json_get(from, "truncated")))
+		json_object_object_add(copy, "truncated", json_object_new_boolean(true));
 	return copy;
 }
