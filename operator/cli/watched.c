@@ -46,9 +46,10 @@ struct watched {
 static void *decode_service(struct json_object *json, struct err *err)
 {
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
+	bool external = kube_json_get(kube_json_get(json, "spec"), "externalIPs") != NULL;
 
 	err->msg[0] = '\0';
-	return strcmp(type, "LoadBalancer") == 0 ? kube_decode_json(json, err) : NULL;
+	return external || strcmp(type, "LoadBalancer") == 0 ? kube_decode_json(json, err) : NULL;
 }
 
 static void schedule(struct watched *w)
