@@ -23,6 +23,9 @@
 /* kube-proxy's default mark: it masquerades such packets and accepts them in the FORWARD chain. */
 #define MASQUERADE_MARK 0x4000u
 
+/* target_port() compares about this many ports in the time that one map element takes. */
+#define COMPARISONS_PER_COST 256
+
 #define SET_VIPS "vips"
 
 static const char *const counters[] = {"redirected"};
@@ -378,6 +381,7 @@ static void select_port(struct selection *s, const struct candidate *c,
 static bool examine(struct selection *s, const struct vip *vip, struct candidate *out)
 {
 	const struct service *service = vip->service;
+	size_t comparisons = 0; /* per Service port */
 	bool affected = false;
 
 	*out = (struct candidate){vip};
@@ -394,10 +398,12 @@ static bool examine(struct selection *s, const struct vip *vip, struct candidate
 		const struct endpointslice *slice = vip->slices.items[i];
 
 		out->n_endpoints += slice->n_endpoints;
+		comparisons += 1 + slice->n_ports;
 		slice_for_each (slice, ep)
 			affected = affected || (is_ready(vip, slice, &ep) && is_dead(s, &ep));
 	}
-	out->cost = service->n_ports * (out->n_endpoints + service->source_ranges.n);
+	out->cost = service->n_ports * (out->n_endpoints + service->source_ranges.n) +
+		    service->n_ports * comparisons / COMPARISONS_PER_COST;
 	return affected && out->n_endpoints > 0;
 }
 

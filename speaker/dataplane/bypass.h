@@ -13,7 +13,7 @@
 /* Time for kube-proxy to apply the EndpointSlice update that ends a bypass. */
 #define BYPASS_LINGER (10 * USEC_PER_SEC)
 
-/* Limits on ports * (endpoints + source ranges), which bound the duration of the transaction. */
+/* Limits on ports * (endpoints + source ranges + slice ports / 256), to keep an update short. */
 #define BYPASS_VIP_COST_MAX   10000
 #define BYPASS_TOTAL_COST_MAX 50000
 

@@ -187,6 +187,30 @@ static void test_oversized_service(void **state)
 	assert_int_equal(lab.bypass.n_skipped, 1);
 }
 
+/* Slices without endpoints add no rules, but each is searched for every Service port. */
+static void test_oversized_slices(void **state)
+{
+	static struct service_port ports[4000], wanted[4000];
+	const struct endpointslice empty = {.ports = ports, .n_ports = ARRAY_SIZE(ports)};
+	_cleanup_(lab_fini) struct lab lab = {0};
+
+	(void)state;
+	lab_set(&lab, WEB, WEB, ALIVE "," DEAD);
+	const void *slices[] = {lab.slice, &empty, &empty};
+	struct service huge = *lab.vips[0].service;
+
+	for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
+		ports[i] = (struct service_port){"other", SVC_TCP, 8080};
+		wanted[i] = (struct service_port){"missing", SVC_TCP, (uint16_t)(i + 1)};
+	}
+	huge.ports = wanted;
+	huge.n_ports = ARRAY_SIZE(wanted);
+	lab.vips[lab.view.n_vips++] =
+		(struct vip){ip_of("192.0.2.0"), &huge, {(const void *)slices, ARRAY_SIZE(slices)}};
+	assert_int_equal(bypassed(&lab, 1), 1);
+	assert_int_equal(lab.bypass.n_skipped, 1);
+}
+
 static void put_tuple(struct nlmsghdr *m, uint16_t type, uint8_t protocol, struct ip ip)
 {
 	struct nlattr *tuple = mnl_attr_nest_start(m, type);
@@ -240,7 +264,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_selection),         cmocka_unit_test(test_contested_port),
 		cmocka_unit_test(test_source_ranges),     cmocka_unit_test(test_removal),
-		cmocka_unit_test(test_oversized_service), cmocka_unit_test(test_conntrack),
+		cmocka_unit_test(test_oversized_service), cmocka_unit_test(test_oversized_slices),
+		cmocka_unit_test(test_conntrack),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
