@@ -32,7 +32,8 @@ struct member_list member_list_read(const struct plan *plan, struct arena *a, us
 	const struct health_node *peer;
 	struct member_list list = {
 		.items = arena_calloc(a, health_peer_count(h), sizeof(*list.items)),
-		.isolated = health_is_isolated(h) || health_quorum(h) == QUORUM_MINORITY,
+		.isolated = health_is_isolated(h) || health_quorum(h) == QUORUM_MINORITY ||
+			    health_self(h)->status.faults & FAULT_STALE_CACHE,
 	};
 
 	for (size_t pos = 0; (peer = health_next_peer(h, &pos));) {

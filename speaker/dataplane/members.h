@@ -21,7 +21,7 @@ struct member_info {
 struct member_list {
 	struct member_info *items; /* the other nodes that are down or forward flows */
 	size_t n;
-	bool isolated; /* this node reaches only a minority */
+	bool isolated; /* this node reaches only a minority, or its API cache is stale */
 };
 
 /* The result lives in `a` and borrows from the plan until its next input. */
