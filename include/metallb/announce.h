@@ -1,11 +1,11 @@
 /*
- * Who announces what, where, with which attributes, and if not, why. Used by the speaker and by
- * `kubectl metallb plan`. Pure.
+ * Decides which node announces each VIP and with which attributes, or why a VIP is not announced.
+ * Used by the speaker and by `kubectl metallb plan`. No I/O.
  *
- * A view holds what all services have in common at one moment (configuration, nodes, live speakers,
- * this node's interfaces); announce_decide() answers for one service. Every speaker comes to the
- * same answer from the same input, so there is no leader. Election, order of the checks and reasons
- * are MetalLB's, so that a cluster may mix both.
+ * A view is a snapshot of the inputs that all Services share: configuration, nodes, live speakers
+ * and local interfaces. announce_decide() evaluates one Service against a view. The result is
+ * deterministic, so speakers need no leader. The election, the order of checks and the reasons
+ * match MetalLB's, so a cluster can run both implementations.
  */
 #ifndef METALLB_ANNOUNCE_H
 #define METALLB_ANNOUNCE_H
@@ -25,7 +25,7 @@
 
 enum announce_reason {
 	ANNOUNCE_YES,
-	/* of the service itself, for both protocols */
+	/* Service-level reasons, which apply to both protocols. */
 	ANNOUNCE_NO_CONFIG,
 	ANNOUNCE_OTHER_CLASS,
 	ANNOUNCE_NOT_LOADBALANCER,
@@ -33,7 +33,7 @@ enum announce_reason {
 	ANNOUNCE_INVALID_IP,
 	ANNOUNCE_IP_NOT_ALLOWED,
 	ANNOUNCE_WITHDRAWN,
-	/* of a protocol on this node */
+	/* Reasons for one protocol on this node. */
 	ANNOUNCE_NOT_OWNER,
 	ANNOUNCE_NO_ADVERTISEMENT,
 	ANNOUNCE_CONFLICTING,
@@ -41,79 +41,82 @@ enum announce_reason {
 	ANNOUNCE_NODE_EXCLUDED,
 	ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	ANNOUNCE_NO_ENDPOINTS,
-	/* conflictPolicy Refuse, decided by the speaker */
+	/* Set by the speaker for conflictPolicy: Refuse. */
 	ANNOUNCE_ADDRESS_PROBED,
 	ANNOUNCE_ADDRESS_IN_USE,
 	ANNOUNCE_NODE_UNHEALTHY, /* BGP, decided by the speaker */
 	ANNOUNCE_REASON_COUNT
 };
 
-/* MetalLB's word: "notOwner", ...; "" for ANNOUNCE_YES. */
+/* Returns MetalLB's name for the reason, such as "notOwner", or "" for ANNOUNCE_YES. */
 const char *announce_reason_text(enum announce_reason reason);
 
 struct announce_options {
 	const char *node;       /* this node */
-	const char *lb_class;   /* "" = services without a class */
-	bool ignore_exclude_lb; /* the exclude label does not count */
-	bool several_pools; /* a service's addresses may lie in several pools; MetalLB: in one */
+	const char *lb_class;   /* "" selects Services without a class */
+	bool ignore_exclude_lb; /* Ignore ANNOUNCE_EXCLUDE_LABEL. */
+	bool several_pools; /* Unlike in MetalLB, a Service's VIPs may come from different pools. */
 };
 
-/* The options' strings and the configuration are borrowed for the life of the view, the rest only
- * while it is made. */
+/*
+ * The inputs of a view. The configuration and the strings in the options must outlive the view.
+ * Everything else is borrowed only during announce_view_new().
+ */
 struct announce_world {
-	const struct config *cfg; /* NULL: none yet */
+	const struct config *cfg; /* NULL if not loaded yet */
 	const struct node *const *nodes;
 	size_t n_nodes;
 	const struct strs *speakers; /* names of nodes with a live speaker; NULL: all nodes */
-	struct strs interfaces;      /* names of this node's interfaces that may be used */
-	bool withdraw;               /* all speakers shall withdraw everything */
+	struct strs interfaces;      /* names of the usable local interfaces */
+	bool withdraw;               /* Withdraw all announcements cluster-wide. */
 };
 
 struct announce_view;
 struct announce_view *announce_view_new(const struct announce_options *opt,
 					const struct announce_world *world);
 struct announce_view *announce_view_free(struct announce_view *view); /* returns NULL */
-/* Both lead to the same decisions; the same nodes are candidates in both. */
+/* Reports whether two views produce the same decisions. */
 bool announce_view_same(const struct announce_view *a, const struct announce_view *b);
+/* Reports whether two views have the same candidate nodes. */
 bool announce_view_same_nodes(const struct announce_view *a, const struct announce_view *b);
-/* This node is kept from announcing by its exclude label. */
+/* Reports whether ANNOUNCE_EXCLUDE_LABEL prevents this node from announcing. */
 bool announce_view_is_excluded(const struct announce_view *view);
 
-/* One service with the slices of its endpoints. */
+/* A Service and its EndpointSlices. */
 struct announce_service {
 	const struct service *svc;
 	const struct endpointslice *const *slices;
 	size_t n_slices;
 };
 
-/* What `reason` does not tell of an address in layer 2. */
+/* Refines the announce_reason of a layer 2 VIP. */
 enum announce_detail {
 	ANNOUNCE_DETAIL_NONE,
-	/* of ANNOUNCE_NOT_OWNER; the last one also of ANNOUNCE_NO_ADVERTISEMENT */
-	ANNOUNCE_DETAIL_NO_ENDPOINTS,  /* no endpoint anywhere can serve */
-	ANNOUNCE_DETAIL_NO_CANDIDATES, /* no node passes the filters, this one for `objection` */
-	ANNOUNCE_DETAIL_LOST,          /* `winner` has it */
-	/* of ANNOUNCE_YES */
-	ANNOUNCE_DETAIL_NO_INTERFACE /* none of the wanted interfaces is here (announceFailed) */
+	/* With ANNOUNCE_NOT_OWNER. LOST also occurs with ANNOUNCE_NO_ADVERTISEMENT. */
+	ANNOUNCE_DETAIL_NO_ENDPOINTS,  /* The Service has no serving endpoint. */
+	ANNOUNCE_DETAIL_NO_CANDIDATES, /* No node is eligible; see `objection`. */
+	ANNOUNCE_DETAIL_LOST,          /* Another node, `winner`, was elected. */
+	/* With ANNOUNCE_YES. */
+	ANNOUNCE_DETAIL_NO_INTERFACE /* No selected interface exists (announceFailed). */
 };
 
-/* A node, and the ready pods of a Service that run there. */
+/* The number of a Service's ready pods on one node. */
 struct announce_share {
 	const char *node;
 	uint32_t pods;
 };
 
-/* What layer 2 makes of one address on this node. */
+/* The layer 2 decision for one VIP on this node. */
 struct announce_l2_ip {
 	struct ip ip;
-	/* where it is answered for, if it is */
+	/* The interfaces on which to answer ARP and NDP requests. */
 	bool all_interfaces;
-	struct strs interfaces; /* sorted, unique; names of the advertisements, here or not */
+	struct strs interfaces; /* from the advertisements; sorted, unique; may not exist */
 	enum announce_reason reason;
 	enum announce_detail detail;
-	enum announce_reason objection; /* ANNOUNCE_YES: none is known */
-	const char *winner;             /* the elected node; NULL: there is no election */
-	const char *best;               /* the first candidate */
+	enum announce_reason objection; /* why this node is ineligible, or ANNOUNCE_YES */
+	const char *winner;             /* the elected node; NULL without an election */
+	const char *best;               /* the top-ranked candidate */
 	bool proxied;          /* This node replies for the winner, whose speaker is restarting. */
 	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
 	/* The advertisements that apply and the ranked candidates. Copies do not keep them. */
@@ -121,9 +124,11 @@ struct announce_l2_ip {
 	size_t n_advs;
 	const struct announce_candidate *candidates;
 	size_t n_candidates;
-	bool is_candidate;    /* this node is among them */
+	bool is_candidate;    /* This node is a candidate. */
 	bool refuse_conflict; /* an advertisement has conflictPolicy: Refuse */
-	/* With spreadConnections and the policy Local: the nodes that serve it, by name. */
+	/*
+	 * The serving nodes, sorted by name. Set with spreadConnections and traffic policy Local.
+	 */
 	const struct announce_share *shares;
 	size_t n_shares;
 };
@@ -134,21 +139,22 @@ void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out);
 
+/* Reports whether this node answers ARP or NDP requests for the VIP. */
 static inline bool announce_l2_answers(const struct announce_l2_ip *ip)
 {
 	return ip->reason == ANNOUNCE_YES && ip->detail == ANNOUNCE_DETAIL_NONE;
 }
 
 struct announce_l2 {
-	enum announce_reason reason; /* ANNOUNCE_YES: one address at least is this node's */
-	/* one for each address of the service; none when the gate is closed */
+	enum announce_reason reason; /* ANNOUNCE_YES if this node owns at least one VIP */
+	/* One entry per VIP. Empty unless the decision's gate is ANNOUNCE_YES. */
 	const struct announce_l2_ip *ips;
 	size_t n_ips;
 };
-/* The reason for all of the addresses together. */
+/* Combines the per-VIP reasons into one reason for the Service. */
 enum announce_reason announce_l2_sum(const struct announce_l2 *l2);
 
-/* What one advertisement makes of one address. */
+/* The route that one BGPAdvertisement produces for one VIP. */
 struct announce_route {
 	struct prefix prefix;
 	uint32_t local_pref;                       /* 0 = not set */
@@ -156,30 +162,34 @@ struct announce_route {
 	size_t n_communities;
 	struct strs peers; /* BGPPeer names; empty: all */
 	const char *advertisement;
-	/* With linkBandwidth, for a Service with the policy Local: its ready pods on this node. */
+	/* The number of local ready pods. Set with linkBandwidth and traffic policy Local. */
 	uint32_t pods;
-	const char *service; /* with pods: namespace/name */
+	const char *service; /* "namespace/name"; set together with `pods` */
 };
 
 struct announce_bgp {
-	enum announce_reason reason;         /* ANNOUNCE_YES: one address at least has routes */
-	const enum announce_reason *reasons; /* of each address; NULL when the gate is closed */
+	enum announce_reason reason;         /* ANNOUNCE_YES if any VIP has routes */
+	const enum announce_reason *reasons; /* per VIP; NULL unless gate is ANNOUNCE_YES */
 	const struct announce_route *routes; /* with ANNOUNCE_YES */
 	size_t n_routes;
 };
 
 struct announce_decision {
-	enum announce_reason gate; /* ANNOUNCE_YES: both protocols below were evaluated */
-	const struct ip *ips;      /* of the service, in status order */
+	/*
+	 * The result of the Service-level checks. Only with ANNOUNCE_YES are the protocols
+	 * evaluated.
+	 */
+	enum announce_reason gate;
+	const struct ip *ips; /* the VIPs, in status order */
 	size_t n_ips;
-	const struct config_pool *const *pools; /* of each address; NULL: it lies in none */
+	const struct config_pool *const *pools; /* per VIP; NULL if no pool contains it */
 	struct announce_l2 l2;
 	struct announce_bgp bgp;
 };
 
 /*
- * All that the result points to lives in `a`, in the view or in its configuration. With a
- * gate other than ANNOUNCE_YES, l2.reason and bgp.reason repeat it.
+ * Decides how this node announces a Service. The result points into `a`, the view and its
+ * configuration. If gate is not ANNOUNCE_YES, l2.reason and bgp.reason equal gate.
  */
 void announce_decide(const struct announce_view *view, const struct announce_service *in,
 		     struct arena *a, struct announce_decision *out);
@@ -198,23 +208,23 @@ bool announce_precedes(usec_t assigned, const char *key, usec_t other_assigned,
 		       const char *other_key);
 
 enum announce_protocol { ANNOUNCE_LAYER2, ANNOUNCE_BGP };
-/* Why the protocol announces address i of the service here (ANNOUNCE_YES), or does not. */
+/* Returns ANNOUNCE_YES if this node announces VIP i over the protocol, and otherwise why not. */
 enum announce_reason announce_reason_of(const struct announce_decision *d,
 					enum announce_protocol protocol, size_t i);
 /*
- * For a person: why layer 2 / BGP does or does not announce here. One sentence when it holds for
- * all of the addresses, else one for each.
+ * Appends a human-readable explanation of the decision for a protocol: one sentence if it applies
+ * to all VIPs, otherwise one per VIP.
  */
 void announce_explain(const struct announce_decision *d, enum announce_protocol protocol,
 		      struct buf *out);
-/* The same of the addresses that are not announced here; nothing when all are. */
+/* Like announce_explain(), but covers only the VIPs that this node does not announce. */
 void announce_explain_missing(const struct announce_decision *d, enum announce_protocol protocol,
 			      struct buf *out);
 
-/* ---- election (MetalLB's, byte exact) ---- */
+/* ---- election (identical to MetalLB's) ---- */
 
 #define ANNOUNCE_HASH_SIZE 32
-/* SHA-256 over the node's name, '#', the address as text. */
+/* Computes the SHA-256 of the string "<node>#<ip>". */
 void announce_elect_hash(const char *node, const struct ip *ip, uint8_t out[ANNOUNCE_HASH_SIZE]);
 
 struct announce_candidate {
@@ -222,41 +232,42 @@ struct announce_candidate {
 	int64_t score;
 	uint8_t hash[ANNOUNCE_HASH_SIZE];
 };
-/* Fills the hashes and sorts: higher score first, then the smaller hash. */
+/* Fills in the hashes and sorts the candidates by descending score, then ascending hash. */
 void announce_elect_rank(struct announce_candidate *candidates, size_t n, const struct ip *ip);
 
 /* Reports whether the Service has a serving endpoint on the node. */
 bool announce_node_serves(const struct announce_service *in, const char *node);
-/* Can this endpoint serve: ready absent or true, or serving true. */
+/* Reports whether the endpoint can take traffic: ready is unset or true, or serving is true. */
 bool announce_endpoint_serves(const struct endpoint *ep);
 
 /* ---- routes of one peer ---- */
 
-/* Routes of many services merged for a peer: one per prefix. */
+/* The merged routes of all Services for one prefix and peer. */
 struct announce_path {
 	struct prefix prefix;
 	uint32_t local_pref;
 	const struct community_value *communities; /* sorted, unique: the union */
 	size_t n_communities;
-	uint32_t pods; /* of all Services with this prefix; 0: not told */
+	uint32_t pods; /* over all Services with this prefix; 0 if not advertised */
 };
 
+/* Reports whether the route is advertised to the named BGPPeer. */
 bool announce_route_is_for(const struct announce_route *route, const char *peer);
 /*
- * Merge those of the routes that go to `peer` (order does not matter). Of different local
- * preferences the highest stays. *n gets the count; ascending by prefix.
+ * Merges the routes for `peer`, given in any order, into one path per prefix. The highest local
+ * preference wins. Returns *n paths, allocated in `a` and sorted by prefix.
  */
 const struct announce_path *announce_paths_build(const struct announce_route *const *routes,
 						 size_t n_routes, const char *peer, struct arena *a,
 						 size_t *n);
-/* Equal in all that goes over the wire. */
+/* Reports whether two paths have the same prefix and advertised attributes. */
 bool announce_path_equal(const struct announce_path *a, const struct announce_path *b);
 /*
- * Does this peer's session run on this node (nodeSelectors; none: everywhere). labels NULL: the
- * node is not known yet, only peers without selectors run.
+ * Reports whether the peer's nodeSelectors match a node. A peer without selectors matches all
+ * nodes. Pass NULL if the Node is not known yet; only such peers match then.
  */
 bool announce_peer_runs(const struct config_peer *peer, const struct labels *labels);
-/* "65000:1", "large:1:2:3"; buf of 48 bytes; returns buf. */
+/* Formats a community as "65000:1" or "large:1:2:3". Returns buf. */
 char *announce_community_format(const struct community_value *c, char buf[48]);
 int announce_community_cmp(const struct community_value *a, const struct community_value *b);
 

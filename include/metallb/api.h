@@ -1,9 +1,9 @@
 /*
- * Kubernetes and metallb.io objects as plain data: only the fields that this system reads. Decoded
- * from JSON by lib/api (one table of fields per kind), each object in an arena of its own,
- * immutable after decoding. Strings are never NULL unless the comment says so; absent text is "".
+ * Kubernetes and metallb.io objects as C structs, limited to the fields that this project reads.
+ * lib/api decodes them from JSON with one field table per kind. Each object is immutable and has
+ * its own arena. Unless noted otherwise, an absent string is "", never NULL.
  *
- * Facts: MetalLB's CRDs (group metallb.io) and the core API of Kubernetes.
+ * The fields follow MetalLB's CRDs and the Kubernetes API. "Extension" marks additions to MetalLB.
  */
 #ifndef METALLB_API_H
 #define METALLB_API_H
@@ -32,9 +32,9 @@ enum api_kind {
 	API_SERVICEL2STATUS,
 	API_SERVICEBGPSTATUS,
 	API_CONFIGURATIONSTATE,
-	API_BGPSESSION, /* ours */
+	API_BGPSESSION, /* extension */
 	API_METALLB,
-	/* core and friends */
+	/* built-in kinds */
 	API_SERVICE,
 	API_ENDPOINTSLICE, /* discovery v1 and v1beta1, and core Endpoints, all in one struct */
 	API_NODE,
@@ -42,7 +42,7 @@ enum api_kind {
 	API_POD,
 	API_SECRET,
 	API_CONFIGMAP,
-	API_DAEMONSET, /* nothing but its metadata */
+	API_DAEMONSET, /* metadata only */
 	API_KIND_COUNT
 };
 
@@ -69,10 +69,10 @@ struct meta {
 	bool deleting;  /* deletionTimestamp is set */
 };
 
-/* The head of every decoded object. */
+/* The first member of every decoded object. */
 struct api_object {
 	enum api_kind kind;
-	const char *api_version; /* as it came */
+	const char *api_version; /* as received */
 	struct meta meta;
 	struct arena *arena; /* owns the object itself and all it points to */
 };
@@ -99,23 +99,23 @@ struct selectors {
 };
 
 bool selector_matches(const struct selector *s, const struct labels *labels);
-/* OR of all; an empty list matches nothing (callers decide what empty means). */
+/* Reports whether any selector matches. An empty list matches nothing. */
 bool selectors_match_any(const struct selectors *s, const struct labels *labels);
-/* As Kubernetes checks it: known operators, values where they belong, key and value syntax. */
+/* Validates operators, value counts, and key and value syntax as Kubernetes does. */
 bool selector_check(const struct selector *s, struct err *err);
-/* Canonical text in label selector syntax, requirements sorted by key; "" selects everything. */
+/* Returns the selector in canonical syntax, sorted by key and allocated in `a`. "" selects all. */
 char *selector_format(const struct selector *s, struct arena *a);
 
 const char *labels_get(const struct labels *l, const char *key); /* NULL when absent */
 bool labels_equal(const struct labels *a, const struct labels *b);
-bool strs_equal(const struct strs *a, const struct strs *b); /* the order counts */
+bool strs_equal(const struct strs *a, const struct strs *b); /* order-sensitive */
 
 /* ---- metallb.io ---- */
 
 struct ipaddresspool {
 	struct api_object obj;
 	struct strs addresses;
-	struct strs avoid_addresses; /* ours: never given out automatically or on request */
+	struct strs avoid_addresses; /* extension: never allocated, even on request */
 	bool auto_assign;            /* default true */
 	bool avoid_buggy_ips;
 	bool has_allocation; /* serviceAllocation is present */
@@ -139,8 +139,8 @@ struct l2advertisement {
 	struct strs interfaces;
 	const struct preferred_node *preferred;
 	size_t n_preferred;
-	const char *conflict_policy; /* ours: "Warn" (default) or "Refuse" */
-	bool spread_connections;     /* ours */
+	const char *conflict_policy; /* extension: "Warn" (default) or "Refuse" */
+	bool spread_connections;     /* extension */
 };
 
 struct bgpadvertisement {
@@ -148,12 +148,12 @@ struct bgpadvertisement {
 	int64_t aggregation_length;    /* default 32 */
 	int64_t aggregation_length_v6; /* default 128 */
 	int64_t local_pref;
-	const char *link_bandwidth; /* ours: "ReadyPods" or "" */
+	const char *link_bandwidth; /* extension: "ReadyPods" or "" */
 	struct strs communities, pools, peers;
 	struct selectors pool_selectors, node_selectors, service_selectors;
 };
 
-#define DURATION_UNSET INT64_MIN /* of a nanosecond field that is absent */
+#define DURATION_UNSET INT64_MIN /* marks an absent nanosecond field */
 
 struct bgppeer {
 	struct api_object obj;
@@ -166,14 +166,14 @@ struct bgppeer {
 	const char *password, *password_secret_name, *password_secret_namespace;
 	const char *bfd_profile, *vrf;
 	bool graceful_restart, ebgp_multihop, disable_mp, dual_stack;
-	const char *sessions; /* status, as stored: "2/3" are up; "" */
+	const char *sessions; /* from the status: established/total, such as "2/3", or "" */
 };
 
 #define BFD_UNSET (-1)
 
 struct bfdprofile {
 	struct api_object obj;
-	/* milliseconds, counts; BFD_UNSET when absent */
+	/* Intervals are in milliseconds. Absent fields are BFD_UNSET. */
 	int64_t receive_interval, transmit_interval, detect_multiplier, echo_interval, minimum_ttl;
 	bool echo_mode, passive_mode;
 };
@@ -196,19 +196,19 @@ struct service_status {
 	struct strs peers;      /* BGP */
 };
 
-/* BGPSession: one of a node with one BGPPeer. */
+/* BGPSession: the session between one node and one BGPPeer. */
 struct bgp_session_status {
 	struct api_object obj;
 	const char *node, *peer, *address, *vrf;
 	const char *state; /* BGP_SESSION_* */
-	usec_t since;      /* wall clock, of the state; 0 when absent */
+	usec_t since;      /* wall-clock time of the last state change; 0 when absent */
 	const char *last_error;
 	const char *ipv4_error, *ipv6_error; /* why routes of a configured family are not sent */
 };
 #define BGP_SESSION_ESTABLISHED "Established"
-#define BGP_SESSION_CONNECTING  "Connecting" /* no attempt has ended yet */
+#define BGP_SESSION_CONNECTING  "Connecting" /* The first attempt is in progress. */
 #define BGP_SESSION_DOWN        "Down"
-#define BGP_SESSION_UNKNOWN     "Unknown" /* the node has not been heard of */
+#define BGP_SESSION_UNKNOWN     "Unknown" /* The node is not reporting. */
 
 /* One entry of a status.conditions list. */
 struct api_condition {
@@ -217,7 +217,7 @@ struct api_condition {
 	usec_t last_transition; /* wall clock, 0 when absent */
 };
 
-/* As one entry of a list in JSON. */
+/* Appends the condition as a JSON object. */
 void api_condition_format(const struct api_condition *c, struct buf *out);
 
 struct configuration_state {
@@ -228,21 +228,21 @@ struct configuration_state {
 	size_t n_conditions;
 };
 
-/* One of controllerConfig and speakerConfig. */
+/* spec.controllerConfig or spec.speakerConfig. */
 struct metallb_pods {
 	const char *priority_class_name, *runtime_class_name;
 	struct labels annotations;
 	const char *affinity, *resources; /* JSON text, "" when absent */
 };
 
-/* The MetalLB resource. JSON text is kept where it only passes through to a pod template. */
+/* The MetalLB resource. Fields that are only copied to a pod template are kept as JSON text. */
 struct metallb {
 	struct api_object obj;
 	const char *log_level, *load_balancer_class, *bgp_backend; /* "" when absent */
 	struct labels node_selector, controller_node_selector;
 	const char *speaker_tolerations, *controller_tolerations; /* JSON lists, "" when absent */
 	struct metallb_pods controller, speaker;
-	const char *settings[SPEAKER_SETTINGS_N]; /* JSON of the values, "" when absent */
+	const char *settings[SPEAKER_SETTINGS_N]; /* JSON text, "" when absent */
 	struct strs exclude_interfaces;
 	struct strs always_block;
 	const char *frrk8s_namespace;
@@ -252,7 +252,7 @@ struct metallb {
 	size_t n_conditions;
 };
 
-/* As interfaces are excluded by name; the reason says what is wrong with it. */
+/* Validates a pattern for excluding interfaces by name. */
 bool api_pattern_check(const char *pattern, struct err *err);
 
 /* ---- core ---- */
@@ -297,23 +297,24 @@ struct endpoint {
 	uint8_t ready, serving, terminating; /* enum tristate */
 	bool has_address;
 	struct ip address; /* the first one, which kube-proxy uses; IP_NONE if it is not an IP */
-	const char *next;  /* of slice_for_each() */
+	const char *next;  /* cursor for slice_for_each() */
 };
 
-/* Many endpoints in little memory: one after the other, then slice_pack_end(). */
+/* Appends an endpoint in a compact encoding. Call slice_pack_end() after the last endpoint. */
 void slice_pack(struct buf *out, const struct endpoint *ep);
 void slice_pack_end(struct buf *out);
-bool slice_read(struct endpoint *ep); /* what is at ep->next; false: the end */
+/* Decodes the endpoint at ep->next into *ep. Returns false at the end. */
+bool slice_read(struct endpoint *ep);
 
-/* Declares ep, a struct endpoint whose node_name lives as long as the slice. */
+/* Iterates over a slice's endpoints. Declares `ep`, whose node_name points into the slice. */
 #define slice_for_each(slice, ep)                                                                  \
 	for (struct endpoint ep = {.next = (slice)->endpoints}; slice_read(&ep);)
 
 struct endpointslice {
 	struct api_object obj;
 	const char *service_name; /* label kubernetes.io/service-name, or the Endpoints' name */
-	const char *address_type; /* "IPv4", "IPv6", ...; "" of Endpoints */
-	const char *endpoints;    /* packed; NULL: there are none */
+	const char *address_type; /* "IPv4", "IPv6", ...; "" for core Endpoints */
+	const char *endpoints;    /* see slice_pack(); NULL if empty */
 	size_t n_endpoints;
 	/* Target ports, named like the Service's ports; 0 if invalid. Empty for core Endpoints. */
 	const struct service_port *ports;
@@ -337,14 +338,14 @@ struct pod {
 	struct api_object obj;
 	const char *node_name, *pod_ip, *phase;
 	struct strs pod_ips;
-	bool heartbeats; /* a speaker's that sends them to the others */
+	bool heartbeats; /* The pod is a speaker that sends heartbeats. */
 	bool ready;      /* condition Ready is True */
 };
 
 struct secret {
 	struct api_object obj;
 	const char *type;
-	/* data, base64 decoded; NUL-terminated copies, length beside */
+	/* The entries of `data`, base64-decoded and NUL-terminated. */
 	const struct secret_item {
 		const char *key;
 		const uint8_t *value;
@@ -369,34 +370,34 @@ struct configmap {
 #define API_DEPTH_MAX  64u
 
 /*
- * Decode an object of `kind`. Unknown fields are ignored; a wrong type, a value out of the schema's
- * bounds or a missing required field refuses it with a reason "Kind namespace/name: field: ...".
- * The result is freed with api_object_free(). NULL on refusal.
+ * Decodes an object of `kind`, ignoring unknown fields. Free the result with api_object_free(). On
+ * a wrong type, an out-of-range value or a missing required field, returns NULL with the error
+ * "Kind namespace/name: field: ...".
  */
 struct api_object *api_decode(enum api_kind kind, struct json_object *json, struct err *err);
-struct api_object *api_object_free(struct api_object *obj); /* NULL is fine; returns NULL */
+struct api_object *api_object_free(struct api_object *obj); /* Accepts and returns NULL. */
 
-/* As JSON text, what was decoded and no more: decoding it gives an equal object. */
+/* Appends the decoded fields as JSON. Decoding the output yields an equal object. */
 void api_encode(const struct api_object *obj, struct buf *out);
 
 /*
- * Give a Namespace that comes from no API server the label that one sets on each since Kubernetes
- * 1.21: kubernetes.io/metadata.name, always the object's name.
+ * Sets the kubernetes.io/metadata.name label to the Namespace's name, as API servers do since
+ * Kubernetes 1.21. For Namespaces that do not come from an API server.
  */
 void api_label_namespace(struct json_object *json);
 
-/* What a kind is called and where it lives. */
+/* The names, API group and scope of a kind. */
 struct api_kind_info {
 	const char *kind, *plural;
 	const char *group;   /* "" for core */
-	const char *version; /* the one that is read and written by default */
+	const char *version; /* the default for reads and writes */
 	bool namespaced;
 };
 const struct api_kind_info *api_kind_info(enum api_kind kind);
-/* By apiVersion and kind; false when it is none that is known. */
+/* Looks up a kind by apiVersion and name. Returns false if it is unknown. */
 bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out);
 
-/* "namespace/name", or "name" where there is no namespace. */
+/* Returns "namespace/name", or "name" if there is no namespace, allocated in `a`. */
 char *api_key(const struct meta *meta, struct arena *a);
 
 #endif

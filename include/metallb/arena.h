@@ -1,6 +1,6 @@
 /*
- * Memory of one immutable snapshot: many small pieces, freed together. Not thread-safe. Everything
- * but strings is aligned for any type, and zeroed. Allocation aborts on failure (see xalloc.h).
+ * Arena allocator: many small allocations that are freed together. Not thread-safe. Memory is
+ * zeroed and, except for strings, aligned for any type. Aborts on failure (see xalloc.h).
  */
 #ifndef METALLB_ARENA_H
 #define METALLB_ARENA_H
@@ -10,20 +10,20 @@
 struct arena;
 
 struct arena *arena_new(void);
-/* So many bytes will probably be wanted: they come as one piece, without slack. */
+/* Creates an arena whose first block is sized for `expected` bytes. */
 struct arena *arena_new_for(size_t expected);
-struct arena *arena_free(struct arena *a); /* NULL is fine; returns NULL */
+struct arena *arena_free(struct arena *a); /* Accepts and returns NULL. */
 void arena_freep(struct arena **a);
-/* One more owner, who calls arena_free(), too; the last one to do so ends it. */
+/* Takes a reference. arena_free() drops one and frees the arena with the last. */
 void arena_hold(struct arena *a);
 void *arena_alloc(struct arena *a, size_t size);
-void *arena_calloc(struct arena *a, size_t n, size_t size); /* product checked */
+void *arena_calloc(struct arena *a, size_t n, size_t size); /* aborts on overflow */
 char *arena_alloc_text(struct arena *a, size_t size);       /* without alignment */
 char *arena_strdup(struct arena *a, const char *s);         /* NULL stays NULL */
 char *arena_strndup(struct arena *a, const char *s, size_t n);
 void *arena_memdup(struct arena *a, const void *p, size_t n);
 char *arena_printf(struct arena *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Bytes handed out so far. */
+/* Returns the number of bytes allocated so far. */
 size_t arena_used(const struct arena *a);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * RFC 4648, 4: base64 with padding. Pure.
+ * Base64 with padding (RFC 4648, section 4). No I/O.
  */
 #ifndef METALLB_BASE64_H
 #define METALLB_BASE64_H
@@ -9,13 +9,13 @@
 
 #include "metallb/buf.h"
 
-/* Room for what n digits say, and a NUL behind it. */
+/* The buffer size needed to decode n characters, including the terminating NUL. */
 #define BASE64_ROOM(n) ((n) / 4 * 3 + 4)
 
 void base64_encode(struct buf *out, const void *data, size_t n);
 /*
- * text may have characters of `skip` anywhere. `out` has BASE64_ROOM(strlen(text)) bytes and gets a
- * NUL behind the last one. false: it is not base64.
+ * Decodes `text`, ignoring the characters in `skip`, and NUL-terminates the result. `out` must hold
+ * BASE64_ROOM(strlen(text)) bytes. Returns false on invalid input.
  */
 bool base64_decode(const char *text, const char *skip, void *out, size_t *len)
 	__attribute__((warn_unused_result));

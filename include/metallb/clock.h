@@ -1,6 +1,6 @@
 /*
- * Time as the cores see it: microseconds of a monotonic clock, passed in as a parameter. Only
- * shells call clock_now().
+ * Clocks, timestamps and random sources. Times are in microseconds. Only I/O code reads the clock;
+ * state machines take the monotonic time as a parameter.
  */
 #ifndef METALLB_CLOCK_H
 #define METALLB_CLOCK_H
@@ -17,12 +17,12 @@ typedef int64_t usec_t;
 usec_t clock_now(void);  /* CLOCK_MONOTONIC */
 usec_t clock_wall(void); /* CLOCK_REALTIME, since the epoch */
 
-/* A random source handed to cores: fills buf with n bytes. */
+/* An injectable random source. fill() writes n random bytes to buf. */
 struct random_source {
 	void (*fill)(void *user, void *buf, size_t n);
 	void *user;
 };
-/* The kernel's generator (getrandom). Only shells use it. */
+/* Backed by getrandom(2). For I/O code only. */
 extern const struct random_source random_system;
 
 static inline uint32_t random_u32(const struct random_source *r)
@@ -33,17 +33,17 @@ static inline uint32_t random_u32(const struct random_source *r)
 	return v;
 }
 
-/* Uniform in [0, n), n > 0. */
+/* Returns a random number in [0, n). Requires n > 0. */
 static inline uint32_t random_below(const struct random_source *r, uint32_t n)
 {
 	return (uint32_t)(((uint64_t)random_u32(r) * n) >> 32);
 }
 
-/* RFC 3339 in UTC with seconds ("2026-01-02T03:04:05Z"); buf of 32 bytes. Pure. */
+/* Formats a time as RFC 3339 in UTC, such as "2026-01-02T03:04:05Z". Returns buf. */
 char *clock_format_rfc3339(usec_t wall, char buf[32]);
-/* With microseconds, as Leases and events use (MicroTime). */
+/* Like clock_format_rfc3339(), but with microseconds (Kubernetes MicroTime). */
 char *clock_format_rfc3339_micro(usec_t wall, char buf[40]);
-/* Accepts fractions and numeric offsets; false when it is not RFC 3339. */
+/* Parses an RFC 3339 time, including fractions and numeric offsets. Returns false if invalid. */
 _Bool clock_parse_rfc3339(const char *s, usec_t *wall);
 
 #endif

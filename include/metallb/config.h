@@ -1,10 +1,8 @@
 /*
- * The checked configuration: all resources compiled into one immutable structure, or reasons. Built
- * by config_build() from decoded objects; the operator, the speaker, the webhook and the command
- * line tool all run this same code.
+ * Validates the configuration resources and compiles them into one immutable structure and a list
+ * of findings. Shared by the operator, the speaker, the webhook and the CLI. No I/O.
  *
- * A struct config lives in one arena together with copies of everything it points to, so the
- * objects it was built from may go away. Pure.
+ * A struct config holds copies of all its data in one arena, so it can outlive its input objects.
  */
 #ifndef METALLB_CONFIG_H
 #define METALLB_CONFIG_H
@@ -15,16 +13,16 @@
 
 #include "metallb/api.h"
 
-/* Whose limits and defaults hold: METALLB_BGP_TYPE / spec.bgpBackend. */
+/* The MetalLB backend whose limits and defaults apply (METALLB_BGP_TYPE or spec.bgpBackend). */
 enum bgp_backend { BACKEND_NATIVE, BACKEND_FRR, BACKEND_FRR_K8S };
 #define CONFIG_BACKENDS "native, frr, frr-k8s, frr-k8s-external" /* for messages */
-/* false: no backend has that name; "" is the default. */
+/* Parses a backend name; "" selects the default. Returns false if the name is unknown. */
 bool config_parse_backend(const char *text, enum bgp_backend *out)
 	__attribute__((warn_unused_result));
 
 struct community_value {
 	bool large;
-	uint32_t v[3]; /* large: all three; else v[0]:v[1], 16 bits each */
+	uint32_t v[3]; /* A standard community uses only v[0]:v[1], 16 bits each. */
 };
 
 struct config_l2adv {
@@ -71,10 +69,11 @@ struct config_pool {
 	int64_t priority;
 	bool restricts_namespaces; /* namespaces are named or selected, even if none exists */
 	struct strs namespaces;    /* named and selected ones, sorted, unique */
-	/* one that selects everything where serviceAllocation names neither namespaces nor services
+	/*
+	 * Has a match-all selector if serviceAllocation restricts neither namespaces nor Services.
 	 */
 	struct selectors service_selectors;
-	/* the advertisements that select this pool, in the order of their names */
+	/* The advertisements that select this pool, sorted by name. */
 	const struct config_l2adv *const *l2advs;
 	size_t n_l2advs;
 	const struct config_bgpadv *const *bgpadvs;
@@ -107,14 +106,14 @@ struct config_peer {
 
 #define CONFIG_PASSWORD_MAX 80 /* TCP_MD5SIG_MAXKEYLEN */
 
-/* Why a peer cannot have a session. */
+/* A configuration error that prevents a BGP session. */
 struct config_fault {
-	const char *field; /* of the BGPPeer: "spec.holdTime" */
+	const char *field; /* the BGPPeer field, such as "spec.holdTime" */
 	char message[256];
 	bool metallb; /* as in struct config_finding */
 };
 
-/* Can there be a session with it? The first fault if not. */
+/* Validates a peer's session parameters. Returns false with the first error in *fault. */
 bool config_peer_check(const struct config_peer *p, struct config_fault *fault)
 	__attribute__((warn_unused_result));
 
@@ -124,19 +123,19 @@ bool config_peer_carries(const struct config_peer *p, const struct ip *ip);
 struct config {
 	struct arena *arena;
 	enum bgp_backend backend;
-	const struct config_pool *pools; /* by name */
+	const struct config_pool *pools; /* sorted by name */
 	size_t n_pools;
-	const struct config_peer *peers; /* by name */
+	const struct config_peer *peers; /* sorted by name */
 	size_t n_peers;
-	const struct config_bfd *bfds; /* by name */
+	const struct config_bfd *bfds; /* sorted by name */
 	size_t n_bfds;
-	/* all valid advertisements by name, those that select no pool, too */
+	/* All valid advertisements, sorted by name, including those that select no pool. */
 	const struct config_l2adv *const *l2advs;
 	size_t n_l2advs;
 	const struct config_bgpadv *const *bgpadvs;
 	size_t n_bgpadvs;
 	const char *bgp_extras;
-	/* every range of every pool, by its first address */
+	/* The ranges of all pools, sorted by first address. */
 	const struct config_span {
 		struct ip_range range;
 		const struct config_pool *pool;
@@ -147,15 +146,15 @@ struct config {
 
 enum finding_severity { FINDING_ERROR, FINDING_TRANSIENT, FINDING_WARNING };
 
-/* A reason that belongs to one object. */
+/* A validation error or warning for one object. */
 struct config_finding {
-	const struct api_object *obj; /* of the input */
+	const struct api_object *obj; /* borrowed from the input */
 	const char *field;            /* "spec.addresses[1]", or "" */
 	const char *message;
 	enum finding_severity severity;
 	/*
-	 * MetalLB's whole-configuration check reports this; false for findings that only our own,
-	 * stricter checks make (the conformance runner and mixed clusters care).
+	 * True if MetalLB's validation also reports this finding, false for our stricter checks.
+	 * Matters for conformance tests and mixed clusters.
 	 */
 	bool metallb;
 };
@@ -166,7 +165,7 @@ struct config_report {
 	size_t n_findings, n_errors, n_transient;
 };
 
-/* Lists of decoded objects; the pointers stay the caller's. Order does not matter. */
+/* The input objects, borrowed and in any order. */
 struct objects {
 	const struct ipaddresspool *const *pools;
 	size_t n_pools;
@@ -191,44 +190,45 @@ struct objects {
 
 struct config_options {
 	enum bgp_backend backend;
-	/* Admission: references that may come later (profiles, aliases, secrets) are not looked at.
+	/*
+	 * For admission: skip references to profiles, aliases and Secrets, which may not exist yet.
 	 */
 	bool ignore_references;
-	/* A speaker leaves out peers and BGP advertisements that do not select its node; "" = all.
-	 */
+	/* Omit peers and BGP advertisements that do not select this node. "" keeps all. */
 	const char *node;
 	bool secret_passthrough; /* frr-k8s: do not resolve password secrets */
-	/* This object gives way where objects contradict each other, whatever its age; or NULL. */
+	/* An object that loses every conflict regardless of its age, or NULL. */
 	const struct api_object *newest;
 };
 
 /*
- * Build the configuration of every object that is valid, leaving out each bad one with its reason;
- * never fails as a whole. Where objects contradict each other (overlapping pools, a repeated alias)
- * the older one by (creation time, name) stays and the newer one is left out.
- * *out and *report are the caller's to free.
+ * Builds a configuration from the valid objects and reports the invalid ones. Never fails. If
+ * objects conflict (overlapping pools, a duplicate alias), the oldest by creation time, then name,
+ * wins. The caller frees *out and *report.
  */
 void config_build(const struct objects *objs, const struct config_options *opt, struct config **out,
 		  struct config_report **report);
 struct config *config_free(struct config *cfg);                         /* returns NULL */
 struct config_report *config_report_free(struct config_report *report); /* returns NULL */
 
-/* Same content (so that an unchanged rebuild can be dropped). */
+/* Reports whether two configurations have the same content. */
 bool config_equal(const struct config *a, const struct config *b);
 
+/* Lookups by name. Each returns a pointer into cfg, or NULL. */
 const struct config_pool *config_find_pool(const struct config *cfg, const char *name);
 const struct config_peer *config_find_peer(const struct config *cfg, const char *name);
 const struct config_bfd *config_find_bfd(const struct config *cfg, const char *name);
-/* The pool whose ranges contain ip, or NULL; avoidBuggyIPs and avoidAddresses not looked at. */
+/* Returns the pool that contains `ip`, or NULL. Ignores avoidBuggyIPs and avoidAddresses. */
 const struct config_pool *config_pool_of(const struct config *cfg, const struct ip *ip);
 /* Returns whether the pool's serviceAllocation selects a Service in ns with these labels. */
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels);
-/* A range of another pool than `except` that has an address in common with r, or NULL. */
+/* Returns a range that overlaps `r` in any pool other than `except`, or NULL. */
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except);
-/* ip ends in .0 or .255 (IPv4). */
+/* Reports whether `ip` is an IPv4 address that ends in .0 or .255. */
 bool config_ip_is_buggy(const struct ip *ip);
+/* Parses a community such as "65000:1" or "large:1:2:3". Returns false if invalid. */
 bool config_parse_community(const char *s, struct community_value *out);
 
 #endif

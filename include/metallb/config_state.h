@@ -1,7 +1,7 @@
 /*
- * A program's ConfigurationState (metallb.io/v1beta1): whether the configuration that it uses is
- * valid, and if not why. Owned by the program's pod, so that it goes with it; written when the
- * verdict changes. Pure; a keeper (keep.h) sends the requests.
+ * Maintains a component's ConfigurationState (metallb.io/v1beta1), which reports configuration
+ * errors. The pod owns the object, so it is garbage-collected with the pod. No I/O; an API writer
+ * (keep.h) sends the requests.
  */
 #ifndef METALLB_CONFIG_STATE_H
 #define METALLB_CONFIG_STATE_H
@@ -16,33 +16,37 @@ struct config_state;
 
 /* Starts a line of a speaker's ConfigurationState that explains why it installs no rules. */
 #define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
-/* In the ConfigurationState of a speaker that was told to keep connections and cannot; the reason
- * follows, up to the end of the line. */
+/* Starts the line that explains why keepConnections is enabled but not in effect. */
 #define CONFIG_STATE_NOT_KEPT "connections are not kept when an address moves: "
-/* The same of spreading them over nodes. */
+/* Starts the line that explains why spreadConnections is enabled but not in effect. */
 #define CONFIG_STATE_NOT_SPREAD "connections are not spread over nodes: "
 
-/* Strings are the caller's and outlive it. */
+/* The strings are borrowed and must outlive the config_state. */
 struct config_state_spec {
 	const char *ns, *name;
-	const char *pod_name;      /* "": it has no owner */
+	const char *pod_name;      /* "" for no owner reference */
 	const char *component;     /* "controller" or "speaker" */
-	const char *node;          /* of a speaker; NULL: no label */
-	const char *field_manager; /* of the object; its status is merged */
-	const char *condition;     /* type of the one condition */
-	const char *valid_text;    /* its message while all is valid; not empty */
+	const char *node;          /* the speaker's node; NULL omits the label */
+	const char *field_manager; /* for server-side apply; status uses a merge patch */
+	const char *condition;     /* the condition type */
+	const char *valid_text;    /* the condition message when valid; not empty */
 };
 
 struct config_state *config_state_new(const struct config_state_spec *spec);
-struct config_state *config_state_free(struct config_state *s); /* returns NULL; NULL is fine */
-/* errors: "" when the configuration is valid; cut after 8 KiB. wall: the time of day. true: it is
- * to be written; touch the key, which is the object's name. */
+struct config_state *config_state_free(struct config_state *s); /* Accepts and returns NULL. */
+/*
+ * Sets the error text, or "" if the configuration is valid. At most 8 KiB are written. `wall` is
+ * the wall-clock time. Returns true on a change; then enqueue the object's name with the writer.
+ */
 bool config_state_set(struct config_state *s, const char *errors, usec_t wall);
-/* Sets status.health to a copy of the JSON object, as a merge patch. Touch the key afterwards. */
+/* Sets status.health to a copy of the JSON merge patch. Enqueue the key afterward. */
 void config_state_set_health(struct config_state *s, const char *json);
-/* Schedules the deleted object to be recreated unless its pod is terminating. Touch the key
- * afterwards. */
+/*
+ * Schedules the deleted object to be recreated unless its pod is terminating. Enqueue the key
+ * afterward.
+ */
 void config_state_deleted(struct config_state *s);
+/* Returns the spec for the API writer, which borrows `s`. */
 struct keep_spec config_state_keep_spec(struct config_state *s);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * A min-heap of deadlines, embedded in the things that wait. Pure; owns only its array.
+ * An intrusive min-heap of deadlines. The heap does not own its elements. No I/O.
  */
 #ifndef METALLB_DEADLINES_H
 #define METALLB_DEADLINES_H
@@ -10,7 +10,7 @@
 
 struct deadline {
 	usec_t due;
-	size_t pos; /* in the heap, counted from 1; 0 = waits for nothing */
+	size_t pos; /* 1-based heap index; 0 if not scheduled */
 };
 
 struct deadlines {
@@ -19,9 +19,9 @@ struct deadlines {
 };
 
 void deadlines_fini(struct deadlines *h);
-/* Wait until `due` (USEC_NEVER: for nothing), whatever it waited for before. */
+/* Schedules or reschedules `d` for `due`. USEC_NEVER removes it from the heap. */
 void deadlines_set(struct deadlines *h, struct deadline *d, usec_t due);
-/* The next to come, or NULL. */
+/* Returns the earliest deadline, or NULL. */
 struct deadline *deadlines_first(const struct deadlines *h);
 
 #endif

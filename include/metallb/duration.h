@@ -1,6 +1,6 @@
 /*
  * Durations in Go's syntax, as Kubernetes and MetalLB write them: "90s", "1m30s", "1.5h", "250ms",
- * "0". Pure.
+ * "0". No I/O.
  */
 #ifndef METALLB_DURATION_H
 #define METALLB_DURATION_H
@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Nanoseconds; false when s is not a duration or does not fit into 64 bits. */
+/* Parses a duration into nanoseconds. Returns false on a syntax error or overflow. */
 bool duration_parse(const char *s, int64_t *ns);
-/* As Go's Duration.String() prints it: "1m30s", "250ms", "0s". buf of 40 bytes; returns buf. */
+/* Formats nanoseconds like Go's Duration.String(): "1m30s", "250ms", "0s". Returns buf. */
 char *duration_format(int64_t ns, char buf[40]);
 
 #endif

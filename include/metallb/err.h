@@ -1,6 +1,6 @@
 /*
- * A refusal's reason, for a human: it names the object and the field. Used by functions of the form
- * `bool f(..., struct err *err)`: false means refused and err->msg says why. err may be NULL.
+ * Human-readable errors that name the object and the field. A function of the form `bool f(...,
+ * struct err *err)` returns false on failure and sets err->msg. err may be NULL.
  */
 #ifndef METALLB_ERR_H
 #define METALLB_ERR_H
@@ -11,14 +11,14 @@
 #define ERR_MAX 1024
 
 struct err {
-	char msg[ERR_MAX]; /* UTF-8, cut to fit */
-	bool transient;    /* a reference to something that may still come; not a mistake */
+	char msg[ERR_MAX]; /* UTF-8, truncated to fit */
+	bool transient;    /* A referenced object is missing but may be created later. */
 };
 
-/* Always return false, so that refusing is one line: `return err_set(err, "...")`. */
+/* Both set the message and return false, which allows `return err_set(err, "...")`. */
 bool err_set(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 bool err_set_transient(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Put context in front of the reason that is already there: "context: reason". */
+/* Prefixes the existing message with "<context>: ". Returns false. */
 bool err_wrap(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

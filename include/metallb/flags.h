@@ -1,6 +1,6 @@
 /*
- * Command lines by a table, as Go programs take them: -x, --x, --x=value, --x value; a boolean only
- * takes a value behind '='. The environment gives defaults. Pure.
+ * Table-driven command-line parser with Go's syntax: -x, --x, --x=value, --x value. A boolean takes
+ * a value only after '='. Environment variables override the defaults. No I/O.
  */
 #ifndef METALLB_FLAGS_H
 #define METALLB_FLAGS_H
@@ -12,36 +12,39 @@
 #include "metallb/err.h"
 
 /*
- * TEXT: const char *, of argv, the environment or the table; NUMBER: int, 0 to 65535; BOOL: bool;
- * OWN: as the caller's `set` reads it, OWN_BOOL the same for a boolean
+ * FLAG_TEXT stores a const char * borrowed from argv, the environment or the table. FLAG_NUMBER
+ * stores an int from 0 to 65535, and FLAG_BOOL a bool. The `set` callback parses FLAG_OWN and
+ * FLAG_OWN_BOOL.
  */
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_BOOL, FLAG_OWN, FLAG_OWN_BOOL };
 
 struct flag {
-	const char *name, *env, *initial; /* env: a variable, or NULL */
+	const char *name, *env, *initial; /* `env` may be NULL; `initial` is the default */
 	enum flag_type type;
 	size_t offset; /* of the value in the caller's struct */
 	const char *help;
-	int own; /* for `set` */
+	int own; /* an opaque tag for the `set` callback */
 };
 
 struct flags {
 	const struct flag *items;
 	size_t n;
-	/* For flags of type OWN; else NULL. The reason names the flag. */
+	/* Parses FLAG_OWN and FLAG_OWN_BOOL values; NULL if unused. Errors must name the flag. */
 	bool (*set)(void *out, const struct flag *f, const char *value, struct err *err);
-	/* A flag of another name: true to leave it out, with what follows if that looks like its
-	 * value. NULL: refused. */
+	/*
+	 * Handles an unknown flag. Returns true to skip the flag and its apparent value. If NULL,
+	 * unknown flags are rejected.
+	 */
 	bool (*unknown)(void *out, const char *arg, const char *name, size_t len, struct err *err);
 };
 
 typedef const char *flags_env_fn(const char *name); /* getenv */
 
 bool flag_is_bool(const struct flag *f);
-/* All values of `out`: initial ones, then the environment's, then those of argv but argv[0]. */
+/* Fills `out` from argv, the environment and the defaults, in that order of precedence. */
 bool flags_parse(const struct flags *f, void *out, int argc, char **argv, flags_env_fn *env,
 		 struct err *err);
-/* For --help: a line or two for each, with its initial value and its variable. */
+/* Appends the --help text, including each flag's default and environment variable. */
 void flags_help(const struct flags *f, struct buf *out);
 
 #endif

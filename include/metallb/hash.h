@@ -1,6 +1,6 @@
 /*
- * FNV-1a, 64 bits, without a key: the same in each process. For trusted input only, as collisions
- * can be made; table.h has a keyed hash. Pure.
+ * Unkeyed 64-bit FNV-1a, stable across processes. Collisions are easy to construct, so use the
+ * keyed hash in table.h for untrusted input. No I/O.
  */
 #ifndef METALLB_HASH_H
 #define METALLB_HASH_H
@@ -9,7 +9,7 @@
 
 #define HASH_START 0xcbf29ce484222325u
 
-/* Goes on from `hash`, so that several texts make one. */
+/* Returns `hash` updated with `text`. Start with HASH_START. */
 uint64_t hash_text(uint64_t hash, const char *text);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * IP addresses, prefixes and ranges of both families: parse, format, compare, arithmetic. Pure.
+ * Parsing, formatting and arithmetic for IPv4 and IPv6 addresses, prefixes and ranges. No I/O.
  *
- * Text follows Go's net package, because hashes and comparisons of the field are made over that
- * text: an IPv4-mapped IPv6 address is an IPv4 address; IPv6 is lower case, the first longest run
- * of at least two zero groups is "::", never a mixed dotted form. No zone, no leading zeros in IPv4
- * octets, ASCII digits only.
+ * The text form follows Go's net package, because MetalLB hashes and compares that text. An
+ * IPv4-mapped IPv6 address is treated as IPv4. IPv6 is printed in lowercase without a dotted quad,
+ * and the first longest run of two or more zero groups becomes "::". The parser rejects zones,
+ * non-ASCII digits and leading zeros in IPv4 octets.
  */
 #ifndef METALLB_IP_H
 #define METALLB_IP_H
@@ -30,7 +30,7 @@ struct prefix {
 	uint8_t len;
 };
 
-/* first <= last, one family. */
+/* An inclusive range within one address family; first <= last. */
 struct ip_range {
 	struct ip first, last;
 };
@@ -40,7 +40,7 @@ bool ip_parse_n(const char *s, size_t len, struct ip *ip);
 char *ip_format(const struct ip *ip, char buf[IP_STR_MAX]); /* returns buf; "" for IP_NONE */
 struct ip ip_from_v4(const void *four_bytes);
 struct ip ip_from_v6(const void *sixteen_bytes); /* a mapped address becomes IPv4 */
-/* Family first (IPv4 < IPv6), then numeric. */
+/* Orders by family (IPv4 first), then numerically. Returns -1, 0 or 1. */
 int ip_cmp(const struct ip *a, const struct ip *b);
 static inline bool ip_eq(const struct ip *a, const struct ip *b)
 {
@@ -49,14 +49,14 @@ static inline bool ip_eq(const struct ip *a, const struct ip *b)
 bool ip_is_link_local(const struct ip *ip); /* 169.254/16, fe80::/10 */
 bool ip_is_multicast(const struct ip *ip);
 bool ip_is_unspecified(const struct ip *ip);
-/* ip + n; false on overflow past the family's last address. */
+/* Computes ip + n. Returns false on overflow. */
 bool ip_add(const struct ip *ip, uint64_t n, struct ip *out);
-/* ip - n; false below the family's first address. */
+/* Computes ip - n. Returns false on underflow. */
 bool ip_sub(const struct ip *ip, uint64_t n, struct ip *out);
-/* b - a for a <= b of one family, saturating at UINT64_MAX. */
+/* Returns b - a, saturating at UINT64_MAX. Requires a <= b and the same family. */
 uint64_t ip_distance(const struct ip *a, const struct ip *b);
 
-/* "a/len"; host bits are masked off. */
+/* Parses CIDR notation and clears the host bits. Returns false if invalid. */
 bool prefix_parse(const char *s, struct prefix *p);
 bool prefix_parse_n(const char *s, size_t len, struct prefix *p);
 char *prefix_format(const struct prefix *p, char buf[PREFIX_STR_MAX]);
@@ -65,15 +65,15 @@ bool prefix_contains(const struct prefix *p, const struct ip *ip);
 bool prefix_overlaps(const struct prefix *a, const struct prefix *b);
 int prefix_cmp(const struct prefix *a, const struct prefix *b); /* address, then length */
 struct ip prefix_last(const struct prefix *p);
-/* 2^(bits - len), saturating at UINT64_MAX. */
+/* Returns the number of addresses, saturating at UINT64_MAX. */
 uint64_t prefix_size(const struct prefix *p);
 /*
- * The minimal ascending list of aligned prefixes that make up the range. At most 2*128 of them.
- * Returns how many; out must have room for PREFIXES_PER_RANGE.
+ * Splits a range into the fewest CIDR prefixes, in ascending order, and returns their count. `out`
+ * must hold PREFIXES_PER_RANGE entries.
  */
 #define PREFIXES_PER_RANGE 256
 size_t prefix_summarize(const struct ip_range *range, struct prefix *out);
-/* The length of the widest of these prefixes. */
+/* Returns the shortest prefix length that prefix_summarize() would produce. */
 unsigned range_widest(const struct ip_range *range);
 bool ranges_overlap(const struct ip_range *a, const struct ip_range *b);
 

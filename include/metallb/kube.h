@@ -1,12 +1,12 @@
 /*
- * The Kubernetes API client: kinds and references to objects. The parts:
+ * Resource definitions, object references and JSON helpers for the Kubernetes API client. See also:
  *
- *   kube_config.h    where the server is, credentials
+ *   kube_config.h    server address and credentials
  *   kube_client.h    get, list, create, update, patch, delete
- *   kube_informer.h  list and watch one kind into a kube_store.h
- *   kube_queue.h     work queue of keys
- *   keep.h           objects that should exist and look so: the requests that this takes
- *   kube_event.h     Events, aggregated
+ *   kube_informer.h  lists and watches one kind into a store (kube_store.h)
+ *   kube_queue.h     work queue
+ *   keep.h           API writer that reconciles objects
+ *   kube_event.h     Event recorder
  *   kube_lease.h     leader election
  */
 #ifndef METALLB_KUBE_H
@@ -45,24 +45,23 @@ struct kube_ref {
 	const char *subresource; /* "status" or NULL */
 };
 
-/* "v1", "metallb.io/v1beta1" */
+/* Appends the apiVersion, such as "v1" or "metallb.io/v1beta1". */
 void kube_api_version(const struct kube_resource *resource, struct buf *out);
-/* "/api/v1/namespaces/NS/services/NAME/status", each part percent-encoded. */
+/* Appends the percent-encoded path, such as "/api/v1/namespaces/NS/services/NAME/status". */
 void kube_path(const struct kube_ref *ref, struct buf *out);
-/* Append one query parameter: '?' or '&' as needed, both parts percent-encoded. */
+/* Appends a percent-encoded query parameter, preceded by '?' or '&' as needed. */
 void kube_path_query(struct buf *out, const char *name, const char *value);
 
-/*
- * Keys: "namespace/name", or "name" for cluster-scoped objects. split cuts key in place: *ns is ""
- * when there is none.
- */
+/* Returns "namespace/name", or "name" for a cluster-scoped object. */
 char *kube_key(const char *ns, const char *name); /* the caller frees */
+/* Splits a key in place. *ns is "" if the key has no namespace. */
 void kube_key_split(char *key, const char **ns, const char **name);
 
-/* Reading objects; "" or NULL when absent or of another type. Borrowed. */
+/* Returns a borrowed member of `o`, or NULL if the member is absent or `o` is not an object. */
 struct json_object *kube_json_get(struct json_object *o, const char *name);
-const char *kube_json_str(struct json_object *o, const char *name); /* "" when absent */
-/* metadata.NAME as text: name, namespace, uid, resourceVersion ... */
+/* Returns a borrowed string member, or "" if it is absent or not a string. */
+const char *kube_json_str(struct json_object *o, const char *name);
+/* Like kube_json_str(), for a member of the object's metadata. */
 const char *kube_meta_str(struct json_object *o, const char *name);
 
 #endif

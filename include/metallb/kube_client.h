@@ -1,7 +1,7 @@
 /*
- * Single requests to the API server: get, list, create, update, patch, delete. Asynchronous: the
- * answer comes by callback from the loop, exactly once, unless the call is cancelled or the client
- * freed. No request budget of our own: the server's priority and fairness answers.
+ * Asynchronous requests to the API server. Each callback runs exactly once, from the event loop,
+ * unless the call is canceled or the client is freed. There is no client-side rate limit; the
+ * client relies on API Priority and Fairness.
  */
 #ifndef METALLB_KUBE_CLIENT_H
 #define METALLB_KUBE_CLIENT_H
@@ -18,43 +18,48 @@ struct kube_call;
 
 #define KUBE_REQUEST_TIMEOUT (30 * USEC_PER_SEC)
 
-/* Everything is borrowed and ends with the callback; json_object_get(body) to keep it. */
+/* Valid only during the callback. Use json_object_get() to retain the body. */
 struct kube_result {
-	bool ok;    /* a 2xx answer that could be read */
-	int status; /* HTTP; 0 when no answer came */
+	bool ok;    /* a 2xx response with a valid body */
+	int status; /* HTTP status; 0 if there was no response */
 	/* When not ok: */
 	const char *reason;  /* Status.reason: "NotFound", "Conflict", ...; "" when there is none */
 	const char *message; /* never empty: for logs; names verb and resource */
-	usec_t retry_after;  /* 0 when the server did not say */
+	usec_t retry_after;  /* Retry-After header; 0 when absent */
 	/* The object, the list or the Status; NULL when there is no readable body. */
 	struct json_object *body;
-	const char *text; /* the body as it came, NUL-terminated; NULL without an answer */
+	const char *text; /* the raw body, NUL-terminated; may be NULL */
 	size_t text_len;
 	const char *warning; /* the server's Warning header, or NULL */
-	int64_t date;        /* the server's clock, seconds since 1970; 0: it did not say */
+	int64_t date;        /* Date header in Unix seconds; 0 when absent */
 };
 
 typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
 
-/* Keeps no reference to config. program: its name, for User-Agent "program/version". */
+/*
+ * Creates a client with the User-Agent "<program>/<version>". Keeps no reference to config. Returns
+ * NULL and sets err if the credentials are unreadable or need an exec plugin.
+ */
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
 				    const char *program, struct err *err);
-/* Drops calls under way without their callbacks. Informers, recorders and leases go first. */
+/* Cancels all calls without running callbacks. Free informers, recorders and leases first. */
 struct kube_client *kube_client_free(struct kube_client *c);
 struct ev_loop *kube_client_loop(const struct kube_client *c);
 struct http *kube_client_http(const struct kube_client *c);
 const char *kube_client_server(const struct kube_client *c); /* base URL */
 
-/* So many processes like this one share the server: the more, the longer its informers wait between
- * two tries while it is away. */
+/*
+ * Sets the number of replicas that share the API server. Informer backoff scales with this number
+ * to avoid a thundering herd after an outage.
+ */
 void kube_client_set_crowd(struct kube_client *c, size_t n);
 
-/* In all of these done may be NULL; a failure is then logged. Bodies are JSON text, copied. */
+/* For the requests below, a NULL `done` only logs failures. Bodies are JSON and are copied. */
 struct kube_call *kube_client_get(struct kube_client *c, const struct kube_ref *ref,
 				  kube_done_fn done, void *user);
 struct kube_list_options {
 	const char *label_selector, *field_selector; /* or NULL */
-	unsigned limit;                              /* 0 = all in one answer */
+	unsigned limit;                              /* 0 disables pagination */
 	const char *continue_token;                  /* or NULL */
 };
 struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref *ref,
@@ -62,7 +67,7 @@ struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref 
 				   void *user);
 struct kube_call *kube_client_create(struct kube_client *c, const struct kube_ref *ref,
 				     const char *body, kube_done_fn done, void *user);
-/* The same with dryRun=All: what the server and its webhooks would say; nothing is stored. */
+/* Like kube_client_create(), with dryRun=All: runs admission but persists nothing. */
 struct kube_call *kube_client_try(struct kube_client *c, const struct kube_ref *ref,
 				  const char *body, kube_done_fn done, void *user);
 /* PUT; body carries metadata.resourceVersion for optimistic concurrency (409 on a conflict). */
@@ -80,8 +85,8 @@ struct kube_call *kube_client_patch(struct kube_client *c, const struct kube_ref
 				    const struct kube_patch_options *options, kube_done_fn done,
 				    void *user);
 /*
- * Creates the object that ref names, by applying it: unlike kube_client_create this needs no right
- * to create others of its kind. 409 when there is one already that says something else.
+ * Creates an object with server-side apply. Unlike with kube_client_create(), RBAC can restrict the
+ * request by resourceNames. Fails with 409 if the object exists with conflicting values.
  */
 struct kube_call *kube_client_create_named(struct kube_client *c, const struct kube_ref *ref,
 					   const char *body, kube_done_fn done, void *user);
@@ -90,27 +95,27 @@ struct kube_delete_options {
 	const char *propagation;            /* "Background", "Foreground", "Orphan" or NULL */
 	int grace_s;                        /* -1 = the kind's default */
 };
-/* options may be NULL: no preconditions, the defaults. */
+/* Deletes an object. NULL options select the defaults, without preconditions. */
 struct kube_call *kube_client_delete(struct kube_client *c, const struct kube_ref *ref,
 				     const struct kube_delete_options *options, kube_done_fn done,
 				     void *user);
-/* Any path: "/version", "/readyz". A body that is not JSON leaves result->body NULL, ok true. */
+/* GETs any path, such as "/readyz". A non-JSON response is accepted, with result->body NULL. */
 struct kube_call *kube_client_get_path(struct kube_client *c, const char *path, kube_done_fn done,
 				       void *user);
 struct kube_exec {
 	const char *ns, *pod, *container;
-	const char *const *argv; /* NULL behind the last */
-	size_t max;              /* bytes of output */
+	const char *const *argv; /* NULL-terminated */
+	size_t max;              /* output limit in bytes */
 };
 /*
- * Runs a program in a container and waits for its end: result->text is what it has written to its
- * stdout, ok that its exit status is 0. It cannot be cancelled: the client lives until it is done.
+ * Runs a command in a container and calls done when it exits. result->text is its stdout, and
+ * result->ok means exit status 0. The call cannot be canceled, so the client must outlive it.
  */
 void kube_client_exec(struct kube_client *c, const struct kube_exec *what, kube_done_fn done,
 		      void *user);
-/* The callback does not run any more. A call that was sent may still take effect on the server. */
+/* Cancels a call without its callback; the server may still execute it. Returns NULL. */
 struct kube_call *kube_client_cancel(struct kube_call *call);
-/* Calls under way. */
+/* Returns the number of outstanding calls. */
 size_t kube_client_busy(const struct kube_client *c);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Where the API server is and who we are there: a kubeconfig or a pod's service account.
+ * Loads the API server address and credentials from a kubeconfig or the pod's service account.
  */
 #ifndef METALLB_KUBE_CONFIG_H
 #define METALLB_KUBE_CONFIG_H
@@ -9,9 +9,9 @@
 
 #include "metallb/err.h"
 
-/* Every string may be NULL. A pair x_file, x_data: at most one is set; data is the decoded PEM. */
+/* Strings may be NULL. At most one of x_file and x_data is set; x_data is PEM text. */
 struct kube_config {
-	char *server; /* "https://host:port/prefix", no slash at the end; never NULL */
+	char *server; /* "https://host:port/prefix" without a trailing slash; never NULL */
 	char *tls_server_name;
 	char *proxy_url;
 	char *ca_file, *ca_data;
@@ -19,9 +19,8 @@ struct kube_config {
 	char *key_file, *key_data;
 	char *token, *token_file; /* the file is read again when it changes */
 	char *username, *password;
-	char *plugin, *plugin_spec; /* a program that knows the credentials, and users[].user.exec
-				       as JSON */
-	char *headers;              /* "NAME: VALUE\n" each, for all requests: impersonation */
+	char *plugin, *plugin_spec; /* exec credential plugin: command, and its config as JSON */
+	char *headers;              /* impersonation headers, each terminated by a newline */
 	char *ns;     /* the context's or the pod's namespace; "default" when none is named */
 	char *source; /* for messages: "in-cluster" or the files' names */
 	bool insecure;
@@ -29,13 +28,13 @@ struct kube_config {
 };
 
 struct kube_config_options {
-	const char *kubeconfig; /* --kubeconfig: this file alone; NULL or "" = not given */
+	const char *kubeconfig; /* --kubeconfig; NULL or "" if not given */
 	const char *context;    /* --context; NULL or "" = current-context */
 };
 
 /*
- * In this order: options->kubeconfig, the list in $KUBECONFIG, the pod's service account,
- * ~/.kube/config. NULL with the reason when there is none or the chosen one cannot be used.
+ * Loads the first available of options->kubeconfig, the files in $KUBECONFIG, the pod's service
+ * account and ~/.kube/config. Returns NULL and sets err if there is none or it is invalid.
  */
 struct kube_config *kube_config_load(const struct kube_config_options *options, struct err *err);
 struct kube_config *kube_config_free(struct kube_config *c); /* wipes secrets; returns NULL */

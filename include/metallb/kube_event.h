@@ -1,7 +1,7 @@
 /*
- * Events about objects, as `kubectl describe` shows them. The same thing said twice is one Event
- * with a count; many similar ones are combined; one object's flood is cut (the rules of client-go).
- * Best effort: a failed write is logged, and tried again a few times.
+ * Records Kubernetes Events. Like client-go, it counts duplicates, aggregates similar Events and
+ * rate-limits per object. Delivery is best effort: a write is retried a few times, then logged and
+ * dropped.
  */
 #ifndef METALLB_KUBE_EVENT_H
 #define METALLB_KUBE_EVENT_H
@@ -16,12 +16,15 @@ struct kube_event_object {
 	const char *resource_version; /* or NULL */
 };
 
-/* component: "metallb-controller"; host: node name or NULL. Both copied. */
+/*
+ * Creates a recorder for a component such as "metallb-controller". `host` is the node name or NULL.
+ * Both strings are copied.
+ */
 struct kube_recorder *kube_recorder_new(struct kube_client *c, const char *component,
 					const char *host);
 /* Events not yet written are dropped. */
 struct kube_recorder *kube_recorder_free(struct kube_recorder *r);
-/* type: "Normal" or "Warning". */
+/* Queues an Event of type "Normal" or "Warning". All strings are copied. */
 void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object *object,
 			 const char *type, const char *reason, const char *message);
 void kube_recorder_eventf(struct kube_recorder *r, const struct kube_event_object *object,

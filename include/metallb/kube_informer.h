@@ -1,9 +1,9 @@
 /*
- * Keeps a store equal to what the API server has of one kind: lists in pages, watches, resumes,
- * backs off, lists again after 410 without forgetting, and tells of every change. What it knows
- * stays known through every failure.
+ * Keeps a store in sync with one kind on the API server and reports each change. The informer lists
+ * in pages, watches, resumes with backoff, and relists after 410 Gone. Cached objects survive all
+ * failures.
  *
- * All callbacks run from the loop. An informer may be freed inside none of its own callbacks.
+ * Callbacks run from the event loop and must not free the informer.
  */
 #ifndef METALLB_KUBE_INFORMER_H
 #define METALLB_KUBE_INFORMER_H
@@ -16,100 +16,111 @@ struct kube_client;
 struct kube_informer;
 
 /*
- * Make the caller's struct of a JSON object (freed right after). NULL with a reason in err: the
- * object is malformed; it is logged with its key, and what was known of it stays. NULL without a
- * reason (err->msg empty): not of interest; it is treated as absent.
+ * Decodes a borrowed JSON object into the caller's struct. NULL with an error means malformed: the
+ * error is logged and the cached value is kept. NULL with an empty err->msg filters the object out,
+ * as if it were absent.
  */
 typedef void *(*kube_decode_fn)(struct json_object *object, struct err *err);
 
-/* The object itself, for kinds that have no struct; to be freed by kube_free_json. */
+/* A decoder that returns a new reference to the JSON object. Pair it with kube_free_json(). */
 void *kube_decode_json(struct json_object *object, struct err *err);
 void kube_free_json(void *value);
 
-/* One way to get the objects. */
+/* An API resource and the format in which to request it. */
 struct kube_source {
 	const struct kube_resource *resource;
 	kube_decode_fn decode;
-	/* Take Services, EndpointSlices and Nodes as protobuf, if the server can. decode() sees no
-	 * difference, but only what the kind's struct holds. */
+	/*
+	 * Prefer protobuf for Services, EndpointSlices and Nodes. decode() still receives JSON,
+	 * limited to the fields that the kind's struct holds.
+	 */
 	bool protobuf;
-	/* One more, in addition to the spec's; a server that refuses it gets the next source. */
+	/* Added to the spec's field selector. If the server rejects it, the next source is used. */
 	const char *field_selector;
-	/* As rows of a table (kubectl get): cells, and the object's metadata unless `bare`. The row
-	 * is made an object first, a new reference; a server without tables sends the object
-	 * itself, so this gets both. */
+	/*
+	 * as_row requests Table format, as kubectl get does. Rows include the object's metadata
+	 * unless `bare` is set. object_of() converts a row to an object and returns a new
+	 * reference. It must also accept full objects, which servers without Table support send.
+	 */
 	bool as_row, bare;
 	struct json_object *(*object_of)(struct json_object *item);
-	/* Take over from what was known what this source does not tell; or NULL. */
+	/* Copies fields that this source omits from the previous value. May be NULL. */
 	void (*complete)(void *after, const void *before);
-	/* Items of a list without any of these texts are of no interest, and need not be parsed. */
-	const char *const *marks; /* NULL-terminated, or NULL */
-	/* A list may be as old as the server's cache: less work for it than asking etcd. */
-	bool any_age;
-	/* Too much to be watched: events come by the first source, which is of the same resource.
+	/*
+	 * A prefilter: JSON list items that contain none of these substrings are skipped unparsed.
 	 */
+	const char *const *marks; /* NULL-terminated, or NULL */
+	/* List with resourceVersion=0, which is served from the watch cache and may be stale. */
+	bool any_age;
+	/* Use this source for lists only, and watch source 0, which must be the same resource. */
 	bool list_only;
 };
 
 #define KUBE_SOURCES_MAX 4
 
 struct kube_informer_spec {
-	/* The first source that the server serves is used (EndpointSlice v1, v1beta1, Endpoints);
-	 * none served: reported as an error, tried again, soon at first, then every 30 s. */
+	/*
+	 * In order of preference, such as EndpointSlice v1, v1beta1, Endpoints. If none is served,
+	 * the informer reports an error and retries with a backoff of up to about 30 s.
+	 */
 	struct kube_source sources[KUBE_SOURCES_MAX];
 	size_t n_sources;
 	const char *ns;                              /* NULL = all */
 	const char *label_selector, *field_selector; /* or NULL */
-	bool may_lack;                               /* no warning without the kind, or the right */
-	uint32_t page; /* so many objects in each answer to a list; 0: 500 */
+	bool may_lack;                               /* do not warn about 403 or 404 */
+	uint32_t page;                               /* list page size; 0 means 500 */
 	void (*free_value)(void *value);
-	struct kube_store *store; /* to be filled, borrowed; NULL: one of its own */
-	unsigned part;            /* 1: another informer fills the store, too, with other objects */
+	struct kube_store *store; /* a borrowed store to fill; NULL creates one */
+	unsigned part;            /* partition, 0 or 1, if two informers share the store */
 	/*
-	 * One change: before NULL = new, after NULL = gone. The store is already changed; before is
-	 * freed afterwards. An object that was deleted and made again while we could not see it
-	 * comes as an update. Objects that did not change between two lists cause no call. May be
-	 * NULL.
+	 * Called after each store update. `before` is NULL for an add and `after` is NULL for a
+	 * delete. `before` is freed afterward. An object that was recreated between two lists
+	 * appears as an update, and unchanged objects cause no call. May be NULL.
 	 */
 	void (*on_change)(void *user, const char *key, void *before, void *after);
-	/* Once, after the first complete list (its changes have been told before). May be NULL. */
+	/* Called once, after the on_change calls of the first complete list. May be NULL. */
 	void (*on_synced)(void *user);
-	/* The state of the connection changed: error is NULL when all is well again, else the
-	 * reason (it has been logged). May be NULL. */
+	/*
+	 * Called when the error changes, with NULL on recovery. The error is already logged. May be
+	 * NULL.
+	 */
 	void (*on_state)(void *user, const char *error);
-	/* After each of these: for those that look at everything again. May be NULL. */
+	/* Called after each of the events above, for callers that resync fully. May be NULL. */
 	void (*on_any)(void *user);
 	void *user;
 };
 
-/* Starts at once. Strings and resources are borrowed for the informer's life. */
+/* Creates and starts an informer. The spec's strings and resources must outlive it. */
 struct kube_informer *kube_informer_new(struct kube_client *c,
 					const struct kube_informer_spec *spec);
-struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees the values silently */
+struct kube_informer *kube_informer_free(struct kube_informer *i); /* frees without callbacks */
 /*
- * A value from before this process started, for as long as there is no list: the first list keeps
- * it, when it has the same version, replaces it or takes it out. The value is the informer's.
+ * Seeds the store from a snapshot and takes ownership of `value`. The first list keeps the value if
+ * its version matches, and otherwise replaces or deletes it. Ignored once synced.
  */
 void kube_informer_restore(struct kube_informer *i, const char *key, void *value, const char *uid,
 			   const char *resource_version);
-/* The source to begin with from now on, 0 at the start. Sources of one resource: the watch goes on
- * where it is, and what comes by it is read so. */
+/*
+ * Sets the index of the first source to try, initially 0. The watch resumes from its current
+ * resourceVersion in the new format, so both sources must be the same resource.
+ */
 void kube_informer_prefer(struct kube_informer *i, size_t source);
-/* Decode all objects anew. What is known stays until then. */
+/* Relists and decodes every object again. Cached values remain until they are replaced. */
 void kube_informer_list_again(struct kube_informer *i);
 /* Ends the backoff if the informer is waiting to retry. */
 void kube_informer_retry(struct kube_informer *i);
 /* Returns the resourceVersion up to which it has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
-/* The server is answering its request. */
+/* Reports whether the current list or watch request has received status 200. */
 bool kube_informer_is_reached(const struct kube_informer *i);
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
+/* Reports whether the first list has completed. */
 bool kube_informer_is_synced(const struct kube_informer *i);
-/* Why it is not up to date now, or NULL. */
+/* Returns the current list or watch error, or NULL. */
 const char *kube_informer_error(const struct kube_informer *i);
-/* The server has none of the sources' kinds: a CRD is missing. */
+/* Reports whether the server serves none of the sources, usually because a CRD is missing. */
 bool kube_informer_is_not_served(const struct kube_informer *i);
-/* The index in spec->sources now in use. */
+/* Returns the index of the current source in spec->sources. */
 size_t kube_informer_source(const struct kube_informer *i);
 
 #endif

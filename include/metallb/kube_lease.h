@@ -1,9 +1,8 @@
 /*
- * Leader election by a Lease of coordination.k8s.io/v1, in client-go's record format.
+ * Leader election with a coordination.k8s.io/v1 Lease, compatible with client-go.
  *
- * Holding is a matter of the local monotonic clock: from the moment the renew deadline passes
- * without a renewal, kube_lease_is_held() is false, whatever the server says. Ask it right before
- * each write that only the leader may do.
+ * Leadership expires by the local monotonic clock: kube_lease_is_held() returns false as soon as
+ * the renew deadline passes without a renewal. Check it immediately before each leader-only write.
  */
 #ifndef METALLB_KUBE_LEASE_H
 #define METALLB_KUBE_LEASE_H
@@ -18,31 +17,38 @@ struct kube_lease;
 
 struct kube_lease_spec {
 	const char *ns, *name;
-	const char *identity; /* of this process, unique: "hostname_uuid" */
-	/* What the identities of processes begin with in whose place this one was started: they
-	 * have ended, so a lease of theirs is taken over at once. NULL or "": unknown. */
+	const char *identity; /* unique to this process: "hostname_uuid" */
+	/*
+	 * The identity prefix of this process's predecessors. They have exited, so their Lease is
+	 * taken over without waiting for expiry. NULL or "" if unknown.
+	 */
 	const char *former;
-	/* 0 = the values above; duration > renew > retry * 1.2, duration a whole number of seconds
+	/*
+	 * 0 selects the default. Requires duration > renew > 1.2 * retry, with duration in whole
+	 * seconds.
 	 */
 	usec_t duration, renew, retry;
-	bool watch; /* the lease, too: when it is given back a candidate takes it at once */
-	void (*on_started)(void *user); /* we lead now */
-	void (*on_stopped)(void *user); /* we lead no longer; candidates go on trying */
-	void (*on_leader)(void *user, const char *identity); /* somebody (or we) leads; or NULL */
+	bool watch; /* Watch the Lease to acquire it as soon as it is released. */
+	void (*on_started)(void *user); /* leadership acquired */
+	void (*on_stopped)(void *user); /* leadership lost; the election continues */
+	void (*on_leader)(void *user, const char *identity); /* holder changed; may be NULL */
 	void *user;
 };
 
-/* Starts at once; strings are copied. NULL with a reason when the durations make no sense. */
+/*
+ * Joins the election. Strings are copied. Returns NULL and sets err if the durations or the
+ * identity are invalid.
+ */
 struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease_spec *spec,
 				  struct err *err);
 /*
- * Give the lease back (holderIdentity "") so that another takes over at once, and stop. done (may
- * be NULL) is called when that has been written or has failed; at once when we do not hold it.
- * on_stopped is called before. Then free.
+ * Leaves the election and clears holderIdentity so that another candidate can take over
+ * immediately. A leader gets on_stopped first. `done`, which may be NULL, runs when the release
+ * succeeds or fails, or immediately if the Lease is not held. Call kube_lease_free() afterward.
  */
 void kube_lease_release(struct kube_lease *l, void (*done)(void *user), void *user);
 struct kube_lease *kube_lease_free(struct kube_lease *l);
 bool kube_lease_is_held(const struct kube_lease *l, usec_t now);
-const char *kube_lease_holder(const struct kube_lease *l); /* as last seen; "" when nobody */
+const char *kube_lease_holder(const struct kube_lease *l); /* last observed; "" if none */
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * A work queue of keys: a key waits at most once, and is never handed out again before its current
- * work is done. Failed keys come back after an exponential delay of their own. Pure: `now` and
- * random are the caller's.
+ * A deduplicating work queue with per-key exponential backoff. A key is not popped again while it
+ * is being processed. No I/O; the caller supplies the time and the random source.
  *
  *	while (kube_queue_pop(q, now, &key)) {
- *		... work; later, or at once: ...
+ *		... process the key, possibly asynchronously, then: ...
  *		kube_queue_forget(q, key) or kube_queue_retry(q, key, now);
  *		kube_queue_done(q, key);
  *	}
@@ -20,29 +19,33 @@
 
 struct kube_queue;
 
-#define KUBE_QUEUE_BASE (5 * USEC_PER_MSEC) /* first delay after a failure; doubles */
+#define KUBE_QUEUE_BASE (5 * USEC_PER_MSEC) /* initial backoff */
 #define KUBE_QUEUE_MAX  (60 * USEC_PER_SEC)
 
-/* base or max 0: the values above. random (may be NULL: no jitter) must outlive the queue. */
+/*
+ * Creates a queue. 0 selects the default for base or max. `random` must outlive the queue; NULL
+ * disables jitter.
+ */
 struct kube_queue *kube_queue_new(usec_t base, usec_t max, const struct random_source *random);
 struct kube_queue *kube_queue_free(struct kube_queue *q);
-/* Due at once. While the key is being worked on: it becomes due again when that is done. */
+/* Enqueues a copy of the key. A key that is being processed is requeued when it is done. */
 void kube_queue_add(struct kube_queue *q, const char *key);
-/* Due at `due`, or earlier when it already was to be. */
+/* Enqueues the key for time `due`, unless it is already due earlier. */
 void kube_queue_add_after(struct kube_queue *q, const char *key, usec_t due);
-/* All that waits is due at once. */
+/* Makes all delayed keys due immediately. */
 void kube_queue_hurry(struct kube_queue *q);
-/* After a failure: due after the key's own delay, doubled each time until forget. Returns it. */
+/* Requeues a failed key with exponential backoff. Returns the delay. */
 usec_t kube_queue_retry(struct kube_queue *q, const char *key, usec_t now);
+/* Resets the key's backoff. */
 void kube_queue_forget(struct kube_queue *q, const char *key);
-/* The next due key, in order of becoming due; false when there is none. *key is borrowed and valid
- * until kube_queue_done() of it. */
+/* Pops the next due key, or returns false. *key is valid until its kube_queue_done(). */
 bool kube_queue_pop(struct kube_queue *q, usec_t now, const char **key);
 void kube_queue_done(struct kube_queue *q, const char *key);
-/* When the next key is due: 0 = now, USEC_NEVER = nothing waits. */
+/* Returns when the next key is due: 0 for now, USEC_NEVER if the queue is empty. */
 usec_t kube_queue_deadline(const struct kube_queue *q);
-/* Keys waiting (due or not), and keys being worked on. */
+/* Returns the number of queued keys, including delayed keys. */
 size_t kube_queue_count(const struct kube_queue *q);
+/* Returns the number of keys that are being processed. */
 size_t kube_queue_active(const struct kube_queue *q);
 unsigned kube_queue_failures(const struct kube_queue *q, const char *key);
 

@@ -1,5 +1,5 @@
 /*
- * Syntax of label keys, label values and DNS subdomains, as apimachinery checks them. Pure.
+ * Syntax of label keys, label values and DNS subdomains, as apimachinery checks them. No I/O.
  */
 #ifndef METALLB_LABELS_H
 #define METALLB_LABELS_H

@@ -36,7 +36,7 @@ static inline void list_add_head(struct list *head, struct list *item)
 	list_add_tail(head->next, item);
 }
 
-/* Safe on an item that was initialised and is in no list. */
+/* Unlinks an item. Safe on an initialized item that is not in a list. */
 static inline void list_del(struct list *item)
 {
 	item->prev->next = item->next;
@@ -45,7 +45,7 @@ static inline void list_del(struct list *item)
 }
 
 #define list_for_each(pos, head) for (pos = (head)->next; pos != (head); pos = pos->next)
-/* The current element may be removed, no other. */
+/* Allows removing the current element, but no other. */
 #define list_for_each_safe(pos, tmp, head)                                                         \
 	for (pos = (head)->next, tmp = pos->next; pos != (head); pos = tmp, tmp = pos->next)
 

@@ -1,7 +1,7 @@
 /*
- * Log lines on stdout: one JSON object per line (ts, level, caller, msg, then the keys), as users
- * of MetalLB collect them; or text for a person. Values are strings; every byte is escaped, lines
- * are bounded. Shells only; cores return reasons instead.
+ * Structured logging to stdout, as MetalLB-compatible JSON lines (ts, level, caller, msg, then
+ * fields) or as plain text. Values are escaped, length-limited strings. Only I/O code logs; state
+ * machines return errors instead.
  */
 #ifndef METALLB_LOG_H
 #define METALLB_LOG_H
@@ -12,32 +12,32 @@
 
 enum log_level { LOG_ALL, LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_NONE };
 
-/* "all", "debug", "info", "warn", "error", "none"; false when unknown. */
+/* Parses "all", "debug", "info", "warn", "error" or "none". Returns false otherwise. */
 bool log_parse_level(const char *s, enum log_level *level);
 void log_set_level(enum log_level level);
 enum log_level log_get_level(void);
-/* JSON (default) or key=value text. */
+/* Selects key=value text instead of the default, JSON. */
 void log_set_text(bool text);
 
 /*
- * From now on a thread writes the lines, so that a reader that does not read, or a disk that hangs,
- * never holds up the caller. When LOG_WAITING_MAX bytes wait, lines are dropped, and one line says
- * how many as soon as writing goes on. What waits when the process ends or crashes is still given a
- * moment. Without a thread to be had the caller goes on writing them itself, and says so.
+ * Starts a writer thread so that a blocked stdout cannot stall the caller. Once LOG_WAITING_MAX
+ * bytes are queued, lines are dropped, and their count is logged when output resumes. On exit or a
+ * crash, the process waits briefly for queued lines. If the thread cannot start, logs a warning and
+ * keeps writing synchronously.
  */
 #define LOG_WAITING_MAX ((size_t)256 << 10)
 void log_writer_start(void);
-uint64_t log_dropped(void); /* lines, since the start */
+uint64_t log_dropped(void); /* total number of dropped lines */
 
 /*
- * msg is a stable text; then pairs of key and value (const char *), ended by NULL:
+ * Logs a constant message and NULL-terminated pairs of key and value strings:
  *   log_info("service assigned", "service", key, "ip", ip, NULL);
- * A NULL value ends the list early, so pass "" for absent text.
+ * A NULL value ends the list early, so pass "" for an absent value.
  */
 void log_write(enum log_level level, const char *file, int line, const char *msg, ...)
 	__attribute__((sentinel));
 
-/* The same with the pairs as a list that ends with NULL. */
+/* Like log_write(), with the pairs in a NULL-terminated array. */
 void log_write_list(enum log_level level, const char *file, int line, const char *msg,
 		    const char *const *pairs);
 
@@ -46,20 +46,21 @@ void log_write_list(enum log_level level, const char *file, int line, const char
 #define log_warn(...)  log_write(LOG_WARN, __FILE__, __LINE__, __VA_ARGS__)
 #define log_error(...) log_write(LOG_ERROR, __FILE__, __LINE__, __VA_ARGS__)
 
-/*
- * A limiter for lines that a packet can trigger: true when the line may be written now. `burst`
- * lines, then one each `interval`. *suppressed gets how many were held back since the last one.
- */
+/* Rate limiter state for log lines that packets can trigger. Initialize to zero. */
 struct log_limit {
 	usec_t next;
 	unsigned tokens, suppressed;
 };
+/*
+ * Reports whether a line may be logged, allowing `burst` lines per `interval`. If so, *suppressed
+ * is the number of lines suppressed since the previous line.
+ */
 bool log_limit_ok(struct log_limit *l, usec_t now, usec_t interval, unsigned burst,
 		  unsigned *suppressed);
 
 /*
- * log_limited(LOG_WARN, "msg", "key", value, NULL) is the same for the place where it stands: some
- * lines each ten seconds, and the next one says how many were "suppressed".
+ * log_limited(LOG_WARN, "msg", "key", value, NULL) limits each call site to 20 lines per 10 s. The
+ * next logged line reports the number of dropped lines in the "suppressed" field.
  */
 void log_write_limited(struct log_limit *l, enum log_level level, const char *file, int line,
 		       const char *msg, ...) __attribute__((sentinel));
@@ -70,7 +71,7 @@ void log_write_limited(struct log_limit *l, enum log_level level, const char *fi
 		log_write_limited(&limit_, level, __FILE__, __LINE__, __VA_ARGS__);                \
 	} while (0)
 
-/* Numbers as text for log values: a small rotating set of buffers, valid for the next 8 calls. */
+/* Formats a number as a log value, in one of 8 rotating static buffers. */
 const char *log_int(long long v);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Deadlines of engines on libev's timers.
+ * Arms libev timers from absolute deadlines.
  */
 #ifndef METALLB_LOOP_H
 #define METALLB_LOOP_H
@@ -8,7 +8,7 @@
 
 #include "metallb/clock.h"
 
-/* Run the timer once at `due` by clock_now(), at once when that has passed; USEC_NEVER stops it. */
+/* Arms a one-shot timer for the monotonic time `due`, even if past. USEC_NEVER stops it. */
 static inline void loop_timer_at(struct ev_loop *loop, ev_timer *t, usec_t due)
 {
 	usec_t now;
@@ -17,7 +17,7 @@ static inline void loop_timer_at(struct ev_loop *loop, ev_timer *t, usec_t due)
 	if (due == USEC_NEVER)
 		return;
 	now = clock_now();
-	ev_now_update(loop); /* its idea of now may be older than ours */
+	ev_now_update(loop); /* libev's cached time may be stale */
 	ev_timer_set(t, due > now ? (double)(due - now) / 1e6 : 0., 0.);
 	ev_timer_start(loop, t);
 }

@@ -1,5 +1,5 @@
 /*
- * A table in which a key has several values, in no order. Owns its keys, never its values. Pure.
+ * A hash table with multiple unordered values per key. Copies keys and borrows values. No I/O.
  */
 #ifndef METALLB_MULTIMAP_H
 #define METALLB_MULTIMAP_H
@@ -18,8 +18,8 @@ struct multimap_list {
 void multimap_init(struct multimap *m);
 void multimap_fini(struct multimap *m);
 void multimap_add(struct multimap *m, const char *key, const void *value);
-void multimap_del(struct multimap *m, const char *key, const void *value); /* it is there */
-/* Valid until the map changes; n is 0 when there are none. */
+void multimap_del(struct multimap *m, const char *key, const void *value); /* must be present */
+/* Returns the key's values, possibly none. The list is valid until the map changes. */
 struct multimap_list multimap_find(const struct multimap *m, const char *key);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Derives label values and object names from Kubernetes names of any length. Pure.
+ * Derives label values and object names from Kubernetes names of any length. No I/O.
  */
 #ifndef METALLB_NAME_H
 #define METALLB_NAME_H

@@ -1,6 +1,6 @@
 /*
- * What is worth telling, in the order in which it happened: log lines, Events, and figures of what
- * is counted as it happens. A plan adds, its shell writes. Pure but for news_tell().
+ * An ordered outbox of log lines, Events and metric updates. Planning code appends to it without
+ * I/O, and the caller emits the items with news_tell().
  */
 #ifndef METALLB_NEWS_H
 #define METALLB_NEWS_H
@@ -10,21 +10,22 @@
 
 enum news_type { NEWS_LOG, NEWS_EVENT, NEWS_FIGURE };
 
+/* Queues a metric update. The label is copied. */
 enum news_figure {
 	NEWS_DEATHS,    /* nodes found dead; label unused */
-	NEWS_CONFLICTS, /* claims of an address; label: the address */
-	NEWS_FAILOVER,  /* seconds that a stage took; label: the stage */
+	NEWS_CONFLICTS, /* VIP conflicts; label: the VIP */
+	NEWS_FAILOVER,  /* duration of a failover stage in seconds; label: the stage */
 };
 
 struct news_item {
 	enum news_type type;
-	const char *text; /* of the line or the Event */
+	const char *text; /* the log or Event message */
 	/* NEWS_LOG */
 	enum log_level level;
 	const char *file;
 	int line;
 	const char *const *pairs; /* key, value, ..., NULL */
-	bool limited;             /* packets can trigger it */
+	bool limited;             /* rate-limited, because packets can trigger it */
 	/* NEWS_EVENT */
 	enum api_kind kind;
 	const char *object; /* "namespace/name" */
@@ -36,7 +37,7 @@ struct news_item {
 	double value;
 };
 
-/* Zeroed: none. */
+/* A zeroed struct is an empty outbox. */
 struct news {
 	struct arena *arena;
 	struct news_item *items;
@@ -45,20 +46,23 @@ struct news {
 
 void news_add_log(struct news *n, enum log_level level, bool limited, const char *file, int line,
 		  const char *msg, ...) __attribute__((sentinel));
-/* As log_write(): a stable text, then pairs of key and value, NULL. */
+/* Queues a log line, as for log_write(). The message is borrowed; up to 8 pairs are copied. */
 #define news_log(n, level, ...) news_add_log((n), (level), false, __FILE__, __LINE__, __VA_ARGS__)
 #define news_log_limited(n, level, ...)                                                            \
 	news_add_log((n), (level), true, __FILE__, __LINE__, __VA_ARGS__)
 
-/* On an object, if it is there when the Event is written. All but reason is copied. */
+/*
+ * Queues an Event, which is dropped if its object is not cached when it is emitted. All strings
+ * except `reason` are copied.
+ */
 void news_event(struct news *n, enum api_kind kind, const char *object, bool warning,
 		const char *reason, const char *text);
 void news_figure(struct news *n, enum news_figure figure, const char *label, double value);
-/* Take them all away; the caller ends with news_fini() or news_tell(). */
+/* Moves all items into the result. Release it with news_fini() or news_tell(). */
 struct news news_take(struct news *n);
 void news_fini(struct news *n);
 
-/* ---- the shell ---- */
+/* ---- output ---- */
 
 struct world;
 struct kube_recorder;
@@ -66,11 +70,11 @@ struct kube_recorder;
 struct news_teller {
 	const struct world *world;
 	struct kube_recorder *recorder;
-	const char *pod_name; /* the own one, which is there before it is seen; "": unknown */
+	const char *pod_name; /* this pod, which gets Events even if not cached; "" if unknown */
 	void (*count)(enum news_figure figure, const char *label, double value); /* or NULL */
 };
 
-/* Write all of it, and end it. */
+/* Emits and frees all items. */
 void news_tell(struct news *n, const struct news_teller *t);
 
 #endif

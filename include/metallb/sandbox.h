@@ -1,14 +1,17 @@
 /*
- * What a process gives up when it starts, so that a break-in is worth less: core dumps, being read
- * by other processes of its user, and system calls that our programs never make.
+ * Hardens the process at startup: disables core dumps, ptrace access by processes of the same user,
+ * and dangerous system calls.
  */
 #ifndef METALLB_SANDBOX_H
 #define METALLB_SANDBOX_H
 
-/* Before the first thread. What the kernel refuses is left out, with a log line. */
+/* Applies all restrictions and logs any that fail. Call it before creating threads. */
 void sandbox_enter(void);
 
-/* The filter of system calls alone; 0 or -errno. Refused calls fail, the process lives on. */
+/*
+ * Installs only the seccomp filter. Returns 0 or -errno. Denied system calls fail with an error
+ * instead of killing the process.
+ */
 int sandbox_filter(void);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The verdict of an API server on a metallb.io object, without one: metadata, structural schema and
- * the rules that span fields (MetalLB states them in CEL, our CRDs leave them to this code). All
- * errors are collected, with the paths of the fields. Pure.
+ * Validates a metallb.io object offline as the API server would: metadata, structural schema and
+ * cross-field rules. MetalLB's CRDs express those rules in CEL; ours rely on this code. Collects
+ * all errors with their field paths. No I/O.
  */
 #ifndef METALLB_SCHEMA_H
 #define METALLB_SCHEMA_H
@@ -13,9 +13,9 @@
 
 enum schema_issue_type {
 	SCHEMA_REQUIRED,    /* a field is missing */
-	SCHEMA_TYPE,        /* a value of another JSON type */
-	SCHEMA_INVALID,     /* out of bounds, not of the format */
-	SCHEMA_UNSUPPORTED, /* none of the words that are allowed */
+	SCHEMA_TYPE,        /* wrong JSON type */
+	SCHEMA_INVALID,     /* out of range or malformed */
+	SCHEMA_UNSUPPORTED, /* not one of the enum values */
 	SCHEMA_TOO_LONG,
 	SCHEMA_DUPLICATE,
 };
@@ -25,22 +25,21 @@ struct schema_issue {
 	const char *field, *detail;
 };
 
-/* Stop collecting here. */
+/* Further issues are not reported. */
 #define SCHEMA_ISSUES_MAX 100u
 
 struct schema_report {
 	struct arena *arena;
 	const struct schema_issue *issues;
 	size_t n_issues;
-	struct strs
-		unknown; /* paths of fields that the schema does not have; the server drops them */
-	struct strs meant; /* for each, a field that it may be a typing error of, or "" */
+	struct strs unknown; /* paths of unknown fields, which the server prunes */
+	struct strs meant;   /* a spelling suggestion for each unknown field, or "" */
 };
 
 /*
- * Check json as an object of kind (metallb.io only) in the version that its apiVersion says. old is
- * the stored object that an update replaces, or NULL: some fields may not change. Free the report's
- * content with schema_report_fini().
+ * Validates a metallb.io object against the schema for its apiVersion. For an update, pass the
+ * stored object as `old` to check immutable fields; otherwise pass NULL. Release the report with
+ * schema_report_fini().
  */
 void api_schema_check(enum api_kind kind, struct json_object *json, struct json_object *old,
 		      struct schema_report *report);

@@ -1,15 +1,13 @@
 /*
- * HTTP servers on the event loop: HTTPS for webhooks and metrics, plain HTTP for health. The only
- * user of libwebsockets.
+ * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes.
  *
- * One `struct serve` listens on one port and answers from a table of routes. A handler gets the
- * complete request and answers it with serve_reply(), at once or later, from the same thread; the
- * request is its own until then, even when the client has gone away meanwhile.
+ * A `struct serve` listens on one port and dispatches from a route table. A handler receives the
+ * complete request and owns it, even after the client disconnects, until it calls serve_reply().
+ * The handler may reply later, but only from the same thread.
  *
- * Everything a client can use up is bounded: connections, header bytes, body bytes of one request
- * and of all together, and the time for each stage of a request. Source addresses take turns: the
- * one that has had the least of the thread goes first, with its TLS handshakes as with its
- * requests. When all connections are taken, the address with the most of them makes room.
+ * Connections, header and body sizes, and the duration of each request stage are limited. TLS
+ * handshakes and requests are scheduled fairly: the source IP that has used the least processing
+ * time goes first. At the connection limit, the source IP with the most connections loses one.
  */
 #ifndef METALLB_SERVE_H
 #define METALLB_SERVE_H
@@ -28,8 +26,10 @@ struct serve;
 struct serve_request;
 
 #define SERVE_BODY_MAX ((size_t)7 << 20) /* an object and its old version, 3 MiB each */
-/* Each address sends one larger body at a time, and all together so many; the next ones wait
- * unread. */
+/*
+ * Bodies above this size are limited to one per source IP and SERVE_LARGE_MAX in total. Further
+ * large bodies are not read until a slot is free.
+ */
 #define SERVE_BODY_SMALL      ((size_t)64 << 10)
 #define SERVE_LARGE_MAX       8
 #define SERVE_HEADER_MAX      8192 /* all headers of one request */
@@ -38,9 +38,9 @@ struct serve_request;
 #define SERVE_CERT_MAX        ((size_t)256 << 10)
 #define SERVE_ADDRESSES_MAX   4
 
-#define SERVE_HEAD_TIMEOUT  (10 * USEC_PER_SEC) /* from connecting, TLS included, to a request */
-#define SERVE_BODY_TIMEOUT  (20 * USEC_PER_SEC) /* from the header to the last byte of the body */
-#define SERVE_REPLY_TIMEOUT (40 * USEC_PER_SEC) /* from there until the answer is written */
+#define SERVE_HEAD_TIMEOUT  (10 * USEC_PER_SEC) /* from accept to complete headers, with TLS */
+#define SERVE_BODY_TIMEOUT  (20 * USEC_PER_SEC) /* from the headers to the end of the body */
+#define SERVE_REPLY_TIMEOUT (40 * USEC_PER_SEC) /* for the handler, and again for sending */
 
 enum serve_method { SERVE_GET, SERVE_POST };
 
@@ -49,22 +49,22 @@ typedef void (*serve_handler_fn)(struct serve_request *r, void *user);
 struct serve_route {
 	enum serve_method method;
 	const char *path;
-	const char *content_type; /* that a body must have, "application/json"; NULL: any */
+	const char *content_type; /* the required media type; NULL accepts any */
 	serve_handler_fn handle;
 	void *user;
 };
 
-/* What the TLS flags say; see serve_tls_parse(). */
+/* The parsed TLS flags; see serve_tls_parse(). */
 struct serve_tls {
-	int min_version; /* of OpenSSL: TLS1_2_VERSION, TLS1_3_VERSION */
+	int min_version; /* TLS1_2_VERSION or TLS1_3_VERSION */
 	char *ciphers;   /* OpenSSL names for TLS 1.2, or NULL: the default */
 	char *groups;    /* OpenSSL names of the curves, or NULL */
 };
 
 /*
- * From --tls-min-version ("", VersionTLS12, VersionTLS13), --tls-cipher-suites (IANA names by
- * comma, only with VersionTLS12) and --tls-curve-preferences (numbers of the TLS registry by
- * comma). Texts may be NULL.
+ * Parses --tls-min-version ("", VersionTLS12 or VersionTLS13), --tls-cipher-suites (comma-separated
+ * IANA names; requires VersionTLS12) and --tls-curve-preferences (comma-separated IANA group IDs).
+ * Each string may be NULL. Release the result with serve_tls_fini().
  */
 bool serve_tls_parse(struct serve_tls *tls, const char *min_version, const char *ciphers,
 		     const char *curves, struct err *err);
@@ -72,51 +72,57 @@ void serve_tls_fini(struct serve_tls *tls);
 
 struct serve_options {
 	const char *name;                 /* for logs: "webhook", "metrics", "health" */
-	const char *addresses;            /* to listen on, by comma; NULL or "": all */
-	uint16_t port;                    /* 0: any free one, see serve_port() */
+	const char *addresses;            /* comma-separated listen IPs; NULL or "": all */
+	uint16_t port;                    /* 0: ephemeral, see serve_port() */
 	const struct serve_route *routes; /* kept by reference */
 	size_t n_routes;
 	const struct serve_tls *tls; /* copied; NULL: plain HTTP */
 	unsigned max_connections;    /* 0: SERVE_CONNECTIONS_MAX */
-	/* 0: the values above */
+	/* 0 selects the SERVE_* default. */
 	size_t max_body;
 	usec_t head_timeout, body_timeout, reply_timeout;
 };
 
-/* Listens at once. 0 or -errno (EADDRINUSE, ...); what went wrong inside libwebsockets is EIO. */
+/* Starts listening. Returns 0 or -errno, with -EIO for a libwebsockets failure. */
 int serve_new(struct ev_loop *loop, const struct serve_options *options, struct serve **out);
-/* Cuts all connections. Requests that handlers still hold stay valid until serve_reply(). Not from
- * inside a handler. */
+/*
+ * Closes all connections and returns NULL. Requests that handlers own stay valid until
+ * serve_reply(). Do not call it from a handler.
+ */
 struct serve *serve_free(struct serve *s);
 uint16_t serve_port(const struct serve *s);
 /*
- * The certificate (PEM, followed by its chain) and its key for connections from now on; those that
- * are open stay. Until the first one, TLS handshakes fail. Nothing changes when it is refused.
+ * Sets the PEM certificate chain and key for new connections. TLS handshakes fail until a
+ * certificate is set. On error, returns false and keeps the current certificate.
  */
 bool serve_set_certificate(struct serve *s, const char *cert_pem, size_t cert_len,
 			   const char *key_pem, size_t key_len, struct err *err);
 bool serve_has_certificate(const struct serve *s);
-size_t serve_busy(const struct serve *s); /* requests being worked on */
+size_t serve_busy(const struct serve *s); /* number of requests in progress */
 size_t serve_connections(const struct serve *s);
 
-/* The path without the query. */
+/* Returns the path without the query string. */
 const char *serve_request_path(const struct serve_request *r);
-/* NUL-terminated; the length may be NULL. */
+/* Returns the NUL-terminated body, which the request owns. `len` may be NULL. */
 const char *serve_request_body(const struct serve_request *r, size_t *len);
-/* The Authorization header; "" when there is none. */
+/* Returns the Authorization header, or "". */
 const char *serve_request_authorization(const struct serve_request *r);
-/* Where it came from. */
+/* Returns the client IP. */
 const struct ip *serve_request_source(const struct serve_request *r);
-/* What a handler wants to find again after serve_later(); freed with the request. */
+/* Attaches handler state that survives serve_later() and is freed with the request. */
 void serve_request_keep(struct serve_request *r, void *state, void (*free_state)(void *state));
 void *serve_request_state(const struct serve_request *r); /* NULL: none yet */
 /*
- * Give the request back, to be handed to its handler once more: when its turn comes after `delay`,
- * or after serve_wake(). Nobody waits for the answer of a client that has gone.
+ * Returns the request to the server, which calls the handler again after `delay` or serve_wake().
+ * If the client has disconnected, the request is freed instead.
  */
 void serve_later(struct serve_request *r, usec_t delay);
+/* Ends the delay of all requests deferred with serve_later(). */
 void serve_wake(struct serve *s);
-/* Answer and give the request up. The body is taken over and emptied; it may be NULL. */
+/*
+ * Sends the response and releases the request. Takes the content of `body`, which may be NULL.
+ * content_type is not copied.
+ */
 void serve_reply(struct serve_request *r, int status, const char *content_type, struct buf *body);
 void serve_reply_text(struct serve_request *r, int status, const char *text);
 

@@ -1,7 +1,6 @@
 /*
- * The metrics endpoint: HTTPS GET /metrics for whoever the API server says may get it. A bearer
- * token is checked by TokenReview and SubjectAccessReview (non-resource URL /metrics, verb get);
- * verdicts are remembered for a short while.
+ * Serves GET /metrics over HTTPS. Bearer tokens are authenticated with a TokenReview and authorized
+ * with a SubjectAccessReview (non-resource URL /metrics, verb get). Results are cached briefly.
  */
 #ifndef METALLB_SERVE_METRICS_H
 #define METALLB_SERVE_METRICS_H
@@ -15,26 +14,27 @@ struct serve_metrics;
 struct serve_certdir;
 
 struct serve_metrics_options {
-	const char *addresses; /* by comma; NULL or "": all */
+	const char *addresses; /* comma-separated listen IPs; NULL or "": all */
 	uint16_t port;
 	const struct serve_tls *tls;
 	const char *cert_dir; /* with tls.crt and tls.key; "" or NULL: self-signed */
-	usec_t renew;         /* the self-signed certificate; 0: in good time */
+	usec_t renew;         /* renewal interval if self-signed; 0: 30 days */
 	struct kube_client *kube;
-	/* Called before each answer, to bring gauges up to date. May be NULL. */
+	/* Called before each scrape to update gauges. May be NULL. */
 	void (*refresh)(void *user);
 	void *user;
 };
 
+/* Starts the server. Returns false and sets err if it cannot listen or set up TLS. */
 bool serve_metrics_new(struct ev_loop *loop, const struct serve_metrics_options *options,
 		       struct serve_metrics **out, struct err *err);
 struct serve_metrics *serve_metrics_free(struct serve_metrics *m);
 uint16_t serve_metrics_port(const struct serve_metrics *m);
 
 /*
- * The certificate of a server from tls.crt and tls.key of a directory, read again when they change.
- * on_ca (may be NULL) is told the text of ca.crt next to them, "" when there is none, at each
- * change. What cannot be used is logged once and looked at again. s NULL: ca.crt alone is read.
+ * Loads tls.crt and tls.key from `dir` into the server and polls them for changes. An unusable
+ * certificate is logged once. on_ca, if set, receives the content of ca.crt, or "" if it is
+ * missing, initially and on each change. If `s` is NULL, only ca.crt is used.
  */
 struct serve_certdir *serve_certdir_new(struct ev_loop *loop, struct serve *s, const char *dir,
 					void (*on_ca)(void *user, const char *pem), void *user);

@@ -1,5 +1,5 @@
 /*
- * Addresses as the socket calls take and give them. Pure.
+ * Converts between struct ip and struct sockaddr. No I/O.
  */
 #ifndef METALLB_SOCKADDR_H
 #define METALLB_SOCKADDR_H
@@ -8,11 +8,11 @@
 
 #include "metallb/ip.h"
 
-/* Returns the length in use. */
+/* Fills `out` and returns its length. `port` is in host byte order. */
 socklen_t sockaddr_from_ip(const struct ip *ip, uint16_t port, struct sockaddr_storage *out);
-/* The interface of a link-local IPv6 address; others need none. */
+/* Sets the scope ID of a link-local IPv6 address. Leaves other addresses unchanged. */
 void sockaddr_set_scope(struct sockaddr_storage *ss, unsigned ifindex);
-/* Of any struct sockaddr; IP_NONE when it is of another family, or NULL. port may be NULL. */
+/* Returns the IP of a struct sockaddr; IP_NONE for NULL or other families. `port` may be NULL. */
 struct ip sockaddr_to_ip(const void *sockaddr, uint16_t *port);
 
 #endif

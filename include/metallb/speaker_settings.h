@@ -1,8 +1,7 @@
 /*
- * Settings of the speakers that can be made in the MetalLB resource. This table is all that there
- * is to say of them: from it come the speaker's flags and their help, the fields of the resource,
- * what admission refuses, and what the operator passes on to the speakers. Tests hold the CRD and
- * docs/configuration.md against it.
+ * The speaker settings in the MetalLB resource. This table defines the speaker's flags and help,
+ * the resource fields, admission validation, and the values that the operator passes to speakers.
+ * Tests check the CRD and the configuration docs against it.
  */
 #ifndef METALLB_SPEAKER_SETTINGS_H
 #define METALLB_SPEAKER_SETTINGS_H
@@ -16,13 +15,13 @@
 enum setting_type {
 	SETTING_BOOL,
 	SETTING_PORT,  /* 0 to 65535 */
-	SETTING_TIME,  /* 0, or from least to most; as text such as "1m30s" */
-	SETTING_ALONG, /* the same without 0 */
+	SETTING_TIME,  /* a duration such as "1m30s": 0, or from `least` to `most` */
+	SETTING_ALONG, /* like SETTING_TIME, but 0 is not allowed */
 };
 
 /*
- * id, field, flag, environment, default, type, least and most in ms, member of the speaker's
- * options, help
+ * Columns: ID, resource field, flag, environment variable, default, type, minimum and maximum in
+ * ms, member of the speaker's options, help text.
  */
 /* clang-format off */
 #define SPEAKER_SETTINGS_OF_SPEC(X)                                                                \
@@ -58,22 +57,22 @@ enum speaker_setting_id {
 };
 
 struct speaker_setting {
-	const char *field; /* "speakerConfig.l2Away", below spec */
+	const char *field; /* path under spec, such as "speakerConfig.livenessPort" */
 	const char *flag, *env, *fallback, *help;
 	enum setting_type type;
 	int64_t least, most; /* ms */
 };
 extern const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N];
 
-/* The value: 0 or 1, a port, microseconds. The reason does not name the setting. */
+/* Parses a value into 0 or 1, a port, or microseconds. The error does not name the setting. */
 bool speaker_setting_parse(const struct speaker_setting *s, const char *text, int64_t *value,
 			   struct err *err);
-/* As a flag takes it, of the JSON that the resource has; the caller frees. */
+/* Converts a JSON value from the resource to flag syntax. The caller frees the result. */
 char *speaker_setting_text(const char *json);
-/* Values that each are right and do not go together: the setting to blame, and why. */
+/* Validates constraints between settings. On failure, *bad is the offending setting. */
 bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speaker_setting_id *bad,
 			    struct err *err);
-/* "0, 200ms to 1m0s": what may be given. */
+/* Appends the allowed values, such as "0, 200ms to 1m0s". */
 void speaker_setting_range(const struct speaker_setting *s, struct buf *out);
 
 #endif

@@ -1,7 +1,6 @@
 /*
- * A hash table from byte-string keys to pointers. Owns its keys, never its values. Iteration order
- * is insertion order (a removed slot is skipped), so runs are repeatable. Pure; hashed with
- * the key of table_seed(), so that keys cannot be chosen to collide.
+ * A hash table from byte strings to pointers. Copies keys and borrows values. Iteration follows
+ * insertion order, so it is deterministic. The hash is keyed to resist hash flooding. No I/O.
  */
 #ifndef METALLB_TABLE_H
 #define METALLB_TABLE_H
@@ -22,33 +21,33 @@ struct table {
 	size_t n_entries, cap_entries, n_live, n_index;
 };
 
-/* The hash's key. Set once at program start from the shell; tests leave it at zero. */
+/* Sets the process-wide hash key. Call it once, before using any table. Tests leave it zero. */
 void table_seed(uint64_t k0, uint64_t k1);
-/* By that key: stands for a text where there are many and long ones. */
+/* Returns the keyed SipHash-1-3 of the bytes, which is also usable as a fingerprint. */
 uint64_t table_hash(const void *key, size_t len);
 
 void table_init(struct table *t);
-void table_fini(struct table *t); /* values stay the caller's */
-/* The previous value under key (NULL: there was none). value must not be NULL. */
+void table_fini(struct table *t); /* does not free the values */
+/* Sets a non-NULL value. Returns the previous value, or NULL. */
 void *table_set(struct table *t, const char *key, void *value);
 void *table_set_n(struct table *t, const void *key, size_t len, void *value);
 /*
- * The value is a record of the table's own, zeroed when the key is new and freed with it: nothing
- * that table_del() returns then may be used.
+ * Returns the key's table-owned record, creating a zeroed one of `size` bytes if needed. The record
+ * is freed with the key, so do not use the pointer that table_del() returns for it.
  */
 void *table_record(struct table *t, const char *key, size_t size);
 void *table_find(const struct table *t, const char *key); /* NULL when absent */
 void *table_find_n(const struct table *t, const void *key, size_t len);
-/* Valid until a key is added. */
+/* Returns the key's entry, or NULL. The entry is valid until a key is added. */
 const struct table_entry *table_find_entry(const struct table *t, const char *key);
-/* Remove; returns the value or NULL. Safe for the current element during table_for_each. */
+/* Removes a key and returns its value, or NULL. Safe for the current entry in table_for_each. */
 void *table_del(struct table *t, const char *key);
 void *table_del_n(struct table *t, const void *key, size_t len);
 static inline size_t table_count(const struct table *t)
 {
 	return t->n_live;
 }
-/* Next live entry at or after *pos; NULL at the end. Adding while iterating is not allowed. */
+/* Returns the next entry, or NULL. Start with *pos = 0, and do not add keys while iterating. */
 struct table_entry *table_next(const struct table *t, size_t *pos);
 
 /* Declares e. The outer loop only holds the position; break leaves both. */

@@ -1,6 +1,6 @@
 /*
- * Gives memory back that bursts of work leave free in the middle of the heap: the first lists, a
- * thousand Events. malloc does that by itself at the heap's end only.
+ * Periodically returns free heap memory to the kernel, which matters after bursts such as the
+ * initial lists. By itself, malloc trims only the top of the heap.
  */
 #ifndef METALLB_TRIM_H
 #define METALLB_TRIM_H
@@ -8,7 +8,7 @@
 #include <ev.h>
 #include <malloc.h>
 
-#define TRIM_EACH 10. /* s; takes less than a millisecond */
+#define TRIM_EACH 10. /* seconds; a trim takes less than 1 ms */
 
 static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -21,8 +21,8 @@ static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 static inline void trim_start(struct ev_loop *loop, ev_timer *w)
 {
 	/*
-	 * Freed pieces join their neighbours at once, not all together whenever a large piece is
-	 * wanted: OpenSSL wants one for each record.
+	 * Disable fastbins so that chunks coalesce on free. Otherwise every large allocation
+	 * consolidates them, and OpenSSL makes one per TLS record.
 	 */
 	mallopt(M_MXFAST, 0);
 	ev_timer_init(w, trim_on_timer, TRIM_EACH, TRIM_EACH);

@@ -1,5 +1,5 @@
 /*
- * "Did you mean": words that are nearly alike. Pure.
+ * Fuzzy matching for "did you mean" suggestions. No I/O.
  */
 #ifndef METALLB_TYPO_H
 #define METALLB_TYPO_H
@@ -7,10 +7,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define TYPO_LEN_MAX 48u /* longer words are like no other */
+#define TYPO_LEN_MAX 48u /* longer words never match */
 
-/* Whether the n characters at `word` become `name` when at most two letters are added, taken away
- * or replaced. */
+/* Reports whether the n bytes at `word` are within Levenshtein distance 2 of `name`. */
 bool typo_of(const char *word, size_t n, const char *name);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * UTF-8 validation (RFC 3629). Pure.
+ * UTF-8 validation (RFC 3629). No I/O.
  */
 #ifndef METALLB_UTF8_H
 #define METALLB_UTF8_H

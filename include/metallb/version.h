@@ -1,13 +1,12 @@
 /*
- * Which build this is.
+ * Build version information.
  */
 #ifndef METALLB_VERSION_H
 #define METALLB_VERSION_H
 
-/* "1.0.0"; a build that is not a release says so: "1.1.0-dev+0123abc", with "-dirty" after local
- * changes. */
+/* "1.0.0" for a release; otherwise like "1.1.0-dev+0123abc", plus "-dirty" if modified. */
 extern const char metallb_version[];
-/* In full; "unknown" when built outside a git repository. */
+/* The full commit hash, or "unknown" if built outside a git repository. */
 extern const char metallb_commit[];
 
 #endif

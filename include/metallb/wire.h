@@ -1,9 +1,8 @@
 /*
- * Bounds-checked reader and writer of wire data (big-endian). Header-only and pure.
+ * Bounds-checked reader and writer for big-endian wire data. Both borrow their buffer. No I/O.
  *
- * The error sticks: after a short read every later read yields zero, so a parser is straight-line
- * code with one test of `bad` at its end. The writer works the same way against its capacity.
- * Neither owns the memory it walks over.
+ * Errors are sticky: after a short read, every read returns zero, so a parser needs to check `bad`
+ * only once, at the end. The writer handles overflow the same way.
  */
 #ifndef METALLB_WIRE_H
 #define METALLB_WIRE_H
@@ -30,7 +29,7 @@ static inline size_t rd_left(const struct rd *r)
 	return r->bad ? 0 : (size_t)(r->end - r->p);
 }
 
-/* The next n bytes, or NULL (and bad) when fewer are left. */
+/* Consumes and returns the next n bytes. On a short read, sets `bad` and returns NULL. */
 static inline const uint8_t *rd_take(struct rd *r, size_t n)
 {
 	const uint8_t *p = r->p;
@@ -43,7 +42,7 @@ static inline const uint8_t *rd_take(struct rd *r, size_t n)
 	return p;
 }
 
-/* Carve the next n bytes off as a reader of their own (a TLV's value). */
+/* Consumes the next n bytes, such as a TLV's value, and returns a reader for them. */
 static inline struct rd rd_sub(struct rd *r, size_t n)
 {
 	const uint8_t *p = rd_take(r, n);
@@ -79,7 +78,7 @@ static inline uint64_t rd_u64(struct rd *r)
 	return hi << 32 | rd_u32(r);
 }
 
-/* Copy n bytes to dst; dst is zeroed when they are not there. */
+/* Copies n bytes to dst, or zeroes dst on a short read. */
 static inline void rd_copy(struct rd *r, void *dst, size_t n)
 {
 	const uint8_t *p = rd_take(r, n);
@@ -92,7 +91,7 @@ static inline void rd_copy(struct rd *r, void *dst, size_t n)
 
 struct wr {
 	uint8_t *start, *p, *end;
-	bool bad; /* something did not fit */
+	bool bad; /* a write exceeded the capacity */
 };
 
 static inline struct wr wr_init(void *buf, size_t cap)
@@ -113,8 +112,8 @@ static inline size_t wr_left(const struct wr *w)
 }
 
 /*
- * Reserve n bytes (uninitialised), or NULL (and bad) when they do not fit. Not inlined: gcc 12
- * loses track of the size of the rest and warns of overflows on paths that cannot be taken.
+ * Reserves n uninitialized bytes, or sets `bad` and returns NULL. Not inlined, because that causes
+ * false overflow warnings in gcc 12.
  */
 static __attribute__((noinline, unused)) uint8_t *wr_reserve(struct wr *w, size_t n)
 {
@@ -172,7 +171,7 @@ static inline void wr_bytes(struct wr *w, const void *data, size_t n)
 		memcpy(p, data, n);
 }
 
-/* Overwrite a 16-bit length written earlier at `at` (a pointer from wr_reserve, may be NULL). */
+/* Fills in a 16-bit length at `at`, a result of wr_reserve(). Does nothing for NULL. */
 static inline void wr_patch_u16(uint8_t *at, size_t v)
 {
 	if (at) {

@@ -1,7 +1,6 @@
 /*
- * What a process knows of the cluster: objects by kind and key, decoded. A table says of each kind
- * where it comes from and how much of it is read. Informers fill it (world_watch.h), a file from
- * before the start, or the caller object by object; its readers see no difference. Pure.
+ * The cluster cache: decoded objects by kind and key. It is filled by informers (world_watch.h),
+ * from a snapshot file, or directly by the caller. Readers work the same way in each case. No I/O.
  */
 #ifndef METALLB_WORLD_H
 #define METALLB_WORLD_H
@@ -13,122 +12,132 @@
 struct world;
 
 /*
- * Objects that the process needs, and how much of them. A kind may be wanted twice: one object
- * (`only`), and all others (`except`). Strings are borrowed for the life of the world.
+ * A subscription: which objects of a kind to cache, and in how much detail. A kind may appear
+ * twice, for one object (`only`) and for the rest (`except`). Strings must outlive the cache.
  */
 struct world_want {
 	enum api_kind kind;
 	const char *ns;             /* NULL: all namespaces */
 	const char *label_selector; /* or NULL */
-	const char *only, *except;  /* name of the one object that is read, or is not; or NULL */
-	/* A field selector for what is of interest; older servers, which refuse it, send all. */
+	const char *only, *except;  /* an object name to select or exclude, or NULL */
+	/* An optional field selector, dropped if an older server rejects it. */
 	const char *narrow;
-	/* Nodes: metadata, whether it is Ready, and the first address of each type; a tenth of its
-	 * text. All of it after world_watch_set_brief(false). */
+	/*
+	 * Watch Nodes in Table format, about a tenth of the full size: metadata, readiness and the
+	 * first address of each type. world_watch_set_brief(false) switches to full objects.
+	 */
 	bool brief;
-	/* Nodes: the name, whether it is Ready, and the addresses: a fortieth of its text at each
-	 * heartbeat. At first one address of each type; all that there are after
-	 * world_watch_set_brief(false) and world_watch_list_again(). */
+	/*
+	 * Like `brief`, but without metadata other than the name, about a fortieth of the full
+	 * size. To get all addresses, call world_watch_set_brief(false) and
+	 * world_watch_list_again().
+	 */
 	bool bare;
-	/* ... which happens by lists alone: rows go on telling what changes. */
+	/* Fetch full Nodes only in lists, and keep watching in Table format. */
 	bool listed;
-	kube_decode_fn decode; /* NULL: all that the kind's struct holds */
-	/* Texts of which each object that decode() is to see has one, NULL-terminated; or NULL. */
+	kube_decode_fn decode; /* NULL selects api_decode() */
+	/* A substring prefilter, or NULL; see struct kube_source. */
 	const char *const *marks;
-	bool optional; /* planning goes on without it */
+	bool optional; /* not required for the cache to be synced */
 	bool may_lack; /* as in kube_informer_spec */
-	uint32_t page; /* the same */
+	uint32_t page; /* as in kube_informer_spec */
 };
-/* A decode function: Services of type LoadBalancer alone. */
+/* A kube_decode_fn that keeps only Services of type LoadBalancer. */
 void *world_decode_balancer(struct json_object *json, struct err *err);
 extern const char *const world_balancer_marks[];
 
 struct world_spec {
 	const struct world_want *wants;
 	size_t n_wants;
-	/* The only Secret is the copy of those that BGPPeers name (passwords.h). */
+	/* The only cached Secret is the operator's copy of the BGP passwords (passwords.h). */
 	bool has_password_copies;
-	/* As in kube_informer_spec: the world has changed already, before is freed afterwards. */
+	/* Called after each cache update, as in kube_informer_spec. `before` is freed afterward. */
 	void (*on_change)(void *user, enum api_kind kind, const char *key, void *before,
 			  void *after);
-	/* All that is needed is there; after a restore again, once all of it has been listed. */
+	/* Called after a snapshot is restored, and when all required kinds have been listed. */
 	void (*on_synced)(void *user);
 	void *user;
-	/* All of one kind are; may be NULL. */
+	/* Called when a kind has been listed. May be NULL. */
 	void (*on_listed)(void *user, enum api_kind kind);
 };
 
 struct world *world_new(const struct world_spec *spec);
-struct world *world_free(struct world *w); /* returns NULL; NULL is fine */
+struct world *world_free(struct world *w); /* Accepts and returns NULL. */
 
-/* ---- filling ---- */
+/* ---- updates ---- */
 
-/* The world's own from now on; in place of one with the same kind and key. */
+/* Adds or replaces an object and takes ownership of it. */
 void world_put(struct world *w, struct api_object *obj);
 void world_remove(struct world *w, enum api_kind kind, const char *key);
-/* All objects of the kind are there. */
+/* Records that one of the kind's subscriptions has completed its initial list. */
 void world_set_listed(struct world *w, enum api_kind kind, usec_t now);
-/* The objects so far are from before this start, and complete. */
+/* Marks the current content as a complete snapshot from a previous run. */
 void world_set_restored(struct world *w);
 
-/* ---- reading ---- */
+/* ---- queries ---- */
 
-/* Empty for a kind that is not wanted. */
+/* Returns the kind's store, which is empty for a kind that is not cached. */
 const struct kube_store *world_store(const struct world *w, enum api_kind kind);
+/* Returns an object, borrowed until it changes, or NULL. */
 void *world_find(const struct world *w, enum api_kind kind, const char *ns, const char *name);
+/* Reports whether all required kinds have been listed or restored. */
 bool world_is_synced(const struct world *w);
 bool world_is_listed(const struct world *w, enum api_kind kind); /* or restored */
 bool world_has_list(const struct world *w, enum api_kind kind);  /* from the API server */
-/* Some kind that is needed is as it was before this start. */
+/* Reports whether any required kind still comes from the snapshot. */
 bool world_is_stale(const struct world *w);
-/* Some, and others have been listed since, just now: the rest will follow. */
+/* Returns true while the cache mixes snapshot and live data, up to 5 s after the first list. */
 bool world_is_mixed(const struct world *w, usec_t now);
 
-/* EndpointSlices, ServiceL2Statuses or ServiceBGPStatuses of a Service ("namespace/name"); valid
- * until the next change. */
+/*
+ * Returns the EndpointSlices, ServiceL2Statuses or ServiceBGPStatuses of the Service
+ * "namespace/name". The list is valid until the cache changes.
+ */
 struct multimap_list world_of_service(const struct world *w, enum api_kind kind,
 				      const char *service);
-/* The Service that such an object belongs to; NULL: none. The caller frees. */
+/* Returns the key of the Service that the object belongs to, or NULL. The caller frees it. */
 char *world_service_of(const struct api_object *obj);
 
-/* Lists in `a`; the objects stay the world's. */
+/* Collects the input for config_build(). The arrays are in `a`; the objects are borrowed. */
 void world_objects(const struct world *w, struct arena *a, struct objects *out);
-/* A BGPPeer names a Secret that is still to be copied. */
+/* Reports whether a BGPPeer references a Secret that the operator has not copied yet. */
 bool world_awaits_passwords(const struct world *w);
 bool world_has_password_copies(const struct world *w);
 
 const struct kube_resource *world_resource(enum api_kind kind);
-/* Of this state of the object; 0: not known. */
+/* Returns a hash of the UID and resourceVersion, or 0 if there is no resourceVersion. */
 uint64_t world_version(const struct meta *meta);
 
-/* Labels of bare Nodes with this key are known: see world_watch_read_labels(). */
+/* Reports whether Node labels with this key are available; see world_watch_read_labels(). */
 bool world_has_labels(const struct world *w, const char *key);
 
 /* ---- for world_watch.c ---- */
 
-#define WORLD_LABELS_MAX 8 /* keys at a time */
+#define WORLD_LABELS_MAX 8 /* concurrent label watches */
 
-/* Read the labels of Nodes with this key, "": of all; by such a watch. Returns its number;
- * SIZE_MAX: there are too many. */
+/*
+ * Registers a watch for Nodes with this label key, or all Nodes for "", and fills in its informer
+ * spec. Returns the watch's index, or SIZE_MAX if the limit is reached.
+ */
 size_t world_labels_add(struct world *w, const char *key, struct kube_informer_spec *out);
-void world_labels_remove(struct world *w, size_t i);           /* when the watch is gone */
+void world_labels_remove(struct world *w, size_t i);           /* free the informer first */
 const char *world_labels_key(const struct world *w, size_t i); /* NULL: none */
-/* The watch tells something about a Node, or of all of them for the first time. */
+/* Handlers for a label watch's on_change and on_synced. */
 void world_labels_changed(struct world *w, const char *node);
 void world_labels_listed(struct world *w, size_t i);
 
-/* How to watch the want number i, but for the callbacks; false behind the last. */
+/* Fills in the informer spec for subscription i, except callbacks. Returns false past the end. */
 bool world_informer_spec(const struct world *w, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out);
-/* The number of the want that covers the object; SIZE_MAX: none. */
+/* Returns the index of the subscription that covers the object, or SIZE_MAX. */
 size_t world_want_of(const struct world *w, const struct api_object *obj);
 bool world_want_is_brief(const struct world *w, size_t i);
-/* Of such a want: which source (kube_informer_prefer) is brief, and which has all. */
+/* Returns the kube_informer_prefer() index for Table rows (brief) or full objects. */
 size_t world_brief_source(bool brief);
-/* The store of the kind has changed. */
+/* Updates the indexes and calls on_change after the kind's store has changed. */
 void world_changed(struct world *w, enum api_kind kind, const char *key, void *before, void *after);
 
-/* Labels of status objects, MetalLB's. */
+/* MetalLB's labels on ServiceL2Status and ServiceBGPStatus. */
 #define WORLD_LABEL_NODE      "metallb.io/node"
 #define WORLD_LABEL_SERVICE   "metallb.io/service-name"
 #define WORLD_LABEL_NAMESPACE "metallb.io/service-namespace"

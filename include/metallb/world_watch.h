@@ -1,5 +1,5 @@
 /*
- * Keeps a world equal to what the API server has: one informer for each kind that it wants.
+ * Keeps the cluster cache in sync with the API server, with one informer per subscription.
  */
 #ifndef METALLB_WORLD_WATCH_H
 #define METALLB_WORLD_WATCH_H
@@ -9,24 +9,25 @@
 
 struct world_watch;
 
-/* Both are borrowed for the life of the result; the world outlives it. */
+/* Starts the informers. The client and the cache must outlive the result. */
 struct world_watch *world_watch_new(struct kube_client *client, struct world *world);
-struct world_watch *world_watch_free(struct world_watch *w); /* returns NULL; NULL is fine */
-/* Some list is on its way, or here. */
+struct world_watch *world_watch_free(struct world_watch *w); /* Accepts and returns NULL. */
+/* Reports whether any informer has synced or is receiving its list. */
 bool world_watch_is_coming(const struct world_watch *w);
 /* Returns the resourceVersion up to which a kind has been received, or 0 if unknown. */
 uint64_t world_watch_position(const struct world_watch *w, enum api_kind kind);
 /* Ends the backoff of all watches that are waiting to retry. */
 void world_watch_retry(struct world_watch *w);
-/* Brief wants of the kind: read briefly what comes from now on (so it begins), or all of it. */
+/*
+ * Switches the kind's brief and bare subscriptions between Table format, the default, and full
+ * objects. Affects only future updates.
+ */
 void world_watch_set_brief(struct world_watch *w, enum api_kind kind, bool brief);
-/* ... also what is known already. */
+/* Relists those subscriptions, so that the format also applies to cached objects. */
 void world_watch_list_again(struct world_watch *w, enum api_kind kind);
-/* Of bare Nodes read the labels, too, if they have one with any of these keys. Others count as if
- * they had none. */
+/* Sets the label keys to watch for bare Nodes. Nodes with none of the keys appear unlabeled. */
 void world_watch_read_labels(struct world_watch *w, const struct strs *keys);
-/* An object from before this start, the world's own from now on. Its kind's first list replaces all
- * of them. */
+/* Adds a snapshot object and takes ownership of it. The kind's first list supersedes it. */
 void world_watch_restore(struct world_watch *w, struct api_object *obj);
 
 #endif

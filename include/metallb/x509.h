@@ -1,6 +1,6 @@
 /*
- * Making certificates: keys, CAs and serving certificates, ECDSA P-256, and their PEM text. By
- * OpenSSL; pure but for its random numbers. What cannot fail but for a lack of memory aborts.
+ * Generates ECDSA P-256 keys, CAs and serving certificates with OpenSSL. The caller frees all
+ * results. `now_s` is in Unix seconds. Aborts if OpenSSL fails, for example when out of memory.
  */
 #ifndef METALLB_X509_H
 #define METALLB_X509_H
@@ -9,14 +9,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define X509_BACKDATE_S 3600 /* notBefore lies in the past: clocks differ */
+#define X509_BACKDATE_S 3600 /* notBefore is backdated to tolerate clock skew */
 
 EVP_PKEY *x509_make_key(void);
 X509 *x509_make_ca(EVP_PKEY *key, const char *common_name, int64_t now_s, int64_t days);
-/* For DNS names, at least one. ca NULL: signed by itself. */
+/* Issues a certificate for one or more DNS names. It is self-signed if `ca` is NULL. */
 X509 *x509_make_serving(EVP_PKEY *key, const char *const *names, size_t n_names, X509 *ca,
 			EVP_PKEY *ca_key, int64_t now_s, int64_t days);
-/* PEM texts, the caller's to free. */
+/* Both return PEM text, which the caller frees. */
 char *x509_write(X509 *const *items, size_t n);
 char *x509_write_key(EVP_PKEY *key);
 

@@ -1,6 +1,6 @@
 /*
- * Allocation that aborts on failure: a small allocation that fails has no useful way on. Sizes that
- * come from outside are checked against a named maximum before they get here.
+ * Allocators that abort when out of memory. Callers must check untrusted sizes against a limit
+ * first.
  */
 #ifndef METALLB_XALLOC_H
 #define METALLB_XALLOC_H
@@ -18,7 +18,7 @@
 void *xmalloc(size_t size) _must_check_;
 void *xcalloc(size_t n, size_t size) _must_check_;
 void *xrealloc(void *p, size_t size) _must_check_;
-/* Room for n elements of `size`, the product checked. */
+/* Resizes an array to n elements of `size` bytes. Aborts on overflow. */
 void *xreallocarray(void *p, size_t n, size_t size) _must_check_;
 char *xstrdup(const char *s) _must_check_;
 char *xstrndup(const char *s, size_t n) _must_check_;

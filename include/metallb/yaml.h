@@ -1,7 +1,7 @@
 /*
- * YAML text as JSON values, read as kubectl reads it (sigs.k8s.io/yaml): core scalars with YAML 1.1
- * booleans, 64-bit integers exact, quoted text stays text, merge keys. Duplicate keys, non-scalar
- * keys, alias bombs and absurd depth are refused. Pure.
+ * Parses YAML into JSON values as kubectl does (sigs.k8s.io/yaml): core scalars with YAML 1.1
+ * booleans, exact 64-bit integers, quoted scalars as strings, and merge keys. Rejects duplicate
+ * keys, non-scalar keys, alias bombs and excessive nesting. No I/O.
  */
 #ifndef METALLB_YAML_H
 #define METALLB_YAML_H
@@ -18,15 +18,14 @@ struct json_object;
 #define YAML_NODES_MAX ((size_t)1000000) /* values of one document, aliases expanded */
 
 /*
- * The first document of text; the caller owns the value. NULL with a reason (it gives the line)
- * when it cannot be read, is empty or null, or when a second document follows.
+ * Parses a single document. The caller owns the result. Returns NULL and an error with the line
+ * number if the input is invalid, empty or null, or has a second document.
  */
 struct json_object *yaml_parse_one(const char *text, size_t len, struct err *err);
 
 /*
- * Every document in turn: fn gets its value (borrowed; json_object_get() to keep it) and the line,
- * counted from 1, where its value starts. Empty and null documents are skipped. fn ends the walk by
- * returning false (it has set err). False when a document cannot be read.
+ * Calls fn for each document with its borrowed value and 1-based starting line. Skips empty and
+ * null documents. fn can abort by setting err and returning false. Returns false on any error.
  */
 typedef bool (*yaml_document_fn)(void *user, struct json_object *value, size_t line,
 				 struct err *err);
@@ -42,14 +41,14 @@ bool yaml_parse_manifests(const char *text, size_t len, yaml_document_fn fn,
 			  yaml_duplicate_fn on_duplicate, void *user, struct err *err);
 
 /*
- * As yaml_parse_one(), but every scalar other than null stays the text that was written: what a
- * decoder into texts wants, where 0123 is not 83. *value gets JSON's null, NULL, for an empty text.
+ * Like yaml_parse_one(), but keeps non-null scalars as literal strings, so 0123 does not become 83.
+ * Sets *value to NULL (JSON null) for empty input.
  */
 bool yaml_parse_text(const char *text, size_t len, struct json_object **value, struct err *err);
 
 /*
- * The line, counted from 1, of what path names in the first document: "peers[0].my-asn" is a key's,
- * "peers[0]" an item's. 0 when it is not there, or came by an alias or a merge key.
+ * Returns the 1-based line of a key ("peers[0].my-asn") or item ("peers[0]") in the first document.
+ * Returns 0 if the path is absent or comes from an alias or merge key.
  */
 size_t yaml_line_of(const char *text, size_t len, const char *path);
 
