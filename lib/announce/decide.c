@@ -1,7 +1,7 @@
 /*
- * The decision for one service: first what holds for both protocols (is it ours to announce at all,
- * with which addresses, from which pool), then layer 2 (l2.c) and BGP (routes.c). And the view that
- * all services of one moment share.
+ * Decides whether this node announces a Service. The checks common to both protocols (class, type,
+ * IPs, pools) run first, then layer 2 (l2.c) and BGP (routes.c). Also builds the view, the cluster
+ * state that all Services' decisions share.
  */
 #include "metallb/announce.h"
 
@@ -90,7 +90,7 @@ static int node_name_cmp(const void *name, const void *p)
 	return strcmp(name, (*node)->obj.meta.name);
 }
 
-/* The node objects by name, only while a view is being made. */
+/* Nodes sorted by name. Valid only during announce_view_new(). */
 struct node_index {
 	const struct node **items;
 	size_t n;
@@ -105,7 +105,7 @@ static const struct node *node_find(const struct node_index *nodes, const char *
 	return found ? *found : NULL;
 }
 
-/* A node object that is not known is no objection. */
+/* Returns why a node must not announce, or ANNOUNCE_YES. An unknown Node (NULL) is eligible. */
 static enum announce_reason node_objection(const struct announce_view *view,
 					   const struct node *node)
 {
@@ -217,7 +217,10 @@ static bool class_matches(const struct service *svc, const char *wanted)
 	return strcmp(svc->load_balancer_class, wanted) == 0;
 }
 
-/* The pool of each address; false when there is none that counts. */
+/*
+ * Finds the pool of each IP. Returns false if no IP is in a pool or, without several_pools, if the
+ * IPs are not all in the same pool.
+ */
 static bool pools_find(const struct announce_view *view, struct arena *a,
 		       struct announce_decision *d)
 {

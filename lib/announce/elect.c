@@ -1,6 +1,6 @@
 /*
- * The election: which of several nodes answers for an address in layer 2. Stateless and the same on
- * every node, byte for byte what MetalLB computes.
+ * The hash election that picks the layer 2 owner of a VIP. It is stateless, gives the same result
+ * on every node, and matches MetalLB's byte for byte.
  */
 #include "metallb/announce.h"
 
@@ -10,7 +10,7 @@
 
 #include "metallb/xalloc.h"
 
-/* Looked up once: that takes longer than the hash of a name. */
+/* Cached, because fetching the algorithm takes longer than hashing a node name. */
 static const EVP_MD *sha256(void)
 {
 	static EVP_MD *md;

@@ -1,5 +1,5 @@
 /*
- * Decisions in words, for a person.
+ * Formats announcement decisions as human-readable text.
  */
 #include "metallb/announce.h"
 
@@ -89,7 +89,7 @@ static void sentence(const struct announce_decision *d, enum announce_protocol p
 		buf_add_str(out, reason_sentence(d->bgp.reasons[i]));
 }
 
-/* The addresses have different sentences. */
+/* Reports whether the Service's IPs need different explanations. */
 static bool addresses_differ(const struct announce_decision *d, enum announce_protocol protocol)
 {
 	_cleanup_(buf_fini) struct buf first = {0}, other = {0};

@@ -1,8 +1,8 @@
 /*
- * Layer 2: does this node answer for a service's addresses, and on which interfaces. Addresses of
- * one pool are elected together, on the first of them, as MetalLB does. A service with addresses of
- * several pools, which MetalLB does not announce, gets one node for all of them where one may
- * announce them all, else one for each pool.
+ * Decides whether this node announces a Service's VIPs in layer 2, and on which interfaces. As in
+ * MetalLB, VIPs from the same pool share one election, keyed by the first VIP. A Service with VIPs
+ * from several pools, which MetalLB does not announce, gets a single owner if some node is eligible
+ * for all of the pools, and otherwise one owner per pool.
  */
 #include <string.h>
 
@@ -69,7 +69,7 @@ static int64_t matching_score(const struct matching *m, const char *node)
 	return sum;
 }
 
-/* The nodes with an endpoint that serves, sorted; for externalTrafficPolicy Local. */
+/* Returns the sorted nodes that have a serving endpoint, for externalTrafficPolicy Local. */
 static struct strs serving_nodes(const struct announce_service *in, struct arena *a)
 {
 	const char **names;
@@ -108,7 +108,7 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 
 /* ---- elections ---- */
 
-/* The addresses of one pool: its advertisements treat them alike. */
+/* A Service's VIPs from one pool, which share advertisements and candidates. */
 struct part {
 	const struct config_pool *pool;
 	const struct ip *first;
@@ -118,7 +118,7 @@ struct part {
 };
 
 struct parts {
-	struct part *items; /* in the order of the service's addresses */
+	struct part *items; /* in the order of the Service's VIPs */
 	size_t n;
 };
 
@@ -149,7 +149,7 @@ static struct parts parts_collect(const struct announce_view *view,
 	return parts;
 }
 
-/* Keep those of `all` that are in `other` too, adding their scores. */
+/* Reduces `all` to the candidates also in `other` and sums their scores. Returns the new count. */
 static size_t candidates_intersect(struct announce_candidate *all, size_t n,
 				   const struct announce_candidate *other, size_t n_other)
 {
@@ -197,7 +197,7 @@ static void parts_rank(const struct parts *parts, struct arena *a)
 	}
 }
 
-/* ---- the verdicts for this node ---- */
+/* ---- results for this node ---- */
 
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out)
@@ -265,7 +265,7 @@ static struct announce_l2_ip not_owner(enum announce_detail detail)
 	return (struct announce_l2_ip){.reason = ANNOUNCE_NOT_OWNER, .detail = detail};
 }
 
-/* Why this node is no candidate, although its advertisements select it. */
+/* Returns why this node is not a candidate although an advertisement selects it. */
 static enum announce_reason objection_find(const struct announce_view *view,
 					   const struct announce_service *in)
 {
@@ -275,7 +275,7 @@ static enum announce_reason objection_find(const struct announce_view *view,
 								      : ANNOUNCE_YES;
 }
 
-/* For the addresses of one part; .ip is still to be set. */
+/* Returns this node's result for the VIPs of one pool. The caller sets .ip. */
 static struct announce_l2_ip part_judge(const struct announce_view *view,
 					const struct announce_service *in, const struct part *p,
 					struct arena *a)
@@ -319,7 +319,7 @@ static int name_cmp(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Nodes with ready pods, whichever of them answers for the address. */
+/* Counts the ready pods on each eligible node, regardless of which node owns the VIP. */
 static void shares_collect(const struct announce_view *view, const struct announce_service *in,
 			   const struct matching *m, struct arena *a, struct announce_l2_ip *out)
 {
@@ -371,7 +371,7 @@ enum announce_reason announce_l2_sum(const struct announce_l2 *l2)
 	return l2->ips[0].reason;
 }
 
-/* No endpoint anywhere can serve: nobody is elected. */
+/* Sets the result for a Service without serving endpoints: no owner is elected. */
 static void nobody_serves(struct arena *a, struct announce_decision *d)
 {
 	struct announce_l2_ip *ips = arena_calloc(a, d->n_ips, sizeof(*ips));

@@ -1,6 +1,6 @@
 /*
- * BGP: is a service announced from this node, as which routes; and the routes of many services
- * merged into what one peer is told.
+ * Decides which BGP routes this node advertises for a Service, and merges the routes of all
+ * Services into the paths for each peer.
  */
 #include <stdio.h>
 #include <string.h>
@@ -53,7 +53,7 @@ static struct families pool_families(const struct config_pool *pool)
 	return f;
 }
 
-/* Could both reach one peer with the same prefix but different preferences. */
+/* Reports whether a and b could send a peer the same prefix with different localPref values. */
 static bool advs_conflict(const struct config_bgpadv *a, const struct config_bgpadv *b,
 			  struct families f)
 {
@@ -89,10 +89,10 @@ static enum announce_reason endpoints_verdict(const struct announce_view *view,
 	return local ? ANNOUNCE_NO_LOCAL_ENDPOINTS : ANNOUNCE_NO_ENDPOINTS;
 }
 
-/* What the advertisements of one pool make of the service. */
+/* The result of matching one pool's advertisements against a Service. */
 struct verdict {
 	enum announce_reason reason;
-	const struct config_bgpadv **advs; /* with ANNOUNCE_YES */
+	const struct config_bgpadv **advs; /* valid with ANNOUNCE_YES */
 	size_t n;
 };
 
@@ -129,7 +129,7 @@ static struct verdict pool_judge(const struct announce_view *view,
 	return v;
 }
 
-/* On this node; at least one, since it announces the Service. */
+/* Counts the ready pods on this node. Returns at least 1, as the node advertises the Service. */
 static uint32_t pods_count(const struct announce_view *view, const struct announce_service *in,
 			   const struct ip *ip, struct arena *a)
 {
@@ -142,7 +142,10 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
 	return n > 0 ? n : 1;
 }
 
-/* Only with the policy Local a node serves by its own pods. */
+/*
+ * Sets the pod counts for linkBandwidth. Applies only to externalTrafficPolicy Local, where a node
+ * sends traffic to its own pods.
+ */
 static void weigh(const struct announce_view *view, const struct announce_service *in,
 		  const struct verdict *v, const struct ip *ip, struct arena *a,
 		  struct announce_route *out)
@@ -186,7 +189,7 @@ static size_t routes_add(const struct verdict *v, const struct ip *ip, struct an
 	return v->n;
 }
 
-/* Each address by the advertisements of its own pool. */
+/* Each VIP uses the advertisements of its own pool. */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d)
 {
@@ -241,7 +244,7 @@ static int route_cmp(const void *pa, const void *pb)
 	return strcmp((*a)->service, (*b)->service);
 }
 
-/* Of each Service once, however many advertisements and addresses bring it here. */
+/* Sums the pods of sorted routes, counting each Service once even if it has several routes. */
 static uint32_t pods_sum(const struct announce_route *const *routes, size_t n)
 {
 	uint32_t sum = 0;
@@ -258,7 +261,7 @@ static int community_qsort_cmp(const void *a, const void *b)
 	return announce_community_cmp(a, b);
 }
 
-/* The routes of one prefix as one path. */
+/* Merges the routes for one prefix into a single path. */
 static struct announce_path path_merge(const struct announce_route *const *routes, size_t n,
 				       struct arena *a)
 {

@@ -1,5 +1,6 @@
 /*
- * Inside lib/announce: the prepared view, and the parts of a decision.
+ * Internal to lib/announce: the state shared by all Services' decisions, and the per-protocol
+ * steps.
  */
 #ifndef METALLB_ANNOUNCE_VIEW_H
 #define METALLB_ANNOUNCE_VIEW_H
@@ -10,27 +11,29 @@ struct announce_view {
 	struct arena *arena;
 	struct announce_options opt;
 	const struct config *cfg;
-	struct strs usable;     /* nodes with a live speaker that pass the filters, sorted */
+	struct strs usable;     /* eligible nodes with a live speaker, sorted */
 	struct strs interfaces; /* sorted */
 	bool withdraw;
-	enum announce_reason node_says; /* this node's own objection to BGP, or ANNOUNCE_YES */
+	enum announce_reason node_says; /* why this node is ineligible, or ANNOUNCE_YES */
 };
 
-/* Membership in a sorted list; the list's own string, or NULL. */
+/* Search a sorted list. strs_find() returns the list's own string, or NULL. */
 bool strs_contains(const struct strs *sorted, const char *s);
 const char *strs_find(const struct strs *sorted, const char *s);
-/* A sorted copy in `a`, without duplicates. */
+/* Returns a sorted, deduplicated list allocated in `a`. The strings are borrowed. */
 struct strs strs_sorted(const struct strs *in, struct arena *a);
 
 /*
- * For each ready endpoint that can serve this address its node's name; names come as often as there
- * are such endpoints.
+ * Returns the node name of each ready endpoint in the IP family of `ip`, so names can repeat. The
+ * array is allocated in `a`; the names are borrowed from the EndpointSlices.
  */
 const char **announce_ready_nodes(const struct announce_service *in, const struct ip *ip,
 				  struct arena *a, size_t *n);
 
+/* Fills in d->l2 from d->ips and d->pools, allocating in `a`. */
 void l2_decide(const struct announce_view *view, const struct announce_service *in, struct arena *a,
 	       struct announce_decision *d);
+/* Fills in d->bgp from d->ips and d->pools, allocating in `a`. */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d);
 

@@ -1,6 +1,6 @@
 /*
- * The structural check: walks the table of a kind over a JSON value and collects every error, as
- * the API server does it on a write. A null counts as absent, as the server drops it.
+ * Validates a JSON value against its kind's schema table and collects all errors, as the API server
+ * does on a write. Null fields count as absent, because the API server prunes them.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -83,7 +83,7 @@ static const struct field *shape_find(const struct shape *shape, const char *nam
 	return NULL;
 }
 
-/* top: apiVersion, kind and metadata are looked at elsewhere. */
+/* `top` marks the root object, whose apiVersion, kind and metadata are validated elsewhere. */
 static void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top)
 {
 	if (!json_object_is_type(json, json_type_object)) {
@@ -131,7 +131,7 @@ static void check_number(struct check *c, const struct field *f, json_object *v)
 		check_add(c, SCHEMA_INVALID, "%" PRId64 " does not fit into 32 bits", n);
 }
 
-/* Characters of UTF-8 text. */
+/* Counts the code points in a UTF-8 string. */
 static int64_t count_chars(const char *s)
 {
 	int64_t n = 0;
@@ -173,7 +173,7 @@ static void check_strings(struct check *c, json_object *v)
 	}
 }
 
-/* Two elements of an associative list with one key. */
+/* Records an error if element i of an associative list repeats an earlier key. */
 static void check_list_keys(struct check *c, const struct field *f, json_object *v, size_t i)
 {
 	json_object *key = decode_member(json_object_array_get_idx(v, i), f->list_key);

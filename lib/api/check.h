@@ -1,5 +1,5 @@
 /*
- * Shared state of the schema check.
+ * Internal state and helpers of schema validation (api_schema_check()).
  */
 #ifndef METALLB_API_CHECK_H
 #define METALLB_API_CHECK_H
@@ -15,16 +15,19 @@ struct check {
 	size_t n_unknown, n_meant, cap_issues, cap_unknown, cap_meant;
 };
 
+/* Records a validation error at the current path. Errors beyond SCHEMA_ISSUES_MAX are dropped. */
 void check_add(struct check *c, enum schema_issue_type type, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-/* The same, about a member of what the path is at. */
+/* Like check_add(), for a member of the object at the current path. */
 void check_add_at(struct check *c, const char *member, enum schema_issue_type type, const char *fmt,
 		  ...) __attribute__((format(printf, 4, 5)));
 
-void check_metadata(struct check *c, json_object *json, bool namespaced); /* check_meta.c */
-/* Rules across fields and against the stored object; check_rules.c. */
+/* Validates the object's name, namespace, labels and annotations. */
+void check_metadata(struct check *c, json_object *json, bool namespaced);
+/* Validates cross-field and immutability rules. `old` is the stored object, or NULL. */
 void check_rules(struct check *c, enum api_kind kind, const char *api_version, json_object *json,
 		 json_object *old);
-bool pattern_matches(const char *pattern, const char *text); /* pattern.c */
+/* Reports whether `text` matches a PCRE2 pattern. The pattern must be valid. */
+bool pattern_matches(const char *pattern, const char *text);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * metadata, as apimachinery checks it for every object: names, labels, annotations.
+ * Validates object metadata (name, namespace, labels, annotations) as apimachinery does.
  */
 #include <ctype.h>
 #include <string.h>
@@ -85,7 +85,7 @@ static void check_annotations(struct check *c, json_object *annotations)
 			continue;
 		}
 		size += n + (value ? (size_t)json_object_get_string_len(value) : 0);
-		/* the part before '/' may have upper case letters here */
+		/* Unlike in label keys, the prefix may contain uppercase letters. */
 		if (n < sizeof(lower)) {
 			for (size_t i = 0; i < n; i++)
 				lower[i] = (char)tolower((unsigned char)key[i]);

@@ -1,6 +1,6 @@
 /*
- * Rules that one field's schema cannot express. MetalLB has them as CEL in its CRDs; ours are plain
- * so that old servers take them, and the admission webhook runs these.
+ * Validation rules that a field's schema cannot express. MetalLB's CRDs use CEL for them. Our CRDs
+ * avoid CEL to support older API servers, so the admission webhook enforces such rules.
  */
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +48,7 @@ static void check_connect_time(struct check *c, json_object *json)
 			     json_object_get_string(v));
 }
 
-/* As a transition rule: only looked at when both the old and the new object have the field. */
+/* Like a CEL transition rule, applies only if both the old and the new object have the field. */
 static void check_unchanged(struct check *c, json_object *json, json_object *old, const char *outer,
 			    const char *name)
 {

@@ -1,5 +1,5 @@
 /*
- * Writing one entry of a status.conditions list. Pure.
+ * Formats a status.conditions entry as JSON. No I/O.
  */
 #include "metallb/api.h"
 

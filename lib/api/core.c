@@ -1,6 +1,6 @@
 /*
- * Tables of the core kinds: Service, Node, Namespace, Pod, Secret, ConfigMap. Lenient: the API
- * server has checked them; only what we read is looked at.
+ * Schema tables of the core kinds: Service, Node, Namespace, Pod, Secret and ConfigMap. They list
+ * only the fields in use and are lenient, because the API server has validated the objects.
  */
 #include <string.h>
 
@@ -21,7 +21,6 @@ static const struct field condition_fields[] = {
 };
 static const struct shape condition_shape = SHAPE(condition_fields, struct api_condition);
 
-/* Is the condition of this type True? */
 static bool condition_is_true(json_object *list, const char *type)
 {
 	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
@@ -236,7 +235,7 @@ static void node_conditions_encode(struct buf *out, const void *base)
 	buf_add_char(out, ']');
 }
 
-/* Which of the two types each had is not known any more, and makes no difference. */
+/* Decoding does not distinguish InternalIP from ExternalIP, so all are encoded as InternalIP. */
 static void node_addresses_encode(struct buf *out, const void *base)
 {
 	encode_objects(out, "addresses", "\"type\":\"InternalIP\"", "address",
@@ -329,7 +328,7 @@ static void pod_ips_encode(struct buf *out, const void *base)
 	encode_objects(out, "podIPs", "", "ip", &((const struct pod *)base)->pod_ips);
 }
 
-/* The value of a member of the list whose name is `name`; NULL when there is none. */
+/* Returns member `value` of the list entry named `name`, or NULL. */
 static const char *named_value(json_object *list, const char *name, const char *value)
 {
 	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
@@ -342,7 +341,7 @@ static const char *named_value(json_object *list, const char *name, const char *
 	return NULL;
 }
 
-/* Our speakers name the port, and the environment may turn it off. */
+/* A speaker sends heartbeats if it has a "liveness" port and METALLB_LIVENESS_PORT is not 0. */
 static bool pod_containers(struct decoder *d, json_object *value, void *base)
 {
 	struct pod *pod = base;
@@ -390,7 +389,7 @@ static const struct shape pod_shape = SHAPE(pod_fields, struct pod);
 
 /* ---- Secret, ConfigMap, Namespace ---- */
 
-/* One value of the map: base64, or (stringData) the text itself. */
+/* Decodes one Secret value: base64 in data, plain text in stringData. */
 static bool secret_value(struct decoder *d, json_object *value, bool plain,
 			 struct secret_item *item)
 {
@@ -409,7 +408,7 @@ static bool secret_value(struct decoder *d, json_object *value, bool plain,
 	return base64_decode(text, "\r\n", bytes, &item->len) || decode_refuse(d, "not base64");
 }
 
-/* The entries go before those that are there: stringData wins over data. */
+/* Prepends the entries, so that stringData takes precedence over data. */
 static bool secret_entries(struct decoder *d, json_object *value, bool plain, struct secret *secret)
 {
 	if (!json_object_is_type(value, json_type_object))
@@ -441,7 +440,7 @@ static bool secret_data(struct decoder *d, json_object *value, void *base)
 	return secret_entries(d, value, false, base);
 }
 
-/* A server folds it into data; a manifest that has not been there yet still has it. */
+/* Only local manifests contain stringData; the API server merges it into data. */
 static bool secret_string_data(struct decoder *d, json_object *value, void *base)
 {
 	return secret_entries(d, value, true, base);
@@ -488,7 +487,7 @@ void api_label_namespace(json_object *json)
 		labels = json_object_new_object();
 		json_object_object_add(meta, "labels", labels);
 	}
-	/* labels of another type are refused later, with the reason */
+	/* If labels is not an object, decoding reports the error later. */
 	if (json_object_is_type(labels, json_type_object))
 		json_object_object_add(labels, "kubernetes.io/metadata.name",
 				       json_object_get(name));

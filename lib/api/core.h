@@ -1,5 +1,5 @@
 /*
- * Shapes of core kinds that have a file of their own.
+ * Schema tables of the built-in Kubernetes kinds that are shared between files.
  */
 #ifndef METALLB_API_CORE_H
 #define METALLB_API_CORE_H
@@ -11,6 +11,7 @@ extern const struct shape slice_port_shape;
 
 /* endpoints.c */
 extern const struct shape endpointslice_shape;
-bool slice_is_endpoints(const struct api_object *obj); /* it came as core Endpoints */
+/* Reports whether the object was decoded from a core/v1 Endpoints object. */
+bool slice_is_endpoints(const struct api_object *obj);
 
 #endif

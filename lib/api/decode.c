@@ -1,6 +1,6 @@
 /*
- * The decoder: walks the table of a kind over a JSON value and fills the struct. Bounded by the
- * API_*_MAX of api.h; never recurses deeper than the tables do. Unknown fields are left alone.
+ * Decodes a JSON value into a struct according to its kind's schema table. Sizes are bounded by
+ * API_*_MAX in api.h, and recursion by the depth of the tables. Unknown fields are ignored.
  */
 #include <inttypes.h>
 #include <math.h>
@@ -69,7 +69,7 @@ bool json_integer(json_object *value, int64_t *out)
 	if (json_object_is_type(value, json_type_double)) {
 		double v = json_object_get_double(value);
 
-		/* beyond 2^53 a double does not say which integer is meant */
+		/* Above 2^53, a double cannot represent every integer. */
 		if (!(fabs(v) <= 9007199254740992.) || v != floor(v))
 			return false;
 		*out = (int64_t)v;
@@ -78,11 +78,11 @@ bool json_integer(json_object *value, int64_t *out)
 	if (!json_object_is_type(value, json_type_int))
 		return false;
 	*out = json_object_get_int64(value);
-	/* json-c cuts an unsigned value that is too large to INT64_MAX */
+	/* json-c clamps larger unsigned values to INT64_MAX. */
 	return *out != INT64_MAX || json_object_get_uint64(value) == INT64_MAX;
 }
 
-/* Words of thousands of objects, kept once. */
+/* Strings that occur in thousands of objects are interned to save memory. */
 #define WORD(text)                                                                                 \
 	{                                                                                          \
 		text, sizeof(text) - 1                                                             \
@@ -194,7 +194,7 @@ static int kv_cmp(const void *a, const void *b)
 	return strcmp(((const struct kv *)a)->key, ((const struct kv *)b)->key);
 }
 
-/* What kubectl keeps for itself in an annotation is of no use here and can be large. */
+/* This annotation is dropped because it is unused and can be large. */
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
 bool decode_map(struct decoder *d, json_object *value, struct labels *out)
@@ -216,7 +216,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 			continue;
 		}
 		items[i].key = keep(d, key, strlen(key));
-		/* as encoding/json does it: null leaves the empty string */
+		/* As in Go's encoding/json, null decodes to an empty string. */
 		items[i].value = v ? decode_string(d, v) : "";
 		if (!items[i++].value)
 			return false;
@@ -309,7 +309,7 @@ static bool decode_duration(struct decoder *d, json_object *value, int64_t *out)
 	return true;
 }
 
-/* A list's place in the struct: a pointer to the elements, then their number. */
+/* The layout of an FT_LIST field in the decoded struct. */
 struct list_head {
 	void *items;
 	size_t n;
@@ -410,12 +410,12 @@ static bool decode_field(struct decoder *d, const struct field *f, json_object *
 		return f->decode(d, value, base);
 	case FT_INT_OR_STRING:
 	case FT_INT_OR_STRING_MAP:
-		break; /* only ever skipped or raw */
+		break; /* always FF_SKIP or FF_RAW */
 	}
 	return true;
 }
 
-/* Absent: its default, or its fields' defaults. */
+/* Applies the defaults of an absent field. Fails if it is required and its parent is present. */
 static bool decode_absent(struct decoder *d, const struct field *f, bool parent, void *base)
 {
 	void *at = (char *)base + f->offset;

@@ -1,6 +1,6 @@
 /*
- * The way back from a decoded object to JSON: walks the same table as the decoder. What a field's
- * absence would say is left out. Decoding the text gives an equal object. Pure.
+ * Encodes a decoded object as JSON, using the decoder's schema tables. Optional fields with default
+ * values are omitted. Decoding the output yields an equal object. No I/O.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -79,7 +79,7 @@ static void encode_list(struct buf *out, const struct field *f, const void *at)
 	buf_add_char(out, ']');
 }
 
-/* An object that would be empty is left out, unless its being there says something. */
+/* Omits an empty object unless it is required or its presence is significant. */
 static void encode_object(struct buf *out, const struct field *f, const void *base)
 {
 	size_t before = out->len, start;
@@ -163,7 +163,7 @@ static void encode_field(struct buf *out, const struct field *f, const void *bas
 	case FT_CUSTOM:
 	case FT_INT_OR_STRING:
 	case FT_INT_OR_STRING_MAP:
-		break; /* by f->encode, raw or skipped */
+		break; /* handled in encode_members() */
 	}
 }
 

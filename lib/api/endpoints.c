@@ -1,8 +1,8 @@
 /*
- * Endpoints of a Service in all three forms: EndpointSlice of discovery.k8s.io v1 and v1beta1 (node
- * in topology), and the core Endpoints object. All become one struct endpointslice.
+ * Decodes all three endpoint formats into struct endpointslice: discovery.k8s.io/v1 EndpointSlice,
+ * v1beta1 EndpointSlice (node name in topology), and core/v1 Endpoints.
  *
- * Items of a list carry no kind, so the form is told by the fields.
+ * List items have no kind, so the format is detected from the fields.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #define SERVICE_LABEL  "kubernetes.io/service-name"
 #define HOSTNAME_LABEL "kubernetes.io/hostname"
 
-/* ---- packed ---- */
+/* ---- packed in-memory format ---- */
 
 /*
  * Each endpoint is a byte with the conditions (never 0), the node name and its NUL, a byte with the
@@ -175,7 +175,7 @@ static void slice_endpoints_encode(struct buf *out, const void *base)
 	buf_add_char(out, ']');
 }
 
-/* One address list of a subset: all its endpoints are ready, or none is. */
+/* Packs a subset's addresses or notReadyAddresses. */
 static bool subset_addresses(struct decoder *d, json_object *list, uint8_t ready,
 			     struct buf *packed)
 {
@@ -232,7 +232,7 @@ static bool is_endpoints(struct decoder *d, json_object *value, void *base)
 	return true;
 }
 
-/* Those of core Endpoints have no label that names the service. */
+/* Unlike an EndpointSlice, an Endpoints object has no service-name label. */
 bool slice_is_endpoints(const struct api_object *obj)
 {
 	const struct endpointslice *slice = (const void *)obj;

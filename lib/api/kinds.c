@@ -1,6 +1,6 @@
 /*
- * What kinds there are, and the way from a JSON value to an object in an arena of its own: metadata
- * first, so that every later reason names the object, then the kind's table.
+ * The table of supported kinds, and api_decode(), which decodes each object into its own arena.
+ * Metadata is decoded first so that later errors can name the object.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -38,7 +38,7 @@ static const struct api_kind_info kinds[API_KIND_COUNT] = {
 	[API_DAEMONSET] = {"DaemonSet", "daemonsets", "apps", "v1", true},
 };
 
-/* Served beside the default version. */
+/* Versions and kinds accepted in addition to the defaults. */
 static const struct {
 	const char *api_version, *kind;
 	enum api_kind is;
@@ -59,7 +59,7 @@ static bool meta_deleting(struct decoder *d, json_object *value, void *base)
 static void meta_deleting_encode(struct buf *out, const void *base)
 {
 	if (((const struct meta *)base)->deleting)
-		encode_string(out, "deletionTimestamp", "1970-01-01T00:00:00Z"); /* some time */
+		encode_string(out, "deletionTimestamp", "1970-01-01T00:00:00Z"); /* placeholder */
 }
 
 static const struct field meta_fields[] = {
@@ -120,7 +120,7 @@ const struct shape *schema_shape(enum api_kind kind, const char *api_version)
 	return schema_metallb_shape(kind, api_version);
 }
 
-/* The head of the object; what it is called is known even if a later field refuses it. */
+/* Decodes apiVersion and metadata. The name remains available if a later field is invalid. */
 static bool decode_head(struct decoder *d, json_object *json, struct api_object *obj)
 {
 	json_object *version = decode_member(json, "apiVersion");
@@ -161,8 +161,8 @@ static bool decode_all(struct decoder *d, enum api_kind kind, json_object *json,
 }
 
 /*
- * Objects of a kind are of about one size in a cluster: that of the larger ones is expected, since
- * an object grows with its status.
+ * Initial arena size per kind, in bytes. Objects of a kind have similar sizes within a cluster. The
+ * estimate favors larger objects, because an object grows when its status is written.
  */
 static size_t expected_size[API_KIND_COUNT];
 

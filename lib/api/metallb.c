@@ -1,6 +1,5 @@
 /*
- * Tables of the metallb.io kinds that users configure. The same facts stand in crds/; a test holds
- * the two together.
+ * Schema tables of the metallb.io configuration kinds. A test checks that they match crds/.
  */
 #include <string.h>
 
@@ -35,7 +34,7 @@ static const struct field selector_fields[] = {
 
 const struct shape schema_selector = SHAPE(selector_fields, struct selector);
 
-/* v1beta1 BGPPeer writes its selectors with types of its own: values are a must. */
+/* The v1beta1 BGPPeer has its own selector types, in which `values` is required. */
 static const struct field old_expr_fields[] = {
 	{"key", FT_STRING, FF_REQUIRED, offsetof(struct selector_expr, key)},
 	{"operator", FT_STRING, FF_REQUIRED, offsetof(struct selector_expr, op_text)},
@@ -118,7 +117,7 @@ static const struct field l2_spec_fields[] = {
 };
 static const struct shape l2_spec = SHAPE(l2_spec_fields, struct l2advertisement);
 
-/* Kinds whose status says nothing yet. */
+/* For kinds whose status has no fields. */
 static const struct shape empty_shape = {.n_fields = 0};
 
 static const struct field l2_fields[] = {
@@ -204,7 +203,7 @@ static const struct field peer_fields[] = {
 };
 static const struct shape peer_shape = SHAPE(peer_fields, struct bgppeer);
 
-/* v1beta1: timers that are absent count as zero, as its conversion to v1beta2 makes them. */
+/* In v1beta1, absent timers decode to zero, matching the conversion to v1beta2. */
 static const struct field old_peer_spec_fields[] = {
 	{"myASN", FT_INT, FF_REQUIRED | FF_INT64 | FF_MIN | FF_MAX, PEER(my_asn), .min = 0,
 	 .max = UINT32_MAX},
@@ -222,7 +221,7 @@ static const struct field old_peer_spec_fields[] = {
 	{"ebgpMultiHop", FT_BOOL, 0, PEER(ebgp_multihop)},
 };
 
-/* What v1beta1 cannot say. */
+/* Sets defaults for the fields that v1beta1 lacks. */
 static bool old_peer_finish(struct decoder *d, void *base)
 {
 	struct bgppeer *peer = base;
@@ -231,7 +230,7 @@ static bool old_peer_finish(struct decoder *d, void *base)
 	peer->dynamic_asn = peer->interface = peer->vrf = "";
 	peer->password_secret_name = peer->password_secret_namespace = "";
 	peer->connect_ns = DURATION_UNSET;
-	/* the conversion drops a zero, and v1beta2 has a default */
+	/* Conversion drops a zero port, so the v1beta2 default applies. */
 	if (peer->peer_port == 0)
 		peer->peer_port = 179;
 	return true;

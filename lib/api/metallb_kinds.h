@@ -1,5 +1,5 @@
 /*
- * Shapes of the metallb.io kinds that have a file of their own.
+ * Schema tables of the metallb.io kinds that are shared between files.
  */
 #ifndef METALLB_API_METALLB_KINDS_H
 #define METALLB_API_METALLB_KINDS_H
@@ -13,6 +13,7 @@ extern const struct shape schema_condition; /* metav1.Condition */
 
 extern const struct shape schema_affinity, schema_toleration, schema_resources; /* podspec.c */
 
-enum selector_op selector_op_parse(const char *text); /* selector.c */
+/* Parses a label selector operator. Returns SEL_INVALID if it is unknown. */
+enum selector_op selector_op_parse(const char *text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Table of the MetalLB resource. What only passes through to a pod template (affinity, tolerations,
- * resources) is kept as JSON text.
+ * Schema table of the MetalLB resource. Fields that are only passed through to a pod template
+ * (affinity, tolerations, resources) are stored as JSON text.
  */
 #include "lib/api/metallb_kinds.h"
 
@@ -17,7 +17,7 @@ static const struct field config_fields_controller[] = {
 };
 static const struct shape controller_config = SHAPE(config_fields_controller, struct metallb);
 
-/* Kept as they are written, so that one that is absent can be told from its default. */
+/* Speaker settings are stored as raw JSON to distinguish an unset value from the default. */
 #define FT_OF_BOOL  FT_BOOL
 #define FT_OF_PORT  FT_INT
 #define FT_OF_TIME  FT_STRING

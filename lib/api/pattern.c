@@ -1,6 +1,6 @@
 /*
- * Regular expressions of the schemas; the only user of PCRE2 below the programs. Those patterns are
- * ours, only the texts come from outside; their length is bounded before they get here.
+ * Regular expressions, using PCRE2. Only built-in schema patterns are matched against input;
+ * user-supplied patterns are only checked for syntax.
  */
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <assert.h>

@@ -1,6 +1,6 @@
 /*
- * Structural schemas of the pieces of a pod template that the MetalLB resource passes through:
- * affinity, tolerations, resources. Only checked, never decoded.
+ * Structural schemas of the pod template fields that the MetalLB resource passes through: affinity,
+ * tolerations and resources. They are validated but never decoded.
  */
 #include "lib/api/metallb_kinds.h"
 

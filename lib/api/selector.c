@@ -1,6 +1,6 @@
 /*
- * Label selectors as apimachinery has them: evaluation, the checks of LabelSelectorAsSelector, and
- * the canonical text of labels.Selector. Also syntax of label keys and values.
+ * Label selectors with apimachinery's semantics: matching, validation (LabelSelectorAsSelector),
+ * and the canonical string form (labels.Selector). Also validates label keys and values.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -208,7 +208,7 @@ bool selector_check(const struct selector *s, struct err *err)
 	return true;
 }
 
-/* ---- text ---- */
+/* ---- formatting ---- */
 
 struct requirement {
 	const char *key, *text;

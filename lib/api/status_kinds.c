@@ -1,6 +1,6 @@
 /*
- * Tables of the kinds that this system itself writes: ServiceL2Status, ServiceBGPStatus,
- * BGPSession and ConfigurationState. And metav1.Condition as the CRDs describe it.
+ * Schema tables of the status kinds (ServiceL2Status, ServiceBGPStatus, BGPSession and
+ * ConfigurationState), and of metav1.Condition as the CRDs define it.
  */
 #include "lib/api/metallb_kinds.h"
 

@@ -1,9 +1,9 @@
 /*
- * YAML text to JSON values, on libyaml's event parser; the only user of libyaml. What scalars mean
- * is in yaml_scalar.c. An alias becomes a copy of what it names; the copies count against
- * YAML_NODES_MAX, so that a small text cannot grow into a large value.
+ * Parses YAML into JSON values with libyaml's event parser; yaml_scalar.c resolves the scalars.
+ * Aliases expand to copies that count against YAML_NODES_MAX, which limits "billion laughs"
+ * expansion.
  *
- * Left out: escaped UTF-16 surrogates ("\ud83d\ude00") in quoted text, which libyaml refuses.
+ * Escaped UTF-16 surrogates ("\ud83d\ude00") are unsupported because libyaml rejects them.
  */
 #include "metallb/yaml.h"
 
@@ -17,24 +17,24 @@
 #include "metallb/xalloc.h"
 
 struct anchor {
-	struct json_object *value; /* NULL: JSON's null */
-	size_t n_nodes;            /* values in it, itself included */
-	bool open;                 /* its collection has not ended: an alias would contain itself */
+	struct json_object *value; /* NULL for JSON null */
+	size_t n_nodes;            /* nodes in the value, including its root */
+	bool open;                 /* still being parsed, so an alias would be circular */
 	struct anchor *older;
 };
 
 struct reader {
 	yaml_parser_t parser;
-	yaml_event_t event; /* the current one */
+	yaml_event_t event; /* the current event */
 	bool has_event;
 	struct table anchors;  /* name -> the latest struct anchor of that name */
-	struct anchor *latest; /* all of this document */
-	size_t n_nodes;        /* of this document */
+	struct anchor *latest; /* this document's anchors, newest first */
+	size_t n_nodes;        /* nodes in this document so far */
 	struct err *err;
-	bool text_only;     /* scalars stay text */
-	const char *wanted; /* the path whose line is asked for, or NULL */
-	struct buf path;    /* of the current value, while one is asked for */
-	size_t line;        /* the answer */
+	bool text_only;     /* return non-null scalars as strings */
+	const char *wanted; /* the path that yaml_line_of() searches for, or NULL */
+	struct buf path;    /* the current path; tracked only if `wanted` is set */
+	size_t line;        /* the line of `wanted`, or 0 until it is found */
 
 	yaml_duplicate_fn on_duplicate; /* NULL: a duplicate key is an error */
 	void *user;
@@ -73,7 +73,7 @@ static void anchors_clear(struct reader *r)
 	table_init(&r->anchors);
 }
 
-/* A name may be used again: the later one counts from there on. */
+/* Registers an anchor, shadowing any earlier anchor with the same name. */
 static struct anchor *anchor_open(struct reader *r, const yaml_char_t *name)
 {
 	struct anchor *a = xcalloc(1, sizeof(*a));
@@ -133,7 +133,7 @@ static bool read_scalar(struct reader *r, struct json_object **out)
 	return true;
 }
 
-/* The path grows by "[n]" or ".key"; the first place that has the wanted one gives the line. */
+/* Appends "[n]" or ".key" to the path, and records the line of the first match of r->wanted. */
 static size_t path_enter(struct reader *r, const char *key, size_t n)
 {
 	size_t before = r->path.len;
@@ -180,7 +180,7 @@ static bool read_sequence(struct reader *r, unsigned depth, struct json_object *
 	return ok;
 }
 
-/* The current event is a key. Its text as kubectl writes it in JSON; the caller frees it. */
+/* Reads the current event as a key, converted to a string as in kubectl. The caller frees *key. */
 static bool read_key(struct reader *r, char **key, bool *merge)
 {
 	struct json_object *value = NULL;
@@ -209,7 +209,7 @@ static bool read_key(struct reader *r, char **key, bool *merge)
 	return *key || refuse(r, "a key holds a NUL");
 }
 
-/* Fill in from a merged map what map does not have. */
+/* Adds the entries of `from` that `map` lacks. */
 static void merge_map(struct json_object *map, struct json_object *from)
 {
 	json_object_object_foreach(from, name, value)
@@ -237,7 +237,7 @@ static bool merge_value(struct reader *r, struct json_object *map, struct json_o
 	return true;
 }
 
-/* One key with its value, the key being the current event. */
+/* Reads the key-value pair that starts at the current event. */
 static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
 		      struct json_object **merged)
 {
@@ -301,7 +301,7 @@ static const yaml_char_t *event_anchor(const yaml_event_t *e)
 	}
 }
 
-/* The value that starts at the current event; afterwards its last event is the current one. */
+/* Reads the value that starts at the current event, and stops on the value's last event. */
 static bool read_node(struct reader *r, unsigned depth, struct json_object **out)
 {
 	const yaml_char_t *name = event_anchor(&r->event);
@@ -333,7 +333,7 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 	return true;
 }
 
-/* The current event is a document's start. */
+/* Reads the document that starts at the current event. */
 static bool read_document(struct reader *r, struct json_object **value, size_t *line)
 {
 	r->n_nodes = 0;
@@ -342,7 +342,7 @@ static bool read_document(struct reader *r, struct json_object **value, size_t *
 	*line = r->event.start_mark.line + 1;
 	if (!read_node(r, 0, value))
 		return false;
-	/* The copies keep nothing of the anchors; a later document may not refer to them. */
+	/* Anchors are scoped to one document. */
 	anchors_clear(r);
 	if (next(r))
 		return true;
@@ -452,7 +452,7 @@ size_t yaml_line_of(const char *text, size_t len, const char *path)
 	struct err err;
 	struct reader r = {.err = &err, .wanted = path};
 
-	/* a text that cannot be read to its end may have been read far enough */
+	/* Ignore errors: the path may have been found before parsing stopped. */
 	(void)read_text(&r, text, len, stop, NULL);
 	buf_fini(&r.path);
 	return r.line;

@@ -1,8 +1,8 @@
 /*
- * What a YAML scalar means, by the rules of the Go library behind kubectl: YAML 1.1 booleans, "~",
- * integers in base 2, 8, 10 and 16 with "_" between digits, floats; everything else, and everything
- * quoted, is text. Timestamps are text, base 60 is not known. A float without a fraction is an
- * integer, because that is how kubectl's way through JSON makes it. Pure.
+ * Resolves YAML scalars as kubectl's Go YAML library does: YAML 1.1 booleans, "~", floats, and
+ * integers in base 2, 8, 10 or 16 with optional "_" separators. Everything else is a string,
+ * including quoted scalars, timestamps and base 60 numbers. A float without a fraction becomes an
+ * integer, as in kubectl's conversion to JSON. No I/O.
  */
 #include "lib/api/yaml_scalar.h"
 
@@ -19,8 +19,8 @@
 #include "metallb/xalloc.h"
 
 #define TAG_PREFIX   "tag:yaml.org,2002:"
-#define NUMBER_MAX   80                 /* longer text is no number that we could keep */
-#define DOUBLE_EXACT 9007199254740992.0 /* 2^53: up to here every integer is a double */
+#define NUMBER_MAX   80                 /* longer scalars are treated as strings */
+#define DOUBLE_EXACT 9007199254740992.0 /* 2^53: doubles represent all integers up to this */
 
 enum kind { KIND_STR, KIND_NULL, KIND_BOOL, KIND_INT, KIND_UINT, KIND_FLOAT };
 
@@ -64,7 +64,7 @@ static bool resolve_word(const char *s, struct number *n)
 	return true;
 }
 
-/* digits only, in the base that the prefix names; false when it is no integer or does not fit */
+/* Parses an unsigned integer with an optional base prefix. Fails on bad digits or overflow. */
 static bool parse_magnitude(const char *s, uint64_t *value)
 {
 	unsigned base = 10;
@@ -153,7 +153,7 @@ static void resolve(const struct yaml_scalar *s, struct number *n)
 	n->kind = isfinite(n->d) ? KIND_FLOAT : KIND_STR;
 }
 
-/* The shortest text that reads back as the same double. */
+/* Returns a JSON number with the shortest representation that round-trips. */
 static struct json_object *json_double(double d)
 {
 	char text[32];

@@ -1,5 +1,5 @@
 /*
- * What a YAML scalar means. Private to lib/api/yaml.c and its test.
+ * Resolves YAML scalars to JSON values. Private to lib/api/yaml.c and its test.
  */
 #ifndef LIB_API_YAML_SCALAR_H
 #define LIB_API_YAML_SCALAR_H
@@ -12,15 +12,18 @@
 struct json_object;
 
 struct yaml_scalar {
-	const char *text; /* NUL-terminated, may hold further NULs */
+	const char *text; /* NUL-terminated; may contain embedded NULs */
 	size_t len;
 	const char *tag; /* explicit tag, or NULL */
 	bool plain;      /* not quoted, not a block scalar */
 };
 
-/* *out gets an owned value; NULL is JSON's null. */
+/*
+ * Converts a scalar to JSON. The caller owns *out, which is NULL for JSON null. Returns false and
+ * sets `err` if the value does not match its tag or has no JSON representation.
+ */
 bool yaml_scalar_decode(const struct yaml_scalar *s, struct json_object **out, struct err *err);
-/* Is it the merge key "<<"? */
+/* Reports whether the scalar is the merge key "<<". */
 bool yaml_scalar_is_merge(const struct yaml_scalar *s);
 
 #endif

@@ -1,5 +1,5 @@
-# Pure basics shared by everything: no socket, no event loop. What reaches outside (clocks, stdout,
-# the process itself) is base_shell; cores link "base".
+# "base" has the shared utilities that do no I/O. "base_shell" has those that use clocks, stdout
+# or process state. State machines link only "base".
 add_library(base STATIC arena.c base64.c buf.c clock_text.c deadlines.c duration.c err.c flags.c hash.c ip.c multimap.c
   name.c sockaddr.c table.c typo.c utf8.c xalloc.c)
 target_link_libraries(base PUBLIC warnings)

@@ -1,7 +1,7 @@
 /*
- * Arena: a chain of blocks, each twice the last one up to a bound; large pieces get a block of
- * their own behind the current one. A block is filled from both ends: what needs alignment from the
- * front, strings from the back. Pure.
+ * An arena is a chain of blocks that double in size up to a limit. Large allocations get a
+ * dedicated block. Aligned allocations fill a block from the front, and strings from the back. No
+ * I/O.
  */
 #include "metallb/arena.h"
 
@@ -19,19 +19,19 @@
 
 struct block {
 	struct block *next;
-	uint32_t used, top; /* what lies between is free */
+	uint32_t used, top; /* The range [used, top) is free. */
 	_Alignas(max_align_t) uint8_t mem[];
 };
 
-/* There is one for each of thousands of objects. */
+/* Kept small, because every cached object has an arena. */
 struct arena {
-	struct block *head; /* the one being filled */
+	struct block *head; /* the current block */
 	uint32_t used;
-	uint32_t doublings : 4; /* of BLOCK_MIN: the size of the next block */
-	uint32_t extra : 28;    /* owners beside the first */
+	uint32_t doublings : 4; /* The next block has BLOCK_MIN << doublings bytes. */
+	uint32_t extra : 28;    /* reference count minus one */
 };
 
-/* The block that was asked for in arena_new_for() is of one piece with the arena. */
+/* arena_new_for() places its first block in the same allocation as the arena. */
 static struct block *first_block(struct arena *a)
 {
 	_Static_assert(sizeof(struct arena) % ALIGN == 0, "a block may follow it");
@@ -92,7 +92,7 @@ void arena_freep(struct arena **a)
 	*a = arena_free(*a);
 }
 
-/* A block that has room for so many bytes. */
+/* Returns a block with at least `size` free bytes. */
 static struct block *block_for(struct arena *a, size_t size)
 {
 	struct block *b = a->head, *new;
@@ -100,7 +100,7 @@ static struct block *block_for(struct arena *a, size_t size)
 
 	if (b && b->top - b->used >= size)
 		return b;
-	if (b && size > next / 2) { /* one of its own; the current one goes on being filled */
+	if (b && size > next / 2) { /* Use a dedicated block and keep filling the current one. */
 		new = block_new(a, size);
 		new->next = b->next;
 		b->next = new;

@@ -1,5 +1,5 @@
 /*
- * Growing byte string. Pure.
+ * Growable byte buffer. No I/O.
  */
 #include "metallb/buf.h"
 
@@ -114,7 +114,7 @@ void buf_add_json_str(struct buf *b, const char *str, size_t len)
 	buf_add_char(b, '"');
 }
 
-/* A number of printf's at *fmt, which is moved to its last character. */
+/* Reads the argument for the integer conversion at *fmt and advances to its last character. */
 static long long json_number(const char **fmt, va_list *ap)
 {
 	size_t longs = strspn(*fmt, "l");

@@ -1,5 +1,5 @@
 /*
- * Clocks and the kernel's random source: the parts of clock.h that reach outside.
+ * The parts of clock.h that call the kernel: clocks and the random source.
  */
 #include "metallb/clock.h"
 

@@ -1,5 +1,5 @@
 /*
- * Points in time as RFC 3339 text. Pure.
+ * Formats and parses RFC 3339 timestamps. No I/O.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #define YEAR_0     ((usec_t)-62167219200) /* seconds since 1970 */
 #define YEAR_10000 ((usec_t)253402300800)
 
-/* Returns the microseconds behind the second; before 1970 they count forward, too. */
+/* Formats whole seconds. Returns the remaining microseconds, nonnegative even before 1970. */
 static int format_date(usec_t wall, char *buf, size_t room)
 {
 	int micro = (int)(((wall % USEC_PER_SEC) + USEC_PER_SEC) % USEC_PER_SEC);
@@ -19,7 +19,7 @@ static int format_date(usec_t wall, char *buf, size_t room)
 	struct tm tm;
 
 	gmtime_r(&t, &tm);
-	/* the remainders tell the compiler how long this can become */
+	/* The modulo operations let the compiler bound the output length. */
 	snprintf(buf, room, "%04u-%02u-%02uT%02u:%02u:%02u", (unsigned)(tm.tm_year + 1900) % 10000,
 		 (unsigned)(tm.tm_mon + 1) % 100, (unsigned)tm.tm_mday % 100,
 		 (unsigned)tm.tm_hour % 100, (unsigned)tm.tm_min % 100, (unsigned)tm.tm_sec % 100);

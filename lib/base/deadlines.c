@@ -1,5 +1,5 @@
 /*
- * Binary heap with positions kept in its members, so that one can be moved or taken out.
+ * A binary heap. Elements store their index, so they can be rescheduled or removed in O(log n).
  */
 #include "metallb/deadlines.h"
 

@@ -1,5 +1,5 @@
 /*
- * Go duration syntax. Arithmetic in 128 bits, so that no input overflows. Pure.
+ * Go duration syntax. Arithmetic in 128 bits, so that no input overflows. No I/O.
  */
 #include "metallb/duration.h"
 
@@ -69,7 +69,7 @@ bool duration_parse(const char *s, int64_t *ns)
 	return true;
 }
 
-/* value/10^digits without trailing zeros */
+/* Formats value / one without trailing zeros. `one` is a power of ten. */
 static int format_fraction(char *out, size_t room, uint64_t value, uint64_t one, const char *unit)
 {
 	char frac[24] = "";

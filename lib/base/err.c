@@ -1,5 +1,5 @@
 /*
- * Reasons of refusals: formatting and wrapping. Pure.
+ * Formats and wraps error messages. No I/O.
  */
 #include "metallb/err.h"
 

@@ -21,7 +21,7 @@ int file_read(const char *path, size_t max, struct buf *out)
 	}
 	if (n < 0)
 		result = -errno;
-	explicit_bzero(piece, sizeof(piece)); /* there are keys */
+	explicit_bzero(piece, sizeof(piece)); /* may contain private keys */
 	close(fd);
 	return result;
 }

@@ -21,7 +21,7 @@ static bool number_parse(const char *text, int *out)
 	return true;
 }
 
-/* The words that Go's strconv.ParseBool knows. */
+/* Accepts the same values as Go's strconv.ParseBool. */
 static bool bool_parse(const char *text, bool *out)
 {
 	static const char *const yes[] = {"1", "t", "T", "true", "TRUE", "True"};

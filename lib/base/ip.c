@@ -1,5 +1,5 @@
 /*
- * Addresses, prefixes, ranges. Text rules are Go's (net.ParseIP, net.IP.String). Pure.
+ * Addresses, prefixes, ranges. Text rules are Go's (net.ParseIP, net.IP.String). No I/O.
  */
 #include "metallb/ip.h"
 
@@ -111,7 +111,7 @@ static int parse_group(const char *s, size_t len, size_t *i)
 
 static bool parse_v6(const char *s, size_t len, uint8_t out[16])
 {
-	int gap = -1, n = 0; /* n: bytes so far; gap: where "::" stood */
+	int gap = -1, n = 0; /* n: bytes parsed; gap: byte offset of "::" */
 	size_t i = 0;
 
 	memset(out, 0, 16);
@@ -346,7 +346,7 @@ uint64_t prefix_size(const struct prefix *p)
 	return bits >= 64 ? UINT64_MAX : (uint64_t)1 << bits;
 }
 
-/* Zero bits below the lowest one; v is not 0. */
+/* Counts trailing zero bits. Requires v != 0. */
 static unsigned low_zeros(u128 v)
 {
 	uint64_t low = (uint64_t)v;
@@ -354,7 +354,7 @@ static unsigned low_zeros(u128 v)
 	return (unsigned)(low ? __builtin_ctzll(low) : 64 + __builtin_ctzll((uint64_t)(v >> 64)));
 }
 
-/* Number of the highest one; v is not 0. */
+/* Returns the index of the highest set bit. Requires v != 0. */
 static unsigned highest_bit(u128 v)
 {
 	uint64_t high = (uint64_t)(v >> 64);
@@ -370,7 +370,7 @@ size_t prefix_summarize(const struct ip_range *range, struct prefix *out)
 	size_t n = 0;
 
 	assert(family == range->last.family && first <= last);
-	if (last - first == all_ones(family)) { /* whose size u128 cannot hold */
+	if (last - first == all_ones(family)) { /* the size of ::/0 would overflow u128 */
 		out[0] = (struct prefix){range->first, 0};
 		return 1;
 	}
@@ -397,7 +397,7 @@ unsigned range_widest(const struct ip_range *range)
 
 	if (last - first == all_ones(range->first.family))
 		return 0;
-	/* a block of half that size fits in any case, one of the whole only where it is aligned */
+	/* A block of 2^bits addresses fits only if alignment allows. Half that size always fits. */
 	bits = highest_bit(last - first + 1);
 	start = (first + ((u128)1 << bits) - 1) >> bits << bits;
 	if (start < first || start > last || last - start < ((u128)1 << bits) - 1)

@@ -1,9 +1,10 @@
 /*
- * Log lines on stdout. One line is one write, so lines of several processes do not mix.
+ * Logs to stdout with one write() per line, so that lines from different processes do not
+ * interleave.
  *
- * A program that must not stand still has them written by a thread. Nothing less holds for all that
- * stdout can be: O_NONBLOCK would change the pipe for every process that shares it, a terminal that
- * polls as writable takes less than a line, and a file on a disk that hangs cannot be polled.
+ * Programs that must not block use a writer thread, the only approach that works for every kind of
+ * stdout: O_NONBLOCK affects all processes that share the pipe, a writable terminal may accept less
+ * than a line, and a file on a hung disk cannot be polled.
  */
 #include "metallb/log.h"
 
@@ -20,10 +21,10 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 
-#define VALUE_MAX      4096 /* bytes of one value that are written */
+#define VALUE_MAX      4096 /* longer values are truncated */
 #define LIMIT_INTERVAL (10 * USEC_PER_SEC)
 #define LIMIT_BURST    20
-#define FLUSH_MAX_MS   250 /* at the end of the process: its reader may be why it ends */
+#define FLUSH_MAX_MS   250 /* flush timeout at exit, in case stdout is blocked */
 
 static const char *const level_names[] = {
 	[LOG_ALL] = "all",   [LOG_DEBUG] = "debug", [LOG_INFO] = "info",
@@ -77,7 +78,7 @@ static void add_pair(struct buf *b, const char *key, const char *value)
 	add_value(b, value);
 }
 
-/* false: the rest of the line is lost, and the log has no other place to complain. */
+/* Returns false on a write error, which loses the rest of the line. */
 static bool write_line(const char *p, size_t n)
 {
 	while (n > 0) {
@@ -85,7 +86,7 @@ static bool write_line(const char *p, size_t n)
 
 		if (done < 0 && errno == EINTR)
 			continue;
-		if (done < 0 && errno == EAGAIN) { /* somebody has made it O_NONBLOCK */
+		if (done < 0 && errno == EAGAIN) { /* another process set O_NONBLOCK */
 			struct pollfd fd = {.fd = STDOUT_FILENO, .events = POLLOUT};
 
 			(void)poll(&fd, 1, -1);
@@ -121,18 +122,18 @@ static void end_line(struct buf *b)
 	buf_add_str(b, as_text ? "\n" : "}\n");
 }
 
-/* ---- the thread ---- */
+/* ---- writer thread ---- */
 
 static struct {
 	pthread_mutex_t lock;
 	pthread_cond_t filled;
 	struct buf waiting; /* lines that the thread has not taken yet */
-	bool full;          /* lines are dropped until it has taken them all */
+	bool full;          /* drop new lines until the queue has drained */
 	uint64_t dropped, told;
 } writer = {.lock = PTHREAD_MUTEX_INITIALIZER, .filled = PTHREAD_COND_INITIALIZER};
 
 static bool has_writer;
-static atomic_size_t unwritten; /* bytes of lines, also of those that the thread has taken */
+static atomic_size_t unwritten; /* bytes queued or being written */
 
 static void put_line(const char *line, size_t n)
 {
@@ -148,7 +149,7 @@ static void put_line(const char *line, size_t n)
 	pthread_mutex_unlock(&writer.lock);
 }
 
-/* With the lock, after lines have been written: it goes again. */
+/* Logs the number of dropped lines after output resumes. Requires the lock. */
 static void tell_dropped(void)
 {
 	size_t before = writer.waiting.len;
@@ -165,7 +166,7 @@ static void tell_dropped(void)
 	atomic_fetch_add(&unwritten, writer.waiting.len - before);
 }
 
-/* How many of the lines were lost; *ok: not the last one. */
+/* Returns the number of lines that failed. *ok reports whether the last line was written. */
 static unsigned write_lines(const struct buf *lines, bool *ok)
 {
 	const char *end = lines->data + lines->len;
@@ -210,14 +211,14 @@ static void *writer_main(void *unused)
 	return NULL;
 }
 
-/* Also in a signal handler, while the thread goes on. */
+/* Waits up to FLUSH_MAX_MS for the writer thread to drain the queue. Async-signal-safe. */
 static void wait_written(void)
 {
 	for (int ms = 0; ms < FLUSH_MAX_MS && atomic_load(&unwritten) > 0; ms++)
 		(void)poll(NULL, 0, 1);
 }
 
-/* The handler is gone by then: the signal, now pending, ends the process as it always would. */
+/* SA_RESETHAND has restored the default action, so the re-raised signal kills the process. */
 static void on_fatal(int sig)
 {
 	wait_written();
@@ -230,7 +231,7 @@ static void watch_fatal_signals(void)
 	struct sigaction action = {.sa_handler = on_fatal, .sa_flags = (int)SA_RESETHAND}, old;
 
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
-		/* a sanitizer has its own */
+		/* keep sanitizer handlers */
 		if (sigaction(signals[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL)
 			(void)sigaction(signals[i], &action, NULL);
 }
@@ -241,7 +242,7 @@ void log_writer_start(void)
 	pthread_t thread;
 	int r;
 
-	sigfillset(&all); /* signals are for the event loop's thread */
+	sigfillset(&all); /* only the event loop thread handles signals */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	r = pthread_create(&thread, NULL, writer_main, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
@@ -273,7 +274,7 @@ static bool is_wanted(enum log_level level)
 	return level >= min_level && min_level != LOG_NONE;
 }
 
-static struct buf present; /* the line; kept: one allocation for all of them */
+static struct buf present; /* the current line; the buffer is reused */
 
 static void finish_line(void)
 {

@@ -1,6 +1,6 @@
 /*
- * The registry of metrics and its text format (Prometheus exposition 0.0.4). The one global of the
- * process, owned by the shell. Series live in a table under their label values joined by NUL.
+ * The global metrics registry and the Prometheus text format 0.0.4. Series are keyed by their
+ * NUL-separated label values.
  */
 #include "metallb/metrics.h"
 

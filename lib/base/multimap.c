@@ -1,6 +1,6 @@
 /*
- * Most keys have one value, and the table itself holds that. Several are a list; the lowest bit of
- * its pointer says so, which is free in a pointer to any object.
+ * Most keys have one value, which is stored directly in the table. Multiple values are stored in a
+ * list whose pointer is tagged in the low bit, so values must be at least 2-byte aligned.
  */
 #include "metallb/multimap.h"
 

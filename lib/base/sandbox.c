@@ -1,7 +1,7 @@
 /*
- * A seccomp filter in front of the container runtime's own: no other program is run, no other
- * process is looked into, no namespace, mount, module, key or BPF program is made. It names what is
- * refused and not what is allowed: libraries may use other calls tomorrow.
+ * A seccomp filter on top of the container runtime's profile. It denies exec, process inspection,
+ * namespaces, mounts, kernel modules, keyrings and bpf(). It is a denylist because future library
+ * versions may need new system calls.
  */
 #include "metallb/sandbox.h"
 
@@ -34,10 +34,10 @@
 
 #ifdef ARCH
 
-#define X32_BIT 0x40000000u /* x86-64: the same calls once more, under other numbers */
+#define X32_BIT 0x40000000u /* marks x32 ABI system calls, which would bypass the list */
 
 #ifdef __s390x__
-#define CLONE_FLAGS 1 /* which argument they are */
+#define CLONE_FLAGS 1 /* index of clone()'s flags argument */
 #else
 #define CLONE_FLAGS 0
 #endif
@@ -55,16 +55,16 @@
 /* Skip the next instruction unless the loaded value is `value`. */
 #define IF(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 0, 1)
 
-/* Old kernel headers lack some numbers; those calls are then the container runtime's to refuse. */
+/* System calls that old kernel headers do not define are left to the runtime's profile. */
 static const unsigned refused[] = {
-	/* other programs */
+	/* process creation */
 	__NR_execve,
 	__NR_execveat,
 #ifdef __NR_fork
 	__NR_fork,
 	__NR_vfork,
 #endif
-	/* other processes */
+	/* process inspection */
 	__NR_ptrace,
 	__NR_process_vm_readv,
 	__NR_process_vm_writev,
@@ -94,7 +94,7 @@ static const unsigned refused[] = {
 #ifdef __NR_mount_setattr
 	__NR_mount_setattr,
 #endif
-	/* the kernel itself, and its larger machines */
+	/* kernel administration, and subsystems with a large attack surface */
 	__NR_init_module,
 	__NR_finit_module,
 	__NR_delete_module,
@@ -115,11 +115,11 @@ static const unsigned refused[] = {
 	__NR_iopl,
 	__NR_modify_ldt,
 #endif
-	/* keys */
+	/* keyrings */
 	__NR_add_key,
 	__NR_request_key,
 	__NR_keyctl,
-	/* what the node is set to */
+	/* clock and hostname */
 	__NR_settimeofday,
 	__NR_clock_settime,
 	__NR_sethostname,
@@ -139,17 +139,19 @@ static const struct sock_filter before[] = {
 
 static const struct sock_filter after[] = {
 #ifdef __NR_clone3
-	/* Its flags are out of reach here; without it the C library takes clone. */
+	/* seccomp cannot inspect clone3's flags. ENOSYS makes libc fall back to clone. */
 	IF(__NR_clone3),
 	FAIL(ENOSYS),
 #endif
-	/* Threads, no processes. */
+	/* Allow clone for threads only. */
 	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_clone, 0, 4),
 	LOAD_ARG(CLONE_FLAGS),
 	BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, CLONE_THREAD, 1, 0),
 	FAIL(EPERM),
 	RETURN(SECCOMP_RET_ALLOW),
-	/* The sockets that we use; others are seldom used by anybody, and have had their bugs. */
+	/*
+	 * Allow only the socket families in use. Rare families have a history of vulnerabilities.
+	 */
 	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_socket, 1, 0),
 	RETURN(SECCOMP_RET_ALLOW),
 	LOAD_ARG(0),
@@ -193,7 +195,7 @@ int sandbox_filter(void)
 
 #endif
 
-/* Their leak check looks into the process from a child. */
+/* LeakSanitizer traces the process from a child, which the sandbox would prevent. */
 #if defined(__SANITIZE_ADDRESS__)
 #define SANITIZED 1
 #elif defined(__has_feature)

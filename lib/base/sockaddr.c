@@ -38,6 +38,6 @@ struct ip sockaddr_to_ip(const void *sockaddr, uint16_t *port)
 	if (!v4 || (v4->sin_family != AF_INET && v4->sin_family != AF_INET6))
 		return (struct ip){0};
 	if (port)
-		*port = ntohs(v4->sin_port); /* at the same place in both */
+		*port = ntohs(v4->sin_port); /* same offset as sin6_port */
 	return v4->sin_family == AF_INET ? ip_from_v4(&v4->sin_addr) : ip_from_v6(&v6->sin6_addr);
 }

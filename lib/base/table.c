@@ -1,7 +1,7 @@
 /*
- * Hash table: entries in insertion order plus an open-addressing index of entry numbers. Removed
- * entries leave a hole that the next rebuild closes. The hash is keyed, so that names which tenants
- * choose cannot be made to collide. Pure but for the key.
+ * Entries are stored in insertion order, with an open-addressing index. Deleted entries leave
+ * tombstones until the next rebuild. The hash is keyed, so tenants cannot choose colliding names.
+ * No I/O.
  */
 #include "metallb/table.h"
 
@@ -89,7 +89,7 @@ static void index_put(struct table *t, uint32_t hash, size_t entry)
 	t->index[i] = (uint32_t)(entry + 1);
 }
 
-/* Close the holes and size the index for twice the live entries. */
+/* Removes tombstones and sizes the index for at least three times the live entries. */
 static void rebuild(struct table *t)
 {
 	size_t n = 0, want = 16;
@@ -122,7 +122,7 @@ static struct table_entry *lookup(const struct table *t, const void *key, size_t
 	return NULL;
 }
 
-/* `room` bytes are for the copy of the key, which comes first, and for what follows it. */
+/* Adds an entry, allocating `room` bytes for the key and an optional record after it. */
 static struct table_entry *add(struct table *t, const void *key, size_t len, uint32_t hash,
 			       size_t room)
 {

@@ -1,5 +1,5 @@
 /*
- * Allocation that aborts on failure. Pure but for the abort.
+ * Allocators that abort when out of memory.
  */
 #include "metallb/xalloc.h"
 

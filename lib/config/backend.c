@@ -1,5 +1,5 @@
 /*
- * The names of the BGP backends, as METALLB_BGP_TYPE and the MetalLB resource give them.
+ * Parses the BGP backend names used in METALLB_BGP_TYPE and the MetalLB resource.
  */
 #include <string.h>
 

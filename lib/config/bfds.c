@@ -63,7 +63,7 @@ void build_bfds(struct build *b)
 	b->cfg->n_bfds = n;
 }
 
-/* A pool with IPv6 addresses that an advertisement brings to this peer, or NULL. */
+/* Returns a pool with IPv6 addresses that is advertised to the peer, or NULL. */
 static const struct pool_work *v6_pool_of(const struct build *b, const char *peer)
 {
 	for (size_t i = 0; i < b->n_pools; i++) {

@@ -1,6 +1,6 @@
 /*
- * BGP advertisements: attributes, nodes, peers and the pools they select. Those whose prefixes
- * would be wider than a pool's own are refused.
+ * Validates BGPAdvertisements and resolves their attributes, nodes, peers and pools. Rejects an
+ * advertisement whose aggregate prefixes would be wider than a selected pool's prefixes.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -47,7 +47,10 @@ static bool check_adv(struct build *b, const struct bgpadvertisement *in)
 	       check_lengths(b, in);
 }
 
-/* Equal for advertisements that never conflict with each other and conflict with the same ones. */
+/*
+ * Returns the equivalence class for the localPref check. Members of a class never conflict with
+ * each other, and all conflict with the same other advertisements.
+ */
 static size_t class_of(struct table *classes, const struct adv_work *w)
 {
 	struct buf key = {0};

@@ -1,6 +1,6 @@
 /*
- * config_build(): the steps in their order. Each step takes the objects of one kind, leaves out bad
- * ones with a reason, and hands on the rest; later steps see only what earlier ones kept.
+ * Runs the steps of config_build(). Each step validates the objects of one kind and records why it
+ * rejects any of them. Later steps see only the accepted objects.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +33,7 @@ static void emit_peers(struct build *b)
 	b->cfg->n_peers = n;
 }
 
-/* The good ones of a list, by name. */
+/* Returns the valid advertisements in `list`, sorted by name. */
 static const struct config_bgpadv **emit_advs(struct build *b, struct adv_work *const *list,
 					      size_t n, size_t *n_out)
 {

@@ -7,19 +7,19 @@
 #include "metallb/config.h"
 #include "metallb/table.h"
 
-/* What a node selection found: names sorted; `id` is equal for equal sets. */
+/* The nodes that a selector list matches, sorted by name. Equal sets have the same `id`. */
 struct node_set {
 	struct strs names; /* in the configuration's arena */
-	uint64_t *bits;    /* by node number, in scratch memory */
+	uint64_t *bits;    /* bitmap by node index, in the scratch arena */
 	size_t id;
 	bool all;
 };
 
-/* Objects by their labels. */
+/* An inverted index from labels to objects. */
 struct label_index {
-	const struct labels *const *labels; /* of object 0, 1, ... */
+	const struct labels *const *labels; /* by object index */
 	size_t n, n_words;
-	struct table keys; /* text -> struct label_key; filled on first use */
+	struct table keys; /* label key -> struct label_key; filled on first use */
 	bool filled;
 };
 
@@ -27,17 +27,17 @@ struct node_cache {
 	size_t n_nodes, n_sets;
 	const char **names; /* sorted; in the configuration's arena */
 	struct label_index labels;
-	struct table by_selectors; /* text of the selectors -> struct node_set */
-	struct table by_bits;      /* content -> struct node_set */
+	struct table by_selectors; /* selectors_key() -> struct node_set */
+	struct table by_bits;      /* bitmap -> struct node_set */
 };
 
-/* An advertisement on its way to a pool, with what the pairwise checks compare. */
+/* Build state of a BGPAdvertisement, including the values that the conflict checks compare. */
 struct adv_work {
 	const struct bgpadvertisement *in;
 	struct config_bgpadv *out;
 	const struct node_set *nodes;
 	struct strs peers; /* sorted, unique; empty: all */
-	size_t class;      /* equal for equal localPref, lengths, peers, nodes, plain selectors */
+	size_t class;      /* equivalence class for the localPref check; starts at 1 */
 	bool bad;
 };
 
@@ -45,8 +45,10 @@ struct pool_work {
 	const struct ipaddresspool *in;
 	struct config_pool *out;
 	bool has_v4, has_v6;
-	/* The largest of the least specific prefixes' lengths of all entries: what an
-	 * aggregation length must not be below. And the entry it comes from. */
+	/*
+	 * The minimum aggregation length per IP family, and the spec.addresses entry that imposes
+	 * it. Each entry requires at least the length of its widest prefix.
+	 */
 	unsigned least_v4, least_v6;
 	const char *least_v4_text, *least_v6_text;
 	const struct config_l2adv **l2advs;
@@ -66,101 +68,120 @@ struct build {
 	const struct objects *objs;
 	const struct config_options *opt;
 	struct config *cfg;
-	struct arena *arena;   /* the configuration's */
+	struct arena *arena;   /* owned by the resulting configuration */
 	struct arena *scratch; /* freed at the end of the build */
 	struct config_report *report;
 	size_t cap_findings;
 	struct config_finding *findings;
 	const struct api_object *warned;
-	size_t n_warnings; /* about it */
+	size_t n_warnings; /* consecutive warnings about `warned` */
 	struct node_cache nodes;
 	struct table aliases; /* community name -> struct community_value */
 	struct table pool_names, peer_names, bfd_names;
-	/* of all objects, left out or not; only where references are looked at */
+	/* Names of all pools and peers, even rejected ones. Empty with ignore_references. */
 	struct table known_pools, known_peers;
 	struct label_index pool_labels, namespace_labels;
-	struct pool_work *pools; /* valid ones; by name once build_pools() is done */
+	struct pool_work *pools; /* valid pools; sorted by name after build_pools() */
 	size_t n_pools;
 	struct peer_work *peers;
 	size_t n_peers;
-	struct adv_work *advs; /* older first */
+	struct adv_work *advs; /* oldest first */
 	size_t n_advs, n_classes;
 };
 
 /* ---- findings (report.c) ---- */
 
-/* An error that MetalLB's check of the whole configuration reports, too. Returns false. */
+/* Records an error that MetalLB's validation also reports. Returns false. */
 bool build_refuse(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
 		  ...) __attribute__((format(printf, 4, 5)));
-/* An error that only we make of it. */
+/* Records an error from a check that MetalLB does not have. Returns false. */
 bool build_refuse_ours(struct build *b, const struct api_object *obj, const char *field,
 		       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-/* A reference that may still come. */
+/* Records a reference to a missing object that may be created later. Returns false. */
 bool build_refuse_transient(struct build *b, const struct api_object *obj, const char *field,
 			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Records a warning. The object remains in the configuration. */
 void build_warn(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
 		...) __attribute__((format(printf, 4, 5)));
 
-/* ---- order and copies (copy.c) ---- */
+/* ---- sorting and copying (copy.c) ---- */
 
-/* Pointers to the n objects, older first: by creation time, then name; opt->newest comes last. */
+/*
+ * Sorts n object pointers by creation time, then name, with opt->newest last. Returns a new array
+ * in the scratch arena.
+ */
 const struct api_object **build_order(struct build *b, const void *list, size_t n);
 
+/* The copy_*() functions return deep copies allocated in `a`. */
 const char *copy_str(struct arena *a, const char *s);
 struct strs copy_strs(struct arena *a, const struct strs *s);
 struct labels copy_labels(struct arena *a, const struct labels *l);
 struct selectors copy_selectors(struct arena *a, const struct selectors *s);
-/* Sorted, each once; the texts are not copied. */
+/* Returns a sorted, deduplicated list allocated in `a`. The strings are borrowed. */
 struct strs sorted_strs(struct arena *a, const struct strs *s);
+/* Reports whether a sorted list contains `s`. */
 bool strs_has(const struct strs *sorted, const char *s);
 
 /* ---- selectors (selectors.c) ---- */
 
-/* Syntax, and MetalLB's refusal of repetitions within and among the selectors of one field. */
+/*
+ * Validates a field's selectors and, like MetalLB, rejects duplicate values, expressions and
+ * selectors. Records an error and returns false on failure.
+ */
 bool check_selectors(struct build *b, const struct api_object *obj, const char *field,
 		     const struct selectors *s);
-/* Texts that occur twice. */
+/* Records an error and returns false if the list contains a duplicate. */
 bool check_repeats(struct build *b, const struct api_object *obj, const char *field,
 		   const struct strs *s);
-/* The selectors' texts, each on a line, in order: equal for equal lists. */
+/* Returns a lookup key for a selector list, allocated in `a`. Equal lists have equal keys. */
 const char *selectors_key(const struct selectors *s, struct arena *a);
 
 /*
- * Of an advertisement: equal for those that say the same, which `key` and the list do. Takes the
- * key.
+ * Returns the equivalence class, starting at 1, of the advertisement that `key` and `list`
+ * describe. Adds the class if it is new. Frees `key`.
  */
 size_t class_find(struct table *classes, struct buf *key, const struct strs *list);
 
 /* ---- labels (label_index.c) ---- */
 
+/* Initializes an index over n objects. `labels` is borrowed until label_index_fini(). */
 void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n);
 void label_index_fini(struct label_index *x);
-/* Sets the bits of the objects that any of the selectors matches; no selectors: of all. */
+/* Sets the bit of each object that matches any selector. An empty list matches all objects. */
 void label_index_match(struct build *b, struct label_index *x, const struct selectors *s,
 		       uint64_t *bits);
 
 /* ---- nodes (nodes.c) ---- */
 
+/* Sorts and indexes the Nodes for nodes_select(). */
 void nodes_init(struct build *b);
 void nodes_fini(struct build *b);
-/* The nodes that any of the selectors matches; no selectors: all. The selectors are well-formed. */
+/*
+ * Returns the nodes that match any selector, or all nodes for an empty list. The selectors must be
+ * valid. The build owns the result.
+ */
 const struct node_set *nodes_select(struct build *b, const struct selectors *s);
+/* Reports whether two node sets intersect. */
 bool node_sets_meet(const struct build *b, const struct node_set *x, const struct node_set *y);
 
-/* ---- steps ---- */
+/* ---- steps: each records its errors and omits the rejected objects ---- */
 
 void build_bfds(struct build *b);        /* bfds.c */
 void build_communities(struct build *b); /* communities.c */
+/* Resolves an advertisement's communities and aliases into `out`. Returns false on error. */
 bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 			  struct config_bgpadv *out);
 void build_peers(struct build *b);                       /* peers.c */
-void check_peer_pairs(struct build *b);                  /* peer_pairs.c: limits of frr-k8s */
+void check_peer_pairs(struct build *b);                  /* peer_pairs.c: frr-k8s restrictions */
 void build_pools(struct build *b);                       /* pools.c */
 bool build_ranges(struct build *b, struct pool_work *p); /* ranges.c */
-/* Leave out pools that overlap an older one; overlap.c. */
+/* Rejects pools that overlap themselves or an older pool (overlap.c). */
 void check_overlaps(struct build *b);
 void build_l2advs(struct build *b); /* l2advs.c */
-/* Call fn for each valid pool that names and selectors pick (all when both are empty). */
+/*
+ * Calls `fn` once for each valid pool that is named or selected, or for all pools if both lists are
+ * empty. Unknown names produce warnings on `obj`.
+ */
 void pools_select(struct build *b, const struct api_object *obj, const struct strs *names,
 		  const struct selectors *selectors,
 		  void (*fn)(struct build *b, struct pool_work *p, void *user), void *user);

@@ -1,13 +1,13 @@
 /*
- * BGP communities: their text, the aliases that Community objects define, and the communities of
- * an advertisement.
+ * Parses BGP communities (RFC 1997) and large communities (RFC 8092), and resolves the aliases that
+ * Community objects define.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/config/build.h"
 
-/* Decimal digits up to max. */
+/* Parses n decimal digits. Fails if the value exceeds `max`. */
 static bool parse_part(const char *s, size_t n, uint64_t max, uint32_t *out)
 {
 	uint64_t v = 0;
@@ -58,7 +58,7 @@ bool config_parse_community(const char *s, struct community_value *out)
 	return true;
 }
 
-/* Checks first, so that one bad alias leaves none of the object behind. */
+/* Runs before any alias is registered, so that one invalid alias rejects the whole object. */
 static bool check_aliases(struct build *b, const struct community *c)
 {
 	struct table own;
@@ -115,8 +115,8 @@ static int value_cmp(const void *x, const void *y)
 }
 
 /*
- * A text that has the shape of a value but is none is a mistake; any other could be an alias that
- * is not defined yet.
+ * A malformed community value is an error. Any other string is a transient error, because it could
+ * be an alias that is not defined yet.
  */
 static bool refuse_community(struct build *b, const struct bgpadvertisement *in, size_t i)
 {
@@ -124,7 +124,7 @@ static bool refuse_community(struct build *b, const struct bgpadvertisement *in,
 	const char *field = arena_printf(b->scratch, "spec.communities[%zu]", i);
 	size_t parts = count_parts(text);
 
-	/* MetalLB's admission lets only texts without ':' pass as aliases to come */
+	/* MetalLB's webhook accepts an undefined alias only if it contains no ':'. */
 	if (parts == 2 || parts == 4 || b->opt->ignore_references)
 		return build_refuse(b, &in->obj, field,
 				    "\"%s\" is not a community (a:b or large:a:b:c)", text);

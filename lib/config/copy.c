@@ -1,6 +1,6 @@
 /*
- * Deep copies into the configuration's arena, and the order in which objects are taken: where two
- * contradict each other, the older one stays.
+ * Deep copies into the configuration's arena, and the processing order of objects: oldest first, so
+ * that the older object wins a conflict.
  */
 #include <stdlib.h>
 #include <string.h>

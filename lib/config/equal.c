@@ -1,6 +1,6 @@
 /*
- * Do two configurations say the same? Compared field by field; advertisements of a pool by name,
- * since all advertisements are compared once on their own.
+ * Compares two configurations field by field. A pool's advertisements are compared only by name,
+ * because their contents are compared separately.
  */
 #include <string.h>
 

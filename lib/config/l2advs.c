@@ -1,6 +1,6 @@
 /*
- * L2 advertisements: nodes, interfaces, preferences, and the pools they select. Equal ones are kept
- * once per pool, unless they carry preferences.
+ * Validates L2Advertisements and resolves their nodes, interfaces, node preferences and pools.
+ * Equivalent advertisements are deduplicated per pool unless they have preferredNodeSelectors.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 
 struct l2_work {
 	struct config_l2adv *out;
-	size_t class; /* 1...; equal for advertisements that say the same */
+	size_t class; /* equivalence class; starts at 1 */
 };
 
 static bool check_preferred(struct build *b, const struct l2advertisement *in)
@@ -87,10 +87,10 @@ static size_t class_of(struct build *b, struct table *classes, const struct l2ad
 	return class_find(classes, &key, &interfaces);
 }
 
-/* Does the pool have one that says the same? Its last one of each class is enough to know. */
+/* Context for add_to_pool(), which skips pools that already have an equivalent advertisement. */
 struct select {
 	const struct l2_work *adv;
-	/* per pool: the class of its advertisements, as a set */
+	/* The (pool index, class) pairs added so far. */
 	struct table *seen;
 };
 

@@ -1,7 +1,6 @@
 /*
- * Which objects a list of selectors picks: bit sets of the objects that have a label, combined as
- * the selectors say. What a list of selectors costs grows with the list, whatever it says: one
- * look-up for each value and one pass over the bits for each requirement.
+ * Evaluates label selectors by combining bitmaps of the objects that have each label. The cost is
+ * linear in the size of the selectors: one lookup per value and one bitmap pass per requirement.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +8,7 @@
 #include "lib/config/build.h"
 #include "metallb/xalloc.h"
 
-/* Objects with a key, or with a key and a value. Few are listed, many are bits. */
+/* The objects that have a label key or key-value pair: a list while small, then a bitmap. */
 struct holders {
 	uint32_t *items;
 	size_t n, cap;
@@ -18,7 +17,7 @@ struct holders {
 
 struct label_key {
 	struct holders all;
-	struct table values; /* text -> struct holders */
+	struct table values; /* label value -> struct holders */
 };
 
 void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n)
@@ -100,8 +99,10 @@ static void fill(struct label_index *x)
 	x->filled = true;
 }
 
-/* Leaves those in `left` that have the key with one of the values, or with `keep` false the others.
- * No values: the key alone counts. Returns whether any is left. */
+/*
+ * Narrows `left` to the objects that have label `name` with one of `values`, or with any value if
+ * `values` is NULL. If `keep` is false, the match is inverted. Returns whether any object remains.
+ */
 static bool require(const struct label_index *x, const char *name, const struct strs *values,
 		    bool keep, uint64_t *left, uint64_t *scratch)
 {
@@ -130,7 +131,7 @@ static void match_all(const struct label_index *x, uint64_t *bits)
 	bits[x->n / 64] = (UINT64_C(1) << (x->n % 64)) - 1;
 }
 
-/* `left` becomes those that the selector matches. */
+/* Sets `left` to the objects that the selector matches. */
 static void match_one(const struct label_index *x, const struct selector *s, uint64_t *left,
 		      uint64_t *scratch)
 {

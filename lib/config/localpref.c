@@ -1,24 +1,24 @@
 /*
- * A route has one local preference: two advertisements that make the same route for the same peers
- * on the same node must agree on it. The younger of two that do not is left out.
+ * Detects localPref conflicts. Two advertisements that produce the same route for the same peer on
+ * the same node must have the same localPref. Otherwise, the newer one is rejected.
  *
- * Advertisements that are alike in all that matters form a class; pairs of classes are compared
- * once, whatever the number of pools.
+ * Equivalent advertisements form a class. Results are cached per pair of classes and reused across
+ * pools.
  */
 #include <string.h>
 
 #include "lib/config/build.h"
 #include "metallb/xalloc.h"
 
-/* What decides whether two lengths make the same route. */
+/* A pool's IP families, which determine the aggregation lengths to compare. */
 enum families { ONLY_V4, ONLY_V6, BOTH, FAMILIES_COUNT };
 
 enum known { UNKNOWN, FINE, CONFLICT };
 
-#define CLASSES_MAX 2048 /* pairs are remembered up to here */
+#define CLASSES_MAX 2048 /* with more classes, results are not cached */
 
 struct memory {
-	uint8_t *pairs[FAMILIES_COUNT]; /* of enum known; NULL: too many classes */
+	uint8_t *pairs[FAMILIES_COUNT]; /* n x n matrices of enum known; NULL if too large */
 	size_t n;
 };
 
@@ -34,7 +34,7 @@ static bool peers_meet(const struct adv_work *x, const struct adv_work *y)
 	return false;
 }
 
-/* Manifests may come without the nodes: what is for all of them is then for some at least. */
+/* Local manifests may lack Nodes. An advertisement for all nodes then overlaps every other. */
 static bool nodes_meet(const struct build *b, const struct adv_work *x, const struct adv_work *y)
 {
 	if (b->nodes.n_nodes == 0)
@@ -74,7 +74,7 @@ static bool conflict_known(const struct build *b, struct memory *m, const struct
 	return *known == CONFLICT;
 }
 
-/* One advertisement of each class is enough: the rest of a class says the same. */
+/* Collects the oldest valid advertisement of each class as its representative. */
 static size_t pick_classes(const struct pool_work *p, uint8_t *seen, size_t n_classes,
 			   struct adv_work **out)
 {
@@ -89,7 +89,7 @@ static size_t pick_classes(const struct pool_work *p, uint8_t *seen, size_t n_cl
 	return n;
 }
 
-/* An older advertisement of the pool that this one contradicts, or NULL. */
+/* Returns a class representative that conflicts with `adv`, or NULL. */
 static const struct adv_work *find_conflict(const struct build *b, struct memory *m,
 					    struct adv_work *const *older, size_t n,
 					    const struct adv_work *adv, enum families f)
@@ -121,7 +121,7 @@ static void check_pool(struct build *b, struct memory *m, struct pool_work *p, u
 			     "IPAddressPool %s",
 			     adv->out->local_pref, other->out->local_pref, other->out->name,
 			     p->out->name);
-		/* another one may stand for its class now */
+		/* The rejected advertisement may have represented its class. */
 		n = pick_classes(p, seen, b->n_classes, firsts);
 	}
 }

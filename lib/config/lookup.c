@@ -1,5 +1,5 @@
 /*
- * Questions to a finished configuration.
+ * Lookups in a built configuration.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -35,7 +35,7 @@ void build_spans(struct build *b)
 	b->cfg->n_spans = n;
 }
 
-/* How many spans start at or before ip. */
+/* Counts the spans that start at or before `ip`. */
 static size_t count_upto(const struct config *cfg, const struct ip *ip)
 {
 	size_t low = 0, high = cfg->n_spans;
@@ -79,14 +79,14 @@ bool config_pool_selects(const struct config_pool *pool, const char *ns,
 	}
 	if (pool->service_selectors.n > 0)
 		return selectors_match_any(&pool->service_selectors, labels);
-	/* With an allocation but neither list, its namespaceSelectors match no namespace. */
+	/* If serviceAllocation is set but both lists are empty, no namespace was selected. */
 	return pool->namespaces.n > 0 || !pool->has_allocation;
 }
 
 const struct config_span *config_find_overlap(const struct config *cfg, const struct ip_range *r,
 					      const char *except)
 {
-	/* spans do not overlap: those that end before r come first */
+	/* Spans are sorted and disjoint, so stop at the first one that ends before r. */
 	for (size_t i = count_upto(cfg, &r->last); i > 0; i--) {
 		const struct config_span *s = &cfg->spans[i - 1];
 
@@ -98,7 +98,7 @@ const struct config_span *config_find_overlap(const struct config *cfg, const st
 	return NULL;
 }
 
-/* All three lists are sorted by a name that is their first member. */
+/* Binary search in an array of structs sorted by name. The name must be the first member. */
 static const void *find(const void *items, size_t n, size_t size, const char *name)
 {
 	size_t low = 0, high = n;

@@ -1,6 +1,6 @@
 /*
- * Which nodes a list of selectors picks. Equal lists are evaluated once. Equal results share one
- * sorted list of names and an id, so that later checks compare ids or bits, not names.
+ * Evaluates node selectors and caches the result for each selector list. Equal results share a
+ * sorted name list and an ID, so later checks compare IDs or bitmaps instead of names.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /*
- * No address may be in two pools, or twice in one. All ranges are sorted once; pools are then taken
- * in order of age, and each is held against those kept before it. Kept ranges do not overlap, so
- * only the last one that starts at or before a range's end can touch it: a predecessor query on a
- * hierarchy of bit sets.
+ * Detects overlapping ranges within and between pools. All ranges are sorted once. Each pool,
+ * oldest first, is then checked against the pools accepted so far. Accepted ranges are disjoint, so
+ * it is enough to check the last one that starts at or before the new range's end. A hierarchical
+ * bitmap finds that predecessor.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -55,7 +55,7 @@ static int span_cmp(const void *x, const void *y)
 	return ip_cmp(&a->first, &b->first);
 }
 
-/* How many spans start at or before ip. */
+/* Counts the spans that start at or before `ip`. */
 static size_t count_upto(const struct span *spans, size_t n, const struct ip *ip)
 {
 	size_t low = 0;
@@ -82,11 +82,11 @@ static const struct span *find_overlap(const struct span *spans, size_t n, const
 struct work {
 	struct span *spans;
 	size_t n;
-	size_t *place; /* of the ranges in order of the pools: index into spans */
+	size_t *place; /* each range's index in `spans`, in pool order */
 	struct kept kept;
 };
 
-/* All ranges of all pools, sorted; and where each range went. */
+/* Collects and sorts the ranges of all pools, and allocates the bitmaps. */
 static void work_init(struct build *b, struct work *w)
 {
 	size_t n = 0, size;
@@ -139,7 +139,7 @@ static bool refuse(struct build *b, const struct pool_work *p, size_t i, const s
 			    other->pool->in->obj.meta.name);
 }
 
-/* Against itself, by its sorted ranges, then against the older pools. */
+/* Checks a pool's ranges against the older pools, then against each other. */
 static bool check_pool(struct build *b, const struct work *w, const struct pool_work *p,
 		       const size_t *place)
 {
@@ -172,7 +172,7 @@ void check_overlaps(struct build *b)
 
 	work_init(b, &w);
 	span_places(b, &w);
-	/* the pools move while bad ones are dropped; spans of kept ones stay right */
+	/* b->pools is compacted below, so point the spans at a stable copy. */
 	struct pool_work *old = arena_memdup(b->scratch, b->pools, b->n_pools * sizeof(*old));
 
 	for (size_t i = 0; i < w.n; i++)

@@ -1,7 +1,8 @@
 /*
- * An entry of the copy has the name of its Secret. Its value is the Secret's type and, behind a
- * newline, its password when it has one: so a speaker can still say what is wrong with a Secret. It
- * is empty when there is no such Secret.
+ * Copies the BGP passwords into the single Secret that speakers read. Each entry is named after its
+ * source Secret and contains that Secret's type, then a newline and the password if there is one.
+ * This lets a speaker report why a Secret is invalid. An empty entry means that the Secret does not
+ * exist.
  */
 #include "metallb/passwords.h"
 
@@ -10,7 +11,7 @@
 #include "metallb/arena.h"
 #include "metallb/base64.h"
 
-/* TCP takes 80 bytes. Of longer ones this much is copied, to be refused for their length. */
+/* Truncation limit in bytes. Exceeds TCP MD5's 80, so overlong passwords are still rejected. */
 #define LEN_MAX 128
 
 static const struct secret_item *find_item(const struct secret *s, const char *key)
@@ -29,7 +30,7 @@ static const struct secret *find_secret(const struct objects *objs, const char *
 	return NULL;
 }
 
-/* Is a Secret of this name asked for by one of the first n peers? */
+/* Reports whether any of the first n peers references the Secret. */
 static bool is_named(const struct objects *objs, size_t n, const char *secret)
 {
 	for (size_t i = 0; i < n; i++)

@@ -1,6 +1,6 @@
 /*
- * Whether a session can be run: asked at admission, when the configuration is built, and by the BGP
- * engine, so that none of them takes a peer that another refuses.
+ * Validates a BGP peer's session parameters. The admission webhook, config_build() and the BGP
+ * engine share this check so that they accept the same peers.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@ static bool is_set(const char *s)
 	return s && *s;
 }
 
-/* MetalLB refuses it, too. */
+/* Sets an error that MetalLB also reports. Returns false. */
 static bool refuse(struct config_fault *fault, const char *field, const char *message)
 {
 	*fault = (struct config_fault){.field = field, .metallb = true};

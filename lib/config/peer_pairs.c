@@ -1,6 +1,6 @@
 /*
- * What frr-k8s demands of peers that share a node: one router ID, one AS number per VRF, and no two
- * sessions to the same neighbour. The native engine has none of these limits.
+ * Enforces frr-k8s's restrictions on peers that share a node: one router ID and, per VRF, one local
+ * ASN and one session per neighbor. The native backend has none of these restrictions.
  */
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /*
- * BGP peers: identity, addresses, timers, password and references.
+ * Validates BGPPeers and resolves their addresses, timers, passwords and references.
  */
 #include <string.h>
 
@@ -20,7 +20,7 @@ static bool parse_addresses(struct build *b, const struct bgppeer *p, struct con
 	       parse_address(b, p, "spec.sourceAddress", p->source_address, &out->source_address);
 }
 
-/* When only one of the two is given, the other one follows from it. */
+/* If only one of holdTime and keepaliveTime is set, derives the other at a ratio of 3:1. */
 static void derive_timers(const struct bgppeer *p, struct config_peer *out)
 {
 	out->hold_ns = p->hold_ns;
@@ -146,7 +146,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	return true;
 }
 
-/* Is the peer for the node whose view is built? Bad selectors are found later. */
+/* Reports whether the peer applies to opt->node. Invalid selectors pass and are rejected later. */
 static bool is_wanted(struct build *b, const struct bgppeer *p)
 {
 	struct err err;

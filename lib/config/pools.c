@@ -1,12 +1,12 @@
 /*
- * Address pools: their ranges, who may use them, and which of them an advertisement selects.
+ * Validates IPAddressPools, resolves serviceAllocation, and matches advertisements to pools.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/config/build.h"
 
-/* Named and selected namespaces, sorted, each once. */
+/* Returns the named and selected namespaces, sorted and deduplicated. */
 static struct strs resolve_namespaces(struct build *b, const struct ipaddresspool *p)
 {
 	const struct objects *o = b->objs;
@@ -42,7 +42,7 @@ static bool build_allocation(struct build *b, const struct ipaddresspool *p,
 	out->namespaces = resolve_namespaces(b, p);
 	out->restricts_namespaces = p->namespaces.n > 0 || p->namespace_selectors.n > 0;
 	out->service_selectors = copy_selectors(b->arena, &p->service_selectors);
-	/* nothing but a priority: for every Service */
+	/* A serviceAllocation with only a priority matches every Service. */
 	if (!out->restricts_namespaces && p->service_selectors.n == 0)
 		out->service_selectors =
 			(struct selectors){arena_alloc(b->arena, sizeof(struct selector)), 1};
@@ -103,7 +103,7 @@ void build_pools(struct build *b)
 	check_overlaps(b);
 	if (b->n_pools > 1)
 		qsort(b->pools, b->n_pools, sizeof(*b->pools), by_name);
-	/* names of those that are left, for the advertisements */
+	/* Index the remaining pools for pools_select(). */
 	table_fini(&b->pool_names);
 	const struct labels **labels = arena_calloc(b->scratch, b->n_pools, sizeof(*labels));
 

@@ -1,12 +1,12 @@
 /*
- * spec.addresses and spec.avoidAddresses: CIDRs and ranges as text.
+ * Parses the CIDRs and IP ranges in spec.addresses and spec.avoidAddresses.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/config/build.h"
 
-/* Shown of a text that is refused. */
+/* Maximum number of input bytes quoted in an error message. */
 #define SHOWN 100
 
 static bool is_space(char c)
@@ -14,7 +14,7 @@ static bool is_space(char c)
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-/* An address between optional spaces. */
+/* Parses an IP address, ignoring surrounding whitespace. */
 static bool parse_bound(const char *s, size_t n, struct ip *out)
 {
 	while (n > 0 && is_space(*s)) {
@@ -42,7 +42,7 @@ static bool parse_range(const char *text, struct ip_range *r, struct err *err)
 	return true;
 }
 
-/* Go's reading: leading zeros of the length are fine, and host bits are cut off. */
+/* Like Go's net.ParseCIDR, accepts leading zeros in the prefix length and clears host bits. */
 static bool parse_cidr(const char *text, struct ip_range *r, struct err *err)
 {
 	const char *slash = strchr(text, '/');
@@ -76,7 +76,7 @@ static bool parse_entry(const char *text, struct ip_range *r, struct err *err)
 	return strchr(text, '-') ? parse_range(text, r, err) : parse_cidr(text, r, err);
 }
 
-/* avoidAddresses takes single addresses, too. */
+/* Unlike spec.addresses, spec.avoidAddresses also accepts single IPs. */
 static bool build_avoid(struct build *b, struct pool_work *p)
 {
 	const struct strs *in = &p->in->avoid_addresses;
@@ -96,7 +96,7 @@ static bool build_avoid(struct build *b, struct pool_work *p)
 	return true;
 }
 
-/* As MetalLB compares addresses of both families: IPv4 mapped into IPv6. */
+/* Compares across IP families as MetalLB does, treating IPv4 as IPv4-mapped IPv6. */
 static int mapped_cmp(const struct ip *a, const struct ip *b)
 {
 	static const uint8_t head[12] = {[10] = 0xff, [11] = 0xff};
@@ -115,7 +115,7 @@ static int mapped_cmp(const struct ip *a, const struct ip *b)
 	return memcmp(x, y, 16);
 }
 
-/* MetalLB takes these for addresses; they help nobody. */
+/* Detects the invalid entries that MetalLB accepts: mixed-family ranges and IPv4-mapped CIDRs. */
 static bool is_tolerated(const char *text)
 {
 	struct ip first, last;
@@ -148,7 +148,7 @@ static bool build_range(struct build *b, struct pool_work *p, const char *text,
 	return true;
 }
 
-/* What is allowed, but hardly meant. */
+/* Warns about valid entries that are probably mistakes: a /0, or a CIDR with host bits set. */
 static void warn_range(struct build *b, const struct pool_work *p, const char *field,
 		       const struct config_range *r)
 {

@@ -1,12 +1,12 @@
 /*
- * Findings: reasons collected while the configuration is built.
+ * Collects the errors and warnings of config_build().
  */
 #include <stdarg.h>
 
 #include "lib/config/build.h"
 #include "metallb/xalloc.h"
 
-#define WARNINGS_MAX 100 /* about one object, one after the other */
+#define WARNINGS_MAX 100 /* consecutive warnings per object */
 
 static void add(struct build *b, const struct api_object *obj, const char *field,
 		enum finding_severity severity, bool metallb, const char *fmt, va_list ap)
@@ -64,7 +64,7 @@ void build_warn(struct build *b, const struct api_object *obj, const char *field
 {
 	va_list ap;
 
-	/* they come object by object */
+	/* Objects are processed one at a time, so a single counter is enough. */
 	b->n_warnings = b->warned == obj ? b->n_warnings + 1 : 1;
 	b->warned = obj;
 	if (b->n_warnings > WARNINGS_MAX)

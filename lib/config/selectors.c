@@ -1,13 +1,13 @@
 /*
- * Checks of the selectors and lists of one field. MetalLB refuses what is there twice: a value in
- * an expression, an expression in a selector, a selector in a list, a name in a list of names.
+ * Validates selectors and name lists. Like MetalLB, rejects duplicate values in an expression,
+ * duplicate expressions in a selector, and duplicate selectors or names in a list.
  */
 #include <string.h>
 
 #include "lib/config/build.h"
 #include "metallb/buf.h"
 
-/* Text of a selector as written: matchLabels, then the expressions in their order. */
+/* Returns a comparison key: matchLabels, then matchExpressions in their original order. */
 static const char *selector_key(const struct selector *s, struct arena *a)
 {
 	struct buf b = {0};

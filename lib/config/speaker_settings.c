@@ -42,7 +42,7 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 		   duration_format(s->most * NS_PER_MS, most));
 }
 
-/* The words that Go's strconv.ParseBool knows. */
+/* Accepts the same strings as Go's strconv.ParseBool. */
 static bool bool_parse(const char *text, int64_t *value)
 {
 	static const char *const words[][6] = {{"false", "False", "FALSE", "f", "F", "0"},
@@ -99,7 +99,7 @@ char *speaker_setting_text(const char *json)
 {
 	size_t n = strlen(json);
 
-	/* what needs escapes is refused as a value */
+	/* No unescaping is needed, because no valid value contains an escaped character. */
 	return json[0] == '"' && n > 1 ? xstrndup(json + 1, n - 2) : xstrdup(json);
 }
 

@@ -1,7 +1,6 @@
 /*
- * What lists and watch events do to the store, and what is told of it. An object that cannot be
- * read costs a line in the log with its key; what was known of it stays, and so does everything
- * else. Pure.
+ * Applies list items and watch events to the store and runs the callbacks. An object that fails to
+ * decode is logged and keeps its cached value. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -11,7 +10,7 @@
 #include "lib/kube/watch_impl.h"
 #include "metallb/xalloc.h"
 
-#define NAME_MAX_LEN 253 /* RFC 1123 subdomain, the longest name there is */
+#define NAME_MAX_LEN 253 /* the longest DNS subdomain name (RFC 1123) */
 
 void *kube_decode_json(struct json_object *object, struct err *err)
 {
@@ -40,7 +39,7 @@ static void tell(struct kube_watch *w, const char *key, void *before, void *afte
 	kube_store_free_value(w->store, before);
 }
 
-/* The object's key; NULL (and a log line) when it has none. The caller frees it. */
+/* Returns the object's key, which the caller frees. Logs and returns NULL if it is invalid. */
 static char *object_key(struct kube_watch *w, struct json_object *object)
 {
 	const struct kube_resource *r = w->spec.sources[w->source].resource;
@@ -110,7 +109,7 @@ static void cells_name(struct json_object *row, struct json_object *columns)
 	json_object_object_add(row, "cells", named);
 }
 
-/* The caller puts it. */
+/* Returns a new reference to the object that an item or Table row represents. */
 static struct json_object *object_of(const struct kube_watch *w, struct json_object *item)
 {
 	const struct kube_source *source = &w->spec.sources[w->source];
@@ -171,7 +170,7 @@ void kube_watch_apply_list_end(struct kube_watch *w)
 		w->spec.on_any(w->spec.user);
 }
 
-/* The point to resume from moves on only behind an event that has been taken in. */
+/* Advances the resume point. Call it only after the event has been applied. */
 static void resume_behind(struct kube_watch *w, struct json_object *object)
 {
 	const char *version = kube_meta_str(object, "resourceVersion");
@@ -211,7 +210,7 @@ static bool apply_error(struct kube_watch *w, struct json_object *status, struct
 	return false;
 }
 
-/* An event of a watch for tables brings one with a single row. */
+/* In Table format, a watch event carries a Table with a single row. */
 static struct json_object *item_of(struct json_object *object)
 {
 	struct json_object *rows = kube_json_get(object, "rows");
@@ -251,7 +250,7 @@ const struct pb_message *kube_watch_message(const struct kube_watch *w)
 	return source->protobuf ? pb_message_of(source->resource) : NULL;
 }
 
-/* Its length, most significant byte first, and the message. */
+/* Each event has a 4-byte big-endian length prefix. */
 size_t kube_watch_take_event(void *user, const uint8_t *data, size_t len, struct err *err)
 {
 	struct kube_watch *w = user;

@@ -1,6 +1,6 @@
 /*
- * Single requests to the API server: builds paths and bodies, reads answers. The transport is
- * http.c; retries and their pace are the caller's (kube_queue.h).
+ * Builds API requests and parses their responses. http.c is the transport. Callers handle retries
+ * and backoff (kube_queue.h).
  */
 #include "metallb/kube_client.h"
 
@@ -36,7 +36,7 @@ struct kube_call {
 	char *ns, *name; /* for messages; or NULL */
 	kube_done_fn done;
 	void *user;
-	bool any_body; /* a body that is not JSON is all right */
+	bool any_body; /* accept a non-JSON body */
 };
 
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
@@ -69,7 +69,7 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 	c->loop = loop;
 	c->server = xstrdup(config->server);
 	c->host = xstrdup(host ? host + 3 : config->server);
-	if (config->plugin) { /* only kubectl-metallb runs one, before it gets here */
+	if (config->plugin) { /* kubectl-metallb resolves plugins before this point */
 		(void)err_set(err,
 			      "%s: exec: credential plugins are not supported; use a token or a "
 			      "certificate",
@@ -146,7 +146,7 @@ char *kube_client_url(const struct kube_client *c, const char *path)
 	return xasprintf("%s%s", c->server, path);
 }
 
-/* The names that client-go gives to the same figures. */
+/* The metric and label names match client-go's. */
 void kube_client_count(const struct kube_client *c, const char *method, int status)
 {
 	static const char *const labels[] = {"code", "host", "method", NULL};
@@ -162,7 +162,7 @@ void kube_client_count(const struct kube_client *c, const char *method, int stat
 	metric_add(requests, METRIC_VALUES(status ? code : "<error>", c->host, method), 1);
 }
 
-/* Why the call failed; "" when it did not. */
+/* Appends the error message, or nothing if the call succeeded. */
 static void explain(const struct kube_call *call, const struct http_end *end,
 		    struct json_object *body, struct buf *out)
 {
@@ -256,9 +256,9 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 .body_len = r->body ? strlen(r->body) : 0,
 						 .total_timeout = KUBE_REQUEST_TIMEOUT,
 						 .large_reply = strcmp(r->verb, "list") == 0,
-						 /* thousands of writes must not cost us the lead */
+						 /* A write backlog must not delay Lease renewal. */
 						 .urgent = call->resource == &kube_leases,
-						 /* and nobody waits for an Event */
+						 /* Events are not time-critical. */
 						 .patient = call->resource == &kube_events,
 						 .on_done = on_done,
 						 .user = call,
@@ -266,7 +266,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 	return call;
 }
 
-/* start() with the path of r->ref, plus what is in query already. */
+/* Starts the request with `path` and frees `path`. */
 static struct kube_call *start_ref(struct kube_client *c, struct request *r, struct buf *path)
 {
 	struct kube_call *call;
@@ -390,7 +390,7 @@ struct kube_call *kube_client_create_named(struct kube_client *c, const struct k
 	char manager[32];
 	struct kube_patch_options options = {.field_manager = manager};
 
-	/* Only what another manager has applied is a conflict. */
+	/* Apply conflicts occur only between different field managers, so use a random name. */
 	snprintf(manager, sizeof(manager), "metallb-%08x", random_u32(&random_system));
 	return kube_client_patch(c, ref, KUBE_PATCH_APPLY, body, &options, done, user);
 }

@@ -1,7 +1,6 @@
 /*
- * Finds and reads what says where the API server is: a kubeconfig (kubeconfig.c) or a pod's
- * service account. In the order of precedence that controllers have: the flag, $KUBECONFIG, the
- * pod's own, the home directory's.
+ * Locates and loads the client configuration with the usual precedence for controllers:
+ * --kubeconfig, $KUBECONFIG, in-cluster, ~/.kube/config.
  */
 #include <errno.h>
 #include <json-c/json.h>
@@ -31,7 +30,7 @@ static void files_fini(struct files *f)
 	}
 }
 
-/* A missing file is passed over when may_miss. */
+/* Reads and parses one file. With may_miss, a missing file is skipped. */
 static bool files_add(struct files *f, const char *path, size_t len, bool may_miss, struct err *err)
 {
 	_cleanup_free_ char *name = xstrndup(path, len);

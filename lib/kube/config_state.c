@@ -1,5 +1,6 @@
 /*
- * The own pod, the object, its status: one step after the other.
+ * Writes a ConfigurationState in three steps: get the pod's UID, apply the object, patch its
+ * status.
  */
 #include "metallb/config_state.h"
 
@@ -13,15 +14,15 @@
 
 struct config_state {
 	struct config_state_spec spec;
-	char *errors;  /* wanted; NULL = nothing known yet */
-	usec_t since;  /* the time of day when they became so */
+	char *errors;  /* NULL until first set */
+	usec_t since;  /* wall-clock time of the last change to `errors` */
 	char *pod_uid; /* "" when there is no pod to own it; NULL: not known yet */
 	char *health;  /* JSON, or NULL */
 	bool created, dirty;
 	bool was_deleted;
 };
 
-/* Server-side apply: made when absent, and taken over from the pod that wrote it before. */
+/* Server-side apply creates the object or takes it over from the previous pod. */
 static void create(const struct config_state *s, struct keep_step *step)
 {
 	step->verb = KEEP_APPLY;
@@ -52,7 +53,7 @@ static void write_status(struct config_state *s, struct keep_step *step)
 		xasprintf("configuration error: %.*s", (int)STATE_ERRORS_MAX, s->errors);
 	char since[32];
 
-	/* Never an empty text: API servers before 1.21 take it for null in a custom resource. */
+	/* Avoid empty strings: before 1.21, API servers treat them as null in custom resources. */
 	step->verb = KEEP_MERGE;
 	step->ref.subresource = "status";
 	buf_json(&step->body,

@@ -1,13 +1,12 @@
 /*
- * Which Events to write: the rules of client-go's event correlator.
+ * Implements the rules of client-go's event correlator. No I/O.
  *
- *   similar   object, type and reason are the same, the message differs: from the tenth different
- *             message within ten minutes on they become one Event "(combined from similar events)"
- *   same      the message is the same, too: one Event whose count goes up
- *   flood     about one object: 25 at once, then one in five minutes
+ * - Aggregation: Events with the same object, type and reason are combined from the tenth distinct
+ *   message on, until none occurs for ten minutes.
+ * - Deduplication: an identical Event increments the count of the existing Event.
+ * - Rate limiting: each object gets a burst of 25 Events, then one every five minutes.
  *
- * Each is a bounded cache by a hash of these texts; the entry that was not used for the longest
- * time makes room. Pure.
+ * Each rule uses a bounded LRU cache keyed by a hash of those fields.
  */
 #include "lib/kube/correlate.h"
 
@@ -22,9 +21,9 @@
 
 #define COMBINED "(combined from similar events): "
 
-/* What every entry of a cache begins with. */
+/* The first member of every cache entry. */
 struct node {
-	struct list by_use; /* the oldest first */
+	struct list by_use; /* least recently used first */
 	uint64_t key;
 };
 
@@ -33,20 +32,20 @@ struct cache {
 	struct list by_use;
 };
 
-struct bucket { /* flood */
+struct bucket { /* rate limiting */
 	struct node node;
-	usec_t filled; /* tokens are those of then */
+	usec_t filled; /* time of the last refill */
 	unsigned tokens;
 };
 
-struct group { /* similar */
+struct group { /* aggregation */
 	struct node node;
 	usec_t last;
 	uint64_t messages[KUBE_EVENT_SIMILAR_MAX]; /* hashes */
 	size_t n_messages;
 };
 
-struct said { /* same */
+struct said { /* deduplication */
 	struct node node;
 	struct kube_event event;
 };
@@ -88,7 +87,7 @@ static void cache_add(struct cache *c, struct node *n, uint64_t key)
 	list_add_tail(&c->by_use, &n->by_use);
 }
 
-/* Make room in a cache of plain nodes. */
+/* Evicts entries down to `max`. Only for entries that own no other memory. */
 static void cache_trim(struct cache *c, size_t max)
 {
 	while (table_count(&c->by_key) > max)
@@ -124,7 +123,7 @@ static struct said *said_of(struct list *by_use)
 	return container_of(container_of(by_use, struct node, by_use), struct said, node);
 }
 
-/* Events under way stay; there are few of them. */
+/* If the cache is full, evicts the least recently used Event without a pending write. */
 static void said_trim(struct kube_correlate *k)
 {
 	struct list *pos, *tmp;
@@ -191,7 +190,7 @@ static bool take_token(struct kube_correlate *k, usec_t now, uint64_t key)
 	return true;
 }
 
-/* Is this message one too many among the similar ones? */
+/* Records the message and reports whether its group has reached the aggregation threshold. */
 static bool is_combined(struct kube_correlate *k, usec_t now, uint64_t key, const char *message)
 {
 	struct group *g = cache_find(&k->groups, key);
@@ -218,7 +217,7 @@ static char *copy(const char *s)
 	return xstrdup(s ? s : "");
 }
 
-/* At most the API server's maximum, no UTF-8 sequence cut in two. */
+/* Truncates to KUBE_EVENT_MESSAGE_MAX at a UTF-8 character boundary. */
 static char *cut_message(const char *prefix, const char *message)
 {
 	char *text = xasprintf("%s%s", prefix, message);
@@ -237,7 +236,7 @@ static struct said *say_first(struct kube_correlate *k, usec_t wall, uint64_t ke
 			      const struct kube_event_object *object)
 {
 	struct said *s = xcalloc(1, sizeof(*s));
-	/* Nanoseconds, as client-go has them; the serial keeps equal times apart. */
+	/* Nanoseconds, as in client-go. The serial number makes equal timestamps unique. */
 	unsigned long long stamp = (unsigned long long)wall * 1000 + k->serial++ % 1000;
 
 	said_trim(k);

@@ -1,6 +1,6 @@
 /*
- * Credential files that change under us. A kubelet replaces them by renaming, so the inode tells as
- * well as time and size.
+ * The kubelet replaces credential files by renaming, so compare the inode as well as mtime and
+ * size.
  */
 #include "lib/kube/credfile.h"
 

@@ -1,6 +1,5 @@
 /*
- * Credential files that change under us: service account tokens, rotated certificates. Private to
- * lib/kube.
+ * Detects rotation of token and certificate files. Private to lib/kube.
  */
 #ifndef LIB_KUBE_CREDFILE_H
 #define LIB_KUBE_CREDFILE_H
@@ -21,14 +20,14 @@ struct credfile {
 	off_t size;
 	ino_t inode;
 	usec_t checked;
-	bool known; /* the three above are those of the last change reported */
+	bool known; /* mtime, size and inode are valid */
 };
 
 void credfile_init(struct credfile *f, const char *path); /* copies; path may be NULL */
 void credfile_fini(struct credfile *f);
 /*
- * Has the file changed since this was last true? The first time it is true if the file is there.
- * Looks at most every CREDFILE_RECHECK, or at once with force.
+ * Reports whether the file has changed or is seen for the first time. Checks a known file at most
+ * once per CREDFILE_RECHECK unless `force` is set.
  */
 bool credfile_changed(struct credfile *f, usec_t now, bool force);
 

@@ -1,10 +1,9 @@
 /*
- * Leader election by a Lease (coordination.k8s.io/v1), compatible with client-go's: the same
- * record, the same rules. Clocks of different machines are never compared: another's lease has run
- * out when its record has not changed for its duration, by our clock since we saw it.
+ * Lease-based leader election with client-go's record and rules. No I/O.
  *
- * We hold the lease from the moment we sent the write that the server took, for the renew
- * deadline, which is shorter than what others wait. Pure.
+ * Clocks of different hosts are never compared: another holder's Lease expires when its record has
+ * not changed for the lease duration, measured locally. Our own leadership lasts for the renew
+ * deadline from the time a successful write was sent, which is less than other candidates wait.
  */
 #include "lib/kube/elect.h"
 
@@ -17,18 +16,18 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define DURATION_MAX_S 3600 /* what we believe of another's record */
+#define DURATION_MAX_S 3600 /* a larger leaseDurationSeconds is ignored */
 
 struct kube_elect {
 	struct kube_elect_spec spec;
 	const struct random_source *random;
-	enum kube_elect_order order; /* under way, or NOTHING */
-	bool sent;                   /* order has been handed out */
+	enum kube_elect_order order; /* the current request, or NOTHING */
+	bool sent;                   /* the request has been issued */
 	bool must_stop;
-	usec_t due;      /* order NOTHING: when to go on */
-	usec_t sent_at;  /* of the order under way */
-	bool must_fetch; /* what we know of the lease is not enough for an update */
-	bool hinted; /* while a request is under way, which may have been answered before that */
+	usec_t due; /* when to send the next request, if idle */
+	usec_t sent_at;
+	bool must_fetch; /* the cached Lease is missing or stale */
+	bool hinted;     /* the Lease changed during the request, so refetch immediately */
 
 	bool leader;
 	usec_t held_until;
@@ -39,7 +38,7 @@ struct kube_elect {
 	char *observed;            /* its spec as text */
 	usec_t observed_at;        /* when that text was first seen */
 	char *holder;
-	char *body; /* of the order under way */
+	char *body; /* the current request's body */
 };
 
 struct kube_elect *kube_elect_new(const struct kube_elect_spec *spec,
@@ -95,9 +94,9 @@ static bool is_ours(const struct kube_elect *e)
 }
 
 /*
- * Is the holder a process that has ended, and this one runs in its place? What it sent last may
- * still be on its way; as all writes of a lease it names the version that it was made from, so it
- * either comes before ours, which is refused then and tried again, or is refused itself.
+ * Reports whether the holder is an exited predecessor of this process. Its last write may still be
+ * in flight, which is safe: every update carries a resourceVersion, so either that write conflicts,
+ * or ours does and is retried.
  */
 static bool is_former(const struct kube_elect *e)
 {
@@ -106,7 +105,7 @@ static bool is_former(const struct kube_elect *e)
 	return n > 0 && strncmp(e->holder, e->spec.former, n) == 0;
 }
 
-/* Remember the lease as the server has it. false: it is no lease that could be updated. */
+/* Caches the Lease. Returns false if it has no resourceVersion. */
 static bool observe(struct kube_elect *e, usec_t now, struct json_object *lease)
 {
 	struct json_object *spec = kube_json_get(lease, "spec");
@@ -163,13 +162,13 @@ static void end_release(struct kube_elect *e)
 	idle(e, USEC_NEVER);
 }
 
-/* What to ask for next, when there is nothing to wait for. */
+/* Queues the next request immediately. */
 static void go_on(struct kube_elect *e)
 {
 	order(e, e->must_fetch ? KUBE_ELECT_GET : KUBE_ELECT_UPDATE);
 }
 
-/* Until the next look, which comes at once when there is news that we do not have yet. */
+/* Schedules the next GET: after the retry period, or now if the Lease is known to have changed. */
 static void wait(struct kube_elect *e, usec_t now)
 {
 	e->must_fetch = true;
@@ -216,7 +215,7 @@ static void recv_write(struct kube_elect *e, usec_t now, int status, struct json
 		e->held_until = e->sent_at + e->spec.renew;
 		idle(e, now + e->spec.retry);
 	} else {
-		/* Taken by another, or unknown: an answer that was lost may have taken effect. */
+		/* Another candidate won, or the response was lost and the outcome is unknown. */
 		e->hinted |= status == 409;
 		wait(e, now);
 	}
@@ -234,7 +233,7 @@ void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_o
 	kube_elect_tick(e, now);
 }
 
-/* An answer that takes longer than this comes too late to be of use. */
+/* Returns the deadline of the in-flight request. */
 static usec_t answer_by(const struct kube_elect *e)
 {
 	return e->sent_at + e->spec.renew / 2;
@@ -295,7 +294,7 @@ static void set_int(struct json_object *o, const char *name, int64_t value)
 	json_object_object_add(o, name, json_object_new_int64(value));
 }
 
-/* The record that we want: everything that others keep in the object stays. */
+/* Sets the election fields in the Lease spec and preserves all other fields. */
 static void fill_record(const struct kube_elect *e, struct json_object *spec, usec_t wall)
 {
 	char text[40];
@@ -378,7 +377,7 @@ void kube_elect_release(struct kube_elect *e, usec_t now)
 	e->releasing = true;
 	e->leader = false;
 	e->release_by = now + KUBE_ELECT_RELEASE_MAX;
-	/* A write under way may have made us the holder. */
+	/* An in-flight write may have acquired the Lease. */
 	if (!held && e->order != KUBE_ELECT_CREATE && e->order != KUBE_ELECT_UPDATE) {
 		e->must_stop = e->order != KUBE_ELECT_NOTHING && e->sent;
 		end_release(e);

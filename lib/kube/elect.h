@@ -1,5 +1,5 @@
 /*
- * The leader election machine. Private to lib/kube; lease.c is its shell.
+ * The leader election state machine, driven by lease.c. Private to lib/kube.
  */
 #ifndef LIB_KUBE_ELECT_H
 #define LIB_KUBE_ELECT_H
@@ -13,7 +13,7 @@ struct json_object;
 struct kube_elect;
 
 #define KUBE_ELECT_IDENTITY_MAX 512
-#define KUBE_ELECT_RELEASE_MAX  (5 * USEC_PER_SEC) /* to give the lease back */
+#define KUBE_ELECT_RELEASE_MAX  (5 * USEC_PER_SEC) /* timeout for releasing the Lease */
 
 struct kube_elect_spec {
 	const char *ns, *name, *identity;
@@ -26,28 +26,30 @@ enum kube_elect_order {
 	KUBE_ELECT_GET,
 	KUBE_ELECT_CREATE, /* with *body */
 	KUBE_ELECT_UPDATE, /* with *body */
-	KUBE_ELECT_STOP,   /* drop the request under way */
+	KUBE_ELECT_STOP,   /* cancel the in-flight request */
 };
 
-/* Strings are copied; random must outlive the machine. NULL with a reason. */
+/* Copies the spec and borrows `random`. Returns NULL and sets err if the spec is invalid. */
 struct kube_elect *kube_elect_new(const struct kube_elect_spec *spec,
 				  const struct random_source *random, struct err *err);
 struct kube_elect *kube_elect_free(struct kube_elect *e);
-/* The answer to the order under way. status 0: none came. lease: the body, or NULL. */
+/* Handles the in-flight request's result. Status 0 means no response. `lease` may be NULL. */
 void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_object *lease);
 void kube_elect_tick(struct kube_elect *e, usec_t now);
-/* A watch has shown that nobody holds the lease (NULL: that it is gone): a candidate acts at once.
- */
+/* Tries to acquire a Lease immediately after a watch shows it released, or deleted (NULL). */
 void kube_elect_hint_free(struct kube_elect *e, usec_t now, struct json_object *lease);
 usec_t kube_elect_deadline(const struct kube_elect *e);
-/* After any input, until NOTHING. wall: for the times in the record. *body is the machine's. */
+/*
+ * Returns the next action. After any input, call it until it returns KUBE_ELECT_NOTHING. `wall`
+ * provides the Lease timestamps. *body is borrowed.
+ */
 enum kube_elect_order kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
 					const char **body);
-/* Begin to give it back; is_released tells when that is over, well or not. */
+/* Starts releasing the Lease. kube_elect_is_released() turns true on success or timeout. */
 void kube_elect_release(struct kube_elect *e, usec_t now);
 bool kube_elect_is_released(const struct kube_elect *e);
 bool kube_elect_is_held(const struct kube_elect *e, usec_t now);
-/* Between being elected and the tick or answer that ended it. */
+/* Reports leadership as of the last input. Unlike kube_elect_is_held(), ignores the clock. */
 bool kube_elect_is_leader(const struct kube_elect *e);
 const char *kube_elect_holder(const struct kube_elect *e);
 

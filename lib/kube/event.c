@@ -1,6 +1,6 @@
 /*
- * Writes the Events that correlate.c decides on. What is said while the Event's last write is still
- * under way goes with the next one, so a burst of the same costs two writes, not a thousand.
+ * Writes the Events from correlate.c. Occurrences during an in-flight write are coalesced into the
+ * next write, so a burst of duplicates costs two requests.
  */
 #include "metallb/kube_event.h"
 
@@ -15,18 +15,18 @@
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 
-#define WRITES_MAX  8    /* under way at once */
-#define WAITING_MAX 2048 /* Events that wait for their write */
+#define WRITES_MAX  8    /* concurrent writes */
+#define WAITING_MAX 2048 /* queued Events */
 #define TRIES_MAX   5
 #define RETRY_DELAY (2 * USEC_PER_SEC) /* doubles */
 
-/* One Event's writing; lives from its first need until it is up to date. */
+/* A pending Event. The job ends when the latest count is written or the write is abandoned. */
 struct job {
 	struct list in_recorder; /* in waiting or writing */
 	struct kube_recorder *recorder;
-	struct kube_event *event; /* busy meanwhile */
+	struct kube_event *event; /* marked busy while the job exists */
 	struct kube_call *call;
-	unsigned count; /* that the write under way carries */
+	unsigned count; /* the Event count in the in-flight write */
 	unsigned tries;
 	usec_t due;
 };
@@ -131,14 +131,14 @@ static void job_wait(struct job *j, usec_t due)
 	r->n_waiting++;
 }
 
-/* Worth another try: no answer, or the server is not well. */
+/* Transport errors, throttling and server errors are retryable. */
 static bool may_retry(const struct job *j, const struct kube_result *result)
 {
 	return j->tries < TRIES_MAX &&
 	       (result->status == 0 || result->status == 429 || result->status >= 500);
 }
 
-/* Nobody can write into a namespace that is on its way out, and nobody will read there. */
+/* Reports whether the write failed because the namespace is terminating, which is harmless. */
 static bool ns_is_going(const struct kube_result *result)
 {
 	struct json_object *causes =
@@ -172,7 +172,7 @@ static void on_written(void *user, const struct kube_result *result)
 	} else if (result->ok) {
 		job_wait(j, 0);
 	} else if (result->status == 404 && e->written > 0) {
-		e->written = 0; /* it has expired: write it anew */
+		e->written = 0; /* The Event has expired; recreate it. */
 		job_wait(j, 0);
 	} else if (may_retry(j, result)) {
 		job_wait(j, clock_now() + (RETRY_DELAY << j->tries) + result->retry_after);
@@ -210,7 +210,7 @@ static void job_write(struct job *j)
 	json_object_put(body);
 }
 
-/* Start what is due, and wake up for what is not. */
+/* Starts the writes that are due and arms the timer for the rest. */
 static void pump(struct kube_recorder *r)
 {
 	struct ev_loop *loop = kube_client_loop(r->client);
@@ -221,7 +221,7 @@ static void pump(struct kube_recorder *r)
 		struct job *j = container_of(pos, struct job, in_recorder);
 
 		if (r->n_writing == WRITES_MAX)
-			break; /* the end of a write brings us back */
+			break; /* on_written() calls pump() again */
 		if (j->due <= now)
 			job_write(j);
 		else if (j->due < due)
@@ -291,7 +291,7 @@ void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object
 	}
 	e = kube_correlate_add(r->correlate, now, clock_wall(), object, type, reason, message);
 	if (!e || e->busy)
-		return; /* too many, or it goes with the write that follows the one under way */
+		return; /* rate-limited, or coalesced into the pending job */
 	e->busy = true;
 	j = xcalloc(1, sizeof(*j));
 	j->recorder = r;

@@ -9,10 +9,10 @@ enum { CHANNEL_OUT = 1, CHANNEL_ERR, CHANNEL_STATUS };
 struct frame {
 	int op;
 	const char *data;
-	size_t len, end; /* end: where the next one begins */
+	size_t len, end; /* `end` is the offset of the next frame */
 };
 
-/* 1: a frame; 0: it is not complete yet; -1: a server does not send that. */
+/* Returns 1 for a complete frame, 0 for a partial one, and -1 if mask or reserved bits are set. */
 static int next_frame(const char *data, size_t len, size_t pos, struct frame *f)
 {
 	const unsigned char *p = (const unsigned char *)data + pos;

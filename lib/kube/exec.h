@@ -1,7 +1,6 @@
 /*
- * What a program in a container has written, as the API server sends it: frames of a WebSocket (RFC
- * 6455, 5.2), the first byte of each message being its channel (v4.channel.k8s.io). Pure. Private
- * to lib/kube.
+ * Demultiplexes pod exec output. The API server sends WebSocket frames (RFC 6455, section 5.2), and
+ * the first byte of each message is its channel (v4.channel.k8s.io). No I/O. Private to lib/kube.
  */
 #ifndef LIB_KUBE_EXEC_H
 #define LIB_KUBE_EXEC_H
@@ -12,11 +11,11 @@
 #include "metallb/buf.h"
 
 struct exec_output {
-	struct buf out, err; /* what it wrote to stdout and stderr */
-	struct buf status;   /* how it ended, a Status as JSON; empty: not yet */
+	struct buf out, err; /* stdout and stderr */
+	struct buf status;   /* the final Status as JSON; empty while running */
 };
 
-/* All that came so far. false: these are not such frames. */
+/* Appends the payloads of all complete frames to `o`. Returns false on an invalid frame. */
 bool exec_parse(const char *data, size_t len, struct exec_output *o);
 void exec_fini(struct exec_output *o);
 

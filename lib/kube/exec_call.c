@@ -12,13 +12,13 @@
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
 
-#define FRAMES_MAX ((size_t)64 << 10) /* of the frames around the output, and an error's text */
+#define FRAMES_MAX ((size_t)64 << 10) /* allowance for framing and error text */
 
 struct exec_call {
 	struct kube_client *client;
 	struct kube_exec what; /* without its argv */
 	char *ns, *pod;
-	struct buf data; /* as it came */
+	struct buf data; /* the raw response body */
 	int status;
 	kube_done_fn done;
 	void *user;
@@ -40,7 +40,7 @@ static bool has_ended(const struct exec_call *x)
 	return ended;
 }
 
-/* The program's end is told before the connection's, which need not be waited for. */
+/* Stops reading at the exit status, without waiting for the connection to close. */
 static bool on_data(void *user, const void *data, size_t len)
 {
 	struct exec_call *x = user;
@@ -49,7 +49,7 @@ static bool on_data(void *user, const void *data, size_t len)
 	return x->data.len <= x->what.max + FRAMES_MAX && (x->status != 101 || !has_ended(x));
 }
 
-/* Why there is no output; "" when there is. */
+/* Appends the error message, or nothing if the command succeeded. */
 static void explain(const struct exec_call *x, const struct http_end *end,
 		    const struct exec_output *o, struct json_object *status, struct buf *out)
 {
@@ -88,7 +88,7 @@ static void on_done(void *user, const struct http_end *end)
 
 	if (framed)
 		(void)exec_parse(x->data.data, x->data.len,
-				 &o); /* what is no frame has no status */
+				 &o); /* An invalid stream shows up as a missing status. */
 	struct json_object *status = framed ? kube_json_parse(buf_str(&o.status), o.status.len)
 					    : kube_json_parse(buf_str(&x->data), x->data.len);
 

@@ -1,13 +1,13 @@
 /*
- * Lines of a watch stream: one JSON event each, of any length up to KUBE_LINE_MAX. A line that
- * arrives in one piece is never copied. Pure.
+ * Splits a watch stream into lines of one JSON event each, up to KUBE_LINE_MAX bytes. A line within
+ * a single chunk is not copied. No I/O.
  */
 #include "lib/kube/frame.h"
 
 #include <string.h>
 
 #define REST_KEEP ((size_t)64 << 10) /* memory kept between lines */
-#define NAME_SCAN 2048               /* how far into a too long line we look for a name */
+#define NAME_SCAN 2048               /* bytes of an oversized line to search for a name */
 
 void kube_frame_init(struct kube_frame *f)
 {
@@ -35,7 +35,7 @@ static bool is_blank(const char *line, size_t len)
 	return true;
 }
 
-/* Names the object by the first "name" in the text: servers write it near the start. */
+/* Rejects an oversized line. The error quotes the first "name", which is normally the object's. */
 static bool refuse_long(struct kube_frame *f, const char *more, size_t len, struct err *err)
 {
 	static const char key[] = "\"name\":\"";

@@ -1,5 +1,5 @@
 /*
- * Lines of a watch stream. Private to lib/kube.
+ * Splits a watch stream into lines. Private to lib/kube.
  */
 #ifndef LIB_KUBE_FRAME_H
 #define LIB_KUBE_FRAME_H
@@ -13,18 +13,17 @@
 #define KUBE_LINE_MAX ((size_t)64 << 20)
 
 struct kube_frame {
-	struct buf rest; /* the start of a line whose end has not come */
+	struct buf rest; /* the buffered partial line */
 	size_t max;      /* KUBE_LINE_MAX, or less in tests */
 };
 
 void kube_frame_init(struct kube_frame *f);
 void kube_frame_fini(struct kube_frame *f);
-/* Forget what is left of an earlier stream. */
+/* Discards the buffered partial line. */
 void kube_frame_clear(struct kube_frame *f);
 /*
- * Cut the next bytes of the stream into lines, in any pieces. on_line gets each line that is not
- * blank, without its end; it returns false to stop. False when it did, or with a reason when a
- * line is longer than the maximum.
+ * Consumes a chunk and calls on_line for each non-blank line, without the newline. Returns false if
+ * on_line does, or with an error if a line exceeds the maximum.
  */
 typedef bool (*kube_line_fn)(void *user, const char *line, size_t len, struct err *err);
 bool kube_frame_recv(struct kube_frame *f, const void *data, size_t len, kube_line_fn on_line,

@@ -1,17 +1,16 @@
 /*
- * HTTP requests on the event loop, by libcurl's multi interface with its sockets and timers watched
- * by libev. This is the only file that knows libcurl.
+ * HTTP client on libcurl's multi interface, with libev watching its sockets and timers.
  *
- * Owned: two pools of connections (curl multi handles) take the new requests: one for requests,
- * which share an HTTP/2 connection, one for streams and lists, each on its own HTTP/1.1 one. A
- * stream that shared a connection could starve behind others: libcurl 7.88 leaves what it has read
- * for another transfer in its buffer until that socket is readable again. When a connection hangs
- * or a certificate file changes the pools are retired: what is on them ends there, new
- * requests get pools of their own, and so fresh connections. curl forbids to start or end
- * transfers from inside its callbacks; `inside` counts how deep we are, and what is asked for
- * meanwhile waits for settle().
+ * There are two connection pools (multi handles). Ordinary requests share an HTTP/2 connection.
+ * Each stream or list uses its own HTTP/1.1 connection, because a multiplexed stream can starve:
+ * libcurl 7.88 buffers data read for another transfer until the socket is readable again. When a
+ * connection hangs or a certificate file changes, the pools are drained and new requests use new
+ * pools.
  *
- * Left out: redirects (an API server has none), response decompression, cookies.
+ * libcurl forbids adding or removing transfers from its callbacks. `inside` tracks the callback
+ * depth, and such operations are deferred to settle().
+ *
+ * Redirects, response decompression and cookies are not supported.
  */
 #include "metallb/http.h"
 
@@ -35,17 +34,17 @@
 #include "metallb/xalloc.h"
 
 /*
- * A connection whose peer is gone is noticed within half a minute: probes begin after KEEPALIVE_S
- * of silence, and the first that is due when nothing has been heard for USER_TIMEOUT_MS ends it.
+ * Detects a dead peer within 30 s. TCP keepalives start after KEEPALIVE_S of idle time, and the
+ * connection fails at the first keepalive after USER_TIMEOUT_MS without a reply.
  */
 #define KEEPALIVE_S      15
 #define KEEPALIVE_EACH_S 5
-#define USER_TIMEOUT_MS  25000 /* and so long for sent bytes that are not acknowledged */
-#define CONNECTIONS_KEPT (2 * HTTP_BUSY_MAX) /* as many as HTTP/1.1 needs at once, and streams */
+#define USER_TIMEOUT_MS  25000               /* also applies to unacknowledged data */
+#define CONNECTIONS_KEPT (2 * HTTP_BUSY_MAX) /* enough for HTTP/1.1 requests plus streams */
 #define SPARE_HANDLES    4                   /* 37 kB each */
 /*
- * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into this buffer without looking at its
- * size. Streams have no such frames, but stay: their handles serve nothing else.
+ * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
+ * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
  */
 #define RECV_BUFFER   (16 << 10)
 #define STREAM_BUFFER (4 << 10)
@@ -80,23 +79,23 @@ struct http_call {
 	struct buf body;
 	char *warning;
 	char error[CURL_ERROR_SIZE];
-	const char *refusal; /* our own reason to end it */
+	const char *refusal; /* the error for on_done, or NULL */
 	usec_t retry_after;
-	int64_t date; /* of the server, seconds since 1970; 0: it did not say */
+	int64_t date; /* Date header in Unix seconds; 0 when absent */
 	int status;
 	enum place place;
-	bool cancelled; /* inside a callback: to be dropped by settle() */
+	bool cancelled; /* canceled from a callback; settle() frees the call */
 };
 
 struct http {
 	struct ev_loop *loop;
 	struct list pools, queued, patient, started, done;
-	struct pool *current[POOL_KINDS]; /* these take new requests */
+	struct pool *current[POOL_KINDS]; /* the pools for new requests */
 	size_t n_busy;                    /* started, not streaming */
 	int inside;
-	ev_timer work;        /* to settle() from the loop */
-	struct pace pace;     /* of the unhurried */
-	struct list gathered; /* sockets that are read once in a round */
+	ev_timer work;        /* runs settle() from the event loop */
+	struct pace pace;     /* read batching for `unhurried` streams */
+	struct list gathered; /* sockets that are read once per batch interval */
 	ev_timer round;
 	CURL *spare[SPARE_HANDLES];
 	size_t n_spare;
@@ -118,7 +117,7 @@ static struct http_call *call_of(CURL *easy)
 	return (struct http_call *)(void *)private;
 }
 
-/* --- the loop: sockets and timers of a pool ------------------------------------------------- */
+/* ---- pools, sockets and timers ---- */
 
 static void sock_gather(struct sock *s)
 {
@@ -205,7 +204,7 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *user, vo
 		list_init(&s->in_http);
 		curl_multi_assign(p->multi, fd, s);
 	}
-	/* Newer versions of libcurl end connections by a handle of their own. */
+	/* May be NULL: newer libcurl versions close connections with an internal handle. */
 	const struct http_call *c = call_of(easy);
 
 	s->unhurried = what == CURL_POLL_IN && c && c->req.unhurried;
@@ -264,7 +263,7 @@ static bool pool_is_current(const struct pool *p)
 	return p == p->http->current[p->kind];
 }
 
-/* New requests get new connections; old pools go when their last call has ended. */
+/* Replaces the pools to force new connections. An old pool is freed after its last call. */
 static void pools_renew(struct http *h)
 {
 	for (int kind = 0; kind < POOL_KINDS; kind++)
@@ -283,7 +282,7 @@ static void pools_sweep(struct http *h)
 	}
 }
 
-/* --- one call ------------------------------------------------------------------------------- */
+/* ---- calls ---- */
 
 /* Warning: 299 - "text" (RFC 7234, 5.5) */
 static void keep_warning(struct http_call *c, const char *line, size_t len)
@@ -381,7 +380,7 @@ static void set_tls(const struct http *h, CURL *easy)
 	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, h->insecure ? 0L : 1L);
 	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, h->insecure ? 0L : 2L);
-	/* With a CA of its own the cluster trusts that CA, not the system's as well. */
+	/* A configured CA replaces the system trust store. */
 	if (h->ca_file.path || h->ca_data)
 		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
 	if (h->ca_file.path)
@@ -414,7 +413,7 @@ static void set_transport(struct http_call *c)
 
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION,
 			 (long)(shares ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
-	/* The TLS handshake tells whether one connection will do; without TLS it never does. */
+	/* Wait for ALPN to show whether multiplexing is possible. Without TLS, it never is. */
 	curl_easy_setopt(easy, CURLOPT_PIPEWAIT,
 			 shares && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
@@ -451,7 +450,7 @@ static void add_header(struct http_call *c, const char *name, const char *value)
 	free(line);
 }
 
-/* libcurl passes on what follows an answer 101 that it has not asked for itself. */
+/* Upgrades manually. After a 101 that it did not request, libcurl passes raw data through. */
 static void add_websocket_headers(struct http_call *c)
 {
 	_cleanup_(buf_fini) struct buf key = {0};
@@ -499,8 +498,8 @@ static void set_headers(struct http_call *c)
 }
 
 /*
- * curl takes the name for SNI and verification from the URL. So the URL names the TLS server name,
- * CONNECT_TO leads to the real address, and the Host header says what it would have said.
+ * libcurl takes the name for SNI and verification from the URL. To override it, put the TLS server
+ * name in the URL, and the real host in CURLOPT_CONNECT_TO and the Host header.
  */
 static bool set_url(struct http_call *c, const char *url)
 {
@@ -587,7 +586,7 @@ static void easy_give_back(struct http *h, CURL *easy, enum pool_kind kind)
 	h->spare[h->n_spare++] = easy;
 }
 
-/* Off the wire; the call itself stays. */
+/* Releases the call's libcurl transfer without freeing the call. */
 static void call_detach(struct http_call *c)
 {
 	if (!c->easy)
@@ -629,7 +628,7 @@ static void call_move(struct http_call *c, enum place place)
 	c->place = place;
 }
 
-/* --- credentials ---------------------------------------------------------------------------- */
+/* ---- credentials ---- */
 
 static void read_token(struct http *h)
 {
@@ -658,7 +657,7 @@ static void refresh_credentials(struct http *h)
 		pools_renew(h);
 }
 
-/* --- starting and ending -------------------------------------------------------------------- */
+/* ---- dispatch and completion ---- */
 
 static void call_fail(struct http_call *c, const char *why)
 {
@@ -701,7 +700,7 @@ static bool goes_first(const struct http_call *c)
 	return c->req.on_data || c->req.urgent;
 }
 
-/* Those that go first stand at the head of the queue. */
+/* Starts queued calls. Streams and urgent calls are at the head and bypass the limit. */
 static void launch_queued(struct http *h)
 {
 	struct list *pos, *tmp;
@@ -717,7 +716,7 @@ static void launch_queued(struct http *h)
 		call_launch(container_of(h->patient.next, struct http_call, in_http));
 }
 
-/* Collect what curl has finished. */
+/* Moves completed transfers to the done list. */
 static void reap(struct http *h, struct pool *p)
 {
 	CURLMsg *m;
@@ -774,7 +773,7 @@ static void call_tell(struct http_call *c)
 	call_free(c);
 }
 
-/* Outside of curl: start what waits, tell what has ended. Callbacks may start and cancel. */
+/* Starts queued calls and runs on_done callbacks, which may start or cancel calls. */
 static void settle(struct http *h)
 {
 	struct list *pos, *tmp;
@@ -786,7 +785,7 @@ static void settle(struct http *h)
 		reap(h, container_of(pos, struct pool, in_http));
 	drop_cancelled(h);
 	launch_queued(h);
-	/* A callback may cancel any call, so there is no next one to remember. */
+	/* A callback may cancel any call, so always restart from the list head. */
 	while (!list_is_empty(&h->done))
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_tell unlinks what it frees */
 		call_tell(container_of(h->done.next, struct http_call, in_http));
@@ -824,7 +823,7 @@ struct http_call *http_cancel(struct http_call *c)
 		c->cancelled = c->http->has_cancelled = true;
 		return NULL;
 	}
-	/* A place on the wire is free now; the loop hands it on. */
+	/* A slot may become free, so have the event loop start queued calls. */
 	if (!list_is_empty(&c->http->queued) || !list_is_empty(&c->http->patient))
 		ev_timer_start(c->http->loop, &c->http->work);
 	call_free(c);
@@ -852,7 +851,7 @@ size_t http_call_count(const struct http *h)
 	return n;
 }
 
-/* --- the client ----------------------------------------------------------------------------- */
+/* ---- client lifecycle ---- */
 
 static char *copy(const char *s)
 {
@@ -889,7 +888,7 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 {
 	struct http *h;
 
-	/* A connection that the server has closed must not end the process. */
+	/* Writing to a closed connection must not kill the process. */
 	signal(SIGPIPE, SIG_IGN);
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
 		(void)err_set(err, "libcurl cannot be set up");

@@ -1,9 +1,8 @@
 /*
- * The shell of the list and watch machine (watch.c): sends its requests, feeds it their bytes,
- * keeps its timer, writes its log lines.
+ * Drives the list and watch state machine (watch.c) with HTTP requests, a timer and logging.
  *
- * While the server is away the informers of a client try it on their own, each after its own wait,
- * so that together they try about once a second. The first that gets through fetches the others.
+ * While the API server is unreachable, a client's informers back off independently, for a total of
+ * about one attempt per second. The first informer that reconnects wakes the others.
  */
 #include "metallb/kube_informer.h"
 
@@ -17,10 +16,10 @@
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
 
-/* The longest wait between two tries of one informer, for each process that shares the server. */
+/* The maximum backoff scales by this amount per replica that shares the server. */
 #define BACKOFF_EACH (100 * USEC_PER_MSEC)
 #define BACKOFF_MOST (60 * USEC_PER_SEC)
-/* When the server is back: all processes come within this for each of them. */
+/* After an outage, reconnects are spread over this interval per replica. */
 #define RETURN_EACH (10 * USEC_PER_MSEC)
 #define RETURN_MOST (5 * USEC_PER_SEC)
 
@@ -30,7 +29,7 @@ struct kube_informer {
 	struct kube_watch *watch;
 	const char *plural; /* of the first source, for the log */
 	struct http_call *call;
-	struct http_call *question; /* whether a quiet watch still lives */
+	struct http_call *question; /* the in-flight probe for missed events */
 	ev_timer timer;
 };
 
@@ -43,13 +42,12 @@ static usec_t each(const struct kube_informer *i, usec_t share, usec_t most)
 	return n < (size_t)(most / share) ? (usec_t)n * share : most;
 }
 
-/* Wake up when the machine wants to be woken. */
 static void timer_set(struct kube_informer *i)
 {
 	loop_timer_at(kube_client_loop(i->client), &i->timer, kube_watch_deadline(i->watch));
 }
 
-/* The server answers again: no other informer has got through so far. */
+/* If this informer is the first to reconnect, shortens the backoff of the others. */
 static void others_fetch(struct kube_informer *i)
 {
 	struct list *all = kube_client_informers(i->client), *pos;
@@ -143,7 +141,7 @@ static void start(struct kube_informer *i, const char *path)
 			     });
 }
 
-/* Do what the machine wants done. */
+/* Executes the state machine's pending actions and rearms the timer. */
 static void flush(struct kube_informer *i)
 {
 	enum kube_watch_order order;

@@ -1,5 +1,5 @@
 /*
- * The machine of a keeper: a queue of keys, and for some of them what happened last. Pure.
+ * The API writer's state machine: a work queue plus the state of each key's last request. No I/O.
  */
 #include "metallb/keep.h"
 
@@ -10,15 +10,15 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-/* A conflict is over when the watch has caught up; one that lasts longer is a failure. */
+/* Conflicts normally end when the cache catches up. This many in a row are logged as a failure. */
 #define CONFLICTS_MAX 8u
 
-/* What is remembered of a key while a request is under way, or after one. */
+/* The state of a key's in-flight or last request. */
 struct item {
-	char *from;        /* the version that the last write was made from; NULL: not known */
-	usec_t seen_by;    /* the watch shows another one until then; 0: it need not */
+	char *from;        /* the resourceVersion that the write was based on, or NULL */
+	usec_t seen_by;    /* deadline for the cache to move past `from`; 0 if none */
 	usec_t not_before; /* Retry-After */
-	char *told;        /* the failure that has been told; NULL: none */
+	char *told;        /* the last logged error, or NULL */
 	const struct kube_resource *resource; /* of the last request */
 	enum keep_verb verb;
 };
@@ -27,7 +27,7 @@ struct keep {
 	struct keep_spec spec;
 	struct kube_queue *queue;
 	struct table items;
-	usec_t closed_until; /* may_write said no */
+	usec_t closed_until; /* when to poll may_write again */
 	const struct kube_resource *unseen;
 	bool flushing;
 };
@@ -75,7 +75,7 @@ void keep_touch(struct keep *k, const char *key, usec_t now)
 
 /* ---- the next request ---- */
 
-/* The watch still shows what the last write was made from. */
+/* Reports whether the cache still has the version that the last write was based on. */
 static bool is_unseen(const struct keep *k, const char *key, const struct item *item)
 {
 	const char *version = item->seen_by > 0 ? k->spec.version(k->spec.user, key) : NULL;
@@ -83,7 +83,7 @@ static bool is_unseen(const struct keep *k, const char *key, const struct item *
 	return version && strcmp(version, item->from) == 0;
 }
 
-/* Until when the key is not to be looked at; 0: it may be. */
+/* Returns the time until which the key is deferred, or 0 if it can be reconciled now. */
 static usec_t held_until(struct keep *k, const char *key, const struct item *item, usec_t now)
 {
 	if (!item)
@@ -140,7 +140,7 @@ static bool is_open(struct keep *k, usec_t now)
 void keep_step_fini(struct keep_step *step)
 {
 	if (step->body.data)
-		explicit_bzero(step->body.data, step->body.len); /* there are Secrets */
+		explicit_bzero(step->body.data, step->body.len); /* may contain a Secret */
 	buf_fini(&step->body);
 	step->arena = arena_free(step->arena);
 }
@@ -161,7 +161,7 @@ bool keep_next(struct keep *k, usec_t now, const char **key, struct keep_step *s
 			kube_queue_add_after(k->queue, *key, step->again);
 		if (step->verb != KEEP_NOTHING) {
 			if (kube_queue_failures(k->queue, *key) > 0)
-				step->why = NULL; /* said before the first attempt */
+				step->why = NULL; /* already logged */
 			note_start(k, *key, step);
 			return true;
 		}
@@ -173,7 +173,7 @@ bool keep_next(struct keep *k, usec_t now, const char **key, struct keep_step *s
 	return false;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static bool is_read(enum keep_verb verb)
 {
@@ -183,7 +183,7 @@ static bool is_read(enum keep_verb verb)
 static void on_success(struct keep *k, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
-	if (is_read(item->verb)) { /* says nothing of the write that it is for */
+	if (is_read(item->verb)) { /* A read must not reset the backoff of a failing write. */
 		kube_queue_add(k->queue, key);
 		return;
 	}
@@ -191,7 +191,7 @@ static void on_success(struct keep *k, const char *key, struct item *item,
 	item->told = NULL;
 	if (item->from && result->body &&
 	    strcmp(kube_meta_str(result->body, "resourceVersion"), item->from) == 0) {
-		/* It changed nothing. If next() goes on wanting it, then ever more seldom. */
+		/* The write was a no-op. Back off in case next() keeps requesting it. */
 		kube_queue_retry(k->queue, key, now);
 		return;
 	}
@@ -201,13 +201,13 @@ static void on_success(struct keep *k, const char *key, struct item *item,
 	} else if (!item->from) {
 		kube_queue_add_after(k->queue, key, now + k->spec.settle);
 	} else {
-		/* The watch will be sooner, unless what it would tell of is lost. */
+		/* A fallback in case the watch event is lost. */
 		item->seen_by = now + KEEP_SEEN_MAX;
 		kube_queue_add_after(k->queue, key, item->seen_by);
 	}
 }
 
-/* The object is another than the request was made for: one that has a `test` fails with 422. */
+/* Reports whether the object changed concurrently. A failed JSON patch `test` returns 422. */
 static bool is_conflict(const struct item *item, int status)
 {
 	return status == 404 || status == 409 || (status == 422 && item->verb == KEEP_JSON_PATCH);
@@ -223,7 +223,7 @@ static bool on_failure(struct keep *k, const char *key, struct item *item,
 	item->not_before = wait > 0 ? now + wait : 0;
 	if (is_conflict(item, result->status) &&
 	    kube_queue_failures(k->queue, key) < CONFLICTS_MAX) {
-		if (item->from && !is_read(item->verb)) /* what it was made from is out of date */
+		if (item->from && !is_read(item->verb)) /* the cached version is stale */
 			item->seen_by = now + KEEP_SEEN_MAX;
 		if (k->flushing)
 			kube_queue_add(k->queue, key);
@@ -260,7 +260,7 @@ usec_t keep_deadline(const struct keep *k)
 	return due > k->closed_until ? due : k->closed_until;
 }
 
-/* ---- the end ---- */
+/* ---- flushing ---- */
 
 void keep_flush(struct keep *k)
 {

@@ -1,5 +1,5 @@
 /*
- * The shell of keep.c: sends its requests, keeps its timer.
+ * Drives the API writer's state machine (keep.c) with a client and a timer.
  */
 #include <ev.h>
 #include <string.h>
@@ -16,16 +16,16 @@ struct keeper {
 	struct keep *keep;
 	const char *problem;
 	ev_timer timer;
-	usec_t due; /* of the timer while it runs */
+	usec_t due; /* the timer's deadline while it is active */
 	struct list sent;
-	void (*flushed)(void *user); /* NULL: no flush is under way */
+	void (*flushed)(void *user); /* NULL unless flushing */
 	void *user;
 };
 
 struct sent {
 	struct list list;
 	struct keeper *keeper;
-	const char *key; /* the machine's */
+	const char *key; /* owned by the state machine */
 	struct kube_call *call;
 };
 
@@ -99,7 +99,7 @@ static void schedule(struct keeper *k)
 	loop_timer_at(kube_client_loop(k->client), &k->timer, due);
 }
 
-/* Send what is due. The keeper may be gone afterwards. */
+/* Sends all due requests. The flush callback may free `k`. */
 static void run(struct keeper *k)
 {
 	usec_t now = clock_now();

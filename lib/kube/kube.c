@@ -1,5 +1,5 @@
 /*
- * Kinds, request paths, keys, and reading common fields of objects. Pure.
+ * Kinds, request paths, keys, and reading common fields of objects. No I/O.
  */
 #include "metallb/kube.h"
 
@@ -58,7 +58,7 @@ void kube_api_version(const struct kube_resource *resource, struct buf *out)
 	buf_add_str(out, resource->version);
 }
 
-/* RFC 3986, 2.3: what stands for itself. */
+/* Percent-encodes all but the unreserved characters (RFC 3986, section 2.3). */
 static void add_escaped(struct buf *out, const char *s)
 {
 	static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"

@@ -1,10 +1,9 @@
 /*
- * kubeconfig (v1 Config, as kubectl reads it): clusters, users and contexts by name, merged over
- * several files. Pure: the files have been read, and nothing they name is opened here.
+ * Resolves clusters, users and contexts across kubeconfig files (v1 Config) as kubectl does. No
+ * I/O; referenced files are not opened.
  *
- * Left out, with an error that says so: auth-provider plugins, of which kubectl has dropped all but
- * one, too. Of that one, oidc, the token is taken that kubectl has stored. Credential plugins are
- * only named here.
+ * Of the legacy auth providers, only oidc is supported, using the token that kubectl has stored.
+ * Exec credential plugins are recorded but not run.
  */
 #include "lib/kube/kubeconfig.h"
 
@@ -65,7 +64,7 @@ static bool entry_err(struct err *err, const struct entry *e, const char *field,
 	return err_set(err, "%s: %s \"%s\": %s: %s", e->path, e->list, e->name, field, why);
 }
 
-/* A text field, or *out NULL when it is absent, null or empty. */
+/* Copies a string field. Sets *out to NULL if the field is absent, null or empty. */
 static bool get_str(const struct entry *e, const char *field, char **out, struct err *err)
 {
 	struct json_object *value = kube_json_get(e->value, field);
@@ -91,7 +90,7 @@ static bool get_bool(const struct entry *e, const char *field, bool *out, struct
 	       entry_err(err, e, field, "not a boolean");
 }
 
-/* A file name, made relative to the kubeconfig's folder. */
+/* Reads a path and resolves it against the kubeconfig's directory. */
 static bool get_path(const struct entry *e, const char *field, char **out, struct err *err)
 {
 	const char *slash;
@@ -110,7 +109,7 @@ static bool get_path(const struct entry *e, const char *field, char **out, struc
 	return true;
 }
 
-/* NULL when it is not base64, or holds a NUL. */
+/* Returns NULL if the text is not base64, or the result is too large or contains a NUL. */
 static char *decode_pem(const char *text)
 {
 	_cleanup_free_ char *out = xmalloc(BASE64_ROOM(strlen(text)));
@@ -131,7 +130,7 @@ static bool get_data(const struct entry *e, const char *field, char **out, struc
 	return !text || *out || entry_err(err, e, field, "not the base64 of a PEM text");
 }
 
-/* x and x-data; the data wins, as in kubectl. */
+/* Reads a field and its "-data" variant. Inline data takes precedence, as in kubectl. */
 static bool get_pem(const struct entry *e, const char *field, const char *data_field, char **file,
 		    char **data, struct err *err)
 {
@@ -144,7 +143,7 @@ static bool get_pem(const struct entry *e, const char *field, const char *data_f
 	return true;
 }
 
-/* "host:port" means http; one slash too many at the end is dropped. */
+/* The scheme defaults to http. Trailing slashes are removed. */
 static bool get_server(const struct entry *e, char **out, struct err *err)
 {
 	_cleanup_free_ char *text = NULL;
@@ -186,8 +185,7 @@ static bool check_user(const struct kube_config *c, const struct entry *e, struc
 	return true;
 }
 
-/* A command with a slash is relative to the kubeconfig's folder, one without is looked for on the
- * PATH. */
+/* A command with a slash is resolved against the kubeconfig's directory; others use PATH. */
 static bool read_plugin(struct kube_config *c, const struct entry *e, struct err *err)
 {
 	struct entry exec = *e;
@@ -204,7 +202,7 @@ static bool read_plugin(struct kube_config *c, const struct entry *e, struct err
 		       : get_str(&exec, "command", &c->plugin, err);
 }
 
-/* kubectl renews the token and stores it where it was. */
+/* Uses the stored OIDC token, which kubectl refreshes in the kubeconfig. */
 static bool read_provider(struct kube_config *c, const struct entry *e, struct err *err)
 {
 	struct entry config = *e;
@@ -223,7 +221,7 @@ static bool read_provider(struct kube_config *c, const struct entry *e, struct e
 
 /* ---- impersonation ---- */
 
-/* "NAME: VALUE\n"; name_end: percent-encoded where a header's name cannot have it. */
+/* Appends a header line. name_end is a suffix for the name and is percent-encoded as needed. */
 static bool add_header(struct buf *out, const struct entry *e, const char *field, const char *name,
 		       const char *name_end, struct json_object *value, struct err *err)
 {

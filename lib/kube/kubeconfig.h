@@ -1,5 +1,5 @@
 /*
- * The pure part of reading kubeconfig files. Private to lib/kube.
+ * Interprets parsed kubeconfig files. No I/O. Private to lib/kube.
  */
 #ifndef LIB_KUBE_KUBECONFIG_H
 #define LIB_KUBE_KUBECONFIG_H
@@ -11,13 +11,13 @@ struct json_object;
 #define KUBECONFIG_FILES_MAX 64
 
 struct kubeconfig_file {
-	const char *path;           /* relative file names in it are relative to its folder */
+	const char *path;           /* Relative paths are resolved against its directory. */
 	struct json_object *object; /* borrowed */
 };
 
 /*
- * The chosen context (NULL or "": current-context) of several files merged as kubectl does: for
- * each name, and for current-context, the first file that has it wins.
+ * Merges the files and resolves a context (current-context for NULL or ""). As in kubectl, the
+ * first file that defines a name or current-context wins. Returns NULL and sets err on failure.
  */
 struct kube_config *kubeconfig_build(const struct kubeconfig_file *files, size_t n,
 				     const char *context, struct err *err);

@@ -1,6 +1,6 @@
 /*
- * The shell of the leader election machine (elect.c): sends its requests, keeps its timer, tells of
- * what changed.
+ * Drives the leader election state machine (elect.c) with a client and a timer, and runs the
+ * callbacks.
  */
 #include "metallb/kube_lease.h"
 
@@ -22,7 +22,7 @@ struct kube_lease {
 	struct kube_elect *elect;
 	struct kube_lease_spec spec; /* ns and name are copies */
 	struct kube_call *call;
-	struct kube_informer *informer; /* NULL: none is wanted */
+	struct kube_informer *informer; /* NULL unless spec.watch is set */
 	char *selector;
 	ev_timer timer;
 	bool told_leader; /* on_started was called, on_stopped not yet */
@@ -47,7 +47,7 @@ static void keep_error(struct kube_lease *l, const char *error)
 static void on_answer(void *user, const struct kube_result *r)
 {
 	struct kube_lease *l = user;
-	/* That there is none yet, or that another was quicker, is no failure. */
+	/* A missing Lease or a lost race is not an error. */
 	bool expected = r->ok || r->status == 404 || r->status == 409;
 
 	l->call = NULL;
@@ -81,7 +81,7 @@ static void tell_holder(struct kube_lease *l)
 		l->spec.on_leader(l->spec.user, l->told_holder);
 }
 
-/* Callbacks last: each finds the machine settled. */
+/* Runs the callbacks. Call it last, so that they see consistent state. */
 static void tell(struct kube_lease *l)
 {
 	bool leader = kube_elect_is_leader(l->elect);

@@ -4,7 +4,7 @@
 
 #include "metallb/xalloc.h"
 
-#define PAIRS_MAX 16 /* strings, keys and values */
+#define PAIRS_MAX 16 /* counts both keys and values */
 
 static struct news_item *item_add(struct news *n, enum news_type type)
 {

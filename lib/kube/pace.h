@@ -1,7 +1,7 @@
 /*
- * When streams are read that bring much. To wake up for a piece costs more than the piece itself:
- * when many come they are gathered for PACE_WAIT and read together, for as long as that pays. Who
- * sends one thing after another, and waits for the answer to each, is not kept waiting. Pure.
+ * Adaptive read batching for busy watch streams. A wakeup costs more than processing a chunk, so at
+ * high rates sockets are read only once per PACE_WAIT. Batching stops when batches get small, so
+ * sequential request-response exchanges are not delayed. No I/O.
  */
 #ifndef KUBE_PACE_H
 #define KUBE_PACE_H
@@ -11,17 +11,18 @@
 #include "metallb/clock.h"
 
 #define PACE_WAIT  (50 * USEC_PER_MSEC)
-#define PACE_MANY  120 /* in a second: try to gather */
-#define PACE_WORTH 4   /* of one round: go on */
+#define PACE_MANY  120 /* chunks per second to start batching */
+#define PACE_WORTH 4   /* chunks per interval to keep batching */
 
-/* Zero to begin with. */
+/* Initialize to zero. */
 struct pace {
 	usec_t since;
 	unsigned n;
-	bool gathers; /* a stream that has been read is read again when the round is over */
+	bool gathers; /* Batching is active. */
 };
 
-void pace_count(struct pace *p, usec_t now); /* a piece has been read */
+void pace_count(struct pace *p, usec_t now); /* records one received chunk */
+/* Ends a batch interval and decides whether to keep batching. */
 void pace_round_over(struct pace *p, usec_t now);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * One page of a list, parsed while it arrives: each item is built, handed over and freed before the
- * next, so a list of any length costs the memory of one object. What surrounds the items is walked
- * by a small machine; keys and values go through json-c's incremental tokener. Where most items are
- * of no interest, as Services are, these are not parsed. The same for lists in protobuf. Pure.
+ * Streaming parser for JSON and protobuf lists. Each item is parsed, delivered and freed before the
+ * next, so a list of any length needs memory for only one object. A small state machine handles the
+ * envelope, and json-c's incremental tokener handles keys and values. JSON items that fail the
+ * substring prefilter, as most Services do, are not parsed. No I/O.
  */
 #include "lib/kube/page.h"
 
@@ -29,7 +29,7 @@ enum state {
 	ST_END,        /* nothing more */
 	ST_PB_HEAD,    /* protobuf: before the list */
 	ST_PB_LIST,    /* its metadata and items */
-	ST_PB_TAIL,    /* behind it */
+	ST_PB_TAIL,    /* after the list */
 };
 
 void kube_page_init(struct kube_page *p)
@@ -87,13 +87,13 @@ void kube_page_set_columns(struct kube_page *p, struct json_object *columns)
 	p->columns = json_object_get(columns);
 }
 
-/* A table, as the server makes it for people to read, has rows. */
+/* A Table has "rows" instead of "items". */
 static bool is_items_key(const struct kube_page *p)
 {
 	return strcmp(buf_str(&p->key), "items") == 0 || strcmp(buf_str(&p->key), "rows") == 0;
 }
 
-/* A key, a value or an item is complete. */
+/* Handles a complete key, value or item. */
 static bool finish(struct kube_page *p, struct json_object *value, kube_item_fn on_item, void *user,
 		   struct err *err)
 {
@@ -112,7 +112,7 @@ static bool finish(struct kube_page *p, struct json_object *value, kube_item_fn 
 		else if (is_items_key(p) && value)
 			return refuse(p, "not an array", err);
 		else if (is_items_key(p))
-			p->has_items = true; /* null: an empty list in Go's hand */
+			p->has_items = true; /* Go encodes a nil slice as null */
 		return true;
 	default:
 		p->n_items++;
@@ -122,7 +122,7 @@ static bool finish(struct kube_page *p, struct json_object *value, kube_item_fn 
 	}
 }
 
-/* The tokener has come to an end: by this value, or by an error. */
+/* Handles the tokener's value or error, then resets the tokener. */
 static bool parsed(struct kube_page *p, struct json_object *value, kube_item_fn on_item, void *user,
 		   struct err *err)
 {
@@ -136,7 +136,7 @@ static bool parsed(struct kube_page *p, struct json_object *value, kube_item_fn 
 	return ok;
 }
 
-/* Feed the tokener; returns how many bytes it took, 0 when it refused. */
+/* Feeds the tokener. Returns the bytes consumed, SIZE_MAX if none were, or 0 on error. */
 static size_t recv_value(struct kube_page *p, const char *data, size_t len, kube_item_fn on_item,
 			 void *user, struct err *err)
 {
@@ -154,7 +154,7 @@ static size_t recv_value(struct kube_page *p, const char *data, size_t len, kube
 	taken = json_tokener_get_parse_end(p->tokener);
 	if (!parsed(p, value, on_item, user, err))
 		return 0;
-	/* A number ends at the byte behind it, so nothing of this piece may have been taken. */
+	/* A number is terminated by the following byte, so it can end without consuming input. */
 	return taken ? taken : SIZE_MAX;
 }
 
@@ -166,7 +166,7 @@ static bool is_marked(const struct kube_page *p, const char *text, size_t len)
 	return !p->marks;
 }
 
-/* As recv_value(), for an item that is an object: parsed when it is complete, and marked. */
+/* Like recv_value(), but buffers a whole object and parses it only if it passes the prefilter. */
 static size_t recv_object(struct kube_page *p, const char *data, size_t len, kube_item_fn on_item,
 			  void *user, struct err *err)
 {
@@ -199,7 +199,7 @@ struct rule {
 	int next;
 };
 
-/* Between values: what may come in each state. */
+/* State transitions between values. */
 static const struct rule rules[][2] = {
 	[ST_START] = {{'{', ST_FIRST_KEY}},
 	[ST_FIRST_KEY] = {{'}', ST_END}, {'\0', ST_KEY}},
@@ -213,7 +213,7 @@ static const struct rule rules[][2] = {
 	[ST_END] = {{0}},
 };
 
-/* One byte between values; *consumed tells whether it was used up. */
+/* Handles one byte between values and reports whether it was consumed in *consumed. */
 static bool step(struct kube_page *p, char c, bool *consumed, struct err *err)
 {
 	bool is_items = p->state == ST_VALUE && is_items_key(p);
@@ -248,7 +248,7 @@ struct taking {
 	void *user;
 };
 
-/* A member of the list, which is all there. */
+/* Handles a complete list field: 1 is the metadata and 2 is an item. */
 static bool take_member(const struct taking *t, const struct pb_field *f)
 {
 	struct kube_page *p = t->page;
@@ -321,7 +321,7 @@ static bool is_protobuf(const struct kube_page *p, const void *data, size_t len)
 	return p->message && (p->item.len > 0 || pb_is_object(data, len));
 }
 
-/* ---- all of it ---- */
+/* ---- entry points ---- */
 
 static bool is_in_value(const struct kube_page *p)
 {

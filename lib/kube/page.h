@@ -1,5 +1,5 @@
 /*
- * One page of a list, parsed while it arrives. Private to lib/kube.
+ * Streaming parser for one page of a list response. Private to lib/kube.
  */
 #ifndef LIB_KUBE_PAGE_H
 #define LIB_KUBE_PAGE_H
@@ -15,23 +15,23 @@ struct json_object;
 struct json_tokener;
 struct pb_message;
 
-#define KUBE_OBJECT_MAX    ((size_t)64 << 20) /* text of one item */
-#define KUBE_LIST_META_MAX ((size_t)1 << 20)  /* text of anything beside the items */
+#define KUBE_OBJECT_MAX    ((size_t)64 << 20) /* bytes per item */
+#define KUBE_LIST_META_MAX ((size_t)1 << 20)  /* bytes per value outside the items */
 
 /* Borrowed item; NULL is JSON's null. */
 typedef void (*kube_item_fn)(void *user, struct json_object *item);
 
 struct kube_page {
 	struct json_tokener *tokener;
-	const char *const *marks; /* items without any of these texts are passed over; NULL: none */
-	const struct pb_message *message; /* of the items, in a list that comes as protobuf */
-	uint64_t left;                    /* bytes of that list */
-	struct buf item;                  /* the part that has come of an object */
+	const char *const *marks; /* substring prefilter (see struct kube_source), or NULL */
+	const struct pb_message *message; /* the item schema for a protobuf list */
+	uint64_t left;                    /* remaining bytes of the protobuf list */
+	struct buf item;                  /* the buffered partial item */
 	struct kube_json_scan scan;
 	int state;
-	size_t value_len; /* of the value under way */
+	size_t value_len; /* bytes of the current value so far */
 	size_t n_items;
-	struct buf key;         /* of the member under way */
+	struct buf key;         /* the current member's name */
 	char *continue_token;   /* "" at the last page; owned */
 	char *resource_version; /* owned */
 	bool has_items;
@@ -41,11 +41,12 @@ struct kube_page {
 void kube_page_init(struct kube_page *p);
 void kube_page_fini(struct kube_page *p);
 void kube_page_reset(struct kube_page *p); /* for the next page */
+/* Consumes a chunk and calls on_item for each complete item. Returns false on invalid input. */
 bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item_fn on_item,
 		    void *user, struct err *err);
 /* Keeps a reference to a Table's columnDefinitions. Ignores anything but a non-empty array. */
 void kube_page_set_columns(struct kube_page *p, struct json_object *columns);
-/* The body has ended: was it a whole list? */
+/* Call at the end of the body. Returns false and sets err unless it was a complete list. */
 bool kube_page_end(const struct kube_page *p, struct err *err);
 
 #endif

@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <string.h>
 
-/* In a string its quotes would be escaped. */
+/* Cannot match inside a JSON string, where the quotes would be escaped. */
 #define MANAGED_FIELDS "\"managedFields\":["
 
 size_t kube_json_scan(struct kube_json_scan *s, const char *text, size_t len, bool *ends)
@@ -49,7 +49,7 @@ struct json_object *kube_json_parse_with(struct json_tokener *t, const char *tex
 		text += n;
 		if (managed)
 			text += kube_json_scan(&scan, text, (size_t)(end - text), &ends);
-		text -= ends; /* its bracket is parsed again */
+		text -= ends; /* leave the closing bracket for the tokener */
 	} while (managed && json_tokener_get_error(t) == json_tokener_continue);
 	if (parsed != end) {
 		json_object_put(value);
@@ -69,7 +69,7 @@ struct json_object *kube_json_parse(const char *text, size_t len)
 	if (!tokener)
 		return NULL;
 	value = kube_json_parse_with(tokener, text, len);
-	/* A number at the very end is complete only now. */
+	/* A top-level number needs a terminator. */
 	if (json_tokener_get_error(tokener) == json_tokener_continue)
 		value = json_tokener_parse_ex(tokener, "", 1);
 	if (json_tokener_get_error(tokener) != json_tokener_success) {

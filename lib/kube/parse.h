@@ -1,5 +1,5 @@
 /*
- * The API server's JSON as objects. Private to lib/kube.
+ * Parses JSON from the API server. Private to lib/kube.
  */
 #ifndef LIB_KUBE_PARSE_H
 #define LIB_KUBE_PARSE_H
@@ -12,17 +12,17 @@ struct json_tokener;
 
 #define KUBE_JSON_DEPTH_MAX 64
 
-/* Looks for the end of an object or array in text that comes in pieces. Begins as {0}. */
+/* State for finding the end of an object or array in chunked input. Initialize to zero. */
 struct kube_json_scan {
-	size_t depth; /* of brackets */
+	size_t depth; /* bracket nesting */
 	bool in_string, escaped;
 };
-/* So many bytes belong to it; *ends: these are the last. */
+/* Returns how many bytes of `text` belong to the value, and sets *ends if they complete it. */
 size_t kube_json_scan(struct kube_json_scan *s, const char *text, size_t len, bool *ends);
 
 /*
- * JSON text as an object; NULL when it is not exactly one value. All managedFields come empty: they
- * are half of what the server sends, and no program of ours reads them.
+ * Parses exactly one JSON value and returns a new reference, or NULL. Leaves managedFields empty,
+ * because they are unused and make up about half of the data.
  */
 struct json_object *kube_json_parse(const char *text, size_t len);
 /*

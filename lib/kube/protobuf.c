@@ -7,12 +7,12 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define REST_KEEP ((size_t)64 << 10) /* memory kept between pieces */
+#define REST_KEEP ((size_t)64 << 10) /* buffer capacity retained between chunks */
 
-/* Objects and lists: these bytes, then the message Unknown of apimachinery. */
+/* Objects and lists start with this prefix, followed by apimachinery's runtime.Unknown. */
 static const uint8_t magic[PB_MAGIC_LEN] = {'k', '8', 's', '\0'};
 
-/* ---- which fields (generated.proto of Kubernetes' API) ---- */
+/* ---- schemas (from generated.proto in the Kubernetes API) ---- */
 
 enum kind {
 	PB_STRING,
@@ -156,7 +156,7 @@ static const struct member node_spec[] = {
 	{7, PB_STRING, true, "podCIDRs"},
 };
 static const struct pb_message node_spec_message = MESSAGE(node_spec);
-/* Of their conditions only two members are looked at: there are some of them in each heartbeat. */
+/* Every Node heartbeat carries several conditions, so decode only the two needed fields. */
 static const struct member node_condition[] = {
 	{1, PB_STRING, .name = "type"},
 	{2, PB_STRING, .name = "status"},
@@ -192,7 +192,7 @@ const struct pb_message *pb_message_of(const struct kube_resource *resource)
 
 /* ---- fields ---- */
 
-/* Its length; 0: more must come; PB_BAD: longer than 64 bits. */
+/* Decodes a varint. Returns its length, 0 if incomplete, or PB_BAD if it exceeds 10 bytes. */
 static size_t varint(const uint8_t *data, size_t len, uint64_t *out)
 {
 	*out = 0;
@@ -212,7 +212,7 @@ size_t pb_field_head(const uint8_t *data, size_t len, struct pb_field *f)
 	if (n == 0 || n == PB_BAD)
 		return n;
 	*f = (struct pb_field){.number = (unsigned)(tag >> 3), .is_bytes = (tag & 7) == 2};
-	if ((tag & 7) == 1 || (tag & 7) == 5) { /* of fixed length: none that is read */
+	if ((tag & 7) == 1 || (tag & 7) == 5) { /* fixed64 or fixed32, which no schema uses */
 		f->number = 0;
 		f->body = data + n;
 		f->size = n + ((tag & 7) == 1 ? 8 : 4);
@@ -230,7 +230,7 @@ size_t pb_field_head(const uint8_t *data, size_t len, struct pb_field *f)
 	return n + m;
 }
 
-/* The next field of a message that is all there; false: the end, or *bad. */
+/* Reads the next field of a complete message. Returns false at the end or on error (*bad). */
 static bool field_next(const uint8_t **at, const uint8_t *end, struct pb_field *f, bool *bad)
 {
 	size_t n;
@@ -244,7 +244,7 @@ static bool field_next(const uint8_t **at, const uint8_t *end, struct pb_field *
 	return !*bad;
 }
 
-/* The fields 1 and 2 of a message, zeros for one that it does not have; false: malformed. */
+/* Extracts fields 1 and 2, zeroed if absent. Returns false if the message is malformed. */
 static bool pair_parse(const void *data, size_t len, struct pb_field out[2])
 {
 	const uint8_t *at = data, *end = at + len;
@@ -258,16 +258,16 @@ static bool pair_parse(const void *data, size_t len, struct pb_field out[2])
 	return !bad;
 }
 
-/* ---- as JSON ---- */
+/* ---- conversion to JSON ---- */
 
 static struct json_object *text_of(const struct pb_field *f)
 {
 	return json_object_new_string_len((const char *)f->body, (int)f->value);
 }
 
-#define TIME_MAX 253402300799 /* the end of the year 9999, which is the last that JSON has */
+#define TIME_MAX 253402300799 /* the end of year 9999, the limit of RFC 3339 */
 
-/* Seconds and nanoseconds. A time that is not set comes as an empty message. */
+/* Converts a metav1.Time, ignoring nanoseconds. An unset time is an empty message. */
 static struct json_object *time_of(const struct pb_field *f, bool *bad)
 {
 	struct pb_field of[2];
@@ -292,7 +292,7 @@ static bool map_add(struct json_object *map, const struct pb_field *entry)
 	return true;
 }
 
-/* NULL: the field says nothing, or *bad. */
+/* Returns the field as JSON, or NULL if it is unset or malformed (*bad). */
 static struct json_object *value_of(const struct member *m, const struct pb_field *f, bool *bad)
 {
 	struct json_object *value = NULL;
@@ -304,7 +304,7 @@ static struct json_object *value_of(const struct member *m, const struct pb_fiel
 		return json_object_new_boolean(f->value != 0);
 	case PB_TIME:
 		return time_of(f, bad);
-	case PB_STRING: /* those that JSON leaves out come empty */
+	case PB_STRING: /* protobuf includes empty strings that JSON omits */
 		return f->value > 0 || m->is_list ? text_of(f) : NULL;
 	case PB_MESSAGE:
 		value = pb_message_parse(m->message, f->body, f->value);
@@ -363,14 +363,14 @@ struct json_object *pb_message_parse(const struct pb_message *m, const void *dat
 	return object;
 }
 
-/* ---- what surrounds them ---- */
+/* ---- envelopes ---- */
 
 bool pb_is_object(const void *data, size_t len)
 {
 	return len > 0 && memcmp(data, magic, len < sizeof(magic) ? len : sizeof(magic)) == 0;
 }
 
-/* The first byte of its length, which is less than 2^24 times as many; JSON begins with '{'. */
+/* The high byte of a valid length prefix is lower than any byte that can start JSON. */
 bool pb_is_event(const void *data, size_t len)
 {
 	return len > 0 && *(const uint8_t *)data < '\t';
@@ -378,7 +378,7 @@ bool pb_is_event(const void *data, size_t len)
 
 static struct json_object *object_parse(const struct pb_message *m, const uint8_t *data, size_t len)
 {
-	struct pb_field of[2]; /* its kind, itself */
+	struct pb_field of[2]; /* typeMeta and raw */
 
 	if (len < sizeof(magic) || !pb_is_object(data, len) ||
 	    !pair_parse(data + sizeof(magic), len - sizeof(magic), of) || !of[1].is_bytes)
@@ -393,7 +393,7 @@ struct json_object *pb_status_parse(const void *data, size_t len)
 
 struct json_object *pb_event_parse(const struct pb_message *m, const void *data, size_t len)
 {
-	struct pb_field of[2], raw[2]; /* its type, the object, which is one more message */
+	struct pb_field of[2], raw[2]; /* WatchEvent {type, object} and RawExtension {raw} */
 	struct json_object *event, *object;
 
 	if (!pair_parse(data, len, of) || !of[0].is_bytes || !of[1].is_bytes ||
@@ -410,7 +410,7 @@ struct json_object *pb_event_parse(const struct pb_message *m, const void *data,
 	return event;
 }
 
-/* ---- in pieces ---- */
+/* ---- reassembly ---- */
 
 bool pb_recv(struct buf *rest, const void *data, size_t len, pb_take_fn take, void *user,
 	     struct err *err)

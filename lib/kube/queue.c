@@ -1,7 +1,6 @@
 /*
- * The work queue. A key is in one of these places: ready (a list, in order of becoming due),
- * delayed (a heap by due time), active (handed out; may be delayed or marked dirty at the same
- * time). An entry that is in none and has no failures is forgotten. Pure.
+ * A key is ready (in a FIFO list), delayed (in a heap by due time) or active (being processed). An
+ * active key can also be delayed or dirty. An idle key without failures is removed. No I/O.
  */
 #include "metallb/kube_queue.h"
 
@@ -15,7 +14,7 @@ struct item {
 	struct list ready; /* in queue.ready while is_ready */
 	char *key;
 	usec_t due;
-	size_t heap_at; /* place in the heap + 1; 0 = not delayed */
+	size_t heap_at; /* heap index + 1; 0 if not delayed */
 	unsigned failures;
 	bool is_ready, active, dirty;
 };
@@ -136,10 +135,10 @@ static void drop_if_idle(struct kube_queue *q, struct item *item)
 	table_del(&q->items, item->key);
 	item_free(item);
 	if (table_count(&q->items) == 0)
-		table_fini(&q->items); /* a burst has left it large */
+		table_fini(&q->items); /* release memory after a burst */
 }
 
-/* It is due: to the ready list, or, while it is being worked on, behind that work. */
+/* Moves the item to the ready list, or marks it dirty if it is being processed. */
 static void make_due(struct kube_queue *q, struct item *item)
 {
 	if (item->heap_at)

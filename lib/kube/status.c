@@ -1,13 +1,13 @@
 /*
- * What a failed request says: one line that names verb and resource, and the server's own words,
- * cut to a bounded length. Pure.
+ * Formats a failed request as one line with the verb, the resource and the truncated server
+ * message. No I/O.
  */
 #include "lib/kube/status.h"
 
 #include <json-c/json.h>
 #include <string.h>
 
-/* Text from outside for a one-line message: control characters become spaces. */
+/* Appends untrusted text, truncated and with control characters replaced by spaces. */
 static void add_outside_text(struct buf *out, const char *text, size_t len)
 {
 	size_t n = len < KUBE_STATUS_TEXT_MAX ? len : KUBE_STATUS_TEXT_MAX;

@@ -1,7 +1,6 @@
 /*
- * Objects of one kind by key. Beside the caller's value each entry keeps a hash of uid and
- * resourceVersion, to tell a change from a repetition, and the number of the list that last
- * had it, to find what a new list no longer has. Pure.
+ * Each entry holds a value, a hash of UID and resourceVersion to detect changes, and the number of
+ * the last list that contained the object, to detect deletions. No I/O.
  */
 #include "lib/kube/store.h"
 

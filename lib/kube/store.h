@@ -1,5 +1,5 @@
 /*
- * The writing side of a store. Private to lib/kube.
+ * Store updates, with mark and sweep to detect deletions during a relist. Private to lib/kube.
  */
 #ifndef LIB_KUBE_STORE_H
 #define LIB_KUBE_STORE_H
@@ -11,31 +11,33 @@
 struct kube_store *kube_store_new(void (*free_value)(void *value));
 struct kube_store *kube_store_free(struct kube_store *s);
 
-/* Two lists that have no object in common may fill one store: each sweeps its own part. */
+/* Two informers with disjoint objects can share a store. Each sweeps its own partition. */
 #define KUBE_STORE_PARTS 2
 
-/* What identifies a state of an object: hash it from uid and resourceVersion. 0 = unknown. */
+/* Returns a hash of the UID and resourceVersion, or 0 (unknown) without a resourceVersion. */
 uint64_t kube_store_version(const char *uid, const char *resource_version);
-/* Is the key there with this version? Then it counts as seen in the present sweep. */
+/* If the key is stored with this version, marks it as seen and returns true. */
 bool kube_store_touch(struct kube_store *s, const char *key, uint64_t version);
-/* As touch for any version: what is known stays, though its present form could not be read. */
+/* Like kube_store_touch(), for any version. Retains an object whose update failed to decode. */
 bool kube_store_keep(struct kube_store *s, const char *key);
-/* Store a value (not NULL); returns the one before, now the caller's, or NULL. */
+/* Stores a non-NULL value. Returns the previous value, which the caller frees, or NULL. */
 void *kube_store_put(struct kube_store *s, unsigned part, const char *key, void *value,
 		     uint64_t version);
-/* As put, for a key that is absent, and the present sweep has not seen it. */
+/* Adds a key that is not yet stored, without marking it as seen. */
 void kube_store_restore(struct kube_store *s, unsigned part, const char *key, void *value,
 			uint64_t version);
-/* Another value in place of one that is there, of the same version. Returns that one. */
+/* Replaces an existing key's value and keeps its version. The caller frees the old value. */
 void *kube_store_replace(struct kube_store *s, const char *key, void *value);
-/* Take out; the value becomes the caller's. NULL when absent. */
+/* Removes a key. Returns its value, which the caller frees, or NULL. */
 void *kube_store_take(struct kube_store *s, const char *key);
-/* A list begins: everything counts as not seen. */
+/* Marks the partition's objects as unseen at the start of a list. */
 void kube_store_sweep(struct kube_store *s, unsigned part);
-/* No version is known any more: the next list is decoded anew. */
+/* Clears the partition's versions, so that the next list decodes every object again. */
 void kube_store_doubt(struct kube_store *s, unsigned part);
-/* Take out one object that was not seen since; NULL when there is none. Call until NULL with *pos
- * from 0. key is copied for the caller to free. */
+/*
+ * Removes and returns the next unseen object, or NULL at the end. Start with *pos = 0. The caller
+ * frees the object and *key.
+ */
 void *kube_store_take_unseen(struct kube_store *s, unsigned part, size_t *pos, char **key);
 void kube_store_free_value(const struct kube_store *s, void *value);
 

@@ -1,5 +1,5 @@
 /*
- * Writes what a plan has to tell.
+ * Emits the log lines, Events and metrics of an outbox (news.h).
  */
 #include "metallb/kube_event.h"
 #include "metallb/news.h"
@@ -17,7 +17,7 @@ static void event_write(const struct news_teller *t, const struct news_item *ite
 		about.uid = obj->meta.uid;
 		about.resource_version = obj->meta.resource_version;
 	} else if (item->kind != API_POD || !t->pod_name[0]) {
-		return; /* it is gone; but the own pod is there before it is seen */
+		return; /* The object was deleted. This pod is exempt: it may not be cached yet. */
 	}
 	kube_key_split(key, &about.ns, &about.name);
 	kube_recorder_event(t->recorder, &about, item->warning ? "Warning" : "Normal", item->reason,

@@ -1,21 +1,21 @@
 /*
- * The list and watch machine of one kind (Kubernetes API concepts: "Efficient detection of
- * changes", "Retrieving large result sets in chunks"). Bytes of answers and the clock go in,
- * requests come out; the store and the spec's callbacks get what is learned (apply.c).
+ * The list and watch state machine for one kind (Kubernetes API concepts: "Efficient detection of
+ * changes", "Retrieving large result sets in chunks"). It consumes response data and time and
+ * produces requests. apply.c updates the store.
  *
  *   WAIT --due--> LIST --page--> LIST ... --last page--> STREAM --end--> STREAM
  *     ^             |                                      |
- *     +--failure----+----------failure, cut----------------+      410, nonsense: to LIST again
+ *     +--failure----+--------failure, disconnect-----------+      410, invalid data: relist
  *
- * A failure never makes us forget: a new list is compared with the store when it is complete. Every
- * failure waits longer than the one before it, with jitter, or as long as the server says; an
- * event, or a watch that lived a while, makes the next wait short again.
+ * Failures never clear the store; a relist deletes objects only when it is complete. Retries use
+ * exponential backoff with jitter and honor Retry-After. An event or a long-lived watch resets the
+ * backoff.
  *
- * A watch that is quiet for longer than servers let pass between two bookmarks may be of a kind
- * that never changes, or dead. A second, short watch from the same point tells: when it ends as it
- * should and brings no event, nothing was missed, and the first one is left alone. The same is
- * asked when the watch does not show a write of our own: when a client is slow under load,
- * kube-apiserver 1.20.2 stops sending events of Services, but leaves the connection open.
+ * A watch that is silent for longer than the bookmark interval is either idle or dead. To find out,
+ * a short probe watch starts from the same resourceVersion. If the probe ends cleanly without
+ * events, nothing was missed. A probe is also sent when one of our writes does not appear in the
+ * watch: under load, kube-apiserver 1.20.2 stops sending Service events to a slow client but leaves
+ * the connection open.
  */
 #include "lib/kube/watch.h"
 
@@ -67,13 +67,13 @@ struct kube_watch *kube_watch_free(struct kube_watch *w)
 	return NULL;
 }
 
-/* An older installation has neither the kind nor the right to read it. */
+/* An older installation may lack the CRD or the RBAC permission to read it. */
 static bool is_lack(const struct kube_watch *w)
 {
 	return w->spec.may_lack && (w->status == 403 || w->status == 404);
 }
 
-/* error NULL: all is well. The one place where the reported state changes. */
+/* Sets the reported error, or clears it for NULL. Logs and runs the callbacks on a change. */
 static void set_error(struct kube_watch *w, const char *error)
 {
 	const struct kube_resource *r = w->spec.sources[w->source].resource;
@@ -131,7 +131,7 @@ static void wait_until(struct kube_watch *w, usec_t due)
 	forget_question(w);
 }
 
-/* The list from its first page, by the source that we would like best. */
+/* Makes the next request a list from the first page of the preferred source. */
 static void restart_list(struct kube_watch *w)
 {
 	free(w->continue_token);
@@ -157,7 +157,7 @@ static struct json_object *error_parse(const struct buf *body)
 						   : kube_json_parse(buf_str(body), body->len);
 }
 
-/* The request failed, or its answer was no good: say why and wait. */
+/* Reports a failed request or invalid response and backs off. */
 static void fail(struct kube_watch *w, usec_t now, const char *error)
 {
 	bool stream = w->state == KUBE_WATCH_STREAM;
@@ -179,7 +179,7 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		},
 		&text);
 	json_object_put(body);
-	/* A watch that is cut once is everyday life; only when it goes on it is worth a warning. */
+	/* A single watch disconnect is routine; warn only if it repeats. */
 	if ((answered && w->failures == 0) || is_lack(w))
 		kube_watch_problem(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
 	else
@@ -193,7 +193,7 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 	wait_until(w, now + delay);
 }
 
-/* false: this was the last. */
+/* Starts listing the next source. Returns false if there is none. */
 static bool next_source(struct kube_watch *w, usec_t now)
 {
 	w->must_list = true;
@@ -269,13 +269,13 @@ static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 		not_served(w, now);
 	} else if (!is_selector_refused(w) || !next_source(w, now)) {
 		fail(w, now, NULL);
-		/* The continue token has expired, or is not liked. */
+		/* The continue token may have expired or been rejected. */
 		if (w->status >= 400 && w->status < 429)
 			restart_list(w);
 	}
 }
 
-/* Does this answer mean that we cannot go on from our resourceVersion? */
+/* Reports whether the watch cannot resume from its resourceVersion. */
 static bool needs_list(const struct kube_watch *w)
 {
 	if (w->refusal.msg[0])
@@ -312,7 +312,7 @@ static bool on_line(void *user, const char *line, size_t len, struct err *err)
 	return kube_watch_apply_line(user, line, len, err);
 }
 
-/* Told by how the next event begins. */
+/* Detects protobuf from the first byte of the next event. */
 static bool brings_protobuf(const struct kube_watch *w, const void *data, size_t len)
 {
 	const struct buf *rest = &w->frame.rest;
@@ -367,7 +367,7 @@ static bool is_streaming(const struct kube_watch *w)
 	return w->state == KUBE_WATCH_STREAM && w->status == 200;
 }
 
-/* Drop the connection for w->refusal; a watch goes on from where it was. */
+/* Aborts the request with the error in w->refusal. A watch resumes without a relist. */
 static void give_up(struct kube_watch *w, usec_t now)
 {
 	w->resumable = true;
@@ -377,7 +377,7 @@ static void give_up(struct kube_watch *w, usec_t now)
 
 enum missed { MISSED_NOTHING, MISSED_EVENTS, MISSED_UNKNOWN };
 
-/* UNKNOWN: the server has no record of the events since our resourceVersion. */
+/* Evaluates a probe response. MISSED_UNKNOWN means that the resourceVersion has expired. */
 static enum missed what_is_missed(const struct kube_answer *a)
 {
 	const char *end = a->status == 200 && a->len ? memchr(a->body, '\n', a->len) : NULL;
@@ -404,7 +404,7 @@ void kube_watch_ask(struct kube_watch *w, usec_t now)
 void kube_watch_recv_asked(struct kube_watch *w, usec_t now, const struct kube_answer *answer)
 {
 	if (!w->asked)
-		return; /* the watch has spoken or ended meanwhile */
+		return; /* The watch received data or ended during the probe. */
 	forget_question(w);
 	w->last_byte = now;
 	if (answer->error) {
@@ -525,14 +525,14 @@ const char *kube_watch_accept(const struct kube_watch *w)
 {
 	if (w->spec.sources[w->source].as_row)
 		return "application/json;as=Table;g=meta.k8s.io;v=v1,application/json";
-	/* the answer to a question is short, and read as JSON */
+	/* Probe responses are short and are parsed as JSON. */
 	return kube_watch_message(w) && !w->asked ? PB_ACCEPT : NULL;
 }
 
 static void build_path(struct kube_watch *w)
 {
 	struct kube_ref ref = {.resource = w->spec.sources[w->source].resource, .ns = w->spec.ns};
-	uint32_t seconds = 1; /* of a question */
+	uint32_t seconds = 1; /* timeoutSeconds for a probe */
 
 	buf_clear(&w->path);
 	kube_path(&ref, &w->path);
@@ -573,7 +573,7 @@ enum kube_watch_order kube_watch_output(struct kube_watch *w, usec_t now, const 
 	}
 	if (w->state == KUBE_WATCH_WAIT || w->sent)
 		return KUBE_WATCH_NOTHING;
-	/* A first page counts the objects anew. */
+	/* The first page starts a new mark-and-sweep cycle. */
 	if (w->state == KUBE_WATCH_LIST && !w->continue_token)
 		kube_store_sweep(w->store, w->spec.part);
 	build_path(w);

@@ -1,5 +1,5 @@
 /*
- * The inside of the list and watch machine, shared by watch.c and apply.c alone.
+ * Internals of the list and watch state machine, shared by watch.c and apply.c.
  */
 #ifndef LIB_KUBE_WATCH_IMPL_H
 #define LIB_KUBE_WATCH_IMPL_H
@@ -15,48 +15,48 @@ struct kube_watch {
 	struct kube_watch_hooks hooks;
 	struct kube_store *store;
 	size_t source;           /* index in spec.sources */
-	size_t first, preferred; /* what to begin with; and from the next tick on */
-	bool again;              /* list at the next tick */
+	size_t first, preferred; /* the first source to try: now, and after the next tick */
+	bool again;              /* relist at the next tick */
 	enum kube_watch_state state;
-	usec_t due;       /* WAIT: when to go on */
-	usec_t last_byte; /* otherwise: when the request was sent or the last byte came */
+	usec_t due;       /* when KUBE_WATCH_WAIT ends */
+	usec_t last_byte; /* when the request was sent or data last arrived */
 	bool must_list;   /* the next request is a list */
-	bool sent;        /* the request of this state has been handed out */
-	bool must_stop;   /* the request handed out is to be dropped */
-	usec_t asked;     /* when the server was asked whether a quiet watch still lives; 0: not */
+	bool sent;        /* the current request has been issued */
+	bool must_stop;   /* the issued request must be canceled */
+	usec_t asked;     /* when the pending probe started; 0 if none */
 	bool must_ask;
 	bool synced;
 
-	/* the request under way */
-	int status;         /* 0 before the head came */
-	usec_t retry_after; /* 0 = not said */
-	usec_t began;       /* when the head came */
-	struct err refusal; /* why we ended it, "" when we did not */
-	bool resumable;     /* in spite of the refusal the watch may go on where it was */
+	/* The in-flight request. */
+	int status;         /* 0 until the headers arrive */
+	usec_t retry_after; /* 0 when absent */
+	usec_t began;       /* when the headers arrived */
+	struct err refusal; /* why the client aborted the request, or "" */
+	bool resumable;     /* the aborted watch can resume without a relist */
 	struct buf error_body;
 	struct buf path;
 
 	struct kube_page page;
 	struct kube_frame frame;
-	struct json_tokener *tokener; /* of events */
+	struct json_tokener *tokener; /* for watch events */
 	char *resource_version;       /* to watch from */
-	char *continue_token;         /* of the list under way; NULL at its start */
+	char *continue_token;         /* NULL for the first page */
 
-	unsigned failures; /* in a row */
+	unsigned failures; /* consecutive */
 	usec_t backoff_max;
-	usec_t not_served; /* the last wait for the kind to be served; 0 = it is */
-	char *error;       /* NULL when all is well */
+	usec_t not_served; /* the backoff while the kind is not served, otherwise 0 */
+	char *error;       /* NULL when healthy */
 };
 
 /* apply.c */
 void kube_watch_apply_item(struct kube_watch *w, struct json_object *item);
 bool kube_watch_apply_line(struct kube_watch *w, const char *line, size_t len, struct err *err);
-/* What is read of an object in protobuf; NULL: it comes as JSON. */
+/* Returns the current source's protobuf schema, or NULL if it uses JSON. */
 const struct pb_message *kube_watch_message(const struct kube_watch *w);
-/* The next event of such a stream: a pb_take_fn. */
+/* A pb_take_fn that applies one protobuf watch event. */
 size_t kube_watch_take_event(void *user, const uint8_t *data, size_t len, struct err *err);
 void kube_watch_apply_list_end(struct kube_watch *w);
-/* Of an event ERROR: the server has forgotten what there was since the point asked for. */
+/* Reports whether the Status of an ERROR event means that the resourceVersion has expired. */
 bool kube_watch_is_too_old(struct json_object *status);
 void kube_watch_problem(struct kube_watch *w, enum kube_watch_level level, const char *key,
 			const char *what);

@@ -1,5 +1,5 @@
 /*
- * One store for each kind, an index of what belongs to Services, and how far the lists have come.
+ * The cluster cache: one store per kind, an index by Service, and the sync state.
  */
 #include "metallb/world.h"
 
@@ -15,12 +15,12 @@
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 
-/* Once one kind has been listed, the others follow or have a reason of their own not to. */
+/* How long after the first list to expect the other kinds. Slower lists are presumed to fail. */
 #define MIXED_MAX (5 * USEC_PER_SEC)
 
 struct kind {
 	struct kube_store *store;
-	struct multimap owned; /* by Service */
+	struct multimap owned; /* objects indexed by Service key */
 	bool needed, listed;
 	unsigned n_wants, n_listed;
 };
@@ -28,11 +28,11 @@ struct kind {
 struct world {
 	struct world_spec spec;
 	struct world_want wants[API_KIND_COUNT];
-	char *selectors[API_KIND_COUNT]; /* of the wants for or without one object */
+	char *selectors[API_KIND_COUNT]; /* field selectors for `only` and `except` */
 	struct kind kinds[API_KIND_COUNT];
 	bool has_bare_nodes;
-	struct node_labels labels; /* theirs */
-	bool restored, complete;   /* all needed kinds are: from before the start; listed */
+	struct node_labels labels; /* labels for bare Nodes */
+	bool restored, complete;   /* all required kinds were restored; were listed */
 	usec_t first_listed;
 };
 
@@ -64,7 +64,7 @@ DECODER(state, API_CONFIGURATIONSTATE)
 DECODER(session, API_BGPSESSION)
 DECODER(metallb, API_METALLB)
 
-/* In the order in which they are tried: older API servers lack some. */
+/* In order of preference, with fallbacks for older API servers. */
 static const struct kube_source sources[API_KIND_COUNT][3] = {
 	[API_SERVICE] = {{&kube_services, decode_service, .protobuf = true}},
 	[API_ENDPOINTSLICE] = {{&kube_endpointslices, decode_slice, .protobuf = true},
@@ -127,7 +127,7 @@ static void address_add(struct json_object *addresses, const char *type, const c
 		entry_add(addresses, type, "address", cell);
 }
 
-/* What a row of a table tells: a Node object with its metadata, condition Ready and addresses. */
+/* Converts a Table row to a Node with metadata, the Ready condition and addresses. */
 static struct json_object *node_of_row(struct json_object *row, struct json_object *cells)
 {
 	struct json_object *node = json_object_new_object(), *status = json_object_new_object();
@@ -161,7 +161,7 @@ static bool is_listed(const struct strs *list, const char *text)
 	return false;
 }
 
-/* A row has the first address of each type; the others are as before when these are. */
+/* A row has only the first address of each type. If those are known, keep the cached list. */
 static void addresses_complete(void *user, const void *known)
 {
 	const struct strs *old = &((const struct node *)known)->addresses;
@@ -188,7 +188,7 @@ uint64_t world_version(const struct meta *meta)
 	return kube_store_version(meta->uid, meta->resource_version);
 }
 
-/* Most Services are of another type. */
+/* A prefilter that avoids parsing most other Services. */
 const char *const world_balancer_marks[] = {"LoadBalancer", NULL};
 
 void *world_decode_balancer(struct json_object *json, struct err *err)
@@ -199,7 +199,7 @@ void *world_decode_balancer(struct json_object *json, struct err *err)
 	return strcmp(type, "LoadBalancer") == 0 ? api_decode(API_SERVICE, json, err) : NULL;
 }
 
-/* ---- what belongs to a Service ---- */
+/* ---- index by Service ---- */
 
 static char *labelled_service(const struct api_object *obj)
 {
@@ -230,7 +230,7 @@ struct multimap_list world_of_service(const struct world *w, enum api_kind kind,
 	return multimap_find(&w->kinds[kind].owned, service);
 }
 
-/* ---- filling ---- */
+/* ---- updates ---- */
 
 void world_changed(struct world *w, enum api_kind kind, const char *key, void *before, void *after)
 {
@@ -345,7 +345,7 @@ void world_labels_changed(struct world *w, const char *node)
 	labels_renew(w, node);
 }
 
-/* Those that do not have this label any more, too. */
+/* Refreshes every Node, including Nodes that no longer match a label watch. */
 static void labels_renew_all(struct world *w)
 {
 	const struct kube_store *store = w->kinds[API_NODE].store;
@@ -380,7 +380,7 @@ bool world_has_labels(const struct world *w, const char *key)
 	       (all != SIZE_MAX && w->labels.listed[all]);
 }
 
-/* ---- what is read ---- */
+/* ---- subscriptions ---- */
 
 static bool has_rows(const struct world_want *want)
 {
@@ -459,7 +459,7 @@ size_t world_want_of(const struct world *w, const struct api_object *obj)
 	return SIZE_MAX;
 }
 
-/* ---- reading ---- */
+/* ---- queries ---- */
 
 const struct kube_store *world_store(const struct world *w, enum api_kind kind)
 {
@@ -564,7 +564,7 @@ bool world_awaits_passwords(const struct world *w)
 	return !passwords_are_copied(&objs, password_copy(&objs));
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void object_free(void *value)
 {

@@ -11,14 +11,14 @@ struct watch {
 	struct kube_informer *informer;
 };
 
-/* Of Nodes with a label. */
+/* A watch for the Nodes that have one label key. */
 struct label_watch {
 	struct world *world;
 	size_t i;
 	struct kube_informer *informer;
 };
 
-/* One for each want. */
+/* `watches` has one entry per subscription. */
 struct world_watch {
 	struct kube_client *client;
 	struct world *world;
@@ -107,7 +107,7 @@ static void labels_read(struct world_watch *w, const char *key)
 	struct label_watch *l = i < WORLD_LABELS_MAX ? &w->labels[i] : NULL;
 
 	if (!l)
-		return; /* the caller has counted them */
+		return; /* The caller must stay within WORLD_LABELS_MAX. */
 	*l = (struct label_watch){.world = w->world, .i = i};
 	spec.on_change = on_label;
 	spec.on_synced = on_labels_listed;
@@ -184,7 +184,7 @@ void world_watch_restore(struct world_watch *w, struct api_object *obj)
 		api_object_free(obj);
 		return;
 	}
-	/* It may have been read briefly then, and not be now: no version, so it is decoded anew. */
+	/* A snapshot object may come from a Table row. Omit its version to force decoding. */
 	kube_informer_restore(w->watches[i].informer, key, obj, obj->meta.uid,
 			      world_want_is_brief(w->world, i) ? "" : obj->meta.resource_version);
 }

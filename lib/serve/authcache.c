@@ -1,5 +1,5 @@
 /*
- * Verdicts on bearer tokens; see authcache.h.
+ * Cache of bearer token authorization results; see authcache.h.
  */
 #include "authcache.h"
 
@@ -10,7 +10,7 @@
 void authcache_hash(const char *token, uint8_t hash[AUTHCACHE_HASH])
 {
 	if (EVP_Digest(token, strlen(token), hash, NULL, EVP_sha256(), NULL) != 1)
-		abort(); /* SHA-256 is always there */
+		abort(); /* SHA-256 is always available */
 }
 
 int authcache_find(const struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], usec_t now)

@@ -1,5 +1,5 @@
 /*
- * Verdicts on bearer tokens, for a while. Pure; keeps no token, only its SHA-256.
+ * Caches authorization results by the SHA-256 of the bearer token. Stores no tokens. No I/O.
  */
 #ifndef SERVE_AUTHCACHE_H
 #define SERVE_AUTHCACHE_H
@@ -12,7 +12,7 @@
 
 #define AUTHCACHE_MAX  64
 #define AUTHCACHE_HASH 32
-/* A token or a right that is taken back works on for so long. */
+/* TTLs. A revoked token or permission keeps working for up to AUTHCACHE_ALLOW. */
 #define AUTHCACHE_ALLOW (60 * USEC_PER_SEC)
 #define AUTHCACHE_DENY  (10 * USEC_PER_SEC)
 
@@ -25,9 +25,9 @@ struct authcache {
 };
 
 void authcache_hash(const char *token, uint8_t hash[AUTHCACHE_HASH]);
-/* 0: not known */
+/* Returns the cached HTTP status, or 0 on a miss. */
 int authcache_find(const struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], usec_t now);
-/* Pushes out the entry that would expire first. */
+/* Caches a status. If the cache is full, evicts the entry that expires first. */
 void authcache_add(struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], int status, usec_t now);
 
 #endif

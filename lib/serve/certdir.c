@@ -1,6 +1,6 @@
 /*
- * Certificates in files, as a mounted Secret has them: looked at every ten seconds by content,
- * since a mount changes by exchanging a symbolic link several directories up.
+ * Reloads certificates from a mounted Secret. The content is polled every ten seconds, because the
+ * kubelet updates the volume by swapping a directory symlink rather than writing to the files.
  */
 #include <errno.h>
 #include <ev.h>
@@ -22,7 +22,7 @@ struct serve_certdir {
 	char *dir;
 	void (*on_ca)(void *user, const char *pem);
 	void *user;
-	struct buf cert, key, ca; /* as last looked at */
+	struct buf cert, key, ca; /* content at the last poll */
 	bool looked;
 };
 
@@ -65,7 +65,7 @@ static void certdir_look(struct serve_certdir *d)
 	bool first = !d->looked;
 
 	d->looked = true;
-	/* a missing CA is nothing unusual */
+	/* ca.crt is optional. */
 	if (read_file(d->dir, "ca.crt", &ca) < 0)
 		buf_clear(&ca);
 	if (d->serve && (r < 0 || k < 0)) {

@@ -1,23 +1,22 @@
 /*
- * Listeners and connections: accepting, deadlines, and libwebsockets as a guest on our loop. What
- * happens to a request is in request.c.
+ * Listeners, connections and timeouts, with libwebsockets running on our event loop. request.c
+ * handles requests.
  *
- * We accept connections ourselves and hand them to libwebsockets in their turn, so that the limits,
- * a lack of descriptors and the address to listen on are ours. Each listener has a libwebsockets
- * context of its own, since one with several virtual hosts would choose among them by what the
- * client calls the host. Its own time-outs are not relied upon: on libev a timer of libwebsockets
- * that is armed outside its callbacks may not fire. Deadlines are looked at once a second here.
+ * This file accepts connections and schedules their adoption by libwebsockets, so that it controls
+ * limits, descriptor exhaustion and listen addresses. Each listener has its own libwebsockets
+ * context, because a shared context would select the virtual host by the client-supplied name.
+ * Deadlines are checked here at least once per second: on libev, a libwebsockets timer armed
+ * outside its callbacks may never fire.
  *
- * libwebsockets 4.1.6 has these traps, each of them met in the code below or in request.c:
- *  - the body of a pipelined request makes it loop forever (lws_http_action()): a connection serves
- *    one request and is closed;
- *  - a request that was read completely is told as complete again when more bytes arrive before it
- *    has been answered, and a closed client makes the loop spin meanwhile: input is held back
- *    until the answer is there;
- *  - while input is held back nothing can be written either: release it first;
- *  - a POST without Content-Length is taken for one of 100 MiB;
- *  - closing a connection waits for unsent bytes without a limit: shut the socket down first;
- *  - its HTTP/2 writes behind a buffer when a client wants it to: it is never offered.
+ * Workarounds for libwebsockets 4.1.6, here and in request.c:
+ *  - A pipelined request body makes lws_http_action() loop forever, so each connection serves
+ *    only one request.
+ *  - While a response is pending, extra input repeats the completion callback and a disconnect
+ *    makes the loop spin, so reading is paused until the response is ready.
+ *  - Pausing reads also blocks writes, so reading resumes before the response is sent.
+ *  - A POST without Content-Length is assumed to be 100 MiB long, so it is rejected.
+ *  - Closing waits indefinitely for unsent data, so the socket is shut down first.
+ *  - Clients can trigger a buffer overflow in HTTP/2, so HTTP/2 is never offered.
  */
 #include "https.h"
 
@@ -35,17 +34,17 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 
-#define SWEEP_MAX_S    1.0 /* seconds between looks at the deadlines */
-#define ACCEPT_ROUND   32  /* connections taken at a time */
-#define ACCEPT_PAUSE   0.1 /* seconds, when there is no descriptor left */
+#define SWEEP_MAX_S    1.0 /* maximum seconds between deadline checks */
+#define ACCEPT_ROUND   32  /* connections accepted per wakeup */
+#define ACCEPT_PAUSE   0.1 /* seconds to pause when out of file descriptors */
 #define LISTEN_BACKLOG 512
-#define FDS_SPARE      16    /* descriptors of libwebsockets' own */
-#define READ_MAX       16384 /* at a time: one TLS record */
-/* Only a net under our own deadlines. */
+#define FDS_SPARE      16    /* descriptors reserved for libwebsockets */
+#define READ_MAX       16384 /* bytes per read: one TLS record */
+/* A backstop for our own deadlines. */
 #define LWS_TIMEOUT_S 300
-/* For an answer to go out when the client has sent more than its request. */
+/* The time allowed for the response if the client sent data beyond its request. */
 #define AHEAD_MAX (1 * USEC_PER_SEC)
-/* Of the thread, when the client's bytes have come. */
+/* The estimated CPU time of a TLS handshake, charged to the source in advance. */
 #define HANDSHAKE_TIME ((usec_t)500)
 
 static struct log_limit lws_limit;
@@ -81,7 +80,7 @@ static void conn_free(struct conn *c)
 		ev_timer_stop(s->loop, &s->sweep);
 }
 
-/* Close it now. When bytes are still waiting to be sent, libwebsockets may take another turn. */
+/* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
 static void conn_kill(struct conn *c)
 {
 	if (!c->wsi) {
@@ -90,14 +89,14 @@ static void conn_kill(struct conn *c)
 	}
 	c->killed = true;
 	shutdown(lws_get_socket_fd(c->wsi), SHUT_RDWR);
-	lws_set_timeout(c->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC); /* c can be gone */
+	lws_set_timeout(c->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC); /* may free c */
 }
 
 static int on_http(struct lws *wsi, struct conn *c, const char *path, size_t len)
 {
 	if (!c || c->killed || c->used)
 		return -1;
-	c->wsi = wsi; /* it may still be being adopted */
+	c->wsi = wsi; /* conn_adopt() may not have returned yet */
 	request_start(request_new(c, path, len));
 	return 0;
 }
@@ -110,7 +109,7 @@ static int on_writable(struct serve_request *r)
 	return -1;
 }
 
-/* Told again without a pause, while bytes behind the request wait for the answer to go out. */
+/* libwebsockets calls this in a busy loop while excess input is pending; AHEAD_MAX bounds that. */
 static int on_body_end(struct serve_request *r)
 {
 	if (r && r->stage == STAGE_REPLY)
@@ -146,8 +145,8 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
 		if (r)
 			request_detach(r);
 		return 0;
-	case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE: /* neither WebSocket nor h2c */
-	case LWS_CALLBACK_RAW_ADOPT:            /* nor what follows a CONNECT */
+	case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE: /* reject WebSocket and h2c */
+	case LWS_CALLBACK_RAW_ADOPT:            /* reject CONNECT tunnels */
 		return -1;
 	case LWS_CALLBACK_WSI_DESTROY:
 		if (c)
@@ -164,9 +163,9 @@ static const struct lws_protocols protocols[] = {
 };
 
 /*
- * The connection that a new one pushes out: one of the address that has the most. When that is the
- * new one's own, its oldest without any request, else the one that has been idle for longest, and
- * NULL when all are at work; of another address also one that is at work.
+ * Picks a connection to evict from the source IP that has the most. Prefers the oldest unused
+ * connection, then the longest idle. If all are busy, returns the newest, or NULL if that source is
+ * `mine`.
  */
 static struct conn *conn_find_victim(struct serve *s, struct turn_source *mine)
 {
@@ -205,7 +204,7 @@ static usec_t conn_adopt(struct turn *turn)
 	c->fd = -1;
 	s->adopting = c;
 	struct lws *wsi = lws_adopt_descriptor_vhost_via_info(&adopt);
-	/* adopting is NULL when libwebsockets has told us of its end already: c is gone */
+	/* `adopting` is NULL if a libwebsockets callback has already freed c. */
 	if (s->adopting && wsi)
 		c->wsi = wsi;
 	else if (s->adopting)
@@ -219,7 +218,7 @@ static void conn_new(struct serve *s, int fd, struct turn_source *source)
 	struct conn *c = xcalloc(1, sizeof(*c));
 	int on = 1;
 
-	/* small answers at once; a client that vanished is found out by the deadlines */
+	/* Send small responses immediately. The deadlines detect dead clients. */
 	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) < 0)
 		log_debug("serve: TCP_NODELAY", "error", strerror(errno), NULL);
 	c->serve = s;
@@ -285,7 +284,7 @@ static void serve_take(struct serve *s, int fd, const struct ip *from)
 			close(fd);
 			return;
 		}
-		conn_kill(victim); /* gone when this one's turn comes */
+		conn_kill(victim); /* closed before the new connection is adopted */
 	}
 	conn_new(s, fd, source);
 }
@@ -316,7 +315,7 @@ static void on_accept(struct ev_loop *loop, struct ev_io *io, int events)
 	serve_look(s);
 }
 
-/* The next connection to end because of its own or its request's deadline. */
+/* Returns a connection whose own or request deadline has passed, or NULL. */
 static struct conn *conn_find_late(struct serve *s, usec_t now)
 {
 	struct list *pos;
@@ -352,8 +351,10 @@ static void on_sweep(struct ev_loop *loop, struct ev_timer *t, int events)
 		conn_kill(late);
 }
 
-/* both: of both families. An address that the node has not yet, or not any more, is no reason to
- * fail. */
+/*
+ * Returns a listening socket, dual-stack if `both`, or -errno. IP_FREEBIND allows an address that
+ * is not currently assigned to the node.
+ */
 static int listen_socket(const struct ip *ip, uint16_t port, bool both)
 {
 	struct sockaddr_storage a;
@@ -400,7 +401,7 @@ static int serve_listen_on(struct serve *s, const struct ip *ip, uint16_t port, 
 	return 0;
 }
 
-/* One socket for both families, or IPv4 alone where the kernel has no IPv6. */
+/* Listens on a dual-stack socket, or on IPv4 only if the kernel lacks IPv6. */
 static int serve_listen_all(struct serve *s, uint16_t port)
 {
 	struct ip any6 = {.family = IP_V6}, any4 = {.family = IP_V4};
@@ -410,7 +411,7 @@ static int serve_listen_all(struct serve *s, uint16_t port)
 							 : r;
 }
 
-/* Each address of a comma list once; *n is 0 when one of them stands for all. */
+/* Parses and deduplicates comma-separated IPs. Sets *n to 0 if any is a wildcard address. */
 static bool parse_addresses(const char *text, struct ip ips[SERVE_ADDRESSES_MAX], size_t *n)
 {
 	bool all = false;
@@ -495,7 +496,7 @@ static void serve_copy_tls(struct serve *s, const struct serve_tls *tls)
 	s->tls.groups = tls->groups ? xstrdup(tls->groups) : NULL;
 }
 
-/* Seconds; a quarter of the shortest deadline. */
+/* Returns a quarter of the shortest timeout in seconds, at most SWEEP_MAX_S. */
 static double sweep_interval(const struct serve *s)
 {
 	usec_t t = s->head_timeout;

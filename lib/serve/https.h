@@ -1,5 +1,5 @@
 /*
- * Inside lib/serve: what a listener, a connection and a request are made of.
+ * Listener, connection and request state. Private to lib/serve.
  */
 #ifndef SERVE_HTTPS_H
 #define SERVE_HTTPS_H
@@ -26,58 +26,58 @@ struct serve {
 	size_t max_body;
 	usec_t head_timeout, body_timeout, reply_timeout;
 
-	struct ev_io accept[SERVE_ADDRESSES_MAX]; /* each on a socket of its own */
+	struct ev_io accept[SERVE_ADDRESSES_MAX]; /* one per listening socket */
 	size_t n_accept;
 	struct ev_timer sweep, retry;
 	uint16_t port;
 
-	struct turns turns;   /* connections to be taken up, requests for their handlers */
-	struct ev_timer turn; /* the next one's */
+	struct turns turns;   /* schedules new connections and handlers */
+	struct ev_timer turn; /* fires when the next task is due */
 	struct list conns;    /* struct conn, oldest first */
 	unsigned n_conns;
-	struct conn *adopting; /* not yet known to be libwebsockets' */
-	size_t n_requests;     /* that have a client */
-	unsigned n_large;      /* large bodies that are held or coming */
+	struct conn *adopting; /* the connection that libwebsockets is adopting */
+	size_t n_requests;     /* requests with a connected client */
+	unsigned n_large;      /* large bodies being received or handled */
 };
 
 struct conn {
 	struct list link;
 	struct serve *serve;
 	struct turn_source *source;
-	struct turn turn; /* to be handed to libwebsockets */
-	int fd;           /* until then; -1 */
-	struct lws *wsi;  /* from then on */
-	usec_t deadline;  /* while it has no request */
+	struct turn turn; /* the task that passes the socket to libwebsockets */
+	int fd;           /* -1 after adoption */
+	struct lws *wsi;  /* NULL before adoption */
+	usec_t deadline;  /* applies while there is no request */
 	struct serve_request *request;
-	bool used;   /* for its request */
-	bool killed; /* told to close; libwebsockets is still flushing */
+	bool used;   /* has received its only request */
+	bool killed; /* closing; libwebsockets is still flushing */
 };
 
 enum stage {
-	STAGE_BODY,    /* the body is coming; the server owns the request */
-	STAGE_TURN,    /* it waits for its turn with the handler; the server owns it */
-	STAGE_HANDLER, /* the handler owns it */
-	STAGE_REPLY,   /* the answer is going out; the server owns it */
+	STAGE_BODY,    /* receiving the body; the server owns the request */
+	STAGE_TURN,    /* queued for the handler; the server owns the request */
+	STAGE_HANDLER, /* the handler owns the request */
+	STAGE_REPLY,   /* sending the response; the server owns the request */
 };
 
 struct serve_request {
-	struct serve *serve; /* NULL once the server is gone */
-	struct conn *conn;   /* NULL once the client is gone */
+	struct serve *serve; /* NULL once the connection is closed */
+	struct conn *conn;   /* likewise */
 	struct lws *wsi;     /* likewise */
 	struct turn turn;
 	const struct serve_route *route;
 	enum stage stage;
 	usec_t deadline;
-	int status; /* of the answer; while the body comes: 0, or the refusal that waits for its end
-		     */
+	/* The response status. In STAGE_BODY, 0 or the error to send after draining the body. */
+	int status;
 	char *path, *authorization;
 	struct ip source;
 	struct buf body;
 	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
-	bool is_large;    /* counts among n_large, since `began` */
+	bool is_large;    /* has held a large-body slot since `began` */
 	usec_t began;
-	bool is_held; /* its large body has to wait */
-	void *state;  /* the handler's */
+	bool is_held; /* waiting for a large-body slot */
+	void *state;  /* see serve_request_keep() */
 	void (*free_state)(void *state);
 
 	const char *content_type;
@@ -86,9 +86,9 @@ struct serve_request {
 	bool head_sent;
 };
 
-/* request.c: what happens to a request; none of these close a connection. */
+/* The request lifecycle, in request.c. None of these functions closes a connection. */
 struct serve_request *request_new(struct conn *conn, const char *path, size_t len);
-/* Look at the header. The end of a body is told by request_body_end(). */
+/* Validates the headers. Call request_body_end() when the body is complete. */
 void request_start(struct serve_request *r);
 /*
  * Adds received bytes to the body and returns true if the body is complete. Discards bytes beyond
@@ -96,14 +96,14 @@ void request_start(struct serve_request *r);
  */
 bool request_body(struct serve_request *r, const void *data, size_t len);
 void request_body_end(struct serve_request *r);
-/* Answer a request that is still in STAGE_BODY with an error. */
+/* Rejects a request in STAGE_BODY with an HTTP error status. */
 void request_refuse(struct serve_request *r, int status);
-/* The socket takes data. 0: go on, 1: the answer is complete, -1: the connection is of no use. */
+/* Writes response data to a writable socket. Returns 1 when done, 0 if not, or -1 on error. */
 int request_write(struct serve_request *r);
-/* The client is gone. Frees it unless a handler has it. */
+/* Detaches the request from its connection and frees it, unless a handler owns it. */
 void request_detach(struct serve_request *r);
 
-/* https.c: something waits in `turns`. */
+/* Rearms the scheduler's timer. Call it after changing `turns`. */
 void serve_look(struct serve *s);
 
 #endif

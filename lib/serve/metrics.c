@@ -1,7 +1,6 @@
 /*
- * The metrics endpoint. Who may read it is decided by the API server: authentication.k8s.io/v1
- * TokenReview, authorization.k8s.io/v1 SubjectAccessReview. When the API server cannot be asked the
- * answer is 503, never the figures.
+ * The metrics endpoint. Delegates access control to the API server with TokenReview and
+ * SubjectAccessReview, and fails closed with 503 if a review cannot be completed.
  */
 #include <ev.h>
 #include <json-c/json.h>
@@ -18,7 +17,7 @@
 #include "metallb/xalloc.h"
 
 #define CONNECTIONS_MAX  32
-#define REVIEWS_MAX      16 /* being asked at a time */
+#define REVIEWS_MAX      16 /* concurrent reviews */
 #define SELF_SIGNED_DAYS 365
 #define RENEW            (30 * 24 * 3600 * USEC_PER_SEC)
 #define CONTENT_TYPE     "text/plain; version=0.0.4; charset=utf-8"
@@ -81,7 +80,7 @@ static void asking_free(struct asking *a)
 	free(a);
 }
 
-/* status: 0 when there is no verdict */
+/* Caches the HTTP status and replies. Status 0 means that the review failed and is not cached. */
 static void asking_end(struct asking *a, int status)
 {
 	if (status)
@@ -111,7 +110,7 @@ static void on_access(void *user, const struct kube_result *result)
 	asking_end(a, json_true(kube_json_get(result->body, "status"), "allowed") ? 200 : 403);
 }
 
-/* The TokenReview's user as a SubjectAccessReview's subject. */
+/* Returns a SubjectAccessReview for the TokenReview's user as JSON. The caller frees it. */
 static char *access_review(struct json_object *user)
 {
 	static const char *const fields[][2] = {

@@ -1,11 +1,9 @@
 /*
- * One request: what its header asks for, its body, its answer. The connection underneath is
- * https.c's; nothing here closes one.
+ * Handles a request's headers, body and response. https.c owns and closes the connection.
  *
- * A refusal is told only after the body has been read and thrown away, when it is not too long: a
- * client that is still sending would not read the answer. Bodies must say their length (411
- * otherwise): libwebsockets 4.1 does not decode chunked ones. HEAD, OPTIONS and the like are not
- * served.
+ * The body of a rejected request is drained, up to DRAIN_MAX, before the error is sent, because a
+ * client that is still sending would miss the response. Bodies require Content-Length (otherwise
+ * 411), because libwebsockets 4.1 does not decode chunked encoding. Only GET and POST are served.
  */
 #include <assert.h>
 #include <string.h>
@@ -15,10 +13,10 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 
-#define DRAIN_MAX    ((size_t)16 << 20) /* of a refused body */
-#define WRITE_MAX    ((size_t)16 << 10) /* at a time: one TLS record */
-#define HEAD_MAX     1024               /* of an answer */
-#define LENGTH_CHARS 16                 /* of a Content-Length that we take */
+#define DRAIN_MAX    ((size_t)16 << 20) /* the largest rejected body to drain */
+#define WRITE_MAX    ((size_t)16 << 10) /* bytes per write: one TLS record */
+#define HEAD_MAX     1024               /* bytes of response headers */
+#define LENGTH_CHARS 16                 /* maximum digits in Content-Length */
 
 static const char text_plain[] = "text/plain; charset=utf-8";
 
@@ -62,12 +60,12 @@ static void request_continue(struct serve_request *r)
 	    strcasecmp(expect, "100-continue") != 0)
 		return;
 	memcpy(line + LWS_PRE, text, sizeof(text) - 1);
-	/* a connection that is broken shows by what follows */
+	/* Later I/O detects a broken connection. */
 	(void)lws_write(r->wsi, line + LWS_PRE, sizeof(text) - 1,
 			LWS_WRITE_HTTP_HEADERS_CONTINUATION);
 }
 
-/* ---- large bodies: one of each address at a time ---- */
+/* ---- large bodies: one per source IP at a time ---- */
 
 static bool large_may_come(const struct serve_request *r)
 {
@@ -82,7 +80,7 @@ static void large_begin(struct serve_request *r)
 	r->serve->n_large++;
 }
 
-/* One that was held back for the end of another. */
+/* Gives a free slot to the paused request whose source has the highest priority. */
 static void large_resume(struct serve *s)
 {
 	struct serve_request *next = NULL;
@@ -142,7 +140,7 @@ void request_detach(struct serve_request *r)
 		request_free(r);
 }
 
-/* The answer is in r->out: have it written as soon as the socket takes it. */
+/* Schedules the response in r->out to be sent when the socket is writable. */
 static void request_answer(struct serve_request *r)
 {
 	buf_fini(&r->body);
@@ -150,7 +148,7 @@ static void request_answer(struct serve_request *r)
 	large_end(r);
 	r->stage = STAGE_REPLY;
 	r->deadline = clock_now() + r->serve->reply_timeout;
-	/* libwebsockets tells of no writable socket whose input is held back */
+	/* libwebsockets does not report writability while reading is paused. */
 	lws_rx_flow_control(r->wsi, 1);
 	lws_callback_on_writable(r->wsi);
 }
@@ -174,12 +172,14 @@ static usec_t request_handle(struct turn *turn)
 	struct serve_request *r = container_of(turn, struct serve_request, turn);
 
 	r->stage = STAGE_HANDLER;
-	r->route->handle(r, r->route->user); /* may answer: r can be gone */
+	r->route->handle(r, r->route->user); /* may free r */
 	return 0;
 }
 
-/* Complete: to the handler, in its turn. No more input until the answer, which libwebsockets would
- * take for another piece of this request. */
+/*
+ * Queues a complete request for its handler. Pauses reading until the response is ready, because
+ * libwebsockets would treat further input as part of this request.
+ */
 static void request_dispatch(struct serve_request *r)
 {
 	lws_set_timeout(r->wsi, NO_PENDING_TIMEOUT, 0);
@@ -196,7 +196,7 @@ static bool has_header(struct lws *wsi, enum lws_token_indexes token)
 	return lws_hdr_total_length(wsi, token) > 0;
 }
 
-/* -1: none, -2: not a length */
+/* Returns the Content-Length, -1 if absent, or -2 if invalid. */
 static int64_t header_length(struct lws *wsi)
 {
 	char text[LENGTH_CHARS + 1];
@@ -220,7 +220,7 @@ static bool header_is_type(struct lws *wsi, const char *want)
 	return strncasecmp(text, want, n) == 0 && strchr("; \t", text[n]) != NULL;
 }
 
-/* Sets r->route; 0 or the status of the refusal. */
+/* Sets r->route. Returns 0 or an HTTP error status. */
 static int request_find_route(struct serve_request *r)
 {
 	const struct serve *s = r->serve;
@@ -249,7 +249,7 @@ static void request_keep_authorization(struct serve_request *r)
 	explicit_bzero(text, sizeof(text));
 }
 
-/* The verdict on the header alone: 0, or the status of a refusal. */
+/* Validates the headers. Returns 0 or an HTTP error status. */
 static int request_check(struct serve_request *r, int64_t length)
 {
 	int status = request_find_route(r);
@@ -281,7 +281,7 @@ void request_start(struct serve_request *r)
 		return;
 	}
 	request_keep_authorization(r);
-	/* libwebsockets tells of the end of an empty body only for POST */
+	/* libwebsockets reports completion of an empty body only for POST. */
 	if (length <= 0 && !(length == 0 && has_header(wsi, WSI_TOKEN_POST_URI))) {
 		request_body_end(r);
 		return;
@@ -406,7 +406,7 @@ static bool add_header(struct lws *wsi, const char *name, const char *value, uns
 					   end) == 0;
 }
 
-/* 0 or -1 */
+/* Writes the response headers. Returns 0, or -1 on error. */
 static int write_head(struct serve_request *r)
 {
 	unsigned char head[LWS_PRE + HEAD_MAX];
@@ -427,7 +427,7 @@ static int write_head(struct serve_request *r)
 	return lws_finalize_write_http_header(r->wsi, start, &p, end) ? -1 : 0;
 }
 
-/* The next piece of the body: 1 when it was the last, 0 when not, -1 on failure. */
+/* Writes the next body chunk. Returns 1 when done, 0 if more remains, or -1 on error. */
 static int write_body(struct serve_request *r)
 {
 	unsigned char piece[LWS_PRE + WRITE_MAX];
@@ -451,7 +451,7 @@ int request_write(struct serve_request *r)
 		r->head_sent = true;
 		if (r->out.len == 0)
 			return 1;
-		/* what did not fit into the socket must go first */
+		/* Wait until the buffered header bytes have been sent. */
 		if (lws_partial_buffered(r->wsi)) {
 			lws_callback_on_writable(r->wsi);
 			return 0;

@@ -1,10 +1,9 @@
 /*
- * TLS of our servers, by OpenSSL: what the flags say, and certificates that are exchanged while
- * connections stay open. Each handshake takes the certificate that is current then; there are no
- * session tickets, so nothing of an old one lives on.
+ * Server-side TLS with OpenSSL: flag parsing and certificate rotation. Each handshake uses the
+ * current certificate. Session resumption is disabled, so new connections never rely on an old
+ * certificate.
  *
- * Cipher suites are written with their IANA names, curves with their numbers of the TLS registry,
- * as MetalLB's flags have them.
+ * As in MetalLB's flags, cipher suites are IANA names and curves are IANA group IDs.
  */
 #include "tls.h"
 
@@ -17,7 +16,9 @@
 
 #define FLAG_MAX 4096
 
-/* Curves that programs in Go know; NULL: OpenSSL cannot do it. */
+/*
+ * The curves that Go accepts. A NULL name marks a curve that is ignored because OpenSSL lacks it.
+ */
 static const struct {
 	long id;
 	const char *name;
@@ -35,7 +36,7 @@ static const char *openssl_reason(void)
 	return reason ? reason : "unknown reason";
 }
 
-/* Append ":name", refusing one that is already there. */
+/* Appends `name` to a colon-separated list. Returns false for a duplicate. */
 static bool list_add(struct buf *list, const char *name)
 {
 	size_t n = strlen(name);
@@ -55,7 +56,7 @@ static bool ciphers_add(struct buf *list, const char *name, struct err *err)
 
 	if (strncmp(name, "TLS_", 4) != 0 || !openssl || strcmp(openssl, "(NONE)") == 0)
 		return err_set(err, "--tls-cipher-suites: unknown cipher suite \"%s\"", name);
-	/* Those of TLS 1.3 cannot be chosen one by one; naming one is no mistake. */
+	/* TLS 1.3 suites are accepted but ignored, because they are not configurable here. */
 	if (strncmp(openssl, "TLS_", 4) != 0)
 		(void)list_add(list, openssl);
 	return true;
@@ -78,7 +79,7 @@ static bool curves_add(struct buf *list, const char *text, struct err *err)
 	return err_set(err, "--tls-curve-preferences: unknown curve %ld", id);
 }
 
-/* Each item of a comma list, without the spaces around it. */
+/* Calls `add` for each trimmed item of a comma-separated list. */
 static bool flag_each(const char *flag, const char *text, struct buf *list,
 		      bool (*add)(struct buf *, const char *, struct err *), struct err *err)
 {
@@ -168,7 +169,7 @@ static void bio_freep(BIO **bio)
 	BIO_free(*bio);
 }
 
-/* An encrypted key must not make OpenSSL ask at a terminal. */
+/* Prevents OpenSSL from prompting for the passphrase of an encrypted key. */
 static int no_password(char *buf, int size, int writing, void *user)
 {
 	(void)buf;
@@ -194,7 +195,7 @@ static bool read_certificates(struct tls_identity *id, const char *pem, size_t l
 	while ((x = PEM_read_bio_X509(bio, NULL, no_password, NULL)))
 		if (sk_X509_push(id->chain, x) <= 0)
 			abort();
-	/* the end of the text is reported as an error too */
+	/* OpenSSL reports the end of input as PEM_R_NO_START_LINE. */
 	if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
 		return err_set(err, "the certificate's chain is not PEM: %s", openssl_reason());
 	ERR_clear_error();

@@ -1,5 +1,5 @@
 /*
- * The TLS side of a server: policy on an SSL_CTX, certificates that can change while it serves.
+ * Server-side TLS settings and certificate rotation.
  */
 #ifndef SERVE_TLS_H
 #define SERVE_TLS_H
@@ -15,13 +15,14 @@ struct tls_identity {
 	STACK_OF(X509) * chain;
 };
 
+/* Parses a PEM chain and key. Returns NULL and sets err if they are invalid or do not match. */
 struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, const char *key_pem,
 				      size_t key_len, struct err *err);
-struct tls_identity *tls_identity_free(struct tls_identity *id); /* NULL is fine; returns NULL */
+struct tls_identity *tls_identity_free(struct tls_identity *id); /* Accepts and returns NULL. */
 
 /*
- * Put the policy on ctx. *identity is read at each handshake, so that replacing it needs nothing
- * else; it may be NULL, then handshakes fail.
+ * Applies the TLS settings to ctx. Each handshake reads *identity, so replacing it rotates the
+ * certificate. Handshakes fail while it is NULL. Returns false if OpenSSL rejects a setting.
  */
 bool tls_setup(SSL_CTX *ctx, const struct serve_tls *tls, struct tls_identity **identity);
 

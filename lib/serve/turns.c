@@ -1,6 +1,5 @@
 /*
- * See turns.h. Sources and waiting work are as many as there are connections, a few hundred: lists
- * are walked.
+ * See turns.h. Linear scans suffice, because there are only a few hundred connections.
  */
 #include "turns.h"
 
@@ -60,7 +59,7 @@ struct turn_source *turns_source_get(struct turns *t, const struct ip *ip, usec_
 void turns_source_put(struct turn_source *source)
 {
 	assert(source->n_users > 0);
-	source->n_users--; /* what it owes is remembered */
+	source->n_users--; /* The source is kept until owes_until has passed. */
 }
 
 struct turn_source *turns_source_greediest(struct turns *t, struct turn_source *mine)

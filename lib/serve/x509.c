@@ -1,6 +1,6 @@
 /*
- * Certificates made here (X.509 v3, RFC 5280): the CA of the webhooks, what is signed by it, and
- * the one of a metrics endpoint that nobody has signed. See x509.h.
+ * Generates X.509 v3 certificates (RFC 5280): the webhook CA and serving certificate, and the
+ * self-signed metrics certificate.
  */
 #include "metallb/x509.h"
 
@@ -85,7 +85,7 @@ static void set_serial(X509 *x)
 	BN_free(n);
 }
 
-/* All that a CA and a serving certificate have in common; unsigned. */
+/* Returns an unsigned certificate with the fields common to CA and serving certificates. */
 static X509 *new_certificate(const char *common_name, EVP_PKEY *key, int64_t now, int64_t days)
 {
 	X509 *x = X509_new();

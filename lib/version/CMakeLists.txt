@@ -1,5 +1,5 @@
-# Version and commit. Looked up at each build, so that no program claims the commit of an earlier one; only
-# what links this is linked again.
+# The version and commit are read on every build so that they are never stale. A change only relinks
+# the targets that use this library.
 set(METALLB_RELEASE "" CACHE STRING "Version of a release; empty: a development build")
 set(METALLB_COMMIT "" CACHE STRING "Commit that is built; empty: ask git")
 set(version_c ${CMAKE_CURRENT_BINARY_DIR}/version.c)

@@ -1,4 +1,4 @@
-# Writes version.c when it would differ.
+# Writes version.c only if its content has changed.
 function(ask_git out)
   execute_process(COMMAND git -C ${SOURCE} ${ARGN} OUTPUT_VARIABLE answer ERROR_QUIET
     OUTPUT_STRIP_TRAILING_WHITESPACE RESULT_VARIABLE status)
@@ -11,7 +11,7 @@ endfunction()
 set(version "${RELEASE}")
 if(NOT version)
   set(version "${NEXT}-dev")
-  # A copy of the sources may lie inside some other repository.
+  # The source tree may be nested in an unrelated Git repository.
   ask_git(prefix rev-parse --show-prefix)
   ask_git(state describe --always --dirty --abbrev=7 --exclude=*)
   if(state AND NOT prefix)
