@@ -10,7 +10,7 @@
 #include "operator/peers/peers.h"
 
 #define WANTS_MAX (RECONCILE_WANTS_MAX + PEERS_WANTS + 1)
-/* Seconds for each Node: then a list of whole Nodes costs a server of any size the same. */
+/* Relist delay in seconds per Node, so that API server load does not grow with cluster size. */
 #define NODE_LIST_EACH 0.1
 
 struct addresses {
@@ -19,12 +19,12 @@ struct addresses {
 	struct world *world;
 	struct world_watch *watch;
 	struct peers *peers;
-	ev_timer nodes; /* list them: one may have more addresses than a watch tells */
+	ev_timer nodes; /* relists Nodes, because the table-format watch omits secondary IPs */
 	struct keeper *keepers[RECONCILE_KEPT_COUNT];
-	struct kube_call *memory;        /* the ConfigMap is being read */
-	struct reconcile_figures shown;  /* in the metrics */
-	ev_prepare tell;                 /* before the loop waits */
-	bool services_left, memory_left; /* nothing of them is under way any more */
+	struct kube_call *memory;        /* in-flight GET of RECONCILE_MEMORY_NAME */
+	struct reconcile_figures shown;  /* the values last exported as metrics */
+	ev_prepare tell;                 /* emits Events and logs before the loop blocks */
+	bool services_left, memory_left; /* The respective writer has been flushed. */
 	void (*left)(void *user);
 	void *user;
 };
@@ -60,7 +60,7 @@ static void nodes_list_in(struct addresses *a, double seconds)
 	ev_timer_start(kube_client_loop(a->spec.client), &a->nodes);
 }
 
-/* Of a Node that is new, or has another first address. */
+/* A Node that is new or whose first IP changed may have further IPs that the watch omits. */
 static bool addresses_are_partial(const struct node *before, const struct node *after)
 {
 	return after &&
@@ -110,7 +110,7 @@ static void on_touch(void *user, enum reconcile_kept what, const char *key)
 	keeper_touch(a->keepers[what], key);
 }
 
-/* ---- the end ---- */
+/* ---- shutdown ---- */
 
 static void left_tell(struct addresses *a)
 {
@@ -170,9 +170,9 @@ void addresses_sync_metrics(struct addresses *a)
 	}
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* Each kind once. */
+/* Collects the kinds to cache, without duplicates, and returns their number. */
 static size_t wants_gather(const struct addresses *a, struct world_want *out)
 {
 	size_t n = PEERS_WANTS;

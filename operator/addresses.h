@@ -1,7 +1,7 @@
 /*
- * The sockets, clock and timers of the reconciler (services/reconcile.h): watches what it plans
- * from, sends what it wants written, tells its news. Lives while this process leads. The state of
- * BGP peers (peers/peers.h) comes from the same world, so that nothing is read twice.
+ * The I/O layer of the Service reconciler (services/reconcile.h): runs its watches, sends its
+ * writes and emits its Events and logs. Runs only in the leader. BGP peer status (peers/peers.h)
+ * shares the cache to avoid duplicate watches.
  */
 #ifndef OPERATOR_ADDRESSES_H
 #define OPERATOR_ADDRESSES_H
@@ -19,21 +19,25 @@ struct addresses_spec {
 	enum bgp_backend backend;
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
 	struct balancers_options services;
-	bool (*may_write)(void *user); /* asked right before each write */
+	bool (*may_write)(void *user); /* checked before each write */
 	void *user;
 };
 
+/* Starts the watches. Allocation begins once they have synced. */
 struct addresses *addresses_new(const struct addresses_spec *spec);
-/* Drops what is under way; the server may still carry it out. */
-struct addresses *addresses_free(struct addresses *a); /* returns NULL; NULL is fine */
+/* Cancels in-flight requests; the API server may still apply them. */
+struct addresses *addresses_free(struct addresses *a); /* Accepts and returns NULL. */
 /*
- * Before the end: give out nothing more, write what is remembered. done is called once, perhaps at
- * once, when the API server has answered all.
+ * Stops allocating and flushes Service status and the IPs of deleted Services. Calls done() once,
+ * possibly synchronously, when those writes have completed.
  */
 void addresses_leave(struct addresses *a, void (*done)(void *user), void *user);
-/* ... and it has answered what concerns Services. Until then another must not lead: it could give
- * away the address that a write on its way gives to a Service. */
+/*
+ * After addresses_leave(), reports whether all Service writes have completed. Hold the Lease until
+ * then, or the next leader could allocate an IP that an in-flight write assigns.
+ */
 bool addresses_have_left(const struct addresses *a);
+/* Updates the reconciler and pool metrics. */
 void addresses_sync_metrics(struct addresses *a);
 
 #endif

@@ -1,8 +1,7 @@
 /*
- * Leadership: the Lease metallb-controller, and while it is held the reconciler, the keeper of the
- * speakers and the maker of the gossip Secret. Everything is read afresh when leadership begins, so
- * that the addresses that the previous leader gave out are known. Nothing is written without the
- * Lease.
+ * While this replica holds the Lease metallb-controller, it reconciles Services, the speaker
+ * DaemonSet and the Secrets. A new leader lists all objects again, so that it sees its
+ * predecessor's allocations. Nothing is written without the Lease.
  */
 #include "operator/lead.h"
 
@@ -28,7 +27,7 @@
 #include "operator/settings.h"
 
 #define LEASE_NAME         "metallb-controller"
-#define FLUSH_S            0.25 /* what is left to write may keep the next leader waiting so long */
+#define FLUSH_S            0.25 /* handover waits this long for writes other than Service status */
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */
 
 struct lead {
@@ -36,19 +35,19 @@ struct lead {
 	const struct options *options;
 	const char *ns;
 	struct kube_recorder *recorder;
-	struct kube_lease *lease; /* NULL: without election */
+	struct kube_lease *lease; /* NULL if leader election is disabled */
 	struct addresses *addresses;
-	char *lb_class; /* that it was made with */
+	char *lb_class; /* the class that `addresses` was created with */
 	enum bgp_backend backend;
-	ev_timer restart;            /* of the reconciler, with other settings */
-	struct secret_maker *secret; /* also while MetalLB's controller is in charge */
+	ev_timer restart;            /* restarts the reconciler with new settings */
+	struct secret_maker *secret; /* also runs on standby */
 	struct speakers *speakers;
 	struct stand_back *stand_back;
 	struct proxy_watch *proxy;
-	struct keep_watch *keep;           /* while there is a MetalLB resource to write it to */
-	struct password_keeper *passwords; /* also while MetalLB's controller is in charge */
-	struct notice *notice;             /* while there are no speakers to keep */
-	bool works;                        /* leads, and MetalLB's controller is not in charge */
+	struct keep_watch *keep;           /* only with `speakers` and a MetalLB resource */
+	struct password_keeper *passwords; /* also runs on standby */
+	struct notice *notice;             /* only while `speakers` is NULL */
+	bool works;                        /* leader, and not on standby for MetalLB */
 	void (*on_works)(void *user, bool works);
 	void *works_user;
 	const struct settings *settings;
@@ -211,7 +210,7 @@ static void start_speakers(struct lead *l)
 		.user = l,
 	};
 
-	l->notice = notice_free(l->notice); /* they write the whole status */
+	l->notice = notice_free(l->notice); /* speakers.c writes the entire status. */
 	l->speakers = speakers_new(&spec);
 	keep_update(l);
 }
@@ -273,7 +272,7 @@ static void on_in_charge(void *user)
 	bool may = stand_back_may_work(l->stand_back);
 
 	if (l->done)
-		return; /* handing over */
+		return; /* stepping down */
 	if (may && !l->works)
 		begin(l);
 	else if (!may && l->works)
@@ -319,7 +318,7 @@ static void stop(void *user)
 	l->secret = secret_maker_free(l->secret);
 }
 
-/* ---- other settings ---- */
+/* ---- settings changes ---- */
 
 static bool is_outdated(const struct lead *l)
 {
@@ -340,7 +339,7 @@ static void on_restart(struct ev_loop *loop, ev_timer *w, int events)
 	start_addresses(l);
 }
 
-/* From the loop: what has flushed is still on the stack. */
+/* Defers the restart to the event loop, because the flushed writer is still on the stack. */
 static void on_flushed_for_restart(void *user)
 {
 	struct lead *l = user;
@@ -358,7 +357,7 @@ void lead_touch(struct lead *l)
 		addresses_leave(l->addresses, on_flushed_for_restart, l);
 }
 
-/* ---- the end ---- */
+/* ---- shutdown ---- */
 
 static void on_flushed(void *user)
 {
@@ -384,7 +383,7 @@ static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int events)
 		on_flushed(w->data);
 }
 
-/* ---- the lease ---- */
+/* ---- leader election ---- */
 
 static void on_leader(void *user, const char *identity)
 {
@@ -393,8 +392,8 @@ static void on_leader(void *user, const char *identity)
 }
 
 /*
- * What the identities of all containers of this pod begin with, "" when we do not know which pod it
- * is: its name alone may be that of another, on a node that nobody reaches.
+ * Returns the holder identity prefix that is stable across container restarts, or "" if the pod's
+ * name or UID is unknown. The name alone could also belong to a pod on an unreachable node.
  */
 static char *make_pod_identity(const struct options *o)
 {
@@ -403,7 +402,7 @@ static char *make_pod_identity(const struct options *o)
 	return xasprintf("%s_%s_", o->pod_name, o->pod_uid);
 }
 
-/* Unique even when two processes share a host name. */
+/* Returns a Lease holder identity that is unique even if two processes share a hostname. */
 static char *make_identity(const struct options *o, const char *pod)
 {
 	uint32_t a = random_u32(&random_system), b = random_u32(&random_system);

@@ -1,6 +1,5 @@
 /*
- * What only one replica may do, and being that one: holds the Lease and runs the reconciler while
- * it does.
+ * Leader election: acquires the Lease and runs the leader-only controllers while holding it.
  */
 #ifndef OPERATOR_LEAD_H
 #define OPERATOR_LEAD_H
@@ -17,21 +16,21 @@ struct lead_spec {
 	const struct options *options;
 	const char *ns;
 	const struct settings *settings;
-	/* This replica does the leader's work from now on, or no longer. */
+	/* Called when this replica becomes the active leader or stops being it. */
 	void (*on_works)(void *user, bool works);
 	void *user;
 };
 
-/* NULL with the reason when the Lease cannot be set up. */
+/* Joins the election, or leads immediately if it is disabled. Returns NULL with err on failure. */
 struct lead *lead_new(const struct lead_spec *spec, struct err *err);
 struct lead *lead_free(struct lead *l);
-/* The settings have changed. */
+/* Call this when the MetalLB resource changes. */
 void lead_touch(struct lead *l);
-/* Hand over: write what is left (that may take a moment only), give the Lease back, call done. */
+/* Steps down: flushes pending writes, releases the Lease and calls done(). */
 void lead_stop(struct lead *l, void (*done)(void *user), void *user);
-/* For metrics: bring gauges up to date. */
+/* Updates the allocation metrics before a scrape. */
 void lead_sync_metrics(const struct lead *l);
-/* Whether what only the leader may write may be written now. */
+/* Reports whether this replica is the leader and is not on standby for MetalLB's controller. */
 bool lead_may_write(const struct lead *l);
 
 #endif

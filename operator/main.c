@@ -1,6 +1,6 @@
 /*
- * The operator: command line, loop, signals, wiring. What it does is in lead.c (addresses for
- * Services) and webhook.c (admission and conversion).
+ * The operator's entry point: flags, event loop, signals and component setup. See lead.c for IP
+ * allocation and webhook.c for admission and conversion.
  */
 #include <ev.h>
 #include <signal.h>
@@ -26,7 +26,7 @@
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_keeper.h"
 
-#define STOP_DEADLINE 4. /* seconds for handing over; the webhooks serve on for most of them */
+#define STOP_DEADLINE 4. /* graceful shutdown limit in seconds, mostly spent serving webhooks */
 
 struct program {
 	struct options options;
@@ -37,11 +37,12 @@ struct program {
 	struct serve_metrics *metrics;
 	struct serve_tls tls;
 	struct webhook *webhook;
-	struct webhook_keeper *keeper; /* instead, where another Deployment serves them */
+	/* replaces `webhook` if another Deployment serves the webhooks */
+	struct webhook_keeper *keeper;
 	struct webhook_options webhook_options;
 	struct settings *settings;
 	struct lead *lead;
-	unsigned n_stopping; /* parts that have not told yet that they are done */
+	unsigned n_stopping; /* components that are still shutting down */
 	struct serve_route health_routes[2];
 	ev_signal term, interrupt;
 	ev_timer deadline, trim;
@@ -166,7 +167,7 @@ static bool may_write(void *user)
 	return p->lead && lead_may_write(p->lead);
 }
 
-/* It serves the webhooks and nothing else; the operators lead, and keep the certificate. */
+/* A follower only serves webhooks. The operator's leader manages its certificate. */
 static bool is_follower(const struct options *o)
 {
 	return o->webhook_mode == WEBHOOK_ONLY && *o->webhook_deployment;
@@ -221,7 +222,7 @@ static bool connect_kube(struct program *p, struct err *err)
 	return p->client != NULL;
 }
 
-/* The MetalLB resource may say something else than our flags. */
+/* Applies the settings of the MetalLB resource, which override the flags. */
 static void on_settings(void *user)
 {
 	struct program *p = user;

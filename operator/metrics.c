@@ -7,7 +7,7 @@
 
 struct operator_metrics operator_metrics;
 
-static struct metric *total[FAM_COUNT + 1], *in_use[FAM_COUNT + 1]; /* the last: both families */
+static struct metric *total[FAM_COUNT + 1], *in_use[FAM_COUNT + 1]; /* last index: both families */
 
 static struct metric *pool_gauge(const char *name, const char *help)
 {

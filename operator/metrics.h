@@ -16,9 +16,11 @@ struct operator_metrics {
 
 extern struct operator_metrics operator_metrics;
 
-/* Once, before anything else of the operator is made. */
+/* Registers the metrics. Call this once, before creating any other operator component. */
 void operator_metrics_init(void);
+/* Sets the capacity and usage gauges of one pool. */
 void operator_metrics_set_pool(const struct alloc_counters *c);
+/* Removes the time series of all pools. */
 void operator_metrics_clear_pools(void);
 
 #endif

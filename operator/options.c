@@ -1,5 +1,5 @@
 /*
- * The table of flags, and what the command line cannot check by itself. Pure.
+ * Flag definitions and validation of their values. No I/O.
  */
 #include "operator/options.h"
 

@@ -1,6 +1,5 @@
 /*
- * Command line and environment of the operator, as MetalLB's controller takes them, plus the
- * switches of our additions.
+ * The operator's flags and environment variables: those of MetalLB's controller, plus extensions.
  */
 #ifndef OPERATOR_OPTIONS_H
 #define OPERATOR_OPTIONS_H
@@ -13,7 +12,7 @@
 
 enum webhook_mode { WEBHOOK_ENABLED, WEBHOOK_DISABLED, WEBHOOK_ONLY };
 
-/* Texts are borrowed from argv and the environment; "" when not given. */
+/* Strings are borrowed from argv and the environment; "" if unset and without a default. */
 struct options {
 	bool help, version;
 	const char *namespace, *ml_secret_name, *deployment, *pod_name, *pod_uid, *lb_class;
@@ -30,23 +29,24 @@ struct options {
 	enum webhook_mode webhook_mode;
 	const char *webhook_policy_text;
 	bool webhook_fail_open;
-	const char *webhook_deployment; /* that serves the webhooks; "": this one */
+	/* serves the webhooks; "" = the operator's own Deployment */
+	const char *webhook_deployment;
 	enum bgp_backend backend;
 	bool leader_elect;
-	/* the speakers: see render.h */
+	/* speaker management; see render.h */
 	bool manage_speakers, deploy_podmonitors, deploy_servicemonitors, disable_network_policies;
 	const char *speaker_image, *speaker_account, *daemonset, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
 	int rollout_deadline_s;
-	/* ours, each on by default */
+	/* allocation extensions, all enabled by default */
 	bool dual_stack_two_pools, avoid_addresses, avoid_node_addresses, remember_addresses,
 		explain_pending;
 };
 
-/* Defaults, then the environment, then argv. argv[0] is skipped. */
+/* Applies defaults, then the environment, then argv[1..]. Returns false with err if invalid. */
 bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_fn *env,
 			    struct err *err);
-/* The text of --help. */
+/* Appends the --help text to out. */
 void operator_options_help(struct buf *out);
 
 #endif

@@ -1,6 +1,5 @@
 /*
- * One informer. A resource that cannot be decoded is kept with the reason, which goes into its
- * status.
+ * A resource that fails to decode is cached with the error, which is then reported in its status.
  */
 #include "operator/settings.h"
 
@@ -16,7 +15,7 @@ struct settings {
 	const char *ns;
 };
 
-/* Without its spec, so that there is something to write a status to. */
+/* Decodes the resource without its spec, so that its status can still be written. */
 static struct api_object *decode_rest(struct json_object *o, struct err *err)
 {
 	static const char *const members[] = {"apiVersion", "kind", "metadata", "status"};

@@ -1,6 +1,7 @@
 /*
- * The MetalLB resources of our namespace, in every replica: what they say of the operator itself
- * (log level, class, backend) holds for the one that serves webhooks as well as for the leader.
+ * Watches the MetalLB resources in the operator's namespace. Runs in every replica, because the
+ * operator's own settings (log level, load balancer class, BGP backend) apply to webhook servers as
+ * well as to the leader.
  */
 #ifndef OPERATOR_SETTINGS_H
 #define OPERATOR_SETTINGS_H
@@ -14,25 +15,26 @@ struct settings;
 
 /* One MetalLB resource. */
 struct setting {
-	struct metallb *metallb; /* without its spec when that cannot be read */
+	struct metallb *metallb; /* with an empty spec if the spec cannot be decoded */
 	char *name;
-	char *problem;  /* why not, or "" */
-	bool has_image; /* spec.image is there, which is ignored */
+	char *problem;  /* the decoding error, or "" */
+	bool has_image; /* The ignored field spec.image is set. */
 };
 
+/* Starts the watch. client and ns are borrowed. */
 struct settings *settings_new(struct kube_client *client, const char *ns,
 			      void (*on_change)(void *user), void *user);
 struct settings *settings_free(struct settings *s);
-/* All that there were at the start are known. */
+/* Reports whether the initial list has completed. */
 bool settings_are_known(const struct settings *s);
-/* Of struct setting. */
+/* Returns the informer's store, whose values are struct setting. */
 const struct kube_store *settings_store(const struct settings *s);
-/* The one that counts; NULL when there is none. */
+/* Returns the active resource, which is named "metallb", or NULL if it does not exist. */
 const struct setting *settings_find(const struct settings *s);
-/* The same, decoded; NULL when there is none or it cannot be read. */
+/* Returns the decoded active resource, or NULL if it is absent or cannot be decoded. */
 const struct metallb *settings_metallb(const struct settings *s);
 
-/* METALLB_BGP_TYPE, spec.bgpBackend: whose limits hold. */
+/* Parses METALLB_BGP_TYPE or spec.bgpBackend. Returns BACKEND_NATIVE for an unknown value. */
 enum bgp_backend settings_backend(const char *text);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Compressed files (gzip). The only user of zlib.
+ * Reads and writes gzip files. This is the only module that uses zlib.
  */
 #ifndef CLI_ARCHIVE_H
 #define CLI_ARCHIVE_H
@@ -7,10 +7,13 @@
 #include "metallb/buf.h"
 #include "metallb/err.h"
 
-#define ARCHIVE_MAX ((size_t)512 << 20) /* bytes, unpacked */
+#define ARCHIVE_MAX ((size_t)512 << 20) /* uncompressed bytes */
 
-/* A file that is there already is not replaced; of one that could not be written nothing stays. */
+/*
+ * Creates a gzip file with mode 0600. Fails if the file exists, and removes a partly written file.
+ */
 bool archive_write(const char *path, const void *data, size_t len, struct err *err);
+/* Appends the decompressed file to `out`. Fails if it is larger than ARCHIVE_MAX. */
 bool archive_read(const char *path, struct buf *out, struct err *err);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * kubectl metallb bundle: asks for facts, the speakers' own view and logs, and writes them.
+ * `kubectl metallb bundle`: writes API objects, speaker status and pod logs to an archive.
  *
- * A speaker serves /status on the loopback interface of its node, where the API server's proxy does
- * not reach. So the speaker's program is run in its container, which asks there.
+ * A speaker serves /status on its node's loopback interface, which the API server proxy cannot
+ * reach. This command therefore uses pods/exec to run `speaker --print-status` in each speaker.
  */
 #include "operator/cli/bundle.h"
 
@@ -25,22 +25,22 @@
 #include "operator/cli/terminal.h"
 
 #define LOG_LINES_MAX 5000
-#define LOG_LINES_ALL 500000             /* of all pods together: some 100 MB */
-#define SPEAKER_MAX   ((size_t)4 << 20)  /* of what one says */
-#define SPEAKERS_MAX  ((size_t)64 << 20) /* of what all say */
+#define LOG_LINES_ALL 500000             /* total for all pods, about 100 MB */
+#define SPEAKER_MAX   ((size_t)4 << 20)  /* bytes of status per speaker */
+#define SPEAKERS_MAX  ((size_t)64 << 20) /* bytes of status for all speakers */
 #define ASKED_AT_ONCE 16
 
 struct bundle {
 	const struct cli_options *opt;
 	struct kube_client *client;
 	struct doctor_facts facts;
-	json_object *missing; /* name -> why */
+	json_object *missing; /* file name -> error message */
 	struct mask mask;
 	struct buf tar;
-	size_t log_lines; /* the last ones of each container */
-	size_t n_open;    /* logs and speakers on their way */
+	size_t log_lines; /* tailLines per container */
+	size_t n_open;    /* requests in flight */
 	size_t next_pod, speakers_len;
-	bool forbidden; /* to run programs in containers */
+	bool forbidden; /* pods/exec was denied */
 };
 
 static void add(struct bundle *b, const char *name, const char *text, size_t len)
@@ -126,7 +126,7 @@ static void on_speaker(void *user, const struct kube_result *r)
 		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
 }
 
-/* Its port is in its arguments if it is not the usual one. */
+/* Returns the pod's --health-probe-port argument, or NULL if it uses the default port. */
 static const char *port_argument(json_object *pod)
 {
 	static const char flag[] = "--health-probe-port=";
@@ -145,7 +145,7 @@ static const char *port_argument(json_object *pod)
 	return NULL;
 }
 
-/* --version is for speakers that do not know --print-status: else some would begin to announce. */
+/* With --version, a speaker that lacks --print-status exits instead of starting to announce. */
 static void ask_speaker(struct bundle *b, json_object *pod)
 {
 	const char *argv[] = {"/speaker", "--version", "--print-status", port_argument(pod), NULL};
@@ -253,7 +253,7 @@ static void add_logs(struct bundle *b)
 		ev_run(kube_client_loop(b->client), 0);
 }
 
-/* ---- all of it ---- */
+/* ---- command ---- */
 
 static void add_about(struct bundle *b)
 {

@@ -1,11 +1,11 @@
 /*
- * A bundle: what is known of a cluster in one file (.tar.gz), for a bug report.
+ * A support bundle is a snapshot of a cluster for a bug report. The .tar.gz file contains:
  *
- *   bundle.json            its time, version and namespace; whether it is masked; what is missing
- *   status.txt             as `kubectl metallb status --all` shows it
- *   resources/FACT.json    objects, by the names of the facts (doctor.h)
+ *   bundle.json            time, version, namespace, whether masked, and missing files
+ *   status.txt             output of `kubectl metallb status --all`
+ *   resources/FACT.json    API objects, one file per fact (doctor.h)
  *   speakers/POD.json      /status of each speaker
- *   logs/POD/CONTAINER     and CONTAINER.previous of one that was restarted
+ *   logs/POD/CONTAINER     logs, plus CONTAINER.previous after a restart
  */
 #ifndef CLI_BUNDLE_H
 #define CLI_BUNDLE_H
@@ -13,7 +13,10 @@
 #include "metallb/err.h"
 #include "operator/cli/doctor.h"
 
-/* The facts as they were. A masked bundle is refused: its addresses are not the cluster's. */
+/*
+ * Loads the facts from a bundle. Rejects a masked bundle, because its addresses are not the real
+ * ones. Call doctor_facts_fini() even on failure.
+ */
 bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err);
 
 #endif

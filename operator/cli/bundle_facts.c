@@ -17,7 +17,7 @@ char *bundle_file(enum doctor_fact fact)
 	return xasprintf("resources/%s.json", doctor_fact_names[fact]);
 }
 
-/* ---- which objects ---- */
+/* ---- filtering ---- */
 
 static bool is_balancer(const struct doctor_facts *f, const char *ns, const char *name)
 {
@@ -60,9 +60,12 @@ static bool is_wanted(const struct doctor_facts *f, enum doctor_fact fact, json_
 	}
 }
 
-/* ---- what of them ---- */
+/* ---- redaction ---- */
 
-/* Other programs keep tokens there, and kubectl the whole object with its passwords. */
+/*
+ * Keeps only MetalLB's annotations. Others may contain tokens or, in kubectl's
+ * last-applied-configuration, passwords.
+ */
 static json_object *own_annotations(json_object *all)
 {
 	json_object *own = json_object_new_object();
@@ -75,7 +78,7 @@ static json_object *own_annotations(json_object *all)
 	return own;
 }
 
-/* Containers are told passwords and keys in their environment; only our own settings stay. */
+/* Environment variables may contain credentials, so only METALLB_* values are kept. */
 static void clean_environment(json_object *env)
 {
 	for (size_t i = 0; i < doctor_count(env); i++) {
@@ -99,7 +102,7 @@ static void clean(json_object *v)
 	json_object *annotations = kube_json_get(v, "annotations");
 
 	json_object_object_del(v, "managedFields");
-	json_object_object_del(v, "kubeconfig.conf"); /* of kube-proxy */
+	json_object_object_del(v, "kubeconfig.conf"); /* in the kube-proxy ConfigMap */
 	if (json_object_is_type(annotations, json_type_object))
 		json_object_object_add(v, "annotations", own_annotations(annotations));
 	clean_environment(kube_json_get(v, "env"));

@@ -1,7 +1,6 @@
 /*
- * What of a cluster's facts goes into a bundle, and how it is read again: the objects that
- * MetalLB's decisions depend on, without passwords, keys, and what other programs have noted in
- * them. Pure.
+ * Converts between facts (doctor.h) and the files of a support bundle. Includes only objects that
+ * affect MetalLB, and redacts passwords, keys and third-party annotations. No I/O.
  */
 #ifndef CLI_BUNDLE_FACTS_H
 #define CLI_BUNDLE_FACTS_H
@@ -11,11 +10,11 @@
 #include "metallb/err.h"
 #include "operator/cli/doctor.h"
 
-/* Its name in the bundle. The caller frees. */
+/* Returns the path of the fact within a bundle. The caller frees it. */
 char *bundle_file(enum doctor_fact fact);
-/* A copy, for the caller to put; NULL: the fact is not known. */
+/* Returns a redacted copy of the fact, owned by the caller, or NULL if the fact is unavailable. */
 struct json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact);
-/* An unpacked bundle, see bundle_read(). f: empty so far; to be freed in any case. */
+/* Like bundle_read(), for a decompressed bundle in memory. `f` must be zero-initialized. */
 bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct err *err);
 
 #endif

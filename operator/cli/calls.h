@@ -1,5 +1,6 @@
 /*
- * Requests one after another, for commands that change a cluster.
+ * Blocking Kubernetes API requests. On failure, the functions return false and set c->err. A 404
+ * response counts as success.
  */
 #ifndef CLI_CALLS_H
 #define CLI_CALLS_H
@@ -10,23 +11,27 @@
 struct calls {
 	struct kube_config *config;
 	struct kube_client *client;
-	struct json_object *body; /* of the last answer; NULL: there was nothing */
+	struct json_object *body; /* of the last response; NULL after an error or a 404 */
 	bool ok, forbidden;
 	struct err err;
 };
 
-/* false with the reason in c->err; calls_end() in any case. */
+/* Creates a client from the kubeconfig. Call calls_end() even on failure. */
 bool calls_begin(struct calls *c, const struct cli_options *opt);
 void calls_end(struct calls *c);
 
-/* ns: NULL for all namespaces; not used for what is in none. What is not there is no error. */
+/*
+ * Lists objects into c->body. `ns` is NULL for all namespaces, and is ignored for cluster-scoped
+ * resources.
+ */
 bool calls_list(struct calls *c, const struct kube_resource *resource, const char *ns,
 		const struct kube_list_options *options);
+/* Applies a JSON merge patch (RFC 7386). */
 bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
 		 const char *name, const char *body);
 bool calls_delete(struct calls *c, const struct kube_resource *resource, const char *ns,
 		  const char *name);
-/* Of a list that came as c->body; NULL behind the last. */
+/* Returns item `i` of a list response (borrowed), or NULL past the end. */
 struct json_object *calls_item(struct json_object *list, size_t i);
 
 #endif

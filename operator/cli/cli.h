@@ -1,6 +1,6 @@
 /*
- * kubectl-metallb: what its commands share. Exit status of every command: 0 fine, 1 the answer is
- * "no" or something differs, 2 the command could not be carried out.
+ * Options and entry points of the kubectl-metallb commands. Each command returns its exit status: 0
+ * for success, 1 if it found a problem or a difference, and 2 if it failed to run.
  */
 #ifndef CLI_CLI_H
 #define CLI_CLI_H
@@ -12,22 +12,21 @@ enum output { OUTPUT_TEXT, OUTPUT_JSON, OUTPUT_YAML };
 
 struct cli_options {
 	const char *ns;        /* MetalLB's namespace */
-	const char *given_ns;  /* -n; NULL: not given */
-	const char *system_ns; /* ns as given on the command line; NULL: detect it */
+	const char *given_ns;  /* value of -n, or NULL */
+	const char *system_ns; /* `ns` from the command line; NULL to detect it */
 	enum bgp_backend backend;
 	enum output output;
-	const char *before; /* plan: directory of the state to compare with; NULL: none */
+	const char *before; /* plan: directory of manifests to compare with, or NULL */
 	bool cluster;       /* plan: read from the API server */
-	const char
-		*bundle; /* status, plan: a file of `bundle` in place of the cluster; NULL: none */
-	bool mask;       /* bundle: other addresses in place of the real ones */
+	const char *bundle; /* status, plan: bundle to read instead of the cluster */
+	bool mask;          /* bundle: anonymize IP and MAC addresses */
 	const char *kubeconfig, *context;
 	const char *lb_class;
-	const char *only; /* the plan of this Service, "namespace/name"; NULL: of all */
-	const char *fix;  /* doctor: what to mend; NULL: only look */
+	const char *only; /* plan only this Service ("namespace/name"); NULL for all */
+	const char *fix;  /* doctor: the fix to apply; NULL to run the checks */
 	bool all;         /* status: list everything */
-	bool watch;       /* status: again with each change */
-	uint16_t port;    /* dashboard; 0: any free one */
+	bool watch;       /* status: refresh on every change */
+	uint16_t port;    /* dashboard: 0 selects a free port */
 	bool help;
 	char **paths;
 	size_t n_paths;
@@ -53,7 +52,7 @@ int cli_why(const struct cli_options *opt);        /* why.c */
  */
 char *cli_locate(const struct cli_options *opt, struct err *err); /* locate.c */
 
-/* Print a JSON value as JSON or YAML. */
+/* Prints a JSON value to stdout as JSON or YAML. */
 void cli_print(json_object *v, enum output output); /* print.c */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The objects of a running cluster, for a plan. One list per kind, one after the other; kinds that
- * the server does not have, or that we may not read, are named on stderr and left out.
+ * Loads the input of a plan from a cluster, listing one kind at a time. In MetalLB's namespace,
+ * kinds that are forbidden or not served are skipped with a message on stderr.
  */
 #include <ev.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ struct load {
 	struct ev_loop *loop;
 	struct kube_client *client;
 	const struct kube_resource *resource;
-	const char *selector; /* of labels, or NULL */
+	const char *selector; /* label selector, or NULL */
 	char *next;           /* continue token of the next page */
 	bool failed, missing;
 	struct err *err;
@@ -67,7 +67,7 @@ static bool load_kind(struct load *l, const struct kube_resource *resource, cons
 	return !l->failed;
 }
 
-/* Kinds of our namespace, each with the selector of its objects; what cannot be had is left out. */
+/* Loads the objects in our namespace, skipping kinds that return 403 or 404. */
 static bool load_ours(struct load *l)
 {
 	static const struct {

@@ -1,6 +1,5 @@
 /*
- * What shells are told: each script asks this program again, so that it never gets older than the
- * program.
+ * Shell completion scripts. They call `kubectl-metallb __complete`, so they never become outdated.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
- * kubectl metallb convert: the ConfigMap that configured MetalLB v0.9 to v0.12 as resources. Reads
- * every ConfigMap that has the key `config`, alone or among other objects, and writes manifests to
- * standard output, notes for a person to standard error.
+ * `kubectl metallb convert`: converts the ConfigMap of MetalLB v0.9 to v0.12 to custom resources.
+ * Reads every input ConfigMap that has a `config` key. Writes manifests to stdout and notes to
+ * stderr.
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static bool convert_text(struct convert *c, json_object *text, struct err *err)
 				  c->notes, err);
 }
 
-/* A document without a kind is taken for the configuration itself. */
+/* Detects a legacy configuration that is not wrapped in a ConfigMap. */
 static bool is_bare(const struct doc *doc)
 {
 	return !*doc->kind_name && (json_object_object_get_ex(doc->json, "address-pools", NULL) ||

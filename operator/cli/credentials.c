@@ -1,6 +1,6 @@
 /*
- * A credential plugin (client.authentication.k8s.io) is a program that prints a token or a
- * certificate. The plugin is asked once: no command runs for longer than a token is good for.
+ * An exec credential plugin (client.authentication.k8s.io) prints a token or a client certificate.
+ * The plugin runs once per credentials_load(); long-running commands reload to renew credentials.
  */
 #include "operator/cli/credentials.h"
 
@@ -19,7 +19,7 @@
 
 #define ANSWER_MAX ((size_t)1 << 20)
 
-/* KUBERNETES_EXEC_INFO: what the plugin is told. */
+/* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees it. */
 static char *request_text(const struct kube_config *c, json_object *exec)
 {
 	struct buf out = {0};
@@ -60,7 +60,7 @@ static void set_environment(const struct kube_config *c, json_object *exec)
 	setenv("KUBERNETES_EXEC_INFO", request, 1);
 }
 
-/* The process, or -errno; its output comes through *output. */
+/* Spawns the plugin and sets *output to a pipe from its stdout. Returns the PID or -errno. */
 static int start(const char *command, json_object *args, int *output)
 {
 	size_t n = json_object_is_type(args, json_type_array) ? json_object_array_length(args) : 0;
@@ -89,7 +89,7 @@ static int start(const char *command, json_object *args, int *output)
 	return -e;
 }
 
-/* Its exit status, or 255. */
+/* Reads the plugin's output. Returns its exit status, or 255 if it did not exit normally. */
 static int read_answer(pid_t pid, int output, struct buf *answer)
 {
 	char part[4096];
@@ -176,7 +176,7 @@ static bool run_plugin(struct kube_config *c, struct err *err)
 	return ok;
 }
 
-/* Distributions keep them in different places, and libcurl knows that of one. */
+/* The path of the CA bundle varies by distribution, and libcurl has only one path compiled in. */
 static void find_authorities(struct kube_config *c)
 {
 	const char *const places[] = {

@@ -1,13 +1,15 @@
 /*
- * What a kubeconfig leaves to the machine that kubectl-metallb runs on: credential plugins, and the
- * authorities that the system trusts.
+ * Completes a kubeconfig with the output of its exec credential plugin and the system's CA bundle.
  */
 #ifndef CLI_CREDENTIALS_H
 #define CLI_CREDENTIALS_H
 
 #include "metallb/kube_config.h"
 
-/* kube_config_load(), ready for kube_client_new(). */
+/*
+ * Loads a kubeconfig for kube_client_new(), blocking while the plugin runs. Free the result with
+ * kube_config_free(). Returns NULL and sets `err` on failure.
+ */
 struct kube_config *credentials_load(const struct kube_config_options *options, struct err *err);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * kubectl metallb dashboard: a page on the loopback interface that shows the status as it changes.
+ * `kubectl metallb dashboard`: serves a live status page on the loopback interface.
  *
- * The page gets the status (status.h) as JSON, then only what has changed of it: whole members, but
- * of "services" those that differ, and in "gone" the names of those that are not there any more.
+ * The page receives the full status (status.h) as JSON, followed by deltas. A delta contains each
+ * changed top-level member in full, except that "services" lists only changed Services and "gone"
+ * names the removed ones.
  */
 #include <ev.h>
 #include <json-c/json.h>
@@ -25,10 +26,10 @@ struct dashboard {
 	struct watched *watched;
 	struct page_server *server;
 	struct moves *moves;
-	json_object *shown; /* NULL: nothing is known yet */
+	json_object *shown; /* the last status sent; NULL before the first */
 };
 
-/* ---- what has changed ---- */
+/* ---- deltas ---- */
 
 static char *service_key(json_object *service)
 {
@@ -66,7 +67,7 @@ static void compare_services(json_object *before, json_object *after, json_objec
 	json_object_object_add(out, "gone", gone);
 }
 
-/* NULL: nothing. */
+/* Returns the delta, or NULL if nothing changed. */
 static json_object *changes(json_object *before, json_object *after)
 {
 	json_object *out = json_object_new_object();

@@ -1,5 +1,5 @@
 /*
- * kubectl metallb doctor: what in a cluster keeps us from working, and what to do about it.
+ * `kubectl metallb doctor`: diagnoses problems in a cluster and suggests fixes.
  */
 #include <ev.h>
 #include <json-c/json.h>
@@ -77,7 +77,7 @@ static int examine(const struct cli_options *opt, struct kube_client *client)
 	return !well;
 }
 
-/* ---- mending ---- */
+/* ---- --fix ---- */
 
 struct answer {
 	struct ev_loop *loop;
@@ -107,7 +107,7 @@ static bool write_config(struct kube_client *client, json_object *map, const cha
 
 	json_object_object_add(data, key, json_object_new_string(text));
 	json_object_object_add(patch, "data", data);
-	/* not over what somebody else writes meanwhile */
+	/* The resourceVersion prevents overwriting a concurrent update. */
 	json_object_object_add(meta, "resourceVersion",
 			       json_object_new_string(kube_meta_str(map, "resourceVersion")));
 	json_object_object_add(patch, "metadata", meta);

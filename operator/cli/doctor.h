@@ -1,6 +1,6 @@
 /*
- * kubectl metallb doctor: facts gathered from a cluster, and what follows from them. The checks are
- * pure; doctor_gather.c asks the API server, doctor.c prints.
+ * The checks of `kubectl metallb doctor`. Their inputs are "facts": API responses that
+ * doctor_gather.c collects. The checks do no I/O; doctor.c prints their findings.
  */
 #ifndef CLI_DOCTOR_H
 #define CLI_DOCTOR_H
@@ -12,19 +12,19 @@
 
 struct json_object;
 
-/* Each is an object, or a list {"items": [...]}. */
+/* Each fact is one object or a list, {"items": [...]}. */
 enum doctor_fact {
 	FACT_VERSION,     /* of the API server */
-	FACT_CRDS,        /* all of the cluster */
-	FACT_DEPLOYMENTS, /* all of the cluster */
-	FACT_DAEMONSETS,  /* all of the cluster */
-	FACT_PODS,        /* of our namespace */
-	FACT_LEASE,       /* of the operator */
+	FACT_CRDS,        /* cluster-wide */
+	FACT_DEPLOYMENTS, /* in all namespaces */
+	FACT_DAEMONSETS,  /* in all namespaces */
+	FACT_PODS,        /* in our namespace */
+	FACT_LEASE,       /* the operator's leader election Lease */
 	FACT_NODE_LEASES,
 	FACT_NODES,
-	FACT_SERVICES, /* all of the cluster */
-	FACT_EVENTS,   /* of our namespace */
-	FACT_REASONS,  /* events about Services, of the cluster */
+	FACT_SERVICES, /* in all namespaces */
+	FACT_EVENTS,   /* in our namespace */
+	FACT_REASONS,  /* Events about Services, in all namespaces */
 	FACT_POOLS,
 	FACT_L2ADVS,
 	FACT_BGPADVS,
@@ -32,13 +32,13 @@ enum doctor_fact {
 	FACT_L2STATUSES,  /* ServiceL2Statuses */
 	FACT_BGPSTATUSES, /* ServiceBGPStatuses; {"truncated": true} when there are too many */
 	FACT_SESSIONS,    /* BGPSessions */
-	FACT_SLICES,      /* EndpointSlices, all of the cluster */
+	FACT_SLICES,      /* EndpointSlices in all namespaces */
 	FACT_METALLBS,
 	FACT_STATES, /* ConfigurationStates */
 	FACT_KUBE_PROXY,
-	FACT_WEBHOOK, /* its configuration */
-	FACT_PROBE, /* {"status": 403, "message": ...}: the answer to a pool that must be refused */
-	/* what else a plan needs */
+	FACT_WEBHOOK, /* the ValidatingWebhookConfiguration */
+	FACT_PROBE,   /* {status, message} from a dry run that creates an invalid pool */
+	/* only for computing a plan */
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,
@@ -51,37 +51,44 @@ enum doctor_fact {
 extern const char *const doctor_fact_names[FACT_COUNT];
 
 struct doctor_known {
-	struct json_object *value; /* NULL: not known */
-	char *problem;             /* why not, for a person; NULL: it does not exist */
+	struct json_object *value; /* NULL if unavailable */
+	char *problem;             /* the read error; NULL on success or a 404 */
 };
 
 struct doctor_facts {
 	const char *ns;
-	char *own_ns; /* what ns points to; NULL: it is borrowed */
-	bool plans;   /* what only a plan needs is wanted, too */
-	int64_t now;  /* of the API server, microseconds since 1970; 0: not known */
+	char *own_ns; /* storage for `ns`; NULL if `ns` is borrowed */
+	bool plans;   /* also gather the facts that only a plan needs */
+	int64_t now;  /* API server time in microseconds since the epoch; 0 if unknown */
 	struct doctor_known known[FACT_COUNT];
-	/* [{account, right, allowed, problem}], account "" for the person */
+	/*
+	 * Access reviews: [{account, right, allowed, problem}]. No account means the current user.
+	 */
 	struct json_object *rights;
-	struct json_object *crds; /* as this version has them, [CustomResourceDefinition] */
+	struct json_object *crds; /* array of the CRDs embedded in this binary */
 };
 
 /*
- * Appends {check, verdict, message, fix} for everything that was looked at; verdict is "ok", "bad",
- * "warning" (needs attention, but is no outage), "note" (worth knowing) or "unknown" (could not be
- * checked). Whether nothing is bad.
+ * Runs the checks and appends their findings as {check, verdict, message, fix}. The verdict is
+ * "ok", "bad", "warning" (needs attention, but is not an outage), "note" (informational) or
+ * "unknown" (could not be checked). Returns false if any finding is "bad".
  */
 bool doctor_check(const struct doctor_facts *f, struct json_object *findings);
 void doctor_facts_fini(struct doctor_facts *f);
 
-/* ---- rights.c: what our service accounts may do, from config/rbac ---- */
+/* ---- rights.c: the RBAC permissions that config/rbac grants ---- */
 
 /*
- * What config/rbac calls otherwise than this cluster, {"secrets/memberlist": "metallb-memberlist",
- * ...}: a Helm release has names of its own. From the operator's Deployment; NULL: none is known.
+ * Maps object names in config/rbac to the installed names, which Helm may change:
+ * {"secrets/memberlist": "metallb-memberlist", ...}. Takes the operator's Deployment, and returns
+ * NULL if that is NULL. The caller owns the result.
  */
 struct json_object *rights_names(struct json_object *deployment);
-/* [{account, verb, group, resource, subresource, name, namespace}]; namespace "" = everywhere. */
+/*
+ * Expands RBAC manifests into [{account, verb, group, resource, subresource, name, namespace}],
+ * owned by the caller. An empty namespace means cluster-wide. `names` comes from rights_names().
+ * Returns NULL and sets `err` if the YAML is invalid.
+ */
 struct json_object *rights_of(const char *yaml, const char *ns, struct json_object *names,
 			      struct err *err);
 

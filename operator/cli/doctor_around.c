@@ -1,6 +1,6 @@
 /*
- * What follows from the facts about the cluster around us: kube-proxy, MetalLB and other load
- * balancers, addresses of nodes, clocks. Pure.
+ * Checks the cluster environment: kube-proxy, MetalLB and other load balancers, VIP distribution,
+ * node IPs and clock skew. No I/O.
  */
 #include <string.h>
 
@@ -14,7 +14,7 @@
 #include "operator/coexist/kube_proxy.h"
 #include "operator/coexist/rival.h"
 
-#define AHEAD_MAX  (5 * USEC_PER_SEC)  /* of a clock */
+#define AHEAD_MAX  (5 * USEC_PER_SEC)  /* tolerated clock skew */
 #define BEHIND_MAX (60 * USEC_PER_SEC) /* leases are renewed every 10 s */
 #define EVENT_AGE  (180 * USEC_PER_SEC)
 
@@ -43,7 +43,7 @@ void doctor_check_kube_proxy(struct doctor *d)
 	}
 }
 
-/* ---- MetalLB and others ---- */
+/* ---- other load balancers ---- */
 
 /*
  * Any tenant can run another load balancer's image, without the RBAC permissions to do harm. Such a
@@ -87,7 +87,7 @@ void doctor_check_metallb(struct doctor *d)
 		doctor_say(d, OK, NULL, "does not run beside us");
 }
 
-/* Programs that take Services without a class, by a part of their image. */
+/* Identifies, by image name, other load balancers that claim Services without a class. */
 static const char *other_product(json_object *workload)
 {
 	static const struct {
@@ -130,7 +130,7 @@ static size_t say_products(struct doctor *d, enum doctor_fact fact)
 	return n;
 }
 
-/* ---- pools as ranges ---- */
+/* ---- pool ranges ---- */
 
 struct pools {
 	struct api_object **objs;
@@ -149,7 +149,7 @@ static void pools_init(struct pools *p, json_object *list)
 		struct err err;
 
 		p->objs[p->n] = api_decode(API_IPADDRESSPOOL, doctor_item(list, i), &err);
-		p->n += p->objs[p->n] != NULL; /* a bad one is told by the configuration's state */
+		p->n += p->objs[p->n] != NULL; /* the configuration check reports invalid pools */
 	}
 	objs.pools = (const void *)p->objs;
 	objs.n_pools = p->n;
@@ -165,7 +165,7 @@ static void pools_fini(struct pools *p)
 	free(p->objs);
 }
 
-/* The name of a pool that has any address of the prefix; NULL: none. */
+/* Returns the name of a pool that overlaps the prefix, or NULL. */
 static const char *pools_hit(const struct pools *p, const struct prefix *prefix)
 {
 	struct ip_range range = {prefix->ip, prefix_last(prefix)};
@@ -192,7 +192,7 @@ static const char *pools_hit_text(const struct pools *p, const char *text)
 	return pools_hit(p, &prefix);
 }
 
-/* Services of our class whose address no pool of ours has. */
+/* Reports Services of our class whose IP is in none of our pools. Returns their number. */
 static size_t say_strangers(struct doctor *d, const struct pools *p)
 {
 	json_object *services = d->f->known[FACT_SERVICES].value;
@@ -240,9 +240,12 @@ void doctor_check_others(struct doctor *d)
 			   *class ? "class " : "no class", class);
 }
 
-/* ---- what speakers tell by events, again and again while it lasts ---- */
+/* ---- conditions that speakers report with recurring Events ---- */
 
-/* The same speaker has told since that it is over, in words that begin alike up to `word`. */
+/*
+ * Returns whether a later Event with reason `end` resolves `event`. Both must involve the same
+ * object, and their messages must match up to `word`.
+ */
 static bool is_over(json_object *events, json_object *event, const char *end, const char *word)
 {
 	const char *text = kube_json_str(event, "message"), *at = strstr(text, word);
@@ -359,7 +362,7 @@ bool doctor_node_is_ready(json_object *nodes, const char *name)
 	return false;
 }
 
-/* A lease carries its writer's clock. Whether something was said. */
+/* Detects clock skew from renewTime, which uses the writer's clock. Returns true if reported. */
 static bool say_clock(struct doctor *d, json_object *lease, const char *whose, bool alive)
 {
 	usec_t renewed;

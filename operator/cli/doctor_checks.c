@@ -1,6 +1,6 @@
 /*
- * What follows from the facts about ourselves: programs, leader, webhooks, rights, pools and
- * pending Services. Pure.
+ * The list of checks, and the checks of the installation itself: workloads, leader election,
+ * webhooks, RBAC permissions and configuration. No I/O.
  */
 #include <stdarg.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "operator/cli/served.h"
 #include "operator/coexist/rival.h"
 
-#define NAMED 5 /* how many of many are named */
+#define NAMED 5 /* maximum number of items listed by name */
 
 const char *const doctor_fact_names[FACT_COUNT] = {
 	[FACT_VERSION] = "version",
@@ -46,7 +46,7 @@ const char *const doctor_fact_names[FACT_COUNT] = {
 	[FACT_PASSWORDS] = "passwords",
 };
 
-/* ---- saying and reading ---- */
+/* ---- helpers ---- */
 
 static void set(json_object *o, const char *key, const char *value)
 {
@@ -109,7 +109,7 @@ int64_t doctor_int(json_object *o, const char *outer, const char *inner)
 	return json_object_get_int64(kube_json_get(kube_json_get(o, outer), inner));
 }
 
-/* A field that has 32 bits in the API; a bundle may say anything. */
+/* Clamps an int32 API field to 0..INT32_MAX, because a bundle is untrusted input. */
 static int64_t small_int(json_object *o, const char *outer, const char *inner)
 {
 	int64_t v = doctor_int(o, outer, inner);
@@ -132,7 +132,7 @@ bool doctor_is_speaker(json_object *pod)
 	return strcmp(kube_json_str(labels, "component"), "speaker") == 0;
 }
 
-/* The condition when it is True, else NULL. */
+/* Returns the condition if it is True, or NULL. */
 static json_object *true_condition(json_object *o, const char *type)
 {
 	json_object *list = kube_json_get(kube_json_get(o, "status"), "conditions");
@@ -151,9 +151,9 @@ bool doctor_is_true(json_object *o, const char *type)
 	return true_condition(o, type) != NULL;
 }
 
-/* ---- programs ---- */
+/* ---- workloads ---- */
 
-/* Why a container does not run: "ErrImagePull: ...". */
+/* Returns a container's waiting reason, such as "ErrImagePull", or else the pod's phase. */
 static const char *waiting_reason(json_object *pod, const char **message)
 {
 	json_object *list = kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
@@ -170,7 +170,7 @@ static const char *waiting_reason(json_object *pod, const char **message)
 	return kube_json_str(kube_json_get(pod, "status"), "phase");
 }
 
-/* What to look at next. */
+/* Returns the next troubleshooting step for the pod. The caller frees it. */
 static char *pod_fix(const struct doctor *d, json_object *pod, const char *reason)
 {
 	const char *name = kube_meta_str(pod, "name");
@@ -186,7 +186,7 @@ static char *pod_fix(const struct doctor *d, json_object *pod, const char *reaso
 	return xasprintf("kubectl -n %s logs %s", d->f->ns, name);
 }
 
-/* A pod that seems to run may be on a node that is gone. */
+/* Returns whether neither the pod nor its node is Ready. The phase may still be Running. */
 static bool has_no_node(const struct doctor *d, json_object *pod)
 {
 	json_object *node =
@@ -211,7 +211,7 @@ static bool is_explained(const struct doctor *d, json_object *pod)
 	       (pod == n->pod && (n->replacing || node_health_has_finding(n)));
 }
 
-/* One finding for all of our pods on a node. */
+/* Reports each NotReady node once, instead of each of our pods on it. */
 static void say_nodes(struct doctor *d)
 {
 	json_object *nodes = d->f->known[FACT_NODES].value, *pods = d->f->known[FACT_PODS].value;
@@ -239,7 +239,7 @@ static void say_nodes(struct doctor *d)
 	}
 }
 
-/* Those of the workload that are not Ready; how many there are. */
+/* Reports the workload's pods that are not Ready, and returns their number. */
 static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind kind)
 {
 	json_object *pods = d->f->known[FACT_PODS].value;
@@ -365,7 +365,7 @@ static void check_data_plane(struct doctor *d, json_object *metallb)
 			   "about 50 s, and VIPs do not reply to ping");
 }
 
-/* What the operator says about the speakers in the MetalLB resource. */
+/* Checks the speaker rollout, using the conditions of the MetalLB resource. */
 static void check_rollout(struct doctor *d)
 {
 	json_object *list = doctor_need(d, FACT_METALLBS), *c;
@@ -483,7 +483,7 @@ static void check_webhook(struct doctor *d)
 		doctor_say(d, UNKNOWN, NULL, "not checked: %s", message);
 }
 
-/* ---- rights ---- */
+/* ---- RBAC permissions ---- */
 
 static void check_rights(struct doctor *d)
 {
@@ -543,7 +543,7 @@ static void check_config(struct doctor *d)
 			   "there is no IPAddressPool: no Service can get an address");
 }
 
-/* ---- all of it ---- */
+/* ---- running the checks ---- */
 
 static const struct {
 	const char *name;

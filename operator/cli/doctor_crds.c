@@ -1,5 +1,5 @@
 /*
- * Checks that the cluster serves the CRDs with all fields of this version. Pure.
+ * Checks that the cluster serves the CRDs with all fields of this version. No I/O.
  */
 #include <string.h>
 
@@ -13,7 +13,9 @@ static json_object *properties(json_object *version)
 	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
 }
 
-/* The first field of ours that theirs does not have, as a path in `path`. */
+/*
+ * Returns whether the installed schema (`theirs`) lacks a field, and appends the first such path.
+ */
 static bool find_missing(json_object *ours, json_object *theirs, struct buf *path)
 {
 	json_object *fields = kube_json_get(ours, "properties");
@@ -46,7 +48,7 @@ static json_object *find_version(json_object *crd, const char *name)
 	return NULL;
 }
 
-/* What is wrong with theirs, in `why`; nothing when it is empty. */
+/* Appends the first problem with the installed CRD (`theirs`), if any, to `why`. */
 static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 {
 	json_object *versions = kube_json_get(kube_json_get(ours, "spec"), "versions");
@@ -72,7 +74,7 @@ static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 	}
 }
 
-/* Without the CRDs themselves: a list of objects that is neither there nor refused. */
+/* If the CRDs were not fetched, infers missing CRDs from list requests that returned 404. */
 static void check_kinds(struct doctor *d)
 {
 	static const struct {

@@ -1,6 +1,6 @@
 /*
- * All questions at once: lists page by page, single objects, access reviews, and one object that
- * the webhook must refuse, with dryRun.
+ * Gathers facts with concurrent requests: paginated lists, single objects, access reviews, and a
+ * dry run of an invalid pool that the webhook must reject.
  */
 #include "operator/cli/doctor_gather.h"
 
@@ -20,8 +20,10 @@
 #include "operator/webhook/webhook_rules.h"
 
 #define PAGE 500
-/* One ServiceBGPStatus for each Service and node can be very many; these show nearly all Services,
- * since their names are random. */
+/*
+ * There is one ServiceBGPStatus per Service and node, so the list is capped. Because the names are
+ * random, the sample still covers nearly all Services.
+ */
 #define BGP_STATUSES_MAX 10000
 
 static const struct kube_resource access_reviews = {
@@ -44,13 +46,13 @@ struct gather {
 	size_t n_open;
 };
 
-/* One question; it frees itself when it is answered. */
+/* A request in flight, freed by finish(). */
 struct question {
 	struct gather *g;
 	enum doctor_fact fact;
 	struct kube_ref ref;
-	const char *selector;     /* of fields, or NULL */
-	struct json_object *list; /* what came so far; NULL: not a list */
+	const char *selector;     /* field selector, or NULL */
+	struct json_object *list; /* items received so far; NULL unless listing */
 	struct json_object *right;
 };
 
@@ -76,7 +78,7 @@ static struct question *begin(struct gather *g, enum doctor_fact fact)
 
 static void note_date(struct gather *g, const struct kube_result *r)
 {
-	/* the header has whole seconds: the middle of them */
+	/* The Date header has a resolution of one second; assume the midpoint. */
 	if (r->date > 0)
 		g->facts->now = r->date * USEC_PER_SEC + USEC_PER_SEC / 2;
 }
@@ -127,7 +129,7 @@ static void on_page(void *user, const struct kube_result *r)
 	struct question *q = user;
 
 	note_date(q->g, r);
-	if (r->status == 404 && q->ref.resource == &kube_endpointslices) { /* before 1.21 */
+	if (r->status == 404 && q->ref.resource == &kube_endpointslices) { /* Kubernetes < 1.21 */
 		q->ref.resource = &kube_endpointslices_v1beta1;
 		ask_page(q, NULL);
 		return;
@@ -170,7 +172,7 @@ static void ask_list(struct gather *g, enum doctor_fact fact, const struct kube_
 	ask_page(q, NULL);
 }
 
-/* ---- rights ---- */
+/* ---- RBAC permissions ---- */
 
 static void on_review(void *user, const struct kube_result *r)
 {
@@ -190,7 +192,7 @@ static void copy(struct json_object *to, const char *key, const char *value)
 		json_object_object_add(to, key, json_object_new_string(value));
 }
 
-/* "patch services/status in kube-system" */
+/* Formats a permission, such as "patch services/status in kube-system". */
 static struct json_object *describe(struct json_object *r)
 {
 	const char *sub = kube_json_str(r, "subresource"), *name = kube_json_str(r, "name");
@@ -244,7 +246,7 @@ static void ask_right(struct gather *g, struct json_object *r)
 	json_object_put(review);
 }
 
-/* What a person needs who configures us. */
+/* Checks whether the current user has permission to configure MetalLB. */
 static void ask_own_rights(struct gather *g)
 {
 	static const char *const kinds[] = {"ipaddresspools", "l2advertisements",
@@ -264,7 +266,7 @@ static void ask_own_rights(struct gather *g)
 		}
 }
 
-/* Our operator's Deployment; NULL when none is known. */
+/* Returns our operator's Deployment, or NULL. */
 static struct json_object *find_operator(const struct gather *g)
 {
 	struct json_object *list = kube_json_get(g->facts->known[FACT_DEPLOYMENTS].value, "items");
@@ -332,7 +334,7 @@ static void ask_probe(struct gather *g)
 	kube_client_try(g->client, &q->ref, buf_str(&body), on_probe, q);
 }
 
-/* ---- all of it ---- */
+/* ---- entry points ---- */
 
 static void ask_served(struct gather *g)
 {

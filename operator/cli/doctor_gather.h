@@ -1,5 +1,6 @@
 /*
- * Asking a cluster's API server for the facts of the doctor.
+ * Fetches facts (doctor.h) from the API server. The functions block. Call doctor_facts_fini() even
+ * on failure.
  */
 #ifndef CLI_DOCTOR_GATHER_H
 #define CLI_DOCTOR_GATHER_H
@@ -8,13 +9,16 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/doctor.h"
 
-/* What cannot be read is noted in the facts. False when the server cannot be asked at all. */
+/*
+ * Fetches all facts and records read errors per fact. Returns false and sets `err` if the API
+ * server cannot be queried at all. `ns` must outlive the facts.
+ */
 bool doctor_gather(struct kube_client *client, const char *ns, struct doctor_facts *facts,
 		   struct err *err);
-/* Only what Services, speakers, operator and BGP sessions depend on. */
+/* Like doctor_gather(), but only for the server version and the facts in fact_sources.h. */
 bool doctor_gather_served(struct kube_client *client, const char *ns, struct doctor_facts *facts,
 			  struct err *err);
-/* The same of the cluster that the options name. */
+/* Like doctor_gather_served(), for the cluster or bundle that the options select. */
 bool doctor_ask_served(const struct cli_options *opt, struct doctor_facts *facts, struct err *err);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Inside of the doctor's checks: doctor_checks.c (what we installed), doctor_around.c (what is
- * around it), doctor_served.c (Services and BGP sessions).
+ * Internal helpers for the checks in doctor_*.c. Returned strings and JSON values are borrowed from
+ * the facts unless noted otherwise.
  */
 #ifndef CLI_DOCTOR_IMPL_H
 #define CLI_DOCTOR_IMPL_H
@@ -25,37 +25,42 @@ struct doctor {
 	const struct doctor_facts *f;
 	struct served *served; /* the Services and how they are announced */
 	json_object *findings;
-	const char *check; /* name of the one at work */
+	const char *check; /* name of the running check */
 	size_t n_bad;
 };
 
-/* fix: what to do, or NULL. */
+/* Adds a finding for the running check. `fix` is the suggested remedy, or NULL. */
 void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* The fact, or NULL after having said that it is not known. */
+/* Returns the fact. If it is unavailable, adds an "unknown" finding and returns NULL. */
 json_object *doctor_need(struct doctor *d, enum doctor_fact fact);
 
-/* Lists: the items of a fact, or of a plain array. */
+/* List accessors. `list` is a JSON array or an object with "items". */
 size_t doctor_count(json_object *list);
 json_object *doctor_item(json_object *list, size_t i);
 json_object *doctor_find(json_object *list, const char *name); /* NULL if absent */
-/* A member's member as text, "" when absent: doctor_text(o, "status", "phase"). */
+/* Return o.outer.inner, or "" and 0 if it is absent: doctor_text(o, "status", "phase"). */
 const char *doctor_text(json_object *o, const char *outer, const char *inner);
 int64_t doctor_int(json_object *o, const char *outer, const char *inner);
-/* A condition of the object, "Ready" for one, is True. */
+/* Returns whether a status condition of the object, such as "Ready", is True. */
 bool doctor_is_true(json_object *o, const char *condition);
 bool doctor_node_is_ready(json_object *nodes, const char *name);
-/* Our operator's Deployment or the speakers' DaemonSet; NULL: not known. */
+/*
+ * Returns our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) workload and sets *image.
+ * Returns NULL if not found.
+ */
 json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image);
-/* The Deployment of the webhooks, which the operator does not serve itself. */
+/* Returns whether `o` is the standalone webhook server's Deployment or one of its pods. */
 bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
 const char *doctor_component(json_object *o);
 bool doctor_is_speaker(json_object *pod);
-/* The Pod that holds the operator's Lease, "" when none does. The caller frees. */
+/* Returns the name of the pod that holds the operator's Lease, or "". The caller frees it. */
 char *doctor_leader(const struct doctor *d);
-/* The value of --NAME=VALUE of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS), "true"
- * of --NAME alone, "" without either. Before a migration, MetalLB's workload is used. */
+/*
+ * Returns a flag of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS): VALUE for
+ * --NAME=VALUE, "true" for --NAME, and "" if absent. Before a migration, uses MetalLB's workload.
+ */
 const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name);
 /* Like doctor_arg(), for any Deployment or DaemonSet, which may be NULL. */
 const char *doctor_workload_arg(json_object *o, const char *name);
@@ -63,7 +68,7 @@ const char *doctor_workload_arg(json_object *o, const char *name);
  * NULL. */
 json_object *doctor_find_metallb(const struct doctor *d, enum doctor_fact fact);
 bool doctor_has_metallb(const struct doctor *d);
-/* The loadBalancerClass that is served, "" for Services without one. */
+/* Returns the loadBalancerClass that we serve; "" means Services without a class. */
 const char *doctor_class(const struct doctor *d);
 
 /*
@@ -72,7 +77,7 @@ const char *doctor_class(const struct doctor *d);
  */
 const char *doctor_create_failure(const struct doctor *d, json_object *workload, struct buf *fix);
 
-/* Run one check of doctor_check() by its name. */
+/* Runs one check of doctor_check() by name. Requires d->served. */
 void doctor_run(struct doctor *d, const char *check);
 
 /* doctor_crds.c */

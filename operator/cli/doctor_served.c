@@ -1,5 +1,5 @@
 /*
- * What is wrong with the Services and the BGP sessions, things with one cause as one finding. Pure.
+ * Checks Services and BGP sessions. Problems with the same cause become one finding. No I/O.
  */
 #include <string.h>
 
@@ -8,13 +8,13 @@
 #include "operator/cli/served.h"
 #include "operator/ipam/request.h"
 
-#define NAMED 3 /* how many of many are named */
+#define NAMED 3 /* items that a finding lists by name */
 
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
 	"prevents new entries"
 
-/* ---- things that have the same cause and the same fix ---- */
+/* ---- grouping by cause and fix ---- */
 
 struct group {
 	char *why, *fix;
@@ -42,7 +42,10 @@ static void groups_add(struct groups *g, const char *why, const char *fix, const
 		buf_printf(&group->names, "%s%s", group->names.len ? ", " : "", name);
 }
 
-/* "a, b, c and 4 more have no address: why"; then they are forgotten. How many there were. */
+/*
+ * Adds one finding per group, such as "a, b, c and 4 more have no address: why", and frees the
+ * groups. Returns the total number of members.
+ */
 static size_t groups_say(struct groups *g, struct doctor *d, const char *one, const char *many)
 {
 	size_t n = 0;
@@ -69,9 +72,9 @@ static size_t groups_say(struct groups *g, struct doctor *d, const char *one, co
 	return n;
 }
 
-/* ---- Services without an address ---- */
+/* ---- pending Services ---- */
 
-/* The condition says it best; before Kubernetes 1.24 there is only the event. */
+/* Prefers the Service's condition. Before Kubernetes 1.24, only the Event is available. */
 static const char *pending_reason(const struct doctor *d, const struct service *svc)
 {
 	json_object *events = d->f->known[FACT_REASONS].value;
@@ -91,7 +94,7 @@ static const char *pending_reason(const struct doctor *d, const struct service *
 	return reason;
 }
 
-/* By words of the operator's reason, the most specific first. */
+/* Selects a fix by matching substrings of the operator's message, most specific first. */
 static const char *pending_fix(const char *reason)
 {
 	static const struct {
@@ -139,7 +142,7 @@ static bool is_request_error(const struct served *s, const struct service *svc, 
 	return !strstr(reason, " in use");
 }
 
-/* Services of another class that no controller has given an address. */
+/* Adds the pending Services of other load balancer classes. */
 static void foreign_add(const struct doctor *d, struct groups *g)
 {
 	const char *class = doctor_class(d);
@@ -217,7 +220,7 @@ void doctor_check_services(struct doctor *d)
 			   s->n_services);
 }
 
-/* ---- addresses that no node announces ---- */
+/* ---- announcements ---- */
 
 #define TAKE_AWAY "take the address from that machine, or out of the pool"
 
@@ -286,7 +289,7 @@ void doctor_check_announced(struct doctor *d)
 
 /* ---- BGP sessions ---- */
 
-/* By words of the speakers' messages. */
+/* Selects a fix by matching substrings of the speaker's error message. */
 static const char *session_fix(const char *error)
 {
 	static const struct {
@@ -320,7 +323,7 @@ static const char *session_fix(const char *error)
 	return "compare the BGPPeer with the router's configuration and log";
 }
 
-/* Speakers restart in every upgrade. */
+/* Lists BGPPeers without graceful restart, because every upgrade restarts the speakers. */
 static void restarts_note(struct doctor *d)
 {
 	json_object *peers = d->f->known[FACT_PEERS].value;

@@ -1,5 +1,5 @@
 /*
- * Looks up our workloads, those of MetalLB, their options and their pod creation failures. Pure.
+ * Looks up our workloads and MetalLB's, their flags, and their pod creation failures. No I/O.
  */
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /*
- * Makes untrusted text safe to show in a terminal. Pure.
+ * Makes untrusted text safe to show in a terminal. No I/O.
  */
 #ifndef CLI_ESCAPE_H
 #define CLI_ESCAPE_H

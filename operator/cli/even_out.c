@@ -1,7 +1,7 @@
 /*
- * `kubectl metallb even-out`: layer 2 addresses stay on their node, and after a rolling reboot one
- * node may have most of them. Of nodes with more than their share, Services are elected again, one
- * after another; the speakers do it when they see the annotation.
+ * `kubectl metallb even-out`: rebalances layer 2 VIPs. Speakers do not preempt, so one node may own
+ * most VIPs after a rolling reboot. This command annotates the Services of overloaded nodes one at
+ * a time, which makes the speakers re-elect the owner.
  */
 #include <json-c/json.h>
 #include <stdio.h>
@@ -52,7 +52,7 @@ static bool has_speaker(struct json_object *pods, const char *node)
 	return false;
 }
 
-/* Those that may have addresses. */
+/* Finds the nodes that can own VIPs: they have a speaker pod and no exclusion label. */
 static bool nodes_read(struct evening *e)
 {
 	static const struct kube_list_options speakers = {.label_selector = "component=speaker"},
@@ -132,7 +132,7 @@ static bool held_read(struct evening *e)
 	return true;
 }
 
-/* Where it is now; "": nowhere for a moment, or it cannot be read. */
+/* Returns the Service's current owner, or "" if there is none or the request fails. */
 static const char *node_now(struct evening *e, const struct held *h)
 {
 	_cleanup_free_ char *selector =

@@ -13,7 +13,7 @@ static size_t count_of(const struct held *all, size_t n, const char *node)
 	return sum;
 }
 
-/* Of those nodes it comes first in the election for the address. */
+/* Returns whether `node` wins the hash election for the IP among `nodes`. */
 static bool is_best(const char *node, const struct ip *ip, const struct strs *nodes)
 {
 	uint8_t hash[ANNOUNCE_HASH_SIZE], other[ANNOUNCE_HASH_SIZE];

@@ -1,5 +1,5 @@
 /*
- * Which layer 2 addresses are to be elected again, so that no node has more than its share. Pure.
+ * Selects the Services to re-elect in order to rebalance layer 2 VIPs across nodes. No I/O.
  */
 #ifndef CLI_EVENNESS_H
 #define CLI_EVENNESS_H
@@ -9,7 +9,7 @@
 
 #include "metallb/api.h"
 
-/* A Service on the node that has its addresses. */
+/* A Service, its VIPs, and the node that owns them. */
 struct held {
 	const char *ns, *name, *node;
 	const struct ip *ips;
@@ -18,8 +18,8 @@ struct held {
 };
 
 /*
- * The next Service, of the node that has the most addresses; NULL: all have their share, or the
- * election would leave the others where they are.
+ * Returns the next untried Service to re-elect, preferring the node with the most VIPs. Returns
+ * NULL if no node exceeds its fair share or if no election would move a VIP off such a node.
  */
 struct held *evenness_next(struct held *all, size_t n, const struct strs *nodes);
 

@@ -18,7 +18,9 @@ static void set(json_object *o, const char *key, const char *value)
 
 /* ---- facts as documents ---- */
 
-/* The items are shared with the facts; only what they lack is added to them. */
+/*
+ * The items are shared with the facts, not copied. Missing fields such as "kind" are set in place.
+ */
 static void add_fact(struct docs *docs, const struct fact_source *source, json_object *value)
 {
 	json_object *list = json_object_new_object(), *items = json_object_new_array();

@@ -1,6 +1,6 @@
 /*
- * One Service of a cluster explained as JSON: its plan (plan_model.h), what the speakers report of
- * it ("reported", status.h) and its last events ("events").
+ * Explains one Service as JSON: its plan (plan_model.h), the state that the speakers report
+ * ("reported", see status.h), and its latest Events ("events").
  */
 #ifndef CLI_EXPLAIN_H
 #define CLI_EXPLAIN_H
@@ -8,9 +8,15 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/doctor.h"
 
-/* Objects that a plan looks at; Secrets are not among the facts. */
+/*
+ * Adds the objects in the facts to `docs` as input for a plan. Sets docs->lacks_secrets unless
+ * FACT_PASSWORDS is available.
+ */
 void explain_add_facts(struct docs *docs, const struct doctor_facts *f);
-/* service: "namespace/name". NULL: it is none of ours. */
+/*
+ * Explains the Service "namespace/name". The caller owns the result. Returns NULL if the Service
+ * does not exist or we do not serve it.
+ */
 json_object *explain_service(const struct cli_options *opt, const struct doctor_facts *f,
 			     const char *service);
 

@@ -1,5 +1,5 @@
 /*
- * Where the facts about Services, speakers, operator and BGP sessions are in the API.
+ * Maps the facts about Services, speakers, the operator and BGP sessions to API resources.
  */
 #ifndef CLI_FACT_SOURCES_H
 #define CLI_FACT_SOURCES_H
@@ -10,10 +10,10 @@
 struct fact_source {
 	enum doctor_fact fact;
 	const struct kube_resource *resource;
-	const char *ns;       /* NULL: all; FACT_NS_OURS: MetalLB's */
-	const char *name;     /* of the only object; NULL: a list */
-	const char *selector; /* of fields, or NULL */
-	bool plans;           /* only a plan needs it */
+	const char *ns;       /* NULL for all namespaces, FACT_NS_OURS for MetalLB's */
+	const char *name;     /* of a single object; NULL for a list */
+	const char *selector; /* field selector, or NULL */
+	bool plans;           /* only needed for a plan */
 };
 
 #define FACT_NS_OURS ""
@@ -21,7 +21,7 @@ struct fact_source {
 extern const struct fact_source fact_sources[];
 extern const size_t fact_sources_n;
 
-/* The namespace of the source, where MetalLB's is `ours`. */
+/* Returns the source's namespace, substituting `ours` for FACT_NS_OURS. */
 const char *fact_source_ns(const struct fact_source *source, const char *ours);
 
 #endif

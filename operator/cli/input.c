@@ -1,6 +1,6 @@
 /*
- * Reading manifests. Bounded by YAML_TEXT_MAX per file; one unreadable document ends the run with
- * its place, since what comes after it could mean anything.
+ * Reads manifests of up to YAML_TEXT_MAX bytes per file. A syntax error aborts loading, because the
+ * rest of the stream cannot be parsed reliably.
  */
 #include "operator/cli/input.h"
 
@@ -84,7 +84,7 @@ static void add_list(struct docs *d, json_object *list, const char *file, size_t
 	json_object_put(list);
 }
 
-/* Objects without a namespace go where the person's own would go. */
+/* Defaults the namespace to MetalLB's for its own resources, and to "default" for others. */
 static void give_namespace(const struct docs *d, struct doc *doc)
 {
 	json_object *meta = member(doc->json, "metadata");
@@ -274,7 +274,7 @@ const char *docs_class(const struct docs *d)
 	return "";
 }
 
-/* ---- lists for the build ---- */
+/* ---- input for config_build() ---- */
 
 static bool in_scope(const struct docs *d, const struct doc *doc)
 {

@@ -1,5 +1,5 @@
 /*
- * kubectl-metallb, which kubectl finds as `kubectl metallb`: command line and commands.
+ * Parses the command line and dispatches commands. kubectl runs this plugin as `kubectl metallb`.
  */
 #include <getopt.h>
 #include <stdio.h>
@@ -50,7 +50,7 @@ static bool parse_port(const char *s, uint16_t *out)
 	return *s && !*end && port > 0 && port <= UINT16_MAX;
 }
 
-/* -1: go on; else the exit status. */
+/* Returns -1 to continue parsing, or an exit status. */
 static int parse_option(struct cli_options *opt, int c)
 {
 	switch (c) {
@@ -159,7 +159,7 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 	return usage_error("no such command", command->name);
 }
 
-/* The table as getopt_long() has it, with NULL behind the last. */
+/* Converts cli_flags to the long and short options of getopt_long(). */
 static void fill_options(struct option *longs, struct buf *letters)
 {
 	for (size_t i = 0; i < cli_n_flags; i++) {

@@ -16,7 +16,7 @@ void mask_fini(struct mask *m)
 	table_fini(&m->known);
 }
 
-/* From 1 on. */
+/* Returns the sequence number of the address, starting at 1. */
 static unsigned number_of(struct mask *m, const char *address)
 {
 	void *known = table_find(&m->known, address);
@@ -28,7 +28,9 @@ static unsigned number_of(struct mask *m, const char *address)
 	return (unsigned)(uintptr_t)known;
 }
 
-/* How much of the text is four numbers up to 255 with this between them; 0: it is something else.
+/*
+ * Matches four octets separated by `between` and writes them to `out` in dotted form. Returns the
+ * length of the match, or 0.
  */
 static size_t match_v4(const char *text, size_t len, char between, char out[16])
 {
@@ -79,7 +81,7 @@ static bool is_mac(const char *text, size_t len)
 	return len == 17;
 }
 
-/* What has colons in it: hardware addresses and IPv6. */
+/* Masks a leading MAC or IPv6 address. Returns the number of bytes consumed, or 0. */
 static size_t mask_colons(struct mask *m, const char *text, size_t len, struct buf *out)
 {
 	char canonical[IP_STR_MAX];
@@ -91,7 +93,7 @@ static size_t mask_colons(struct mask *m, const char *text, size_t len, struct b
 		colons += text[n] == ':';
 	while (n > 0 &&
 	       (text[n - 1] == '.' || (text[n - 1] == ':' && (n < 2 || text[n - 2] != ':'))))
-		n--; /* the end of a sentence */
+		n--; /* trailing punctuation */
 	if (colons < 2 || (n < len && isalnum((unsigned char)text[n])))
 		return 0;
 	if (is_mac(text, n)) {
@@ -113,7 +115,7 @@ static size_t mask_colons(struct mask *m, const char *text, size_t len, struct b
 	return n;
 }
 
-/* Whether an address can begin here: not within a word, but behind \n in JSON. */
+/* An address can start only at a word boundary or after a JSON escape sequence. */
 static bool is_begin(const char *text, size_t i)
 {
 	return i == 0 || !isalnum((unsigned char)text[i - 1]) ||

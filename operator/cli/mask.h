@@ -1,7 +1,7 @@
 /*
- * Puts other addresses in place of those in a text, the same one for the same address everywhere:
- * IPv4 from 240.0.0.0/4 (also written with dashes, as in names of machines), IPv6 from 100::/64,
- * hardware addresses from 02:00:00. Loopback and unspecified addresses stay. Pure.
+ * Anonymizes addresses in text, always mapping an address to the same replacement: IPv4 to
+ * 240.0.0.0/4 (including the dashed form in hostnames), IPv6 to 100::/64, and MAC addresses to
+ * 02:00:00:xx:xx:xx. Loopback and unspecified addresses are unchanged. No I/O.
  */
 #ifndef CLI_MASK_H
 #define CLI_MASK_H
@@ -10,12 +10,13 @@
 #include "metallb/table.h"
 
 struct mask {
-	struct table known; /* address -> its number */
+	struct table known; /* address -> sequence number */
 	size_t n;
 };
 
 void mask_init(struct mask *m);
 void mask_fini(struct mask *m);
+/* Appends `len` bytes of text to `out`, with the addresses replaced. */
 void mask_text(struct mask *m, const char *text, size_t len, struct buf *out);
 
 #endif

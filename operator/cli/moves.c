@@ -6,21 +6,21 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define GAP_MAX     (1 * USEC_PER_SEC) /* between two nodes' statuses; longer is worth telling */
+#define GAP_MAX     (1 * USEC_PER_SEC) /* longer periods without an owner are recorded */
 #define REASON_WAIT (30 * USEC_PER_SEC)
 
-/* What answers for a Service in layer 2. */
+/* The layer 2 ownership of one Service. */
 struct holder {
-	char *nodes;  /* "n1", "n1, n2"; the last ones */
-	usec_t since; /* without any; 0: some node answers */
-	bool told;    /* that there is none */
+	char *nodes;  /* the last known owners, such as "n1" or "n1, n2" */
+	usec_t since; /* when the Service lost its owner; 0 while it has one */
+	bool told;    /* the loss has been recorded */
 	bool seen;
 };
 
 struct moves {
 	json_object *list;
-	struct table holders; /* by Service */
-	struct table down;    /* "peer node" -> anything */
+	struct table holders; /* "namespace/name" -> struct holder */
+	struct table down;    /* set of "PEER NODE" sessions */
 	bool begun;
 };
 
@@ -58,7 +58,7 @@ json_object *moves_list(const struct moves *m)
 	return m->list;
 }
 
-/* ---- noting ---- */
+/* ---- recording ---- */
 
 static void set(json_object *o, const char *key, const char *value)
 {
@@ -89,7 +89,7 @@ static void note_service(struct moves *m, usec_t at, const struct meta *meta, co
 	set(o, "to", to);
 }
 
-/* A speaker's event comes a moment after the move that was seen, and knows why. */
+/* Fills in the reasons for recent moves from the speakers' Events, which arrive slightly later. */
 static void take_reasons(struct moves *m, const struct served *s)
 {
 	for (size_t i = json_object_array_length(m->list); i-- > 0;) {
@@ -109,7 +109,7 @@ static void take_reasons(struct moves *m, const struct served *s)
 	}
 }
 
-/* ---- before the first look ---- */
+/* ---- initial history from Events ---- */
 
 static int by_time(const void *a, const void *b)
 {
@@ -189,7 +189,7 @@ static char *nodes_of(const struct served_service *service)
 	return buf_steal(&out);
 }
 
-/* A moment between two nodes is part of a move; a longer one is told. */
+/* Records that a Service has had no owner for GAP_MAX. Shorter gaps are a normal part of a move. */
 static void look_at_gap(struct moves *m, struct served *s, const struct served_service *service,
 			struct holder *h)
 {
@@ -236,7 +236,7 @@ static void look_at_service(struct moves *m, struct served *s, const struct serv
 		note_service(m, s->d->f->now, meta, from, nodes, buf_str(&why));
 	free(h->nodes);
 	h->nodes = nodes;
-	nodes = NULL; /* ownership moved */
+	nodes = NULL; /* now owned by `h` */
 	h->told = false;
 	h->since = 0;
 }

@@ -1,23 +1,24 @@
 /*
- * What has moved in a cluster: Services from node to node, BGP sessions up and down, each with its
- * time and reason. Seen from one look at the cluster to the next; what was before the first one,
- * and the reasons, come from the speakers' events. Pure.
+ * Keeps a history of layer 2 owner changes and BGP session transitions by comparing successive
+ * snapshots of the cluster. Earlier owner changes, and the reasons, come from the speakers' Events.
+ * No I/O.
  */
 #ifndef CLI_MOVES_H
 #define CLI_MOVES_H
 
 #include "operator/cli/served.h"
 
-#define MOVES_MAX 300 /* the oldest are forgotten */
+#define MOVES_MAX 300 /* the oldest entries are dropped */
 
 struct moves;
 
 struct moves *moves_new(void);
-struct moves *moves_free(struct moves *m); /* returns NULL; NULL is fine */
+struct moves *moves_free(struct moves *m); /* Accepts and returns NULL. */
+/* Records the changes since the previous call. */
 void moves_look(struct moves *m, struct served *s);
 /*
- * Oldest first. [{at, namespace, name, from, to, why}] for Services, where "" is no node, and
- * [{at, peer, node, up, why}] for sessions. Borrowed.
+ * Returns the history (borrowed), oldest first. Entries are {at, namespace, name, from, to, why}
+ * for Services, where "" means no owner, and {at, peer, node, up, why} for BGP sessions.
  */
 json_object *moves_list(const struct moves *m);
 

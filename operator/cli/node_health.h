@@ -35,15 +35,18 @@ struct cluster_health {
 	bool probes_truncated;
 };
 
+/* Merges the reports in the facts, which must outlive `h`. */
 void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f);
 void cluster_health_fini(struct cluster_health *h);
 /* Never returns NULL: an unknown node has an all-zero entry. */
 const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
+/* Returns the result of probing `vip` through `node`, or PROBE_NONE if none is reported. */
 enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
 				       const char *vip);
 /* Returns "notProbed", "inconclusive", "reachable" or "unreachable". */
 const char *probe_result_name(enum probe_result result);
 
+/* Returns whether the node is in the named state, such as "Down". */
 bool node_health_is(const struct node_health *n, const char *state);
 /* Appends why the node is in its state. */
 void node_health_cause(const struct node_health *n, struct buf *out);

@@ -23,7 +23,10 @@ static bool is_silent(const struct notes *n, const struct doc *doc)
 	return pool && pool->n_l2advs + pool->n_bgpadvs == 0;
 }
 
-/* One note for all of them: where the advertisements are in another file, it is true of each. */
+/*
+ * Adds a single note for all unadvertised pools, because the advertisements may just be in another
+ * file.
+ */
 static void note_pools(const struct notes *n)
 {
 	const struct doc *first = NULL;

@@ -1,5 +1,6 @@
 /*
- * What is valid and seldom meant: pools that nothing announces, annotations that nothing reads.
+ * Finds configuration that is valid but probably a mistake: pools without an advertisement, node
+ * IPs in a pool, and unknown annotations.
  */
 #ifndef CLI_NOTES_H
 #define CLI_NOTES_H
@@ -8,7 +9,7 @@
 
 typedef void note_fn(void *user, const struct doc *doc, const char *field, const char *text);
 
-/* docs: decoded, cfg is built of them. */
+/* Calls `add` for each note. `docs` must be decoded, and `cfg` must be built from them. */
 void notes_find(const struct docs *docs, const struct config *cfg, note_fn *add, void *user);
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * The old configuration, walked by tables: one row per key with its kind of value and the field
- * that it becomes. Every scalar is read as the text that was written, so that a password 0123 stays
- * one. MetalLB refused keys that it did not know, and so does this.
+ * Tables map each legacy key to its type and its new field. Scalars are read as literal strings, so
+ * that a password such as 0123 is preserved. Unknown keys are rejected, as in MetalLB.
  *
- * Names: pools and BFD profiles had free names, resources have not; what must change is noted.
- * Peers had none: peer-1, peer-2 ... in their order. A peer's password becomes a Secret.
+ * Pools and BFD profiles whose names are not valid resource names are renamed, with a note. Peers
+ * had no names and become peer-1, peer-2, and so on. A peer's password becomes a Secret.
  */
 #include "operator/cli/old_config.h"
 
@@ -19,13 +18,13 @@
 #include "operator/cli/old_walk.h"
 
 struct conv {
-	struct old_walk walk; /* the first member: callbacks get a pointer to it */
+	struct old_walk walk; /* must be first: callbacks cast it to struct conv */
 	const char *ns;
 	json_object *items, *notes;
-	struct table pools;  /* old name -> xstrdup'ed new name */
-	struct table bfds;   /* the same */
-	struct table taken;  /* "Kind/name" of what was made */
-	json_object *alias;  /* bgp-communities, borrowed; NULL: none */
+	struct table pools;  /* old name -> new name (owned) */
+	struct table bfds;   /* old name -> new name (owned) */
+	struct table taken;  /* set of "Kind/name" in use */
+	json_object *alias;  /* bgp-communities (borrowed), or NULL */
 	json_object *layer2; /* names of the pools of protocol layer2 */
 	size_t n_peers;
 };
@@ -57,7 +56,7 @@ static void set_text(json_object *o, const char *key, const char *s)
 
 /* ---- names and objects ---- */
 
-/* What a resource may be called: lower case letters, digits, '-' and '.', no other at the ends. */
+/* Converts a name to a DNS subdomain name (RFC 1123). The result may be empty. */
 static char *clean_name(const char *old)
 {
 	char *s = xstrndup(old, SUBDOMAIN_MAX);
@@ -77,7 +76,7 @@ static char *clean_name(const char *old)
 	return s;
 }
 
-/* A name of this kind that nothing has yet; the caller frees. */
+/* Reserves a name that is unique for the kind, adding a suffix if needed. The caller frees it. */
 static char *new_name(struct conv *c, const char *kind, const char *wanted)
 {
 	for (unsigned i = 1;; i++) {
@@ -93,7 +92,10 @@ static char *new_name(struct conv *c, const char *kind, const char *wanted)
 	}
 }
 
-/* The resource's name for an old one, remembered in names; NULL when there is none to give. */
+/*
+ * Returns the resource name for a legacy entry and records it in `names`. Returns NULL if the old
+ * name is missing or a duplicate.
+ */
 static const char *give_name(struct conv *c, const char *kind, struct table *names, json_object *in)
 {
 	const char *old = get_text(in, "name");
@@ -122,7 +124,7 @@ static const char *give_name(struct conv *c, const char *kind, struct table *nam
 	return name;
 }
 
-/* An object without its spec, added to the items. */
+/* Appends a new object without a spec to c->items and returns it. */
 static json_object *add_object(struct conv *c, const char *api, const char *kind, const char *name)
 {
 	json_object *o = json_object_new_object(), *meta = json_object_new_object();
@@ -207,7 +209,7 @@ static bool convert_communities(struct conv *c, json_object *root)
 
 /* ---- address-pools ---- */
 
-/* Each is an alias or a community itself. */
+/* Checks that each item is a defined alias or a literal community. */
 static bool check_communities(struct conv *c, json_object *list)
 {
 	size_t outer = old_enter_key(&c->walk, "communities");
@@ -227,7 +229,7 @@ static bool check_communities(struct conv *c, json_object *list)
 	return true;
 }
 
-/* The spec of a new advertisement of one pool. */
+/* Adds a BGPAdvertisement for the pool and returns its spec. */
 static json_object *add_bgpadv(struct conv *c, const char *pool)
 {
 	_cleanup_free_ char *name = new_name(c, "BGPAdvertisement", pool);
@@ -265,7 +267,7 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 	if (strcmp(protocol, "bgp") == 0) {
 		if (!old_each(&c->walk, in, "bgp-advertisements", convert_bgpadv, pool))
 			return false;
-		/* without any, each address is announced by itself */
+		/* By default, MetalLB advertised a host route for each IP. */
 		if (!adverts || json_object_array_length(adverts) == 0)
 			add_bgpadv(c, pool);
 		return true;
@@ -311,7 +313,7 @@ static bool convert_pool(struct old_walk *w, json_object *in, void *user)
 	return old_get(spec, "addresses") || old_fail(&c->walk, "has no addresses");
 }
 
-/* In the same order as the pools, once all of them are there. */
+/* Creates a pool's advertisements. Runs after all pools have been converted. */
 static bool convert_announcing(struct old_walk *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
@@ -407,7 +409,7 @@ static void add_password(struct conv *c, const char *peer, json_object *spec)
 	json_object_object_del(spec, "password");
 }
 
-/* References and what a peer must have. */
+/* Checks a peer's required fields and resolves its BFD profile reference. */
 static bool check_peer(struct conv *c, json_object *spec)
 {
 	static const char *const needed[][2] = {
@@ -477,7 +479,7 @@ bad:
 	return false;
 }
 
-/* ---- the whole ---- */
+/* ---- top level ---- */
 
 static bool convert_root(struct conv *c, json_object *root)
 {
@@ -490,7 +492,7 @@ static bool convert_root(struct conv *c, json_object *root)
 	};
 
 	if (!root)
-		return true; /* nothing configured is a configuration */
+		return true; /* an empty configuration is valid */
 	if (!old_read_fields(&c->walk, fields, root, NULL) ||
 	    !old_each(&c->walk, root, "address-pools", convert_pool, NULL) ||
 	    !old_each(&c->walk, root, "bfd-profiles", convert_bfd, NULL) ||

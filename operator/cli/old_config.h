@@ -1,6 +1,6 @@
 /*
- * MetalLB's configuration of v0.9 to v0.12, the text under the key `config` of a ConfigMap, as the
- * resources that came after it. Pure.
+ * Converts the legacy configuration of MetalLB v0.9 to v0.12 (the `config` key of a ConfigMap) to
+ * custom resources. No I/O.
  */
 #ifndef CLI_OLD_CONFIG_H
 #define CLI_OLD_CONFIG_H
@@ -12,13 +12,12 @@
 
 struct json_object;
 
-#define OLD_CONFIG_MAX ((size_t)1 << 20) /* bytes: what a ConfigMap holds */
+#define OLD_CONFIG_MAX ((size_t)1 << 20) /* bytes; the size limit of a ConfigMap */
 
 /*
- * Appends to the array `items` the resources, in an order in which admission takes them one by one,
- * and to the array `notes` texts that a person should read (names that had to change). ns is the
- * namespace of the resources. False with the line and the key when the text says something that
- * MetalLB did not know; the arrays may then hold some of it.
+ * Appends resources for namespace `ns` to the array `items`, ordered so that each passes admission,
+ * and messages about renamed objects to the array `notes`. On invalid input, returns false with the
+ * line and key in `err`; the arrays may then hold partial results.
  */
 bool old_config_convert(const char *text, size_t len, const char *ns, struct json_object *items,
 			struct json_object *notes, struct err *err);

@@ -1,5 +1,5 @@
 /*
- * Reading the old configuration's values. A refusal finds its line by reading the text once more.
+ * Reads values of the legacy configuration. On error, parses the text again to find the line.
  */
 #include "operator/cli/old_walk.h"
 
@@ -79,7 +79,7 @@ static bool read_number(struct old_walk *c, const char *s, uint64_t max, json_ob
 	return true;
 }
 
-/* YAML 1.1 has many words for it. */
+/* Accepts all YAML 1.1 spellings of booleans. */
 static bool read_bool(struct old_walk *c, const char *s, json_object **out)
 {
 	static const char *const words[2][4] = {{"false", "no", "off", "n"},
@@ -208,7 +208,6 @@ static const struct old_field *find_field(const struct old_field *fields, const 
 	return NULL;
 }
 
-/* All keys of `in` that have a field go to `out` (NULL: keys are only checked). */
 bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_object *in,
 		     json_object *out)
 {
@@ -224,7 +223,7 @@ bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_ob
 
 		if (!f)
 			return old_fail(c, "unknown key");
-		/* null is the same as not there */
+		/* A null value counts as absent. */
 		if (v && f->type != OLD_ELSEWHERE) {
 			if (!read_value(c, f, v, &made))
 				return false;

@@ -1,6 +1,6 @@
 /*
- * A walk through MetalLB's old configuration: where it stands, values by table, refusals that name
- * line and key. Pure; private to old_config.c. After a refusal the walk is over.
+ * A table-driven reader for the legacy configuration, private to old_config.c. Tracks the current
+ * path so that errors name the line and key. The walk cannot continue after an error. No I/O.
  */
 #ifndef CLI_OLD_WALK_H
 #define CLI_OLD_WALK_H
@@ -17,7 +17,7 @@ struct json_object;
 struct old_walk {
 	const char *text;
 	size_t len;
-	struct buf path; /* of the value in hand */
+	struct buf path; /* of the current value, such as "peers[0].my-asn" */
 	struct err *err;
 };
 
@@ -32,29 +32,34 @@ enum old_type {
 	OLD_ELSEWHERE
 };
 
-/* A table of them ends with a row without key. */
+/* Maps a legacy key to a spec field. A table ends with a NULL key. */
 struct old_field {
 	const char *key;
 	enum old_type type;
-	const char
-		*to;  /* field of the spec; NULL with OLD_ELSEWHERE: read by who knows the object */
-	uint64_t max; /* OLD_NUMBER */
+	const char *to; /* spec field; NULL for OLD_ELSEWHERE, which the caller reads */
+	uint64_t max;   /* upper limit for OLD_NUMBER */
 };
 
-/* Returns false. */
+/* Sets the error, prefixed with the current line and path. Always returns false. */
 bool old_fail(struct old_walk *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Go in; the result is what old_leave() wants to come out again. */
+/* Extend the path by a key or an index. Pass the result to old_leave() to restore the path. */
 size_t old_enter_key(struct old_walk *c, const char *key);
 size_t old_enter_item(struct old_walk *c, size_t i);
 void old_leave(struct old_walk *c, size_t before);
 
 struct json_object *old_get(struct json_object *o, const char *key); /* NULL when absent */
+/* Fails unless `v` is a string without NUL bytes. */
 bool old_need_text(struct old_walk *c, struct json_object *v);
-/* All keys of `in` that have a field go to `out`; null is the same as not there. */
+/*
+ * Converts the keys of `in` to fields of `out`. Skips null values and fails on unknown keys. `out`
+ * may be NULL if all fields are OLD_ELSEWHERE.
+ */
 bool old_read_fields(struct old_walk *c, const struct old_field *fields, struct json_object *in,
 		     struct json_object *out);
-/* The items of the list under key; absent or null is empty. */
 typedef bool (*old_item_fn)(struct old_walk *c, struct json_object *item, void *user);
+/*
+ * Calls `fn` for each item of the list under `key` until it fails. A missing list counts as empty.
+ */
 bool old_each(struct old_walk *c, struct json_object *in, const char *key, old_item_fn fn,
 	      void *user);
 

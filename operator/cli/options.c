@@ -142,7 +142,7 @@ const char *cli_command_meant(const char *name)
 	return NULL;
 }
 
-/* Whether `word` is one of those in `list`, which are separated by spaces. */
+/* Returns whether the space-separated list contains `word`. */
 static bool has_word(const char *list, const char *word)
 {
 	size_t len = strlen(word);
@@ -176,7 +176,7 @@ static void add_flag(const struct cli_flag *f, struct buf *out)
 		buf_printf(out, " %s", f->value.name);
 }
 
-/* `text` in lines of at most 80 characters, from column `indent` on. */
+/* Appends `text`, indented by `indent` and wrapped at 80 columns. The cursor is at `column`. */
 static void add_wrapped(const char *text, size_t column, size_t indent, struct buf *out)
 {
 	while (*text) {
@@ -300,7 +300,7 @@ static void offer(const char *start, const char *prefix, const char *word, size_
 	buf_add_char(out, '\n');
 }
 
-/* Whether files may come as well. */
+/* Appends the matching choices. Returns whether file names should be completed. */
 static bool offer_value(const char *start, const struct cli_value *value, struct buf *out)
 {
 	for (const char *at = value->choices; at && *at;) {
@@ -327,12 +327,12 @@ static const struct cli_flag *find_flag(const char *word)
 void cli_complete(char *const *words, size_t n, struct buf *out)
 {
 	const struct cli_command *command = NULL;
-	const struct cli_flag *open = NULL; /* whose value comes next */
+	const struct cli_flag *open = NULL; /* the flag whose value comes next */
 	const char *last = n > 0 ? words[n - 1] : "";
 	bool files = false;
 
 	for (size_t i = 0; i + 1 < n; i++) {
-		if (strcmp(words[i], "=") == 0) /* bash takes --output=json for three words */
+		if (strcmp(words[i], "=") == 0) /* bash splits --output=json into three words */
 			continue;
 		const struct cli_flag *flag = open ? NULL : find_flag(words[i]);
 

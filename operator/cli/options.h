@@ -1,6 +1,6 @@
 /*
- * The command line of kubectl-metallb as a table: what parses it, --help, the manual page and the
- * shells' completion are made from the same lines. Pure.
+ * The tables of commands and flags that drive argument parsing, --help, the man page and shell
+ * completion. No I/O.
  */
 #ifndef CLI_OPTIONS_H
 #define CLI_OPTIONS_H
@@ -9,17 +9,17 @@
 
 #include "metallb/buf.h"
 
-/* What stands behind an option or a command; it is also what completion offers. */
+/* The argument of a flag or command, and its completions. */
 struct cli_value {
-	const char *name;    /* "FILE"; NULL: nothing */
-	const char *choices; /* "json yaml"; NULL: files, when the name says FILE or DIR */
+	const char *name;    /* such as "FILE"; NULL if there is no argument */
+	const char *choices; /* such as "json yaml"; NULL completes file names */
 };
 
 struct cli_flag {
-	int id; /* a letter that is an option, too, or above 255 */
+	int id; /* the short option's letter, or an OPT_* value */
 	const char *name;
 	struct cli_value value;
-	const char *commands; /* "plan why"; "": all */
+	const char *commands; /* such as "plan why"; "" for all commands */
 	const char *help;
 };
 
@@ -27,7 +27,7 @@ struct cli_command {
 	const char *name;
 	struct cli_value operand;
 	const char *help;
-	size_t min, max; /* operands */
+	size_t min, max; /* number of operands */
 };
 
 enum {
@@ -51,21 +51,21 @@ enum {
 extern const struct cli_flag cli_flags[];
 extern const size_t cli_n_flags;
 
-/* NULL: none of that name. */
+/* Returns the command with this name, or NULL. */
 const struct cli_command *cli_command_find(const char *name);
-/* The command that `name` may be a typing error of, or NULL. */
+/* Returns the command name that `name` is probably a typo of, or NULL. */
 const char *cli_command_meant(const char *name);
 
-/* `command`: what help is asked for; NULL: all. */
+/* Appends the help text for a command, or the overview if `command` is NULL. */
 void cli_help(const struct cli_command *command, struct buf *out);
 
-/* A manual page, in roff. */
+/* Appends the man page in roff format. */
 void cli_manual(struct buf *out);
 
 /*
- * What may take the place of the last of the words, in the form that kubectl wants of
- * kubectl_complete-metallb: lines of "word<tab>help", and a last one that says whether files may
- * come, too (":0") or not (":4").
+ * Appends completions for the last word, in the format that kubectl expects from
+ * kubectl_complete-metallb: "word<tab>help" lines, followed by a directive that enables (":0") or
+ * disables (":4") file name completion.
  */
 void cli_complete(char *const *words, size_t n, struct buf *out);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The time that it takes tells nothing but the length. */
+/* Compares in constant time, so that timing reveals only the length of the secret. */
 static bool is_secret(const char *s, size_t len, const char *secret)
 {
 	size_t want = strlen(secret);
@@ -34,7 +34,7 @@ static void header_set(struct headers *h, const char **to, char *value)
 	*to = value;
 }
 
-/* Lines behind the first one, each ended by \r\n; false: not HTTP. */
+/* Parses CRLF-terminated header lines in place. Returns false if they are malformed. */
 static bool headers_read(char *at, struct headers *out)
 {
 	const struct {
@@ -58,7 +58,7 @@ static bool headers_read(char *at, struct headers *out)
 	return true;
 }
 
-/* With any port: it may be forwarded from another one. */
+/* Accepts any port, to allow port forwarding. */
 static bool is_this_machine(const char *host)
 {
 	static const char *const names[] = {"127.0.0.1", "localhost", "[::1]"};
@@ -84,7 +84,7 @@ static bool may_ask(const struct headers *h)
 			      strcasecmp(h->origin + sizeof(http) - 1, h->host) == 0);
 }
 
-/* ---- the first line ---- */
+/* ---- request line ---- */
 
 static int digit(char c)
 {

@@ -1,7 +1,7 @@
 /*
- * Requests to the dashboard's server, checked before anything is answered. Only the person's own
- * browser may ask: the path begins with a secret, the host is this machine (another site's name
- * that leads here is refused), and no other page is the one that asks. Pure.
+ * Parses and authorizes HTTP requests to the dashboard. The path must start with a secret token,
+ * the Host header must name the loopback interface (to prevent DNS rebinding), and cross-origin
+ * requests are rejected. No I/O.
  */
 #ifndef CLI_PAGE_REQUEST_H
 #define CLI_PAGE_REQUEST_H
@@ -10,16 +10,16 @@
 
 #include "metallb/arena.h"
 
-#define PAGE_HEAD_MAX ((size_t)16 << 10) /* browsers send cookies of all programs on this host */
+#define PAGE_HEAD_MAX ((size_t)16 << 10) /* bytes; allows for other local apps' cookies */
 
 struct page_request {
-	const char *path;  /* behind the secret: "", "page.css" */
-	const char *query; /* decoded; "" when there is none */
+	const char *path;  /* after the token, such as "" or "page.css" */
+	const char *query; /* percent-decoded; "" if absent */
 };
 
 /*
- * 0: the head is not complete; 200, with `out` in `a`; else the status of a refusal. `secret` is of
- * letters and digits.
+ * Parses the request line and headers. Returns 0 if they are incomplete, 200 on success, or an HTTP
+ * error status. The strings in `out` are allocated from `a`. `secret` must be alphanumeric.
  */
 int page_request_parse(const char *head, size_t len, const char *secret, struct arena *a,
 		       struct page_request *out);

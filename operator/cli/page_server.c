@@ -13,8 +13,8 @@
 #include "operator/cli/page_request.h"
 
 #define CLIENTS_MAX 32
-#define WAITING_MAX ((size_t)256 << 20) /* bytes for a browser that does not read */
-#define IDLE_MAX    20.                 /* seconds for a request and for its answer */
+#define WAITING_MAX ((size_t)256 << 20) /* unsent bytes per event stream */
+#define IDLE_MAX    20.                 /* seconds for a request and its response */
 #define SECRET_SIZE 16                  /* bytes */
 
 struct page_client {
@@ -51,9 +51,9 @@ static void client_free(struct page_client *c)
 	free(c);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* Scripts and styles only from here, and no other page may show this one. */
+/* The policy allows only same-origin scripts and styles, and forbids framing. */
 static const char head_format[] =
 	"HTTP/1.1 %d %s\r\nContent-Type: %s\r\nCache-Control: no-store\r\n"
 	"Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "
@@ -108,7 +108,7 @@ void page_send(struct page_server *s, const char *data)
 		struct page_client *c = container_of(pos, struct page_client, in_server);
 
 		if (c->streams && c->out.len > WAITING_MAX)
-			client_free(c); /* the browser comes again */
+			client_free(c); /* the browser reconnects */
 		else if (c->streams)
 			send_event(c, data);
 	}
@@ -144,7 +144,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 		return;
 	}
 	if (c->answered)
-		return; /* one request for each connection */
+		return; /* one request per connection */
 	buf_add(&c->in, part, (size_t)n);
 	take_request(c);
 }
@@ -166,7 +166,7 @@ static void on_writable(struct ev_loop *loop, ev_io *io, int events)
 		return;
 	ev_io_stop(loop, io);
 	if (!c->streams)
-		shutdown(io->fd, SHUT_WR); /* the browser closes; if not, the timer does */
+		shutdown(io->fd, SHUT_WR); /* freed on EOF or by the idle timer */
 }
 
 static void on_idle(struct ev_loop *loop, ev_timer *t, int events)
@@ -219,7 +219,7 @@ static void make_secret(char out[2 * SECRET_SIZE + 1])
 	out[2 * SECRET_SIZE] = '\0';
 }
 
-/* The socket, or -errno; *port gets the one that it has. */
+/* Returns the listening socket, or -errno. Sets *port to the bound port. */
 static int listen_on(uint16_t *port)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(*port)};

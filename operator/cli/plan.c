@@ -1,5 +1,5 @@
 /*
- * kubectl metallb plan: prints the plan, or what changes against another state.
+ * `kubectl metallb plan`: prints the plan, or its differences from the plan for --before.
  */
 #include <stdio.h>
 #include <string.h>
@@ -162,7 +162,7 @@ static void print_changes(json_object *list)
 
 /* ---- the command ---- */
 
-/* The objects of a bundle, and what the programs were told on their command lines. */
+/* Loads the objects of a bundle and adopts its namespace and load balancer class. */
 static bool load_bundle(struct cli_options *opt, struct docs *docs, struct doctor_facts *facts,
 			struct err *err)
 {
@@ -227,7 +227,7 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 
 int cli_plan(const struct cli_options *opt)
 {
-	/* files on top of the cluster's objects: what applying them would do */
+	/* Files override the cluster's objects, which previews the effect of applying them. */
 	json_object *plan = load(opt, opt->paths, opt->n_paths, true);
 	int rc = 0;
 

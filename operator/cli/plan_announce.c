@@ -1,13 +1,12 @@
 /*
- * The announcing half of the plan: each node's speaker decides with its own view, as it does in a
- * cluster.
+ * Computes the announcements of a plan by running the speaker's decision logic for each node.
  */
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/plan_impl.h"
 
-/* Interfaces are not known from manifests: a node has those that an advertisement names. */
+/* Manifests do not list interfaces, so assume that nodes have all that an L2Advertisement names. */
 static struct strs named_interfaces(struct model *m)
 {
 	struct table seen;
@@ -26,7 +25,7 @@ static struct strs named_interfaces(struct model *m)
 	return (struct strs){names, n};
 }
 
-/* Only a cluster knows of pods. */
+/* Leaves m->speakers unset unless the speaker pods were loaded from a cluster or a bundle. */
 void plan_find_speakers(struct model *m)
 {
 	size_t n_pods = m->lists.n[API_POD], n = 0;
@@ -79,7 +78,7 @@ static json_object *strs_json(const struct strs *s)
 	return list;
 }
 
-/* reasons: text -> list of nodes */
+/* `reasons` maps each message to a list of nodes. */
 static void add_reason(json_object *reasons, const char *why, const char *node)
 {
 	json_object *list = NULL;
@@ -126,7 +125,7 @@ static json_object *path_json(const struct announce_path *p, const char *peer)
 	return o;
 }
 
-/* The same route from another node only adds the node. */
+/* Takes ownership of `route`. Identical routes from several nodes are merged into one entry. */
 static void add_route(json_object *list, json_object *route, const char *node)
 {
 	json_object *nodes = NULL;
@@ -159,7 +158,7 @@ static void add_family_reason(json_object *reasons, const struct prefix *prefix,
 	add_reason(reasons, why, node);
 }
 
-/* Marks the addresses that a route leads to. */
+/* Adds the node's routes to `list`, and sets served[i] for each IP that a route covers. */
 static void add_bgp(struct model *m, const struct announce_decision *d, const struct node *node,
 		    json_object *list, json_object *reasons, bool *served)
 {
@@ -195,7 +194,7 @@ static void add_bgp(struct model *m, const struct announce_decision *d, const st
 			   node->obj.meta.name);
 }
 
-/* ---- Services that share an address, elected together ---- */
+/* ---- election for shared IPs ---- */
 
 static int item_cmp(const void *pa, const void *pb)
 {
@@ -310,7 +309,7 @@ static void add_reasons(const struct announce_decision *d, const char *node, str
 	buf_fini(&why);
 }
 
-/* The addresses that are left out. */
+/* Returns the IPs that no node announces. */
 static json_object *unserved_json(const struct strs *ingress, const bool *served)
 {
 	json_object *list = json_object_new_array();

@@ -1,6 +1,6 @@
 /*
- * Inside the plan's model: plan_model.c reads the objects and gives addresses, plan_announce.c says
- * who announces them.
+ * Internal state of a plan. plan_model.c decodes the objects and allocates IPs; plan_announce.c
+ * determines which nodes announce them.
  */
 #ifndef CLI_PLAN_IMPL_H
 #define CLI_PLAN_IMPL_H
@@ -16,7 +16,7 @@ struct reported_owner {
 	struct reported_owner *next;
 };
 
-/* A Service that is ours, as it will be once its status is written. */
+/* A Service that we serve, with the status that it will have after allocation. */
 struct item {
 	struct announce_service in;
 	const char *key; /* "namespace/name" */
@@ -31,17 +31,17 @@ struct model {
 	struct config *cfg;
 	struct config_report *report;
 	struct balancers *services;
-	usec_t wall; /* the time of day */
+	usec_t wall; /* wall-clock time */
 	struct arena *arena;
 	struct announce_view **views; /* one per node */
 	const struct node *const *nodes;
 	size_t n_nodes;
-	struct strs speakers;                /* nodes with a Ready speaker; items NULL: not known */
-	struct table slices;                 /* "namespace/service" -> struct slice_list */
-	const struct endpointslice *assumed; /* of each Service, where none are given; or NULL */
+	struct strs speakers; /* nodes with a Ready speaker; items is NULL if unknown */
+	struct table slices;  /* "namespace/service" -> struct slice_list */
+	const struct endpointslice *assumed; /* used if the input has no EndpointSlices */
 	struct item *items;
 	size_t n_items;
-	struct table by_key;     /* -> struct item */
+	struct table by_key;     /* "namespace/name" -> struct item */
 	struct multimap sharers; /* IP as text -> struct item, oldest first */
 	json_object *out, *findings;
 };
@@ -61,10 +61,10 @@ static inline void set(json_object *obj, const char *key, json_object *v)
 	json_object_object_add(obj, key, v);
 }
 
-/* plan_announce.c, in this order: */
+/* plan_announce.c; call in this order: */
 void plan_find_speakers(struct model *m);
 void plan_start_views(struct model *m);
-void plan_share_all(struct model *m); /* once all addresses are known */
+void plan_share_all(struct model *m); /* after all IPs are allocated */
 void plan_announce(struct model *m, const struct item *item);
 
 /* plan_owners.c: */

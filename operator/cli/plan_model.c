@@ -1,6 +1,6 @@
 /*
- * What the programs would make of a set of objects: the allocator's and the announcer's own cores
- * run over them, and the outcome becomes one JSON value.
+ * Builds a plan by running the operator's allocation logic and the speaker's announcement logic on
+ * a set of objects.
  */
 #include "operator/cli/plan_impl.h"
 
@@ -27,8 +27,8 @@ static void add_finding(struct model *m, const char *severity, const char *kind,
 }
 
 /*
- * A manifest that no server has seen has no cluster IP; which families a server would give it
- * decides what it gets here. The cluster is taken to have both.
+ * Allocation depends on the families of a Service's cluster IPs, which an unapplied manifest lacks.
+ * Adds placeholders for the families that a dual-stack cluster would assign.
  */
 static void assume_cluster_ips(json_object *service)
 {
@@ -95,9 +95,9 @@ static void add_note(void *user, const struct doc *doc, const char *field, const
 	add_finding(user, "note", doc->kind_name, doc->ns, doc->name, field, reason);
 }
 
-/* ---- what files lack ---- */
+/* ---- assumptions for incomplete input ---- */
 
-/* A cluster tells all; files may leave out who runs where. */
+/* Input from a cluster is complete, whereas files may omit Nodes and EndpointSlices. */
 static bool is_from_cluster(const struct model *m)
 {
 	for (size_t i = 0; i < m->docs->n; i++)
@@ -181,7 +181,7 @@ static void index_slices(struct model *m)
 
 /* ---- allocation ---- */
 
-/* Pools that exist but are not in the configuration: Services that hold an address keep it. */
+/* Returns the names of invalid pools. Services keep the IPs that they have from these pools. */
 static struct strs broken_pools(struct model *m)
 {
 	const struct objects *o = &m->lists.objs;
@@ -216,7 +216,7 @@ static void set_node_addresses(struct model *m)
 	free(names);
 }
 
-/* Older first, then as the documents come: that is how the operator gets to see them. */
+/* Sorts Services by creation time, then by document order, as the operator would receive them. */
 static const struct service **services_in_order(struct model *m)
 {
 	size_t n = m->lists.n[API_SERVICE];
@@ -276,7 +276,7 @@ static void start_services(struct model *m)
 		balancers_adopt(m->services, order[ranked[i].index]);
 }
 
-/* Why it has not got what it asks for: the condition's words, else the last warning's. */
+/* Returns why allocation failed: the condition's message, else the last warning Event, else "". */
 static const char *failure(const struct balancers_result *r)
 {
 	if (r->condition.wanted && !r->condition.status)
@@ -287,7 +287,7 @@ static const char *failure(const struct balancers_result *r)
 	return "";
 }
 
-/* The Service as it will be once its status is written. */
+/* Returns a copy of the Service with its allocated IPs, and describes the allocation in `out`. */
 static struct service *as_allocated(struct model *m, const struct service *svc,
 				    const struct balancers_result *r, json_object *out)
 {
@@ -362,7 +362,7 @@ static int by_name(const void *x, const void *y)
 			  json_object_get_string(json_object_object_get(b, "name")));
 }
 
-/* First every address, then who announces what. */
+/* Allocates all IPs first, because announcements depend on which Services share an IP. */
 static json_object *plan_services(struct model *m)
 {
 	const struct service **order = services_in_order(m);

@@ -1,5 +1,5 @@
 /*
- * What the plan's values say, in words.
+ * Formats a plan as text.
  */
 #include "operator/cli/plan_text.h"
 
@@ -25,7 +25,6 @@ const char *plan_str(json_object *o, const char *name)
 	return v ? json_object_get_string(v) : "";
 }
 
-/* "a, b" of a list of texts. */
 char *plan_join(json_object *list)
 {
 	struct buf b = {0};
@@ -36,7 +35,6 @@ char *plan_join(json_object *list)
 	return buf_steal(&b);
 }
 
-/* "10.0.0.1 by node1 on eth0" of each address, sorted as the plan has them. */
 char *plan_layer2_text(json_object *svc)
 {
 	json_object *list = plan_member(svc, "layer2");

@@ -1,5 +1,5 @@
 /*
- * The values of a plan (plan_model.h) for a person; what the commands that show them share.
+ * Formats a plan (plan_model.h) as text. The plan_print_*() functions write to stdout.
  */
 #ifndef CLI_PLAN_TEXT_H
 #define CLI_PLAN_TEXT_H
@@ -7,21 +7,24 @@
 #include <json-c/json.h>
 #include <stdbool.h>
 
+/* Returns a member of a JSON object (borrowed), or NULL. */
 json_object *plan_member(json_object *o, const char *name);
 const char *plan_str(json_object *o, const char *name); /* "" when absent */
 
-/* The caller frees these. */
-char *plan_join(json_object *list);       /* "a, b" of a list of texts */
+/* The caller frees the returned strings. */
+char *plan_join(json_object *list);       /* ["a", "b"] -> "a, b" */
 char *plan_layer2_text(json_object *svc); /* "10.0.0.1 by node1 on eth0; ..." */
 char *plan_route_text(json_object *route);
 
-/* One line for each reason, with the nodes that have it. */
+/* Prints one line per reason, labeled `what`, with the nodes that the reason applies to. */
 void plan_print_reasons(const char *what, json_object *reasons);
-void plan_print_findings(json_object *list, bool notes); /* notes: those, too */
-/* Some of the Service's addresses are announced, others by no node; and a line that names them. */
+/* Prints errors and warnings, and also notes if `notes` is set. */
+void plan_print_findings(json_object *list, bool notes);
+/* Returns whether some, but not all, of the Service's IPs are announced. */
 bool plan_is_partial(json_object *svc);
+/* Prints the unannounced IPs if plan_is_partial(). */
 void plan_print_partial(json_object *svc);
-/* Whom it shares an address with, where that counts in the election. */
+/* Prints the Services that share an IP with `svc`, and how that affects the layer 2 election. */
 void plan_print_group(json_object *svc);
 
 #endif

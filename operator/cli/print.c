@@ -1,6 +1,5 @@
 /*
- * JSON values for programs: as JSON, or as YAML in block style with every text quoted that needs
- * it.
+ * Prints machine-readable output as JSON or block-style YAML.
  */
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +9,7 @@
 #include "operator/cli/cli.h"
 #include "operator/cli/terminal.h"
 
-/* Texts that YAML could take for something else are quoted; JSON strings are YAML strings. */
+/* Returns whether `s` is safe as a plain YAML scalar. Other strings use JSON quoting. */
 static bool is_plain(const char *s)
 {
 	static const char *const words[] = {"true", "false", "null", "yes", "no",
@@ -56,7 +55,7 @@ static bool is_block(json_object *v)
 	       !is_empty(v);
 }
 
-/* The cursor stands where the value's first line begins. */
+/* The caller has already indented the first line. */
 static void print_value(json_object *v, int indent)
 {
 	bool first = true;

@@ -1,8 +1,8 @@
 /*
- * `kubectl metallb remove`: what has to go before the Deployments do. The operator withdraws and
- * removes the speakers when the MetalLB resource is gone, and takes the webhooks' registration away
- * when no pod is to serve them. Where no operator does it in time, this does: no speaker is left
- * without an operator, and no write fails for want of a webhook.
+ * `kubectl metallb remove`: prepares for uninstallation. Deletes the MetalLB resource, so that the
+ * operator removes the speakers, and scales the webhook server to zero, so that the operator
+ * deletes the ValidatingWebhookConfiguration. After a timeout, deletes both directly. This avoids
+ * orphaned speakers and writes that fail on an unreachable webhook.
  */
 #include <json-c/json.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 #define WAIT_TIME (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
 #define LOOK_US   500000
 
-/* Those Deployments whose pods serve the webhooks and do nothing else. */
+/* Scales the standalone webhook server Deployments to zero. */
 static bool stop_webhooks(struct calls *c, const char *ns)
 {
 	static const struct kube_list_options servers = {
@@ -33,8 +33,10 @@ static bool stop_webhooks(struct calls *c, const char *ns)
 	return ok;
 }
 
-/* Ours, that is: a DaemonSet that the operator has applied, a registration that has an owner.
- * MetalLB's have the same names. */
+/*
+ * Checks whether our DaemonSet and webhook configuration still exist. MetalLB uses the same names,
+ * so ours are recognized by the operator's annotation and by an owner reference, respectively.
+ */
 static bool look(struct calls *c, const char *ns, struct buf *speakers, bool *webhooks)
 {
 	static const struct kube_list_options daemonset = {.label_selector = RENDER_SELECTOR};
@@ -68,7 +70,7 @@ static bool remove_rest(struct calls *c, const char *ns, const char *speakers, b
 static bool remove_all(struct calls *c, const char *ns)
 {
 	usec_t end = clock_now() + WAIT_TIME;
-	_cleanup_(buf_fini) struct buf speakers = {0}; /* the name of their DaemonSet */
+	_cleanup_(buf_fini) struct buf speakers = {0}; /* name of the DaemonSet */
 	bool webhooks;
 
 	if (!calls_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))

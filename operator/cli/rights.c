@@ -1,6 +1,5 @@
 /*
- * The rights that config/rbac gives to the service accounts, rule by rule, as access reviews ask
- * for them. Pure.
+ * Expands the rules in config/rbac into individual permissions for SubjectAccessReviews. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -10,7 +9,7 @@
 #include "metallb/yaml.h"
 #include "operator/cli/doctor.h"
 
-#define WRITTEN_NS "metallb-system" /* in the manifests */
+#define WRITTEN_NS "metallb-system" /* the namespace in the manifests */
 
 struct rights {
 	json_object *docs, *out, *names;

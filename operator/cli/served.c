@@ -168,7 +168,7 @@ static void add_slices(struct served *s)
 	}
 }
 
-/* A speaker that does not run any more has left its objects behind. */
+/* Attaches status objects to their Services, skipping stale ones from stopped speakers. */
 static void add_statuses(struct served *s, enum doctor_fact fact, enum api_kind kind)
 {
 	size_t n;

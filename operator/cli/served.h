@@ -1,6 +1,6 @@
 /*
- * Which Services of a cluster can be reached from outside and by which nodes, as the speakers
- * report it, and why the others cannot. Pure.
+ * Determines from the speakers' reports which nodes announce each Service, and explains why other
+ * Services are not announced. No I/O.
  */
 #ifndef CLI_SERVED_H
 #define CLI_SERVED_H
@@ -12,24 +12,24 @@
 
 enum served_state {
 	SERVED_ANNOUNCED,
-	SERVED_PENDING, /* no address */
+	SERVED_PENDING, /* no load balancer IP yet */
 	SERVED_UNANNOUNCED,
-	SERVED_NO_ENDPOINT, /* not announced since no pod is ready */
-	SERVED_UNKNOWN,     /* what would tell cannot be read */
+	SERVED_NO_ENDPOINT, /* not announced because no endpoint is ready */
+	SERVED_UNKNOWN,     /* the status objects could not be read completely */
 };
 
-/* What one speaker reports of one Service. */
+/* One speaker's announcement of one Service. */
 struct served_by {
-	const struct service_status *status; /* its kind is the protocol */
+	const struct service_status *status; /* a ServiceL2Status or ServiceBGPStatus */
 	bool down; /* none of its BGP sessions carries an IP of the Service */
 };
 
-#define MOVE_SLACK (5 * USEC_PER_SEC) /* between a move and its event */
+#define MOVE_SLACK (5 * USEC_PER_SEC) /* tolerated lag of Events and status after a move */
 
 struct served_service {
 	const struct service *svc;
 	enum served_state state;
-	struct served_by *by; /* without the leftovers of failed nodes */
+	struct served_by *by; /* excludes stale status objects of failed nodes */
 	size_t n_by, cap_by;
 	const struct endpointslice **slices;
 	size_t n_slices, cap_slices;
@@ -41,53 +41,60 @@ struct served_session {
 	const char *peer, *node, *error;
 };
 
-/* Of an address in layer 2, from one node to another. */
+/* A change of a VIP's layer 2 owner. */
 struct served_move {
 	char from[254];
-	const char *why; /* in the event */
+	const char *why; /* borrowed from the Event */
 };
 
 struct served {
 	const struct doctor *d;
 	struct arena *arena;
-	struct api_object **objects; /* all that was decoded */
+	struct api_object **objects; /* owns all decoded objects */
 	size_t n_objects, cap_objects;
 	struct config *config;
 	struct config_report *report;
-	struct strs speakers; /* nodes with a Ready speaker, sorted; all when that is not known */
+	struct strs speakers; /* nodes with a Ready speaker, sorted; all nodes if unknown */
 	bool knows_speakers;
 	struct cluster_health health;
 	const struct node *const *nodes;
 	size_t n_nodes;
-	struct served_service *services; /* ours of type LoadBalancer, by namespace and name */
+	struct served_service *services; /* our LoadBalancer Services, sorted */
 	size_t n_services;
 	struct table by_key;
-	struct served_session *sessions; /* by peer, error and node */
+	struct served_session *sessions; /* sorted by peer, error and node */
 	size_t n_sessions, cap_sessions;
-	size_t n_up;                  /* others, as far as speakers write BGPSessions */
+	size_t n_up;                  /* number of Established BGPSessions */
 	struct table established;     /* "PEER NODE" -> struct bgp_session_status */
-	struct table assigned;        /* "NS/SERVICE NODE" -> its last event nodeAssigned */
-	struct announce_view **views; /* of the speakers' nodes; NULL: not needed so far */
+	struct table assigned;        /* "NS/SERVICE NODE" -> latest nodeAssigned Event */
+	struct announce_view **views; /* one per entry of `speakers`; built on demand */
 };
 
+/* Builds the model from the facts of `d`, which must outlive it. */
 struct served *served_new(const struct doctor *d);
-struct served *served_free(struct served *s); /* NULL is fine; returns NULL */
+struct served *served_free(struct served *s); /* Accepts and returns NULL. */
 
-/* ---- between the files served*.c ---- */
+/* ---- helpers shared by served*.c ---- */
 
-/* The objects of a list that can be read: the operator reports the others. */
+/*
+ * Decodes a list into an array of *n object pointers, owned by `s`. Skips invalid objects, which
+ * the operator reports.
+ */
 const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind kind, size_t *n);
+/* Sets `sessions`, `established` and `n_up`. */
 void served_find_sessions(struct served *s);
+/* Fills the `assigned` table. */
 void served_find_moves(struct served *s);
 /* Sets served_service.claimants. `all` holds the n Services of every type and class. */
 void served_find_claimants(struct served *s, const struct service *const *all, size_t n);
 
 /* Returns whether the list was read completely. */
 bool served_is_known(const struct served *s, enum doctor_fact fact);
+/* Returns whether the node has a Ready speaker, or true if the pods could not be read. */
 bool served_has_speaker(const struct served *s, const char *node);
 /* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
 bool served_peer_runs(const struct served *s, const char *name, const char *node);
-/* NULL: it is up, as far as known. */
+/* Returns the BGP session if it is reported as down, or NULL. */
 const struct served_session *served_find_session(const struct served *s, const char *peer,
 						 const char *node);
 
@@ -135,8 +142,12 @@ void served_confirm_routes(const struct served *s, const struct served_service *
 bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
 		    struct buf *fix);
 
+/* Extracts the previous owner and the reason from a nodeAssigned Event; false if it has none. */
 bool served_parse_move(json_object *event, struct served_move *out);
-/* How the Service came to node `to`, as its speaker tells; false: it has not told since then. */
+/*
+ * Parses the Event for the Service's latest move to node `to`. Returns false if there is none after
+ * `since` (wall-clock time) minus MOVE_SLACK.
+ */
 bool served_last_move(const struct served *s, const struct meta *service, const char *to,
 		      usec_t since, struct served_move *out);
 

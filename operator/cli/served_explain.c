@@ -1,6 +1,5 @@
 /*
- * Why no node announces an address: each speaker's own decision, made again from the cluster's
- * objects. Pure.
+ * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
  */
 #include <string.h>
 
@@ -9,16 +8,16 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/served.h"
 
-#define DECISIONS_MAX 20000 /* for all Services; about a second */
+#define DECISIONS_MAX 20000 /* total for all Services; takes about a second */
 #define NODES_MIN     3
 #define CONFLICT_AGE  (330 * USEC_PER_SEC) /* the Event is repeated every 300 s */
 #define HISTORY_AGE   (900 * USEC_PER_SEC)
 
-/* The further a reason is from the announcement the later it comes: the first one is told. */
+/* Ordered by how close a node came to announcing. The first reason that applies is reported. */
 static const struct reason {
 	enum announce_reason reason;
 	const char *why, *fix;
-	const char *rest; /* of the fix, behind the name of such a node; NULL: it names none */
+	const char *rest; /* if set, the advice is `fix`, a node name, and `rest` */
 } reasons[] = {
 	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
 	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
@@ -61,7 +60,7 @@ static void make_views(struct served *s)
 	}
 }
 
-/* So many of the speakers are asked for each Service that the answer comes soon. */
+/* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
 static size_t speakers_asked(const struct served *s)
 {
 	size_t n = 0;
@@ -75,11 +74,11 @@ static size_t speakers_asked(const struct served *s)
 }
 
 struct outcome {
-	size_t rank; /* in `reasons`; ARRAY_SIZE: none of them */
+	size_t rank; /* index into `reasons`, or its size if none applies */
 	const char *node, *pool;
-	bool l2, bgp;    /* some node would announce it so */
-	bool has_peer;   /* a route is for a peer that runs on its node */
-	bool unselected; /* no advertisement has its pool */
+	bool l2, bgp;    /* some node should announce with this protocol */
+	bool has_peer;   /* some node has a BGPPeer for one of the routes */
+	bool unselected; /* no advertisement selects the pool */
 };
 
 static void note(struct outcome *v, enum announce_reason reason, const char *node)
@@ -130,7 +129,7 @@ static void ask(const struct served *s, size_t speaker, const struct announce_se
 	}
 }
 
-/* The last event of the reason about the Service, not before `since`; NULL: none. */
+/* Returns the message of the Service's latest Event with `reason` at or after `since`, or NULL. */
 static const char *event_of(const struct served *s, const struct meta *meta, const char *reason,
 			    usec_t since)
 {
@@ -171,7 +170,7 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 	return CONFLICT_ACTIVE;
 }
 
-/* The speakers should announce it, and none reports that it does. */
+/* Explains a Service that should be announced but that no speaker reports as announced. */
 static bool explain_silence(const struct served *s, const struct served_service *service,
 			    const struct outcome *v, struct buf *why, struct buf *fix)
 {

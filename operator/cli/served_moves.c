@@ -1,6 +1,6 @@
 /*
- * From which node a Service came, and why, by the speakers' own words: the events nodeAssigned of
- * layer 2 (speaker/plan/moves.c).
+ * Finds a Service's previous layer 2 owner and the reason for the move in the speakers'
+ * nodeAssigned Events.
  */
 #include <string.h>
 
@@ -20,7 +20,7 @@ static char *key_of(const char *ns, const char *name, const char *node)
 	return xasprintf("%s/%s %s", ns, name, node);
 }
 
-/* The last one of each Service and node. */
+/* Keeps only the latest Event per Service and node. */
 void served_find_moves(struct served *s)
 {
 	json_object *events = s->d->f->known[FACT_REASONS].value;
@@ -41,7 +41,7 @@ void served_find_moves(struct served *s)
 	}
 }
 
-/* ...; before on node "n1": it did not answer for 602 ms */
+/* The message ends in: ; before on node "NODE": REASON */
 bool served_parse_move(json_object *event, struct served_move *out)
 {
 	static const char *const words[] = {"; before on node \"", "; back from node \""};
@@ -71,7 +71,7 @@ bool served_last_move(const struct served *s, const struct meta *service, const 
 	json_object *event = table_find(&s->assigned, key);
 	usec_t at;
 
-	/* events have whole seconds, and are written when there is time */
+	/* Event timestamps are truncated to seconds, and Events are written asynchronously. */
 	return event && clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &at) &&
 	       at > since - MOVE_SLACK && served_parse_move(event, out);
 }

@@ -1,6 +1,6 @@
 /*
  * Determines which routes reach a router. A ServiceBGPStatus lists the peers that the
- * advertisements select; the session must also be established and carry the address family. Pure.
+ * advertisements select; the session must also be established and carry the address family. No I/O.
  */
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /*
- * BGP sessions, by the BGPSessions of the speakers. Speakers that write none (of an earlier
- * version, or MetalLB's) tell of theirs by events: the last word of each node on each peer counts.
+ * Reads BGP session states from BGPSession objects. For a session without one, falls back to the
+ * latest sessionUp or sessionDown Event for that node and peer.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/served.h"
 
-/* Events have whole seconds; of two of one second the later one has the higher version. */
+/* Event timestamps have a resolution of one second, so resourceVersion breaks ties. */
 static bool is_later(json_object *a, usec_t at_a, json_object *b, usec_t at_b)
 {
 	const char *x = kube_meta_str(a, "resourceVersion");
@@ -46,7 +46,7 @@ static int session_cmp(const void *pa, const void *pb)
 	return c ? c : strcmp(a->node, b->node);
 }
 
-/* "(combined from similar events): node "n1": connection refused" */
+/* Extracts ERROR from a message such as: (combined from similar events): node "n1": ERROR */
 static const char *error_of(json_object *event)
 {
 	const char *text = kube_json_str(event, "message"), *after = strstr(text, "\": ");
@@ -60,7 +60,7 @@ static void session_add(struct served *s, const char *peer, const char *node, co
 	s->sessions[s->n_sessions++] = (struct served_session){peer, node, error};
 }
 
-/* *known gets the sessions that have an object. */
+/* Reads the BGPSessions and adds their "PEER NODE" keys to `known`. */
 static void objects_read(struct served *s, struct table *known)
 {
 	size_t n;
@@ -82,7 +82,7 @@ static void objects_read(struct served *s, struct table *known)
 	}
 }
 
-/* The last event of each session that has no object. */
+/* Collects the latest Event of each session that has no BGPSession. */
 static void events_read(struct served *s, const struct table *known, struct table *last)
 {
 	json_object *events = s->d->f->known[FACT_EVENTS].value;

@@ -1,5 +1,5 @@
 /*
- * kubectl metallb status: the first minute of an outage.
+ * `kubectl metallb status`: prints an overview of the cluster for triage, once or continuously.
  */
 #include "operator/cli/status.h"
 
@@ -52,7 +52,7 @@ struct screen {
 	struct buf shown;
 };
 
-/* In a terminal in place of what stands there, so that nothing flickers. */
+/* On a terminal, overwrites the previous output in place to avoid flicker. */
 static void screen_draw(const struct buf *text)
 {
 	if (!isatty(STDOUT_FILENO)) {
@@ -82,7 +82,7 @@ static void screen_update(void *user)
 	json_object *status = status_model(facts, NULL);
 	struct buf text = {0};
 
-	if (s->opt->output != OUTPUT_TEXT) { /* a document in each line */
+	if (s->opt->output != OUTPUT_TEXT) { /* one JSON document per line */
 		const char *json = json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN);
 
 		escape_text(json, strlen(json), &text);
@@ -93,7 +93,7 @@ static void screen_update(void *user)
 			buf_add_str(&text, "\n\n");
 		}
 		if (!isatty(STDOUT_FILENO))
-			look.now = 0; /* ages change all the time */
+			look.now = 0; /* omit ages, which would cause constant reprinting */
 		status_format(status, &look, &text);
 	}
 	json_object_put(status);

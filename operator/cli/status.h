@@ -1,5 +1,6 @@
 /*
- * kubectl metallb status: facts of a cluster as one JSON value, and that value as text. Pure.
+ * Summarizes the facts of a cluster as JSON for `kubectl metallb status`, and formats that summary
+ * as text. No I/O.
  *
  *   {complete, problems: [{check, message, fix, since}], notChecked: [{check, message}],
  *    warnings: [{check, message, fix}], history: [{check, message}], forbidden: [FACT],
@@ -7,13 +8,14 @@
  *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
  *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
  *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
+ *    sessions: [{peer, node, address, vrf, state, since, lastError}],
  *    services: [{namespace, name, addresses, state, probe,
  *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
  *                               peers, peersDown}]}]}
  *
- * state: announced, unannounced, pending (no address), noReadyPod or unknown. speakers and leader
- * are null when they are not known, leader is "" when there is none. complete: all was
- * read that tells whether Services are announced.
+ * A Service's state is announced, unannounced, pending (no IP), noReadyPod or unknown. "speakers"
+ * and "leader" are null if unknown; "leader" is "" if there is none. "complete" is true if all
+ * resources that determine the Services' states were readable.
  */
 #ifndef CLI_STATUS_H
 #define CLI_STATUS_H
@@ -24,7 +26,10 @@
 
 struct moves;
 
-/* moves: looks, too, and its list is "moves"; NULL: none. */
+/*
+ * Returns the summary, owned by the caller. Unless `moves` is NULL, also updates that history and
+ * includes it as "moves".
+ */
 struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
 /*
  * Returns the entry of "services" for a planned Service (plan_model.h), or NULL; the caller owns
@@ -33,12 +38,12 @@ struct json_object *status_model(const struct doctor_facts *f, struct moves *mov
  * `planned`.
  */
 struct json_object *status_service(const struct doctor_facts *f, struct json_object *planned);
-/* 0: nothing is wrong, 1: there are problems, 2: too little could be read to say. */
+/* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */
 int status_exit(struct json_object *status);
 
 struct status_look {
-	usec_t now; /* 0: not known */
-	bool all;   /* every pool and every Service */
+	usec_t now; /* wall-clock time; 0 omits ages */
+	bool all;   /* list everything instead of summarizing */
 	bool coloured;
 };
 /* Appends the result of status_model() as text, with its control characters escaped. */

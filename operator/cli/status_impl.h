@@ -1,5 +1,5 @@
 /*
- * Inside the status: status_model.c puts together what status_network.c says of nodes and routers.
+ * The parts of the status (status.h) that status_network.c builds for status_model.c.
  */
 #ifndef CLI_STATUS_IMPL_H
 #define CLI_STATUS_IMPL_H
@@ -8,6 +8,7 @@
 
 struct served;
 
+/* Return the "nodes" and "peers" arrays, owned by the caller. */
 json_object *status_nodes(const struct served *s);
 json_object *status_peers(const struct served *s);
 

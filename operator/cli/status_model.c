@@ -9,7 +9,7 @@
 #include "operator/cli/status_impl.h"
 #include "operator/install/render.h"
 
-/* What ends the most Services comes first; the others mostly follow from it. */
+/* Ordered by impact, so that root causes appear before their symptoms. */
 static const char *const checks[] = {
 	"crds",         "metallb",       "node-health", "programs",      "leader",
 	"bgp-sessions", "announced",     "services",    "kube-proxy",    "speaker-ports",
@@ -26,14 +26,14 @@ static json_object *text(const char *s)
 	return json_object_new_string(s);
 }
 
-/* ---- what is wrong ---- */
+/* ---- findings ---- */
 
 static void run_checks(struct doctor *d)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
 		const struct doctor_known *proxy = &d->f->known[FACT_KUBE_PROXY];
 
-		/* many network plugins replace it */
+		/* Many CNI plugins replace kube-proxy, so skip its check if it is absent. */
 		if (strcmp(checks[i], "kube-proxy") != 0 || proxy->value || proxy->problem)
 			doctor_run(d, checks[i]);
 	}
@@ -73,7 +73,7 @@ static bool is_complete(const struct doctor_facts *f)
 	return true;
 }
 
-/* What the person has no right to read, by the names of the facts. */
+/* Returns the names of the facts that the user lacks RBAC permissions to read. */
 static json_object *forbidden_json(const struct doctor_facts *f)
 {
 	json_object *list = json_object_new_array();
@@ -84,9 +84,9 @@ static json_object *forbidden_json(const struct doctor_facts *f)
 	return list;
 }
 
-/* ---- the programs and the pools ---- */
+/* ---- workloads, pools and sessions ---- */
 
-/* NULL: not known. */
+/* Returns {ready, total}, or NULL if the DaemonSet was not found. */
 static json_object *speakers_json(const struct doctor *d)
 {
 	const char *image;
@@ -102,7 +102,7 @@ static json_object *speakers_json(const struct doctor *d)
 	return o;
 }
 
-/* The operator notes its own in what it installs. */
+/* The operator records its version in an annotation on the DaemonSet. */
 static const char *version_of(const struct doctor *d)
 {
 	const char *image;
@@ -126,7 +126,7 @@ static json_object *pools_json(const struct doctor *d)
 		json_object *pool = doctor_item(from, i), *o;
 
 		if (!kube_json_get(pool, "status"))
-			continue; /* the operator has not counted yet */
+			continue; /* the operator has not written the status yet */
 		o = json_object_new_object();
 		set(o, "name", text(kube_meta_str(pool, "name")));
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
@@ -137,7 +137,7 @@ static json_object *pools_json(const struct doctor *d)
 	return list;
 }
 
-/* As the speakers write them; one that does not run cannot tell any more. */
+/* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
 static json_object *sessions_json(const struct doctor *d)
 {
 	static const char *const members[] = {"peer",  "node",  "address",  "vrf",
@@ -234,7 +234,7 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	return o;
 }
 
-/* ---- all of it ---- */
+/* ---- entry points ---- */
 
 json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 {
@@ -264,7 +264,8 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	set(out, "peers", status_peers(d.served));
 	if (moves) {
 		moves_look(moves, d.served);
-		json_object_deep_copy(moves_list(moves), &copy, NULL); /* the list goes on */
+		/* the original changes later */
+		json_object_deep_copy(moves_list(moves), &copy, NULL);
 		set(out, "moves", copy);
 	}
 	served_free(d.served);

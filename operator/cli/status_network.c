@@ -1,5 +1,5 @@
 /*
- * Nodes, routers and the sessions between them, for the status. Pure.
+ * Builds the status of nodes, BGP peers and their sessions. No I/O.
  */
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
@@ -44,7 +44,7 @@ json_object *status_nodes(const struct served *s)
 	return list;
 }
 
-/* [{node, up, error}] of the nodes where the peer's session should run. */
+/* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
 static json_object *sessions_json(const struct served *s, const struct config_peer *peer)
 {
 	json_object *list = json_object_new_array();
@@ -77,7 +77,7 @@ json_object *status_peers(const struct served *s)
 		const struct config_peer *valid = config_find_peer(s->config, name);
 
 		if (!valid)
-			continue; /* the configuration check tells why */
+			continue; /* the configuration check reports invalid peers */
 		o = json_object_new_object();
 		set(o, "name", json_object_new_string(name));
 		set(o, "address", json_object_new_string(doctor_text(peer, "spec", "peerAddress")));

@@ -1,6 +1,5 @@
 /*
- * The status for a terminal of 80 columns: first what is wrong, then a line for each part, then the
- * Services.
+ * Formats the status for an 80-column terminal: problems, a summary of components, then Services.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,7 @@
 #include "operator/cli/status.h"
 
 #define WIDTH        80
-#define SERVICES_MAX 20 /* more are summed up */
+#define SERVICES_MAX 20 /* above this, only totals are shown */
 #define POOLS_MAX    5
 #define NAMED        5
 #define PROBLEMS_MAX 20
@@ -53,9 +52,9 @@ static void add_comma(struct buf *out)
 	buf_add_str(out, out->len > 0 ? ", " : "");
 }
 
-/* ---- what is wrong ---- */
+/* ---- problems ---- */
 
-/* Text in lines, from column `indent` on, where the first line begins already. */
+/* Appends word-wrapped text. The cursor must already be at column `indent`. */
 static void add_wrapped(const char *text, size_t indent, struct buf *out)
 {
 	size_t column = indent;
@@ -78,7 +77,7 @@ static void add_wrapped(const char *text, size_t indent, struct buf *out)
 	buf_add_char(out, '\n');
 }
 
-/* Commands stay in one line, so that they can be copied. */
+/* kubectl commands are not wrapped, so that they can be copied. */
 static void add_fix(const char *fix, struct buf *out)
 {
 	if (!*fix)
@@ -133,7 +132,7 @@ static void add_unchecked(json_object *list, struct buf *out)
 {
 	for (size_t i = 0; i < doctor_count(list); i++) {
 		if (strstr(get(doctor_item(list, i), "message"), "orbidden"))
-			continue; /* told already */
+			continue; /* reported by add_forbidden() */
 		_cleanup_free_ char *line = xasprintf("%s: %s", get(doctor_item(list, i), "check"),
 						      get(doctor_item(list, i), "message"));
 
@@ -142,7 +141,7 @@ static void add_unchecked(json_object *list, struct buf *out)
 	}
 }
 
-/* ---- the parts ---- */
+/* ---- component summary ---- */
 
 static size_t free_of(json_object *pool)
 {
@@ -166,7 +165,7 @@ static void add_free(size_t n, const char *family, struct buf *out)
 		buf_printf(out, "%zu %s", n, family);
 }
 
-/* The fullest first. */
+/* Lists the pools with the fewest free IPs first. */
 static void add_pools(json_object *list, const struct status_look *look, struct buf *out)
 {
 	size_t n = doctor_count(list), shown = look->all || n <= POOLS_MAX ? n : POOLS_MAX;
@@ -186,7 +185,7 @@ static void add_pools(json_object *list, const struct status_look *look, struct 
 			   n - shown);
 }
 
-/* Which are down, and why, stands among the problems. */
+/* Appends only totals. Sessions that are down are listed as problems. */
 static void add_sessions(json_object *list, struct buf *out)
 {
 	size_t n = doctor_count(list), up = 0;
@@ -259,7 +258,7 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 
 /* ---- Services ---- */
 
-/* "3 nodes to tor"; returns since when the first of them does. */
+/* Appends a summary such as "3 nodes to tor". Returns the time of the oldest announcement. */
 static const char *describe_bgp(json_object *list, struct buf *out)
 {
 	const char *since = "", *node = "";
@@ -291,7 +290,7 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 	return since;
 }
 
-/* The node that answers in layer 2, and since when: of two addresses the last one that moved. */
+/* Appends the layer 2 owners. Returns the time of the newest announcement. */
 static const char *describe_layer2(json_object *list, struct buf *out)
 {
 	const char *since = "";
@@ -319,7 +318,7 @@ static void describe_by(json_object *service, usec_t now, struct buf *by, struct
 	add_age(*layer2 ? layer2 : bgp, now, age);
 }
 
-/* From where it came in the last hour, and why. */
+/* Appends the previous owner and the reason if the Service moved within the last hour. */
 static void describe_move(json_object *service, usec_t now, struct buf *out)
 {
 	json_object *list = kube_json_get(service, "announcedBy");
@@ -337,7 +336,7 @@ static void describe_move(json_object *service, usec_t now, struct buf *out)
 
 struct row {
 	struct buf cells[4];
-	struct buf move; /* on a line of its own; empty: none */
+	struct buf move; /* printed on a separate line unless empty */
 };
 
 struct widths {
@@ -369,7 +368,7 @@ static void row_fini(struct row *r)
 	buf_fini(&r->move);
 }
 
-/* A cell that is too long pushes the next one to a line of its own, in its column. */
+/* If a cell overflows, the row continues on a new line to keep the columns aligned. */
 static void add_row(const struct row *r, const struct widths *w, struct buf *out)
 {
 	size_t column = 0;
@@ -393,7 +392,7 @@ static void add_row(const struct row *r, const struct widths *w, struct buf *out
 
 static struct widths measure(const struct row *rows, size_t n)
 {
-	static const size_t max[] = {26, 15, 28}; /* with the age that makes 80 */
+	static const size_t max[] = {26, 15, 28}; /* 80 columns, including the age */
 	struct widths w = {{0}};
 
 	for (size_t c = 0; c < ARRAY_SIZE(max); c++) {
@@ -407,7 +406,7 @@ static struct widths measure(const struct row *rows, size_t n)
 	return w;
 }
 
-/* The first one has the titles; alone it is not shown. Frees them. */
+/* Appends a table, unless it has only the header in rows[0]. Frees `rows`. */
 static void add_rows(struct row *rows, size_t n, struct buf *out)
 {
 	struct widths w = measure(rows, n);
@@ -426,7 +425,7 @@ static bool is_in(json_object *service, const char *state)
 	return strcmp(get(service, "state"), state) == 0;
 }
 
-/* Those that are not announced come first; those without a ready pod are listed apart. */
+/* Lists unannounced Services first. Services without a ready pod are listed separately. */
 static void add_table(json_object *services, usec_t now, struct buf *out)
 {
 	size_t n = 1, max = doctor_count(services) + 1;

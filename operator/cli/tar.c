@@ -7,16 +7,16 @@
 
 #define BLOCK 512
 
-/* Numbers are octal texts. */
+/* Numeric fields are octal ASCII. */
 struct header {
 	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8];
-	char type; /* '0' or '\0': a file */
+	char type; /* '0' or '\0' for a regular file */
 	char link[100], magic[6], version[2], user[32], group[32], device[16], prefix[155],
 		rest[12];
 };
 _Static_assert(sizeof(struct header) == BLOCK, "the format's");
 
-/* Of all bytes, where those of the checksum itself are spaces. */
+/* Sums all header bytes, counting the checksum field as spaces. */
 static unsigned sum_of(const struct header *h)
 {
 	const unsigned char *p = (const unsigned char *)h;

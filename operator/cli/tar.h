@@ -1,5 +1,5 @@
 /*
- * Files in the tar format of POSIX (ustar), in memory. Pure.
+ * Reads and writes POSIX ustar archives in memory. No I/O.
  */
 #ifndef CLI_TAR_H
 #define CLI_TAR_H
@@ -9,18 +9,21 @@
 
 #define TAR_NAME_MAX 99
 
-/* name: at most TAR_NAME_MAX bytes; a longer one is cut. */
+/* Appends a file with modification time `at`. Truncates `name` to TAR_NAME_MAX bytes. */
 void tar_add(struct buf *out, const char *name, const void *data, size_t len, usec_t at);
-/* The two empty blocks behind the last file. */
+/* Appends the end-of-archive marker: two zero blocks. */
 void tar_end(struct buf *out);
 
 struct tar_file {
 	char name[TAR_NAME_MAX + 1];
-	const char *data; /* in the archive */
+	const char *data; /* points into the archive */
 	size_t len;
 };
 
-/* Start with *pos = 0. 1: a file; 0: there are no more; -1: this is no such archive. */
+/*
+ * Iterates over regular files. Set *pos to 0 first. Returns 1 for a file, 0 at the end, and -1 if
+ * the archive is malformed.
+ */
 int tar_next(const char *data, size_t len, size_t *pos, struct tar_file *out);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * kubectl metallb validate: what the admission webhook would say to each object of a stream, one
- * after the other as kubectl applies them, without a cluster. Also what the API server itself
- * checks by the CRDs' schemas, and references that nothing in the stream provides.
+ * `kubectl metallb validate`: runs CRD schema validation and the admission webhook's checks
+ * offline, on each object in the order in which kubectl would apply it. Also reports references
+ * that the input does not resolve.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,12 +18,12 @@
 struct validate {
 	const struct cli_options *opt;
 	struct docs docs;
-	json_object *findings; /* list */
+	json_object *findings; /* array */
 	size_t n_errors;
-	bool at_once; /* one build judges all */
+	bool at_once; /* validate all objects in one config_build() */
 };
 
-#define AT_ONCE 300 /* documents */
+#define AT_ONCE 300 /* document count above which `at_once` may be used */
 
 enum severity { NOTE, WARNING, ERROR };
 static const char *const severities[] = {"note", "warning", "error"};
@@ -54,7 +54,7 @@ static void add(struct validate *v, const struct doc *doc, enum severity severit
 }
 
 /*
- * A reason of the form "Kind namespace/name: field: reason" without what the finding says anyway.
+ * Adds a finding from a "Kind namespace/name: field: reason" message, without the redundant prefix.
  */
 static void add_reason(struct validate *v, const struct doc *doc, enum severity severity,
 		       const char *reason)
@@ -75,7 +75,7 @@ static void add_reason(struct validate *v, const struct doc *doc, enum severity 
 	add(v, doc, severity, field, "%s", reason + n + 2);
 }
 
-/* The stored object that doc would replace: an earlier document that passed. */
+/* Returns the earlier, admitted document that `doc` would update, or NULL. */
 static const struct doc *find_old(const struct validate *v, const struct doc *doc)
 {
 	for (const struct doc *d = doc; d-- > v->docs.items;)
@@ -102,7 +102,7 @@ static bool check_schema(struct validate *v, const struct doc *doc, const struct
 	return ok;
 }
 
-/* The findings about this object one by one; how many of them refuse it. */
+/* Adds a finding for each configuration error in the object. Returns the number of errors. */
 static size_t add_findings(struct validate *v, const struct doc *doc, const struct doc_lists *lists,
 			   bool ignore_references)
 {
@@ -129,7 +129,7 @@ static size_t add_findings(struct validate *v, const struct doc *doc, const stru
 	return n;
 }
 
-/* doc is decoded and the last of the lists' documents. */
+/* Returns whether the decoded `doc` would be admitted after the documents that precede it. */
 static bool check_admission(struct validate *v, const struct doc *doc, const struct doc *old)
 {
 	size_t place = (size_t)(doc - v->docs.items);
@@ -192,7 +192,7 @@ static void check_doc(struct validate *v, struct doc *doc)
 	}
 	bool judged = doc->kind <= API_COMMUNITY || doc->kind == API_METALLB;
 
-	/* age decides who gives way: make it the order of the documents */
+	/* The older object wins a conflict, so use document order as the creation time. */
 	doc->obj->meta.created = doc - v->docs.items + 1;
 	if (judged && !v->at_once && !check_admission(v, doc, old))
 		doc->obj = api_object_free(doc->obj);
@@ -202,8 +202,8 @@ static void check_doc(struct validate *v, struct doc *doc)
 }
 
 /*
- * Admission of each object builds everything anew. For a great many objects one build of all takes
- * its place: with age by order it comes to the same, unless an object is given twice.
+ * Admission rebuilds the configuration for every object, which is too slow for large inputs. A
+ * single build gives the same result unless an object appears twice.
  */
 static bool takes_one_build(const struct validate *v)
 {
@@ -234,7 +234,7 @@ static void add_note(void *user, const struct doc *doc, const char *field, const
 	add(user, doc, NOTE, field, "%s", text);
 }
 
-/* References that nothing in the stream provides, and what else deserves a word. */
+/* Checks the complete input for unresolved references, warnings and notes. */
 static void check_whole(struct validate *v)
 {
 	struct config_options opt = {.backend = v->opt->backend};

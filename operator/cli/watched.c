@@ -11,18 +11,18 @@
 #include "operator/cli/credentials.h"
 #include "operator/cli/fact_sources.h"
 
-#define SETTLE     0.03 /* seconds: changes in quick succession are looked at once */
+#define SETTLE     0.03 /* debounce delay in seconds */
 #define TICK       1.
-#define FIRST_WAIT (5 * USEC_PER_SEC)  /* for all lists, at the start */
-#define RENEW      (30 * USEC_PER_SEC) /* without the server: credentials may have expired */
+#define FIRST_WAIT (5 * USEC_PER_SEC)  /* timeout for the initial lists */
+#define RENEW      (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
 #define SOURCES    32
-/* Looking at everything takes at most this share of the time. */
+/* After an update, pause for this multiple of its duration to limit CPU usage. */
 #define SHARE 4
 
 struct watched_source {
 	struct watched *w;
 	const struct fact_source *from;
-	char *selector; /* of the only object */
+	char *selector; /* field selector for a single object */
 	struct kube_informer *informer;
 	bool changed;
 };
@@ -36,12 +36,12 @@ struct watched {
 	struct doctor_facts facts;
 	struct watched_source sources[SOURCES];
 	ev_timer settle, tick;
-	usec_t ahead; /* the server's clock before ours */
+	usec_t ahead; /* API server clock minus local clock */
 	usec_t began, well, ready;
 	char *problem, *server;
 };
 
-/* ---- one kind ---- */
+/* ---- informers ---- */
 
 static void *decode_service(struct json_object *json, struct err *err)
 {
@@ -105,7 +105,7 @@ static void source_start(struct watched_source *s)
 
 	if (s->from->resource == &kube_services)
 		spec.sources[0].decode = decode_service;
-	if (s->from->resource == &kube_endpointslices) /* before 1.21 */
+	if (s->from->resource == &kube_endpointslices) /* fallback for Kubernetes < 1.21 */
 		spec.sources[spec.n_sources++] =
 			(struct kube_source){&kube_endpointslices_v1beta1, kube_decode_json};
 	if (s->from->name) {
@@ -135,7 +135,7 @@ static void source_read(struct watched_source *s)
 	size_t first = 0;
 
 	if (!kube_informer_is_synced(s->informer)) {
-		if (k->value) /* of before the credentials were renewed */
+		if (k->value) /* keep the old value while resyncing after a reconnect */
 			return;
 		free(k->problem);
 		k->problem = kube_informer_is_not_served(s->informer)
@@ -159,7 +159,7 @@ static void on_version(void *user, const struct kube_result *r)
 {
 	struct watched *w = user;
 
-	if (r->date > 0) /* whole seconds: the middle of them */
+	if (r->date > 0) /* The Date header has whole seconds; assume the midpoint. */
 		w->ahead = r->date * USEC_PER_SEC + USEC_PER_SEC / 2 - clock_wall();
 }
 
@@ -192,7 +192,7 @@ static bool connect_to(struct watched *w, struct err *err)
 	return true;
 }
 
-/* ---- all of it ---- */
+/* ---- updates ---- */
 
 bool watched_is_complete(const struct watched *w)
 {
@@ -203,7 +203,10 @@ bool watched_is_complete(const struct watched *w)
 	return true;
 }
 
-/* A kind that may not be read is one thing, a server that has gone another. */
+/*
+ * Returns an error if a synced informer fails or if none could sync. A single kind that was never
+ * readable does not make the facts stale.
+ */
 static const char *find_problem(const struct watched *w)
 {
 	const char *refusal = NULL;
@@ -230,7 +233,7 @@ static void look(struct watched *w)
 	free(w->problem);
 	w->problem = find_problem(w) ? xstrdup(find_problem(w)) : NULL;
 	if (w->problem && began - w->well > RENEW)
-		(void)connect_to(w, &err); /* what is wrong is shown already */
+		(void)connect_to(w, &err); /* w->problem already reports the failure */
 	if (!w->problem || began - w->well > RENEW)
 		w->well = began;
 	if (!watched_is_complete(w) && began - w->began < FIRST_WAIT)
@@ -277,7 +280,7 @@ struct watched *watched_new(const struct cli_options *opt, void (*on_change)(voi
 	struct watched *w = xcalloc(1, sizeof(*w));
 
 	_Static_assert(SOURCES >= FACT_COUNT, "one for each fact");
-	log_set_level(LOG_NONE); /* what goes wrong is shown */
+	log_set_level(LOG_NONE); /* errors appear in the status instead */
 	w->opt = *opt;
 	w->on_change = on_change;
 	w->user = user;

@@ -1,6 +1,6 @@
 /*
- * A cluster's facts (doctor.h), kept as they are by watches. While the API server is away the last
- * ones stay.
+ * Keeps the facts of a cluster (doctor.h) up to date with watches. While the API server is
+ * unreachable, the last known facts remain available.
  */
 #ifndef CLI_WATCHED_H
 #define CLI_WATCHED_H
@@ -11,19 +11,20 @@
 struct watched;
 
 /*
- * on_change: soon after something has changed, and each second, since some verdicts depend on the
- * time. Not before all was read that can be read, unless that takes long. NULL with the reason:
- * there is no way to ask.
+ * Starts the watches on the default event loop. Calls `on_change` shortly after each change, and
+ * about once a second because some checks depend on the time. The first call waits up to 5 s for
+ * the initial lists. Returns NULL and sets `err` if no client can be created.
  */
 struct watched *watched_new(const struct cli_options *opt, void (*on_change)(void *user),
 			    void *user, struct err *err);
-struct watched *watched_free(struct watched *w); /* returns NULL; NULL is fine */
-/* Borrowed until the loop goes on. */
+struct watched *watched_free(struct watched *w); /* Accepts and returns NULL. */
+/* Returns the current facts, borrowed until control returns to the event loop. */
 const struct doctor_facts *watched_facts(struct watched *w);
-/* All that can be read is there. */
+/* Returns whether every informer has either synced or failed. */
 bool watched_is_complete(const struct watched *w);
-/* Why the facts are not up to date; NULL: they are. */
+/* Returns why the facts are stale (borrowed), or NULL if they are current. */
 const char *watched_problem(const struct watched *w);
+/* Returns the URL of the API server (borrowed). */
 const char *watched_server(const struct watched *w);
 
 #endif

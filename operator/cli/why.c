@@ -1,6 +1,6 @@
 /*
- * kubectl metallb why: one Service of a cluster. What the programs should make of it, by the same
- * code as the plan; beside it, what the speakers say that they do.
+ * `kubectl metallb why`: explains one Service by showing its plan next to the state that the
+ * speakers report.
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 
 struct target {
 	const char *ns, *name;
-	char *copy; /* both point into it or into the context's namespace */
+	char *copy; /* storage for `name`, and for `ns` if the operand includes it */
 	char *context_ns;
 };
 
@@ -70,7 +70,7 @@ static json_object *planned_find(json_object *plan, const struct target *t)
 	return NULL;
 }
 
-/* ---- what the speakers say ---- */
+/* ---- reported state ---- */
 
 static json_object *strs_json(const struct strs *s)
 {
@@ -81,7 +81,7 @@ static json_object *strs_json(const struct strs *s)
 	return list;
 }
 
-/* [{node, interfaces or peers}] of the status objects of the kind. */
+/* Returns [{node, interfaces or peers}] from the Service's status objects of this kind. */
 static json_object *statuses(const struct docs *docs, const struct target *t, enum api_kind kind)
 {
 	json_object *list = json_object_new_array();
@@ -119,7 +119,7 @@ static void print_statuses(const char *what, json_object *list, const char *of)
 	}
 }
 
-/* Whether it is announced, by what the cluster reports; NULL when that cannot be read. */
+/* Returns the Service's reported state (see status_service()), or NULL if it is unavailable. */
 static json_object *state_find(const struct cli_options *opt, json_object *planned)
 {
 	struct doctor_facts facts = {0};
@@ -135,7 +135,7 @@ static bool is_announced(json_object *svc, json_object *state)
 {
 	const char *s = state ? kube_json_str(state, "state") : "unknown";
 
-	if (strcmp(s, "unknown") == 0) /* then what should be */
+	if (strcmp(s, "unknown") == 0) /* fall back to the plan */
 		return json_object_array_length(plan_member(svc, "addresses")) > 0 &&
 		       json_object_array_length(plan_member(svc, "unannounced")) == 0;
 	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&
@@ -143,7 +143,7 @@ static bool is_announced(json_object *svc, json_object *state)
 	       strcmp(kube_json_str(state, "probe"), "unreachable") != 0;
 }
 
-/* ---- the answer ---- */
+/* ---- output ---- */
 
 static bool is_empty(json_object *list)
 {
@@ -221,7 +221,7 @@ static void print_answer(json_object *svc, json_object *state, const struct targ
 	print_health(state);
 }
 
-/* Why the plan has nothing to say of it. */
+/* Prints why the Service is not in the plan, and returns the exit status. */
 static int not_ours(const struct cli_options *opt, const struct docs *docs, const struct target *t)
 {
 	const struct service *svc = service_find(docs, t);

@@ -15,7 +15,7 @@ static const char *const prefixes[KEEP_WATCH_COUNT] = {
 };
 
 struct keep_watch {
-	struct kube_informer *informer; /* of struct problem */
+	struct kube_informer *informer; /* stores struct problem */
 	char *messages[KEEP_WATCH_COUNT];
 	void (*on_change)(void *user);
 	void *user;
@@ -23,7 +23,7 @@ struct keep_watch {
 
 struct problem {
 	char *node;
-	char *why[KEEP_WATCH_COUNT]; /* NULL: none */
+	char *why[KEEP_WATCH_COUNT]; /* the reason per feature, or NULL */
 };
 
 static void problem_free(void *value)
@@ -36,7 +36,7 @@ static void problem_free(void *value)
 	free(p);
 }
 
-/* The rest of the line. */
+/* Returns a copy of the rest of the line after `prefix`, or NULL if the prefix is absent. */
 static char *why_find(const char *text, const char *prefix)
 {
 	const char *why = strstr(text, prefix);
@@ -47,7 +47,7 @@ static char *why_find(const char *text, const char *prefix)
 	return xstrndup(why, strcspn(why, "\n"));
 }
 
-/* A state without such a problem is not of interest. */
+/* ConfigurationStates without a data plane problem are not cached. */
 static void *problem_decode(struct json_object *state, struct err *err)
 {
 	const char *text = kube_json_str(kube_json_get(state, "status"), "errorSummary");

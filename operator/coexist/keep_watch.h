@@ -18,10 +18,10 @@ enum keep_watch_what {
 
 struct keep_watch;
 
-/* on_change: keep_watch_message() is another now. Borrowed for its life. */
+/* Starts the watch. Calls on_change() when a message changes. client and ns are borrowed. */
 struct keep_watch *keep_watch_new(struct kube_client *client, const char *ns,
 				  void (*on_change)(void *user), void *user);
-/* "": on all nodes they are, or need not be. */
+/* Returns the affected nodes and reasons (borrowed), or "" if no node reports a problem. */
 const char *keep_watch_message(const struct keep_watch *w, enum keep_watch_what what);
 struct keep_watch *keep_watch_free(struct keep_watch *w);
 

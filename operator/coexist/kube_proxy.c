@@ -1,6 +1,6 @@
 /*
- * The ConfigMap holds a KubeProxyConfiguration as YAML under a key of any name. It is edited as
- * text, so that a person's comments stay, and read again to see that nothing else has changed.
+ * The ConfigMap holds a KubeProxyConfiguration as YAML under an arbitrary key. The YAML is edited
+ * as text to preserve comments, then parsed again to verify that nothing else changed.
  */
 #include "operator/coexist/kube_proxy.h"
 
@@ -11,7 +11,7 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
-/* The first text of `data` that is a KubeProxyConfiguration, read; the caller puts it. */
+/* Returns the first KubeProxyConfiguration in `data`, parsed and owned by the caller, or NULL. */
 static json_object *find_config(json_object *configmap, const char **key, const char **text)
 {
 	json_object *data = kube_json_get(configmap, "data");
@@ -68,7 +68,7 @@ static const char *line_start(const char *text, size_t line)
 	return text;
 }
 
-/* "strictARP: false" on this line becomes true. */
+/* Changes the value of strictARP on the given line to true. */
 static bool replace_value(const char *text, size_t line, struct buf *out)
 {
 	const char *start = line_start(text, line);
@@ -87,7 +87,7 @@ static bool replace_value(const char *text, size_t line, struct buf *out)
 	return true;
 }
 
-/* A line of its own in the block that starts behind the line of "ipvs:". */
+/* Inserts "strictARP: true" below the "ipvs:" line. */
 static void insert_line(const char *text, size_t line, json_object *ipvs, struct buf *out)
 {
 	const char *start = line_start(text, line), *end = start + strcspn(start, "\n");
@@ -134,7 +134,7 @@ static void edit(const char *text, json_object *conf, struct buf *out)
 		   len > 0 && text[len - 1] != '\n' ? "\n" : "");
 }
 
-/* What the text must say afterwards. */
+/* Sets strictARP in the parsed configuration, giving the expected result of the text edit. */
 static void set_strict(json_object *conf)
 {
 	json_object *ipvs = kube_json_get(conf, "ipvs");

@@ -1,7 +1,7 @@
 /*
- * kube-proxy's configuration, as far as it decides whether layer 2 can work: in IPVS mode every
- * node holds every Service's address on an interface and answers ARP for it, unless strictARP is
- * set. Pure; the operator tells it by an Event, `kubectl metallb doctor` checks and mends it.
+ * Checks and edits kube-proxy's strictARP setting. In IPVS mode, every node binds every VIP to an
+ * interface and, without strictARP, replies to ARP requests for it, which breaks layer 2 mode. The
+ * operator reports this in an Event, and `kubectl metallb doctor` can fix it. No I/O.
  */
 #ifndef OPERATOR_KUBE_PROXY_H
 #define OPERATOR_KUBE_PROXY_H
@@ -14,19 +14,20 @@
 struct json_object;
 
 #define KUBE_PROXY_NS     "kube-system"
-#define KUBE_PROXY_CONFIG "kube-proxy" /* the ConfigMap that kubeadm makes */
+#define KUBE_PROXY_CONFIG "kube-proxy" /* the ConfigMap that kubeadm creates */
 
 enum kube_proxy_arp {
-	KUBE_PROXY_FINE,   /* another mode, or strictARP is set */
+	KUBE_PROXY_FINE,   /* not IPVS, or strictARP is set */
 	KUBE_PROXY_LOOSE,  /* IPVS without strictARP */
-	KUBE_PROXY_UNKNOWN /* there is no configuration that can be read in it */
+	KUBE_PROXY_UNKNOWN /* no parsable KubeProxyConfiguration */
 };
 
-/* configmap: the object. mode gets the name of kube-proxy's mode unless UNKNOWN. */
+/* Checks the ConfigMap and appends the proxy mode to `mode`, unless the result is unknown. */
 enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *mode);
 /*
- * The ConfigMap's text with strictARP set, all else as it is, comments too. *key is the key of it
- * in `data`, borrowed. False with the reason when it cannot be done so.
+ * Sets `text` to the configuration with strictARP enabled, preserving formatting and comments, and
+ * *key to its key in `data` (borrowed). Returns false with err if the configuration is missing or
+ * cannot be edited safely.
  */
 bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, struct buf *text,
 			       struct err *err);

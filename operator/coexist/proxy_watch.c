@@ -1,5 +1,5 @@
 /*
- * Follows the one ConfigMap kube-system/kube-proxy; the judgement is kube_proxy.c's.
+ * Watches the ConfigMap kube-system/kube-proxy and evaluates it with kube_proxy.c.
  */
 #include "operator/coexist/proxy_watch.h"
 

@@ -1,5 +1,5 @@
 /*
- * Tells when kube-proxy runs in a mode in which layer 2 cannot work: IPVS without strictARP.
+ * Warns when kube-proxy runs in IPVS mode without strictARP, which breaks layer 2 mode.
  */
 #ifndef OPERATOR_PROXY_WATCH_H
 #define OPERATOR_PROXY_WATCH_H
@@ -8,21 +8,21 @@
 #include "metallb/kube_event.h"
 
 #define PROXY_WATCH_REASON "KubeProxyStrictARP"
-extern const char proxy_watch_loose[]; /* what is wrong, and the fix */
+extern const char proxy_watch_loose[]; /* the warning message, including the fix */
 
 struct proxy_watch;
 
 struct proxy_watch_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
-	const char *ns, *pod_name;     /* the pod gets the events; "" = none */
-	void (*on_change)(void *user); /* the answer is another now */
+	const char *ns, *pod_name;     /* the pod to emit Events on; "" = no Events */
+	void (*on_change)(void *user); /* called when proxy_watch_is_loose() changes */
 	void *user;
 };
 
-/* Borrowed for its life. */
+/* Starts the watch. Everything that spec points to is borrowed. */
 struct proxy_watch *proxy_watch_new(const struct proxy_watch_spec *spec);
-/* It is in such a mode. */
+/* Reports whether kube-proxy is configured for IPVS without strictARP. */
 bool proxy_watch_is_loose(const struct proxy_watch *w);
 struct proxy_watch *proxy_watch_free(struct proxy_watch *w);
 

@@ -1,7 +1,7 @@
 /*
- * By image first: every build of MetalLB that is known names itself (quay.io/metallb/controller,
- * bitnami/metallb-speaker, openshift4/metallb-rhel9, mirrors of them). An image of another name is
- * MetalLB's controller when it has MetalLB's environment and does not run our program.
+ * Matches the image name first (quay.io/metallb/controller, bitnami/metallb-speaker and their
+ * mirrors). Any other image, such as openshift4/metallb-rhel9, counts as MetalLB if the container
+ * has MetalLB's environment variables and its command is not ours.
  */
 #include "operator/coexist/rival.h"
 
@@ -54,7 +54,7 @@ static bool has_env(json_object *container, const char *name)
 	return false;
 }
 
-/* The first word of the command without its directory; "" when the image decides. */
+/* Returns the basename of command[0], or "" if the container uses the image's entrypoint. */
 static const char *program(json_object *container)
 {
 	json_object *command = kube_json_get(container, "command");

@@ -1,7 +1,7 @@
 /*
- * Telling MetalLB's workloads from our own. Both may carry the same names, labels and environment;
- * what runs in the container tells them apart. Pure; shared by the operator, which stands back
- * while MetalLB's controller is Ready, and by `kubectl metallb doctor`.
+ * Distinguishes MetalLB's workloads from ours by container image and command, since names, labels
+ * and environment can be identical. Used for the operator's standby mode and by `kubectl metallb
+ * doctor`. No I/O.
  */
 #ifndef OPERATOR_RIVAL_H
 #define OPERATOR_RIVAL_H
@@ -13,30 +13,30 @@
 struct json_object;
 
 enum rival_kind {
-	RIVAL_NONE,               /* something else */
-	RIVAL_OUR_OPERATOR,       /* a container whose command is /operator, with METALLB_ names */
-	RIVAL_OUR_SPEAKER,        /* the same of /speaker */
-	RIVAL_METALLB_CONTROLLER, /* MetalLB's, by image or by environment */
+	RIVAL_NONE,               /* an unrelated workload */
+	RIVAL_OUR_OPERATOR,       /* runs /operator with METALLB_* environment variables */
+	RIVAL_OUR_SPEAKER,        /* runs /speaker with METALLB_NODE_NAME */
+	RIVAL_METALLB_CONTROLLER, /* recognized by image or environment */
 	RIVAL_METALLB_SPEAKER,
 };
 
-/* A Deployment, DaemonSet or Pod. *image gets the image of the container that decided. */
+/* Classifies a Deployment, DaemonSet or Pod. *image is the matching image (borrowed), or "". */
 enum rival_kind rival_of(struct json_object *workload, const char **image);
 
-/* One of MetalLB's speakers is in this list of Pods. */
+/* Reports whether a PodList contains one of MetalLB's speakers. */
 bool rival_has_speaker(struct json_object *pods);
 
 #define RIVAL_PATIENCE (60 * USEC_PER_SEC)
 
-/* What is remembered between looks; all zero at first. */
+/* State kept between polls. Initialize it to zero. */
 struct rival_watch {
-	usec_t seen; /* MetalLB's controller was Ready then, or first looked for */
+	usec_t seen; /* when MetalLB's controller was last Ready, or the time of the first poll */
 };
 
 /*
- * The name of the Deployment of MetalLB's controller that is in charge, NULL when none is: one that
- * is Ready, or that wants replicas and may get Ready again. deployments is a list, of one
- * namespace. Borrowed from it.
+ * Returns the name of MetalLB's active controller Deployment, or NULL. A controller is active
+ * unless it is scaled to zero or has not been Ready for RIVAL_PATIENCE. The name is borrowed from
+ * `deployments`, the DeploymentList of one namespace.
  */
 const char *rival_in_charge(struct rival_watch *w, struct json_object *deployments, usec_t now);
 

@@ -1,6 +1,6 @@
 /*
- * A look at the Deployments of our namespace every few seconds; the judgement is rival.c's. Where
- * RBAC denies the list, the operator logs that and continues as if there were none.
+ * Polls the Deployments in the operator's namespace and evaluates them with rival.c. If RBAC denies
+ * the list, the operator logs a warning and assumes that there is no foreign controller.
  */
 #include "operator/coexist/stand_back.h"
 
@@ -12,7 +12,7 @@
 #include "operator/coexist/rival.h"
 
 #define LOOK_S      5.
-#define RETRY_S     0.5 /* before the first answer */
+#define RETRY_S     0.5 /* poll interval until the first result */
 #define TELL_PERIOD (300 * USEC_PER_SEC)
 
 struct stand_back {
@@ -20,10 +20,10 @@ struct stand_back {
 	ev_timer timer;
 	struct kube_call *call;
 	struct rival_watch watch;
-	bool known, in_charge; /* MetalLB is */
+	bool known, in_charge; /* in_charge: MetalLB's controller is active */
 	bool complained;
 	usec_t told_at;
-	char *message; /* while MetalLB is in charge, else NULL */
+	char *message; /* NULL unless on standby */
 };
 
 static void tell(const struct stand_back *s, const char *type, const char *reason,
@@ -53,7 +53,7 @@ static void tell_taking_over(const struct stand_back *s)
 	tell(s, "Normal", "TakingOver", "MetalLB's controller is gone: addresses are given out");
 }
 
-/* Returns whether it says something else now. */
+/* Returns whether the message changed. */
 static bool set_message(struct stand_back *s, const char *name)
 {
 	char *message = name ? xasprintf("MetalLB's controller %s/%s is in charge: no address is "
@@ -79,7 +79,7 @@ static void on_list(void *user, const struct kube_result *r)
 	if (r->ok)
 		name = rival_in_charge(&s->watch, r->body, now);
 	else if (r->status != 403 && r->status != 401)
-		return; /* no answer: what was known stays */
+		return; /* Keep the previous state after a transient error. */
 	else if (!s->complained)
 		log_warn("cannot see whether MetalLB's controller runs here", "error", r->message,
 			 NULL);

@@ -1,6 +1,7 @@
 /*
- * Whether MetalLB's controller is in charge in our namespace. While it is we give out nothing and
- * leave webhooks, CRDs and the gossip Secret alone; two allocators would give addresses twice.
+ * Detects an active MetalLB controller in the operator's namespace. Two allocators would assign
+ * duplicate IPs, so the operator then stays on standby: it allocates nothing and does not modify
+ * webhooks, CRDs or the gossip Secret.
  */
 #ifndef OPERATOR_STAND_BACK_H
 #define OPERATOR_STAND_BACK_H
@@ -15,17 +16,17 @@ struct stand_back;
 struct stand_back_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
-	const char *ns, *pod_name;     /* the pod gets the events; "" = none */
-	void (*on_change)(void *user); /* the answer is another now, or known for the first time */
+	const char *ns, *pod_name;     /* the pod to emit Events on; "" = no Events */
+	void (*on_change)(void *user); /* called with the first result and on every change */
 	void *user;
 };
 
-/* Borrowed for its life. Looks at once, and again every few seconds. */
+/* Polls immediately and then every few seconds. Everything that spec points to is borrowed. */
 struct stand_back *stand_back_new(const struct stand_back_spec *spec);
 struct stand_back *stand_back_free(struct stand_back *s);
-/* It is known that no other controller is in charge. */
+/* Returns false before the first result and while MetalLB's controller is active. */
 bool stand_back_may_work(const struct stand_back *s);
-/* The controller that is in charge instead; "": none is known. */
+/* Returns the standby message (borrowed), which names the active controller, or "". */
 const char *stand_back_message(const struct stand_back *s);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Upgrading a CRD: its names and versions become ours; its conversion, its stored versions and what
- * others put into its metadata stay. Pure.
+ * An upgrade replaces spec.names and spec.versions. It preserves conversion settings, stored
+ * versions and metadata added by others. No I/O.
  */
 #include "operator/install/crd_plan.h"
 

@@ -1,5 +1,5 @@
 /*
- * Whether and how a CRD that is there is brought to the one that the operator carries. Pure.
+ * Decides whether and how to upgrade a live CRD to the embedded version. No I/O.
  */
 #ifndef OPERATOR_CRD_PLAN_H
 #define OPERATOR_CRD_PLAN_H
@@ -11,14 +11,15 @@ struct json_object;
 #define CRD_SCHEMA_VERSION "metallb.io/schema-version" /* annotation: a number */
 
 enum crd_action {
-	CRD_CURRENT, /* the same schema version: left as it is */
-	CRD_NEWER,   /* of a later operator: left as it is */
-	CRD_WRITE,   /* *update is to be put */
+	CRD_CURRENT, /* same schema version: no change */
+	CRD_NEWER,   /* installed by a newer operator: no change */
+	CRD_WRITE,   /* older: PUT *update */
 };
 
 /*
- * *update carries live's resourceVersion, conversion and everything else that is not the schema's.
- * A version in which objects are still stored stays, with live's schema, if ours is without it.
+ * Compares schema versions. For CRD_WRITE, *update receives the upgraded CRD, owned by the caller,
+ * which retains the live resourceVersion, conversion settings and other non-schema fields. A
+ * version in status.storedVersions that `ours` lacks is retained with its live schema.
  */
 enum crd_action crd_plan(struct json_object *live, struct json_object *ours,
 			 struct json_object **update);

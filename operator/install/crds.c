@@ -1,6 +1,6 @@
 /*
- * One CRD after the other: read, made when there is none, else planned (crd_plan.c) and written
- * with the resourceVersion it was read with. What fails is told and tried again later.
+ * Fetches each CRD, then creates it or upgrades it (crd_plan.c) with its resourceVersion as a
+ * precondition. Requests run one at a time. Failures are reported and retried.
  */
 #include "operator/install/crds.h"
 
@@ -20,14 +20,14 @@
 
 /* One of the embedded CRDs. */
 struct crd {
-	struct json_object *live; /* as it was read just now */
+	struct json_object *live; /* the result of the preceding GET, or NULL */
 	bool absent, settled;
-	char *problem; /* of the last request; NULL: none */
+	char *problem; /* the last request error, or NULL */
 };
 
 struct crds {
 	struct crds_spec spec;
-	struct keeper *keeper; /* by file names */
+	struct keeper *keeper; /* keyed by file name */
 	struct crd *items;
 	struct buf problem;
 	bool settled;
@@ -42,7 +42,7 @@ static size_t index_of(const char *file)
 	return i;
 }
 
-/* Tells when all have been looked at, and when there is something else to say about them. */
+/* Calls on_change() once every CRD has been attempted, and again when the errors change. */
 static void tell(struct crds *c)
 {
 	struct buf problem = {0};
@@ -87,8 +87,10 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	step->ref.resource = &kube_crds;
 	step->ref.name = arena_strdup(step->arena, kube_meta_str(ours, "name"));
 	if (crd->absent) {
-		/* By server-side apply, which needs the right to create for this name only. Not by
-		 * force: kubectl may be making it. */
+		/*
+		 * Server-side apply lets RBAC restrict the create permission to this name. Do not
+		 * force: kubectl may be creating the CRD concurrently.
+		 */
 		step->verb = KEEP_APPLY;
 		step->manager = RENDER_MANAGER;
 		buf_add_str(&step->body, render_text(ours));

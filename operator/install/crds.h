@@ -1,6 +1,5 @@
 /*
- * The CRDs that the operator carries, brought to the API server by the leader: once, when it begins
- * to lead.
+ * Installs or upgrades the embedded CRDs, once each time a replica becomes the active leader.
  */
 #ifndef OPERATOR_CRDS_H
 #define OPERATOR_CRDS_H
@@ -11,20 +10,19 @@ struct crds;
 
 struct crds_spec {
 	struct kube_client *client;
-	bool (*may_write)(void *may_write_user); /* asked right before each request */
+	bool (*may_write)(void *may_write_user); /* checked before each request */
 	void *may_write_user;
-	/* All are looked at, or what came in between has changed. */
+	/* Called once every CRD has been attempted, and whenever crds_problem() changes later. */
 	void (*on_change)(void *user);
 	void *user;
 };
 
-/* Borrowed for its life. */
+/* Starts the installation. Everything that spec points to is borrowed. */
 struct crds *crds_new(const struct crds_spec *spec);
 struct crds *crds_free(struct crds *c);
-/* Each has been looked at, well or not. */
+/* Reports whether every CRD has been attempted, successfully or not. */
 bool crds_are_settled(const struct crds *c);
-/* What a person should know: a CRD that could not be read or written. "" when all is well.
- */
+/* Returns the errors (borrowed) of CRDs that could not be read or written, or "". */
 const char *crds_problem(const struct crds *c);
 
 #endif

@@ -1,7 +1,6 @@
 /*
- * The last two DaemonSets that were all ready, in a ConfigMap: what to go back to. Which one is to
- * run is a matter of what is there, never of what was decided before, so that another leader goes
- * on in the same way. Pure.
+ * Stores the last two fully rolled out DaemonSet revisions in a ConfigMap, as rollback targets. The
+ * choice of revision depends only on cluster state, so a new leader makes the same choice. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -25,8 +24,7 @@ static const struct history_entry *usable(const struct history_entry *e, const c
 	return *e->sum && *e->daemonset && strcmp(e->sum, wanted) != 0 ? e : NULL;
 }
 
-/* The history is not written meanwhile (history_format is only asked about the wanted one), so that
- * the answer stays the same. */
+/* The choice is stable during a rollback, because only the desired revision is ever recorded. */
 const struct history_entry *history_choose(const struct history *h,
 					   const struct history_question *q)
 {

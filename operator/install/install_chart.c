@@ -1,8 +1,7 @@
 /*
- * What a Helm chart says of the speakers: the MetalLB resource is made from its ConfigMap, and
- * again when that has changed. In between the resource is a person's, to change or to delete. Both
- * it and the speakers are owned by the ConfigMap: they go with the chart, also when no operator is
- * left.
+ * Applies the MetalLB resource from the Helm chart's ConfigMap, initially and whenever the chart's
+ * spec changes. In between, users may edit or delete the resource. The ConfigMap owns the resource
+ * and the speaker DaemonSet, so uninstalling the chart deletes both even if no operator is running.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -32,7 +31,7 @@ bool install_settle_chart(struct install_plan *p, struct keep_step *step)
 	want = render_chart(map, sum, &err);
 	if (!want) {
 		p->blocked = xstrdup(err.msg);
-		return true; /* nothing is changed before it can be read */
+		return true; /* Block all changes until the ConfigMap is valid. */
 	}
 	if (strcmp(render_annotation(own, INSTALL_MARK), sum) == 0) {
 		busy = false;

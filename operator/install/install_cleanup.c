@@ -1,10 +1,10 @@
 /*
- * What is to go. Without a MetalLB resource: the first time the default one is made, so that
- * applying config/default is the whole installation. After that its absence means "remove": the
- * speakers are told to take back what they announce, and when they have (or have had their time)
- * they and everything made for them go. What a person made stays, and so do the CRDs.
+ * Handles a missing MetalLB resource. On first install, the default resource is created, so that
+ * applying config/default is sufficient. Later, a missing resource means uninstall: the speakers
+ * withdraw their announcements, and once they finish or time out, they and their related objects
+ * are deleted. User-created objects and the CRDs remain.
  *
- * With a MetalLB resource: monitors that the current settings no longer ask for are deleted.
+ * Also deletes monitors that the current settings no longer enable.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -25,7 +25,7 @@ static struct json_object *first_of(const struct kube_result *result)
 							   : NULL;
 }
 
-/* ---- the speakers ---- */
+/* ---- speaker removal ---- */
 
 static void on_status(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
@@ -35,7 +35,7 @@ static void on_status(struct install_plan *p, const struct kube_result *result, 
 		p->look_at = now + LOOK_INTERVAL;
 }
 
-/* Asks until the speakers have deleted every status of theirs, or their time is up. */
+/* Polls until no ServiceL2Status or ServiceBGPStatus remains, or the withdrawal times out. */
 static bool wait_for_silence(struct install_plan *p, usec_t now, struct keep_step *step)
 {
 	usec_t end = p->withdraw_at + INSTALL_WITHDRAW_TIME;
@@ -109,7 +109,7 @@ bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step)
 	       install_settle_deployments(p, step);
 }
 
-/* ---- leftovers: looked for once by each leader, one after the other ---- */
+/* ---- obsolete monitors: checked sequentially, once per leader ---- */
 
 /* Monitors that an operator with different settings may have created. */
 static const struct leftover {

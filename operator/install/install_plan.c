@@ -1,6 +1,6 @@
 /*
- * Steps are taken in the order in which they can succeed, one at a time, each made from what the
- * one before has led to. A write carries the resourceVersion that it was made from.
+ * Steps run one at a time in dependency order, each planned from the result of the previous one.
+ * Updates of rendered objects use the cached resourceVersion as a precondition.
  */
 #include "operator/install/install_plan.h"
 
@@ -116,7 +116,7 @@ bool install_annotate(struct install_plan *p, struct keep_step *step,
 	return install_step(p, step, KEEP_MERGE, resource, name, NULL);
 }
 
-/* ---- our own pod ---- */
+/* ---- the operator's pod ---- */
 
 static void on_pod(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
@@ -178,7 +178,9 @@ static bool apply(struct install_plan *p, struct keep_step *step, const struct i
 	return true;
 }
 
-/* The server wrote our last apply in its own way ("0.5" as "500m"), and it has not changed since.
+/*
+ * Reports whether the object is unchanged since the last apply. Any difference is then
+ * normalization by the API server, such as "0.5" to "500m".
  */
 static bool is_as_applied(const struct install_object *o, const char *sum)
 {
@@ -226,7 +228,7 @@ static bool settle(struct install_plan *p, struct keep_step *step, const struct 
 			    "removing what was added");
 }
 
-/* ---- the DaemonSet, or one from before ---- */
+/* ---- DaemonSet rollout and rollback ---- */
 
 static struct history_question question(struct install_plan *p, const char *wanted)
 {
@@ -283,7 +285,7 @@ static bool settle_daemonset(struct install_plan *p, struct keep_step *step,
 	return busy;
 }
 
-/* ---- our own Deployments ---- */
+/* ---- the operator's Deployments ---- */
 
 static bool settle_deployment(struct install_plan *p, struct keep_step *step,
 			      const struct render_deployment *d)
@@ -306,7 +308,7 @@ static bool settle_deployment(struct install_plan *p, struct keep_step *step,
 	buf_clear(&step->body);
 	want = (struct render_object){.resource = o->resource, .name = d->name, .json = json};
 	snprintf(want.sum, sizeof(want.sum), "%s", render_annotation(json, RENDER_SUM));
-	/* Others' entries in the lists are theirs: it is their Deployment. */
+	/* Extra list entries are not drift, because the administrator manages the Deployment. */
 	busy = (!*want.sum ||
 		(render_compare(&want, o->live) == DRIFT_FIELDS && !is_as_applied(o, want.sum))) &&
 	       apply(p, step, o, json);
@@ -352,7 +354,7 @@ bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
 		(settle_deployment(p, step, &webhooks) || settle_webhook_image(p, step)));
 }
 
-/* ---- rights ---- */
+/* ---- RBAC ---- */
 
 const char *install_lacks(struct install_plan *p)
 {
@@ -372,7 +374,7 @@ bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct j
 	struct json_object *subjects = kube_json_get(binding, "subjects");
 	bool granted = json_object_is_type(subjects, json_type_array) &&
 		       json_object_array_length(subjects) > 0;
-	/* After a change of the backend each speaker removes its object, before it is ready. */
+	/* After a backend change, each speaker deletes its FRRConfiguration before it is ready. */
 	bool needed = daemonset_uses_frrk8s(wanted) || daemonset_uses_frrk8s(live) ||
 		      (granted && live && !rollout_is_done(&p->rollout));
 
@@ -389,7 +391,7 @@ bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct j
 				   : "taking the right to write FRRConfigurations back");
 }
 
-/* ---- all of it ---- */
+/* ---- the complete installation ---- */
 
 static struct render_env environment(const struct install_plan *p)
 {
@@ -420,7 +422,7 @@ static struct render_env environment(const struct install_plan *p)
 	};
 }
 
-/* Of another setting of the operator's. */
+/* Deletes the NetworkPolicy that was created before --disable-network-policies was set. */
 static bool drop_policy(struct install_plan *p, struct keep_step *step)
 {
 	struct json_object *live = install_live(p, &kube_networkpolicies, RENDER_CONTAINER);
@@ -449,7 +451,7 @@ static bool settle_all(struct install_plan *p, struct keep_step *step)
 	return busy;
 }
 
-/* The rules of admission: there may have been no webhook when the resource was written. */
+/* Repeats admission validation, because the resource may have been written without the webhook. */
 static void judge(struct install_plan *p)
 {
 	struct admit_snapshot snapshot = {
@@ -472,7 +474,7 @@ static void judge(struct install_plan *p)
 	admit_verdict_fini(&v);
 }
 
-/* The resource is back before the speakers were gone. */
+/* Cancels the withdrawal if the resource is re-created before the speakers are deleted. */
 static bool end_removal(struct install_plan *p, struct keep_step *step)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
@@ -482,7 +484,7 @@ static bool end_removal(struct install_plan *p, struct keep_step *step)
 				NULL);
 }
 
-/* There has been a resource: see install_cleanup.c. A chart's mark says more. */
+/* Sets INSTALL_MARK unless it is present. With Helm, it holds a checksum that must be preserved. */
 static bool mark(struct install_plan *p, struct keep_step *step)
 {
 	const char *name = p->options->deployment;

@@ -1,7 +1,7 @@
 /*
- * What the installation needs next: the one request that brings the speakers, and all that belongs
- * to them, nearer to what the MetalLB resource says, and why. Goes by the objects as the watches
- * show them, the time, and what was done before. Pure.
+ * Plans the next API request that moves the speaker DaemonSet and related objects toward the state
+ * specified by the MetalLB resource. The inputs are the cached objects, monotonic time and the
+ * results of earlier steps. No I/O.
  */
 #ifndef OPERATOR_INSTALL_PLAN_H
 #define OPERATOR_INSTALL_PLAN_H
@@ -14,105 +14,119 @@
 #define INSTALL_OBJECTS_MAX 16
 #define INSTALL_EXCLUDE     "metallb-excludel2"
 #define INSTALL_FRR         "metallb-system:speaker-frr-k8s" /* ClusterRoleBinding */
-/* On our Deployment: the default resource has been made, or was not needed. Its absence means from
- * then on that the speakers are to go. */
+/*
+ * Annotation on the operator's Deployment: a MetalLB resource has existed. Once this is set, a
+ * missing resource triggers removal of the speakers instead of creation of the default resource.
+ */
 #define INSTALL_MARK "metallb.io/default-resource"
-/* On the DaemonSet: take all announcements back. Ours says "operator", a person something else. */
+/*
+ * Annotation on the DaemonSet that makes speakers withdraw all announcements. The operator sets it
+ * to INSTALL_REMOVAL; any other value comes from a user.
+ */
 #define INSTALL_WITHDRAW      "metallb.io/withdraw"
 #define INSTALL_REMOVAL       "operator"
 #define INSTALL_WITHDRAW_TIME (20 * USEC_PER_SEC)
 
-/* One object that is looked after. */
+/* A watched object. */
 struct install_object {
 	const struct kube_resource *resource;
 	const char *name;
-	bool known;               /* its watch has begun */
-	struct json_object *live; /* NULL: it is not there */
-	/* Of our last apply, to tell a server's way of writing a value from another value. */
+	bool known;               /* The informer has synced. */
+	struct json_object *live; /* NULL if the object does not exist */
+	/* The result of the last apply, used to distinguish server normalization from drift. */
 	int64_t generation;
 	char sum[24], version[32];
-	char in_order[24]; /* the sum of what was wanted when it was last so */
+	char in_order[24]; /* the desired checksum when the object last matched */
 };
 
 struct install_plan {
-	/* The world, brought up to date by the caller before each look. Borrowed. */
-	const char *ns, *version; /* of this program */
+	/* Inputs, refreshed by the caller before each step. Borrowed. */
+	const char *ns, *version; /* the operator's namespace and version */
 	const struct options *options;
-	const struct metallb *metallb; /* NULL: there is no such resource */
-	const char *problem;           /* why it cannot be read, or "" */
+	const struct metallb *metallb; /* NULL if the resource does not exist */
+	const char *problem;           /* the resource's decoding error, or "" */
 	struct install_object objects[INSTALL_OBJECTS_MAX];
 	size_t n_objects;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
 	struct rollout rollout;
-	bool stalled;      /* the rollout, for too long */
-	bool crds_settled; /* nothing is applied before */
+	bool stalled;      /* The rollout has exceeded its progress deadline. */
+	bool crds_settled; /* Rendered objects are not applied until this is set. */
 
-	/* For the status of the resource. */
-	char *invalid; /* what is wrong with it; NULL: nothing */
-	char *blocked; /* why there is no next step, though not all is well; NULL: it is not so */
-	char *image;   /* of the speakers that are wanted; NULL until our own pod is known */
+	/* Outputs for the resource's status. */
+	char *invalid; /* the validation error, or NULL */
+	char *blocked; /* the error that prevents further steps, or NULL */
+	char *image;   /* the desired speaker image; NULL until the operator's pod is fetched */
 	bool rolled_back, rollback_asked;
 
-	/* A change by a person that the step undoes, to be told: NULL: there is none. */
+	/* Describes the manual change that this step reverts, for an Event; otherwise NULL. */
 	char *undone;
 	const struct install_object *undone_of;
 
-	/* What was done before. */
+	/* State carried between steps. */
 	char *pull_secrets;
 	char *own_image; /* of the operator's pod; NULL if unknown */
 	void (*answer)(struct install_plan *p, const struct kube_result *result, usec_t now);
-	const struct kube_resource *resource; /* and name: what the last step was about */
+	const struct kube_resource *resource; /* with `name`, the target of the last step */
 	const char *name;
-	char *uid;          /* of a leftover that is to be removed; NULL: none was found */
-	size_t n_leftovers; /* those that are dealt with */
-	usec_t withdraw_at; /* the removal began; 0: it has not */
-	usec_t look_at;     /* whether something is still announced */
-	size_t n_silent;    /* kinds of status that are all gone */
+	char *uid;          /* UID of the obsolete monitor to delete, or NULL */
+	size_t n_leftovers; /* number of `leftovers` entries processed */
+	usec_t withdraw_at; /* when speaker removal began, or 0 */
+	usec_t look_at;     /* when to poll again for remaining announcements */
+	size_t n_silent;    /* number of Service status kinds (L2, BGP) with no objects left */
 };
 
 void install_plan_fini(struct install_plan *p);
-/* Add an object to look after; name is borrowed. */
+/* Registers a watched object, up to INSTALL_OBJECTS_MAX. name is borrowed. */
 struct install_object *install_plan_add(struct install_plan *p,
 					const struct kube_resource *resource, const char *name);
-/* The next step; false: all is as it should be. true without a request: it has to wait. */
+/*
+ * Fills in the next step. Returns false if there is nothing to do, or true without a request if the
+ * plan is waiting or blocked.
+ */
 bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step);
-/* Its answer. */
+/* Handles the response to the last step. */
 void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now);
-/* The version of what the last step was about (keep.h). */
+/* Returns the cached resourceVersion of the last step's target; see keep_spec.version. */
 const char *install_plan_version(struct install_plan *p);
 
-/* What has to be applied by a person before speakers can be made; NULL: nothing. */
+/* Returns a static error message if an RBAC object that speakers need is missing, else NULL. */
 const char *install_lacks(struct install_plan *p);
-/* The object that is there; NULL when there is none. */
+/* Returns a cached object (borrowed), or NULL if it does not exist. */
 struct json_object *install_live(struct install_plan *p, const struct kube_resource *resource,
 				 const char *name);
-/* The image of a container in a workload's pods; "" when there is none. */
+/* Returns the image (borrowed) of a container in a workload's pod template, or "". */
 const char *install_image_of(struct json_object *workload, const char *container);
 
-/* ---- between the files install_*.c: begin a step, and return true ---- */
+/* ---- internal to install_*.c; true means that a step was planned or the plan must wait ---- */
 
+/* Sets the verb and target of a step and returns true. `why` is a log message or NULL. */
 bool install_step(struct install_plan *p, struct keep_step *step, enum keep_verb verb,
 		  const struct kube_resource *resource, const char *name, const char *why);
-/* Set an annotation of an object that is there, or take it away (NULL); false: it is so. */
+/* Sets an annotation, or removes it if value is NULL. Skips a missing or up-to-date object. */
 bool install_annotate(struct install_plan *p, struct keep_step *step,
 		      const struct kube_resource *resource, const char *name, const char *key,
 		      const char *value);
-/* What the resource (or NULL) says of our own Deployments. */
+/* Reconciles the overrides on the operator's own Deployments, and the webhook server's image. */
 bool install_settle_deployments(struct install_plan *p, struct keep_step *step);
-/* May the speakers write FRRConfigurations? wanted: the DaemonSet that is to be, or NULL. */
+/*
+ * Grants or revokes the speakers' RBAC permission to write FRRConfigurations. `wanted` is the
+ * desired DaemonSet or NULL.
+ */
 bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct json_object *wanted);
 
-/* install_undone.c: what has been changed by hand, and the field of the resource for it. */
+/* Appends a description of a manual change and the MetalLB resource field to set instead. */
 void install_undone_format(const struct kube_resource *resource, struct json_object *live,
 			   struct json_object *want, struct buf *out);
 
-/* install_chart.c: the MetalLB resource as a Helm chart wants it, and who owns the speakers then.
- */
+/* Applies the MetalLB resource from the Helm chart's ConfigMap when the chart's spec changes. */
 bool install_settle_chart(struct install_plan *p, struct keep_step *step);
+/* Makes the Helm chart's ConfigMap, if any, the owner of the speaker DaemonSet. */
 bool install_settle_owner(struct install_plan *p, struct keep_step *step);
 
-/* install_cleanup.c: the resource is not there. */
+/*
+ * Handles a missing MetalLB resource: creates the default on first install, else removes speakers.
+ */
 bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step);
 /* Deletes monitors that the current settings no longer ask for. */
 bool install_drop_leftovers(struct install_plan *p, struct keep_step *step);

@@ -10,9 +10,9 @@
 #include "operator/install/render_impl.h"
 #include "operator/webhook/covers.h"
 
-#define CHANGES_MAX 5 /* that are named */
+#define CHANGES_MAX 5 /* maximum number of changes listed in a message */
 
-/* Of the pods and of their container. */
+/* Maps pod and container fields to the fields of the MetalLB resource that control them. */
 static const struct {
 	const char *member, *field;
 } pod_fields[] =
@@ -29,8 +29,8 @@ static const struct {
 };
 
 struct change {
-	const char *what;  /* "env METALLB_L2_AWAY" */
-	const char *field; /* below spec; NULL: there is none */
+	const char *what;  /* such as "env METALLB_BGP_TYPE" */
+	const char *field; /* the equivalent field under spec, or NULL */
 };
 
 struct changes {
@@ -45,7 +45,7 @@ static void add(struct changes *c, const char *what, const char *field)
 		c->items[c->n++] = (struct change){what, field};
 }
 
-/* By a flag, with or without dashes and value, or by its variable. */
+/* Returns the spec field for an environment variable or a flag ("x" or "--x=y"), or NULL. */
 static const char *field_find(const char *name)
 {
 	static const struct {
@@ -86,7 +86,7 @@ static bool has(struct json_object *list, struct json_object *item)
 	return false;
 }
 
-/* Arguments and variables that are in one and not in the other. */
+/* Records the args or env entries of container a that container b lacks. */
 static void lists_compare(struct changes *c, const char *member, struct json_object *a,
 			  struct json_object *b)
 {

@@ -10,7 +10,7 @@ struct notice {
 	struct keeper *keeper;
 };
 
-/* The conditions of others stay. */
+/* Preserves all conditions that are not notices. */
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {
 	const struct notice *n = user;

@@ -1,6 +1,7 @@
 /*
- * Writes the notices into the status of the MetalLB resource while speakers.c does not run, which
- * would write the whole status: while standing back, or with --manage-speakers=false.
+ * Writes the additional conditions (notices; see rollout.h) to the MetalLB resource's status while
+ * speakers.c, which normally writes the entire status, is not running: on standby or with
+ * --manage-speakers=false.
  */
 #ifndef OPERATOR_NOTICE_H
 #define OPERATOR_NOTICE_H
@@ -16,15 +17,15 @@ struct notice_spec {
 	const char *ns;
 	const struct settings *settings;
 	bool (*may_write)(void *user);
-	/* What there is to say; texts are the caller's. */
+	/* Collects the current notices. Their strings are borrowed. */
 	void (*gather)(void *user, struct install_notices *out);
 	void *user;
 };
 
-/* Borrowed for its life. */
+/* Starts the writer. Everything that spec points to is borrowed. */
 struct notice *notice_new(const struct notice_spec *spec);
 struct notice *notice_free(struct notice *n);
-/* What is to be said, or the resource, has changed. */
+/* Schedules a status update. Call this when the notices or the resource change. */
 void notice_touch(struct notice *n);
 
 #endif

@@ -1,8 +1,7 @@
 /*
- * Rendering starts from the files of manifests/, which say what everything is without a
- * word in the MetalLB resource, and changes in them what the resource and the environment say. The
- * rules of merging are MetalLB's operator's: node selector added to, tolerations appended, affinity
- * and resources replaced. Pure.
+ * Starts from the defaults in manifests/ and applies the MetalLB resource and the operator's
+ * options. As in the MetalLB Operator, node selectors are merged, tolerations are appended, and
+ * affinity and resources are replaced. No I/O.
  */
 #include "operator/install/render.h"
 
@@ -53,7 +52,7 @@ struct json_object *render_named(struct json_object *list, const char *name)
 	return NULL;
 }
 
-/* JSON text that the API server has checked against the schema. */
+/* Parses JSON that the API server has already validated. Returns NULL for "". */
 static struct json_object *parsed(const char *text)
 {
 	return *text ? json_tokener_parse(text) : NULL;
@@ -91,7 +90,7 @@ static void sum(const char *text, char out[24])
 	snprintf(out, 24, "%016" PRIx64, hash_text(HASH_START, text));
 }
 
-/* ---- what holds ---- */
+/* ---- effective settings ---- */
 
 const char *render_log_level(const struct metallb *m, const char *own)
 {
@@ -281,7 +280,7 @@ static void set_gossip_secret(struct json_object *spec, const char *name)
 	render_set(render_at(json_object_array_get_idx(sources, 1), "secret"), "name", keys);
 }
 
-/* Speakers read it when they start. */
+/* Renders the ConfigMap of excluded interfaces, which speakers read only at startup. */
 static struct json_object *exclude_l2(const struct metallb *m)
 {
 	struct json_object *o = manifest("exclude_l2.yaml");
@@ -310,7 +309,7 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 	render_set(render_at(template, "metadata.annotations"), RENDER_EXCLUDE, of_list);
 }
 
-/* The mark tells a speaker that ends whether another will go on with its rules. */
+/* The annotation tells a terminating speaker that its successor will take over its rules. */
 static void enable_data_plane(struct json_object *o, struct json_object *box)
 {
 	struct json_object *caps = render_at(box, "securityContext.capabilities");
@@ -365,7 +364,7 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	return o;
 }
 
-/* ---- all of it ---- */
+/* ---- the complete installation ---- */
 
 const struct kube_resource render_pod_monitors = {"monitoring.coreos.com", "v1", "podmonitors",
 						  "PodMonitor", true};
@@ -392,8 +391,10 @@ void render_set_owner(struct json_object *o, const char *version, const char *ki
 	json_object_object_add(render_at(o, "metadata"), "ownerReferences", refs);
 }
 
-/* The resource does not own the DaemonSet: the garbage collector would end the speakers before they
- * have withdrawn anything. */
+/*
+ * `owner` is NULL for the DaemonSet: the garbage collector would otherwise delete the speakers
+ * before they have withdrawn their announcements.
+ */
 static void add(struct rendered *out, const struct kube_resource *resource, const char *ns,
 		const struct meta *owner, struct json_object *json)
 {

@@ -1,5 +1,6 @@
 /*
- * The MetalLB resource and the operator's environment to the objects that run the system. Pure.
+ * Renders the speaker DaemonSet and related objects from the MetalLB resource and the operator's
+ * options, and compares them with the live objects. No I/O.
  */
 #ifndef OPERATOR_RENDER_H
 #define OPERATOR_RENDER_H
@@ -9,44 +10,46 @@
 #include "metallb/kube.h"
 
 #define RENDER_OBJECTS_MAX 8
-#define RENDER_NAME        "metallb"          /* of the one MetalLB resource that counts */
+#define RENDER_NAME        "metallb"          /* the required name of the MetalLB resource */
 #define RENDER_SPEAKER     "speaker"          /* the DaemonSet and its container */
-#define RENDER_CONTAINER   "controller"       /* of the operator's own pods */
-#define RENDER_WEBHOOKS    "webhook-server"   /* and of those that serve webhooks alone */
+#define RENDER_CONTAINER   "controller"       /* the operator's container */
+#define RENDER_WEBHOOKS    "webhook-server"   /* the container of dedicated webhook pods */
 #define RENDER_MANAGER     "metallb-operator" /* field manager of server-side apply */
 
 #define RENDER_SELECTOR "app=metallb,component=speaker" /* the DaemonSet and its pods */
 
-/* On what we apply: the sum of what was asked for, so that a field that is not asked for any more
- * is seen to be a difference. */
+/*
+ * Annotation on applied objects: a checksum of the desired state, so that the removal of a field is
+ * also detected as a change.
+ */
 #define RENDER_SUM "metallb.io/applied"
-/* On any object of ours, set by a person: "true" = leave it alone. */
+/* Annotation set by users: "true" stops the operator from modifying the object. */
 #define RENDER_UNMANAGED "metallb.io/unmanaged"
-/* On the speakers' pods: another one when they are to read another list of interfaces. */
+/* Annotation on speaker pods: a checksum of the excluded interfaces, to restart on changes. */
 #define RENDER_EXCLUDE "metallb.io/exclude-interfaces"
-/* On the speakers' DaemonSet: as spec.dataPlane.enabled. */
+/* Annotation on the speaker DaemonSet: "true" if spec.dataPlane.enabled is set. */
 #define RENDER_DATA_PLANE "metallb.io/data-plane"
 #define RENDER_VERSION    "metallb.io/version"
-/* On our own Deployments: JSON of what the MetalLB resource's overrides have replaced. */
+/* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
 #define RENDER_REPLACED "metallb.io/replaced"
 
 extern const struct kube_resource render_pod_monitors, render_service_monitors;
 
 enum render_monitors { MONITORS_NONE, MONITORS_POD, MONITORS_SERVICE };
 
-/* What the resource does not say. Everything is borrowed; texts are never NULL. */
+/* Inputs other than the MetalLB resource. Everything is borrowed; strings are never NULL. */
 struct render_env {
 	const char *ns, *version;
-	const char *image;        /* of the speaker */
-	const char *account;      /* that it runs under */
+	const char *image;        /* the speaker image */
+	const char *account;      /* the speakers' ServiceAccount */
 	const char *pull_secrets; /* JSON list, or "" */
-	const char *ml_secret;    /* with the gossip key; "" = no gossip key */
-	/* Our own flags, which hold where the resource is silent. */
+	const char *ml_secret;    /* name of the gossip Secret; "" = the manifest's default */
+	/* The operator's flags, used as defaults for fields that the resource does not set. */
 	const char *log_level, *lb_class, *backend, *frrk8s_namespace;
 	const char *tls_min_version, *tls_cipher_suites, *tls_curves;
 	int64_t metrics_port, health_port, ml_port;
 	bool network_policy;
-	bool webhook_pods; /* webhooks have pods of their own */
+	bool webhook_pods; /* Webhooks run in a separate Deployment. */
 	enum render_monitors monitors;
 	/* The Helm chart's ConfigMap, if render_chart() accepted it; otherwise NULL. */
 	struct json_object *chart;
@@ -60,73 +63,83 @@ struct render_object {
 };
 
 struct rendered {
-	struct render_object items[RENDER_OBJECTS_MAX]; /* in the order of their making */
+	struct render_object items[RENDER_OBJECTS_MAX]; /* in creation order */
 	size_t n;
 };
 
-/* The effective texts: the resource's, else the environment's. m may be NULL. */
+/* These return the resource's value if it is set, otherwise `own`. m may be NULL. */
 const char *render_log_level(const struct metallb *m, const char *own);
 const char *render_lb_class(const struct metallb *m, const char *own);
 const char *render_backend(const struct metallb *m, const char *own);
 
-/* The DaemonSet is the last. */
+/* Renders all objects, with the DaemonSet last. Free *out with rendered_fini(). */
 void render_installation(const struct metallb *m, const struct render_env *env,
 			 struct rendered *out);
 void rendered_fini(struct rendered *r);
+/* Returns the rendered object with this kind and name, or NULL. */
 const struct render_object *rendered_find(const struct rendered *r,
 					  const struct kube_resource *resource, const char *name);
 
 /* One of the operator's own Deployments. */
 struct render_deployment {
 	const char *ns, *name, *container;
-	/* What admission has to know of the operator's environment. "": not set. */
+	/* Operator settings that the admission webhook needs; "" if unset. */
 	const char *backend, *frrk8s_namespace;
 };
 
 /*
- * What the resource (or NULL) says of its pods, for server-side apply. NULL: nothing, and nothing
- * of ours is in `live` that would have to go.
+ * Returns the Deployment's overrides for server-side apply, owned by the caller. m may be NULL.
+ * Returns NULL if there are no overrides to apply and none to remove from `live`.
  */
 struct json_object *render_deployment(const struct metallb *m, const struct render_deployment *d,
 				      struct json_object *live);
-/* A JSON patch that undoes overrides which the resource has no more; false: there are none. */
+/*
+ * Appends a JSON patch that restores the fields that m no longer overrides. Returns false if there
+ * are none; the appended text must then be discarded.
+ */
 bool render_give_back(const struct metallb *m, const struct render_deployment *d,
 		      struct json_object *live, struct buf *out);
 /* Appends a JSON patch that sets the image of a container. `live` must have that container. */
 void render_image_patch(struct json_object *live, const char *container, const char *image,
 			struct buf *out);
 
-/* The ConfigMap in which a Helm chart hands over the spec of the MetalLB resource, as JSON. */
+/* The ConfigMap in which the Helm chart passes the spec of the MetalLB resource, as JSON. */
 #define RENDER_CHART     "metallb-settings"
 #define RENDER_CHART_KEY "metallb.json"
-/* Optional key: a DaemonSet that replaces the built-in one as the base for the resource's fields.
- */
+/* Optional key: a DaemonSet that replaces the built-in manifest as the base for rendering. */
 #define RENDER_CHART_SPEAKER "speaker.json"
 /* Annotation on the ConfigMap and on that DaemonSet: a checksum of both keys. */
 #define RENDER_CHART_SUM "metallb.io/chart-checksum"
-/* Returns the resource, owned by the caller, and its sum; NULL if either key is malformed. */
+/*
+ * Returns the MetalLB resource, owned by the caller, and sets its checksum. Returns NULL with err
+ * if either key is malformed.
+ */
 struct json_object *render_chart(struct json_object *map, char sum[24], struct err *err);
-/* A merge patch that makes it the owner of a live object; false: it is already. */
+/* Appends a merge patch that makes the ConfigMap own `live`. Returns false if it already does. */
 bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
 
-/* The resource that is made when there is none. */
+/* Appends the default MetalLB resource, which has an empty spec. */
 void render_default(const char *ns, struct buf *out);
 
-/* As text for the API server, which may read it as YAML: "/" stands for itself. Borrowed from o. */
+/*
+ * Serializes o without escaping "/", because the API server may parse the text as YAML. The result
+ * is borrowed from o.
+ */
 const char *render_text(struct json_object *o);
 
-/* How an object that is there differs from what is wanted. */
+/* How a live object differs from the desired one. */
 enum render_drift {
 	DRIFT_NONE,
-	DRIFT_FIELDS, /* to be applied */
-	DRIFT_MORE,   /* our lists have further entries, which applying does not remove */
+	DRIFT_FIELDS, /* Fields differ or the object is missing: apply it. */
+	DRIFT_MORE,   /* There are extra entries, which server-side apply does not remove. */
 };
+/* Compares the desired object with the live one, which may be NULL. */
 enum render_drift render_compare(const struct render_object *want, struct json_object *live);
-/* A JSON patch that puts the DaemonSet's pods back to what is wanted, whatever was added. */
+/* Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert DRIFT_MORE. */
 void render_replace(const struct render_object *want, struct json_object *live, struct buf *out);
-/* Is this object to be left alone? */
+/* Reports whether the RENDER_UNMANAGED annotation is "true". */
 bool render_is_unmanaged(struct json_object *live);
-/* metadata.annotations[key]; "" when absent. */
+/* Returns metadata.annotations[key] (borrowed), or "" if it is absent. */
 const char *render_annotation(struct json_object *o, const char *key);
 
 #endif

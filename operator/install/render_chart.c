@@ -1,6 +1,6 @@
 /*
- * The MetalLB resource from the ConfigMap of the Helm chart, which cannot hold the resource itself:
- * Helm looks up all kinds before it makes the CRDs. Pure.
+ * Renders the MetalLB resource from the Helm chart's ConfigMap. The chart cannot contain the
+ * resource itself, because Helm resolves all kinds before it creates the CRDs. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /*
- * The operator's own Deployments. They are the administrator's: of their fields we set just those
- * that the MetalLB resource speaks of, and remember what was there, to give it back. (Applying
- * without a field is not enough: it would be gone, or stay where kubectl has created the
- * Deployment.) Pure.
+ * Renders overrides for the operator's own Deployments. The administrator manages these, so only
+ * the fields specified in the MetalLB resource are set, and their original values are saved for
+ * restoring later. Omitting a field from server-side apply would not restore it: the field would be
+ * deleted, or left unchanged if kubectl created the Deployment. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -33,7 +33,7 @@ static struct json_object *pod_spec(struct json_object *deployment)
 	return kube_json_get(kube_json_get(kube_json_get(deployment, "spec"), "template"), "spec");
 }
 
-/* Where the field is; NULL when the Deployment has no such container. */
+/* Returns the pod spec or container that holds the field, or NULL if the container is missing. */
 static struct json_object *parent_of(const struct field *f, struct json_object *live,
 				     const char *container)
 {
@@ -42,7 +42,7 @@ static struct json_object *parent_of(const struct field *f, struct json_object *
 	return f->of_container ? render_named(kube_json_get(spec, "containers"), container) : spec;
 }
 
-/* What was there before; NULL when nothing of ours is there. The caller's to put. */
+/* Returns the saved original values, owned by the caller, or NULL if there are none. */
 static struct json_object *replaced(struct json_object *live)
 {
 	const char *text = render_annotation(live, RENDER_REPLACED);

@@ -1,27 +1,27 @@
 /*
- * What render.c and render_live.c share.
+ * JSON helpers shared by the render*.c files.
  */
 #ifndef OPERATOR_RENDER_IMPL_H
 #define OPERATOR_RENDER_IMPL_H
 
 #include "operator/install/render.h"
 
-/* The object at "a.b.c", made where there is none. */
+/* Returns the object at a path such as "a.b.c" (borrowed), creating missing objects. */
 struct json_object *render_at(struct json_object *o, const char *path);
+/* Sets a member to a copy of the string. */
 void render_set(struct json_object *o, const char *name, const char *value);
-/* The entry with that name, or NULL. */
+/* Returns the list entry with this name (borrowed), or NULL. */
 struct json_object *render_named(struct json_object *list, const char *name);
-/* The overrides of a pod template. */
+/* Applies the MetalLB resource's overrides to a pod template. `tolerations` is JSON or "". */
 void render_pods(struct json_object *template, const char *container,
 		 const struct metallb_pods *pods, const struct labels *node_selector,
 		 const char *tolerations);
-/* Replaces all owners by this one. */
+/* Replaces ownerReferences with a single controller reference. */
 void render_set_owner(struct json_object *o, const char *version, const char *kind,
 		      const char *name, const char *uid);
-/* Returns the DaemonSet in the chart's ConfigMap, owned by the caller; NULL if absent or malformed.
- */
+/* Returns the DaemonSet in the chart's ConfigMap (caller-owned); NULL if absent or malformed. */
 struct json_object *render_chart_speaker(struct json_object *map);
-/* Put the sum of an object into it. */
+/* Computes the object's checksum and stores it in `out` and in the RENDER_SUM annotation. */
 void render_seal(struct json_object *o, char out[24]);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Rendered objects against those that are there. Pure.
+ * Detects and reverts drift between rendered and live objects. No I/O.
  */
 #include <json-c/json.h>
 #include <string.h>
@@ -18,7 +18,7 @@ bool render_is_unmanaged(struct json_object *live)
 	return strcmp(render_annotation(live, RENDER_UNMANAGED), "true") == 0;
 }
 
-/* Items of a list come without apiVersion and kind. */
+/* Ignores apiVersion and kind, which the items of a list response can lack. */
 static bool covers(struct json_object *live, struct json_object *want)
 {
 	json_object_object_foreach(want, key, value)

@@ -1,5 +1,5 @@
 /*
- * From the state of the DaemonSet and its pods to sentences that a person can act on. Pure.
+ * Turns the state of the speaker DaemonSet and its pods into actionable status messages. No I/O.
  */
 #include "operator/install/rollout.h"
 
@@ -9,7 +9,7 @@
 
 #include "metallb/xalloc.h"
 
-#define NODES_NAMED 3 /* in one message */
+#define NODES_NAMED 3 /* maximum number of nodes listed in a message */
 
 static const char *str(struct json_object *o, const char *name)
 {
@@ -103,7 +103,7 @@ static char *problem_of(struct json_object *pod)
 	return xstrdup("it is being started");
 }
 
-/* The node that a pod which is not bound yet is meant for. */
+/* Returns the target node of an unscheduled DaemonSet pod, from its node affinity. */
 static const char *intended_node(struct json_object *spec)
 {
 	struct json_object *o = kube_json_get(kube_json_get(spec, "affinity"), "nodeAffinity");
@@ -198,7 +198,7 @@ bool rollout_is_done(const struct rollout *r)
 	       r->available >= r->desired;
 }
 
-/* ---- the verdict ---- */
+/* ---- installation state ---- */
 
 static void add_pods(const struct install_facts *f, struct buf *out)
 {
@@ -311,7 +311,7 @@ static const struct api_condition *old_condition(const struct metallb *m, const 
 	return NULL;
 }
 
-/* Appends one condition; returns whether it differs from what is there. */
+/* Appends one condition and returns whether it differs from the existing one. */
 static bool add_condition(const struct metallb *m, struct api_condition *c, usec_t wall,
 			  struct buf *out)
 {
@@ -380,7 +380,7 @@ bool install_patch(const struct metallb *m, const struct install_verdict *v,
 	const struct {
 		const char *type;
 		bool is, tells;
-		const char *otherwise; /* Kubernetes 1.20 refuses an empty message */
+		const char *otherwise; /* Kubernetes 1.20 rejects an empty message. */
 	} list[] = {
 		{"Available", v->state == INSTALL_AVAILABLE, v->state == INSTALL_AVAILABLE,
 		 "not everything runs as it should"},

@@ -1,6 +1,7 @@
 /*
- * What the speakers' DaemonSet and pods tell of the installation: whether a rollout is done, going
- * on or stuck, on which node and why; and the conditions of the MetalLB resource. Pure.
+ * Evaluates the speaker DaemonSet and its pods to determine whether a rollout is complete,
+ * progressing or stalled, and why. Builds the conditions of the MetalLB resource and selects the
+ * revision for a rollback. No I/O.
  */
 #ifndef OPERATOR_ROLLOUT_H
 #define OPERATOR_ROLLOUT_H
@@ -9,46 +10,47 @@
 #include "metallb/buf.h"
 #include "metallb/kube.h"
 
-/* A speaker pod: what is looked at. */
+/* The cached fields of a speaker pod. */
 struct speaker_pod {
 	char *node, *name;
-	char *problem; /* why it is not ready, for a person; "" when it is */
+	char *problem; /* human-readable reason why the pod is not ready, or "" */
 	bool ready;
 };
 
-/* For an informer. Never fails: a pod that cannot be read is not ready. */
+/* Decodes a pod for an informer. Never fails: a malformed pod counts as not ready. */
 void *speaker_pod_decode(struct json_object *pod, struct err *err);
 void speaker_pod_free(void *pod);
 
-/* The DaemonSet's figures. */
+/* The DaemonSet's status. */
 struct rollout {
-	bool exists, observed; /* the controller has seen the present generation */
+	bool exists, observed; /* observed: status.observedGeneration is current */
 	int64_t desired, updated, ready, available;
 };
 
-/* Its speakers leave BGP to frr-k8s. */
+/* Reports whether the DaemonSet's speakers use frr-k8s as their BGP backend. */
 bool daemonset_uses_frrk8s(struct json_object *daemonset);
+/* Reads the status of a DaemonSet, which may be NULL. */
 void rollout_read(struct json_object *daemonset, struct rollout *out);
 bool rollout_equal(const struct rollout *a, const struct rollout *b);
-/* Every node that should has the present speaker, and it is ready. */
+/* Reports whether all desired pods are updated, ready and available. */
 bool rollout_is_done(const struct rollout *r);
 
 enum install_state { INSTALL_AVAILABLE, INSTALL_PROGRESSING, INSTALL_DEGRADED };
 
 struct install_facts {
-	const char *wrong_name; /* NULL: the name is right */
-	const char *invalid;    /* what is wrong with the resource, or "" */
-	const char *failure;    /* of the last write or read that failed, or "" */
-	bool forbidden;         /* it was for want of a right */
+	const char *wrong_name; /* the resource's name if it is not "metallb", else NULL */
+	const char *invalid;    /* the resource's validation error, or "" */
+	const char *failure;    /* the error of the last failed API request, or "" */
+	bool forbidden;         /* The request lacked RBAC permissions. */
 	struct rollout rollout;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
 	bool stalled; /* no progress for longer than the deadline */
-	/* The previous speaker runs again: by itself after a stall, or on request. */
+	/* An earlier revision is selected: automatically after a stall, or on request. */
 	bool rolled_back, rollback_asked;
-	const char *failed_image, *image; /* of the speaker */
-	bool frr_missing;                 /* the backend is frr-k8s, and that is not installed */
-	const char *note;                 /* an advice that is no failure, or "" */
+	const char *failed_image, *image; /* the desired and the deployed speaker image */
+	bool frr_missing;                 /* The backend is frr-k8s, which is not installed. */
+	const char *note; /* appended to the message without affecting the state, or "" */
 };
 
 struct install_verdict {
@@ -58,9 +60,10 @@ struct install_verdict {
 	bool upgradeable;
 };
 
+/* Evaluates the state of the installation. The caller frees out->message with buf_fini(). */
 void install_judge(const struct install_facts *f, struct install_verdict *out);
 
-/* Conditions of their own, which are there (and True) only as long as their cause is. */
+/* Notices: additional conditions that are present, and True, only while their cause persists. */
 #define INSTALL_STANDING_BACK "StandingBack"
 #define INSTALL_LAYER2        "Layer2Hindered"
 #define INSTALL_NOT_KEPT      "ConnectionsNotKept"
@@ -76,41 +79,51 @@ struct install_notices {
 };
 
 /*
- * The conditions Available, Upgradeable, Progressing and Degraded, and the notices, as a merge
- * patch of the status. false when those that are there say the same already; a time changes only
- * with its status.
+ * Appends a status merge patch with the Available, Upgradeable, Progressing and Degraded conditions
+ * and the notices. Returns false if the status is up to date. lastTransitionTime is set to `wall`
+ * only when a condition's status changes.
  */
 bool install_patch(const struct metallb *m, const struct install_verdict *v,
 		   const struct install_notices *notices, usec_t wall, struct buf *out);
-/* The notices alone: the other conditions stay as they are. */
+/* Like install_patch(), but updates only the notices and preserves all other conditions. */
 bool install_notices_patch(const struct metallb *m, const struct install_notices *notices,
 			   usec_t wall, struct buf *out);
 
-/* ---- going back ---- */
+/* ---- rollback ---- */
 
-#define HISTORY_NAME          "metallb-speaker-history" /* ConfigMap: the last two that were all ready */
-#define HISTORY_ROLLBACK      "metallb.io/rollback"         /* on the MetalLB: "true" = go back */
-#define HISTORY_AUTO_ROLLBACK "metallb.io/auto-rollback"    /* on the MetalLB: "true" */
-#define HISTORY_FAILED        "metallb.io/rolled-back-from" /* on the DaemonSet: the sum */
+/* The ConfigMap with the last two DaemonSet revisions that rolled out completely. */
+#define HISTORY_NAME "metallb-speaker-history"
+/* Annotation on the MetalLB resource: "true" requests a rollback to the previous revision. */
+#define HISTORY_ROLLBACK "metallb.io/rollback"
+/* Annotation on the MetalLB resource: "true" rolls back a stalled rollout automatically. */
+#define HISTORY_AUTO_ROLLBACK "metallb.io/auto-rollback"
+/* Annotation on the DaemonSet: the checksum of the revision that failed to roll out. */
+#define HISTORY_FAILED "metallb.io/rolled-back-from"
 
 struct history_entry {
-	const char *sum, *daemonset; /* "" when there is none; borrowed from the ConfigMap */
+	/* checksum and JSON, borrowed from the ConfigMap; "" if absent */
+	const char *sum, *daemonset;
 };
 
 struct history {
 	struct history_entry current, previous;
 };
 
+/* Reads the history from the ConfigMap, which may be NULL. */
 void history_read(struct json_object *configmap, struct history *out);
-/* Which DaemonSet to apply: NULL = the wanted one, else an entry of the history. */
+/* The inputs of the rollback decision. */
 struct history_question {
-	const char *wanted; /* its sum */
-	const char *failed; /* HISTORY_FAILED of the DaemonSet that is there */
+	const char *wanted; /* checksum of the desired DaemonSet */
+	const char *failed; /* HISTORY_FAILED of the live DaemonSet */
 	bool asked, automatic, stalled;
 };
+/* Returns the revision to roll back to, or NULL to apply the desired DaemonSet. */
 const struct history_entry *history_choose(const struct history *h,
 					   const struct history_question *q);
-/* The ConfigMap for server-side apply after `sum` was all ready; false: nothing new. */
+/*
+ * Appends the ConfigMap, for server-side apply, that records the completed rollout of revision
+ * `sum`. Returns false if that is already the current revision.
+ */
 bool history_format(const struct history *h, const char *ns, const char *sum,
 		    struct json_object *daemonset, struct buf *out);
 

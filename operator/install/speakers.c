@@ -1,8 +1,7 @@
 /*
- * The shell: watches what is ours, and after every change lets install_plan.c choose the one next
- * step. Tells the state in the status of the MetalLB resource, and of those that have the wrong
- * name: when it says something else than what is there, at most once a second. A change of the
- * reason is an event.
+ * The I/O layer of install_plan.c: watches the managed objects and requests the next step after
+ * every change. Updates the status of MetalLB resources, including misnamed ones, at most once per
+ * second, and emits an Event when the reason changes.
  */
 #include "operator/install/speakers.h"
 
@@ -18,29 +17,31 @@
 #include "operator/install/secrets/passwords.h"
 #include "operator/settings.h"
 
-/* The key that stands for all but the status of a resource, which cannot have such a name. */
+/*
+ * The queue key for the installation. Other keys are MetalLB resource names, which have no spaces.
+ */
 #define INSTALL     "the speakers"
-#define SETTLE      (50 * USEC_PER_MSEC) /* many pods change together */
+#define SETTLE      (50 * USEC_PER_MSEC) /* batches pod updates */
 #define STATUS_PACE (1 * USEC_PER_SEC)
 #define RETRY_MAX   (30 * USEC_PER_SEC)
 
 struct speakers {
 	struct speakers_spec spec;
 	struct install_plan plan;
-	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* of plan.objects */
+	struct kube_informer *informers[INSTALL_OBJECTS_MAX]; /* parallel to plan.objects */
 	char *selectors[INSTALL_OBJECTS_MAX];
-	struct kube_informer *pods;    /* of struct speaker_pod */
-	struct kube_informer *frr_crd; /* the CRD of frr-k8s, or nothing */
+	struct kube_informer *pods;    /* stores struct speaker_pod */
+	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
 	struct crds *crds;
-	struct keeper *keeper; /* of INSTALL, and of MetalLB resources by name */
-	usec_t progress_at;    /* when the rollout last came on */
-	usec_t status_at;      /* not before */
-	char *failure;         /* of the last step; NULL: none */
+	struct keeper *keeper; /* keys: INSTALL and the names of MetalLB resources */
+	usec_t progress_at;    /* when the rollout last made progress */
+	usec_t status_at;      /* earliest time of the next status write */
+	char *failure;         /* the error of the last step, or NULL */
 	bool forbidden;
 	char *told; /* the reason of the last event */
 };
 
-/* Whether it is there is all that counts. */
+/* Only the object's existence matters. */
 static void *decode_nothing(struct json_object *o, struct err *err)
 {
 	(void)o;
@@ -58,7 +59,7 @@ static void on_any(void *user)
 	speakers_touch(user);
 }
 
-/* ---- what is looked at ---- */
+/* ---- watches ---- */
 
 static void watch(struct speakers *s, const struct kube_resource *resource, const char *name)
 {
@@ -139,7 +140,7 @@ static void fail(struct speakers *s, const char *text)
 	set_failure(s, text);
 }
 
-/* What this informer has to show is known; if not, say why. */
+/* Reports whether the informer has synced. If not, records its error. */
 static bool is_known(struct speakers *s, const struct kube_informer *informer)
 {
 	const char *error = kube_informer_error(informer);
@@ -151,7 +152,7 @@ static bool is_known(struct speakers *s, const struct kube_informer *informer)
 	return false;
 }
 
-/* New speakers read the copy of the passwords, and would give up their sessions without it. */
+/* New speakers need the copied BGP passwords, or they would drop their sessions. */
 static bool has_passwords(struct speakers *s)
 {
 	const char *problem = password_keeper_problem(s->spec.passwords);
@@ -163,7 +164,7 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/* Rights from before there was a chart do not include its ConfigMap: then there is none. */
+/* RBAC rules that predate the Helm chart deny access to its ConfigMap. Treat it as absent. */
 static bool is_chart_denied(const struct speakers *s, size_t i)
 {
 	const char *error = kube_informer_error(s->informers[i]);
@@ -172,7 +173,7 @@ static bool is_chart_denied(const struct speakers *s, size_t i)
 	       strstr(error, "403 Forbidden");
 }
 
-/* Monitors may be of kinds that are not there: they wait for theirs alone. */
+/* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
 static bool is_synced(struct speakers *s)
 {
 	const char *lacks;
@@ -186,13 +187,13 @@ static bool is_synced(struct speakers *s)
 	}
 	if (!is_known(s, s->pods) || !has_passwords(s))
 		return false;
-	lacks = install_lacks(&s->plan); /* half of the manifests may have been applied */
+	lacks = install_lacks(&s->plan); /* The manifests may be only partially applied. */
 	if (lacks)
 		fail(s, lacks);
 	return !lacks;
 }
 
-/* ---- what the plan goes by ---- */
+/* ---- planner inputs ---- */
 
 static usec_t stall_time(const struct speakers *s)
 {
@@ -225,7 +226,7 @@ static void look_at_objects(struct speakers *s)
 	}
 }
 
-/* The caller frees *pods when it has done with the plan. */
+/* Refreshes the plan's inputs from the caches. The caller frees *pods after using the plan. */
 static void look_at_world(struct speakers *s, const struct speaker_pod ***pods, usec_t now)
 {
 	const struct kube_store *store = kube_informer_store(s->pods);
@@ -241,7 +242,7 @@ static void look_at_world(struct speakers *s, const struct speaker_pod ***pods, 
 	s->plan.pods = *pods;
 }
 
-/* ---- the status ---- */
+/* ---- status ---- */
 
 static void tell(struct speakers *s, const struct metallb *m, const struct install_verdict *v)
 {
@@ -334,7 +335,7 @@ static void next_status(struct speakers *s, const char *name, usec_t now, struct
 	buf_fini(&v.message);
 }
 
-/* ---- one look ---- */
+/* ---- reconciliation ---- */
 
 static void undone_tell(struct speakers *s)
 {
@@ -382,7 +383,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	_cleanup_free_ const struct speaker_pod **pods = NULL;
 
 	if (!settings_are_known(s->spec.settings))
-		return; /* speakers_touch() comes */
+		return; /* speakers_touch() is called once the settings have synced. */
 	look_at_world(s, &pods, now);
 	if (strcmp(key, INSTALL) == 0)
 		next_step(s, now, step);
@@ -399,7 +400,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 	install_plan_done(&s->plan, result, clock_now());
 	if (!result->ok && result->status != 404 && result->status != 409 &&
 	    !(result->status == 422 && verb == KEEP_JSON_PATCH))
-		set_failure(s, result->message); /* the keeper has logged it */
+		set_failure(s, result->message); /* already logged by the API writer */
 }
 
 static const char *version(void *user, const char *key)

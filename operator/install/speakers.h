@@ -1,7 +1,7 @@
 /*
- * The speakers and what belongs to them, kept as the MetalLB resource says: applied, watched, put
- * back, rolled out, rolled back, taken away; and the resource's status. Lives while this process
- * leads.
+ * The controller for the MetalLB resource. It applies the speaker DaemonSet and related objects,
+ * reverts drift, handles rollouts, rollbacks and removal, and writes the resource's status. Runs
+ * only in the leader.
  */
 #ifndef OPERATOR_SPEAKERS_H
 #define OPERATOR_SPEAKERS_H
@@ -21,18 +21,18 @@ struct speakers_spec {
 	const struct options *options;
 	const char *ns;
 	const struct settings *settings;
-	const struct password_keeper *passwords; /* no speaker is made before it is done */
-	bool (*may_write)(void *user);           /* asked right before each write */
-	/* What else the status has to say. */
+	const struct password_keeper *passwords; /* must sync before speakers are deployed */
+	bool (*may_write)(void *user);           /* checked before each write */
+	/* Collects additional conditions for the status. */
 	void (*notices)(void *user, struct install_notices *out);
 	void *user;
 };
 
-/* Borrowed for its life. */
+/* Starts the controller. Everything that spec points to is borrowed. */
 struct speakers *speakers_new(const struct speakers_spec *spec);
-/* Drops what is under way; the server may still carry it out. */
+/* Cancels in-flight requests, which the API server may still apply. Accepts and returns NULL. */
 struct speakers *speakers_free(struct speakers *s);
-/* The settings have changed. */
+/* Schedules a reconciliation. Call this when the settings or the notices change. */
 void speakers_touch(struct speakers *s);
 
 #endif

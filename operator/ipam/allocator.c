@@ -1,8 +1,8 @@
 /*
- * The books: bookings by Service, users by address, addresses by sharing key, and the index from
- * addresses to pools. Selection among pools is in choose.c, the reasons in explain.c.
+ * Stores allocations, indexed by Service, by IP and by sharing key, and enforces the sharing rules.
+ * Pool selection is in choose.c and failure messages are in explain.c.
  *
- * Owns copies of all it keeps but the configuration, which the caller holds until the next one.
+ * The allocator copies everything that it stores except the configuration, which is borrowed.
  */
 #include "operator/ipam/allocator.h"
 
@@ -100,7 +100,7 @@ static void share_del(struct allocator *a, const char *key, const struct ip *ip)
 		share_free(table_del(&a->shares, key));
 }
 
-/* ---- bookings ---- */
+/* ---- allocations ---- */
 
 static void user_add(struct allocator *a, struct booking *b, struct user *u, const struct ip *ip)
 {
@@ -126,7 +126,7 @@ static void user_add(struct allocator *a, struct booking *b, struct user *u, con
 	list_add_tail(&addr->users, &u->link);
 }
 
-/* The pool may be gone while a new configuration is taken over: then only the books change. */
+/* While a new configuration is being applied, addr->pool is NULL and usage is not updated. */
 static void user_del(struct allocator *a, struct user *u)
 {
 	struct address *addr = u->address;
@@ -142,7 +142,7 @@ static void user_del(struct allocator *a, struct user *u)
 	free(addr);
 }
 
-/* Most Services have neither key: no memory for an empty text. */
+/* Most Services have no sharing key or backend key, so empty keys share this string. */
 static char no_key[] = "";
 
 static char *key_dup(const char *key)
@@ -250,7 +250,7 @@ bool allocator_find(const struct allocator *a, const char *key, struct alloc_boo
 	return true;
 }
 
-/* ---- may it have them? ---- */
+/* ---- validation ---- */
 
 bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc)
 {
@@ -353,7 +353,7 @@ bool allocator_check_sharing(const struct allocator *a, const struct alloc_servi
 	return allocator_check_claims(a, svc, ip, why, err);
 }
 
-/* The pool that contains ip, if svc may have it. */
+/* Returns the pool range that contains ip, or NULL with err if svc may not use the IP. */
 static const struct place *check_address(const struct allocator *a, const struct alloc_service *svc,
 					 const struct ip *ip, enum alloc_assign why,
 					 struct err *err)
@@ -440,7 +440,7 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
 	}
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct allocator *allocator_new(const struct allocator_options *opt)
 {
@@ -461,7 +461,7 @@ struct allocator *allocator_free(struct allocator *a)
 {
 	if (!a)
 		return NULL;
-	allocator_set_config(a, NULL); /* drops every booking */
+	allocator_set_config(a, NULL); /* releases all allocations */
 	allocator_set_nodes(a, NULL, NULL, 0);
 	assert(table_count(&a->bookings) == 0 && table_count(&a->addresses) == 0);
 	assert(table_count(&a->shares) == 0);

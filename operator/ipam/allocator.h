@@ -1,9 +1,8 @@
 /*
- * The allocator: which Service has which addresses, and which ones a Service may get. The rules are
- * MetalLB's; docs/compatibility.md, "Allocation", lists where they differ and how to switch that
- * off.
+ * Allocates load balancer IPs from pools to Services. The rules are MetalLB's; "Allocation" in
+ * docs/compatibility.md lists the differences and how to disable them.
  *
- * Pure. Everything is told to it: the configuration, the addresses of nodes, who asks.
+ * No I/O. Functions that take `err` return false on failure and leave allocations unchanged.
  */
 #ifndef OPERATOR_ALLOCATOR_H
 #define OPERATOR_ALLOCATOR_H
@@ -12,19 +11,19 @@
 #include "metallb/config.h"
 #include "operator/ipam/pool.h"
 
-#define ALLOC_IPS_MAX 2 /* addresses of one Service: one of each family */
+#define ALLOC_IPS_MAX 2 /* IPs per Service: one per family */
 
 struct allocator;
 struct ip_history;
 
 struct allocator_options {
 	bool two_pools;       /* dual stack from two pools when no single one has both families */
-	bool avoid_addresses; /* spec.avoidAddresses counts */
-	bool avoid_nodes;     /* a node's own address is never given out automatically */
+	bool avoid_addresses; /* honor spec.avoidAddresses */
+	bool avoid_nodes;     /* never allocate a node IP automatically */
 	bool strict_sharing;  /* under policy Local, only Services with the same pods share an IP */
 };
 
-/* Who asks. All borrowed for the call. */
+/* The requesting Service. All pointers are borrowed for the duration of the call. */
 struct alloc_service {
 	const char *key, *ns; /* key: "namespace/name" */
 	const struct labels *labels;
@@ -39,13 +38,13 @@ struct alloc_service {
 
 enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
 
-/* What it wants. */
+/* The constraints of an automatic allocation. */
 struct alloc_want {
 	bool fam[FAM_COUNT];
 	enum alloc_policy policy;
-	bool v6_first;           /* matters where only one family can be had */
-	const char *pool;        /* only from this one; "" = any */
-	const struct ip *prefer; /* take these when they are free and allowed; may be NULL */
+	bool v6_first;           /* prefer IPv6 when falling back to one family */
+	const char *pool;        /* the required pool; "" = any */
+	const struct ip *prefer; /* IPs to use if free and allowed; may be NULL */
 	size_t n_prefer;
 };
 
@@ -60,10 +59,10 @@ bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b);
 /* Appends "a, b" to out. */
 void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
 
-/* A booking as others may see it. */
+/* A read-only view of a Service's allocation. */
 struct alloc_booking {
 	struct alloc_ips ips;
-	const char *pool[ALLOC_IPS_MAX]; /* name of the pool of each address */
+	const char *pool[ALLOC_IPS_MAX]; /* the pool name of each IP */
 	const char *sharing_key, *backend_key;
 };
 
@@ -94,25 +93,26 @@ struct allocator *allocator_new(const struct allocator_options *opt);
 struct allocator *allocator_free(struct allocator *a);
 
 /*
- * Take over a configuration: bookings whose addresses are still covered stay, others are dropped.
- * cfg is borrowed until the next call; NULL = no pools.
+ * Applies a configuration and releases the allocations that its pools no longer cover. cfg is
+ * borrowed until the next call; NULL means no pools.
  */
 void allocator_set_config(struct allocator *a, const struct config *cfg);
-/* The addresses that nodes have, with the nodes' names; copied. Sorted or not. */
+/* Replaces the node IPs. ips and names are parallel arrays in any order, and are copied. */
 void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *const *names,
 			 size_t n);
-/* Node that has ip when such addresses are to be avoided, or NULL. */
+/* Returns the name of the node with this IP, or NULL if there is none or avoid_nodes is off. */
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 
-/* Book exactly these addresses, replacing what was booked under the key. */
+/* Allocates exactly these IPs to svc, replacing its previous allocation. */
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 		      const struct alloc_ips *ips, enum alloc_assign why, struct err *err);
-/* Choose and book; *out is in the order IPv4, IPv6. */
+/* Selects and allocates IPs for svc. *out lists IPv4 before IPv6. */
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 			const struct alloc_want *want, struct alloc_ips *out, struct err *err);
-/* Add an address of the other family from the pool of the one that is booked. */
+/* Adds the other family, from the same pool, to a single-IP allocation. *out receives both IPs. */
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 			  struct alloc_ips *out, struct err *err);
+/* Releases the Service's allocation, if any. Its claims remain. */
 void allocator_release(struct allocator *a, const char *key);
 /*
  * Replaces the Service's claims of one kind with a copy of ips; with n 0 only svc->key is read.
@@ -128,30 +128,36 @@ void allocator_suspend_claims(struct allocator *a, const char *key, bool suspend
 /* Returns whether the configuration lets svc keep ip, regardless of other Services. */
 bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
 		      const struct ip *ip);
-/* Returns the latest time at which a Service other than `key` is known to have got ip, or 0. */
+/* Returns the latest known time at which a Service other than `key` acquired ip, or 0. */
 usec_t allocator_last_acquired(const struct allocator *a, const char *key, const struct ip *ip);
 /* Updates alloc_service.since of an existing allocation. */
 void allocator_set_since(struct allocator *a, const char *key, usec_t since);
 /* Returns the smallest key among the Services that ip is allocated to (borrowed), or NULL. */
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip);
-/* False when nothing is booked under the key. Strings are valid until the booking changes. */
+/*
+ * Looks up an allocation; false if there is none. Strings are valid until the allocation or the
+ * configuration changes.
+ */
 bool allocator_find(const struct allocator *a, const char *key, struct alloc_booking *out);
-/* Name of the pool whose ranges hold ip, or NULL. */
+/* Returns the name (borrowed) of the pool that contains ip, or NULL. */
 const char *allocator_pool_of(const struct allocator *a, const struct ip *ip);
 
 size_t allocator_n_pools(const struct allocator *a);
+/* Gets the IP counts of a pool. `pool` is an index below allocator_n_pools(). */
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out);
+/* Returns the number of Services with an allocation. */
 size_t allocator_n_bookings(const struct allocator *a);
 
 /*
- * Why no pool served: "pool a: namespace not selected; pool b: 16 of 16 in use", in the order of
- * names, cut at max bytes with a count of those not named. fam: the families that are missing.
+ * Appends why allocation failed for each pool, sorted by name: "pool a: namespace not selected;
+ * pool b: 16 of 16 IPv4 in use". Pools that do not fit into `max` bytes are only counted. `fam`
+ * selects the missing families; `requested` may be NULL.
  */
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 		       const struct alloc_want *want, const struct alloc_ips *requested,
 		       const bool fam[FAM_COUNT], size_t max, struct buf *out);
 
-/* Panics when the books do not add up; for tests. */
+/* Asserts that the indexes and counters are consistent. For tests. */
 void allocator_check(const struct allocator *a);
 
 #endif

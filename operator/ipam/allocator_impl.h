@@ -1,5 +1,5 @@
 /*
- * Inside of the allocator, shared by allocator.c (books), choose.c (selection) and explain.c.
+ * Data structures and helpers shared by the allocator's source files.
  */
 #ifndef OPERATOR_ALLOCATOR_IMPL_H
 #define OPERATOR_ALLOCATOR_IMPL_H
@@ -8,14 +8,14 @@
 #include "metallb/table.h"
 #include "operator/ipam/ip_history.h"
 
-/* One use of an address by a booking. */
+/* Links an allocation to one of its IPs. */
 struct user {
 	struct list link; /* in address.users */
 	struct booking *booking;
 	struct address *address;
 };
 
-/* An address in use. All users have the same sharing and backend key. */
+/* An allocated IP. All Services that share it have the same sharing key and backend key. */
 struct address {
 	struct ip ip;
 	struct pool *pool;
@@ -23,6 +23,7 @@ struct address {
 	struct list users;
 };
 
+/* The allocation of one Service. */
 struct booking {
 	char *key, *sharing_key, *backend_key;
 	uint32_t *ports; /* protocol << 16 | port, ascending */
@@ -33,13 +34,13 @@ struct booking {
 	size_t n;
 };
 
-/* The addresses that are in use under one sharing key, ascending. */
+/* The IPs allocated under one sharing key, in ascending order. */
 struct share {
 	struct ip *items;
 	size_t n, cap;
 };
 
-/* A range of some pool; the index of all is ordered by address, they do not overlap. */
+/* An entry in the sorted index of all pools' ranges, which do not overlap. */
 struct place {
 	struct ip_range range;
 	struct pool *pool;
@@ -53,7 +54,7 @@ struct pool_list {
 
 struct allocator {
 	struct allocator_options opt;
-	struct pool *pools;     /* by name */
+	struct pool *pools;     /* sorted by name */
 	struct pool *unclaimed; /* parallel to pools; USAGE_LAST_RESORT also counts as taken */
 	size_t n_pools;
 	struct place *places;
@@ -69,8 +70,11 @@ struct allocator {
 	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };
 
+/* Returns the pool range that contains ip, or NULL. */
 const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip);
+/* Returns the allocation of a Service, or NULL. */
 struct booking *allocator_booking(const struct allocator *a, const char *key);
+/* Reports whether the pool's serviceAllocation allows svc. */
 bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc);
 /* Returns a copy of svc without IPs, to be freed with booking_free(), which accepts NULL. */
 struct booking *booking_new(const struct alloc_service *svc);
@@ -79,18 +83,20 @@ void booking_free(struct booking *b);
 bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
 			  const struct booking *o, const struct ip *ip, enum alloc_assign why,
 			  struct err *err);
-/* May svc use this address beside those who have it? */
+/* Returns false, with the reason in err, if an allocation or claim keeps svc from using ip. */
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
 			     const struct ip *ip, enum alloc_assign why, struct err *err);
-/* Put it into the books, replacing svc's booking; all checks have been made. */
+/* Records an allocation that the caller has validated, replacing the Service's previous one. */
 void allocator_book(struct allocator *a, const struct alloc_service *svc,
 		    const struct alloc_ips *ips);
+/* Frees the pools and their indexes, but not the allocations. */
 void allocator_drop_pools(struct allocator *a);
 
 /* ---- claims.c ---- */
 
 enum ip_usage { USAGE_FREE, USAGE_LAST_RESORT, USAGE_TAKEN };
 
+/* Returns the availability of ip. USAGE_LAST_RESORT means that it has only CLAIM_FORMER claims. */
 enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip);
 /* Updates the pool of ip, which must exist, after an allocation or a claim changed. */
 void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_usage before);
@@ -99,8 +105,7 @@ void allocator_rebuild_usage(struct allocator *a);
 /* Returns false, with the claimant in err, if a claim keeps svc from getting ip. */
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
 			    const struct ip *ip, enum alloc_assign why, struct err *err);
-/* Appends which Service blocks the most IPs of a pool and family through spec.externalIPs, if any.
- */
+/* Appends the Service whose spec.externalIPs block the most IPs of a pool and family, if any. */
 void allocator_explain_claims(const struct allocator *a, const struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct buf *out);
 /* Frees all claims. There must be no pools. */

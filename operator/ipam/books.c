@@ -1,6 +1,6 @@
 /*
- * The allocator takes over a new configuration or new node addresses: pools and their indexes are
- * built anew, bookings that are still covered are moved over.
+ * Applies a new configuration or new node IPs to the allocator: rebuilds the pools and their
+ * indexes, and retains the allocations that are still within a pool.
  */
 #include <assert.h>
 
@@ -15,7 +15,7 @@ static int place_cmp(const void *a, const void *b)
 
 const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip)
 {
-	size_t lo = 0, hi = a->n_places; /* the answer is before hi */
+	size_t lo = 0, hi = a->n_places;
 
 	while (lo < hi) {
 		size_t mid = lo + (hi - lo) / 2;
@@ -61,7 +61,7 @@ void allocator_drop_pools(struct allocator *a)
 	a->n_pools = a->n_places = 0;
 }
 
-/* Which pools may serve whom automatically, so that nobody has to look through all of them. */
+/* Indexes an autoAssign pool by the Services it can match, to avoid scanning all pools. */
 static void index_pool(struct allocator *a, struct pool *p)
 {
 	const struct config_pool *c = p->cfg;
@@ -111,7 +111,9 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 	}
 }
 
-/* The booking's addresses are all in pools, in one unless two are allowed. */
+/*
+ * Reports whether an allocation's IPs are still in a pool: the same one, unless two_pools is set.
+ */
 static bool is_covered(const struct allocator *a, const struct booking *b)
 {
 	const struct pool *first = NULL;
@@ -195,7 +197,7 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 		}
 	}
 	free(sorted);
-	/* What is excluded has changed, so the runs are built anew. */
+	/* The exclusions have changed, so rebuild the runs. */
 	for (size_t i = 0; i < a->n_pools; i++) {
 		const struct config_pool *cfg = a->pools[i].cfg;
 

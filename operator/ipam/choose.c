@@ -1,8 +1,7 @@
 /*
- * Choosing addresses: which pools may serve a Service automatically, in which order, and what they
- * offer. First the pools that are pinned to its namespace or labels, by priority; then those open
- * to everybody, by name. In a pool the lowest free address wins, or, for a Service with a sharing
- * key, the lowest that is free or that it may share.
+ * Selects the pool and IPs for a Service. Pools pinned to the Service's namespace or labels by
+ * serviceAllocation are tried first, by priority, then unrestricted pools, by name. Within a pool,
+ * the Service gets the lowest IP that is free or that its sharing key allows it to share.
  */
 #include <assert.h>
 
@@ -12,13 +11,13 @@
 
 /* ---- candidates ---- */
 
-/* Priorities count from 1 upwards; without one a pool comes last. */
+/* 1 is the highest priority. Pools without a priority come last. */
 static bool is_before(const struct pool *a, const struct pool *b)
 {
 	int64_t pa = a->cfg->priority > 0 ? a->cfg->priority : INT64_MAX;
 	int64_t pb = b->cfg->priority > 0 ? b->cfg->priority : INT64_MAX;
 
-	return pa != pb ? pa < pb : a < b; /* the array of pools is in the order of names */
+	return pa != pb ? pa < pb : a < b; /* The pool array is sorted by name. */
 }
 
 static int pool_cmp(const void *a, const void *b)
@@ -34,7 +33,7 @@ void pool_list_sort(struct pool_list *l)
 		qsort(l->items, l->n, sizeof(struct pool *), pool_cmp);
 }
 
-/* Walks two sorted lists as one. */
+/* An iterator that merges two sorted lists. */
 struct candidates {
 	const struct pool_list *lists[2];
 	size_t at[2];
@@ -96,9 +95,9 @@ struct pool *allocator_find_pool(const struct allocator *a, const char *name)
 	return NULL;
 }
 
-/* ---- offers of one pool ---- */
+/* ---- selection within a pool ---- */
 
-/* The lowest address of the range, up to `last`, that others have and svc may share. */
+/* Finds the lowest allocated IP in the range that svc may share. */
 static bool lowest_shared(const struct allocator *a, const struct alloc_service *svc,
 			  const struct pool *p, const struct share *s, const struct ip_range *range,
 			  struct ip *out)
@@ -162,13 +161,13 @@ bool allocator_offer(const struct allocator *a, struct pool *p, const struct all
 	       offer_lowest(a, p, svc, fam, out);
 }
 
-/* ---- among several ---- */
+/* ---- selection across pools ---- */
 
-/* What a group of candidates has. */
+/* The result of searching a group of candidate pools. */
 struct findings {
-	bool complete; /* both families of one pool, or the only family that is wanted */
+	bool complete; /* One pool provides all requested families. */
 	struct alloc_ips ips;
-	bool has[FAM_COUNT]; /* the first offer of each family */
+	bool has[FAM_COUNT]; /* whether `first`, the first available IP of the family, is set */
 	struct ip first[FAM_COUNT];
 };
 
@@ -177,7 +176,7 @@ static bool is_dual(const struct alloc_want *want)
 	return want->fam[FAM_V4] && want->fam[FAM_V6];
 }
 
-/* Look at one pool; true when nothing better can come. */
+/* Searches one pool. Returns true if it provides all requested families. */
 static bool look_at(struct allocator *a, struct pool *p, const struct alloc_service *svc,
 		    const struct alloc_want *want, struct findings *f)
 {
@@ -210,7 +209,7 @@ static void search(struct allocator *a, struct candidates c, const struct alloc_
 			return;
 }
 
-/* The one family to settle for. */
+/* Falls back to a single IP, preferring the Service's primary family. */
 static bool pick_partial(const struct findings *f, const struct alloc_want *want,
 			 struct alloc_ips *out)
 {
@@ -227,7 +226,7 @@ static bool pick_partial(const struct findings *f, const struct alloc_want *want
 	return false;
 }
 
-/* One address from each of two pools; the pinned ones go first. */
+/* Picks one IP per family, possibly from different pools, preferring pinned pools. */
 static bool pick_two(const struct findings *pinned, const struct findings *generic,
 		     struct alloc_ips *out)
 {
@@ -286,7 +285,7 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 	return err_set(err, "no available IPs in pool %s", want->pool);
 }
 
-/* ---- addresses that it had before ---- */
+/* ---- previous IPs of a re-created Service ---- */
 
 static bool may_prefer(const struct allocator *a, const struct alloc_service *svc,
 		       const struct alloc_want *want, const struct ip *ip)
@@ -304,7 +303,7 @@ static bool may_prefer(const struct allocator *a, const struct alloc_service *sv
 	return allocator_is_candidate(place->pool, svc);
 }
 
-/* The remembered addresses serve when there is one of each wanted family and all are free. */
+/* Picks the previous IPs if they match the requested families and are all free and allowed. */
 static bool choose_preferred(const struct allocator *a, const struct alloc_service *svc,
 			     const struct alloc_want *want, struct alloc_ips *out)
 {
@@ -344,7 +343,7 @@ bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 		return err_set(err, "the service has cluster IPs of both families, but its "
 				    "ipFamilyPolicy is SingleStack");
 	if (choose_preferred(a, svc, want, &ips)) {
-		/* it gets what it had */
+		/* Reuse the previous IPs. */
 	} else if (want->pool[0]) {
 		if (!choose_named(a, svc, want, &ips, err))
 			return false;

@@ -1,17 +1,18 @@
 /*
- * Selection among pools: what books.c, explain.c and tests need of choose.c.
+ * Pool selection helpers, used within the allocator and by tests.
  */
 #ifndef OPERATOR_CHOOSE_H
 #define OPERATOR_CHOOSE_H
 
 #include "operator/ipam/allocator_impl.h"
 
-/* Into the order in which pools are tried. */
+/* Sorts pools in allocation order: by priority, then by name. */
 void pool_list_sort(struct pool_list *l);
-/* May this pool serve svc without being asked for by name? */
+/* Reports whether the pool is eligible for automatic allocation to svc. */
 bool allocator_is_candidate(const struct pool *p, const struct alloc_service *svc);
+/* Returns the pool with this name, or NULL. */
 struct pool *allocator_find_pool(const struct allocator *a, const char *name);
-/* The address that the pool would give to svc; false when it has none of this family. */
+/* Finds the IP of a family that svc would get from the pool. Returns false if there is none. */
 bool allocator_offer(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
 		     unsigned fam, struct ip *out);
 

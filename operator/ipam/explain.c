@@ -1,5 +1,5 @@
 /*
- * Why a Service waits: one reason for each pool, in the order of their names.
+ * Explains why a Service is pending, with one reason per pool, sorted by pool name.
  */
 #include <inttypes.h>
 

@@ -36,7 +36,7 @@ void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip
 struct ip_tenure ip_history_tenure(const struct ip_history *h, const struct ip *ip);
 /* Removes entry i; does nothing if i is h->n. */
 void ip_history_remove(struct ip_history *h, size_t i);
-/* Moves entry `from` forward to index `to`; does nothing if `from` is h->n or not behind `to`. */
+/* Moves entry `from` forward to index `to`; does nothing if `from` is h->n or not after `to`. */
 void ip_history_promote(struct ip_history *h, size_t from, size_t to);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Entries in a table by key and in a list by age.
+ * Entries are indexed by key in a hash table and ordered by age in a list.
  */
 #include "operator/ipam/memory.h"
 
@@ -10,14 +10,14 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-#define LINE_MAX_BYTES 1024u /* far more than a key and two addresses can have */
+#define LINE_MAX_BYTES 1024u /* ample for a key and two IPs */
 
 struct entry {
 	struct list link;
 	char *key;
 	struct alloc_ips ips;
 	usec_t since;
-	size_t text; /* bytes of its line */
+	size_t text; /* serialized length in bytes */
 };
 
 struct memory {
@@ -84,7 +84,7 @@ void memory_add(struct memory *m, const char *key, const struct alloc_ips *ips, 
 	e->since = wall;
 	format_entry(e, &line);
 	e->text = line.len;
-	/* almost always the youngest; a clock that was set back must not break the order */
+	/* Insert in time order, because the clock may have been set back. */
 	while (at != &m->by_age && container_of(at, struct entry, link)->since > wall)
 		at = at->prev;
 	list_add_head(at, &e->link);
@@ -134,7 +134,7 @@ void memory_format(struct memory *m, usec_t wall, struct buf *out)
 	}
 }
 
-/* Cut the next word off *s; NULL at the end. */
+/* Consumes and returns the next word of *s, or NULL at the end. */
 static char *next_word(char **s)
 {
 	char *word = *s + strspn(*s, " ");

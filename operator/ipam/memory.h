@@ -1,7 +1,10 @@
 /*
- * Remembers for a day which addresses a deleted Service had, so that one of the same name gets them
- * back when they are still free. It prefers, it never reserves. Bounded: the oldest entry goes
- * first. Pure; stored as text in a ConfigMap.
+ * Records the IPs of deleted Services for 24 hours, so that a Service re-created with the same name
+ * gets them back if they are still free. The IPs are not reserved. At the size limit, the oldest
+ * entry is evicted.
+ *
+ * Keys are "namespace/name", and `wall` is wall-clock time. No I/O; services/remember.h persists
+ * the entries in a ConfigMap.
  */
 #ifndef OPERATOR_MEMORY_H
 #define OPERATOR_MEMORY_H
@@ -18,15 +21,15 @@ struct memory;
 
 struct memory *memory_new(void);
 struct memory *memory_free(struct memory *m);
-/* wall: the time of day. Replaces what was known of key. */
+/* Records the IPs of a deleted Service, replacing any entry for the key. ips must not be empty. */
 void memory_add(struct memory *m, const char *key, const struct alloc_ips *ips, usec_t wall);
-/* False when nothing (recent) is known. */
+/* Looks up a Service's previous IPs. Returns false if the entry is absent or has expired. */
 bool memory_find(const struct memory *m, const char *key, usec_t wall, struct alloc_ips *out);
 void memory_del(struct memory *m, const char *key);
 size_t memory_count(const struct memory *m);
-/* One line for each entry, oldest first: "SECONDS KEY ADDRESS[ ADDRESS]". */
+/* Drops expired entries and appends the rest, oldest first, as lines of "SECONDS KEY IP[ IP]". */
 void memory_format(struct memory *m, usec_t wall, struct buf *out);
-/* Add what a text holds; returns how many lines could not be read. */
+/* Adds the entries in text written by memory_format(). Returns the number of invalid lines. */
 size_t memory_parse(struct memory *m, const char *text, usec_t wall);
 
 #endif

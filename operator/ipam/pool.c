@@ -1,8 +1,7 @@
 /*
- * Free-address search in a pool. The runs hold the taken addresses; when an excluded segment
- * (x.y.z.0, x.y.z.255, avoidAddresses, a node's own address) borders on a run's end, the run grows
- * over it. So the search jumps over a full stretch in one step however many excluded addresses lie
- * in it, and a pool nobody uses costs nothing.
+ * Finds free IPs in a pool. IPs in use are stored as runs, and each run is extended over any
+ * excluded IPs that follow it (x.y.z.0, x.y.z.255, avoidAddresses, node IPs). The search thus skips
+ * an exhausted block in one step, and an unused pool needs no runs.
  */
 #include "operator/ipam/pool.h"
 
@@ -10,7 +9,7 @@
 
 #include "metallb/xalloc.h"
 
-#define CAPACITY_BITS_MAX 62u /* a prefix with as many host bits counts as unlimited */
+#define CAPACITY_BITS_MAX 62u /* A prefix with this many host bits counts as unlimited. */
 
 static int range_cmp(const void *a, const void *b)
 {
@@ -40,7 +39,7 @@ static void load_avoid(struct pool *p)
 	p->n_avoid = n + 1;
 }
 
-/* The first avoided range that ends at or behind ip; n_avoid when there is none. */
+/* Returns the index of the first avoided range that ends at or after ip, or n_avoid. */
 static size_t avoid_from(const struct pool *p, const struct ip *ip)
 {
 	size_t lo = 0, hi = p->n_avoid;
@@ -63,7 +62,7 @@ static int64_t sat_add(int64_t a, int64_t b)
 	return a > INT64_MAX - b ? INT64_MAX : a + b;
 }
 
-/* Addresses of a range, INT64_MAX for 2^62 and more. */
+/* Returns the number of IPs in a range, or INT64_MAX if it exceeds 2^62. */
 static int64_t range_size(const struct ip_range *r)
 {
 	uint64_t d = ip_distance(&r->first, &r->last);
@@ -77,7 +76,7 @@ static uint32_t v4_num(const struct ip *ip)
 	       ip->b[3];
 }
 
-/* How many of 0.0.0.0 .. (n-1) end in .0 or .255. */
+/* Counts the IPs that end in .0 or .255 among the first n IPv4 addresses. */
 static int64_t buggy_below(uint64_t n)
 {
 	uint64_t rest = n % 256;
@@ -85,7 +84,7 @@ static int64_t buggy_below(uint64_t n)
 	return (int64_t)(n / 256 * 2 + (rest > 0 ? 1 : 0));
 }
 
-/* Addresses of a range that could be given out, were avoidAddresses not there. */
+/* Counts the allocatable IPs in a range, ignoring avoidAddresses. */
 static int64_t count_usable(const struct pool *p, const struct ip_range *r)
 {
 	int64_t n = range_size(r);
@@ -150,7 +149,7 @@ int64_t pool_available(const struct pool *p, unsigned fam)
 	return p->capacity[fam] > p->in_use[fam] ? p->capacity[fam] - p->in_use[fam] : 0;
 }
 
-/* ---- what is excluded ---- */
+/* ---- exclusions ---- */
 
 bool pool_is_buggy(const struct pool *p, const struct ip *ip)
 {
@@ -182,7 +181,7 @@ const char *node_ips_find(const struct node_ips *nodes, const struct ip *ip)
 	return NULL;
 }
 
-/* Is ip excluded, and if so up to which address? */
+/* Reports whether ip is excluded. If so, *last is the end of the excluded segment. */
 static bool excluded_until(const struct pool *p, const struct ip *ip, struct ip *last)
 {
 	size_t i = avoid_from(p, ip);
@@ -195,7 +194,7 @@ static bool excluded_until(const struct pool *p, const struct ip *ip, struct ip 
 	return pool_is_buggy(p, ip) || node_ips_find(p->nodes, ip);
 }
 
-/* Every address of the range is excluded. */
+/* Reports whether every IP in the range is excluded. */
 static bool all_excluded(const struct pool *p, const struct ip_range *r)
 {
 	struct ip at = r->first, last;
@@ -207,7 +206,7 @@ static bool all_excluded(const struct pool *p, const struct ip_range *r)
 	return false;
 }
 
-/* ---- taking and releasing ---- */
+/* ---- allocation and release ---- */
 
 void pool_take(struct pool *p, const struct ip *ip)
 {
@@ -216,7 +215,7 @@ void pool_take(struct pool *p, const struct ip *ip)
 
 	runs_add(&p->taken, &r);
 	p->in_use[fam_of(ip)]++;
-	/* grow over the excluded segments behind */
+	/* Extend the run over the excluded segments that follow it. */
 	while (runs_find(&p->taken, ip, &r) && ip_add(&r.last, 1, &next) &&
 	       excluded_until(p, &next, &last))
 		runs_add(&p->taken, &(struct ip_range){next, last});
@@ -231,11 +230,11 @@ void pool_release(struct pool *p, const struct ip *ip, size_t range)
 	p->in_use[fam]--;
 	if (range < p->open[fam])
 		p->open[fam] = range;
-	/* An excluded address that was asked for by name may have been cut off already. */
+	/* An excluded IP that was requested explicitly may already have been pruned, as below. */
 	if (!runs_find(&p->taken, ip, &run))
 		return;
 	runs_del(&p->taken, ip);
-	/* Drop what is left beside it when that is only excluded addresses. */
+	/* Prune the remainder on either side if it contains only excluded IPs. */
 	side = (struct ip_range){.first = run.first};
 	if (!ip_eq(&run.first, ip) && ip_sub(ip, 1, &side.last) && all_excluded(p, &side))
 		runs_del_run(&p->taken, &side.first);

@@ -1,6 +1,6 @@
 /*
- * What a Service asks for: addresses, a pool, families, sharing. Read from its spec and annotations
- * (both the metallb.io/ and the older metallb.universe.tf/ prefix). Pure.
+ * Parses a Service's requested IPs, pool, IP families and sharing key from its spec and
+ * annotations. Accepts both the metallb.io/ prefix and the deprecated metallb.universe.tf/. No I/O.
  */
 #ifndef OPERATOR_REQUEST_H
 #define OPERATOR_REQUEST_H
@@ -12,20 +12,29 @@
 #define ANNOTATION_SHARING   "metallb.io/allow-shared-ip"
 #define ANNOTATION_FROM      "metallb.io/ip-allocated-from-pool"
 #define DEPRECATED_PREFIX    "metallb.universe.tf"
-#define REQUEST_IPS_TEXT_MAX 1024u /* bytes of the list of addresses */
+#define REQUEST_IPS_TEXT_MAX 1024u /* maximum length of ANNOTATION_IPS in bytes */
 
-/* The value under the stable key when it is there, even if empty; else under the deprecated one;
- * else "". */
+/*
+ * Returns the value (borrowed) of a metallb.io/ annotation, even if it is empty. If the annotation
+ * is absent, falls back to the deprecated prefix and then to "".
+ */
 const char *request_annotation(const struct service *svc, const char *stable_key);
+/* Reports whether any annotation has the deprecated prefix. */
 bool request_has_deprecated(const struct service *svc);
-/* The addresses asked for by annotation or spec.loadBalancerIP; out->n is 0 when there are none. */
+/*
+ * Parses the IPs requested by annotation or spec.loadBalancerIP; out->n is 0 if there are none.
+ * Returns false with err if the value is invalid or both are set.
+ */
 bool request_ips(const struct service *svc, struct alloc_ips *out, struct err *err);
-/* Which families these are of: one address, or two of different families. */
+/* Sets fam to the families of ips. Fails if ips is empty or has two IPs of one family. */
 bool request_families_of(const struct alloc_ips *ips, bool fam[FAM_COUNT], struct err *err);
-/* The families of the cluster IPs. */
+/* Sets fam to the families of the cluster IPs. Fails if those are missing or invalid. */
 bool request_families(const struct service *svc, bool fam[FAM_COUNT], struct err *err);
+/* Returns spec.ipFamilyPolicy, which defaults to SingleStack. */
 enum alloc_policy request_policy(const struct service *svc);
-/* svc's selector as text when externalTrafficPolicy is Local, else "". The caller frees. */
+/*
+ * Returns the selector as a string if externalTrafficPolicy is Local, else "". The caller frees it.
+ */
 char *request_backend_key(const struct service *svc);
 /*
  * Parses an entry of spec.externalIPs or of the status, where the API server and kube-proxy accept

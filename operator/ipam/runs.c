@@ -1,7 +1,6 @@
 /*
- * Runs in a treap ordered by their first address: a binary search tree whose shape comes from a
- * pseudo-random priority of each node, so its depth is O(log n) whatever the order of insertion.
- * Runs never touch or overlap each other.
+ * Runs are stored in a treap (a randomized binary search tree) keyed by their first IP, so the
+ * expected depth is O(log n) for any insertion order. Runs are never adjacent and never overlap.
  */
 #include "operator/ipam/runs.h"
 
@@ -46,7 +45,7 @@ static uint32_t next_priority(struct runs *r)
 	return (uint32_t)(z >> 32);
 }
 
-/* Cut the tree at n in two: *left gets what starts before `first`, *right the others. */
+/* Splits the tree n into the runs that start before `first` (*left) and the rest (*right). */
 static void split(struct run *n, const struct ip *first, struct run **left, struct run **right)
 {
 	while (n) {
@@ -110,7 +109,7 @@ static struct run *floor_run(const struct runs *r, const struct ip *ip)
 	return best;
 }
 
-/* The first run that starts behind ip. */
+/* The first run that starts after ip. */
 static struct run *above_run(const struct runs *r, const struct ip *ip)
 {
 	struct run *best = NULL;
@@ -140,7 +139,7 @@ void runs_del_run(struct runs *r, const struct ip *first)
 	r->count--;
 }
 
-/* b starts no later than right behind a. */
+/* Reports whether run b overlaps or immediately follows run a. */
 static bool touches(const struct ip *a_last, const struct ip *b_first)
 {
 	struct ip next;
@@ -186,7 +185,7 @@ void runs_del(struct runs *r, const struct ip *ip)
 		return;
 	}
 	if (at_first) {
-		(void)ip_add(ip, 1, &n->first); /* there is one more: ip is not the last */
+		(void)ip_add(ip, 1, &n->first); /* cannot overflow: ip is not last in the run */
 		return;
 	}
 	(void)ip_sub(ip, 1, &n->last);

@@ -1,6 +1,6 @@
 /*
- * A set of addresses kept as ordered runs: neighbours share one entry, so that a full /8 is one run
- * and the lowest address outside the set is found in O(log runs). Pure.
+ * A set of IPs stored as sorted runs of consecutive addresses. A full /8 is a single run, and
+ * finding the lowest IP outside the set takes O(log runs). No I/O.
  */
 #ifndef OPERATOR_RUNS_H
 #define OPERATOR_RUNS_H
@@ -15,19 +15,19 @@ struct run;
 
 struct runs {
 	struct run *root;
-	size_t count; /* of runs */
+	size_t count; /* number of runs */
 	uint64_t order;
 };
 
 void runs_init(struct runs *r);
 void runs_fini(struct runs *r);
-/* Add every address of the range; those that are there already do no harm. */
+/* Adds a range, which may overlap the set. */
 void runs_add(struct runs *r, const struct ip_range *range);
-/* Take one address out; it need not be there. */
+/* Removes an IP if it is in the set. */
 void runs_del(struct runs *r, const struct ip *ip);
-/* Take out the whole run that starts at first. */
+/* Removes the run that starts at `first`, which must exist. */
 void runs_del_run(struct runs *r, const struct ip *first);
-/* The run that holds ip; false when ip is not in the set. */
+/* Finds the run that contains ip. Returns false if ip is not in the set. */
 bool runs_find(const struct runs *r, const struct ip *ip, struct ip_range *out);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Keys: "peer NAME" of a BGPPeer, "session NAME" of a BGPSession.
+ * Queue keys are "peer NAME" for a BGPPeer and "session NAME" for a BGPSession.
  */
 #include "operator/peers/peer_status.h"
 
@@ -7,7 +7,7 @@
 
 #include "metallb/xalloc.h"
 
-#define SETTLE (2 * USEC_PER_SEC) /* speakers read BGPPeers: a change goes to each node */
+#define SETTLE (2 * USEC_PER_SEC) /* batches writes, because every speaker watches BGPPeers */
 
 #define PEER    "peer "
 #define SESSION "session "
@@ -16,13 +16,13 @@ struct peer_status {
 	struct peer_status_spec spec;
 	const struct world *world;
 	/*
-	 * Sessions that were called Unknown since their node was last Ready -> anything. One whose
-	 * speaker says otherwise is right: then only the kubelet is gone.
+	 * The sessions that were set to Unknown since their node was last Ready. Each is set only
+	 * once: if the speaker overwrites the state, only the kubelet is down.
 	 */
 	struct table marked;
 };
 
-/* ---- what changes ---- */
+/* ---- cache updates ---- */
 
 static void touch(const struct peer_status *p, const char *prefix, const char *name)
 {
@@ -83,7 +83,7 @@ void peer_status_listed(struct peer_status *p)
 	node_touch(p, NULL);
 }
 
-/* ---- what should be ---- */
+/* ---- desired state ---- */
 
 static void peer_next(const struct peer_status *p, const char *name, struct keep_step *step)
 {
@@ -134,7 +134,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 
 	(void)now;
 	if (!is_known(p))
-		return; /* all are touched then */
+		return; /* peer_status_listed() will enqueue every key. */
 	if (strncmp(key, PEER, strlen(PEER)) == 0)
 		peer_next(p, key + strlen(PEER), step);
 	else
@@ -173,7 +173,7 @@ struct keep_spec peer_status_keep_spec(struct peer_status *p)
 	};
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 void peer_status_set_world(struct peer_status *p, const struct world *world)
 {

@@ -1,7 +1,7 @@
 /*
- * BGPPeer.status.sessions: how many nodes' sessions with the peer are up, "2/3", from the
- * BGPSessions that the speakers write. And what they cannot write: sessions of a node that
- * Kubernetes has lost are Unknown. Pure; a keeper (keep.h) sends the requests.
+ * Aggregates the speakers' BGPSessions into BGPPeer.status.sessions as established/total, such as
+ * "2/3". Also sets the sessions of a NotReady node to Unknown, which a failed speaker cannot do
+ * itself. No I/O; an API writer (keep.h) sends the requests.
  */
 #ifndef OPERATOR_PEER_STATUS_H
 #define OPERATOR_PEER_STATUS_H
@@ -13,20 +13,22 @@ struct peer_status;
 
 struct peer_status_spec {
 	const char *ns;
-	usec_t (*wall)(void);                       /* the time of day */
-	void (*touch)(void *user, const char *key); /* the keeper is to look at this key */
+	usec_t (*wall)(void);                       /* returns wall-clock time */
+	void (*touch)(void *user, const char *key); /* enqueues a key in the API writer */
 	void *user;
 };
 
 struct peer_status *peer_status_new(const struct peer_status_spec *spec);
-struct peer_status *peer_status_free(struct peer_status *p); /* returns NULL */
-/* With BGPPeers, BGPSessions and Nodes; borrowed. */
+struct peer_status *peer_status_free(struct peer_status *p); /* Accepts and returns NULL. */
+/* Sets the cache (borrowed), which must contain BGPPeers, BGPSessions and Nodes. */
 void peer_status_set_world(struct peer_status *p, const struct world *world);
+/* Returns the spec of the API writer. */
 struct keep_spec peer_status_keep_spec(struct peer_status *p);
 
-/* An object of that world has changed, or all of one kind are there. */
+/* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void peer_status_changed(struct peer_status *p, enum api_kind kind, const char *key,
 			 const void *before, const void *after);
+/* Call this when a kind has been listed. Enqueues everything once all three kinds have synced. */
 void peer_status_listed(struct peer_status *p);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * Runs peer_status.h while this replica leads, in the world of addresses.h.
+ * Connects peer_status.h to an API writer. Runs only in the leader and shares the cache of
+ * addresses.h.
  */
 #ifndef OPERATOR_PEERS_H
 #define OPERATOR_PEERS_H
@@ -11,14 +12,15 @@ struct peers;
 
 #define PEERS_WANTS 2
 
-/* Beside Nodes; nothing else waits for them. */
+/* Stores the kinds to cache in addition to Nodes. They do not delay IP allocation. */
 void peers_wants(const char *ns, struct world_want out[PEERS_WANTS]);
-/* All is borrowed. may_write: this replica still leads. */
+/* All arguments are borrowed. may_write() reports whether this replica is still the leader. */
 struct peers *peers_new(struct kube_client *client, const char *ns, bool (*may_write)(void *user),
 			void *user);
-struct peers *peers_free(struct peers *p); /* returns NULL; NULL is fine */
+struct peers *peers_free(struct peers *p); /* Accepts and returns NULL. */
+/* Sets the cache, which is borrowed. */
 void peers_set_world(struct peers *p, const struct world *world);
-/* As in world_spec. */
+/* Handlers for the on_change and on_listed callbacks of world_spec. */
 void peers_changed(struct peers *p, enum api_kind kind, const char *key, const void *before,
 		   const void *after);
 void peers_listed(struct peers *p);

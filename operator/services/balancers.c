@@ -1,7 +1,7 @@
 /*
- * One Service at a time: check what it holds, then give it what it lacks. Each step either lets the
- * pass go on or ends it with an outcome; the order of the steps is MetalLB's, because events and
- * results depend on it.
+ * Reconciles one Service at a time: validates its current IPs, then allocates any missing ones.
+ * Each step can end the pass. The steps run in MetalLB's order, because Events and results depend
+ * on it.
  */
 #include "operator/services/balancers.h"
 
@@ -129,7 +129,7 @@ static void pass_clear(struct pass *p)
 	p->held = (struct alloc_ips){0};
 }
 
-/* The pass is over and the Service has no address. */
+/* Ends the pass and leaves the Service without IPs. */
 static void pass_end_empty(struct pass *p, enum balancers_reason reason, const char *message)
 {
 	pass_clear(p);
@@ -141,7 +141,7 @@ static void pass_end_empty(struct pass *p, enum balancers_reason reason, const c
 	};
 }
 
-/* What holds before anything is looked up: MetalLB's guards. True when the pass goes on. */
+/* Checks MetalLB's preconditions for allocation. Returns false to end the pass. */
 static bool pass_guard(struct pass *p)
 {
 	const struct service *svc = p->svc;
@@ -179,7 +179,7 @@ static bool pass_guard(struct pass *p)
 	return true;
 }
 
-/* The addresses in the status; false when they are no set that a Service can have. */
+/* Parses the IPs in the status. Fails if one is malformed or there are several of one family. */
 static bool read_status(const struct service *svc, struct alloc_ips *out, struct err *err)
 {
 	bool fam[FAM_COUNT];
@@ -189,7 +189,7 @@ static bool read_status(const struct service *svc, struct alloc_ips *out, struct
 		const char *text = svc->ingress.items[i];
 
 		if (!text[0])
-			continue; /* an entry with a host name only */
+			continue; /* a hostname-only entry */
 		if (out->n == ALLOC_IPS_MAX)
 			return err_set(err, "more than %d addresses", ALLOC_IPS_MAX);
 		if (!ip_parse(text, &out->ip[out->n]))
@@ -211,7 +211,7 @@ bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 	return want[FAM_V4] && want[FAM_V6] && request_policy(p->svc) == ALLOC_PREFER_DUAL;
 }
 
-/* Read the status and drop addresses of the wrong family. False: the pass ends here. */
+/* Starts from the IPs in the status if their families fit. Returns false to end the pass. */
 static bool pass_families(struct pass *p)
 {
 	bool has_status = !p->status_ok || p->status.n > 0;
@@ -243,7 +243,7 @@ static bool pools_are(const struct pass *p, const char *pool)
 	return true;
 }
 
-/* Book what the Service holds, or take it away. False: the pass ends here. */
+/* Confirms or releases the Service's current IPs. Returns false to end the pass. */
 static bool pass_held(struct pass *p)
 {
 	struct err err = {0};
@@ -283,7 +283,7 @@ static bool pass_held(struct pass *p)
 	return true;
 }
 
-/* A second family for a Service that would like one, from the pool of the first. */
+/* Adds the missing IP family to a PreferDualStack Service, from the pool of its existing IP. */
 static void pass_top_up(struct pass *p)
 {
 	struct err err = {0};
@@ -297,7 +297,7 @@ static void pass_top_up(struct pass *p)
 		pass_event(p, false, BALANCERS_ADDITIONAL_FAILED, "no second address: %s", err.msg);
 }
 
-/* The outcome of a pass that leaves the Service with addresses. */
+/* Fills in the result for a Service that has IPs. */
 static void pass_end_allocated(struct pass *p)
 {
 	bool dual = p->want.fam[FAM_V4] && p->want.fam[FAM_V6];
@@ -339,7 +339,7 @@ static void pass_run(struct pass *p)
 
 /* ---- after the pass ---- */
 
-/* Did this pass do something that others may have waited for? */
+/* Reports whether the pass freed an IP or changed a sharing or backend key. */
 static bool helps_others(const struct pass *p, const struct pass_before *before)
 {
 	struct alloc_booking after = {.sharing_key = "", .backend_key = ""};
@@ -420,7 +420,7 @@ void balancers_adopt(struct balancers *s, const struct service *svc)
 	pass_init(&p, a);
 	if (allocator_find(s->alloc, p.who.key, &b) || !balancers_serves(s, svc) || p.status.n == 0)
 		return;
-	/* When it may not keep them, the pass over it will say so. */
+	/* A failure is reported when the Service is reconciled. */
 	(void)allocator_assign(s->alloc, &p.who, &p.status, ALLOC_ADOPTED, NULL);
 }
 
@@ -462,7 +462,7 @@ void balancers_converge(struct balancers *s, const struct service *svc, usec_t w
 	bool booked = allocator_find(s->alloc, p.who.key, &b);
 	struct pass_before before = {.ips = b.ips, .identity = pass_identity(&p, &b)};
 
-	/* Kubernetes drops the class of a Service that is no load balancer any more. */
+	/* Kubernetes clears loadBalancerClass when the type is no longer LoadBalancer. */
 	out->ours =
 		balancers_has_class(s, svc) || (booked && strcmp(svc->type, "LoadBalancer") != 0);
 	if (out->ours) {

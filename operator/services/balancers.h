@@ -1,10 +1,10 @@
 /*
- * What the status of each Service of type LoadBalancer should be: takes the Service as it is, books
- * addresses with the allocator, and yields the wanted addresses, annotation, condition and events.
- * Level-based: called again with the same object it wants the same.
+ * Computes the desired status of LoadBalancer Services: allocates IPs and returns them with the
+ * pool annotation, conditions and Events. Level-triggered: reconciling the same object again yields
+ * the same desired state.
  *
- * Pure: no clock, no API server. The rules are MetalLB's, with the additions that
- * balancers_options switches.
+ * The rules are MetalLB's, plus the extensions in balancers_options. No I/O. `wall` parameters are
+ * wall-clock time.
  */
 #ifndef OPERATOR_BALANCERS_H
 #define OPERATOR_BALANCERS_H
@@ -17,8 +17,9 @@ struct balancers;
 
 struct balancers_options {
 	struct allocator_options alloc;
-	bool remember; /* a Service made again within a day gets its old addresses */
-	bool explain;  /* the condition, and the reason of every pool in the event */
+	/* A Service re-created within a day gets its previous IPs if they are free. */
+	bool remember;
+	bool explain; /* Write the Allocated condition and add per-pool reasons to Events. */
 	/* Honor claims, restore IPs and preserve foreign status. False gives MetalLB's behavior,
 	 * for comparison with its recorded results. */
 	bool protect;
@@ -29,7 +30,7 @@ struct balancers_options {
 #define BALANCERS_CONDITION  "metallb.io/Allocated"
 #define BALANCERS_HISTORY    "metallb.io/AllocationHistory" /* condition; see ip_history.h */
 
-/* Of Events and of the condition; users search for these words, and most are MetalLB's. */
+/* Event and condition reasons. Users search for these strings, and most match MetalLB's. */
 enum balancers_reason {
 	BALANCERS_NO_REASON,
 	BALANCERS_ALLOCATED,
@@ -51,7 +52,7 @@ enum balancers_reason {
 	BALANCERS_IP_CONFLICT,
 	BALANCERS_REASON_COUNT
 };
-const char *balancers_reason_text(enum balancers_reason reason); /* NULL: none */
+const char *balancers_reason_text(enum balancers_reason reason); /* NULL for NO_REASON */
 
 /* An Event with the same reason on another Service. */
 struct balancers_related {
@@ -61,50 +62,51 @@ struct balancers_related {
 
 struct balancers_event {
 	bool warning;
-	bool again; /* said before, when this Service was last looked at */
+	bool again; /* a duplicate of an Event from an earlier pass */
 	enum balancers_reason reason;
 	const char *message;
 	const struct balancers_related *related;
 };
 
 struct balancers_condition {
-	bool wanted; /* false: there should be none */
+	bool wanted; /* false: the condition must be absent */
 	bool status;
 	enum balancers_reason reason;
 	const char *message;
 	usec_t since; /* when the Service got its IPs, stored as lastTransitionTime; 0 = not set */
 };
 
-/* The outcome for one Service. */
+/* The result of reconciling one Service. */
 struct balancers_result {
-	struct arena *arena; /* owns the texts */
-	bool ours;           /* false: leave it alone */
-	bool keep;           /* leave the addresses and the annotation as they are */
+	struct arena *arena; /* owns the strings */
+	bool ours;           /* false: do not modify the Service */
+	bool keep;           /* leave the IPs and the pool annotation unchanged */
 	struct alloc_ips ips;
 	const char *pool;         /* for the annotation; NULL = none */
 	const char *history;      /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
-	bool keep_ingress_fields; /* hostname, ports and ipMode of IPs that stay */
+	bool keep_ingress_fields; /* preserve hostname, ports and ipMode of unchanged IPs */
 	bool keep_condition;
 	struct balancers_condition condition;
 	struct balancers_event events[BALANCERS_EVENTS_MAX];
 	size_t n_events;
-	bool failed; /* it has not got what it asks for */
+	bool failed; /* The Service's request was not satisfied. */
 };
 
 struct balancers *balancers_new(const struct balancers_options *opt);
 struct balancers *balancers_free(struct balancers *s);
+/* These return the allocator and the record of deleted Services' IPs, both owned by s. */
 struct allocator *balancers_allocator(struct balancers *s);
 struct memory *balancers_memory(struct balancers *s);
 /*
- * A new configuration (borrowed until the next). broken: names of pools that exist but are not in
- * it because they are invalid; Services that have an address from one are left as they are. Look at
- * every Service afterwards.
+ * Applies a configuration, which is borrowed until the next call. `broken` names the pools that
+ * were left out as invalid; Services with an IP from such a pool are not modified. The caller must
+ * then reconcile every Service.
  */
 void balancers_set_config(struct balancers *s, const struct config *cfg, const struct strs *broken);
 /*
- * Book what svc has in its status, if nothing is booked for it and it may keep that. At the start
- * and after each new configuration, for every Service, before balancers_converge() of any: else one
- * that lacks an address could get what another one holds.
+ * Adopts the IPs in the status of svc if they are allowed and svc has no allocation yet. At startup
+ * and after each configuration change, call this for all Services before any balancers_converge(),
+ * or a pending Service could be allocated an IP that is in use.
  */
 void balancers_adopt(struct balancers *s, const struct service *svc);
 /*
@@ -114,29 +116,32 @@ void balancers_adopt(struct balancers *s, const struct service *svc);
  */
 int64_t balancers_precedence(const struct service *svc);
 /*
- * Claims the IPs that svc uses or is to get back, whatever its type and class. Call this as soon as
- * a Service changes, and for all Services after a new configuration. wall is the time of day.
+ * Claims the IPs that svc uses or is due to get back, regardless of its type and class. Call this
+ * as soon as a Service changes, and for all Services after a configuration change.
  */
 void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall);
-/* The addresses that nodes have, see allocator_set_nodes(). */
+/* Sets the node IPs; see allocator_set_nodes(). */
 void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *const *names,
 			 size_t n);
-/* wall: the time of day. */
+/* Reconciles one Service and updates its allocation. Free *out with balancers_result_fini(). */
 void balancers_converge(struct balancers *s, const struct service *svc, usec_t wall,
 			struct balancers_result *out);
 void balancers_result_fini(struct balancers_result *r);
-/* The Service was deleted. */
+/* Releases the IPs and claims of a deleted Service. */
 void balancers_forget(struct balancers *s, const char *key, usec_t wall);
-/* True once after something happened that may help waiting Services; look at all of them then. */
+/* Returns and clears the flag that pending Services should be retried. */
 bool balancers_take_recheck(struct balancers *s);
-/* Services that have not got all that they ask for, longest waiting first. Start with *pos = 0. */
+/*
+ * Iterates over the keys of Services whose request is not fully satisfied, longest pending first.
+ * Set *pos to 0 first. Returns NULL at the end.
+ */
 const char *balancers_next_waiting(const struct balancers *s, size_t *pos);
 size_t balancers_n_waiting(const struct balancers *s);
-/* Does the class filter leave this one to us? */
+/* Reports whether the Service's loadBalancerClass matches the configured class. */
 bool balancers_has_class(const struct balancers *s, const struct service *svc);
 /*
- * Write the merge patch of services/status that makes svc what r wants; false when it is that
- * already. conditions false: the server does not keep them, leave them out.
+ * Appends the services/status merge patch that applies r to svc; `out` may be NULL. Returns false
+ * if svc is up to date. Set `conditions` to false if the API server drops Service conditions.
  */
 bool balancers_patch(const struct service *svc, const struct balancers_result *r, bool conditions,
 		     usec_t wall, struct buf *out);

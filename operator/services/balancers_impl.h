@@ -1,5 +1,5 @@
 /*
- * Inside of balancers.c and its helpers: one pass over one Service.
+ * Internals shared by balancers.c and its helpers. A pass is one reconciliation of one Service.
  */
 #ifndef OPERATOR_BALANCERS_IMPL_H
 #define OPERATOR_BALANCERS_IMPL_H
@@ -18,7 +18,7 @@ struct balancers {
 	bool seen_pool; /* some configuration so far had a valid pool */
 };
 
-/* Events of a waiting Service's last pass, so that a repetition can be told from news. */
+/* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
 struct waiting {
 	uint64_t said[BALANCERS_EVENTS_MAX], next[BALANCERS_EVENTS_MAX];
 };
@@ -30,36 +30,41 @@ struct pass {
 	usec_t wall;
 	struct alloc_service who;
 	struct alloc_want want;
-	struct alloc_ips held; /* what it has, checked so far */
+	struct alloc_ips held; /* the Service's IPs at this stage of the pass */
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
 	bool status_ok;
 	bool duplicate; /* the pools allow its IPs, but another Service owns one */
 	bool request_ok, families_known, partial;
-	bool by_pools; /* it is the pools that decided about the outcome */
+	bool by_pools; /* The pools were consulted, so a failure is explained per pool. */
 	struct err why_request, why_families, why_status;
 };
 
-/* What was booked before the pass. */
+/* The Service's allocation before the pass. */
 struct pass_before {
 	struct alloc_ips ips;
 	const char *identity;
 };
 
+/* Adds an Event to the result, which holds at most BALANCERS_EVENTS_MAX. */
 void pass_event(struct pass *p, bool warning, enum balancers_reason reason, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+/* Hashes an Event's reason and messages for deduplication. */
 uint64_t pass_event_hash(const struct balancers_event *e);
+/* Adds the IPAllocated Event for p->held. */
 void pass_event_allocated(struct pass *p);
-/* The status names an address of a pool that exists but is invalid now. */
+/* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
 bool pass_is_on_hold(const struct pass *p);
-/* Sharing identity of a booking as one text, in the result's arena. */
+/* Returns an allocation's backend key and sharing key as one string in the result's arena. */
 const char *pass_identity(const struct pass *p, const struct alloc_booking *b);
-/* Addresses that are asked for by name are listed in the order of their text. */
+/* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
-/* Get the addresses that the Service asks for, or any. */
+/* Allocates the requested IPs, or any if none are requested. Sets p->held, or err on failure. */
 bool pass_get_addresses(struct pass *p, struct err *err);
+/* Adds the AllocationFailed Event and condition to the result. */
 void pass_explain_failure(struct pass *p, const struct err *err);
+/* Sets the condition that lists each IP with its pool and explains a missing IP family. */
 void pass_explain_allocated(struct pass *p, const struct alloc_booking *b);
 /* Returns whether ips suit the Service's IP families and policy. */
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);

@@ -1,6 +1,6 @@
 /*
- * A pool that is found invalid is replaced by its last valid version, if there was one since the
- * program began to lead.
+ * An invalid pool is replaced by its last valid version, if this process has seen one since it
+ * became the leader.
  */
 #include "operator/services/gather.h"
 
@@ -12,7 +12,7 @@
 struct gather {
 	enum bgp_backend backend;
 	struct news *news;
-	struct table good; /* name -> struct ipaddresspool: last valid version of a changed one */
+	struct table good; /* name -> struct ipaddresspool: last valid version of an edited pool */
 	struct config *config;
 	struct strs broken;
 	struct arena *broken_arena;
@@ -68,7 +68,7 @@ const char *gather_errors(const struct gather *g)
 
 /* ---- changes ---- */
 
-/* Was this pool in the last build without a complaint? */
+/* Reports whether the pool's cached version passed validation in the last build. */
 static bool was_good(const struct gather *g, const char *pool)
 {
 	return g->config && config_find_pool(g->config, pool) && !table_find(&g->good, pool);
@@ -79,9 +79,9 @@ static bool pool_changed(struct gather *g, const struct api_object *before,
 {
 	if (before && after && before->meta.generation == after->meta.generation &&
 	    before->meta.generation != 0 && strcmp(before->meta.uid, after->meta.uid) == 0)
-		return false; /* nothing but its status */
+		return false; /* The spec is unchanged. */
 	if (before && after && was_good(g, before->meta.name)) {
-		arena_hold(before->arena); /* the world lets go of it */
+		arena_hold(before->arena); /* The cache is about to release the object. */
 		table_set(&g->good, before->meta.name, (void *)(uintptr_t)before);
 	}
 	if (!after)
@@ -115,7 +115,7 @@ static bool has_error(const struct config_report *r, const struct api_object *ob
 	return false;
 }
 
-/* Put the last valid version in place of each invalid pool; true when there was one. */
+/* Replaces each invalid pool with its last valid version. Returns true if any was replaced. */
 static bool use_last_good(struct gather *g, const struct config_report *report,
 			  const struct ipaddresspool **pools, size_t n)
 {
@@ -132,7 +132,7 @@ static bool use_last_good(struct gather *g, const struct config_report *report,
 	return any;
 }
 
-/* Versions that are not needed any more: the pool itself is valid again. */
+/* Drops the saved versions of pools that are valid again. */
 static void forget_unused(struct gather *g, const struct objects *in)
 {
 	struct table used;
@@ -173,7 +173,7 @@ static void note_errors(struct gather *g, const struct config_report *report)
 			 "error", buf_str(&g->errors), NULL);
 }
 
-/* Pools that exist but are not in the configuration; true when the list changed. */
+/* Records the pools that were left out of the configuration. Returns true if the list changed. */
 static bool note_broken(struct gather *g, const struct objects *in)
 {
 	struct arena *a = arena_new();
@@ -219,7 +219,7 @@ bool gather_build(struct gather *g, const struct world *world, struct config **o
 	struct objects in;
 
 	world_objects(world, a, &in);
-	in.n_nodes = in.n_peers = 0; /* there for others */
+	in.n_nodes = in.n_peers = 0; /* cached for other modules */
 
 	struct config *config = build(g, &in, a);
 	bool same = g->config && config_equal(g->config, config);

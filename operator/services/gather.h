@@ -1,7 +1,7 @@
 /*
- * The operator's configuration: pools, communities and namespaces of the world, checked. Keeps the
- * last valid version of each pool, so that a mistake in one does not take its Services' addresses
- * away. Pure.
+ * Builds and validates the operator's configuration from the cached pools, communities and
+ * namespaces. Retains the last valid version of each pool, so that an invalid edit does not revoke
+ * the IPs of its Services. No I/O.
  */
 #ifndef OPERATOR_GATHER_H
 #define OPERATOR_GATHER_H
@@ -12,21 +12,22 @@
 
 struct gather;
 
+/* Validation errors are logged through `news`, which is borrowed. */
 struct gather *gather_new(enum bgp_backend backend, struct news *news);
-struct gather *gather_free(struct gather *g); /* returns NULL; NULL is fine */
-/* An object of the world has changed. true: it concerns the configuration. */
+struct gather *gather_free(struct gather *g); /* Accepts and returns NULL. */
+/* Handles a cache update. Returns true if the configuration must be rebuilt. */
 bool gather_changed(struct gather *g, const struct api_object *before,
 		    const struct api_object *after);
 /*
- * Build anew. True when the result differs from the last one: *old is the previous configuration
- * (NULL at first), to be freed when nobody uses it any more.
+ * Rebuilds the configuration. Returns true if it or the set of invalid pools changed. *old receives
+ * the replaced configuration or NULL; the caller frees it once it is no longer in use.
  */
 bool gather_build(struct gather *g, const struct world *world, struct config **old);
-/* The current one; NULL before the first build. */
+/* Returns the current configuration (borrowed), or NULL before the first build. */
 const struct config *gather_config(const struct gather *g);
-/* Names of pools that are invalid and of which no valid version is known. */
+/* Returns the names of invalid pools that have no known valid version. */
 const struct strs *gather_broken(const struct gather *g);
-/* The reasons of all objects that were left out, one a line; "" when all is well. */
+/* Returns the validation errors, one per line, or "". */
 const char *gather_errors(const struct gather *g);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The second half of a pass over a Service: getting addresses, and putting the outcome into words:
- * events, the condition and their reasons.
+ * The second half of a reconcile pass: allocates IPs and reports the result in Events and in the
+ * Allocated condition.
  */
 #include <assert.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 
-#define EVENT_TEXT_MAX     900u /* the API server takes 1024 bytes of an Event's message */
+#define EVENT_TEXT_MAX     900u /* The API server limits an Event message to 1024 bytes. */
 #define CONDITION_TEXT_MAX 16384u
 
 const char *balancers_reason_text(enum balancers_reason reason)
@@ -56,7 +56,7 @@ void pass_event(struct pass *p, bool warning, enum balancers_reason reason, cons
 	};
 }
 
-/* 0 is not a value, so that an empty slot matches nothing. */
+/* Never returns 0, which marks an empty slot. */
 uint64_t pass_event_hash(const struct balancers_event *e)
 {
 	uint64_t h = hash_text(hash_text(HASH_START, balancers_reason_text(e->reason)), e->message);
@@ -112,13 +112,13 @@ void pass_sort_as_text(struct alloc_ips *ips)
 	}
 }
 
-/* ---- getting addresses ---- */
+/* ---- allocation ---- */
 
 static bool get_requested(struct pass *p, struct err *err)
 {
 	bool fam[FAM_COUNT];
 
-	(void)request_families_of(&p->request, fam, NULL); /* request_ips() has checked it */
+	(void)request_families_of(&p->request, fam, NULL); /* validated by request_ips() */
 	if (fam[FAM_V4] != p->want.fam[FAM_V4] || fam[FAM_V6] != p->want.fam[FAM_V6])
 		return err_set(err, "the requested addresses are %s, the service is %s",
 			       p->request.n == 2 ? "IPv4 and IPv6" : fam_name(fam[FAM_V6]),
@@ -187,7 +187,7 @@ bool pass_get_addresses(struct pass *p, struct err *err)
 	return ok;
 }
 
-/* ---- words ---- */
+/* ---- Event and condition messages ---- */
 
 static void explain_pools(struct pass *p, size_t max, struct buf *out)
 {

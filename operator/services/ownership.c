@@ -1,6 +1,6 @@
 /*
- * IPs that appear in a Service, whoever put them there: claims on them, conflicts over them, and
- * whether this operator may remove them.
+ * Handles the IPs listed in a Service, regardless of who wrote them: claims them, reports
+ * conflicts, and decides whether this operator may remove them.
  */
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
@@ -27,9 +27,9 @@ void pass_claim_fields(struct pass *p)
 	claim_field(p, CLAIM_EXTERNAL, &p->svc->external_ips);
 }
 
-/* ---- who wrote the status ---- */
+/* ---- status ownership ---- */
 
-/* The message is that of pass_explain_allocated(). */
+/* Reports whether the message, as written by pass_explain_allocated(), lists the IP. */
 static bool condition_lists(const struct api_condition *c, const char *ip)
 {
 	_cleanup_free_ char *message = xasprintf(" %s", c->message);

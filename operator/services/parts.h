@@ -1,5 +1,6 @@
 /*
- * What the parts of the reconciler share. All of it is borrowed, and outlives them.
+ * State shared by the reconciler's components. All pointers are borrowed and outlive the
+ * components.
  */
 #ifndef OPERATOR_PARTS_H
 #define OPERATOR_PARTS_H
@@ -14,10 +15,11 @@ struct parts {
 	const struct world *world;
 	struct balancers *balancers;
 	struct news *news;
-	usec_t epoch;      /* the time of day when the monotonic clock was 0 */
-	usec_t pools_from; /* the counters of pools are not looked at before */
+	usec_t epoch;      /* wall-clock time minus monotonic time */
+	usec_t pools_from; /* earliest monotonic time of the next pool status check */
 };
 
+/* Enqueues `key` in the API writer for `what`. */
 static inline void parts_touch(const struct parts *p, enum reconcile_kept what, const char *key)
 {
 	p->spec->touch(p->spec->user, what, key);

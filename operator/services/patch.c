@@ -1,7 +1,7 @@
 /*
- * The difference between a Service and its wanted state, as a merge patch (RFC 7386) of its status
- * subresource. The resourceVersion in it makes the API server refuse the patch when the Service has
- * changed meanwhile.
+ * Builds the merge patch (RFC 7386) that brings a Service's status subresource to the desired
+ * state. The patch includes the resourceVersion, so the API server rejects it after a concurrent
+ * change.
  */
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
@@ -69,7 +69,7 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 	       message_differs(now->message, want->message);
 }
 
-/* The whole list: a merge patch replaces lists. Conditions of others stay as they are. */
+/* Appends all conditions, including other controllers', because a merge patch replaces lists. */
 static void add_conditions(struct buf *out, const struct service *svc,
 			   const struct balancers_result *r, usec_t wall)
 {

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SETTLE    (50 * USEC_PER_MSEC) /* twice: from a change to the look, and to the write */
-#define LOOK_EACH (2 * USEC_PER_SEC)   /* speakers read pools: a change goes to each node */
-#define ALL_POOLS ""                   /* the key that stands for looking at each */
+#define SETTLE    (50 * USEC_PER_MSEC) /* delay before the check and again before the write */
+#define LOOK_EACH (2 * USEC_PER_SEC)   /* rate limit: every speaker watches the pools */
+#define ALL_POOLS ""                   /* the queue key for checking all pools */
 
 void pool_status_touch(const struct parts *p)
 {

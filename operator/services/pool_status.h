@@ -1,14 +1,15 @@
 /*
- * The counters of each pool in IPAddressPool.status, a moment after they changed, and at most every
- * two seconds: a thousand allocations are a few writes. What others write there is corrected. Pure.
+ * Reports the assigned and available IP counts in IPAddressPool.status and corrects changes by
+ * other writers. Updates are batched and written at most every two seconds. No I/O.
  */
 #ifndef OPERATOR_POOL_STATUS_H
 #define OPERATOR_POOL_STATUS_H
 
 #include "operator/services/parts.h"
 
-/* Addresses were given out or taken back, or a pool's status has changed. */
+/* Schedules a check of all pools. Call this when an allocation or a pool's status changes. */
 void pool_status_touch(const struct parts *p);
+/* Returns the spec of the API writer for pool status. p is borrowed. */
 struct keep_spec pool_status_keep_spec(struct parts *p);
 
 #endif

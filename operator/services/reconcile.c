@@ -1,7 +1,7 @@
 /*
- * What to look at and when. The keeper of Services asks for each key that was touched; the first
- * time that everything is known all of them are booked, then looked at once, those with addresses
- * first. From then on only Services that changed, or that wait while something became free.
+ * Decides which Services to reconcile and when. After the initial sync and each configuration
+ * change, all Services are adopted and enqueued, starting with those that have IPs. Otherwise a
+ * Service is enqueued only when it changes, or when it is pending and an IP may have been freed.
  */
 #include "operator/services/reconcile.h"
 
@@ -17,8 +17,8 @@
 #include "operator/services/remember.h"
 #include "operator/services/writes.h"
 
-#define WRITES_MAX 64u /* Services whose status is being written at a time */
-/* The key that stands for those that wait: looked at when all that changed before it is done. */
+#define WRITES_MAX 64u /* concurrent Service status writes */
+/* The queue key for retrying pending Services. It is processed after all earlier changes. */
 #define WAITING ""
 
 struct reconcile {
@@ -40,7 +40,7 @@ static void touch(const struct reconcile *r, const char *key)
 
 /* ---- inputs ---- */
 
-/* IPs in the status or the spec; "metallb.io/..." of our annotations and conditions. */
+/* Prefilter: only Services whose JSON contains one of these strings are decoded. */
 static const char *const service_marks[] = {"LoadBalancer", "\"ingress\"", "\"externalIPs\"",
 					    "metallb", NULL};
 
@@ -69,7 +69,7 @@ static void *decode_service(struct json_object *json, struct err *err)
 size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCILE_WANTS_MAX])
 {
 	const struct world_want wants[RECONCILE_WANTS_MAX] = {
-		/* Their addresses are not given out. A start does not wait for all of each. */
+		/* Node IPs are not allocated. Startup waits for one IP of each type only. */
 		{API_NODE, .bare = true, .listed = true},
 		{API_IPADDRESSPOOL, r->spec.ns},
 		{API_COMMUNITY, r->spec.ns},
@@ -77,8 +77,8 @@ size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCIL
 		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true,
 		 .may_lack = true},
 		/*
-		 * No address is given before all are known, and each page takes a turn. Last, since
-		 * libcurl begins with the newest of several requests.
+		 * Allocation waits for the full list, so large pages save time. Services come last
+		 * because libcurl starts the most recently added request first.
 		 */
 		{API_SERVICE, .decode = decode_service, .marks = service_marks, .page = 5000},
 	};
@@ -160,7 +160,7 @@ void reconcile_leave(struct reconcile *r)
 
 /* ---- configuration ---- */
 
-/* One line of the order in which all Services are looked at. */
+/* A Service and its sort key for a full resync. */
 struct turn {
 	const char *key;
 	const struct service *svc;
@@ -179,8 +179,8 @@ static int turn_cmp(const void *a, const void *b)
 }
 
 /*
- * In the order of balancers_precedence(). What the Services have is booked before anything is
- * given out: also that of a pool which was invalid until now.
+ * Adopts and enqueues all Services in balancers_precedence() order. Existing IPs, including those
+ * from a pool that has just become valid, are adopted before any new IP is allocated.
  */
 static void touch_all(struct reconcile *r, usec_t wall)
 {
@@ -198,7 +198,7 @@ static void touch_all(struct reconcile *r, usec_t wall)
 	}
 }
 
-/* The addresses that nodes have, for the allocator to keep off. */
+/* Passes the node IPs to the allocator, which excludes them from automatic allocation. */
 static void apply_nodes(struct reconcile *r)
 {
 	const struct kube_store *store = world_store(r->parts.world, API_NODE);
@@ -242,7 +242,8 @@ static void apply_config(struct reconcile *r, usec_t wall)
 
 	if (config_state_set(r->state, gather_errors(r->gather), wall))
 		parts_touch(&r->parts, RECONCILE_STATE, "controller");
-	pool_status_touch(&r->parts); /* a restored pool may have an old one, and the same spec */
+	/* A pool restored from a backup may have the same spec but a stale status. */
+	pool_status_touch(&r->parts);
 	if (!changed)
 		return;
 	balancers_set_config(r->parts.balancers, gather_config(r->gather),
@@ -253,7 +254,7 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	touch_all(r, wall);
 }
 
-/* Bring all up to date that the decision about any Service needs; false: not all is known. */
+/* Applies pending node and configuration changes. Returns false until all inputs are loaded. */
 static bool prepare(struct reconcile *r, usec_t wall)
 {
 	if (!world_is_synced(r->parts.world) || !remember_is_known(r->remember))
@@ -375,7 +376,7 @@ const struct allocator *reconcile_allocator(const struct reconcile *r)
 	return balancers_allocator(r->parts.balancers);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 {

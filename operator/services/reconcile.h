@@ -1,10 +1,9 @@
 /*
- * Which address each Service gets, why, and what has to be written for it: the operator's plan.
- * Objects come in by key; objects as they should be, Events, log lines and figures come out. Lives
- * while this process leads. Pure.
+ * The Service reconciler: allocates load balancer IPs and computes the resulting API writes,
+ * Events, log entries and metrics from cache updates. Runs only in the leader. No I/O.
  *
- * Nothing is decided before all that is needed has been listed; then all that Services have is
- * booked before anything is given out. One changed Service costs one Service.
+ * The reconciler waits for the cache to sync and adopts all existing allocations before it
+ * allocates a new IP. A change to one Service does not trigger a full resync.
  */
 #ifndef OPERATOR_RECONCILE_H
 #define OPERATOR_RECONCILE_H
@@ -19,11 +18,11 @@ struct reconcile;
 #define RECONCILE_MEMORY_NAME "metallb-address-memory"
 #define RECONCILE_WANTS_MAX   6
 
-/* What it keeps, each by a keeper of its own. */
+/* The objects that the reconciler writes. Each kind has its own API writer (keep.h). */
 enum reconcile_kept {
-	RECONCILE_SERVICES, /* their status */
-	RECONCILE_POOLS,    /* their status */
-	RECONCILE_MEMORY,   /* the ConfigMap with the addresses of deleted Services */
+	RECONCILE_SERVICES, /* Service status */
+	RECONCILE_POOLS,    /* IPAddressPool status */
+	RECONCILE_MEMORY,   /* the ConfigMap with the IPs of deleted Services */
 	RECONCILE_STATE,    /* the ConfigurationState */
 	RECONCILE_KEPT_COUNT
 };
@@ -34,42 +33,51 @@ struct reconcile_spec {
 	enum bgp_backend backend;
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
 	struct balancers_options services;
-	/* This key is to be looked at by that keeper. */
+	/* Enqueues `key` in the API writer for `what`. */
 	void (*touch)(void *user, enum reconcile_kept what, const char *key);
 	void *user;
 };
 
 struct reconcile *reconcile_new(const struct reconcile_spec *spec);
-struct reconcile *reconcile_free(struct reconcile *r); /* returns NULL; NULL is fine */
+struct reconcile *reconcile_free(struct reconcile *r); /* Accepts and returns NULL. */
 
-/* ---- inputs; wall: the time of day ---- */
+/* ---- inputs; `now` is monotonic time and `wall` is wall-clock time ---- */
 
-/* The kinds that the world should have; how many. */
+/* Stores the kinds that must be cached in `out` and returns their number. */
 size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCILE_WANTS_MAX]);
+/* Sets the cache, which is borrowed. Call this before passing any updates. */
 void reconcile_set_world(struct reconcile *r, const struct world *world);
+/* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall);
+/* Signals that the cache has synced. */
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
-/* The ConfigMap RECONCILE_MEMORY_NAME, or that there is none. Not needed without
- * services.remember. */
+/*
+ * Handles the response to the GET of the ConfigMap RECONCILE_MEMORY_NAME. Required only if
+ * services.remember is set.
+ */
 void reconcile_remembered(struct reconcile *r, const struct kube_result *answer, usec_t now,
 			  usec_t wall);
-/* Give out nothing more: another will lead. What is under way may end, what is remembered be
- * written. */
+/*
+ * Stops allocating before a leader handover. In-flight writes can still complete, and the IPs of
+ * deleted Services are still persisted.
+ */
 void reconcile_leave(struct reconcile *r);
 
 /* ---- outputs ---- */
 
+/* Returns the spec of the API writer for `what`. */
 struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept what);
+/* Transfers the pending Events and log entries to the caller. */
 struct news reconcile_take_news(struct reconcile *r);
 
 struct reconcile_figures {
-	uint64_t updates, errors; /* changes that were worked on; that came to nothing */
-	bool loaded;              /* there is a configuration */
-	bool faulty;              /* ... and something in it is refused */
+	uint64_t updates, errors; /* processed and failed updates */
+	bool loaded;              /* A configuration has been loaded. */
+	bool faulty;              /* Part of the configuration was rejected. */
 };
 struct reconcile_figures reconcile_figures(const struct reconcile *r);
-/* For the counters of its pools. */
+/* Returns the allocator (borrowed), for reading pool counters. */
 const struct allocator *reconcile_allocator(const struct reconcile *r);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The memory of addresses in the ConfigMap metallb-address-memory: read once at the start, written
- * a few seconds after it changed. A ConfigMap that cannot be read or written costs the memory,
- * never an allocation. Pure.
+ * Persists the IPs of deleted Services (ipam/memory.h) in the ConfigMap metallb-address-memory,
+ * which is read at startup and written a few seconds after a change. A failed read or write can
+ * lose these records but never prevents an allocation. No I/O.
  */
 #ifndef OPERATOR_REMEMBER_H
 #define OPERATOR_REMEMBER_H
@@ -11,12 +11,13 @@
 struct remember;
 
 struct remember *remember_new(const struct parts *p);
-struct remember *remember_free(struct remember *m); /* returns NULL; NULL is fine */
-/* The answer to the request for the ConfigMap. */
+struct remember *remember_free(struct remember *m); /* Accepts and returns NULL. */
+/* Loads the response to the GET of the ConfigMap. After an error, there are no records. */
 void remember_load(struct remember *m, const struct kube_result *answer, usec_t wall);
-/* Loaded, or not to be. */
+/* Reports whether remember_load() has run or the feature is disabled. */
 bool remember_is_known(const struct remember *m);
-void remember_touch(struct remember *m); /* it changed */
+void remember_touch(struct remember *m); /* Schedules a write of the ConfigMap. */
+/* Returns the spec of the API writer for the ConfigMap. */
 struct keep_spec remember_keep_spec(struct remember *m);
 
 #endif

@@ -117,7 +117,7 @@ bool pass_restore(struct pass *p)
 	return false;
 }
 
-/* A restoration continues the previous tenure, unless another Service has got the IP since. */
+/* A restoration continues the previous tenure, unless another Service acquired the IP since. */
 static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 {
 	if (p->who.since && alloc_ips_contain(&p->status, ip))
@@ -159,7 +159,7 @@ void pass_store_history(struct pass *p)
 	ip_history_set(h, ips, (struct ip_tenure){0});
 	if (requests_other_pool(p))
 		ip_history_promote(h, ip_history_find(h, ips), 0);
-	/* Both families are preferred over the single one, which an undo has to return to. */
+	/* Prefer the dual-stack pair, but record the single IP in case the change is reverted. */
 	if (p->status.n == 1 && ips->n == 2 && matches_spec(p, &p->status) &&
 	    alloc_ips_contain(ips, &p->status.ip[0])) {
 		record_status(p);

@@ -1,5 +1,5 @@
 /*
- * A merge patch that carries the resourceVersion it was made from.
+ * Each write is a merge patch with the Service's resourceVersion as a precondition.
  */
 #include "operator/services/writes.h"
 
@@ -18,7 +18,7 @@ struct write {
 struct writes {
 	const struct parts *p;
 	struct table under_way; /* key -> struct write */
-	bool conditions;        /* the server keeps conditions of Services */
+	bool conditions;        /* The API server persists Service conditions. */
 };
 
 static void write_free(struct write *w)
@@ -33,7 +33,7 @@ static bool is_allocated(const struct balancers_event *e)
 	return e->reason == BALANCERS_IP_ALLOCATED;
 }
 
-/* All but that there is an address, which depends on the write. */
+/* Queues all new Events except IPAllocated, which waits for the write to succeed. */
 static void tell(const struct writes *w, const char *key, const struct balancers_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
@@ -79,7 +79,7 @@ void writes_start(struct writes *w, const char *key, const struct service *svc,
 				      "status"};
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 bool writes_find_condition(struct json_object *service)
 {
@@ -96,7 +96,7 @@ bool writes_find_condition(struct json_object *service)
 	return false;
 }
 
-/* The Service that was written, not one that was made again meanwhile. */
+/* Returns false if the Service was deleted or re-created while the write was in flight. */
 static bool is_same(const struct writes *w, const char *key, const char *uid)
 {
 	const struct service *svc = kube_store_find(world_store(w->p->world, API_SERVICE), key);
@@ -133,7 +133,7 @@ bool writes_done(struct writes *w, const char *key, const struct kube_result *an
 	return answer->ok || answer->status == 404 || answer->status == 409;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct writes *writes_new(const struct parts *p)
 {

@@ -1,6 +1,6 @@
 /*
- * Writing a Service's status, and telling its Events at the right time: that it has an address when
- * the API server knows it. Pure.
+ * Builds Service status writes and queues the related Events. IPAllocated is emitted only after the
+ * API server has accepted the write. No I/O.
  */
 #ifndef OPERATOR_WRITES_H
 #define OPERATOR_WRITES_H
@@ -10,14 +10,14 @@
 struct writes;
 
 struct writes *writes_new(const struct parts *p);
-struct writes *writes_free(struct writes *w); /* returns NULL; NULL is fine */
-/* What result wants of svc as a step, unless it is there. */
+struct writes *writes_free(struct writes *w); /* Accepts and returns NULL. */
+/* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */
 void writes_start(struct writes *w, const char *key, const struct service *svc,
 		  const struct balancers_result *result, usec_t wall, struct keep_step *step);
-/* Its answer. false: it failed, and not since the Service has changed. */
+/* Handles the response to a write. Returns false on any error other than 404 or 409. */
 bool writes_done(struct writes *w, const char *key, const struct kube_result *answer);
 
-/* The Service, as the server has it, has our condition. */
+/* Reports whether the Service has the Allocated or AllocationHistory condition. */
 bool writes_find_condition(struct json_object *service);
 
 #endif

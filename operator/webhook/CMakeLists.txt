@@ -1,4 +1,4 @@
-# Admission, conversion and their certificates; the webhooks that serve them.
+# The admission and conversion webhooks and their certificates.
 add_library(operator_certs STATIC certs.c)
 target_link_libraries(operator_certs PUBLIC x509 base PkgConfig::CRYPTO)
 

@@ -1,7 +1,6 @@
 /*
- * Certificates of the webhooks, by OpenSSL (X.509 v3, RFC 5280). See certs.h for the rules.
- *
- * Left out: certificates brought by the administrator, which are used as they are.
+ * Generates and validates the webhook certificates with OpenSSL (X.509 v3, RFC 5280). See certs.h
+ * for the rotation rules. User-provided certificates bypass this module.
  */
 #include "operator/webhook/certs.h"
 
@@ -66,7 +65,7 @@ bool certs_equal(const struct certs *a, const struct certs *b)
 	       text_equal(a->tls_crt, b->tls_crt) && text_equal(a->tls_key, b->tls_key);
 }
 
-/* ---- reading ---- */
+/* ---- parsing ---- */
 
 static int no_password(char *buf, int size, int writing, void *user)
 {
@@ -77,7 +76,7 @@ static int no_password(char *buf, int size, int writing, void *user)
 	return -1;
 }
 
-/* As many as can be read; what follows a broken one is not looked at. */
+/* Parses up to CERTS_BUNDLE_MAX certificates, stopping at the first malformed one. */
 static void bundle_init(struct bundle *b, const char *pem)
 {
 	*b = (struct bundle){0};
@@ -110,7 +109,7 @@ static bool bundle_has(const struct bundle *b, const X509 *x)
 	return false;
 }
 
-/* Add a copy of the reference, when it is new and there is room. */
+/* Adds a new reference to `x`, unless the bundle is full or already contains it. */
 static void bundle_add(struct bundle *b, X509 *x)
 {
 	if (b->n == CERTS_BUNDLE_MAX || bundle_has(b, x))
@@ -119,7 +118,7 @@ static void bundle_add(struct bundle *b, X509 *x)
 	b->items[b->n++] = x;
 }
 
-/* Valid at `at`, seconds since the epoch. */
+/* `at` is Unix time in seconds. */
 static bool is_valid_at(const X509 *x, int64_t at)
 {
 	time_t t = (time_t)at;
@@ -153,16 +152,16 @@ static bool has_names(X509 *x, const struct certs_spec *spec)
 	return true;
 }
 
-/* ---- deciding ---- */
+/* ---- rotation ---- */
 
-/* What there is, read. */
+/* The current certificates and keys, parsed. */
 struct state {
-	struct bundle cas; /* the first is the one that signs, when ca_key is set */
+	struct bundle cas; /* the first is the signing CA if ca_key is set */
 	struct bundle trusted;
-	EVP_PKEY *ca_key; /* NULL: there is no CA that can sign */
-	X509 *tls;        /* NULL: nothing that can be served */
+	EVP_PKEY *ca_key; /* NULL if no CA can sign */
+	X509 *tls;        /* NULL if there is no usable serving certificate */
 	EVP_PKEY *tls_key;
-	size_t signer; /* of tls, in cas */
+	size_t signer; /* index in `cas` of the issuer of `tls` */
 };
 
 static void state_fini(struct state *s)
@@ -251,7 +250,7 @@ static void keep_serving(const struct certs *have, struct certs *next)
 	next->tls_key = xstrdup(have->tls_key);
 }
 
-/* A new CA, in front of all that are trusted somewhere. */
+/* Creates a CA and puts it first in the bundle, followed by the old CAs that are still valid. */
 static void replace_ca(struct state *s, const struct certs_spec *spec)
 {
 	struct bundle all = {0};
@@ -260,7 +259,7 @@ static void replace_ca(struct state *s, const struct certs_spec *spec)
 
 	bundle_add(&all, ca);
 	X509_free(ca);
-	if (s->tls) /* first of the old ones, where the bound cannot cut it off */
+	if (s->tls) /* Add the current issuer next, so that the size limit cannot drop it. */
 		bundle_add(&all, s->cas.items[s->signer]);
 	for (size_t i = 0; i < s->cas.n; i++)
 		if (is_valid_at(s->cas.items[i], spec->now_s))
@@ -280,7 +279,7 @@ static void write_ca(const struct state *s, struct certs *next)
 	next->ca_key = s->ca_key ? x509_write_key(s->ca_key) : NULL;
 }
 
-/* Whether the certificate that is served was made more than CERTS_SETTLE_S ago. */
+/* Reports whether the serving certificate was issued more than CERTS_SETTLE_S ago. */
 static bool is_settled(const struct state *s, int64_t now)
 {
 	time_t t = (time_t)(now - CERTS_SETTLE_S - X509_BACKDATE_S);
@@ -288,12 +287,12 @@ static bool is_settled(const struct state *s, int64_t now)
 	return X509_cmp_time(X509_get0_notBefore(s->tls), &t) < 0;
 }
 
-/* With a valid CA, its key if must_sign(), and a certificate that can be served. */
+/* certs_next() for a valid CA and serving certificate. The CA key is present if must_sign(). */
 static bool next_of_good(struct state *s, const struct certs *have, const struct certs_spec *spec,
 			 struct certs *next, struct err *why)
 {
 	if (s->signer != 0) {
-		/* the second step of a renewal of the CA */
+		/* Second step of a CA rotation. */
 		if (!bundle_has(&s->trusted, s->cas.items[0]))
 			return false;
 		write_ca(s, next);
@@ -340,7 +339,7 @@ bool certs_next(const struct certs *have, const char *trusted, const struct cert
 	if (!ca_ok)
 		replace_ca(&s, spec);
 	write_ca(&s, &out);
-	/* what replicas serve now and the API server trusts stays until the new CA is trusted */
+	/* Keep a valid serving certificate until the API server trusts the new CA. */
 	if (tls_ok)
 		keep_serving(have, &out);
 	else

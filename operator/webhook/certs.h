@@ -1,12 +1,11 @@
 /*
- * Certificates of the webhooks: a CA of our own and a serving certificate signed by it, ECDSA
- * P-256. Decides when to renew them and in which steps, so that the API server trusts what every
- * replica serves at any moment.
+ * Webhook certificates: a self-signed CA and a serving certificate, both ECDSA P-256. Plans their
+ * rotation so that the API server trusts every replica's certificate at all times.
  *
  * The CA's private key is never stored, because the webhook server can read the Secret. The leader
  * that created a CA keeps the key in memory; any other leader replaces the CA when it has to sign.
  *
- * Pure but for OpenSSL's random numbers; time is a parameter.
+ * No I/O, except for OpenSSL's random numbers. The caller supplies the time.
  */
 #ifndef OPERATOR_CERTS_H
 #define OPERATOR_CERTS_H
@@ -23,46 +22,51 @@
 #define CERTS_PEM_MAX      ((size_t)64 << 10)
 #define CERTS_CA_DAYS      3650
 #define CERTS_SERVING_DAYS 365
-#define CERTS_RENEW_DAYS   90 /* left when a certificate is renewed */
-/* How long a CA that signs no more is still trusted: all replicas have the new certificate within
- * seconds; this is for those that cannot reach the API server. */
+#define CERTS_RENEW_DAYS   90 /* remaining validity that triggers renewal */
+/*
+ * Seconds that a retired CA stays in the bundle. Replicas normally load a new certificate within
+ * seconds; the margin is for replicas that cannot reach the API server.
+ */
 #define CERTS_SETTLE_S 3600
 
-/* PEM texts; NULL when absent. */
+/* PEM strings, NULL if absent. certs_fini() frees them. */
 struct certs {
-	char *ca_crt; /* the CA that signs, then those still to be trusted */
+	char *ca_crt; /* the signing CA, then older CAs that are still trusted */
 	char *ca_key; /* in memory only */
 	char *tls_crt, *tls_key;
 	bool ca_key_exposed; /* the Secret has a ca.key, as MetalLB's does */
 };
 
 struct certs_spec {
-	const char *names[CERTS_NAMES_MAX]; /* DNS; the first is the common name too */
+	const char *names[CERTS_NAMES_MAX]; /* DNS names; the first is also the common name */
 	size_t n_names;
-	int64_t now_s; /* wall clock, since the epoch */
+	int64_t now_s; /* Unix time in seconds */
 };
 
 void certs_fini(struct certs *c);
+/* Compares all fields except ca_key. NULL equals "". */
 bool certs_equal(const struct certs *a, const struct certs *b);
 
 /*
- * The next step from what there is (`have`, any part of which may be missing or wrong), when
- * `trusted` is the CA bundle that the API server uses now (PEM; NULL or "": none). false: nothing
- * to do. true: *next is to be stored, and err says why.
+ * Computes the next rotation step. Any part of `have` may be missing or invalid. `trusted` is the
+ * PEM CA bundle that the API server uses, or NULL or "" if there is none. Returns false if nothing
+ * needs to change. Otherwise, `why` gives the reason, and the caller stores and frees *next.
  *
- * Renewing the CA takes two steps: first the new one is added to the bundle, and only when it is
- * trusted a certificate signed by it is served.
+ * CA rotation takes two steps: the new CA is added to the bundle, and it signs a serving
+ * certificate only once the API server trusts it.
  */
 bool certs_next(const struct certs *have, const char *trusted, const struct certs_spec *spec,
 		struct certs *next, struct err *why);
 
-/* Whether c can be served: key and certificate belong together, for these names, not expired,
- * signed by one of the bundle. */
+/*
+ * Checks that the serving certificate matches its key, covers the names in `spec`, is currently
+ * valid, and is signed by a CA in the bundle. Otherwise, returns false and sets `err`.
+ */
 bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, struct err *err);
-/* Whether every certificate of `bundle` is also in `trusted`. */
+/* Reports whether `bundle` is not empty and all of its certificates are in `trusted`. */
 bool certs_is_trusted(const char *bundle, const char *trusted);
 
-/* Append c, except ca_key, as the members of a Secret's "data" object (without braces). */
+/* Appends `c`, except ca_key, as the members of a Secret's "data" object (without braces). */
 void certs_encode_data(const struct certs *c, struct buf *out);
 
 #endif

@@ -1,15 +1,14 @@
 /*
- * ConversionReview (apiextensions.k8s.io v1 and v1beta1) for BGPPeer of metallb.io.
+ * Handles ConversionReview (apiextensions.k8s.io v1 and v1beta1) for BGPPeer.
  *
- * Everything that both versions have is written alike in both, so objects are moved field by field
- * as JSON and unknown fields stay. What only v1beta2 has goes into an annotation of the v1beta1
- * object, and comes back from there: reading and writing an object in either version loses
- * nothing. Members that v1beta1 cannot leave out are filled with the empty value, and the
- * annotation tells that they were absent; a timer that a v1beta1 object leaves out is 0, as MetalLB
- * has it. The rest of the metadata must not be touched.
+ * Shared fields have the same format in both versions, so objects are edited as JSON and unknown
+ * fields are preserved. To make round trips lossless, v1beta2-only fields are saved in an
+ * annotation on the v1beta1 object. Fields that v1beta1 always has get their zero value, and the
+ * annotation records that they were absent. A timer omitted in v1beta1 is 0, as in MetalLB. Other
+ * metadata must not change.
  *
- * Two things are not carried over: a false that is the default anyway, and a v1beta1 peerPort of 0,
- * which means the default and which v1beta2 does not allow.
+ * Two values are dropped: an explicit false that equals the default, and a v1beta1 peerPort of 0,
+ * which means the default port and is invalid in v1beta2.
  */
 #include "operator/webhook/convert.h"
 
@@ -22,16 +21,16 @@
 #define V1             "metallb.io/v1beta1"
 #define V2             "metallb.io/v1beta2"
 #define ABSENT         "absent"
-#define ANNOTATION_MAX 65536 /* bytes that are looked at */
-/* A unit of weight takes a quarter of what it takes to judge it. */
+#define ANNOTATION_MAX 65536 /* bytes; a longer annotation is ignored */
+/* Per unit of review_weight(), conversion takes a quarter of the time of admission. */
 #define OBJECT_WEIGHT_MAX (4 * REVIEW_WEIGHT_MAX)
-#define STEP_WEIGHT       (REVIEW_WEIGHT_MAX / 2) /* some 5 ms */
+#define STEP_WEIGHT       (REVIEW_WEIGHT_MAX / 2) /* about 5 ms */
 
 /* Fields of v1beta2 that v1beta1 lacks. */
 static const struct {
 	const char *name;
 	enum json_type type;
-	bool default_false; /* false need not be kept */
+	bool default_false; /* false is the default and is not saved */
 } only_v2[] = {
 	{"localASN", json_type_int, false},
 	{"dynamicASN", json_type_string, false},
@@ -44,11 +43,11 @@ static const struct {
 	{"dualStackAddressFamily", json_type_boolean, true},
 };
 
-/* What v1beta1 always has, and the value that it then has. */
+/* Fields that v1beta1 always has, with their zero values. */
 static const struct {
 	const char *name;
 	const char *text; /* NULL: the number 0 */
-	bool implied;     /* it is this when v1beta1 leaves it out */
+	bool implied;     /* omitting the field in v1beta1 implies this value */
 } always_v1[] = {
 	{"peerASN", NULL, false},
 	{"peerAddress", "", false},
@@ -79,7 +78,7 @@ static bool is_empty(struct json_object *spec, size_t i)
 	return json_object_is_type(v, json_type_int) && json_object_get_int64(v) == 0;
 }
 
-/* Take a member out of o: a reference of the caller's, or NULL. */
+/* Removes a member from `o` and returns it, or NULL if absent. The caller owns the reference. */
 static struct json_object *take(struct json_object *o, const char *name)
 {
 	struct json_object *v;
@@ -109,7 +108,7 @@ static void down_absent(struct json_object *spec, struct json_object *kept)
 		json_object_object_add(kept, ABSENT, absent);
 }
 
-/* An object that is a member of o, made when it is not there. */
+/* Returns an object member of `o`, creating it if needed. */
 static struct json_object *member_object(struct json_object *o, const char *name)
 {
 	struct json_object *v = review_get(o, name, json_type_object);
@@ -178,7 +177,7 @@ static void up_absent(struct json_object *spec, struct json_object *kept)
 	}
 }
 
-/* The annotation, when it is what we write; it is then removed. */
+/* Parses and removes the annotation. Returns NULL and leaves it in place if it is malformed. */
 static struct json_object *take_kept(struct json_object *object)
 {
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
@@ -199,7 +198,10 @@ static struct json_object *take_kept(struct json_object *object)
 	return kept;
 }
 
-/* v1beta1 to v1beta2, in place. Users can write the annotation: only what fits is taken. */
+/*
+ * v1beta1 to v1beta2, in place. Users can edit the annotation, so only known fields of the right
+ * type are restored.
+ */
 static void convert_up(struct json_object *object)
 {
 	struct json_object *spec = review_get(object, "spec", json_type_object);
@@ -240,9 +242,9 @@ static bool convert_object(struct json_object *object, const char *want, struct 
 	return true;
 }
 
-/* ---- the review ---- */
+/* ---- ConversionReview ---- */
 
-/* Where the objects are: from behind the '[' of request.objects to its ']'. */
+/* Sets c->at and c->end to the byte range between the brackets of request.objects. */
 static void find_objects(struct conversion *c, size_t len)
 {
 	const char *s = c->body;
@@ -254,7 +256,7 @@ static void find_objects(struct conversion *c, size_t len)
 	while ((c->end = review_skip(s, end, c->end)) < end && s[c->end] == ',')
 		c->end++;
 	if (review_skip_space(s, c->end, c->at) == c->end)
-		c->at = c->end; /* none */
+		c->at = c->end; /* empty array */
 }
 
 static int refuse(int status, const char *reason, struct buf *out)
@@ -301,7 +303,10 @@ static bool check_request(const struct conversion *c, struct err *err)
 	return true;
 }
 
-/* The next object. 0, or an HTTP status with err set; 200 when it cannot be converted. */
+/*
+ * Converts the next object. Returns 0, or an HTTP status with `err` set. 200 means a conversion
+ * failure that belongs in the ConversionReview response.
+ */
 static int convert_next(struct conversion *c, size_t end, struct err *err)
 {
 	_cleanup_(json_putp) struct json_object *object = NULL;

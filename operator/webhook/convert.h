@@ -1,5 +1,5 @@
 /*
- * The conversion webhook of BGPPeer between v1beta1 and v1beta2. Pure.
+ * The conversion webhook for BGPPeer v1beta1 and v1beta2. No I/O.
  */
 #ifndef OPERATOR_CONVERT_H
 #define OPERATOR_CONVERT_H
@@ -9,27 +9,30 @@
 #include "metallb/buf.h"
 #include "operator/webhook/admission/review.h"
 
-/* Where a v1beta1 object carries what only v1beta2 can say, as JSON. */
+/* The annotation that preserves v1beta2-only fields, as JSON, on a v1beta1 object. */
 #define CONVERT_ANNOTATION "metallb.io/v1beta2-fields"
 
 /*
- * One ConversionReview, which can hold every BGPPeer of the cluster: they are parsed and converted
- * one after the other, a few milliseconds' worth at a time.
+ * A ConversionReview in progress. It can contain every BGPPeer in the cluster, so objects are
+ * parsed and converted in batches of a few milliseconds each.
  */
 struct conversion {
 	struct review review; /* without the objects */
 	const char *body;     /* borrowed */
-	size_t at, end;       /* the objects that are left, in the body */
+	size_t at, end;       /* byte range of the remaining objects in `body` */
 	struct buf converted;
 };
 
-/* Returns 0, or an HTTP status with its text in out: there is nothing to convert. */
+/*
+ * Parses the request envelope. Returns 0, or an HTTP error status with the message in `out`. Call
+ * conversion_fini() in either case.
+ */
 int conversion_init(struct conversion *c, const char *body, size_t len, struct buf *out);
-/* Goes on. Returns 0 when there is more to do, else the HTTP status of the answer in out. */
+/* Converts one batch. Returns 0 if objects remain, or the HTTP status of the response in `out`. */
 int conversion_step(struct conversion *c, struct buf *out);
 void conversion_fini(struct conversion *c);
 
-/* All of it. */
+/* Converts a whole review in one call. Returns the HTTP status of the response in `out`. */
 int convert_review(const char *body, size_t len, struct buf *out);
 
 #endif

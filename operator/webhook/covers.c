@@ -1,6 +1,6 @@
 /*
- * Comparison of what is there with what was asked for. Lists whose entries have a name are maps for
- * the API server (containers, env, volumes, webhooks); all others are one value. Pure.
+ * See covers.h. The API server treats lists of named entries (containers, env, volumes, webhooks)
+ * as maps. All other lists are compared as atomic lists. No I/O.
  */
 #include "operator/webhook/covers.h"
 
@@ -104,7 +104,7 @@ bool json_has_more(struct json_object *have, struct json_object *want)
 	    !json_object_is_type(have, json_type_object))
 		return false;
 	if (count_limits(have) > count_limits(want))
-		return true; /* the server adds none by itself */
+		return true; /* The API server does not default limits. */
 	json_object_object_foreach(want, key, value)
 	{
 		struct json_object *v = NULL;

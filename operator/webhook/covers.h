@@ -1,6 +1,6 @@
 /*
- * Whether an object is as it was asked for. Servers add defaults and others add what is theirs, so
- * "equal" is not the question. Pure.
+ * Compares a live object with its desired state. This is a subset test, because the API server adds
+ * defaults and other controllers add their own fields. No I/O.
  */
 #ifndef OPERATOR_COVERS_H
 #define OPERATOR_COVERS_H
@@ -9,10 +9,12 @@
 
 struct json_object;
 
-/* Every member of want is in have with the same value. Lists entry by entry, but entries with a
- * name in any order and among others. */
+/*
+ * Reports whether `have` contains every member of `want` with the same value. Lists are compared by
+ * position, except that lists of named entries may be reordered and have extra entries.
+ */
 bool json_covers(struct json_object *have, struct json_object *want);
-/* have covers want, but has more entries in a list with names, or more limits of a container. */
+/* Reports whether `have`, which covers `want`, has extra named list entries or resource limits. */
 bool json_has_more(struct json_object *have, struct json_object *want);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * The webhooks' server and what belongs to it; see webhook.h.
+ * The webhook server: request handlers, metrics and shutdown. See webhook.h.
  *
- * A verdict needs nothing from outside and takes some milliseconds at most; lib/serve lets the
- * source addresses take turns, and review_wait.h says when a review has to wait for the watches.
+ * Admission reads only the cache and takes a few milliseconds at most. lib/serve schedules requests
+ * fairly across source IPs, and review_wait.h decides when a request waits for the cache.
  */
 #include "operator/webhook/webhook.h"
 
@@ -21,10 +21,10 @@
 #include "operator/webhook/webhook_rules.h"
 #include "operator/webhook/webhook_store.h"
 
-/* Until everybody has learned that this replica is gone; within the Pod's grace period. */
+/* Seconds for the endpoint removal to propagate. Must fit in the termination grace period. */
 #define DRAIN_S    2.5
 #define ROUTES_MAX 16
-#define LOGGED_MAX 1000 /* bytes of a refusal */
+#define LOGGED_MAX 1000 /* bytes of a denial that are logged */
 #define JSON       "application/json"
 
 struct webhook {
@@ -47,7 +47,7 @@ struct webhook {
 	void *done_user;
 };
 
-/* One set for the process. */
+/* Registered once per process. */
 static struct metric *requests, *durations;
 
 static void metrics_init(void)
@@ -91,10 +91,10 @@ static void log_refusal(struct webhook *w, const struct serve_request *r, const 
 
 /* ---- admission ---- */
 
-/* What is kept of a review that could not be answered when its turn came. */
+/* Per-request state that persists while the response is deferred. */
 struct review_state {
 	struct review_wait wait;
-	struct buf refusal; /* the answer, unless something changes */
+	struct buf refusal; /* the response to send unless the cache changes */
 };
 
 static void review_state_free(void *user)
@@ -180,7 +180,7 @@ static void on_admit(struct serve_request *r, void *user)
 	}
 }
 
-/* The write that was allowed, or another one: what is judged next sees it. */
+/* Wakes the requests that are waiting for a cache update. */
 static void on_store_change(void *user)
 {
 	struct webhook *w = user;
@@ -223,7 +223,7 @@ static void on_convert(struct serve_request *r, void *user)
 	answer(r, status, &out);
 }
 
-/* A route for each path of the table, and the conversion. */
+/* Adds a route for each distinct path in webhook_rules, and one for conversion. */
 static void make_routes(struct webhook *w)
 {
 	for (size_t i = 0; i < webhook_n_rules; i++) {

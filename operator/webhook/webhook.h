@@ -1,6 +1,7 @@
 /*
- * The webhooks: serves admission and conversion on HTTPS in every replica, and as the leader keeps
- * their certificates, the ValidatingWebhookConfiguration and the conversion of BGPPeer.
+ * The admission and conversion webhooks. Every replica serves them over HTTPS. The leader also
+ * reconciles the certificates, the ValidatingWebhookConfiguration, and the BGPPeer CRD's conversion
+ * settings.
  */
 #ifndef OPERATOR_WEBHOOK_H
 #define OPERATOR_WEBHOOK_H
@@ -18,12 +19,14 @@ struct webhook;
 
 struct webhook_options {
 	struct kube_client *client;
-	const char *ns;           /* our own; objects must be there */
-	const char *secret_name;  /* of the certificates */
-	const char *service_name; /* that leads to us on port 443 */
-	const char *deployment;   /* our own, or "": never removes the configuration */
-	/* The Deployment that serves in our place, or ""; with follows it is our own, and the
-	 * operators keep certificate and registration. */
+	const char *ns;           /* this pod's namespace, which objects must be in */
+	const char *secret_name;  /* the Secret with the certificates */
+	const char *service_name; /* the webhook Service, on port 443 */
+	const char *deployment;   /* this pod's Deployment; "" never unregisters on shutdown */
+	/*
+	 * The dedicated webhook Deployment, or "". If `follows` is set, this process belongs to
+	 * that Deployment, and the operator manages the certificates and the registration.
+	 */
 	const char *server;
 	bool follows;
 	bool fail_open; /* Register every webhook with failurePolicy Ignore. */
@@ -31,28 +34,31 @@ struct webhook_options {
 	const struct serve_tls *tls;
 	enum bgp_backend backend;
 	bool frrk8s_namespace_known;
-	/* Certificates are the administrator's, in files of cert_dir; else made here. */
+	/* Load user-provided certificates from cert_dir instead of generating them. */
 	bool disable_cert_rotation;
 	const char *cert_dir;
-	/* Asked right before each write that only the leader may do. */
+	/* Called immediately before each write that requires leadership. */
 	bool (*may_write)(void *user);
 	void *user;
 };
 
-/* Strings are borrowed for its life. NULL with a reason when the port cannot be listened on. */
+/*
+ * Starts the server and its watches. The strings in `options` are borrowed until webhook_free().
+ * Returns NULL and sets `err` if it cannot listen on the port.
+ */
 struct webhook *webhook_new(struct ev_loop *loop, const struct webhook_options *options,
 			    struct err *err);
 struct webhook *webhook_free(struct webhook *w);
-/* Everything that admission looks at is known, and there is a certificate: for /readyz. */
+/* Reports whether the caches are synced and a certificate is loaded. Used for /readyz. */
 bool webhook_is_ready(const struct webhook *w);
-/* Whose limits hold from now on. */
+/* Sets the BGP backend whose restrictions admission enforces. */
 void webhook_set_backend(struct webhook *w, enum bgp_backend backend);
-/* This replica leads from now on, or no longer. */
+/* Call when this replica gains or loses leadership. */
 void webhook_set_leader(struct webhook *w, bool leads);
 /*
- * Before the end: goes on serving for about three seconds, until nobody is sent here any more, and
- * when our Deployment is gone or scaled to 0 takes the configuration away. done is then called
- * once.
+ * Starts a graceful shutdown. Keeps serving for about three seconds while the endpoint is removed,
+ * and unregisters the webhooks if this pod's Deployment is deleted or scaled to 0. Then calls
+ * `done` once.
  */
 void webhook_stop(struct webhook *w, void (*done)(void *user), void *user);
 

@@ -1,7 +1,7 @@
 /*
- * The shell around certs.c: watches the Secret, loads what it holds into the server, and writes the
- * next step when this replica leads. A Secret that is deleted or damaged changes nothing for
- * clients: each replica goes on serving what it has, and the leader puts that back.
+ * The I/O around certs.c: watches the Secret, loads its certificate into the server and, on the
+ * leader, writes the next rotation step. Deleting or corrupting the Secret does not affect clients:
+ * replicas keep serving their current certificate, and the leader restores it.
  */
 #include "operator/webhook/webhook_certs.h"
 
@@ -15,9 +15,9 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/certs.h"
 
-#define LOOK (60 * USEC_PER_SEC) /* for expiry */
+#define LOOK (60 * USEC_PER_SEC) /* interval between expiry checks */
 
-/* The Secret as the watch shows it. */
+/* The cached Secret. */
 struct seen {
 	struct certs certs;
 	char version[32];
@@ -27,9 +27,9 @@ struct webhook_certs {
 	struct webhook_certs_spec spec;
 	char *selector;
 	char *names[3];
-	struct kube_informer *informer; /* of struct seen */
-	struct serve_certdir *certdir;  /* instead, with --disable-cert-rotation */
-	struct certs current;           /* served */
+	struct kube_informer *informer; /* stores struct seen */
+	struct serve_certdir *certdir;  /* replaces the informer with --disable-cert-rotation */
+	struct certs current;           /* the certificates being served */
 	char *ca_key; /* PEM, of the last CA that this process created; may be NULL */
 	char *admin_ca;
 	struct keeper *keeper;
@@ -119,7 +119,7 @@ static void write_secret(const struct webhook_certs *c, const struct certs *cert
 	buf_add_str(&step->body, "}}");
 }
 
-/* Serve it, when it can be served and is not what is served already. */
+/* Loads the certificates if they have changed and are valid. */
 static void use(struct webhook_certs *c, const struct certs *have, const struct certs_spec *spec)
 {
 	bool new_bundle;
@@ -143,7 +143,7 @@ static void use(struct webhook_certs *c, const struct certs *have, const struct 
 		c->spec.on_bundle(c->spec.user);
 }
 
-/* As the leader: the next step, or what we serve when the Secret lost it. */
+/* Leader only. Writes the next rotation step, or restores the certificates being served. */
 static void repair(struct webhook_certs *c, const struct certs *have, const struct certs_spec *spec,
 		   struct keep_step *step)
 {

@@ -1,6 +1,6 @@
 /*
- * The certificate that this replica serves, from the Secret that all replicas share; as the leader,
- * keeping that Secret in order.
+ * Loads this replica's serving certificate from the Secret that all replicas share. The leader also
+ * creates, rotates and repairs the certificates in that Secret.
  */
 #ifndef OPERATOR_WEBHOOK_CERTS_H
 #define OPERATOR_WEBHOOK_CERTS_H
@@ -12,23 +12,25 @@ struct webhook_certs;
 
 struct webhook_certs_spec {
 	const struct webhook_options *options; /* borrowed */
-	struct serve *serve;                   /* NULL: others serve it */
-	/* The CA bundle changed: it is to be told to the API server. */
+	struct serve *serve;                   /* NULL if another process serves the webhooks */
+	/* Called when the CA bundle has changed and must be registered with the API server. */
 	void (*on_bundle)(void *user);
-	/* What the API server trusts now (PEM), when that has settled; NULL: nothing yet. */
+	/* Returns the PEM CA bundle that the API server is known to trust, or NULL. */
 	const char *(*trusted)(void *user);
 	void *user;
 };
 
+/* Starts watching the Secret or, with disable_cert_rotation, cert_dir. Copies `spec`. */
 struct webhook_certs *webhook_certs_new(struct ev_loop *loop,
 					const struct webhook_certs_spec *spec);
 struct webhook_certs *webhook_certs_free(struct webhook_certs *c);
+/* Call when this replica gains or loses leadership. */
 void webhook_certs_set_leader(struct webhook_certs *c, bool leads);
-/* What is trusted may have changed. */
+/* Enqueues a reconcile, for example after the trusted CA bundle has changed. */
 void webhook_certs_look(struct webhook_certs *c);
-/* There are certificates that can be served. */
+/* Reports whether a usable certificate is loaded. Always true with disable_cert_rotation. */
 bool webhook_certs_are_known(const struct webhook_certs *c);
-/* PEM; "" while there is none, or when the administrator gave none. */
+/* Returns the borrowed PEM CA bundle, or "" if none is loaded or the user provided none. */
 const char *webhook_certs_bundle(const struct webhook_certs *c);
 
 #endif

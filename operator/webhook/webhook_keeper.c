@@ -1,6 +1,6 @@
 /*
- * Certificate and registration depend on each other: a new certificate is served only when the API
- * server trusts it, and what it is to trust is told by the registration.
+ * Connects certificate rotation and webhook registration. The registration publishes the CA bundle,
+ * and rotation switches to a new CA only after the API server trusts it.
  */
 #include "operator/webhook/webhook_keeper.h"
 
@@ -11,7 +11,7 @@
 struct webhook_keeper {
 	struct webhook_keeper_spec spec;
 	struct webhook_certs *certs;
-	struct webhook_register *registration; /* NULL: the operators' */
+	struct webhook_register *registration; /* NULL with options->follows */
 };
 
 static void on_bundle(void *user)

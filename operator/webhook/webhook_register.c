@@ -1,8 +1,8 @@
 /*
- * Registration in steps, so that the webhooks never make an installation fail: nothing before the
- * Service has an endpoint that is ready; then with failurePolicy Ignore, for the time that the
- * nodes need to learn of the endpoint; then with Fail. What was registered before is only kept in
- * order. It is owned by our Namespace and goes with it.
+ * Registers the webhooks in stages so that they never break an installation: it waits until the
+ * Service has a ready endpoint, uses failurePolicy Ignore while the endpoint propagates to the
+ * nodes, and then switches to Fail. A registration that already uses Fail skips the stages. The
+ * Namespace owns the ValidatingWebhookConfiguration, which is garbage collected with it.
  */
 #include "operator/webhook/webhook_register.h"
 
@@ -17,10 +17,10 @@
 #include "operator/webhook/webhook_rules.h"
 
 #define LOOK       (1 * USEC_PER_SEC)
-#define PROVE_TIME (5 * USEC_PER_SEC) /* with Ignore before Fail */
-/* How long the API server may go on with a CA bundle that was replaced. */
+#define PROVE_TIME (5 * USEC_PER_SEC) /* time with failurePolicy Ignore before Fail */
+/* How long the API server may keep using a replaced CA bundle. */
 #define SETTLE_TIME (10 * USEC_PER_SEC)
-/* How long the serving Deployment may be without pods before the registration goes. */
+/* Delay before unregistering after the webhook Deployment is deleted or scaled to 0. */
 #define UNSERVED_TIME (5 * USEC_PER_SEC)
 /* Delay before a deleted registration is restored. An uninstallation deletes it shortly before the
  * operator, and a restored one would be left behind. */
@@ -31,23 +31,23 @@ enum { WATCH_CONFIGURATION, WATCH_CRD, WATCH_SERVER, WATCH_COUNT };
 
 struct webhook_register {
 	struct webhook_register_spec spec;
-	struct kube_informer *informers[WATCH_COUNT]; /* of struct json_object; NULL: not needed */
+	struct kube_informer *informers[WATCH_COUNT]; /* store json_object; NULL if unused */
 	char *server_selector;
-	struct keeper *keeper; /* of WEBHOOK_CONFIGURATION and WEBHOOK_CRD */
+	struct keeper *keeper; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD */
 	bool leads;
 	char *ns_uid;
-	/* What is wanted of both; neither: they stay as they are. */
+	/* Desired state of both objects. If neither flag is set, the CRD is left unchanged. */
 	bool removes, fails; /* fails: served long enough for failurePolicy Fail */
 	bool has_endpoint, relieved;
-	usec_t ask_at;         /* for the endpoints */
-	usec_t unserved_since; /* the Deployment that serves is to have no pods; 0: it has */
+	usec_t ask_at;         /* time of the next Endpoints poll */
+	usec_t unserved_since; /* when the webhook Deployment was deleted or scaled to 0; else 0 */
 	usec_t restore_at;     /* earliest time to create a missing registration */
-	usec_t fail_at;        /* 0: not registered by us with Ignore */
-	char *candidate;       /* the bundle that is registered everywhere, since */
+	usec_t fail_at;        /* when to switch from Ignore to Fail; 0 if not scheduled */
+	char *candidate;       /* the CA bundle in both objects; trusted after SETTLE_TIME */
 	usec_t candidate_since;
 	char *trusted;
-	const struct kube_resource *question; /* what was asked for last */
-	/* At the end of the process all that counts is whether our Deployment is gone. */
+	const struct kube_resource *question; /* the resource of the last GET */
+	/* Shutdown state: started, own Deployment fetched, found deleted or scaled to 0. */
 	bool stopping, asked, abandoned;
 };
 
@@ -72,7 +72,7 @@ static int64_t number(struct json_object *o, const char *name)
 	return json_object_get_int64(kube_json_get(o, name));
 }
 
-/* ---- what is trusted ---- */
+/* ---- trusted CA bundle ---- */
 
 static void replace(char **text, const char *with)
 {
@@ -80,7 +80,10 @@ static void replace(char **text, const char *with)
 	*text = with ? xstrdup(with) : NULL;
 }
 
-/* One bundle for both uses settles after a while; what is trusted stays until then. */
+/*
+ * Marks a CA bundle as trusted once admission and conversion have both used it for SETTLE_TIME. The
+ * first bundle observed is trusted immediately.
+ */
 static void look_at_trust(struct webhook_register *r, usec_t now)
 {
 	_cleanup_free_ char *a = webhook_json_bundle(live(r, WATCH_CONFIGURATION));
@@ -103,7 +106,7 @@ static void look_at_trust(struct webhook_register *r, usec_t now)
 	r->spec.on_trusted(r->spec.user);
 }
 
-/* ---- what is wanted ---- */
+/* ---- desired state ---- */
 
 static bool has_ready_address(struct json_object *endpoints)
 {
@@ -122,7 +125,7 @@ static bool has_ready_address(struct json_object *endpoints)
 	return false;
 }
 
-/* Ours belongs to our Namespace; that of MetalLB, which has the same name, has no owner. */
+/* MetalLB's configuration has the same name as ours, but no owner reference. */
 static bool is_ours(struct json_object *configuration)
 {
 	struct json_object *owners =
@@ -132,7 +135,7 @@ static bool is_ours(struct json_object *configuration)
 				  json_object_array_length(owners) > 0);
 }
 
-/* Whether writes are to be refused when no webhook answers: see the top of the file. */
+/* Reports whether registration has reached the failurePolicy Fail stage. */
 static bool wants_fail(struct webhook_register *r, usec_t now)
 {
 	if (strcmp(webhook_json_policy(live(r, WATCH_CONFIGURATION)), "Fail") == 0)
@@ -154,7 +157,7 @@ static bool is_synced(const struct webhook_register *r)
 	return true;
 }
 
-/* The Deployment that serves is gone or scaled to 0, and not just for a moment. */
+/* Reports whether the webhook Deployment has been absent or scaled to 0 for UNSERVED_TIME. */
 static bool is_unserved(struct webhook_register *r, usec_t now)
 {
 	if (!r->informers[WATCH_SERVER] || number(kube_json_get(server(r), "spec"), "replicas") > 0)
@@ -171,7 +174,7 @@ static bool may_write(const struct webhook_register *r)
 	return r->stopping || (r->leads && o->may_write(o->user));
 }
 
-/* ---- the registration ---- */
+/* ---- ValidatingWebhookConfiguration ---- */
 
 static struct webhook_target target(const struct webhook_register *r)
 {
@@ -189,7 +192,7 @@ static bool covers(struct json_object *have, const struct buf *want)
 	struct json_object *w = json_tokener_parse(buf_str(want));
 	bool ok;
 
-	json_object_object_del(w, "apiVersion"); /* items of a list come without */
+	json_object_object_del(w, "apiVersion"); /* List items lack apiVersion and kind. */
 	json_object_object_del(w, "kind");
 	ok = json_covers(have, w);
 	json_object_put(w);
@@ -204,7 +207,7 @@ static void ask(struct webhook_register *r, struct keep_step *step,
 	step->ref = (struct kube_ref){resource, ns, name, NULL};
 }
 
-/* Without it the API server asks no webhook, and refuses nothing for want of an answer. */
+/* Deletes the configuration so that an unreachable webhook does not block writes. */
 static void unregister(struct webhook_register *r, struct keep_step *step)
 {
 	r->has_endpoint = false;
@@ -267,7 +270,7 @@ static void next_configuration(struct webhook_register *r, usec_t now, struct ke
 	}
 }
 
-/* ---- the conversion ---- */
+/* ---- CRD conversion ---- */
 
 static void next_crd(struct webhook_register *r, struct keep_step *step)
 {
@@ -290,7 +293,7 @@ static void next_crd(struct webhook_register *r, struct keep_step *step)
 	}
 }
 
-/* ---- both ---- */
+/* ---- reconcile loop ---- */
 
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {
@@ -311,7 +314,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	keeper_touch(r->keeper, WEBHOOK_CRD);
 }
 
-/* Absent, on its way out, or without replicas: no other replica takes over. */
+/* Reports whether the Deployment is absent, terminating or scaled to 0, so no pod takes over. */
 static bool is_abandoned(const struct kube_result *result)
 {
 	struct json_object *replicas =

@@ -1,5 +1,6 @@
 /*
- * The webhooks' registration with the API server, kept by the leader.
+ * Registers the webhooks with the API server. The leader reconciles the
+ * ValidatingWebhookConfiguration and the BGPPeer CRD's conversion settings.
  */
 #ifndef OPERATOR_WEBHOOK_REGISTER_H
 #define OPERATOR_WEBHOOK_REGISTER_H
@@ -10,24 +11,31 @@ struct webhook_register;
 
 struct webhook_register_spec {
 	const struct webhook_options *options; /* borrowed */
-	/* The CA bundle (PEM, "" when another program puts it in); NULL: not served yet. */
+	/* Returns the PEM CA bundle, "" if it is injected externally, or NULL if not ready. */
 	const char *(*bundle)(void *user);
-	/* What the API server trusts has settled on something new. */
+	/* Called when webhook_register_trusted() changes. */
 	void (*on_trusted)(void *user);
 	void *user;
 };
 
+/* Starts the watches and enqueues the first reconcile. Copies `spec`. */
 struct webhook_register *webhook_register_new(const struct webhook_register_spec *spec);
 struct webhook_register *webhook_register_free(struct webhook_register *r);
+/* Call when this replica gains or loses leadership. */
 void webhook_register_set_leader(struct webhook_register *r, bool leads);
-/* Something that it depends on changed. */
+/* Enqueues a reconcile, for example after the CA bundle has changed. */
 void webhook_register_look(struct webhook_register *r);
-/* The CA bundle that the API server has used for some seconds, everywhere; or NULL. */
+/*
+ * Returns the last CA bundle that was registered for both admission and conversion and has had time
+ * to take effect, or NULL. The PEM string is borrowed.
+ */
 const char *webhook_register_trusted(const struct webhook_register *r);
 /* See webhook_keeper_is_relieved(). */
 bool webhook_register_is_relieved(const struct webhook_register *r);
-/* No more writes; take the registration away when our Deployment is gone or has no replicas. done
- * is called once. */
+/*
+ * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to
+ * 0. Then calls `done` once.
+ */
 void webhook_register_stop(struct webhook_register *r, void (*done)(void *user), void *user);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * The table of webhooks and their registration (admissionregistration.k8s.io/v1,
- * apiextensions.k8s.io/v1). Names and paths are MetalLB's, so that ours takes the place of its
- * configuration.
+ * The webhook table and its registration (admissionregistration.k8s.io/v1,
+ * apiextensions.k8s.io/v1). Names and paths match MetalLB's, so this configuration replaces an
+ * existing MetalLB one.
  *
- * Deletions are entries of their own: when we are gone they must not keep anybody from cleaning up.
+ * DELETE has separate webhooks that fail open, so an unavailable server does not block cleanup.
  */
 #include "operator/webhook/webhook_rules.h"
 
@@ -100,7 +100,7 @@ void webhook_conversion_format(const struct webhook_target *t, struct buf *out)
 const char webhook_conversion_none[] =
 	"{\"spec\":{\"conversion\":{\"strategy\":\"None\",\"webhook\":null}}}";
 
-/* The entry of our first rule, which judges writes. */
+/* Returns the entry for webhook_rules[0], a CREATE and UPDATE webhook, or NULL. */
 static struct json_object *first_webhook(struct json_object *configuration)
 {
 	struct json_object *list = review_get(configuration, "webhooks", json_type_array);

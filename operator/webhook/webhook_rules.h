@@ -1,6 +1,6 @@
 /*
- * What the webhooks are called, which objects they see, and the texts that register them with the
- * API server. Pure.
+ * The webhooks' names, paths and rules, and the JSON that registers them with the API server. No
+ * I/O.
  */
 #ifndef OPERATOR_WEBHOOK_RULES_H
 #define OPERATOR_WEBHOOK_RULES_H
@@ -12,7 +12,7 @@
 #include "metallb/buf.h"
 
 #define WEBHOOK_CONFIGURATION "metallb-webhook-configuration"
-#define WEBHOOK_CRD           "bgppeers.metallb.io" /* the one with a conversion */
+#define WEBHOOK_CRD           "bgppeers.metallb.io" /* the only CRD that needs conversion */
 #define WEBHOOK_CONVERT_PATH  "/convert"
 #define WEBHOOK_SERVICE_PORT  443
 
@@ -23,29 +23,29 @@ struct webhook_rule {
 	const char *path;
 	enum api_kind kind;
 	const char *version, *plural;
-	const char *operations; /* members of a JSON list */
-	bool is_delete;         /* never stands in the way: failurePolicy Ignore, a short timeout */
+	const char *operations; /* the elements of a JSON array */
+	bool is_delete;         /* fails open: failurePolicy Ignore and a short timeout */
 };
 
 extern const struct webhook_rule webhook_rules[];
 extern const size_t webhook_n_rules;
 
 struct webhook_target {
-	const char *ns, *ns_uid; /* ns_uid "": no owner */
+	const char *ns, *ns_uid; /* an empty ns_uid omits the owner reference */
 	const char *service;
-	const char *ca_bundle; /* PEM; "": another program puts it in */
+	const char *ca_bundle; /* PEM, or "" if it is injected externally */
 	bool fail;             /* failurePolicy Fail, else Ignore */
 };
 
-/* The ValidatingWebhookConfiguration, for server-side apply. */
+/* Appends the ValidatingWebhookConfiguration, for server-side apply. */
 void webhook_rules_format(const struct webhook_target *t, struct buf *out);
-/* A merge patch of the CRD: conversion by us, or none. */
+/* Appends a CRD merge patch that enables conversion. webhook_conversion_none disables it. */
 void webhook_conversion_format(const struct webhook_target *t, struct buf *out);
 extern const char webhook_conversion_none[];
 
-/* failurePolicy of what judges writes; "" when there is none. */
+/* Returns the borrowed failurePolicy of the CREATE and UPDATE webhooks, or "" if unregistered. */
 const char *webhook_json_policy(struct json_object *configuration);
-/* The CA bundles, as PEM; NULL when there is none. The caller's to free. */
+/* Return the registered caBundle as PEM, or NULL if absent or invalid. The caller frees it. */
 char *webhook_json_bundle(struct json_object *configuration);
 char *webhook_json_conversion_bundle(struct json_object *crd);
 

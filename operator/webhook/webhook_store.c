@@ -1,6 +1,7 @@
 /*
- * Only what admission asks for is kept: of a Service its name, labels and IPs. Secrets are not
- * watched: any pod can reach this process, so its account may not read them.
+ * Caches only the data that admission needs; for a Service, that is its name, labels and IPs.
+ * Password Secrets are not watched: any pod can reach this process, so its service account has no
+ * permission to read them.
  */
 #include "operator/webhook/webhook_store.h"
 
@@ -11,13 +12,13 @@
 #include "metallb/world_watch.h"
 #include "metallb/xalloc.h"
 
-#define SERVICE_IPS_MAX 16 /* of one Service that are looked at */
+#define SERVICE_IPS_MAX 16 /* per Service; further IPs are ignored */
 
 struct webhook_store {
-	struct world *world; /* what the configuration depends on */
+	struct world *world; /* cache of the inputs to config_build() */
 	struct world_watch *watch;
-	struct kube_informer *services; /* of struct admit_service */
-	struct arena *lists;            /* those of `built` */
+	struct kube_informer *services; /* stores struct admit_service */
+	struct arena *lists;            /* backs the arrays in `built` */
 	struct admit_snapshot built;
 	bool changed, config_changed;
 	void (*on_change)(void *user);
@@ -79,7 +80,7 @@ static void *decode_service(struct json_object *o, struct err *err)
 
 	err->msg[0] = '\0';
 	if (n == 0)
-		return NULL; /* not of interest */
+		return NULL; /* Services without a load balancer IP are not cached. */
 	struct api_object *obj = api_decode(API_SERVICE, o, err);
 	struct admit_service *s = obj ? pack_service(&obj->meta, ips, n) : NULL;
 
@@ -87,7 +88,7 @@ static void *decode_service(struct json_object *o, struct err *err)
 	return s;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void on_object(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
@@ -97,7 +98,7 @@ static void on_object(void *user, enum api_kind kind, const char *key, void *bef
 	(void)before;
 	(void)after;
 	s->changed = s->config_changed = true;
-	if (kind != API_NODE && kind != API_NAMESPACE) /* it is admission that lets it in */
+	if (kind != API_NODE && kind != API_NAMESPACE) /* only kinds that this webhook admits */
 		s->on_change(s->user);
 }
 

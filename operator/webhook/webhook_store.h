@@ -1,5 +1,5 @@
 /*
- * All objects that admission looks at, as the API server has them, in every replica.
+ * Each replica's informer cache of the objects that admission needs.
  */
 #ifndef OPERATOR_WEBHOOK_STORE_H
 #define OPERATOR_WEBHOOK_STORE_H
@@ -9,15 +9,20 @@
 struct kube_client;
 struct webhook_store;
 
-/* on_change: an object that admission judges changed. */
+/* Starts the watches. Calls `on_change` when a metallb.io configuration object in `ns` changes. */
 struct webhook_store *webhook_store_new(struct kube_client *client, const char *ns,
 					void (*on_change)(void *user), void *user);
 struct webhook_store *webhook_store_free(struct webhook_store *s);
+/* Reports whether all informers have synced. */
 bool webhook_store_is_synced(const struct webhook_store *s);
-/* The lists of *out, and what they make for its backend; valid until the loop runs again. */
+/*
+ * Fills in *out with the cached objects and the configuration built from them. The caller first
+ * sets ns, backend and frrk8s_namespace_known. The result is borrowed until the event loop runs
+ * again.
+ */
 void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out);
 
-/* The backend of the snapshots is another one now. */
+/* Invalidates the cached configuration. Call it when the BGP backend changes. */
 void webhook_store_forget(struct webhook_store *s);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Files of the source tree that the programs carry: what the operator renders from, the CRDs, the
- * rights.
+ * Files embedded in the binaries at build time: base manifests, CRDs, RBAC rules and dashboard
+ * assets.
  */
 #ifndef OPERATOR_MANIFESTS_EMBED_H
 #define OPERATOR_MANIFESTS_EMBED_H
@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 struct embedded {
-	const char *name; /* "speaker.yaml" */
+	const char *name; /* file name, such as "speaker.yaml" */
 	const char *text; /* NUL-terminated */
 	size_t len;       /* without the NUL */
 };
@@ -18,7 +18,7 @@ extern const size_t embedded_manifests_n, embedded_crds_n;
 /* config/rbac; only in kubectl-metallb */
 extern const struct embedded embedded_rbac[];
 extern const size_t embedded_rbac_n;
-/* operator/cli/page, the dashboard's; only in kubectl-metallb */
+/* dashboard assets from operator/cli/page; only in kubectl-metallb */
 extern const struct embedded embedded_page[];
 extern const size_t embedded_page_n;
 

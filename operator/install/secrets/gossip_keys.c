@@ -6,7 +6,9 @@
 
 #include "metallb/kube.h"
 
-/* The speakers' key is made of the first 32 octets: 44 digits hold them, and stay valid base64. */
+/*
+ * Speakers use the first 32 bytes of a key. 44 characters cover those and are still valid base64.
+ */
 static void add(struct gossip_keys *keys, const char *value)
 {
 	size_t n = strlen(value);

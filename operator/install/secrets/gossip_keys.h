@@ -1,7 +1,7 @@
 /*
- * The gossip keys that speakers may still use, newest first, in a Secret beside the gossip Secret:
- * key1 is the present one, so that speakers can still read the one before
- * when that is changed, or deleted and made anew. They mount both. Pure.
+ * The key ring Secret lists the gossip keys that speakers may still use, newest first; key1 is the
+ * current key. Speakers mount it along with the gossip Secret, so that they can still decrypt
+ * messages under a previous key after that Secret is rotated or re-created. No I/O.
  */
 #ifndef OPERATOR_GOSSIP_KEYS_H
 #define OPERATOR_GOSSIP_KEYS_H
@@ -10,24 +10,24 @@
 
 #include "metallb/buf.h"
 
-#define GOSSIP_KEYS_SUFFIX "-keys" /* behind the gossip Secret's name */
+#define GOSSIP_KEYS_SUFFIX "-keys" /* appended to the gossip Secret's name */
 #define GOSSIP_KEYS_MAX    7
 
 struct json_object;
 
-/* Values of secretkey as base64, as far as they count. */
+/* Base64-encoded secretkey values, truncated to the length that speakers use. */
 struct gossip_keys {
 	char items[GOSSIP_KEYS_MAX][45];
 	size_t n;
 };
 
-/* secretkey of the gossip Secret: one or none. */
+/* Returns the secretkey of the gossip Secret; n is 0 if it is missing. */
 struct gossip_keys gossip_keys_present(struct json_object *secret);
-/* key1, key2 ... of the Secret beside it. */
+/* Returns key1, key2, ... of the key ring Secret. */
 struct gossip_keys gossip_keys_kept(struct json_object *secret);
 /*
- * What is to be kept, as `data` of a patch appended to *out; false: it is there already. forget:
- * no speaker uses the keys before the present one any more.
+ * Appends the `data` object of a patch that puts the current key first in the key ring. `forget`
+ * drops all previous keys. Returns false if the key ring is up to date or there is no current key.
  */
 bool gossip_keys_patch(const struct gossip_keys *kept, const struct gossip_keys *present,
 		       bool forget, struct buf *out);

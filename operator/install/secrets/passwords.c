@@ -1,5 +1,5 @@
 /*
- * Watches BGPPeers and Secrets; what the copy lacks is written at once.
+ * Watches BGPPeers and Secrets and updates the speakers' password Secret without delay.
  */
 #include "operator/install/secrets/passwords.h"
 
@@ -13,9 +13,9 @@
 
 struct password_keeper {
 	struct password_keeper_spec spec;
-	struct kube_informer *peers, *secrets; /* the copy is among the Secrets */
+	struct kube_informer *peers, *secrets; /* `secrets` includes the speakers' Secret */
 	struct keeper *keeper;
-	char *problem; /* NULL: none */
+	char *problem; /* the last error, or NULL */
 	bool done;
 };
 
@@ -24,8 +24,7 @@ static void *decode_peer(struct json_object *o, struct err *err)
 	return api_decode(API_BGPPEER, o, err);
 }
 
-/* Of other Secrets than the copy no more than a password is kept, and that only of the right type.
- */
+/* Wipes all data except the passwords in PASSWORDS_TYPE Secrets and in the speakers' Secret. */
 static void *decode_secret(struct json_object *o, struct err *err)
 {
 	struct secret *s = (struct secret *)(void *)api_decode(API_SECRET, o, err);

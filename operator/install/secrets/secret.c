@@ -1,7 +1,7 @@
 /*
- * Makes the gossip Secret: one key, secretkey, with 16 random bytes as unpadded base64 text, owned
- * by our Deployment. The Secret beside it has no owner: the keys are needed most when the
- * Deployment, and the gossip Secret with it, is deleted and made anew.
+ * The gossip Secret is owned by the operator's Deployment. Its only entry, secretkey, holds 16
+ * random bytes as unpadded base64. The key ring Secret has no owner, because it must survive when
+ * the Deployment, and with it the gossip Secret, is deleted and re-created.
  */
 #include "operator/install/secrets/secret.h"
 
@@ -17,12 +17,12 @@
 #include "operator/install/secrets/gossip_keys.h"
 
 #define KEY_BYTES  16
-#define KEY_TEXT   22                    /* the same as base64 without padding */
-#define MAKE_AGAIN (10 * USEC_PER_SEC)   /* a deleted one: another may be about to come */
-#define KEEP       (3600 * USEC_PER_SEC) /* the keys before the present one, at least */
-#define LOOK       (300 * USEC_PER_SEC)  /* whether they can go */
+#define KEY_TEXT   22                    /* length of the key in unpadded base64 */
+#define MAKE_AGAIN (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
+#define KEEP       (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
+#define LOOK       (300 * USEC_PER_SEC)  /* interval for checking whether they are in use */
 
-/* A Secret as the watch shows it. */
+/* A cached Secret. */
 struct seen {
 	struct gossip_keys keys;
 	char version[32];
@@ -31,12 +31,12 @@ struct seen {
 struct secret_maker {
 	struct secret_maker_spec spec;
 	char *keys_name, *selectors[2];
-	struct kube_informer *gossip, *keys; /* of struct seen */
-	struct keeper *keeper;               /* of both, by their names */
-	char *owner;      /* uid of our Deployment, "" when it is absent; NULL: to be read */
-	usec_t make_at;   /* the gossip Secret, when it is absent */
-	usec_t forget_at; /* ask whether speakers use the previous keys; 0: none are kept */
-	bool unused;      /* the answer */
+	struct kube_informer *gossip, *keys; /* store struct seen */
+	struct keeper *keeper;               /* keyed by Secret name */
+	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
+	usec_t make_at;   /* earliest time to create a missing gossip Secret */
+	usec_t forget_at; /* when to check whether previous keys are in use; 0 = unscheduled */
+	bool unused;      /* No speaker uses the previous keys. */
 };
 
 static const struct seen *find(const struct secret_maker *m, const char *name)
@@ -78,7 +78,7 @@ static void next_gossip(struct secret_maker *m, usec_t now, struct keep_step *st
 	} else if (now < m->make_at) {
 		step->again = m->make_at;
 	} else if (!m->spec.may_create(m->spec.user)) {
-		return; /* secret_maker_look() comes */
+		return; /* secret_maker_look() is called when this changes. */
 	} else if (*m->spec.deployment && !m->owner) {
 		step->verb = KEEP_GET;
 		step->ref.resource = &kube_deployments;
@@ -88,7 +88,7 @@ static void next_gossip(struct secret_maker *m, usec_t now, struct keep_step *st
 	}
 }
 
-/* ---- the keys beside it ---- */
+/* ---- the key ring Secret ---- */
 
 static void next_keys(struct secret_maker *m, usec_t now, struct keep_step *step)
 {
@@ -125,7 +125,7 @@ static void next_keys(struct secret_maker *m, usec_t now, struct keep_step *step
 	}
 }
 
-/* ---- both ---- */
+/* ---- reconciliation ---- */
 
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {
@@ -153,7 +153,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 	} else if (verb == KEEP_CREATE_NAMED) {
 		if (result->ok)
 			log_info("gossip secret made", "secret", key, NULL);
-		free(m->owner); /* it may be another the next time */
+		free(m->owner); /* The Deployment may be re-created with a new UID. */
 		m->owner = NULL;
 	}
 }

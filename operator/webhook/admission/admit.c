@@ -1,8 +1,8 @@
 /*
- * Admission: from the bytes of an AdmissionReview to those of its answer. See admit.h.
+ * Decodes an AdmissionReview, runs the checks, and encodes the response. See admit.h.
  *
- * A refusal is 403 as MetalLB's is; an object that cannot be decoded is 400. Writes of the status
- * subresource are not judged.
+ * Denials have code 403, as in MetalLB, or 400 if the object cannot be decoded. Writes to the
+ * status subresource are always allowed.
  */
 #include <stdarg.h>
 #include <string.h>
@@ -22,7 +22,7 @@ void admit_verdict_fini(struct admit_verdict *v)
 	v->n_warnings = 0;
 }
 
-/* What is quoted of an object can be as long as the object. */
+/* Truncates a message, which can quote arbitrarily long values from the object. */
 static void cut(struct buf *text, size_t start)
 {
 	if (text->len - start <= ADMIT_REASON_MAX)
@@ -81,13 +81,13 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 {
 	*v = (struct admit_verdict){.allowed = true, .code = 200};
 	if (op == ADMIT_DELETE) {
-		/* elsewhere it counts for nothing */
+		/* Objects in other namespaces are not part of the configuration. */
 		if (strcmp(old->meta.namespace, s->ns) == 0)
 			admit_delete(s, old, v);
 		return;
 	}
 	if (op == ADMIT_UPDATE && object->meta.deleting)
-		return; /* only finalizers go */
+		return; /* Do not block finalizer removal. */
 	if (strcmp(object->meta.namespace, s->ns) != 0) {
 		if (op == ADMIT_CREATE)
 			verdict_refuse(v, 403,
@@ -106,7 +106,7 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		admit_warn_pool_use(s, (const void *)object, (const void *)old, v);
 }
 
-/* ---- the review ---- */
+/* ---- AdmissionReview ---- */
 
 static void object_freep(struct api_object **o)
 {
@@ -125,7 +125,7 @@ static bool parse_operation(const char *text, enum admit_operation *op)
 	return false;
 }
 
-/* request.object or request.oldObject. NULL with a refusal in v. */
+/* Decodes request.object or request.oldObject. On error, denies the request and returns NULL. */
 static struct api_object *decode(struct json_object *request, const char *member,
 				 enum api_kind kind, struct admit_verdict *v)
 {
@@ -151,7 +151,7 @@ static struct api_object *decode(struct json_object *request, const char *member
 	return object;
 }
 
-/* What MetalLB's schema forbids to change: it is looked at only where both versions have it. */
+/* Enforces MetalLB's immutable field, which is checked only if the old and new objects set it. */
 static void check_fixed(struct json_object *request, enum api_kind kind, struct admit_verdict *v)
 {
 	static const char name[] = "enableGracefulRestart";
@@ -189,7 +189,7 @@ static void judge(const struct admit_snapshot *s, enum api_kind kind, struct jso
 		return;
 	if (op == ADMIT_UPDATE || op == ADMIT_DELETE) {
 		old = decode(request, "oldObject", kind, v);
-		/* A stored object that no longer passes may still be corrected and deleted. */
+		/* A stored object that fails to decode can still be fixed or deleted. */
 		if (!old && !review_get(request, "oldObject", json_type_object))
 			return;
 		if (!old) {
@@ -226,7 +226,7 @@ static bool same_member(struct json_object *a, struct json_object *b, const char
 				 review_get(b, name, json_type_object));
 }
 
-/* Not a dry run, and not an update that leaves all that is judged here as it was. */
+/* Returns false for a dry run, and for an update that changes neither spec nor labels. */
 static bool changes(struct json_object *request)
 {
 	struct json_object *object = review_get(request, "object", json_type_object);
@@ -239,7 +239,7 @@ static bool changes(struct json_object *request)
 			    review_get(old, "metadata", json_type_object), "labels");
 }
 
-/* Refused by what stands beside the objects, which are not parsed. */
+/* Denies an oversized request, parsing only the envelope and not the objects. */
 static int refuse_heavy(enum api_kind kind, const char *body, size_t len, struct buf *out,
 			struct admit_outcome *outcome)
 {
@@ -256,7 +256,7 @@ static int refuse_heavy(enum api_kind kind, const char *body, size_t len, struct
 
 		if (!review_find(buf_str(&rest), rest.len, members[i], &start, &end))
 			continue;
-		rest.data[start] = '0'; /* any value will do */
+		rest.data[start] = '0'; /* placeholder value */
 		memmove(rest.data + start + 1, rest.data + end, rest.len - end + 1);
 		rest.len -= end - start - 1;
 	}

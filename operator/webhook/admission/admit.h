@@ -1,6 +1,6 @@
 /*
- * Admission: whether an object may be written or deleted, given all others. The rules of the
- * configuration are those of config_build() itself; what is here is the frame around it. Pure.
+ * Admission control: decides whether an object may be created, updated or deleted, given the other
+ * objects in the cluster. The configuration rules come from config_build(). No I/O.
  */
 #ifndef OPERATOR_ADMIT_H
 #define OPERATOR_ADMIT_H
@@ -12,12 +12,12 @@
 #include "metallb/config.h"
 
 #define ADMIT_WARNINGS_MAX 16
-#define ADMIT_NAMES_MAX    10    /* Services that a warning names */
-#define ADMIT_FINDINGS_MAX 10    /* reasons in one refusal */
-#define ADMIT_REASON_MAX   4096  /* bytes of a reason or warning */
-#define ADMIT_RANGES_MAX   4096u /* of one IPAddressPool */
+#define ADMIT_NAMES_MAX    10    /* objects named in one message */
+#define ADMIT_FINDINGS_MAX 10    /* reasons per denial */
+#define ADMIT_REASON_MAX   4096  /* bytes per reason or warning */
+#define ADMIT_RANGES_MAX   4096u /* ranges per IPAddressPool */
 
-/* A Service of type LoadBalancer: what is asked of it here. */
+/* The fields of a LoadBalancer Service that admission needs. */
 struct admit_service {
 	const char *namespace, *name;
 	const struct ip *ips;
@@ -25,31 +25,31 @@ struct admit_service {
 	struct labels labels;
 };
 
-/* What there is now; everything is borrowed. */
+/* The current cluster state. All fields except `current` and `report` are borrowed. */
 struct admit_snapshot {
-	const char *ns; /* where the objects must be */
+	const char *ns; /* the namespace that objects must be in */
 	enum bgp_backend backend;
 	struct objects objs;
-	/* What config_build() makes of objs; see admit_snapshot_build(). */
+	/* The output of config_build() for `objs`; see admit_snapshot_build(). */
 	struct config *current;
 	struct config_report *report;
 	const struct admit_service *const *services;
 	size_t n_services;
-	bool frrk8s_namespace_known; /* of an external frr-k8s, from the environment */
+	bool frrk8s_namespace_known; /* the environment names the external frr-k8s namespace */
 };
 
-/* Fills in current and report. */
+/* Builds `current` and `report` from `objs`. */
 void admit_snapshot_build(struct admit_snapshot *s);
-void admit_snapshot_fini(struct admit_snapshot *s); /* frees these two alone */
+void admit_snapshot_fini(struct admit_snapshot *s); /* Frees only `current` and `report`. */
 
 enum admit_operation { ADMIT_CREATE, ADMIT_UPDATE, ADMIT_DELETE };
 
 struct admit_verdict {
 	bool allowed;
-	bool by_others;     /* refused because of other objects alone */
-	int code;           /* of a refusal: 400, 403, 409 ... */
-	struct buf message; /* why not */
-	size_t n_reasons;   /* in it */
+	bool by_others;     /* denied only because of other objects */
+	int code;           /* HTTP status of a denial: 400 or 403 */
+	struct buf message; /* the reasons for a denial */
+	size_t n_reasons;   /* number of reasons in `message` */
 	char *warnings[ADMIT_WARNINGS_MAX];
 	size_t n_warnings;
 };
@@ -57,8 +57,8 @@ struct admit_verdict {
 void admit_verdict_fini(struct admit_verdict *v);
 
 /*
- * The verdict on decoded objects. object is NULL for a deletion, old for a creation. v is
- * initialised here.
+ * Validates an operation on decoded objects. `object` is NULL for a deletion, and `old` is NULL for
+ * a creation. Initializes `v`; release it with admit_verdict_fini().
  */
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
@@ -66,14 +66,14 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 
 struct admit_outcome {
 	bool allowed;
-	bool by_others; /* refused, but not if other objects were gone */
-	bool changes;   /* the API server will store something that differs, unless others refuse it
-			 */
+	bool by_others; /* denied only because of other objects */
+	bool changes;   /* allowed, and neither a dry run nor a no-op for spec and labels */
 };
 
 /*
- * An AdmissionReview's bytes (admission.k8s.io v1 or v1beta1) to the answer's, for objects of
- * `kind`. Returns the HTTP status: 200, or 400 or 413 with a text. *outcome is set with 200.
+ * Handles an AdmissionReview (admission.k8s.io v1 or v1beta1) for `kind` and appends the response
+ * body to `out`. Returns the HTTP status: 200 with *outcome set, or 400 or 413 with a plain text
+ * error.
  */
 int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char *body, size_t len,
 		 struct buf *out, struct admit_outcome *outcome);

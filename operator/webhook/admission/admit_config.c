@@ -1,13 +1,12 @@
 /*
- * Admission by the configuration's own rules: all objects with the new one in the place of its
- * former self are built as they would be for real. Only other pools are left out beside a pool:
- * they touch each other by overlapping alone, and that is looked up in what there is.
+ * Validates an object by building the configuration that would result from storing it. For an
+ * IPAddressPool, the other pools are omitted: pools can conflict only by overlapping, which is
+ * checked against the current configuration.
  *
- * It is built without a look at references first, since objects may come in any order; then the
- * references alone are looked at: what is there must fit, what is missing is told as a warning. The
- * new object gives way in every contradiction. An error of another object refuses only when it was
- * not there before: a mistake that is in the cluster already must not block what has nothing to do
- * with it.
+ * The first build ignores references, because objects can be applied in any order. A second build
+ * checks them: an invalid reference is an error, and a missing target is a warning. The new object
+ * loses every conflict. An error in another object denies the request only if the error is new, so
+ * an existing misconfiguration does not block unrelated changes.
  */
 #include <assert.h>
 #include <string.h>
@@ -25,7 +24,7 @@ static void report_freep(struct config_report **r)
 	*r = config_report_free(*r);
 }
 
-/* The list of a kind. */
+/* Points to one kind's list in struct objects. */
 struct list_of {
 	const void *const **items;
 	size_t *n;
@@ -51,10 +50,10 @@ static struct list_of list_of(struct objects *o, enum api_kind kind)
 	}
 }
 
-/* All objects with a new one among them. */
+/* The snapshot's objects with one object added or replaced. */
 struct next {
 	struct objects objs;
-	const void **items; /* the list that is not the snapshot's */
+	const void **items; /* the modified list; owned */
 };
 
 static void next_init(struct next *next, const struct objects *now, const struct api_object *object)
@@ -91,7 +90,7 @@ static struct config_report *build(const struct admit_snapshot *s, const struct 
 	struct config_options opt = {
 		.backend = s->backend,
 		.ignore_references = ignore_references,
-		.secret_passthrough = true, /* the webhooks' pods may read no Secrets */
+		.secret_passthrough = true, /* the webhook pods cannot read password Secrets */
 		.newest = newest,
 	};
 	_cleanup_(config_freep) struct config *unused = NULL;
@@ -131,7 +130,7 @@ static void add_finding(struct admit_verdict *v, const char *prefix, const struc
 		       f->message);
 }
 
-/* Would it be refused if there were nothing else? */
+/* Reports whether the object is invalid regardless of other objects. */
 static bool is_bad_alone(const struct admit_snapshot *s, const struct api_object *object)
 {
 	struct objects none = {.bgp_extras = ""};
@@ -144,7 +143,7 @@ static bool is_bad_alone(const struct admit_snapshot *s, const struct api_object
 	return report->n_errors > 0;
 }
 
-/* Errors of the object itself, and those that it causes elsewhere. */
+/* Denies the request for errors in the object, and for new errors in other objects. */
 static void check_errors(const struct admit_snapshot *s, const struct api_object *object,
 			 const struct config_report *report, struct admit_verdict *v)
 {
@@ -178,7 +177,7 @@ static bool has_references(const struct api_object *o)
 	       ((const struct bgpadvertisement *)(const void *)o)->communities.n > 0;
 }
 
-/* cfg has no pool but this one. */
+/* Checks the new pool, the only one in `cfg`, against the current pools. */
 static void check_overlap(const struct admit_snapshot *s, const struct api_object *object,
 			  const struct config *cfg, struct admit_verdict *v)
 {
@@ -214,7 +213,7 @@ static void check_references(const struct admit_snapshot *s, const struct object
 		add_warnings(object, report, v);
 }
 
-/* Only here: what is stored already stays in force. */
+/* Only admission enforces this limit, so larger pools that already exist keep working. */
 static bool check_size(const struct api_object *object, struct admit_verdict *v)
 {
 	const struct ipaddresspool *p = (const void *)object;

@@ -1,26 +1,31 @@
 /*
- * Inside admission: the parts of the verdict.
+ * Internal to admission: the individual checks and the helpers that record their results.
  */
 #ifndef OPERATOR_ADMIT_IMPL_H
 #define OPERATOR_ADMIT_IMPL_H
 
 #include "operator/webhook/admission/admit.h"
 
-/* Refuse: returns false. Reasons are joined by "; ". */
+/* Denies the request and appends a reason, separated by "; ". Returns false. */
 bool verdict_refuse(struct admit_verdict *v, int code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
+/* Adds an admission warning. Warnings beyond ADMIT_WARNINGS_MAX are dropped. */
 void verdict_warn(struct admit_verdict *v, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* admit_config.c: the whole configuration with the object in the place of its former self. */
+/* Validates the configuration that would result from storing `object`. */
 void admit_check_config(const struct admit_snapshot *s, const struct api_object *object,
 			struct admit_verdict *v);
-/* admit_use.c: Services whose addresses a pool would no longer have. object NULL: it is deleted. */
+/*
+ * Warns about Services that a pool change would leave without their IPs. `object` is NULL for a
+ * deletion.
+ */
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
 			 const struct ipaddresspool *old, struct admit_verdict *v);
+/* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
 			 struct admit_verdict *v);
-/* admit_metallb.c */
+/* Validates the MetalLB resource beyond its CRD schema. */
 void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
 			 struct admit_verdict *v);
 

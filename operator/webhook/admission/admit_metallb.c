@@ -1,5 +1,5 @@
 /*
- * The MetalLB resource: what its schema cannot say.
+ * Validation rules for the MetalLB resource that its CRD schema cannot express.
  */
 #include <inttypes.h>
 #include <json-c/json.h>
@@ -119,7 +119,7 @@ static void refuse_setting(const struct metallb *m, enum speaker_setting_id id,
 	refuse(v, m, where, why->msg);
 }
 
-/* As the speakers will check them: one that is refused there would not start. */
+/* Runs the speaker's own validation, because a speaker with an invalid setting fails to start. */
 static void check_settings(const struct metallb *m, struct admit_verdict *v)
 {
 	int64_t values[SPEAKER_SETTINGS_N];

@@ -1,9 +1,9 @@
 /*
- * What is in use: pools by Services, BFD profiles by peers.
+ * Checks for pools in use by Services and BFD profiles in use by peers.
  *
- * A pool may be shrunk or deleted under its Services, as with MetalLB: they lose their addresses,
- * and the answer names them. Anyone who reaches the port can ask; only the API server knows the
- * pool's uid.
+ * As in MetalLB, a pool that is in use can be shrunk or deleted. A warning names the Services that
+ * lose their IPs. Any client that reaches the port can send a review, so the names are disclosed
+ * only if the request contains the pool's UID.
  */
 #include <string.h>
 
@@ -38,7 +38,7 @@ static bool may_revoke(const struct ipaddresspool *object, const struct ipaddres
 	       object->has_allocation || (object->avoid_buggy_ips && !old->avoid_buggy_ips);
 }
 
-/* All pools but the one of this name, then the new one when there is. */
+/* Builds all pools, with `old` replaced by `object`, or removed if `object` is NULL. */
 static struct config *build_rest(const struct admit_snapshot *s, const struct ipaddresspool *object,
 				 const struct ipaddresspool *old)
 {
@@ -73,7 +73,7 @@ static bool allows(const struct config *cfg, const struct admit_service *svc, co
 	       config_pool_selects(pool, svc->namespace, &svc->labels);
 }
 
-/* An address of the Service that is in `had` and not in `has`. */
+/* Reports whether the Service has an IP that `had` allows and `has` does not. */
 static bool loses(const struct admit_service *svc, const struct config *had,
 		  const struct config *has)
 {

@@ -1,6 +1,6 @@
 /*
- * Reading and framing reviews; see review.h. JSON by json-c with bounded depth and checked UTF-8. A
- * member that is there twice counts in its last form, as it does for the API server.
+ * See review.h. Parsing uses json-c with a depth limit and UTF-8 validation. If a key is
+ * duplicated, the last value wins, as in the API server.
  */
 #include "operator/webhook/admission/review.h"
 
@@ -56,7 +56,7 @@ size_t review_skip_space(const char *s, size_t len, size_t i)
 	return i;
 }
 
-/* From an object to the value of a member of it; false: there is none. */
+/* Advances *at from an object to the value of its member `name`. Returns false if absent. */
 static bool enter(const char *s, size_t len, size_t *at, const char *name)
 {
 	size_t i = review_skip_space(s, len, *at), n = strlen(name);
@@ -68,7 +68,7 @@ static bool enter(const char *s, size_t len, size_t *at, const char *name)
 		if (len - i > n + 2 && s[i] == '"' && memcmp(s + i + 1, name, n) == 0 &&
 		    s[i + 1 + n] == '"') {
 			i = review_skip_space(s, len, i + n + 2);
-			*at = review_skip_space(s, len, i + 1); /* behind the ':' */
+			*at = review_skip_space(s, len, i + 1); /* skip the ':' */
 			return i < len;
 		}
 		i = review_skip(s, len, i);

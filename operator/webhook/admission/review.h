@@ -1,6 +1,6 @@
 /*
- * What AdmissionReview and ConversionReview have in common: reading one from bytes that nobody has
- * checked, and the frame of the answer. Pure.
+ * Code shared by AdmissionReview and ConversionReview: parses untrusted request bodies and writes
+ * the response envelope. No I/O.
  */
 #ifndef OPERATOR_REVIEW_H
 #define OPERATOR_REVIEW_H
@@ -15,20 +15,21 @@
 #define REVIEW_UID_MAX   256 /* bytes */
 
 /*
- * What a review costs, known before it is parsed: its bytes, where those that make an element, a
- * text or an object count for as many as take the same time. tests/bench/admit_bench.c shows what
- * the heaviest ones take.
+ * review_weight() estimates a review's processing cost before parsing: its length in bytes, plus a
+ * penalty for each object, array, element and string. tests/bench/admit_bench.c measures the worst
+ * cases.
  */
 #define REVIEW_WEIGHT_MAX ((size_t)8 << 20)
 size_t review_weight(const char *body, size_t len);
 
 /*
- * In the text of a review, without parsing it: brackets and texts alone are looked at.
- * review_find(): the value of a member of request; false: it has none. review_skip(): what follows
- * the value that starts at i, its ',' or the bracket that closes what it is in.
+ * Locates the value of request.<name> at byte offsets [*start, *end). Scans only brackets and
+ * strings, without parsing the JSON. Returns false if the member is absent.
  */
 bool review_find(const char *body, size_t len, const char *name, size_t *start, size_t *end);
+/* Returns the offset of the ',' or closing bracket that follows the value at `i`, or `len`. */
 size_t review_skip(const char *body, size_t len, size_t i);
+/* Returns the offset after any whitespace at `i`. */
 size_t review_skip_space(const char *body, size_t len, size_t i);
 
 struct review {
@@ -38,20 +39,20 @@ struct review {
 };
 
 /*
- * `kind` of `group` (any of its versions v1 and v1beta1, which the answer repeats) with a request
- * and its uid. false with the reason: the bytes are no such thing.
+ * Parses a v1 or v1beta1 review of the given group and kind, which must have a request.uid. Returns
+ * false and sets `err` if the body is invalid. Release `r` with review_fini().
  */
 bool review_decode(struct review *r, const char *body, size_t len, const char *group,
 		   const char *kind, struct err *err);
 void review_fini(struct review *r);
-/* One JSON object, strictly; the caller puts it. NULL with the reason. */
+/* Parses exactly one JSON value. The caller owns the reference. Returns NULL on error. */
 struct json_object *review_parse(const char *text, size_t len, struct err *err);
-/* '{"apiVersion":...,"kind":...,"response":{"uid":...' ; the caller adds ',...' and "}}". */
+/* Appends the response envelope through response.uid. The caller adds more members and "}}". */
 void review_begin(const struct review *r, const char *kind, struct buf *out);
 
-/* A member as text: "" when it is absent or something else. */
+/* Returns a borrowed string member, or "" if it is absent or not a string. */
 const char *review_str(struct json_object *o, const char *name);
-/* A member of a type, or NULL. */
+/* Returns a borrowed member, or NULL if it is absent or has another type. */
 struct json_object *review_get(struct json_object *o, const char *name, enum json_type type);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * See review_wait.h.
+ * Delays admission requests while the cache catches up. See review_wait.h.
  */
 #include "operator/webhook/admission/review_wait.h"
 

@@ -1,11 +1,10 @@
 /*
- * How long a review waits before it is judged, or judged again. Pure.
+ * Briefly delays admission requests to compensate for cache lag. No I/O. Times are monotonic.
  *
- * After a write has been allowed, the next review from the same source waits until that write has
- * come back by the watch: of two objects that exclude each other, applied one right after the
- * other, the second is refused. A review that is refused because of other objects is judged again
- * when one of them has changed: it may be deleted already, by way of another replica. Both only for
- * a moment.
+ * After a write is allowed, the next request from the same source IP waits for a watch event, so
+ * that the second of two conflicting objects applied back to back is denied. A request that is
+ * denied because of other objects is evaluated again if the cache changes, because another replica
+ * may already have admitted their deletion.
  */
 #ifndef OPERATOR_REVIEW_WAIT_H
 #define OPERATOR_REVIEW_WAIT_H
@@ -16,41 +15,44 @@
 #include "metallb/clock.h"
 #include "metallb/ip.h"
 
-/* For an allowed write to be seen; some never are, being refused elsewhere. */
+/* Maximum wait for an allowed write to reach the cache. The write may have failed elsewhere. */
 #define REVIEW_SEEN_TIME (500 * USEC_PER_MSEC)
-/* For a change that would turn a refusal; judged again in steps at the most. */
+/* Maximum wait for a change that could reverse a denial, and minimum time between evaluations. */
 #define REVIEW_DOUBT_TIME (250 * USEC_PER_MSEC)
 #define REVIEW_DOUBT_STEP (50 * USEC_PER_MSEC)
-#define REVIEW_WRITES_MAX 8 /* sources whose writes are waited for */
+#define REVIEW_WRITES_MAX 8 /* source IPs tracked with pending writes */
 
-/* The objects that reviews are held against, as far as time is concerned. */
+/* Tracks cache updates and the writes that the cache does not reflect yet. */
 struct review_world {
-	uint64_t n_changes; /* seen so far */
+	uint64_t n_changes; /* cache updates so far */
 	struct review_write {
 		struct ip source;
 		usec_t expected_until;
-	} writes[REVIEW_WRITES_MAX]; /* allowed, not seen yet */
+	} writes[REVIEW_WRITES_MAX]; /* allowed but not yet observed */
 };
 
+/* Records a cache update and clears all pending writes. */
 void review_world_changed(struct review_world *w);
+/* Records an allowed write from `source`. Evicts the oldest entry if the table is full. */
 void review_world_expect(struct review_world *w, const struct ip *source, usec_t now);
 
-/* One review. */
+/* The wait state of one request. */
 struct review_wait {
 	usec_t arrived;
-	usec_t refused, judged; /* because of others: for the first and the last time; 0: not yet */
-	uint64_t n_changes;     /* when it was judged */
+	usec_t refused, judged; /* times of the first and last provisional denial, or 0 */
+	uint64_t n_changes;     /* review_world.n_changes at the last evaluation */
 };
 
 enum review_next {
 	REVIEW_JUDGE,
-	REVIEW_WAIT,   /* for *delay at most, or until something changes */
-	REVIEW_REFUSE, /* as it was before: nothing has changed since */
+	REVIEW_WAIT,   /* Wait for a cache update, at most for *delay. */
+	REVIEW_REFUSE, /* Send the earlier denial; the cache has not changed. */
 };
 
+/* Returns whether to evaluate, delay or deny the request. Sets *delay only for REVIEW_WAIT. */
 enum review_next review_wait_next(const struct review_wait *r, const struct review_world *w,
 				  const struct ip *source, usec_t now, usec_t *delay);
-/* Judged now, and refused because of others. Returns whether that is not final. */
+/* Records a denial caused by other objects. Returns true if the denial is still provisional. */
 bool review_wait_refused(struct review_wait *r, const struct review_world *w, usec_t now);
 
 #endif
