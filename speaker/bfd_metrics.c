@@ -1,6 +1,6 @@
 /*
- * The BFD sessions' figures as metrics, under the names of MetalLB's FRR mode; the last diagnostic,
- * the detection time and the dropped packets are ours. Read from the sessions when somebody asks.
+ * BFD session metrics, collected on each scrape. The names match MetalLB's FRR mode, except for
+ * three additions: the last diagnostic, the detection time and dropped packets.
  */
 #include <net/if.h>
 

@@ -1,6 +1,6 @@
 /*
- * The BGP sessions' figures as metrics, under the names of MetalLB's FRR mode; native mode has four
- * of them without the label vrf. Read from the sessions when somebody asks.
+ * BGP session metrics, collected on each scrape. The names match MetalLB's FRR mode. Its native
+ * mode exports four of them, without the vrf label.
  */
 #include <stddef.h>
 #include <stdio.h>
@@ -68,7 +68,7 @@ static void peer_show(const struct bgp_peer_status *st)
 	}
 }
 
-/* Series of sessions that have ended go. */
+/* Clears all series, so that those of deleted sessions disappear. */
 static void families_clear(void)
 {
 	metric_clear(session_up);

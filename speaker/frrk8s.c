@@ -1,5 +1,5 @@
 /*
- * What to do next for the one object is decided in speaker/frrk8s/sync.c.
+ * Sends the API requests for the FRRConfiguration. speaker/frrk8s/sync.c selects the next request.
  */
 #include "speaker/frrk8s.h"
 
@@ -12,7 +12,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/frrk8s/sync.h"
 
-#define SETTLE    (100 * USEC_PER_MSEC) /* changes in quick succession are written once */
+#define SETTLE    (100 * USEC_PER_MSEC) /* debounces writes */
 #define OBJECT    "object"
 #define LEFTOVERS "leftovers"
 #define MISSING                                                                                    \
@@ -34,12 +34,12 @@ struct frrk8s {
 	char *name, *selector;
 	struct frr_sync sync;
 	struct kube_informer *informer; /* NULL when not active */
-	struct keeper *keeper;          /* of OBJECT and LEFTOVERS */
-	json_object *sending;           /* the spec that is under way */
-	json_object *leftover;          /* to be removed; NULL: none was found */
+	struct keeper *keeper;          /* API writer for the keys OBJECT and LEFTOVERS */
+	json_object *sending;           /* the spec of the request in flight */
+	json_object *leftover;          /* the next obsolete object to delete, or NULL */
 	const char *problem_reason;
-	char *problem; /* NULL: none */
-	bool clean;    /* what another backend or namespace has left is gone */
+	char *problem; /* the current write error, or NULL */
+	bool clean;    /* No objects remain from a previous backend or namespace. */
 };
 
 /* ---- problems ---- */
@@ -62,14 +62,14 @@ static void on_state(void *user, const char *error)
 {
 	struct frrk8s *f = user;
 
-	/* Other errors are the API server's, not the object's; the informer logs them. */
+	/* The informer logs all other errors, which are not specific to this resource. */
 	if (error && kube_informer_is_not_served(f->informer))
 		problem_set(f, "frrConfigurationMissing", MISSING);
 	else if (!error)
 		problem_set(f, NULL, NULL);
 }
 
-/* ---- the object ---- */
+/* ---- the FRRConfiguration ---- */
 
 static void on_written(struct frrk8s *f, enum keep_verb verb, const struct kube_result *result)
 {
@@ -160,9 +160,11 @@ bool frrk8s_is_clean(const struct frrk8s *f)
 	return f->clean;
 }
 
-/* ---- what was left behind ---- */
+/* ---- obsolete objects ---- */
 
-/* An object of ours under this node's name that this run does not use, or NULL. */
+/*
+ * Returns an FRRConfiguration that an earlier speaker created and this one does not use, or NULL.
+ */
 static json_object *leftover_find(const struct frrk8s *f, json_object *list)
 {
 	json_object *items = kube_json_get(list, "items");
@@ -193,7 +195,7 @@ static void next_leftover(const struct frrk8s *f, struct keep_step *step)
 
 static void on_leftovers(struct frrk8s *f, enum keep_verb verb, const struct kube_result *result)
 {
-	/* 404: frr-k8s was never here. 403: we may write there only while it is the backend. */
+	/* 404: frr-k8s is not installed. 403: RBAC grants access only with the frr-k8s backend. */
 	bool settled = result->ok || result->status == 404 || result->status == 403;
 
 	json_object_put(f->leftover);
@@ -202,13 +204,13 @@ static void on_leftovers(struct frrk8s *f, enum keep_verb verb, const struct kub
 		log_warn("cannot remove FRRConfigurations that are out of use", "error",
 			 result->message, NULL);
 	if (verb != KEEP_LIST)
-		return; /* are there more? */
+		return; /* The next step lists the objects again. */
 	if (result->ok)
 		f->leftover = json_object_get(leftover_find(f, result->body));
 	f->clean = settled && !f->leftover;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {

@@ -1,7 +1,7 @@
 /*
- * The backend frr-k8s: this node's peers and routes as an FRRConfiguration object, from which
- * frr-k8s on the node configures FRR. Kept as it should be against edits of others. With another
- * backend all that is done is to remove what an earlier run with frr-k8s left behind.
+ * The frr-k8s backend. Writes this node's peers and routes to an FRRConfiguration, from which
+ * frr-k8s configures FRR, and reverts external edits. With any other backend, the module only
+ * deletes the objects of an earlier run.
  */
 #ifndef METALLB_SPEAKER_FRRK8S_H
 #define METALLB_SPEAKER_FRRK8S_H
@@ -15,24 +15,30 @@ struct frrk8s;
 struct frrk8s_options {
 	struct kube_client *client;
 	const struct options *opt;
-	/* The object cannot be written: a word for Events, and a sentence. Told when it begins or
-	 * changes, and again with every frrk8s_set() while it lasts. */
+	/*
+	 * Reports an Event reason and message if the FRRConfiguration cannot be written. Called
+	 * when the error occurs or changes, and from each frrk8s_set() with peers while it
+	 * persists.
+	 */
 	void (*on_problem)(void *user, const char *reason, const char *text);
-	void (*on_gone)(void *user); /* the object is not there any more */
+	void (*on_gone)(void *user); /* The FRRConfiguration was deleted. */
 	void *user;
 };
 
-/* All is borrowed for the life of the result. */
+/* The pointers in `options` are borrowed and must outlive the result. */
 struct frrk8s *frrk8s_new(const struct frrk8s_options *options);
 struct frrk8s *frrk8s_free(struct frrk8s *f);
-/* Peers with a session on this node, and the routes of all Services announced here. Only with the
- * backend frr-k8s. Without peers the object is removed. `node` is this node, or NULL if unknown. */
+/*
+ * Sets this node's peers and the routes of all Services that it advertises. Without peers, the
+ * FRRConfiguration is deleted. `node` is this Node, or NULL if unknown. Requires the frr-k8s
+ * backend.
+ */
 void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
 		const struct config_peer *const *peers, size_t n_peers,
 		const struct announce_route *const *routes, size_t n_routes);
-/* No object is there, as far as is known. */
+/* Reports whether the cache has no FRRConfiguration for this node. */
 bool frrk8s_is_gone(const struct frrk8s *f);
-/* No object is left of another backend or namespace. */
+/* Reports whether the objects of a previous backend or namespace have been deleted. */
 bool frrk8s_is_clean(const struct frrk8s *f);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * The note stands in an annotation of the node's ConfigurationState. That object goes with its pod,
- * so with the note it belongs to the node, until the next speaker is Ready and takes the note away.
+ * The handover note is an annotation on the node's ConfigurationState. That object is normally
+ * garbage-collected with the speaker pod, so the Node becomes its owner until the next speaker is
+ * Ready and removes the note.
  */
 #include "speaker/handover.h"
 
@@ -19,9 +20,9 @@ struct handover {
 	struct handover_options o;
 	struct keeper *keeper;
 	bool asked, found, ready;
-	enum step step; /* to be taken */
-	enum step sent; /* under way */
-	char *note;     /* to be written */
+	enum step step; /* the next request */
+	enum step sent; /* the request in flight */
+	char *note;     /* the annotation value to write */
 };
 
 static void owner_format(struct buf *out, const char *kind, const struct meta *owner)
@@ -36,8 +37,9 @@ static const struct pod *own_pod(const struct handover *h)
 }
 
 /*
- * A patch that changes nothing reads the object: the right to patch it is all that there is.
- * Without its owner the object would stay for ever, so one that is not known stays as it is.
+ * Reads the object with an empty patch, which needs only the RBAC permission to patch. If the new
+ * owner is not in the cache, the owner reference is left unchanged so that the object is still
+ * garbage-collected.
  */
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {
@@ -84,7 +86,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 
 	(void)key;
 	(void)verb;
-	/* at the end there is no time for another attempt */
+	/* Retry on failure, except for the write during shutdown, when there is no time. */
 	if (!result->ok && result->status != 404 && h->sent != STEP_WRITE)
 		return;
 	if (h->step == h->sent)
@@ -118,7 +120,8 @@ void handover_ready(struct handover *h)
 
 void handover_write(struct handover *h, const char *note)
 {
-	/* A speaker that reads no note (it has no gossip) is followed by one that does not, either.
+	/*
+	 * If this speaker did not need a note (without gossip, for example), neither will the next.
 	 */
 	if (!*note || !h->asked)
 		return;

@@ -1,6 +1,6 @@
 /*
- * What a speaker leaves to the next one on its node: which BGP sessions were up when it was told to
- * stop.
+ * Passes a note to the next speaker on this node that lists the BGP sessions established at
+ * shutdown. The new speaker's readiness depends on these sessions (plan/readiness.h).
  */
 #ifndef METALLB_SPEAKER_HANDOVER_H
 #define METALLB_SPEAKER_HANDOVER_H
@@ -12,22 +12,24 @@
 
 struct handover;
 
-/* All is borrowed. */
+/* All pointers are borrowed. */
 struct handover_options {
 	struct kube_client *client;
 	const struct options *opt;
-	const char *state_name; /* of the node's ConfigurationState */
+	const char *state_name; /* the name of the node's ConfigurationState */
 	void (*on_past)(void *user, const struct readiness_past *past);
 	void *user;
 	const struct world *world;
 };
 
 struct handover *handover_new(const struct handover_options *options);
-struct handover *handover_free(struct handover *h); /* returns NULL; NULL is fine */
-/* Ask for what the speaker before this one left; the first call counts. */
+struct handover *handover_free(struct handover *h); /* Accepts and returns NULL. */
+/* Requests the previous speaker's note, which is passed to on_past. Later calls do nothing. */
 void handover_read(struct handover *h);
-void handover_ready(struct handover *h);                   /* forget it; the first call counts */
-void handover_write(struct handover *h, const char *note); /* for the next one; "": nothing */
+/* Deletes the previous speaker's note once this speaker is Ready. Later calls do nothing. */
+void handover_ready(struct handover *h);
+/* Writes the note (copied). Does nothing if it is empty or handover_read() was never called. */
+void handover_write(struct handover *h, const char *note);
 bool handover_is_writing(const struct handover *h);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * The speaker: flags, the event loop, signals, and the wiring of what runs on it.
+ * The speaker's entry point: parses flags, starts the components, and runs the event loop.
  */
 #include <errno.h>
 #include <ev.h>
@@ -20,8 +20,8 @@
 #include "speaker/servers.h"
 #include "speaker/speaker.h"
 
-#define LEAVE_MAX_S 1.5 /* the pod's grace period is 2 s in MetalLB's manifests */
-#define DRAIN_MAX_S 25. /* and 30 s in ours */
+#define LEAVE_MAX_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
+#define DRAIN_MAX_S 25. /* Our manifests set 30 s. */
 
 struct process {
 	struct ev_loop *loop;
@@ -66,7 +66,7 @@ static void parts_stop(struct process *p)
 	exclude_free(p->exclude);
 }
 
-/* Others take over meanwhile, until they can have heard of it; a drain is waited for longer. */
+/* Exits when the handover to peers completes or times out. A BGP drain has a longer timeout. */
 static void on_leaving(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct process *p = w->data;
@@ -84,7 +84,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 
 	(void)revents;
 	log_info("stopping", "op", "shutdown", "signal", strsignal(w->signum), NULL);
-	if (ev_is_active(&p->leaving)) { /* asked twice */
+	if (ev_is_active(&p->leaving)) { /* A second signal exits immediately. */
 		ev_break(loop, EVBREAK_ALL);
 		return;
 	}
@@ -136,7 +136,7 @@ int main(int argc, char **argv)
 		print_help();
 		return 0;
 	}
-	if (p.opt.print_status) { /* before --version, see operator/cli/bundle.c */
+	if (p.opt.print_status) { /* overrides --version; see operator/cli/bundle.c */
 		if (print_status(p.opt.health_port, &err))
 			return 0;
 		fprintf(stderr, "speaker: %s\n", err.msg);

@@ -15,14 +15,14 @@
 
 #define SETTINGS_FILE "/etc/metallb/memberlist/config.json"
 #define FILE_MAX      ((size_t)1 << 20)
-#define KEYS_EACH     15. /* s; a changed Secret is noticed by then */
-#define KEY_WAIT      1.  /* while there is no key yet */
+#define KEYS_EACH     15. /* seconds between reads of the mounted Secret */
+#define KEY_WAIT      1.  /* seconds between reads while the key is missing */
 
 struct members_io {
 	struct ev_loop *loop;
 	struct members_io_options o;
-	struct gossip *gossip;    /* NULL: not configured, or its key is not there yet */
-	struct health_io *health; /* with gossip */
+	struct gossip *gossip;    /* NULL if gossip is disabled or waiting for its key */
+	struct health_io *health; /* NULL without gossip */
 	ev_timer keys;
 	struct log_limit drops;
 	struct metric *gossip_dropped, *by_state, *score;
@@ -32,8 +32,9 @@ struct members_io {
 /* ---- files ---- */
 
 /*
- * The Secret's key, then those before it, which the operator keeps for speakers that start while
- * others still use them. *found: there is a file, maybe an empty one.
+ * Reads the current key and then the previous keys, which the operator retains so that a new
+ * speaker can reach peers that still use them. Sets *found if any key file exists, even an empty
+ * one.
  */
 static bool keys_read(const struct options *opt, struct gsp_keyring *keys, bool *found,
 		      struct err *err)
@@ -62,7 +63,7 @@ static bool is_configured(const struct options *opt)
 	return opt->ml_labels[0] && opt->ml_bind_address[0];
 }
 
-/* The secret's mount is optional: its file comes when the Secret has been made. */
+/* The Secret volume is optional, so the key file appears only after the Secret is created. */
 static bool key_is_missing(const struct options *opt)
 {
 	struct gsp_keyring keys;
@@ -137,7 +138,7 @@ static bool config_make(struct members_io *io, struct swim_config *cfg, struct e
 	return true;
 }
 
-/* ---- what the engines put out ---- */
+/* ---- engine outputs ---- */
 
 static void on_gossip(void *user, const struct swim_output *o)
 {
@@ -185,9 +186,9 @@ void members_io_flush(struct members_io *io)
 	gossip_flush(io->gossip);
 }
 
-/* ---- beginning ---- */
+/* ---- startup ---- */
 
-/* Heartbeats need a key: a bare datagram proves nothing. */
+/* Heartbeats require a key, because anyone could forge an unauthenticated datagram. */
 static void heartbeats_begin(struct members_io *io, uint16_t gossip_port)
 {
 	const struct options *opt = io->o.opt;
@@ -211,7 +212,7 @@ static bool gossip_begin(struct members_io *io, struct err *err)
 	if (!config_make(io, &cfg, err) ||
 	    gossip_new(io->loop, &cfg, on_gossip, io, &io->gossip, err) < 0)
 		return false;
-	/* Gossip chooses the address to advertise if it is bound to all of them. */
+	/* When bound to the wildcard address, gossip chooses the IP to advertise. */
 	if (swim_member_find(gossip_swim(io->gossip), cfg.name, &self))
 		cfg.addr = self.addr;
 	io->health = health_io_new(io->loop, &(struct health_io_config){
@@ -314,7 +315,7 @@ void members_io_sync_metrics(const struct members_io *io)
 	metric_set(io->sessions, METRIC_VALUES("down"), (double)(all - up));
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 bool members_io_new(struct ev_loop *loop, const struct members_io_options *options,
 		    struct members_io **out, struct err *err)

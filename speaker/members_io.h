@@ -1,6 +1,6 @@
 /*
- * Gossip and heartbeats on their sockets, with the settings and keys from the mounted files, and
- * their metrics. Who counts is decided in plan/members.c.
+ * Runs gossip and heartbeats on their sockets, loads their settings and keys from mounted files,
+ * and exports their metrics. The membership logic is in plan/members.c.
  */
 #ifndef SPEAKER_MEMBERS_IO_H
 #define SPEAKER_MEMBERS_IO_H
@@ -11,23 +11,26 @@
 struct ev_loop;
 struct members_io;
 
-/* Gossip is configured, and its key is there if it needs one. */
+/* Reports whether gossip is configured and its key, if one is required, is available. */
 bool members_io_can_begin(const struct options *opt);
 
 struct members_io_options {
 	const struct options *opt;
 	struct plan *plan;
 	const struct links *links;
-	void (*on_output)(void *user); /* the members have been told something */
-	void (*on_keys)(void *user);   /* ... and have other keys */
+	void (*on_output)(void *user); /* The plan received input and may have output to flush. */
+	void (*on_keys)(void *user);   /* The key ring changed. */
 	void *user;
 };
-/* false with the reason when gossip cannot be started. A key that is missing is waited for. */
+/*
+ * Starts gossip if it is configured, or as soon as a missing key appears. Returns false and sets
+ * `err` on failure. The caller frees *out in either case.
+ */
 bool members_io_new(struct ev_loop *loop, const struct members_io_options *options,
 		    struct members_io **out, struct err *err);
-/* Before the members. */
+/* Must be called before plan_free(). Accepts and returns NULL. */
 struct members_io *members_io_free(struct members_io *io);
-/* After any input to the members: send what the engines want sent. */
+/* Sends pending gossip and health packets. Call it after any input to the plan. */
 void members_io_flush(struct members_io *io);
 void members_io_sync_metrics(const struct members_io *io);
 

@@ -1,5 +1,5 @@
 /*
- * One table of flags: name, environment variable, default, where it goes, what it is for.
+ * The flag table (name, environment variable, default, type, field, help text) and flag validation.
  */
 #include "speaker/options.h"
 
@@ -15,7 +15,7 @@
 
 #define AT(field) offsetof(struct options, field)
 
-/* Settings are read as the MetalLB resource's are. */
+/* Settings use the same parser as the fields of the MetalLB resource. */
 #define FLAG_OF_BOOL  FLAG_OWN_BOOL
 #define FLAG_OF_PORT  FLAG_OWN
 #define FLAG_OF_TIME  FLAG_OWN
@@ -109,9 +109,9 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
 }
 
 /*
- * A flag that is misspelt stops the program: without --lb-class, say, it would announce what is not
- * its own. One that is like none of ours is for another version, MetalLB's or a later one, whose
- * manifest has met this program: a node that announces without it is better than one that does not.
+ * A misspelled flag is fatal: without --lb-class, for example, the speaker would announce another
+ * controller's Services. Other unknown flags probably come from a manifest for MetalLB or a later
+ * version, and are ignored so that the node keeps announcing.
  */
 static bool unknown_take(void *out, const char *arg, const char *name, size_t len, struct err *err)
 {
@@ -140,7 +140,7 @@ static bool backend_check(struct options *o, struct err *err)
 	return true;
 }
 
-/* MetalLB's name for it takes any number of seconds: the nearest that we take. */
+/* MetalLB accepts any number of seconds, so clamp the interval instead of rejecting it. */
 static bool garp_check(struct options *o, struct err *err)
 {
 	char *end;

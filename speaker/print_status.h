@@ -1,6 +1,6 @@
 /*
- * --print-status: what the speaker of this node says on its loopback address, for those who can run
- * a program in its container (kubectl exec) but not log in to the node.
+ * Implements --print-status, which makes the loopback-only /status endpoint available through
+ * kubectl exec to users who cannot log in to the node.
  */
 #ifndef METALLB_SPEAKER_PRINT_STATUS_H
 #define METALLB_SPEAKER_PRINT_STATUS_H
@@ -9,6 +9,7 @@
 
 #include "metallb/err.h"
 
+/* Copies /status to stdout, blocking for up to 10 s. Returns false and sets `err` on failure. */
 bool print_status(int health_port, struct err *err);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * What this node does and why, for a person: GET /status, as JSON.
+ * Formats the response to GET /status: what this node announces and why, for troubleshooting.
  */
 #ifndef METALLB_SPEAKER_REPORT_H
 #define METALLB_SPEAKER_REPORT_H
@@ -15,9 +15,10 @@ struct report {
 	const struct responder *responder;
 	const struct bgp_router *router; /* or NULL */
 	const struct bfd *bfd;           /* or NULL */
-	bool stale;                      /* planned from what was known before this start */
+	bool stale; /* The cache contains objects restored from the snapshot. */
 };
 
+/* Appends the report to `out` as indented JSON. */
 void report_format(const struct report *r, usec_t now, struct buf *out);
 
 #endif

@@ -1,6 +1,5 @@
 /*
- * What the speaker serves: /healthz, /readyz and /status in plain HTTP on the loopback address,
- * /metrics over HTTPS.
+ * Serves /healthz, /readyz and /status over HTTP on the loopback address, and /metrics over HTTPS.
  */
 #include "speaker/servers.h"
 
@@ -76,7 +75,7 @@ static bool health_start(struct servers *s, struct err *err)
 
 static bool metrics_start(struct servers *s, struct err *err)
 {
-	/* kubectl port-forward comes in by the loopback address */
+	/* kubectl port-forward connects to the loopback address. */
 	_cleanup_free_ char *addresses =
 		*s->opt->host ? xasprintf("%s,127.0.0.1", s->opt->host) : NULL;
 	struct serve_tls tls = {0};

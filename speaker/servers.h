@@ -14,7 +14,7 @@
 struct ev_loop;
 struct servers;
 
-/* All is borrowed for the life of the result. false with the reason, which names the port. */
+/* Starts the servers, which borrow all arguments. Returns false and sets `err` on failure. */
 bool servers_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
 		 struct speaker *speaker, struct servers **out, struct err *err);
 struct servers *servers_free(struct servers *s);

@@ -1,5 +1,6 @@
 /*
- * AES-GCM does the work: its tag proves that a block is whole, of this file and in its place.
+ * The file header and block number are the AES-GCM associated data, so the authentication tag also
+ * detects reordered blocks and blocks from another node or boot.
  */
 #include "speaker/snapshot.h"
 
@@ -8,11 +9,11 @@
 
 #include "metallb/xalloc.h"
 
-#define BLOCK_SIZE   ((size_t)64 << 10) /* of plain text, and what the last object has beyond it */
+#define BLOCK_SIZE   ((size_t)64 << 10) /* plaintext bytes; the last object may exceed it */
 #define MAGIC        "metallb-c snapshot 1"
 #define SEAL_VERSION 1 /* without padding */
 
-/* The lines that begin the file, and why it is not for us when one of them is another. */
+/* Formats the file header. head_reasons has the error for a mismatch in each line. */
 static void head_format(const struct snapshot_id *id, struct buf *out)
 {
 	buf_printf(out, MAGIC "\nboot %s\nnode %s\n", id->boot, id->node);
@@ -24,7 +25,7 @@ static const char *const head_reasons[] = {
 	"of another node",
 };
 
-/* Seals when there is no other. It is no secret, so it only proves that nothing was damaged. */
+/* Used without a gossip key. This key is public, so it only detects corruption. */
 static const struct gsp_key open_key = {.len = GSP_KEY_MAX};
 
 static void bind_block(struct buf *bound, size_t n_head, uint32_t n)
@@ -57,7 +58,7 @@ static void block_flush(struct snapshot_writer *w, struct buf *out)
 
 	bind_block(&w->bound, w->n_head, w->n_blocks++);
 	buf_add(out, len, sizeof(len));
-	/* It fails without memory alone; then the file has no end and is refused. */
+	/* Fails only if memory runs out. The file is then incomplete, and the reader rejects it. */
 	(void)gsp_seal(&w->key, SEAL_VERSION, w->random, buf_str(&w->block), w->block.len,
 		       w->bound.data, w->bound.len, out);
 	if (w->block.data)
@@ -146,7 +147,7 @@ static void lines_read(const char *text, size_t len, struct snapshot *out)
 	}
 }
 
-/* The lines must be ours; says which of them is not. */
+/* Checks the header against `head` and reports the first line that differs. */
 static bool head_read(struct rd *r, const struct buf *head, struct err *err)
 {
 	const char *line = buf_str(head);
@@ -162,13 +163,13 @@ static bool head_read(struct rd *r, const struct buf *head, struct err *err)
 	return true;
 }
 
-/* The text of the next block; why not, or NULL. */
+/* Decrypts the next block into `plain`. Returns NULL or an error message. */
 static const char *block_open(struct rd *r, const struct gsp_keyring *ring, const struct buf *bound,
 			      struct buf *plain)
 {
 	struct rd block = rd_sub(r, rd_u32(r));
 
-	/* the seal does not cover its own version */
+	/* The version byte is not authenticated. */
 	if (rd_left(&block) == 0 || *block.p != SEAL_VERSION)
 		return "a block is cut";
 	return gsp_open(ring, block.p, rd_left(&block), bound->data, bound->len, plain, NULL);
@@ -203,7 +204,7 @@ bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,
 	bool ok;
 
 	*out = (struct snapshot){0};
-	/* It may have been written before there was a key. */
+	/* The snapshot may predate the gossip key. */
 	if (keys.n < GSP_KEYS_MAX)
 		keys.keys[keys.n++] = open_key;
 	head_format(id, &head);

@@ -1,12 +1,12 @@
 /*
- * The objects that a speaker decides from, as a file: when its container starts again while the API
- * server is away, it goes on from there. Pure.
+ * Encodes and decodes a snapshot of the speaker's cache, which lets a restarted container resume
+ * while the API server is unreachable. No I/O.
  *
- * The file: lines that say what it is and for which boot of which node, then blocks, each sealed on
- * its own and bound to those lines and to its place. A block holds objects as JSON, one a line; an
- * empty one is the last. So a file that was cut, damaged or belongs elsewhere is refused as a
- * whole, and no password can be read in it. Without a gossip key the seal proves only that nothing
- * was damaged, and objects with passwords are left out.
+ * The file has a text header (format version, boot ID, node name) followed by encrypted blocks,
+ * each authenticated together with the header and its position. A block contains one JSON object
+ * per line, and an empty block ends the file. A file that is truncated, corrupt, or from another
+ * node or boot is rejected as a whole. Without a gossip key, the content is not confidential, so
+ * objects with passwords are omitted.
  */
 #ifndef METALLB_SPEAKER_SNAPSHOT_H
 #define METALLB_SPEAKER_SNAPSHOT_H
@@ -17,21 +17,21 @@
 #define SNAPSHOT_SIZE_MAX ((size_t)100 << 20)
 
 struct snapshot_id {
-	const char *boot; /* of the node's kernel */
+	const char *boot; /* the kernel's boot ID */
 	const char *node;
 };
 
 struct snapshot_writer {
 	struct gsp_key key;
 	const struct random_source *random;
-	struct buf bound; /* the first lines, then room for the number of a block */
-	size_t n_head;    /* bytes of the lines */
+	struct buf bound; /* associated data: the header, then the block number */
+	size_t n_head;    /* header length in bytes */
 	uint32_t n_blocks;
-	struct buf block; /* objects that are not sealed yet */
+	struct buf block; /* plaintext of the current block */
 	bool has_key;
 };
 
-/* All append to out what is complete. ring: may be empty. */
+/* Write a snapshot, appending the header and each completed block to `out`. `ring` may be empty. */
 void snapshot_begin(struct snapshot_writer *w, const struct snapshot_id *id,
 		    const struct gsp_keyring *ring, const struct random_source *random,
 		    struct buf *out);
@@ -40,13 +40,16 @@ void snapshot_end(struct snapshot_writer *w, struct buf *out);
 void snapshot_writer_fini(struct snapshot_writer *w);
 
 struct snapshot {
-	struct api_object **objects; /* the caller may take any and leave NULL */
+	struct api_object **objects; /* To take ownership, set the element to NULL. */
 	size_t n, cap;
-	size_t n_unread;   /* that this version cannot use */
-	struct err unread; /* why not, for the first of them */
+	size_t n_unread;   /* objects that could not be decoded */
+	struct err unread; /* the first decoding error */
 };
 
-/* false with the reason: nothing in the file is to be used. Free the content in any case. */
+/*
+ * Decodes a snapshot. On failure, returns false and sets `err`, and none of the objects may be
+ * used. Call snapshot_fini() in either case.
+ */
 bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,
 		   const struct gsp_keyring *ring, struct snapshot *out, struct err *err);
 void snapshot_fini(struct snapshot *s);

@@ -1,7 +1,7 @@
 /*
- * Writes in short turns, since answers to ARP and NDP wait meanwhile: first the keys of all objects
- * are noted, then they are looked up and written one by one, into a temporary file that takes the
- * place of the old one at the end. What changes meanwhile is in the next.
+ * Writes the snapshot in short time slices so that ARP and NDP replies are not delayed. The keys of
+ * all objects are collected first. The objects are then written to a temporary file, which replaces
+ * the old one. Concurrent changes trigger another snapshot.
  */
 #include "speaker/snapshot_file.h"
 
@@ -19,14 +19,14 @@
 
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 
-/* After a start the API server has so long for its first list, and for all of them. */
+/* Timeouts at startup for the first list response and for all of them. */
 #define FIRST_LIST_S 1.
 #define ALL_LISTS_S  10.
 
-#define WRITE_PAUSE_S 2.   /* from the first change to its file */
-#define WRITE_SHARE   500. /* and so many times what the last one took */
+#define WRITE_PAUSE_S 2.   /* delay between the first change and the write */
+#define WRITE_SHARE   500. /* extra delay, as a multiple of the last write's duration */
 #define TURN_TIME_MAX (2 * USEC_PER_MSEC)
-#define TURN_OBJECTS  16 /* between two looks at the clock */
+#define TURN_OBJECTS  16 /* objects written between clock reads */
 
 struct item {
 	enum api_kind kind;
@@ -44,19 +44,21 @@ struct snapshot_file {
 	ev_timer restore, write;
 	bool dirty;
 
-	/* the file that is being written; fd -1: none */
+	/* The write in progress. `fd` is -1 if there is none. */
 	int fd;
 	struct arena *arena;
 	struct item *items;
 	size_t n_items, next, size;
 	struct snapshot_writer writer;
 	usec_t spent;
-	bool failed; /* the last time; it is said once */
+	bool failed; /* The last write failed, and the error has been logged. */
 };
 
 /* ---- writing ---- */
 
-/* Where all Secrets are watched, those of other types hold no password of a BGP peer. */
+/*
+ * Selects the objects to save. Of a namespace's Secrets, only basic-auth ones hold BGP passwords.
+ */
 static bool is_wanted(const struct world *w, const struct api_object *obj)
 {
 	if (obj->kind == API_SECRET)
@@ -103,7 +105,7 @@ static void write_stop(struct snapshot_file *f)
 	snapshot_writer_fini(&f->writer);
 }
 
-/* Better no file than one that is never renewed. */
+/* Also deletes the old snapshot, which would otherwise grow increasingly stale. */
 static void write_fail(struct snapshot_file *f, const char *why)
 {
 	if (!f->failed)
@@ -153,7 +155,7 @@ static bool write_begin(struct snapshot_file *f)
 	return ok;
 }
 
-/* Some more objects; the end of the file after the last. false: it has failed. */
+/* Writes objects until the deadline, and the end marker after the last. Returns false on error. */
 static bool write_on(struct snapshot_file *f, usec_t until)
 {
 	struct buf out = {0};
@@ -186,7 +188,7 @@ static void write_end(struct snapshot_file *f)
 		  "bytes", log_int((long long)f->size), "us", log_int(f->spent), NULL);
 }
 
-/* One turn; true when no file is being written any more. */
+/* Writes for one time slice. Returns true if the write has completed or failed. */
 static bool write_turn(struct snapshot_file *f, usec_t time_max)
 {
 	usec_t began = clock_now();
@@ -277,8 +279,8 @@ static void restore(struct snapshot_file *f)
 }
 
 /*
- * Without any answer the old objects are used soon. While lists arrive they are waited for, until
- * it is clear that some kinds do not come.
+ * Restores the snapshot after FIRST_LIST_S if the API server has not responded. If lists are
+ * arriving, waits up to ALL_LISTS_S for the cache to sync.
  */
 static void on_restore(struct ev_loop *loop, ev_timer *t, int revents)
 {
@@ -293,15 +295,15 @@ static void on_restore(struct ev_loop *loop, ev_timer *t, int revents)
 		restore(f);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* NULL when the kernel does not tell; the log says so. */
+/* Returns the boot ID, which the caller frees, or logs a warning and returns NULL. */
 static char *boot_id_read(void)
 {
 	struct buf text = {0};
 
 	if (file_read(BOOT_ID, SNAPSHOT_SIZE_MAX, &text) == 0 && text.len > 1) {
-		text.data[text.len - 1] = '\0'; /* the line's end */
+		text.data[text.len - 1] = '\0'; /* Strip the newline. */
 		return buf_steal(&text);
 	}
 	log_warn("snapshot: none without the node's boot id", "file", BOOT_ID, NULL);

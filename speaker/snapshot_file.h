@@ -1,6 +1,6 @@
 /*
- * Keeps a snapshot of what this speaker decides from in a directory that outlives its container,
- * and gives it back when the API server does not answer after a start.
+ * Saves a snapshot of the cache in a directory that survives container restarts, and restores it if
+ * the API server is unreachable at startup.
  */
 #ifndef METALLB_SPEAKER_SNAPSHOT_FILE_H
 #define METALLB_SPEAKER_SNAPSHOT_FILE_H
@@ -12,13 +12,16 @@
 struct ev_loop;
 struct snapshot_file;
 
-/* All is borrowed. NULL without a directory: then all else does nothing. */
+/*
+ * Borrows all arguments. Returns NULL if there is no writable state directory or no boot ID. The
+ * other functions accept NULL and do nothing.
+ */
 struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct options *opt,
 					struct world *world, struct world_watch *watch,
 					const struct members *members);
-/* Something that counts has changed: it is written soon. */
+/* Schedules a write after a change to the cache or the gossip key. */
 void snapshot_file_touch(struct snapshot_file *f);
-/* Writes what is not written yet. */
+/* Writes any pending changes, frees `f` and returns NULL. */
 struct snapshot_file *snapshot_file_free(struct snapshot_file *f);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Every input goes to the plan; after it the engines send what it left in them, and what it has to
- * tell is written. Nothing is decided here.
+ * Passes each input to the plan, then flushes the engines' packets and the plan's logs and Events.
+ * All decisions are made in the plan.
  */
 #include "speaker/speaker.h"
 
@@ -33,7 +33,7 @@
 #include "speaker/speaker_metrics.h"
 #include "speaker/status/publisher.h"
 
-#define GATEWAYS_EACH 5. /* s, between two looks at the routes */
+#define GATEWAYS_EACH 5. /* seconds between default gateway lookups */
 
 struct speaker {
 	struct ev_loop *loop;
@@ -43,10 +43,10 @@ struct speaker {
 
 	struct world *world;
 	struct world_watch *watch;
-	struct snapshot_file *snapshot; /* NULL: nothing is kept for the next start */
+	struct snapshot_file *snapshot; /* NULL if snapshots are disabled */
 	struct kube_recorder *recorder;
 	struct config_state *state;
-	struct session_status *session_status; /* NULL: no sessions, or no pod to own the objects */
+	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
 	struct keeper *state_keeper, *statuses, *session_keeper;
 	struct handover *handover;
 	struct publisher *publisher;
@@ -57,8 +57,8 @@ struct speaker {
 	struct l2_io *l2;
 	struct members_io *members;
 	struct kube_proxy_check *kube_proxy;
-	struct bgp *bgp; /* NULL: could not be started, or frr-k8s does it */
-	struct bfd *bfd; /* with bgp */
+	struct bgp *bgp; /* NULL with frr-k8s, or if BGP failed to start */
+	struct bfd *bfd; /* NULL without `bgp` */
 	struct frrk8s *frrk8s;
 	struct dataplane *dataplane;
 
@@ -67,7 +67,7 @@ struct speaker {
 	bool flushing, again;
 };
 
-/* ---- what the plan tells ---- */
+/* ---- logs, Events and metrics ---- */
 
 static void news_write(struct speaker *s)
 {
@@ -77,9 +77,9 @@ static void news_write(struct speaker *s)
 	news_tell(&news, &teller);
 }
 
-/* ---- what the plan wants ---- */
+/* ---- applying the plan ---- */
 
-/* What the kernel knows of the way to a peer. */
+/* Looks up the path to a BFD peer in the kernel. See bfd_where_fn. */
 static bool way_find(void *user, const struct config_peer *peer, struct bfd_where *where)
 {
 	(void)user;
@@ -115,7 +115,7 @@ static void frrk8s_update(struct speaker *s)
 		   plan_config(s->plan), peers, n_peers, routes, n_routes);
 }
 
-/* The reasons for which something that was asked for is not in force. */
+/* Reports configuration and data plane errors in the ConfigurationState. */
 static void state_write(struct speaker *s)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
@@ -169,7 +169,7 @@ static void schedule(struct speaker *s)
 	loop_timer_at(s->loop, &s->turn, plan_deadline(s->plan));
 }
 
-/* After each input. Engines that put something out feed the plan again. */
+/* Runs after each input. Engine output can feed the plan, so a nested call repeats the loop. */
 static void flush(struct speaker *s)
 {
 	if (s->flushing) {
@@ -188,14 +188,14 @@ static void flush(struct speaker *s)
 	schedule(s);
 }
 
-/* A brief Node has only one IP, but flow forwarding needs one of each family. */
+/* The table format lists only one IP per Node, but flow forwarding needs one of each family. */
 static void nodes_detail_set(struct speaker *s)
 {
 	world_watch_set_brief(s->watch, API_NODE,
 			      !s->opt->keep_connections && !plan_wants_full_nodes(s->plan));
 }
 
-/* How long it took from the loss of a node to the decision, and from there to the first frame. */
+/* Runs the plan and records the failover latency: detection to election to first announcement. */
 static void on_turn(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct speaker *s = w->data;
@@ -338,7 +338,7 @@ static void on_keys(void *user)
 {
 	const struct speaker *s = user;
 
-	snapshot_file_touch(s->snapshot); /* it is sealed with the first of them */
+	snapshot_file_touch(s->snapshot); /* The snapshot is encrypted with the primary key. */
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -403,7 +403,7 @@ static bool link_excluded(void *user, const char *name)
 	return exclude_matches(user, name);
 }
 
-/* ---- answers ---- */
+/* ---- queries and shutdown ---- */
 
 bool speaker_is_ready(struct speaker *s)
 {
@@ -463,7 +463,7 @@ void speaker_sync_metrics(const struct speaker *s)
 		bfd_metrics_sync(s->bfd);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static bool has_session_status(const struct speaker *s)
 {
@@ -506,13 +506,13 @@ static void world_begin(struct speaker *s)
 		{API_COMMUNITY, ns},
 		{API_SECRET, ns, .only = *o->passwords_secret ? o->passwords_secret : NULL},
 		{API_CONFIGMAP, ns, .only = "bgpextras"},
-		/* MetalLB's manifests give no right to read it */
+		/* MetalLB's manifests grant no RBAC permission to read the DaemonSet. */
 		{API_DAEMONSET, ns, .only = o->daemonset, .optional = true},
 		{API_SERVICEL2STATUS, ns, .optional = true},
 		{API_SERVICEBGPSTATUS, ns, s->own_selector, .optional = true},
 		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true,
 		 .may_lack = true},
-		/* last: see below */
+		/* Must be last, because n_wants may omit it. */
 		{API_BGPSESSION, ns, s->own_selector, .optional = true, .may_lack = true},
 	};
 
@@ -602,7 +602,7 @@ static void plan_begin(struct speaker *s)
 	s->handover = handover_new(&handover);
 }
 
-/* The interfaces are known before any other speaker is told of this one. */
+/* Reads the interfaces before gossip makes this speaker visible to its peers. */
 static bool network_begin(struct speaker *s, struct err *err)
 {
 	struct members_io_options members = {s->opt, s->plan, s->links, on_members, on_keys, s};
@@ -626,7 +626,7 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->loop = loop;
 	s->client = client;
 	s->opt = opt;
-	s->flushing = true; /* not before all is there */
+	s->flushing = true; /* Suppress flush() until all components exist. */
 	s->own_selector = xasprintf(WORLD_LABEL_NODE "=%s", node_label);
 	s->state_name = name_format(SUBDOMAIN_MAX, "speaker-%s", opt->node_name);
 	ev_timer_init(&s->turn, on_turn, 0., 0.);
@@ -664,7 +664,7 @@ struct speaker *speaker_free(struct speaker *s)
 {
 	if (!s)
 		return NULL;
-	s->flushing = true; /* engines that end still tell */
+	s->flushing = true; /* Suppress flush(): engines invoke callbacks as they shut down. */
 	ev_timer_stop(s->loop, &s->turn);
 	ev_timer_stop(s->loop, &s->gateways);
 	ev_timer_stop(s->loop, &s->trim);
@@ -678,7 +678,7 @@ struct speaker *speaker_free(struct speaker *s)
 		bgp_router_shutdown(bgp_router(s->bgp), "the speaker stops", clock_now());
 		bgp_flush(s->bgp);
 	}
-	/* afterwards, so that a router that helps us restart already does when BFD goes */
+	/* Stop BFD after BGP, so that routers are already in graceful restart helper mode. */
 	bfd_free(s->bfd);
 	news_write(s);
 	netlink_free(s->netlink);

@@ -1,6 +1,6 @@
 /*
- * The speaker: the plan (plan/plan.h) with the API server, the kernel and the other speakers around
- * it. Goes on with what it knows when the API server is gone.
+ * Connects the plan (plan/plan.h) to the API server, the kernel and the other speakers. While the
+ * API server is unreachable, the speaker continues from its cache.
  */
 #ifndef METALLB_SPEAKER_SPEAKER_H
 #define METALLB_SPEAKER_SPEAKER_H
@@ -14,20 +14,21 @@
 
 struct speaker;
 
-/* All is borrowed for the life of the result. false with the reason when it cannot start. */
+/* Starts the speaker, which borrows all arguments. Returns false and sets `err` on failure. */
 bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct options *opt,
 		 const struct exclude *exclude, struct speaker **out, struct err *err);
 struct speaker *speaker_free(struct speaker *s);
-/* Hand over, and go on announcing meanwhile. Done when the other speakers can have heard it. */
+/* Starts a graceful shutdown. The node keeps announcing during the handover. */
 void speaker_leave(struct speaker *s);
+/* Reports whether the handover is complete, so that the process can exit. */
 bool speaker_has_left(const struct speaker *s);
-/* BGP routes are being withdrawn with a warning to the routers, which takes its time. */
+/* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool speaker_is_draining(const struct speaker *s);
-/* What this node should announce is in force. Stays so. */
+/* Reports whether the initial announcements have been applied. Once true, it stays true. */
 bool speaker_is_ready(struct speaker *s);
-/* What this node does and why, as JSON for a person. */
+/* Appends the JSON response for /status to `out`. */
 void speaker_report(const struct speaker *s, struct buf *out);
-/* Bring the metrics that are counted elsewhere up to date, before they are read. */
+/* Collects the metrics from all components. Call it before each scrape. */
 void speaker_sync_metrics(const struct speaker *s);
 
 #endif

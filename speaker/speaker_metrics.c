@@ -70,7 +70,7 @@ void speaker_metrics_init(void)
 			    "Speakers found dead by their heartbeats", NULL, NULL, 0);
 	metric_add(deaths, NULL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(stages);
-	     i++) /* increase() needs a value before the first */
+	     i++) /* PromQL's increase() needs an initial zero sample. */
 		metric_add(failover, METRIC_VALUES(stages[i]), 0);
 	metric_set(loaded, NULL, 0);
 	metric_set(config_stale, NULL, 0);

@@ -1,7 +1,6 @@
 /*
- * The speaker's metric families. Names and labels are MetalLB's, or stand beside them. Read from
- * the engines and the plan when they are asked for; only what cannot be seen later is counted as it
- * happens.
+ * The speaker's Prometheus metrics. Names and labels match or extend MetalLB's. The sync functions
+ * collect most values from the engines and the plan on each scrape.
  */
 #ifndef METALLB_SPEAKER_METRICS_H
 #define METALLB_SPEAKER_METRICS_H
@@ -10,12 +9,14 @@
 #include "speaker/bgp/router.h"
 #include "speaker/plan/plan.h"
 
+/* Registers the metrics. Call it once, before the other functions. */
 void speaker_metrics_init(void);
+/* Increments a counter or, for NEWS_FAILOVER, observes a duration in seconds. */
 void speaker_metrics_add(enum news_figure figure, const char *label, double value);
-/* stale: planned from what was known before this start. */
+/* `stale` means that the cache contains objects restored from the snapshot. */
 void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
 void layer2_metrics_sync(const struct responder *r, uint64_t overruns, const struct links *links);
-void bgp_metrics_sync(const struct bgp_router *router); /* NULL: no sessions */
+void bgp_metrics_sync(const struct bgp_router *router); /* `router` may be NULL. */
 void bfd_metrics_sync(const struct bfd *bfd);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * From a BGPPeer and its BFDProfile to a session: FRR's defaults, and whether the path is one hop.
- * Pure.
+ * Converts a BGPPeer and its BFDProfile to a session configuration: applies FRR's defaults and
+ * selects single-hop or multihop. No I/O.
  */
 #include <string.h>
 

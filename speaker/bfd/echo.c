@@ -1,6 +1,6 @@
 /*
- * Sending echo packets and missing them. See echo.h. Content: version, length, discriminator,
- * number, nonce.
+ * Builds echo packets and detects their loss. See echo.h. The payload consists of a version,
+ * length, discriminator, sequence number and nonce.
  */
 #include "speaker/bfd/echo.h"
 
@@ -25,7 +25,7 @@ void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd)
 	rnd->fill(rnd->user, e->nonce, sizeof(e->nonce));
 }
 
-/* RFC 5880 6.8.9: no faster than the peer takes them. */
+/* Returns the echo interval, which is at least the peer's minimum (RFC 5880 section 6.8.9). */
 static usec_t interval(const struct bfd_session *s)
 {
 	return s->params.echo > s->remote_min_echo_rx ? s->params.echo : s->remote_min_echo_rx;
@@ -36,7 +36,7 @@ void bfd_echo_follow(struct bfd_echo *e, const struct bfd_session *s, usec_t now
 	bool active = s->params.echo && s->state == BFD_UP && s->remote_min_echo_rx != 0;
 
 	if (s->state == BFD_UP && s->remote_min_echo_rx == 0)
-		e->works = false; /* it takes its promise back */
+		e->works = false; /* The peer no longer supports echo. */
 	if (active && !e->active) {
 		e->heard = e->sent;
 		e->tx_at = now;
@@ -63,7 +63,7 @@ bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 	return false;
 }
 
-/* RFC 1071, over an even number of octets. */
+/* Adds an even number of bytes to an Internet checksum (RFC 1071). */
 static uint32_t sum_add(uint32_t sum, const uint8_t *data, size_t len)
 {
 	for (size_t i = 0; i + 1 < len; i += 2)
@@ -83,7 +83,7 @@ static void ipv4_header_put(struct wr *w, const struct ip *local, uint8_t *start
 	wr_u8(w, 0x45);
 	wr_u8(w, TOS_NETWORK);
 	wr_u16(w, IPV4_HEADER + UDP_LEN);
-	wr_u32(w, 0); /* whole, so without an identification */
+	wr_u32(w, 0); /* identification, flags and fragment offset */
 	wr_u8(w, HOPS);
 	wr_u8(w, PROTO_UDP);
 	wr_u16(w, 0);
@@ -130,7 +130,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 	wr_u32(&w, 0);
 	wr_bytes(&w, e->nonce, sizeof(e->nonce));
 	assert(!w.bad);
-	if (v6) { /* RFC 8200 8.1; over IPv4 there need be none: the nonce tells what is ours */
+	if (v6) { /* Only IPv6 requires a UDP checksum (RFC 8200 section 8.1). */
 		uint32_t sum = sum_add(UDP_LEN + PROTO_UDP, out + 8, 32);
 		uint16_t check = sum_end(sum_add(sum, udp, UDP_LEN));
 
@@ -139,7 +139,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 	return header + UDP_LEN;
 }
 
-/* The addresses; what follows is UDP. */
+/* Extracts the addresses. Returns false unless this is unfragmented UDP of the expected size. */
 static bool ipv4_header_take(struct rd *r, struct bfd_echo_packet *pkt)
 {
 	uint8_t version = rd_u8(r);
@@ -203,7 +203,7 @@ const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 {
 	if (memcmp(pkt->nonce, e->nonce, sizeof(e->nonce)) != 0)
 		return "echo that is not ours";
-	/* later than all that came back, and sent at all */
+	/* Require heard < number <= sent, allowing for wraparound. */
 	if (pkt->number - e->heard - 1 >= e->sent - e->heard)
 		return "old echo";
 	e->heard = pkt->number;

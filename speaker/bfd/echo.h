@@ -1,12 +1,11 @@
 /*
- * The echo function of one session (RFC 5880 6.4, 6.8.8, 6.8.9; RFC 5881 section 4): packets from
- * us to us at UDP port 3785, handed to the peer, whose forwarding plane sends them back without
- * looking into them. Over a single hop only, and not between link-local addresses, which nobody
- * forwards. Pure; owned by the session's entry.
+ * The echo function of one session (RFC 5880 sections 6.4, 6.8.8 and 6.8.9; RFC 5881 section 4).
+ * This node sends self-addressed packets for UDP port 3785 to the peer, whose forwarding plane
+ * loops them back. That requires a single hop and addresses that are not link-local. No I/O.
  *
- * What is counted is packets that did not come back, not time: a process that was held up has sent
- * none meanwhile and finds no failure. And only a peer that once sent one back can fail to; that
- * memory outlives the session's ups and downs.
+ * Detection counts lost packets instead of elapsed time, so a stalled process causes no false
+ * failure. Detection starts once the peer has looped back a packet, and stays enabled across
+ * session flaps.
  */
 #ifndef BFD_ECHO_H
 #define BFD_ECHO_H
@@ -15,35 +14,38 @@
 #include "speaker/bfd/session.h"
 
 #define BFD_ECHO_PORT 3785
-#define BFD_ECHO_MAX  72 /* IPv6 and UDP headers, and 24 octets that only we read */
+#define BFD_ECHO_MAX  72 /* IPv6 and UDP headers plus a 24-byte private payload */
 
 struct bfd_echo {
 	bool active, send, works;
-	uint32_t sent, heard; /* numbers of the last one sent and the last one that came back */
-	uint8_t nonce[8];     /* nobody off the path can make one up */
+	uint32_t sent, heard; /* last sequence numbers sent and received */
+	uint8_t nonce[8];     /* prevents off-path spoofing */
 	usec_t tx_at;         /* USEC_NEVER: not active */
 };
 
+/* Initializes an inactive echo function with a random nonce. */
 void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd);
-/* Starts and stops with the session and what the peer promises. */
+/*
+ * Starts or stops echoes based on the session state and the peer's Required Min Echo RX Interval.
+ */
 void bfd_echo_follow(struct bfd_echo *e, const struct bfd_session *s, usec_t now);
-/* Returns true when too many did not come back. */
+/* Runs the transmit timer. Returns true if Detect Mult consecutive packets were lost. */
 bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 		   const struct random_source *rnd) __attribute__((warn_unused_result));
-/* The length of out, an IP packet of local's family that is to be sent now; 0: none is. */
+/* Writes an echo packet, including its IP header. Returns its length, or 0 if none is due. */
 size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const struct ip *local,
 		       uint8_t out[BFD_ECHO_MAX]);
 
-/* An echo packet of ours, from outside. */
+/* A decoded echo packet. */
 struct bfd_echo_packet {
 	struct ip from, to;
 	uint32_t discr, number;
 	uint8_t nonce[8];
 };
-/* NULL, or why it is none: data is an IP packet. */
+/* Decodes an echo packet, starting at its IP header. Returns NULL or a static drop reason. */
 const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet *pkt)
 	__attribute__((warn_unused_result));
-/* NULL, or why it is not one that is still missed. */
+/* Handles a looped-back packet. Returns NULL, or a drop reason if it is foreign or outdated. */
 const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 	__attribute__((warn_unused_result));
 

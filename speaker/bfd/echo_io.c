@@ -1,7 +1,7 @@
 /*
- * The packet sockets of the echo function: packets from us to us would never leave by way of the
- * kernel's routes, nor be let in again. A filter in the kernel keeps all other packets out. Part of
- * the shell.
+ * Packet sockets for the echo function. UDP sockets do not work here: the kernel would deliver
+ * self-addressed packets locally and drop the returning ones. A BPF filter passes only echo
+ * packets.
  */
 #include <errno.h>
 #include <linux/filter.h>
@@ -14,7 +14,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
 
-/* Offsets in an IPv4 packet, in an IPv6 one, and in a UDP header. */
+/* Offsets into the IPv4, IPv6 and UDP headers. */
 enum { FRAGMENT = 6, PROTOCOL = 9, NEXT_HEADER = 6, IPV6_HEADER = 40, DESTINATION_PORT = 2 };
 
 static int filter_attach(int fd, const struct sock_filter *code, size_t n)
@@ -43,7 +43,7 @@ static int filter_attach_v6(int fd)
 static int filter_attach_v4(int fd)
 {
 	static const struct sock_filter code[] = {
-		/* none that this host sends, or that is for another one */
+		/* Ignore outgoing packets and packets for other hosts. */
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (unsigned)SKF_AD_OFF + SKF_AD_PKTTYPE),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 8),
 		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, PROTOCOL),
@@ -69,7 +69,7 @@ static void socket_read(struct bfd_echo_socket *s, usec_t now)
 
 		if (n < 0)
 			return;
-		/* counted there */
+		/* The engine counts drops. */
 		(void)bfd_engine_recv_echo(&s->bfd->engine, data, (size_t)n, now);
 	}
 }
@@ -141,7 +141,7 @@ int bfd_echo_send(const struct bfd *b, const struct bfd_send *out)
 				 .sll_ifindex = (int)out->ifindex,
 				 .sll_halen = ETHER_ADDR_LEN};
 	int fd = b->echo[v6].fd;
-	/* the kernel knows it from the control packets */
+	/* Control packets keep the peer's MAC address in the neighbor table. */
 	int r = fd < 0 ? -ENOTCONN : bfd_neighbor(&out->path->remote, out->ifindex, to.sll_addr);
 
 	if (r < 0)

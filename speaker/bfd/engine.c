@@ -1,6 +1,6 @@
 /*
- * The set of sessions, see engine.h. A session that is not wanted any more stays in the tables
- * while it says AdminDown, and becomes the wanted one again if its path returns.
+ * Manages the BFD sessions; see engine.h. A removed session stays in the tables while it sends
+ * AdminDown, and is reused if its path is configured again.
  */
 #include "speaker/bfd/engine.h"
 
@@ -8,7 +8,7 @@
 
 #include "metallb/xalloc.h"
 
-/* What a packet without a discriminator of ours is recognised by. */
+/* The lookup key for packets whose Your Discriminator is 0. */
 struct remote_key {
 	uint8_t ip[sizeof(struct ip)];
 	uint8_t multihop;
@@ -54,7 +54,7 @@ static void event_add(struct bfd_engine *e, const struct bfd_entry *s, bool up)
 		.path = s->cfg.path, .up = up, .reason = s->session.reason, .diag = s->last_diag};
 }
 
-/* After anything happened to it: tell of a change, let it send, wait anew. */
+/* Reports a state change, queues output and rearms the deadline. Runs after every input. */
 static void entry_settle(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
 {
 	enum bfd_state state = s->session.state;
@@ -90,7 +90,7 @@ static uint32_t discr_new(const struct bfd_engine *e)
 	return discr;
 }
 
-/* Many sessions at once do not begin in one burst. */
+/* Staggers the first packets of new sessions to avoid a burst. */
 static usec_t start_time(struct bfd_engine *e, usec_t now)
 {
 	usec_t start = e->next_start > now ? e->next_start : now;
@@ -155,7 +155,7 @@ void bfd_engine_fini(struct bfd_engine *e)
 	deadlines_fini(&e->deadlines);
 }
 
-/* ---- the set ---- */
+/* ---- configuration ---- */
 
 static struct bfd_entry *entry_find(const struct bfd_engine *e, const struct bfd_path *path)
 {
@@ -200,7 +200,7 @@ static void entry_update(struct bfd_engine *e, struct bfd_entry *s,
 
 static void entry_leave(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
 {
-	if (s->session.remote_discr == 0) { /* nobody to tell */
+	if (s->session.remote_discr == 0) { /* no peer to notify */
 		entry_free(e, s);
 		return;
 	}
@@ -250,7 +250,7 @@ static bool entry_fits(const struct bfd_entry *s, const struct bfd_datagram *d)
 	       (p->ifindex == 0 || p->ifindex == d->ifindex) && strcmp(p->vrf, d->vrf) == 0;
 }
 
-/* Anything on any other link of this node could speak in the peer's name. */
+/* Reverse path check: a packet that arrives on another interface may be spoofed. */
 static bool came_astray(const struct bfd_entry *s, const struct bfd_datagram *d)
 {
 	return s->cfg.way != 0 && s->cfg.way != d->ifindex;
@@ -337,7 +337,7 @@ static void drop_count(struct bfd_engine *e, const char *why)
 
 	while (e->drops[i].reason && strcmp(e->drops[i].reason, why) != 0)
 		i++;
-	assert(i < BFD_DROPS_MAX - 1); /* there are fewer texts */
+	assert(i < BFD_DROPS_MAX - 1); /* The table has room for every drop reason. */
 	e->drops[i].reason = why;
 	e->drops[i].n++;
 }

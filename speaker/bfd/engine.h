@@ -1,8 +1,9 @@
 /*
- * All BFD sessions of this node: which of them a packet is for (RFC 5880 6.8.6, RFC 5881 sections 3
- * to 5, RFC 5883), whose turn it is to send, which went up or down, and a decent end for those that
- * are no longer wanted (RFC 5880 6.8.16). Pure. After every call that changes anything the shell
- * takes out what is to be sent, and the events.
+ * Manages all BFD sessions of this node: demultiplexes packets (RFC 5880 section 6.8.6, RFC 5881
+ * sections 3 to 5, RFC 5883), schedules transmission, reports state changes, and takes removed
+ * sessions administratively down (RFC 5880 section 6.8.16).
+ *
+ * No I/O. After any input, drain bfd_engine_output() and the event queue.
  */
 #ifndef BFD_ENGINE_H
 #define BFD_ENGINE_H
@@ -13,13 +14,13 @@
 #include "speaker/bfd/bfd.h"
 #include "speaker/bfd/echo.h"
 
-#define BFD_TTL       255                 /* sent always, asked for on a single hop */
-#define BFD_LINGER    (3 * USEC_PER_SEC)  /* AdminDown is told so long */
+#define BFD_TTL       255                 /* always sent; required on single-hop packets */
+#define BFD_LINGER    (3 * USEC_PER_SEC)  /* how long a removed session sends AdminDown */
 #define BFD_START_GAP (5 * USEC_PER_MSEC) /* between the first packets of new sessions */
 #define BFD_DROPS_MAX 24
-#define BFD_WAY_GAP   (100 * USEC_PER_MSEC) /* between looks for the way to a peer */
+#define BFD_WAY_GAP   (100 * USEC_PER_MSEC) /* minimum time between route lookups */
 
-/* A control packet as the socket tells of it. */
+/* A received control packet with its socket metadata. */
 struct bfd_datagram {
 	const uint8_t *data;
 	size_t len;
@@ -33,15 +34,16 @@ struct bfd_datagram {
 struct bfd_entry {
 	struct list ready; /* in bfd_engine.ready while it may have something to send */
 	struct deadline deadline;
-	struct bfd_entry *same; /* the next one with that remote end */
+	struct bfd_entry *same; /* next entry with the same by_remote key */
 	struct bfd_session_config cfg;
 	struct bfd_session session;
 	struct bfd_echo echo;
-	struct ip seen_local;  /* where the peer's last packet came to, */
-	unsigned seen_ifindex; /* and by which interface */
+	struct ip seen_local;  /* destination address of the peer's last packet */
+	unsigned seen_ifindex; /* ingress interface of that packet */
 	struct bfd_counters counters;
-	usec_t since, gone_at; /* USEC_NEVER: it is wanted */
-	usec_t way_at;         /* when its way was last doubted */
+	/* last state change; end of lingering, or USEC_NEVER if configured */
+	usec_t since, gone_at;
+	usec_t way_at; /* time of the last route lookup */
 	enum bfd_state was;
 	uint8_t last_diag;
 	bool marked;
@@ -66,29 +68,32 @@ struct bfd_engine {
 /* A packet to be sent. */
 struct bfd_send {
 	const struct bfd_path *path; /* valid until the next call */
-	bool echo; /* data is an IP packet for the peer's MAC on ifindex, else a control packet */
+	bool echo; /* `data` is an IP packet to send to the peer's MAC address on `ifindex`. */
 	unsigned ifindex;
 	uint8_t data[BFD_ECHO_MAX];
 	size_t len;
 };
 
+/* Initializes an engine without sessions. `random` must outlive the engine. */
 void bfd_engine_init(struct bfd_engine *e, const struct random_source *random);
 void bfd_engine_fini(struct bfd_engine *e);
+/* Replaces the set of sessions; see bfd_set_sessions(). Ignores any beyond BFD_SESSIONS_MAX. */
 void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs, size_t n,
 		    usec_t now);
 /*
- * Before a packet is given to bfd_engine_recv(): the session that it would be for, if the way to
- * the peer had changed. The caller looks for the way again and sets cfg.way. NULL: no need to, or
- * not yet again.
+ * Returns the session for which this packet would fail the reverse path check, or NULL. The route
+ * may have changed, so the caller should refresh cfg.way before calling bfd_engine_recv(). A
+ * session is returned at most once per BFD_WAY_GAP.
  */
 struct bfd_entry *bfd_engine_doubt(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now);
-/* NULL, or why the packet was dropped (counted). */
+/* Handles a control packet. Returns NULL or a static drop reason. Drops are counted. */
 const char *bfd_engine_recv(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now);
-/* An IP packet from outside to the echo port. */
+/* Like bfd_engine_recv(), for an echo packet including its IP header. */
 const char *bfd_engine_recv_echo(struct bfd_engine *e, const void *data, size_t len, usec_t now);
+/* Runs expired timers. Call it at bfd_engine_deadline(). */
 void bfd_engine_tick(struct bfd_engine *e, usec_t now);
 usec_t bfd_engine_deadline(const struct bfd_engine *e);
-/* Ask until false after every call of the above. */
+/* Gets the next packet to send. Returns false if there is none. */
 bool bfd_engine_output(struct bfd_engine *e, usec_t now, struct bfd_send *out);
 
 #endif

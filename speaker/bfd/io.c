@@ -1,5 +1,5 @@
 /*
- * BFD on the event loop: the calls of bfd.h and one timer for all sessions. Part of the shell.
+ * Runs the BFD engine on the event loop: implements bfd.h, with one timer for all sessions.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -13,7 +13,7 @@
 #include "speaker/bfd/io.h"
 #include "speaker/net/netlink_ask.h"
 
-#define RETRY 1.0 /* s, while a socket cannot be opened */
+#define RETRY 1.0 /* seconds between attempts to open a socket */
 
 static struct bfd_net *net_find(const struct bfd *b, const char *vrf)
 {
@@ -28,7 +28,7 @@ static struct bfd_net *net_find(const struct bfd *b, const char *vrf)
 	return NULL;
 }
 
-/* ---- out ---- */
+/* ---- output ---- */
 
 static void packet_send(struct bfd *b, const struct bfd_send *out, usec_t now)
 {
@@ -99,7 +99,7 @@ static void net_use(struct bfd *b, const char *vrf)
 	n->used = true;
 }
 
-/* A set of sockets for each VRF that has a session, one that is ending, too. */
+/* Keeps sockets open for exactly the VRFs that have a configured or lingering session. */
 static void nets_update(struct bfd *b)
 {
 	struct list *pos, *tmp;
@@ -170,7 +170,7 @@ unsigned bfd_way(const struct bfd_path *path)
 
 /* ---- time ---- */
 
-/* A callback may call anything in bfd.h, so the queue is taken away first. */
+/* Detaches the event queue before delivery, because callbacks may reenter the engine. */
 static void deliver(struct bfd *b)
 {
 	struct bfd_event *events = b->engine.events;
@@ -183,7 +183,7 @@ static void deliver(struct bfd *b)
 	free(events);
 }
 
-/* What came in while the loop was busy counts before any deadline that passed meanwhile. */
+/* Reads queued packets before running timers, so that a busy loop causes no false timeout. */
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct bfd *b = container_of(w, struct bfd, timer);
@@ -216,7 +216,7 @@ bool bfd_is_forwarding(enum ip_family family)
 	return yes;
 }
 
-/* ---- from above ---- */
+/* ---- public interface ---- */
 
 struct bfd *bfd_new(struct ev_loop *loop, bfd_event_fn *on_event, void *user)
 {
@@ -229,7 +229,7 @@ struct bfd *bfd_new(struct ev_loop *loop, bfd_event_fn *on_event, void *user)
 	list_init(&b->nets);
 	bfd_engine_init(&b->engine, &random_system);
 	ev_timer_init(&b->timer, on_timer, 0., 0.);
-	ev_set_priority(&b->timer, EV_MAXPRI); /* lateness here is a false alarm at the peer */
+	ev_set_priority(&b->timer, EV_MAXPRI); /* Late packets make the peer time out. */
 	ev_timer_init(&b->retry, on_retry, 0., 0.);
 	return b;
 }

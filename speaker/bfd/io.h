@@ -1,5 +1,6 @@
 /*
- * Inside of the BFD shell: what io.c (loop, API), sock.c (UDP) and echo_io.c share.
+ * Internals of the BFD I/O layer, shared by io.c, sock.c, echo_io.c and neighbor.c. Functions of
+ * type int return 0 or -errno.
  */
 #ifndef BFD_IO_H
 #define BFD_IO_H
@@ -11,7 +12,7 @@
 
 #define BFD_PORT          3784
 #define BFD_PORT_MULTIHOP 4784
-#define BFD_READ_BUDGET   512 /* packets of one socket per turn: what a receive buffer holds */
+#define BFD_READ_BUDGET   512 /* packets per socket and loop iteration: a full receive buffer */
 
 enum { BFD_RX_V4, BFD_RX_V6, BFD_RX_V4_MULTIHOP, BFD_RX_V6_MULTIHOP, BFD_RX_COUNT };
 
@@ -22,12 +23,12 @@ struct bfd_rx {
 	ev_io io;
 };
 
-/* The sockets of one VRF, "" for those of none. */
+/* The sockets of one VRF; "" is the default VRF. */
 struct bfd_net {
 	struct list link;
 	struct bfd *bfd;
 	char vrf[BFD_VRF_MAX];
-	unsigned vrf_index; /* of the device when the sockets were bound to it */
+	unsigned vrf_index; /* ifindex of the VRF device when the sockets were bound */
 	bool used;
 	int tx[2]; /* IPv4, IPv6 */
 	struct bfd_rx rx[BFD_RX_COUNT];
@@ -43,38 +44,43 @@ struct bfd {
 	struct log_limit drop_log, send_log;
 	struct bfd_echo_socket {
 		struct bfd *bfd;
-		int fd; /* -1: nobody wants echoes */
+		int fd; /* -1 unless a session uses echo mode */
 		ev_io io;
 	} echo[2]; /* IPv4, IPv6 */
 };
 
-/* io.c: after packets were taken. */
+/* Sends pending packets and rearms the timer. Call it after any input to the engine. */
 void bfd_io_settle(struct bfd *b);
 
 /*
- * io.c: the interface that leads to the other end of a single hop. 0: no matter, since the path
- * names its interface, or its VRF takes packets of its own interfaces only.
+ * Returns the ifindex of the route to the peer, or BFD_NO_WAY. Returns 0 if no reverse path check
+ * applies: the path is multihop, or is already restricted to an interface or VRF.
  */
 unsigned bfd_way(const struct bfd_path *path);
 
-/* neighbor.c: the hardware address of a neighbour, as the kernel knows it. 0 or -errno. */
+/* Looks up a MAC address in the kernel's neighbor table. */
 int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[6]);
 
-/* echo_io.c */
+/* ---- echo_io.c ---- */
+/* Opens the packet socket for a family, unless it is already open. */
 int bfd_echo_open(struct bfd *b, enum ip_family family);
 void bfd_echo_close(struct bfd *b, enum ip_family family);
+/* Passes queued echo packets to the engine, up to BFD_READ_BUDGET per socket. */
 void bfd_echo_read(struct bfd *b, usec_t now);
+/* Sends an echo packet to the peer's MAC address. */
 int bfd_echo_send(const struct bfd *b, const struct bfd_send *out);
 
-/* sock.c */
+/* ---- sock.c ---- */
+/* Adds a VRF to b->nets without opening its sockets. */
 struct bfd_net *bfd_net_new(struct bfd *b, const char *vrf);
 void bfd_net_free(struct bfd_net *n);
-/* Opens what is not open; false when something still is not. */
+/* Opens the missing sockets. Returns false if any of them failed to open. */
 bool bfd_net_open(struct bfd_net *n);
-/* The device of the VRF is not the one that the sockets are bound to. */
+/* Reports whether the VRF device's ifindex has changed since the sockets were bound. */
 bool bfd_net_is_stale(const struct bfd_net *n);
-/* All packets that wait, within the budget. */
+/* Passes queued control packets to the engine, up to BFD_READ_BUDGET per socket. */
 void bfd_net_read(struct bfd_net *n, usec_t now);
+/* Sends a control packet. */
 int bfd_net_send(const struct bfd_net *n, const struct bfd_send *out);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * One question to the kernel's neighbour table (RTM_GETNEIGH, Linux 5.0): answered at once.
+ * Synchronous lookup in the kernel's neighbor table (RTM_GETNEIGH; requires Linux 5.0).
  */
 #include <errno.h>
 #include <libmnl/libmnl.h>

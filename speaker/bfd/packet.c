@@ -1,7 +1,6 @@
 /*
- * The codec of BFD control packets: RFC 5880 section 4.1 and the first checks of 6.8.6, in the
- * order given there. Pure. Left out: authentication sections (the session refuses packets that have
- * one).
+ * The BFD control packet codec (RFC 5880 section 4.1), with the initial checks of section 6.8.6 in
+ * their specified order. Authenticated packets are rejected later, by the session. No I/O.
  */
 #include "speaker/bfd/packet.h"
 

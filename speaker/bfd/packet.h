@@ -1,6 +1,6 @@
 /*
- * BFD control packets on the wire (RFC 5880 section 4.1). Pure. No authentication section is ever
- * written; one that is received is recognised by its flag only.
+ * Encodes and decodes BFD control packets (RFC 5880 section 4.1). No I/O. Authentication sections
+ * are neither written nor parsed; only the A bit is decoded.
  */
 #ifndef BFD_PACKET_H
 #define BFD_PACKET_H
@@ -11,7 +11,7 @@
 
 #define BFD_VERSION      1
 #define BFD_PACKET_LEN   24
-#define BFD_AUTH_LEN_MIN 2 /* of an authentication section */
+#define BFD_AUTH_LEN_MIN 2 /* minimum length of an authentication section */
 
 enum bfd_state { BFD_ADMIN_DOWN, BFD_DOWN, BFD_INIT, BFD_UP, BFD_STATE_COUNT };
 
@@ -37,12 +37,17 @@ struct bfd_packet {
 	uint32_t min_tx, min_rx, min_echo_rx; /* microseconds */
 };
 
-/* NULL, or why the packet is to be discarded: the checks of RFC 5880 6.8.6 that need no session. */
+/*
+ * Decodes a packet and runs the session-independent checks of RFC 5880 section 6.8.6. Returns NULL
+ * or a static drop reason.
+ */
 const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *pkt)
 	__attribute__((warn_unused_result));
+/* Encodes a packet. pkt->auth must be false. */
 void bfd_packet_encode(const struct bfd_packet *pkt, uint8_t out[BFD_PACKET_LEN]);
 
 const char *bfd_state_format(enum bfd_state state); /* "admin-down" "down" "init" "up" */
+/* Returns the name of a diagnostic code as a static string. Accepts unknown codes. */
 const char *bfd_diag_format(uint8_t diag);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * The machine of one BFD session: RFC 5880 6.8.1 (variables), 6.8.2 and 6.8.3 (timers and their
- * change), 6.8.4 (detection), 6.8.6 (reception), 6.8.7 (transmission), 6.8.16 (AdminDown). Pure.
+ * The BFD session state machine: RFC 5880 sections 6.8.1 (variables), 6.8.2 and 6.8.3 (timers),
+ * 6.8.4 (detection), 6.8.6 (reception), 6.8.7 (transmission) and 6.8.16 (AdminDown). No I/O.
  *
- * While not Up there is nobody who must be asked before a timer changes, so new parameters hold at
- * once; coming Up always starts a poll sequence, which tells the peer the final ones.
+ * Unless the session is Up, new parameters apply immediately. Entering Up always starts a Poll
+ * Sequence, which advertises the configured intervals.
  */
 #include "speaker/bfd/session.h"
 
@@ -46,9 +46,9 @@ usec_t bfd_session_tx_interval(const struct bfd_session *s)
 	return max_u32(s->used_tx, s->remote_min_rx);
 }
 
-/* ---- what is sent when ---- */
+/* ---- transmit scheduling ---- */
 
-/* RFC 5880 6.8.7: whether periodic packets flow at all. */
+/* Reports whether periodic transmission is allowed (RFC 5880 section 6.8.7). */
 static bool is_periodic(const struct bfd_session *s)
 {
 	if (s->params.passive && s->remote_discr == 0)
@@ -59,7 +59,7 @@ static bool is_periodic(const struct bfd_session *s)
 		 !s->polling);
 }
 
-/* The interval less 0 to 25 %, with a multiplier of 1 less 10 to 25 %. */
+/* Returns the transmit interval reduced by 0 to 25%, or by 10 to 25% if Detect Mult is 1. */
 static usec_t jittered(const struct bfd_session *s, const struct random_source *rnd)
 {
 	usec_t full = bfd_session_tx_interval(s);
@@ -68,7 +68,7 @@ static usec_t jittered(const struct bfd_session *s, const struct random_source *
 	return full * 3 / 4 + (usec_t)random_below(rnd, (uint32_t)spread + 1);
 }
 
-/* A packet out of turn, because something changed that the peer should know at once. */
+/* Triggers an immediate packet to signal a change, subject to BFD_URGENT_MAX. */
 static void send_urgent(struct bfd_session *s, usec_t now)
 {
 	if (now - s->urgent_since >= USEC_PER_SEC) {
@@ -81,7 +81,7 @@ static void send_urgent(struct bfd_session *s, usec_t now)
 	s->send = true;
 }
 
-/* The next packet no later than the present interval says. */
+/* Ensures that the next packet is due within the current transmit interval. */
 static void tx_hasten(struct bfd_session *s, usec_t now)
 {
 	usec_t latest = now + bfd_session_tx_interval(s);
@@ -92,7 +92,7 @@ static void tx_hasten(struct bfd_session *s, usec_t now)
 
 /* ---- parameters ---- */
 
-/* Bring the wanted intervals to packets and timers (6.8.3), as far as a running poll allows. */
+/* Applies the configured intervals (RFC 5880 section 6.8.3), unless a Poll Sequence is running. */
 static void params_apply(struct bfd_session *s, usec_t now)
 {
 	uint32_t tx = wanted_tx(s), rx = s->params.min_rx;
@@ -181,7 +181,7 @@ void bfd_session_echo_failed(struct bfd_session *s, usec_t now)
 
 /* ---- reception ---- */
 
-/* RFC 5880 6.8.6, the whole state machine: next[ours][what the peer sent]. */
+/* Transitions of RFC 5880 section 6.8.6, indexed by local state and received state. */
 static const uint8_t next_state[BFD_STATE_COUNT][BFD_STATE_COUNT] = {
 	/*                   AdminDown       Down            Init            Up */
 	[BFD_ADMIN_DOWN] = {BFD_ADMIN_DOWN, BFD_ADMIN_DOWN, BFD_ADMIN_DOWN, BFD_ADMIN_DOWN},
@@ -222,7 +222,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 	s->remote_min_tx = pkt->min_tx;
 	s->remote_min_echo_rx = pkt->min_echo_rx;
 	s->remote_mult = pkt->mult;
-	s->heard = now; /* in AdminDown as well, or what is known of the peer would never expire */
+	s->heard = now; /* Also in AdminDown, or the remote state would never expire. */
 	if (s->polling && pkt->final)
 		poll_end(s, now);
 	if (s->state == BFD_ADMIN_DOWN)
@@ -238,7 +238,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 
 /* ---- time ---- */
 
-/* Nothing was heard for the detection time: 6.8.4, and 6.8.1 on forgetting the peer. */
+/* Handles a detection timeout and resets the remote state (RFC 5880 sections 6.8.4 and 6.8.1). */
 static void expire(struct bfd_session *s, usec_t now)
 {
 	s->heard = USEC_NEVER;
@@ -301,7 +301,7 @@ bool bfd_session_output(struct bfd_session *s, usec_t now, struct bfd_packet *pk
 		s->send_final = false;
 	else
 		s->send = false;
-	if (s->gap) { /* this packet had no P: the next poll may begin */
+	if (s->gap) { /* This packet had no Poll bit, so the next Poll Sequence may start. */
 		s->gap = false;
 		params_apply(s, now);
 	}

@@ -1,9 +1,9 @@
 /*
- * One BFD session as a pure machine (RFC 5880 section 6.8), asynchronous mode. It is fed packets,
- * the clock and a random source, and is asked what to send and when to be woken.
+ * The state machine of one BFD session in asynchronous mode (RFC 5880 section 6.8). No I/O. After
+ * any input, drain bfd_session_output(), and call bfd_session_tick() at bfd_session_deadline().
  *
- * Left out: authentication, own demand mode. The echo function is in echo.h; here is what we
- * promise to send back, and what follows when it fails.
+ * Not implemented: authentication and requesting demand mode. Echo packets are handled in echo.h;
+ * this module only advertises the echo receive interval and reacts to echo failures.
  */
 #ifndef BFD_SESSION_H
 #define BFD_SESSION_H
@@ -11,70 +11,75 @@
 #include "metallb/clock.h"
 #include "speaker/bfd/packet.h"
 
-#define BFD_SLOW_TX    1000000u /* at least, while not Up */
-#define BFD_URGENT_MAX 4        /* packets out of turn each second */
+#define BFD_SLOW_TX    1000000u /* minimum transmit interval while not Up, in microseconds */
+#define BFD_URGENT_MAX 4        /* maximum triggered (nonperiodic) packets per second */
 
 struct bfd_params {
 	uint32_t min_tx, min_rx; /* microseconds, not 0 */
 	uint8_t mult;            /* not 0 */
 	bool passive;
-	uint32_t slow_tx; /* least interval while not Up; 0: BFD_SLOW_TX, as RFC 5880 asks for */
+	uint32_t slow_tx; /* minimum interval while not Up; 0: BFD_SLOW_TX, as RFC 5880 requires */
 	uint32_t echo;    /* microseconds between echo packets; 0: none */
-	uint32_t echo_rx; /* so fast we promise to send the peer's back; 0: we do not */
+	uint32_t echo_rx; /* Required Min Echo RX Interval in microseconds; 0: echo unsupported */
 };
 
 enum bfd_reason {
 	BFD_REASON_NONE,
-	BFD_REASON_EXPIRED,             /* nothing heard for the detection time */
-	BFD_REASON_NEIGHBOR_DOWN,       /* the peer says that its side is down */
-	BFD_REASON_NEIGHBOR_ADMIN_DOWN, /* the peer took BFD away: no failure of the path */
-	BFD_REASON_ADMIN_DOWN,          /* we did */
-	BFD_REASON_ECHO_FAILED,         /* our packets do not come back */
+	BFD_REASON_EXPIRED,             /* The detection time expired. */
+	BFD_REASON_NEIGHBOR_DOWN,       /* The peer signaled Down. */
+	BFD_REASON_NEIGHBOR_ADMIN_DOWN, /* The peer signaled AdminDown; not a path failure. */
+	BFD_REASON_ADMIN_DOWN,          /* The session was disabled locally. */
+	BFD_REASON_ECHO_FAILED,         /* Echo packets were lost. */
 	BFD_REASON_COUNT
 };
 const char *bfd_reason_format(enum bfd_reason reason);
 
-/* Names of RFC 5880 6.8.1 where it has one. Read freely; changed by the functions below only. */
+/* Session state, named after RFC 5880 section 6.8.1 where possible. Read-only for callers. */
 struct bfd_session {
 	struct bfd_params params;
 	enum bfd_state state, remote_state;
-	enum bfd_reason reason; /* of the last change of state */
+	enum bfd_reason reason; /* cause of the last state change */
 	uint32_t local_discr, remote_discr;
 	uint8_t local_diag, remote_diag, remote_mult;
 	bool remote_demand;
 	uint32_t remote_min_tx, remote_min_rx, remote_min_echo_rx;
 
-	uint32_t told_tx, told_rx; /* in our packets */
-	uint32_t used_tx, used_rx; /* in our timers: these follow after the Final */
-	bool polling;              /* P is set until the Final comes */
-	bool gap;                  /* one packet without P before the next poll */
+	uint32_t told_tx, told_rx; /* advertised intervals */
+	uint32_t used_tx, used_rx; /* effective intervals; may lag until the Final arrives */
+	bool polling;              /* Set the Poll bit until a Final arrives. */
+	bool gap;                  /* Send one packet without Poll before the next Poll Sequence. */
 
-	usec_t heard; /* the last valid packet, USEC_NEVER: none within the detection time */
-	usec_t tx_at, tx_from; /* the next periodic packet, and how early it may be */
+	usec_t heard;          /* time of the last valid packet; USEC_NEVER if none or expired */
+	usec_t tx_at, tx_from; /* scheduled and earliest time of the next periodic packet */
 	bool send, send_final;
 	usec_t urgent_since;
 	unsigned n_urgent;
 };
 
+/* Initializes a session in state Down. `discr` is the nonzero local discriminator. */
 void bfd_session_init(struct bfd_session *s, const struct bfd_params *params, uint32_t discr,
 		      usec_t now);
-/* New intervals, multiplier or role: a poll sequence while Up, never a loss of the session. */
+/* Changes parameters without a session reset. While Up, new intervals start a Poll Sequence. */
 void bfd_session_set_params(struct bfd_session *s, const struct bfd_params *params, usec_t now);
+/* Enters or leaves AdminDown (RFC 5880 section 6.8.16). */
 void bfd_session_set_admin(struct bfd_session *s, bool down, usec_t now);
+/* Takes the session down with the diagnostic Echo Function Failed. The session must be Up. */
 void bfd_session_echo_failed(struct bfd_session *s, usec_t now);
-/* NULL, or why the packet was discarded. */
+/* Handles a control packet (RFC 5880 section 6.8.6). Returns NULL or a static drop reason. */
 const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt, usec_t now,
 			     const struct random_source *rnd) __attribute__((warn_unused_result));
+/* Runs the detection and transmit timers. */
 void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_source *rnd);
-/* Packets leave to other peers: the next one may go with them, if that is not too early. */
+/* Makes the next periodic packet due now if the jitter range allows, to batch transmissions. */
 void bfd_session_join(struct bfd_session *s, usec_t now);
-/* When to tick next; USEC_NEVER: only a packet can change anything. */
+/* Returns the time of the next tick, or USEC_NEVER if no timer is running. */
 usec_t bfd_session_deadline(const struct bfd_session *s);
-/* true: *pkt is to be sent now. Ask until false after every call of the above. */
+/* Gets the next packet to send. Returns false if there is none. */
 bool bfd_session_output(struct bfd_session *s, usec_t now, struct bfd_packet *pkt);
 
-/* The detection time in force (0: nothing known of the peer) and the mean interval we send at. */
+/* Returns the detection time (RFC 5880 section 6.8.4), or 0 before the peer's first packet. */
 usec_t bfd_session_detection_time(const struct bfd_session *s);
+/* Returns the negotiated transmit interval, before jitter is subtracted. */
 usec_t bfd_session_tx_interval(const struct bfd_session *s);
 
 #endif

@@ -1,7 +1,6 @@
 /*
- * UDP for BFD: one receiving socket per family and port, one sending socket per family, for all
- * sessions of a VRF. The local address and the interface of each packet travel as control messages,
- * and so does the hop limit that the engine checks. Part of the shell.
+ * UDP sockets for BFD. Each VRF has one receive socket per family and port, and one send socket per
+ * family. A packet's local address, interface and received TTL are passed as ancillary data.
  */
 #include <errno.h>
 #include <net/if.h>
@@ -17,7 +16,7 @@
 #define SOURCE_PORT_MIN   49152 /* RFC 5881 section 4 */
 #define SOURCE_PORTS      16384
 #define SOURCE_PORT_TRIES 64
-#define TOS_NETWORK       0xC0 /* class selector 6, as routers send it */
+#define TOS_NETWORK       0xC0 /* DSCP CS6 (network control) */
 #define CONTROL_MAX       128
 
 static int option_set(int fd, int level, int option, int value)
@@ -34,7 +33,7 @@ static int address_bind(int fd, int family, uint16_t port)
 	return bind(fd, (struct sockaddr *)&ss, len) < 0 ? -errno : 0;
 }
 
-/* A socket of the VRF; IPv6 ones take no IPv4. */
+/* Opens a single-family UDP socket in the VRF. The caller closes *fd, even on failure. */
 static int socket_open(const char *vrf, int family, int *fd)
 {
 	int r = 0;
@@ -154,7 +153,7 @@ static void control_take(struct msghdr *m, struct bfd_datagram *d)
 	}
 }
 
-/* false: nothing waits. */
+/* Reads and handles one packet. Returns false if none is queued. */
 static bool packet_read(struct bfd_rx *rx, usec_t now)
 {
 	struct bfd *b = rx->net->bfd;
@@ -183,7 +182,7 @@ static bool packet_read(struct bfd_rx *rx, usec_t now)
 	control_take(&m, &d);
 	struct bfd_entry *doubted = bfd_engine_doubt(&b->engine, &d, now);
 
-	if (doubted) /* routes change without a word to us */
+	if (doubted) /* Routes are not monitored, so look this one up again. */
 		doubted->cfg.way = bfd_way(&doubted->cfg.path);
 	const char *why = bfd_engine_recv(&b->engine, &d, now);
 
@@ -231,7 +230,7 @@ static bool rx_open(struct bfd_rx *rx, int family)
 	if (r < 0) {
 		if (fd >= 0)
 			close(fd);
-		if (r == -EAFNOSUPPORT) /* a node without that family has no peers in it */
+		if (r == -EAFNOSUPPORT) /* The address family is disabled on this node. */
 			return true;
 		open_failed(rx->net, family, rx->port, r);
 		return false;

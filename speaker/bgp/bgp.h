@@ -1,13 +1,15 @@
 /*
- * The BGP engine's face for the rest of the speaker: peers in, routes in, sessions and reasons out.
+ * Public interface of the BGP engine: takes peers and routes, and reports session states and
+ * errors.
  *
- * It announces host and aggregate routes and takes none: what peers send is checked, counted and
- * dropped. One `struct bgp` lives on one libev loop; everything is called from that loop's thread
- * and nothing blocks. Events are delivered from the loop, never from inside a call.
+ * The engine only advertises routes (host routes and aggregates). Received routes are validated,
+ * counted and discarded. A `struct bgp` belongs to one libev loop and must be used from that loop's
+ * thread. No call blocks. Events are delivered from the loop, never from inside a call. Times are
+ * monotonic.
  *
- * RFC 4271, 1997, 2385, 2545, 2918, 4724, 4760, 5492, 6286, 6608, 6793, 7606, 8092, 8326,
- * 8538, 8654, 8950, 9003, 9072, 9384, 9494 (as announcer). Left out: route selection and import of
- * any kind, confederations, TCP-AO, ADD-PATH.
+ * Implements the advertising side of RFC 4271, 1997, 2385, 2545, 2918, 4724, 4760, 5492, 6286,
+ * 6608, 6793, 7606, 8092, 8326, 8538, 8654, 8950, 9003, 9072, 9384 and 9494. Not implemented: route
+ * import and selection, confederations, TCP-AO and ADD-PATH.
  */
 #ifndef BGP_BGP_H
 #define BGP_BGP_H
@@ -23,9 +25,9 @@
 
 #define BGP_PEERS_MAX       1024
 #define BGP_ROUTES_MAX      1000000 /* per peer */
-#define BGP_COMMUNITIES_MAX 256     /* of one route, both kinds together: fits any UPDATE */
+#define BGP_COMMUNITIES_MAX 256     /* per route, standard plus large; fits in one UPDATE */
 #define BGP_TEXT_MAX        256
-#define BGP_SHUTDOWN_MAX    255 /* RFC 9003 */
+#define BGP_SHUTDOWN_MAX    255 /* bytes of shutdown communication (RFC 9003) */
 
 #define BGP_FAMILY_V4 1u
 #define BGP_FAMILY_V6 2u
@@ -43,23 +45,23 @@ const char *bgp_state_format(enum bgp_state st); /* "Idle" ... "Established" */
 
 enum bgp_dynamic { BGP_DYNAMIC_NONE, BGP_DYNAMIC_INTERNAL, BGP_DYNAMIC_EXTERNAL };
 
-/* One session as it shall be. Strings are copied; "" or NULL means unset. */
+/* The desired configuration of a session. Strings are copied; "" or NULL means unset. */
 struct bgp_peer_config {
-	const char *name;      /* of the BGPPeer: the key */
+	const char *name;      /* the BGPPeer's name; must be unique */
 	struct ip address;     /* IP_NONE: unnumbered, discovered on `interface` */
-	uint16_t port;         /* the peer's */
-	struct ip source;      /* IP_NONE: the kernel's choice */
-	const char *interface; /* bind to it; needed for link-local and unnumbered */
+	uint16_t port;         /* remote TCP port */
+	struct ip source;      /* IP_NONE: chosen by the kernel */
+	const char *interface; /* bound device; required for link-local and unnumbered peers */
 	const char *vrf;
 	const char *password; /* TCP MD5 */
 
-	uint32_t local_asn, peer_asn; /* peer_asn 0 with `dynamic` */
+	uint32_t local_asn, peer_asn; /* peer_asn is 0 if `dynamic` is set */
 	enum bgp_dynamic dynamic;
-	uint32_t router_id;           /* 0: the local IPv4 address, else from the node's name */
-	unsigned families;            /* BGP_FAMILY_*: offered and used */
+	uint32_t router_id;           /* 0: the local IPv4 address, or a hash of the node name */
+	unsigned families;            /* BGP_FAMILY_* bits to offer */
 	uint16_t hold_s, keepalive_s; /* 0, 0: no keepalives */
-	uint16_t connect_s;           /* longest pause between attempts */
-	uint8_t ttl;                  /* of what we send; 0: the kernel's default */
+	uint16_t connect_s;           /* maximum backoff between connection attempts */
+	uint8_t ttl;                  /* outgoing TTL; 0: the kernel's default */
 	bool graceful_restart;
 	uint16_t restart_s;          /* RFC 4724 restart time, at most 4095 */
 	uint32_t llgr_s;             /* RFC 9494 stale time; 0: off */
@@ -67,8 +69,9 @@ struct bgp_peer_config {
 };
 
 /*
- * The session that a BGPPeer means, with the defaults of that backend (hold 90/30 or 180/60, unset
- * iBGP LOCAL_PREF 0 or 100, TTL 1 for single-hop eBGP or not). Strings are borrowed from `peer`.
+ * Converts a BGPPeer to a session configuration, applying the defaults of MetalLB's native or FRR
+ * backend: hold and keepalive times 90/30 s or 180/60 s, iBGP LOCAL_PREF 0 or 100, and TTL 1 for
+ * single-hop eBGP with FRR only. Strings are borrowed from `peer`.
  */
 void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend backend,
 			   struct bgp_peer_config *out);
@@ -76,11 +79,11 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 /* A route to announce. */
 struct bgp_route {
 	struct prefix prefix;
-	struct ip next_hop;                        /* IP_NONE: this session's own address */
+	struct ip next_hop;                        /* IP_NONE: next-hop self */
 	uint32_t local_pref;                       /* 0: the session's default */
 	const struct community_value *communities; /* sorted, unique */
 	size_t n_communities;
-	uint32_t bandwidth; /* of the link, for weighted ECMP: bytes per second; 0: not told */
+	uint32_t bandwidth; /* link bandwidth for weighted ECMP, in bytes per second; 0: omitted */
 };
 
 struct bgp_counters {
@@ -89,8 +92,8 @@ struct bgp_counters {
 	uint64_t refresh_sent, refresh_received, total_sent, total_received;
 	uint64_t prefixes_received; /* routes in UPDATEs, all dropped */
 	uint64_t updates_malformed; /* RFC 7606: treated as withdraw, or attributes discarded */
-	uint64_t established;       /* sessions that came up */
-	uint64_t refused;           /* incoming connections turned away */
+	uint64_t established;       /* transitions to Established */
+	uint64_t refused;           /* rejected incoming connections */
 };
 
 struct bgp_peer_status {
@@ -98,16 +101,16 @@ struct bgp_peer_status {
 	struct ip address;                  /* as configured or discovered */
 	uint16_t port;
 	enum bgp_state state;
-	usec_t since;                  /* of the state */
-	usec_t turned;                 /* when it last came up, or went down */
-	const char *last_error;        /* why it is not up, or was last down; "" */
-	const char *last_notification; /* meaning of the last NOTIFICATION, sent or received; "" */
-	uint32_t peer_asn, peer_id;    /* of the OPEN of the session that is up, else 0 */
+	usec_t since;                  /* time of the last state change */
+	usec_t turned;                 /* when the session last came up or went down */
+	const char *last_error;        /* why the session is down, or "" */
+	const char *last_notification; /* the last NOTIFICATION sent or received, or "" */
+	uint32_t peer_asn, peer_id;    /* from the peer's OPEN; 0 unless established */
 	uint16_t hold_s, keepalive_s;  /* negotiated, while up */
 	unsigned families;             /* negotiated, while up */
 	bool graceful_restart;         /* negotiated, while up */
 	struct ip local_address;       /* while up */
-	size_t announced, pending; /* prefixes: the router has them / it lacks or must lose them */
+	size_t announced, pending; /* prefixes advertised; prefixes yet to advertise or withdraw */
 	struct bgp_counters counters;
 	/* Why the established session cannot carry a configured family (static); "" otherwise. */
 	const char *ipv4_error, *ipv6_error;
@@ -115,12 +118,12 @@ struct bgp_peer_status {
 
 enum bgp_event_type {
 	BGP_EVENT_UP,       /* established */
-	BGP_EVENT_DOWN,     /* was established; the text says why it no longer is */
-	BGP_EVENT_FAILED,   /* an attempt failed: for a new reason, or it was long untold */
-	BGP_EVENT_NOTICE,   /* worth a log line: malformed UPDATEs, no next hop, ... */
-	BGP_EVENT_NEIGHBOR, /* an unnumbered peer was found, or has gone */
-	BGP_EVENT_DRAINED,  /* the end of a drain */
-	BGP_EVENT_REFUSED,  /* there can be no such session; the others are not concerned */
+	BGP_EVENT_DOWN,     /* An established session went down; `text` is the reason. */
+	BGP_EVENT_FAILED,   /* A connection attempt failed. Repeats are rate-limited. */
+	BGP_EVENT_NOTICE,   /* a warning, such as a malformed UPDATE or a missing next hop */
+	BGP_EVENT_NEIGHBOR, /* An unnumbered peer was discovered or lost. */
+	BGP_EVENT_DRAINED,  /* The peer's drain has completed. */
+	BGP_EVENT_REFUSED,  /* The peer's configuration was rejected; other peers still run. */
 };
 
 struct bgp_event {
@@ -132,24 +135,27 @@ struct bgp_event {
 typedef void bgp_event_fn(void *user, const struct bgp_event *ev);
 
 struct bgp_options {
-	const char *node_name;   /* for the last resort of a router id */
+	const char *node_name;   /* hashed for the fallback router ID */
 	uint16_t listen_port;    /* 0: active opens only */
 	const char *listen_addr; /* "" or NULL: all addresses of both families */
-	bool restarted;          /* a process before us may have had sessions (RFC 4724 R bit) */
+	bool restarted;          /* A previous process may have had sessions (RFC 4724 R bit). */
 };
 
 struct bgp;
 struct ev_loop;
 
+/* Creates an engine without peers. Returns 0, or -EINVAL if the listen address is invalid. */
 int bgp_new(struct bgp **out, struct ev_loop *loop, const struct bgp_options *opt,
 	    bgp_event_fn *on_event, void *user) __attribute__((warn_unused_result));
-/* Closes what is open (no NOTIFICATION: bgp_router_shutdown() comes first). NULL is fine; returns
- * NULL. */
+/*
+ * Closes all sockets and frees the engine. Sends no NOTIFICATION; call bgp_router_shutdown() first
+ * for that. Accepts and returns NULL.
+ */
 struct bgp *bgp_free(struct bgp *b);
 
-/* The engine behind it (router.h): peers, routes and states. */
+/* Returns the router (router.h), which holds peers and routes. It is owned by `b`. */
 struct bgp_router *bgp_router(struct bgp *b);
-/* After any input to the engine: sockets as it wants them, send, arm the timer. */
+/* Updates sockets, sends pending data and rearms the timer. Call it after changing the router. */
 void bgp_flush(struct bgp *b);
 
 #endif

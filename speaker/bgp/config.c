@@ -1,5 +1,5 @@
 /*
- * The session that a BGPPeer means under each backend's name, and whether it can be run. Pure.
+ * Converts a BGPPeer to a session configuration and validates the result. No I/O.
  */
 #include "metallb/xalloc.h"
 #include "speaker/bgp/router.h"
@@ -7,7 +7,7 @@
 #define CONNECT_DEFAULT_S 30
 #define RESTART_DEFAULT_S 120
 
-/* What routers see of each backend when the BGPPeer leaves it open. */
+/* A MetalLB backend's defaults for values that the BGPPeer does not set. */
 struct defaults {
 	uint16_t hold_s, keepalive_s;
 	uint32_t local_pref;
@@ -30,7 +30,7 @@ static void set_timers(const struct config_peer *peer, const struct defaults *d,
 	out->hold_s = peer->hold_ns == DURATION_UNSET ? d->hold_s : seconds(peer->hold_ns);
 	out->keepalive_s =
 		peer->keepalive_ns == DURATION_UNSET ? d->keepalive_s : seconds(peer->keepalive_ns);
-	/* whole seconds on the wire; less than one still means keepalives */
+	/* Round a subsecond interval up, because 0 means no keepalives. */
 	if (out->keepalive_s == 0 && out->hold_s > 0)
 		out->keepalive_s = 1;
 	if (peer->hold_ns != DURATION_UNSET && peer->keepalive_ns == DURATION_UNSET)
@@ -82,7 +82,8 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 		out->router_id = (uint32_t)id[0] << 24 | (uint32_t)id[1] << 16 |
 				 (uint32_t)id[2] << 8 | id[3];
 	set_timers(peer, d, out);
-	/* ebgpMultiHop is invalid if peerASN equals myASN, even if localASN makes the session eBGP.
+	/*
+	 * ebgpMultiHop is invalid if peerASN equals myASN, even if localASN makes the session eBGP.
 	 */
 	bool same_as = is_internal(out) || peer->peer_asn == peer->my_asn;
 
@@ -91,7 +92,7 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 
 #define SEC_NS INT64_C(1000000000)
 
-/* The BGPPeer that means this session, as far as it can be wrong. */
+/* Converts a session configuration back to a BGPPeer, with only the fields that are validated. */
 static struct config_peer peer_of(const struct bgp_peer_config *c)
 {
 	static const char *const dynamic[] = {"", "internal", "external"};

@@ -1,5 +1,5 @@
 /*
- * The ICMPv6 socket behind unnumbered peers: one per interface. Part of the shell.
+ * ICMPv6 sockets for discovering unnumbered peers, one per interface. See ra.h.
  */
 #include <errno.h>
 #include <net/if.h>
@@ -10,8 +10,8 @@
 #include "metallb/xalloc.h"
 #include "speaker/bgp/io.h"
 
-#define RETRY 1.0 /* s, while the interface is not there */
-#define READS 16  /* messages per turn of the loop */
+#define RETRY 1.0 /* seconds between checks of the interface and the advertisement timer */
+#define READS 16  /* messages per loop iteration */
 
 static void tell_peers(struct bgp_discovery *d)
 {
@@ -146,7 +146,7 @@ static void on_discovery_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	bool solicit;
 
 	(void)revents;
-	/* an interface that was made anew has another index, and the old socket hears nothing */
+	/* A recreated interface has a new index, so the old socket receives nothing. */
 	if (d->fd >= 0 && if_nametoindex(d->interface) != d->ifindex)
 		discovery_close(d);
 	if (d->fd < 0) {

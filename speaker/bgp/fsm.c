@@ -1,10 +1,10 @@
 /*
- * The BGP state machine, RFC 4271 section 8.2.2: one function per state. Every cell of (state,
- * event) is in tests/unit/bgp_fsm_test.c. Deviations, each for a reason:
- *  - a NOTIFICATION is never answered with one (section 6.4 over the letter of "any other event");
- *  - FSM errors carry the subcodes of RFC 6608;
- *  - a connection that fails in OpenSent goes to Idle and its pause, not to Active: the pause is
- * the retry timer, and who listens has machines of their own for it.
+ * The BGP state machine (RFC 4271 section 8.2.2), with one function per state. The unit tests cover
+ * every combination of state and event. Deliberate deviations:
+ * - A NOTIFICATION never triggers a NOTIFICATION (section 6.4 overrides "any other event").
+ * - FSM errors carry the subcodes of RFC 6608.
+ * - A TCP failure in OpenSent leads to Idle instead of Active. The IdleHoldTimer schedules the
+ *   retry, and incoming connections have their own FSMs.
  */
 #include "speaker/bgp/fsm.h"
 
@@ -31,7 +31,7 @@ void bgp_fsm_init(struct bgp_fsm *f, const struct bgp_fsm_params *params, usec_t
 		f->timer[i] = USEC_NEVER;
 }
 
-/* RFC 4271 section 10: 75 to 100 percent. */
+/* Returns a random 75 to 100 percent of `t` (RFC 4271 section 10). */
 static usec_t jitter(const struct bgp_fsm *f, usec_t t)
 {
 	return t - t / 4 * random_below(f->params->random, 1024) / 1024;
@@ -50,7 +50,7 @@ static void set_state(struct bgp_fsm *f, enum bgp_state st, usec_t now)
 	f->state = st;
 }
 
-/* Pause before the next attempt: short at first, then 1, 2, 4, ... s up to the maximum. */
+/* Returns the reconnect backoff: BGP_RETRY_FIRST, then 1, 2, 4, ... s up to the maximum. */
 static usec_t idle_pause(const struct bgp_fsm *f)
 {
 	usec_t t = BGP_RETRY_FIRST;
@@ -82,7 +82,7 @@ static void arm_keepalive(struct bgp_fsm *f, usec_t now)
 		f->keepalive_s ? now + jitter(f, f->keepalive_s * USEC_PER_SEC) : USEC_NEVER;
 }
 
-/* Back to Idle, to try again after a pause. */
+/* Enters Idle and schedules a retry. */
 static unsigned fail(struct bgp_fsm *f, usec_t now)
 {
 	unsigned acts = f->state == BGP_ST_ESTABLISHED ? BGP_ACT_DOWN : 0;
@@ -96,7 +96,7 @@ static unsigned fail(struct bgp_fsm *f, usec_t now)
 	return acts | BGP_ACT_DROP;
 }
 
-/* Back to Idle and stay there. */
+/* Enters Idle without scheduling a retry. */
 static unsigned stop(struct bgp_fsm *f, usec_t now)
 {
 	unsigned acts = f->state == BGP_ST_ESTABLISHED ? BGP_ACT_DOWN : 0;
@@ -149,7 +149,7 @@ static unsigned step_idle(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t now)
 		return 0;
 	case BGP_EV_STOP:
 	case BGP_EV_AUTO_STOP:
-		stop_timers(f); /* also ends the pause of an automatic start */
+		stop_timers(f); /* Cancels a pending automatic start. */
 		return 0;
 	default:
 		return 0;
@@ -190,7 +190,7 @@ static unsigned step_active(struct bgp_fsm *f, enum bgp_fsm_event ev, usec_t now
 	}
 }
 
-/* What OpenSent, OpenConfirm and Established have in common. */
+/* Handles the events common to OpenSent, OpenConfirm and Established. */
 static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 			       const struct bgp_fsm_input *in, usec_t now)
 {
@@ -206,7 +206,7 @@ static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 	switch (ev) {
 	case BGP_EV_START:
 	case BGP_EV_START_PASSIVE:
-	case BGP_EV_TCP_UP: /* another connection: a machine of its own */
+	case BGP_EV_TCP_UP: /* A second connection gets its own FSM. */
 		return 0;
 	case BGP_EV_STOP:
 		return notify(f, in->error, stop(f, now));
@@ -240,7 +240,7 @@ static unsigned step_opensent(struct bgp_fsm *f, enum bgp_fsm_event ev,
 		stop_timers(f);
 		f->hold_s = in->hold_s;
 		f->keepalive_s = f->params->keepalive_s;
-		/* a smaller hold time of the peer's shortens the interval too */
+		/* Cap the keepalive interval at a third of the negotiated hold time. */
 		if (f->hold_s == 0)
 			f->keepalive_s = 0;
 		else if (f->keepalive_s == 0 || f->keepalive_s > f->hold_s / 3)
@@ -263,7 +263,7 @@ static unsigned step_openconfirm(struct bgp_fsm *f, enum bgp_fsm_event ev,
 		return BGP_ACT_KEEPALIVE;
 	case BGP_EV_KEEPALIVE:
 		arm_hold(f, now);
-		/* one that ends at once, again and again, is tried once a second */
+		/* A flapping session is retried about once per second. */
 		f->failures = f->failures > 0;
 		set_state(f, BGP_ST_ESTABLISHED, now);
 		return BGP_ACT_UP;

@@ -1,10 +1,10 @@
 /*
- * The state machine of one BGP connection (RFC 4271 section 8). Pure: events in, actions out.
+ * The finite state machine of one BGP connection (RFC 4271 section 8). No I/O.
  *
- * A session has one machine that connects and, when it listens, one for each connection that came
- * in; which of them lives on is the session's business (BGP_EV_COLLISION_DUMP). Optional parts:
- * DampPeerOscillations is always on (the pause in Idle doubles with each failure); DelayOpen and
- * the events 14 and 15 are left out: the shell hands over only connections that it accepted.
+ * A peer has one FSM for its outgoing connection and one for each incoming connection. The caller
+ * resolves collisions with BGP_EV_COLLISION_DUMP. DampPeerOscillations is always on: the idle hold
+ * time doubles with each failure. DelayOpen is not implemented, nor are events 14 and 15, because
+ * the I/O layer passes on only accepted connections.
  */
 #ifndef BGP_FSM_H
 #define BGP_FSM_H
@@ -12,7 +12,7 @@
 #include "metallb/clock.h"
 #include "speaker/bgp/message.h"
 
-/* Comments: numbers of RFC 4271 section 8.1. */
+/* The comments give the event numbers of RFC 4271 section 8.1. */
 enum bgp_fsm_event {
 	BGP_EV_START,                 /* 1, 3 */
 	BGP_EV_STOP,                  /* 2; input: the Cease */
@@ -37,12 +37,12 @@ enum bgp_fsm_event {
 	BGP_EV_COUNT
 };
 
-/* What to do, in this order. */
+/* Actions that the caller must perform, in this order. */
 enum bgp_fsm_action {
 	BGP_ACT_DOWN = 1u << 0,      /* the session is no longer established */
 	BGP_ACT_NOTIFY = 1u << 1,    /* send fsm->notify */
 	BGP_ACT_DROP = 1u << 2,      /* close the TCP connection (or stop connecting) */
-	BGP_ACT_CONNECT = 1u << 3,   /* start one */
+	BGP_ACT_CONNECT = 1u << 3,   /* open a TCP connection */
 	BGP_ACT_OPEN = 1u << 4,      /* send OPEN */
 	BGP_ACT_KEEPALIVE = 1u << 5, /* send KEEPALIVE */
 	BGP_ACT_UP = 1u << 6,        /* the session is established */
@@ -56,15 +56,15 @@ enum bgp_timer {
 	BGP_TIMER_COUNT
 };
 
-/* Longest wait for TCP, and for the peer's OPEN (RFC 4271 suggests "large"). */
+/* Timeouts for the TCP handshake and for the peer's OPEN (RFC 4271 suggests "a large value"). */
 #define BGP_CONNECT_TIMEOUT (10 * USEC_PER_SEC)
 #define BGP_OPEN_TIMEOUT    (60 * USEC_PER_SEC)
-/* An established session of this age was a good one: the next attempt comes at once. */
+/* A session that stayed established this long resets the reconnect backoff. */
 #define BGP_STABLE      (30 * USEC_PER_SEC)
 #define BGP_RETRY_FIRST (100 * USEC_PER_MSEC)
 
 struct bgp_fsm_params {
-	usec_t connect_max;           /* longest pause between attempts */
+	usec_t connect_max;           /* maximum backoff between connection attempts */
 	uint16_t hold_s, keepalive_s; /* as configured */
 	const struct random_source *random;
 };
@@ -72,28 +72,32 @@ struct bgp_fsm_params {
 struct bgp_fsm {
 	const struct bgp_fsm_params *params;
 	enum bgp_state state;
-	usec_t since; /* of the state */
+	usec_t since; /* time of the last state change */
 	usec_t timer[BGP_TIMER_COUNT];
-	unsigned failures;            /* since the last good session: ConnectRetryCounter */
+	unsigned failures;            /* ConnectRetryCounter; determines the backoff */
 	uint16_t hold_s, keepalive_s; /* negotiated */
 	struct bgp_error notify;      /* with BGP_ACT_NOTIFY */
 };
 
-/* What some events carry. */
+/* Event arguments; see enum bgp_fsm_event. */
 struct bgp_fsm_input {
 	const struct bgp_error *error; /* NOTIFICATION to send */
 	uint16_t hold_s;               /* the smaller of both hold times */
 };
 
+/* Initializes the FSM in Idle with no timers running. `params` must outlive the FSM. */
 void bgp_fsm_init(struct bgp_fsm *f, const struct bgp_fsm_params *params, usec_t now);
-/* Returns a set of enum bgp_fsm_action. in may be NULL where the event carries nothing. */
+/*
+ * Handles an event and returns enum bgp_fsm_action bits. `in` may be NULL if the event has no
+ * input.
+ */
 unsigned bgp_fsm_step(struct bgp_fsm *f, enum bgp_fsm_event ev, const struct bgp_fsm_input *in,
 		      usec_t now);
-/* The earliest timer; USEC_NEVER when none runs. */
+/* Returns the earliest timer expiry, or USEC_NEVER if no timer is running. */
 usec_t bgp_fsm_deadline(const struct bgp_fsm *f);
-/* A timer that is due at `now`: its event; false when none is. */
+/* Stores the event of an expired timer in *ev. Returns false if no timer has expired. */
 bool bgp_fsm_due(const struct bgp_fsm *f, usec_t now, enum bgp_fsm_event *ev);
-/* Wait in Idle as after a failure, then BGP_EV_IDLE_HOLD_EXPIRES. */
+/* Starts the IdleHoldTimer with the current backoff. The FSM must be in Idle. */
 void bgp_fsm_arm_idle(struct bgp_fsm *f, usec_t now);
 
 #endif

@@ -1,6 +1,5 @@
 /*
- * The BGP engine on the event loop: the calls of bgp.h, one timer for all deadlines, and the
- * sockets as the router wants them. Part of the shell.
+ * Runs the BGP engine on the event loop: implements bgp.h, with one timer for all deadlines.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,7 +19,7 @@ static void sync_peer(struct bgp *b, struct bgp_peer *p)
 			bgp_sock_connect(b, p, i);
 		if (c->io)
 			bgp_sock_flush(c->io);
-		/* a flush can end a drain */
+		/* Flushing can complete a drain, which may close the session. */
 		if (c->want_close && c->io)
 			bgp_sock_close(c->io);
 	}
@@ -37,7 +36,7 @@ void bgp_io_sync(struct bgp *b)
 		      b->router.shared.events.n ? 0 : bgp_router_deadline(&b->router));
 }
 
-/* A callback may call anything in bgp.h, so the queue is taken away first. */
+/* Detaches the event queue before delivery, because callbacks may reenter the engine. */
 static void deliver(struct bgp *b)
 {
 	struct bgp_events q = b->router.shared.events;

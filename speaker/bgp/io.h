@@ -1,5 +1,5 @@
 /*
- * Inside of the BGP shell: what io.c (loop, API), sock.c (TCP), sockopt.c and discover.c share.
+ * Internals of the BGP I/O layer, shared by io.c, sock.c, sockopt.c and discover.c.
  */
 #ifndef BGP_IO_H
 #define BGP_IO_H
@@ -15,15 +15,15 @@
 #include "speaker/bgp/ra.h"
 #include "speaker/bgp/router.h"
 
-#define BGP_READ_BUDGET  16384 /* octets of one peer per turn of the loop */
+#define BGP_READ_BUDGET  16384 /* bytes per connection and loop iteration */
 #define BGP_WRITE_BUDGET 262144
-#define BGP_ACCEPTS      16 /* connections taken per turn and listener */
-#define BGP_ACCEPT_PAUSE .1 /* s, when there is no descriptor left */
-#define BGP_LINGER_MAX   64 /* closing sockets that wait for the peer's end of stream */
+#define BGP_ACCEPTS      16 /* connections accepted per listener and loop iteration */
+#define BGP_ACCEPT_PAUSE .1 /* seconds to back off after accept() fails */
+#define BGP_LINGER_MAX   64 /* half-closed sockets waiting for the peer's FIN */
 #define BGP_LINGER_TIME  2.0
 #define BGP_BACKLOG      128
 
-/* A TCP connection of a peer, or one that is closing (peer NULL). */
+/* A TCP connection to a peer. `peer` is NULL while the socket is lingering. */
 struct bgp_sock {
 	struct list link; /* in bgp.lingering once closing */
 	struct bgp *bgp;
@@ -32,16 +32,16 @@ struct bgp_sock {
 	int fd;
 	bool connecting;
 	ev_io io;
-	ev_timer timer; /* of the lingering */
+	ev_timer timer; /* linger timeout */
 };
 
-/* One listening socket: a family in a VRF. */
+/* The listening socket for one address family in one VRF. */
 struct bgp_listener {
 	struct list link;
 	struct bgp *bgp;
 	char *vrf;
 	int family, fd;
-	struct table keys; /* the neighbours, as struct ip, whose MD5 keys the socket has */
+	struct table keys; /* peer addresses (struct ip) with an MD5 key on this socket */
 	ev_io io;
 	ev_timer pause;
 };
@@ -52,7 +52,7 @@ struct bgp_discovery {
 	struct bgp *bgp;
 	char *interface;
 	unsigned ifindex;
-	int fd; /* -1: the interface is not there (yet) */
+	int fd; /* -1 until the socket can be opened on the interface */
 	bool used;
 	ev_io io;
 	ev_timer timer;
@@ -62,7 +62,7 @@ struct bgp_discovery {
 struct bgp {
 	struct ev_loop *loop;
 	struct bgp_router router;
-	unsigned generation; /* of its peers, as last looked at */
+	unsigned generation; /* router.generation at the last bgp_flush() */
 	bgp_event_fn *on_event;
 	void *user;
 	ev_timer timer;
@@ -73,26 +73,33 @@ struct bgp {
 	struct log_limit refused_log, accept_log;
 };
 
-/* After anything happened to the router: sockets as it wants them, timer, events. */
+/* Opens, flushes and closes connections as the router requests, and rearms the timer. */
 void bgp_io_sync(struct bgp *b);
 
-/* sock.c */
+/* ---- sock.c ---- */
+/* Starts a nonblocking connect. Failures are reported through bgp_peer_disconnected(). */
 void bgp_sock_connect(struct bgp *b, struct bgp_peer *p, size_t conn);
+/* Writes the transmit buffer until the socket is full or BGP_WRITE_BUDGET is spent. */
 void bgp_sock_flush(struct bgp_sock *s);
-void bgp_sock_close(struct bgp_sock *s);   /* politely: sends the rest, waits for the peer */
-void bgp_sock_destroy(struct bgp_sock *s); /* at once */
+void bgp_sock_close(struct bgp_sock *s);   /* Flushes, then waits for the peer's FIN. */
+void bgp_sock_destroy(struct bgp_sock *s); /* Closes and frees the socket immediately. */
+/* Opens missing listeners and synchronizes their MD5 keys with the peers. Logs failures. */
 void bgp_listeners_update(struct bgp *b);
 void bgp_listeners_free(struct bgp *b);
 
-/* discover.c */
+/* ---- discover.c ---- */
+/* Starts discovery on interfaces that have an unnumbered peer, and stops it on the others. */
 void bgp_discoveries_update(struct bgp *b);
 void bgp_discoveries_free(struct bgp *b);
 
-/* sockopt.c; 0 or -errno */
+/* ---- sockopt.c: all functions return 0 or -errno ---- */
+/* Sets TCP_NODELAY, the DSCP and the TTL. `family` is AF_INET or AF_INET6. */
 int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family);
+/* Sets the TCP MD5 key for a peer (RFC 2385). An empty password deletes the key. */
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password);
+/* Binds the socket to an interface or VRF device. */
 int bgp_sockopt_bind_device(int fd, const char *name);
-/* Our address on a connected socket, and the others of its interface. */
+/* Gets the local address of a connected socket and the addresses of its interface. */
 int bgp_sock_local(int fd, const char *interface, struct bgp_local *out);
 
 #endif

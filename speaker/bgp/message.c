@@ -1,6 +1,6 @@
 /*
- * Framing and the small messages: KEEPALIVE, NOTIFICATION, ROUTE-REFRESH (RFC 4271 section 4,
- * RFC 2918, RFC 9003), and the meaning of NOTIFICATIONs in words. Pure.
+ * Message framing, the KEEPALIVE, NOTIFICATION and ROUTE-REFRESH codecs (RFC 4271 section 4, RFC
+ * 2918, RFC 9003), and NOTIFICATION formatting. No I/O.
  */
 #include "speaker/bgp/message.h"
 
@@ -28,7 +28,7 @@ bool bgp_error_set(struct bgp_error *e, uint8_t code, uint8_t subcode, const voi
 	return false;
 }
 
-/* The longest prefix of s, at most max bytes, that does not cut a UTF-8 character. */
+/* Returns the length of `s` truncated to `max` bytes at a UTF-8 character boundary. */
 static size_t utf8_cut(const char *s, size_t max)
 {
 	size_t n = strlen(s);
@@ -57,7 +57,7 @@ void bgp_error_wrap_hard(struct bgp_error *e)
 {
 	assert(e->code == BGP_ERR_CEASE);
 	if (e->data_len > sizeof(e->data) - 2)
-		e->data_len = 0; /* the text goes; code and subcode matter */
+		e->data_len = 0; /* Drop the text to make room for the code and subcode. */
 	memmove(e->data + 2, e->data, e->data_len);
 	e->data[0] = e->code;
 	e->data[1] = e->subcode;
@@ -128,7 +128,7 @@ static void put_names(char out[BGP_TEXT_MAX], uint8_t code, uint8_t subcode)
 		snprintf(out, BGP_TEXT_MAX, "%s", name);
 }
 
-/* RFC 9003: a length octet and that many bytes of UTF-8; shown with control characters as '?'. */
+/* Appends the shutdown communication (RFC 9003), replacing control characters with '?'. */
 static void put_shutdown_text(char out[BGP_TEXT_MAX], const uint8_t *data, size_t len)
 {
 	size_t at = strlen(out), n = len ? data[0] : 0;
@@ -164,7 +164,7 @@ void bgp_error_format(const struct bgp_error *e, char out[BGP_TEXT_MAX])
 		put_shutdown_text(out, data, len);
 }
 
-/* RFC 4271 section 6.1: the least length of each type; the greatest is the caller's. */
+/* Returns the minimum length of a message type (RFC 4271 section 6.1). */
 static size_t min_len(uint8_t type)
 {
 	switch (type) {
@@ -200,7 +200,7 @@ enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8
 	uint8_t t = rd_u8(&r);
 	uint8_t wire[2] = {(uint8_t)(l >> 8), (uint8_t)l};
 
-	/* OPEN and KEEPALIVE never grow (RFC 8654 section 4) */
+	/* OPEN and KEEPALIVE cannot be extended messages (RFC 8654 section 4). */
 	if (t == BGP_OPEN || t == BGP_KEEPALIVE)
 		max = BGP_MSG_MAX;
 	if (l < BGP_HEADER_LEN || l > max) {
@@ -262,7 +262,6 @@ void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *
 	rd_copy(&r, e->data, n);
 }
 
-/* RFC 2918 section 3; AFI of a single family. */
 void bgp_refresh_encode(struct wr *w, unsigned family)
 {
 	put_header(w, BGP_ROUTE_REFRESH, 4);

@@ -1,8 +1,8 @@
 /*
- * BGP messages as bytes and structs: the codec. Pure: no session, no clock, no log.
+ * Encodes and decodes BGP messages. No I/O.
  *
- * Decoders fill a struct bgp_error with the NOTIFICATION that the RFCs ask for and with a sentence
- * for a person. Encoders write into a struct wr and stick to BGP_MSG_MAX, which every peer takes.
+ * On failure, decoders fill a struct bgp_error with the NOTIFICATION that the RFCs require and a
+ * human-readable reason. Encoders never exceed BGP_MSG_MAX, which every peer accepts.
  */
 #ifndef BGP_MESSAGE_H
 #define BGP_MESSAGE_H
@@ -75,7 +75,7 @@ enum bgp_cease_subcode {
 	BGP_CEASE_BFD_DOWN = 10,  /* RFC 9384 */
 };
 
-/* A NOTIFICATION and what it means here. */
+/* A NOTIFICATION. `why` is a local explanation and is not encoded. */
 struct bgp_error {
 	uint8_t code, subcode;
 	uint16_t data_len;
@@ -83,27 +83,31 @@ struct bgp_error {
 	char why[BGP_TEXT_MAX];
 };
 
-/* Always returns false, so that refusing is one line. data may be NULL. */
+/* Fills *e and returns false, for `return bgp_error_set(...)`. `data` may be NULL if `len` is 0. */
 bool bgp_error_set(struct bgp_error *e, uint8_t code, uint8_t subcode, const void *data, size_t len,
 		   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
-/* "Cease/Administrative Shutdown: text": code, subcode and what the data says. */
+/* Formats a NOTIFICATION for logs, for example: Cease/Administrative Shutdown: "text" */
 void bgp_error_format(const struct bgp_error *e, char out[BGP_TEXT_MAX]);
-/* A Cease with a text for the peer's operator (RFC 9003), cut at a character's border. */
+/*
+ * Builds a Cease. Administrative Shutdown and Reset carry `text` as the shutdown communication (RFC
+ * 9003), truncated at a UTF-8 character boundary.
+ */
 void bgp_error_set_cease(struct bgp_error *e, uint8_t subcode, const char *text);
-/* Put a Cease inside a Hard Reset (RFC 8538 section 3). */
+/* Encapsulates a Cease in a Hard Reset (RFC 8538 section 3). */
 void bgp_error_wrap_hard(struct bgp_error *e);
 
 enum bgp_frame { BGP_FRAME_MORE, BGP_FRAME_OK, BGP_FRAME_BAD };
 /*
- * Looks at the head of a stream: *len gets the length of the first message (header included) as
- * soon as the header is there; OK when the message is complete. max: BGP_MSG_MAX or _EXT_MAX.
+ * Parses the header of the first message in a stream. Sets *type and *len (including the header)
+ * once the header is complete, and returns BGP_FRAME_OK once the whole message is. `max` is
+ * BGP_MSG_MAX or BGP_MSG_EXT_MAX.
  */
 enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8_t *type,
 				size_t *len, struct bgp_error *e);
 
-/* What an OPEN's capabilities say (RFC 5492). Families are masks of BGP_FAMILY_*. */
+/* The capabilities in an OPEN (RFC 5492). Families are masks of BGP_FAMILY_*. */
 struct bgp_caps {
-	bool multiprotocol; /* any; without, it is IPv4 unicast alone */
+	bool multiprotocol; /* If false, only IPv4 unicast is supported. */
 	unsigned families;  /* RFC 4760 */
 	bool v4_over_v6;    /* RFC 8950 */
 	bool refresh, extended_message;
@@ -118,76 +122,77 @@ struct bgp_caps {
 };
 
 struct bgp_open {
-	uint32_t asn; /* four octets, wherever they stood */
+	uint32_t asn; /* from the four-octet AS capability, if present */
 	uint16_t hold_s;
 	uint32_t id; /* host order */
 	struct bgp_caps caps;
 };
 
+/* Writes an OPEN. Like all encoders here, it includes the message header. */
 void bgp_open_encode(struct wr *w, const struct bgp_open *o);
-/* body: what follows the header. Checks all that needs no configuration. */
+/* Decodes an OPEN body (without the header) and runs the configuration-independent checks. */
 bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o, struct bgp_error *e)
 	__attribute__((warn_unused_result));
 
 void bgp_keepalive_encode(struct wr *w);
 void bgp_notification_encode(struct wr *w, const struct bgp_error *e);
-/* A body too short for code and subcode reads as 0/0. */
+/* Decodes a NOTIFICATION body. A missing code or subcode reads as 0. */
 void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *e);
+/* Writes a ROUTE-REFRESH for a single BGP_FAMILY_* (RFC 2918 section 3). */
 void bgp_refresh_encode(struct wr *w, unsigned family);
-/* The family asked for; 0 for one that is not ours or a subtype of RFC 7313. */
+/* Returns the requested BGP_FAMILY_*, or 0 for an unsupported family or an RFC 7313 subtype. */
 unsigned bgp_refresh_decode(const uint8_t *body, size_t len);
 
 /* ---- UPDATE ---- */
 
-/* Attributes of a route, as wanted; what the session adds stands in struct bgp_encoding. */
+/* Per-route path attributes. Per-session attributes are in struct bgp_encoding. */
 struct bgp_attrs {
-	struct ip next_hop;  /* IP_NONE: the session's */
+	struct ip next_hop;  /* IP_NONE: the session's next hop */
 	uint32_t local_pref; /* 0: the session's default */
 	const struct community_value *communities;
 	size_t n_communities;
-	uint32_t bandwidth; /* bytes per second; 0: not told */
+	uint32_t bandwidth; /* bytes per second; 0: omitted */
 };
 
-/* How this session writes routes. */
+/* Session parameters that determine how UPDATEs are encoded. */
 struct bgp_encoding {
 	bool ibgp, as4, gshut;
 	uint32_t local_asn, default_local_pref;
 	struct ip next_hop[2]; /* for IPv4 (may be IPv6: RFC 8950) and for IPv6; IP_NONE: none */
 };
 
-/*
- * One UPDATE that announces or withdraws prefixes of one family. Begin, add prefixes until false
- * (it did not fit: none of it was written), end. Returns false from begin when the family has no
- * next hop.
- */
+/* Builds one UPDATE that announces or withdraws prefixes of one address family. */
 struct bgp_update {
 	struct wr w; /* starts at the header */
 	uint8_t attrs[BGP_MSG_MAX];
-	size_t attrs_len; /* to be appended behind the NLRI (MP) or already written (classic) */
+	size_t attrs_len; /* `attrs` follow the NLRI if `multiprotocol`, and otherwise precede it */
 	uint8_t *msg_len, *withdrawn_len, *attrs_at, *mp_len;
 	bool withdraw, multiprotocol;
 };
+/* Starts an announcement in `out`. Returns false if the family has no usable next hop. */
 bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 		      const struct bgp_encoding *enc, const struct bgp_attrs *attrs,
 		      enum ip_family family) __attribute__((warn_unused_result));
+/* Starts a withdrawal in `out`. */
 void bgp_update_begin_withdraw(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 			       enum ip_family family);
+/* Appends a prefix. Returns false, writing nothing, if the message is full. */
 bool bgp_update_add(struct bgp_update *u, const struct prefix *p)
 	__attribute__((warn_unused_result));
-size_t bgp_update_end(struct bgp_update *u); /* length of the message */
-/* End-of-RIB (RFC 4724 section 2): returns its length. */
+size_t bgp_update_end(struct bgp_update *u); /* Completes the message and returns its length. */
+/* Writes an End-of-RIB marker (RFC 4724 section 2) and returns its length. */
 size_t bgp_update_encode_eor(uint8_t out[BGP_MSG_MAX], enum ip_family family);
 
-/* RFC 7606, from harmless to fatal. */
+/* Error handling actions of RFC 7606, in order of increasing severity. */
 enum bgp_verdict { BGP_UPDATE_OK, BGP_UPDATE_DISCARD, BGP_UPDATE_WITHDRAW, BGP_UPDATE_RESET };
 
 struct bgp_update_info {
-	enum bgp_verdict verdict; /* the strongest found */
-	struct bgp_error error;   /* of that verdict; error.why is the log's text */
+	enum bgp_verdict verdict; /* the most severe action required */
+	struct bgp_error error;   /* the first error of that severity */
 	uint32_t n_reach, n_withdrawn;
 	unsigned eor; /* BGP_FAMILY_* when it is an End-of-RIB */
 };
-/* Checks a whole UPDATE from a peer. as4, ibgp: as negotiated. */
+/* Validates the body of a received UPDATE. `as4` and `ibgp` are the negotiated values. */
 void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 		      struct bgp_update_info *info);
 

@@ -1,10 +1,10 @@
 /*
- * The OPEN message: capabilities (RFC 5492), classic and extended optional parameters (RFC 9072),
- * multiprotocol (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724,
- * 8538), long-lived stale routes (9494), route refresh (2918), extended messages (8654). Pure.
+ * The OPEN codec: capabilities (RFC 5492), extended optional parameters (9072), multiprotocol
+ * (4760), extended next hop (8950), four-octet AS (6793), graceful restart (4724, 8538), long-lived
+ * graceful restart (9494), route refresh (2918) and extended messages (8654). No I/O.
  *
- * Unknown capabilities are skipped, as RFC 5492 asks; a capability with a length that its RFC does
- * not allow is malformed and refused.
+ * Unknown capabilities are ignored, as RFC 5492 requires. An OPEN is rejected if a known capability
+ * has an invalid length.
  */
 #include "speaker/bgp/message.h"
 
@@ -130,7 +130,7 @@ void bgp_open_encode(struct wr *w, const struct bgp_open *o)
 	wr_u16(w, (uint16_t)(o->asn > 0xFFFF ? BGP_AS_TRANS : o->asn));
 	wr_u16(w, o->hold_s);
 	wr_u32(w, o->id);
-	/* ours fit into the classic form: all that put_caps() can write is below 253 octets */
+	/* put_caps() writes fewer than 253 octets, so the RFC 9072 format is never needed. */
 	if (wr_len(&caps) == 0) {
 		wr_u8(w, 0);
 	} else {
@@ -147,7 +147,7 @@ static void get_gr(struct rd *v, struct bgp_caps *c)
 {
 	uint16_t head = rd_u16(v);
 
-	/* the last one of several counts (RFC 4724 section 3) */
+	/* If the capability is repeated, the last instance wins (RFC 4724 section 3). */
 	c->gr = true;
 	c->gr_restarting = head & GR_RESTARTING;
 	c->gr_notification = head & GR_NOTIFICATION;
@@ -191,7 +191,7 @@ static void get_next_hop_caps(struct rd *v, struct bgp_caps *c)
 	}
 }
 
-/* false: the value has a length that the capability's RFC does not allow. */
+/* Decodes one capability. Returns false if its length is invalid. */
 static bool get_cap(uint8_t code, struct rd v, struct bgp_caps *c)
 {
 	switch (code) {
@@ -265,7 +265,10 @@ static bool get_params(struct rd r, bool extended, struct bgp_caps *c, struct bg
 	return true;
 }
 
-/* The parameters' frame: RFC 4271 section 4.2, or RFC 9072 section 2 when type 255 comes first. */
+/*
+ * Decodes the optional parameters (RFC 4271 section 4.2). A first type of 255 selects the extended
+ * format (RFC 9072 section 2).
+ */
 static bool get_param_block(struct rd *r, struct bgp_caps *c, struct bgp_error *e)
 {
 	size_t len = rd_u8(r);

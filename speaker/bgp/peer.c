@@ -1,6 +1,6 @@
 /*
- * A peer's connections: state machines and what follows from their actions, the byte streams, the
- * way up and the way down (drain, shutdown, BFD). See peer.h; the messages are in session.c.
+ * Manages a peer's connections: FSM actions, stream buffers, session setup and teardown (drain,
+ * shutdown, BFD). Message handling is in session.c.
  */
 #include "speaker/bgp/peer.h"
 
@@ -14,7 +14,7 @@
 
 #define ACCEPT_BURST    5
 #define ACCEPT_INTERVAL USEC_PER_SEC
-/* An API server forgets events after an hour; a session that stays down is told of before. */
+/* Kubernetes Events expire after an hour, so a persistent failure is reported again sooner. */
 #define TELL_EACH (30 * 60 * USEC_PER_SEC)
 
 static char *copy(const char *s)
@@ -157,7 +157,7 @@ void bgp_conn_add(struct bgp_peer *p, struct bgp_conn *c, const struct wr *w)
 	p->counters.total_sent++;
 }
 
-/* ---- what the state machine asks for ---- */
+/* ---- FSM actions ---- */
 
 static void send_notification(struct bgp_peer *p, struct bgp_conn *c)
 {
@@ -250,7 +250,7 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 
 /* ---- after every input ---- */
 
-/* One attempt at a time, and only while no other connection is past its OPEN. */
+/* Schedules the next outgoing connection, unless an incoming one has reached OpenConfirm. */
 static void settle(struct bgp_peer *p, usec_t now)
 {
 	struct bgp_fsm *out = &p->conn[0].fsm;
@@ -338,7 +338,7 @@ void bgp_peer_flush(struct bgp_peer *p, usec_t now)
 	finish(p, now);
 }
 
-/* ---- from the shell ---- */
+/* ---- input from the I/O layer ---- */
 
 void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local *local, usec_t now)
 {
@@ -365,7 +365,7 @@ static const char *password_hint(const char *password)
 	return ", or another MD5 password there";
 }
 
-/* What an errno of a connection means for a person who has to mend it. */
+/* Formats a connection error with troubleshooting hints. */
 static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int error,
 		    char out[BGP_TEXT_MAX])
 {
@@ -415,7 +415,7 @@ void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t no
 	char why[BGP_TEXT_MAX];
 
 	if (c->want_close)
-		return; /* we are done with it anyway */
+		return; /* already closing */
 	explain(p, c, error, why);
 	bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, why, now);
 	finish(p, now);
@@ -465,7 +465,7 @@ int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t no
 	return -1;
 }
 
-/* RFC 8654: more than 4096 octets once both sides said so. */
+/* Messages may exceed 4096 octets once both sides have advertised support (RFC 8654). */
 static size_t max_len(const struct bgp_conn *c)
 {
 	return c->fsm.state == BGP_ST_ESTABLISHED && c->peer_open.caps.extended_message
@@ -473,7 +473,7 @@ static size_t max_len(const struct bgp_conn *c)
 		       : BGP_MSG_MAX;
 }
 
-/* Handles the complete messages at the front; returns how many bytes are done with. */
+/* Handles all complete messages in `data` and returns the number of bytes consumed. */
 static size_t recv_messages(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *data, size_t len,
 			    usec_t now)
 {
@@ -600,7 +600,7 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 	finish(p, now);
 }
 
-/* ---- from above ---- */
+/* ---- control ---- */
 
 void bgp_peer_stop(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now)
 {

@@ -1,5 +1,5 @@
 /*
- * Router advertisements as the finder of unnumbered BGP neighbours. See ra.h.
+ * Discovers unnumbered BGP neighbors through router advertisements. See ra.h.
  */
 #include "speaker/bgp/ra.h"
 
@@ -9,7 +9,7 @@
 
 enum { ICMP6_ROUTER_SOLICIT = 133, ICMP6_ROUTER_ADVERT = 134, ND_HOP_LIMIT = 255 };
 
-/* Options are pairs of a type and a length in units of 8 octets, never 0. */
+/* Validates the option lengths, which are in units of 8 octets and must not be 0. */
 static bool options_fit(struct rd r)
 {
 	while (rd_left(&r) > 0) {
@@ -27,7 +27,7 @@ enum bgp_nd bgp_ra_decode(const uint8_t *data, size_t len, const struct ip *src,
 	struct rd r = rd_init(data, len);
 	uint8_t type = rd_u8(&r), code = rd_u8(&r);
 
-	rd_u16(&r); /* checksum: the kernel's */
+	rd_u16(&r); /* checksum, verified by the kernel */
 	if (code != 0 || hop_limit != ND_HOP_LIMIT)
 		return BGP_ND_OTHER;
 	if (type == ICMP6_ROUTER_ADVERT) {

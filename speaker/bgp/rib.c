@@ -1,6 +1,5 @@
 /*
- * Adj-rib-out: the wanted and the sent side of each prefix, and the UPDATEs between them. See
- * rib.h.
+ * The Adj-RIB-Out: generates UPDATEs from the desired and advertised routes. See rib.h.
  */
 #include "speaker/bgp/rib.h"
 
@@ -27,7 +26,7 @@ void bgp_rib_init(struct bgp_rib *rib)
 
 /* ---- shared attributes ---- */
 
-/* Canonical bytes of a route's attributes; the caller frees. */
+/* Serializes a route's attributes as a hash key. The caller frees the key. */
 static uint8_t *attrs_key(const struct bgp_route *r, size_t *len)
 {
 	size_t cap = sizeof(struct ip) + 8 + r->n_communities * 13;
@@ -91,7 +90,7 @@ static bool is_dirty(const struct bgp_entry *e)
 	return e->want != e->sent || (e->force && e->want);
 }
 
-/* Every change of an entry goes through a pair of these, so that the counts are right. */
+/* Bracket every change to an entry with entry_uncount() and entry_count() to maintain counters. */
 static void entry_uncount(struct bgp_rib *rib, const struct bgp_entry *e)
 {
 	size_t f = family_index(&e->prefix);
@@ -135,7 +134,7 @@ static void entry_set_want(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_
 	shared_put(rib, old);
 }
 
-/* The peer was told. */
+/* Records that the entry's desired state was sent to the peer. */
 static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
 {
 	struct bgp_shared *old = e->sent;
@@ -149,7 +148,7 @@ static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
 	shared_put(rib, old);
 }
 
-/* Index of the first entry not below p; *found says whether it is p. */
+/* Returns the index of `p`, or its insertion point if *found is false. */
 static size_t entry_find(const struct bgp_rib *rib, const struct prefix *p, bool *found)
 {
 	size_t lo = 0, hi = rib->n;
@@ -179,7 +178,7 @@ static void refill(struct bgp_entry *e, usec_t now)
 	e->refilled += n * BGP_PACE_INTERVAL;
 }
 
-/* Forget entries that neither side has. */
+/* Removes entries that are neither desired nor advertised. */
 static void compact(struct bgp_rib *rib)
 {
 	size_t n = 0;
@@ -197,7 +196,7 @@ static struct bgp_entry entry_make(const struct prefix *p)
 	return (struct bgp_entry){.prefix = *p, .tokens = BGP_PACE_BURST};
 }
 
-/* ---- the wanted side ---- */
+/* ---- desired routes ---- */
 
 const char *bgp_route_check(const struct bgp_route *r)
 {
@@ -253,7 +252,7 @@ static int route_ptr_cmp(const void *a, const void *b)
 	return c ? c : x < y ? -1 : x > y;
 }
 
-/* Entries for all prefixes of `sorted`: a merge into a new array, dead entries left out. */
+/* Adds an entry for every new prefix in `sorted` by merging into a new array. */
 static void merge_entries(struct bgp_rib *rib, const struct bgp_route *const *sorted, size_t n)
 {
 	struct bgp_entry *out = xreallocarray(NULL, rib->n + n ? rib->n + n : 1, sizeof(*out));
@@ -350,15 +349,15 @@ void bgp_rib_resend(struct bgp_rib *rib, unsigned families)
 }
 
 /*
- * The router has the route and keeps it, only its attributes differ. Nothing else ever waits: a
- * route that is missing there, or that leads to a node that cannot serve, costs traffic.
+ * Only attribute changes to an advertised route are rate-limited. Delaying a new route or a
+ * withdrawal would drop traffic.
  */
 static bool is_paced(const struct bgp_entry *e)
 {
 	return e->want && e->sent && !e->force;
 }
 
-/* Dirty and allowed now; a dirty one that has to wait moves *due forward. */
+/* Reports whether the entry has a change to send now. A rate-limited entry lowers *due. */
 static bool is_sendable(const struct bgp_rib *rib, struct bgp_entry *e, usec_t now, usec_t *due)
 {
 	if (!is_dirty(e) || !(family_bit(&e->prefix) & rib->families))
@@ -383,7 +382,10 @@ static void spend(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 	entry_set_sent(rib, e);
 }
 
-/* All that can ride along with the announcement of `first`. 0: its family has no next hop. */
+/*
+ * Writes an UPDATE for entry `first` and later entries with the same attributes. Returns its
+ * length, or 0 if the family has no next hop.
+ */
 static size_t put_announcements(struct bgp_rib *rib, size_t first, const struct bgp_encoding *enc,
 				usec_t now, uint8_t *out)
 {

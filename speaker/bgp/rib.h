@@ -1,10 +1,9 @@
 /*
- * Routes for one peer (adj-rib-out): what it should have and what it was told. Pure.
+ * The Adj-RIB-Out of one peer: the desired and the advertised state of each prefix. No I/O.
  *
- * A change of the wanted side costs nothing on the wire until output is asked for; then only the
- * difference goes out, routes with equal attributes share UPDATEs, announcements come before
- * withdrawals. A route whose attributes change too often is paced (a few changes at once, then one
- * a second); announcements and withdrawals go out at once, however often the prefix came and went.
+ * bgp_rib_output() encodes the difference. Routes with equal attributes share UPDATEs, and
+ * announcements precede withdrawals. Attribute changes are rate-limited per prefix with a token
+ * bucket. New routes and withdrawals are never delayed, even if the prefix flaps.
  */
 #ifndef BGP_RIB_H
 #define BGP_RIB_H
@@ -16,11 +15,11 @@
 #define BGP_PACE_BURST    4
 #define BGP_PACE_INTERVAL USEC_PER_SEC
 
-/* Attributes shared by routes; canonical, so equal attributes are the same object. */
+/* An interned, reference-counted attribute set: equal attributes are the same object. */
 struct bgp_shared {
 	struct bgp_attrs attrs;
 	size_t refs;
-	size_t n_dirty[2]; /* wanted, not sent: IPv4, IPv6 */
+	size_t n_dirty[2]; /* pending announcements: IPv4, IPv6 */
 	size_t key_len;
 	uint8_t *key;
 };
@@ -28,55 +27,61 @@ struct bgp_shared {
 struct bgp_entry {
 	struct prefix prefix;
 	bool force;              /* send again although nothing changed */
-	uint8_t tokens;          /* changes of attributes that may go out at once */
-	usec_t refilled;         /* when the tokens were last counted */
+	uint8_t tokens;          /* token bucket for attribute changes */
+	usec_t refilled;         /* time of the last token refill */
 	struct bgp_shared *want; /* NULL: must not be announced */
-	struct bgp_shared *sent; /* NULL: the peer does not have it */
+	struct bgp_shared *sent; /* NULL: not currently advertised */
 };
 
 struct bgp_rib {
 	struct bgp_entry *entries; /* ascending by prefix */
 	size_t n, cap;
 	struct table shared; /* canonical bytes -> struct bgp_shared */
-	unsigned families;   /* may be sent in this session; 0 when there is none */
-	size_t n_dirty[2];   /* of each family, sendable or not */
+	unsigned families;   /* negotiated families; 0 while the session is down */
+	size_t n_dirty[2];   /* pending changes per family, sendable or not */
 	size_t n_sent, n_want;
-	size_t scan_from; /* no dirty entry below, but for paced ones */
-	usec_t next_due;  /* nothing is sendable before */
-	bool complete;    /* the wanted side was set as a whole at least once */
-	unsigned eor;     /* families that still get an End-of-RIB */
+	size_t scan_from; /* index at which the next scan for dirty entries starts */
+	usec_t next_due;  /* earliest time at which there may be output */
+	bool complete;    /* bgp_rib_set() has been called at least once */
+	unsigned eor;     /* families with a pending End-of-RIB */
 };
 
 void bgp_rib_init(struct bgp_rib *rib);
 void bgp_rib_fini(struct bgp_rib *rib);
-/* Move all of `from` to `to` (not initialised before); nothing counts as sent any more. */
+/* Moves all routes to the uninitialized RIB `to` and marks them as not advertised. */
 void bgp_rib_move(struct bgp_rib *to, struct bgp_rib *from);
 
-/* NULL, or why this route can never be announced. */
+/* Validates a route. Returns NULL, or a static error message. */
 const char *bgp_route_check(const struct bgp_route *r);
-/* Make the wanted side exactly these routes (each checked; of equal prefixes the last counts). */
+/*
+ * Replaces all desired routes. The routes are copied and must pass bgp_route_check(). If a prefix
+ * occurs more than once, the last route wins.
+ */
 void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n);
+/* Adds or replaces one desired route. */
 void bgp_rib_add(struct bgp_rib *rib, const struct bgp_route *route);
+/* Withdraws a route. Unknown prefixes are ignored. */
 void bgp_rib_del(struct bgp_rib *rib, const struct prefix *prefix);
-void bgp_rib_clear(struct bgp_rib *rib); /* want nothing */
+void bgp_rib_clear(struct bgp_rib *rib); /* Withdraws all routes. */
 
-/* A session came up for these families: everything wanted is to be sent, then End-of-RIB. */
+/* Queues all routes of these families for a new session, followed by End-of-RIB if `eor`. */
 void bgp_rib_start(struct bgp_rib *rib, unsigned families, bool eor);
-/* The session is gone: nothing counts as sent. */
+/* Marks all routes as not advertised after the session went down. */
 void bgp_rib_stop(struct bgp_rib *rib);
-/* Send everything wanted of these families again (route refresh, other attributes). */
+/* Readvertises all routes of these families, for a route refresh or new session attributes. */
 void bgp_rib_resend(struct bgp_rib *rib, unsigned families);
 
 /*
- * The next UPDATE into out; 0 when there is nothing to send now. Routes that have no next hop in
- * this session are passed over and stay pending.
+ * Writes the next UPDATE to `out` and returns its length, or 0 if none is due. Routes without a
+ * usable next hop are skipped and stay pending.
  */
 size_t bgp_rib_output(struct bgp_rib *rib, const struct bgp_encoding *enc, usec_t now,
 		      uint8_t out[BGP_MSG_MAX]);
-/* When a paced change becomes sendable; USEC_NEVER when nothing waits. 0: ask bgp_rib_output(). */
+/* Returns when to call bgp_rib_output(): 0 for immediately, USEC_NEVER if nothing is waiting. */
 usec_t bgp_rib_deadline(const struct bgp_rib *rib);
-/* Nothing is to be sent, now or later. */
+/* Reports whether the negotiated families have no pending changes. */
 bool bgp_rib_is_settled(const struct bgp_rib *rib);
+/* Returns the number of prefixes that are yet to be advertised or withdrawn. */
 size_t bgp_rib_pending(const struct bgp_rib *rib);
 
 #endif

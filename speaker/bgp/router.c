@@ -58,7 +58,7 @@ static void refuse_peer(struct bgp_router *r, const struct bgp_peer_config *cfg,
 	bgp_event_add(&r->shared.events, BGP_EVENT_REFUSED, cfg->name, "%s", why);
 }
 
-/* Those that can have a session, by name; the others are reported. Returns how many. */
+/* Stores the valid peers in `sorted` by name and returns their count. Reports invalid peers. */
 static size_t pick_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			 const struct bgp_peer_config **sorted)
 {
@@ -101,7 +101,7 @@ static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_con
 	return p;
 }
 
-/* The same peer under a new configuration: kept, or replaced and its routes carried over. */
+/* Updates a peer in place or, if its session must be reset, replaces it and keeps its routes. */
 static struct bgp_peer *change_peer(struct bgp_router *r, struct bgp_peer *old,
 				    const struct bgp_peer_config *cfg, usec_t now)
 {

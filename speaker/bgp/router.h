@@ -1,5 +1,5 @@
 /*
- * The set of peers: configurations in, the least of resets. Pure.
+ * Manages all BGP peers and applies configuration changes with minimal session resets. No I/O.
  */
 #ifndef BGP_ROUTER_H
 #define BGP_ROUTER_H
@@ -10,72 +10,81 @@ struct bgp_router {
 	struct bgp_shared_state shared;
 	struct bgp_peer **peers; /* ascending by name */
 	size_t n_peers;
-	unsigned generation;     /* of the set of peers */
-	struct bgp_peer **dying; /* removed; freed once the shell closed their connections */
+	unsigned generation;     /* incremented by bgp_router_set_peers() */
+	struct bgp_peer **dying; /* removed peers, freed once their sockets are closed */
 	size_t n_dying, cap_dying;
 	bool draining, drain_end;
 	char *drain_reason;
 };
 
-/* Can this session run? By the same check as the BGPPeer that it is made from. */
+/*
+ * Validates a session configuration, using the BGPPeer rules. Returns false and sets `err` if
+ * invalid.
+ */
 bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 	__attribute__((warn_unused_result));
 
+/* Initializes a router without peers. Borrows `random`; see struct bgp_options for the rest. */
 void bgp_router_init(struct bgp_router *r, const struct random_source *random,
 		     const char *node_name, bool restarted);
 void bgp_router_fini(struct bgp_router *r);
 
 /*
- * The whole set of peers. A session that stays the same in all its parameters goes on untouched;
- * one that is gone ends with Cease/Peer De-configured, a changed one with Cease/Other
- * Configuration Change, its routes kept. One that cannot be is left out, as if it were gone, and
- * reported by BGP_EVENT_REFUSED.
+ * Replaces the set of peers. Sessions with unchanged parameters stay up. Removed peers get
+ * Cease/Peer De-configured. Changed peers get Cease/Other Configuration Change and reconnect with
+ * the same routes. Invalid peers are treated as removed and reported with BGP_EVENT_REFUSED.
  */
 void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			  usec_t now);
 /*
- * The whole set of routes for one peer, ascending by prefix or not; the difference is sent at once.
- * The first call also says that the set is complete: End-of-RIB waits for it, so that a router that
- * kept our routes over a restart keeps them until then. false: unknown peer or a route that cannot
- * be announced (the others are).
+ * Replaces the routes of one peer, given in any order, and queues the difference. End-of-RIB is
+ * deferred until the first call, so a graceful restart helper retains stale routes until then.
+ *
+ * Returns false and sets `err` if the peer is unknown, there are too many routes, or a route is
+ * invalid. In the last case, the valid routes are still applied.
  */
 bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct bgp_route *routes,
 			   size_t n, usec_t now, struct err *err)
 	__attribute__((warn_unused_result));
-/* One route added or replaced, one taken away; does not count as the complete set. */
+/* Adds or replaces one route. Fails like bgp_router_set_routes(), but triggers no End-of-RIB. */
 bool bgp_router_add_route(struct bgp_router *r, const char *peer, const struct bgp_route *route,
 			  usec_t now, struct err *err) __attribute__((warn_unused_result));
+/* Withdraws one route. Unknown peers and prefixes are ignored. */
 void bgp_router_del_route(struct bgp_router *r, const char *peer, const struct prefix *prefix,
 			  usec_t now);
 /*
- * Announce no more: GRACEFUL_SHUTDOWN on all routes, after `wait` withdraw them; then, with `end`,
- * Cease/Administrative Shutdown with `reason`, else the sessions stay up without routes. Each peer
- * reports BGP_EVENT_DRAINED; one that is not up at once. New routes are ignored from here. A drain
- * that is on already can be told to `end`. undrain takes it back; routes have to be set anew.
+ * Drains all peers: tags routes with GRACEFUL_SHUTDOWN (RFC 8326) and withdraws them after `wait`.
+ * If `end` is set, sessions then close with Cease/Administrative Shutdown and `reason`; otherwise
+ * they stay up. Each peer emits BGP_EVENT_DRAINED, immediately if its session is down. Route
+ * changes are ignored until the drain is canceled. A repeated call can only turn on `end`.
  */
 void bgp_router_drain(struct bgp_router *r, usec_t wait, bool end, const char *reason, usec_t now);
+/* Cancels a drain. The caller must set the routes again. */
 void bgp_router_undrain(struct bgp_router *r, usec_t now);
+/* Reports whether a drain was requested and has completed for every peer. */
 bool bgp_router_is_drained(const struct bgp_router *r);
 /*
- * End all sessions now because the process restarts: silently where graceful restart was
- * negotiated, so that the router goes on forwarding, else with Cease/Administrative Reset. A drain
- * under way is cut short: Cease at once.
+ * Closes all sessions for a process restart. Sessions with graceful restart close without a
+ * NOTIFICATION, so the peer keeps forwarding; others get Cease/Administrative Reset. Sessions that
+ * are still draining get Cease/Administrative Shutdown immediately.
  */
 void bgp_router_shutdown(struct bgp_router *r, const char *reason, usec_t now);
 
+/* Returns the named peer, valid until the next bgp_router_set_peers(), or NULL. */
 struct bgp_peer *bgp_router_find(const struct bgp_router *r, const char *peer);
 /*
- * The peer that a connection from `addr` belongs to, or NULL. ifname: where it came in, for
- * link-local addresses; vrf: of the listening socket.
+ * Returns the peer for an incoming connection from `addr`, or NULL. `ifname` is the ingress
+ * interface, compared only for link-local addresses. `vrf` is the listener's VRF.
  */
 struct bgp_peer *bgp_router_match(const struct bgp_router *r, const struct ip *addr,
 				  const char *ifname, const char *vrf);
+/* Runs expired timers. Call it at bgp_router_deadline(). */
 void bgp_router_tick(struct bgp_router *r, usec_t now);
 usec_t bgp_router_deadline(const struct bgp_router *r);
-/* Free removed peers none of whose connections is open. */
+/* Frees removed peers whose connections are all closed. */
 void bgp_router_reap(struct bgp_router *r);
 
-/* CRC-32 (IEEE) of the name, its bytes taken in little-endian order as an address. */
+/* Returns the fallback router ID for a node name: its CRC-32 (IEEE), byte-swapped. */
 uint32_t bgp_router_id_of_name(const char *name);
 
 #endif

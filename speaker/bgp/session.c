@@ -1,6 +1,5 @@
 /*
- * The messages of a session: our OPEN, judging the peer's, what was negotiated, and what each
- * message means for the state machine. See peer.h.
+ * Sends and validates OPENs, negotiates capabilities, and maps messages to FSM events. See peer.h.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -10,7 +9,10 @@
 #define NOTICE_INTERVAL  (10 * USEC_PER_SEC)
 #define REFRESH_INTERVAL USEC_PER_SEC
 
-/* RFC 4271 section 4.2: as configured; the local IPv4 address; the interface's; the node's. */
+/*
+ * Returns the BGP Identifier (RFC 4271 section 4.2). In order of preference: the configured ID, the
+ * local IPv4 address, the interface's IPv4 address, or a hash of the node name.
+ */
 static uint32_t router_id(const struct bgp_peer *p, const struct bgp_local *l)
 {
 	const struct ip *ip = l->addr.family == IP_V4 ? &l->addr : &l->v4;
@@ -55,7 +57,7 @@ void bgp_peer_send_open(struct bgp_peer *p, struct bgp_conn *c)
 		o.caps.gr = o.caps.gr_notification = true;
 		o.caps.gr_restarting = p->shared->restarted && !p->was_up;
 		o.caps.gr_time_s = cfg->restart_s;
-		/* what forwards is the kernel, whatever becomes of this process */
+		/* The kernel keeps forwarding while this process restarts. */
 		o.caps.gr_families = o.caps.gr_forwarding = cfg->families;
 		o.caps.llgr = cfg->llgr_s > 0;
 		o.caps.llgr_time_s = cfg->llgr_s;
@@ -93,7 +95,7 @@ static bool check_asn(const struct bgp_peer *p, const struct bgp_open *o, struct
 	}
 }
 
-/* What of an OPEN depends on the configuration. */
+/* Validates the peer's OPEN against the configuration. */
 static bool check_open(const struct bgp_peer *p, const struct bgp_conn *c, const struct bgp_open *o,
 		       struct bgp_error *e)
 {
@@ -112,8 +114,9 @@ static bool check_open(const struct bgp_peer *p, const struct bgp_conn *c, const
 }
 
 /*
- * RFC 4271 section 6.8 and RFC 6286 section 2.3: of two connections the one opened by the side with
- * the higher identifier (or AS, when those are equal) stays. true: c goes on.
+ * Resolves a connection collision in favor of the connection initiated by the side with the higher
+ * BGP Identifier or, on a tie, the higher ASN (RFC 4271 section 6.8, RFC 6286 section 2.3). Returns
+ * true if `c` survives.
  */
 static bool resolve_collision(struct bgp_peer *p, struct bgp_conn *c, const struct bgp_open *o,
 			      usec_t now)
@@ -126,12 +129,12 @@ static bool resolve_collision(struct bgp_peer *p, struct bgp_conn *c, const stru
 		if (other == c || other->fsm.state < BGP_ST_OPENCONFIRM)
 			continue;
 		if (other->fsm.state == BGP_ST_ESTABLISHED && p->gr) {
-			/* RFC 4724 section 5: the peer restarted and we did not see it go */
+			/* The peer restarted undetected (RFC 4724 section 5). */
 			bgp_peer_step(p, other, BGP_EV_TCP_FAILS, NULL,
 				      "the peer restarted and connected anew", now);
 			continue;
 		}
-		/* two that came in: the newer one is the one that the peer knows of */
+		/* If both connections are incoming, the older one is stale. */
 		bool c_out = c == &p->conn[0], other_out = other == &p->conn[0];
 		bool other_stays = other->fsm.state == BGP_ST_ESTABLISHED ||
 				   (c_out != other_out && other_out == ours);

@@ -1,6 +1,6 @@
 /*
- * TCP for BGP: connecting, listening, reading within a budget, writing, closing so that a last
- * NOTIFICATION arrives. Part of the shell: no decision of the protocol is made here.
+ * TCP sockets for BGP: connect, listen, read, write, and a lingering close that lets the final
+ * NOTIFICATION arrive. Contains no protocol logic.
  */
 #include <errno.h>
 #include <net/if.h>
@@ -61,7 +61,6 @@ static usec_t now_of(const struct bgp_sock *s)
 	return clock_now();
 }
 
-/* Sends what is in tx, as much as the kernel takes and the budget allows. */
 void bgp_sock_flush(struct bgp_sock *s)
 {
 	struct buf *tx = &s->peer->conn[s->conn].tx;
@@ -74,7 +73,7 @@ void bgp_sock_flush(struct bgp_sock *s)
 
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0) /* other errors come back from the read side */
+		if (n < 0) /* Fatal errors are detected by the next read. */
 			break;
 		budget -= (size_t)n < budget ? (size_t)n : budget;
 		bgp_peer_sent(s->peer, s->conn, (size_t)n, now_of(s));
@@ -104,8 +103,8 @@ static void on_linger(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 /*
- * Closing a socket with unread input makes the kernel send RST, which can overtake a NOTIFICATION:
- * so end our side only and wait a little for the peer's.
+ * Closing a socket with unread input sends an RST, which can make the peer miss the NOTIFICATION.
+ * Half-close the socket instead and wait briefly for the peer's FIN.
  */
 void bgp_sock_close(struct bgp_sock *s)
 {
@@ -131,13 +130,13 @@ void bgp_sock_close(struct bgp_sock *s)
 	ev_timer_start(b->loop, &s->timer);
 }
 
-/* The connection is over: tell the peer's machine why. */
+/* Reports a lost connection to the FSM and destroys the socket. */
 static void sock_lost(struct bgp_sock *s, int error)
 {
 	struct bgp_peer *p = s->peer;
 	size_t conn = s->conn;
 
-	/* the engine may want to send nothing more, but it asks for the close in its own way */
+	/* Report first: destroying the socket clears the want_close flag that the FSM sets. */
 	bgp_peer_disconnected(p, conn, error, clock_now());
 	bgp_sock_destroy(s);
 }
@@ -275,7 +274,7 @@ static bool take(struct bgp_listener *l, int fd, const struct sockaddr_storage *
 	return true;
 }
 
-/* What waits in the queue would wake the loop again at once, for as long as it cannot be taken. */
+/* Pauses the listener after an error such as EMFILE; its backlog would cause a busy loop. */
 static void accept_failed(struct bgp_listener *l, int error)
 {
 	struct bgp *b = l->bgp;
@@ -415,8 +414,8 @@ static void listener_key_failed(const struct ip *peer, int error)
 }
 
 /*
- * The kernel checks MD5 before we see the connection: each listener knows the keys of all peers
- * that have one, and forgets those of others, whose connections it would drop without a word.
+ * Installs the peers' MD5 keys on the listener, because the kernel verifies signatures before
+ * accept(). Deletes obsolete keys, which would make the kernel silently drop unsigned connections.
  */
 static void listener_set_keys(struct bgp *b, struct bgp_listener *l)
 {

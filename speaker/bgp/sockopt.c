@@ -1,6 +1,6 @@
 /*
- * Options of BGP's TCP sockets: MD5 signatures (RFC 2385), TTL, binding to an interface or VRF,
- * and the addresses of our end. Part of the shell.
+ * Socket options for BGP: TCP MD5 (RFC 2385), TTL, and binding to an interface or VRF. Also looks
+ * up local addresses.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -9,7 +9,7 @@
 
 #include "speaker/bgp/io.h"
 
-#define TOS_NETWORK 0xC0 /* class selector 6, as routers send it */
+#define TOS_NETWORK 0xC0 /* DSCP CS6 (network control) */
 
 int bgp_sockopt_set_md5(int fd, const struct ip *peer, const char *password)
 {

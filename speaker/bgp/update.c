@@ -1,11 +1,10 @@
 /*
- * Writing UPDATEs (RFC 4271 sections 4.3 and 5, RFC 4760, RFC 8950, RFC 1997, RFC 8092, RFC 6793,
- * draft-ietf-idr-link-bandwidth).
- * Pure.
+ * Encodes UPDATEs (RFC 4271 sections 4.3 and 5, RFC 4760, RFC 8950, RFC 1997, RFC 8092, RFC 6793,
+ * draft-ietf-idr-link-bandwidth). No I/O.
  *
- * IPv4 with an IPv4 next hop goes into the classic fields; everything else into MP_REACH_NLRI,
- * which then comes first (RFC 7606 section 5.1). IPv4 withdrawals are always classic. Attributes
- * come in ascending order of their type otherwise.
+ * IPv4 routes with an IPv4 next hop and all IPv4 withdrawals use the RFC 4271 fields. Everything
+ * else uses MP_REACH_NLRI or MP_UNREACH_NLRI as the first attribute (RFC 7606 section 5.1). The
+ * other attributes are sorted by type code.
  */
 #include <assert.h>
 
@@ -82,7 +81,7 @@ static void put_communities(struct wr *w, const struct bgp_attrs *a, bool gshut)
 		if (a->communities[i].large)
 			continue;
 		if (community_u32(&a->communities[i]) == BGP_GSHUT_COMMUNITY)
-			gshut = false; /* already among them */
+			gshut = false; /* The route already has this community. */
 		n++;
 	}
 	n += gshut;
@@ -93,7 +92,7 @@ static void put_communities(struct wr *w, const struct bgp_attrs *a, bool gshut)
 		if (a->communities[i].large)
 			continue;
 		if (gshut && community_u32(&a->communities[i]) > BGP_GSHUT_COMMUNITY) {
-			wr_u32(w, BGP_GSHUT_COMMUNITY); /* ascending */
+			wr_u32(w, BGP_GSHUT_COMMUNITY); /* Keep the list sorted. */
 			gshut = false;
 		}
 		wr_u32(w, community_u32(&a->communities[i]));
@@ -102,7 +101,7 @@ static void put_communities(struct wr *w, const struct bgp_attrs *a, bool gshut)
 		wr_u32(w, BGP_GSHUT_COMMUNITY);
 }
 
-/* Non-transitive inside the AS; a neighbour in another one would drop that. */
+/* The community is non-transitive for iBGP. It is transitive for eBGP, or peers would drop it. */
 static void put_link_bandwidth(struct wr *w, const struct bgp_encoding *enc, uint32_t bandwidth)
 {
 	float value = (float)bandwidth;
@@ -148,7 +147,7 @@ static void put_attrs(struct wr *w, const struct bgp_encoding *enc, const struct
 	}
 	if (enc->ibgp) {
 		put_attr(w, FLAG_TRANSITIVE, ATTR_LOCAL_PREF, 4);
-		wr_u32(w, enc->gshut ? 0 : local_pref); /* RFC 8326 section 4.3 */
+		wr_u32(w, enc->gshut ? 0 : local_pref); /* graceful shutdown (RFC 8326) */
 	}
 	put_communities(w, a, enc->gshut);
 	put_link_bandwidth(w, enc, a->bandwidth);
@@ -199,7 +198,7 @@ bool bgp_update_begin(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 		wr_u8(&u->w, 16);
 		wr_bytes(&u->w, nh.b, 16);
 		wr_u8(&u->w, 0);
-		u->w.end -= u->attrs_len; /* they follow the NLRI */
+		u->w.end -= u->attrs_len; /* Reserve space for the attributes after the NLRI. */
 	} else {
 		wr_bytes(&u->w, u->attrs, u->attrs_len);
 		wr_patch_u16(u->attrs_at, u->attrs_len);
@@ -218,7 +217,7 @@ void bgp_update_begin_withdraw(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 		u->attrs_at = wr_reserve(&u->w, 2);
 		put_mp_head(u, ATTR_MP_UNREACH, family);
 	} else {
-		u->w.end -= 2; /* the empty attributes' length follows */
+		u->w.end -= 2; /* Reserve space for the Total Path Attribute Length. */
 	}
 }
 

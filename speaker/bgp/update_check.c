@@ -1,7 +1,7 @@
 /*
- * Judging UPDATEs from peers: every octet is walked, nothing is kept. RFC 4271 section 6.3 as
- * revised by RFC 7606 (and 8092, 6793 for their attributes): what is wrong, how bad it is, and the
- * NOTIFICATION where the session has to end. Pure.
+ * Validates received UPDATEs without storing any routes, and selects the error handling action and
+ * NOTIFICATION. Follows RFC 4271 section 6.3 as revised by RFC 7606, and RFC 8092 and RFC 6793 for
+ * their attributes. No I/O.
  */
 #include "metallb/xalloc.h"
 #include "speaker/bgp/message.h"
@@ -21,12 +21,12 @@ enum {
 	ATTR_KNOWN = 33, /* table size */
 };
 
-/* What an attribute must look like. len: exact; mult: a multiple of, and not zero. */
+/* Validation rules for an attribute. Its length is a nonzero multiple of `mult`, or else `len`. */
 struct attr_rule {
-	const char *name; /* NULL: unknown to us */
+	const char *name; /* NULL: unrecognized attribute */
 	uint8_t flags;    /* optional and transitive bits */
 	uint8_t len, mult;
-	bool ibgp_only; /* from an eBGP peer: discarded unseen (RFC 7606 section 7) */
+	bool ibgp_only; /* ignored if received over eBGP (RFC 7606 section 7) */
 	enum bgp_verdict on_error;
 };
 
@@ -60,7 +60,7 @@ struct check {
 	size_t n_attrs;
 };
 
-/* The strongest verdict and its first reason stay. */
+/* Records an error if it is more severe than all previous errors. */
 #define VERDICT(c, v, subcode, data, len, ...)                                                     \
 	do {                                                                                       \
 		if ((v) > (c)->info->verdict) {                                                    \
@@ -70,7 +70,7 @@ struct check {
 		}                                                                                  \
 	} while (0)
 
-/* Count prefixes; false on a length that the family cannot have or that runs past the field. */
+/* Counts prefixes. Returns false if a prefix is truncated or too long for its family. */
 static bool count_nlri(struct rd r, unsigned bits, uint32_t *n)
 {
 	while (rd_left(&r) > 0) {
@@ -97,7 +97,7 @@ static bool as_path_fits(struct rd v, size_t size)
 	return !v.bad;
 }
 
-/* RFC 7606 sections 5.3 and 7.11. SAFIs and AFIs that are not ours are counted as nothing. */
+/* Validates MP_REACH_NLRI (RFC 7606 sections 5.3 and 7.11). Skips unsupported AFIs and SAFIs. */
 static bool mp_reach_fits(struct check *c, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
@@ -157,7 +157,7 @@ static void check_unknown(struct check *c, uint8_t flags, uint8_t type, const ui
 			"UPDATE: attribute %u claims to be well-known and is not", type);
 }
 
-/* One attribute, its header at `at`, `n` octets in all. */
+/* Validates an attribute with value `v`. `at` and `n` span the attribute including its header. */
 static void check_attr(struct check *c, uint8_t flags, uint8_t type, struct rd v, const uint8_t *at,
 		       size_t n)
 {
@@ -185,7 +185,7 @@ static void check_attr(struct check *c, uint8_t flags, uint8_t type, struct rd v
 			"UPDATE: %s is malformed (%zu octets)", rule->name, n);
 }
 
-/* RFC 7606 section 3 (j): an attribute that overruns its list ends the walk. */
+/* Validates all attributes, stopping at one that overruns the list (RFC 7606 section 4). */
 static void check_attrs(struct check *c, struct rd r)
 {
 	while (rd_left(&r) > 0) {

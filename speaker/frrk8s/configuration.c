@@ -1,9 +1,9 @@
 /*
- * One router per (AS, router ID, VRF), the neighbours in it, and for each what it is told. frr-k8s
- * merges this with what other FRRConfigurations say of the node, so nothing is received from a
- * neighbour unless one of those asks for it.
+ * Builds one router per (ASN, router ID, VRF), with its neighbors and their advertisements. No
+ * received routes are accepted unless another FRRConfiguration for the node allows them; frr-k8s
+ * merges all of these objects.
  *
- * Order is by the texts that MetalLB sorts by: an object says the same thing in the same way.
+ * Lists are sorted by the same string keys as in MetalLB, so that both produce the same spec.
  */
 #include "speaker/frrk8s/configuration.h"
 
@@ -21,7 +21,7 @@ struct neighbor {
 	const char *router_key, *key;
 };
 
-/* A route of a neighbour with its prefix as text. */
+/* A route advertised to a neighbor, with its formatted prefix. */
 struct path {
 	const char *text;
 	const struct announce_path *path;
@@ -55,7 +55,7 @@ static void texts_sort_unique(struct texts *t)
 	t->n = n;
 }
 
-/* ---- JSON: members that are not set are left out ---- */
+/* ---- JSON helpers: unset values are omitted ---- */
 
 static void add_text(json_object *o, const char *name, const char *value)
 {
@@ -99,7 +99,7 @@ static json_object *texts_json(const struct texts *t)
 	return out;
 }
 
-/* ---- routes of a neighbour ---- */
+/* ---- advertisements ---- */
 
 static bool has_community(const struct announce_path *p, const char *community)
 {
@@ -151,7 +151,7 @@ static json_object *with_local_prefs(const struct path *paths, size_t n)
 	json_object *out = json_object_new_array();
 	uint32_t last = 0;
 
-	/* the next higher preference, until there is none */
+	/* Emit one entry per distinct local preference, in ascending order. */
 	for (;;) {
 		uint32_t next = 0;
 
@@ -180,14 +180,14 @@ static void add_unless_empty(json_object *o, const char *name, json_object *list
 		json_object_put(list);
 }
 
-/* A session carries its own family, unless it is to carry both. */
+/* Dual-stack and unnumbered sessions carry both families; others only that of the peer address. */
 static bool carries(const struct config_peer *p, const struct prefix *prefix)
 {
 	return p->dual_stack || p->address.family == IP_NONE ||
 	       p->address.family == prefix->ip.family;
 }
 
-/* What the neighbour is told; its prefixes are added to `all`. */
+/* Builds a neighbor's toAdvertise field and adds its prefixes to `all`. */
 static json_object *advertise_json(const struct frr_input *in, const struct config_peer *peer,
 				   struct arena *a, struct texts *all)
 {
@@ -208,7 +208,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 		texts_add(all, paths[n++].text);
 	}
 	if (n > 1)
-		qsort(paths, n, sizeof(*paths), by_text); /* the text comes first in it */
+		qsort(paths, n, sizeof(*paths), by_text); /* `text` is the first member. */
 	texts_sort_unique(&own);
 	add_unless_empty(allowed, "prefixes", texts_json(&own));
 	free(own.items);
@@ -218,7 +218,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 	return out;
 }
 
-/* ---- neighbours and routers ---- */
+/* ---- neighbors and routers ---- */
 
 static void add_password(json_object *o, const struct config_peer *p, bool pass_secrets)
 {
@@ -294,7 +294,7 @@ static int neighbor_cmp(const void *pa, const void *pb)
 	return r ? r : strcmp(a->peer->name, b->peer->name);
 }
 
-/* The router of list[0] with those behind it that share its key; *n gets their number. */
+/* Builds a router from the leading neighbors with the same router key. *n receives their count. */
 static json_object *router_json(const struct frr_input *in, const struct neighbor *list, size_t max,
 				struct arena *a, size_t *n)
 {
@@ -352,9 +352,11 @@ static json_object *bfd_json(const struct config_bfd *b)
 	return o;
 }
 
-/* ---- the whole ---- */
+/* ---- spec ---- */
 
-/* MetalLB assumes that the hostname label equals the node name, which a long name cannot. */
+/*
+ * MetalLB assumes that the hostname label equals the node name, but long names do not fit a label.
+ */
 static const char *hostname_of(const struct frr_input *in)
 {
 	const char *label = in->node_labels ? labels_get(in->node_labels, HOSTNAME_LABEL) : NULL;

@@ -1,7 +1,7 @@
 /*
- * What a node says in its FRRConfiguration (frrk8s.metallb.io/v1beta1): peers and routes in the
- * words of frr-k8s. Field names, grouping and order are MetalLB's, so that one may take over the
- * other's object unchanged. Pure.
+ * Renders a node's peers and routes as an FRRConfiguration (frrk8s.metallb.io/v1beta1). Fields,
+ * grouping and order match MetalLB, so either implementation can adopt the other's object
+ * unchanged. No I/O.
  */
 #ifndef METALLB_SPEAKER_FRRK8S_CONFIGURATION_H
 #define METALLB_SPEAKER_FRRK8S_CONFIGURATION_H
@@ -12,20 +12,20 @@ struct json_object;
 
 struct frr_input {
 	const struct config *cfg;
-	const struct config_peer *const *peers; /* that have a session on this node */
+	const struct config_peer *const *peers; /* the peers that apply to this node */
 	size_t n_peers;
-	const struct announce_route *const *routes; /* of all services announced here */
+	const struct announce_route *const *routes; /* all routes that this node advertises */
 	size_t n_routes;
 	const char *node;
-	bool pass_secrets; /* name password Secrets in place of writing the passwords */
+	bool pass_secrets; /* Reference password Secrets instead of inlining the passwords. */
 	const struct labels *node_labels; /* NULL if unknown */
 };
 
-/* The object's spec; NULL when there is no peer, thus nothing to say. The caller's to put. */
+/* Builds the spec, or returns NULL if there are no peers. Release it with json_object_put(). */
 struct json_object *frr_configuration_spec(const struct frr_input *in);
-/* The name of a node's object; the caller frees. */
+/* Returns the name of a node's FRRConfiguration. The caller frees it. */
 char *frr_configuration_name(const char *node);
-/* A copy for logs, without passwords. The caller's to put. */
+/* Returns a copy with passwords redacted, for logging. Release it with json_object_put(). */
 struct json_object *frr_configuration_masked(struct json_object *spec);
 
 #endif

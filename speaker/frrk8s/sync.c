@@ -71,7 +71,7 @@ static void add_text(struct json_object *o, const char *name, const char *value)
 	json_object_object_add(o, name, json_object_new_string(value));
 }
 
-/* Others' labels, annotations and finalizers stay. */
+/* Builds the metadata, preserving existing labels, annotations and finalizers on update. */
 static struct json_object *metadata_of(const struct frr_sync *s, enum frr_step step)
 {
 	struct json_object *old = step == FRR_UPDATE ? member(s->seen, "metadata") : NULL;

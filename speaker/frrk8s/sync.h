@@ -1,9 +1,10 @@
 /*
- * Keeps one object of the API server as it should be: what is wanted, what was seen, what was
- * written, and from these the next step. Pure.
+ * Reconciles one FRRConfiguration: determines the next API request from the desired spec, the
+ * observed object and the last write. No I/O. Functions take their own references to JSON
+ * arguments.
  *
- * The server may add defaults to what we write or drop fields that its schema lacks. So what counts
- * as unchanged is not the text that we sent but what the server made of it.
+ * The API server may apply defaults and prune unknown fields. Drift is therefore detected against
+ * the spec that the server returned for the last write, not the spec that was sent.
  */
 #ifndef METALLB_SPEAKER_FRRK8S_SYNC_H
 #define METALLB_SPEAKER_FRRK8S_SYNC_H
@@ -12,33 +13,35 @@
 
 struct json_object;
 
-/* Who wrote the object: only such objects are removed when the backend is another one. */
+/* Marks our objects. Only these are deleted when another BGP backend is selected. */
 #define FRR_WRITER_ANNOTATION "metallb.io/written-by"
 #define FRR_WRITER            "metallb-c"
 
 enum frr_step { FRR_NOTHING, FRR_CREATE, FRR_UPDATE, FRR_DELETE };
 
-/* Zeroed: nothing is decided yet, thus nothing is done. */
+/* Zero-initialize it and set `ns` and `name`. Nothing is written before frr_sync_want(). */
 struct frr_sync {
 	const char *ns, *name;      /* borrowed */
-	bool decided;               /* it is known what is wanted */
-	struct json_object *wanted; /* spec; NULL: no object */
-	struct json_object *seen;   /* the whole object; NULL: there is none */
-	/* The last write: the spec that was sent, and what the server answered. */
+	bool decided;               /* The desired state is known. */
+	struct json_object *wanted; /* desired spec; NULL if the object should not exist */
+	struct json_object *seen;   /* observed object; NULL if it does not exist */
+	/* The spec of the last write, as sent and as returned by the API server. */
 	struct json_object *sent, *settled;
 };
 
+/* Releases all JSON references. */
 void frr_sync_fini(struct frr_sync *s);
-/* false when that was wanted already. NULL: no object. */
+/* Sets the desired spec, or NULL to delete the object. Returns true if it changed. */
 bool frr_sync_want(struct frr_sync *s, struct json_object *spec);
-/* The object as it is now, NULL when it is gone. */
+/* Records the observed object, or NULL if it does not exist. */
 void frr_sync_see(struct frr_sync *s, struct json_object *object);
+/* Returns the API request needed to reach the desired state. */
 enum frr_step frr_sync_next(const struct frr_sync *s);
-/* The object to send for FRR_CREATE or FRR_UPDATE. The caller's to put. */
+/* Builds the request body for FRR_CREATE or FRR_UPDATE. Release it with json_object_put(). */
 struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step);
-/* The server did it. sent: the spec that was sent; answer: its object; both NULL for FRR_DELETE. */
+/* Records a successful write: the spec sent and the object returned, both NULL for FRR_DELETE. */
 void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *answer);
-/* Did one of ours write this object? */
+/* Reports whether the object's FRR_WRITER_ANNOTATION is FRR_WRITER. */
 bool frr_object_is_ours(struct json_object *object);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "speaker/gossip/message.h"
 
-/* How many maps follow the type byte; 0: the message is none that has any here. */
+/* Returns the number of maps after the type byte, or 0 for types unsupported on streams. */
 static int64_t maps_of(uint8_t type)
 {
 	switch (type) {
@@ -17,7 +17,7 @@ static int64_t maps_of(uint8_t type)
 	}
 }
 
-/* The header of a push/pull is there; false: it makes no sense. */
+/* Reads the counts from a complete push/pull header. Returns false if it is invalid. */
 static bool take_header(struct gsp_framing *f, const uint8_t *data, size_t end)
 {
 	struct rd r = rd_init(data + f->at, end - f->at);
@@ -43,7 +43,7 @@ bool gsp_framing_is_done(struct gsp_framing *f, const void *data, size_t len)
 
 		return !r.bad && (n > GSP_STREAM_MAX || n <= rd_left(&r));
 	}
-	if (r.bad || len < f->at) /* less than before: of another stream */
+	if (r.bad || len < f->at) /* Data shorter than before belongs to another stream. */
 		return false;
 	if (f->at == 0) {
 		f->at = 1;

@@ -1,6 +1,6 @@
 /*
- * Where the message on a stream ends, found while its bytes arrive: each is looked at once, however
- * small the pieces are. Pure.
+ * Finds the end of a memberlist message on a TCP stream. Parsing is incremental, so it takes linear
+ * time however the stream is segmented. No I/O.
  */
 #ifndef GOSSIP_FRAMING_H
 #define GOSSIP_FRAMING_H
@@ -10,17 +10,17 @@
 #define GSP_STREAM_MAX (20u << 20) /* bytes of one stream message */
 #define GSP_NODES_MAX  (1 << 20)   /* node states in one push/pull */
 
-/* All zero: nothing has arrived. */
+/* Parser state. Zero-initialize it for each stream. */
 struct gsp_framing {
-	struct mpack_cursor cursor; /* in the map under way */
-	size_t at;                  /* where that begins; 0: at the type byte */
-	int64_t maps, tail;         /* still to come, and the raw bytes behind them */
-	bool in_header;             /* of a push/pull, which says how many there are */
+	struct mpack_cursor cursor; /* position within the current map */
+	size_t at;                  /* offset of the current map; 0 before the type byte is read */
+	int64_t maps, tail;         /* remaining maps, and bytes of user state after them */
+	bool in_header; /* The current map is a push/pull header, which has the counts. */
 };
 
 /*
- * The message at data (its type byte first), of which len bytes are there, is complete; or it is
- * such that more bytes would not help, which its reader finds out.
+ * Reports whether the message is complete, or malformed so that more data would not help. `data`
+ * holds all bytes received so far, starting with the type byte.
  */
 bool gsp_framing_is_done(struct gsp_framing *f, const void *data, size_t len);
 

@@ -1,6 +1,6 @@
 /*
- * Gossip on real sockets: the membership engine (swim.h) on the event loop, UDP and TCP on one
- * port. The shell: it owns sockets and timers and decides nothing.
+ * Runs the membership engine (swim.h) on the event loop, with UDP and TCP on the same port. Owns
+ * the sockets and timers and contains no protocol logic.
  */
 #ifndef GOSSIP_GOSSIP_H
 #define GOSSIP_GOSSIP_H
@@ -13,18 +13,19 @@
 
 struct gossip;
 
-/* Called with every output but packets and connections. The engine may be fed in it. */
+/* Receives all outputs except packets and dials. The callback may pass input to the engine. */
 typedef void (*gossip_output_fn)(void *user, const struct swim_output *o);
 
 /*
- * Bind cfg->addr and cfg->port (both UDP and TCP) and make the engine. 0 or -errno with the reason
- * in err. gossip_flush() starts it.
+ * Binds UDP and TCP sockets to cfg->addr and cfg->port and creates the engine. Call gossip_flush()
+ * to start it. Returns 0, or -errno with a message in `err`.
  */
 int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_output_fn on_output,
 	       void *user, struct gossip **out, struct err *err);
-struct gossip *gossip_free(struct gossip *g); /* NULL is fine; returns NULL */
+struct gossip *gossip_free(struct gossip *g); /* Accepts and returns NULL. */
+/* Returns the membership engine, which is owned by `g`. */
 struct swim *gossip_swim(const struct gossip *g);
-/* After any input to the engine: send, tell, arm the timer. */
+/* Sends packets, delivers events and rearms the timer. Call it after any input to the engine. */
 void gossip_flush(struct gossip *g);
 
 #endif

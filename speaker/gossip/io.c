@@ -1,7 +1,6 @@
 /*
- * Sockets and timers of the gossip engine: one UDP socket, one TCP listener, the connections that
- * came in and those that the engine asked for. After every input the engine's outputs are carried
- * out and its one timer is armed again.
+ * Sockets and timers of the gossip engine: one UDP socket, one TCP listener, and the incoming and
+ * outgoing connections. Every input is followed by gossip_flush().
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -17,12 +16,12 @@
 #include "metallb/xalloc.h"
 #include "speaker/gossip/gossip.h"
 
-#define PACKETS_PER_WAKE 64  /* datagrams read before the loop turns */
-#define ACCEPTED_MAX     128 /* connections at once; the engine bounds those that it asks for */
-#define ACCEPT_PAUSE     0.1 /* seconds, when the process has no room for a connection */
-#define STREAM_BYTES_MAX (40 << 20) /* received on all connections together, not yet complete */
+#define PACKETS_PER_WAKE 64         /* datagrams read per loop iteration */
+#define ACCEPTED_MAX     128        /* incoming connections; the engine limits outgoing ones */
+#define ACCEPT_PAUSE     0.1        /* seconds to back off after accept() fails */
+#define STREAM_BYTES_MAX (40 << 20) /* buffered input across all connections */
 #define READ_MAX         65536
-#define UDP_BUFFER       (2 << 20) /* bytes asked of the kernel for the UDP socket */
+#define UDP_BUFFER       (2 << 20) /* SO_RCVBUF of the UDP socket, in bytes */
 
 struct stream {
 	struct list link;
@@ -31,7 +30,7 @@ struct stream {
 	ev_io io;
 	ev_timer timer;
 	bool dialled, writing;
-	uint32_t id; /* of a dialled one */
+	uint32_t id; /* dial ID of an outgoing connection */
 	struct gsp_framing framing;
 	struct buf in, out;
 	size_t written;
@@ -43,7 +42,7 @@ struct gossip {
 	gossip_output_fn on_output;
 	void *user;
 	usec_t tcp_timeout;
-	struct ip addr; /* bound */
+	struct ip addr; /* bind address */
 	int udp, tcp;
 	ev_io udp_io, tcp_io;
 	ev_timer timer, accept_pause;
@@ -74,7 +73,7 @@ static void stream_close(struct stream *st)
 	free(st);
 }
 
-/* The connection is over without a complete answer. */
+/* Closes a failed connection. For an outgoing connection, reports EOF to the engine. */
 static void stream_fail(struct stream *st)
 {
 	struct gossip *g = st->g;
@@ -91,7 +90,7 @@ static void stream_wait(struct stream *st, int events)
 	ev_io_start(st->g->loop, &st->io);
 }
 
-/* Returns false when the stream is gone. */
+/* Writes pending output. Returns false if the stream was closed and freed. */
 static bool stream_write(struct stream *st)
 {
 	while (st->written < st->out.len) {
@@ -109,7 +108,7 @@ static bool stream_write(struct stream *st)
 		st->written += (size_t)n;
 	}
 	st->writing = false;
-	if (!st->dialled) { /* the answer is out: nothing more to say */
+	if (!st->dialled) { /* The reply is complete. */
 		shutdown(st->fd, SHUT_WR);
 		stream_close(st);
 		return false;
@@ -119,7 +118,7 @@ static bool stream_write(struct stream *st)
 	return true;
 }
 
-/* Connections that an answer is being written to. */
+/* Returns the number of incoming connections that are writing a reply. */
 static unsigned answering(const struct gossip *g)
 {
 	const struct list *pos;
@@ -133,7 +132,7 @@ static unsigned answering(const struct gossip *g)
 	return n;
 }
 
-/* What the engine makes of the bytes so far. */
+/* Passes the buffered input to the engine, then replies, closes or keeps reading. */
 static void stream_consider(struct stream *st, bool eof)
 {
 	struct gossip *g = st->g;
@@ -159,7 +158,7 @@ static void stream_consider(struct stream *st, bool eof)
 	stream_write(st);
 }
 
-/* The accepted connection that holds most, which a stranger's may do without a key. */
+/* Returns the incoming connection with the most buffered input, which may be unauthenticated. */
 static struct stream *stream_find_largest(const struct gossip *g)
 {
 	struct stream *largest = NULL;
@@ -174,7 +173,10 @@ static struct stream *stream_find_largest(const struct gossip *g)
 	return largest;
 }
 
-/* Room for n more bytes of st, at the expense of the largest; false: it is that itself. */
+/*
+ * Makes room for `n` more bytes by evicting the largest incoming connection if necessary. Returns
+ * false if that is `st` itself or too little memory was freed.
+ */
 static bool stream_make_room(struct stream *st, size_t n)
 {
 	struct gossip *g = st->g;
@@ -252,7 +254,7 @@ static struct stream *stream_new(struct gossip *g, int fd, bool dialled, usec_t 
 	return st;
 }
 
-/* What a new connection pushes out: the oldest that has said nothing, else the oldest. */
+/* Picks the incoming connection to evict: the oldest that has sent nothing, or else the oldest. */
 static struct stream *stream_to_give_up(const struct gossip *g)
 {
 	struct stream *oldest = NULL;
@@ -269,7 +271,7 @@ static struct stream *stream_to_give_up(const struct gossip *g)
 	return oldest;
 }
 
-/* Those that wait would wake the loop again at once, for as long as they cannot be taken. */
+/* Pauses the listener after an error such as EMFILE; its backlog would cause a busy loop. */
 static void accept_failed(struct gossip *g, int error)
 {
 	if (error == EAGAIN || error == EINTR || error == ECONNABORTED)
@@ -317,7 +319,7 @@ static void dial(struct gossip *g, struct swim_output *o)
 	usec_t now = clock_now();
 	socklen_t local_len = sockaddr_from_ip(&g->addr, 0, &local);
 
-	/* from the bound address, so that the peer sees the node that it knows */
+	/* Use the bind address as the source, so that the peer sees the advertised node IP. */
 	if (fd >= 0 && g->addr.family == o->addr.family && !ip_is_unspecified(&g->addr) &&
 	    bind(fd, (struct sockaddr *)&local, local_len) < 0) {
 		close(fd);
@@ -377,7 +379,7 @@ static void on_udp(struct ev_loop *loop, ev_io *io, int events)
 	gossip_flush(g);
 }
 
-/* ---- carrying out ---- */
+/* ---- engine outputs ---- */
 
 void gossip_flush(struct gossip *g)
 {
@@ -405,7 +407,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	gossip_flush(g);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static int bind_socket(const struct swim_config *cfg, int type, int *out)
 {
@@ -431,8 +433,8 @@ static int bind_socket(const struct swim_config *cfg, int type, int *out)
 }
 
 /*
- * Bound to every address: advertise the one that packets to elsewhere would come from. Nothing is
- * sent.
+ * Finds the address to advertise for a wildcard bind: the source address of the default route.
+ * Connecting a UDP socket sends no packet.
  */
 static int own_address(const struct ip *bound, struct ip *out)
 {

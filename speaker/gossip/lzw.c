@@ -1,7 +1,6 @@
 /*
- * LZW, least significant bit first, 8-bit literals, 12-bit codes. The exact points at which codes
- * get wider and the table is cleared follow the memberlist fact sheet, since both ends must agree
- * on them. Pure.
+ * LZW compression; see lzw.h. Codes must widen and the table must be cleared at exactly the same
+ * points as in memberlist. No I/O.
  */
 #include "speaker/gossip/lzw.h"
 
@@ -16,7 +15,7 @@
 #define MAX_WIDTH 12u
 #define MAX_CODE  ((1u << MAX_WIDTH) - 1)
 #define NO_CODE   UINT16_MAX
-#define HASH_SIZE 8192u /* twice the codes there can be, a power of two */
+#define HASH_SIZE 8192u /* twice the number of codes; a power of two */
 
 struct bit_writer {
 	struct buf *out;
@@ -57,7 +56,7 @@ static size_t encoder_slot(const struct encoder *e, uint32_t key)
 	return i;
 }
 
-/* Count one more code; true when the table was full and has been cleared. */
+/* Allocates the next code. Returns true if the table was full and has been cleared. */
 static bool encoder_advance(struct encoder *e)
 {
 	e->hi++;
@@ -129,7 +128,7 @@ static bool read_code(struct decoder *d, uint32_t *code)
 	return true;
 }
 
-/* The bytes of an entry, written to the end of scratch; returns where they start. */
+/* Expands a code into the end of d->scratch and returns the start of the bytes. */
 static const uint8_t *expand(struct decoder *d, uint32_t code)
 {
 	uint8_t *p = d->scratch + sizeof(d->scratch);
@@ -150,7 +149,9 @@ static void decoder_reset(struct decoder *d)
 	d->full = false;
 }
 
-/* Enter `last` + `first` as the next entry (not after a clear: there is no last then). */
+/*
+ * Adds the entry `last` + `first`. Right after a clear code, `last` is NO_CODE and none is added.
+ */
 static void decoder_advance(struct decoder *d, uint32_t last, uint8_t first)
 {
 	if (d->full)
@@ -190,7 +191,7 @@ const char *lzw_decompress(const void *data, size_t len, size_t max, struct buf 
 		bool known = code < CLEAR || code < d->hi;
 		bool self = !d->full && last != NO_CODE && code == d->hi;
 
-		if (!known && !self) /* self: the last string and its own first byte */
+		if (!known && !self) /* self: the previous string plus its first byte */
 			return "compressed data has a code that is not in the table";
 		const uint8_t *p = expand(d, known ? code : last);
 		size_t n = (size_t)(d->scratch + sizeof(d->scratch) - p);

@@ -1,6 +1,6 @@
 /*
- * LZW as memberlist uses it (compress message, algorithm 0): codes packed least significant bit
- * first, 8-bit literals, at most 12-bit codes, 256 clears the table, 257 ends. Pure.
+ * The LZW variant of memberlist's compress message (algorithm 0): LSB-first packing, 8-bit
+ * literals, codes of up to 12 bits, clear code 256 and end code 257. No I/O.
  */
 #ifndef GOSSIP_LZW_H
 #define GOSSIP_LZW_H
@@ -10,12 +10,12 @@
 
 #include "metallb/buf.h"
 
-/* Append the compressed form of data to out. */
+/* Appends the compressed data to `out`. */
 void lzw_compress(const void *data, size_t len, struct buf *out);
 
 /*
- * Append the plain form to out. NULL when good, else the reason: truncated, a code that is not in
- * the table, or more than `max` bytes (a bomb).
+ * Appends the decompressed data to `out`. Returns NULL, or a static error message if the input is
+ * truncated, has an invalid code, or expands to more than `max` bytes (a decompression bomb).
  */
 const char *lzw_decompress(const void *data, size_t len, size_t max, struct buf *out);
 

@@ -1,6 +1,6 @@
 /*
- * memberlist's messages: one table per type drives both directions. Names and order of the fields
- * are those on the wire (keys ascending). Pure.
+ * The memberlist message codec. One table per message type drives encoding and decoding, and lists
+ * the fields by wire name in wire order (alphabetical). No I/O.
  */
 #include "speaker/gossip/message.h"
 
@@ -77,7 +77,7 @@ static const struct field user_fields[] = {F("UserMsgLen", INT, user_msg_len)};
 static const struct field compress_fields[] = {F("Algo", U8, algo), F("Buf", BYTES, buf)};
 static const struct field error_fields[] = {F("Error", TEXT, error)};
 
-/* Fields in the order in which Go declares them: only for messages that come as arrays. */
+/* Field order of the Go structs, used to decode messages that are encoded as arrays. */
 static const char *const ping_declared[] = {"SeqNo", "Node", "SourceAddr", "SourcePort",
 					    "SourceNode"};
 static const char *const indirect_declared[] = {"SeqNo", "Target",     "Port",       "Node",
@@ -208,7 +208,7 @@ void gsp_encode_node_state(const struct gsp_msg *m, struct buf *out)
 struct decoding {
 	const struct layout *layout;
 	struct gsp_msg *m;
-	const uint8_t *input, *end; /* where decoded byte strings must lie */
+	const uint8_t *input, *end; /* Decoded byte strings must point into this range. */
 };
 
 static const char *set_uint(struct gsp_msg *m, const struct field *f, const struct mpack_value *v)
@@ -256,7 +256,7 @@ static const char *set_bool(struct gsp_msg *m, const struct field *f, const stru
 	return NULL;
 }
 
-/* Byte strings written as arrays of integers sit in scratch memory: only short ones are kept. */
+/* Sets a byte string field. The legacy array encoding is accepted for up to 16 bytes. */
 static const char *set_bytes(struct gsp_msg *m, const struct field *f, const struct mpack_value *v,
 			     const struct decoding *d)
 {
@@ -265,7 +265,7 @@ static const char *set_bytes(struct gsp_msg *m, const struct field *f, const str
 	if (v->type == MPACK_BYTES)
 		b = (struct gsp_bytes){v->p, v->n};
 	else if (v->type == MPACK_ARRAY && f->kind == BYTES && v->p && v->n <= 16) {
-		/* find the same bytes in the input: a fixint array is its elements' bytes */
+		/* v->p is temporary, but a fixint array has the same bytes in the input. */
 		const uint8_t *at = memmem(d->input, (size_t)(d->end - d->input), v->p, v->n);
 
 		if (v->n && !at)
@@ -371,7 +371,7 @@ const char *gsp_decompress(struct rd *r, struct buf *out)
 
 uint32_t gsp_crc32(const void *data, size_t len)
 {
-	/* the polynomial 0xedb88320 (reflected) applied to each byte */
+	/* lookup table for the reflected polynomial 0xedb88320 */
 	static const uint32_t table[256] = {
 		0x00000000, 0x77073096, 0xee0e612c, 0x990951ba, 0x076dc419, 0x706af48f, 0xe963a535,
 		0x9e6495a3, 0x0edb8832, 0x79dcb8a4, 0xe0d5e91e, 0x97d2d988, 0x09b64c2b, 0x7eb17cbd,

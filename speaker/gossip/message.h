@@ -1,8 +1,9 @@
 /*
- * memberlist's messages as structs: encode, decode, and the layers around them (compound, compress,
- * CRC). Encryption and labels are in seal.h. Pure.
+ * Encodes and decodes memberlist messages and their compound, compress and CRC wrappers. Encryption
+ * and labels are in seal.h. No I/O.
  *
- * Decoded byte strings point into the bytes they were decoded from.
+ * Decoders return NULL on success or a static error message. Decoded byte strings point into the
+ * input.
  */
 #ifndef GOSSIP_MESSAGE_H
 #define GOSSIP_MESSAGE_H
@@ -35,17 +36,17 @@ enum gsp_type {
 enum gsp_state { GSP_ST_ALIVE = 0, GSP_ST_SUSPECT = 1, GSP_ST_DEAD = 2, GSP_ST_LEFT = 3 };
 
 #define GSP_COMPOUND_PARTS_MAX 255
-#define GSP_DEPTH_MAX          8           /* compound and compress inside each other */
+#define GSP_DEPTH_MAX          8           /* maximum nesting of compound and compress messages */
 #define GSP_PLAIN_MAX          (40u << 20) /* decompressed bytes */
 #define GSP_VSN_LEN            6
 
-/* A byte string; p is NULL for nil (which means the same as empty, but is other bytes). */
+/* A byte string. `p` is NULL for nil, which is equivalent to empty but encoded differently. */
 struct gsp_bytes {
 	const uint8_t *p;
 	size_t n;
 };
 
-/* The fields of all messages; which of them a type has is in the tables of message.c. */
+/* The fields of all message types. The tables in message.c list the fields of each type. */
 struct gsp_msg {
 	struct gsp_bytes node, name, from, source_node, addr, target, source_addr, payload, meta,
 		vsn, buf, error;
@@ -56,33 +57,31 @@ struct gsp_msg {
 	bool nack, join;
 };
 
-/* Append type byte and body. type: any whose body is a map. */
+/* Appends the type byte and body. `type` must be a type whose body is a MessagePack map. */
 void gsp_encode(enum gsp_type type, const struct gsp_msg *m, struct buf *out);
-/* Append one node state of a push/pull (a map without a type byte). */
+/* Appends one node state of a push/pull (a map without a type byte). */
 void gsp_encode_node_state(const struct gsp_msg *m, struct buf *out);
 
-/*
- * Decode the map at r (behind the type byte) and advance r past it. NULL when good, else the
- * reason; then nothing of *m may be used.
- */
+/* Decodes the map that follows the type byte and advances `r`. On error, *m is undefined. */
 const char *gsp_decode(enum gsp_type type, struct rd *r, struct gsp_msg *m);
+/* Like gsp_decode(), for one node state of a push/pull. */
 const char *gsp_decode_node_state(struct rd *r, struct gsp_msg *m);
 
-/* Join messages (each with its type byte) to one compound; at most GSP_COMPOUND_PARTS_MAX. */
+/* Appends a compound of 1 to GSP_COMPOUND_PARTS_MAX messages, each including its type byte. */
 void gsp_compound(const struct gsp_bytes *parts, size_t n, struct buf *out);
-/* Append the compressed form of a whole message: type 9 and its map. */
+/* Appends a GSP_COMPRESS message that wraps `msg`. */
 void gsp_compress(const void *msg, size_t len, struct buf *out);
-/* Append the plain message that the body r of a compress message holds. NULL or the reason. */
+/* Decompresses the body of a GSP_COMPRESS message and appends the inner message to `out`. */
 const char *gsp_decompress(struct rd *r, struct buf *out);
-/* CRC-32 (IEEE 802.3), as the CRC header carries it. */
+/* Returns the CRC-32 (IEEE 802.3) for the GSP_CRC header. */
 uint32_t gsp_crc32(const void *data, size_t len);
 
-/*
- * Take one decrypted packet apart: CRC, compress, compound to any depth up to GSP_DEPTH_MAX; every
- * plain message is handed to `on_message` (type byte first). NULL, or the reason why (the rest of)
- * the packet was dropped.
- */
+/* Receives one message, starting with its type byte. `msg` is valid only during the call. */
 typedef void (*gsp_on_message)(void *user, const uint8_t *msg, size_t len);
+/*
+ * Verifies the CRC of a decrypted packet, if present, unwraps compress and compound messages, and
+ * calls `on_message` for each inner message. An error drops the rest of the packet.
+ */
 const char *gsp_unpack(const uint8_t *packet, size_t len, gsp_on_message on_message, void *user);
 
 #endif

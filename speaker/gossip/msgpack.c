@@ -1,7 +1,6 @@
 /*
- * Reading and writing the MessagePack that memberlist peers exchange. A scan checks every bound
- * first; only then msgpack-c unpacks, whose memory use is thereby limited by the input's length.
- * Pure.
+ * Reads and writes memberlist's MessagePack. All lengths are validated before msgpack-c unpacks the
+ * input, so memory use is proportional to the input size. No I/O.
  */
 #include "speaker/gossip/msgpack.h"
 
@@ -111,7 +110,9 @@ size_t mpack_scan(const struct rd *from)
 	return mpack_follow(&c, from->p, rd_left(from)) == MPACK_END ? c.at : 0;
 }
 
-/* An array of small integers as the bytes it stands for; NULL when it is anything else. */
+/*
+ * Converts an array of integers up to 255 to bytes, which the caller frees. Otherwise returns NULL.
+ */
 static uint8_t *array_bytes(const msgpack_object_array *a)
 {
 	uint8_t *bytes = xmalloc(a->size);

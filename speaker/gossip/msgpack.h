@@ -1,7 +1,7 @@
 /*
- * The subset of MessagePack that memberlist's messages use: flat maps of integers, booleans and
- * byte strings. Reading skips what is not known. Bounds are checked here, before any library sees
- * the bytes: msgpack-c reserves memory by the announced count. Pure.
+ * The subset of MessagePack that memberlist uses: flat maps of integers, booleans and byte strings.
+ * Input is bounds-checked before it reaches msgpack-c, which allocates memory based on untrusted
+ * element counts. No I/O.
  */
 #ifndef GOSSIP_MSGPACK_H
 #define GOSSIP_MSGPACK_H
@@ -15,17 +15,19 @@
 
 #define MPACK_DEPTH_MAX 16
 
-/* The way through one element whose bytes are still arriving; all zero at its beginning. */
+/* The state of an incremental scan over one element. Zero-initialize it. */
 struct mpack_cursor {
-	uint64_t left[MPACK_DEPTH_MAX + 1]; /* elements to come, per level */
+	uint64_t left[MPACK_DEPTH_MAX + 1]; /* remaining elements per nesting level */
 	unsigned depth;
-	size_t at; /* where the next one begins, or will */
+	size_t at; /* offset of the next element; may be beyond the received data */
 };
 enum mpack_found { MPACK_MORE, MPACK_END, MPACK_BAD };
-/* Go on with what is there now. MPACK_END: the element has c->at bytes. */
+/* Resumes the scan, given all bytes so far. On MPACK_END, c->at is the element's length. */
 enum mpack_found mpack_follow(struct mpack_cursor *c, const uint8_t *data, size_t len);
-/* The length of the one element at r, all nested ones included; r is not moved. 0: truncated, too
- * deep, or a reserved format. */
+/*
+ * Returns the encoded length of the element at `r`, including nested elements. Returns 0 if the
+ * element is truncated, is nested too deeply, or uses a reserved format.
+ */
 size_t mpack_scan(const struct rd *r);
 
 enum mpack_type {
@@ -47,24 +49,25 @@ struct mpack_value {
 	size_t n;         /* MPACK_BYTES: length; MPACK_ARRAY, MPACK_MAP: elements, pairs */
 };
 
-/*
- * Read a map of values one level deep: on_pair is called for each pair. Nested values are reported
- * as MPACK_ARRAY, MPACK_MAP or MPACK_OTHER; an array's elements as bytes where all of them are
- * small integers (old encoders wrote byte strings so), in `scratch` memory that lives until the
- * return. Returns NULL, or the reason. A nil in place of the map is an empty map. An array in place
- * of the map calls on_pair with key NULL, in order.
- */
+/* Receives one key and value. Returns NULL to continue, or an error message to abort. */
 typedef const char *(*mpack_on_pair)(void *user, const uint8_t *key, size_t key_len, size_t index,
 				     const struct mpack_value *v);
+/*
+ * Reads a map and calls `on_pair` for each pair. Nil counts as an empty map. If the input is an
+ * array, its elements are passed in order with a NULL key. Returns NULL or a static error message.
+ *
+ * Nested containers are not traversed. However, old encoders wrote byte strings as arrays of
+ * integers up to 255; for such an array, v->p holds the bytes until the callback returns.
+ */
 const char *mpack_read_map(struct rd *r, mpack_on_pair on_pair, void *user);
 
-/* Writing: the old raw family for every string, as all peers read it. */
+/* These append one element to `out`. Strings use the legacy raw format, which all peers accept. */
 void mpack_add_map(struct buf *out, uint32_t n_pairs);
 void mpack_add_bytes(struct buf *out, const void *p, size_t n);
 void mpack_add_nil(struct buf *out);
 void mpack_add_bool(struct buf *out, bool v);
 void mpack_add_uint(struct buf *out, uint64_t v);
-/* As go-msgpack 2 writes Go's int: signed formats above 127. */
+/* Encodes a Go int like go-msgpack v2, which uses the signed formats for values above 127. */
 void mpack_add_int(struct buf *out, int64_t v);
 
 #endif

@@ -1,6 +1,7 @@
 #include "speaker/gossip/peer_keys.h"
 
-#define OFFER_WAIT_MAX 64 /* a peer that cannot read the newest key may log each offer */
+/* Maximum backoff, in messages. A peer without the primary key may log every attempt to use it. */
+#define OFFER_WAIT_MAX 64
 
 void gsp_peer_used(struct gsp_peer_keys *p, size_t key)
 {

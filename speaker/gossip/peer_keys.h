@@ -1,25 +1,27 @@
 /*
- * Which key for which peer. A changed Secret reaches the nodes minutes apart, and MetalLB's
- * speakers know only the key that they started with. So each peer is written to with the newest key
- * that it has used itself, and is offered the newest of all now and then: one that can read it
- * answers with it, and both go over to it. A peer that has not been heard gets each message under
- * every key. Pure.
+ * Selects the encryption key for each peer during key rotation. No I/O.
+ *
+ * An updated Secret reaches the nodes minutes apart, and MetalLB speakers load their key only at
+ * startup. Messages therefore use the newest key that the peer has used. Occasionally, a copy is
+ * also sent with the primary key; a peer that has that key replies with it, and both sides switch.
+ * Until a peer's first message arrives, it gets one copy per key.
  */
 #ifndef GOSSIP_PEER_KEYS_H
 #define GOSSIP_PEER_KEYS_H
 
 #include "speaker/gossip/seal.h"
 
-/* All zero: not heard yet. It holds for one ring: start over with another. */
+/* Per-peer state. Zero it initially and whenever the key ring changes. */
 struct gsp_peer_keys {
-	uint8_t used;       /* bit i: something came from the peer under keys[i] */
-	uint8_t wait, left; /* messages between two offers, and until the next */
+	uint8_t used; /* Bit i is set if the peer has sent a message encrypted with keys[i]. */
+	uint8_t wait, left; /* messages between attempts with the primary key, and until the next */
 };
 
+/* Records that a message from the peer was decrypted with the key at this index. */
 void gsp_peer_used(struct gsp_peer_keys *p, size_t key);
-/* The index of the key for a message that can be sent under one key only; ring->n > 0. */
+/* Returns the index of the newest key that the peer has used, or 0 if it has used none. */
 size_t gsp_peer_key(const struct gsp_peer_keys *p, const struct gsp_keyring *ring);
-/* The keys under each of which the next message goes out; 0: the ring is empty. */
+/* Selects the keys for the next packet, one per copy. Returns their count; 0 for an empty ring. */
 size_t gsp_peer_next_keys(struct gsp_peer_keys *p, const struct gsp_keyring *ring,
 			  const struct gsp_key *keys[GSP_KEYS_MAX]);
 

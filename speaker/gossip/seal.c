@@ -1,5 +1,5 @@
 /*
- * AES-GCM by libcrypto, the key ring, label headers. Pure.
+ * AES-GCM encryption using libcrypto, the key ring, and label headers. No I/O.
  */
 #include "speaker/gossip/seal.h"
 
@@ -79,7 +79,7 @@ bool gsp_keyring_renew(struct gsp_keyring *ring, const struct gsp_keyring *files
 
 bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key)
 {
-	/* SHA-256 of nothing: MetalLB appends it to the secret and keeps the first 32 bytes */
+	/* SHA-256 of empty input. MetalLB appends it to the secret and keeps 32 bytes. */
 	static const uint8_t tail[GSP_KEY_MAX] = {
 		0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
 		0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
@@ -96,8 +96,8 @@ bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key)
 }
 
 /*
- * A context for keys of this length, with this one set; NULL: there is none. To look a cipher up,
- * or to set a key, costs more than to seal a packet, so both are kept.
+ * Returns a cipher context with this key set, or NULL on failure. One context per key length is
+ * cached, because cipher lookup and key setup cost more than encrypting a packet.
  */
 static EVP_CIPHER_CTX *ctx_for(const struct gsp_key *key)
 {
@@ -126,8 +126,8 @@ static EVP_CIPHER_CTX *ctx_for(const struct gsp_key *key)
 }
 
 /*
- * One pass of AES-GCM over len bytes. tag: written when encrypting, checked when decrypting. A NULL
- * input or AAD is never handed to OpenSSL, which would take it for another call.
+ * Encrypts and writes `tag`, or decrypts and verifies it. Empty input and AAD are skipped, because
+ * OpenSSL gives NULL pointers a special meaning.
  */
 static bool gcm(bool encrypt, const struct gsp_key *key, const uint8_t *nonce, const void *in,
 		size_t len, const void *aad, size_t aad_len, uint8_t *out, uint8_t *tag)

@@ -1,6 +1,6 @@
 /*
- * memberlist's encryption (AES-GCM), key ring and labels. Pure: the nonce comes from the caller's
- * random source.
+ * memberlist's encryption (AES-GCM), key ring and labels. No I/O; nonces come from the caller's
+ * random source. Functions of type `const char *` return NULL on success or a static error message.
  */
 #ifndef GOSSIP_SEAL_H
 #define GOSSIP_SEAL_H
@@ -19,50 +19,51 @@
 #define GSP_NONCE_LEN        12
 #define GSP_TAG_LEN          16
 #define GSP_SEAL_OVERHEAD_V1 29 /* version, nonce, tag */
-#define GSP_SEAL_OVERHEAD_V0 45 /* and at most 16 bytes of padding */
+#define GSP_SEAL_OVERHEAD_V0 45 /* the same plus up to 16 bytes of padding */
 
 struct gsp_key {
 	uint8_t bytes[GSP_KEY_MAX];
 	size_t len; /* 16, 24 or 32 */
 };
 
-/* keys[0] is the newest one; peer_keys.h says which one encrypts. Empty: no encryption. */
+/* keys[0] is the primary (newest) key; see peer_keys.h. An empty ring disables encryption. */
 struct gsp_keyring {
 	struct gsp_key keys[GSP_KEYS_MAX];
 	size_t n;
 };
 
-/* All return NULL when done, else the reason. */
+/* Appends a key unless it is present. Fails if the length is invalid or the ring is full. */
 const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t len);
+/* Makes a key the primary key. Fails if it is not in the ring. */
 const char *gsp_keyring_use(struct gsp_keyring *ring, const void *key, size_t len);
+/* Removes a key if it is present. Fails for the primary key. */
 const char *gsp_keyring_remove(struct gsp_keyring *ring, const void *key, size_t len);
 /*
- * Take over the keys of the files: first and in their order, then those of before as far as there
- * is room. true: the ring is another now.
+ * Puts the keys loaded from `files` at the front of the ring, in order, and retains as many
+ * previous keys as fit. Returns true if the ring changed.
  */
 bool gsp_keyring_renew(struct gsp_keyring *ring, const struct gsp_keyring *files);
 
-/* The key that MetalLB derives from the content of the memberlist secret; empty: no key (false). */
+/* Derives the key from the memberlist Secret as MetalLB does. Returns false if `len` is 0. */
 bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key);
 
 /*
- * Append version, nonce, ciphertext and tag to out. version: 0 pads to 16 bytes (protocol version
- * 1), 1 does not. false when OpenSSL refuses (a key of a wrong length).
+ * Encrypts `plain` and appends the version, nonce, ciphertext and tag to `out`. Version 0
+ * (memberlist protocol 1) pads to a multiple of 16 bytes; version 1 does not. Returns false if the
+ * key length is invalid or OpenSSL fails.
  */
 bool gsp_seal(const struct gsp_key *key, unsigned version, const struct random_source *random,
 	      const void *plain, size_t len, const void *aad, size_t aad_len, struct buf *out);
 /*
- * Append the plaintext to out, trying every key. NULL, or the reason. *used (may be NULL) is
- * set to the index of the key that opened it.
+ * Decrypts `blob`, trying every key, and appends the plaintext to `out`. Stores the index of the
+ * matching key in *used unless `used` is NULL.
  */
 const char *gsp_open(const struct gsp_keyring *ring, const void *blob, size_t len, const void *aad,
 		     size_t aad_len, struct buf *out, size_t *used);
 
-/*
- * Strip the label header from the front of r, if there is one, and compare: the received label must
- * equal the configured one (both may be empty). NULL, or the reason.
- */
+/* Consumes the label header, if any. Fails unless the label equals `label`, which may be empty. */
 const char *gsp_strip_label(struct rd *r, const char *label);
-void gsp_add_label(const char *label, struct buf *out); /* nothing for an empty label */
+/* Appends the label header, or nothing if the label is empty. */
+void gsp_add_label(const char *label, struct buf *out);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The settings file config.json of the ConfigMap metallb-memberlist-config. Every duration must be
- * there, as in MetalLB; absent numbers and booleans, which MetalLB silently takes as 0 and false,
- * are refused, since a 0 here never works. Pure.
+ * Parses config.json from the ConfigMap metallb-memberlist-config. Every setting is required.
+ * MetalLB requires only the durations and silently defaults the rest to 0 or false, which yields a
+ * broken configuration. No I/O.
  */
 #include "speaker/gossip/settings.h"
 
@@ -19,7 +19,7 @@ static const struct setting {
 	const char *name;
 	enum kind kind;
 	size_t off;
-	int64_t min; /* of counts; durations must be positive */
+	int64_t min; /* minimum for integers; durations must be at least 1 ms */
 } settings[] = {
 	{"TCPTimeout", DURATION, offsetof(struct swim_config, tcp_timeout), 0},
 	{"IndirectChecks", COUNT, offsetof(struct swim_config, indirect_checks), 0},

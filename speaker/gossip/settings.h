@@ -1,5 +1,6 @@
 /*
- * memberlist's optional settings file.
+ * Parses the optional memberlist settings: config.json in the ConfigMap metallb-memberlist-config.
+ * No I/O.
  */
 #ifndef GOSSIP_SETTINGS_H
 #define GOSSIP_SETTINGS_H
@@ -11,8 +12,8 @@
 #include "speaker/gossip/swim.h"
 
 /*
- * memberlist's optional settings file (config.json of the ConfigMap metallb-memberlist-config) laid
- * over cfg. false with the reason naming the field. Pure.
+ * Applies the settings to `cfg`. If a setting is missing or invalid, returns false, names the field
+ * in `err`, and leaves `cfg` unchanged.
  */
 bool gossip_config_parse(const char *json, size_t len, struct swim_config *cfg, struct err *err);
 

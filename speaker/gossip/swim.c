@@ -1,5 +1,5 @@
 /*
- * The membership engine's life: configuration, timers, packets in and out, the queue of outputs.
+ * The core of the membership engine: defaults, lifecycle, timers, packets and the output queue.
  */
 #include "speaker/gossip/swim.h"
 
@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
 
-#define OUTPUTS_MAX 65536 /* beyond this many that nobody takes, new ones are dropped */
+#define OUTPUTS_MAX 65536 /* queue limit; further outputs are dropped */
 
 struct swim_config swim_config_lan(void)
 {
@@ -51,7 +51,7 @@ struct swim_config swim_config_wan(void)
 	return c;
 }
 
-/* ---- small helpers of all parts ---- */
+/* ---- shared helpers ---- */
 
 struct gsp_bytes swim_text(const char *s)
 {
@@ -169,7 +169,7 @@ void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
 	size_t used = msg->len + 2 + swim_seal_overhead(s), n;
 	struct buf mem = {0}, all = {0};
 
-	(void)to; /* pings and answers go without CRC, as memberlist sends them */
+	(void)to; /* As in memberlist, pings and acks carry no CRC. */
 	n = used < s->cfg.udp_buffer ? swim_take_broadcasts(s, s->cfg.udp_buffer - used, 2,
 							    parts + 1, ARRAY_SIZE(parts) - 1, &mem)
 				     : 0;
@@ -305,7 +305,7 @@ void swim_tick(struct swim *s, usec_t now)
 		swim_push_pull(s, now);
 		s->next_push_pull = now + push_pull_interval(s);
 	}
-	for (size_t i = 0; i < s->n_dials; i++) /* the shell lost one: give its place back */
+	for (size_t i = 0; i < s->n_dials; i++) /* Expire dials that were never reported. */
 		if (now > s->dials[i].deadline + USEC_PER_SEC) {
 			swim_stream_answered(s, now, s->dials[i].id, NULL, 0, true);
 			break;
@@ -324,7 +324,7 @@ usec_t swim_deadline(const struct swim *s)
 	return due;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct swim *swim_new(const struct swim_config *cfg, const struct random_source *random, usec_t now)
 {

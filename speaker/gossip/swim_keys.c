@@ -1,5 +1,5 @@
 /*
- * The keys in force, and what is known of the peers' by their addresses.
+ * Tracks the keys that each peer address uses, and encrypts packets accordingly. See peer_keys.h.
  */
 #include <assert.h>
 #include <string.h>
@@ -17,7 +17,7 @@ static struct gsp_peer_keys *peer_add(struct swim *s, const struct ip *addr)
 	struct gsp_peer_keys *p = xcalloc(1, sizeof(*p));
 
 	if (table_count(&s->peers) >= SWIM_MEMBERS_MAX)
-		swim_forget_all_keys(s); /* the living are soon heard again */
+		swim_forget_all_keys(s); /* The keys of live peers are soon relearned. */
 	table_set_n(&s->peers, addr, sizeof(*addr), p);
 	return p;
 }
@@ -57,7 +57,7 @@ size_t swim_stream_key(const struct swim *s, const struct ip *to)
 	return p ? gsp_peer_key(p, &s->cfg.keyring) : 0;
 }
 
-/* key NULL: not encrypted. */
+/* Queues a packet, unencrypted if `key` is NULL. */
 static void packet_add(struct swim *s, const struct ip *to, uint16_t port,
 		       const struct gsp_key *key, const struct buf *plain)
 {

@@ -1,12 +1,12 @@
 /*
- * The inside of the membership engine, shared by swim*.c only.
+ * Internals of the membership engine, shared only by swim*.c.
  *
- *   swim.c        life cycle, timers, outputs, packets in and out
- *   swim_keys.c   which key for which peer
- *   swim_rules.c  alive, suspect, dead, refute; suspicion timers; the members' list
- *   swim_probe.c  failure detection: direct, indirect and TCP pings, relaying for others
+ *   swim.c        lifecycle, timers, outputs, packet handling
+ *   swim_keys.c   per-peer key selection
+ *   swim_rules.c  member list, state transitions, refutation, suspicion timers
+ *   swim_probe.c  failure detection: direct, indirect and TCP pings
  *   swim_queue.c  the broadcast queue and gossip
- *   swim_stream.c push/pull and everything else over TCP
+ *   swim_stream.c push/pull and other TCP messages
  */
 #ifndef GOSSIP_SWIM_PRIVATE_H
 #define GOSSIP_SWIM_PRIVATE_H
@@ -16,24 +16,24 @@
 #include "speaker/gossip/peer_keys.h"
 #include "speaker/gossip/swim.h"
 
-#define SUSPICION_CONFIRM_MAX 8 /* confirmations that are counted, beyond any sane multiplier */
+#define SUSPICION_CONFIRM_MAX 8 /* cap on the confirmations counted for a suspicion */
 
 struct member {
-	/* what each message about it looks at, side by side */
+	/* Fields read for every message, grouped for cache locality. */
 	uint32_t incarnation;
 	enum gsp_state state;
 	uint16_t port, meta_len;
 	uint8_t addr_len;
-	uint8_t tcp_only; /* probes in a row that TCP alone answered */
-	uint8_t addr[16]; /* as it came on the wire */
+	uint8_t tcp_only; /* consecutive probes that succeeded only over TCP */
+	uint8_t addr[16]; /* in wire format */
 	uint8_t vsn[GSP_VSN_LEN];
-	uint8_t *meta;  /* NULL: none, which is not the same as empty on the wire */
+	uint8_t *meta;  /* NULL is encoded as nil, which differs from empty */
 	usec_t changed; /* when the state last changed */
 	/* while suspect */
 	struct list suspects; /* in swim.suspects */
 	usec_t suspect_since, suspect_min, suspect_max, suspect_deadline;
 	unsigned suspect_k, n_confirmed;
-	char *accusers[SUSPICION_CONFIRM_MAX + 1]; /* [0]: the first one */
+	char *accusers[SUSPICION_CONFIRM_MAX + 1]; /* [0] raised the suspicion */
 	size_t n_accusers;
 	char name[];
 };
@@ -56,33 +56,33 @@ struct relay {
 struct probe {
 	bool active, indirect;
 	char target[SWIM_NAME_MAX + 1];
-	uint32_t seq_no, incarnation, tcp_id; /* tcp_id 0: no TCP ping under way */
+	uint32_t seq_no, incarnation, tcp_id; /* tcp_id is 0 if no TCP ping was started */
 	usec_t started, timeout_at, ends_at;
 	unsigned nacks_expected, nacks;
 	bool failed_at_once, tcp_ok;
 };
 
-/* On demand: swim_ping(). */
+/* A pending swim_ping(). */
 struct ping {
 	uint32_t seq_no;
-	char *name; /* NULL: answered, or none */
+	char *name; /* NULL: the slot is free */
 };
 
 struct dial {
 	uint32_t id;
 	bool ping, join;
 	uint32_t seq_no;
-	size_t key, tries; /* that sealed msg; kept for another try when there are more keys */
+	size_t key, tries; /* current key index and attempt count; `msg` is kept for retries */
 	struct buf msg;
-	struct gsp_framing framing; /* of the answer */
+	struct gsp_framing framing; /* parser state of the response */
 	struct ip addr;
 	uint16_t port;
 	usec_t deadline;
 };
 
 #define DIALS_MAX    64
-#define PINGS_MAX    256 /* whose answers are awaited */
-#define TCP_ONLY_MAX 3   /* so many and UDP counts as closed */
+#define PINGS_MAX    256 /* pending swim_ping() calls */
+#define TCP_ONLY_MAX 3   /* consecutive TCP-only probes after which UDP counts as blocked */
 
 struct swim {
 	struct swim_config cfg;
@@ -91,64 +91,69 @@ struct swim {
 	struct member **members; /* the probe list, in random order, self included */
 	size_t n_members, cap_members, probe_at;
 	struct list suspects;
-	usec_t suspects_due; /* no suspicion ends earlier */
+	usec_t suspects_due; /* lower bound on the next suspicion timeout */
 	struct member *self;
 	uint32_t incarnation, seq_no, next_dial;
 	unsigned awareness;
 	bool leaving;
 	struct table peers; /* struct gsp_peer_keys by address, while there is more than one key */
 
-	struct broadcast **queue; /* in the order of their turns */
+	struct broadcast **queue; /* sorted by transmit priority */
 	size_t n_queue, cap_queue;
-	struct table news; /* the same by member's name */
+	struct table news; /* the queued broadcasts by member name */
 	uint64_t next_broadcast;
 
 	usec_t next_gossip, next_probe, next_push_pull;
 	struct probe probe;
 	struct relay *relays;
 	size_t n_relays, cap_relays;
-	struct ping pings[PINGS_MAX]; /* a ring */
+	struct ping pings[PINGS_MAX]; /* ring buffer */
 	size_t next_ping;
 	struct dial dials[DIALS_MAX];
 	size_t n_dials;
 
-	struct swim_output *out; /* a queue: taken at out_at, added at n_out */
+	struct swim_output *out; /* FIFO with head out_at and tail n_out */
 	size_t n_out, cap_out, out_at;
-	struct swim_output nowhere; /* what does not fit into the queue */
+	struct swim_output nowhere; /* absorbs outputs when the queue is full */
 };
 
 /* swim.c */
+/* Queues an output for the caller to fill in. Never returns NULL, even if the queue is full. */
 struct swim_output *swim_add_output(struct swim *s, enum swim_output_type type);
 void swim_event(struct swim *s, enum swim_output_type type, const char *name);
 void swim_drop(struct swim *s, const char *why);
-/* Finish and send one packet: compress, CRC when `to` (may be NULL) understands it, seal, label. */
+/* Compresses, encrypts, labels and queues a packet. Adds a CRC if `to` is set and supports it. */
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg);
-/* The same with gossip behind it, as far as it fits. */
+/* Like swim_send(), but piggybacks as many broadcasts as fit and adds no CRC. */
 void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
 			   const struct member *to, struct buf *msg);
 struct gsp_bytes swim_text(const char *s);
+/* Converts a wire-format address. Returns false unless it has 4 or 16 bytes. */
 bool swim_addr(const uint8_t *p, size_t n, struct ip *ip);
 struct ip swim_member_addr(const struct member *m);
+/* Returns the highest protocol version that the member supports. */
 unsigned swim_pmax(const struct member *m);
 uint32_t swim_next_seq(struct swim *s);
 usec_t swim_random_delay(struct swim *s, usec_t below);
+/* Returns the bytes that the label and encryption add to a packet. */
 size_t swim_seal_overhead(const struct swim *s);
 
 /* swim_keys.c */
-/* An authentic message came from there under that key of the ring. */
+/* Records that a message from this address was decrypted with the key at this index. */
 void swim_heard(struct swim *s, const struct ip *from, size_t key);
-/* Another process may run there now, which knows other keys. */
+/* Resets a peer's key state, because the peer may have restarted with different keys. */
 void swim_forget_keys(struct swim *s, const struct ip *peer);
 void swim_forget_all_keys(struct swim *s);
-/* The index of the key for a stream to that address. */
+/* Returns the index of the key to use for a TCP connection to this address. */
 size_t swim_stream_key(const struct swim *s, const struct ip *to);
-/* One packet, under each key that is due for that address. */
+/* Queues one copy of the packet for each key that gsp_peer_next_keys() selects. */
 void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 			const struct buf *plain);
 
 /* swim_rules.c */
 struct member *swim_find(const struct swim *s, struct gsp_bytes name);
+/* Apply an alive, suspect or dead message. `own` marks this node's initial announcement. */
 void swim_rule_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);
 void swim_rule_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
 		       struct gsp_bytes from);
@@ -156,8 +161,10 @@ void swim_rule_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t 
 		    struct gsp_bytes from);
 void swim_announce_self(struct swim *s, usec_t now);
 void swim_check_suspects(struct swim *s, usec_t now);
-void swim_reap(struct swim *s, usec_t now); /* forget the long dead, shuffle the list */
+/* Removes expired dead and departed members, and shuffles the probe list. */
+void swim_reap(struct swim *s, usec_t now);
 void swim_member_free(struct swim *s, struct member *m);
+/* Fills in an alive message or node state. Its byte strings point into `m`. */
 void swim_describe(const struct member *m, struct gsp_msg *out);
 
 /* swim_probe.c */
@@ -174,20 +181,24 @@ void swim_probe_tcp_done(struct swim *s, const struct dial *d, bool ok);
 void swim_pings_free(struct swim *s);
 
 /* swim_queue.c */
+/* Queues a message about a member, replacing any queued message about the same member. */
 void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const struct gsp_msg *m);
-/* Take messages for `budget` bytes, each costing its length + `overhead`, at most `max`. */
+/*
+ * Selects up to `max` broadcasts that fit in `budget` bytes, at `overhead` extra bytes each, and
+ * counts them as transmitted. Returns their number. `parts` point into `mem`.
+ */
 size_t swim_take_broadcasts(struct swim *s, size_t budget, size_t overhead, struct gsp_bytes *parts,
 			    size_t max, struct buf *mem);
 void swim_gossip(struct swim *s, usec_t now);
 void swim_queue_free(struct swim *s);
 bool swim_is_queued(const struct swim *s, const char *name);
-/* Up to k members picked at random for which ok() holds; returns how many. */
 typedef bool (*swim_filter)(const struct swim *s, const struct member *m, const void *arg);
+/* Picks up to `k` distinct random members that pass the filter. Returns their number. */
 size_t swim_pick(struct swim *s, size_t k, swim_filter ok, const void *arg, struct member **out);
 
 /* swim_stream.c */
 void swim_push_pull(struct swim *s, usec_t now);
-/* Connect and send a plain message; the dial's id, 0 when too many are under way. */
+/* Requests a TCP exchange for the plaintext `msg`. Returns its ID, or 0 if too many are pending. */
 uint32_t swim_dial(struct swim *s, const struct ip *addr, uint16_t port, usec_t deadline,
 		   const struct dial *kind, const struct buf *msg);
 

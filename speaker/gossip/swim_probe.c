@@ -1,7 +1,6 @@
 /*
- * Failure detection: one member at a time is pinged; when it does not answer, others are asked to
- * try and a TCP ping goes out, before it is suspected. Also the other side: answering pings and
- * trying for others.
+ * Failure detection. Probes one member at a time with a direct ping, then with indirect and TCP
+ * pings, and suspects the member if all fail. Also acknowledges pings and relays indirect pings.
  */
 #include <assert.h>
 #include <string.h>
@@ -16,7 +15,7 @@ static void fill_source(const struct swim *s, struct gsp_msg *m)
 	m->source_node = swim_text(s->cfg.name);
 }
 
-/* What came of a ping on demand, if it was one. An answer ends it. */
+/* Reports a result for the matching swim_ping(), if any. Only an ack completes the ping. */
 static void ping_replied(struct swim *s, uint32_t seq_no, enum swim_reply reply)
 {
 	for (size_t i = 0; i < PINGS_MAX; i++) {
@@ -36,7 +35,7 @@ static void ping_replied(struct swim *s, uint32_t seq_no, enum swim_reply reply)
 	}
 }
 
-/* One ping by TCP at a time to each node, and not so many that none could join. */
+/* Allows one TCP ping per node at a time, and reserves half of the dial slots for joins. */
 static bool may_dial(const struct swim *s, const struct ip *addr)
 {
 	size_t n = 0;
@@ -51,7 +50,7 @@ static bool may_dial(const struct swim *s, const struct ip *addr)
 	return n < DIALS_MAX / 2;
 }
 
-/* ---- our own probe ---- */
+/* ---- periodic probes ---- */
 
 static struct member *next_target(struct swim *s, usec_t now)
 {
@@ -81,7 +80,7 @@ static void send_ping(struct swim *s, const struct member *t, uint32_t seq_no)
 	if (t->state == GSP_ST_ALIVE) {
 		swim_send_with_gossip(s, &addr, t->port, t, &msg);
 	} else {
-		/* tell it, so that it can refute */
+		/* Include the suspect message so that the target can refute it. */
 		struct gsp_msg m = {.node = swim_text(t->name),
 				    .incarnation = t->incarnation,
 				    .from = swim_text(s->cfg.name)};
@@ -116,7 +115,7 @@ static bool can_help(const struct swim *s, const struct member *m, const void *a
 	return m != s->self && m->state == GSP_ST_ALIVE && strcmp(m->name, arg) != 0;
 }
 
-/* Ask others to ping it for us; returns how many will say when they get no answer. */
+/* Sends indirect ping requests. Returns the number of nacks to expect if the target is down. */
 static unsigned ping_through_others(struct swim *s, const char *name, const struct ip *addr,
 				    uint16_t port, uint32_t seq_no, bool nack)
 {
@@ -159,7 +158,7 @@ static uint32_t ping_by_tcp(struct swim *s, const char *name, const struct ip *a
 	return id;
 }
 
-/* The ping went unanswered: ask others, and try TCP. */
+/* Falls back to indirect and TCP pings after the direct ping timed out. */
 static void probe_indirectly(struct swim *s, struct member *t)
 {
 	struct probe *p = &s->probe;
@@ -172,7 +171,7 @@ static void probe_indirectly(struct swim *s, struct member *t)
 		p->tcp_id = ping_by_tcp(s, t->name, &addr, t->port, p->seq_no, p->ends_at);
 }
 
-/* Does UDP get through to the target of the probe. */
+/* Records whether the probe target was reachable over UDP. */
 static void note_udp(struct swim *s, bool open)
 {
 	struct member *t = table_find(&s->by_name, s->probe.target);
@@ -308,9 +307,9 @@ void swim_pings_free(struct swim *s)
 		free(s->pings[i].name);
 }
 
-/* ---- answering, and trying for others ---- */
+/* ---- acks and relaying ---- */
 
-/* Where an answer goes: the address in the message, else where the packet came from. */
+/* Gets the reply address: the source given in the message, or else the packet's source. */
 static void reply_to(const struct gsp_msg *m, const struct ip *from, uint16_t from_port,
 		     struct ip *addr, uint16_t *port)
 {

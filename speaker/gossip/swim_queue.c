@@ -1,5 +1,5 @@
 /*
- * The broadcast queue and gossip: what is news, how often it was told, and to whom it goes next.
+ * The broadcast queue, its retransmit limit, and the selection of gossip targets.
  */
 #include <assert.h>
 #include <math.h>
@@ -9,7 +9,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/gossip/swim_private.h"
 
-#define MESSAGE_MIN 28 /* bytes of the shortest one that is ever queued */
+#define MESSAGE_MIN 28 /* minimum size of a broadcast in bytes */
 
 unsigned swim_retransmit_limit(unsigned mult, size_t n)
 {
@@ -22,7 +22,7 @@ static void broadcast_free(struct broadcast *b)
 	free(b);
 }
 
-/* What decides whose turn it is: least told first, then the longest, then the newest. */
+/* The queue's sort key: fewest transmissions first, then longest, then newest. */
 struct turn {
 	unsigned transmits;
 	size_t len;
@@ -43,7 +43,7 @@ static bool is_before(const struct broadcast *b, const struct turn *t)
 	return b->id > t->id;
 }
 
-/* The first place from `low` on that does not come before the turn. */
+/* Returns the first index at or after `low` whose broadcast does not sort before the key. */
 static size_t queue_place(const struct swim *s, size_t low, struct turn turn)
 {
 	size_t high = s->n_queue;
@@ -94,7 +94,7 @@ void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const 
 	memcpy(b->name, name, len);
 	gsp_encode(type, m, &b->msg);
 	b->id = s->next_broadcast++;
-	/* news about a member replaces what was said of it before */
+	/* A new message about a member supersedes the queued one. */
 	old = table_set(&s->news, name, b);
 	if (old) {
 		queue_remove(s, old);
@@ -108,7 +108,7 @@ bool swim_is_queued(const struct swim *s, const char *name)
 	return table_find(&s->news, name) != NULL;
 }
 
-/* The places up to `end` from which broadcasts were taken (NULL) are closed. */
+/* Compacts the queue by removing the NULL slots before `end`. */
 static void queue_close(struct swim *s, size_t end)
 {
 	size_t n = 0;
@@ -141,7 +141,7 @@ size_t swim_take_broadcasts(struct swim *s, size_t budget, size_t overhead, stru
 	for (size_t i = 0; i < s->n_queue && n < max && budget >= MESSAGE_MIN + overhead;) {
 		struct broadcast *b = s->queue[i];
 
-		if (b->msg.len + overhead > budget) { /* on to those that are short enough */
+		if (b->msg.len + overhead > budget) { /* Skip to a message that may fit. */
 			i = queue_place(s, i,
 					(struct turn){b->transmits, budget - overhead, UINT64_MAX});
 			continue;
@@ -169,7 +169,7 @@ static void swap(struct member **a, size_t i, size_t j)
 	a[j] = m;
 }
 
-/* The first k fitting ones of a shuffled copy of a small list. */
+/* Picks the first `k` matching members from a shuffled copy of the list. For small clusters. */
 static size_t pick_few(struct swim *s, size_t k, swim_filter ok, const void *arg,
 		       struct member **out)
 {

@@ -1,7 +1,6 @@
 /*
- * The rules of membership: what alive, suspect and dead mean for what is known of a member, and
- * when a suspicion turns into a verdict. Numbers and orders of the checks are those of the
- * memberlist fact sheet, since every node must come to the same conclusion.
+ * Member state transitions for alive, suspect and dead messages, and suspicion timeouts. Constants
+ * and the order of checks match memberlist, because all nodes must converge on the same state.
  */
 #include <assert.h>
 #include <math.h>
@@ -87,7 +86,7 @@ static void suspicion_start(struct swim *s, usec_t now, struct member *m, struct
 	if (k > SUSPICION_CONFIRM_MAX)
 		k = SUSPICION_CONFIRM_MAX;
 	if (s->n_members < 2 || s->n_members - 2 < k)
-		k = 0; /* not enough others who could confirm */
+		k = 0; /* too few members to confirm */
 	m->suspect_k = k;
 	m->suspect_since = now;
 	m->suspect_min =
@@ -99,7 +98,9 @@ static void suspicion_start(struct swim *s, usec_t now, struct member *m, struct
 	suspects_due_by(s, m);
 }
 
-/* Another one accuses; true when that is new. */
+/*
+ * Counts a confirmation and shortens the timeout. Returns false if it is a duplicate or not needed.
+ */
 static bool suspicion_confirm(struct swim *s, struct member *m, struct gsp_bytes from)
 {
 	if (m->n_confirmed >= m->suspect_k)
@@ -134,9 +135,9 @@ void swim_check_suspects(struct swim *s, usec_t now)
 	}
 }
 
-/* ---- the list ---- */
+/* ---- member list ---- */
 
-/* A new member is unknown until its message is taken: dead, incarnation 0. */
+/* Adds a member, which is dead with incarnation 0 until its alive message is applied. */
 static struct member *member_new(struct swim *s, usec_t now, const struct gsp_msg *m)
 {
 	struct member *n;
@@ -236,14 +237,14 @@ static const char *alive_is_bad(const struct gsp_msg *m)
 		return "alive with a bad address";
 	if (m->meta.n > SWIM_META_MAX)
 		return "alive with too much metadata";
-	if (m->vsn.n != GSP_VSN_LEN) /* it is told on as it came */
+	if (m->vsn.n != GSP_VSN_LEN) /* The message is rebroadcast unchanged. */
 		return "alive with bad versions";
 	if (m->vsn.p[0] == 0 || m->vsn.p[1] == 0 || m->vsn.p[0] > m->vsn.p[1])
 		return "alive with impossible versions";
 	return NULL;
 }
 
-/* The record may move to a new address: it left, or it has been dead for long enough. */
+/* Reports whether a new address may reclaim the name: the member left or has long been dead. */
 static bool may_move(const struct swim *s, usec_t now, const struct member *n)
 {
 	if (n->state == GSP_ST_LEFT)
@@ -252,7 +253,7 @@ static bool may_move(const struct swim *s, usec_t now, const struct member *n)
 	       now - n->changed > s->cfg.dead_node_reclaim;
 }
 
-/* Take over what the message says and tell the others. */
+/* Applies an alive message and rebroadcasts it. */
 static void alive_accept(struct swim *s, usec_t now, struct member *n, const struct gsp_msg *m)
 {
 	enum gsp_state before = n->state;

@@ -1,9 +1,9 @@
 /*
- * The TCP side: push/pull (exchange of everything that both ends know), TCP pings, and the messages
- * of others that have no meaning here.
+ * Gossip over TCP: push/pull (full state synchronization) and TCP pings.
  *
- * A stream carries one message each way: label header (dialer only), then `0a` and the length when
- * encrypted, inside it maybe a compress message, inside that the message.
+ * A stream carries one message in each direction. From the outside in, its layers are: the label
+ * header (requests only), GSP_ENCRYPT and a length (if encrypted), an optional compress message,
+ * and the message itself.
  */
 #include <assert.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 /* ---- writing ---- */
 
 /*
- * msg as it goes on the wire, under that key of the ring; reply: no label header in front, but the
- * label is authenticated.
+ * Compresses `msg` and encrypts it with the key at index `key`, as configured. A reply has no label
+ * header, but the label is still part of the authenticated data.
  */
 static void wrap(struct swim *s, const struct buf *msg, bool reply, size_t key, struct buf *out)
 {
@@ -137,12 +137,12 @@ void swim_push_pull(struct swim *s, usec_t now)
 
 enum arrived { ARRIVED, ARRIVED_IN_PART, REFUSED };
 
-/* Take off what stands before the message, and see whether it may come as it does. */
+/* Strips the label header and checks that the stream's encryption matches the configuration. */
 static enum arrived open_stream(const struct swim *s, bool dialer, struct rd *r, const char **why)
 {
 	size_t len = rd_left(r);
 
-	if (!dialer) { /* the other end dialled: its label header comes first */
+	if (!dialer) { /* Only requests start with a label header. */
 		if (len == 0 || (*r->p == GSP_LABEL && (len < 2 || len < 2u + r->p[1])))
 			return ARRIVED_IN_PART;
 		*why = gsp_strip_label(r, s->cfg.label);
@@ -192,8 +192,8 @@ static const char *unwrap(struct buf *msg)
 }
 
 /*
- * What has arrived so far, dialer: as an answer. ARRIVED: *msg holds the plain message. *key is
- * left alone unless one opened it.
+ * Parses the bytes received so far, as a response if `dialer` is set. On ARRIVED, *msg holds the
+ * plaintext message. *key is set only if a key decrypted the message.
  */
 static enum arrived receive(const struct swim *s, bool dialer, struct gsp_framing *framing,
 			    const void *data, size_t len, struct buf *msg, size_t *key,
@@ -220,7 +220,7 @@ static enum arrived receive(const struct swim *s, bool dialer, struct gsp_framin
 	return *why ? REFUSED : ARRIVED;
 }
 
-/* *states is left at the first node state. */
+/* Decodes a push/pull header and points *states at the first node state. */
 static const char *parse_push_pull(const struct buf *msg, struct gsp_msg *head, struct rd *states)
 {
 	struct gsp_framing all = {0};
@@ -255,7 +255,7 @@ static bool within(const struct range *r, uint8_t cur)
 	return cur >= r->min && cur <= r->max;
 }
 
-/* Everybody alive must be able to speak what everybody speaks (protocol and delegate versions). */
+/* Checks that all live members support the protocol and delegate versions that any member uses. */
 static const char *check_versions(const struct swim *s, struct rd states, int64_t n)
 {
 	struct range proto = {0, 255}, delegate = {0, 255};
@@ -314,7 +314,7 @@ static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n
 			swim_rule_dead(s, now, m.node, m.incarnation, m.node);
 			break;
 		case GSP_ST_SUSPECT:
-		case GSP_ST_DEAD: /* only suspected here: it may want to refute */
+		case GSP_ST_DEAD: /* Only suspect the member, so that it can refute. */
 			swim_rule_suspect(s, now, m.node, m.incarnation, swim_text(s->cfg.name));
 			break;
 		default:
@@ -324,7 +324,7 @@ static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n
 	return NULL;
 }
 
-/* ---- the accepting end ---- */
+/* ---- incoming connections ---- */
 
 static enum swim_stream_verdict serve_push_pull(struct swim *s, usec_t now, const struct buf *msg,
 						unsigned busy, struct buf *answer)
@@ -341,7 +341,7 @@ static enum swim_stream_verdict serve_push_pull(struct swim *s, usec_t now, cons
 		swim_drop(s, "too many push/pulls at once");
 		return SWIM_STREAM_CLOSE;
 	}
-	encode_push_pull(s, head.join, answer); /* as it is before the merge */
+	encode_push_pull(s, head.join, answer); /* the state before the merge */
 	why = merge(s, now, states, head.nodes);
 	if (why)
 		swim_drop(s, why);
@@ -411,7 +411,7 @@ enum swim_stream_verdict swim_stream_accepted(struct swim *s, usec_t now,
 	return verdict;
 }
 
-/* ---- the dialling end ---- */
+/* ---- outgoing connections ---- */
 
 static struct dial *find_dial(struct swim *s, uint32_t id)
 {
@@ -421,7 +421,7 @@ static struct dial *find_dial(struct swim *s, uint32_t id)
 	return NULL;
 }
 
-/* What the answer means: NULL, or why the call has failed. */
+/* Handles the response to a ping or push/pull. Returns NULL or a static error message. */
 static const char *take_answer(struct swim *s, usec_t now, const struct dial *d,
 			       const struct buf *msg)
 {
@@ -460,7 +460,7 @@ static void dial_done(struct swim *s, struct dial *d, const char *why, const str
 	}
 }
 
-/* The peer has refused because it uses another key, which its refusal has shown: once more. */
+/* Retries a failed exchange if the peer turned out to use another key. Returns true if so. */
 static bool dial_again(struct swim *s, usec_t now, struct dial *d)
 {
 	if (d->tries >= s->cfg.keyring.n || d->msg.len == 0 || now >= d->deadline ||

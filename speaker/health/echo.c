@@ -49,7 +49,7 @@ static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 	}
 }
 
-/* Only answers: the kernel hands a copy of each to every raw socket. */
+/* Accepts only echo replies. The kernel otherwise copies every ICMP packet to each raw socket. */
 static int filter_set(int fd, uint8_t family)
 {
 	struct icmp_filter v4 = {~(1u << ICMP_ECHOREPLY)};
@@ -102,7 +102,6 @@ struct echo *echo_free(struct echo *e)
 	return NULL;
 }
 
-/* One that cannot be sent is one without an answer: there will be others. */
 void echo_send(struct echo *e, const struct ip *to)
 {
 	struct sockaddr_storage ss;

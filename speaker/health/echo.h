@@ -1,5 +1,5 @@
 /*
- * Echo requests to nodes, on a raw socket.
+ * Pings nodes with ICMP or ICMPv6 echo requests on a raw socket.
  */
 #ifndef SPEAKER_HEALTH_ECHO_H
 #define SPEAKER_HEALTH_ECHO_H
@@ -10,11 +10,14 @@
 struct ev_loop;
 struct echo;
 
-/* own: the address to send from. 0, or -errno with the reason in *err. */
+/*
+ * Opens a socket with the source IP `own`. Requires NET_RAW. Returns 0, or -errno and sets `err`.
+ */
 int echo_new(struct ev_loop *loop, const struct ip *own,
 	     void (*on_reply)(void *user, const struct ip *from), void *user, struct echo **out,
 	     struct err *err);
-struct echo *echo_free(struct echo *e); /* returns NULL; NULL is fine */
+struct echo *echo_free(struct echo *e); /* Accepts and returns NULL. */
+/* Sends one echo request. A send error is treated as packet loss. */
 void echo_send(struct echo *e, const struct ip *to);
 
 #endif

@@ -17,7 +17,7 @@ void icmp_echo_request(uint8_t family, uint64_t cookie, uint8_t out[ICMP_ECHO_LE
 	wr_u8(&w, family == IP_V4 ? V4_REQUEST : V6_REQUEST);
 	wr_u8(&w, 0);
 	wr_u16(&w, 0); /* the checksum; for IPv6 the kernel fills it in */
-	wr_u32(&w, 0); /* identifier and sequence: the cookie is enough */
+	wr_u32(&w, 0); /* identifier and sequence number; replies are matched by cookie */
 	wr_u64(&w, cookie);
 	if (family != IP_V4)
 		return;

@@ -1,7 +1,7 @@
 /*
- * Questions and their answers: ARP requests (RFC 826) and neighbour solicitations (RFC 4861 §7.2.3,
- * §7.2.4). Nothing here allocates. A frame that says one of our addresses belongs to somebody else
- * is never answered; it is kept as a claim for whoever judges it.
+ * Replies to ARP requests (RFC 826) and neighbor solicitations (RFC 4861, sections 7.2.3 and 7.2.4)
+ * without allocating memory. A frame in which another host claims one of this node's VIPs gets no
+ * reply and is queued for responder_claim_next().
  */
 #include "speaker/layer2/responder.h"
 
@@ -60,7 +60,7 @@ bool responder_claim_next(struct responder *r, struct responder_claim *out)
 	return true;
 }
 
-/* The station has the address, as it says. */
+/* Passes an observed IP-to-MAC binding to the conflict probes and the uplink check. */
 static void station_heard(struct responder *r, const struct ip *ip, const struct mac *mac,
 			  unsigned ifindex, usec_t now)
 {
@@ -86,7 +86,7 @@ static void arp_reply(const struct responder_link *link, const struct arp_packet
 {
 	struct arp_packet a = {
 		.eth_dst = q->sender_mac,
-		.eth_src = link->mac, /* also for another node: switches learn by this */
+		.eth_src = link->mac, /* Even as a proxy, because switches learn the source MAC. */
 		.op = ARP_OP_REPLY,
 		.sender_mac = *mac,
 		.sender_ip = q->target_ip,
@@ -149,9 +149,9 @@ enum responder_verdict responder_recv_arp(struct responder *r, unsigned ifindex,
 /* ---- NDP ---- */
 
 /*
- * A probe from :: is answered to all nodes, so that the prober learns that the address is taken.
- * Other answers come from the address asked for, as a host's do: some tools (ndisc6) take no answer
- * about a global address from a link-local one.
+ * The reply to a duplicate address detection probe (source ::) goes to the all-nodes group. Other
+ * replies use the VIP as their source, as a host would, because tools such as ndisc6 ignore a reply
+ * for a global address that comes from a link-local one.
  */
 static void ndp_reply(const struct responder_link *link, const struct ndp_packet *q,
 		      const struct mac *mac, struct l2_frame *reply)

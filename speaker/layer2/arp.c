@@ -1,7 +1,7 @@
 /*
- * ARP frames. Hardware and protocol sizes other than Ethernet's and IPv4's are refused, so that the
- * addresses are where they are looked for. A frame may carry up to two VLAN tags in its bytes (the
- * kernel normally takes them out); those of another VLAN are filtered before they come here.
+ * The decoder accepts only Ethernet and IPv4 address lengths, so all fields have fixed offsets. It
+ * skips up to two VLAN tags, although the kernel normally strips them. The socket filter has
+ * already dropped the frames of other VLANs.
  */
 #include "speaker/layer2/arp.h"
 

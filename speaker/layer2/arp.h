@@ -1,5 +1,5 @@
 /*
- * ARP over Ethernet for IPv4 (RFC 826): frames to and from a struct, nothing else. Pure.
+ * Encodes and decodes ARP frames for IPv4 over Ethernet (RFC 826). No I/O.
  */
 #ifndef METALLB_LAYER2_ARP_H
 #define METALLB_LAYER2_ARP_H
@@ -12,7 +12,7 @@
 
 #define ARP_OP_REQUEST 1
 #define ARP_OP_REPLY   2
-#define ARP_FRAME_LEN  60 /* padded to Ethernet's minimum without checksum */
+#define ARP_FRAME_LEN  60 /* the minimum Ethernet frame size, excluding the FCS */
 
 struct arp_packet {
 	struct mac eth_dst, eth_src;
@@ -21,7 +21,7 @@ struct arp_packet {
 	struct ip sender_ip, target_ip;
 };
 
-/* NULL, or the reason why the frame is none that we understand. */
+/* Decodes an Ethernet frame. Returns NULL on success, or a static error message. */
 const char *arp_decode(struct arp_packet *pkt, const void *frame, size_t len);
 void arp_encode(const struct arp_packet *pkt, uint8_t out[ARP_FRAME_LEN]);
 

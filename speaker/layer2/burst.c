@@ -1,8 +1,8 @@
 /*
- * Unsolicited announcements: a burst of rounds when an address comes to this node or an interface,
- * and a single round now and then, because switches and neighbours forget. One round is, for each
- * interface, two ARP frames (a request and a reply, since hosts differ in which they believe) or
- * one neighbour advertisement to all nodes.
+ * Sends gratuitous ARP and unsolicited neighbor advertisements: a burst of rounds when a VIP moves
+ * to this node or to an interface, and a periodic round because MAC tables and neighbor caches
+ * expire. On each interface, a round consists of an ARP request and an ARP reply (hosts differ in
+ * which they accept), or of one advertisement to the all-nodes group.
  */
 #include <assert.h>
 
@@ -52,7 +52,7 @@ void responder_defend(struct responder *r, const struct responder_claim *claim)
 
 	if (!addr || !addr->announcing || probes_know_node(r->probes, &claim->mac) ||
 	    addr->rounds_left > 0 || claim->when < addr->defend_from)
-		return; /* also when a burst is running, which says it again anyway */
+		return; /* A burst in progress already defends the VIP. */
 	addr->defend_from = claim->when + RESPONDER_DEFEND_EACH;
 	addr->rounds_left = 1;
 	deadlines_set(&r->deadlines, &addr->deadline, claim->when);
@@ -69,13 +69,13 @@ usec_t responder_deadline(const struct responder *r)
 	return d && d->due < due ? d->due : due;
 }
 
-/* A little earlier, so that those of many addresses go out together: each wakes all nodes. */
+/* Rounds the time down to batch the announcements of many VIPs, since each wakes every node. */
 static usec_t together(usec_t at)
 {
 	return at - at % TOGETHER;
 }
 
-/* A round is complete: when is the next. */
+/* Finishes a round and schedules the next. */
 static void round_done(struct responder *r, struct address *addr, usec_t now)
 {
 	usec_t next = USEC_NEVER;
@@ -134,7 +134,7 @@ static void ndp_fill(const struct responder_link *link, const struct ip *ip, str
 	out->len = (uint16_t)n;
 }
 
-/* The next frame of the running round; false when it is complete. */
+/* Builds the next frame of the current round. Returns false when the round is complete. */
 static bool round_next(struct responder *r, struct l2_frame *out)
 {
 	struct address *addr = r->sending;
@@ -185,7 +185,7 @@ bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 
 			if (!d || d->due > now)
 				return false;
-			r->sending = (struct address *)d; /* its first member */
+			r->sending = (struct address *)d; /* The deadline is the first member. */
 			r->sending_link = 0;
 			r->sending_step = 0;
 		}

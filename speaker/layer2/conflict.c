@@ -1,16 +1,16 @@
 /*
- * A fixed table of pairs; the one heard longest ago makes room for a new one, so that a flood of
- * claims with invented senders costs nothing.
+ * A fixed-size table of (VIP, MAC address) pairs with LRU eviction, so that a flood of spoofed
+ * claims cannot exhaust memory.
  */
 #include "speaker/layer2/conflict.h"
 
 #include "metallb/xalloc.h"
 
 struct pair {
-	struct ip ip; /* IP_NONE: free */
+	struct ip ip;
 	struct mac mac;
-	usec_t first, last; /* of an unbroken row of claims */
-	usec_t told;        /* 0: never */
+	usec_t first, last; /* times of the first and last claim in the current series */
+	usec_t told;        /* when the conflict was last reported, or 0 */
 };
 
 struct conflicts {
@@ -30,7 +30,7 @@ struct conflicts *conflicts_free(struct conflicts *c)
 	return NULL;
 }
 
-/* The pair of this claim, or the place for it. */
+/* Finds or creates the entry for a claim. */
 static struct pair *pair_get(struct conflicts *c, const struct responder_claim *claim)
 {
 	struct pair *oldest = &c->pairs[0];

@@ -1,8 +1,8 @@
 /*
- * Both filters let through only frames of the interface itself: none sent by this host, none for
- * another station, and none of a VLAN (where a VLAN has no interface of its own the kernel hands
- * its frames to the parent's sockets with the tag taken off; an answer would go out untagged).
- * For NDP the ICMPv6 type must be a solicitation or an advertisement, right behind the IPv6 header.
+ * Both filters drop outgoing frames, frames for other hosts, and VLAN frames. If a VLAN has no
+ * interface, the kernel strips the tag and delivers its frames to the parent's sockets, and the
+ * reply would be sent untagged. The NDP filter also requires a neighbor solicitation or
+ * advertisement directly after the IPv6 header.
  */
 #include "speaker/layer2/filter.h"
 

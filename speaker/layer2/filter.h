@@ -1,10 +1,10 @@
 /*
- * Socket filters (classic BPF): what of an interface's traffic wakes us.
+ * Classic BPF filters that limit packet sockets to the relevant ARP and NDP frames.
  */
 #ifndef METALLB_LAYER2_FILTER_H
 #define METALLB_LAYER2_FILTER_H
 
-/* 0 or -errno; on a packet socket that is not bound yet. */
+/* Attach the filter to a packet socket before it is bound. Return 0 or -errno. */
 int filter_attach_arp(int fd);
 int filter_attach_ndp(int fd);
 

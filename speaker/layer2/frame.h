@@ -1,5 +1,5 @@
 /*
- * What layer 2 puts on the wire: one Ethernet frame for one interface.
+ * Types for MAC addresses and outgoing Ethernet frames.
  */
 #ifndef METALLB_LAYER2_FRAME_H
 #define METALLB_LAYER2_FRAME_H
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define MAC_LEN              6
-#define L2_FRAME_MAX         96 /* bytes: an ARP frame has 60, a neighbour advertisement 86 */
+#define L2_FRAME_MAX         96 /* bytes; ARP needs 60, and a neighbor advertisement 86 */
 #define ETHERTYPE_ARP_VALUE  0x0806
 #define ETHERTYPE_IPV6_VALUE 0x86dd
 
@@ -42,7 +42,7 @@ static inline bool mac_is_broadcast(const struct mac *m)
 	return mac_eq(m, &broadcast);
 }
 
-/* The address of one station: not zero, not a group. */
+/* Reports whether the MAC address is unicast and nonzero. */
 static inline bool mac_is_station(const struct mac *m)
 {
 	static const struct mac zero;

@@ -1,8 +1,7 @@
 /*
- * Which solicited-node groups (RFC 4291 §2.7.1) this node must be in: one for each announced IPv6
- * address on each interface that announces it. Worked out anew whenever addresses or interfaces
- * changed, and told as the difference to what was told before, so that an interface that appears
- * later joins everything and nothing is left joined.
+ * Tracks the solicited-node multicast groups (RFC 4291, section 2.7.1) to join: one for each IPv6
+ * VIP on each interface that announces it. The set is recomputed when VIPs or interfaces change,
+ * and the difference is output as joins and leaves.
  */
 #include "metallb/xalloc.h"
 #include "speaker/layer2/ndp.h"
@@ -22,7 +21,7 @@ static void op_add(struct responder *r, const struct group_member *m, bool join)
 	r->group_ops[r->n_group_ops++] = (struct responder_group){m->ifindex, m->group, join};
 }
 
-/* Key: the interface's number and the three bytes in which groups differ. */
+/* Marks a membership as needed. The key is the ifindex and the group's low 24 bits. */
 static void member_want(struct responder *r, unsigned ifindex, const struct ip *ip)
 {
 	struct ip group = ndp_solicited_node(ip);

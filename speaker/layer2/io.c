@@ -1,8 +1,7 @@
 /*
- * Two packet sockets per interface, one for ARP and one for neighbour discovery: a packet socket
- * sees solicitations sent to the announced address itself, which a socket bound to one of the
- * host's own addresses does not. Answers go out where the question came in, before anything else is
- * done. A socket that cannot be opened is tried again every few seconds.
+ * Opens two packet sockets per interface, for ARP and for NDP. Unlike an ICMPv6 socket, a packet
+ * socket also receives solicitations that are unicast to the VIP. Replies are sent immediately on
+ * the receiving interface. A failure to open a socket is retried every RETRY_S.
  */
 #include "speaker/layer2/io.h"
 
@@ -22,9 +21,9 @@
 #include "speaker/layer2/filter.h"
 #include "speaker/layer2/memberships.h"
 
-#define FRAMES_PER_WAKE  64   /* answers before other sockets get their turn */
-#define FRAMES_PER_FLUSH 256  /* announcements before questions get their turn */
-#define FRAME_MAX        2048 /* received bytes that are looked at */
+#define FRAMES_PER_WAKE  64   /* frames received before yielding to the event loop */
+#define FRAMES_PER_FLUSH 256  /* frames sent before yielding to the event loop */
+#define FRAME_MAX        2048 /* receive buffer size in bytes */
 #define RETRY_S          5.
 #define CLOSE_INTERVAL_S 0.1
 #define CLOSING_MAX      1024
@@ -55,7 +54,7 @@ struct l2_io {
 	struct port **ports;
 	size_t n_ports, cap_ports;
 	struct memberships *memberships;
-	struct responder_group *failed; /* groups to be joined later */
+	struct responder_group *failed; /* failed joins to retry */
 	size_t n_failed, cap_failed;
 	int closing[CLOSING_MAX]; /* unused sockets; see on_close() */
 	size_t n_closing;
@@ -145,7 +144,7 @@ static void claims_tell(struct l2_io *io)
 		io->cb.on_claim(io->cb.user, &claim);
 }
 
-/* One frame; false when none is waiting. */
+/* Handles one frame. Returns false if none is pending. */
 static bool receive_one(struct port_socket *s, usec_t now)
 {
 	struct l2_io *io = s->port->io;
@@ -154,7 +153,7 @@ static bool receive_one(struct port_socket *s, usec_t now)
 	ssize_t n = recv(s->fd, buf, sizeof(buf), MSG_DONTWAIT);
 
 	if (n < 0)
-		return errno == EINTR || errno == ENETDOWN; /* ENETDOWN: told once, goes on */
+		return errno == EINTR || errno == ENETDOWN; /* ENETDOWN is reported only once. */
 	switch (s->recv(io->responder, s->port->link.ifindex, buf, (size_t)n, now, &reply)) {
 	case RESPONDER_ANSWER:
 		frame_send(io, &reply);
@@ -178,7 +177,8 @@ static void on_frames(struct ev_loop *loop, ev_io *w, int revents)
 	for (int i = 0; i < FRAMES_PER_WAKE; i++)
 		if (!receive_one(s, now))
 			break;
-	if (responder_deadline(s->port->io->responder) <= now) /* somebody answered a probe */
+	/* for example, after a probe reply */
+	if (responder_deadline(s->port->io->responder) <= now)
 		l2_io_flush(s->port->io);
 }
 
@@ -204,7 +204,7 @@ static int socket_bind(int fd, uint16_t ethertype, unsigned ifindex)
 static void socket_open(struct port_socket *s, uint16_t ethertype)
 {
 	struct port *port = s->port;
-	/* Protocol 0: nothing arrives before the filter is in place and bind() names the rest. */
+	/* With protocol 0, no frames arrive until bind(), when the filter is already attached. */
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	int r = fd < 0 ? -errno : socket_bind(fd, ethertype, port->link.ifindex);
 
@@ -263,7 +263,7 @@ static void socket_close(struct port_socket *s)
 	s->fd = -1;
 }
 
-/* Open what the interface can do now, close what it cannot do any more. */
+/* Opens or closes sockets to match the protocols that the interface supports. */
 static void port_sync(struct port *port)
 {
 	if (port->link.arp && port->arp.fd < 0)
@@ -354,7 +354,7 @@ static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 	free(failed);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct l2_io *l2_io_new(struct ev_loop *loop, struct responder *responder,
 			const struct l2_callbacks *cb)

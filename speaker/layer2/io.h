@@ -1,6 +1,5 @@
 /*
- * Layer 2 on real interfaces: packet sockets, multicast memberships and the timer around one
- * responder.
+ * The I/O layer of the ARP and NDP responder: packet sockets, multicast memberships and timers.
  */
 #ifndef METALLB_LAYER2_IO_H
 #define METALLB_LAYER2_IO_H
@@ -12,22 +11,22 @@ struct ev_loop;
 struct l2_io;
 
 struct l2_callbacks {
-	/* A frame said that an announced address is somebody else's. */
+	/* Another host claimed one of this node's VIPs in ARP or NDP. */
 	void (*on_claim)(void *user, const struct responder_claim *claim);
 	void (*on_probe)(void *user, const struct responder_probe *result);
-	void (*on_uplink)(void *user); /* responder_uplink() may be another */
+	void (*on_uplink)(void *user); /* responder_uplink() may have changed. */
 	void *user;
 };
 
-/* The responder stays the caller's and outlives this. */
+/* Borrows the responder, which must outlive the result, and copies the callbacks. */
 struct l2_io *l2_io_new(struct ev_loop *loop, struct responder *responder,
 			const struct l2_callbacks *cb);
 struct l2_io *l2_io_free(struct l2_io *io);
-/* Open and close sockets as the interfaces say, and tell the responder. */
+/* Updates the sockets and the responder to match the usable interfaces. */
 void l2_io_set_links(struct l2_io *io, const struct links *links);
-/* After any change to the responder: join groups, send what is due, arm the timer. */
+/* Updates groups, sends due frames and arms the timer. Call it after any input to the responder. */
 void l2_io_flush(struct l2_io *io);
-/* Frames that the kernel had to drop because they came too fast. */
+/* Returns the total number of frames that the kernel dropped because a socket buffer was full. */
 uint64_t l2_io_overruns(struct l2_io *io);
 
 #endif

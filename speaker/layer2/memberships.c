@@ -1,6 +1,5 @@
 /*
- * A socket can only hold so many memberships (its option memory is bounded by a sysctl), so they
- * are spread over as many sockets as needed.
+ * net.core.optmem_max limits the memberships per socket, so they are spread over multiple sockets.
  */
 #include "speaker/layer2/memberships.h"
 
@@ -115,7 +114,9 @@ void memberships_leave(struct memberships *m, unsigned ifindex, const struct ip 
 
 	if (!member)
 		return;
-	/* Where the interface is gone, so is the membership, but the socket's record is not. */
+	/*
+	 * Leave even if the interface was deleted, because the socket still holds the membership.
+	 */
 	setsockopt(member->holder->fd, IPPROTO_IPV6, IPV6_LEAVE_GROUP, &req, sizeof(req));
 	member->holder->n--;
 	free(member);

@@ -1,7 +1,6 @@
 /*
- * Neighbour discovery frames. What a host could not have sent honestly on this link is refused:
- * a hop limit other than 255 (it crossed a router), a wrong checksum, a multicast target, options
- * of length zero. IPv6 extension headers before ICMPv6 are not looked through.
+ * The decoder rejects a hop limit other than 255 (the packet crossed a router), a bad checksum, a
+ * multicast target and zero-length options. IPv6 extension headers are not supported.
  */
 #include "speaker/layer2/ndp.h"
 
@@ -37,7 +36,7 @@ struct mac ndp_group_mac(const struct ip *group)
 	return m;
 }
 
-/* RFC 4443 §2.3: the pseudo header and the message, whose checksum field counts as it is. */
+/* Sums the pseudo-header and the message, including its checksum field (RFC 4443, section 2.3). */
 static uint16_t icmp6_checksum(const uint8_t src[16], const uint8_t dst[16], const uint8_t *msg,
 			       size_t len)
 {
@@ -98,7 +97,7 @@ static const char *message_decode(struct ndp_packet *pkt, struct rd *r)
 	return options_decode(pkt, r);
 }
 
-/* RFC 4861 §7.1.1, §7.1.2: the rules that need header and message together. */
+/* Validates the IPv6 header against the message (RFC 4861, sections 7.1.1 and 7.1.2). */
 static const char *addresses_check(const struct ndp_packet *p)
 {
 	if (p->type == NDP_SOLICIT && ip_is_unspecified(&p->src)) {

@@ -1,7 +1,7 @@
 /*
- * Two kinds of tasks wait for their time: probes, one per address, and stations that have answered
- * one and are being asked who they are. What is found out about a station holds for all probes that
- * it answers, so that a router which answers a thousand of them is asked once.
+ * Schedules two kinds of tasks: a probe for each VIP, and the classification of each device
+ * (station) that replies. All probes share the classification, so a proxy ARP router that replies
+ * for a thousand VIPs is tested only once.
  */
 #include "speaker/layer2/probe.h"
 
@@ -14,15 +14,15 @@
 
 #define ASK_ROUNDS    2
 #define ASK_INTERVAL  (100 * USEC_PER_MSEC)
-#define STATIONS_MAX  16 /* that are known at once */
-#define CLAIMANTS_MAX 4  /* of one address */
-#define NEAR          3  /* addresses beside the probed one that a router is asked for */
+#define STATIONS_MAX  16 /* cached classifications */
+#define CLAIMANTS_MAX 4  /* replying stations tracked per VIP */
+#define NEAR          3  /* test IPs near the VIP, to detect proxy ARP */
 #define WITNESSES     (NEAR + 1)
 
 struct task {
 	struct deadline deadline; /* first member */
 	bool is_probe;
-	unsigned rounds_left, at; /* rounds of questions to come; how far the running one is */
+	unsigned rounds_left, at; /* remaining rounds; position in the current round */
 };
 
 enum kind { BEING_ASKED, HOST, ROUTER, NODE };
@@ -33,10 +33,10 @@ struct station {
 	struct mac mac;
 	unsigned ifindex;
 	enum kind kind;
-	usec_t judged_at;               /* while it is asked: when it will be */
-	struct ip witnesses[WITNESSES]; /* that nobody has; the last is far from here */
+	usec_t judged_at;               /* when the classification finished or will finish */
+	struct ip witnesses[WITNESSES]; /* unused test IPs; the last is off-link */
 	bool answered[WITNESSES], is_node;
-	unsigned users; /* probes that it answered */
+	unsigned users; /* probes that reference this station */
 };
 
 struct probe {
@@ -45,13 +45,13 @@ struct probe {
 	usec_t started;
 	unsigned *ifindexes;
 	size_t n_ifindexes;
-	struct station *claimants[CLAIMANTS_MAX]; /* NULL: too many at once to ask */
+	struct station *claimants[CLAIMANTS_MAX]; /* NULL if the station table was full */
 	size_t n_claimants;
-	struct mac mac; /* of the last one that could not be asked */
+	struct mac mac; /* the last claimant that could not be classified */
 	unsigned ifindex;
 };
 
-/* An address of a node, and the station that was last heard to have it. */
+/* A node IP and the MAC address last seen for it. */
 struct node_address {
 	struct ip ip;
 	struct mac mac;
@@ -161,11 +161,11 @@ bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *ou
 	return true;
 }
 
-/* ---- who answers ---- */
+/* ---- classifying stations ---- */
 
 /*
- * Addresses that no station has, or hardly any: some at random beside the probed one (a router may
- * answer for one subnet only), and one of those set aside for documentation (RFC 5737, RFC 3849).
+ * Chooses test IPs that are probably unused: random ones near the VIP, because a router may proxy
+ * only one subnet, and one from a documentation range (RFC 5737, RFC 3849).
  */
 static void witnesses_choose(struct probes *p, const struct ip *ip, struct ip out[WITNESSES])
 {
@@ -177,7 +177,7 @@ static void witnesses_choose(struct probes *p, const struct ip *ip, struct ip ou
 		out[i] = *ip;
 		if (ip->family == IP_V6)
 			p->random->fill(p->random->user, &out[i].b[8], 8);
-		else /* 1 to 254, all different, none the probed one */
+		else /* distinct values from 1 to 254 that differ from the VIP's */
 			out[i].b[3] = (uint8_t)(1 + (ip->b[3] + shift + 61 * i) % 254);
 	}
 	if (ip->family == IP_V6) {
@@ -197,7 +197,7 @@ static struct station *station_find(struct probes *p, const struct mac *mac, uns
 	return NULL;
 }
 
-/* A place for another one: free, or whoever was judged longest ago and matters to nobody. */
+/* Returns a free slot, else the oldest classified station that no probe references, or NULL. */
 static struct station *station_place(struct probes *p)
 {
 	struct station *best = NULL;
@@ -214,7 +214,7 @@ static struct station *station_place(struct probes *p)
 	return best;
 }
 
-/* The station that answered for the address, asked who it is unless that is known. */
+/* Returns the station and classifies it unless the result is cached. NULL if the table is full. */
 static struct station *station_get(struct probes *p, const struct ip *ip, const struct mac *mac,
 				   unsigned ifindex, usec_t now)
 {
@@ -246,7 +246,7 @@ static bool answers_for_all(const struct station *s)
 
 	for (size_t i = 0; i < NEAR; i++)
 		near += s->answered[i];
-	/* beside an IPv4 address there may be another one that the station has */
+	/* A host may really own a nearby IPv4 address, so require replies for all of them. */
 	return s->answered[NEAR] || near >= (s->witnesses[0].family == IP_V6 ? 1 : NEAR);
 }
 
@@ -298,7 +298,7 @@ void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, 
 	if (node)
 		node->mac = *mac;
 	if (!deadlines_first(&p->deadlines))
-		return; /* nothing is being found out */
+		return; /* No probe or classification is in progress. */
 	probe = table_find_n(&p->running, ip, sizeof(*ip));
 	if (probe)
 		claimant_add(p, probe, mac, ifindex, now);
@@ -311,9 +311,11 @@ void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, 
 		s->answered[i] |= ip_eq(&s->witnesses[i], ip);
 }
 
-/* ---- questions ---- */
+/* ---- requests ---- */
 
-/* A node is asked from an address, since a probe from :: would disturb it while it takes its own.
+/*
+ * Node IPs are solicited from the link-local address, because a probe from :: could make the node's
+ * own duplicate address detection fail.
  */
 static void ask(const struct responder_link *link, const struct ip *ip, bool is_probe,
 		struct l2_frame *out)
@@ -324,7 +326,7 @@ static void ask(const struct responder_link *link, const struct ip *ip, bool is_
 	question_fill(link, from_own ? &link->link_local : &nobody, ip, NULL, out);
 }
 
-/* ---- time ---- */
+/* ---- scheduling ---- */
 
 static void result_add(struct probes *p, const struct probe *probe, bool taken,
 		       const struct mac *mac, unsigned ifindex)
@@ -334,7 +336,7 @@ static void result_add(struct probes *p, const struct probe *probe, bool taken,
 		.ip = probe->ip, .taken = taken, .mac = *mac, .ifindex = ifindex};
 }
 
-/* All has been asked: the result, or wait until a station that answered is judged. */
+/* Outputs the result after the last round, or waits until the claimants are classified. */
 static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 {
 	usec_t wait = 0;
@@ -350,7 +352,7 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 		if (s && s->kind == BEING_ASKED && s->judged_at > wait)
 			wait = s->judged_at;
 	}
-	if (!host && wait > 0) { /* station_judge() may wake it earlier */
+	if (!host && wait > 0) { /* station_judge() may resume the probe earlier. */
 		deadlines_set(&p->deadlines, &probe->task.deadline, wait > now ? wait : now + 1);
 		return;
 	}
@@ -360,7 +362,7 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 	probe_free(p, probe);
 }
 
-/* The next question of a running round; false when the round is over. */
+/* Builds the next request of the current round. Returns false when the round is complete. */
 static bool probe_ask(struct probe *probe, const struct responder_link *links, size_t n,
 		      struct l2_frame *out)
 {
@@ -393,7 +395,7 @@ static bool station_ask(struct probes *p, struct station *s, const struct respon
 	return false;
 }
 
-/* A round of questions is over: when does the task go on. */
+/* Finishes a round and returns the task's next deadline. */
 static usec_t round_over(struct task *t, usec_t now)
 {
 	const struct probe *probe = (const struct probe *)t;
@@ -414,7 +416,7 @@ bool probes_output(struct probes *p, const struct responder_link *links, size_t 
 	struct deadline *d;
 
 	while ((d = deadlines_first(&p->deadlines)) && d->due <= now) {
-		struct task *t = (struct task *)d; /* its first member */
+		struct task *t = (struct task *)d; /* The deadline is the first member. */
 
 		if (t->rounds_left == 0) {
 			if (t->is_probe)

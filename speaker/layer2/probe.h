@@ -1,11 +1,10 @@
 /*
- * Does another station use an address that this node is about to use for the first time: probes as
- * in RFC 5227 §2.1.1 (ARP) and RFC 4862 §5.4 (neighbour solicitations from ::). Pure.
+ * Detects whether another host uses a VIP, with ARP probes (RFC 5227, section 2.1.1) or IPv6
+ * duplicate address detection (RFC 4862, section 5.4). No I/O.
  *
- * Who answers a probe is not always in the way. A router that answers for everything (proxy ARP)
- * answers for addresses that nobody can have, too, and so it is asked for some. A node of this
- * cluster answers for its own address as well, and so the nodes are asked for theirs. Both are only
- * done when somebody answers.
+ * Replies from proxy ARP routers and cluster nodes are not conflicts. A reply therefore triggers
+ * further requests that classify the sender: a router also replies for unused IPs, and a node also
+ * replies for its node IP.
  */
 #ifndef METALLB_LAYER2_PROBE_H
 #define METALLB_LAYER2_PROBE_H
@@ -14,34 +13,35 @@
 
 #define PROBE_ROUNDS   3
 #define PROBE_INTERVAL (200 * USEC_PER_MSEC)
-#define PROBE_LISTEN   (700 * USEC_PER_MSEC) /* since the first probe */
-#define PROBE_JUDGE    (300 * USEC_PER_MSEC) /* to find out who it is that answers */
+#define PROBE_LISTEN   (700 * USEC_PER_MSEC) /* reply timeout, from the first probe */
+#define PROBE_JUDGE    (300 * USEC_PER_MSEC) /* time to classify a host that replies */
 
-#define PROBE_STATION_KNOWN (60 * USEC_PER_SEC) /* ... which is believed for so long */
-#define PROBE_NODES_MAX     1024                /* nodes that are asked */
+#define PROBE_STATION_KNOWN (60 * USEC_PER_SEC) /* lifetime of a classification */
+#define PROBE_NODES_MAX     1024                /* maximum number of node IPs */
 
 struct probes;
 
 struct probes *probes_new(const struct random_source *random);
 struct probes *probes_free(struct probes *p);
 
-/* Probe on these interfaces; nothing when that address is being probed. */
+/* Starts probing a VIP on the interfaces (copied), unless a probe for it is in progress. */
 void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindexes, size_t n,
 		  usec_t now);
-/* The addresses of the cluster's nodes. */
+/* Sets the cluster's node IPs. Copies at most PROBE_NODES_MAX. */
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
-/* The station was heard to have an address of a node. */
+/* Reports whether the MAC address was the last one seen for any node IP. */
 bool probes_know_node(const struct probes *p, const struct mac *mac);
 /* See responder_node_mac(). */
 bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out);
-/* A frame said that the station has the address. */
+/* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
 		  usec_t now);
 
-/* The next frame that is due; false when there is none now. */
+/* Builds the next frame to send. Returns false if none is due. */
 bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,
 		   struct l2_frame *out);
 usec_t probes_deadline(const struct probes *p);
+/* Dequeues a probe result. Returns false if there is none. */
 bool probes_next(struct probes *p, struct responder_probe *out);
 
 #endif

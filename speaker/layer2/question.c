@@ -1,6 +1,3 @@
-/*
- * Frames that ask. See question.h.
- */
 #include "speaker/layer2/question.h"
 
 #include "speaker/layer2/arp.h"

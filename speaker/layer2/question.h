@@ -1,18 +1,18 @@
 /*
- * Questions for the station that has an address: ARP requests (RFC 826, probes as RFC 5227 §2.1.1)
- * and neighbour solicitations (RFC 4861 §4.3, probes as RFC 4862 §5.4.2). Pure.
+ * Builds ARP requests (RFC 826) and neighbor solicitations (RFC 4861, section 4.3), including
+ * conflict probes (RFC 5227, section 2.1.1; RFC 4862, section 5.4.2). No I/O.
  */
 #ifndef METALLB_LAYER2_QUESTION_H
 #define METALLB_LAYER2_QUESTION_H
 
 #include "speaker/layer2/responder.h"
 
-/* The link with this number, if it can carry a question for the address; else NULL. */
+/* Returns the link with this ifindex if it supports the IP family of `to`, or NULL. */
 const struct responder_link *question_link(const struct responder_link *links, size_t n,
 					   unsigned ifindex, const struct ip *to);
 /*
- * from: the asker's address, unspecified (of that family) in a probe. station: NULL asks all of
- * them, else only that one.
+ * Builds a request for the MAC address of `to`. `from` is the source IP, which is 0.0.0.0 or :: in
+ * a probe. The frame is unicast to `station`, or broadcast (multicast for IPv6) if that is NULL.
  */
 void question_fill(const struct responder_link *link, const struct ip *from, const struct ip *to,
 		   const struct mac *station, struct l2_frame *out);

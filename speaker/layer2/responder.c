@@ -80,7 +80,7 @@ bool address_allows(const struct address *addr, const struct responder_link *lin
 	return names_allow(addr->entry.all_interfaces, &addr->entry.interfaces, link);
 }
 
-/* Could what was announced before have been heard, or heard rightly, on the changed link. */
+/* Reports whether neighbors may have missing or stale entries after the link change. */
 static bool link_needs_burst(const struct responder_link *old, const struct responder_link *new)
 {
 	return !mac_eq(&old->mac, &new->mac) || strcmp(old->name, new->name) != 0 ||
@@ -210,7 +210,7 @@ void responder_remove(struct responder *r, const struct ip *ip)
 	r->groups_dirty = true;
 }
 
-/* ---- probes and questions ---- */
+/* ---- probes and requests ---- */
 
 void responder_probe(struct responder *r, const struct responder_entry *where, usec_t now)
 {

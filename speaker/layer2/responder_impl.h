@@ -1,6 +1,6 @@
 /*
- * Inside the layer 2 engine: its state, shared by responder.c (what is announced), answer.c
- * (questions), burst.c (unsolicited announcements) and groups.c (multicast groups).
+ * The responder's private state, shared by responder.c (VIPs and links), answer.c (replies),
+ * burst.c (unsolicited announcements) and groups.c (multicast groups).
  */
 #ifndef METALLB_LAYER2_RESPONDER_IMPL_H
 #define METALLB_LAYER2_RESPONDER_IMPL_H
@@ -12,13 +12,13 @@
 #include "speaker/layer2/uplink.h"
 
 struct address {
-	struct deadline deadline; /* of the next unsolicited announcement; first member */
+	struct deadline deadline; /* the next announcement; must be the first member */
 	struct ip ip;
-	struct arena *arena; /* of `entry` */
+	struct arena *arena; /* backs `entry` */
 	struct responder_entry entry;
 	bool announcing;
-	unsigned rounds_left; /* of the running burst */
-	usec_t defend_from;   /* not again before */
+	unsigned rounds_left; /* in the current burst */
+	usec_t defend_from;   /* the earliest time of the next defense */
 	struct responder_counts *counts;
 };
 
@@ -37,12 +37,12 @@ struct responder {
 	struct deadlines deadlines;
 	uint64_t verdicts[RESPONDER_VERDICT_COUNT];
 
-	/* the address whose round is being sent, and how far it is */
+	/* The VIP being announced, and the position in its round. */
 	struct address *sending;
 	size_t sending_link;
 	unsigned sending_step;
 
-	struct table groups; /* ifindex and group -> struct group_member: joined, as told */
+	struct table groups; /* joined groups: ifindex and group -> struct group_member */
 	bool groups_dirty;
 	struct responder_group *group_ops;
 	size_t n_group_ops, cap_group_ops, next_group_op;
@@ -59,10 +59,13 @@ struct responder {
 
 struct address *responder_find_address(const struct responder *r, const struct ip *ip);
 const struct responder_link *responder_find_link(const struct responder *r, unsigned ifindex);
+/* Reports whether the VIP may be announced on the link. */
 bool address_allows(const struct address *addr, const struct responder_link *link);
-/* Can the link carry announcements of this family at all. */
+/* Reports whether the link supports ARP (for IPv4) or NDP (for IPv6). */
 bool link_carries(const struct responder_link *link, enum ip_family family);
+/* Schedules a burst of announcements that starts no later than `at`. */
 void burst_start(struct responder *r, struct address *addr, usec_t at);
+/* Cancels all scheduled announcements of the VIP. */
 void burst_forget(struct responder *r, struct address *addr);
 void groups_fini(struct responder *r);
 

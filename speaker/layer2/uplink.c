@@ -1,21 +1,18 @@
-/*
- * Gateways and what they owe. See uplink.h.
- */
 #include "speaker/layer2/uplink.h"
 
 #include "metallb/xalloc.h"
 #include "speaker/layer2/question.h"
 
-#define ALONE_MAX 2 /* questions to the known station; then it may be another one (VRRP) */
+#define ALONE_MAX 2 /* unicast requests before broadcasting, in case the MAC changed (VRRP) */
 
 struct gateway {
 	struct responder_gateway cfg;
 	usec_t next_at;
-	bool works, alive; /* it has answered; it does */
+	bool works, alive; /* has ever replied; is not considered dead */
 	bool suspect;
-	struct mac mac;    /* of one that works */
-	unsigned asked;    /* since its last answer */
-	unsigned returned; /* answers in a row while it is suspect or dead */
+	struct mac mac;    /* valid if `works` is set */
+	unsigned asked;    /* requests since the last reply */
+	unsigned returned; /* consecutive replies while suspect or dead */
 };
 
 struct uplinks {
@@ -74,7 +71,7 @@ void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac
 {
 	struct gateway *g = u->n > 0 ? gateway_find(u, ifindex, ip) : NULL;
 
-	if (!g || g->asked == 0) /* or once for each question only */
+	if (!g || g->asked == 0) /* Count at most one reply per request. */
 		return;
 	u->changed |= !g->works;
 	g->asked = 0;
@@ -92,7 +89,7 @@ void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac
 	}
 }
 
-/* It is to be asked again: what came of the last questions. */
+/* Updates the gateway's state from its unanswered requests, before the next one is sent. */
 static void gateway_judge(struct uplinks *u, struct gateway *g)
 {
 	if (g->asked > 0)

@@ -1,37 +1,37 @@
 /*
- * Is there still a way out behind an interface: its default gateways are asked for their addresses
- * all the time (ARP, neighbour solicitations), each alone once it is known. Pure.
+ * The uplink check. Polls each interface's default gateways with ARP requests or neighbor
+ * solicitations, by unicast once the MAC address is known. No I/O.
  *
- * What is counted is questions without an answer, not time: a process that was held up has asked
- * none meanwhile. And only a gateway that once answered can fail to.
+ * The check counts unanswered requests instead of elapsed time, so a stalled process does not
+ * declare a gateway dead. A gateway that has never replied is ignored.
  */
 #ifndef METALLB_LAYER2_UPLINK_H
 #define METALLB_LAYER2_UPLINK_H
 
 #include "speaker/layer2/responder.h"
 
-#define UPLINK_MISSES 4 /* in a row, and a gateway is dead */
-#define UPLINK_RETURN 3 /* answers in a row, and it lives again */
+#define UPLINK_MISSES 4 /* consecutive missed replies until a gateway is dead */
+#define UPLINK_RETURN 3 /* consecutive replies from dead to suspect, and again to alive */
 
 struct uplinks;
 
-/* timeout: about how long a gateway that is dead is taken for alive. */
+/* `timeout` is the approximate time to detect a dead gateway. */
 struct uplinks *uplinks_new(usec_t timeout, const struct random_source *random);
 struct uplinks *uplinks_free(struct uplinks *u);
 
-/* All there are; one that stays is the same as before. */
+/* Replaces the gateways (copied). Those that remain keep their state. */
 void uplinks_set(struct uplinks *u, const struct responder_gateway *gateways, size_t n, usec_t now);
-/* A frame said that the station has the address. */
+/* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac, unsigned ifindex);
 
-/* The next question that is due; false when there is none now. */
+/* Builds the next request to send. Returns false if none is due. */
 bool uplinks_output(struct uplinks *u, const struct responder_link *links, size_t n_links,
 		    usec_t now, struct l2_frame *out);
 usec_t uplinks_deadline(const struct uplinks *u);
 
-/* Of all gateways of the interface: one that answers is enough. */
+/* Returns the best state among the interface's gateways. */
 enum responder_uplink uplinks_state(const struct uplinks *u, unsigned ifindex);
-/* Whether any interface's state may have changed since the last call. */
+/* Reports whether any interface's state may have changed since the last call. */
 bool uplinks_take_change(struct uplinks *u);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * The patterns are Go's RE2; PCRE2 understands them all as far as interface names go. RE2 promises
- * linear time, PCRE2 gets a limit on its work instead: a pattern that exceeds it does not match.
+ * MetalLB's patterns use Go's RE2 syntax, with which PCRE2 is compatible enough for interface
+ * names. PCRE2 does not guarantee linear time, so a pattern that exceeds MATCH_LIMIT does not
+ * match.
  */
 #include "speaker/net/exclude.h"
 

@@ -1,9 +1,11 @@
 /*
- * Which interfaces may be used, as MetalLB chooses them: not excluded by name, up, no member of
- * another (bridge port, bond slave: the master is used), not NOARP. ARP needs a
- * broadcast interface (an IPv4 address it needs not), NDP a link-local address. Of ours: Ethernet
- * only, since the frames are; and no carrier means not usable, so that its return announces anew.
- * Unlike MetalLB, we use VRF members: a VRF is a routing domain and does not handle ARP or NDP.
+ * As in MetalLB, an interface is usable if it is up, not excluded by name, not NOARP, and not a
+ * bridge port or bond member (the master is used instead). ARP requires a broadcast interface but
+ * no IPv4 address, and NDP requires a link-local address.
+ *
+ * Unlike MetalLB, we also require Ethernet and carrier, so VIPs are reannounced when the carrier
+ * returns. We also use VRF members, because a VRF is a routing domain and does not handle ARP or
+ * NDP.
  */
 #include "speaker/net/links.h"
 
@@ -15,8 +17,8 @@
 
 #include "metallb/xalloc.h"
 
-#define LINKS_MAX          4096u /* interfaces of one node */
-#define LINK_ADDRESSES_MAX 4096u /* addresses of one interface */
+#define LINKS_MAX          4096u /* per node */
+#define LINK_ADDRESSES_MAX 4096u /* per interface */
 
 struct link_address {
 	struct ip ip;
@@ -27,7 +29,7 @@ struct link_address {
 
 struct link_ {
 	struct nl_event info;
-	bool known; /* the link itself was told of, not only its addresses */
+	bool known; /* A link message was received, not only address messages. */
 	bool excluded, seen;
 	unsigned failover; /* see struct responder_link */
 	enum responder_uplink uplink;
@@ -305,7 +307,7 @@ unsigned links_way(const struct links *l, const struct ip *ip)
 	return 0;
 }
 
-/* ---- what may be used ---- */
+/* ---- usable links ---- */
 
 static struct ip link_local_of(const struct link_ *link)
 {

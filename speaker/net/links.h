@@ -1,6 +1,6 @@
 /*
- * The interfaces of this node as netlink told of them, and which of them may be used in layer 2.
- * Pure.
+ * Tracks this node's interfaces and addresses from netlink events, and selects the interfaces that
+ * layer 2 can use. No I/O.
  */
 #ifndef METALLB_SPEAKER_LINKS_H
 #define METALLB_SPEAKER_LINKS_H
@@ -15,24 +15,26 @@
 
 struct links;
 
-/* Is an interface left out by its name (the exclude-l2 list). */
+/* Reports whether an interface is excluded by name. See exclude.h. */
 typedef bool (*links_excluded_fn)(void *user, const char *name);
 
 struct links *links_new(links_excluded_fn excluded, void *user);
 struct links *links_free(struct links *l);
 
-/* true when anything changed that this module's answers depend on. */
+/* Applies a netlink event. Returns whether any tracked state changed. */
 bool links_apply(struct links *l, const struct nl_event *event);
-/* Around a complete dump: what it did not tell of is gone afterwards; true when that was anything.
+/*
+ * Call these before and after a full dump. links_dump_end() removes the links and addresses that
+ * were not in the dump, and returns whether there were any.
  */
 void links_dump_begin(struct links *l);
 bool links_dump_end(struct links *l);
 
-/* Names of all interfaces that are not excluded, up or not. In `a`. */
+/* Returns the names of all interfaces that are not excluded, up or down, allocated in `a`. */
 struct strs links_names(const struct links *l, struct arena *a);
-/* The next interface that may be used, with what it can do; start with *pos = 0. */
+/* Iterates over the interfaces that can currently use ARP or NDP. Set *pos to 0 first. */
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
-/* What is found of the way out behind an interface; true when that is another. */
+/* Sets the state of an interface's gateways. Returns whether it changed. */
 bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state);
 
 /* A link that layer 2 uses while it is up. */
@@ -51,7 +53,7 @@ bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, st
 /* Reports whether the address is configured on any link that has carrier. */
 bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);
-/* The interface, if it is not excluded, in whose subnet the address is; 0: none. */
+/* Returns the ifindex of a non-excluded interface with `ip` in one of its subnets, or 0. */
 unsigned links_way(const struct links *l, const struct ip *ip);
 const char *links_name(const struct links *l, unsigned ifindex); /* "" when unknown */
 bool links_has_ipv4(const struct links *l, unsigned ifindex);

@@ -1,7 +1,6 @@
 /*
- * The netlink socket: subscribe first, then dump links and addresses, then follow. When the kernel
- * had to drop messages (ENOBUFS) or a dump was interrupted, everything is asked for again and what
- * is no longer told of is removed.
+ * Subscribes to changes first, and then dumps the links and addresses. If the kernel drops messages
+ * (ENOBUFS) or interrupts a dump, the dump is repeated, and entries missing from it are removed.
  */
 #include "speaker/net/netlink.h"
 
@@ -19,7 +18,7 @@
 
 #define NETLINK_BUFFER   ((size_t)64 << 10)
 #define NETLINK_RCVBUF   (4 << 20)
-#define NETLINK_PER_WAKE 64 /* datagrams before other things get their turn */
+#define NETLINK_PER_WAKE 64 /* datagrams received before yielding to the event loop */
 
 enum dump { DUMP_NONE, DUMP_LINKS, DUMP_ADDRESSES };
 
@@ -32,7 +31,7 @@ struct netlink {
 	ev_io io;
 	ev_timer retry;
 	enum dump dump;
-	bool again; /* the running dump is not to be trusted */
+	bool again; /* The current dump is inconsistent and must be repeated. */
 	unsigned seq;
 	uint8_t *buf;
 };
@@ -62,7 +61,7 @@ static void dump_start(struct netlink *nl)
 	dump_request(nl, RTM_GETLINK);
 }
 
-/* A dump's part is complete; true when that changed what is known. */
+/* Handles the end of the link or address dump. Returns whether the link table changed. */
 static bool dump_done(struct netlink *nl)
 {
 	if (nl->dump == DUMP_NONE)
@@ -110,7 +109,7 @@ static bool datagram_handle(struct netlink *nl, const uint8_t *p, size_t len)
 	return changed;
 }
 
-/* One datagram; false when none is waiting. */
+/* Handles one datagram. Returns false and sets *error if none is pending or the read fails. */
 static bool receive_one(struct netlink *nl, bool *changed, int *error)
 {
 	ssize_t n = mnl_socket_recvfrom(nl->sock, nl->buf, NETLINK_BUFFER);
@@ -171,7 +170,7 @@ static int netlink_open(struct netlink *nl)
 		return -errno;
 	if (mnl_socket_bind(nl->sock, groups, MNL_SOCKET_AUTOPID) < 0)
 		return -errno;
-	/* Needs a privilege that we may lack; the default size then has to do. */
+	/* SO_RCVBUFFORCE requires NET_ADMIN. SO_RCVBUF is capped at net.core.rmem_max. */
 	if (setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUFFORCE, &size,
 		       sizeof(size)) < 0 &&
 	    setsockopt(mnl_socket_get_fd(nl->sock), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) < 0)
@@ -179,7 +178,7 @@ static int netlink_open(struct netlink *nl)
 	return 0;
 }
 
-/* The first dump, waited for: the kernel answers at once. */
+/* Runs the initial dump synchronously. The kernel replies immediately. */
 static int netlink_dump_wait(struct netlink *nl)
 {
 	struct timeval limit = {.tv_sec = 5};
@@ -235,11 +234,11 @@ struct netlink *netlink_free(struct netlink *nl)
 	return NULL;
 }
 
-/* ---- one question ---- */
+/* ---- gateway lookup ---- */
 
 bool netlink_gateway(unsigned ifindex, enum ip_family family, struct ip *gateway, struct ip *from)
 {
-	/* An address that no network has (RFC 5737, RFC 3849): its way is the default route. */
+	/* Documentation addresses (RFC 5737, RFC 3849) should match only the default route. */
 	static const struct ip far[] = {
 		{.family = IP_V4, .b = {192, 0, 2, 1}},
 		{.family = IP_V6, .b = {0x20, 0x01, 0x0d, 0xb8, [15] = 1}},

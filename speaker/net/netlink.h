@@ -1,5 +1,5 @@
 /*
- * Follows this network namespace's links and addresses by netlink.
+ * Watches the links and addresses of this network namespace over netlink.
  */
 #ifndef METALLB_SPEAKER_NETLINK_H
 #define METALLB_SPEAKER_NETLINK_H
@@ -10,14 +10,14 @@ struct ev_loop;
 struct netlink;
 
 /*
- * Asks for everything and waits for the answer, then follows changes from the loop. on_change is
- * called after each batch that changed something. 0 or -errno.
+ * Fills `links` (borrowed) synchronously, and then updates it from the event loop. Calls
+ * `on_change` after each batch of messages that changes it. Returns 0 or -errno.
  */
 int netlink_new(struct ev_loop *loop, struct links *links, void (*on_change)(void *user),
 		void *user, struct netlink **out);
 /*
- * The gateway of the default route by an interface, and this node's address towards it; the kernel
- * answers at once. false: there is none, or it cannot be found out.
+ * Synchronously looks up an interface's default gateway and this node's source IP for that route.
+ * Returns false if there is no gateway or the lookup fails.
  */
 bool netlink_gateway(unsigned ifindex, enum ip_family family, struct ip *gateway, struct ip *from);
 struct netlink *netlink_free(struct netlink *nl);

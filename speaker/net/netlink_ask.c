@@ -1,5 +1,5 @@
 /*
- * A socket of its own for each question: nothing else arrives on it.
+ * Each request uses a new socket, so the only message received is its reply.
  */
 #include "speaker/net/netlink_ask.h"
 

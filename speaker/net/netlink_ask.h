@@ -1,5 +1,5 @@
 /*
- * Questions to the kernel by route netlink, answered at once. They block for a second at most.
+ * Synchronous rtnetlink requests. Each blocks for at most one second.
  */
 #ifndef METALLB_SPEAKER_NETLINK_ASK_H
 #define METALLB_SPEAKER_NETLINK_ASK_H
@@ -12,13 +12,12 @@
 
 #define NETLINK_ASK_MAX 4096
 
-/* buf holds a complete request, NETLINK_ASK_MAX bytes large; then the answer. Its length, -errno.
- */
+/* Sends the request in `buf` and overwrites it with the reply. Returns its length or -errno. */
 ssize_t netlink_ask(uint8_t buf[NETLINK_ASK_MAX]);
 
 /*
- * The way to an address. from: this node's address to take, or IP_NONE; oif: the interface to take,
- * or 0. false: there is none.
+ * Looks up the route to `to`. `from` is the source IP or has the family IP_NONE, and `oif` is the
+ * outgoing interface or 0. Returns false if there is no route or the lookup fails.
  */
 bool netlink_ask_route(const struct ip *to, const struct ip *from, unsigned oif,
 		       struct nl_event *route);

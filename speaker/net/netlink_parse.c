@@ -1,6 +1,6 @@
 /*
- * Netlink messages and their attributes are in host byte order, each aligned to four bytes. A
- * length that does not fit ends the walk: a message we cannot find the end of hides all behind it.
+ * Netlink messages and attributes are in host byte order and aligned to four bytes. An invalid
+ * length stops parsing, because the start of the next item is then unknown.
  */
 #include "speaker/net/netlink_parse.h"
 
@@ -17,7 +17,7 @@ struct attr {
 	size_t len;
 };
 
-/* The next attribute of a region; false at its end or when it is broken. */
+/* Reads the next attribute. Returns false at the end or if the attribute is malformed. */
 static bool attr_next(const uint8_t **p, size_t *len, struct attr *a)
 {
 	struct nlattr head;
@@ -46,7 +46,7 @@ static unsigned attr_u32(const struct attr *a)
 	return v;
 }
 
-/* An address of that family; an attribute of another length changes nothing. */
+/* Reads an IP address. Leaves *out unchanged if the length does not match the family. */
 static void attr_ip(const struct attr *a, int family, struct ip *out)
 {
 	if (a->len != (family == AF_INET ? 4u : 16u))
@@ -81,7 +81,7 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	if (len < sizeof(info))
 		return "short link message";
 	memcpy(&info, p, sizeof(info));
-	if (info.ifi_family != AF_UNSPEC) { /* a bridge tells of its ports: not of the device */
+	if (info.ifi_family != AF_UNSPEC) { /* AF_BRIDGE describes a bridge port, not the link. */
 		e->type = NL_OTHER;
 		return NULL;
 	}
@@ -117,7 +117,7 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	return e->name[0] ? NULL : "link without a name";
 }
 
-/* The local address; where none is given, the attribute for the peer's holds it. */
+/* Uses IFA_LOCAL if present, because IFA_ADDRESS is the peer's on a point-to-point link. */
 static const char *addr_parse(const uint8_t *p, size_t len, struct nl_event *e)
 {
 	struct ifaddrmsg info;
@@ -222,6 +222,6 @@ bool netlink_parse(const uint8_t **data, size_t *len, struct nl_event *event, co
 	*data += step;
 	*len -= step;
 	if (*reason)
-		event->type = NL_OTHER; /* this message only; those behind it are fine */
+		event->type = NL_OTHER; /* Skip only this message. */
 	return true;
 }

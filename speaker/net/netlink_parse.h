@@ -1,6 +1,5 @@
 /*
- * Route netlink messages (rtnetlink(7)) about links, addresses and routes as plain data. Pure:
- * bytes in, structs out.
+ * Parses rtnetlink(7) messages about links, addresses and routes. No I/O.
  */
 #ifndef METALLB_SPEAKER_NETLINK_PARSE_H
 #define METALLB_SPEAKER_NETLINK_PARSE_H
@@ -14,19 +13,19 @@
 #define NL_NAME_MAX 16
 
 enum nl_type {
-	NL_LINK_NEW, /* or changed */
+	NL_LINK_NEW, /* A link was added or changed. */
 	NL_LINK_DEL,
 	NL_ADDR_NEW,
 	NL_ADDR_DEL,
-	NL_ROUTE, /* the answer to a question for one */
+	NL_ROUTE, /* the reply to a route lookup */
 	NL_DONE,  /* a dump is complete */
-	NL_ERROR, /* error below 0 says why a request failed */
+	NL_ERROR, /* `error` is -errno, or 0 for an acknowledgment. */
 	NL_OTHER
 };
 
 struct nl_event {
 	enum nl_type type;
-	bool interrupted; /* the dump that this belongs to is not consistent */
+	bool interrupted; /* NLM_F_DUMP_INTR: the dump is inconsistent */
 	int error;
 	unsigned ifindex;
 	/* links */
@@ -34,7 +33,7 @@ struct nl_event {
 	unsigned flags;    /* IFF_* */
 	uint16_t hardware; /* ARPHRD_* */
 	unsigned master;   /* ifindex, or 0 */
-	bool has_mac;      /* of six bytes */
+	bool has_mac;      /* the link has a 6-byte MAC address */
 	uint8_t mac[6];
 	unsigned parent;     /* ifindex of the underlying link; 0 if none or in another namespace */
 	bool in_vrf;         /* the master is a VRF device */
@@ -42,16 +41,16 @@ struct nl_event {
 	bool failover;       /* the link moved to another switch port, as in a bond failover */
 	/* addresses */
 	struct ip ip;
-	unsigned prefix;     /* length of its subnet's */
+	unsigned prefix;     /* prefix length */
 	unsigned addr_flags; /* IFA_F_* */
-	/* routes: ip is this node's address in it; IP_NONE: none is told */
-	struct ip gateway; /* IP_NONE: it needs none */
+	/* routes: `ip` is the preferred source IP, or IP_NONE */
+	struct ip gateway; /* IP_NONE for a directly connected route */
 };
 
 /*
- * The next message of a datagram: *data and *len move on behind it. *reason says what was wrong
- * with it, or is NULL; a message that is wrong in itself comes as NL_OTHER. false at the end, or
- * (with a reason) when the rest cannot be read.
+ * Parses the next message of a datagram and advances *data and *len. Sets *reason to a static error
+ * message or NULL; a malformed message is returned as NL_OTHER. Returns false at the end of the
+ * datagram or, with *reason set, if the rest cannot be parsed.
  */
 bool netlink_parse(const uint8_t **data, size_t *len, struct nl_event *event, const char **reason);
 

@@ -6,7 +6,7 @@
 #include "speaker/plan/record.h"
 
 #define LOOK_EACH  (10 * USEC_PER_SEC)
-#define TELL_AGAIN (120 * USEC_PER_SEC) /* `kubectl metallb status` goes by events of late */
+#define TELL_AGAIN (120 * USEC_PER_SEC) /* `kubectl metallb status` uses only recent Events. */
 
 struct balance balance_of(const struct table *records, const char *node)
 {
@@ -32,7 +32,7 @@ struct balance balance_of(const struct table *records, const char *node)
 
 bool balance_is_uneven(const struct balance *b)
 {
-	return b->kept > 0 && (double)b->held > 2 * b->fair + 1; /* a few cannot be even */
+	return b->kept > 0 && (double)b->held > 2 * b->fair + 1; /* + 1 tolerates small counts */
 }
 
 static void tell(const struct parts *p, const struct balance *b, bool uneven)
@@ -56,7 +56,7 @@ void balance_tick(struct balance_watch *w, const struct parts *p, usec_t now)
 	w->due = now + LOOK_EACH;
 	b = balance_of(&p->records, p->opt->node_name);
 	uneven = balance_is_uneven(&b);
-	if (uneven != w->uneven) { /* it may pass */
+	if (uneven != w->uneven) { /* Wait for a second check, in case the change is transient. */
 		w->uneven = uneven;
 		return;
 	}

@@ -1,7 +1,6 @@
 /*
- * How many layer 2 addresses this node has, and how many it would have if all candidates had as
- * many: since addresses stay where they are, a node that was there when others were not may be left
- * with most of them. Pure.
+ * Compares the number of layer 2 VIPs that this node owns with its fair share. There is no
+ * preemption, so a node that stayed up while others were down can end up with most VIPs. No I/O.
  */
 #ifndef SPEAKER_PLAN_BALANCE_H
 #define SPEAKER_PLAN_BALANCE_H
@@ -10,21 +9,22 @@
 
 struct balance {
 	size_t held;
-	size_t kept; /* of these: the election alone would give them to others */
+	size_t kept; /* owned VIPs for which another node ranks first */
 	double fair;
 };
 
+/* Counts the VIPs of this node, whose name is `node`, in plan_records(). */
 struct balance balance_of(const struct table *records, const char *node);
-/* More than twice its share, and not because the election is no better. */
+/* Reports whether the node owns over twice its share, plus one, and a re-election would help. */
 bool balance_is_uneven(const struct balance *b);
 
 struct balance_watch {
 	usec_t due;
-	bool uneven;    /* at the last look */
-	usec_t tell_at; /* again; 0: there is nothing to tell */
+	bool uneven;    /* the result of the last check */
+	usec_t tell_at; /* when to repeat the warning Event; 0 if there is no warning */
 };
 
-/* At `due`, which it moves on: Events of the speaker's Pod while the node has too many. */
+/* Emits Events on the speaker pod while the node owns too many VIPs. Call it at w->due. */
 void balance_tick(struct balance_watch *w, const struct parts *p, usec_t now);
 
 #endif

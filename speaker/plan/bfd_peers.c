@@ -57,7 +57,7 @@ void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now
 		if (!peer || !bfd_path_eq(&b->watched[i].path, &ev->path))
 			continue;
 		if (!ev->up && ev->reason == BFD_REASON_NEIGHBOR_ADMIN_DOWN) {
-			/* no failure: RFC 5882 section 3.2 */
+			/* AdminDown is not a path failure (RFC 5882, section 3.2). */
 			news_log(b->p->news, LOG_INFO, "BFD was taken away by the peer", "event",
 				 "bfdDown", "peer", name, NULL);
 			continue;
@@ -70,7 +70,7 @@ void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now
 	}
 }
 
-/* The session that a peer asks for; false: none, or its end is not known yet. */
+/* Builds a peer's BFD session. Returns false if its profile, address or interface is missing. */
 static bool session_build(const struct bfd_peers *b, const struct config *cfg,
 			  const struct config_peer *peer, bfd_where_fn *where, void *user,
 			  struct bfd_session_config *out)

@@ -1,7 +1,7 @@
 /*
- * BFD for the BGP peers that name a profile: which paths are watched, and what follows when one
- * goes down or comes up (RFC 5882 section 4, RFC 9384). Two peers over one path share its session,
- * with the profile of the first. A router that never speaks BFD loses nothing by it. Pure.
+ * Configures BFD for the BGP peers that have a bfdProfile, and passes BFD state changes to their
+ * BGP sessions (RFC 5882, section 4; RFC 9384). Peers on the same path share a BFD session, which
+ * uses the first peer's profile. BGP is unaffected if BFD never comes up. No I/O.
  */
 #ifndef SPEAKER_PLAN_BFD_PEERS_H
 #define SPEAKER_PLAN_BFD_PEERS_H
@@ -13,18 +13,18 @@
 struct bfd_peers;
 
 struct bfd_peers *bfd_peers_new(const struct parts *p, struct bgp_router *router);
-struct bfd_peers *bfd_peers_free(struct bfd_peers *b); /* returns NULL; NULL is fine */
+struct bfd_peers *bfd_peers_free(struct bfd_peers *b); /* Accepts and returns NULL. */
 
-/* What this node knows of the way to a peer: fills all but where->remote, which is set. false: the
- * interface that the peer names is not there. */
+/* Fills in the path to where->remote. Returns false if the peer's interface does not exist. */
 typedef bool bfd_where_fn(void *user, const struct config_peer *peer, struct bfd_where *where);
 /*
- * The sessions that the peers ask for now; the caller frees the list. Those whose router is not
- * found yet come later.
+ * Returns the desired BFD sessions in an array of *n elements, which the caller frees. Peers whose
+ * address has not been discovered yet are omitted.
  */
 struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, const struct config *cfg,
 					   const struct config_peer *const *peers, size_t n_peers,
 					   bfd_where_fn *where, void *user, size_t *n);
+/* Reports a BFD state change and passes it to the BGP sessions on that path. */
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now);
 
 #endif

@@ -1,6 +1,6 @@
 #include "speaker/plan/ending.h"
 
-/* A Pod that is deleted by force is gone at once, and its node goes on. */
+/* A force-deleted pod disappears immediately, while its Node stays Ready. */
 static bool pod_is_deleted(const struct parts *p)
 {
 	const struct options *opt = p->opt;

@@ -1,5 +1,5 @@
 /*
- * Why the speaker is told to end: another Pod follows, or the node shuts down. Pure.
+ * Determines whether a termination signal means a pod replacement or a node shutdown. No I/O.
  */
 #ifndef SPEAKER_PLAN_ENDING_H
 #define SPEAKER_PLAN_ENDING_H
@@ -8,11 +8,11 @@
 
 enum ending {
 	ENDING_UNKNOWN,
-	ENDING_RESTART, /* the Pod is deleted: another one follows */
-	ENDING_SHUTDOWN /* it is not: the node shuts down */
+	ENDING_RESTART, /* The pod is being deleted and will be replaced. */
+	ENDING_SHUTDOWN /* The pod is not being deleted, so the node is shutting down. */
 };
 
-/* late: if the Pod were deleted, this speaker would know it by now. */
+/* Classifies the termination. Set `late` once a pod deletion would have reached the cache. */
 enum ending ending_find(const struct parts *p, bool late);
 
 #endif

@@ -6,8 +6,8 @@
 
 struct findings {
 	const struct parts *p;
-	char *told;   /* all of them, as last told */
-	char *errors; /* NULL: nothing has been built yet */
+	char *told;   /* all findings, as last logged */
+	char *errors; /* NULL before the first update */
 };
 
 static const char *kind_of(const struct config_finding *f)
@@ -20,7 +20,7 @@ static const char *name_of(const struct config_finding *f)
 	return f->obj ? f->obj->meta.name : "";
 }
 
-/* Replace *text by the content of b; false: it is the same. */
+/* Moves the content of `b` into *text. Returns whether the text changed. */
 static bool text_replace(char **text, struct buf *b)
 {
 	char *new = buf_steal(b);
@@ -31,7 +31,7 @@ static bool text_replace(char **text, struct buf *b)
 	return !same;
 }
 
-/* Its session is not there, or ends: the peer's Events say why. */
+/* Emits an Event on the BGPPeer that explains why it has no session. */
 static void peer_tell(const struct findings *f, const struct config_finding *finding)
 {
 	_cleanup_free_ char *key = kube_key(f->p->opt->ns, finding->obj->meta.name);
@@ -61,7 +61,7 @@ bool findings_update(struct findings *f, const struct config_report *report)
 		const struct config_finding *c = &report->findings[i];
 
 		buf_printf(&all, "%s/%s: %s: %s\n", kind_of(c), name_of(c), c->field, c->message);
-		/* A reference that may still come counts: what refers to it is not in force. */
+		/* Include unresolved references, because the referring object is not applied. */
 		if (c->severity != FINDING_WARNING)
 			buf_printf(&errors, "%s%s %s: %s: %s", errors.len ? "\n" : "", kind_of(c),
 				   name_of(c), c->field, c->message);

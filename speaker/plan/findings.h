@@ -1,6 +1,6 @@
 /*
- * What is wrong with the configuration, as this node sees it: in the log, on the BGPPeers, and as a
- * text for the node's ConfigurationState. Pure.
+ * Reports this node's configuration errors and warnings in the log, in Events on BGPPeers, and as
+ * text for the node's ConfigurationState. No I/O.
  */
 #ifndef SPEAKER_PLAN_FINDINGS_H
 #define SPEAKER_PLAN_FINDINGS_H
@@ -10,9 +10,10 @@
 struct findings;
 
 struct findings *findings_new(const struct parts *p);
-struct findings *findings_free(struct findings *f); /* returns NULL; NULL is fine */
-/* Of each build of the configuration; true when findings_errors() is another text. */
+struct findings *findings_free(struct findings *f); /* Accepts and returns NULL. */
+/* Handles the report of a configuration build. Returns whether findings_errors() changed. */
 bool findings_update(struct findings *f, const struct config_report *report);
+/* Returns the errors, one per line, or "". Borrowed until the next update. */
 const char *findings_errors(const struct findings *f);
 
 #endif

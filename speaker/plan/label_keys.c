@@ -22,7 +22,7 @@ static void add(struct found *f, const char *key)
 	while (at < f->n && strcmp(f->items[at], key) < 0)
 		at++;
 	if (f->n > LABEL_KEYS_MAX || (at < f->n && strcmp(f->items[at], key) == 0) ||
-	    !label_check_key(key, &err)) /* the configuration refuses it, too */
+	    !label_check_key(key, &err)) /* Configuration validation also rejects this key. */
 		return;
 	memmove(&f->items[at + 1], &f->items[at], (f->n - at) * sizeof(*f->items));
 	f->items[at] = key;

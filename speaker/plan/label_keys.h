@@ -1,25 +1,25 @@
 /*
- * Which labels of other Nodes matter: the one that excludes a node, and those that L2Advertisements
- * choose nodes by. BGPPeers and BGPAdvertisements ask for this node's labels alone. All others need
- * not be read, and Nodes are a large cluster's most frequent news. Pure.
+ * Determines which labels of other Nodes the speaker needs: the load balancer exclusion label and
+ * the keys in L2Advertisement node selectors. BGPPeers and BGPAdvertisements need only this node's
+ * labels. Skipping the rest matters because Nodes dominate watch traffic in large clusters. No I/O.
  */
 #ifndef SPEAKER_PLAN_LABEL_KEYS_H
 #define SPEAKER_PLAN_LABEL_KEYS_H
 
 #include "metallb/world.h"
 
-#define LABEL_KEYS_MAX (WORLD_LABELS_MAX / 2) /* half: old and new ones are read at a time */
+#define LABEL_KEYS_MAX (WORLD_LABELS_MAX / 2) /* Old and new keys are watched concurrently. */
 
 struct label_keys {
 	struct arena *arena;
-	struct strs keys; /* sorted; "" alone: all */
+	struct strs keys; /* sorted; a single "" means all labels */
 };
 
 void label_keys_init(struct label_keys *l);
 void label_keys_fini(struct label_keys *l);
-/* true: they are others than before. */
+/* Collects the keys from the cached L2Advertisements. Returns whether they changed. */
 bool label_keys_update(struct label_keys *l, const struct world *w);
-/* The world has them. */
+/* Reports whether the cache has the Node labels for all keys. */
 bool label_keys_are_known(const struct label_keys *l, const struct world *w);
 
 #endif

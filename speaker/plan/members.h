@@ -19,9 +19,11 @@ struct members *members_free(struct members *m); /* Accepts and returns NULL. */
 /* Starts to use the gossip engine, which is borrowed and listens on `own` and `port`. */
 void members_begin(struct members *m, struct swim *swim, const struct ip *own, uint16_t port,
 		   usec_t now);
+/* Starts heartbeats with the current keys. Call members_begin() first. */
 void members_enable_heartbeats(struct members *m, usec_t now);
 /* Adds the keys of the mounted Secret to those in use. Returns whether the key ring changed. */
 bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
+/* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
 void members_set_pods(struct members *m, const struct world *w, usec_t now);
 /* Handle the engines' outputs that are not packets. */
 void members_gossip_output(struct members *m, const struct swim_output *o, usec_t now);
@@ -31,7 +33,9 @@ void members_node_changed(struct members *m, const struct health_node *node, use
 
 void members_tick(struct members *m, usec_t now);
 usec_t members_deadline(const struct members *m);
+/* Announces in gossip that this speaker is leaving. */
 void members_leave(struct members *m, usec_t now);
+/* Reports whether the gossip leave is complete and peers have acknowledged all records. */
 bool members_has_left(const struct members *m);
 
 /* Reports whether the peers and their states are known. An earlier election would be wrong. */

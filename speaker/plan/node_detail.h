@@ -1,10 +1,11 @@
 /*
- * How much of the other Nodes has to be read. Their condition NetworkUnavailable keeps a node from
- * announcing; speakers tell it of themselves, but MetalLB's and older ones do not. Pure.
+ * Decides whether to watch other Nodes as full objects or in table format. A node with the
+ * NetworkUnavailable condition must not announce. Speakers publish this condition in their
+ * heartbeats, so full objects are needed if any speaker, such as MetalLB's, sends none. No I/O.
  *
- * One speaker that does not tell changes this for all others, in the same moment. What is read from
- * then on costs no more than before; but were each to list all Nodes at once, no API server of a
- * large cluster would stand it. So the lists are spread, and left out where kubelets report sooner.
+ * One such speaker makes all others switch at once, and simultaneous Node lists would overload the
+ * API server of a large cluster. The lists are therefore jittered, or skipped if the kubelets'
+ * status updates deliver every Node sooner.
  */
 #ifndef SPEAKER_PLAN_NODE_DETAIL_H
 #define SPEAKER_PLAN_NODE_DETAIL_H
@@ -14,30 +15,32 @@
 
 #include "metallb/clock.h"
 
-/* A speaker that has just joined needs a moment to tell. */
+/* Gives a speaker that has just joined time to publish its status. */
 #define NODE_DETAIL_FULL_AFTER (2 * USEC_PER_SEC)
-/* A rolling upgrade has a speaker that tells nothing now and then. */
+/* Prevents flapping during a rolling upgrade, when statuses are intermittently missing. */
 #define NODE_DETAIL_BRIEF_AFTER (60 * USEC_PER_SEC)
-/* For each Node that each node lists: 200 MB/s in all. */
+/*
+ * Microseconds of jitter per Node and speaker, which limits all lists to about 200 MB/s in total.
+ */
 #define NODE_DETAIL_LIST_EACH 80
 /* Kubelets report at least every 5 minutes. */
 #define NODE_DETAIL_LIST_MAX (300 * USEC_PER_SEC)
 
 struct node_detail {
-	bool full;       /* all of each Node */
-	usec_t due;      /* of the change; USEC_NEVER: none */
-	usec_t list_due; /* of a list of all Nodes, likewise */
+	bool full;       /* Watch full Node objects. */
+	usec_t due;      /* when to toggle `full`, or USEC_NEVER */
+	usec_t list_due; /* when to list all Nodes, or USEC_NEVER */
 };
 
 enum node_detail_news {
-	NODE_DETAIL_CHANGED = 1, /* `full` is */
-	NODE_DETAIL_LIST = 2     /* list them now */
+	NODE_DETAIL_CHANGED = 1, /* `full` changed. */
+	NODE_DETAIL_LIST = 2     /* List all Nodes now. */
 };
 
 void node_detail_init(struct node_detail *d, bool full);
-/* told: by the speakers that count, all of them. */
+/* Schedules or cancels a switch. `told` means that all live speakers publish their status. */
 void node_detail_update(struct node_detail *d, bool told, usec_t now);
-/* Returns enum node_detail_news, or 0. */
+/* Returns enum node_detail_news bits. Call it at node_detail_deadline(). */
 unsigned node_detail_tick(struct node_detail *d, size_t n_nodes, const struct random_source *random,
 			  usec_t now);
 usec_t node_detail_deadline(const struct node_detail *d);

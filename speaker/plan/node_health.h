@@ -22,7 +22,7 @@ struct node_health {
 
 	/* Outputs. The caller clears them. */
 	bool replan;         /* The result of any election may have changed. */
-	bool report_changed; /* So may health_report(). */
+	bool report_changed; /* health_report() may have changed. */
 	bool reconnect;      /* Peers have newer API data, so the API server is available. */
 	usec_t failed_at;    /* when a peer last failed */
 
@@ -38,11 +38,14 @@ struct node_health {
 void node_health_init(struct node_health *n, struct parts *p, const struct random_source *random);
 void node_health_fini(struct node_health *n);
 
+/* Publishes this node's phase, faults and flags to its peers. */
 void node_health_publish(struct node_health *n, usec_t now);
+/* Publishes this node's links after a change to an interface, address or gateway. */
 void node_health_links_changed(struct node_health *n, usec_t now);
 /* Accounts for a changed Service or EndpointSlice. Either object may be NULL. */
 void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after);
+/* Runs probe rounds and refreshes this node's status. Call it at node_health_deadline(). */
 void node_health_tick(struct node_health *n, usec_t now);
 usec_t node_health_deadline(const struct node_health *n);
 

@@ -1,5 +1,5 @@
 /*
- * What the rules of the plan look at, and what they feed. All of it is borrowed, and outlives them.
+ * The state that the plan's modules share. They borrow it from the plan, which outlives them.
  */
 #ifndef SPEAKER_PLAN_PARTS_H
 #define SPEAKER_PLAN_PARTS_H
@@ -24,8 +24,8 @@ struct parts {
 	struct health *health;
 	struct prober *prober;
 	struct vips *vips;
-	struct kube_queue *services; /* to be planned again */
-	struct table records;        /* Service -> struct record: the plan in force */
+	struct kube_queue *services; /* work queue of Service keys */
+	struct table records;        /* Service key -> struct record: the applied decisions */
 	struct news *news;
 	usec_t ready_since; /* when elections began; 0 before */
 	bool first_pass_done;

@@ -1,7 +1,6 @@
 /*
- * Inputs mark what is dirty; a turn rebuilds the configuration, then the view, then plans the
- * services that are due, a bounded number at a time, so that answers to ARP and NDP never wait
- * long.
+ * Inputs set dirty flags. Each iteration rebuilds the configuration and the view if needed, and
+ * then plans a bounded number of queued Services, so that ARP and NDP replies are not delayed.
  */
 #include "speaker/plan/plan.h"
 
@@ -21,12 +20,12 @@
 #include "speaker/plan/vips.h"
 
 #define TURN_SERVICES  100
-#define REFRESH_SPREAD (1 * USEC_PER_SEC) /* at most */
+#define REFRESH_SPREAD (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */
 #define REFRESH_EACH   (1 * USEC_PER_MSEC)
-#define SETTLE_MAX     (10 * USEC_PER_SEC) /* a router that was down must not stop a rollout */
+#define SETTLE_MAX     (10 * USEC_PER_SEC) /* An unreachable router must not block a rollout. */
 #define FAILOVER_MAX   (5 * USEC_PER_SEC)
 #define LOOK_AGAIN     (20 * USEC_PER_MSEC)
-#define TOLD_WITHIN    (500 * USEC_PER_MSEC) /* the kubelet may hear first that a Pod is deleted */
+#define TOLD_WITHIN    (500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event. */
 #define PASSWORDS_MAX  (1 * USEC_PER_SEC)
 #define STATUSES_MAX   (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
 #define LABELS_MAX     (10 * USEC_PER_SEC)
@@ -49,20 +48,20 @@ struct plan {
 	struct node_detail detail;
 	const struct random_source *random;
 
-	struct config *cfg; /* NULL until the first is built */
+	struct config *cfg; /* NULL before the first build */
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
-	bool withdraw; /* the mark is on the speakers' DaemonSet */
-	bool settled;  /* and what was decided was in force once: for good */
+	bool withdraw; /* The speaker DaemonSet has WITHDRAW_ANNOTATION. */
+	bool settled;  /* latched result of plan_is_ready() */
 	bool faulty;
-	usec_t now;                    /* of the input under way */
-	usec_t due;                    /* of the next turn */
-	usec_t settle_by;              /* settled in any case */
+	usec_t now;       /* the time of the current input */
+	usec_t due;       /* when to run the next iteration */
+	usec_t settle_by; /* when to stop waiting for BGP sessions that were down before */
 	usec_t statuses_by, labels_by; /* when to stop waiting for these lists; 0 if not waiting */
-	usec_t passwords_by; /* until then a new configuration waits for them; 0: for none */
-	usec_t lost_at;      /* plan_take_failover() */
-	usec_t leave_by;     /* until then it is found out why this speaker ends */
-	bool leaves, left;   /* the others have been told */
+	usec_t passwords_by; /* when to stop waiting for BGP passwords; 0 if not waiting */
+	usec_t lost_at;      /* See plan_take_failover(). */
+	usec_t leave_by;     /* when to stop waiting for the pod's deletion */
+	bool leaves, left;   /* Shutdown was requested; peers were notified. */
 	enum ending ending;
 	unsigned changes;
 	struct label_keys label_keys;
@@ -72,7 +71,7 @@ struct plan {
 
 /* ---- configuration ---- */
 
-/* What the sessions found out concerns the status of Services. */
+/* Propagates BGP session changes to the plan's outputs and to the Service status objects. */
 static void sessions_heed(struct plan *p)
 {
 	unsigned news = sessions_take_news(p->sessions);
@@ -111,20 +110,20 @@ static void config_rebuild(struct plan *p)
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
-		sessions_set_config(p->sessions, old, p->now); /* the node's labels may be new */
+		sessions_set_config(p->sessions, old, p->now); /* Node labels may have changed. */
 		return;
 	}
 	p->nodes.cfg = p->cfg = cfg;
-	p->changes |= PLAN_ERRORS; /* what it asks for may not be possible here */
+	p->changes |= PLAN_ERRORS; /* This node may not support the new configuration. */
 	sessions_set_config(p->sessions, cfg, p->now);
-	p->view = announce_view_free(p->view); /* it points into the old configuration */
+	p->view = announce_view_free(p->view); /* The view points into the old configuration. */
 	p->view_dirty = p->all_dirty = true;
 	config_free(old);
 }
 
 /*
- * A BGPPeer names another Secret, which the operator copies at this moment. Without it the peer
- * would be left out for so long, and lose its session.
+ * Delays the rebuild while the operator copies the password from a newly referenced Secret.
+ * Otherwise the BGPPeer would be briefly invalid and lose its session.
  */
 static bool awaits_passwords(struct plan *p)
 {
@@ -146,8 +145,8 @@ static void view_touch(struct plan *p)
 }
 
 /*
- * Other nodes have come or gone and may have announced what is ours: say it again, at once but not
- * all in one moment. A node that lingers on such an address waits for this.
+ * Reannounces all VIPs, with jitter, after the set of nodes changes, because another node may have
+ * announced them in the meantime.
  */
 static void announce_again(struct plan *p)
 {
@@ -213,7 +212,7 @@ static void view_rebuild(struct plan *p)
 			  p->now);
 }
 
-/* ---- turns ---- */
+/* ---- iterations ---- */
 
 static void services_turn(struct plan *p)
 {
@@ -251,16 +250,15 @@ static bool may_begin(struct plan *p)
 }
 
 /*
- * The API server is back, and some of the configuration is new while the rest is of before the
- * start. New pools with old advertisements may announce less than either did, so the old view stays
- * until all is there.
+ * Reports whether the cache mixes snapshot and live objects. New pools combined with old
+ * advertisements could withdraw VIPs that both versions announce, so the rebuild has to wait.
  */
 static bool config_is_mixed(const struct plan *p)
 {
 	return p->config_dirty && p->view && world_is_mixed(p->parts.world, p->now);
 }
 
-/* Without them other nodes would seem to be chosen by less than they are. */
+/* Waits up to LABELS_MAX for other Nodes' labels, without which selectors match incorrectly. */
 static bool awaits_labels(struct plan *p)
 {
 	if (p->config_dirty && label_keys_update(&p->label_keys, p->parts.world))
@@ -322,16 +320,16 @@ static void work(struct plan *p)
 		p->due = p->now + LOOK_AGAIN;
 }
 
-/*
- * The others let this node keep its addresses until its next speaker is there. One that has not
- * decided anything yet has nothing to hand over.
- */
+/* Reports whether a graceful restart is possible, in which this node keeps its VIPs. */
 static bool node_may_stay(const struct plan *p)
 {
 	return !p->withdraw && p->parts.opt->away_max > 0 && !p->parts.hash_election;
 }
 
-/* The other speakers are told at once, unless it matters to them whether this node goes on. */
+/*
+ * Notifies peers of the termination. If a graceful restart is possible, first waits to learn
+ * whether the pod is being replaced or the node is shutting down.
+ */
 static void leave(struct plan *p)
 {
 	if (!p->leaves || p->ending != ENDING_UNKNOWN)
@@ -417,7 +415,7 @@ usec_t plan_deadline(const struct plan *p)
 
 /* ---- inputs ---- */
 
-/* A node's heartbeats change nothing that we look at. */
+/* Ignores updates that do not affect the plan, such as kubelet heartbeats. */
 static bool node_changed(const struct node *before, const struct node *after)
 {
 	return !before || !after || before->ready != after->ready ||
@@ -434,7 +432,7 @@ static bool pod_changed(const struct pod *before, const struct pod *after)
 	       strcmp(before->node_name, after->node_name) != 0;
 }
 
-/* Plan the Services that the object belongs, or belonged, to. false: they are not known. */
+/* Enqueues the object's previous and current Service. Returns false if neither is cached. */
 static bool owners_touch(struct plan *p, const struct api_object *before,
 			 const struct api_object *after)
 {
@@ -452,7 +450,7 @@ static bool owners_touch(struct plan *p, const struct api_object *before,
 	return any;
 }
 
-/* One that is deleted takes its mark with it to the end: its pods follow. */
+/* Applies WITHDRAW_ANNOTATION. If the DaemonSet is deleted, the last value stays in effect. */
 static bool daemonset_changed(struct plan *p, const struct api_object *after)
 {
 	const char *mark = after ? labels_get(&after->meta.annotations, WITHDRAW_ANNOTATION) : NULL;
@@ -469,7 +467,7 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 	return true;
 }
 
-/* A status object that the plan may have to write, or that says who announces a Service. */
+/* Handles a changed ServiceL2Status or ServiceBGPStatus. Only the former affects the plan. */
 static bool status_changed(struct plan *p, const struct api_object *before,
 			   const struct api_object *after)
 {
@@ -493,7 +491,7 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 	return l2;
 }
 
-/* Not when only what is reported in its status is new. */
+/* Ignores status-only updates. */
 static bool spec_changed(const struct api_object *before, const struct api_object *after)
 {
 	return !before || !after || after->meta.generation == 0 ||
@@ -562,7 +560,7 @@ void plan_synced(struct plan *p)
 void plan_links_changed(struct plan *p, usec_t now)
 {
 	p->now = now;
-	uplink_update(p->uplink); /* an interface may be back, and nothing known of it yet */
+	uplink_update(p->uplink); /* A link that came back has no gateway state yet. */
 	node_health_links_changed(&p->nodes, now);
 	view_touch(p);
 }
@@ -685,7 +683,7 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 	return o;
 }
 
-/* ---- outputs and answers ---- */
+/* ---- outputs and queries ---- */
 
 struct news plan_take_news(struct plan *p)
 {
@@ -802,7 +800,7 @@ void plan_refused(const struct plan *p, void (*tell)(void *user, const struct ip
 			tell(user, &vip->ip);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 void plan_set_world(struct plan *p, const struct world *world)
 {

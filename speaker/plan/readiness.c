@@ -1,13 +1,13 @@
 /*
- * The text is "2026-01-02T03:04:05Z peer,peer". See readiness.h.
+ * The handover note has the format "2026-01-02T03:04:05Z peer,peer".
  */
 #include "speaker/plan/readiness.h"
 
 #include <string.h>
 
-#define SEPARATOR ',' /* no name of an object has one */
+#define SEPARATOR ',' /* not valid in object names */
 #define TEXT_MAX  65536u
-/* From the end of a speaker to the pod in its place: a grace period, and clocks that differ. */
+/* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)
 
 static bool was_up(const struct readiness_past *past, const char *peer)

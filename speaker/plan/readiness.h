@@ -1,7 +1,6 @@
 /*
- * Whether BGP lets a speaker that has started call itself Ready. The rolling update of the speakers
- * waits for that, so a session that does not come back after the restart stops it, and one that was
- * down before does not. Pure.
+ * Decides whether the BGP sessions allow a new speaker to become Ready. A session that does not
+ * recover after the restart blocks the rolling update; one that was already down does not. No I/O.
  */
 #ifndef SPEAKER_PLAN_READINESS_H
 #define SPEAKER_PLAN_READINESS_H
@@ -13,26 +12,33 @@
 struct readiness_session {
 	const char *peer;
 	bool up;   /* established */
-	bool told; /* and the router has all of our routes */
+	bool told; /* All routes have been advertised. */
 };
 
-/* What the speaker before this one has left. */
+/* The previous speaker's handover note. */
 struct readiness_past {
-	usec_t at;         /* when it was told to stop, by the wall clock */
-	struct strs peers; /* whose sessions were up then */
+	usec_t at;         /* wall-clock time of the shutdown */
+	struct strs peers; /* peers with an established session at that time */
 };
 
-/* The first peer that has to be waited for, or NULL. late: all have had their time. */
+/*
+ * Returns the first peer that blocks readiness, or NULL. After the startup timeout (`late`), only
+ * sessions that are down and listed in `past` block it.
+ */
 const char *readiness_wait_for(const struct readiness_session *s, size_t n,
 			       const struct readiness_past *past, bool late);
 
 /*
- * What is left to the next speaker, as text; "" when no session is up. One that is not Ready itself
- * hands on what it waits for; `past` is empty from then on.
+ * Formats the handover note into the empty buffer `out`. The note lists the established peers and
+ * those in `past`, and is empty if there are none. If `past` has peers, its timestamp replaces
+ * `wall`.
  */
 void readiness_format(const struct readiness_session *s, size_t n,
 		      const struct readiness_past *past, usec_t wall, struct buf *out);
-/* Nothing unless it was left by the pod before the one that was created at that time. */
+/*
+ * Parses a note, allocating in `a`. The result is empty if the note is malformed or was not written
+ * within five minutes of `created`, the creation time of this pod.
+ */
 struct readiness_past readiness_parse(const char *text, usec_t created, struct arena *a);
 
 #endif

@@ -65,7 +65,7 @@ static void bgp_copy(struct announce_bgp *to, const struct announce_bgp *from, s
 	to->routes = routes;
 }
 
-/* Nearly all records of a node are of one size. */
+/* The arena size hint. Nearly all records have the same size. */
 static size_t expected_size;
 
 struct record *record_new(const struct announce_decision *d)

@@ -1,6 +1,6 @@
 /*
- * What this node announces for one service, as last put into effect: a copy that stands alone, to
- * compare the next decision with. Pure.
+ * The last applied decision for a Service, stored as a deep copy for comparison with the next
+ * decision. Unrelated to the replicated records of the health engine. No I/O.
  */
 #ifndef SPEAKER_PLAN_RECORD_H
 #define SPEAKER_PLAN_RECORD_H
@@ -9,13 +9,15 @@
 
 struct record {
 	struct arena *arena;
-	struct announce_decision d; /* pool and what belongs to the configuration is not kept */
-	/* A node that began to announce it, too, by its status object; NULL: none. */
+	struct announce_decision d; /* without pools or other pointers into the configuration */
+	/* A conflicting owner, according to its ServiceL2Status, or NULL. */
 	char *rival;
-	char *untold; /* why it has moved here: an Event that waits until tell_at; NULL: none */
+	/* message suffix of the nodeAssigned Event that is due at `tell_at`, or NULL */
+	char *untold;
 	usec_t tell_at;
 };
 
+/* Returns a deep copy of the decision. Free it with record_free(). */
 struct record *record_new(const struct announce_decision *d);
 struct record *record_free(struct record *r);
 
@@ -29,19 +31,20 @@ static inline bool record_announces_bgp(const struct record *r)
 	return r && r->d.bgp.reason == ANNOUNCE_YES;
 }
 
-/* Some node should announce it: it has an address, and an endpoint somewhere can serve. */
+/* Reports whether some node should announce the Service: it has a VIP and a serving endpoint. */
 static inline bool record_is_due(const struct announce_decision *d)
 {
 	return d->gate == ANNOUNCE_IP_NOT_ALLOWED ||
 	       (d->gate == ANNOUNCE_YES && d->l2.ips[0].detail != ANNOUNCE_DETAIL_NO_ENDPOINTS);
 }
 
-/* The address's place in the decision (NULL: there was none); false: it is not the service's. */
+/* Sets *i to the index of the VIP in `d`, which may be NULL. Returns false if it is not found. */
 bool record_find_ip(const struct announce_decision *d, const struct ip *ip, size_t *i);
 
 bool record_same_ips(const struct announce_decision *a, const struct announce_decision *b);
+/* Reports whether any VIP spreads connections across nodes. `d` may be NULL. */
 bool record_has_shares(const struct announce_decision *d);
-/* For the same addresses: equal in what layer 2 / BGP does, reasons included. */
+/* Compare the layer 2 or BGP results, including reasons, of two decisions with the same VIPs. */
 bool record_same_l2(const struct announce_decision *a, const struct announce_decision *b);
 bool record_same_bgp(const struct announce_decision *a, const struct announce_decision *b);
 

@@ -8,7 +8,8 @@
 
 #define ELECT_AGAIN "metallb.io/elect-again"
 
-/* An address that moves may go on, or back, at once: the last Event names the node that keeps it.
+/*
+ * Delays nodeAssigned so that, if a VIP moves again at once, the last Event names the final owner.
  */
 #define TELL_AFTER (500 * USEC_PER_MSEC)
 
@@ -31,11 +32,11 @@ static void warn(const struct services *s, const char *key, const char *reason, 
 	news_event(s->p->news, API_SERVICE, key, true, reason, text);
 }
 
-/* ---- what changes for each address ---- */
+/* ---- logs and Events ---- */
 
 static const char *const protocol_names[] = {"layer2", "bgp"};
 
-/* "a, b" of the addresses that the protocol announces here, and how many. */
+/* Appends the VIPs that this node announces with the protocol, as "a, b". Returns their number. */
 static size_t announced_list(const struct announce_decision *d, enum announce_protocol protocol,
 			     struct buf *out)
 {
@@ -48,7 +49,7 @@ static size_t announced_list(const struct announce_decision *d, enum announce_pr
 	return n;
 }
 
-/* why: what the Event says besides. */
+/* Emits the nodeAssigned Event, with `why` appended to the message. */
 static void assigned_tell(const struct services *s, const char *key,
 			  const struct announce_decision *d, enum announce_protocol protocol,
 			  const char *why)
@@ -72,7 +73,7 @@ static void announced_log(const struct services *s, const char *key,
 		 key, "protocol", protocol_names[protocol], "ips", buf_str(&ips), NULL);
 }
 
-/* why: as in assigned_tell(); it is taken. */
+/* Schedules assigned_tell(). Takes ownership of `why`. */
 static void assigned_tell_later(const struct services *s, const char *key, struct record *r,
 				char *why, usec_t now)
 {
@@ -86,7 +87,7 @@ static void untold_tell(const struct services *s, const char *key, struct record
 {
 	if (!r || !r->untold)
 		return;
-	if (now < r->tell_at) { /* it was due earlier for another reason */
+	if (now < r->tell_at) { /* The Service was dequeued early for another reason. */
 		kube_queue_add_after(s->p->services, key, r->tell_at);
 		return;
 	}
@@ -136,7 +137,7 @@ static bool gained_tell(const struct services *s, const char *key,
 	return true;
 }
 
-/* Why the address is not announced any more; d NULL: the service is gone. */
+/* Returns the reason for withdrawing a VIP. `d` is NULL if the Service was deleted. */
 static const char *lost_reason(const struct announce_decision *d, enum announce_protocol protocol,
 			       const struct ip *ip)
 {
@@ -150,7 +151,7 @@ static const char *lost_reason(const struct announce_decision *d, enum announce_
 					 : "loadBalancerIPChanged";
 }
 
-/* The addresses that it does not announce any more; false: none. */
+/* Logs the VIPs that this node stops announcing. Returns whether there are any. */
 static bool lost_tell(const struct services *s, const char *key,
 		      const struct announce_decision *old, const struct announce_decision *d,
 		      enum announce_protocol protocol)
@@ -177,7 +178,7 @@ static bool lacks_interface(const struct announce_decision *d, const struct ip *
 	       d->l2.ips[i].detail == ANNOUNCE_DETAIL_NO_INTERFACE;
 }
 
-/* Elected, but there is nothing to announce it on. */
+/* Emits a warning Event if this node was elected but has none of the selected interfaces. */
 static void interfaces_missing_tell(const struct services *s, const char *key,
 				    const struct announce_decision *old,
 				    const struct announce_decision *d)
@@ -196,7 +197,7 @@ static void interfaces_missing_tell(const struct services *s, const char *key,
 	}
 }
 
-/* Another node has it now, since no way leads out of this one. */
+/* Emits a warning Event if a VIP moved to another node while this node's gateway is dead. */
 static void uplink_tell(const struct services *s, const char *key,
 			const struct announce_decision *d)
 {
@@ -210,9 +211,9 @@ static void uplink_tell(const struct services *s, const char *key,
 	}
 }
 
-/* ---- what was decided comes into force ---- */
+/* ---- applying decisions ---- */
 
-/* true: this node has begun to announce. */
+/* Returns whether this node started to announce a VIP. */
 static bool l2_apply(struct services *s, const char *key, const struct announce_decision *old,
 		     const struct announce_decision *d)
 {
@@ -243,7 +244,7 @@ static bool says(const struct announce_decision *d, enum announce_reason reason)
 	return d && d->gate == reason;
 }
 
-/* What a person would otherwise have to guess: said once, when it changes. */
+/* Logs an invalid or disallowed VIP once, when the error first occurs. */
 static void refusal_tell(const struct services *s, const char *key,
 			 const struct announce_decision *old, const struct announce_decision *d)
 {
@@ -256,9 +257,9 @@ static void refusal_tell(const struct services *s, const char *key,
 }
 
 /*
- * Another node's status object has come up for what this one announces all the time: it took the
- * address over while this process hung, or the nodes do not hear each other. Once the other one has
- * given it back, its Event must not be the last.
+ * Another node's ServiceL2Status for a Service that this node announces indicates a split brain,
+ * caused by a stalled process or a partition. Record that node, so that nodeAssigned is emitted
+ * again when it yields and the last Event names the actual owner.
  */
 void services_rival(struct services *s, const char *key, const char *node)
 {
@@ -268,7 +269,7 @@ void services_rival(struct services *s, const char *key, const char *node)
 		return;
 	for (size_t i = 0; i < r->d.l2.n_ips; i++)
 		if (r->d.l2.ips[i].winner && strcmp(r->d.l2.ips[i].winner, node) == 0)
-			return; /* it has another address of the Service */
+			return; /* The node owns another VIP of the Service. */
 	free(r->rival);
 	r->rival = xstrdup(node);
 }
@@ -281,7 +282,7 @@ void services_rival_gone(struct services *s, const char *key, const char *node, 
 		return;
 	free(r->rival);
 	r->rival = NULL;
-	if (r->untold) /* this node's own Event is yet to come */
+	if (r->untold) /* An Event is already pending. */
 		return;
 	assigned_tell_later(s, key, r,
 			    xasprintf("; back from node \"%s\": a split brain was resolved", node),
@@ -566,7 +567,7 @@ void services_freeze(struct services *s)
 		untold_tell(s, e->key, e->value, USEC_NEVER);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct services *services_new(struct parts *p, const struct services_rules *rules)
 {

@@ -1,7 +1,6 @@
 /*
- * One Service at a time: what this node announces of it, with the reason for each address. The
- * difference to what was in force goes to the responder, the BGP sessions, the status objects, the
- * log and the Service's Events. Pure.
+ * Reconciles one Service at a time: decides which of its VIPs this node announces and why, and
+ * applies the changes to the responder, BGP sessions, status objects, log and Events. No I/O.
  */
 #ifndef SPEAKER_PLAN_SERVICES_H
 #define SPEAKER_PLAN_SERVICES_H
@@ -12,26 +11,26 @@
 
 struct services;
 
-/* The rules that a decision passes, or that hear of it. All are borrowed. */
+/* The modules that reconciliation reads or notifies. All pointers are borrowed. */
 struct services_rules {
 	struct sessions *sessions;
 	struct statuses *statuses;
 	const struct uplink *uplink;
 };
 
-/* Writes p->records. */
+/* Creates the reconciler, which maintains p->records. */
 struct services *services_new(struct parts *p, const struct services_rules *rules);
-struct services *services_free(struct services *s); /* returns NULL; NULL is fine */
-/* What is decided from, until the next call. */
+struct services *services_free(struct services *s); /* Accepts and returns NULL. */
+/* Sets the view of nodes and configuration, which is borrowed until the next call. */
 void services_set_view(struct services *s, const struct announce_view *view);
-/* Plan the Service again, or forget it when it is gone. */
+/* Reconciles a Service ("namespace/name"), or withdraws it if it was deleted. */
 void services_plan(struct services *s, const char *key, usec_t now);
-/* All are to be planned again. */
+/* Enqueues all Services. */
 void services_touch_all(struct services *s);
-/* The other node says that it announces the Service in layer 2, since just now, or no more. */
+/* Handle the creation and deletion of a node's ServiceL2Status, to track conflicting owners. */
 void services_rival(struct services *s, const char *key, const char *node);
 void services_rival_gone(struct services *s, const char *key, const char *node, usec_t now);
-/* Services whose addresses this node began to answer for since the last call. */
+/* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_won(struct services *s);
 /* Notes that the Service or its endpoints changed, and enqueues it. */
 void services_changed(struct services *s, const char *key, usec_t now);

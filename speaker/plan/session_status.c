@@ -5,20 +5,20 @@
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
-#define SETTLE     (1 * USEC_PER_SEC) /* most sessions are up a moment after they are made */
-#define LOOK_AGAIN (5 * USEC_PER_SEC) /* while the objects, or the own pod, are not known */
-/* Between two writes of one object: doubled each time while it goes on changing. */
+#define SETTLE     (1 * USEC_PER_SEC) /* Most new sessions are established by then. */
+#define LOOK_AGAIN (5 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
+/* The minimum interval between writes of an object. It doubles while the session flaps. */
 #define PAUSE     (2 * USEC_PER_SEC)
 #define PAUSE_MAX (30 * USEC_PER_SEC)
-#define SPREAD    (5 * USEC_PER_MSEC) /* for each node of the cluster */
+#define SPREAD    (5 * USEC_PER_MSEC) /* write jitter per cluster node */
 
-/* Of one peer. */
+/* Per-peer state. */
 struct note {
-	usec_t turned; /* as the session says; `since` is that time of day, in whole seconds */
+	usec_t turned; /* monotonic time of the last transition; `since` is its wall-clock time */
 	usec_t since;
-	char broke[BGP_TEXT_MAX]; /* why it last went down */
+	char broke[BGP_TEXT_MAX]; /* why the session last went down */
 	bool written;
-	usec_t wrote, pause, due; /* due 0: no write is planned */
+	usec_t wrote, pause, due; /* `due` is 0 if no write is scheduled. */
 };
 
 struct session_status {
@@ -27,13 +27,13 @@ struct session_status {
 	bool begun;         /* the peers are known */
 };
 
-/* What an object should say. */
+/* The desired status of a BGPSession. */
 struct wanted {
-	const char *address, *vrf, *state, *last_error, *ipv4_error, *ipv6_error; /* "": none */
+	const char *address, *vrf, *state, *last_error, *ipv4_error, *ipv6_error; /* "" if unset */
 	usec_t since;
 };
 
-/* ---- what happens ---- */
+/* ---- inputs ---- */
 
 static struct note *note_get(struct session_status *s, const char *peer)
 {
@@ -97,7 +97,7 @@ void session_status_changed(struct session_status *s, const struct bgp_session_s
 		s->spec.touch(s->spec.user, after->peer);
 }
 
-/* ---- what should be ---- */
+/* ---- desired state ---- */
 
 static const char *address_format(const struct bgp_peer_status *st, struct arena *a)
 {
@@ -152,7 +152,7 @@ static bool says(const struct bgp_session_status *has, const struct wanted *want
 	       strcmp(has->address, want->address) == 0 && strcmp(has->vrf, want->vrf) == 0;
 }
 
-/* The peer's object. There may be a second one, after an answer that was lost: *extra. */
+/* Returns the peer's BGPSession or NULL. *extra gets a duplicate from a retried create, if any. */
 static const struct bgp_session_status *object_find(const struct session_status *s,
 						    const char *peer,
 						    const struct bgp_session_status **extra)
@@ -199,7 +199,7 @@ static bool is_due(const struct session_status *s, struct note *n, usec_t now,
 	return true;
 }
 
-/* API servers before 1.21 refuse an empty text. In a merge patch null takes the old one away. */
+/* API servers before 1.21 reject an empty string. In a merge patch, null removes the field. */
 static void text_add(struct buf *out, const char *name, const char *text, bool patch)
 {
 	if (text[0] || patch)
@@ -250,7 +250,7 @@ static void write(const struct session_status *s, const char *key, const struct 
 		n->due = 0;
 		return;
 	}
-	if (!pod) { /* without its owner the object would stay for ever */
+	if (!pod) { /* An object without an owner would never be garbage-collected. */
 		step->again = now + LOOK_AGAIN;
 		return;
 	}
@@ -274,7 +274,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	const struct bgp_session_status *extra, *found = object_find(s, key, &extra);
 
 	if (!s->begun)
-		return; /* touched when the peers are known */
+		return; /* session_status_set_peers() enqueues the peers. */
 	if (!world_has_list(s->spec.world, API_BGPSESSION)) {
 		step->again = now + LOOK_AGAIN;
 		return;
@@ -311,7 +311,7 @@ struct keep_spec session_status_keep_spec(struct session_status *s)
 	};
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct session_status *session_status_new(const struct session_status_spec *spec)
 {

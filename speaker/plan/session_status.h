@@ -1,9 +1,8 @@
 /*
- * BGPSession: one object for each session of this node, owned by the speaker's pod, so that
- * `kubectl get bgpsessions` shows what is up and why the rest is not. Written when a session comes
- * up, goes down or fails for another reason; one that flaps is written ever more seldom, and the
- * nodes of a large cluster that lose a router together do not write together. Pure; a keeper
- * (keep.h) sends the requests.
+ * Maintains a BGPSession object, owned by the speaker pod, for each of this node's sessions. An
+ * object is updated when the session's state or error changes. Writes back off while a session
+ * flaps, and are jittered so that a router failure does not make all nodes write at once. No I/O;
+ * an API writer (keep.h) sends the requests.
  */
 #ifndef SPEAKER_PLAN_SESSION_STATUS_H
 #define SPEAKER_PLAN_SESSION_STATUS_H
@@ -15,25 +14,28 @@
 
 struct session_status;
 
-/* All is borrowed. */
+/* All pointers are borrowed. */
 struct session_status_spec {
 	const struct options *opt;
-	const struct world *world; /* with the BGPSessions of this node */
+	const struct world *world; /* must cache this node's BGPSessions */
 	const struct bgp_router *router;
 	const struct random_source *random;
-	void (*touch)(void *user, const char *key); /* the keeper is to look at this key */
+	void (*touch)(void *user, const char *key); /* Enqueues a key in the API writer. */
 	void *user;
 };
 
 struct session_status *session_status_new(const struct session_status_spec *spec);
-struct session_status *session_status_free(struct session_status *s); /* returns NULL */
+struct session_status *session_status_free(struct session_status *s); /* Returns NULL. */
+/* Returns the API writer spec. Its keys are BGPPeer names. */
 struct keep_spec session_status_keep_spec(struct session_status *s);
 
-/* The router has another set of peers. wall: the time of day, here and below. */
+/*
+ * Handle a new set of peers and a session event. `now` is monotonic, and `wall` is wall-clock time.
+ */
 void session_status_set_peers(struct session_status *s, usec_t now, usec_t wall);
 void session_status_event(struct session_status *s, const struct bgp_event *ev, usec_t now,
 			  usec_t wall);
-/* One of the objects has changed; before or after may be NULL. */
+/* Handles a changed BGPSession. `before` or `after` may be NULL. */
 void session_status_changed(struct session_status *s, const struct bgp_session_status *before,
 			    const struct bgp_session_status *after);
 

@@ -5,19 +5,19 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/weights.h"
 
-#define SHUTDOWN_WAIT (500 * USEC_PER_MSEC) /* a node that shuts down gives little time */
+#define SHUTDOWN_WAIT (500 * USEC_PER_MSEC) /* A node shutdown leaves little time to drain. */
 
 struct sessions {
 	const struct parts *p;
 	const struct config *cfg;
 	struct bgp_router *router;
-	const struct config_peer **peers; /* that run here, in the order of their names */
+	const struct config_peer **peers; /* the peers that select this node, sorted by name */
 	size_t n_peers;
-	char *names; /* theirs, as last said by the Services' statuses */
+	char *names; /* the peer names, one per line, to detect changes */
 	enum sessions_mode mode;
 	unsigned news;
 	bool routes_dirty;
-	bool has_extras; /* as last said */
+	bool has_extras; /* The bgpextras error has been logged. */
 	bool told_missing;
 	bool frrk8s_gone, frrk8s_clean;
 	struct table established; /* peer names */
@@ -26,7 +26,7 @@ struct sessions {
 	struct readiness_past past;
 };
 
-/* ---- from the sessions ---- */
+/* ---- session events ---- */
 
 static void peer_event(const struct sessions *s, const char *peer, bool warning, const char *reason,
 		       const char *text)
@@ -106,7 +106,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		news_log(n, LOG_WARN, "BGP", "peer", ev->peer, "notice", ev->text, NULL);
 		return;
 	case BGP_EVENT_NEIGHBOR:
-		return; /* its BFD session is looked at by the caller */
+		return; /* The caller updates the BFD sessions. */
 	case BGP_EVENT_DRAINED:
 		news_log(n, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
 			 ev->peer, "reason", ev->text, NULL);
@@ -123,7 +123,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 
 /* ---- peers ---- */
 
-/* The sessions do without it. */
+/* Reports that raw FRR configuration is unsupported. The sessions run without it. */
 static void extras_refuse(struct sessions *s)
 {
 	static const char text[] =
@@ -138,7 +138,7 @@ static void extras_refuse(struct sessions *s)
 	s->has_extras = has;
 }
 
-/* Peers that the engine has no session for get no routes, and no status names them. */
+/* Drops the peers that the BGP engine rejected, so that they get no routes and are in no status. */
 static void drop_refused(struct sessions *s)
 {
 	size_t n = 0;
@@ -149,7 +149,7 @@ static void drop_refused(struct sessions *s)
 	s->n_peers = n;
 }
 
-/* The status of each Service names the peers that it is announced to. */
+/* Detects changed peer names, which require an update of each ServiceBGPStatus. */
 static void names_compare(struct sessions *s)
 {
 	struct buf names = {0};
@@ -189,7 +189,7 @@ void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t no
 	s->routes_dirty = true;
 	s->news |= SESSIONS_NEW_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
-		s->news |= SESSIONS_DRAINED; /* what was waited for may have been a peer of old */
+		s->news |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
 }
 
 struct strs sessions_peers_of(const struct sessions *s, const struct record *r, struct arena *a)
@@ -323,7 +323,7 @@ usec_t sessions_deadline(const struct sessions *s)
 
 /* ---- readiness ---- */
 
-/* Without gossip the others go by the readiness of this speaker: it must not wait long. */
+/* Without gossip, peers use pod readiness as liveness, so BGP must not block readiness for long. */
 bool sessions_want_past(const struct sessions *s)
 {
 	return s->router && s->n_peers > 0 && s->p->opt->ml_labels[0] &&
@@ -392,7 +392,7 @@ void sessions_note(const struct sessions *s, usec_t wall, struct buf *out)
 	size_t n;
 	const struct readiness_session *list = states_list(s, a, &n);
 
-	if (s->mode != SESSIONS_END) /* else there is no next speaker */
+	if (s->mode != SESSIONS_END) /* With SESSIONS_END, no speaker follows. */
 		readiness_format(list, n, &s->past, wall, out);
 }
 
@@ -404,7 +404,7 @@ unsigned sessions_take_news(struct sessions *s)
 	return news;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct sessions *sessions_new(const struct parts *p, struct bgp_router *router)
 {

@@ -1,6 +1,6 @@
 /*
- * BGP as the plan sees it: which of the configured peers have a session on this node, which routes
- * each is told, and what comes back from the sessions: log lines, and Events on the BGPPeer. Pure.
+ * The BGP part of the plan. Selects this node's peers and the routes to advertise to each, and
+ * reports session changes in the log and in Events on the BGPPeer. No I/O.
  */
 #ifndef SPEAKER_PLAN_SESSIONS_H
 #define SPEAKER_PLAN_SESSIONS_H
@@ -13,62 +13,70 @@
 
 struct sessions;
 
-/* router: NULL when frr-k8s has the sessions, or BGP could not be started. */
+/* Borrows the pointers. `router` is NULL with frr-k8s, or if BGP failed to start. */
 struct sessions *sessions_new(const struct parts *p, struct bgp_router *router);
-struct sessions *sessions_free(struct sessions *s); /* returns NULL; NULL is fine */
+struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
-/* The configuration, or this node's labels; cfg stays borrowed until the next one. */
+/*
+ * Applies a change to the configuration or this node's labels. Borrows `cfg` until the next call.
+ */
 void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now);
-void sessions_touch_routes(struct sessions *s); /* records have changed */
+void sessions_touch_routes(struct sessions *s); /* Marks the routes for the next flush. */
 enum sessions_mode {
 	SESSIONS_ANNOUNCE,
-	SESSIONS_WITHDRAW, /* no routes: drained, the sessions stay up */
-	SESSIONS_END,      /* drained and ended */
-	SESSIONS_SHUTDOWN, /* the same in haste: nothing goes on here, whatever was negotiated */
+	SESSIONS_WITHDRAW, /* Drain the routes, but keep the sessions established. */
+	SESSIONS_END,      /* Drain the routes and close the sessions. */
+	SESSIONS_SHUTDOWN, /* Like SESSIONS_END, but with a short drain and no graceful restart. */
 };
-/* Takes effect at once, before any change of the routes that belongs to it. */
+/* Starts or cancels a drain immediately, ahead of the related route changes. */
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now);
-/* Tell the sessions what changed. */
+/* Passes changed routes to the BGP sessions. */
 void sessions_flush(struct sessions *s, usec_t now);
-/* When routes have to be touched, since what they say had to wait. */
+/*
+ * Returns when to call sessions_touch_routes() for a delayed link bandwidth change, or USEC_NEVER.
+ */
 usec_t sessions_deadline(const struct sessions *s);
+/* Reports a session event and publishes which advertisements this node can serve. */
 void sessions_event(struct sessions *s, const struct bgp_event *ev);
 
-/* Routes are on their way out. */
+/* Reports whether a drain is in progress. */
 bool sessions_is_draining(const struct sessions *s);
-/* Names of the peers that get a route of the record here, sorted. In `a`. */
+/* Returns the sorted names of the peers that get any of the record's routes, allocated in `a`. */
 struct strs sessions_peers_of(const struct sessions *s, const struct record *r, struct arena *a);
 
 /* ---- readiness ---- */
 
-/* There are sessions that the speaker before this one may have had. */
+/* Reports whether readiness depends on the previous speaker's handover note. */
 bool sessions_want_past(const struct sessions *s);
-/* What it has left; the names are copied. */
+/* Sets the previous speaker's handover note (copied). */
 void sessions_set_past(struct sessions *s, const struct readiness_past *past);
 /*
- * Each session that should be up is, and its router has all of our routes. late: they have had
- * their time; then only those count that were up before this speaker replaced another.
+ * Reports whether all sessions are established and have advertised their routes. After the startup
+ * timeout (`late`), only the sessions in the handover note must be established.
  */
 bool sessions_are_settled(struct sessions *s, bool late);
-/* What to leave to the next speaker; "" for nothing. */
+/* Formats the handover note for the next speaker into `out`. The note may be empty. */
 void sessions_note(const struct sessions *s, usec_t wall, struct buf *out);
 
-/* ---- for the shell ---- */
+/* ---- outputs and frr-k8s ---- */
 
 enum sessions_news {
-	SESSIONS_NEW_PEERS = 1,  /* the router's set of peers */
-	SESSIONS_NEW_NAMES = 2,  /* what the status of Services should name */
-	SESSIONS_NEW_ROUTES = 4, /* with frr-k8s: peers or routes */
-	SESSIONS_DRAINED = 8,    /* what the status of Services waited for */
+	SESSIONS_NEW_PEERS = 1,  /* The peers were reconfigured. */
+	SESSIONS_NEW_NAMES = 2,  /* The peer names for ServiceBGPStatus changed. */
+	SESSIONS_NEW_ROUTES = 4, /* The peers or routes for frr-k8s may have changed. */
+	SESSIONS_DRAINED = 8,    /* The drain is complete, so status objects can be deleted. */
 };
-/* Since the last call, a set of enum sessions_news. */
+/* Returns and clears the enum sessions_news bits. */
 unsigned sessions_take_news(struct sessions *s);
-/* With frr-k8s: is its object gone, and are those of other runs. */
+/* Sets the results of frrk8s_is_gone() and frrk8s_is_clean(). */
 void sessions_set_frrk8s(struct sessions *s, bool gone, bool clean);
-/* With frr-k8s: no session of this node can be what it should be. */
+/* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);
-/* The peers that run here, until the next configuration; the routes of all records, in `a`. */
+/* Returns this node's peers, borrowed until the next sessions_set_config(). */
 const struct config_peer *const *sessions_peers(const struct sessions *s, size_t *n);
+/*
+ * Returns the routes of all Services. The array is allocated in `a`, and the routes are borrowed.
+ */
 const struct announce_route **sessions_routes(const struct sessions *s, struct arena *a, size_t *n);
 enum sessions_mode sessions_get_mode(const struct sessions *s);
 

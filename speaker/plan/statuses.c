@@ -7,15 +7,15 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/record.h"
 
-#define SETTLE      (100 * USEC_PER_MSEC) /* changes in quick succession are written once */
+#define SETTLE      (100 * USEC_PER_MSEC) /* debounces writes */
 #define BEGIN_AGAIN (100 * USEC_PER_MSEC)
-#define LOOK_AGAIN  (2 * USEC_PER_SEC)  /* while something that is needed is not known yet */
-#define RIVAL_AGAIN (10 * USEC_PER_SEC) /* whether a node that announces the same still runs */
+#define LOOK_AGAIN  (2 * USEC_PER_SEC)  /* retry interval while the cache is incomplete */
+#define RIVAL_AGAIN (10 * USEC_PER_SEC) /* between checks of a conflicting owner's pod */
 
 struct proto {
 	const char *prefix; /* of keys and of generated names */
 	enum api_kind kind;
-	bool elects; /* objects of nodes that are not elected are out of date */
+	bool elects; /* Only elected nodes should have a status object. */
 };
 
 static const struct proto protos[] = {
@@ -32,10 +32,10 @@ struct statuses {
 	char version[24];
 };
 
-/* What an object should say, and of which node: this one, or the one that it stands in for. */
+/* The desired status, for this node or for the restarting owner that it proxies. */
 struct wanted {
-	const char *node; /* NULL: no object is wanted */
-	struct strs list; /* of interfaces or peers */
+	const char *node; /* NULL if no object should exist */
+	struct strs list; /* interface or peer names */
 };
 
 static void proto_touch(struct statuses *st, const struct proto *proto, const char *service)
@@ -95,7 +95,7 @@ struct strs statuses_l2_nodes(const struct statuses *st, const char *service, st
 	const char **names = arena_calloc(a, list.n, sizeof(*names));
 	size_t n = 0;
 
-	/* by the label: an object that was just made has no status yet */
+	/* Use the metadata, because a new object has no status yet. */
 	for (size_t i = 0; i < list.n; i++)
 		if ((names[n] = statuses_node_of(list.items[i])))
 			n++;
@@ -107,7 +107,7 @@ void statuses_begin(struct statuses *st)
 	st->begun = true;
 }
 
-/* ---- what should be ---- */
+/* ---- desired state ---- */
 
 static bool list_has(const struct strs *list, const char *s)
 {
@@ -117,7 +117,7 @@ static bool list_has(const struct strs *list, const char *s)
 	return false;
 }
 
-/* The interfaces of all addresses that are answered for here; none means all interfaces. */
+/* Collects the interfaces of the VIPs that this node replies for. An empty list means all. */
 static struct wanted l2_wanted(const struct record *r, const char *own, struct arena *a)
 {
 	struct wanted want = {0};
@@ -160,7 +160,7 @@ static struct wanted wanted_of(const struct statuses *st, const struct proto *pr
 	return want;
 }
 
-/* The Service that a key is about. */
+/* A parsed queue key: the protocol and the Service. */
 struct about {
 	const struct proto *proto;
 	const char *service, *ns, *name;
@@ -206,8 +206,8 @@ static void status_format(const struct wanted *want, const struct about *about, 
 }
 
 /*
- * Nodes that do not hear each other both announce the Service. If each removed what the other one
- * says, there would be no end to it, and it is true.
+ * Reports whether the object belongs to a conflicting owner with a Ready pod. In a split brain both
+ * objects are accurate, and the two nodes would otherwise delete each other's object forever.
  */
 static bool is_rival(const struct statuses *st, const struct record *r,
 		     const struct service_status *s)
@@ -223,7 +223,7 @@ static bool is_rival(const struct statuses *st, const struct record *r,
 	return false;
 }
 
-/* An object that should not be there, or NULL; *found gets the one that may stay. */
+/* Returns a duplicate or obsolete object to delete, or NULL. Sets *found to the object to keep. */
 static const struct service_status *superfluous_find(const struct statuses *st,
 						     const struct about *about,
 						     const struct wanted *want,
@@ -260,7 +260,7 @@ static void create(const struct statuses *st, const struct wanted *want, const s
 	const struct pod *pod = world_find(st->p->world, API_POD, opt->ns, opt->pod_name);
 	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
 
-	if (!pod) { /* without its owner the object would stay for ever */
+	if (!pod) { /* An object without an owner would never be garbage-collected. */
 		step->again = now + LOOK_AGAIN;
 		return;
 	}
@@ -293,7 +293,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		return;
 	}
 	if (!about.proto->elects && !want.node && sessions_is_draining(st->sessions))
-		return; /* touched again when they are drained */
+		return; /* The key is enqueued again when the drain is complete. */
 	extra = superfluous_find(st, &about, &want, &found);
 	if (record && record->rival && about.proto->elects)
 		step->again = now + RIVAL_AGAIN;
@@ -315,7 +315,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	}
 }
 
-/* Of all objects of the key together: any of them may be written next. */
+/* Returns a combined version of all objects for the key, since any of them may be written next. */
 static const char *version(void *user, const char *key)
 {
 	struct statuses *st = user;
@@ -328,7 +328,7 @@ static const char *version(void *user, const char *key)
 	for (size_t i = 0; i < list.n; i++) {
 		const struct meta *m = &((const struct api_object *)list.items[i])->meta;
 
-		sum += world_version(m); /* whatever their order */
+		sum += world_version(m); /* independent of order */
 	}
 	snprintf(st->version, sizeof(st->version), "%llx", (unsigned long long)sum);
 	return st->version;

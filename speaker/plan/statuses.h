@@ -1,10 +1,11 @@
 /*
- * ServiceL2Status and ServiceBGPStatus: for each service and protocol that this node announces, one
- * object in the own namespace, owned by the speaker's pod. While no speaker runs on a node that
- * keeps its addresses, the one that stands in for it writes in its name. A node that announces in
- * layer 2 removes what others left behind, but for those that are elected for another address of
- * the service or announce it all the same; one that does not removes only its own. Pure; a keeper
- * (keep.h) sends the requests.
+ * Maintains a ServiceL2Status or ServiceBGPStatus for each Service that this node announces. The
+ * objects are in the speaker's namespace and are owned by its pod. During a graceful restart, the
+ * proxy writes the object on behalf of the VIP's owner.
+ *
+ * A layer 2 owner also deletes other nodes' objects, unless those nodes own another VIP of the
+ * Service or are conflicting owners. Other nodes delete only their own objects. No I/O; an API
+ * writer (keep.h) sends the requests.
  */
 #ifndef SPEAKER_PLAN_STATUSES_H
 #define SPEAKER_PLAN_STATUSES_H
@@ -16,22 +17,25 @@
 struct statuses;
 
 struct statuses *statuses_new(const struct parts *p, const struct sessions *sessions);
-struct statuses *statuses_free(struct statuses *st); /* returns NULL; NULL is fine */
+struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 
-/* How to keep the objects, and where to tell of the keys that are to be looked at: set before
- * anything is touched. */
+/* Returns the API writer spec. */
 struct keep_spec statuses_keep_spec(struct statuses *st);
 typedef void statuses_touch_fn(void *user, const char *key);
+/* Sets the callback that enqueues a key in the API writer. Required before statuses_touch(). */
 void statuses_set_touch(struct statuses *st, statuses_touch_fn *touch, void *user);
 
-/* What is in force for a Service has changed, or one of its objects. */
+/* Enqueues a Service after a change to its record or to one of its status objects. */
 void statuses_touch(struct statuses *st, const char *service);
-/* All Services have been planned once. Until then the objects of the speaker before stay. */
+/* Enables writes once all Services have been planned. Until then, existing objects are kept. */
 void statuses_begin(struct statuses *st);
-/* The same for all Services that have objects. */
+/* Enqueues all Services that have status objects. */
 void statuses_touch_all(struct statuses *st);
 
-/* The nodes that the service's layer 2 objects name. In `a`, until the next change of one. */
+/*
+ * Returns the nodes that have a ServiceL2Status for the Service. The array is allocated in `a`, and
+ * the names are borrowed until the cache changes.
+ */
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a);
 
 /*

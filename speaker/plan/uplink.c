@@ -6,12 +6,12 @@
 
 struct uplink {
 	const struct parts *p;
-	struct responder_gateway gateways[UPLINK_GATEWAYS_MAX]; /* that are asked */
+	struct responder_gateway gateways[UPLINK_GATEWAYS_MAX];
 	size_t n_gateways;
-	char *why; /* a gateway that does not answer; NULL: they all do */
+	char *why; /* See uplink_why(). */
 };
 
-/* The gateways by this interface as text, to be freed. */
+/* Formats the gateway IPs of an interface. The caller frees the result. */
 static char *gateways_text(const struct uplink *u, unsigned ifindex)
 {
 	struct buf text = {0};

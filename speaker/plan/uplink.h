@@ -1,7 +1,7 @@
 /*
- * The uplink check: what follows when the gateways of the kernel's default routes are dead for this
- * node. The other speakers are told like of a lost carrier; when one of them can take an address
- * over it does, and the Service is told why. Pure.
+ * Applies the results of the uplink check (layer2/uplink.h): logs gateway state changes and stores
+ * them in the link table, from which they are published to peers. A dead gateway moves the link's
+ * VIPs if an unimpaired node can take them. No I/O.
  */
 #ifndef SPEAKER_PLAN_UPLINK_H
 #define SPEAKER_PLAN_UPLINK_H
@@ -13,13 +13,13 @@
 struct uplink;
 
 struct uplink *uplink_new(const struct parts *p);
-struct uplink *uplink_free(struct uplink *u); /* returns NULL; NULL is fine */
-/* The gateways that the kernel's default routes name now. */
+struct uplink *uplink_free(struct uplink *u); /* Accepts and returns NULL. */
+/* Sets the default gateways to poll. Copies at most UPLINK_GATEWAYS_MAX. */
 void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gateways, size_t n,
 			 usec_t now);
-/* The responder may know more of them: true when `links` says something else by it. */
+/* Copies the responder's gateway states to the link table. Returns whether any changed. */
 bool uplink_update(struct uplink *u);
-/* Why this node hands addresses over; NULL: it has no reason to. */
+/* Returns the message for uplinkDead Events (borrowed), or NULL if no uplink is dead. */
 const char *uplink_why(const struct uplink *u);
 
 #endif

@@ -34,9 +34,11 @@ void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_
 /* Returns '; before on node "a": REASON' for the last takeover, or "". Borrowed. */
 const char *vips_last_move(const struct vips *t, const struct ip *ip);
 
+/* Enqueues the VIP's primary Service, if there is one. */
 void vips_enqueue(struct vips *t, const struct ip *ip);
 /* Makes the next election disregard the current owner. */
 void vips_reelect(struct vips *t, const struct ip *ip);
+/* Stores a peer's claim, or removes it if `value` is empty, and enqueues the VIP. */
 void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value);
 /* Handle another host's announcement of a VIP, and the result of a conflict probe. */
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now);

@@ -4,7 +4,7 @@
 #include "metallb/xalloc.h"
 
 #define CHANGE_EACH (5 * USEC_PER_SEC)
-#define PER_POD     125000u /* 1 Mbit/s: routers that count in larger units than bytes see it, too */
+#define PER_POD     125000u /* 1 Mbit/s, so that routers with coarse units do not round to 0 */
 #define PODS_MAX    (UINT32_MAX / PER_POD)
 
 struct weight {

@@ -1,6 +1,7 @@
 /*
- * The link bandwidth that routers are told for each prefix (BGPAdvertisement, linkBandwidth): by
- * the number of pods behind it, and not anew with each pod of a rollout. Pure.
+ * Computes the link bandwidth to advertise for each prefix (linkBandwidth in a BGPAdvertisement).
+ * The value is proportional to the number of pods, and changes are rate-limited so that a rollout
+ * does not cause an UPDATE per pod. No I/O.
  */
 #ifndef SPEAKER_PLAN_WEIGHTS_H
 #define SPEAKER_PLAN_WEIGHTS_H
@@ -11,15 +12,16 @@
 struct weights;
 
 struct weights *weights_new(void);
-struct weights *weights_free(struct weights *w); /* returns NULL; NULL is fine */
+struct weights *weights_free(struct weights *w); /* Accepts and returns NULL. */
 
-/* All paths of all peers are asked for between these. */
+/* Starts a pass, in which weights_get() must be called for every path of every peer. */
 void weights_begin(struct weights *w);
-/* Bytes per second, 0: nothing is told. */
+/* Returns the bandwidth in bytes per second, or 0 to advertise none. */
 uint32_t weights_get(struct weights *w, const char *peer, const struct announce_path *path,
 		     usec_t now);
+/* Ends the pass and removes the paths that it did not use. */
 void weights_end(struct weights *w);
-/* When to ask again, since a change had to wait. */
+/* Returns when a delayed change requires another pass, or USEC_NEVER. */
 usec_t weights_deadline(const struct weights *w);
 
 #endif
