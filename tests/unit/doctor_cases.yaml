@@ -47,7 +47,7 @@ base:
       - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
          spec: {addresses: [198.51.100.0/28]}}
   states: {items: []}
-  metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
+  metallbs: {items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: true}}, status: {conditions: [{type: Available, status: "True"}]}}]}
   kube-proxy:
     data: {config.conf: "kind: KubeProxyConfiguration\nmode: iptables\n"}
   webhook: {metadata: {name: metallb-webhook-configuration}}
@@ -56,6 +56,9 @@ base:
 cases:
   - id: all-well
     says: []
+  - id: data-plane-disabled
+    facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
+    says: ["note rollout: the data plane is disabled"]
 
   # programs
   - id: not-installed
