@@ -47,9 +47,9 @@ static void on_answer(void *user, const struct kube_result *result)
 static struct kube_call *send_list(struct kube_client *c, const struct keep_step *step,
 				   struct sent *s)
 {
-	_cleanup_free_ char *selector = xasprintf("metadata.name=%s", step->ref.name);
-	struct kube_list_options options = {.field_selector = step->ref.name ? selector : NULL,
-					    .limit = step->limit};
+	_cleanup_free_ char *selector =
+		step->ref.name ? xasprintf("metadata.name=%s", step->ref.name) : NULL;
+	struct kube_list_options options = {.field_selector = selector, .limit = step->limit};
 
 	return kube_client_list(c, &step->ref, &options, on_answer, s);
 }
