@@ -31,7 +31,7 @@ static uint32_t max_u32(uint32_t a, uint32_t b)
 
 static uint32_t wanted_tx(const struct bfd_session *s)
 {
-	uint32_t slow = s->params.slow_tx ? s->params.slow_tx : BFD_SLOW_TX;
+	uint32_t slow = BFD_SLOW_TX;
 
 	return s->state == BFD_UP ? s->params.min_tx : max_u32(s->params.min_tx, slow);
 }
@@ -264,12 +264,6 @@ void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_sou
 	s->send = true;
 	s->tx_at = now + jittered(s, rnd);
 	s->tx_from = now + bfd_session_tx_interval(s) * 3 / 4;
-}
-
-void bfd_session_join(struct bfd_session *s, usec_t now)
-{
-	if (now >= s->tx_from && now < s->tx_at)
-		s->tx_at = now;
 }
 
 usec_t bfd_session_deadline(const struct bfd_session *s)

@@ -18,7 +18,6 @@ struct bfd_params {
 	uint32_t min_tx, min_rx; /* microseconds, not 0 */
 	uint8_t mult;            /* not 0 */
 	bool passive;
-	uint32_t slow_tx; /* minimum interval while not Up; 0: BFD_SLOW_TX, as RFC 5880 requires */
 	uint32_t echo;    /* microseconds between echo packets; 0: none */
 	uint32_t echo_rx; /* Required Min Echo RX Interval in microseconds; 0: echo unsupported */
 };
@@ -70,8 +69,6 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 			     const struct random_source *rnd) __attribute__((warn_unused_result));
 /* Runs the detection and transmit timers. */
 void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_source *rnd);
-/* Makes the next periodic packet due now if the jitter range allows, to batch transmissions. */
-void bfd_session_join(struct bfd_session *s, usec_t now);
 /* Returns the time of the next tick, or USEC_NEVER if no timer is running. */
 usec_t bfd_session_deadline(const struct bfd_session *s);
 /* Gets the next packet to send. Returns false if there is none. */
