@@ -81,23 +81,27 @@ const char *pass_identity(const struct pass *p, const struct alloc_booking *b)
 	return arena_printf(p->out->arena, "%s%s", b->backend_key, b->sharing_key);
 }
 
+/* The annotation names one pool, or two separated by a comma. */
+static bool names_invalid_pool(const struct pass *p, const char *pools)
+{
+	size_t n = strcspn(pools, ",");
+
+	return table_find_n(&p->s->broken, pools, n) ||
+	       (pools[n] && table_find(&p->s->broken, pools + n + 1));
+}
+
 bool pass_is_on_hold(const struct pass *p)
 {
 	const struct service *svc = p->svc;
-	const char *pool = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM);
-	bool any = false;
+	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM);
 	struct ip ip;
 
-	if (!pool || !table_find(&p->s->broken, pool))
+	if (!pools || !names_invalid_pool(p, pools))
 		return false;
-	for (size_t i = 0; i < svc->ingress.n; i++) {
-		if (!ip_parse(svc->ingress.items[i], &ip))
-			continue;
-		if (allocator_pool_of(p->s->alloc, &ip))
-			return false;
-		any = true;
-	}
-	return any;
+	for (size_t i = 0; i < svc->ingress.n; i++)
+		if (ip_parse(svc->ingress.items[i], &ip) && !allocator_pool_of(p->s->alloc, &ip))
+			return true;
+	return false;
 }
 
 void pass_sort_as_text(struct alloc_ips *ips)

@@ -335,6 +335,21 @@ static void test_an_exhausted_pool_names_the_claimant(void **state)
 	assert_event("4 of 4 IPv4 in use (3 in spec.externalIPs of 0/web)");
 }
 
+static void test_ips_from_two_pools_survive_an_invalid_pool(void **state)
+{
+	(void)state;
+	cluster.pool = "'addresses':['2001:db8::/typo']";
+	edit(OWNER, ANNOTATE(ANNOTATION_FROM, "'spare,main'"));
+	edit(OWNER, "{'spec':{'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilies':['IPv4','IPv6'],"
+		    "'ipFamilyPolicy':'RequireDualStack'},'status':{'loadBalancer':{'ingress':["
+		    "{'ip':'192.0.2.99'},{'ip':'2001:db8::1'}]}}}");
+	edit(TENANT, REQUEST(99));
+	run_operator();
+	assert_non_null(
+		strstr(json_object_get_string(cluster.services[OWNER]), "\"ip\": \"2001:db8::1"));
+	assert_null(strstr(json_object_get_string(cluster.services[TENANT]), "\"ip\":"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -347,6 +362,7 @@ int main(void)
 		cmocka_unit_test_teardown(test_a_joiner_cannot_evict_the_owner, reset),
 		cmocka_unit_test_teardown(test_every_conflict_is_reported, reset),
 		cmocka_unit_test_teardown(test_an_exhausted_pool_names_the_claimant, reset),
+		cmocka_unit_test_teardown(test_ips_from_two_pools_survive_an_invalid_pool, reset),
 	};
 
 	return cmocka_run_group_tests(tests, reset, NULL);
