@@ -108,8 +108,10 @@ cases:
       metallbs:
         items:
           - metadata: {name: metallb}
+            spec: {dataPlane: {enabled: true}}
             status: {conditions: [{type: Degraded, status: "True", message: "speaker not ready on n3"}]}
           - metadata: {name: other}
+            spec: {dataPlane: {enabled: true}}
             status: {conditions: [{type: Degraded, status: "False"}, {type: Progressing, status: "True", message: "1 of 3"}]}
     says:
       - "bad rollout: MetalLB metallb is Degraded: speaker not ready on n3"
