@@ -150,7 +150,10 @@ def subinterfaces(bed):
     """
     modes = ["source"] * 99 + ["bridge"]
     for node in bed.cluster.nodes:
-        node.ns.ip(*(f"link add sub{i} link eth1 group 7 up type macvlan mode {mode}" for i, mode in enumerate(modes, 1)))
+        node.ns.ip(*(f"link add sub{i} link eth1 group 7 type macvlan mode {mode}" for i, mode in enumerate(modes, 1)))
+        # 300 interfaces that start IPv6 at once flood the switch with multicast.
+        node.ns.sysctls({f"net.ipv6.conf.sub{i}.disable_ipv6": 1 for i in range(1, 100)})
+        node.ns.ip("link set group 7 up")
     try:
         bed.wait(lambda: not bed.worker.ns.run(["ip", "-6", "address", "show", "tentative"]).stdout, "link-local addresses")
         bed.advertise("second", interfaces=["sub100"])
