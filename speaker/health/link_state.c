@@ -9,6 +9,7 @@ struct subnet {
 
 static bool link_decode(struct rd r, struct link_state *out)
 {
+	*out = (struct link_state){0};
 	rd_copy(&r, out->mac.b, MAC_LEN);
 	out->flags = rd_u8(&r);
 	return !r.bad;
