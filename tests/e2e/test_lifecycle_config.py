@@ -259,6 +259,7 @@ def test_named_metrics_are_served(accounts, tmp_path):  # noqa: F811
     declared = "".join(p.read_text() for d in ("operator", "speaker", "lib") for p in ROOT.glob(f"{d}/**/*.c"))
     assert all(f'"{name}"' in declared for name in named)
     named -= {"metallb_layer2_conflicts_total"}
+    named -= {"metallb_speaker_node_fault"}  # only while a node has a fault
     try:
         cluster.wait_for(lambda: named <= served(), 15, "all that is named", 0.5)
     except TimeoutError:
