@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/cli.h"
 #include "operator/cli/options.h"
-#include "operator/cli/terminal.h"
+#include "operator/cli/output/terminal.h"
 
 static int usage_error(const char *what, const char *arg)
 {

@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 
-PAGE = pathlib.Path(__file__).parents[2] / "operator" / "cli" / "page"
+PAGE = pathlib.Path(__file__).parents[2] / "operator" / "cli" / "dashboard" / "page"
 TYPES = {".html": "text/html", ".css": "text/css", ".js": "text/javascript"}
 NAMESPACES = ("default", "shop", "payments", "identity", "media", "analytics", "edge", "platform-monitoring")
 WORDS = ("api", "web", "cart", "search", "queue", "cache", "login", "images", "mail", "proxy", "metrics", "ledger")

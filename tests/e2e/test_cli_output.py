@@ -40,7 +40,7 @@ def test_findings_and_errors_are_escaped():
 
 def test_no_command_bypasses_the_escaping():
     raw = re.compile(r"\b(v?f?printf|f?puts|putchar)\(")
-    assert [path.name for path in (ROOT / "operator/cli").glob("*.c") if raw.search(path.read_text())] == ["terminal.c"]
+    assert [path.name for path in (ROOT / "operator/cli").rglob("*.c") if raw.search(path.read_text())] == ["terminal.c"]
 
 
 def test_a_duplicate_key_is_a_warning_and_the_last_value_wins():

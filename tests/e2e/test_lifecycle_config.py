@@ -114,7 +114,7 @@ def world_resources(text):
 def used_rights(program):
     """{(resource, verb)} by unit: what files of one name up to '_' name, times what they call."""
     units = collections.defaultdict(str)
-    for path in sorted(set(ROOT.glob(f"{program}/**/*.c")) - set(ROOT.glob("operator/cli/*.c"))):
+    for path in sorted(set(ROOT.glob(f"{program}/**/*.c")) - set(ROOT.glob("operator/cli/**/*.c"))):
         units[path.stem.partition("_")[0]] += path.read_text()
     used = set(LIBRARY)
     for text in units.values():

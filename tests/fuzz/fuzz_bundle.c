@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "metallb/kube.h"
-#include "operator/cli/bundle_facts.h"
-#include "operator/cli/mask.h"
-#include "operator/cli/status.h"
-#include "operator/cli/tar.h"
+#include "operator/cli/bundle/contents.h"
+#include "operator/cli/bundle/mask.h"
+#include "operator/cli/bundle/tar.h"
+#include "operator/cli/status/status.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -9,7 +9,7 @@
 
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/old_config.h"
+#include "operator/cli/convert/legacy_config.h"
 
 static const char *text(json_object *o, const char *key)
 {

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "operator/cli/page_request.h"
+#include "operator/cli/dashboard/page_request.h"
 
 #define SECRET "s3cret"
 

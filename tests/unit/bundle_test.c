@@ -11,9 +11,9 @@
 
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/bundle_facts.h"
-#include "operator/cli/mask.h"
-#include "operator/cli/tar.h"
+#include "operator/cli/bundle/contents.h"
+#include "operator/cli/bundle/mask.h"
+#include "operator/cli/bundle/tar.h"
 
 static void test_tar(void **state)
 {

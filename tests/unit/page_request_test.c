@@ -10,7 +10,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/page_request.h"
+#include "operator/cli/dashboard/page_request.h"
 
 #define SECRET "0123456789abcdef"
 #define HOST   "Host: 127.0.0.1:8080\r\n"

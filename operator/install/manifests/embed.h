@@ -18,7 +18,7 @@ extern const size_t embedded_manifests_n, embedded_crds_n;
 /* config/rbac; only in kubectl-metallb */
 extern const struct embedded embedded_rbac[];
 extern const size_t embedded_rbac_n;
-/* dashboard assets from operator/cli/page; only in kubectl-metallb */
+/* dashboard assets from operator/cli/dashboard/page; only in kubectl-metallb */
 extern const struct embedded embedded_page[];
 extern const size_t embedded_page_n;
 

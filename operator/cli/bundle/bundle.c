@@ -1,0 +1,351 @@
+/*
+ * `kubectl metallb bundle`: writes API objects, speaker status and pod logs to an archive.
+ *
+ * A speaker serves /status on its node's loopback interface, which the API server proxy cannot
+ * reach. This command therefore uses pods/exec to run `speaker --print-status` in each speaker.
+ */
+#include "operator/cli/bundle/bundle.h"
+
+#include <ev.h>
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/kube_client.h"
+#include "metallb/version.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/bundle/contents.h"
+#include "operator/cli/bundle/gzip.h"
+#include "operator/cli/bundle/mask.h"
+#include "operator/cli/bundle/tar.h"
+#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/client/credentials.h"
+#include "operator/cli/model/fetch.h"
+#include "operator/cli/output/terminal.h"
+#include "operator/cli/status/status.h"
+
+#define LOG_LINES_MAX 5000
+#define LOG_LINES_ALL 500000             /* total for all pods, about 100 MB */
+#define SPEAKER_MAX   ((size_t)4 << 20)  /* bytes of status per speaker */
+#define SPEAKERS_MAX  ((size_t)64 << 20) /* bytes of status for all speakers */
+#define ASKED_AT_ONCE 16
+
+struct bundle {
+	const struct cli_options *opt;
+	struct kube_client *client;
+	struct doctor_facts facts;
+	json_object *missing; /* file name -> error message */
+	struct mask mask;
+	struct buf tar;
+	size_t log_lines; /* tailLines per container */
+	size_t n_open;    /* requests in flight */
+	size_t next_pod, speakers_len;
+	bool forbidden; /* pods/exec was denied */
+};
+
+static void add(struct bundle *b, const char *name, const char *text, size_t len)
+{
+	_cleanup_(buf_fini) struct buf masked = {0};
+
+	if (b->opt->mask)
+		mask_text(&b->mask, text, len, &masked);
+	tar_add(&b->tar, name, b->opt->mask ? buf_str(&masked) : text,
+		b->opt->mask ? masked.len : len, b->facts.now);
+}
+
+static void add_json(struct bundle *b, const char *name, json_object *v)
+{
+	const char *text = json_object_to_json_string_ext(
+		v, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE);
+
+	add(b, name, text, strlen(text));
+}
+
+static void miss(struct bundle *b, const char *name, const char *why)
+{
+	json_object_object_add(b->missing, name, json_object_new_string(why));
+}
+
+static void add_facts(struct bundle *b)
+{
+	for (size_t i = 0; i < FACT_COUNT; i++) {
+		_cleanup_free_ char *name = bundle_file((enum doctor_fact)i);
+		json_object *v = bundle_fact(&b->facts, (enum doctor_fact)i);
+
+		if (v)
+			add_json(b, name, v);
+		else if (b->facts.known[i].problem)
+			miss(b, name, b->facts.known[i].problem);
+		json_object_put(v);
+	}
+}
+
+static void add_status(struct bundle *b)
+{
+	struct status_look look = {.now = b->facts.now, .all = true};
+	json_object *status = status_model(&b->facts, NULL);
+	_cleanup_(buf_fini) struct buf text = {0};
+
+	status_format(status, &look, &text);
+	add(b, "status.txt", buf_str(&text), text.len);
+	json_object_put(status);
+}
+
+/* ---- speakers ---- */
+
+struct asked {
+	struct bundle *b;
+	char *name;
+};
+
+static void ask_speakers(struct bundle *b);
+
+static void on_speaker(void *user, const struct kube_result *r)
+{
+	struct asked *a = user;
+	struct bundle *b = a->b;
+	json_object *v = r->ok ? json_tokener_parse(r->text) : NULL;
+
+	if (r->status == 403) {
+		b->forbidden = true;
+		miss(b, "speakers", r->message);
+	} else if (!r->ok) {
+		miss(b, a->name, r->message);
+	} else if (!json_object_is_type(v, json_type_object)) {
+		miss(b, a->name, "this version of the speaker has no --print-status");
+	} else {
+		b->speakers_len += r->text_len;
+		add_json(b, a->name, v);
+	}
+	json_object_put(v);
+	free(a->name);
+	free(a);
+	b->n_open--;
+	ask_speakers(b);
+	if (b->n_open == 0)
+		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
+}
+
+/* Returns the pod's --health-probe-port argument, or NULL if it uses the default port. */
+static const char *port_argument(json_object *pod)
+{
+	static const char flag[] = "--health-probe-port=";
+	json_object *containers = kube_json_get(kube_json_get(pod, "spec"), "containers");
+
+	for (size_t i = 0; i < doctor_count(containers); i++) {
+		json_object *args = kube_json_get(doctor_item(containers, i), "args");
+
+		for (size_t k = 0; k < doctor_count(args); k++) {
+			const char *arg = json_object_get_string(doctor_item(args, k));
+
+			if (arg && strncmp(arg, flag, strlen(flag)) == 0)
+				return arg;
+		}
+	}
+	return NULL;
+}
+
+/* With --version, a speaker that lacks --print-status exits instead of starting to announce. */
+static void ask_speaker(struct bundle *b, json_object *pod)
+{
+	const char *argv[] = {"/speaker", "--version", "--print-status", port_argument(pod), NULL};
+	struct kube_exec what = {.ns = b->facts.ns,
+				 .pod = kube_meta_str(pod, "name"),
+				 .container = "speaker",
+				 .argv = argv,
+				 .max = SPEAKER_MAX};
+	struct asked *a = xcalloc(1, sizeof(*a));
+
+	a->b = b;
+	a->name = xasprintf("speakers/%s.json", what.pod);
+	b->n_open++;
+	kube_client_exec(b->client, &what, on_speaker, a);
+}
+
+static void ask_speakers(struct bundle *b)
+{
+	json_object *pods = b->facts.known[FACT_PODS].value;
+
+	while (b->n_open < ASKED_AT_ONCE && b->next_pod < doctor_count(pods) && !b->forbidden) {
+		json_object *pod = doctor_item(pods, b->next_pod++);
+
+		if (!doctor_is_speaker(pod))
+			continue;
+		if (b->speakers_len > SPEAKERS_MAX) {
+			miss(b, "speakers", "those of further nodes would make the file too large");
+			return;
+		}
+		ask_speaker(b, pod);
+	}
+}
+
+static void add_speakers(struct bundle *b)
+{
+	ask_speakers(b);
+	if (b->n_open > 0)
+		ev_run(kube_client_loop(b->client), 0);
+}
+
+/* ---- logs ---- */
+
+struct log {
+	struct bundle *b;
+	char *name;
+};
+
+static void on_log(void *user, const struct kube_result *r)
+{
+	struct log *l = user;
+	struct bundle *b = l->b;
+
+	if (r->ok)
+		add(b, l->name, r->text, r->text_len);
+	else
+		miss(b, l->name, r->message);
+	free(l->name);
+	free(l);
+	if (--b->n_open == 0)
+		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
+}
+
+static void ask_log(struct bundle *b, const char *pod, const char *container, bool previous)
+{
+	struct kube_ref ref = {
+		.resource = &kube_pods, .ns = b->facts.ns, .name = pod, .subresource = "log"};
+	_cleanup_(buf_fini) struct buf path = {0};
+	struct log *l = xcalloc(1, sizeof(*l));
+	char lines[24];
+
+	l->b = b;
+	l->name = xasprintf("logs/%s/%s%s", pod, container, previous ? ".previous" : "");
+	snprintf(lines, sizeof(lines), "%zu", b->log_lines);
+	kube_path(&ref, &path);
+	kube_path_query(&path, "container", container);
+	kube_path_query(&path, "tailLines", lines);
+	if (previous)
+		kube_path_query(&path, "previous", "true");
+	b->n_open++;
+	kube_client_get_path(b->client, buf_str(&path), on_log, l);
+}
+
+static void add_logs(struct bundle *b)
+{
+	json_object *pods = b->facts.known[FACT_PODS].value;
+
+	b->log_lines = LOG_LINES_ALL / (doctor_count(pods) + 1);
+	if (b->log_lines > LOG_LINES_MAX)
+		b->log_lines = LOG_LINES_MAX;
+	for (size_t i = 0; i < doctor_count(pods); i++) {
+		json_object *pod = doctor_item(pods, i);
+		json_object *list =
+			kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
+
+		for (size_t k = 0; k < doctor_count(list); k++) {
+			json_object *c = doctor_item(list, k);
+			const char *name = kube_json_str(c, "name");
+
+			ask_log(b, kube_meta_str(pod, "name"), name, false);
+			if (json_object_get_int(kube_json_get(c, "restartCount")) > 0)
+				ask_log(b, kube_meta_str(pod, "name"), name, true);
+		}
+	}
+	if (b->n_open > 0)
+		ev_run(kube_client_loop(b->client), 0);
+}
+
+/* ---- command ---- */
+
+static void add_about(struct bundle *b)
+{
+	json_object *about = json_object_new_object();
+	char now[32];
+
+	json_object_object_add(about, "version", json_object_new_string(metallb_version));
+	json_object_object_add(about, "namespace", json_object_new_string(b->facts.ns));
+	json_object_object_add(about, "time",
+			       json_object_new_string(clock_format_rfc3339(b->facts.now, now)));
+	json_object_object_add(about, "masked", json_object_new_boolean(b->opt->mask));
+	json_object_object_add(about, "missing", json_object_get(b->missing));
+	add_json(b, "bundle.json", about);
+	json_object_put(about);
+}
+
+static bool collect(struct bundle *b, struct err *err)
+{
+	struct kube_config_options where = {.kubeconfig = b->opt->kubeconfig,
+					    .context = b->opt->context};
+	struct kube_config *config = credentials_load(&where, err);
+
+	b->client =
+		config ? kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err) : NULL;
+	kube_config_free(config);
+	b->facts.plans = true;
+	if (!b->client || !doctor_gather_served(b->client, b->opt->ns, &b->facts, err))
+		return false;
+	add_status(b);
+	add_facts(b);
+	add_speakers(b);
+	add_logs(b);
+	add_about(b);
+	tar_end(&b->tar);
+	return true;
+}
+
+static char *default_name(usec_t now)
+{
+	char text[32];
+
+	clock_format_rfc3339(now, text);
+	for (char *c = text; *c; c++)
+		if (*c == ':')
+			*c = '-';
+	return xasprintf("metallb-%s.tar.gz", text);
+}
+
+static void report(const struct bundle *b, const char *path)
+{
+	terminal_printf(stdout, "%s\n", path);
+	json_object_object_foreach(b->missing, name, why)
+	{
+		terminal_printf(stderr, "left out: %s: %s\n", name, json_object_get_string(why));
+	}
+	if (!b->opt->mask)
+		terminal_printf(
+			stderr,
+			"It has no passwords and no Secrets, but the addresses and names of "
+			"your cluster; --mask puts others in place of the addresses.\n");
+}
+
+bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err)
+{
+	_cleanup_(buf_fini) struct buf data = {0};
+
+	return archive_read(path, &data, err) &&
+	       (bundle_parse(buf_str(&data), data.len, facts, err) || err_wrap(err, "%s", path));
+}
+
+int cli_bundle(const struct cli_options *opt)
+{
+	struct bundle b = {.opt = opt, .missing = json_object_new_object()};
+	char *path = NULL;
+	struct err err;
+
+	mask_init(&b.mask);
+	bool ok = collect(&b, &err);
+
+	if (ok) {
+		path = opt->n_paths ? xstrdup(opt->paths[0]) : default_name(b.facts.now);
+		ok = archive_write(path, buf_str(&b.tar), b.tar.len, &err);
+	}
+	if (ok)
+		report(&b, path);
+	else
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+	free(path);
+	buf_fini(&b.tar);
+	mask_fini(&b.mask);
+	kube_client_free(b.client);
+	doctor_facts_fini(&b.facts);
+	json_object_put(b.missing);
+	return ok ? 0 : 2;
+}

@@ -1,0 +1,22 @@
+/*
+ * A support bundle is a snapshot of a cluster for a bug report. The .tar.gz file contains:
+ *
+ *   bundle.json            time, version, namespace, whether masked, and missing files
+ *   status.txt             output of `kubectl metallb status --all`
+ *   resources/FACT.json    API objects, one file per fact (checks/checks.h)
+ *   speakers/POD.json      /status of each speaker
+ *   logs/POD/CONTAINER     logs, plus CONTAINER.previous after a restart
+ */
+#ifndef CLI_BUNDLE_BUNDLE_H
+#define CLI_BUNDLE_BUNDLE_H
+
+#include "metallb/err.h"
+#include "operator/cli/checks/checks.h"
+
+/*
+ * Loads the facts from a bundle. Rejects a masked bundle, because its addresses are not the real
+ * ones. Call doctor_facts_fini() even on failure.
+ */
+bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err);
+
+#endif

@@ -1,0 +1,20 @@
+/*
+ * Converts between facts (checks/checks.h) and the files of a support bundle. Includes only objects
+ * that affect MetalLB, and redacts passwords, keys and third-party annotations. No I/O.
+ */
+#ifndef CLI_BUNDLE_CONTENTS_H
+#define CLI_BUNDLE_CONTENTS_H
+
+#include <stddef.h>
+
+#include "metallb/err.h"
+#include "operator/cli/checks/checks.h"
+
+/* Returns the path of the fact within a bundle. The caller frees it. */
+char *bundle_file(enum doctor_fact fact);
+/* Returns a redacted copy of the fact, owned by the caller, or NULL if the fact is unavailable. */
+struct json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact);
+/* Like bundle_read(), for a decompressed bundle in memory. `f` must be zero-initialized. */
+bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct err *err);
+
+#endif

@@ -1,0 +1,72 @@
+#include <json-c/json.h>
+#include <string.h>
+
+#include "metallb/clock.h"
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/bundle/contents.h"
+#include "operator/cli/bundle/tar.h"
+
+static bool parse_about(json_object *about, struct doctor_facts *f, struct err *err)
+{
+	const char *ns = kube_json_str(about, "namespace");
+	usec_t now;
+
+	if (json_object_get_boolean(kube_json_get(about, "masked")))
+		return err_set(err, "its addresses are masked, so that decisions cannot be "
+				    "replayed; status.txt in it shows how things stood");
+	if (!*ns || !clock_parse_rfc3339(kube_json_str(about, "time"), &now))
+		return err_set(err, "bundle.json has no namespace or time");
+	free(f->own_ns);
+	f->ns = f->own_ns = xstrdup(ns);
+	f->now = now;
+	for (size_t i = 0; i < FACT_COUNT; i++) {
+		_cleanup_free_ char *file = bundle_file((enum doctor_fact)i);
+		const char *why = kube_json_str(kube_json_get(about, "missing"), file);
+
+		if (*why && !f->known[i].problem)
+			f->known[i].problem = xstrdup(why);
+	}
+	return true;
+}
+
+static void keep_fact(const char *name, json_object *v, struct doctor_facts *f)
+{
+	for (size_t i = 0; i < FACT_COUNT; i++) {
+		_cleanup_free_ char *file = bundle_file((enum doctor_fact)i);
+
+		if (strcmp(file, name) == 0 && !f->known[i].value)
+			f->known[i].value = json_object_get(v);
+	}
+}
+
+static bool parse_file(const struct tar_file *file, struct doctor_facts *f, struct err *err)
+{
+	const char *dot = strrchr(file->name, '.');
+
+	if (!dot || strcmp(dot, ".json") != 0)
+		return true;
+	_cleanup_free_ char *text = xstrndup(file->data, file->len);
+	json_object *v = json_tokener_parse(text);
+	bool ok = json_object_is_type(v, json_type_object) ||
+		  err_set(err, "%s is not a JSON object", file->name);
+
+	if (ok && strcmp(file->name, "bundle.json") == 0)
+		ok = parse_about(v, f, err);
+	else if (ok)
+		keep_fact(file->name, v, f);
+	json_object_put(v);
+	return ok;
+}
+
+bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct err *err)
+{
+	struct tar_file file;
+	size_t pos = 0;
+	int more;
+
+	while ((more = tar_next(data, len, &pos, &file)) > 0)
+		if (!parse_file(&file, f, err))
+			return false;
+	return (more == 0 && f->ns) || err_set(err, "not made by kubectl metallb bundle");
+}

@@ -1,0 +1,124 @@
+/*
+ * Checks that the cluster serves the CRDs with all fields of this version. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/version.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
+
+static json_object *properties(json_object *version)
+{
+	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
+}
+
+/*
+ * Returns whether the installed schema (`theirs`) lacks a field, and appends the first such path.
+ */
+static bool find_missing(json_object *ours, json_object *theirs, struct buf *path)
+{
+	json_object *fields = kube_json_get(ours, "properties");
+	json_object *items = kube_json_get(ours, "items");
+	size_t before = path->len;
+
+	if (items)
+		return find_missing(items, kube_json_get(theirs, "items"), path);
+	if (!json_object_is_type(fields, json_type_object))
+		return false;
+	json_object_object_foreach(fields, name, field)
+	{
+		json_object *other = kube_json_get(kube_json_get(theirs, "properties"), name);
+
+		buf_printf(path, "%s%s", before ? "." : "", name);
+		if (!other || find_missing(field, other, path))
+			return true;
+		path->len = before;
+	}
+	return false;
+}
+
+static json_object *find_version(json_object *crd, const char *name)
+{
+	json_object *list = kube_json_get(kube_json_get(crd, "spec"), "versions");
+
+	for (size_t i = 0; i < doctor_count(list); i++)
+		if (strcmp(kube_json_str(doctor_item(list, i), "name"), name) == 0)
+			return doctor_item(list, i);
+	return NULL;
+}
+
+/* Appends the first problem with the installed CRD (`theirs`), if any, to `why`. */
+static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
+{
+	json_object *versions = kube_json_get(kube_json_get(ours, "spec"), "versions");
+	_cleanup_(buf_fini) struct buf path = {0};
+
+	if (!theirs)
+		buf_add_str(why, "is not there");
+	else if (!doctor_is_true(theirs, "Established"))
+		buf_add_str(why, "is not served yet");
+	for (size_t i = 0; i < doctor_count(versions) && why->len == 0; i++) {
+		json_object *version = doctor_item(versions, i);
+		const char *v = kube_json_str(version, "name");
+		json_object *other = find_version(theirs, v);
+
+		buf_clear(&path);
+		if (!json_object_get_boolean(kube_json_get(other, "served")))
+			buf_printf(why, "does not serve %s", v);
+		else if (find_missing(properties(version), properties(other), &path))
+			buf_printf(why,
+				   "does not know %s of %s: it is MetalLB's, or of an older "
+				   "version",
+				   buf_str(&path), v);
+	}
+}
+
+/* If the CRDs were not fetched, infers missing CRDs from list requests that returned 404. */
+static void check_kinds(struct doctor *d)
+{
+	static const struct {
+		enum doctor_fact fact;
+		const struct kube_resource *resource;
+	} kinds[] = {{FACT_POOLS, &kube_ipaddresspools},
+		     {FACT_L2ADVS, &kube_l2advertisements},
+		     {FACT_BGPADVS, &kube_bgpadvertisements},
+		     {FACT_PEERS, &kube_bgppeers}};
+	_cleanup_(buf_fini) struct buf names = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+		if (!d->f->known[kinds[i].fact].value && !d->f->known[kinds[i].fact].problem)
+			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
+				   kinds[i].resource->plural);
+	if (names.len > 0)
+		doctor_say(d, BAD, FIX_CRDS, "the server has no CRD %s", buf_str(&names));
+}
+
+void doctor_check_crds(struct doctor *d)
+{
+	const struct doctor_known *known = &d->f->known[FACT_CRDS];
+	size_t n = doctor_count(d->f->crds), bad = 0;
+
+	if (!known->value && !known->problem) {
+		check_kinds(d);
+		return;
+	}
+	json_object *have = doctor_need(d, FACT_CRDS);
+
+	if (!have)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		json_object *ours = doctor_item(d->f->crds, i);
+		const char *name = kube_meta_str(ours, "name");
+		_cleanup_(buf_fini) struct buf why = {0};
+
+		judge_crd(ours, doctor_find(have, name), &why);
+		if (why.len == 0)
+			continue;
+		bad++;
+		doctor_say(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
+	}
+	if (bad == 0)
+		doctor_say(d, OK, NULL, "all %zu are served as version %s needs", n,
+			   metallb_version);
+}

@@ -1,0 +1,203 @@
+/*
+ * Checks that are based on the speakers' health reports: node states, blocked ports and reverse
+ * path filtering. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/model/services.h"
+
+#define NAMED 4 /* items that a finding lists by name */
+
+/* Appends the first keys of the table and the number of the remaining ones. */
+static void add_names(const struct table *names, struct buf *out)
+{
+	size_t n = 0;
+
+	table_for_each (names, e)
+		if (n++ < NAMED)
+			buf_printf(out, "%s%s", n > 1 ? ", " : "", e->key);
+	if (n > NAMED)
+		buf_printf(out, " and %zu more", n - NAMED);
+}
+
+/* ---- node states ---- */
+
+static const char *node_fix(const struct node_health *n)
+{
+	static const struct {
+		const char *type, *fix;
+	} fixes[] = {
+		{"NodeIPLost", "restore the node IP, or restart the kubelet and the speaker pod"},
+		{"Isolated", "check the node's link to the cluster network"},
+		{"LinkDown", "check the interface, its cable and its switch port"},
+		{"StaleCache", "check the node's connection to the API server"},
+		{"KubeProxyNotReady", "check kube-proxy on the node"},
+		{"KubeProxyDown", "check kube-proxy on the node"},
+		{"DataPath",
+		 "check IP forwarding, the firewall, kube-proxy and the CNI on the node"},
+	};
+	json_object *faults = kube_json_get(n->seen, "faults");
+	const char *type =
+		doctor_count(faults) ? kube_json_str(doctor_item(faults, 0), "type") : "";
+
+	if (n->partitioned)
+		return "check the network between the nodes, and that they use the same gossip key";
+	if (node_health_is(n, "Down"))
+		return "check the node's power and network links";
+	if (!node_health_is(n, "Restarting") && !node_health_is(n, "Stopped"))
+		for (size_t i = 0; i < ARRAY_SIZE(fixes); i++)
+			if (strcmp(type, fixes[i].type) == 0)
+				return fixes[i].fix;
+	return "check the kubelet, the container runtime and the speaker pod on the node";
+}
+
+static void report_node(struct doctor *d, const struct node_health *n)
+{
+	_cleanup_(buf_fini) struct buf cause = {0};
+
+	node_health_cause(n, &cause);
+	if (n->node && !doctor_is_true(n->node, "Ready"))
+		buf_printf(&cause, "; node %s is not Ready", n->name);
+	else if (n->node && node_health_is(n, "Down") && !n->partitioned)
+		buf_add_str(&cause,
+			    "; its pods still get traffic until Kubernetes marks it NotReady");
+	else if (node_health_is(n, "Restarting") && !n->partitioned)
+		buf_add_str(&cause, "; its speaker pod is not being replaced");
+	doctor_say(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
+		   kube_json_str(n->seen, "state"), buf_str(&cause));
+	json_object_object_add(doctor_item(d->findings, doctor_count(d->findings) - 1), "since",
+			       json_object_new_string(kube_json_str(n->seen, "since")));
+}
+
+void doctor_check_node_health(struct doctor *d)
+{
+	const struct cluster_health *h = &d->served->health;
+	size_t n_failed = 0;
+
+	if (!doctor_need(d, FACT_STATES))
+		return;
+	table_for_each (&h->nodes, e) {
+		const struct node_health *n = e->value;
+
+		n_failed += n->failed;
+		if (node_health_has_finding(n))
+			report_node(d, n);
+	}
+	if (n_failed == 0 && h->n_reports > 0)
+		doctor_say(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);
+}
+
+/* ---- blocked ports ---- */
+
+static bool is_healthy(const struct node_health *n)
+{
+	return n->pod && !n->failed && !n->outdated;
+}
+
+/* Adds "A and B" to `pairs` wherever the flag is set. Returns whether it is set anywhere. */
+static bool find_blocked(const struct cluster_health *h, const char *flag, struct table *pairs)
+{
+	bool found = false;
+
+	table_for_each (&h->nodes, e) {
+		const struct node_health *n = e->value;
+		json_object *peers = is_healthy(n) ? kube_json_get(n->report, "peers") : NULL;
+
+		for (size_t i = 0; i < doctor_count(peers); i++) {
+			const char *peer = kube_json_str(doctor_item(peers, i), "node");
+			bool first = strcmp(n->name, peer) < 0;
+
+			if (!json_object_get_boolean(kube_json_get(doctor_item(peers, i), flag)) ||
+			    !is_healthy(cluster_health_node(h, peer)))
+				continue;
+			_cleanup_free_ char *pair = xasprintf("%s and %s", first ? n->name : peer,
+							      first ? peer : n->name);
+
+			table_set(pairs, pair, pairs);
+			found = true;
+		}
+	}
+	return found;
+}
+
+void doctor_check_ports(struct doctor *d)
+{
+	const struct cluster_health *h = &d->served->health;
+	_cleanup_(table_fini) struct table pairs = {0};
+	_cleanup_(buf_fini) struct buf names = {0};
+	bool heartbeats = find_blocked(h, "heartbeatPortBlocked", &pairs);
+	bool gossip = find_blocked(h, "gossipPortBlocked", &pairs);
+
+	add_names(&pairs, &names);
+	if (heartbeats || gossip)
+		doctor_say(d, BAD,
+			   "check the cluster network, and allow TCP and UDP port 7946 and UDP "
+			   "port 7947 between the nodes",
+			   "%s blocked between %s",
+			   !gossip       ? "the heartbeat port is"
+			   : !heartbeats ? "the gossip port is"
+					 : "the heartbeat and gossip ports are",
+			   buf_str(&names));
+	else if (h->n_reports > 0)
+		doctor_say(d, OK, NULL, "no speaker reports a blocked port");
+}
+
+/* ---- reverse path filtering ---- */
+
+struct rp_group {
+	json_object *finding;
+	struct table nodes;
+};
+
+static void report_rp_filter(struct doctor *d, const struct rp_group *g)
+{
+	const char *interface = kube_json_str(g->finding, "interface");
+	bool all = strcmp(kube_json_str(g->finding, "drops"), "AllClients") == 0;
+	int suggested = json_object_get_int(kube_json_get(g->finding, "suggestedValue"));
+	/* The slash syntax also works for names with dots. The higher of both values applies. */
+	_cleanup_free_ char *fix =
+		xasprintf("sysctl -w net/ipv4/conf/%s/rp_filter=%d%s", interface, suggested,
+			  suggested ? "" : " net/ipv4/conf/all/rp_filter=0");
+	_cleanup_(buf_fini) struct buf nodes = {0};
+
+	add_names(&g->nodes, &nodes);
+	doctor_say(d, all ? BAD : WARN, fix,
+		   "rp_filter=%d on interface %s of %s drops traffic for pool %s %s",
+		   json_object_get_int(kube_json_get(g->finding, "value")), interface,
+		   buf_str(&nodes), kube_json_str(g->finding, "pool"),
+		   all ? "because the interface has no IPv4 address"
+		       : "from clients behind a router, because the default route uses another "
+			 "interface");
+}
+
+void doctor_check_rp_filter(struct doctor *d)
+{
+	_cleanup_(table_fini) struct table groups = {0};
+
+	table_for_each (&d->served->health.nodes, e) {
+		const struct node_health *n = e->value;
+		json_object *list = n->outdated ? NULL : kube_json_get(n->report, "rpFilter");
+
+		for (size_t i = 0; i < doctor_count(list); i++) {
+			const char *key = json_object_to_json_string(doctor_item(list, i));
+			struct rp_group *g = table_find(&groups, key);
+
+			if (!g) {
+				g = arena_alloc(d->served->arena, sizeof(*g));
+				g->finding = doctor_item(list, i);
+				table_set(&groups, key, g);
+			}
+			table_set(&g->nodes, n->name, g);
+		}
+	}
+	table_for_each (&groups, e) {
+		struct rp_group *g = e->value;
+
+		report_rp_filter(d, g);
+		table_fini(&g->nodes);
+	}
+	if (table_count(&groups) == 0 && d->served->health.n_reports > 0)
+		doctor_say(d, OK, NULL, "no speaker reports a setting that drops VIP traffic");
+}

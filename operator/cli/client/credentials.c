@@ -1,0 +1,205 @@
+/*
+ * An exec credential plugin (client.authentication.k8s.io) prints a token or a client certificate.
+ * The plugin runs once per credentials_load(); long-running commands reload to renew credentials.
+ */
+#include "operator/cli/client/credentials.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <json-c/json.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "metallb/base64.h"
+#include "metallb/buf.h"
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+
+#define ANSWER_MAX ((size_t)1 << 20)
+
+/* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees it. */
+static char *request_text(const struct kube_config *c, json_object *exec)
+{
+	struct buf out = {0};
+
+	buf_json(&out, "{'apiVersion':%s,'kind':'ExecCredential','spec':{'interactive':",
+		 kube_json_str(exec, "apiVersion"));
+	buf_add_str(&out, isatty(STDIN_FILENO) ? "true" : "false");
+	if (json_object_get_boolean(kube_json_get(exec, "provideClusterInfo"))) {
+		buf_json(&out, ",'cluster':{'server':%s", c->server);
+		if (c->tls_server_name)
+			buf_json(&out, ",'tls-server-name':%s", c->tls_server_name);
+		if (c->proxy_url)
+			buf_json(&out, ",'proxy-url':%s", c->proxy_url);
+		if (c->ca_data) {
+			buf_add_str(&out, ",\"certificate-authority-data\":\"");
+			base64_encode(&out, c->ca_data, strlen(c->ca_data));
+			buf_add_char(&out, '"');
+		}
+		buf_printf(&out, ",\"insecure-skip-tls-verify\":%s}",
+			   c->insecure ? "true" : "false");
+	}
+	buf_add_str(&out, "}}");
+	return buf_steal(&out);
+}
+
+static void set_environment(const struct kube_config *c, json_object *exec)
+{
+	json_object *env = kube_json_get(exec, "env");
+	_cleanup_free_ char *request = request_text(c, exec);
+
+	for (size_t i = 0;
+	     json_object_is_type(env, json_type_array) && i < json_object_array_length(env); i++) {
+		json_object *one = json_object_array_get_idx(env, i);
+
+		if (*kube_json_str(one, "name"))
+			setenv(kube_json_str(one, "name"), kube_json_str(one, "value"), 1);
+	}
+	setenv("KUBERNETES_EXEC_INFO", request, 1);
+}
+
+/* Spawns the plugin and sets *output to a pipe from its stdout. Returns the PID or -errno. */
+static int start(const char *command, json_object *args, int *output)
+{
+	size_t n = json_object_is_type(args, json_type_array) ? json_object_array_length(args) : 0;
+	_cleanup_free_ char **argv = xcalloc(n + 2, sizeof(*argv));
+	posix_spawn_file_actions_t actions;
+	int ends[2];
+	pid_t pid;
+
+	argv[0] = xstrdup(command);
+	for (size_t i = 0; i < n; i++)
+		argv[i + 1] = xstrdup(json_object_get_string(json_object_array_get_idx(args, i)));
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -errno;
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+	int e = posix_spawnp(&pid, command, &actions, NULL, argv, environ);
+
+	posix_spawn_file_actions_destroy(&actions);
+	close(ends[1]);
+	for (size_t i = 0; i <= n; i++)
+		free(argv[i]);
+	*output = ends[0];
+	if (e == 0)
+		return pid;
+	close(ends[0]);
+	return -e;
+}
+
+/* Reads the plugin's output. Returns its exit status, or 255 if it did not exit normally. */
+static int read_answer(pid_t pid, int output, struct buf *answer)
+{
+	char part[4096];
+	int status;
+
+	for (ssize_t n; (n = read(output, part, sizeof(part))) != 0;) {
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0 || answer->len > ANSWER_MAX)
+			break;
+		buf_add(answer, part, (size_t)n);
+	}
+	close(output);
+	while (waitpid(pid, &status, 0) < 0)
+		if (errno != EINTR)
+			return 255;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : 255;
+}
+
+static char *field(json_object *status, const char *name)
+{
+	const char *text = kube_json_str(status, name);
+
+	return *text ? xstrdup(text) : NULL;
+}
+
+static bool take_answer(struct kube_config *c, const char *text, struct err *err)
+{
+	json_object *answer = json_tokener_parse(text);
+	json_object *status = kube_json_get(answer, "status");
+	char *token = field(status, "token"), *cert = field(status, "clientCertificateData"),
+	     *key = field(status, "clientKeyData");
+
+	json_object_put(answer);
+	if (token) {
+		free(c->token);
+		c->token = token;
+	}
+	if (cert && key) {
+		free(c->cert_file);
+		free(c->key_file);
+		free(c->cert_data);
+		free(c->key_data);
+		c->cert_file = c->key_file = NULL;
+		c->cert_data = cert;
+		c->key_data = key;
+		return true;
+	}
+	free(cert);
+	free(key);
+	return token || err_set(err,
+				"credential plugin %s: its answer has neither status.token nor a "
+				"certificate",
+				c->plugin);
+}
+
+static bool run_plugin(struct kube_config *c, struct err *err)
+{
+	json_object *exec = json_tokener_parse(c->plugin_spec);
+	const char *hint = kube_json_str(exec, "installHint");
+	struct buf answer = {0};
+	int output = -1;
+	bool ok = false;
+
+	set_environment(c, exec);
+	int pid = start(c->plugin, kube_json_get(exec, "args"), &output);
+
+	if (pid < 0) {
+		(void)err_set(err, "credential plugin %s: %s%s%s", c->plugin, strerror(-pid),
+			      *hint ? ". " : "", hint);
+	} else {
+		int status = read_answer(pid, output, &answer);
+
+		ok = status == 0 ? take_answer(c, buf_str(&answer), err)
+				 : err_set(err, "credential plugin %s: exit status %d", c->plugin,
+					   status);
+	}
+	if (answer.data)
+		explicit_bzero(answer.data, answer.len);
+	buf_fini(&answer);
+	json_object_put(exec);
+	free(c->plugin);
+	c->plugin = NULL;
+	return ok;
+}
+
+/* The path of the CA bundle varies by distribution, and libcurl has only one path compiled in. */
+static void find_authorities(struct kube_config *c)
+{
+	const char *const places[] = {
+		getenv("SSL_CERT_FILE"),
+		"/etc/ssl/certs/ca-certificates.crt", /* Debian, Arch, Alpine */
+		"/etc/pki/tls/certs/ca-bundle.crt",   /* Fedora, RHEL */
+		"/etc/ssl/ca-bundle.pem",             /* SUSE */
+		"/etc/ssl/cert.pem",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(places) && !c->ca_file && !c->ca_data; i++)
+		if (places[i] && access(places[i], R_OK) == 0)
+			c->ca_file = xstrdup(places[i]);
+}
+
+struct kube_config *credentials_load(const struct kube_config_options *options, struct err *err)
+{
+	struct kube_config *c = kube_config_load(options, err);
+
+	if (!c)
+		return NULL;
+	if (c->plugin && !run_plugin(c, err))
+		return kube_config_free(c);
+	find_authorities(c);
+	return c;
+}

@@ -1,0 +1,37 @@
+/*
+ * Blocking Kubernetes API requests. On failure, the functions return false and set c->err. A 404
+ * response counts as success.
+ */
+#ifndef CLI_CLIENT_REQUEST_H
+#define CLI_CLIENT_REQUEST_H
+
+#include "metallb/kube_client.h"
+#include "operator/cli/cli.h"
+
+struct calls {
+	struct kube_config *config;
+	struct kube_client *client;
+	struct json_object *body; /* of the last response; NULL after an error or a 404 */
+	bool ok, forbidden;
+	struct err err;
+};
+
+/* Creates a client from the kubeconfig. Call calls_end() even on failure. */
+bool calls_begin(struct calls *c, const struct cli_options *opt);
+void calls_end(struct calls *c);
+
+/*
+ * Lists objects into c->body. `ns` is NULL for all namespaces, and is ignored for cluster-scoped
+ * resources.
+ */
+bool calls_list(struct calls *c, const struct kube_resource *resource, const char *ns,
+		const struct kube_list_options *options);
+/* Applies a JSON merge patch (RFC 7386). */
+bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
+		 const char *name, const char *body);
+bool calls_delete(struct calls *c, const struct kube_resource *resource, const char *ns,
+		  const char *name);
+/* Returns item `i` of a list response (borrowed), or NULL past the end. */
+struct json_object *calls_item(struct json_object *list, size_t i);
+
+#endif

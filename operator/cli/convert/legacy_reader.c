@@ -1,0 +1,254 @@
+/*
+ * Reads values of the legacy configuration. On error, parses the text again to find the line.
+ */
+#include "operator/cli/convert/legacy_reader.h"
+
+#include <ctype.h>
+#include <json-c/json.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "metallb/duration.h"
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+#include "metallb/yaml.h"
+
+bool old_fail(struct old_walk *c, const char *fmt, ...)
+{
+	const char *path = buf_str(&c->path);
+	size_t line = *path ? yaml_line_of(c->text, c->len, path) : 1;
+	va_list ap;
+
+	va_start(ap, fmt);
+	_cleanup_free_ char *why = xvasprintf(fmt, ap);
+
+	va_end(ap);
+	if (line == 0)
+		return err_set(c->err, "%s: %s", path, why);
+	return err_set(c->err, "line %zu: %s%s%s", line, path, *path ? ": " : "", why);
+}
+
+size_t old_enter_key(struct old_walk *c, const char *key)
+{
+	size_t before = c->path.len;
+
+	buf_printf(&c->path, "%s%s", before ? "." : "", key);
+	return before;
+}
+
+size_t old_enter_item(struct old_walk *c, size_t i)
+{
+	size_t before = c->path.len;
+
+	buf_printf(&c->path, "[%zu]", i);
+	return before;
+}
+
+void old_leave(struct old_walk *c, size_t before)
+{
+	c->path.len = before;
+	if (c->path.data)
+		c->path.data[before] = '\0';
+}
+
+json_object *old_get(json_object *o, const char *key)
+{
+	json_object *v = NULL;
+
+	json_object_object_get_ex(o, key, &v);
+	return v;
+}
+
+/* ---- values ---- */
+
+/* Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and 6.5e+4; fractions are dropped. */
+static bool read_number(struct old_walk *c, const char *s, uint64_t max, json_object **out)
+{
+	struct err err;
+	json_object *parsed = yaml_parse_one(s, strlen(s), &err);
+	bool numeric = json_object_is_type(parsed, json_type_int) ||
+		       json_object_is_type(parsed, json_type_double);
+	double v = json_object_get_double(parsed);
+
+	json_object_put(parsed);
+	if (!numeric || !(v >= 0))
+		return old_fail(c, "must be a non-negative number");
+	if (v > (double)max)
+		return old_fail(c, "is larger than %llu", (unsigned long long)max);
+	*out = json_object_new_int64((int64_t)v);
+	return true;
+}
+
+/* Accepts all YAML 1.1 spellings of booleans. */
+static bool read_bool(struct old_walk *c, const char *s, json_object **out)
+{
+	static const char *const words[2][4] = {{"false", "no", "off", "n"},
+						{"true", "yes", "on", "y"}};
+
+	for (unsigned v = 0; v < 2; v++)
+		for (size_t i = 0; i < ARRAY_SIZE(words[v]); i++)
+			if (strcasecmp(words[v][i], s) == 0) {
+				*out = json_object_new_boolean(v == 1);
+				return true;
+			}
+	return old_fail(c, "\"%.100s\" is neither true nor false", s);
+}
+
+static bool read_duration(struct old_walk *c, const char *s, json_object **out)
+{
+	int64_t ns;
+	char text[40];
+
+	if (!duration_parse(s, &ns))
+		return old_fail(c, "\"%.100s\" is not a duration such as 90s", s);
+	*out = json_object_new_string(duration_format(ns, text));
+	return true;
+}
+
+static bool has_nul(json_object *v)
+{
+	return strlen(json_object_get_string(v)) != (size_t)json_object_get_string_len(v);
+}
+
+bool old_need_text(struct old_walk *c, json_object *v)
+{
+	if (!json_object_is_type(v, json_type_string))
+		return old_fail(c, "must be a text");
+	return !has_nul(v) || old_fail(c, "holds a NUL");
+}
+
+/* Go before 1.17 read IPv4 octets with leading zeros as decimal; current parsers reject them. */
+static json_object *normalize_ip(const char *s)
+{
+	_cleanup_(buf_fini) struct buf out = {0};
+	bool ipv4 = !strchr(s, ':'), in_number = false;
+
+	for (; *s; s++) {
+		if (ipv4 && !in_number && s[0] == '0' && isdigit((unsigned char)s[1]))
+			continue;
+		in_number = isdigit((unsigned char)*s);
+		buf_add_char(&out, *s);
+	}
+	return json_object_new_string(buf_str(&out));
+}
+
+void old_drop_duplicates(json_object *list)
+{
+	struct table seen;
+
+	table_init(&seen);
+	for (size_t i = 0; i < json_object_array_length(list);) {
+		if (table_set(&seen, json_object_to_json_string(json_object_array_get_idx(list, i)),
+			      list))
+			json_object_array_del_idx(list, i, 1);
+		else
+			i++;
+	}
+	table_fini(&seen);
+}
+
+static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object **out)
+{
+	bool ok = true;
+
+	if (!json_object_is_type(v, json_type_array))
+		return old_fail(c, "must be a list");
+	json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < json_object_array_length(v) && ok; i++) {
+		json_object *item = json_object_array_get_idx(v, i);
+		size_t before = old_enter_item(c, i);
+
+		ok = old_need_text(c, item);
+		if (!ok)
+			break;
+		json_object_array_add(list, ips ? normalize_ip(json_object_get_string(item))
+						: json_object_get(item));
+		old_leave(c, before);
+	}
+	old_drop_duplicates(list);
+	if (ok)
+		*out = list;
+	else
+		json_object_put(list);
+	return ok;
+}
+
+/* Leaves *out NULL for an empty string that MetalLB treated as unset. */
+static bool read_value(struct old_walk *c, const struct old_field *f, json_object *v,
+		       json_object **out)
+{
+	if (f->type == OLD_TEXTS || f->type == OLD_IPS)
+		return read_texts(c, v, f->type == OLD_IPS, out);
+	if (!old_need_text(c, v))
+		return false;
+	const char *s = json_object_get_string(v);
+
+	switch (f->type) {
+	case OLD_NUMBER:
+		return read_number(c, s, f->max, out);
+	case OLD_BOOL:
+		return read_bool(c, s, out);
+	case OLD_DURATION:
+		return !*s || read_duration(c, s, out);
+	case OLD_IP:
+		*out = *s ? normalize_ip(s) : NULL;
+		return true;
+	default:
+		*out = json_object_get(v);
+		return true;
+	}
+}
+
+static const struct old_field *find_field(const struct old_field *fields, const char *key)
+{
+	for (; fields->key; fields++)
+		if (strcmp(fields->key, key) == 0)
+			return fields;
+	return NULL;
+}
+
+bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_object *in,
+		     json_object *out)
+{
+	if (!in)
+		return true; /* an empty list item has all the defaults */
+	if (!json_object_is_type(in, json_type_object))
+		return old_fail(c, "must be a map");
+	json_object_object_foreach(in, key, v)
+	{
+		const struct old_field *f = find_field(fields, key);
+		size_t before = old_enter_key(c, key);
+		json_object *made = NULL;
+
+		if (!f)
+			return old_fail(c, "unknown key");
+		/* A null value counts as absent. */
+		if (v && f->type != OLD_ELSEWHERE) {
+			if (!read_value(c, f, v, &made))
+				return false;
+			if (made)
+				json_object_object_add(out, f->to, made);
+		}
+		old_leave(c, before);
+	}
+	return true;
+}
+
+bool old_each(struct old_walk *c, json_object *in, const char *key, old_item_fn fn, void *user)
+{
+	json_object *list = old_get(in, key);
+	size_t outer = old_enter_key(c, key);
+
+	if (list && !json_object_is_type(list, json_type_array))
+		return old_fail(c, "must be a list");
+	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
+		size_t before = old_enter_item(c, i);
+
+		if (!fn(c, json_object_array_get_idx(list, i), user))
+			return false;
+		old_leave(c, before);
+	}
+	old_leave(c, outer);
+	return true;
+}

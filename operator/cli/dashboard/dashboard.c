@@ -1,0 +1,192 @@
+/*
+ * `kubectl metallb dashboard`: serves a live status page on the loopback interface.
+ *
+ * The page receives the full status (status/status.h) as JSON, followed by deltas. A delta contains
+ * each changed top-level member in full, except that "services" lists only changed Services and
+ * "gone" names the removed ones.
+ */
+#include <ev.h>
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/dashboard/page_server.h"
+#include "operator/cli/model/watch.h"
+#include "operator/cli/output/terminal.h"
+#include "operator/cli/status/history.h"
+#include "operator/cli/status/status.h"
+#include "operator/cli/why/explain.h"
+#include "operator/install/manifests/embed.h"
+
+struct dashboard {
+	const struct cli_options *opt;
+	struct watched *watched;
+	struct page_server *server;
+	struct moves *moves;
+	json_object *shown; /* the last status sent; NULL before the first */
+};
+
+/* ---- deltas ---- */
+
+static char *service_key(json_object *service)
+{
+	return kube_key(kube_json_str(service, "namespace"), kube_json_str(service, "name"));
+}
+
+static void index_services(json_object *list, struct table *out)
+{
+	table_init(out);
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		json_object *service = json_object_array_get_idx(list, i);
+		_cleanup_free_ char *key = service_key(service);
+
+		table_set(out, key, service);
+	}
+}
+
+static void compare_services(json_object *before, json_object *after, json_object *out)
+{
+	json_object *changed = json_object_new_array(), *gone = json_object_new_array();
+	struct table old;
+
+	index_services(before, &old);
+	for (size_t i = 0; i < json_object_array_length(after); i++) {
+		json_object *service = json_object_array_get_idx(after, i);
+		_cleanup_free_ char *key = service_key(service);
+
+		if (!json_object_equal(table_del(&old, key), service))
+			json_object_array_add(changed, json_object_get(service));
+	}
+	table_for_each (&old, e)
+		json_object_array_add(gone, json_object_new_string(e->key));
+	table_fini(&old);
+	json_object_object_add(out, "services", changed);
+	json_object_object_add(out, "gone", gone);
+}
+
+/* Returns the delta, or NULL if nothing changed. */
+static json_object *changes(json_object *before, json_object *after)
+{
+	json_object *out = json_object_new_object();
+
+	json_object_object_foreach(after, key, value)
+	{
+		json_object *old = kube_json_get(before, key);
+
+		if (json_object_equal(old, value))
+			continue;
+		if (strcmp(key, "services") == 0)
+			compare_services(old, value, out);
+		else
+			json_object_object_add(out, key, json_object_get(value));
+	}
+	if (json_object_object_length(out) > 0)
+		return out;
+	json_object_put(out);
+	return NULL;
+}
+
+/* ---- the page ---- */
+
+static const char *plain(json_object *o)
+{
+	return json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
+}
+
+static json_object *model(struct dashboard *d)
+{
+	const char *problem = watched_problem(d->watched);
+	json_object *out = status_model(watched_facts(d->watched), d->moves);
+
+	json_object_object_add(out, "server", json_object_new_string(watched_server(d->watched)));
+	json_object_object_add(out, "problem", problem ? json_object_new_string(problem) : NULL);
+	return out;
+}
+
+static void on_change(void *user)
+{
+	struct dashboard *d = user;
+	json_object *now = model(d);
+	json_object *news = d->shown ? changes(d->shown, now) : json_object_get(now);
+
+	if (news)
+		page_send(d->server, plain(news));
+	json_object_put(news);
+	json_object_put(d->shown);
+	d->shown = now;
+}
+
+static const char *type_of(const char *file)
+{
+	const char *dot = strrchr(file, '.');
+
+	return strcmp(dot, ".css") == 0  ? "text/css; charset=utf-8"
+	       : strcmp(dot, ".js") == 0 ? "text/javascript; charset=utf-8"
+					 : "text/html; charset=utf-8";
+}
+
+static void reply_explained(struct dashboard *d, struct page_client *c, const char *service)
+{
+	json_object *o = strchr(service, '/')
+				 ? explain_service(d->opt, watched_facts(d->watched), service)
+				 : NULL;
+	const char *text = o ? plain(o) : "null";
+
+	page_reply(c, 200, "application/json", text, strlen(text));
+	json_object_put(o);
+}
+
+static void on_request(void *user, struct page_client *c, const char *path, const char *query)
+{
+	static const char none[] = "not found\n";
+	struct dashboard *d = user;
+
+	if (strcmp(path, "events") == 0) {
+		page_stream(c, d->shown ? plain(d->shown) : "{}");
+		return;
+	}
+	if (strcmp(path, "why") == 0) {
+		reply_explained(d, c, query);
+		return;
+	}
+	for (size_t i = 0; i < embedded_page_n; i++) {
+		const struct embedded *f = &embedded_page[i];
+
+		if (strcmp(*path ? path : "page.html", f->name) != 0)
+			continue;
+		page_reply(c, 200, type_of(f->name), f->text, f->len);
+		return;
+	}
+	page_reply(c, 404, "text/plain; charset=utf-8", none, sizeof(none) - 1);
+}
+
+int cli_dashboard(const struct cli_options *opt)
+{
+	struct dashboard d = {.opt = opt, .moves = moves_new()};
+	struct page_server_spec spec = {.port = opt->port, .on_request = on_request, .user = &d};
+	struct ev_loop *loop = ev_default_loop(0);
+	struct err err;
+	int rc = 0;
+
+	d.server = page_server_new(loop, &spec, &err);
+	d.watched = d.server ? watched_new(opt, on_change, &d, &err) : NULL;
+	if (d.watched) {
+		terminal_printf(stdout, "%s\n", page_server_url(d.server));
+		terminal_printf(
+			stdout,
+			"Open this address in a browser on this machine. Ctrl-C ends it.\n");
+		fflush(stdout);
+		ev_run(loop, 0);
+	} else {
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		rc = 2;
+	}
+	watched_free(d.watched);
+	page_server_free(d.server);
+	moves_free(d.moves);
+	json_object_put(d.shown);
+	return rc;
+}

@@ -1,0 +1,266 @@
+/*
+ * Runs our allocator and announcer over MetalLB's configuration and compares the result with the
+ * cluster's current state. Differences that a plan does not show come from docs/compatibility.md.
+ */
+#include "operator/cli/doctor/migration.h"
+
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/convert/legacy_config.h"
+#include "operator/cli/model/services.h"
+#include "operator/cli/plan/predict.h"
+#include "operator/cli/plan/text.h"
+#include "operator/cli/why/explain.h"
+
+struct migration {
+	struct doctor *d;
+	struct docs docs;
+	json_object *old_speaker, *new_speaker; /* DaemonSets; NULL if not installed */
+	enum bgp_backend old_backend, new_backend;
+	const char *lb_class; /* MetalLB's */
+};
+
+static enum bgp_backend backend_of(json_object *speaker)
+{
+	json_object *template = kube_json_get(kube_json_get(speaker, "spec"), "template");
+	json_object *containers = kube_json_get(kube_json_get(template, "spec"), "containers");
+	enum bgp_backend backend;
+
+	for (size_t c = 0; c < doctor_count(containers); c++) {
+		json_object *env = kube_json_get(doctor_item(containers, c), "env");
+
+		for (size_t i = 0; i < doctor_count(env); i++) {
+			json_object *var = doctor_item(env, i);
+
+			if (strcmp(kube_json_str(var, "name"), "METALLB_BGP_TYPE") == 0 &&
+			    config_parse_backend(kube_json_str(var, "value"), &backend))
+				return backend;
+		}
+	}
+	return BACKEND_NATIVE;
+}
+
+static const char *configmap_value(const struct migration *m, const char *name, const char *key)
+{
+	json_object *maps = m->d->f->known[FACT_CONFIGMAPS].value;
+
+	return doctor_text(doctor_find(maps, name), "data", key);
+}
+
+/* Until the ConfigMap of v0.9 to v0.12 has been converted, evaluates what `convert` would write. */
+static void load_legacy_config(struct migration *m)
+{
+	const char *arg =
+		doctor_workload_arg(doctor_find_metallb(m->d, FACT_DEPLOYMENTS), "config");
+	const char *name = *arg ? arg : "config", *text = configmap_value(m, name, "config");
+	struct err err;
+
+	if (!*text || doctor_count(m->d->f->known[FACT_POOLS].value) > 0)
+		return;
+	json_object *items = json_object_new_array(), *notes = json_object_new_array();
+
+	if (old_config_convert(text, strlen(text), m->docs.ns, items, notes, &err))
+		doctor_say(m->d, BAD,
+			   "apply metallb-c-crds.yaml and the output of kubectl metallb convert "
+			   "before you install",
+			   "ConfigMap %s has not been converted to resources", name);
+	else
+		doctor_say(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name, err.msg);
+	for (size_t i = 0; i < doctor_count(notes); i++)
+		doctor_say(m->d, WARN, NULL, "%s", json_object_get_string(doctor_item(notes, i)));
+	for (size_t i = 0; i < doctor_count(items); i++)
+		docs_add(&m->docs, json_object_get(doctor_item(items, i)), "cluster", 0);
+	json_object_put(items);
+	json_object_put(notes);
+}
+
+static void check_objects(struct doctor *d, json_object *findings)
+{
+	for (size_t i = 0; i < doctor_count(findings); i++) {
+		json_object *f = doctor_item(findings, i);
+		const char *severity = plan_str(f, "severity"), *field = plan_str(f, "field");
+		bool rejected = strcmp(severity, "error") == 0;
+
+		if (strcmp(severity, "note") != 0)
+			doctor_say(d, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
+				   plan_str(f, "kind"), plan_str(f, "name"),
+				   rejected ? " would be rejected" : "", field, *field ? ": " : "",
+				   plan_str(f, "reason"));
+	}
+}
+
+static void check_peer(const struct migration *m, const struct bgppeer *peer)
+{
+	const char *name = peer->obj.meta.name;
+	bool leaves_frr = m->old_backend != BACKEND_NATIVE && m->new_backend != BACKEND_FRR_K8S;
+
+	if (m->old_backend == BACKEND_FRR && *configmap_value(m, "bgpextras", "extras"))
+		doctor_say(m->d, BAD,
+			   "move these settings to the router, or to an FRRConfiguration with the "
+			   "frr-k8s backend",
+			   "BGPPeer %s: the raw FRR configuration in ConfigMap bgpextras would not "
+			   "be applied",
+			   name);
+	if (leaves_frr && m->new_backend == BACKEND_NATIVE)
+		doctor_say(m->d, WARN,
+			   "select the frr backend (spec.bgpBackend of the MetalLB resource)",
+			   "BGPPeer %s: the native backend has other defaults than FRR for the "
+			   "hold time, LOCAL_PREF and TTL",
+			   name);
+	if (leaves_frr && !*peer->router_id)
+		doctor_say(m->d, WARN, "set spec.routerID if the router depends on it",
+			   "BGPPeer %s: the router ID would be the session's local IPv4 address "
+			   "instead of the node's highest address",
+			   name);
+	if (leaves_frr && *peer->bfd_profile)
+		doctor_say(m->d, WARN,
+			   "set echoMode in the BFDProfile if the router uses echo packets",
+			   "BGPPeer %s: BFD would stop whenever the speaker restarts, and accept "
+			   "echo packets only with echoMode on a single hop",
+			   name);
+	if (m->old_backend == BACKEND_FRR_K8S && (*peer->source_address || peer->local_asn))
+		doctor_say(m->d, WARN, "remove the fields unless the router expects them",
+			   "BGPPeer %s: spec.sourceAddress and spec.localASN, which MetalLB "
+			   "ignores with frr-k8s, would take effect",
+			   name);
+}
+
+static bool same_ips(const struct strs *current, json_object *planned)
+{
+	size_t matches = 0;
+
+	for (size_t i = 0; i < current->n; i++)
+		for (size_t k = 0; k < doctor_count(planned); k++)
+			matches += strcmp(current->items[i],
+					  json_object_get_string(doctor_item(planned, k))) == 0;
+	return matches == current->n && matches == doctor_count(planned);
+}
+
+/* Existing Services keep a shared IP, but our rule for joining one is stricter than MetalLB's. */
+static void check_local_sharing(struct doctor *d, const struct service *svc, const char *key)
+{
+	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
+		return;
+	for (size_t i = 0; i < d->served->n_services; i++) {
+		const struct service *other = d->served->services[i].svc;
+		const struct meta *meta = &other->obj.meta;
+
+		if (other == svc || other->ingress.n == 0 ||
+		    strcmp(other->ingress.items[0], svc->ingress.items[0]) != 0 ||
+		    (svc->selector.n > 0 && strcmp(meta->namespace, svc->obj.meta.namespace) == 0))
+			continue;
+		doctor_say(
+			d, WARN,
+			"use externalTrafficPolicy: Cluster, or one namespace and the same "
+			"nonempty selector",
+			"Service %s could not share its IP with %s/%s again if it were recreated",
+			key, meta->namespace, meta->name);
+		return;
+	}
+}
+
+static void check_service(const struct migration *m, json_object *planned)
+{
+	_cleanup_free_ char *key =
+		kube_key(plan_str(planned, "namespace"), plan_str(planned, "name"));
+	_cleanup_free_ char *ips = plan_join(plan_member(planned, "addresses"));
+	_cleanup_free_ char *silent = plan_join(plan_member(planned, "unannounced"));
+	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s%s%s", key,
+					     *m->lb_class ? " --lb-class " : "", m->lb_class);
+	const struct served_service *now = table_find(&m->d->served->by_key, key);
+
+	if (!now || strcmp(m->lb_class, doctor_workload_arg(m->new_speaker, "lb-class")) != 0)
+		doctor_say(m->d, WARN,
+			   "set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
+			   "--lb-class",
+			   "Service %s would only be served with load balancer class \"%s\"", key,
+			   m->lb_class);
+	if (!now)
+		return;
+	const struct strs *current = &now->svc->ingress;
+	bool same = same_ips(current, plan_member(planned, "addresses"));
+
+	check_local_sharing(m->d, now->svc, key);
+	if (!same && current->n == 0)
+		doctor_say(m->d, WARN, why, "Service %s is pending and would get %s", key, ips);
+	else if (!same && *ips)
+		doctor_say(m->d, BAD, why, "Service %s would change from %s to %s", key,
+			   current->items[0], ips);
+	else if (!same)
+		doctor_say(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
+			   plan_str(planned, "reason"));
+	else if (*silent && now->state != SERVED_NO_ENDPOINT)
+		/* Older versions write no status objects, so the IP may be unreachable already. */
+		doctor_say(m->d,
+			   now->state == SERVED_ANNOUNCED && !plan_is_partial(planned) ? BAD : WARN,
+			   why, "Service %s: %s would not be announced", key, silent);
+}
+
+static void compare(struct migration *m)
+{
+	const struct cli_options opt = {
+		.ns = m->docs.ns, .backend = m->new_backend, .lb_class = m->lb_class};
+	json_object *plan = plan_model(&opt, &m->docs), *services = plan_member(plan, "services");
+
+	check_objects(m->d, plan_member(plan, "findings"));
+	for (size_t i = 0; i < m->docs.n; i++)
+		if (m->docs.items[i].obj && m->docs.items[i].kind == API_BGPPEER)
+			check_peer(m, (const void *)m->docs.items[i].obj);
+	for (size_t i = 0; i < doctor_count(services); i++)
+		check_service(m, doctor_item(services, i));
+	if (strcmp(doctor_workload_arg(m->old_speaker, "ignore-exclude-lb"), "true") == 0 &&
+	    !*doctor_workload_arg(m->new_speaker, "ignore-exclude-lb"))
+		doctor_say(m->d, WARN,
+			   "remove the label, or set spec.speakerConfig.ignoreExcludeLB of the "
+			   "MetalLB resource",
+			   "MetalLB runs with --ignore-exclude-lb; nodes with the "
+			   "label " ANNOUNCE_EXCLUDE_LABEL " would stop announcing");
+	json_object_put(plan);
+}
+
+/* A missing CRD is normal for an older MetalLB, but a failed request would distort the result. */
+static bool has_facts(struct doctor *d)
+{
+	static const enum doctor_fact needed[] = {FACT_SERVICES,    FACT_SLICES,    FACT_NODES,
+						  FACT_NAMESPACES,  FACT_POOLS,     FACT_L2ADVS,
+						  FACT_BGPADVS,     FACT_PEERS,     FACT_BFDS,
+						  FACT_COMMUNITIES, FACT_CONFIGMAPS};
+
+	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
+		if (d->f->known[needed[i]].problem && !doctor_need(d, needed[i]))
+			return false;
+	(void)doctor_need(d, FACT_PASSWORDS); /* everything else can be checked without them */
+	return true;
+}
+
+bool migration_check(const struct doctor_facts *f, json_object *findings)
+{
+	struct doctor d = {.f = f, .findings = findings, .check = "migration"};
+	size_t before = doctor_count(findings);
+	const char *image;
+	struct migration m = {
+		.d = &d,
+		.old_speaker = doctor_find_metallb(&d, FACT_DAEMONSETS),
+		.new_speaker = doctor_find_ours(&d, FACT_DAEMONSETS, &image),
+		.lb_class =
+			doctor_workload_arg(doctor_find_metallb(&d, FACT_DEPLOYMENTS), "lb-class"),
+	};
+
+	if (!doctor_has_metallb(&d) || !has_facts(&d))
+		return true;
+	m.old_backend = backend_of(m.old_speaker);
+	m.new_backend = backend_of(m.new_speaker);
+	d.served = served_new(&d);
+	docs_init(&m.docs, f->ns);
+	explain_add_facts(&m.docs, f);
+	m.docs.knows_speakers = false; /* ours will run on every node */
+	load_legacy_config(&m);
+	compare(&m);
+	if (doctor_count(findings) == before)
+		doctor_say(&d, OK, NULL, "no Service or BGPPeer would behave differently");
+	docs_fini(&m.docs);
+	served_free(d.served);
+	return d.n_bad == 0;
+}

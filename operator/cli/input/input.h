@@ -1,0 +1,80 @@
+/*
+ * Loads manifests from files, directories, standard input or a cluster, and records the source
+ * location of each document.
+ */
+#ifndef CLI_INPUT_INPUT_H
+#define CLI_INPUT_INPUT_H
+
+#include <json-c/json.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "metallb/config.h"
+
+struct doc {
+	json_object *json;
+	char *file; /* a path, "-" for standard input, or "cluster" */
+	size_t line;
+	const char *api_version, *kind_name, *ns, *name; /* "" when absent */
+	bool known;                                      /* the kind is supported */
+	bool ns_is_assumed;                              /* the namespace was defaulted */
+	enum api_kind kind;
+	struct api_object *obj; /* NULL if not decoded yet, or rejected */
+	char *duplicate_keys;   /* with their lines, for a warning; NULL if there are none */
+};
+
+struct docs {
+	struct doc *items;
+	size_t n, cap;
+	const char *ns;      /* MetalLB's namespace, the default for its resources */
+	bool knows_speakers; /* the documents include all speaker pods */
+	bool lacks_secrets;  /* Secrets were not loaded; skip references to them */
+	bool stored;         /* new documents already have the API server's defaults */
+};
+
+void docs_init(struct docs *d, const char *ns);
+void docs_fini(struct docs *d);
+/*
+ * Loads a file, a directory (its .yaml, .yml and .json files, sorted by name), or "-" for standard
+ * input. Returns false and sets `err` on a read or syntax error.
+ */
+bool docs_load(struct docs *d, const char *path, struct err *err);
+/* Adds one object, or each item of a List. Takes ownership of `json`. */
+void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
+/*
+ * Loads the objects that a plan needs from the API server. Returns false and sets `err` on failure.
+ */
+bool docs_load_cluster(struct docs *d, const char *kubeconfig, const char *context,
+		       struct err *err); /* input/cluster.c */
+/*
+ * Returns the namespace of the kubeconfig context; the caller frees it. Returns NULL and sets `err`
+ * on failure.
+ */
+char *docs_context_namespace(const char *kubeconfig, const char *context,
+			     struct err *err); /* input/cluster.c */
+
+/*
+ * Appends an explanation and returns true if the document's kind or apiVersion is missing or wrong.
+ * Returns false for supported kinds and for unrelated kinds.
+ */
+bool doc_explain_unknown(const struct doc *doc, struct buf *why);
+
+/* Returns the loadBalancerClass of the MetalLB resource (borrowed), or "". */
+const char *docs_class(const struct docs *d);
+
+/* Decoded objects grouped by kind, for config_build(). They are borrowed from the documents. */
+struct doc_lists {
+	struct objects objs;
+	const void **items[API_KIND_COUNT];
+	size_t n[API_KIND_COUNT];
+};
+
+/*
+ * Groups those of the first `n_docs` documents that `use` accepts (NULL accepts all). Of duplicate
+ * objects, the last wins. Skips metallb.io objects, Secrets and ConfigMaps outside d->ns.
+ */
+void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
+		    bool (*use)(const struct doc *doc));
+void doc_lists_fini(struct doc_lists *l);
+
+#endif

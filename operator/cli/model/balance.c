@@ -1,0 +1,66 @@
+#include "operator/cli/model/balance.h"
+
+#include <string.h>
+
+#include "metallb/announce.h"
+
+static size_t count_of(const struct held *all, size_t n, const char *node)
+{
+	size_t sum = 0;
+
+	for (size_t i = 0; i < n; i++)
+		sum += strcmp(all[i].node, node) == 0 ? all[i].n : 0;
+	return sum;
+}
+
+/* Returns whether `node` wins the hash election for the IP among `nodes`. */
+static bool is_best(const char *node, const struct ip *ip, const struct strs *nodes)
+{
+	uint8_t hash[ANNOUNCE_HASH_SIZE], other[ANNOUNCE_HASH_SIZE];
+
+	announce_elect_hash(node, ip, hash);
+	for (size_t i = 0; i < nodes->n; i++) {
+		announce_elect_hash(nodes->items[i], ip, other);
+		if (memcmp(other, hash, sizeof(hash)) < 0)
+			return false;
+	}
+	return true;
+}
+
+static bool may_move(const struct held *h, const struct strs *nodes)
+{
+	for (size_t i = 0; i < h->n && !h->tried; i++)
+		if (!is_best(h->node, &h->ips[i], nodes))
+			return true;
+	return false;
+}
+
+static struct held *movable_from(struct held *all, size_t n, const char *node,
+				 const struct strs *nodes)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(all[i].node, node) == 0 && may_move(&all[i], nodes))
+			return &all[i];
+	return NULL;
+}
+
+struct held *evenness_next(struct held *all, size_t n, const struct strs *nodes)
+{
+	size_t sum = 0, most = 0, share;
+	struct held *next = NULL;
+
+	for (size_t i = 0; i < nodes->n; i++)
+		sum += count_of(all, n, nodes->items[i]);
+	share = nodes->n ? (sum + nodes->n - 1) / nodes->n : 0;
+	for (size_t i = 0; i < nodes->n; i++) {
+		size_t has = count_of(all, n, nodes->items[i]);
+		struct held *first;
+
+		if (has <= share || has <= most ||
+		    !(first = movable_from(all, n, nodes->items[i], nodes)))
+			continue;
+		most = has;
+		next = first;
+	}
+	return next;
+}

@@ -1,0 +1,330 @@
+#include "operator/cli/model/node_health.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/coexist/rival.h"
+
+#define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
+#define REPORT_LAG      (5 * USEC_PER_SEC)   /* between reports of one event by different writers */
+
+static bool has_state(json_object *entry, const char *state)
+{
+	return strcmp(kube_json_str(entry, "state"), state) == 0;
+}
+
+static bool has_fault(json_object *entry, const char *type)
+{
+	json_object *faults = kube_json_get(entry, "faults");
+
+	for (size_t i = 0; i < doctor_count(faults); i++)
+		if (strcmp(kube_json_str(doctor_item(faults, i), "type"), type) == 0)
+			return true;
+	return false;
+}
+
+static bool is_silent(json_object *entry)
+{
+	return has_state(entry, "Down") || has_state(entry, "Stopped") ||
+	       has_state(entry, "Restarting");
+}
+
+static bool is_disconnected(json_object *entry)
+{
+	return has_fault(entry, "Isolated") || has_fault(entry, "NodeIPLost");
+}
+
+static bool is_out_of_contact(json_object *entry)
+{
+	return is_silent(entry) || is_disconnected(entry) || has_fault(entry, "StaleCache");
+}
+
+static usec_t parse_time(const char *text)
+{
+	usec_t at;
+
+	return clock_parse_rfc3339(text, &at) ? at : 0;
+}
+
+/* ---- collecting ---- */
+
+static struct node_health *get_node(struct cluster_health *h, const char *name)
+{
+	struct node_health *n = table_find(&h->nodes, name);
+
+	if (!n) {
+		n = xcalloc(1, sizeof(*n));
+		n->name = name;
+		table_set(&h->nodes, name, n);
+	}
+	return n;
+}
+
+static void add_nodes(struct cluster_health *h, const struct doctor_facts *f)
+{
+	json_object *nodes = f->known[FACT_NODES].value, *pods = f->known[FACT_PODS].value;
+	const char *image;
+
+	for (size_t i = 0; i < doctor_count(nodes); i++)
+		get_node(h, kube_meta_str(doctor_item(nodes, i), "name"))->node =
+			doctor_item(nodes, i);
+	for (size_t i = 0; i < doctor_count(pods); i++) {
+		json_object *pod = doctor_item(pods, i);
+
+		if (rival_of(pod, &image) != RIVAL_OUR_SPEAKER)
+			continue;
+		struct node_health *n = get_node(h, doctor_text(pod, "spec", "nodeName"));
+
+		if (!n->pod || *kube_meta_str(n->pod, "deletionTimestamp"))
+			n->pod = pod;
+	}
+}
+
+/* Returns the author of the ConfigurationState's report, or NULL if there is no usable report. */
+static struct node_health *add_report(struct cluster_health *h, json_object *state)
+{
+	json_object *report = kube_json_get(kube_json_get(state, "status"), "health");
+	json_object *peers = kube_json_get(report, "peers");
+	struct node_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
+
+	if (!report || !n || !doctor_is_true(n->pod, "Ready"))
+		return NULL;
+	n->report = report;
+	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
+	for (size_t i = 0; i < doctor_count(peers); i++)
+		if (is_out_of_contact(doctor_item(peers, i)))
+			get_node(h, kube_json_str(doctor_item(peers, i), "node"))->n_doubts++;
+	return n;
+}
+
+/* ---- merging ---- */
+
+/* The most credible author comes first: the least doubted, then the last to write. */
+static int credibility_cmp(const void *pa, const void *pb)
+{
+	const struct node_health *a = *(struct node_health *const *)pa;
+	const struct node_health *b = *(struct node_health *const *)pb;
+
+	if (a->n_doubts != b->n_doubts)
+		return a->n_doubts < b->n_doubts ? -1 : 1;
+	if (a->version != b->version)
+		return a->version > b->version ? -1 : 1;
+	return strcmp(a->name, b->name);
+}
+
+static void observe(struct node_health *n, json_object *entry)
+{
+	usec_t since = parse_time(kube_json_str(entry, "since"));
+
+	if (has_state(entry, "Unknown") || (n->seen && since <= n->since))
+		return;
+	n->seen = entry;
+	n->since = since;
+	n->outdated = is_out_of_contact(entry);
+}
+
+static void add_probes(struct cluster_health *h, json_object *probe, enum probe_result result)
+{
+	json_object *vips = kube_json_get(probe, probe_result_name(result));
+
+	for (size_t i = 0; i < doctor_count(vips); i++) {
+		const char *vip = json_object_get_string(doctor_item(vips, i));
+		_cleanup_free_ char *key =
+			xasprintf("%s %s", kube_json_str(probe, "node"), vip ? vip : "");
+		enum probe_result *known = table_find(&h->probes, key);
+
+		if (!known) {
+			known = xcalloc(1, sizeof(*known));
+			table_set(&h->probes, key, known);
+		}
+		if (result > *known)
+			*known = result;
+	}
+}
+
+static void merge_report(struct cluster_health *h, struct node_health *author)
+{
+	json_object *peers = kube_json_get(author->report, "peers");
+	json_object *probes = kube_json_get(author->report, "probes");
+
+	observe(author, author->report);
+	if (is_disconnected(author->report))
+		return;
+	for (size_t i = 0; i < doctor_count(peers); i++)
+		observe(get_node(h, kube_json_str(doctor_item(peers, i), "node")),
+			doctor_item(peers, i));
+	for (size_t i = 0; i < doctor_count(probes); i++)
+		for (enum probe_result r = PROBE_INCONCLUSIVE; r <= PROBE_UNREACHABLE; r++)
+			add_probes(h, doctor_item(probes, i), r);
+	h->probes_truncated |=
+		json_object_get_int64(kube_json_get(author->report, "probesOmitted")) > 0;
+}
+
+/* ---- evaluating ---- */
+
+/* A dead node cannot report that it lost a healthy peer at the time of its own failure. */
+static bool is_partitioned(const struct cluster_health *h, const struct node_health *n)
+{
+	json_object *peers = kube_json_get(n->report, "peers");
+
+	for (size_t i = 0; is_silent(n->seen) && i < doctor_count(peers); i++) {
+		json_object *peer = doctor_item(peers, i);
+		const struct node_health *other =
+			cluster_health_node(h, kube_json_str(peer, "node"));
+		usec_t lost = parse_time(kube_json_str(peer, "since"));
+
+		if (is_silent(peer) && other->report && !other->outdated &&
+		    lost > n->since - REPORT_LAG && lost > other->since)
+			return true;
+	}
+	return false;
+}
+
+static bool starts_normally(json_object *pod)
+{
+	json_object *list = kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		json_object *container = doctor_item(list, i);
+		const char *waiting =
+			doctor_text(kube_json_get(container, "state"), "waiting", "reason");
+
+		if (json_object_get_int64(kube_json_get(container, "restartCount")) > 0 ||
+		    (*waiting && strcmp(waiting, "ContainerCreating") != 0 &&
+		     strcmp(waiting, "PodInitializing") != 0))
+			return false;
+	}
+	return true;
+}
+
+static bool is_replacing(const struct node_health *n, usec_t now)
+{
+	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
+	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
+
+	if (!n->seen || node_health_is(n, "Down"))
+		return false;
+	if (!n->pod)
+		return !node_health_is(n, "GossipOnly") &&
+		       (!node_health_is(n, "Stopped") || now - n->since < REPORT_LAG);
+	if (deleted) /* the end of the termination grace period */
+		return now - deleted < REPORT_LAG;
+	if (now - created > REPLACEMENT_MAX || !starts_normally(n->pod))
+		return false;
+	if (!doctor_is_true(n->pod, "Ready"))
+		return true;
+	/* The new pod is Ready, but the peers' reports or the DaemonSet's status may lag behind. */
+	return is_silent(n->seen) ? n->since <= created + USEC_PER_SEC
+				  : now - n->since < REPORT_LAG;
+}
+
+static bool has_failed(const struct node_health *n)
+{
+	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
+		return false;
+	if (is_silent(n->seen))
+		return !n->replacing;
+	return node_health_is(n, "Degraded") ||
+	       (!n->replacing && doctor_count(kube_json_get(n->seen, "faults")) > 0);
+}
+
+void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f)
+{
+	json_object *states = f->known[FACT_STATES].value;
+	struct node_health **authors =
+		xcalloc(doctor_count(states) + 1, sizeof(struct node_health *));
+
+	*h = (struct cluster_health){0};
+	add_nodes(h, f);
+	for (size_t i = 0; i < doctor_count(states); i++)
+		if ((authors[h->n_reports] = add_report(h, doctor_item(states, i))))
+			h->n_reports++;
+	qsort(authors, h->n_reports, sizeof(struct node_health *), credibility_cmp);
+	for (size_t i = 0; i < h->n_reports; i++)
+		if (!authors[i]->outdated)
+			merge_report(h, authors[i]);
+	free(authors);
+	table_for_each (&h->nodes, e) {
+		struct node_health *n = e->value;
+
+		n->replacing = is_replacing(n, f->now);
+		n->partitioned = !n->replacing && is_partitioned(h, n);
+		n->failed = has_failed(n);
+		h->n_replacing += n->replacing;
+	}
+}
+
+void cluster_health_fini(struct cluster_health *h)
+{
+	table_for_each (&h->nodes, e)
+		free(e->value);
+	table_for_each (&h->probes, e)
+		free(e->value);
+	table_fini(&h->nodes);
+	table_fini(&h->probes);
+}
+
+/* ---- queries ---- */
+
+const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name)
+{
+	static const struct node_health unknown;
+	const struct node_health *n = table_find(&h->nodes, name);
+
+	return n ? n : &unknown;
+}
+
+enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
+				       const char *vip)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", node, vip);
+	const enum probe_result *result = table_find(&h->probes, key);
+
+	return result ? *result : PROBE_NONE;
+}
+
+const char *probe_result_name(enum probe_result result)
+{
+	static const char *const names[] = {
+		[PROBE_NONE] = "notProbed",
+		[PROBE_INCONCLUSIVE] = "inconclusive",
+		[PROBE_REACHABLE] = "reachable",
+		[PROBE_UNREACHABLE] = "unreachable",
+	};
+
+	return names[result];
+}
+
+bool node_health_is(const struct node_health *n, const char *state)
+{
+	return has_state(n->seen, state);
+}
+
+void node_health_cause(const struct node_health *n, struct buf *out)
+{
+	/* A peer's reason includes the faults. A node's report on itself has no reason. */
+	const char *reason = kube_json_str(n->seen, "reason");
+	json_object *faults = *reason ? NULL : kube_json_get(n->seen, "faults");
+	size_t start = out->len;
+
+	if (n->partitioned) {
+		buf_add_str(out, "its speaker runs but cannot reach its peers, so both sides may "
+				 "announce the same VIPs (split brain)");
+		return;
+	}
+	buf_add_str(out, reason);
+	for (size_t i = 0; i < doctor_count(faults); i++)
+		buf_printf(out, "%s%s", out->len > start ? "; " : "",
+			   kube_json_str(doctor_item(faults, i), "message"));
+}
+
+bool node_health_has_finding(const struct node_health *n)
+{
+	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
+	bool pod_explains = is_silent(n->seen) && !node_health_is(n, "Down") &&
+			    !doctor_is_true(n->pod, "Ready") && doctor_is_true(n->node, "Ready");
+
+	return n->failed && !pod_explains;
+}

@@ -1,0 +1,56 @@
+/*
+ * Merges the speakers' health reports (status.health of their ConfigurationStates) into one state
+ * per node. Reports are only written on change, so their age says nothing. Instead, a report is
+ * ignored if the peers of its author report that the author cannot update it. No I/O.
+ */
+#ifndef CLI_MODEL_NODE_HEALTH_H
+#define CLI_MODEL_NODE_HEALTH_H
+
+#include "metallb/clock.h"
+#include "metallb/table.h"
+#include "operator/cli/checks/checks_impl.h"
+
+/* Strings and JSON values are borrowed from the facts. */
+struct node_health {
+	const char *name;
+	json_object *node, *pod; /* the Node and its speaker pod; either may be NULL */
+	json_object *report;     /* written by this node's Ready speaker, or NULL */
+	json_object *seen;       /* the newest valid {state, reason, faults, since}, or NULL */
+	usec_t since;            /* of `seen`, in wall-clock time */
+	uint64_t version;        /* resourceVersion of `report` */
+	size_t n_doubts;         /* reports according to which this node is out of contact */
+	bool outdated;           /* the node's report and status objects are unreliable */
+	bool partitioned;        /* Down for its peers, but still writing to the API server */
+	bool replacing;          /* its speaker pod is being replaced normally */
+	bool failed;
+};
+
+/* In ascending order of precedence. */
+enum probe_result { PROBE_NONE, PROBE_INCONCLUSIVE, PROBE_REACHABLE, PROBE_UNREACHABLE };
+
+struct cluster_health {
+	struct table nodes;  /* name -> struct node_health */
+	struct table probes; /* "NODE VIP" -> enum probe_result */
+	size_t n_reports, n_replacing;
+	bool probes_truncated;
+};
+
+/* Merges the reports in the facts, which must outlive `h`. */
+void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f);
+void cluster_health_fini(struct cluster_health *h);
+/* Never returns NULL: an unknown node has an all-zero entry. */
+const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);
+/* Returns the result of probing `vip` through `node`, or PROBE_NONE if none is reported. */
+enum probe_result cluster_health_probe(const struct cluster_health *h, const char *node,
+				       const char *vip);
+/* Returns "notProbed", "inconclusive", "reachable" or "unreachable". */
+const char *probe_result_name(enum probe_result result);
+
+/* Returns whether the node is in the named state, such as "Down". */
+bool node_health_is(const struct node_health *n, const char *state);
+/* Appends why the node is in its state. */
+void node_health_cause(const struct node_health *n, struct buf *out);
+/* Returns whether the check node-health reports the node, so that other checks need not. */
+bool node_health_has_finding(const struct node_health *n);
+
+#endif

@@ -1,0 +1,121 @@
+/*
+ * Determines which nodes really announce a Service, from status objects and node health. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/model/services.h"
+
+static bool is_layer2(const struct service_status *status)
+{
+	return status->obj.kind == API_SERVICEL2STATUS;
+}
+
+bool served_status_is_live(const struct served *s, const struct service_status *status)
+{
+	const struct node_health *n = cluster_health_node(&s->health, status->node);
+
+	if (!n->seen || n->partitioned)
+		return served_has_speaker(s, status->node);
+	if (node_health_is(n, "Restarting")) /* a peer does proxy ARP */
+		return is_layer2(status) || n->replacing;
+	return !node_health_is(n, "Down") && !node_health_is(n, "Stopped");
+}
+
+static bool is_superseded(const struct served *s, const struct served_service *service,
+			  const struct service_status *status)
+{
+	const struct node_health *n = cluster_health_node(&s->health, status->node);
+
+	if (!is_layer2(status) || !n->outdated || n->partitioned)
+		return false;
+	for (size_t i = 0; i < service->n_by; i++) {
+		const struct service_status *other = service->by[i].status;
+
+		if (other != status && is_layer2(other) &&
+		    other->obj.meta.created >= status->obj.meta.created)
+			return true;
+	}
+	return false;
+}
+
+void served_drop_superseded(const struct served *s, struct served_service *service)
+{
+	for (size_t i = service->n_by; i-- > 0;)
+		if (is_superseded(s, service, service->by[i].status))
+			service->by[i] = service->by[--service->n_by];
+}
+
+bool served_has_duplicate_owner(const struct served *s, const struct served_service *service,
+				struct buf *why)
+{
+	_cleanup_(table_fini) struct table owners = {0};
+	const char *separator = "announced in layer 2 by ";
+
+	for (size_t i = 0; i < service->n_by; i++) {
+		const struct service_status *status = service->by[i].status;
+
+		/* Both objects exist briefly during a move. A partition has its own finding. */
+		if (is_layer2(status) && s->d->f->now - status->obj.meta.created > MOVE_SLACK &&
+		    !cluster_health_node(&s->health, status->node)->partitioned)
+			table_set(&owners, status->node, &owners);
+	}
+	if (table_count(&owners) <= service->svc->ingress.n)
+		return false;
+	table_for_each (&s->health.nodes, e) { /* the same order for all Services */
+		if (!table_find(&owners, e->key))
+			continue;
+		buf_printf(why, "%s%s", separator, e->key);
+		separator = " and ";
+	}
+	return true;
+}
+
+enum probe_result served_probe(const struct served *s, const struct served_service *service,
+			       const char *node)
+{
+	enum probe_result lowest = PROBE_REACHABLE;
+	const struct strs *vips = &service->svc->ingress;
+
+	for (size_t v = 0; v < vips->n; v++) {
+		enum probe_result highest = PROBE_NONE;
+
+		for (size_t i = 0; i < (node ? 1 : service->n_by); i++) {
+			enum probe_result r = cluster_health_probe(
+				&s->health, node ? node : service->by[i].status->node,
+				vips->items[v]);
+
+			highest = r > highest ? r : highest;
+		}
+		if (highest == PROBE_UNREACHABLE)
+			return highest;
+		lowest = highest < lowest ? highest : lowest;
+	}
+	return vips->n > 0 ? lowest : PROBE_NONE;
+}
+
+static bool is_owner(const struct served_service *service, const char *node)
+{
+	for (size_t i = 0; i < service->n_by; i++)
+		if (is_layer2(service->by[i].status) &&
+		    strcmp(service->by[i].status->node, node) == 0)
+			return true;
+	return false;
+}
+
+void served_confirm_owners(const struct served *s, const struct served_service *service,
+			   json_object *planned)
+{
+	json_object *list = kube_json_get(planned, "layer2");
+
+	if (!served_is_known(s, FACT_L2STATUSES))
+		return;
+	for (size_t i = doctor_count(list); i-- > 0;) {
+		if (is_owner(service, kube_json_str(doctor_item(list, i), "node")))
+			continue;
+		json_object_array_del_idx(list, i, 1);
+		/* The reasons of the other nodes refer to the predicted owner. */
+		json_object_object_add(planned, "layer2Reasons", json_object_new_object());
+	}
+}

@@ -1,0 +1,141 @@
+/*
+ * Determines which routes reach a router. A ServiceBGPStatus lists the peers that the
+ * advertisements select; the session must also be established and carry the address family. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/model/services.h"
+
+struct obstacle {
+	const char *why; /* NULL: the route is sent */
+	const char *fix; /* NULL: the session check reports it */
+};
+
+static struct obstacle find_obstacle(const struct served *s, const char *peer, const char *node,
+				     const struct ip *ip)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
+	const struct bgp_session_status *up = table_find(&s->established, key);
+	const struct served_session *down = up ? NULL : served_find_session(s, peer, node);
+	const struct config_peer *config = config_find_peer(s->config, peer);
+	const char *error = !up ? "" : ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
+
+	if (config && !config_peer_carries(config, ip))
+		return (struct obstacle){
+			"the session carries only the address family of spec.peerAddress",
+			"set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "
+			"the other family"};
+	if (*error)
+		return (struct obstacle){
+			error,
+			"enable the address family on the router and on the nodes' interfaces"};
+	return (struct obstacle){down ? down->error : NULL, NULL};
+}
+
+bool served_peer_carries(const struct served *s, const struct service *svc, const char *peer,
+			 const char *node)
+{
+	struct ip ip;
+
+	for (size_t i = 0; i < svc->ingress.n; i++)
+		if (ip_parse(svc->ingress.items[i], &ip) && !find_obstacle(s, peer, node, &ip).why)
+			return true;
+	return false;
+}
+
+static bool explain_unsent(const struct served *s, const struct served_service *service,
+			   const struct ip *ip, struct buf *why, struct buf *fix)
+{
+	const struct config_pool *pool = config_pool_of(s->config, ip);
+	struct obstacle found = {0};
+	const char *peer = NULL;
+
+	for (size_t i = 0; pool && i < service->n_by; i++) {
+		const struct service_status *status = service->by[i].status;
+
+		if (status->obj.kind == API_SERVICEL2STATUS && pool->n_l2advs > 0)
+			return false;
+		for (size_t k = 0; k < status->peers.n; k++) {
+			peer = status->peers.items[k];
+			found = find_obstacle(s, peer, status->node, ip);
+			if (!found.fix)
+				return false;
+		}
+	}
+	if (!peer)
+		return false;
+	buf_printf(why, "no %s route is sent to BGPPeer %s: %s",
+		   ip->family == IP_V6 ? "IPv6" : "IPv4", peer, found.why);
+	buf_add_str(fix, found.fix);
+	return true;
+}
+
+const char *served_unsent_ip(const struct served *s, const struct served_service *service,
+			     struct buf *why, struct buf *fix)
+{
+	const struct strs *ips = &service->svc->ingress;
+	struct ip ip;
+
+	for (size_t i = 0; i < ips->n && served_is_known(s, FACT_BGPSTATUSES); i++)
+		if (ip_parse(ips->items[i], &ip) && explain_unsent(s, service, &ip, why, fix))
+			return ips->items[i];
+	return NULL;
+}
+
+static bool is_reported(const struct served_service *service, const char *peer, const char *node)
+{
+	for (size_t i = 0; i < service->n_by; i++) {
+		const struct service_status *status = service->by[i].status;
+
+		for (size_t k = 0; k < status->peers.n; k++)
+			if (strcmp(status->node, node) == 0 &&
+			    strcmp(status->peers.items[k], peer) == 0)
+				return true;
+	}
+	return false;
+}
+
+/* Moves the nodes that do not send the route to `reasons`. Returns whether any node is left. */
+static bool confirm_route(const struct served *s, const struct served_service *service,
+			  json_object *route, json_object *reasons)
+{
+	const char *peer = kube_json_str(route, "peer"), *text = kube_json_str(route, "prefix");
+	json_object *nodes = kube_json_get(route, "nodes");
+	struct prefix prefix;
+
+	if (!prefix_parse(text, &prefix))
+		return false;
+	for (size_t i = 0; i < doctor_count(nodes);) {
+		const char *node = json_object_get_string(doctor_item(nodes, i));
+		const char *why = find_obstacle(s, peer, node, &prefix.ip).why;
+
+		if (!why && served_is_known(s, FACT_BGPSTATUSES) &&
+		    !is_reported(service, peer, node))
+			why = "the speaker does not report the route";
+		if (!why) {
+			i++;
+			continue;
+		}
+		_cleanup_free_ char *reason =
+			xasprintf("%s is not sent to %s: %s", text, peer, why);
+
+		if (!kube_json_get(reasons, reason))
+			json_object_object_add(reasons, reason, json_object_new_array());
+		json_object_array_add(kube_json_get(reasons, reason), json_object_new_string(node));
+		json_object_array_del_idx(nodes, i, 1);
+	}
+	return doctor_count(nodes) > 0;
+}
+
+void served_confirm_routes(const struct served *s, const struct served_service *service,
+			   json_object *planned)
+{
+	json_object *routes = kube_json_get(planned, "bgp"),
+		    *reasons = kube_json_get(planned, "bgpReasons");
+
+	for (size_t i = doctor_count(routes); i-- > 0;)
+		if (!confirm_route(s, service, doctor_item(routes, i), reasons))
+			json_object_array_del_idx(routes, i, 1);
+}

@@ -1,0 +1,255 @@
+/*
+ * Explains why no node announces a VIP by replaying each speaker's decision. No I/O.
+ */
+#include <string.h>
+
+#include "metallb/clock.h"
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/model/services.h"
+
+#define DECISIONS_MAX 20000 /* total for all Services; takes about a second */
+#define NODES_MIN     3
+#define CONFLICT_AGE  (330 * USEC_PER_SEC) /* the Event is repeated every 300 s */
+#define HISTORY_AGE   (900 * USEC_PER_SEC)
+
+/* Ordered by how close a node came to announcing. The first reason that applies is reported. */
+static const struct reason {
+	enum announce_reason reason;
+	const char *why, *fix;
+	const char *rest; /* if set, the advice is `fix`, a node name, and `rest` */
+} reasons[] = {
+	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
+	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
+	{ANNOUNCE_NETWORK_UNAVAILABLE, "the network of its nodes is unavailable",
+	 "check the network plugin: kubectl describe node ", ""},
+	{ANNOUNCE_NO_LOCAL_ENDPOINTS,
+	 "externalTrafficPolicy is Local, and no node that may announce it has a ready pod",
+	 "run a pod on such a node, or set externalTrafficPolicy: Cluster", NULL},
+	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
+	 "give them the same spec.localPref", NULL},
+	{ANNOUNCE_NO_ADVERTISEMENT, "no advertisement selects it on a node with a Ready speaker",
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
+	{ANNOUNCE_NOT_OWNER, "no advertisement selects it on a node with a Ready speaker",
+	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
+	{ANNOUNCE_IP_NOT_ALLOWED, "no IPAddressPool contains its address",
+	 "add the address to an IPAddressPool, or delete the Service and create it again", NULL},
+};
+
+static void make_views(struct served *s)
+{
+	struct announce_world world = {
+		.cfg = s->config,
+		.nodes = s->nodes,
+		.n_nodes = s->n_nodes,
+		.speakers = &s->speakers,
+	};
+
+	bool ignores = strcmp(doctor_arg(s->d, FACT_DAEMONSETS, "ignore-exclude-lb"), "true") == 0;
+
+	if (s->views)
+		return;
+	s->views = xcalloc(s->speakers.n + 1, sizeof(struct announce_view *));
+	for (size_t i = 0; i < s->speakers.n; i++) {
+		struct announce_options opt = {.node = s->speakers.items[i],
+					       .ignore_exclude_lb = ignores,
+					       .lb_class = doctor_class(s->d),
+					       .several_pools = true};
+
+		s->views[i] = announce_view_new(&opt, &world);
+	}
+}
+
+/* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
+static size_t speakers_asked(const struct served *s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n_services; i++)
+		n += s->services[i].state == SERVED_UNANNOUNCED;
+	size_t each = n ? DECISIONS_MAX / n : 0;
+
+	each = each < NODES_MIN ? NODES_MIN : each;
+	return each < s->speakers.n ? each : s->speakers.n;
+}
+
+struct outcome {
+	size_t rank; /* index into `reasons`, or its size if none applies */
+	const char *node, *pool;
+	bool l2, bgp;    /* some node should announce with this protocol */
+	bool has_peer;   /* some node has a BGPPeer for one of the routes */
+	bool unselected; /* no advertisement selects the pool */
+};
+
+static void note(struct outcome *v, enum announce_reason reason, const char *node)
+{
+	for (size_t i = 0; i < v->rank && i < ARRAY_SIZE(reasons); i++) {
+		if (reasons[i].reason != reason)
+			continue;
+		v->rank = i;
+		v->node = node;
+	}
+}
+
+static bool has_peer(const struct served *s, const struct announce_bgp *bgp, const char *node)
+{
+	for (size_t i = 0; i < bgp->n_routes; i++)
+		for (size_t k = 0; k < s->config->n_peers; k++)
+			if (announce_route_is_for(&bgp->routes[i], s->config->peers[k].name) &&
+			    served_peer_runs(s, s->config->peers[k].name, node))
+				return true;
+	return false;
+}
+
+static void ask(const struct served *s, size_t speaker, const struct announce_service *in,
+		struct outcome *v)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	const char *node = s->speakers.items[speaker];
+	struct announce_decision d;
+
+	announce_decide(s->views[speaker], in, a, &d);
+	if (d.gate != ANNOUNCE_YES) {
+		note(v, d.gate, node);
+		return;
+	}
+	v->has_peer = v->has_peer || has_peer(s, &d.bgp, node);
+	for (size_t i = 0; i < d.n_ips; i++) {
+		const struct announce_l2_ip *l2 = &d.l2.ips[i];
+
+		if (d.pools[i] && !v->pool) {
+			v->pool = d.pools[i]->name;
+			v->unselected = d.pools[i]->n_l2advs + d.pools[i]->n_bgpadvs == 0;
+		}
+		v->l2 |= l2->winner != NULL;
+		v->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
+		note(v, l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->objection : l2->reason,
+		     node);
+		note(v, d.bgp.reasons[i], node);
+	}
+}
+
+/* Returns the message of the Service's latest Event with `reason` at or after `since`, or NULL. */
+static const char *event_of(const struct served *s, const struct meta *meta, const char *reason,
+			    usec_t since)
+{
+	json_object *events = s->d->f->known[FACT_REASONS].value;
+	const char *found = NULL;
+
+	for (size_t i = 0; i < doctor_count(events); i++) {
+		json_object *e = doctor_item(events, i);
+		usec_t at;
+
+		if (strcmp(kube_json_str(e, "reason"), reason) != 0 ||
+		    strcmp(doctor_text(e, "involvedObject", "namespace"), meta->namespace) != 0 ||
+		    strcmp(doctor_text(e, "involvedObject", "name"), meta->name) != 0 ||
+		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) || at < since)
+			continue;
+		found = kube_json_str(e, "message");
+		since = at;
+	}
+	return found;
+}
+
+enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
+				     struct buf *why)
+{
+	const struct meta *meta = &service->svc->obj.meta;
+	const char *text = event_of(s, meta, "addressConflict", s->d->f->now - HISTORY_AGE);
+
+	if (!text)
+		return CONFLICT_NONE;
+	/* Without the VIP and the observer, all conflicts with one host have the same cause. */
+	const char *details = strstr(text, " of node \"");
+
+	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
+	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
+	if (strstr(text, "the speaker of node") ||
+	    !event_of(s, meta, "addressConflict", s->d->f->now - CONFLICT_AGE))
+		return CONFLICT_PAST;
+	return CONFLICT_ACTIVE;
+}
+
+/* Explains a Service that should be announced but that no speaker reports as announced. */
+static bool explain_silence(const struct served *s, const struct served_service *service,
+			    const struct outcome *v, struct buf *why, struct buf *fix)
+{
+	const struct meta *meta = &service->svc->obj.meta;
+	const char *in_use = event_of(s, meta, "addressInUse", 0);
+	const char *failed = event_of(s, meta, "announceFailed", 0);
+
+	if (in_use) {
+		buf_printf(why, "address in use: %s", in_use);
+		buf_add_str(fix, "take the address from that machine, or out of the pool");
+	} else if (failed) {
+		buf_add_str(why, failed);
+		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
+	} else if (service->n_by > 0) {
+		if (served_unsent_ip(s, service, why, fix))
+			return true;
+		buf_add_str(why, "it is announced by BGP only, and all sessions are down");
+		buf_add_str(fix, "bring up the BGP sessions");
+	} else if (!v->l2 && s->config->n_peers == 0) {
+		buf_add_str(why, "only BGPAdvertisements select it, and there is no valid BGPPeer");
+		buf_add_str(fix, "create a BGPPeer, or an L2Advertisement");
+	} else if (!v->l2 && v->bgp && !v->has_peer) {
+		buf_add_str(why, "its BGPAdvertisements select no BGPPeer that runs on its nodes");
+		buf_add_str(fix, "check spec.peers of the BGPAdvertisement and spec.nodeSelectors "
+				 "of the BGPPeer");
+	} else if (s->health.n_replacing > 0) {
+		buf_add_str(why, "a speaker pod is being replaced");
+		return false;
+	} else {
+		buf_add_str(why, "the speakers do not report it, though they should announce it");
+		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",
+			   s->d->f->ns);
+	}
+	return true;
+}
+
+bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
+		    struct buf *fix)
+{
+	struct announce_service in = {
+		.svc = service->svc, .slices = service->slices, .n_slices = service->n_slices};
+	struct outcome v = {.rank = ARRAY_SIZE(reasons)};
+	size_t n = speakers_asked(s);
+
+	if (s->knows_speakers && s->speakers.n == 0) {
+		const char *image;
+		json_object *speakers = doctor_find_ours(s->d, FACT_DAEMONSETS, &image);
+		const char *failure = doctor_create_failure(s->d, speakers, fix);
+
+		buf_add_str(why, "no speaker is Ready");
+		if (failure)
+			buf_printf(why, ": %s", failure);
+		else
+			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->d->f->ns);
+		return true;
+	}
+	make_views(s);
+	for (size_t i = 0; i < n; i++)
+		ask(s, i, &in, &v);
+	if (v.unselected) {
+		buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", v.pool);
+		buf_printf(fix, "create an L2Advertisement with spec.ipAddressPools: [%s]", v.pool);
+	} else if (v.l2 || v.bgp || v.rank == ARRAY_SIZE(reasons)) {
+		return explain_silence(s, service, &v, why, fix);
+	} else {
+		const struct reason *r = &reasons[v.rank];
+
+		buf_add_str(why, r->why);
+		buf_printf(fix, "%s%s%s", r->fix, r->rest ? v.node : "", r->rest ? r->rest : "");
+	}
+	return true;
+}
+
+void served_explain_move(const struct served *s, const char *from, struct buf *why)
+{
+	const struct node_health *n = cluster_health_node(&s->health, from);
+
+	if (n->failed)
+		node_health_cause(n, why);
+	else if (n->name && !served_has_speaker(s, from))
+		buf_printf(why, "the speaker on %s is not Ready", from);
+}

@@ -1,0 +1,19 @@
+/*
+ * All output of kubectl-metallb goes through these functions, because annotations, conditions and
+ * Events are written by tenants and may contain control characters.
+ */
+#ifndef CLI_OUTPUT_TERMINAL_H
+#define CLI_OUTPUT_TERMINAL_H
+
+#include <stdio.h>
+
+/* Like fprintf(), but escapes every control character (output/escape.h) except a newline that ends
+ * `fmt`.
+ */
+void terminal_printf(FILE *to, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* Writes to stdout unchanged. Only for the program's own text and for text that is already escaped.
+ */
+void terminal_write_trusted(const char *text);
+
+#endif

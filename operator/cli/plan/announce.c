@@ -1,0 +1,356 @@
+/*
+ * Computes the announcements of a plan by running the speaker's decision logic for each node.
+ */
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "operator/cli/plan/plan_impl.h"
+
+/* Manifests do not list interfaces, so assume that nodes have all that an L2Advertisement names. */
+static struct strs named_interfaces(struct model *m)
+{
+	struct table seen;
+	const char **names;
+	size_t n = 0;
+
+	table_init(&seen);
+	table_set(&seen, "(any)", m);
+	for (size_t i = 0; i < m->cfg->n_l2advs; i++)
+		for (size_t j = 0; j < m->cfg->l2advs[i]->interfaces.n; j++)
+			table_set(&seen, m->cfg->l2advs[i]->interfaces.items[j], m);
+	names = arena_calloc(m->arena, table_count(&seen), sizeof(*names));
+	table_for_each (&seen, e)
+		names[n++] = arena_strdup(m->arena, e->key);
+	table_fini(&seen);
+	return (struct strs){names, n};
+}
+
+/* Leaves m->speakers unset unless the speaker pods were loaded from a cluster or a bundle. */
+void plan_find_speakers(struct model *m)
+{
+	size_t n_pods = m->lists.n[API_POD], n = 0;
+	const char **names = arena_calloc(m->arena, n_pods + 1, sizeof(*names));
+
+	for (size_t i = 0; i < n_pods; i++) {
+		const struct pod *pod = m->lists.items[API_POD][i];
+
+		if (pod->ready && !pod->obj.meta.deleting)
+			names[n++] = pod->node_name;
+	}
+	if (m->docs->knows_speakers)
+		m->speakers = (struct strs){names, n};
+}
+
+static bool has_speaker(const struct model *m, const char *node)
+{
+	for (size_t i = 0; i < m->speakers.n; i++)
+		if (strcmp(m->speakers.items[i], node) == 0)
+			return true;
+	return !m->speakers.items;
+}
+
+void plan_start_views(struct model *m)
+{
+	struct announce_world world = {
+		.cfg = m->cfg,
+		.nodes = m->nodes,
+		.n_nodes = m->n_nodes,
+		.speakers = m->speakers.items ? &m->speakers : NULL,
+		.interfaces = named_interfaces(m),
+	};
+
+	m->views = xcalloc(m->n_nodes + 1, sizeof(struct announce_view *));
+	for (size_t i = 0; i < m->n_nodes; i++) {
+		struct announce_options opt = {.node = m->nodes[i]->obj.meta.name,
+					       .lb_class = m->opt->lb_class,
+					       .several_pools = true};
+
+		m->views[i] = announce_view_new(&opt, &world);
+	}
+}
+
+static json_object *strs_json(const struct strs *s)
+{
+	json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < s->n; i++)
+		json_object_array_add(list, text(s->items[i]));
+	return list;
+}
+
+/* `reasons` maps each message to a list of nodes. */
+static void add_reason(json_object *reasons, const char *why, const char *node)
+{
+	json_object *list = NULL;
+
+	if (!json_object_object_get_ex(reasons, why, &list)) {
+		list = json_object_new_array();
+		set(reasons, why, list);
+	}
+	json_object_array_add(list, text(node));
+}
+
+static void add_l2(const struct announce_decision *d, const char *node, json_object *list,
+		   bool *served)
+{
+	char buf[IP_STR_MAX];
+
+	for (size_t i = 0; i < d->l2.n_ips; i++) {
+		const struct announce_l2_ip *ip = &d->l2.ips[i];
+
+		if (!announce_l2_answers(ip))
+			continue;
+		served[i] = true;
+		json_object *o = json_object_new_object();
+
+		set(o, "address", text(ip_format(&ip->ip, buf)));
+		set(o, "node", text(node));
+		set(o, "interfaces", ip->all_interfaces ? text("all") : strs_json(&ip->interfaces));
+		json_object_array_add(list, o);
+	}
+}
+
+static json_object *path_json(const struct announce_path *p, const char *peer)
+{
+	json_object *o = json_object_new_object(), *communities = json_object_new_array();
+	char buf[PREFIX_STR_MAX], community[48];
+
+	for (size_t i = 0; i < p->n_communities; i++)
+		json_object_array_add(communities, text(announce_community_format(
+							   &p->communities[i], community)));
+	set(o, "prefix", text(prefix_format(&p->prefix, buf)));
+	set(o, "peer", text(peer));
+	set(o, "localPref", json_object_new_int64(p->local_pref));
+	set(o, "communities", communities);
+	return o;
+}
+
+/* Takes ownership of `route`. Identical routes from several nodes are merged into one entry. */
+static void add_route(json_object *list, json_object *route, const char *node)
+{
+	json_object *nodes = NULL;
+
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		json_object *known = json_object_array_get_idx(list, i);
+
+		json_object_object_get_ex(known, "nodes", &nodes);
+		json_object_object_add(route, "nodes", json_object_get(nodes));
+		if (json_object_equal(known, route)) {
+			json_object_array_add(nodes, text(node));
+			json_object_put(route);
+			return;
+		}
+	}
+	nodes = json_object_new_array();
+	json_object_array_add(nodes, text(node));
+	json_object_object_add(route, "nodes", nodes);
+	json_object_array_add(list, route);
+}
+
+static void add_family_reason(json_object *reasons, const struct prefix *prefix, const char *peer,
+			      const char *node)
+{
+	char buf[PREFIX_STR_MAX];
+	_cleanup_free_ char *why = xasprintf("%s is not sent to %s: the BGPPeer has an address of "
+					     "the other family and no spec.dualStackAddressFamily",
+					     prefix_format(prefix, buf), peer);
+
+	add_reason(reasons, why, node);
+}
+
+/* Adds the node's routes to `list`, and sets served[i] for each IP that a route covers. */
+static void add_bgp(struct model *m, const struct announce_decision *d, const struct node *node,
+		    json_object *list, json_object *reasons, bool *served)
+{
+	bool has_peer = false;
+	const struct announce_route **routes =
+		arena_calloc(m->arena, d->bgp.n_routes, sizeof(*routes));
+
+	for (size_t i = 0; i < d->bgp.n_routes; i++)
+		routes[i] = &d->bgp.routes[i];
+	for (size_t i = 0; i < m->cfg->n_peers; i++) {
+		const struct config_peer *peer = &m->cfg->peers[i];
+		const struct announce_path *paths;
+		size_t n;
+
+		if (!announce_peer_runs(peer, &node->obj.meta.labels))
+			continue;
+		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, m->arena, &n);
+		has_peer |= n > 0;
+		for (size_t j = 0; j < n; j++) {
+			if (!config_peer_carries(peer, &paths[j].prefix.ip)) {
+				add_family_reason(reasons, &paths[j].prefix, peer->name,
+						  node->obj.meta.name);
+				continue;
+			}
+			add_route(list, path_json(&paths[j], peer->name), node->obj.meta.name);
+			for (size_t k = 0; k < d->n_ips; k++)
+				served[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
+		}
+	}
+	if (d->bgp.n_routes > 0 && !has_peer)
+		add_reason(reasons,
+			   "its BGPAdvertisements select no BGPPeer that runs on this node",
+			   node->obj.meta.name);
+}
+
+/* ---- election for shared IPs ---- */
+
+static int item_cmp(const void *pa, const void *pb)
+{
+	const struct item *a = *(const struct item *const *)pa,
+			  *b = *(const struct item *const *)pb;
+
+	return announce_precedes(announce_assigned_at(b->in.svc), b->key,
+				 announce_assigned_at(a->in.svc), a->key) -
+	       announce_precedes(announce_assigned_at(a->in.svc), a->key,
+				 announce_assigned_at(b->in.svc), b->key);
+}
+
+void plan_share_all(struct model *m)
+{
+	const struct item **sorted = arena_calloc(m->arena, m->n_items, sizeof(struct item *));
+
+	for (size_t i = 0; i < m->n_items; i++)
+		sorted[i] = &m->items[i];
+	qsort(sorted, m->n_items, sizeof(struct item *), item_cmp);
+	for (size_t i = 0; i < m->n_items; i++)
+		for (size_t j = 0; j < sorted[i]->in.svc->ingress.n; j++)
+			multimap_add(&m->sharers, sorted[i]->in.svc->ingress.items[j], sorted[i]);
+}
+
+/* Returns the keys of the other Services that have one of the item's IPs. */
+static struct strs sharers_of(struct model *m, const struct item *item)
+{
+	const struct strs *ingress = &item->in.svc->ingress;
+	struct table keys = {0};
+	size_t n = 0;
+
+	for (size_t i = 0; i < ingress->n; i++) {
+		struct multimap_list list = multimap_find(&m->sharers, ingress->items[i]);
+
+		for (size_t j = 0; *ingress->items[i] && j < list.n; j++)
+			if (list.items[j] != item)
+				table_set(&keys, ((const struct item *)list.items[j])->key, m);
+	}
+	const char **names = arena_calloc(m->arena, table_count(&keys), sizeof(*names));
+
+	table_for_each (&keys, e)
+		names[n++] = arena_strdup(m->arena, e->key);
+	table_fini(&keys);
+	return (struct strs){names, n};
+}
+
+/* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
+static bool shared_elect(struct model *m, size_t node, struct multimap_list sharers,
+			 struct announce_l2_ip *ip)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	const char *self = m->nodes[node]->obj.meta.name, *tenant = "";
+	struct announce_l2_ip shared = {0};
+	bool together = true;
+
+	for (size_t i = 0; i < sharers.n; i++) {
+		const struct item *item = sharers.items[i];
+		const char *ns = item->in.svc->obj.meta.namespace;
+		struct announce_decision d;
+
+		announce_decide(m->views[node], &item->in, a, &d);
+		tenant = shared.n_candidates > 0 ? tenant : ns;
+		for (size_t j = 0; j < d.l2.n_ips; j++)
+			if (ip_eq(&d.ips[j], &ip->ip))
+				together &= announce_l2_share(&shared, &d.l2.ips[j],
+							      strcmp(ns, tenant) == 0, self, a);
+	}
+	announce_l2_set_winner(ip, shared.winner, self);
+	return together;
+}
+
+/* Decides as the speaker on that node would in a healthy cluster without previous owners. */
+static bool decide(struct model *m, size_t node, const struct item *item,
+		   struct announce_decision *out)
+{
+	bool together = true;
+
+	announce_decide(m->views[node], &item->in, m->arena, out);
+	for (size_t i = 0; i < out->l2.n_ips; i++) {
+		struct multimap_list sharers =
+			multimap_find(&m->sharers, item->in.svc->ingress.items[i]);
+
+		if (sharers.n < 2)
+			continue;
+		struct announce_l2_ip *ips =
+			arena_memdup(m->arena, out->l2.ips, out->l2.n_ips * sizeof(*ips));
+
+		together &= shared_elect(m, node, sharers, &ips[i]);
+		out->l2.ips = ips;
+		out->l2.reason = announce_l2_sum(&out->l2);
+	}
+	return together;
+}
+
+/* ---- one Service on all nodes ---- */
+
+struct reasons {
+	json_object *l2, *bgp;
+};
+
+static void add_reasons(const struct announce_decision *d, const char *node, struct reasons *r)
+{
+	json_object *const to[] = {[ANNOUNCE_LAYER2] = r->l2, [ANNOUNCE_BGP] = r->bgp};
+	struct buf why = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(to); i++) {
+		buf_clear(&why);
+		announce_explain_missing(d, (enum announce_protocol)i, &why);
+		if (why.len > 0)
+			add_reason(to[i], buf_str(&why), node);
+	}
+	buf_fini(&why);
+}
+
+/* Returns the IPs that no node announces. */
+static json_object *unserved_json(const struct strs *ingress, const bool *served)
+{
+	json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < ingress->n; i++)
+		if (!served[i] && *ingress->items[i])
+			json_object_array_add(list, text(ingress->items[i]));
+	return list;
+}
+
+void plan_announce(struct model *m, const struct item *item)
+{
+	static const char no_speaker[] = "no Ready speaker runs there";
+	struct strs others = sharers_of(m, item);
+	json_object *l2 = json_object_new_array(), *bgp = json_object_new_array();
+	struct reasons no = {json_object_new_object(), json_object_new_object()};
+	const struct strs *ingress = &item->in.svc->ingress;
+	bool together = true, *served = arena_calloc(m->arena, ingress->n, sizeof(*served));
+
+	for (size_t i = 0; i < m->n_nodes; i++) {
+		const char *node = m->nodes[i]->obj.meta.name;
+		struct announce_decision d;
+
+		if (!has_speaker(m, node)) {
+			add_reason(no.l2, no_speaker, node);
+			add_reason(no.bgp, no_speaker, node);
+			continue;
+		}
+		together &= decide(m, i, item, &d);
+		plan_keep_owners(m, item, node, &d);
+		add_l2(&d, node, l2, served);
+		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
+		add_reasons(&d, node, &no);
+	}
+	set(item->out, "layer2", l2);
+	set(item->out, "layer2Reasons", no.l2);
+	set(item->out, "bgp", bgp);
+	set(item->out, "bgpReasons", no.bgp);
+	set(item->out, "unannounced", unserved_json(ingress, served));
+	if (others.n == 0)
+		return;
+	set(item->out, "sharesWith", strs_json(&others));
+	set(item->out, "electedTogether", json_object_new_boolean(together));
+}

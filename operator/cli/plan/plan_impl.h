@@ -1,0 +1,76 @@
+/*
+ * Internal state of a plan. plan/predict.c decodes the objects and allocates IPs; plan/announce.c
+ * determines which nodes announce them.
+ */
+#ifndef CLI_PLAN_PLAN_IMPL_H
+#define CLI_PLAN_PLAN_IMPL_H
+
+#include "metallb/announce.h"
+#include "metallb/multimap.h"
+#include "metallb/table.h"
+#include "operator/cli/plan/predict.h"
+#include "operator/services/balancers.h"
+
+struct reported_owner {
+	const struct service_status *status;
+	struct reported_owner *next;
+};
+
+/* A Service that we serve, with the status that it will have after allocation. */
+struct item {
+	struct announce_service in;
+	const char *key; /* "namespace/name" */
+	json_object *out;
+	struct reported_owner *owners; /* newest first */
+};
+
+struct model {
+	const struct cli_options *opt;
+	struct docs *docs;
+	struct doc_lists lists;
+	struct config *cfg;
+	struct config_report *report;
+	struct balancers *services;
+	usec_t wall; /* wall-clock time */
+	struct arena *arena;
+	struct announce_view **views; /* one per node */
+	const struct node *const *nodes;
+	size_t n_nodes;
+	struct strs speakers; /* nodes with a Ready speaker; items is NULL if unknown */
+	struct table slices;  /* "namespace/service" -> struct slice_list */
+	const struct endpointslice *assumed; /* used if the input has no EndpointSlices */
+	struct item *items;
+	size_t n_items;
+	struct table by_key;     /* "namespace/name" -> struct item */
+	struct multimap sharers; /* IP as text -> struct item, oldest first */
+	json_object *out, *findings;
+};
+
+struct slice_list {
+	const struct endpointslice **items;
+	size_t n, cap;
+};
+
+static inline json_object *text(const char *s)
+{
+	return json_object_new_string(s);
+}
+
+static inline void set(json_object *obj, const char *key, json_object *v)
+{
+	json_object_object_add(obj, key, v);
+}
+
+/* plan/announce.c; call in this order: */
+void plan_find_speakers(struct model *m);
+void plan_start_views(struct model *m);
+void plan_share_all(struct model *m); /* after all IPs are allocated */
+void plan_announce(struct model *m, const struct item *item);
+
+/* plan/owners.c: */
+void plan_find_owners(struct model *m); /* sets item.owners, once all items exist */
+/* Replaces the election result in the decision of `node` with the reported owners. */
+void plan_keep_owners(struct model *m, const struct item *item, const char *node,
+		      struct announce_decision *d);
+
+#endif

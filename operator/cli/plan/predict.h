@@ -1,0 +1,21 @@
+/*
+ * Predicts the IP allocations and announcements for a set of objects. This "plan" is a JSON value:
+ *
+ *   services: [{namespace, name, addresses, pool, reason,
+ *               layer2: [{address, node, interfaces}], layer2Reasons: {text: [nodes]},
+ *               bgp: [{prefix, peer, localPref, communities, nodes}], bgpReasons: ...,
+ *               unannounced, externalIPs, sharesWith: ["namespace/name"], electedTogether}]
+ *   findings: [{severity, kind, namespace, name, field, reason}]
+ *
+ * Only Services that share an IP have sharesWith and electedTogether. The severity is error,
+ * warning or note. The kind is "" for notes about the whole input.
+ */
+#ifndef CLI_PLAN_PREDICT_H
+#define CLI_PLAN_PREDICT_H
+
+#include "operator/cli/cli.h"
+
+/* Decodes `docs` in place and returns the plan, owned by the caller. Errors become findings. */
+json_object *plan_model(const struct cli_options *opt, struct docs *docs);
+
+#endif

@@ -1,0 +1,101 @@
+/*
+ * `kubectl metallb remove`: prepares for uninstallation. Deletes the MetalLB resource, so that the
+ * operator removes the speakers, and scales the webhook server to zero, so that the operator
+ * deletes the ValidatingWebhookConfiguration. After a timeout, deletes both directly. This avoids
+ * orphaned speakers and writes that fail on an unreachable webhook.
+ */
+#include <json-c/json.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "metallb/xalloc.h"
+#include "operator/cli/client/request.h"
+#include "operator/cli/output/terminal.h"
+#include "operator/install/render.h"
+#include "operator/webhook/webhook_rules.h"
+
+#define WAIT_TIME (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
+#define LOOK_US   500000
+
+/* Scales the standalone webhook server Deployments to zero. */
+static bool stop_webhooks(struct calls *c, const char *ns)
+{
+	static const struct kube_list_options servers = {
+		.label_selector = "app=metallb,component=" RENDER_WEBHOOKS};
+	struct json_object *found, *each;
+	bool ok = calls_list(c, &kube_deployments, ns, &servers);
+
+	found = json_object_get(c->body);
+	for (size_t i = 0; ok && (each = calls_item(found, i)); i++)
+		ok = calls_patch(c, &kube_deployments, ns, kube_meta_str(each, "name"),
+				 "{\"spec\":{\"replicas\":0}}");
+	json_object_put(found);
+	return ok;
+}
+
+/*
+ * Checks whether our DaemonSet and webhook configuration still exist. MetalLB uses the same names,
+ * so ours are recognized by the operator's annotation and by an owner reference, respectively.
+ */
+static bool look(struct calls *c, const char *ns, struct buf *speakers, bool *webhooks)
+{
+	static const struct kube_list_options daemonset = {.label_selector = RENDER_SELECTOR};
+	static const struct kube_list_options registration = {
+		.field_selector = "metadata.name=" WEBHOOK_CONFIGURATION};
+
+	if (!calls_list(c, &kube_daemonsets, ns, &daemonset))
+		return false;
+	buf_clear(speakers);
+	if (*render_annotation(calls_item(c->body, 0), RENDER_SUM))
+		buf_add_str(speakers, kube_meta_str(calls_item(c->body, 0), "name"));
+	if (!calls_list(c, &kube_validating_webhooks, ns, &registration))
+		return false;
+	*webhooks =
+		kube_json_get(kube_json_get(calls_item(c->body, 0), "metadata"), "ownerReferences");
+	return true;
+}
+
+static bool remove_rest(struct calls *c, const char *ns, const char *speakers, bool webhooks)
+{
+	terminal_printf(stderr,
+			"kubectl-metallb: not removed by the operator in time, deleting:%s%s%s\n",
+			*speakers ? " DaemonSet " : "", speakers,
+			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
+	return (!*speakers || calls_delete(c, &kube_daemonsets, ns, speakers)) &&
+	       (!webhooks ||
+		(calls_patch(c, &kube_crds, ns, WEBHOOK_CRD, webhook_conversion_none) &&
+		 calls_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
+}
+
+static bool remove_all(struct calls *c, const char *ns)
+{
+	usec_t end = clock_now() + WAIT_TIME;
+	_cleanup_(buf_fini) struct buf speakers = {0}; /* name of the DaemonSet */
+	bool webhooks;
+
+	if (!calls_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
+		return false;
+	while (look(c, ns, &speakers, &webhooks)) {
+		if (speakers.len == 0 && !webhooks)
+			return true;
+		if (clock_now() >= end)
+			return remove_rest(c, ns, buf_str(&speakers), webhooks);
+		usleep(LOOK_US);
+	}
+	return false;
+}
+
+int cli_remove(const struct cli_options *opt)
+{
+	struct calls c;
+	bool ok = calls_begin(&c, opt) && remove_all(&c, opt->ns);
+
+	if (ok)
+		terminal_printf(stdout,
+				"speakers and webhooks are removed from %s; pools and CRDs stay\n",
+				opt->ns);
+	else
+		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+	calls_end(&c);
+	return ok ? 0 : 2;
+}

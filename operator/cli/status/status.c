@@ -1,0 +1,141 @@
+/*
+ * `kubectl metallb status`: prints an overview of the cluster for triage, once or continuously.
+ */
+#include "operator/cli/status/status.h"
+
+#include <ev.h>
+#include <json-c/json.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "metallb/xalloc.h"
+#include "operator/cli/model/fetch.h"
+#include "operator/cli/model/watch.h"
+#include "operator/cli/output/escape.h"
+#include "operator/cli/output/terminal.h"
+
+static struct status_look look_of(const struct cli_options *opt, const struct doctor_facts *facts)
+{
+	const char *no_colour = getenv("NO_COLOR");
+
+	return (struct status_look){
+		.now = facts->now,
+		.all = opt->all,
+		.coloured = isatty(STDOUT_FILENO) && !(no_colour && *no_colour),
+	};
+}
+
+static int show(const struct cli_options *opt, const struct doctor_facts *facts)
+{
+	struct status_look look = look_of(opt, facts);
+	json_object *status = status_model(facts, NULL);
+	_cleanup_(buf_fini) struct buf text = {0};
+	int rc = status_exit(status);
+
+	if (opt->output == OUTPUT_TEXT) {
+		status_format(status, &look, &text);
+		terminal_write_trusted(buf_str(&text));
+	} else {
+		cli_print(status, opt->output);
+	}
+	json_object_put(status);
+	return rc;
+}
+
+/* ---- status -w ---- */
+
+struct screen {
+	const struct cli_options *opt;
+	struct watched *watched;
+	struct buf shown;
+};
+
+/* On a terminal, overwrites the previous output in place to avoid flicker. */
+static void screen_draw(const struct buf *text)
+{
+	if (!isatty(STDOUT_FILENO)) {
+		terminal_write_trusted(buf_str(text));
+		terminal_printf(stdout, "\n");
+		fflush(stdout);
+		return;
+	}
+	terminal_write_trusted("\033[H");
+	for (const char *line = buf_str(text); *line;) {
+		size_t len = strcspn(line, "\n");
+		_cleanup_free_ char *cleared = xasprintf("%.*s\033[K\n", (int)len, line);
+
+		terminal_write_trusted(cleared);
+		line += len + (line[len] == '\n');
+	}
+	terminal_write_trusted("\033[J");
+	fflush(stdout);
+}
+
+static void screen_update(void *user)
+{
+	struct screen *s = user;
+	const struct doctor_facts *facts = watched_facts(s->watched);
+	const char *problem = watched_problem(s->watched);
+	struct status_look look = look_of(s->opt, facts);
+	json_object *status = status_model(facts, NULL);
+	struct buf text = {0};
+
+	if (s->opt->output != OUTPUT_TEXT) { /* one JSON document per line */
+		const char *json = json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN);
+
+		escape_text(json, strlen(json), &text);
+	} else {
+		if (problem) {
+			buf_add_str(&text, "NOT UP TO DATE: ");
+			escape_text(problem, strlen(problem), &text);
+			buf_add_str(&text, "\n\n");
+		}
+		if (!isatty(STDOUT_FILENO))
+			look.now = 0; /* omit ages, which would cause constant reprinting */
+		status_format(status, &look, &text);
+	}
+	json_object_put(status);
+	if (strcmp(buf_str(&text), buf_str(&s->shown)) != 0)
+		screen_draw(&text);
+	buf_fini(&s->shown);
+	s->shown = text;
+}
+
+static int watch(const struct cli_options *opt)
+{
+	struct screen s = {.opt = opt};
+	struct err err;
+
+	s.watched = watched_new(opt, screen_update, &s, &err);
+	if (!s.watched) {
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		return 2;
+	}
+	if (isatty(STDOUT_FILENO))
+		terminal_write_trusted("\033[2J");
+	ev_run(ev_default_loop(0), 0);
+	watched_free(s.watched);
+	buf_fini(&s.shown);
+	return 0;
+}
+
+int cli_status(const struct cli_options *opt)
+{
+	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
+		return watch(opt);
+	struct doctor_facts facts = {0};
+	struct err err;
+	int rc = 2;
+
+	if (doctor_ask_served(opt, &facts, &err)) {
+		rc = show(opt, &facts);
+	} else {
+		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_printf(stderr, "Fix: check that the API server runs, or choose another "
+					"one by --kubeconfig or --context\n");
+	}
+	doctor_facts_fini(&facts);
+	return rc;
+}

@@ -1,0 +1,52 @@
+/*
+ * Summarizes the facts of a cluster as JSON for `kubectl metallb status`, and formats that summary
+ * as text. No I/O.
+ *
+ *   {complete, problems: [{check, message, fix, since}], notChecked: [{check, message}],
+ *    warnings: [{check, message, fix}], history: [{check, message}], forbidden: [FACT],
+ *    speakers: {ready, total}, leader, version,
+ *    pools: [{name, freeIPv4, freeIPv6, usedIPv4, usedIPv6}],
+ *    nodes: [{name, ready, speaker, health: {state, since, cause, failed}}], probesTruncated,
+ *    peers: [{name, address, asn, sessions: [{node, up, error}]}],
+ *    sessions: [{peer, node, address, vrf, state, since, lastError}],
+ *    services: [{namespace, name, addresses, state, probe,
+ *                announcedBy: [{node, protocol, since, probe, interfaces, from, why |
+ *                               peers, peersDown}]}]}
+ *
+ * A Service's state is announced, unannounced, pending (no IP), noReadyPod or unknown. "speakers"
+ * and "leader" are null if unknown; "leader" is "" if there is none. "complete" is true if all
+ * resources that determine the Services' states were readable.
+ */
+#ifndef CLI_STATUS_STATUS_H
+#define CLI_STATUS_STATUS_H
+
+#include "metallb/buf.h"
+#include "metallb/clock.h"
+#include "operator/cli/checks/checks.h"
+
+struct moves;
+
+/*
+ * Returns the summary, owned by the caller. Unless `moves` is NULL, also updates that history and
+ * includes it as "moves".
+ */
+struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
+/*
+ * Returns the entry of "services" for a planned Service (plan/predict.h), or NULL; the caller owns
+ * it. If an IP is not announced, "why" and "fix" explain it. "nodeProblems" lists failed nodes, and
+ * "duplicateOwners" describes a split brain. Removes unsent routes and unconfirmed owners from
+ * `planned`.
+ */
+struct json_object *status_service(const struct doctor_facts *f, struct json_object *planned);
+/* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */
+int status_exit(struct json_object *status);
+
+struct status_look {
+	usec_t now; /* wall-clock time; 0 omits ages */
+	bool all;   /* list everything instead of summarizing */
+	bool coloured;
+};
+/* Appends the result of status_model() as text, with its control characters escaped. */
+void status_format(struct json_object *model, const struct status_look *look, struct buf *out);
+
+#endif

@@ -1,0 +1,552 @@
+/*
+ * Formats the status for an 80-column terminal: problems, a summary of components, then Services.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/output/escape.h"
+#include "operator/cli/status/status.h"
+
+#define WIDTH        80
+#define SERVICES_MAX 20 /* above this, only totals are shown */
+#define POOLS_MAX    5
+#define NAMED        5
+#define PROBLEMS_MAX 20
+#define MOVE_TOLD    (3600 * USEC_PER_SEC)
+
+static const char *get(json_object *o, const char *key)
+{
+	return kube_json_str(o, key);
+}
+
+static size_t number(json_object *o, const char *key)
+{
+	return (size_t)json_object_get_int64(kube_json_get(o, key));
+}
+
+static void add_age(const char *since, usec_t now, struct buf *out)
+{
+	static const struct {
+		usec_t each, below;
+		char unit;
+	} units[] = {{1, 120, 's'}, {60, 7200, 'm'}, {3600, 172800, 'h'}, {86400, USEC_NEVER, 'd'}};
+	usec_t at, age;
+
+	if (now == 0 || !clock_parse_rfc3339(since, &at))
+		return;
+	age = now > at ? (now - at) / USEC_PER_SEC : 0;
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+		if (age >= units[i].below)
+			continue;
+		buf_printf(out, "%lld%c", (long long)(age / units[i].each), units[i].unit);
+		return;
+	}
+}
+
+static void add_comma(struct buf *out)
+{
+	buf_add_str(out, out->len > 0 ? ", " : "");
+}
+
+/* ---- problems ---- */
+
+/* Appends word-wrapped text. The cursor must already be at column `indent`. */
+static void add_wrapped(const char *text, size_t indent, struct buf *out)
+{
+	size_t column = indent;
+
+	while (*text) {
+		size_t len = strcspn(text, " ");
+
+		/* A padded annotation must not wrap into a line that looks like our advice. */
+		if (column > indent && column + 1 + len > WIDTH && strncmp(text, "Fix:", 4) != 0) {
+			buf_printf(out, "\n%*s", (int)indent, "");
+			column = indent;
+		} else if (column > indent) {
+			buf_add_char(out, ' ');
+			column++;
+		}
+		buf_add(out, text, len);
+		column += len;
+		text += len + strspn(text + len, " ");
+	}
+	buf_add_char(out, '\n');
+}
+
+/* kubectl commands are not wrapped, so that they can be copied. */
+static void add_fix(const char *fix, struct buf *out)
+{
+	if (!*fix)
+		return;
+	buf_add_str(out, "     Fix: ");
+	if (strncmp(fix, "kubectl ", 8) == 0)
+		buf_printf(out, "%s\n", fix);
+	else
+		add_wrapped(fix, 10, out);
+}
+
+static void add_problems(json_object *list, const char *tag, const struct status_look *look,
+			 struct buf *out)
+{
+	size_t n = doctor_count(list), shown = look->all || n <= PROBLEMS_MAX ? n : PROBLEMS_MAX;
+
+	for (size_t i = 0; i < shown; i++) {
+		json_object *p = doctor_item(list, i);
+		_cleanup_(buf_fini) struct buf line = {0}, age = {0};
+
+		add_age(get(p, "since"), look->now, &age);
+		buf_add_str(&line, get(p, "message"));
+		if (age.len > 0)
+			buf_printf(&line, " (for %s)", buf_str(&age));
+		buf_add_str(out, tag);
+		add_wrapped(buf_str(&line), 5, out);
+		add_fix(get(p, "fix"), out);
+	}
+	if (shown < n)
+		buf_printf(out, "     and %zu more problems (--all)\n", n - shown);
+	if (n > 0)
+		buf_add_char(out, '\n');
+}
+
+static void add_forbidden(json_object *list, struct buf *out)
+{
+	_cleanup_(buf_fini) struct buf line = {0};
+
+	if (doctor_count(list) == 0)
+		return;
+	for (size_t i = 0; i < doctor_count(list) && i < NAMED; i++)
+		buf_printf(&line, "%s%s", i ? ", " : "you may not read ",
+			   json_object_get_string(doctor_item(list, i)));
+	if (doctor_count(list) > NAMED)
+		buf_printf(&line, " and %zu more kinds", doctor_count(list) - NAMED);
+	buf_add_str(out, "?    ");
+	add_wrapped(buf_str(&line), 5, out);
+	add_fix("ask an administrator for the verbs get and list, or take another --context", out);
+}
+
+static void add_unchecked(json_object *list, struct buf *out)
+{
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		if (strstr(get(doctor_item(list, i), "message"), "orbidden"))
+			continue; /* reported by add_forbidden() */
+		_cleanup_free_ char *line = xasprintf("%s: %s", get(doctor_item(list, i), "check"),
+						      get(doctor_item(list, i), "message"));
+
+		buf_add_str(out, "?    ");
+		add_wrapped(line, 5, out);
+	}
+}
+
+/* ---- component summary ---- */
+
+static size_t free_of(json_object *pool)
+{
+	size_t v4 = number(pool, "freeIPv4"), v6 = number(pool, "freeIPv6");
+
+	return v4 > v6 ? v4 : v6;
+}
+
+static int pool_cmp(const void *a, const void *b)
+{
+	size_t x = free_of(*(json_object *const *)a), y = free_of(*(json_object *const *)b);
+
+	return x < y ? -1 : x > y;
+}
+
+static void add_free(size_t n, const char *family, struct buf *out)
+{
+	if (n >= 1000000)
+		buf_printf(out, "over a million %s", family);
+	else
+		buf_printf(out, "%zu %s", n, family);
+}
+
+/* Lists the pools with the fewest free IPs first. */
+static void add_pools(json_object *list, const struct status_look *look, struct buf *out)
+{
+	size_t n = doctor_count(list), shown = look->all || n <= POOLS_MAX ? n : POOLS_MAX;
+
+	json_object_array_sort(list, pool_cmp);
+	for (size_t i = 0; i < shown; i++) {
+		json_object *pool = doctor_item(list, i);
+
+		buf_printf(out, "pool      %s: ", get(pool, "name"));
+		add_free(number(pool, "freeIPv4"), "IPv4", out);
+		buf_add_str(out, " and ");
+		add_free(number(pool, "freeIPv6"), "IPv6", out);
+		buf_add_str(out, " addresses free\n");
+	}
+	if (shown < n)
+		buf_printf(out, "          and %zu pools with more free addresses (--all)\n",
+			   n - shown);
+}
+
+/* Appends only totals. Sessions that are down are listed as problems. */
+static void add_sessions(json_object *list, struct buf *out)
+{
+	size_t n = doctor_count(list), up = 0;
+
+	for (size_t i = 0; i < n; i++)
+		up += strcmp(get(doctor_item(list, i), "state"), "Established") == 0;
+	if (n > 0)
+		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
+}
+
+static const char *node_state(json_object *node)
+{
+	return doctor_text(node, "health", "state");
+}
+
+static const char *probe_text(json_object *service)
+{
+	return strcmp(get(service, "probe"), "notProbed") == 0 ? "not probed"
+							       : get(service, "probe");
+}
+
+/* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted. */
+static void add_counts(const char *title, json_object *list, const char *(*label)(json_object *),
+		       struct buf *out)
+{
+	_cleanup_(table_fini) struct table seen = {0};
+	_cleanup_(buf_fini) struct buf line = {0};
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		const char *name = label(doctor_item(list, i));
+		size_t n = 0;
+
+		if (!*name || table_set(&seen, name, &seen))
+			continue;
+		for (size_t k = i; k < doctor_count(list); k++)
+			n += strcmp(label(doctor_item(list, k)), name) == 0;
+		add_comma(&line);
+		buf_printf(&line, "%zu %s", n, name);
+	}
+	if (line.len == 0)
+		return;
+	buf_printf(out, "%-10s", title);
+	add_wrapped(buf_str(&line), 10, out);
+}
+
+static void add_parts(json_object *status, const struct status_look *look, struct buf *out)
+{
+	json_object *speakers = kube_json_get(status, "speakers");
+	const char *leader = get(status, "leader");
+
+	if (speakers)
+		buf_printf(out, "speakers  %zu of %zu Ready\n", number(speakers, "ready"),
+			   number(speakers, "total"));
+	else
+		buf_add_str(out, "speakers  not known\n");
+	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
+	add_counts("Services", kube_json_get(status, "services"), probe_text, out);
+	if (json_object_get_boolean(kube_json_get(status, "probesTruncated")))
+		buf_add_str(out,
+			    "          some probe results are omitted and count as not probed\n");
+	buf_printf(out, "leader    %s\n",
+		   !kube_json_get(status, "leader") ? "not known"
+		   : *leader                        ? leader
+						    : "none");
+	if (*get(status, "version"))
+		buf_printf(out, "version   %s\n", get(status, "version"));
+	add_sessions(kube_json_get(status, "sessions"), out);
+	add_pools(kube_json_get(status, "pools"), look, out);
+}
+
+/* ---- Services ---- */
+
+/* Appends a summary such as "3 nodes to tor". Returns the time of the oldest announcement. */
+static const char *describe_bgp(json_object *list, struct buf *out)
+{
+	const char *since = "", *node = "";
+	json_object *to = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		json_object *o = doctor_item(list, i), *peers = kube_json_get(o, "peers");
+
+		if (doctor_count(peers) == 0)
+			continue;
+		n++;
+		node = get(o, "node");
+		to = doctor_count(peers) > doctor_count(to) ? peers : to;
+		if (!*since || strcmp(get(o, "since"), since) < 0)
+			since = get(o, "since");
+	}
+	if (n == 0)
+		return since;
+	add_comma(out);
+	if (n == 1)
+		buf_printf(out, "%s to ", node);
+	else
+		buf_printf(out, "%zu nodes to ", n);
+	if (doctor_count(to) == 1)
+		buf_add_str(out, json_object_get_string(doctor_item(to, 0)));
+	else
+		buf_printf(out, "%zu peers", doctor_count(to));
+	return since;
+}
+
+/* Appends the layer 2 owners. Returns the time of the newest announcement. */
+static const char *describe_layer2(json_object *list, struct buf *out)
+{
+	const char *since = "";
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		json_object *o = doctor_item(list, i);
+
+		if (!kube_json_get(o, "interfaces"))
+			continue;
+		add_comma(out);
+		buf_add_str(out, get(o, "node"));
+		if (strcmp(get(o, "since"), since) > 0)
+			since = get(o, "since");
+	}
+	return since;
+}
+
+static void describe_by(json_object *service, usec_t now, struct buf *by, struct buf *age)
+{
+	json_object *list = kube_json_get(service, "announcedBy");
+	const char *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
+
+	if (*probe_text(service))
+		buf_printf(by, " (%s)", probe_text(service));
+	add_age(*layer2 ? layer2 : bgp, now, age);
+}
+
+/* Appends the previous owner and the reason if the Service moved within the last hour. */
+static void describe_move(json_object *service, usec_t now, struct buf *out)
+{
+	json_object *list = kube_json_get(service, "announcedBy");
+
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		json_object *by = doctor_item(list, i);
+		usec_t at;
+
+		if (*get(by, "from") && clock_parse_rfc3339(get(by, "since"), &at) &&
+		    now - at < MOVE_TOLD)
+			buf_printf(out, "%sfrom %s: %s", out->len ? "; " : "", get(by, "from"),
+				   get(by, "why"));
+	}
+}
+
+struct row {
+	struct buf cells[4];
+	struct buf move; /* printed on a separate line unless empty */
+};
+
+struct widths {
+	size_t start[4];
+};
+
+static void make_row(json_object *service, usec_t now, struct row *r)
+{
+	json_object *addresses = kube_json_get(service, "addresses");
+	const char *state = get(service, "state");
+
+	buf_printf(&r->cells[0], "%s/%s", get(service, "namespace"), get(service, "name"));
+	for (size_t i = 0; i < doctor_count(addresses); i++)
+		buf_printf(&r->cells[1], "%s%s", i ? "," : "",
+			   json_object_get_string(doctor_item(addresses, i)));
+	describe_move(service, now, &r->move);
+	if (strcmp(state, "announced") == 0)
+		describe_by(service, now, &r->cells[2], &r->cells[3]);
+	else
+		buf_add_str(&r->cells[2], strcmp(state, "unannounced") == 0 ? "NOT ANNOUNCED"
+					  : strcmp(state, "pending") == 0   ? "NO ADDRESS"
+									    : "not known");
+}
+
+static void row_fini(struct row *r)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(r->cells); i++)
+		buf_fini(&r->cells[i]);
+	buf_fini(&r->move);
+}
+
+/* If a cell overflows, the row continues on a new line to keep the columns aligned. */
+static void add_row(const struct row *r, const struct widths *w, struct buf *out)
+{
+	size_t column = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(r->cells); i++) {
+		if (r->cells[i].len == 0)
+			continue;
+		if (i > 0 && column + 2 > w->start[i]) {
+			buf_add_char(out, '\n');
+			column = 0;
+		}
+		buf_printf(out, "%*s%s", (int)(w->start[i] - column), "", buf_str(&r->cells[i]));
+		column = w->start[i] + r->cells[i].len;
+	}
+	buf_add_char(out, '\n');
+	if (r->move.len > 0) {
+		buf_printf(out, "%*s", (int)w->start[1], "");
+		add_wrapped(buf_str(&r->move), w->start[1], out);
+	}
+}
+
+static struct widths measure(const struct row *rows, size_t n)
+{
+	static const size_t max[] = {26, 15, 28}; /* 80 columns, including the age */
+	struct widths w = {{0}};
+
+	for (size_t c = 0; c < ARRAY_SIZE(max); c++) {
+		size_t width = 0;
+
+		for (size_t i = 0; i < n; i++)
+			if (rows[i].cells[c].len > width && rows[i].cells[c].len <= max[c])
+				width = rows[i].cells[c].len;
+		w.start[c + 1] = w.start[c] + width + 2;
+	}
+	return w;
+}
+
+/* Appends a table, unless it has only the header in rows[0]. Frees `rows`. */
+static void add_rows(struct row *rows, size_t n, struct buf *out)
+{
+	struct widths w = measure(rows, n);
+
+	buf_add_str(out, n > 1 ? "\n" : "");
+	for (size_t i = 0; i < n; i++) {
+		if (n > 1)
+			add_row(&rows[i], &w, out);
+		row_fini(&rows[i]);
+	}
+	free(rows);
+}
+
+static bool is_in(json_object *service, const char *state)
+{
+	return strcmp(get(service, "state"), state) == 0;
+}
+
+/* Lists unannounced Services first. Services without a ready pod are listed separately. */
+static void add_table(json_object *services, usec_t now, struct buf *out)
+{
+	size_t n = 1, max = doctor_count(services) + 1;
+	struct row *rows = xcalloc(max, sizeof(*rows));
+	static const char *const titles[] = {"SERVICE", "ADDRESS", "ANNOUNCED BY", "SINCE"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+		buf_add_str(&rows[0].cells[i], titles[i]);
+	for (int announced = 0; announced < 2; announced++)
+		for (size_t i = 0; i + 1 < max; i++) {
+			json_object *service = doctor_item(services, i);
+
+			if (!is_in(service, "noReadyPod") &&
+			    is_in(service, "announced") == announced)
+				make_row(service, now, &rows[n++]);
+		}
+	add_rows(rows, n, out);
+}
+
+static size_t count(json_object *services, const char *state)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < doctor_count(services); i++)
+		n += is_in(doctor_item(services, i), state);
+	return n;
+}
+
+static void add_without_pod(json_object *services, const struct status_look *look, struct buf *out)
+{
+	_cleanup_(buf_fini) struct buf line = {0};
+	size_t total = count(services, "noReadyPod"), n = 0;
+
+	if (total == 0)
+		return;
+	for (size_t i = 0; i < doctor_count(services); i++) {
+		json_object *s = doctor_item(services, i);
+
+		if (is_in(s, "noReadyPod") && (n++ < NAMED || look->all))
+			buf_printf(&line, "%s%s/%s", line.len ? ", " : "", get(s, "namespace"),
+				   get(s, "name"));
+	}
+	if (total > NAMED && !look->all)
+		buf_printf(&line, " and %zu more (--all)", total - NAMED);
+	buf_add_str(out, "\nnot announced, since no pod is ready:\n  ");
+	add_wrapped(buf_str(&line), 2, out);
+}
+
+static void add_services(json_object *services, const struct status_look *look, struct buf *out)
+{
+	size_t n = doctor_count(services);
+
+	if (n <= SERVICES_MAX || look->all)
+		add_table(services, look->now, out);
+	else
+		buf_printf(
+			out,
+			"\n%zu Services: %zu announced, %zu not announced, %zu without an address "
+			"(--all)\n",
+			n, count(services, "announced"), count(services, "unannounced"),
+			count(services, "pending"));
+	add_without_pod(services, look, out);
+}
+
+static void add_session_table(json_object *list, usec_t now, struct buf *out)
+{
+	static const char *const titles[] = {"BGPPEER", "NODE", "SESSION", "SINCE"};
+	static const char *const members[] = {"peer", "node", "state"};
+	size_t n = doctor_count(list);
+	struct row *rows = xcalloc(n + 1, sizeof(*rows));
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+		buf_add_str(&rows[0].cells[i], titles[i]);
+	for (size_t i = 0; i < n; i++) {
+		json_object *session = doctor_item(list, i);
+
+		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
+			buf_add_str(&rows[i + 1].cells[k], get(session, members[k]));
+		add_age(get(session, "since"), now, &rows[i + 1].cells[3]);
+	}
+	add_rows(rows, n + 1, out);
+}
+
+static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
+{
+	static const char *const titles[] = {"NODE", "STATE", "SINCE"};
+	struct row *rows = xcalloc(doctor_count(nodes) + 1, sizeof(*rows));
+	size_t n = 1;
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+		buf_add_str(&rows[0].cells[i], titles[i]);
+	for (size_t i = 0; i < doctor_count(nodes); i++) {
+		json_object *node = doctor_item(nodes, i);
+
+		if (!*node_state(node))
+			continue;
+		buf_add_str(&rows[n].cells[0], get(node, "name"));
+		buf_add_str(&rows[n].cells[1], node_state(node));
+		add_age(doctor_text(node, "health", "since"), now, &rows[n++].cells[2]);
+	}
+	add_rows(rows, n, out);
+}
+
+void status_format(json_object *model, const struct status_look *look, struct buf *out)
+{
+	json_object *status = escape_values(model);
+
+	add_problems(kube_json_get(status, "problems"),
+		     look->coloured ? "\033[31mBAD\033[0m  " : "BAD  ", look, out);
+	add_problems(kube_json_get(status, "warnings"),
+		     look->coloured ? "\033[33mWARN\033[0m " : "WARN ", look, out);
+	add_forbidden(kube_json_get(status, "forbidden"), out);
+	add_parts(status, look, out);
+	add_unchecked(kube_json_get(status, "notChecked"), out);
+	add_services(kube_json_get(status, "services"), look, out);
+	if (look->all) {
+		add_node_table(kube_json_get(status, "nodes"), look->now, out);
+		add_session_table(kube_json_get(status, "sessions"), look->now, out);
+	}
+	if (doctor_count(kube_json_get(status, "history")) > 0)
+		buf_add_char(out, '\n');
+	add_problems(kube_json_get(status, "history"), "PAST ", look, out);
+	json_object_put(status);
+}

@@ -1,0 +1,121 @@
+/*
+ * `kubectl metallb wait`: waits until every speaker is up to date and ready, and prints what the
+ * rollout is waiting for. The Helm chart runs it after each install, upgrade and rollback.
+ */
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "metallb/xalloc.h"
+#include "operator/cli/client/request.h"
+#include "operator/cli/output/terminal.h"
+#include "operator/install/render.h"
+#include "operator/install/rollout.h"
+
+#define PROGRESS_DEADLINE (300 * USEC_PER_SEC)
+
+/* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
+static bool add_create_failure(struct calls *c, const char *ns, const char *uid, struct buf *out)
+{
+	_cleanup_free_ char *selector = xasprintf("reason=FailedCreate,involvedObject.uid=%s", uid);
+	struct json_object *event, *latest = NULL;
+
+	if (!calls_list(c, &kube_events, ns,
+			&(struct kube_list_options){.field_selector = selector}))
+		return false;
+	for (size_t i = 0; (event = calls_item(c->body, i)); i++)
+		latest = event;
+	if (latest)
+		buf_printf(out, "; last FailedCreate event: %s", kube_json_str(latest, "message"));
+	return true;
+}
+
+/* Appends the messages of the true conditions of the MetalLB resource. */
+static bool add_conditions(struct calls *c, const char *ns, struct buf *out)
+{
+	static const struct kube_list_options named = {.field_selector =
+							       "metadata.name=" RENDER_NAME};
+	struct json_object *list;
+
+	if (!calls_list(c, &kube_metallbs, ns, &named))
+		return false;
+	list = kube_json_get(kube_json_get(calls_item(c->body, 0), "status"), "conditions");
+	if (!json_object_is_type(list, json_type_array)) {
+		buf_add_str(out, "; MetalLB " RENDER_NAME " is missing or has no status");
+		return true;
+	}
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		struct json_object *condition = json_object_array_get_idx(list, i);
+
+		if (strcmp(kube_json_str(condition, "status"), "True") == 0)
+			buf_printf(out, "; %s", kube_json_str(condition, "message"));
+	}
+	return true;
+}
+
+/* Reads the rollout of the chart's current settings, and describes it unless it is complete. */
+static bool poll_rollout(struct calls *c, const char *ns, struct rollout *r, struct buf *state)
+{
+	static const struct kube_list_options chart = {.field_selector =
+							       "metadata.name=" RENDER_CHART};
+	static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
+
+	if (!calls_list(c, &kube_configmaps, ns, &chart))
+		return false;
+	_cleanup_free_ char *wanted =
+		xstrdup(render_annotation(calls_item(c->body, 0), RENDER_CHART_SUM));
+
+	if (!calls_list(c, &kube_daemonsets, ns, &speakers))
+		return false;
+	struct json_object *live = calls_item(c->body, 0);
+	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
+
+	rollout_read(strcmp(render_annotation(live, RENDER_CHART_SUM), wanted) == 0 ? live : NULL,
+		     r);
+	if (rollout_is_done(r))
+		return true;
+	buf_add_str(state, r->exists ? "waiting for the speakers"
+				     : "waiting for the operator to apply the DaemonSet");
+	return add_conditions(c, ns, state) &&
+	       (!r->exists || add_create_failure(c, ns, uid, state));
+}
+
+/* Failed requests are reported like any other obstacle: the API server may be restarting. */
+static bool wait_ready(struct calls *c, const char *ns)
+{
+	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
+	_cleanup_free_ char *printed = xstrdup("");
+	int64_t updated = 0;
+
+	for (; clock_now() < deadline; sleep(1)) {
+		_cleanup_(buf_fini) struct buf state = {0};
+		struct rollout r = {.updated = updated};
+
+		if (!poll_rollout(c, ns, &r, &state))
+			buf_printf(&state, "%s%s", state.len ? "; " : "", c->err.msg);
+		if (rollout_is_done(&r))
+			return true;
+		if (r.updated != updated)
+			deadline = clock_now() + PROGRESS_DEADLINE;
+		updated = r.updated;
+		if (strcmp(printed, buf_str(&state)) != 0)
+			terminal_printf(stderr, "%s\n", buf_str(&state));
+		free(printed);
+		printed = buf_steal(&state);
+	}
+	return err_set(&c->err, "the speaker rollout made no progress for 5 minutes");
+}
+
+int cli_wait(const struct cli_options *opt)
+{
+	struct calls c;
+	int status = !calls_begin(&c, opt) ? 2 : !wait_ready(&c, opt->ns);
+
+	if (status == 0)
+		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
+	else
+		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+	calls_end(&c);
+	return status;
+}
