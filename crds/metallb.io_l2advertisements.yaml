@@ -212,10 +212,10 @@ spec:
                 description: >-
                   What to do when another machine already uses an address that is to be announced
                   for the first time. Warn (the default) announces it all the same and reports the
-                  conflict; Refuse leaves it to the other machine. An extension of this
+                  conflict; Yield leaves it to the other machine. An extension of this
                   implementation.
                 type: string
-                enum: [Warn, Refuse]
+                enum: [Warn, Yield]
               spreadConnections:
                 description: >-
                   Spreads the connections to each address over all nodes with ready pods of the

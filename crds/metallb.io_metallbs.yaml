@@ -726,53 +726,50 @@ spec:
                     type: string
               speakerGratuitousARPInterval:
                 description: >-
-                  Announce layer 2 addresses again about this often; 0: only when they move.
-                  Default: 180s.
+                  Approximate interval between periodic gratuitous ARP and NDP announcements; 0
+                  announces a VIP only when it moves. Default: 180s.
                 type: string
               speakerConfig:
                 description: Settings of the speaker's pods.
                 type: object
                 properties:
-                  bgpDrainWait:
+                  bgpGracefulShutdownTime:
                     description: >-
-                      When a node stops announcing, routers are told by the community
-                      GRACEFUL_SHUTDOWN, and the routes are withdrawn so much later. Default:
-                      5s.
+                      How long routes are advertised with the GRACEFUL_SHUTDOWN community (RFC
+                      8326) before a node withdraws them. Default: 5s.
                     type: string
                   bgpListenPort:
                     description: >-
-                      TCP port for BGP sessions that routers open; 0: none. Default: 0.
+                      TCP port for incoming BGP connections; 0 disables listening. Default: 0.
                     type: integer
                   ignoreExcludeLB:
                     description: >-
-                      Announce from nodes with the label
-                      node.kubernetes.io/exclude-from-external-load-balancers, too. Default:
-                      false.
+                      Announce even from nodes with the label
+                      node.kubernetes.io/exclude-from-external-load-balancers. Default: false.
                     type: boolean
-                  l2Away:
+                  l2GracefulRestartTime:
                     description: >-
-                      A node whose speaker restarts keeps its layer 2 addresses for so long at
-                      most, and another speaker answers with its hardware address; 0: they move
-                      at once. Default: 120s.
+                      Maximum time that a node retains its layer 2 VIPs, by proxy ARP from a
+                      peer, while its speaker restarts; 0 fails over immediately. Default: 120s.
                     type: string
-                  l2UplinkCheck:
+                  l2UplinkTimeout:
                     description: >-
-                      Hand layer 2 addresses over when the default gateway has not answered for
-                      about so long; 0: it is not asked. Default: 0.
+                      Time without a reply from the default gateway before layer 2 VIPs fail
+                      over; 0 disables the uplink check. Default: 0.
                     type: string
-                  livenessPort:
+                  heartbeatPort:
                     description: >-
-                      UDP port of the heartbeats, the same on all nodes; 0: gossip alone finds
-                      dead nodes. Default: 7947.
+                      UDP port for heartbeats, which must be the same on all nodes; 0 leaves
+                      failure detection to gossip. Default: 7947.
                     type: integer
-                  livenessTimeout:
+                  heartbeatTimeout:
                     description: >-
                       Time without a heartbeat before a speaker is declared dead.
                       Default: 600ms.
                     type: string
                   memberlistWAN:
                     description: >-
-                      Gossip with timings for slow networks. Default: false.
+                      Use gossip timers suited to high-latency networks. Default: false.
                     type: boolean
                   excludeInterfaces:
                     description: >-

@@ -182,11 +182,11 @@ static void start_addresses(struct lead *l)
 		.pod_name = o->pod_name,
 		.services =
 			{
-				.alloc = {.two_pools = o->dual_stack_two_pools,
-					  .avoid_addresses = o->avoid_addresses,
+				.alloc = {.two_pools = true,
+					  .avoid_addresses = true,
 					  .avoid_nodes = o->avoid_node_addresses},
-				.remember = o->remember_addresses,
-				.explain = o->explain_pending,
+				.remember = true,
+				.explain = true,
 				.lb_class = l->lb_class,
 			},
 		.may_write = may_write,

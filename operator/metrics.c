@@ -42,7 +42,7 @@ void operator_metrics_init(void)
 	m->config_stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
 				     "1 when some of the newest configuration is not in force",
 				     NULL, NULL, 0);
-	m->leader = metric_new(METRIC_GAUGE, "metallb_operator_leader_bool",
+	m->leader = metric_new(METRIC_GAUGE, "metallb_operator_leader",
 			       "1 while this replica leads", NULL, NULL, 0);
 	metric_set(m->leader, NULL, 0);
 	metric_add(m->updates, NULL, 0);

@@ -70,10 +70,8 @@ static const struct flag table[] = {
 	 "keep the speakers as the MetalLB resource says; needs --deployment"},
 	{"speaker-image", "SPEAKER_IMAGE", "", FLAG_TEXT, AT(speaker_image),
 	 "image of the speakers; default: the own pod's"},
-	{"speaker-account", "METALLB_SPEAKER_ACCOUNT", "node-speaker", FLAG_TEXT,
+	{"speaker-service-account", "METALLB_SPEAKER_SERVICE_ACCOUNT", "node-speaker", FLAG_TEXT,
 	 AT(speaker_account), "ServiceAccount that the speakers run under"},
-	{"speaker-daemonset", "METALLB_DAEMONSET", "speaker", FLAG_TEXT, AT(daemonset),
-	 "name of the speaker DaemonSet"},
 	{"speaker-port", "METRICS_PORT", "9120", FLAG_NUMBER, AT(speaker_metrics_port),
 	 "HTTPS port of the speakers' metrics"},
 	{"speaker-health-probe-port", "OPERAND_LIVENESS_PORT", "17472", FLAG_NUMBER,
@@ -90,17 +88,8 @@ static const struct flag table[] = {
 	 AT(deploy_servicemonitors), "make ServiceMonitors"},
 	{"disable-network-policies", "DISABLE_NETWORK_POLICIES", "false", FLAG_BOOL,
 	 AT(disable_network_policies), "make no NetworkPolicy for the operator"},
-	{"dual-stack-two-pools", NULL, "true", FLAG_BOOL, AT(dual_stack_two_pools),
-	 "dual stack from two pools when none has both families"},
-	{"avoid-addresses", NULL, "true", FLAG_BOOL, AT(avoid_addresses),
-	 "honour spec.avoidAddresses of pools"},
 	{"avoid-node-addresses", NULL, "true", FLAG_BOOL, AT(avoid_node_addresses),
 	 "never give out a node's own address unasked"},
-	{"remember-addresses", NULL, "true", FLAG_BOOL, AT(remember_addresses),
-	 "a Service made again within 24 h gets its old address if it is free"},
-	{"explain-pending", NULL, "true", FLAG_BOOL, AT(explain_pending),
-	 "condition "
-	 "metallb.io/Allocated and every pool's reason in events"},
 };
 
 static const struct flags flags = {table, ARRAY_SIZE(table), NULL, NULL};
@@ -140,8 +129,10 @@ bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_
 			    struct err *err)
 {
 	const char *type = env("METALLB_BGP_TYPE");
+	const char *daemonset = env("METALLB_DAEMONSET"); /* set by the Helm chart */
 
-	*o = (struct options){.bgp_type = type ? type : ""};
+	*o = (struct options){.bgp_type = type ? type : "",
+			      .daemonset = daemonset && *daemonset ? daemonset : "speaker"};
 	return flags_parse(&flags, o, argc, argv, env, err) && check_words(o, err);
 }
 

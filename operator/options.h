@@ -38,9 +38,7 @@ struct options {
 	const char *speaker_image, *speaker_account, *daemonset, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
 	int rollout_deadline_s;
-	/* allocation extensions, all enabled by default */
-	bool dual_stack_two_pools, avoid_addresses, avoid_node_addresses, remember_addresses,
-		explain_pending;
+	bool avoid_node_addresses;
 };
 
 /* Applies defaults, then the environment, then argv[1..]. Returns false with err if invalid. */

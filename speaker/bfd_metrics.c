@@ -56,7 +56,7 @@ static void families_init(void)
 		return;
 	for (size_t i = 0; i < N_FAMILIES; i++)
 		families[i] = metric_new(defs[i].type, defs[i].name, defs[i].help, labels, NULL, 0);
-	dropped = metric_new(METRIC_COUNTER, "metallb_bfd_dropped",
+	dropped = metric_new(METRIC_COUNTER, "metallb_bfd_dropped_total",
 			     "Control packets that were not taken", reason, NULL, 0);
 }
 

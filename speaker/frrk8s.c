@@ -64,7 +64,7 @@ static void on_state(void *user, const char *error)
 
 	/* The informer logs all other errors, which are not specific to this resource. */
 	if (error && kube_informer_is_not_served(f->informer))
-		problem_set(f, "frrConfigurationMissing", MISSING);
+		problem_set(f, "FRRConfigurationMissing", MISSING);
 	else if (!error)
 		problem_set(f, NULL, NULL);
 }
@@ -88,7 +88,7 @@ static void on_written(struct frrk8s *f, enum keep_verb verb, const struct kube_
 	} else if (result->status == 409 || (verb == KEEP_UPDATE && result->status == 404)) {
 		log_debug("the FRRConfiguration has changed meanwhile", "name", f->name, NULL);
 	} else if (result->status >= 400 && result->status < 429) {
-		problem_set(f, "frrConfigurationRefused", result->message);
+		problem_set(f, "FRRConfigurationRejected", result->message);
 	} else {
 		log_warn("cannot write the FRRConfiguration, trying again", "name", f->name,
 			 "error", result->message, NULL);

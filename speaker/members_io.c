@@ -197,7 +197,7 @@ static void heartbeats_begin(struct members_io *io, uint16_t gossip_port)
 	if (opt->liveness_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
 		return;
 	if (opt->liveness_port == gossip_port)
-		log_error("liveness: --liveness-port is the port of gossip", NULL);
+		log_error("liveness: --heartbeat-port is the port of gossip", NULL);
 	else if (!health_io_listen(io->health, (uint16_t)opt->liveness_port, &err))
 		log_error("liveness: cannot start, trying again", "error", err.msg, NULL);
 	else
@@ -278,10 +278,10 @@ static void metrics_init(struct members_io *io)
 	io->score =
 		metric_new(METRIC_GAUGE, "metallb_memberlist_health_score",
 			   "Trouble of this speaker itself to keep up, 0 is none", NULL, NULL, 0);
-	io->dropped = metric_new(METRIC_COUNTER, "metallb_liveness_dropped_total",
+	io->dropped = metric_new(METRIC_COUNTER, "metallb_heartbeat_dropped_total",
 				 "Heartbeats and questions of other speakers that were dropped",
 				 reason, NULL, 0);
-	io->sessions = metric_new(METRIC_GAUGE, "metallb_liveness_sessions",
+	io->sessions = metric_new(METRIC_GAUGE, "metallb_heartbeat_peers",
 				  "Speakers that this one watches", state, NULL, 0);
 }
 

@@ -37,7 +37,7 @@ static const struct flag table[] = {
 	{"frrk8s-secret-passthrough", NULL, "false", FLAG_BOOL, AT(frrk8s_passthrough),
 	 "refer to password secrets in FRRConfiguration objects"},
 	{"gratuitous-arp-interval", NULL, "0", FLAG_TEXT, AT(garp_text),
-	 "seconds, as MetalLB has it: sets --l2-refresh when it is not 0"},
+	 "seconds, as MetalLB has it: sets --l2-refresh-interval when it is not 0"},
 	{"health-probe-port", NULL, "17472", FLAG_NUMBER, AT(health_port),
 	 "port of /healthz and /readyz on 127.0.0.1; 0: none"},
 	{"host", "METALLB_HOST", "", FLAG_TEXT, AT(host),

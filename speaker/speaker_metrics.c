@@ -22,7 +22,7 @@ void speaker_metrics_init(void)
 
 	announced = metric_new(METRIC_GAUGE, "metallb_speaker_announced",
 			       "Services announced from this node", service_labels, NULL, 0);
-	due = metric_new(METRIC_GAUGE, "metallb_speaker_services_due",
+	due = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
 			 "Services that some node should announce, since an endpoint can serve",
 			 NULL, NULL, 0);
 	updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
@@ -34,7 +34,7 @@ void speaker_metrics_init(void)
 	config_stale =
 		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
 			   "1 while some configuration object is refused or stale", NULL, NULL, 0);
-	stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_stale_bool",
+	stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_cache_stale",
 			   "1 while objects are as they were before this start, since the API "
 			   "server does not answer",
 			   NULL, NULL, 0);
@@ -45,14 +45,14 @@ void speaker_metrics_init(void)
 			       ip_labels, NULL, 0);
 	gratuitous = metric_new(METRIC_COUNTER, "metallb_layer2_gratuitous_sent",
 				"Unsolicited announcements", ip_labels, NULL, 0);
-	dropped = metric_new(METRIC_COUNTER, "metallb_layer2_dropped",
+	dropped = metric_new(METRIC_COUNTER, "metallb_layer2_dropped_total",
 			     "ARP and NDP frames that were not answered", reason_labels, NULL, 0);
-	overruns = metric_new(METRIC_COUNTER, "metallb_layer2_overruns",
+	overruns = metric_new(METRIC_COUNTER, "metallb_layer2_overruns_total",
 			      "Frames lost because they came too fast", NULL, NULL, 0);
 	conflicts = metric_new(METRIC_COUNTER, "metallb_layer2_conflicts_total",
 			       "Times that another station was found to claim an announced address",
 			       ip_labels, NULL, 0);
-	refused = metric_new(METRIC_GAUGE, "metallb_layer2_refused",
+	refused = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
 			     "1 for an address that is not announced since another station uses it",
 			     ip_labels, NULL, 0);
 	uplink = metric_new(METRIC_GAUGE, "metallb_layer2_uplink_up",
@@ -66,7 +66,7 @@ void speaker_metrics_init(void)
 	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_seconds",
 			      "Parts of the time that a failover took", stage_labels,
 			      failover_buckets, ARRAY_SIZE(failover_buckets));
-	deaths = metric_new(METRIC_COUNTER, "metallb_liveness_deaths_total",
+	deaths = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",
 			    "Speakers found dead by their heartbeats", NULL, NULL, 0);
 	metric_add(deaths, NULL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(stages);

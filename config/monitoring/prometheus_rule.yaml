@@ -57,7 +57,7 @@ spec:
           annotations:
             message: 'more than 95 % of the addresses of pool {{ $labels.pool }} are in use'
         # A pool of both families can be out of one of them and still have millions of the other.
-        - alert: MetalLBAddressFamilyNearlyUsed
+        - alert: MetalLBAddressFamilyNearlyExhausted
           expr: |
             label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) metallb_allocator_ipv4_addresses_total, "family", "IPv4", "", "") > 0.9
             or
@@ -75,14 +75,14 @@ spec:
           annotations:
             message: '{{ $labels.pod }} has had no BGP session with {{ $labels.peer }} for more than 1 minute'
         - alert: MetalLBServiceNotAnnounced
-          expr: max(metallb_speaker_services_due) - (count(count by (service) (metallb_speaker_announced)) or vector(0)) > 0
+          expr: max(metallb_speaker_announceable_services) - (count(count by (service) (metallb_speaker_announced)) or vector(0)) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
             message: '{{ $value }} Services have a ready pod and an address that no node has announced for more than 1 minute. kubectl metallb status names them'
         - alert: MetalLBNoLeader
-          expr: sum(metallb_operator_leader_bool) == 0
+          expr: sum(metallb_operator_leader) == 0
           for: 1m
           labels:
             severity: critical

@@ -69,7 +69,7 @@ spec:
             - name: METALLB_ML_SECRET_NAME
               value: memberlist
             # Variables and no arguments: an image of a version that does not know them starts all the same.
-            - name: METALLB_SPEAKER_ACCOUNT
+            - name: METALLB_SPEAKER_SERVICE_ACCOUNT
               value: node-speaker
             - name: METALLB_WEBHOOK_DEPLOYMENT
               value: webhook-server

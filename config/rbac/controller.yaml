@@ -116,7 +116,7 @@ rules:
   # that were all ready; what a Helm chart says of the speakers.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [metallb-address-memory, metallb-excludel2, metallb-settings, metallb-speaker-history]
+    resourceNames: [metallb-allocation-history, metallb-excludel2, metallb-settings, metallb-speaker-history]
     verbs: [create, delete, get, list, patch, watch]
   # The speakers' pods, and its own: who owns what it writes, and which image the speakers get.
   - apiGroups: [""]

@@ -41,7 +41,7 @@ enum announce_reason {
 	ANNOUNCE_NODE_EXCLUDED,
 	ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	ANNOUNCE_NO_ENDPOINTS,
-	/* Set by the speaker for conflictPolicy: Refuse. */
+	/* Set by the speaker for conflictPolicy: Yield. */
 	ANNOUNCE_ADDRESS_PROBED,
 	ANNOUNCE_ADDRESS_IN_USE,
 	ANNOUNCE_NODE_UNHEALTHY, /* BGP, decided by the speaker */
@@ -125,7 +125,7 @@ struct announce_l2_ip {
 	const struct announce_candidate *candidates;
 	size_t n_candidates;
 	bool is_candidate;    /* This node is a candidate. */
-	bool refuse_conflict; /* an advertisement has conflictPolicy: Refuse */
+	bool refuse_conflict; /* an advertisement has conflictPolicy: Yield */
 	/*
 	 * The serving nodes, sorted by name. Set with spreadConnections and traffic policy Local.
 	 */

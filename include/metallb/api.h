@@ -139,7 +139,7 @@ struct l2advertisement {
 	struct strs interfaces;
 	const struct preferred_node *preferred;
 	size_t n_preferred;
-	const char *conflict_policy; /* extension: "Warn" (default) or "Refuse" */
+	const char *conflict_policy; /* extension: "Warn" (default) or "Yield" */
 	bool spread_connections;     /* extension */
 };
 

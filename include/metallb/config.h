@@ -34,7 +34,7 @@ struct config_l2adv {
 	/* preference scores per node, only those > 0; parallel arrays */
 	struct strs scored_nodes;
 	const int64_t *scores;
-	bool refuse_conflict; /* conflictPolicy: Refuse */
+	bool refuse_conflict; /* conflictPolicy: Yield */
 	bool spreads;         /* spreadConnections */
 };
 

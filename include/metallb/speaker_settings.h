@@ -25,26 +25,26 @@ enum setting_type {
  */
 /* clang-format off */
 #define SPEAKER_SETTINGS_OF_SPEC(X)                                                                \
-	X(REFRESH, "speakerGratuitousARPInterval", "l2-refresh", NULL, "180s", TIME, 1000, 86400000, \
-	  refresh, "announce layer 2 addresses again about this often; 0: only when they move")
+	X(REFRESH, "speakerGratuitousARPInterval", "l2-refresh-interval", NULL, "180s", TIME, 1000, 86400000, \
+	  refresh, "approximate interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves")
 
 #define SPEAKER_SETTINGS_OF_CONFIG(X)                                                              \
-	X(DRAIN_WAIT, "bgpDrainWait", "bgp-drain-wait", "METALLB_BGP_DRAIN_WAIT", "5s", TIME, 1, 20000, \
-	  drain_wait, "when a node stops announcing, routers are told by the community GRACEFUL_SHUTDOWN, and the routes are withdrawn so much later") \
+	X(DRAIN_WAIT, "bgpGracefulShutdownTime", "bgp-graceful-shutdown-time", "METALLB_BGP_GRACEFUL_SHUTDOWN_TIME", "5s", TIME, 1, 20000, \
+	  drain_wait, "how long routes are advertised with the GRACEFUL_SHUTDOWN community (RFC 8326) before a node withdraws them") \
 	X(BGP_PORT, "bgpListenPort", "bgp-listen-port", NULL, "0", PORT, 0, 0,                         \
-	  bgp_listen_port, "TCP port for BGP sessions that routers open; 0: none")                     \
+	  bgp_listen_port, "TCP port for incoming BGP connections; 0 disables listening")                     \
 	X(IGNORE_EXCLUDE, "ignoreExcludeLB", "ignore-exclude-lb", NULL, "false", BOOL, 0, 0,           \
-	  ignore_exclude_lb, "announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers, too") \
-	X(AWAY, "l2Away", "l2-away", "METALLB_L2_AWAY", "120s", TIME, 1000, 600000,                    \
-	  away_max, "a node whose speaker restarts keeps its layer 2 addresses for so long at most, and another speaker answers with its hardware address; 0: they move at once") \
-	X(UPLINK, "l2UplinkCheck", "l2-uplink-check", "METALLB_L2_UPLINK_CHECK", "0", TIME, 200, 60000, \
-	  uplink, "hand layer 2 addresses over when the default gateway has not answered for about so long; 0: it is not asked") \
-	X(BEAT_PORT, "livenessPort", "liveness-port", "METALLB_LIVENESS_PORT", "7947", PORT, 0, 0,     \
-	  liveness_port, "UDP port of the heartbeats, the same on all nodes; 0: gossip alone finds dead nodes") \
-	X(BEAT_TIMEOUT, "livenessTimeout", "liveness-timeout", "METALLB_LIVENESS_TIMEOUT", "600ms", ALONG, 60, 100000, \
+	  ignore_exclude_lb, "announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers") \
+	X(AWAY, "l2GracefulRestartTime", "l2-graceful-restart-time", "METALLB_L2_GRACEFUL_RESTART_TIME", "120s", TIME, 1000, 600000,                    \
+	  away_max, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
+	X(UPLINK, "l2UplinkTimeout", "l2-uplink-timeout", "METALLB_L2_UPLINK_TIMEOUT", "0", TIME, 200, 60000, \
+	  uplink, "time without a reply from the default gateway before layer 2 VIPs fail over; 0 disables the uplink check") \
+	X(BEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
+	  liveness_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
+	X(BEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", "METALLB_HEARTBEAT_TIMEOUT", "600ms", ALONG, 60, 100000, \
 	  liveness_timeout, "time without a heartbeat before a speaker is declared dead")     \
 	X(WAN, "memberlistWAN", "ml-wan-config", NULL, "false", BOOL, 0, 0,                            \
-	  ml_wan_config, "gossip with timings for slow networks")
+	  ml_wan_config, "use gossip timers suited to high-latency networks")
 /* clang-format on */
 
 #define SPEAKER_SETTINGS(X) SPEAKER_SETTINGS_OF_SPEC(X) SPEAKER_SETTINGS_OF_CONFIG(X)
@@ -57,7 +57,7 @@ enum speaker_setting_id {
 };
 
 struct speaker_setting {
-	const char *field; /* path under spec, such as "speakerConfig.livenessPort" */
+	const char *field; /* path under spec, such as "speakerConfig.heartbeatPort" */
 	const char *flag, *env, *fallback, *help;
 	enum setting_type type;
 	int64_t least, most; /* ms */

@@ -21,7 +21,7 @@ const char *announce_reason_text(enum announce_reason reason)
 		[ANNOUNCE_NO_IP] = "noIPAllocated",
 		[ANNOUNCE_INVALID_IP] = "invalidIP",
 		[ANNOUNCE_IP_NOT_ALLOWED] = "ipNotAllowed",
-		[ANNOUNCE_WITHDRAWN] = "speakersWithdraw",
+		[ANNOUNCE_WITHDRAWN] = "withdrawRequested",
 		[ANNOUNCE_NOT_OWNER] = "notOwner",
 		[ANNOUNCE_NO_ADVERTISEMENT] = "noMatchingAdvertisement",
 		[ANNOUNCE_CONFLICTING] = "conflictingAdvertisements",
@@ -29,7 +29,7 @@ const char *announce_reason_text(enum announce_reason reason)
 		[ANNOUNCE_NODE_EXCLUDED] = "nodeLabeledExcludeBalancers",
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] = "noLocalEndpoints",
 		[ANNOUNCE_NO_ENDPOINTS] = "noEndpoints",
-		[ANNOUNCE_ADDRESS_PROBED] = "addressProbed",
+		[ANNOUNCE_ADDRESS_PROBED] = "probingAddress",
 		[ANNOUNCE_ADDRESS_IN_USE] = "addressInUse",
 		[ANNOUNCE_NODE_UNHEALTHY] = "nodeUnhealthy",
 	};

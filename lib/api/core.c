@@ -341,7 +341,7 @@ static const char *named_value(json_object *list, const char *name, const char *
 	return NULL;
 }
 
-/* A speaker sends heartbeats if it has a "liveness" port and METALLB_LIVENESS_PORT is not 0. */
+/* A speaker sends heartbeats if it has a "heartbeat" port and METALLB_HEARTBEAT_PORT is not 0. */
 static bool pod_containers(struct decoder *d, json_object *value, void *base)
 {
 	struct pod *pod = base;
@@ -352,9 +352,9 @@ static bool pod_containers(struct decoder *d, json_object *value, void *base)
 	for (size_t i = 0; i < n; i++) {
 		json_object *c = json_object_array_get_idx(value, i);
 		const char *port =
-			named_value(decode_member(c, "env"), "METALLB_LIVENESS_PORT", "value");
+			named_value(decode_member(c, "env"), "METALLB_HEARTBEAT_PORT", "value");
 
-		if (named_value(decode_member(c, "ports"), "liveness", "containerPort") &&
+		if (named_value(decode_member(c, "ports"), "heartbeat", "containerPort") &&
 		    (!port || strcmp(port, "0") != 0))
 			pod->heartbeats = true;
 	}
@@ -366,7 +366,7 @@ static void pod_containers_encode(struct buf *out, const void *base)
 	if (!((const struct pod *)base)->heartbeats)
 		return;
 	encode_name(out, "containers");
-	buf_add_str(out, "[{\"ports\":[{\"name\":\"liveness\",\"containerPort\":7947}]}]");
+	buf_add_str(out, "[{\"ports\":[{\"name\":\"heartbeat\",\"containerPort\":7947}]}]");
 }
 
 static const struct field pod_spec_fields[] = {

@@ -102,7 +102,7 @@ static const struct field preferred_fields[] = {
 };
 static const struct shape preferred_shape = SHAPE(preferred_fields, struct preferred_node);
 
-static const char *const conflict_policies[] = {"Warn", "Refuse", NULL};
+static const char *const conflict_policies[] = {"Warn", "Yield", NULL};
 
 static const struct field l2_spec_fields[] = {
 	{"ipAddressPools", FT_STRINGS, 0, L2(pools)},

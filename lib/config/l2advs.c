@@ -117,7 +117,7 @@ static struct l2_work build_l2adv(struct build *b, struct table *classes,
 		.interfaces = copy_strs(b->arena, &in->interfaces),
 		.nodes = nodes->names,
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
-		.refuse_conflict = strcmp(in->conflict_policy, "Refuse") == 0,
+		.refuse_conflict = strcmp(in->conflict_policy, "Yield") == 0,
 		.spreads = in->spread_connections,
 	};
 	score_nodes(b, in, nodes, out);

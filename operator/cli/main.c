@@ -138,7 +138,7 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 	} runs[] = {
 		{"bundle", cli_bundle, true},    {"completion", cli_completion, false},
 		{"convert", cli_convert, false}, {"dashboard", cli_dashboard, true},
-		{"doctor", cli_doctor, true},    {"even-out", cli_even_out, true},
+		{"doctor", cli_doctor, true},    {"rebalance", cli_even_out, true},
 		{"plan", cli_plan, false},       {"remove", cli_remove, true},
 		{"status", cli_status, true},    {"validate", cli_validate, false},
 		{"wait", cli_wait, true},        {"why", cli_why, true},

@@ -7,7 +7,7 @@
 
 #include "metallb/kube_client.h"
 
-#define KEEP_WATCH_REASON "NotPossible"
+#define KEEP_WATCH_REASON "PrerequisitesNotMet"
 
 enum keep_watch_what {
 	KEEP_WATCH_DATA_PLANE,

@@ -9,7 +9,7 @@
 #include "metallb/kube_client.h"
 #include "metallb/kube_event.h"
 
-#define STAND_BACK_REASON "MetalLBInCharge"
+#define STAND_BACK_REASON "MetalLBControllerRunning"
 
 struct stand_back;
 

@@ -14,8 +14,10 @@ void history_read(struct json_object *configmap, struct history *out)
 	struct json_object *data = kube_json_get(configmap, "data");
 
 	*out = (struct history){
-		.current = {kube_json_str(data, "current-sum"), kube_json_str(data, "current")},
-		.previous = {kube_json_str(data, "previous-sum"), kube_json_str(data, "previous")},
+		.current = {kube_json_str(data, "current-checksum"),
+			    kube_json_str(data, "current")},
+		.previous = {kube_json_str(data, "previous-checksum"),
+			     kube_json_str(data, "previous")},
 	};
 }
 
@@ -60,10 +62,10 @@ bool history_format(const struct history *h, const char *ns, const char *sum,
 	add_member(labels, "app", "metallb");
 	json_object_object_add(meta, "labels", labels);
 	json_object_object_add(o, "metadata", meta);
-	add_member(data, "current-sum", sum);
+	add_member(data, "current-checksum", sum);
 	add_member(data, "current", render_text(daemonset));
 	if (*h->current.sum) {
-		add_member(data, "previous-sum", h->current.sum);
+		add_member(data, "previous-checksum", h->current.sum);
 		add_member(data, "previous", h->current.daemonset);
 	}
 	json_object_object_add(o, "data", data);

@@ -251,7 +251,7 @@ static void set_heartbeat_port(struct json_object *box, const struct metallb *m,
 		port = HEARTBEAT_ALTERNATE_PORT;
 		add_port_arg(kube_json_get(box, "args"), setting->flag, port);
 	}
-	set_port(kube_json_get(box, "ports"), "liveness", port);
+	set_port(kube_json_get(box, "ports"), "heartbeat", port);
 }
 
 static void set_ports(struct json_object *template, struct json_object *box,

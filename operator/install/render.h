@@ -22,7 +22,7 @@
  * Annotation on applied objects: a checksum of the desired state, so that the removal of a field is
  * also detected as a change.
  */
-#define RENDER_SUM "metallb.io/applied"
+#define RENDER_SUM "metallb.io/applied-checksum"
 /* Annotation set by users: "true" stops the operator from modifying the object. */
 #define RENDER_UNMANAGED "metallb.io/unmanaged"
 /* Annotation on speaker pods: a checksum of the excluded interfaces, to restart on changes. */
@@ -31,7 +31,7 @@
 #define RENDER_DATA_PLANE "metallb.io/data-plane"
 #define RENDER_VERSION    "metallb.io/version"
 /* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
-#define RENDER_REPLACED "metallb.io/replaced"
+#define RENDER_REPLACED "metallb.io/original-values"
 
 extern const struct kube_resource render_pod_monitors, render_service_monitors;
 

@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "operator/install/render_impl.h"
 
-#define REPLACED_PATH "/metadata/annotations/metallb.io~1replaced" /* RENDER_REPLACED */
+#define REPLACED_PATH "/metadata/annotations/metallb.io~1original-values" /* RENDER_REPLACED */
 
 static const struct field {
 	const char *name;

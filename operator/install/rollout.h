@@ -64,10 +64,10 @@ struct install_verdict {
 void install_judge(const struct install_facts *f, struct install_verdict *out);
 
 /* Notices: additional conditions that are present, and True, only while their cause persists. */
-#define INSTALL_STANDING_BACK "StandingBack"
-#define INSTALL_LAYER2        "Layer2Hindered"
-#define INSTALL_NOT_KEPT      "ConnectionsNotKept"
-#define INSTALL_NOT_SPREAD    "ConnectionsNotSpread"
+#define INSTALL_STANDING_BACK "Standby"
+#define INSTALL_LAYER2        "Layer2Degraded"
+#define INSTALL_NOT_KEPT      "KeepConnectionsUnavailable"
+#define INSTALL_NOT_SPREAD    "SpreadConnectionsUnavailable"
 #define INSTALL_NO_DATA_PLANE "DataPlaneUnavailable"
 #define INSTALL_NOTICES_MAX   5
 

@@ -353,7 +353,7 @@ static void undone_tell(struct speakers *s)
 
 	log_warn("change undone", "kind", o->resource->kind, "name", o->name, "what",
 		 s->plan.undone, NULL);
-	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeUndone", s->plan.undone);
+	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeReverted", s->plan.undone);
 	free(s->plan.undone);
 	s->plan.undone = NULL;
 }

@@ -15,7 +15,7 @@
 
 struct reconcile;
 
-#define RECONCILE_MEMORY_NAME "metallb-address-memory"
+#define RECONCILE_MEMORY_NAME "metallb-allocation-history"
 #define RECONCILE_WANTS_MAX   6
 
 /* The objects that the reconciler writes. Each kind has its own API writer (keep.h). */

@@ -1,5 +1,5 @@
 /*
- * Persists the IPs of deleted Services (ipam/memory.h) in the ConfigMap metallb-address-memory,
+ * Persists the IPs of deleted Services (ipam/memory.h) in the ConfigMap metallb-allocation-history,
  * which is read at startup and written a few seconds after a change. A failed read or write can
  * lose these records but never prevents an allocation. No I/O.
  */

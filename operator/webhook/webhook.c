@@ -52,7 +52,7 @@ static struct metric *requests, *durations;
 
 static void metrics_init(void)
 {
-	static const char *const labels[] = {"path", "verdict", NULL};
+	static const char *const labels[] = {"path", "result", NULL};
 	static const char *const path[] = {"path", NULL};
 	static const double buckets[] = {0.0001, 0.00025, 0.0005, 0.001, 0.0025,
 					 0.005,  0.01,    0.025,  0.1,   1};

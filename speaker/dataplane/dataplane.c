@@ -424,7 +424,7 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 		reconciler_init(&d->features[id].table, tables[id].spec, &d->netlink);
 	d->active =
 		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
-	d->keeps_connections = gauge_new("metallb_keeps_connections",
+	d->keeps_connections = gauge_new("metallb_flow_forwarding_active",
 					 "1 while this node has the flow forwarding rules");
 	d->bypassed_ports = gauge_new("metallb_bypass_ports",
 				      "Service ports whose endpoints on dead nodes are bypassed");

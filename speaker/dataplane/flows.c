@@ -58,8 +58,9 @@
 #define CHAIN_MAX     32
 
 static const char *const flow_counter_names[FLOW_COUNTERS] = {
-	[FLOW_ASKED] = "asked",         [FLOW_FORWARDED] = "forwarded", [FLOW_TAKEN] = "taken",
-	[FLOW_UNKNOWN] = "unknown",     [FLOW_RESET] = "reset",         [FLOW_LIMITED] = "limited",
+	[FLOW_ASKED] = "flooded",       [FLOW_FORWARDED] = "forwarded",
+	[FLOW_TAKEN] = "accepted",      [FLOW_UNKNOWN] = "unknown",
+	[FLOW_RESET] = "reset",         [FLOW_LIMITED] = "ratelimited",
 	[FLOW_UNTRACKED] = "untracked",
 };
 
@@ -160,7 +161,7 @@ static void add_sets(struct nft *n)
 		{"sure", learnt, connection, l->connection, 0, 0, CONNECTIONS},
 		/* no answer yet, and one may still come; no answer yet */
 		{"asking", learnt, connection, l->connection, 0, 0, CONNECTIONS},
-		{"asked", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		{"flooded", learnt, connection, l->connection, 0, 0, CONNECTIONS},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
@@ -245,7 +246,7 @@ static void add_mine(struct nft *n)
 {
 	nft_rule_begin(n, "mine");
 	load_connection(n);
-	nft_lookup(n, "asked", false, NFT_REG32_00, 0);
+	nft_lookup(n, "flooded", false, NFT_REG32_00, 0);
 	rule_end(n, NF_DROP);
 
 	nft_rule_begin(n, "mine");
@@ -265,7 +266,7 @@ static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
 	nft_dynset(n, "known", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, ADDRESS, KNOWN_MS);
 	nft_dynset(n, "sure", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, SURE_MS);
 	nft_dynset(n, "asking", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
-	nft_dynset(n, "asked", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
+	nft_dynset(n, "flooded", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	rule_end(n, NF_DROP);
 }
 
@@ -319,7 +320,7 @@ static void add_reset(struct nft *n, bool invalid)
 	if (invalid)
 		match_flag(n, FLAG_FIN);
 	load_connection(n);
-	nft_lookup(n, "asked", true, NFT_REG32_00, 0);
+	nft_lookup(n, "flooded", true, NFT_REG32_00, 0);
 	nft_lookup(n, "asking", false, NFT_REG32_00, 0);
 	nft_count(n, flow_counter_names[FLOW_RESET]);
 	nft_tcp_reset(n);
@@ -329,7 +330,7 @@ static void add_reset(struct nft *n, bool invalid)
 /* An answer is waited for from now on, if none was before. */
 static void expect_answer(struct nft *n)
 {
-	nft_dynset(n, "asked", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASKED_MS);
+	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASKED_MS);
 	nft_dynset(n, "asking", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASK_MS);
 }
 

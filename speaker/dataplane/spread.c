@@ -30,8 +30,8 @@
 
 enum { SPREAD_PASSED, SPREAD_KEPT, SPREAD_COUNTERS };
 static const char *const spread_counter_names[SPREAD_COUNTERS] = {
-	[SPREAD_PASSED] = "passed",
-	[SPREAD_KEPT] = "kept",
+	[SPREAD_PASSED] = "forwarded",
+	[SPREAD_KEPT] = "local",
 };
 
 /* Where a packet has what the rules want to know; of an ICMP error, the packet inside. */

@@ -9,7 +9,7 @@
 
 #include "speaker/dataplane/view.h"
 
-#define TUNNEL_NAME "metallb-copies"
+#define TUNNEL_NAME "metallb-vxlan"
 #define TUNNEL_PORT 7948 /* UDP; and the network's number */
 
 struct mac tunnel_mac(const char *node);

@@ -16,7 +16,7 @@ const char *responder_verdict_text(enum responder_verdict v)
 	static const char *const text[RESPONDER_VERDICT_COUNT] = {
 		[RESPONDER_ANSWER] = "",
 		[RESPONDER_MALFORMED] = "malformed",
-		[RESPONDER_NOT_A_QUESTION] = "notAQuestion",
+		[RESPONDER_NOT_A_QUESTION] = "notARequest",
 		[RESPONDER_OTHER_DESTINATION] = "otherDestination",
 		[RESPONDER_OTHER_IP] = "otherIP",
 		[RESPONDER_OTHER_INTERFACE] = "otherInterface",

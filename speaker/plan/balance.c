@@ -40,10 +40,9 @@ static void tell(const struct parts *p, const struct balance *b, bool uneven)
 	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
 	_cleanup_free_ char *text = xasprintf(
 		"node %s has %zu layer 2 addresses, its share is %.1f%s", p->opt->node_name,
-		b->held, b->fair, uneven ? "; kubectl metallb even-out moves some of them" : "");
+		b->held, b->fair, uneven ? "; kubectl metallb rebalance moves some of them" : "");
 
-	news_event(p->news, API_POD, pod, uneven, uneven ? "addressesUneven" : "addressesEven",
-		   text);
+	news_event(p->news, API_POD, pod, uneven, uneven ? "VIPsUnbalanced" : "VIPsBalanced", text);
 }
 
 void balance_tick(struct balance_watch *w, const struct parts *p, usec_t now)

@@ -22,7 +22,8 @@ static void peer_event(const struct bfd_peers *b, const char *peer, bool up, con
 	_cleanup_free_ char *key = kube_key(b->p->opt->ns, peer);
 	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", b->p->opt->node_name, text);
 
-	news_event(b->p->news, API_BGPPEER, key, !up, up ? "bfdUp" : "bfdDown", message);
+	news_event(b->p->news, API_BGPPEER, key, !up, up ? "BFDSessionUp" : "BFDSessionDown",
+		   message);
 }
 
 static void went_down(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)

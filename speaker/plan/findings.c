@@ -38,7 +38,7 @@ static void peer_tell(const struct findings *f, const struct config_finding *fin
 	_cleanup_free_ char *text = xasprintf("node \"%s\": %s: %s", f->p->opt->node_name,
 					      finding->field, finding->message);
 
-	news_event(f->p->news, API_BGPPEER, key, true, "configurationError", text);
+	news_event(f->p->news, API_BGPPEER, key, true, "ConfigurationError", text);
 }
 
 static void tell(const struct findings *f, const struct config_finding *finding)

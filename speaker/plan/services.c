@@ -6,7 +6,7 @@
 #include "speaker/plan/record.h"
 #include "speaker/plan/vips.h"
 
-#define ELECT_AGAIN "metallb.io/elect-again"
+#define ELECT_AGAIN "metallb.io/re-elect"
 
 /*
  * Delays nodeAssigned so that, if a VIP moves again at once, the last Event names the final owner.
@@ -206,7 +206,7 @@ static void uplink_tell(const struct services *s, const char *key,
 	for (size_t i = 0; why && i < d->l2.n_ips; i++) {
 		if (d->l2.ips[i].detail != ANNOUNCE_DETAIL_LOST)
 			continue;
-		warn(s, key, "uplinkDead", why);
+		warn(s, key, "UplinkDown", why);
 		return;
 	}
 }
@@ -407,7 +407,7 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	bool split = !announce_l2_share(v->l2, other, narrow, s->p->opt->node_name, v->arena);
 
 	if (split && !note->split && v->l2->reason == ANNOUNCE_YES)
-		warn(s, key, "sharedAddressSplit",
+		warn(s, key, "SharedIPNoCommonNode",
 		     "no node can serve both this Service and the older Services that share its "
 		     "load balancer IP; the IP is announced for the older ones");
 	note->split = split;

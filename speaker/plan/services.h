@@ -34,7 +34,7 @@ void services_rival_gone(struct services *s, const char *key, const char *node, 
 size_t services_take_won(struct services *s);
 /* Notes that the Service or its endpoints changed, and enqueues it. */
 void services_changed(struct services *s, const char *key, usec_t now);
-/* Handles an updated Service: a new value of metallb.io/elect-again re-elects its VIPs. */
+/* Handles an updated Service: a new value of metallb.io/re-elect re-elects its VIPs. */
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after, usec_t now);
 /* Prepares a graceful restart: emits the pending Events and stops all elections. */

@@ -88,19 +88,19 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		advertisements_publish(s);
 		news_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
 			 ev->peer, NULL);
-		peer_event(s, ev->peer, false, "sessionUp", "BGP session established");
+		peer_event(s, ev->peer, false, "BGPSessionUp", "BGP session established");
 		return;
 	case BGP_EVENT_DOWN:
 		table_del(&s->established, ev->peer);
 		advertisements_publish(s);
 		news_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer", ev->peer,
 			 "error", ev->text, NULL);
-		peer_event(s, ev->peer, true, "sessionDown", ev->text);
+		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_FAILED:
 		news_log(n, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
 			 "error", ev->text, NULL);
-		peer_event(s, ev->peer, true, "sessionDown", ev->text);
+		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_NOTICE:
 		news_log(n, LOG_WARN, "BGP", "peer", ev->peer, "notice", ev->text, NULL);
@@ -116,7 +116,7 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 	case BGP_EVENT_REFUSED:
 		news_log(n, LOG_ERROR, "BGP session refused", "peer", ev->peer, "error", ev->text,
 			 NULL);
-		peer_event(s, ev->peer, true, "configurationError", ev->text);
+		peer_event(s, ev->peer, true, "ConfigurationError", ev->text);
 		return;
 	}
 }
@@ -134,7 +134,7 @@ static void extras_refuse(struct sessions *s)
 		news_log(s->p->news, LOG_ERROR, "raw configuration is refused", "error", text,
 			 NULL);
 	if (has)
-		sessions_failed(s, "bgpExtrasRefused", text);
+		sessions_failed(s, "BGPExtrasRejected", text);
 	s->has_extras = has;
 }
 
@@ -371,7 +371,7 @@ static void missing_tell(struct sessions *s, const char *peer)
 	s->told_missing = true;
 	news_log(s->p->news, LOG_ERROR, "BGP session is not back", "peer", peer, "error", text,
 		 NULL);
-	peer_event(s, peer, true, "sessionNotBack", text);
+	peer_event(s, peer, true, "BGPSessionNotRestored", text);
 }
 
 bool sessions_are_settled(struct sessions *s, bool late)

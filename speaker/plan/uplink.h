@@ -19,7 +19,7 @@ void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gatew
 			 usec_t now);
 /* Copies the responder's gateway states to the link table. Returns whether any changed. */
 bool uplink_update(struct uplink *u);
-/* Returns the message for uplinkDead Events (borrowed), or NULL if no uplink is dead. */
+/* Returns the message for UplinkDown Events (borrowed), or NULL if no uplink is dead. */
 const char *uplink_why(const struct uplink *u);
 
 #endif

@@ -481,7 +481,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 	ip_format(&e->vip.ip, ip);
 	_cleanup_free_ char *text =
 		refused ? xasprintf("%s uses the address %s, which is therefore not announced "
-				    "(conflictPolicy: Refuse)",
+				    "(conflictPolicy: Yield)",
 				    host, ip)
 			: xasprintf("another station%s%s, %s, claims the address %s",
 				    node ? ", the speaker of node " : "", node ? node->name : "",
@@ -494,7 +494,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 		 "interface", link, "reason", text, NULL);
 	for (size_t i = 0; i < e->n_services; i++)
 		news_event(t->p->news, API_SERVICE, e->services[i], true,
-			   refused ? "addressInUse" : "addressConflict", text);
+			   refused ? "AddressInUse" : "AddressConflict", text);
 }
 
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)

@@ -275,7 +275,7 @@ def make_operator(cluster):
 def make_speaker_pod(api, name, node, address):
     """As the DaemonSet's; the others find the speaker by it."""
     meta = {"name": name, "namespace": SYSTEM, "labels": {"app": "metallb", "component": "speaker"}}
-    port = {"name": "liveness", "containerPort": 7947, "protocol": "UDP"}
+    port = {"name": "heartbeat", "containerPort": 7947, "protocol": "UDP"}
     container = {"name": "speaker", "image": "speaker", "ports": [port]}
     spec = {"nodeName": node, "hostNetwork": True, "automountServiceAccountToken": False, "containers": [container]}
     api.create({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": spec})

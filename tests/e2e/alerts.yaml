@@ -4,8 +4,8 @@ tests:
   - name: a Service that no node announces
     interval: 30s
     input_series:
-      - {series: 'metallb_speaker_services_due{node="n1"}', values: '2x20'}
-      - {series: 'metallb_speaker_services_due{node="n2"}', values: '2x20'}
+      - {series: 'metallb_speaker_announceable_services{node="n1"}', values: '2x20'}
+      - {series: 'metallb_speaker_announceable_services{node="n2"}', values: '2x20'}
       - {series: 'metallb_speaker_announced{service="a/web",ip="192.0.2.1",node="n1",protocol="layer2"}', values: '1x20'}
       - {series: 'metallb_speaker_announced{service="a/web",ip="2001:db8::1",node="n2",protocol="layer2"}', values: '1x20'}
       # between two nodes, and then none
@@ -22,7 +22,7 @@ tests:
   - name: no node announces anything
     interval: 30s
     input_series:
-      - {series: 'metallb_speaker_services_due{node="n1"}', values: '3x10'}
+      - {series: 'metallb_speaker_announceable_services{node="n1"}', values: '3x10'}
     alert_rule_test:
       - alertname: MetalLBServiceNotAnnounced
         eval_time: 2m
@@ -57,7 +57,7 @@ tests:
       - {series: 'metallb_allocator_ipv4_addresses_total{pool="six"}', values: '0x10'}
     alert_rule_test:
       - {alertname: MetalLBAddressPoolUsage75Percent, eval_time: 3m}
-      - alertname: MetalLBAddressFamilyNearlyUsed
+      - alertname: MetalLBAddressFamilyNearlyExhausted
         eval_time: 3m
         exp_alerts:
           - exp_labels: {severity: warning, pool: p, family: IPv4}
@@ -67,8 +67,8 @@ tests:
     input_series:
       - {series: 'metallb_allocator_addresses_total{pool="p"}', values: '10x20'}
       - {series: 'metallb_allocator_addresses_in_use_total{pool="p"}', values: '9x20'}
-      - {series: 'metallb_operator_leader_bool{pod="a"}', values: '0x20'}
-      - {series: 'metallb_operator_leader_bool{pod="b"}', values: '0x20'}
+      - {series: 'metallb_operator_leader{pod="a"}', values: '0x20'}
+      - {series: 'metallb_operator_leader{pod="b"}', values: '0x20'}
       - {series: 'metallb_bgp_session_up{peer="192.0.2.1:179",pod="s"}', values: '1x20'}
     promql_expr_test:
       - expr: count(ALERTS{alertstate="firing"}) by (alertname)

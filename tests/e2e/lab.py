@@ -149,7 +149,7 @@ class Lab:
         """The Service's addresses go to the best node, which keeps them from then on."""
         time.sleep(1)  # the annotation counts in seconds
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-        note = {"metadata": {"annotations": {"metallb.io/elect-again": now}}}
+        note = {"metadata": {"annotations": {"metallb.io/re-elect": now}}}
         self.api.patch("Service", name, note, self.namespace)
 
     def service(self, name, annotations=None, **spec):

@@ -110,7 +110,7 @@ def test_dead_path_takes_the_routes_at_once(lab, router):
             lambda: [
                 e
                 for e in lab.api.list("Event", SYSTEM)
-                if e["reason"] == "bfdDown" and frr.machine.ip4 in e["message"] and node.name in e["message"]
+                if e["reason"] == "BFDSessionDown" and frr.machine.ip4 in e["message"] and node.name in e["message"]
             ],
             10,
             "an event on the BGPPeer",

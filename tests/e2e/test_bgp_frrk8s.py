@@ -123,7 +123,7 @@ def test_reason_where_frr_k8s_is_missing(backend, lab):
     peer(lab, "192.0.2.1")
 
     def told():
-        messages = " ".join(e["message"] for e in peer_events(lab, "frrConfigurationMissing"))
+        messages = " ".join(e["message"] for e in peer_events(lab, "FRRConfigurationMissing"))
         return all(f'node "{node.name}": no BGP session: ' in messages for node in lab.cluster.nodes)
 
     lab.wait(told, 20, "an event of each node")
@@ -259,7 +259,7 @@ def test_external_namespace_and_another_backend(served, lab, router):
         found = wait_specs(lab, neighbor_of, "objects in the own namespace")
         assert {neighbor_of(spec)["passwordSecret"]["name"] for spec in found.values()} == {"md5"}
         set_external(lab.cluster, OTHER)
-        refused = lab.wait(lambda: peer_events(lab, "frrConfigurationRefused"), 60, "the refusal told")
+        refused = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "the refusal told")
         assert f'namespaces "{OTHER}" not found' in refused[0]["message"]
         lab.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER}})
         found = wait_specs(lab, neighbor_of, "objects in the other namespace", OTHER, 60)

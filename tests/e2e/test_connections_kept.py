@@ -24,7 +24,7 @@ from tests.e2e.test_layer2_flood import FLOOD, own_mac
 from tests.e2e.test_lifecycle_resource import conditions
 
 MOVES = 20 if os.environ.get("METALLB_SOAK") else 4
-CONDITIONS = {"DataPlaneUnavailable", "ConnectionsNotKept", "ConnectionsNotSpread"}
+CONDITIONS = {"DataPlaneUnavailable", "KeepConnectionsUnavailable", "SpreadConnectionsUnavailable"}
 HANGS_S = 6
 RESETS = "ConnectionResetError", "BrokenPipeError"
 
@@ -99,11 +99,11 @@ def test_without_keeping(lab):
 def test_spread_without_keeping(lab):
     """The field has no effect then, and a condition says so."""
     lab.l2(spreadConnections=True)
-    told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotSpread"), 20, "the condition")
+    told = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
     print(told["message"])
     assert "spec.dataPlane.keepConnections of the MetalLB resource is not set" in told["message"]
     lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
-    lab.wait(lambda: "ConnectionsNotSpread" not in conditions(lab.cluster), 20, "the condition gone")
+    lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition gone")
 
 
 @pytest.mark.full
@@ -221,7 +221,7 @@ def test_route_withdrawn(lab, router, kept):  # noqa: F811
     check("one of three BGP routes withdrawn and back", open_ones)
 
 
-TUNNEL = "metallb-copies"
+TUNNEL = "metallb-vxlan"
 
 
 def tunnels(cluster):
@@ -307,7 +307,7 @@ def test_flood(lab, addresses):
     back = move(lab, address)
     node, client = wait_owner(lab, address), lab.cluster.client("attacker")
     frames = "\n".join(frame(node, own_mac(client), packet(address, port)).hex() for port in range(256))
-    before = {name: counters(node)[name] for name in ("asked", "forwarded", "limited", "reset")}
+    before = {name: counters(node)[name] for name in ("flooded", "forwarded", "ratelimited", "reset")}
     try:
         with streams(lab.cluster.client(), addresses) as open_ones:
             with traffic.Load(lab.cluster.client(), [(address, 80)], rate=50) as load:
@@ -318,7 +318,7 @@ def test_flood(lab, addresses):
     counted = {name: counters(node)[name] - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
     # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000.
-    assert 0 < counted["asked"] < 20000
+    assert 0 < counted["flooded"] < 20000
     assert load.failed() == []
     check("flood", open_ones)
 
@@ -333,7 +333,7 @@ for line in sys.stdin:
 
 
 def totals(lab):
-    names = "asked", "forwarded", "taken", "unknown", "reset", "limited"
+    names = "flooded", "forwarded", "accepted", "unknown", "reset", "ratelimited"
     total = sum(map(counters, lab.cluster.nodes), collections.Counter())
     return {name: total[name] for name in names}
 
@@ -342,7 +342,7 @@ def asked_about(lab):
     """The clients of the connections that nodes have asked each other about in the last seconds."""
     found = set()
     for node in lab.cluster.nodes:
-        listed = json.loads(node.ns.run(["nft", "-j", "list", "set", "ip", "metallb-flows", "asked"]).stdout)["nftables"]
+        listed = json.loads(node.ns.run(["nft", "-j", "list", "set", "ip", "metallb-flows", "flooded"]).stdout)["nftables"]
         for item in next(entry["set"] for entry in listed if "set" in entry).get("elem", []):
             found.add(item["elem"]["val"]["concat"][0])
     return found
@@ -365,8 +365,8 @@ def test_strangers_send_copies(lab, addresses):
     time.sleep(1)
     seen = {name: total - before[name] for name, total in totals(lab).items()}
     print(f"60 copies from a client and 60 from a pod: {seen}")
-    assert 60 <= seen["asked"] <= 120, "as any other packet from the middle of nothing"
-    assert seen["unknown"] <= 2 * seen["asked"] and seen["taken"] == seen["forwarded"] == 0
+    assert 60 <= seen["flooded"] <= 120, "as any other packet from the middle of nothing"
+    assert seen["unknown"] <= 2 * seen["flooded"] and seen["accepted"] == seen["forwarded"] == 0
 
     before = totals(lab)
     mac = bytes.fromhex(others[0].mac.replace(":", ""))
@@ -378,7 +378,7 @@ def test_strangers_send_copies(lab, addresses):
     print(f"{sent} copies or more in the name of a node: {seen}, nodes asked about {asked}")
     # Nodes may have asked about others: connections of an earlier test, whose clients still send.
     assert not asked & {f"10.99.0.{port}" for port in range(60, 120)}, "dropped, and nothing else"
-    del seen["asked"]
+    del seen["flooded"]
     assert seen.pop("unknown") > 0 and not any(seen.values()), "dropped, and nothing else"
 
 
@@ -443,11 +443,11 @@ def test_tunnel_port_taken(lab, racks):
         taken.bind(("", 7948))
         for family in ("ip", "ip6"):
             node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
-        told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotKept"), 15, "the condition")
+        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
         print(told["message"])
         assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in told["message"]
         assert tables(node) == [] and node not in tunnels(lab.cluster)
-    lab.wait(lambda: "ConnectionsNotKept" not in conditions(lab.cluster), 20, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition gone")
     wait_rules(lab.cluster)
 
 
@@ -535,7 +535,7 @@ def test_not_tracked(lab, addresses):
     node.ns.run(["nft", "-f", "-"], input=rules)
     try:
         lab.cluster.client().ns.run(["curl", "-s", "-m", "1", f"http://{address}/"], check=False)
-        told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotKept"), 15, "the condition")
+        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
         print(told["message"])
         assert told["status"] == "True" and f"{node.name}: " in told["message"] and "NOTRACK" in told["message"]
         assert tables(node) == []
@@ -544,7 +544,7 @@ def test_not_tracked(lab, addresses):
         node.ns.run(["nft", "delete", "table", "ip", "bypass"])
     replace_speaker(lab.cluster, node)
     wait_installed(lab.cluster)
-    lab.wait(lambda: "ConnectionsNotKept" not in conditions(lab.cluster), 30, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 30, "the condition gone")
     wait_rules(lab.cluster)
 
 
@@ -566,7 +566,7 @@ def test_self_test_fails(lab, kept, family):
     node.ns.run(["nft", "-f", "-"], input=f"table {family} scrub {{ {chain}; }}")
     try:
         replace_speaker(lab.cluster, node)
-        assert f"{node.name}: the flow forwarding self-test failed" in wait_condition(lab, "ConnectionsNotKept")
+        assert f"{node.name}: the flow forwarding self-test failed" in wait_condition(lab, "KeepConnectionsUnavailable")
         assert tables(node) == []
     finally:
         node.ns.run(["nft", "delete", "table", family, "scrub"])
@@ -609,11 +609,11 @@ def test_without_the_capability(lab, kept):
     lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {name: "true"}}}, SYSTEM)
     try:
         lab.api.request("PATCH", path, change, content_type="application/strategic-merge-patch+json")
-        told = lab.wait(lambda: conditions(lab.cluster).get("ConnectionsNotKept"), 60, "the condition")
+        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 60, "the condition")
         print(told["message"])
         assert "the speaker lacks the capability NET_ADMIN" in told["message"]
     finally:
         lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {name: None}}}, SYSTEM)
-    lab.wait(lambda: "ConnectionsNotKept" not in conditions(lab.cluster), 90, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 90, "the condition gone")
     wait_installed(lab.cluster)
     wait_rules(lab.cluster)

@@ -19,7 +19,7 @@ PAGES = ("bgp", "configuration", "connections", "troubleshooting")
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
 ELSEWHERE = (
     "kubectl metallb dashboard",  # goes on: test_lifecycle_dashboard.py
-    "kubectl metallb even-out",  # test_layer2_shares.py
+    "kubectl metallb rebalance",  # test_layer2_shares.py
     "kubectl metallb plan --bundle", "kubectl metallb status --bundle",  # test_lifecycle_bundle.py
     "kubectl get frrconfigurations",  # test_bgp_frrk8s.py has that kind
     "kubectl -n metallb-system exec",  # by SPDY, which our agent does not speak: test_lifecycle_bundle.py does the same

@@ -9,7 +9,7 @@ import time
 from tests.cluster import traffic
 from tests.e2e.test_layer2_moves import label_node, statuses
 
-IN_USE = "addressInUse"
+IN_USE = "AddressInUse"
 
 
 @contextlib.contextmanager
@@ -64,7 +64,7 @@ def test_refuse_leaves_the_address_to_its_host(lab):
     v4, v6 = first_addresses(lab)
     with held(stranger, v6):
         with held(stranger, v4):
-            assert set(make(lab, "Refuse", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
+            assert set(make(lab, "Yield", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
             for address in (v4, v6):
                 lab.wait(
                     lambda a=address: [e for e in lab.events("web", IN_USE) if f"address {a}," in e["message"]],
@@ -87,7 +87,7 @@ def test_warn_announces_and_tells_at_once(lab):
     (v4, _) = first_addresses(lab)
     with held(stranger, v4):
         assert make(lab, None) == [v4]
-        event = lab.wait_event("web", "addressConflict")
+        event = lab.wait_event("web", "AddressConflict")
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
         lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "a node that answers, too")
     assert lab.events("web", IN_USE) == []
@@ -121,7 +121,7 @@ def test_proxy_arp_is_no_conflict(lab):
     stranger.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
     try:
         with Router(stranger.ns) as router:
-            (address,) = make(lab, "Refuse")
+            (address,) = make(lab, "Yield")
             lab.wait(lambda: lab.events("web", "nodeAssigned"), 10, "the Service announced")
             assert router.answered > 0
         assert lab.events("web", IN_USE) == []
@@ -137,7 +137,7 @@ def test_probed_once_and_never_when_taking_over(lab):
     """Three probes before the first announcement; none when another node takes the address, which so takes no longer."""
     client = lab.cluster.client()
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
-        (address,) = make(lab, "Refuse")
+        (address,) = make(lab, "Yield")
         lab.wait_answering(address)
         seen = probes(sniffer, address)
         announced = min(item.at for item in sniffer.arp(address) if item.gratuitous)

@@ -126,11 +126,11 @@ def test_start_behind_a_firewall(lab, addresses):
 
 
 def test_speakers_that_become_mute(lab, addresses):
-    """--liveness-port=0 node by node: who had heartbeats comes back without them; and the other way round."""
+    """--heartbeat-port=0 node by node: who had heartbeats comes back without them; and the other way round."""
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
         for mark, port in ("true", "0"), (None, "7947"):
             since = time.monotonic()
-            set_flags(lab.cluster, mark, {"METALLB_LIVENESS_PORT": port})
+            set_flags(lab.cluster, mark, {"METALLB_HEARTBEAT_PORT": port})
             watch(probe, 5, f"heartbeats on port {port}")
             until = time.monotonic() - 1
             wrong = {a: longest_wrong(answers, since, until) for a, answers in probe.answers.items()}

@@ -1,4 +1,4 @@
-"""Layer 2 with --l2-uplink-check."""
+"""Layer 2 with --l2-uplink-timeout."""
 
 import time
 
@@ -10,7 +10,7 @@ from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_lifecycle_resource import is_rolled
 from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
-FLAGS = {"METALLB_L2_UPLINK_CHECK": "600ms"}
+FLAGS = {"METALLB_L2_UPLINK_TIMEOUT": "600ms"}
 UNMANAGED = "metallb.io/unmanaged"
 
 
@@ -109,7 +109,7 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
             status = lab.speaker_status(owner)
         finally:
             heal()
-        event = lab.wait_event("web", "uplinkDead")
+        event = lab.wait_event("web", "UplinkDown")
         lab.wait(lambda: uplink(owner) == 1, 10, "the gateway answering again")
         lab.wait(lambda: lab.peer_health(other)[owner.name]["state"] == "Up", 10, "the first owner healthy again")
         assert lab.wait_answering(address) is other

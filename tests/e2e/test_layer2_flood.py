@@ -104,11 +104,11 @@ def test_flood(accounts, whose):
     assert anonymous_kb(pid) < size + 1024
     after = counters(lab, owner)
     grown = {name: value - before.get(name, 0) for name, value in after.items()}
-    taken = 'metallb_layer2_dropped{reason="otherIP"}'
+    taken = 'metallb_layer2_dropped_total{reason="otherIP"}'
     if whose == "ours":
         counted = grown[f'metallb_layer2_requests_received{{ip="{v4}"}}']
         counted += grown[f'metallb_layer2_requests_received{{ip="{v6}"}}']
     else:
         counted = grown[taken]
-    lost = grown.get("metallb_layer2_overruns", 0)
+    lost = grown.get("metallb_layer2_overruns_total", 0)
     assert counted > sent / 100 and counted + lost >= sent, (sent, counted, lost)

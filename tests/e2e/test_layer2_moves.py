@@ -214,7 +214,7 @@ def test_a_station_that_goes_on_claiming_is_told(lab):
     owner = lab.owner(address)
     client = lab.cluster.client()
     with traffic.ArpProbe(client, [address]) as probe, Claimer(client, address) as claimer:
-        event = lab.wait_event("web", "addressConflict")
+        event = lab.wait_event("web", "AddressConflict")
     for part in (address, claimer.mac, "eth0", owner.name):
         assert part in event["message"]
     assert {mac for _, mac in probe.answers[address]} == {owner.mac}

@@ -47,12 +47,12 @@ def test_even_out(lab, accounts):  # noqa: F811
         time.sleep(3)
         assert owners() == {keeper.mac: SERVICES}
         told_now = f"node {keeper.name} has {SERVICES} layer 2 addresses, its share is "  # another test may have had one, too
-        lab.wait(lambda: any(event.startswith(told_now) for event in told(lab, "addressesUneven")), 40, "the event")
+        lab.wait(lambda: any(event.startswith(told_now) for event in told(lab, "VIPsUnbalanced")), 40, "the event")
         held, share = figures(lab, keeper, words)
         assert held == SERVICES and SERVICES / 3 <= share < SERVICES / 2
-        wait_shows(lab, 0, f"node {keeper.name} has {SERVICES} layer 2 addresses", "kubectl metallb even-out")
+        wait_shows(lab, 0, f"node {keeper.name} has {SERVICES} layer 2 addresses", "kubectl metallb rebalance")
         done = subprocess.run(
-            [PROGRAM, "even-out", "--kubeconfig", lab.cluster.kubeconfig], capture_output=True, text=True, timeout=120
+            [PROGRAM, "rebalance", "--kubeconfig", lab.cluster.kubeconfig], capture_output=True, text=True, timeout=120
         )
         assert (done.returncode, done.stderr) == (0, "")
         lines = done.stdout.splitlines()

@@ -39,7 +39,7 @@ def examine(cluster):
     status, out = run_doctor(cluster, "-o", "json")
     found = {}
     for item in json.loads(out):
-        found.setdefault(item["check"], []).append((item["verdict"], item["message"]))
+        found.setdefault(item["check"], []).append((item["result"], item["message"]))
     assert status == int(any(verdict == "bad" for rows in found.values() for verdict, _ in rows)), out
     return status, found
 
@@ -61,7 +61,7 @@ def test_a_good_cluster_is_well(cluster):
         cluster.wait_for(lambda c=check: examine(cluster)[1][c][0][0] == "ok", 30, f"{check} well")
     status, found = examine(cluster)
     assert status == 0, found
-    for check in ("crds", "programs", "rollout", "leader", "rights", "metallb", "other-controllers", "speaker-ports",
+    for check in ("crds", "workloads", "rollout", "leader", "rbac", "metallb", "other-controllers", "speaker-ports",
                   "node-addresses", "clocks", "configuration", "services"):
         assert found[check][0][0] == "ok", (check, found[check])
     assert found["kube-proxy"] == [("unknown", "not checked: the server does not have it")]
@@ -100,9 +100,9 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
         status, found = examine(cluster)
         assert status == 1
         said = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
-        assert set(said) == {"kube-proxy", "rights", "metallb", "other-controllers", "node-addresses", "services"}, found
+        assert set(said) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
         assert "mode ipvs without strictARP" in said["kube-proxy"]
-        assert "controller may not patch services/status" in said["rights"]
+        assert "controller may not patch services/status" in said["rbac"]
         assert f"{lab.namespace}/controller with image quay.io/metallb/controller:v0.14.9" in said["metallb"]
         assert f"ServiceLB of k3s ({lab.namespace}/svclb-web)" in said["other-controllers"]
         assert f"address {address} of node node1 is in pool pool" in said["node-addresses"]
@@ -115,7 +115,7 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     # the operator has seen it by itself
     lab.wait(
         lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "its event")
-    told = lab.wait(lambda: conditions(cluster).get("Layer2Hindered"), 10, "its condition")
+    told = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "its condition")
     assert (told["status"], told["reason"]) == ("True", "KubeProxyStrictARP")
     assert told["message"].endswith("kubectl metallb doctor --fix strict-arp")
     assert {"Available", "Upgradeable", "Progressing", "Degraded"} < set(conditions(cluster))
@@ -123,7 +123,7 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     assert status == 0 and "rollout restart daemonset kube-proxy" in text
     mended = cluster.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
     assert mended == PROXY.replace("strictARP: false", "strictARP: true")
-    lab.wait(lambda: "Layer2Hindered" not in conditions(cluster), 10, "the condition gone")
+    lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition gone")
     assert examine(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs does not stand in the way")
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "nothing to do" in text
@@ -136,10 +136,10 @@ def test_who_may_nothing_is_told_what_was_not_checked(cluster, tmp_path):
     done = subprocess.run([PROGRAM, "doctor", "--kubeconfig", config, "-o", "json"], capture_output=True, text=True)
     found = json.loads(done.stdout)
     assert done.returncode == 0 and done.stderr == ""
-    assert {item["verdict"] for item in found} == {"unknown", "note"}
+    assert {item["result"] for item in found} == {"unknown", "note"}
     said = {item["check"]: item["message"] for item in found}
     assert said["crds"].startswith("not checked: ") and "customresourcedefinitions" in said["crds"]
-    notes = [item["message"] for item in found if item["verdict"] == "note"]
+    notes = [item["message"] for item in found if item["result"] == "note"]
     assert notes[0].startswith("you yourself may not create ipaddresspools in " + SYSTEM)
 
 

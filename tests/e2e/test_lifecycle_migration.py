@@ -142,7 +142,7 @@ def versions(cluster):
 def standing_back(cluster):
     """The condition of the MetalLB resource that says so, if it is there."""
     found = (cluster.get("MetalLB", "metallb", SYSTEM).get("status") or {}).get("conditions") or []
-    return next((item for item in found if item["type"] == "StandingBack"), None)
+    return next((item for item in found if item["type"] == "Standby"), None)
 
 
 def change_key(cluster, step, node):
@@ -193,9 +193,9 @@ def move(cluster, held, step):
     cluster.kubectl("apply", "-f", ROOT / "config/migration/metallb.yaml")
     typed(cluster, 1)
     cluster.wait_for(
-        lambda: any(e["reason"] == "MetalLBInCharge" for e in cluster.api.list("Event", SYSTEM)), 30, "standing back told")
+        lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "standing back told")
     told = cluster.wait_for(lambda: standing_back(cluster), 10, "the condition")
-    assert (told["status"], told["reason"]) == ("True", "MetalLBInCharge")
+    assert (told["status"], told["reason"]) == ("True", "MetalLBControllerRunning")
     assert f"MetalLB's controller {SYSTEM}/controller is in charge" in told["message"]
     service(cluster, "new")
     time.sleep(2)

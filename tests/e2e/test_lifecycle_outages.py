@@ -120,7 +120,7 @@ def foreign_class(lab):
 def address_in_use(lab):
     """By a printer, say."""
     stranger = lab.cluster.client("stranger")
-    lab.l2(conflictPolicy="Refuse")
+    lab.l2(conflictPolicy="Yield")
     with held(stranger, lab.cluster.plan.pool4().split("-")[0]):
         announce(lab)
         yield interface_mac(stranger)
@@ -255,11 +255,11 @@ def test_a_router_in_another_as(lab, router):  # noqa: F811
 
 def test_speakers_that_crash(lab):
     """By a flag with a wrong value, set by hand."""
-    set_flags(lab.cluster, "true", {"METALLB_LIVENESS_PORT": "none"}, wait=False)
+    set_flags(lab.cluster, "true", {"METALLB_HEARTBEAT_PORT": "none"}, wait=False)
     try:
         check(lab, ("pod speaker-", "is not Ready: CrashLoopBackOff", "Fix: kubectl -n metallb-system logs speaker-", "--previous"))
     finally:
-        set_flags(lab.cluster, None, {"METALLB_LIVENESS_PORT": "7947"})
+        set_flags(lab.cluster, None, {"METALLB_HEARTBEAT_PORT": "7947"})
 
 
 def test_no_pod_is_no_outage(lab):

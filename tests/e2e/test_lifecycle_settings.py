@@ -17,7 +17,7 @@ from tests.e2e.webhook import kubectl_try
 
 def undone(cluster, *words):
     """Messages of events on the speakers' DaemonSet and ConfigMap that have all these words."""
-    events = [e for e in cluster.api.list("Event", SYSTEM) if e["reason"] == "ChangeUndone"]
+    events = [e for e in cluster.api.list("Event", SYSTEM) if e["reason"] == "ChangeReverted"]
     return [e["message"] for e in events if all(word in e["message"] for word in words)]
 
 
@@ -26,7 +26,7 @@ def test_a_cluster_of_excluded_nodes_announces(lab, installed):  # noqa: F811
     for node in lab.cluster.nodes:
         label_node(lab, node.name, "")
     try:
-        patch(installed, {"speakerConfig": {"ignoreExcludeLB": True, "l2UplinkCheck": "0"}})
+        patch(installed, {"speakerConfig": {"ignoreExcludeLB": True, "l2UplinkTimeout": "0"}})
         installed.wait_for(
             lambda: "--ignore-exclude-lb=true" in speaker_spec(installed)["containers"][0]["args"], 10, "the flag"
         )
@@ -43,16 +43,16 @@ def test_a_wrong_value_is_refused(installed):  # noqa: F811
     before = speaker_set(installed)["metadata"]["generation"]
     refused = kubectl_try(
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
-        "-p", '{"spec":{"speakerConfig":{"livenessTimeout":"30ms"}}}',
+        "-p", '{"spec":{"speakerConfig":{"heartbeatTimeout":"30ms"}}}',
     )  # fmt: skip
-    assert 'spec.speakerConfig.livenessTimeout: "30ms" is not 60ms to' in str(refused)
+    assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is not 60ms to' in str(refused)
     assert speaker_set(installed)["metadata"]["generation"] == before
 
 
 @pytest.mark.parametrize(
     "words, field",
     [
-        (("env", "daemonset/speaker", "METALLB_L2_AWAY=60s"), "spec.speakerConfig.l2Away"),
+        (("env", "daemonset/speaker", "METALLB_L2_GRACEFUL_RESTART_TIME=60s"), "spec.speakerConfig.l2GracefulRestartTime"),
         (("resources", "daemonset/speaker", "--limits=memory=300Mi"), "spec.speakerConfig.resources"),
     ],
 )

@@ -89,10 +89,10 @@ def test_one_kind_does_not_come(lab):
     lab.cluster.faults.set({"match": {"path": "/bfdprofiles"}, "answer": {"status": 500}})
     crash(lab, node)
     wait_stale(lab, [node])
-    check_metric(lab, "metallb_k8s_client_stale_bool 1")
+    check_metric(lab, "metallb_k8s_client_cache_stale 1")
     lab.cluster.faults.clear()
     wait_stale(lab, [node], False)
-    check_metric(lab, "metallb_k8s_client_stale_bool 0")
+    check_metric(lab, "metallb_k8s_client_cache_stale 0")
     assert lab.owner(address)
 
 

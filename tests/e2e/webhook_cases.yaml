@@ -458,7 +458,7 @@
 - id: l2-conflict-policy
   kind: L2Advertisement
   bad: {conflictPolicy: Maybe}
-  good: {conflictPolicy: Refuse}
+  good: {conflictPolicy: Yield}
   message: 'spec.conflictPolicy'
   schema: true
 - id: l2-spread-connections
@@ -1143,17 +1143,17 @@
   dryRun: true
 - id: metallb-uplink
   kind: MetalLB
-  bad: {speakerConfig: {l2UplinkCheck: 1s, livenessPort: 0}}
-  good: {speakerConfig: {l2UplinkCheck: 1s}}
-  message: 'spec.speakerConfig.l2UplinkCheck: needs the heartbeats'
+  bad: {speakerConfig: {l2UplinkTimeout: 1s, heartbeatPort: 0}}
+  good: {speakerConfig: {l2UplinkTimeout: 1s}}
+  message: 'spec.speakerConfig.l2UplinkTimeout: needs the heartbeats'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
 - id: metallb-heartbeats
   kind: MetalLB
-  bad: {speakerConfig: {livenessTimeout: 30ms}}
-  good: {speakerConfig: {livenessTimeout: 5s}}
-  message: 'spec.speakerConfig.livenessTimeout: "30ms" is not 60ms to'
+  bad: {speakerConfig: {heartbeatTimeout: 30ms}}
+  good: {speakerConfig: {heartbeatTimeout: 5s}}
+  message: 'spec.speakerConfig.heartbeatTimeout: "30ms" is not 60ms to'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true

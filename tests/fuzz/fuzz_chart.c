@@ -13,7 +13,7 @@ static const char resource[] =
 	"'metadata':{'name':'metallb','namespace':'ns','uid':'u'},"
 	"'spec':{'dataPlane':{'enabled':true},'logLevel':'debug','bgpBackend':'frr',"
 	"'nodeSelector':{'a':'b'},'speakerTolerations':[{'operator':'Exists'}],"
-	"'speakerConfig':{'annotations':{'a':'b'},'livenessPort':7000}}}";
+	"'speakerConfig':{'annotations':{'a':'b'},'heartbeatPort':7000}}}";
 
 static void render(struct json_object *map)
 {

@@ -102,15 +102,15 @@ def test_speaker_values():
         "nodeSelector": {"edge": True},
         "tolerations": [{"key": "edge", "operator": "Exists"}],
         "dataPlane": {"enabled": True, "keepConnections": True},
-        "settings": {"memberlistWAN": False, "livenessPort": 0},
+        "settings": {"memberlistWAN": False, "heartbeatPort": 0},
     }
     chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
     spec, box = pod(chart, "speaker"), container(chart, "speaker")
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
-    assert {"--lb-class=lan", "--ml-wan-config=false", "--liveness-port=0"} <= set(box["args"])
+    assert {"--lb-class=lan", "--ml-wan-config=false", "--heartbeat-port=0"} <= set(box["args"])
     assert settings(chart) == {"bgpBackend": "frr", "dataPlane": {"enabled": True, "keepConnections": True}, "loadBalancerClass": "lan"}
-    assert "liveness" not in [port["name"] for port in box["ports"]]
+    assert "heartbeat" not in [port["name"] for port in box["ports"]]
 
 
 @pytest.mark.parametrize("image, expected", [
@@ -223,7 +223,7 @@ def test_names_are_those_of_metallbs_chart():
 @pytest.mark.parametrize(
     "values, words",
     [
-        ({"speaker": {"settings": {"livenessPort": 7946}}}, "use different ports"),
+        ({"speaker": {"settings": {"heartbeatPort": 7946}}}, "use different ports"),
         ({"prometheus": {"metricsPort": "many"}}, "prometheus.metricsPort"),
         ({"controller": {"logLevel": "loud"}}, "controller.logLevel"),
         ({"frrk8s": {"enabled": True}, "speaker": {"frr": {"enabled": True}}}, "exclude each other"),

@@ -165,7 +165,7 @@ def test_unknown_keys_are_warnings(name, paths):
 def test_gossip_on_the_heartbeat_port():
     speaker = container(render(file("gossip-7947")), "speaker")
     assert [port["containerPort"] for port in speaker["ports"] if port["protocol"] == "UDP"] == [7947, 7949]
-    assert "--liveness-port=7949" in speaker["args"]
+    assert "--heartbeat-port=7949" in speaker["args"]
 
 
 def test_webhook_failure_policy():

@@ -30,7 +30,7 @@ def _lab():
     with Cluster(nodes=1, faults=False) as cluster:
         install(cluster)
         # An emulated node can stall for longer than the default timeout.
-        cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"livenessTimeout": "10s"}}}, SYSTEM)
+        cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"heartbeatTimeout": "10s"}}}, SYSTEM)
         set_keeping(cluster, True)
         lab = Lab(cluster)
         lab.backend("web", replicas=1)

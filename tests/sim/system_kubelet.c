@@ -16,7 +16,7 @@ void speaker_pod_put(struct sim *s, unsigned i)
 		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"
 		 "'status':'%s'}]}}",
 		 i, i, n->deleted ? ",'deletionTimestamp':'2026-01-01T00:00:00Z'" : "", n->name,
-		 n->opt.liveness_port ? "liveness" : "monitoring", ip_format(&ip, text),
+		 n->opt.liveness_port ? "heartbeat" : "monitoring", ip_format(&ip, text),
 		 n->ready ? "True" : "False");
 }
 

@@ -665,7 +665,7 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 		("--namespace=" NS),
 		"--ml-labels=app=metallb",
 		"--ml-bindaddr=10.0.0.0",
-		heartbeats ? "--liveness-port=7947" : "--liveness-port=0",
+		heartbeats ? "--heartbeat-port=7947" : "--heartbeat-port=0",
 	};
 	struct err err;
 

@@ -423,10 +423,10 @@ static void reelect_with(struct trial *t, const char *annotation)
 
 static void reelect_after_future(struct trial *t)
 {
-	reelect_with(t, ",'metallb.io/elect-again':'2026-01-01T20:00:00Z'");
+	reelect_with(t, ",'metallb.io/re-elect':'2026-01-01T20:00:00Z'");
 	if (below(&t->s, 2))
 		trial_put_service(t, SVC_MAIN, "", "");
-	reelect_with(t, ",'metallb.io/elect-again':'2026-01-01T12:00:00Z'");
+	reelect_with(t, ",'metallb.io/re-elect':'2026-01-01T12:00:00Z'");
 }
 
 /* ---- several faults ---- */

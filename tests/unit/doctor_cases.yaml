@@ -64,8 +64,8 @@ cases:
   - id: not-installed
     facts: {deployments: {items: []}, daemonsets: {items: []}, lease: null}
     says:
-      - "bad programs: there is no operator of ours in namespace ns"
-      - "bad programs: there is no speaker of ours in namespace ns"
+      - "bad workloads: there is no operator of ours in namespace ns"
+      - "bad workloads: there is no speaker of ours in namespace ns"
       - "unknown leader: not checked: the server does not have it"
   - id: pod-waits
     facts:
@@ -86,8 +86,8 @@ cases:
             spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
             status: {conditions: [{type: Ready, status: "True"}]}
     says:
-      - "bad programs: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
-      - "note programs: 2 of 3 pods of the speaker are Ready"
+      - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
+      - "note workloads: 2 of 3 pods of the speaker are Ready"
   - id: no-node-wanted
     facts:
       daemonsets:
@@ -95,11 +95,11 @@ cases:
           - metadata: {name: speaker, namespace: ns}
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
-    says: ["bad programs: the speaker is wanted on no node"]
+    says: ["bad workloads: the speaker is wanted on no node"]
   - id: may-not-list
     facts: {deployments: you may not list deployments}
     says:
-      - "unknown programs: not checked: you may not list deployments"
+      - "unknown workloads: not checked: you may not list deployments"
       - "unknown metallb: not checked: you may not list deployments"
       - "unknown other-controllers: not checked: you may not list deployments"
 
@@ -167,7 +167,7 @@ cases:
     rights:
       - {account: controller, right: patch services/status, allowed: false}
       - {account: speaker, right: list nodes, allowed: true}
-    says: ["bad rights: controller may not patch services/status"]
+    says: ["bad rbac: controller may not patch services/status"]
   - id: six-rights-missing
     rights:
       - {account: speaker, right: a, allowed: false}
@@ -176,13 +176,13 @@ cases:
       - {account: speaker, right: d, allowed: false}
       - {account: speaker, right: e, allowed: false}
       - {account: speaker, right: f, allowed: false}
-    says: ["bad rights: speaker may not a, speaker may not b, speaker may not c, speaker may not d, speaker may not e and more"]
+    says: ["bad rbac: speaker may not a, speaker may not b, speaker may not c, speaker may not d, speaker may not e and more"]
   - id: own-right-missing
     rights: [{account: "", right: create ipaddresspools, allowed: false}]
-    says: ["note rights: you yourself may not create ipaddresspools"]
+    says: ["note rbac: you yourself may not create ipaddresspools"]
   - id: reviews-not-allowed
     rights: [{account: controller, right: a, allowed: false, problem: you may not ask}]
-    says: ["unknown rights: not checked: you may not ask"]
+    says: ["unknown rbac: not checked: you may not ask"]
 
   # kube-proxy
   - id: ipvs-loose
@@ -233,7 +233,7 @@ cases:
                 spec:
                   containers: [{image: "registry:5000/lb:1", env: [{name: METALLB_ML_SECRET_NAME}], command: [/controller]}]
     says:
-      - "bad programs: there is no operator of ours in namespace ns"
+      - "bad workloads: there is no operator of ours in namespace ns"
       - "bad metallb: MetalLB's controller runs beside us: ns/controller"
   - id: k3s
     facts:
@@ -284,13 +284,13 @@ cases:
     facts:
       events:
         items:
-          - {reason: addressesUneven, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
+          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s1},
              message: node n1 has 7 layer 2 addresses; and more}
-          - {reason: addressesUneven, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s2},
+          - {reason: VIPsUnbalanced, lastTimestamp: "2025-12-31T23:59:30Z", involvedObject: {name: s2},
              message: node n2 has 9 layer 2 addresses; and more}
-          - {reason: addressesEven, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
+          - {reason: VIPsBalanced, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
              message: node n2 has 3 layer 2 addresses}
-    says: ["warning layer2-shares: node n1 has 7 layer 2 addresses"]
+    says: ["warning layer2-balance: node n1 has 7 layer 2 addresses"]
 
   # nodes
   - id: node-in-pool

@@ -66,7 +66,7 @@ static void check_says(json_object *row, json_object *findings)
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
 		json_object *f = json_object_array_get_idx(findings, i);
 		_cleanup_free_ char *got =
-			xasprintf("%s %s: %s", kube_json_str(f, "verdict"),
+			xasprintf("%s %s: %s", kube_json_str(f, "result"),
 				  kube_json_str(f, "check"), kube_json_str(f, "message"));
 
 		if (strncmp(got, "ok ", 3) == 0)
@@ -109,7 +109,7 @@ static void run_case(json_object *base, json_object *row)
 
 	check_says(row, findings);
 	for (size_t i = 0; i < json_object_array_length(findings); i++)
-		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "verdict"),
+		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "result"),
 			      "bad") == 0;
 	assert_int_equal(well, !bad);
 	json_object_put(findings);
@@ -430,7 +430,7 @@ static void test_names_of_a_release(void **state)
 		"{'metadata':{'name':'lb-controller'},'spec':{'template':{'spec':{"
 		"'serviceAccountName':'lb','containers':[{'env':["
 		"{'name':'METALLB_ML_SECRET_NAME','value':'key'},"
-		"{'name':'METALLB_SPEAKER_ACCOUNT','value':'lb-speaker'}]}]}}}}";
+		"{'name':'METALLB_SPEAKER_SERVICE_ACCOUNT','value':'lb-speaker'}]}]}}}}";
 	static const char yaml[] =
 		"kind: Role\nmetadata: {name: r, namespace: metallb-system}\n"
 		"rules:\n- {apiGroups: [''], resources: [secrets], resourceNames: "

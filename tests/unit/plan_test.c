@@ -469,13 +469,13 @@ static void test_address_in_use(void **ctx)
 
 	(void)ctx;
 	put(lab, API_L2ADVERTISEMENT,
-	    "{'metadata':{'namespace':'" NS "','name':'l2'},'spec':{'conflictPolicy':'Refuse'}}");
+	    "{'metadata':{'namespace':'" NS "','name':'l2'},'spec':{'conflictPolicy':'Yield'}}");
 	run(lab, 50 * MS);
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_PROBED);
 	claim_send(lab, "192.0.2.1");
 	run(lab, 2 * S);
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_IN_USE);
-	expect_event(lab, "addressInUse d/web");
+	expect_event(lab, "AddressInUse d/web");
 	run(lab, 8 * S); /* the station has gone */
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_YES);
 	expect_event(lab, "nodeAssigned d/web");
@@ -494,7 +494,7 @@ static void test_conflict(void **ctx)
 	assert_string_equal(buf_str(&lab->events), ""); /* one claim proves nothing */
 	claim_send(lab, "192.0.2.1");
 	run(lab, 10 * MS);
-	expect_event(lab, "addressConflict d/web");
+	expect_event(lab, "AddressConflict d/web");
 	lab_free(lab);
 }
 
@@ -568,7 +568,7 @@ static void test_peers(void **ctx)
 	assert_non_null(bgp_router_find(&lab->router, "good"));
 	assert_null(bgp_router_find(&lab->router, "bad"));
 	assert_non_null(strstr(plan_errors(lab->plan), "spec.holdTime"));
-	expect_event(lab, "configurationError " NS "/bad");
+	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
 	/* not Ready before the session is up, or has had its time */
 	assert_false(plan_is_ready(lab->plan, lab->now));
@@ -592,7 +592,7 @@ static void test_session_not_back(void **ctx)
 	run(lab, 50 * MS);
 	assert_false(plan_is_ready(lab->plan, lab->now + 60 * S));
 	run(lab, 20 * MS);
-	expect_event(lab, "sessionNotBack " NS "/good");
+	expect_event(lab, "BGPSessionNotRestored " NS "/good");
 	lab_free(lab);
 }
 
@@ -607,7 +607,7 @@ static void test_extras(void **ctx)
 	put(lab, API_CONFIGMAP,
 	    "{'metadata':{'namespace':'" NS "','name':'bgpextras'},'data':{'extras':'x'}}");
 	run(lab, 50 * MS);
-	expect_event(lab, "bgpExtrasRefused " NS "/good");
+	expect_event(lab, "BGPExtrasRejected " NS "/good");
 	lab_free(lab);
 }
 

@@ -104,12 +104,12 @@ static void test_ports(void **state)
 		int gossip, metrics;
 		const char *spec, *path, *want;
 	} cases[] = {
-		{7946, 9120, "{}", BOX ".ports[liveness].containerPort", "7947"},
-		{7947, 9120, "{}", BOX ".ports[liveness].containerPort", "7949"},
-		{7947, 9120, "{}", BOX ".args[3]", "--liveness-port=7949"},
-		{7947, 9120, "{\"speakerConfig\":{\"livenessPort\":8000}}",
-		 BOX ".ports[liveness].containerPort", "8000"},
-		{7946, 9120, "{\"speakerConfig\":{\"livenessPort\":0}}", BOX ".ports[liveness]",
+		{7946, 9120, "{}", BOX ".ports[heartbeat].containerPort", "7947"},
+		{7947, 9120, "{}", BOX ".ports[heartbeat].containerPort", "7949"},
+		{7947, 9120, "{}", BOX ".args[3]", "--heartbeat-port=7949"},
+		{7947, 9120, "{\"speakerConfig\":{\"heartbeatPort\":8000}}",
+		 BOX ".ports[heartbeat].containerPort", "8000"},
+		{7946, 9120, "{\"speakerConfig\":{\"heartbeatPort\":0}}", BOX ".ports[heartbeat]",
 		 ""},
 		{7946, 0, "{}", BOX ".ports[metricshttps]", ""},
 	};
@@ -244,9 +244,10 @@ static void test_speaker(void **state)
 		/* what is said is passed on, also when it is the default of today */
 		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", BOX ".args[3]",
 		 "--ml-wan-config=true"},
-		{"{\"speakerConfig\":{\"livenessPort\":7000}}", BOX ".args[3]",
-		 "--liveness-port=7000"},
-		{"{\"speakerGratuitousARPInterval\":\"1m\"}", BOX ".args[3]", "--l2-refresh=1m"},
+		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", BOX ".args[3]",
+		 "--heartbeat-port=7000"},
+		{"{\"speakerGratuitousARPInterval\":\"1m\"}", BOX ".args[3]",
+		 "--l2-refresh-interval=1m"},
 		{"{}", "spec.template.metadata.annotations/metallb.io/exclude-interfaces", ""},
 	};
 
@@ -571,7 +572,8 @@ static void test_overrides_are_given_back(void **state)
 		{"{}", PODS("\"" RENDER_REPLACED "\":\"{\\\"resources\\\":{}}\"", ""), NULL,
 		 ",{\"op\":\"add\",\"path\":\"/spec/template/spec/containers/1/"
 		 "resources\",\"value\":{}}"
-		 ",{\"op\":\"remove\",\"path\":\"/metadata/annotations/metallb.io~1replaced\"}]"},
+		 ",{\"op\":\"remove\",\"path\":\"/metadata/annotations/"
+		 "metallb.io~1original-values\"}]"},
 		{RESOURCES,
 		 PODS("\"" RENDER_REPLACED
 		      "\":\"{\\\"priorityClassName\\\":null,\\\"resources\\\":{}}\"",
@@ -579,7 +581,7 @@ static void test_overrides_are_given_back(void **state)
 		 "{\"resources\":{}}",
 		 ",{\"op\":\"remove\",\"path\":\"/spec/template/spec/priorityClassName\"}"
 		 ",{\"op\":\"add\",\"path\":\"/metadata/annotations/"
-		 "metallb.io~1replaced\",\"value\":"
+		 "metallb.io~1original-values\",\"value\":"
 		 "\"{\\\"resources\\\":{}}\"}]"},
 	};
 	static const char head[] =

@@ -59,16 +59,16 @@ static void test_options(void **state)
 	assert_int_equal(o.liveness_port, 7947);
 	assert_int_equal(o.liveness_timeout, 600 * USEC_PER_MSEC);
 	assert_string_equal(o.daemonset, "speaker");
-	assert_true(
-		parse(&o, no_env, &err, "--node-name=a", "--ignore-exclude-lb", "--l2-refresh=0"));
+	assert_true(parse(&o, no_env, &err, "--node-name=a", "--ignore-exclude-lb",
+			  "--l2-refresh-interval=0"));
 	assert_true(o.ignore_exclude_lb);
 	assert_int_equal(o.refresh, 0);
 	assert_int_equal(o.uplink, 0);
-	assert_true(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-check=1s", NULL));
+	assert_true(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s", NULL));
 	assert_int_equal(o.uplink, USEC_PER_SEC);
-	assert_false(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-check=1s",
-			   "--liveness-port=0"));
-	assert_non_null(strstr(err.msg, "--l2-uplink-check"));
+	assert_false(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s",
+			   "--heartbeat-port=0"));
+	assert_non_null(strstr(err.msg, "--l2-uplink-timeout"));
 	assert_true(parse(&o, pod_env, &err, "--ignore-exclude-lb=false", NULL, NULL));
 	assert_false(o.ignore_exclude_lb);
 	assert_true(parse(&o, pod_env, &err, "--host=192.0.2.1,2001:db8::1", NULL, NULL));
@@ -105,7 +105,7 @@ static void test_options_refused(void **state)
 		const char *arg, *names;
 	} cases[] = {
 		{"--lb-clas=x", "did you mean --lb-class"},
-		{"--l2refresh", "did you mean --l2-refresh"},
+		{"--l2refresh-interval", "did you mean --l2-refresh-interval"},
 		{"--gratuitous-arp-interval=1m", "--gratuitous-arp-interval"},
 		{"--gratuitous-arp-interval=-1", "--gratuitous-arp-interval"},
 		{"--port=70000", "--port"},
@@ -116,17 +116,17 @@ static void test_options_refused(void **state)
 		{"--ml-wan-config=maybe", "--ml-wan-config"},
 		{"--lb-class", "--lb-class"},
 		{"word", "word"},
-		{"--l2-refresh=999ms", "--l2-refresh"},
-		{"--bgp-drain-wait=21s", "--bgp-drain-wait"},
-		{"--bgp-drain-wait=-1s", "--bgp-drain-wait"},
-		{"--bgp-drain-wait=x", "--bgp-drain-wait"},
-		{"--l2-refresh=-1m", "--l2-refresh"},
-		{"--l2-uplink-check=199ms", "--l2-uplink-check"},
-		{"--l2-uplink-check=2m", "--l2-uplink-check"},
-		{"--l2-uplink-check=-1s", "--l2-uplink-check"},
-		{"--l2-uplink-check=on", "--l2-uplink-check"},
-		{"--liveness-port=x", "--liveness-port"},
-		{"--liveness-timeout=59ms", "--liveness-timeout"},
+		{"--l2-refresh-interval=999ms", "--l2-refresh-interval"},
+		{"--bgp-graceful-shutdown-time=21s", "--bgp-graceful-shutdown-time"},
+		{"--bgp-graceful-shutdown-time=-1s", "--bgp-graceful-shutdown-time"},
+		{"--bgp-graceful-shutdown-time=x", "--bgp-graceful-shutdown-time"},
+		{"--l2-refresh-interval=-1m", "--l2-refresh-interval"},
+		{"--l2-uplink-timeout=199ms", "--l2-uplink-timeout"},
+		{"--l2-uplink-timeout=2m", "--l2-uplink-timeout"},
+		{"--l2-uplink-timeout=-1s", "--l2-uplink-timeout"},
+		{"--l2-uplink-timeout=on", "--l2-uplink-timeout"},
+		{"--heartbeat-port=x", "--heartbeat-port"},
+		{"--heartbeat-timeout=59ms", "--heartbeat-timeout"},
 		{"--log-format=xml", "--log-format"},
 		{"--frrk8s-secret-passthrough", "--frrk8s-secret-passthrough"},
 	};

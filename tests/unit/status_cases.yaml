@@ -147,10 +147,10 @@ cases:
       events:
         items:
           - &refused1
-            {reason: sessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
+            {reason: BGPSessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n1": connection refused by 192.0.2.1 port 179'}
           - &refused2
-            {reason: sessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:00Z",
+            {reason: BGPSessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:00Z",
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": connection refused by 192.0.2.1 port 179'}
     names:
       - "BAD BGPPeer tor: session down on n1, n2: connection refused by 192.0.2.1 port 179"
@@ -162,12 +162,12 @@ cases:
       <<: *bgp
       events:
         items:
-          - {reason: sessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
+          - {reason: BGPSessionDown, source: {host: n1}, lastTimestamp: "2025-12-31T23:59:00Z",
              involvedObject: {kind: BGPPeer, name: tor},
              message: '(combined from similar events): node "n1": wrong AS: the peer is in AS 64999, expected AS 64513'}
-          - {reason: sessionUp, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "10"},
+          - {reason: BGPSessionUp, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "10"},
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": BGP session established'}
-          - {reason: sessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "9"},
+          - {reason: BGPSessionDown, source: {host: n2}, lastTimestamp: "2025-12-31T23:59:01Z", metadata: {resourceVersion: "9"},
              involvedObject: {kind: BGPPeer, name: tor}, message: 'node "n2": closed'}
     text: |
       BAD  BGPPeer tor: session down on n1: wrong AS: the peer is in AS 64999,
@@ -265,7 +265,7 @@ cases:
       servicel2statuses: {items: []}
       reasons:
         items:
-          - {reason: addressInUse, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
+          - {reason: AddressInUse, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:58:00Z", message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}
     names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: take the address from that machine"]
   - id: address-conflict
@@ -273,7 +273,7 @@ cases:
     facts:
       reasons:
         items:
-          - {reason: addressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
+          - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:58:00Z", message: "another station, 02:00:00:00:00:01 on interface eth0, claims the address"}
     names: ["a/web (198.51.100.1) has an address conflict: another station, 02:00:00:00:00:01", "Fix: take the address from"]
   - id: conflict-of-an-hour-ago
@@ -281,7 +281,7 @@ cases:
     facts:
       reasons:
         items:
-          - {reason: addressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
+          - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:05:00Z", message: another station claims the address}
     names: [speakers 2 of 2 Ready]
   - id: not-reported
@@ -649,7 +649,7 @@ cases:
     facts:
       reasons:
         items:
-          - {reason: addressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
+          - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
              message: "another station, the speaker of node n2, claims the address"}
     names: ["speakers 2 of 2"]
     contains: "PAST a/web (198.51.100.1) had an address conflict"

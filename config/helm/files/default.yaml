@@ -1290,11 +1290,11 @@ spec:
               conflictPolicy:
                 description: What to do when another machine already uses an address
                   that is to be announced for the first time. Warn (the default) announces
-                  it all the same and reports the conflict; Refuse leaves it to the
+                  it all the same and reports the conflict; Yield leaves it to the
                   other machine. An extension of this implementation.
                 enum:
                 - Warn
-                - Refuse
+                - Yield
                 type: string
               interfaces:
                 description: 'Names of the interfaces to announce on. Empty: all.'
@@ -2891,14 +2891,14 @@ spec:
                       type: string
                     description: Annotations of the pods.
                     type: object
-                  bgpDrainWait:
-                    description: 'When a node stops announcing, routers are told by
-                      the community GRACEFUL_SHUTDOWN, and the routes are withdrawn
-                      so much later. Default: 5s.'
+                  bgpGracefulShutdownTime:
+                    description: 'How long routes are advertised with the GRACEFUL_SHUTDOWN
+                      community (RFC 8326) before a node withdraws them. Default:
+                      5s.'
                     type: string
                   bgpListenPort:
-                    description: 'TCP port for BGP sessions that routers open; 0:
-                      none. Default: 0.'
+                    description: 'TCP port for incoming BGP connections; 0 disables
+                      listening. Default: 0.'
                     type: integer
                   excludeInterfaces:
                     description: Interfaces that layer 2 leaves alone, as regular
@@ -2907,31 +2907,32 @@ spec:
                     items:
                       type: string
                     type: array
-                  ignoreExcludeLB:
-                    description: 'Announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers,
-                      too. Default: false.'
-                    type: boolean
-                  l2Away:
-                    description: 'A node whose speaker restarts keeps its layer 2
-                      addresses for so long at most, and another speaker answers with
-                      its hardware address; 0: they move at once. Default: 120s.'
-                    type: string
-                  l2UplinkCheck:
-                    description: 'Hand layer 2 addresses over when the default gateway
-                      has not answered for about so long; 0: it is not asked. Default:
-                      0.'
-                    type: string
-                  livenessPort:
-                    description: 'UDP port of the heartbeats, the same on all nodes;
-                      0: gossip alone finds dead nodes. Default: 7947.'
+                  heartbeatPort:
+                    description: 'UDP port for heartbeats, which must be the same
+                      on all nodes; 0 leaves failure detection to gossip. Default:
+                      7947.'
                     type: integer
-                  livenessTimeout:
+                  heartbeatTimeout:
                     description: 'Time without a heartbeat before a speaker is declared
                       dead. Default: 600ms.'
                     type: string
+                  ignoreExcludeLB:
+                    description: 'Announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers.
+                      Default: false.'
+                    type: boolean
+                  l2GracefulRestartTime:
+                    description: 'Maximum time that a node retains its layer 2 VIPs,
+                      by proxy ARP from a peer, while its speaker restarts; 0 fails
+                      over immediately. Default: 120s.'
+                    type: string
+                  l2UplinkTimeout:
+                    description: 'Time without a reply from the default gateway before
+                      layer 2 VIPs fail over; 0 disables the uplink check. Default:
+                      0.'
+                    type: string
                   memberlistWAN:
-                    description: 'Gossip with timings for slow networks. Default:
-                      false.'
+                    description: 'Use gossip timers suited to high-latency networks.
+                      Default: false.'
                     type: boolean
                   priorityClassName:
                     description: Priority class of the pods.
@@ -2979,8 +2980,9 @@ spec:
                     type: string
                 type: object
               speakerGratuitousARPInterval:
-                description: 'Announce layer 2 addresses again about this often; 0:
-                  only when they move. Default: 180s.'
+                description: 'Approximate interval between periodic gratuitous ARP
+                  and NDP announcements; 0 announces a VIP only when it moves. Default:
+                  180s.'
                 type: string
               speakerTolerations:
                 description: Taints that the speaker tolerates, in addition to those
@@ -3273,7 +3275,7 @@ rules:
 - apiGroups:
   - ""
   resourceNames:
-  - metallb-address-memory
+  - metallb-allocation-history
   - metallb-excludel2
   - metallb-settings
   - metallb-speaker-history
@@ -3959,7 +3961,7 @@ spec:
           value: controller
         - name: METALLB_ML_SECRET_NAME
           value: memberlist
-        - name: METALLB_SPEAKER_ACCOUNT
+        - name: METALLB_SPEAKER_SERVICE_ACCOUNT
           value: node-speaker
         - name: METALLB_WEBHOOK_DEPLOYMENT
           value: webhook-server

@@ -1,8 +1,8 @@
-bgpDrainWait: bgp-drain-wait
+bgpGracefulShutdownTime: bgp-graceful-shutdown-time
 bgpListenPort: bgp-listen-port
 ignoreExcludeLB: ignore-exclude-lb
-l2Away: l2-away
-l2UplinkCheck: l2-uplink-check
-livenessPort: liveness-port
-livenessTimeout: liveness-timeout
+l2GracefulRestartTime: l2-graceful-restart-time
+l2UplinkTimeout: l2-uplink-timeout
+heartbeatPort: heartbeat-port
+heartbeatTimeout: heartbeat-timeout
 memberlistWAN: ml-wan-config

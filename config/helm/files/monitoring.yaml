@@ -104,7 +104,7 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "sum(metallb_operator_leader_bool)",
+              "expr": "sum(metallb_operator_leader)",
               "legendFormat": "leaders"
             }
           ]
@@ -317,7 +317,7 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "max(metallb_speaker_services_due) - (count(count by (service) (metallb_speaker_announced)) or vector(0))",
+              "expr": "max(metallb_speaker_announceable_services) - (count(count by (service) (metallb_speaker_announced)) or vector(0))",
               "legendFormat": "not announced"
             }
           ]
@@ -501,7 +501,7 @@ data:
           "targets": [
             {
               "refId": "A",
-              "expr": "sum by (reason) (rate(metallb_layer2_dropped[5m]))",
+              "expr": "sum by (reason) (rate(metallb_layer2_dropped_total[5m]))",
               "legendFormat": "dropped: {{reason}}"
             },
             {
@@ -788,7 +788,7 @@ spec:
         * 100 > 95
       labels:
         severity: warning
-    - alert: MetalLBAddressFamilyNearlyUsed
+    - alert: MetalLBAddressFamilyNearlyExhausted
       annotations:
         message: more than 90 % of the {{ $labels.family }} addresses of pool {{ $labels.pool
           }} are in use
@@ -811,8 +811,8 @@ spec:
       annotations:
         message: '{{ $value }} Services have a ready pod and an address that no node
           has announced for more than 1 minute. kubectl metallb status names them'
-      expr: max(metallb_speaker_services_due) - (count(count by (service) (metallb_speaker_announced))
-        or vector(0)) > 0
+      expr: max(metallb_speaker_announceable_services) - (count(count by (service)
+        (metallb_speaker_announced)) or vector(0)) > 0
       for: 1m
       labels:
         severity: critical
@@ -820,7 +820,7 @@ spec:
       annotations:
         message: 'no replica of the operator has led for more than 1 minute: no Service
           gets an address'
-      expr: sum(metallb_operator_leader_bool) == 0
+      expr: sum(metallb_operator_leader) == 0
       for: 1m
       labels:
         severity: critical

@@ -90,7 +90,7 @@ spec:
             - name: memberlist-udp
               containerPort: 7946
               protocol: UDP
-            - name: liveness
+            - name: heartbeat
               containerPort: 7947
               protocol: UDP
           livenessProbe:

@@ -24,7 +24,7 @@
 {{- $_ := set $env "METALLB_DEPLOYMENT" (print $full "-controller") }}
 {{- $_ := set $env "METALLB_DAEMONSET" (print $full "-speaker") }}
 {{- $_ := set $env "METALLB_ML_SECRET_NAME" (include "metallb.gossipSecret" $) }}
-{{- $_ := set $env "METALLB_SPEAKER_ACCOUNT" (include "metallb.account" (dict "root" $ "program" "speaker")) }}
+{{- $_ := set $env "METALLB_SPEAKER_SERVICE_ACCOUNT" (include "metallb.account" (dict "root" $ "program" "speaker")) }}
 {{- if eq $c.webhookMode "onlywebhook" }}
 {{- $container := first $o.spec.template.spec.containers }}
 {{- $_ := set $container "ports" (append $container.ports (dict "name" "webhook-server" "containerPort" 9443)) }}

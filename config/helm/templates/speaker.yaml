@@ -16,15 +16,15 @@ resource. The resource cannot be a template, because Helm resolves all kinds bef
 {{- $gossip := int $s.memberlist.mlBindPort }}
 {{- $flags := dict
   "ignore-exclude-lb" $s.ignoreExcludeLB
-  "liveness-port" (ternary 7949 7947 (eq $gossip 7947))
+  "heartbeat-port" (ternary 7949 7947 (eq $gossip 7947))
   "ml-wan-config" $s.wanConfig }}
 {{- range $field, $flag := .Files.Get "files/flags.yaml" | fromYaml }}
 {{- $value := index $s.settings $field }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (toString $value) }}{{ end }}
 {{- end }}
-{{- $ports := dict "memberlist-tcp" $gossip "memberlist-udp" $gossip "liveness" (int (index $flags "liveness-port")) }}
-{{- if eq $ports.liveness $gossip }}
-{{- fail (printf "speaker.settings.livenessPort and speaker.memberlist.mlBindPort are both %d; use different ports" $gossip) }}
+{{- $ports := dict "memberlist-tcp" $gossip "memberlist-udp" $gossip "heartbeat" (int (index $flags "heartbeat-port")) }}
+{{- if eq $ports.heartbeat $gossip }}
+{{- fail (printf "speaker.settings.heartbeatPort and speaker.memberlist.mlBindPort are both %d; use different ports" $gossip) }}
 {{- end }}
 
 {{- /* These labels also select MetalLB's speakers during a migration. */}}

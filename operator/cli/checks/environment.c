@@ -283,12 +283,12 @@ void doctor_check_shares(struct doctor *d)
 		json_object *e = doctor_item(events, i);
 		const char *text = kube_json_str(e, "message");
 
-		if (strcmp(kube_json_str(e, "reason"), "addressesUneven") != 0 ||
-		    !is_of_late(d, e) || is_over(events, e, "addressesEven", " has "))
+		if (strcmp(kube_json_str(e, "reason"), "VIPsUnbalanced") != 0 ||
+		    !is_of_late(d, e) || is_over(events, e, "VIPsBalanced", " has "))
 			continue;
 		n++;
 		doctor_say(d, WARN,
-			   "kubectl metallb even-out; open connections of addresses that move end",
+			   "kubectl metallb rebalance; open connections of addresses that move end",
 			   "%.*s", (int)strcspn(text, ";"), text);
 	}
 	if (events && n == 0)

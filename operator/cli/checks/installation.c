@@ -69,7 +69,7 @@ void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const c
 	va_end(ap);
 	d->n_bad += verdict == BAD;
 	set(o, "check", d->check);
-	set(o, "verdict", names[verdict]);
+	set(o, "result", names[verdict]);
 	set(o, "message", message);
 	set(o, "fix", fix ? fix : "");
 	json_object_array_add(d->findings, o);
@@ -552,17 +552,17 @@ static const struct {
 } checks[] = {
 	{"crds", doctor_check_crds, false},
 	{"node-health", doctor_check_node_health, false},
-	{"programs", check_programs, false},
+	{"workloads", check_programs, false},
 	{"rollout", check_rollout, false},
 	{"leader", check_leader, false},
 	{"webhook", check_webhook, false},
-	{"rights", check_rights, false},
+	{"rbac", check_rights, false},
 	{"kube-proxy", doctor_check_kube_proxy, true},
 	{"metallb", doctor_check_metallb, false},
 	{"other-controllers", doctor_check_others, false},
 	{"speaker-ports", doctor_check_ports, false},
 	{"rp-filter", doctor_check_rp_filter, false},
-	{"layer2-shares", doctor_check_shares, false},
+	{"layer2-balance", doctor_check_shares, false},
 	{"node-addresses", doctor_check_nodes, true},
 	{"clocks", doctor_check_clocks, true},
 	{"configuration", check_config, false},

@@ -34,7 +34,7 @@ static const struct {
 static void print_finding(json_object *f, bool coloured)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(looks); i++) {
-		if (strcmp(looks[i].verdict, get(f, "verdict")) != 0)
+		if (strcmp(looks[i].verdict, get(f, "result")) != 0)
 			continue;
 		terminal_write_trusted(coloured ? looks[i].colour : "");
 		terminal_printf(stdout, "%-4s", looks[i].shown);

@@ -143,7 +143,8 @@ json_object *rights_names(json_object *deployment)
 		return NULL;
 	names = json_object_new_object();
 	set(names, "serviceaccounts/controller", kube_json_str(pod, "serviceAccountName"));
-	set(names, "serviceaccounts/node-speaker", variable(box, "METALLB_SPEAKER_ACCOUNT"));
+	set(names, "serviceaccounts/node-speaker",
+	    variable(box, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
 	set(names, "serviceaccounts/webhook-server", webhooks);
 	set(names, "deployments/controller", kube_meta_str(deployment, "name"));
 	set(names, "deployments/webhook-server", webhooks);

@@ -155,7 +155,7 @@ bool served_last_move(const struct served *s, const struct meta *service, const 
 void served_explain_move(const struct served *s, const char *from, struct buf *why);
 
 enum served_conflict { CONFLICT_NONE, CONFLICT_PAST, CONFLICT_ACTIVE };
-/* Evaluates the Service's recent addressConflict Events, and appends the conflicting host. */
+/* Evaluates the Service's recent AddressConflict Events, and appends the conflicting host. */
 enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
 				     struct buf *why);
 

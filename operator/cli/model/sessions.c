@@ -1,6 +1,6 @@
 /*
  * Reads BGP session states from BGPSession objects. For a session without one, falls back to the
- * latest sessionUp or sessionDown Event for that node and peer.
+ * latest BGPSessionUp or BGPSessionDown Event for that node and peer.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -95,7 +95,8 @@ static void events_read(struct served *s, const struct table *known, struct tabl
 		_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
 		usec_t at, before;
 
-		if ((strcmp(reason, "sessionDown") != 0 && strcmp(reason, "sessionUp") != 0) ||
+		if ((strcmp(reason, "BGPSessionDown") != 0 &&
+		     strcmp(reason, "BGPSessionUp") != 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) ||
 		    table_find(known, key) || !served_peer_runs(s, peer, node))
 			continue;
@@ -118,7 +119,7 @@ void served_find_sessions(struct served *s)
 	table_for_each (&last, entry) {
 		json_object *e = entry->value;
 
-		if (strcmp(kube_json_str(e, "reason"), "sessionDown") == 0)
+		if (strcmp(kube_json_str(e, "reason"), "BGPSessionDown") == 0)
 			session_add(s, doctor_text(e, "involvedObject", "name"),
 				    doctor_text(e, "source", "host"), error_of(e));
 	}

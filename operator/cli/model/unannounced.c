@@ -155,7 +155,7 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 				     struct buf *why)
 {
 	const struct meta *meta = &service->svc->obj.meta;
-	const char *text = event_of(s, meta, "addressConflict", s->d->f->now - HISTORY_AGE);
+	const char *text = event_of(s, meta, "AddressConflict", s->d->f->now - HISTORY_AGE);
 
 	if (!text)
 		return CONFLICT_NONE;
@@ -165,7 +165,7 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
 	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
 	if (strstr(text, "the speaker of node") ||
-	    !event_of(s, meta, "addressConflict", s->d->f->now - CONFLICT_AGE))
+	    !event_of(s, meta, "AddressConflict", s->d->f->now - CONFLICT_AGE))
 		return CONFLICT_PAST;
 	return CONFLICT_ACTIVE;
 }
@@ -175,7 +175,7 @@ static bool explain_silence(const struct served *s, const struct served_service 
 			    const struct outcome *v, struct buf *why, struct buf *fix)
 {
 	const struct meta *meta = &service->svc->obj.meta;
-	const char *in_use = event_of(s, meta, "addressInUse", 0);
+	const char *in_use = event_of(s, meta, "AddressInUse", 0);
 	const char *failed = event_of(s, meta, "announceFailed", 0);
 
 	if (in_use) {

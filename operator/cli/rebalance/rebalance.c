@@ -1,7 +1,7 @@
 /*
- * `kubectl metallb even-out`: rebalances layer 2 VIPs. Speakers do not preempt, so one node may own
- * most VIPs after a rolling reboot. This command annotates the Services of overloaded nodes one at
- * a time, which makes the speakers re-elect the owner.
+ * `kubectl metallb rebalance`: rebalances layer 2 VIPs. Speakers do not preempt, so one node may
+ * own most VIPs after a rolling reboot. This command annotates the Services of overloaded nodes one
+ * at a time, which makes the speakers re-elect the owner.
  */
 #include <json-c/json.h>
 #include <stdio.h>
@@ -151,7 +151,7 @@ static bool elect_again(struct evening *e, struct held *h)
 	const char *now = h->node;
 	char time[32];
 	_cleanup_free_ char *body =
-		xasprintf("{\"metadata\":{\"annotations\":{\"metallb.io/elect-again\":\"%s\"}}}",
+		xasprintf("{\"metadata\":{\"annotations\":{\"metallb.io/re-elect\":\"%s\"}}}",
 			  clock_format_rfc3339(clock_wall(), time));
 
 	h->tried = true;

@@ -11,9 +11,9 @@
 
 /* Ordered by impact, so that root causes appear before their symptoms. */
 static const char *const checks[] = {
-	"crds",         "metallb",       "node-health", "programs",      "leader",
-	"bgp-sessions", "announced",     "services",    "kube-proxy",    "speaker-ports",
-	"rp-filter",    "configuration", "rollout",     "layer2-shares",
+	"crds",         "metallb",       "node-health", "workloads",      "leader",
+	"bgp-sessions", "announced",     "services",    "kube-proxy",     "speaker-ports",
+	"rp-filter",    "configuration", "rollout",     "layer2-balance",
 };
 
 static void set(json_object *o, const char *key, json_object *value)
@@ -47,7 +47,7 @@ static json_object *pick(json_object *findings, const char *verdict, const char 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
 		json_object *from = json_object_array_get_idx(findings, i), *to;
 
-		if (strcmp(kube_json_str(from, "verdict"), verdict) != 0 ||
+		if (strcmp(kube_json_str(from, "result"), verdict) != 0 ||
 		    (check && strcmp(kube_json_str(from, "check"), check) != 0))
 			continue;
 		to = json_object_new_object();
