@@ -89,12 +89,12 @@ static size_t pick_classes(const struct pool_work *p, uint8_t *seen, size_t n_cl
 	return n;
 }
 
-/* Returns a class representative that conflicts with `adv`, or NULL. */
+/* Returns an older representative that conflicts with `adv`, or NULL. b->advs is sorted by age. */
 static const struct adv_work *find_conflict(const struct build *b, struct memory *m,
 					    struct adv_work *const *older, size_t n,
 					    const struct adv_work *adv, enum families f)
 {
-	for (size_t i = 0; i < n && older[i]->in != adv->in; i++)
+	for (size_t i = 0; i < n && older[i] < adv; i++)
 		if (!older[i]->bad && conflict_known(b, m, older[i], adv, f))
 			return older[i];
 	return NULL;

@@ -673,6 +673,23 @@ static void lookups(void **state)
 	clear(&g);
 }
 
+/* Objects with the same creation time are ordered by name. */
+static void local_pref_conflict_rejects_only_the_newest(void **state)
+{
+	struct fixture f = {0};
+
+	(void)state;
+	add(&f, V1, "IPAddressPool", "p", "{\"addresses\":[\"10.0.0.0/24\"]}");
+	add(&f, V1, "BGPAdvertisement", "a", "{\"localPref\":100}");
+	add(&f, V1, "BGPAdvertisement", "b", "{\"localPref\":100}");
+	add(&f, V1, "BGPAdvertisement", "c", "{\"localPref\":200}");
+	build(&f);
+	assert_int_equal(f.report->n_findings, 1);
+	assert_string_equal(f.report->findings[0].obj->meta.name, "c");
+	assert_int_equal(f.cfg->n_bgpadvs, 2);
+	clear(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -684,6 +701,7 @@ int main(void)
 		cmocka_unit_test(a_bad_peer_stands_alone),
 		cmocka_unit_test(a_speaker_sees_its_own),
 		cmocka_unit_test(lookups),
+		cmocka_unit_test(local_pref_conflict_rejects_only_the_newest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
