@@ -331,7 +331,9 @@ static void pod_ips_encode(struct buf *out, const void *base)
 /* Returns member `value` of the list entry named `name`, or NULL. */
 static const char *named_value(json_object *list, const char *name, const char *value)
 {
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
+	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+
+	for (size_t i = 0; i < n; i++) {
 		json_object *item = json_object_array_get_idx(list, i);
 		json_object *text = decode_member(item, "name");
 

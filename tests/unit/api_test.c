@@ -282,6 +282,10 @@ static void core_kinds_are_decoded(void **state)
 	assert_string_equal(p->phase, "");
 	api_object_free(&p->obj);
 
+	p = decode_ok(API_POD, "{" META ",\"spec\":{\"containers\":[{\"env\":{},\"ports\":1}]}}");
+	assert_false(p->heartbeats);
+	api_object_free(&p->obj);
+
 	struct configmap *c = decode_ok(API_CONFIGMAP, "{" META ",\"data\":{\"a\":\"b\"}}");
 
 	assert_string_equal(labels_get(&c->data, "a"), "b");
