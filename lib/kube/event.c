@@ -174,6 +174,9 @@ static void on_written(void *user, const struct kube_result *result)
 	} else if (result->status == 404 && e->written > 0) {
 		e->written = 0; /* The Event has expired; recreate it. */
 		job_wait(j, 0);
+	} else if (result->status == 409 && e->written == 0 && j->tries <= TRIES_MAX) {
+		e->written = 1; /* An earlier create succeeded, but its response was lost. */
+		job_wait(j, 0);
 	} else if (may_retry(j, result)) {
 		job_wait(j, clock_now() + (RETRY_DELAY << j->tries) + result->retry_after);
 	} else if (ns_is_going(result)) {
