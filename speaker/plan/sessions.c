@@ -383,7 +383,10 @@ bool sessions_are_settled(struct sessions *s, bool late)
 
 	if (missing && late)
 		missing_tell(s, missing);
-	return !missing && ((!s->routes_dirty && s->frrk8s_clean) || late);
+	if (missing || (!late && (s->routes_dirty || !s->frrk8s_clean)))
+		return false;
+	s->past = (struct readiness_past){0};
+	return true;
 }
 
 void sessions_note(const struct sessions *s, usec_t wall, struct buf *out)

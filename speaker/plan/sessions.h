@@ -52,7 +52,8 @@ bool sessions_want_past(const struct sessions *s);
 void sessions_set_past(struct sessions *s, const struct readiness_past *past);
 /*
  * Reports whether all sessions are established and have advertised their routes. After the startup
- * timeout (`late`), only the sessions in the handover note must be established.
+ * timeout (`late`), only the sessions in the handover note must be established. Discards the
+ * note when it returns true.
  */
 bool sessions_are_settled(struct sessions *s, bool late);
 /* Formats the handover note for the next speaker into `out`. The note may be empty. */

@@ -596,6 +596,27 @@ static void test_session_not_back(void **ctx)
 	lab_free(lab);
 }
 
+/* Once Ready, a speaker hands over its own sessions and not those of its predecessor. */
+static void test_handover_note_is_dropped_when_ready(void **ctx)
+{
+	const char *const names[] = {"good"};
+	struct lab *lab = lab_new();
+	struct buf note = {0};
+
+	(void)ctx;
+	plan_set_past(lab->plan, &(struct readiness_past){0, {names, 1}});
+	run(lab, 50 * MS);
+	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
+	put(lab, API_BGPPEER,
+	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
+	    "'peerAddress':'10.0.0.1'}}");
+	run(lab, 50 * MS);
+	sessions_note(plan_sessions(lab->plan), 3600 * S, &note);
+	assert_string_equal(buf_str(&note), "");
+	buf_fini(&note);
+	lab_free(lab);
+}
+
 static void test_extras(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -771,6 +792,7 @@ int main(void)
 		cmocka_unit_test(test_bgp_waits_for_kube_proxy),
 		cmocka_unit_test(test_peers),
 		cmocka_unit_test(test_session_not_back),
+		cmocka_unit_test(test_handover_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
 		cmocka_unit_test(test_rival),
