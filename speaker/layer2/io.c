@@ -54,8 +54,6 @@ struct l2_io {
 	struct port **ports;
 	size_t n_ports, cap_ports;
 	struct memberships *memberships;
-	struct responder_group *failed; /* failed joins to retry */
-	size_t n_failed, cap_failed;
 	int closing[CLOSING_MAX]; /* unused sockets; see on_close() */
 	size_t n_closing;
 	ev_timer timer, retry, closer;
@@ -105,8 +103,6 @@ static void groups_flush(struct l2_io *io)
 			continue;
 		log_warn("layer2: cannot join group, trying again", "ifindex", log_int(g.ifindex),
 			 "error", strerror(-r), NULL);
-		ARRAY_GROW(io->failed, io->n_failed, io->cap_failed);
-		io->failed[io->n_failed++] = g;
 		ev_timer_again(io->loop, &io->retry);
 	}
 }
@@ -334,24 +330,13 @@ void l2_io_set_links(struct l2_io *io, const struct links *links)
 static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct l2_io *io = w->data;
-	struct responder_group *failed = io->failed;
-	size_t n = io->n_failed;
 
 	(void)revents;
 	ev_timer_stop(loop, w);
-	io->failed = NULL;
-	io->n_failed = io->cap_failed = 0;
 	for (size_t i = 0; i < io->n_ports; i++)
 		port_sync(io->ports[i]);
-	for (size_t i = 0; i < n; i++) {
-		if (!port_find(io, failed[i].ifindex) ||
-		    memberships_join(io->memberships, failed[i].ifindex, &failed[i].group) == 0)
-			continue;
-		ARRAY_GROW(io->failed, io->n_failed, io->cap_failed);
-		io->failed[io->n_failed++] = failed[i];
+	if (memberships_retry(io->memberships) > 0)
 		ev_timer_again(loop, w);
-	}
-	free(failed);
 }
 
 /* ---- lifecycle ---- */
@@ -387,7 +372,6 @@ struct l2_io *l2_io_free(struct l2_io *io)
 		close(io->closing[--io->n_closing]);
 	free(io->ports);
 	memberships_free(io->memberships);
-	free(io->failed);
 	free(io);
 	return NULL;
 }

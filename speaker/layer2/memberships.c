@@ -23,7 +23,7 @@ struct holder {
 
 struct member {
 	struct ipv6_mreq req;
-	struct holder *holder;
+	struct holder *holder; /* NULL while the join is pending */
 };
 
 struct memberships {
@@ -85,39 +85,56 @@ static struct ipv6_mreq request_of(unsigned ifindex, const struct ip *group)
 	return req;
 }
 
-int memberships_join(struct memberships *m, unsigned ifindex, const struct ip *group)
+static int member_join(struct memberships *m, struct member *member)
 {
-	struct ipv6_mreq req = request_of(ifindex, group);
 	struct holder *h = NULL;
 	int r;
 
-	if (table_find_n(&m->members, &req, sizeof(req)))
+	if (member->holder)
 		return 0;
 	r = holder_get(m, &h);
 	if (r < 0)
 		return r;
 	assert(h);
-	if (setsockopt(h->fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &req, sizeof(req)) < 0)
+	if (setsockopt(h->fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &member->req, sizeof(member->req)) < 0)
 		return -errno;
-	struct member *member = xcalloc(1, sizeof(*member));
-
-	*member = (struct member){req, h};
+	member->holder = h;
 	h->n++;
-	table_set_n(&m->members, &req, sizeof(req), member);
 	return 0;
+}
+
+int memberships_join(struct memberships *m, unsigned ifindex, const struct ip *group)
+{
+	struct ipv6_mreq req = request_of(ifindex, group);
+	struct member *member = table_find_n(&m->members, &req, sizeof(req));
+
+	if (!member) {
+		member = xcalloc(1, sizeof(*member));
+		member->req = req;
+		table_set_n(&m->members, &req, sizeof(req), member);
+	}
+	return member_join(m, member);
+}
+
+size_t memberships_retry(struct memberships *m)
+{
+	size_t pending = 0;
+
+	table_for_each (&m->members, e)
+		pending += member_join(m, e->value) < 0;
+	return pending;
 }
 
 void memberships_leave(struct memberships *m, unsigned ifindex, const struct ip *group)
 {
 	struct ipv6_mreq req = request_of(ifindex, group);
-	struct member *member = table_del_n(&m->members, &req, sizeof(req));
+	_cleanup_free_ struct member *member = table_del_n(&m->members, &req, sizeof(req));
 
-	if (!member)
+	if (!member || !member->holder)
 		return;
 	/*
 	 * Leave even if the interface was deleted, because the socket still holds the membership.
 	 */
 	setsockopt(member->holder->fd, IPPROTO_IPV6, IPV6_LEAVE_GROUP, &req, sizeof(req));
 	member->holder->n--;
-	free(member);
 }
