@@ -165,7 +165,10 @@ static bool parse_line(struct memory *m, char *line, usec_t wall)
 	}
 	if (ips.n == 0)
 		return false;
-	memory_add(m, key, &ips, (usec_t)s * USEC_PER_SEC);
+	const struct entry *e = table_find(&m->by_key, key);
+
+	if (!e || e->since <= (usec_t)s * USEC_PER_SEC)
+		memory_add(m, key, &ips, (usec_t)s * USEC_PER_SEC);
 	return true;
 }
 

@@ -29,7 +29,7 @@ void memory_del(struct memory *m, const char *key);
 size_t memory_count(const struct memory *m);
 /* Drops expired entries and appends the rest, oldest first, as lines of "SECONDS KEY IP[ IP]". */
 void memory_format(struct memory *m, usec_t wall, struct buf *out);
-/* Adds the entries in text written by memory_format(). Returns the number of invalid lines. */
+/* Merges text from memory_format(); the newer entry wins. Returns the number of invalid lines. */
 size_t memory_parse(struct memory *m, const char *text, usec_t wall);
 
 #endif

@@ -11,6 +11,8 @@
 struct remember {
 	const struct parts *p;
 	bool loaded, exists, dirty;
+	bool read_failed; /* A write would discard the stored records. */
+	usec_t read_at;   /* wall-clock time of the last retry */
 };
 
 void remember_load(struct remember *m, const struct kube_result *answer, usec_t wall)
@@ -19,6 +21,7 @@ void remember_load(struct remember *m, const struct kube_result *answer, usec_t 
 
 	m->loaded = true;
 	m->exists = answer->ok;
+	m->read_failed = !answer->ok && answer->status != 404;
 	if (answer->ok) {
 		struct json_object *data = kube_json_get(answer->body, "data");
 		size_t bad = memory_parse(memory, kube_json_str(data, CONFIGMAP_KEY), wall);
@@ -29,7 +32,8 @@ void remember_load(struct remember *m, const struct kube_result *answer, usec_t 
 			news_log(m->p->news, LOG_WARN,
 				 "lines of ConfigMap " RECONCILE_MEMORY_NAME " cannot be read",
 				 "lines", n, NULL);
-	} else if (answer->status != 404) {
+	} else if (m->read_failed) {
+		parts_touch(m->p, RECONCILE_MEMORY, RECONCILE_MEMORY_NAME);
 		news_log(m->p->news, LOG_ERROR, "cannot read the remembered addresses", "error",
 			 answer->message, NULL);
 	}
@@ -40,12 +44,17 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	struct remember *m = user;
 	_cleanup_(buf_fini) struct buf text = {0};
 
+	step->ref = (struct kube_ref){&kube_configmaps, m->p->spec->ns, key, NULL};
+	if (m->read_failed) {
+		m->read_at = m->p->epoch + now;
+		step->verb = KEEP_GET;
+		return;
+	}
 	if (!m->dirty)
 		return;
 	m->dirty = false;
 	memory_format(balancers_memory(m->p->balancers), m->p->epoch + now, &text);
 	step->verb = m->exists ? KEEP_MERGE : KEEP_CREATE_NAMED;
-	step->ref = (struct kube_ref){&kube_configmaps, m->p->spec->ns, key, NULL};
 	buf_json(&step->body,
 		 "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':%s,"
 		 "'labels':{'app':'metallb'}},'data':{'" CONFIGMAP_KEY "':%s}}",
@@ -57,7 +66,11 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 	struct remember *m = user;
 
 	(void)key;
-	(void)verb;
+	if (verb == KEEP_GET) {
+		if (answer->ok || answer->status == 404)
+			remember_load(m, answer, m->read_at);
+		return;
+	}
 	m->dirty |= !answer->ok;
 	if (answer->ok || answer->status == 404 || answer->status == 409)
 		m->exists = answer->status != 404;

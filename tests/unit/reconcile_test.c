@@ -506,6 +506,44 @@ static void test_memory(void **ctx)
 	lab_free(lab);
 }
 
+/* After a failed GET, the stored records are fetched again and merged before any write. */
+static void test_failed_read_preserves_records(void **ctx)
+{
+	struct json_object *map =
+		parse("{'data':{'addresses':'86400 d/old 192.0.2.7\\n86400 d/web 192.0.2.8\\n'}}");
+	const struct kube_result results[] = {
+		{.status = 500, .message = "internal error"},
+		{.ok = true, .status = 200, .message = "", .body = map},
+	};
+	struct lab *lab = lab_new(true);
+	struct keep *records = lab->keeps[RECONCILE_MEMORY];
+	struct keep_step step;
+	const char *key;
+
+	(void)ctx;
+	put_pool(lab, 1, "192.0.2.0/24", 0);
+	put_service(lab, "web", "");
+	listed(lab);
+	reconcile_remembered(lab->reconcile, &results[0], lab->now, DAY + lab->now);
+	run(lab, 100 * MS);
+	expect(&lab->wrote, "web: 192.0.2.0 Allocated; ");
+	world_remove(lab->world, API_SERVICE, "d/web");
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
+		lab->now += 60 * S;
+		assert_true(keep_next(records, lab->now, &key, &step));
+		assert_int_equal(step.verb, KEEP_GET);
+		keep_step_fini(&step);
+		keep_done(records, RECONCILE_MEMORY_NAME, &results[i], lab->now);
+	}
+	assert_true(keep_next(records, lab->now + 60 * S, &key, &step));
+	assert_int_equal(step.verb, KEEP_MERGE);
+	assert_non_null(strstr(buf_str(&step.body), "d/old 192.0.2.7"));
+	assert_non_null(strstr(buf_str(&step.body), "d/web 192.0.2.0"));
+	keep_step_fini(&step);
+	json_object_put(map);
+	lab_free(lab);
+}
+
 /* Some API servers keep no conditions of Services: asked for once, then never again. */
 static void test_dropped_conditions(void **ctx)
 {
@@ -534,6 +572,7 @@ int main(void)
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_memory),
+		cmocka_unit_test(test_failed_read_preserves_records),
 		cmocka_unit_test(test_dropped_conditions),
 	};
 
