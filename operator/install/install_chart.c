@@ -51,6 +51,7 @@ bool install_settle_owner(struct install_plan *p, struct keep_step *step)
 	struct json_object *map = install_live(p, &kube_configmaps, RENDER_CHART);
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
-	return map && live && render_chart_owner(map, live, &step->body) &&
+	return map && live && !render_is_unmanaged(live) &&
+	       render_chart_owner(map, live, &step->body) &&
 	       install_step(p, step, KEEP_MERGE, &kube_daemonsets, p->options->daemonset, NULL);
 }

@@ -440,12 +440,33 @@ static void test_each_reason(void **state)
 	}
 }
 
+/* Otherwise, uninstalling the chart would delete the DaemonSet. */
+static void test_chart_does_not_own_unmanaged_daemonset(void **state)
+{
+	(void)state;
+	for (int unmanaged = 0; unmanaged <= 1; unmanaged++) {
+		struct server s;
+
+		install(&s);
+		if (unmanaged)
+			edit_unmanaged(&s);
+		install_chart(&s);
+		settle(&s);
+		struct json_object *meta =
+			kube_json_get(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), "metadata");
+
+		assert_int_equal(!kube_json_get(meta, "ownerReferences"), unmanaged);
+		finish(&s);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_from_nothing_and_back),
 		cmocka_unit_test(test_withdraws_first),
 		cmocka_unit_test(test_each_reason),
+		cmocka_unit_test(test_chart_does_not_own_unmanaged_daemonset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
