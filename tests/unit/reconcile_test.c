@@ -544,6 +544,29 @@ static void test_failed_read_preserves_records(void **ctx)
 	lab_free(lab);
 }
 
+static void test_external_ips_change_moves_claim(void **ctx)
+{
+	struct lab *lab = lab_new(false);
+
+	(void)ctx;
+	put_pool(lab, 1, "192.0.2.1-192.0.2.3", 0);
+	listed(lab);
+	for (int i = 1; i <= 2; i++) {
+		_cleanup_free_ char *text =
+			xasprintf("{'metadata':{'namespace':'d','name':'other'},'spec':"
+				  "{'type':'ClusterIP','externalIPs':['192.0.2.%d']}}",
+				  i);
+
+		put(lab, API_SERVICE, text);
+		run(lab, 100 * MS);
+	}
+	put_service(lab, "a", "");
+	put_service(lab, "b", "");
+	run(lab, 100 * MS);
+	expect(&lab->wrote, "a: 192.0.2.1 Allocated; b: 192.0.2.3 Allocated; ");
+	lab_free(lab);
+}
+
 /* Some API servers keep no conditions of Services: asked for once, then never again. */
 static void test_dropped_conditions(void **ctx)
 {
@@ -573,6 +596,7 @@ int main(void)
 		cmocka_unit_test(test_adoption_precedes_queued_work),
 		cmocka_unit_test(test_memory),
 		cmocka_unit_test(test_failed_read_preserves_records),
+		cmocka_unit_test(test_external_ips_change_moves_claim),
 		cmocka_unit_test(test_dropped_conditions),
 	};
 
