@@ -33,12 +33,15 @@ struct metric {
 
 static struct metric **metrics;
 static size_t n_metrics, cap_metrics;
+static usec_t started; /* wall-clock time of the first registration, which happens at startup */
 
 struct metric *metric_new(enum metric_type type, const char *name, const char *help,
 			  const char *const *labels, const double *buckets, size_t n_buckets)
 {
 	struct metric *m = xcalloc(1, sizeof(*m));
 
+	if (!started)
+		started = clock_wall();
 	m->type = type;
 	m->name = name;
 	m->help = help;
@@ -231,13 +234,15 @@ static void format_histogram(struct buf *out, const struct metric *m, const stru
 
 static void format_process(struct buf *out)
 {
-	static usec_t started;
 	struct rusage ru;
 	long pages = 0;
 	FILE *f;
 
-	if (!started)
-		started = clock_wall();
+	buf_printf(out,
+		   "# HELP process_start_time_seconds Start time of the process as Unix time.\n"
+		   "# TYPE process_start_time_seconds gauge\n"
+		   "process_start_time_seconds %lld\n",
+		   (long long)(started / USEC_PER_SEC));
 	getrusage(RUSAGE_SELF, &ru);
 	double cpu = (double)(ru.ru_utime.tv_sec + ru.ru_stime.tv_sec) +
 		     (double)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec) / 1e6;

@@ -504,6 +504,9 @@ static void test_metrics(void **state)
 	assert_null(strstr(buf_str(&out), "1.2.3.5"));
 	assert_non_null(strstr(buf_str(&out), "lat_bucket{le=\"1\"} 1\n"));
 	assert_non_null(strstr(buf_str(&out), "lat_bucket{le=\"+Inf\"} 1\nlat_sum 0.5\n"));
+	const char *start = strstr(buf_str(&out), "\nprocess_start_time_seconds ");
+	assert_non_null(start);
+	assert_in_range(strtoll(strchr(start, ' '), NULL, 10), 1, clock_wall() / USEC_PER_SEC);
 	buf_fini(&out);
 	metrics_reset();
 }
