@@ -83,8 +83,11 @@ def test_unused_port_is_rejected(lab, kind, port):
     for vip in lab.vips:
         with open_socket(lab, vip, kind) as sock, pytest.raises(ConnectionRefusedError):
             sock.connect((vip, port))
-            sock.send(b"x")
-            sock.recv(1)
+            # Linux sends a host one ICMP error per second, and earlier traffic may have used up the burst.
+            for _ in range(TIMEOUT):
+                sock.send(b"x")
+                if traffic.readable(sock, 1):
+                    sock.recv(1)
 
 
 def test_path_mtu_discovery(lab):
