@@ -43,6 +43,7 @@ struct path {
 	unsigned silent; /* consecutive inconclusive comparisons */
 	unsigned control, port, next_port;
 	usec_t due;
+	usec_t reachable_until; /* end of the last comparison that began with PATH_REACHABLE */
 };
 
 struct probe {
@@ -158,8 +159,10 @@ static bool has_remote_control(const struct prober *p, const struct path *path)
 		return false;
 	if (path->result == PATH_FAILED)
 		return true;
+	/* The speaker may have died before it could report on the control probes. */
 	if (node->state == NODE_RESTARTING)
-		return path->result == PATH_REACHABLE;
+		return path->result == PATH_REACHABLE ||
+		       (path->reachable_until && node->since < path->reachable_until + FAULT_DELAY);
 	struct rd port = health_record(node, RECORD_CONTROL_OK, reverse);
 
 	return rd_u16(&port) == port_of(path);
@@ -235,6 +238,8 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 	path->sample = (struct sample){0};
 	path->false_alarms = result == PATH_REACHABLE ? path->false_alarms + 1 : 0;
 	path->clean = 0;
+	if (path->result == PATH_REACHABLE)
+		path->reachable_until = now;
 	if (result != PATH_INCONCLUSIVE)
 		path->silent = 0;
 	else if (alternative_select(path))
