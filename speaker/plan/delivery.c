@@ -36,6 +36,26 @@ static bool has_backend(const struct service_vip *v, const char *node)
 	return announce_node_serves(v->in, node);
 }
 
+bool delivery_node_mac(const struct parts *p, const struct health_node *node, const char *link,
+		       struct mac *mac)
+{
+	return link_state_peer_mac(p->health, node, link, mac) ||
+	       (strcmp(link, links_name(p->links, links_way(p->links, &node->addr))) == 0 &&
+		responder_node_mac(p->responder, &node->addr, mac));
+}
+
+void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now)
+{
+	const struct parts *p = v->p;
+	const struct api_object *svc = &v->in->svc->obj;
+	_cleanup_free_ char *key = xasprintf("%s/%s", svc->meta.namespace, svc->meta.name);
+
+	responder_ask(p->responder,
+		      &(struct responder_question){links_way(p->links, &node->addr),
+						   health_self(p->health)->addr, node->addr});
+	kube_queue_add_after(p->services, key, now + PROBE_ROUND);
+}
+
 /* ---- BGP ---- */
 
 static bool can_advertise(const struct service_vip *v, const struct health_node *node)
@@ -132,7 +152,7 @@ static bool route_find(const struct parts *p, const struct health_node *target,
 	for (size_t pos = 0; links_address_next(p->links, spec->ifindex, &pos, &ip, &subnet);)
 		if (ip.family == spec->vip.family && !spec->source.family)
 			spec->source = ip;
-	return spec->source.family && link_state_peer_mac(p->health, target, name, &spec->node_mac);
+	return spec->source.family && delivery_node_mac(p, target, name, &spec->node_mac);
 }
 
 static void controls_find(const struct service_vip *v, const struct health_node *target,
@@ -152,7 +172,15 @@ static void controls_find(const struct service_vip *v, const struct health_node 
 								&spec->controls[spec->n_controls]);
 }
 
-void delivery_probe(const struct service_vip *v)
+static bool needs_resolution(const struct parts *p, const struct health_node *node)
+{
+	const char *link = links_name(p->links, links_way(p->links, &node->addr));
+	struct mac mac;
+
+	return node->state == NODE_RESTARTING && !delivery_node_mac(p, node, link, &mac);
+}
+
+void delivery_probe(const struct service_vip *v, usec_t now)
 {
 	const struct parts *p = v->p;
 	struct strs targets = prober_targets(p->prober);
@@ -160,7 +188,10 @@ void delivery_probe(const struct service_vip *v)
 	for (size_t i = 0; i < targets.n; i++) {
 		const struct health_node *node = health_find(p->health, targets.items[i]);
 		struct path_spec spec = {.vip = v->l2->ip, .n_ports = v->n_ports};
+		bool owner = node && v->l2->winner && strcmp(v->l2->winner, node->name) == 0;
 
+		if (owner && needs_resolution(p, node))
+			delivery_resolve_mac(v, node, now);
 		memcpy(spec.ports, v->ports, sizeof(spec.ports));
 		if (!node || !spec.n_ports || !has_backend(v, node->name) ||
 		    !(route_find(p, node, &spec.vip, &spec) ||
@@ -168,8 +199,8 @@ void delivery_probe(const struct service_vip *v)
 			prober_remove(p->prober, targets.items[i], &spec.vip);
 			continue;
 		}
-		spec.in_use = (v->l2->winner && strcmp(v->l2->winner, node->name) == 0) ||
-			      can_advertise(v, node) || node->status.faults & FAULT_PROXY_NOT_READY;
+		spec.in_use = owner || can_advertise(v, node) ||
+			      node->status.faults & FAULT_PROXY_NOT_READY;
 		controls_find(v, node, &spec);
 		prober_set_path(p->prober, node->name, v->in->svc->obj.meta.namespace, &spec);
 	}

@@ -25,12 +25,21 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
 
+/*
+ * Finds the node's MAC address on the local interface `link`. Returns false if it is unknown.
+ * A speaker that stopped before this one started has published none; for such a node,
+ * delivery_resolve_mac() sends an ARP request or neighbor solicitation and requeues the Service.
+ */
+bool delivery_node_mac(const struct parts *p, const struct health_node *node, const char *link,
+		       struct mac *mac);
+void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
+
 /* Selects the nodes to probe. Plan all Services afterwards. */
 void delivery_select_targets(const struct parts *p);
 /* Adds the ports of one of the VIP's Services, if probing them tests a particular node. */
 void delivery_add_ports(struct service_vip *v, const struct announce_service *in);
 /* Updates the probed paths of a VIP after its election, or removes them. */
-void delivery_probe(const struct service_vip *v);
+void delivery_probe(const struct service_vip *v, usec_t now);
 void delivery_forget(const struct parts *p, const struct ip *vip);
 
 #endif

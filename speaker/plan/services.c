@@ -435,7 +435,7 @@ static void vip_elect(struct services *s, const char *key, struct service_vip v,
 		sharer_add(s, sharers.items[i], &v);
 	vips_elect(s->p->vips, &v, &request, now);
 	vips_describe(s->p->vips, &shared);
-	delivery_probe(&v);
+	delivery_probe(&v, now);
 }
 
 static void routes_withdraw(struct announce_decision *d, size_t ip, struct arena *a)

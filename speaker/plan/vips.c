@@ -86,22 +86,13 @@ static bool link_has_failed(enum vip_link link)
 	return link == VIP_LINK_NO_GATEWAY || link == VIP_LINK_DOWN;
 }
 
-/* A node whose speaker was never heard has published no MAC address, so ARP or NDP finds it. */
-static bool proxy_mac(const struct parts *p, const struct health_node *owner, const char *link,
-		      struct mac *mac)
-{
-	return link_state_peer_mac(p->health, owner, link, mac) ||
-	       (strcmp(link, links_name(p->links, links_way(p->links, &owner->addr))) == 0 &&
-		responder_node_mac(p->responder, &owner->addr, mac));
-}
-
 static bool can_proxy(const struct service_vip *v, const struct health_node *owner)
 {
 	const char *link;
 	struct mac mac;
 
-	link_of(v, health_self(v->p->health), &link);
-	return proxy_mac(v->p, owner, link, &mac);
+	return link_of(v, health_self(v->p->health), &link) < VIP_LINK_DOWN &&
+	       delivery_node_mac(v->p, owner, link, &mac);
 }
 
 static enum presence presence_of(const struct context *c, const struct health_node *node)
@@ -113,7 +104,8 @@ static enum presence presence_of(const struct context *c, const struct health_no
 	if (node->state != NODE_RESTARTING || c->v->p->hash_election)
 		return PRESENCE_NONE;
 	/* A restarting owner for which no node can reply is only given a short time. */
-	return c->e->vip.n_claims > 0 || c->now - node->since < FAULT_DELAY || can_proxy(c->v, node)
+	return c->e->vip.n_claims > 0 || c->now - node->since < FAULT_DELAY ||
+			       c->now - c->v->p->ready_since < HOLD_DOWN || can_proxy(c->v, node)
 		       ? PRESENCE_RESTARTING
 		       : PRESENCE_NONE;
 }
@@ -241,14 +233,10 @@ static void proxy_macs_collect(const struct context *c, struct responder_entry *
 
 	out->proxy_macs = macs;
 	for (size_t pos = 0; links_usable_next(p->links, &pos, &link);)
-		if (proxy_mac(p, owner, link.name, &macs[out->n_proxy_macs].mac))
+		if (delivery_node_mac(p, owner, link.name, &macs[out->n_proxy_macs].mac))
 			macs[out->n_proxy_macs++].ifindex = link.ifindex;
-	if (c->e->vip.n_claims > 0 || can_proxy(c->v, owner))
-		return;
-	responder_ask(p->responder,
-		      &(struct responder_question){links_way(p->links, &owner->addr),
-						   health_self(p->health)->addr, owner->addr});
-	kube_queue_add_after(p->services, c->e->services[0], c->now + PROBE_ROUND);
+	if (c->e->vip.n_claims == 0 && !can_proxy(c->v, owner))
+		delivery_resolve_mac(c->v, owner, c->now);
 }
 
 static void responder_update(const struct context *c, bool probe)
