@@ -473,6 +473,30 @@ static void annotation_without_proxy(struct trial *t)
 	expect_served(t, 8 * S);
 }
 
+/* With two nodes, the speaker dies before it can run the control probes. */
+static void pod_network_then_runtime(struct trial *t)
+{
+	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
+	trial_observe(t, 2500 * MS);
+	runtime_stop(t);
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
+/* No running speaker has received the owner's MAC address. */
+static void runtime_dead_during_upgrade(struct trial *t)
+{
+	runtime_stop(t);
+	for (unsigned k = 1; k < t->s.n; k++) {
+		unsigned i = (t->victim + k) % t->s.n;
+
+		run(&t->s, 5 * S);
+		node_leave(&t->s, i, true);
+	}
+	run(&t->s, 8 * S);
+	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
+	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
+}
+
 const struct failover_scenario failover_scenarios[] = {
 	{"power-loss", power_loss},
 	{"runtime-dead", runtime_dead},
@@ -520,5 +544,7 @@ const struct failover_scenario failover_scenarios[] = {
 	{"pod-network-during-upgrade", pod_network_during_upgrade, .min_nodes = 3, .every = 2},
 	{"application-and-runtime-down", application_and_runtime_down},
 	{"annotation-without-proxy", annotation_without_proxy},
+	{"pod-network-then-runtime", pod_network_then_runtime},
+	{"runtime-dead-during-upgrade", runtime_dead_during_upgrade, .networks = 1},
 	{NULL},
 };

@@ -664,19 +664,37 @@ static void partial_fault(struct story *t, unsigned i)
 	}
 }
 
-/* Every VIP leads to a working node if an eligible node works. */
-static void delivery_check(struct story *t)
+/* Reports whether the VIP's owner cannot deliver although an eligible, healthy node can. */
+static bool is_misplaced(struct story *t, unsigned a)
 {
 	struct sim *s = &t->s;
+	struct ip vip = address(number_of(a));
+	unsigned working = vip_working_nodes(s, &vip, 80);
 
-	for (unsigned a = 0; a < ADDRESSES; a++) {
-		struct ip vip = address(number_of(a));
-		unsigned working = vip_working_nodes(s, &vip, 80);
+	for (unsigned i = 0; i < s->n && !(answers_all(s, a) & working); i++)
+		if (working >> i & 1 && can_serve(t, i, service_of(a)) &&
+		    s->nodes[i].pod_network == PODS_REACHABLE)
+			return true;
+	return false;
+}
 
-		for (unsigned i = 0; i < s->n && !(answers_all(s, a) & working); i++)
-			if (working >> i & 1 && can_serve(t, i, service_of(a)))
-				fail(s, "the owner of s%u cannot deliver, but node%u can",
-				     service_of(a), i);
+/*
+ * Runs for twice the bound and fails if any VIP is misplaced for that long. Nodes break and recover
+ * without further faults, because kube-proxy resyncs and Nodes become NotReady.
+ */
+static void delivery_check(struct story *t, usec_t bound)
+{
+	struct sim *s = &t->s;
+	usec_t samples[ADDRESSES] = {0};
+
+	for (usec_t elapsed = 0; elapsed <= 2 * bound; elapsed += S) {
+		for (unsigned a = 0; a < ADDRESSES; a++) {
+			samples[a] = is_misplaced(t, a) ? samples[a] + 1 : 0;
+			if (samples[a] * S > bound)
+				fail(s, "the owner of s%u cannot deliver, but another node can",
+				     service_of(a));
+		}
+		run(s, S);
 	}
 }
 
@@ -779,10 +797,8 @@ static usec_t story_run(unsigned seed, bool trace)
 			fault(t);
 		run(s, below(s, 3) ? between(s, 0, 2 * S) : between(s, 2 * S, 15 * S));
 	}
-	if (t->partial && !t->parted) {
-		run(s, QUIET);
-		delivery_check(t);
-	}
+	if (t->partial && !t->parted)
+		delivery_check(t, QUIET);
 	all_mended(t);
 	run(s, QUIET);
 	for (unsigned k = 0; k < SERVICES; k++) {
@@ -793,7 +809,7 @@ static usec_t story_run(unsigned seed, bool trace)
 		event_check(t, k);
 	}
 	peers_check(t);
-	delivery_check(t);
+	delivery_check(t, 0);
 	expect_idle(s);
 	longest = t->longest;
 	story_free(t);
