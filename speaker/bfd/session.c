@@ -263,7 +263,6 @@ void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_sou
 		return;
 	s->send = true;
 	s->tx_at = now + jittered(s, rnd);
-	s->tx_from = now + bfd_session_tx_interval(s) * 3 / 4;
 }
 
 usec_t bfd_session_deadline(const struct bfd_session *s)

@@ -48,8 +48,8 @@ struct bfd_session {
 	bool polling;              /* Set the Poll bit until a Final arrives. */
 	bool gap;                  /* Send one packet without Poll before the next Poll Sequence. */
 
-	usec_t heard;          /* time of the last valid packet; USEC_NEVER if none or expired */
-	usec_t tx_at, tx_from; /* scheduled and earliest time of the next periodic packet */
+	usec_t heard; /* time of the last valid packet; USEC_NEVER if none or expired */
+	usec_t tx_at; /* time of the next periodic packet */
 	bool send, send_final;
 	usec_t urgent_since;
 	unsigned n_urgent;

@@ -262,14 +262,6 @@ void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *
 	rd_copy(&r, e->data, n);
 }
 
-void bgp_refresh_encode(struct wr *w, unsigned family)
-{
-	put_header(w, BGP_ROUTE_REFRESH, 4);
-	wr_u16(w, family == BGP_FAMILY_V6 ? 2 : 1);
-	wr_u8(w, 0);
-	wr_u8(w, 1);
-}
-
 unsigned bgp_refresh_decode(const uint8_t *body, size_t len)
 {
 	struct rd r = rd_init(body, len);

@@ -138,8 +138,6 @@ void bgp_keepalive_encode(struct wr *w);
 void bgp_notification_encode(struct wr *w, const struct bgp_error *e);
 /* Decodes a NOTIFICATION body. A missing code or subcode reads as 0. */
 void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *e);
-/* Writes a ROUTE-REFRESH for a single BGP_FAMILY_* (RFC 2918 section 3). */
-void bgp_refresh_encode(struct wr *w, unsigned family);
 /* Returns the requested BGP_FAMILY_*, or 0 for an unsupported family or an RFC 7313 subtype. */
 unsigned bgp_refresh_decode(const uint8_t *body, size_t len);
 

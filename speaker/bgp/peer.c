@@ -82,8 +82,6 @@ void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cf
 	bgp_peer_flush(p, now);
 }
 
-static void finish(struct bgp_peer *p, usec_t now);
-
 struct bgp_peer *bgp_peer_new(struct bgp_shared_state *shared, const struct bgp_peer_config *cfg,
 			      usec_t now)
 {
@@ -99,7 +97,7 @@ struct bgp_peer *bgp_peer_new(struct bgp_shared_state *shared, const struct bgp_
 	bgp_rib_init(&p->rib);
 	for (size_t i = 0; i < BGP_CONNS; i++)
 		bgp_fsm_init(&p->conn[i].fsm, &p->params, now);
-	finish(p, now);
+	bgp_peer_flush(p, now);
 	return p;
 }
 
@@ -236,7 +234,7 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 		send_notification(p, c);
 	if (acts & BGP_ACT_DROP) {
 		c->want_close = c->is_open;
-		c->want_connect = c->got_open = false;
+		c->want_connect = false;
 	}
 	if (acts & BGP_ACT_CONNECT)
 		c->want_connect = true;
@@ -326,16 +324,11 @@ static void drain_progress(struct bgp_peer *p, usec_t now)
 		drained(p, now);
 }
 
-static void finish(struct bgp_peer *p, usec_t now)
+void bgp_peer_flush(struct bgp_peer *p, usec_t now)
 {
 	fill(p, now);
 	drain_progress(p, now);
 	settle(p, now);
-}
-
-void bgp_peer_flush(struct bgp_peer *p, usec_t now)
-{
-	finish(p, now);
 }
 
 /* ---- input from the I/O layer ---- */
@@ -346,7 +339,7 @@ void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local 
 
 	c->local = *local;
 	bgp_peer_step(p, c, BGP_EV_TCP_UP, NULL, NULL, now);
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 static const char *ttl_hint(const struct bgp_peer *p)
@@ -418,7 +411,7 @@ void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t no
 		return; /* already closing */
 	explain(p, c, error, why);
 	bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, why, now);
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_closed(struct bgp_peer *p, size_t conn)
@@ -458,7 +451,7 @@ int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t no
 			c->local = *local;
 			bgp_peer_step(p, c, BGP_EV_START_PASSIVE, NULL, NULL, now);
 			bgp_peer_step(p, c, BGP_EV_TCP_UP, NULL, NULL, now);
-			finish(p, now);
+			bgp_peer_flush(p, now);
 			return (int)i;
 		}
 	p->counters.refused++;
@@ -516,7 +509,7 @@ void bgp_peer_recv(struct bgp_peer *p, size_t conn, const uint8_t *data, size_t 
 		if (c->rx.len == 0)
 			buf_fini(&c->rx);
 	}
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_sent(struct bgp_peer *p, size_t conn, size_t n, usec_t now)
@@ -525,7 +518,7 @@ void bgp_peer_sent(struct bgp_peer *p, size_t conn, size_t n, usec_t now)
 
 	buf_consume(&c->tx, n);
 	if (c == p->up)
-		finish(p, now);
+		bgp_peer_flush(p, now);
 	if (c->tx.len == 0)
 		buf_fini(&c->tx);
 }
@@ -562,7 +555,7 @@ void bgp_peer_tick(struct bgp_peer *p, usec_t now)
 		p->refresh = 0;
 		p->refresh_next = now + USEC_PER_SEC;
 	}
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 static usec_t min_usec(usec_t a, usec_t b)
@@ -597,7 +590,7 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 	p->remote = *addr;
 	p->ifindex = ifindex;
 	bgp_peer_event(p, BGP_EVENT_NEIGHBOR, "%s", ip_format(addr, text));
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 /* ---- control ---- */
@@ -606,7 +599,7 @@ void bgp_peer_stop(struct bgp_peer *p, uint8_t subcode, const char *reason, usec
 {
 	p->enabled = false;
 	cease(p, subcode, reason, subcode != BGP_CEASE_CONFIG, now);
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_shutdown(struct bgp_peer *p, const char *reason, usec_t now)
@@ -619,7 +612,7 @@ void bgp_peer_shutdown(struct bgp_peer *p, const char *reason, usec_t now)
 	if (drains)
 		cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, true, now);
 	cease(p, BGP_CEASE_RESET, reason, false, now);
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_drain(struct bgp_peer *p, usec_t wait, bool end, const char *reason, usec_t now)
@@ -641,7 +634,7 @@ void bgp_peer_drain(struct bgp_peer *p, usec_t wait, bool end, const char *reaso
 		p->enc.gshut = true;
 		bgp_rib_resend(&p->rib, p->families);
 	}
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_undrain(struct bgp_peer *p, usec_t now)
@@ -655,7 +648,7 @@ void bgp_peer_undrain(struct bgp_peer *p, usec_t now)
 		p->enc.gshut = false;
 		bgp_rib_resend(&p->rib, p->families);
 	}
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 void bgp_peer_bfd(struct bgp_peer *p, bool up, usec_t now)
@@ -675,7 +668,7 @@ void bgp_peer_bfd(struct bgp_peer *p, bool up, usec_t now)
 		out->failures = 0;
 		bgp_fsm_arm_idle(out, now);
 	}
-	finish(p, now);
+	bgp_peer_flush(p, now);
 }
 
 static const char *family_error(const struct bgp_peer *p, unsigned family)

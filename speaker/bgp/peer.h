@@ -27,7 +27,6 @@ struct bgp_conn {
 	struct bgp_fsm fsm;
 	bool is_open; /* A socket exists; it may still be connecting. */
 	bool want_connect, want_close;
-	bool got_open;
 	uint32_t my_id; /* as sent in our OPEN */
 	struct bgp_open peer_open;
 	struct bgp_local local;

@@ -148,23 +148,6 @@ static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
 	shared_put(rib, old);
 }
 
-/* Returns the index of `p`, or its insertion point if *found is false. */
-static size_t entry_find(const struct bgp_rib *rib, const struct prefix *p, bool *found)
-{
-	size_t lo = 0, hi = rib->n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (prefix_cmp(&rib->entries[mid].prefix, p) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	*found = lo < rib->n && prefix_cmp(&rib->entries[lo].prefix, p) == 0;
-	return lo;
-}
-
 static void refill(struct bgp_entry *e, usec_t now)
 {
 	usec_t n = (now - e->refilled) / BGP_PACE_INTERVAL;
@@ -209,32 +192,6 @@ const char *bgp_route_check(const struct bgp_route *r)
 	if (r->prefix.ip.family == IP_V6 && r->next_hop.family == IP_V4)
 		return "an IPv6 prefix with an IPv4 next hop";
 	return NULL;
-}
-
-void bgp_rib_add(struct bgp_rib *rib, const struct bgp_route *route)
-{
-	bool found;
-	size_t at = entry_find(rib, &route->prefix, &found);
-
-	if (!found) {
-		ARRAY_GROW(rib->entries, rib->n, rib->cap);
-		memmove(&rib->entries[at + 1], &rib->entries[at],
-			(rib->n - at) * sizeof(*rib->entries));
-		rib->entries[at] = entry_make(&route->prefix);
-		rib->n++;
-		if (rib->scan_from > at)
-			rib->scan_from = at;
-	}
-	entry_set_want(rib, &rib->entries[at], shared_get(rib, route));
-}
-
-void bgp_rib_del(struct bgp_rib *rib, const struct prefix *prefix)
-{
-	bool found;
-	size_t at = entry_find(rib, prefix, &found);
-
-	if (found)
-		entry_set_want(rib, &rib->entries[at], NULL);
 }
 
 void bgp_rib_clear(struct bgp_rib *rib)

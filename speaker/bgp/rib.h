@@ -58,10 +58,6 @@ const char *bgp_route_check(const struct bgp_route *r);
  * occurs more than once, the last route wins.
  */
 void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n);
-/* Adds or replaces one desired route. */
-void bgp_rib_add(struct bgp_rib *rib, const struct bgp_route *route);
-/* Withdraws a route. Unknown prefixes are ignored. */
-void bgp_rib_del(struct bgp_rib *rib, const struct prefix *prefix);
 void bgp_rib_clear(struct bgp_rib *rib); /* Withdraws all routes. */
 
 /* Queues all routes of these families for a new session, followed by End-of-RIB if `eor`. */

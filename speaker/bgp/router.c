@@ -226,35 +226,6 @@ bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct 
 	return ok;
 }
 
-bool bgp_router_add_route(struct bgp_router *r, const char *peer, const struct bgp_route *route,
-			  usec_t now, struct err *err)
-{
-	struct bgp_peer *p = bgp_router_find(r, peer);
-
-	if (!p)
-		return err_set(err, "BGPPeer %s: unknown", peer);
-	if (p->drain != BGP_DRAIN_NONE)
-		return true;
-	if (!check_route(peer, route, err))
-		return false;
-	if (p->rib.n_want >= BGP_ROUTES_MAX)
-		return err_set(err, "BGPPeer %s: more than %d routes", peer, BGP_ROUTES_MAX);
-	bgp_rib_add(&p->rib, route);
-	bgp_peer_flush(p, now);
-	return true;
-}
-
-void bgp_router_del_route(struct bgp_router *r, const char *peer, const struct prefix *prefix,
-			  usec_t now)
-{
-	struct bgp_peer *p = bgp_router_find(r, peer);
-
-	if (!p || p->drain != BGP_DRAIN_NONE)
-		return;
-	bgp_rib_del(&p->rib, prefix);
-	bgp_peer_flush(p, now);
-}
-
 void bgp_router_drain(struct bgp_router *r, usec_t wait, bool end, const char *reason, usec_t now)
 {
 	if (r->draining && (r->drain_end || !end))

@@ -46,12 +46,6 @@ void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *pe
 bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct bgp_route *routes,
 			   size_t n, usec_t now, struct err *err)
 	__attribute__((warn_unused_result));
-/* Adds or replaces one route. Fails like bgp_router_set_routes(), but triggers no End-of-RIB. */
-bool bgp_router_add_route(struct bgp_router *r, const char *peer, const struct bgp_route *route,
-			  usec_t now, struct err *err) __attribute__((warn_unused_result));
-/* Withdraws one route. Unknown peers and prefixes are ignored. */
-void bgp_router_del_route(struct bgp_router *r, const char *peer, const struct prefix *prefix,
-			  usec_t now);
 /*
  * Drains all peers: tags routes with GRACEFUL_SHUTDOWN (RFC 8326) and withdraws them after `wait`.
  * If `end` is set, sessions then close with Cease/Administrative Shutdown and `reason`; otherwise

@@ -162,7 +162,6 @@ static void handle_open(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *b
 		if (!resolve_collision(p, c, &o, now))
 			return;
 		c->peer_open = o;
-		c->got_open = true;
 		in.hold_s = o.hold_s < p->cfg.hold_s ? o.hold_s : p->cfg.hold_s;
 	}
 	bgp_peer_step(p, c, BGP_EV_OPEN, &in, NULL, now);

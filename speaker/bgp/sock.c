@@ -55,12 +55,6 @@ static void want_events(struct bgp_sock *s, int events)
 	ev_io_start(s->bgp->loop, &s->io);
 }
 
-static usec_t now_of(const struct bgp_sock *s)
-{
-	(void)s;
-	return clock_now();
-}
-
 void bgp_sock_flush(struct bgp_sock *s)
 {
 	struct buf *tx = &s->peer->conn[s->conn].tx;
@@ -76,7 +70,7 @@ void bgp_sock_flush(struct bgp_sock *s)
 		if (n < 0) /* Fatal errors are detected by the next read. */
 			break;
 		budget -= (size_t)n < budget ? (size_t)n : budget;
-		bgp_peer_sent(s->peer, s->conn, (size_t)n, now_of(s));
+		bgp_peer_sent(s->peer, s->conn, (size_t)n, clock_now());
 	}
 	want_events(s, tx->len > 0 ? EV_READ | EV_WRITE : EV_READ);
 }

@@ -100,8 +100,6 @@ static bool stream_write(struct stream *st)
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return true;
 		if (n < 0) {
-			if (st->dialled && errno == ECONNREFUSED)
-				swim_dialled(st->g->swim, st->id, false);
 			stream_fail(st);
 			return false;
 		}
@@ -113,7 +111,6 @@ static bool stream_write(struct stream *st)
 		stream_close(st);
 		return false;
 	}
-	swim_dialled(st->g->swim, st->id, true);
 	stream_wait(st, EV_READ);
 	return true;
 }

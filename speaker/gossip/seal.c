@@ -35,32 +35,6 @@ const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t le
 	return NULL;
 }
 
-const char *gsp_keyring_use(struct gsp_keyring *ring, const void *key, size_t len)
-{
-	size_t i = ring_index(ring, key, len);
-
-	if (i == ring->n)
-		return "the key is not in the ring";
-	struct gsp_key chosen = ring->keys[i];
-
-	memmove(&ring->keys[1], &ring->keys[0], i * sizeof(ring->keys[0]));
-	ring->keys[0] = chosen;
-	return NULL;
-}
-
-const char *gsp_keyring_remove(struct gsp_keyring *ring, const void *key, size_t len)
-{
-	size_t i = ring_index(ring, key, len);
-
-	if (i == ring->n)
-		return NULL;
-	if (i == 0)
-		return "the primary key cannot be removed";
-	memmove(&ring->keys[i], &ring->keys[i + 1], (ring->n - i - 1) * sizeof(ring->keys[0]));
-	ring->n--;
-	return NULL;
-}
-
 bool gsp_keyring_renew(struct gsp_keyring *ring, const struct gsp_keyring *files)
 {
 	struct gsp_keyring next = *files;

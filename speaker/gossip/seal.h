@@ -19,7 +19,6 @@
 #define GSP_NONCE_LEN        12
 #define GSP_TAG_LEN          16
 #define GSP_SEAL_OVERHEAD_V1 29 /* version, nonce, tag */
-#define GSP_SEAL_OVERHEAD_V0 45 /* the same plus up to 16 bytes of padding */
 
 struct gsp_key {
 	uint8_t bytes[GSP_KEY_MAX];
@@ -34,10 +33,6 @@ struct gsp_keyring {
 
 /* Appends a key unless it is present. Fails if the length is invalid or the ring is full. */
 const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t len);
-/* Makes a key the primary key. Fails if it is not in the ring. */
-const char *gsp_keyring_use(struct gsp_keyring *ring, const void *key, size_t len);
-/* Removes a key if it is present. Fails for the primary key. */
-const char *gsp_keyring_remove(struct gsp_keyring *ring, const void *key, size_t len);
 /*
  * Puts the keys loaded from `files` at the front of the ring, in order, and retains as many
  * previous keys as fit. Returns true if the ring changed.

@@ -162,14 +162,12 @@ void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struc
 	buf_fini(&plain);
 }
 
-void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
-			   const struct member *to, struct buf *msg)
+void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port, struct buf *msg)
 {
 	struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
 	size_t used = msg->len + 2 + swim_seal_overhead(s), n;
 	struct buf mem = {0}, all = {0};
 
-	(void)to; /* As in memberlist, pings and acks carry no CRC. */
 	n = used < s->cfg.udp_buffer ? swim_take_broadcasts(s, s->cfg.udp_buffer - used, 2,
 							    parts + 1, ARRAY_SIZE(parts) - 1, &mem)
 				     : 0;

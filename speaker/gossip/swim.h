@@ -109,9 +109,6 @@ enum swim_stream_verdict swim_stream_answered(struct swim *s, usec_t now, uint32
 
 /* ---- outputs ---- */
 
-/* Reports whether the connection for SWIM_OUT_DIAL `id` was established (`taken`) or refused. */
-void swim_dialled(struct swim *s, uint32_t id, bool taken);
-
 enum swim_output_type {
 	SWIM_OUT_PACKET,   /* Send `data` to `addr` and `port` over UDP. */
 	SWIM_OUT_DIAL,     /* Send `data` over TCP; pass the response to swim_stream_answered(). */
@@ -120,14 +117,8 @@ enum swim_output_type {
 	SWIM_OUT_UPDATE,   /* A member's suspect state, metadata or udp_closed changed. */
 	SWIM_OUT_CONFLICT, /* Another address claims the member's name. */
 	SWIM_OUT_JOINED,   /* swim_join() finished; `why` is NULL or the error. */
-	SWIM_OUT_PINGED,   /* A result of swim_ping(), in `name` and `reply`. */
+	SWIM_OUT_PINGED,   /* `name` acknowledged a swim_ping(). */
 	SWIM_OUT_DROP,     /* A message was dropped; `why` is a stable reason string. */
-};
-
-enum swim_reply {
-	SWIM_REPLY_ACK,
-	SWIM_REPLY_TAKEN,   /* TCP connected: the kernel is up, but the speaker may be hung. */
-	SWIM_REPLY_REFUSED, /* TCP refused: no speaker is listening, or a firewall rejected it. */
 };
 
 struct swim_output {
@@ -138,8 +129,7 @@ struct swim_output {
 	usec_t deadline;              /* for SWIM_OUT_DIAL */
 	struct buf data;              /* The caller frees it with buf_fini(). */
 	char name[SWIM_NAME_MAX + 1]; /* the member that an event refers to */
-	enum swim_reply reply;
-	const char *why; /* static text */
+	const char *why;              /* static text */
 };
 
 /* Dequeues the next output. Returns false if there is none. */

@@ -125,9 +125,8 @@ void swim_drop(struct swim *s, const char *why);
 /* Compresses, encrypts, labels and queues a packet. Adds a CRC if `to` is set and supports it. */
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg);
-/* Like swim_send(), but piggybacks as many broadcasts as fit and adds no CRC. */
-void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port,
-			   const struct member *to, struct buf *msg);
+/* Like swim_send(), but piggybacks as many broadcasts as fit. Adds no CRC, as in memberlist. */
+void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port, struct buf *msg);
 struct gsp_bytes swim_text(const char *s);
 /* Converts a wire-format address. Returns false unless it has 4 or 16 bytes. */
 bool swim_addr(const uint8_t *p, size_t n, struct ip *ip);

@@ -15,20 +15,15 @@ static void fill_source(const struct swim *s, struct gsp_msg *m)
 	m->source_node = swim_text(s->cfg.name);
 }
 
-/* Reports a result for the matching swim_ping(), if any. Only an ack completes the ping. */
-static void ping_replied(struct swim *s, uint32_t seq_no, enum swim_reply reply)
+/* Completes the swim_ping() that an ack matches, if any. */
+static void ping_replied(struct swim *s, uint32_t seq_no)
 {
 	for (size_t i = 0; i < PINGS_MAX; i++) {
 		struct ping *p = &s->pings[i];
 
 		if (!p->name || p->seq_no != seq_no)
 			continue;
-		struct swim_output *o = swim_add_output(s, SWIM_OUT_PINGED);
-
-		strcpy(o->name, p->name);
-		o->reply = reply;
-		if (reply != SWIM_REPLY_ACK)
-			return;
+		swim_event(s, SWIM_OUT_PINGED, p->name);
 		free(p->name);
 		p->name = NULL;
 		return;
@@ -78,7 +73,7 @@ static void send_ping(struct swim *s, const struct member *t, uint32_t seq_no)
 	fill_source(s, &ping);
 	gsp_encode(GSP_PING, &ping, &msg);
 	if (t->state == GSP_ST_ALIVE) {
-		swim_send_with_gossip(s, &addr, t->port, t, &msg);
+		swim_send_with_gossip(s, &addr, t->port, &msg);
 	} else {
 		/* Include the suspect message so that the target can refute it. */
 		struct gsp_msg m = {.node = swim_text(t->name),
@@ -137,7 +132,7 @@ static unsigned ping_through_others(struct swim *s, const char *name, const stru
 		fill_source(s, &m);
 		nacks += m.nack;
 		gsp_encode(GSP_INDIRECT_PING, &m, &msg);
-		swim_send_with_gossip(s, &to, helpers[i]->port, helpers[i], &msg);
+		swim_send_with_gossip(s, &to, helpers[i]->port, &msg);
 		buf_fini(&msg);
 	}
 	return nacks;
@@ -252,7 +247,7 @@ void swim_probe_tcp_done(struct swim *s, const struct dial *d, bool ok)
 	if (s->probe.active && s->probe.tcp_id == d->id && ok)
 		s->probe.tcp_ok = true;
 	else if (ok)
-		ping_replied(s, d->seq_no, SWIM_REPLY_ACK);
+		ping_replied(s, d->seq_no);
 }
 
 void swim_send_failed(struct swim *s, usec_t now, const struct ip *to, uint16_t port)
@@ -283,7 +278,7 @@ void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *ad
 	*p = (struct ping){ping.seq_no, xstrdup(name)};
 	fill_source(s, &ping);
 	gsp_encode(GSP_PING, &ping, &msg);
-	swim_send_with_gossip(s, addr, port, NULL, &msg);
+	swim_send_with_gossip(s, addr, port, &msg);
 	buf_fini(&msg);
 	if (!hard)
 		return;
@@ -291,14 +286,6 @@ void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *ad
 	ping_through_others(s, name, addr, port, p->seq_no, false);
 	if (s->cfg.tcp_pings && may_dial(s, addr))
 		ping_by_tcp(s, name, addr, port, p->seq_no, now + SWIM_PING_TIMEOUT);
-}
-
-void swim_dialled(struct swim *s, uint32_t id, bool taken)
-{
-	for (size_t i = 0; i < s->n_dials; i++)
-		if (s->dials[i].id == id && s->dials[i].ping)
-			ping_replied(s, s->dials[i].seq_no,
-				     taken ? SWIM_REPLY_TAKEN : SWIM_REPLY_REFUSED);
 }
 
 void swim_pings_free(struct swim *s)
@@ -326,7 +313,7 @@ static void send_answer(struct swim *s, const struct ip *addr, uint16_t port, en
 	struct buf msg = {0};
 
 	gsp_encode(type, &m, &msg);
-	swim_send_with_gossip(s, addr, port, NULL, &msg);
+	swim_send_with_gossip(s, addr, port, &msg);
 	buf_fini(&msg);
 }
 
@@ -377,7 +364,7 @@ void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, ui
 
 	fill_source(s, &ping);
 	gsp_encode(GSP_PING, &ping, &msg);
-	swim_send_with_gossip(s, &target, m->port ? m->port : s->cfg.port, NULL, &msg);
+	swim_send_with_gossip(s, &target, m->port ? m->port : s->cfg.port, &msg);
 	buf_fini(&msg);
 }
 
@@ -418,7 +405,7 @@ void swim_on_ack(struct swim *s, usec_t now, uint32_t seq_no)
 		probe_succeed(s);
 		return;
 	}
-	ping_replied(s, seq_no, SWIM_REPLY_ACK);
+	ping_replied(s, seq_no);
 }
 
 void swim_on_nack(struct swim *s, uint32_t seq_no)

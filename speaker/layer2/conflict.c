@@ -16,7 +16,6 @@ struct pair {
 struct conflicts {
 	struct pair pairs[CONFLICTS_MAX];
 	size_t n;
-	uint64_t count;
 };
 
 struct conflicts *conflicts_new(void)
@@ -53,7 +52,6 @@ bool conflicts_add(struct conflicts *c, const struct responder_claim *claim)
 {
 	struct pair *p = pair_get(c, claim);
 
-	c->count++;
 	if (claim->when - p->last > CONFLICT_FORGET)
 		p->first = claim->when;
 	p->last = claim->when;
@@ -73,9 +71,4 @@ void conflicts_forget(struct conflicts *c, const struct ip *ip)
 		else
 			i++;
 	}
-}
-
-uint64_t conflicts_count(const struct conflicts *c)
-{
-	return c->count;
 }

@@ -22,7 +22,5 @@ struct conflicts *conflicts_free(struct conflicts *c);
 bool conflicts_add(struct conflicts *c, const struct responder_claim *claim);
 /* Discards earlier claims to a VIP. Call it when this node becomes the owner. */
 void conflicts_forget(struct conflicts *c, const struct ip *ip);
-/* Returns the total number of claims, including unreported ones. */
-uint64_t conflicts_count(const struct conflicts *c);
 
 #endif

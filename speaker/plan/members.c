@@ -147,8 +147,7 @@ void members_gossip_output(struct members *m, const struct swim_output *o, usec_
 			join_finished(m, "exchange");
 		return;
 	case SWIM_OUT_PINGED:
-		if (o->reply == SWIM_REPLY_ACK)
-			health_gossip_ack(m->health, o->name, now);
+		health_gossip_ack(m->health, o->name, now);
 		return;
 	case SWIM_OUT_JOIN:
 		news_log(m->news, LOG_INFO, "gossip: node joined", "node", o->name, NULL);

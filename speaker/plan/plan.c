@@ -36,7 +36,6 @@ struct plan {
 	struct parts parts;
 	struct news news;
 	struct announce_options policy;
-	struct bgp_router *router;
 	struct sessions *sessions;
 	struct bfd_peers *bfd;
 	struct statuses *statuses;

@@ -6,7 +6,7 @@
  *   {"cmd": "peers", "backend": "frr", "peers": [{"name": "r1", "address": "192.0.2.1", ...}]}
  *   {"cmd": "routes", "peer": "r1", "routes": [{"prefix": "198.51.100.1/32", ...}]}
  *   {"cmd": "routes", "peer": "r1", "count": 10000, "first": "10.0.0.0"}
- *   add, del, status, drain, undrain, shutdown, bfd, quit
+ *   status, drain, undrain, shutdown, bfd, quit
  */
 #include <ev.h>
 #include <json.h>
@@ -185,33 +185,6 @@ static void cmd_routes(struct probe *p, struct json_object *o)
 	reply("routes", ok, err.msg);
 }
 
-static void cmd_add(struct probe *p, struct json_object *o)
-{
-	_cleanup_free_ struct community_value *c = NULL;
-	struct bgp_route r;
-	struct err err = {0};
-
-	if (!get_route(o, &r, &c)) {
-		reply("add", false, "bad route");
-		return;
-	}
-	bool ok = bgp_router_add_route(bgp_router(p->bgp), str(o, "peer"), &r, clock_now(), &err);
-
-	reply("add", ok, err.msg);
-}
-
-static void cmd_del(struct probe *p, struct json_object *o)
-{
-	struct prefix prefix;
-
-	if (!prefix_parse(str(o, "prefix"), &prefix)) {
-		reply("del", false, "bad prefix");
-		return;
-	}
-	bgp_router_del_route(bgp_router(p->bgp), str(o, "peer"), &prefix, clock_now());
-	reply("del", true, "");
-}
-
 /* ---- status ---- */
 
 static void put_counters(struct json_object *o, const struct bgp_counters *c)
@@ -314,10 +287,6 @@ static void run_command(struct probe *p, struct json_object *o)
 		cmd_peers(p, o);
 	else if (strcmp(cmd, "routes") == 0)
 		cmd_routes(p, o);
-	else if (strcmp(cmd, "add") == 0)
-		cmd_add(p, o);
-	else if (strcmp(cmd, "del") == 0)
-		cmd_del(p, o);
 	else if (strcmp(cmd, "status") == 0)
 		cmd_status(p);
 	else

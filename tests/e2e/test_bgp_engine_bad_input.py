@@ -42,7 +42,7 @@ class Lab:
         for _ in range(count):
             self.routes += 1
             prefix = f"198.18.{self.routes >> 8}.{self.routes & 255}/32"
-            self.probe.ask("add", peer="good", prefix=prefix)
+            self.probe.ask("routes", peer="good", first="198.18.0.1", count=self.routes)
             wait_for(prefix, lambda: prefix in good.heard, PATIENCE_S, every=0.01)
         assert self.probe.status("good")["established"] == 1
 

@@ -73,7 +73,7 @@ static void act(struct bgp_router *r, struct rd *in, usec_t *now)
 		bgp_router_tick(r, *now);
 		break;
 	case 3:
-		bgp_rib_add(&p->rib, &route);
+		bgp_rib_set(&p->rib, &route, 1);
 		bgp_peer_flush(p, *now);
 		break;
 	case 4:

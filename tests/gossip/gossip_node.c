@@ -36,9 +36,6 @@ static void say(const char *event, const char *key, const char *value)
 
 static void on_output(void *user, const struct swim_output *o)
 {
-	static const char *const replies[] = {[SWIM_REPLY_ACK] = "ack",
-					      [SWIM_REPLY_TAKEN] = "taken",
-					      [SWIM_REPLY_REFUSED] = "refused"};
 	static const char *const events[] = {[SWIM_OUT_JOIN] = "join",
 					     [SWIM_OUT_LEAVE] = "leave",
 					     [SWIM_OUT_UPDATE] = "update",
@@ -51,7 +48,7 @@ static void on_output(void *user, const struct swim_output *o)
 	} else if (o->type == SWIM_OUT_JOINED) {
 		say("joined", "error", o->why ? o->why : "");
 	} else if (o->type == SWIM_OUT_PINGED) {
-		say("pinged", o->name, replies[o->reply]);
+		say("pinged", o->name, "ack");
 	} else {
 		say(events[o->type], "name", o->name);
 	}
@@ -77,12 +74,14 @@ static const char *change_key(struct host *h, const char *what, const char *hex)
 
 	if (!parse_key(hex, key, &len))
 		return "not a key";
-	if (strcmp(what, "addkey") == 0)
-		why = gsp_keyring_add(&h->ring, key, len);
-	else if (strcmp(what, "usekey") == 0)
-		why = gsp_keyring_use(&h->ring, key, len);
-	else
-		why = gsp_keyring_remove(&h->ring, key, len);
+	struct gsp_keyring old = h->ring;
+
+	if (strcmp(what, "addkey") != 0)
+		h->ring.n = 0;
+	why = strcmp(what, "rmkey") == 0 ? NULL : gsp_keyring_add(&h->ring, key, len);
+	for (size_t i = 0; i < old.n; i++)
+		if (old.keys[i].len != len || memcmp(old.keys[i].bytes, key, len) != 0)
+			gsp_keyring_add(&h->ring, old.keys[i].bytes, old.keys[i].len);
 	if (!why && h->g)
 		swim_set_keyring(gossip_swim(h->g), &h->ring);
 	return why;

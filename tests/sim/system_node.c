@@ -89,15 +89,7 @@ static void stream_ends(struct sim *s, struct event *e)
 {
 	struct swim *swim = s->nodes[e->to].p->swim;
 
-	if (e->taken)
-		swim_dialled(swim, e->id, true);
 	swim_stream_answered(swim, s->now, e->id, e->data.data, e->data.len, true);
-}
-
-static void stream_is_refused(struct sim *s, struct event *e)
-{
-	swim_dialled(s->nodes[e->to].p->swim, e->id, false);
-	stream_ends(s, e);
 }
 
 static void request_arrives(struct sim *s, struct event *e)
@@ -113,7 +105,6 @@ static void request_arrives(struct sim *s, struct event *e)
 		return;
 	}
 	back->id = e->id;
-	back->taken = true;
 	back->data = reply;
 }
 
@@ -127,7 +118,7 @@ static void dial(struct sim *s, unsigned from, struct swim_output *o)
 	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[GOSSIP_TCP][from][to])
 		return;
 	if (!s->nodes[to].p) {
-		packet_add(s, to, from, delay(s), stream_is_refused)->id = o->id;
+		packet_add(s, to, from, delay(s), stream_ends)->id = o->id;
 		return;
 	}
 	e = packet_add(s, from, to, delay(s), request_arrives);

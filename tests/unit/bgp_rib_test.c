@@ -233,6 +233,7 @@ static void test_mirror(void **state)
 {
 	enum { PREFIXES = 64, STEPS = 3000 };
 	bool want[PREFIXES] = {0}, have[PREFIXES] = {0};
+	struct bgp_route routes[PREFIXES], desired[PREFIXES];
 	struct bgp_rib rib;
 	usec_t now = T0;
 
@@ -250,10 +251,12 @@ static void test_mirror(void **state)
 		struct bgp_route r = route(text, (uint32_t)(rand() % 3));
 
 		want[k] = rand() % 2;
-		if (want[k])
-			bgp_rib_add(&rib, &r);
-		else
-			bgp_rib_del(&rib, &r.prefix);
+		routes[k] = r;
+		n = 0;
+		for (int i = 0; i < PREFIXES; i++)
+			if (want[i])
+				desired[n++] = routes[i];
+		bgp_rib_set(&rib, desired, n);
 		if (rand() % 50 == 0) {
 			bgp_rib_start(&rib, BGP_FAMILY_V4, false);
 			memset(have, 0, sizeof(have));
@@ -305,9 +308,9 @@ static void test_dead_entries_go(void **state)
 		snprintf(text, sizeof(text), "10.2.%d.%d/32", i / 256, i % 256);
 		struct bgp_route r = route(text, 0);
 
-		bgp_rib_add(&rib, &r);
+		bgp_rib_set(&rib, &r, 1);
 		drain(&rib, now);
-		bgp_rib_del(&rib, &r.prefix);
+		bgp_rib_set(&rib, NULL, 0);
 		drain(&rib, now);
 		now += 100 * USEC_PER_MSEC;
 	}

@@ -399,13 +399,6 @@ static void test_keyring(void **state)
 	assert_null(gsp_keyring_add(&ring, c, 16));
 	assert_null(gsp_keyring_add(&ring, b, 16));
 	assert_int_equal(ring.n, 3);
-	assert_non_null(gsp_keyring_remove(&ring, a, 16));
-	assert_null(gsp_keyring_use(&ring, c, 16));
-	assert_memory_equal(ring.keys[1].bytes, a, 16);
-	assert_memory_equal(ring.keys[2].bytes, b, 16);
-	assert_null(gsp_keyring_remove(&ring, a, 16));
-	assert_int_equal(ring.n, 2);
-	assert_non_null(gsp_keyring_use(&ring, a, 16));
 }
 
 static void count_message(void *user, const uint8_t *msg, size_t len)

@@ -772,13 +772,12 @@ static unsigned exchange(struct swim *from, struct swim *to, usec_t now, bool ud
 		struct ip sender = addr_of(1);
 
 		if (o.type == SWIM_OUT_PINGED)
-			replies |= 1u << o.reply;
+			replies++;
 		if (o.type == SWIM_OUT_PACKET && udp)
 			swim_recv_packet(to, now, &sender, 7946, o.data.data, o.data.len);
 		if (o.type == SWIM_OUT_DIAL) {
 			struct buf answer = {0};
 
-			swim_dialled(from, o.id, true);
 			swim_stream_accepted(to, now, &(struct gsp_framing){0}, o.data.data,
 					     o.data.len, 1, &answer);
 			swim_stream_answered(from, now, o.id, answer.data, answer.len, true);
@@ -805,12 +804,11 @@ static void test_ping_on_demand(void **state)
 	swim_ping(s, START, "other", &addr, 7946, false);
 	assert_int_equal(exchange(s, other, START, true), 0);
 	exchange(other, s, START, true);
-	assert_int_equal(exchange(s, other, START, true), 1u << SWIM_REPLY_ACK);
+	assert_int_equal(exchange(s, other, START, true), 1);
 	swim_ping(s, START, "other", &addr, 7946, true);
-	assert_int_equal(exchange(s, other, START, false),
-			 1u << SWIM_REPLY_TAKEN | 1u << SWIM_REPLY_ACK);
+	assert_int_equal(exchange(s, other, START, false), 1);
 	swim_ping(s, START, "another", &addr, 7946, true); /* who is there has another name */
-	assert_int_equal(exchange(s, other, START, true), 1u << SWIM_REPLY_TAKEN);
+	assert_int_equal(exchange(s, other, START, true), 0);
 	swim_free(s);
 	swim_free(other);
 }

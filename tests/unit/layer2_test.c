@@ -660,7 +660,6 @@ static void test_conflicts(void **state)
 		memcpy(&claim.mac.b[2], &i, sizeof(i));
 		assert_false(conflicts_add(c, &claim));
 	}
-	assert_int_equal(conflicts_count(c), 6 + 3 * CONFLICTS_MAX);
 	conflicts_free(c);
 }
 
