@@ -5,7 +5,7 @@
  *	marked		copies from a peer, marked WHOSE or YOURS
  *	mine, peer-N	copies marked MINE: the sender owns the connection
  *	misdirected	segments of a connection that this node does not track
- *	ask		sends a copy to every peer
+ *	flood		sends a copy to every peer
  *	tunnel		admits only copies from the VXLAN interface
  *	before-ipvs, after-ipvs	hide outgoing copies from IPVS
  *
@@ -22,7 +22,7 @@
 #include "speaker/dataplane/mark.h"
 #include "speaker/dataplane/tunnel.h"
 
-#define PRIORITY  (-150) /* tracking is at -200, destination NAT at -100 */
+#define PRIORITY  (-150) /* between conntrack (-200) and DNAT (-100) */
 #define ADDRESS   NFT_REG32_10
 #define REST      NFT_REG32_14
 #define TCP_FLAGS 13 /* offset in the TCP header */
@@ -31,30 +31,30 @@
 #define FLAG_SYN 0x02
 #define FLAG_RST 0x04
 
-/* Bits of a connection's state, see nft_ct.c. */
+/* Conntrack state bits; see the kernel's nft_ct.c. */
 #define STATE_INVALID   1u
 #define STATE_NEW       8u
 #define STATE_UNTRACKED 64u
 
-/* A client sends again after 0.2 s, 0.6 s, 1.4 s: the third time it is reset. */
+/* A client retransmits after 0.2, 0.6 and 1.4 s. Without a peer's reply, the third gets a reset. */
 #define ASK_MS      700
 #define ASKED_MS    4000
-#define SURE_MS     500 /* then the peer has to say again that the connection is its own */
+#define SURE_MS     500 /* After this time, the peer must confirm the connection again. */
 #define KNOWN_MS    60000
-#define CONNECTIONS 131072 /* that each set holds */
+#define CONNECTIONS 131072 /* capacity of each dynamic set */
 
-/* Copies a second, over all peers. */
+/* Rate limits per second: copies to all peers together, and flooded segments. */
 #define COPIES  20000
 #define ASK_MAX 10000
 
 #define SET_SERVICES "services" /* VIP . port */
 #define SET_NODE_IPS "node-ips"
 
-/* Peers, by the MAC addresses from which they send. */
+/* The next three are keyed by the peers' source MAC addresses. */
 #define SET_NODES     "nodes"
-#define SET_ADDRESSES "addresses" /* to each, where it is copied to */
-#define SET_CHAINS    "chains"    /* to each, its own */
-#define SET_ENDS      "ends"      /* of the tunnel */
+#define SET_ADDRESSES "addresses"        /* maps to the peer's next hop */
+#define SET_CHAINS    "chains"           /* maps to the peer's chain */
+#define SET_ENDS      "tunnel-endpoints" /* remote tunnel endpoints */
 #define CHAIN_MAX     32
 
 static const char *const flow_counter_names[FLOW_COUNTERS] = {
@@ -66,9 +66,9 @@ static const char *const flow_counter_names[FLOW_COUNTERS] = {
 
 struct layout {
 	uint32_t type, len;           /* of an address */
-	uint32_t source, destination; /* in the IP header */
+	uint32_t source, destination; /* offsets in the IP header */
 	uint32_t port, to, to_port;   /* registers; the source is in 00 */
-	uint32_t connection, service; /* lengths of keys */
+	uint32_t connection, service; /* key lengths */
 };
 
 static const struct layout *layout(const struct nft *n)
@@ -81,7 +81,7 @@ static const struct layout *layout(const struct nft *n)
 	return n->family == NFPROTO_IPV4 ? &v4 : &v6;
 }
 
-/* ---- what rules have in common ---- */
+/* ---- shared expressions ---- */
 
 static void load_service(struct nft *n)
 {
@@ -129,7 +129,7 @@ static void rule_end(struct nft *n, int32_t code)
 	nft_rule_end(n);
 }
 
-/* Most packets that come here are none of ours. */
+/* Returns early if the packet is not for a Service port or the lease has expired. */
 static void add_returns(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
@@ -154,13 +154,13 @@ static void add_sets(struct nft *n)
 		{SET_NODES, 0, TYPE_ETHER, MAC_LEN, 0, 0, 0},
 		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
 		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
-		/* connections: of which a peer has lately said that they are its own ... */
+		/* connection -> next hop of the peer that tracks it */
 		{"known", learnt | NFT_SET_MAP, connection, l->connection, l->type, l->len,
 		 CONNECTIONS},
-		/* ... just now */
-		{"sure", learnt, connection, l->connection, 0, 0, CONNECTIONS},
-		/* no answer yet, and one may still come; no answer yet */
-		{"asking", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		/* connections that a peer confirmed within SURE_MS */
+		{"confirmed", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		/* connections without a reply: until the reply timeout, and for ASKED_MS */
+		{"awaiting-reply", learnt, connection, l->connection, 0, 0, CONNECTIONS},
 		{"flooded", learnt, connection, l->connection, 0, 0, CONNECTIONS},
 	};
 
@@ -170,7 +170,7 @@ static void add_sets(struct nft *n)
 
 /* ---- chains ---- */
 
-/* The nodes behind a router, by their addresses. */
+/* Adds the tunnel endpoints of the peers in other subnets. */
 static void add_ends(struct nft *n, const struct flow_peer *peers, size_t n_peers)
 {
 	const struct layout *l = layout(n);
@@ -209,7 +209,7 @@ static void add_prerouting(struct nft *n)
 /* By then, DNAT and IPVS have diverted the traffic of Services that use the tunnel's port. */
 #define PRIORITY_AFTER_IPVS 200
 
-/* From the tunnel come copies, and into it comes what nodes send. */
+/* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */
 static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_peers)
 {
 	static const char device[IFNAMSIZ] = TUNNEL_NAME;
@@ -241,7 +241,7 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
 	rule_end(n, NF_DROP);
 }
 
-/* A chain of its own for each peer, as nft cannot print a map's result that goes into another. */
+/* Uses a chain per peer, because nft(8) cannot list a rule that stores a map's result in a map. */
 static void add_mine(struct nft *n)
 {
 	nft_rule_begin(n, "mine");
@@ -264,8 +264,8 @@ static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
 	load_connection(n);
 	nft_value(n, ADDRESS, ip->b, layout(n)->len);
 	nft_dynset(n, "known", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, ADDRESS, KNOWN_MS);
-	nft_dynset(n, "sure", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, SURE_MS);
-	nft_dynset(n, "asking", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
+	nft_dynset(n, "confirmed", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, SURE_MS);
+	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	nft_dynset(n, "flooded", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	rule_end(n, NF_DROP);
 }
@@ -288,7 +288,7 @@ static void add_marked(struct nft *n)
 	nft_count(n, flow_counter_names[FLOW_UNKNOWN]);
 	rule_end(n, NF_DROP);
 
-	/* It is known here, and goes on as the client sent it. */
+	/* This node tracks the connection, so restore the client's segment and accept it. */
 	nft_rule_begin(n, "marked");
 	mark_match(n, true, MARK_WHOSE);
 	load_sender(n);
@@ -309,9 +309,8 @@ static void add_marked(struct nft *n)
 }
 
 /*
- * Asked for, and no node has answered. A packet may be invalid because it is out of the window of a
- * connection that lives here: only its end, which repeated means that nothing moves any more, is
- * reset then.
+ * Resets a connection that no peer claimed in time. An invalid segment may just be outside the
+ * window of a local connection, so it triggers a reset only if it is a retransmitted FIN.
  */
 static void add_reset(struct nft *n, bool invalid)
 {
@@ -321,17 +320,17 @@ static void add_reset(struct nft *n, bool invalid)
 		match_flag(n, FLAG_FIN);
 	load_connection(n);
 	nft_lookup(n, "flooded", true, NFT_REG32_00, 0);
-	nft_lookup(n, "asking", false, NFT_REG32_00, 0);
+	nft_lookup(n, "awaiting-reply", false, NFT_REG32_00, 0);
 	nft_count(n, flow_counter_names[FLOW_RESET]);
 	nft_tcp_reset(n);
 	nft_rule_end(n);
 }
 
-/* An answer is waited for from now on, if none was before. */
+/* Starts the reply timeout, unless it is already running. */
 static void expect_answer(struct nft *n)
 {
 	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASKED_MS);
-	nft_dynset(n, "asking", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASK_MS);
+	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASK_MS);
 }
 
 static void add_misdirected(struct nft *n)
@@ -360,7 +359,7 @@ static void add_misdirected(struct nft *n)
 		nft_rule_begin(n, "misdirected");
 		load_connection(n);
 		if (sure)
-			nft_lookup(n, "sure", true, NFT_REG32_00, 0);
+			nft_lookup(n, "confirmed", true, NFT_REG32_00, 0);
 		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
 		if (!sure)
 			expect_answer(n);
@@ -369,7 +368,7 @@ static void add_misdirected(struct nft *n)
 		rule_end(n, NF_DROP);
 	}
 	nft_rule_begin(n, "misdirected");
-	nft_verdict(n, NFT_GOTO, "ask");
+	nft_verdict(n, NFT_GOTO, "flood");
 	nft_rule_end(n);
 }
 
@@ -393,12 +392,12 @@ static void add_ask(struct nft *n, const struct flow_peer *peers, size_t n_peers
 		asked += is_asked(n, &peers[i]);
 	rate = COPIES / (asked ? asked : 1);
 	rate = rate > ASK_MAX ? ASK_MAX : rate;
-	nft_rule_begin(n, "ask");
+	nft_rule_begin(n, "flood");
 	nft_limit_over(n, rate, rate);
 	nft_count(n, flow_counter_names[FLOW_LIMITED]);
 	rule_end(n, NF_DROP);
 
-	nft_rule_begin(n, "ask");
+	nft_rule_begin(n, "flood");
 	nft_count(n, flow_counter_names[FLOW_ASKED]);
 	load_connection(n);
 	expect_answer(n);
@@ -407,16 +406,16 @@ static void add_ask(struct nft *n, const struct flow_peer *peers, size_t n_peers
 	for (size_t i = 0; i < n_peers; i++) {
 		if (!is_asked(n, &peers[i]))
 			continue;
-		nft_rule_begin(n, "ask");
+		nft_rule_begin(n, "flood");
 		nft_value(n, ADDRESS, peer_ip(n, &peers[i])->b, layout(n)->len);
 		mark_send_copy(n, MARK_WHOSE, ADDRESS);
 		nft_rule_end(n);
 	}
-	nft_rule_begin(n, "ask");
+	nft_rule_begin(n, "flood");
 	rule_end(n, NF_DROP);
 }
 
-/* Two that say the same: the first has it. */
+/* Reports whether MAC address `k` of peer `i` is a duplicate. The first occurrence wins. */
 static bool is_taken(const struct nft *n, const struct flow_peer *peers, size_t i, size_t k)
 {
 	const struct mac *mac = &peers[i].macs[k];
@@ -497,7 +496,7 @@ static void add_port_inversion(struct nft *n, const char *chain, int32_t priorit
 
 static void add_rules(struct nft *n, const struct dataplane_view *v)
 {
-	static const char *const chains[] = {"marked", "mine", "misdirected", "ask"};
+	static const char *const chains[] = {"marked", "mine", "misdirected", "flood"};
 
 	add_sets(n);
 	nft_add_base_chain(n, "prerouting", "filter", NF_INET_PRE_ROUTING, PRIORITY);

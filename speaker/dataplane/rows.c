@@ -1,7 +1,7 @@
 /*
- * Weighted rendezvous hashing: in each row every node draws a number between 0 and 1, and the
- * smallest -ln(number) / pods wins. A node's numbers are spread evenly over its rows, in an order
- * of its own, which makes the shares more even than numbers that are drawn each for itself.
+ * Weighted rendezvous hashing: for each bucket, every node draws a number between 0 and 1, and the
+ * smallest -ln(number) / pods wins. A node's numbers are a permutation of evenly spaced values,
+ * which balances better than independent draws.
  */
 #include "speaker/dataplane/rows.h"
 

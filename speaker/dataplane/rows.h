@@ -1,8 +1,7 @@
 /*
- * One address on all nodes: which node a connection goes to. A hash of the client's address and
- * port picks a row, and each row belongs to a node, to one with twice the pods twice as many. It
- * depends on nothing but the nodes and their pods, so that all speakers make the same table, and
- * when a node goes, only its rows move. Pure.
+ * The hash table for spreadConnections. A hash of the client's IP and port selects a bucket, and
+ * each node owns buckets in proportion to its pods. The table depends only on node names and pod
+ * counts, so all speakers compute the same one. Removing a node moves only its buckets. No I/O.
  */
 #ifndef SPEAKER_DATAPLANE_ROWS_H
 #define SPEAKER_DATAPLANE_ROWS_H
@@ -14,7 +13,7 @@
 
 #define SPREAD_ROWS 512
 
-/* The place in `shares` of each row's node. n > 0, each node once, with one pod at least. */
+/* Stores each bucket's node as an index into `shares`: n > 0 distinct nodes that all have pods. */
 void spread_rows_build(const struct announce_share *shares, size_t n, size_t rows[SPREAD_ROWS]);
 
 #endif

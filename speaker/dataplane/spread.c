@@ -1,13 +1,13 @@
 /*
- * Chains:
+ * Spreads connections across nodes (docs/design/dataplane.md). Chains:
  *
- *	in-INTERFACE	what comes in there; on to:
- *	spread		finds packets to ports that are spread, and ICMP errors about them
- *	group-N		of all ports that are shared out alike: the hash, and the row's node
- *	node-N-F	on to another node, for IPv4 or IPv6
+ *	in-INTERFACE	the ingress hook of an interface
+ *	spread		matches packets to Service ports, and the ICMP errors for those ports
+ *	group-N		hashes the client to a bucket, which selects a node
+ *	node-N-F	forwards to a peer over IP family F
  *
- * A row of this node has no element: the packet goes on here. So do fragments, of which only the
- * first has ports, and what comes from another node, which has chosen already.
+ * Packets in this node's buckets are delivered locally. So are fragments, because only the first
+ * has ports, and packets that a peer has already forwarded.
  */
 #include "speaker/dataplane/tables.h"
 
@@ -25,8 +25,8 @@
 #define ROW   NFT_REG32_14
 #define REST  NFT_REG32_14
 
-#define SET_NODES  "nodes"  /* MAC addresses from which the other nodes send */
-#define SET_ERRORS "errors" /* types of ICMP and ICMPv6 messages with a packet inside */
+#define SET_NODES  "nodes"  /* the peers' source MAC addresses */
+#define SET_ERRORS "errors" /* ICMP and ICMPv6 types that embed the offending packet */
 
 enum { SPREAD_PASSED, SPREAD_KEPT, SPREAD_COUNTERS };
 static const char *const spread_counter_names[SPREAD_COUNTERS] = {
@@ -34,7 +34,7 @@ static const char *const spread_counter_names[SPREAD_COUNTERS] = {
 	[SPREAD_KEPT] = "local",
 };
 
-/* Where a packet has what the rules want to know; of an ICMP error, the packet inside. */
+/* The offsets of an IP address, the protocol and a port in a packet. */
 struct place {
 	enum nft_payload_bases base;
 	uint32_t address, protocol;
@@ -43,13 +43,13 @@ struct place {
 };
 
 struct family {
-	uint8_t nfproto, family; /* NFPROTO_*, IP_V* */
-	uint16_t ether;          /* in network order */
-	uint8_t icmp;            /* the protocol */
-	uint32_t type, len;      /* of an address */
-	const char *services;    /* the map: address . protocol . port -> group */
-	struct place to, from;   /* the Service and the client; its protocol is not read there */
-	struct place in_to, in_from; /* ... in an ICMP error */
+	uint8_t nfproto, family;     /* NFPROTO_*, IP_V* */
+	uint16_t ether;              /* EtherType */
+	uint8_t icmp;                /* IPPROTO_ICMP or IPPROTO_ICMPV6 */
+	uint32_t type, len;          /* of an address */
+	const char *services;        /* the map: address . protocol . port -> group */
+	struct place to, from;       /* the Service and the client */
+	struct place in_to, in_from; /* the same in the packet that an ICMP error embeds */
 };
 
 #define NET   NFT_PAYLOAD_NETWORK_HEADER
@@ -116,7 +116,7 @@ static void fill_nodes(struct nft *n, const struct dataplane_view *v)
 					(struct nft_element){v->peers[i].macs[k].b, MAC_LEN});
 }
 
-/* ---- what rules have in common ---- */
+/* ---- shared expressions ---- */
 
 static void match_family(struct nft *n, const struct family *f)
 {
@@ -152,7 +152,7 @@ static void add_fragments(struct nft *n)
 	rule_accept(n);
 }
 
-/* On to the group of the Service's port. */
+/* Dispatches to the group of the Service port. */
 static void add_find(struct nft *n, const struct family *f, bool error)
 {
 	const struct place *p = error ? &f->in_to : &f->to;
@@ -241,12 +241,12 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 
 /* ---- groups ---- */
 
-/* VIPs with the same nodes behind them. */
+/* VIPs with the same distribution of pods over nodes. */
 struct group {
 	const struct family *f;
-	const struct vip *vip;         /* the first */
-	struct announce_share *shares; /* nodes that packets can go to */
-	size_t *nodes;                 /* of each share, as an index of peers, or SELF */
+	const struct vip *vip;         /* the group's first VIP */
+	struct announce_share *shares; /* only the reachable nodes */
+	size_t *nodes;                 /* per share: an index into the peers, or SELF */
 	size_t n;
 	char chain[NAME_MAX_], rows[NAME_MAX_];
 };
@@ -283,7 +283,7 @@ static struct group *group_new(const struct dataplane_view *v, const struct vip 
 	return g;
 }
 
-/* Rows of this node have no element. */
+/* Maps each hash bucket to its node's chain. Local buckets have no element. */
 static void fill_rows(struct nft *n, const struct group *g)
 {
 	size_t rows[SPREAD_ROWS];
@@ -303,7 +303,7 @@ static void fill_rows(struct nft *n, const struct group *g)
 	}
 }
 
-/* On to the row's node. */
+/* Hashes the client and dispatches to the bucket's node. */
 static void add_pick(struct nft *n, const struct group *g, bool error)
 {
 	const struct family *f = g->f;
@@ -342,7 +342,7 @@ static void group_key(const struct vip *vip, struct buf *key)
 		buf_printf(key, " %s %u", vip->shares[i].node, vip->shares[i].pods);
 }
 
-/* NULL: there are too many. */
+/* Finds or creates the VIP's group. Returns NULL if there are too many groups. */
 static const struct group *group_get(struct nft *n, const struct dataplane_view *v,
 				     const struct vip *vip, struct table *groups, struct arena *a)
 {

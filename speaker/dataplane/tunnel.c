@@ -1,7 +1,7 @@
 /*
- * The device has no address that other programs might take for the node's. By IPv4 the outer
- * packets are cut into pieces where they do not fit. By IPv6 a router cannot do that; there the
- * client is told to send less at once.
+ * The device has no global address, which other programs could mistake for the node IP. Over IPv4,
+ * oversized outer packets are fragmented. IPv6 routers do not fragment, so the client gets an ICMP
+ * error that lowers its path MTU.
  */
 #include "speaker/dataplane/tunnel.h"
 
@@ -18,8 +18,8 @@
 
 #define ROOM   512
 #define MTU_V4 65450
-#define MTU_V6 1430 /* 1500, without the headers around it */
-#define LOOSE  2    /* packets of clients that are answered on another interface are fine */
+#define MTU_V6 1430 /* 1500 minus the VXLAN overhead */
+#define LOOSE  2    /* rp_filter mode; replies to clients leave by another interface */
 
 static const struct prefix networks[] = {
 	{{IP_V4, {169, 254, 77}}, 24},
@@ -29,7 +29,7 @@ static const struct prefix networks[] = {
 struct mac tunnel_mac(const char *node)
 {
 	uint64_t hash = hash_text(HASH_START, node);
-	struct mac mac = {{2}}; /* given by no maker */
+	struct mac mac = {{2}}; /* locally administered */
 
 	for (size_t i = 1; i < MAC_LEN; i++)
 		mac.b[i] = (uint8_t)(hash >> (8 * i));
@@ -52,7 +52,7 @@ const struct ip *tunnel_local(const struct flow_peer *peers, size_t n)
 	return NULL;
 }
 
-/* ---- requests: the last of a buffer asks for an answer ---- */
+/* ---- requests: only the last in a buffer sets NLM_F_ACK ---- */
 
 static struct nlmsghdr *begin(void *room, uint16_t type, uint16_t flags)
 {
@@ -113,7 +113,7 @@ void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers
 	buf_add(out, room, head->nlmsg_len);
 }
 
-/* ---- what is on it ---- */
+/* ---- addresses, neighbors and routes ---- */
 
 static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 {
@@ -138,7 +138,7 @@ static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 	buf_add(out, room, head->nlmsg_len);
 }
 
-/* Without ARP, so that no speaker takes it for a way to clients. */
+/* Sets NOARP, so that the speaker does not announce VIPs on the device. */
 static void link_up(struct buf *out, unsigned ifindex)
 {
 	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
@@ -150,7 +150,7 @@ static void link_up(struct buf *out, unsigned ifindex)
 	buf_add(out, room, head->nlmsg_len);
 }
 
-/* With strict rp_filter anywhere the kernel drops all that comes by a device without an address. */
+/* With rp_filter enabled, the kernel drops all packets from a device that has no IPv4 address. */
 static void add_address(struct buf *out, unsigned ifindex)
 {
 	static const struct ip ip = {IP_V4, {127, 77, 0, 1}};
@@ -183,7 +183,7 @@ static void add_route(struct buf *out, unsigned ifindex, const struct prefix *to
 	buf_add(out, room, head->nlmsg_len);
 }
 
-/* Of AF_BRIDGE: behind which node the hardware address is; else, who has the address. */
+/* Adds a neighbor entry or, for AF_BRIDGE, an FDB entry that maps `mac` to a tunnel endpoint. */
 static void add_neighbour(struct buf *out, unsigned ifindex, uint8_t family, const struct ip *ip,
 			  const struct mac *mac)
 {
@@ -221,7 +221,7 @@ static bool has_v6(const struct flow_peer *peers, size_t n)
 
 void tunnel_fill(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n)
 {
-	bool v6 = has_v6(peers, n); /* without it the kernel may have no IPv6 */
+	bool v6 = has_v6(peers, n); /* IPv6 may be disabled, so configure it only if needed. */
 
 	link_set(out, ifindex, AF_INET);
 	if (v6)

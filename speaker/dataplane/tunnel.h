@@ -1,8 +1,7 @@
 /*
- * Copies for nodes behind a router go through a VXLAN device. On it each node has a hardware
- * address and addresses of its own, so that copies are sent as on a LAN; they are worked out from
- * what all nodes know, and nothing is learnt from packets. Here: the messages for rtnetlink(7).
- * Pure.
+ * Builds the rtnetlink(7) requests for the VXLAN device that carries forwarded segments to nodes in
+ * other subnets. Each peer has a MAC address and next hop IPs on the device, as on a LAN. All of
+ * them are computed, so learning is disabled. No I/O.
  */
 #ifndef SPEAKER_DATAPLANE_TUNNEL_H
 #define SPEAKER_DATAPLANE_TUNNEL_H
@@ -10,18 +9,20 @@
 #include "speaker/dataplane/view.h"
 
 #define TUNNEL_NAME "metallb-vxlan"
-#define TUNNEL_PORT 7948 /* UDP; and the network's number */
+#define TUNNEL_PORT 7948 /* UDP port and VNI */
 
+/* Derives a node's MAC address on the device from its name. */
 struct mac tunnel_mac(const char *node);
-/* For the peer of that number, below FLOW_PEERS_MAX. This node alone knows it by this. */
+/* Returns the next hop IP for a peer index below FLOW_PEERS_MAX. It is only locally significant. */
 struct ip tunnel_address(enum ip_family family, size_t number);
-/* This node's end of it; NULL: no peer needs it. */
+/* Returns the local tunnel endpoint, or NULL if no peer needs the tunnel. */
 const struct ip *tunnel_local(const struct flow_peer *peers, size_t n);
 
+/* Appends the request that deletes the device. */
 void tunnel_remove(struct buf *out);
-/* The device, down and empty; self: this node. */
+/* Appends the request that creates the device. `self` is this node's name. */
 void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers, size_t n);
-/* Then, by its number, what is on it. */
+/* Appends the requests that bring the device up and add its address, neighbors and routes. */
 void tunnel_fill(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n);
 
 #endif

@@ -17,7 +17,7 @@ CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.
 
 def peers(node):
     """The nodes that a node asks, as the kernel has them."""
-    text = node.ns.run(["nft", "list", "chain", "ip6", "metallb-flows", "ask"], check=False).stdout
+    text = node.ns.run(["nft", "list", "chain", "ip6", "metallb-flows", "flood"], check=False).stdout
     return [line for line in text.splitlines() if "dup to" in line]
 
 

@@ -157,7 +157,7 @@ static void test_behind_a_router(void **state)
 
 	/* of each family the tunnel's own, and of peers: the second in both, the third in IPv6 */
 	assert_int_equal(c.types[NFT_MSG_NEWCHAIN], chains + 4 + 3);
-	assert_int_equal(seen_set(&c, "ends")->added, 2);
+	assert_int_equal(seen_set(&c, "tunnel-endpoints")->added, 2);
 
 	tunnel_add(&b, "node1", peers, 3);
 	requests_count(&b, kinds);
