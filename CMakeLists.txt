@@ -4,8 +4,8 @@ project(metallb-c VERSION 0.2.0 LANGUAGES C)
 option(METALLB_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(METALLB_TESTS "Build the unit tests and simulations" OFF)
 option(METALLB_FUZZ "Build the libFuzzer targets (clang only)" OFF)
-option(METALLB_STATIC "Link kubectl-metallb with no shared library (hack/sysroot has what that needs)" OFF)
-option(METALLB_WERROR "Warnings are errors" OFF)
+option(METALLB_STATIC "Link kubectl-metallb statically (requires hack/sysroot)" OFF)
+option(METALLB_WERROR "Treat warnings as errors" OFF)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -13,7 +13,7 @@ set(CMAKE_C_EXTENSIONS ON)
 
 # assert() guards against our own bugs in release builds too, so NDEBUG is never set.
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
-set(CMAKE_C_FLAGS_DEBUG "-O1 -g") # simulations take a third of the time
+set(CMAKE_C_FLAGS_DEBUG "-O1 -g") # -O1 makes the simulations three times faster
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g")
 
 find_program(CCACHE ccache)
@@ -21,7 +21,7 @@ if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
 
-# Every target of ours links this; nothing else sets flags.
+# Compiler and linker flags. Every target links this library.
 add_library(warnings INTERFACE)
 target_compile_options(warnings INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef
@@ -36,7 +36,7 @@ if(METALLB_SANITIZE OR METALLB_FUZZ)
     -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   target_link_options(warnings INTERFACE -fsanitize=address,undefined)
 else()
-  # What compiler, C library and processor have against broken memory; each where it is known.
+  # Enable the hardening options that the toolchain supports.
   include(CheckCCompilerFlag)
   include(CheckCSourceCompiles)
   set(CMAKE_REQUIRED_FLAGS -Werror)
@@ -48,7 +48,7 @@ else()
       target_compile_options(warnings INTERFACE ${flag})
     endif()
   endforeach()
-  # A C library that does not know level 3 says so by a warning.
+  # A C library without support for level 3 emits a warning.
   set(CMAKE_REQUIRED_FLAGS "-O2 -Werror -D_FORTIFY_SOURCE=3")
   check_c_source_compiles("#include <string.h>\nint main(void) { return 0; }" HAS_FORTIFY_3)
   unset(CMAKE_REQUIRED_FLAGS)

@@ -1,10 +1,9 @@
-# Parameters of BFD sessions.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bfdprofiles.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -20,64 +19,69 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Parameters of BFD sessions that watch BGP sessions.
+        description: BFDProfile defines the parameters of the BFD sessions that monitor BGP peers.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The parameters.
+            description: The BFD session parameters.
             type: object
             properties:
               receiveInterval:
                 description: >-
-                  Least interval between packets that we can receive, in milliseconds. 300 when
-                  absent.
+                  Required minimum receive interval for control packets, in milliseconds. Defaults
+                  to 300.
                 type: integer
                 format: int32
                 minimum: 10
                 maximum: 60000
               transmitInterval:
                 description: >-
-                  Least interval between packets that we send, in milliseconds. 300 when absent.
+                  Desired minimum transmit interval for control packets, in milliseconds. Defaults
+                  to 300.
                 type: integer
                 format: int32
                 minimum: 10
                 maximum: 60000
               detectMultiplier:
-                description: Packets that may be lost before the session is down. 3 when absent.
+                description: >-
+                  Number of consecutive missed packets after which the peer declares the session
+                  down. Defaults to 3.
                 type: integer
                 format: int32
                 minimum: 2
                 maximum: 255
               echoInterval:
                 description: >-
-                  Interval of echo packets, sent and received, in milliseconds. 50 when absent.
+                  Minimum transmit and receive interval for echo packets, in milliseconds.
+                  Defaults to 50.
                 type: integer
                 format: int32
                 minimum: 10
                 maximum: 60000
               echoMode:
-                description: Use echo packets. Not for sessions over several hops, nor for IPv6.
+                description: >-
+                  Enables the echo function. Not supported for multihop sessions or for peers that
+                  receive IPv6 routes.
                 type: boolean
               passiveMode:
-                description: Wait for the router to start the session.
+                description: Waits for the peer to initiate the session.
                 type: boolean
               minimumTtl:
-                description: >-
-                  Least TTL of packets accepted from a router that is several hops away.
+                description: Minimum TTL of incoming control packets in a multihop session.
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 254
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
     subresources:
       status: {}

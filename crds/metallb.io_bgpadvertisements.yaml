@@ -1,11 +1,10 @@
-# Announcement of addresses to BGP peers. Checks that one field cannot express are made by the
-# admission webhook and when the configuration is built.
+# Cross-field validation is in lib/config, which the admission webhook also uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgpadvertisements.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -21,49 +20,46 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Announces the addresses of pools to BGP peers.
+        description: BGPAdvertisement advertises the IPs of the selected pools to BGP peers.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: >-
-              Which pools are announced, to which peers, from which nodes and with which
-              attributes.
+            description: The pools, peers, nodes and path attributes of the advertisement.
             type: object
             properties:
               aggregationLength:
                 description: >-
-                  Length of the IPv4 prefixes that are announced. Must be 32 where
-                  serviceSelectors are used.
+                  Prefix length of the advertised IPv4 routes. Must be 32 if serviceSelectors is
+                  set.
                 type: integer
                 format: int32
                 minimum: 1
                 default: 32
               aggregationLengthV6:
                 description: >-
-                  Length of the IPv6 prefixes that are announced. Must be 128 where
-                  serviceSelectors are used.
+                  Prefix length of the advertised IPv6 routes. Must be 128 if serviceSelectors is
+                  set.
                 type: integer
                 format: int32
                 default: 128
               localPref:
-                description: >-
-                  LOCAL_PREF of the routes. Only peers of the same autonomous system see it.
+                description: LOCAL_PREF attribute of the routes. Sent only to iBGP peers.
                 type: integer
                 format: int32
               linkBandwidth:
                 description: >-
-                  Attaches the link-bandwidth community to the routes of Services with
-                  externalTrafficPolicy Local, so that routers share traffic out by pods and not by
-                  nodes. ReadyPods counts the Service's ready pods on the node, as 1 Mbit/s each. An
-                  extension of this implementation.
+                  Attaches the link bandwidth extended community to the routes of Services with
+                  externalTrafficPolicy Local, for weighted ECMP. ReadyPods advertises 1 Mbit/s
+                  for each ready pod of the Service on the node. This field is a metallb-c
+                  extension.
                 type: string
                 enum: [ReadyPods]
               communities:
@@ -75,32 +71,31 @@ spec:
                   type: string
               ipAddressPools:
                 description: >-
-                  Names of the pools to advertise. Without names and selectors all pools are.
+                  Names of the pools to advertise. If this list and ipAddressPoolSelectors are
+                  both empty, all pools are advertised.
                 type: array
                 items:
                   type: string
               ipAddressPoolSelectors:
-                description: >-
-                  Pools to advertise by their labels, in addition to those named in
-                  ipAddressPools.
+                description: Selects pools to advertise, in addition to those in ipAddressPools.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -113,30 +108,32 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               nodeSelectors:
-                description: "Nodes that may announce; one match is enough. Empty: all nodes."
+                description: >-
+                  Limits the advertisement to nodes that match any selector. Defaults to all
+                  nodes.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -149,31 +146,32 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               serviceSelectors:
                 description: >-
-                  Services this applies to, by their labels; one match is enough. Empty: all.
+                  Limits the advertisement to Services that match any selector. Defaults to all
+                  Services.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -186,17 +184,17 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               peers:
-                description: "Names of the BGPPeers to announce to. Empty: all."
+                description: Names of the BGPPeers to advertise to. Defaults to all peers.
                 type: array
                 items:
                   type: string
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
     subresources:
       status: {}

@@ -1,12 +1,11 @@
-# Routers to speak BGP with. The operator adds the conversion webhook between the two versions.
-# Checks that one field cannot express are made by the admission webhook and when the configuration
-# is built.
+# The operator adds the conversion webhook.
+# Cross-field validation is in lib/config, which the admission webhook also uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgppeers.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "2"
 spec:
   group: metallb.io
@@ -24,42 +23,42 @@ spec:
     deprecationWarning: metallb.io/v1beta1 BGPPeer is deprecated, use metallb.io/v1beta2 BGPPeer
     schema:
       openAPIV3Schema:
-        description: A BGP router to peer with. Superseded by v1beta2.
+        description: BGPPeer defines a BGP neighbor. This version is deprecated; use v1beta2.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The session with the router.
+            description: The BGP session parameters.
             type: object
             required: [myASN, peerASN, peerAddress]
             properties:
               myASN:
-                description: Autonomous system number of our side.
+                description: Local AS number.
                 type: integer
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerASN:
-                description: Autonomous system number of the router.
+                description: AS number of the peer.
                 type: integer
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerAddress:
-                description: Address of the router.
+                description: IP address of the peer.
                 type: string
               sourceAddress:
-                description: Address to connect from.
+                description: Source IP address of the session.
                 type: string
               peerPort:
-                description: TCP port of the router.
+                description: TCP port of the peer.
                 type: integer
                 minimum: 0
                 maximum: 16384
@@ -70,27 +69,28 @@ spec:
                 description: Interval between keepalive messages. A duration such as 90s or 1m30s.
                 type: string
               routerID:
-                description: BGP identifier of our side.
+                description: Local BGP router ID.
                 type: string
               nodeSelectors:
-                description: "Nodes that run the session; one match is enough. Empty: all nodes."
+                description: >-
+                  Limits the session to nodes that match any selector. Defaults to all nodes.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator, values]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -102,7 +102,7 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
@@ -110,19 +110,19 @@ spec:
                 description: Password for TCP MD5 signatures.
                 type: string
               bfdProfile:
-                description: Name of the BFDProfile that watches the session.
+                description: Name of the BFDProfile for the session. If empty, BFD is disabled.
                 type: string
               ebgpMultiHop:
-                description: The router is more than one hop away.
+                description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
           status:
-            description: What the nodes report. Written by the operator.
+            description: A summary of the sessions, written by the operator.
             type: object
             properties:
               sessions:
                 description: >-
-                  How many of the nodes' sessions with this peer are up, such as "2/3". The BGPSessions tell which
-                  and why.
+                  Established and total sessions with this peer, such as "2/3". See the BGPSession
+                  objects for details.
                 type: string
     subresources:
       status: {}
@@ -147,58 +147,59 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: A BGP router to peer with.
+        description: BGPPeer defines a BGP neighbor.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The session with the router.
+            description: The BGP session parameters.
             type: object
             required: [myASN]
             properties:
               myASN:
-                description: Autonomous system number of our side.
+                description: Local AS number.
                 type: integer
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerASN:
                 description: >-
-                  Autonomous system number of the router. Either this or dynamicASN is needed.
+                  AS number of the peer. Exactly one of peerASN and dynamicASN is required.
                 type: integer
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               localASN:
-                description: Autonomous system number to show to this router in place of myASN.
+                description: AS number to present to this peer instead of myASN.
                 type: integer
                 format: int64
                 minimum: 1
                 maximum: 4294967295
               dynamicASN:
                 description: >-
-                  Accept the number that the router tells: internal, our own; external, any other.
+                  Learns the AS number of the peer from its OPEN message. "internal" accepts only
+                  the local AS number, and "external" accepts any other.
                 type: string
                 enum: [internal, external]
               peerAddress:
-                description: Address of the router. Either this or interface is needed.
+                description: >-
+                  IP address of the peer. Exactly one of peerAddress and interface is required.
                 type: string
               interface:
-                description: >-
-                  Interface to find the router on, for a session without configured addresses.
+                description: Interface on which to discover the peer, for BGP unnumbered.
                 type: string
               sourceAddress:
-                description: Address to connect from.
+                description: Source IP address of the session.
                 type: string
               peerPort:
-                description: TCP port of the router.
+                description: TCP port of the peer.
                 type: integer
                 minimum: 1
                 maximum: 16384
@@ -214,32 +215,33 @@ spec:
                 type: string
               connectTime:
                 description: >-
-                  How long to wait between attempts to connect, whole seconds from 1s to 65535s. A
+                  Interval between connection attempts, in whole seconds from 1s to 65535s. A
                   duration such as 90s or 1m30s.
                 type: string
               routerID:
-                description: BGP identifier of our side, written as an IPv4 address.
+                description: Local BGP router ID, as an IPv4 address.
                 type: string
               nodeSelectors:
-                description: "Nodes that run the session; one match is enough. Empty: all nodes."
+                description: >-
+                  Limits the session to nodes that match any selector. Defaults to all nodes.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -252,17 +254,17 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               password:
-                description: Password for TCP MD5 signatures. Rather use passwordSecret.
+                description: Password for TCP MD5 signatures. Prefer passwordSecret.
                 type: string
               passwordSecret:
                 description: >-
-                  Secret of type kubernetes.io/basic-auth in the namespace of this system whose
-                  key password is the password for TCP MD5 signatures.
+                  A Secret of type kubernetes.io/basic-auth in the MetalLB namespace. Its
+                  "password" key contains the TCP MD5 password.
                 type: object
                 properties:
                   name:
@@ -272,35 +274,35 @@ spec:
                     description: Namespace of the Secret.
                     type: string
               bfdProfile:
-                description: Name of the BFDProfile that watches the session.
+                description: Name of the BFDProfile for the session. If empty, BFD is disabled.
                 type: string
               enableGracefulRestart:
-                description: Announce graceful restart (RFC 4724). Cannot be changed once set.
+                description: Advertises the graceful restart capability (RFC 4724). Immutable.
                 type: boolean
               ebgpMultiHop:
-                description: The router is more than one hop away.
+                description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
               vrf:
                 description: Linux VRF to run the session in.
                 type: string
               disableMP:
-                description: Without effect; kept for manifests that have it.
+                description: Deprecated and ignored.
                 type: boolean
                 default: false
               dualStackAddressFamily:
                 description: >-
-                  Announce both IPv4 and IPv6 over this session, whatever family its addresses
-                  have.
+                  Advertises both IPv4 and IPv6 routes, regardless of the IP family of the
+                  session.
                 type: boolean
                 default: false
           status:
-            description: What the nodes report. Written by the operator.
+            description: A summary of the sessions, written by the operator.
             type: object
             properties:
               sessions:
                 description: >-
-                  How many of the nodes' sessions with this peer are up, such as "2/3". The BGPSessions tell which
-                  and why.
+                  Established and total sessions with this peer, such as "2/3". See the BGPSession
+                  objects for details.
                 type: string
     subresources:
       status: {}

@@ -1,10 +1,9 @@
-# The BGP sessions of each node.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgpsessions.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -21,15 +20,15 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          The BGP session of one node with one BGPPeer. Written by the speakers; there is none while frr-k8s has the
-          sessions.
+          BGPSession reports the session between one node and one BGPPeer. It is written by the
+          speaker, except with the frr-k8s backends.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
@@ -45,19 +44,20 @@ spec:
                 type: string
               address:
                 description: >-
-                  The router's address. Where it is still to be found, the interface that it is looked for on.
+                  IP address of the peer, or the interface name until an unnumbered peer is
+                  discovered.
                 type: string
               vrf:
-                description: The VRF that the session runs in, where it is not the default one.
+                description: VRF of the session. Empty for the default VRF.
                 type: string
               state:
                 description: >-
-                  Established; Connecting until the first attempt has ended; Down; Unknown when the node has not been
-                  heard of, so that its speaker cannot say.
+                  The session state. Connecting lasts until the first attempt succeeds or fails.
+                  Unknown means that the node is unreachable and cannot report.
                 type: string
                 enum: [Established, Connecting, Down, Unknown]
               since:
-                description: Since when it has been in this state.
+                description: When the session entered this state.
                 type: string
                 format: date-time
               ipv4Error:
@@ -67,7 +67,8 @@ spec:
                 description: Why the established session cannot carry IPv6 routes although the BGPPeer enables them.
                 type: string
               lastError:
-                description: Why the session is not up. Of one that is up, why it was last down.
+                description: >-
+                  Why the session is down or, if it is established, why it last went down.
                 type: string
     additionalPrinterColumns:
     - name: Node

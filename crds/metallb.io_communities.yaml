@@ -1,11 +1,10 @@
-# Names for BGP communities. Checks that one field cannot express are made by the admission
-# webhook and when the configuration is built.
+# Cross-field validation is in lib/config, which the admission webhook also uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: communities.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -21,36 +20,36 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Names for BGP communities, for use in BGPAdvertisements.
+        description: Community defines aliases for BGP communities, for use in BGPAdvertisements.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The names.
+            description: The community aliases.
             type: object
             properties:
               communities:
-                description: Names and what they stand for. A name may be defined once.
+                description: The aliases. Each name must be unique across all Community objects.
                 type: array
                 items:
-                  description: One name.
+                  description: A community alias.
                   type: object
                   properties:
                     name:
-                      description: The name.
+                      description: Name of the alias.
                       type: string
                     value:
-                      description: "What it stands for: a:b or large:a:b:c."
+                      description: A standard community (a:b) or a large community (large:a:b:c).
                       type: string
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
     subresources:
       status: {}

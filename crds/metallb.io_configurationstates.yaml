@@ -1,10 +1,9 @@
-# Verdicts on the configuration.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: configurationstates.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "2"
 spec:
   group: metallb.io
@@ -21,28 +20,28 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Tells whether a program of this system could use the configuration. Written by that
-          program.
+          ConfigurationState reports whether the operator or a speaker has applied the
+          configuration.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           status:
-            description: The verdict.
+            description: The state that the component reports.
             type: object
             properties:
               result:
-                description: The verdict in one word.
+                description: The result of validating the configuration.
                 type: string
                 enum: [Valid, Invalid, Unknown]
               errorSummary:
-                description: The reasons, where the configuration is not valid.
+                description: The validation errors, if the configuration is invalid.
                 type: string
               health:
                 description: >-
@@ -54,7 +53,9 @@ spec:
                     description: The node of the reporting speaker.
                     type: string
                   election:
-                    description: Sticky, or Hash while MetalLB speakers are present.
+                    description: >-
+                      The layer 2 election mode. Sticky (no preemption), or Hash while MetalLB
+                      speakers are present.
                     type: string
                   state:
                     description: Starting, Up or Degraded.
@@ -175,12 +176,12 @@ spec:
                           description: AllClients or RoutedClients.
                           type: string
               conditions:
-                description: The verdict as conditions.
+                description: The conditions of the component.
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
-                  description: One observation of the state.
+                  description: A standard Kubernetes condition.
                   type: object
                   required: [lastTransitionTime, message, reason, status, type]
                   properties:
@@ -189,27 +190,26 @@ spec:
                       type: string
                       format: date-time
                     message:
-                      description: Details for a person to read.
+                      description: A human-readable explanation.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The metadata.generation that this observation was made of.
+                      description: The metadata.generation that the condition is based on.
                       type: integer
                       format: int64
                       minimum: 0
                     reason:
-                      description: >-
-                        A word for programs that tells why the condition has this status.
+                      description: A machine-readable reason for the status, in CamelCase.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                     status:
-                      description: Whether the condition holds.
+                      description: The status of the condition.
                       type: string
                       enum: ["True", "False", Unknown]
                     type:
-                      description: What the condition is about.
+                      description: The type of the condition, in CamelCase.
                       type: string
                       maxLength: 316
                       pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$"

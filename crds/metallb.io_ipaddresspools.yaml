@@ -1,11 +1,10 @@
-# Addresses to give to Services. Checks that one field cannot express are made by the admission
-# webhook and when the configuration is built.
+# Cross-field validation is in lib/config, which the admission webhook also uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: ipaddresspools.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -21,58 +20,57 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: A set of addresses that may be given to Services of type LoadBalancer.
+        description: IPAddressPool defines IPs that can be allocated to LoadBalancer Services.
         type: object
         required: [spec]
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: What addresses the pool has and who may get them.
+            description: The IP ranges and the allocation policy of the pool.
             type: object
             required: [addresses]
             properties:
               addresses:
-                description: >-
-                  The addresses, each entry a CIDR (192.0.2.0/24) or a range
-                  (192.0.2.10-192.0.2.20), IPv4 or IPv6.
+                description: IPv4 or IPv6 CIDRs (192.0.2.0/24) and ranges (192.0.2.10-192.0.2.20).
                 type: array
                 items:
                   type: string
               avoidAddresses:
                 description: >-
-                  Addresses, CIDRs or ranges of the pool that are never given out, neither
-                  automatically nor on request. An extension of this implementation.
+                  IPs, CIDRs or ranges that are never allocated, even if a Service requests them.
+                  This field is a metallb-c extension.
                 type: array
                 items:
                   type: string
               autoAssign:
                 description: >-
-                  Whether addresses are given out without being asked for. When false, a Service
-                  must name the pool or an address.
+                  Enables automatic allocation. If false, a Service must request the pool or one
+                  of its IPs.
                 type: boolean
                 default: true
               avoidBuggyIPs:
                 description: >-
-                  Never give out IPv4 addresses that end in .0 or .255, which some equipment
-                  mistakes for network addresses.
+                  Excludes IPv4 addresses that end in .0 or .255, which some devices mistake for
+                  network or broadcast addresses.
                 type: boolean
                 default: false
               serviceAllocation:
                 description: >-
-                  Restricts the pool to some Services. Absent, or with only a priority, any
-                  Service may use it.
+                  Restricts the pool to certain namespaces or Services. By default, any Service
+                  can use the pool.
                 type: object
                 properties:
                   priority:
                     description: >-
-                      Order among the pools that suit a Service: lower numbers first, 0 last.
+                      Priority among the pools that match a Service. Lower values are preferred,
+                      and 0 comes last.
                     type: integer
                   namespaces:
                     description: Names of namespaces whose Services may use the pool.
@@ -81,26 +79,26 @@ spec:
                       type: string
                   namespaceSelectors:
                     description: >-
-                      Namespaces whose Services may use the pool, by their labels, in addition to
-                      those named.
+                      Selects namespaces whose Services may use the pool, in addition to those in
+                      namespaces.
                     type: array
                     items:
                       description: >-
-                        A Kubernetes label selector. All its requirements must hold; an empty one
-                        selects everything.
+                        A label selector. The requirements are ANDed. An empty selector matches
+                        all objects.
                       type: object
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             type: object
                             required: [key, operator]
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -114,32 +112,32 @@ spec:
                                 items:
                                   type: string
                         matchLabels:
-                          description: Labels that must be there with exactly these values.
+                          description: Labels that an object must have, with exactly these values.
                           type: object
                           additionalProperties:
                             type: string
                   serviceSelectors:
                     description: >-
-                      Services that may use the pool, by their labels; one match is enough. Where
-                      namespaces are restricted too, both must match.
+                      Limits the pool to Services that match any selector. Namespace restrictions
+                      also apply.
                     type: array
                     items:
                       description: >-
-                        A Kubernetes label selector. All its requirements must hold; an empty one
-                        selects everything.
+                        A label selector. The requirements are ANDed. An empty selector matches
+                        all objects.
                       type: object
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             type: object
                             required: [key, operator]
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -153,29 +151,30 @@ spec:
                                 items:
                                   type: string
                         matchLabels:
-                          description: Labels that must be there with exactly these values.
+                          description: Labels that an object must have, with exactly these values.
                           type: object
                           additionalProperties:
                             type: string
           status:
-            description: How much of the pool is in use.
+            description: The usage of the pool.
             type: object
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
               assignedIPv4:
-                description: IPv4 addresses in use.
+                description: Number of allocated IPv4 addresses.
                 type: integer
                 format: int64
               assignedIPv6:
-                description: IPv6 addresses in use.
+                description: Number of allocated IPv6 addresses.
                 type: integer
                 format: int64
               availableIPv4:
-                description: IPv4 addresses left.
+                description: Number of available IPv4 addresses.
                 type: integer
                 format: int64
               availableIPv6:
-                description: IPv6 addresses left, the largest 64-bit number at most.
+                description: >-
+                  Number of available IPv6 addresses, capped at the maximum 64-bit integer.
                 type: integer
                 format: int64
     subresources:

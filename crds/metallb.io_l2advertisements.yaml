@@ -1,11 +1,10 @@
-# Announcement of addresses by ARP and NDP. Checks that one field cannot express are made by the
-# admission webhook and when the configuration is built.
+# Cross-field validation is in lib/config, which the admission webhook also uses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: l2advertisements.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -21,50 +20,48 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Announces the addresses of pools in the local network by ARP and NDP.
+        description: L2Advertisement announces the IPs of the selected pools with ARP and NDP.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: >-
-              Which pools are announced, for which Services, from which nodes and interfaces.
+            description: The pools, Services, nodes and interfaces of the advertisement.
             type: object
             properties:
               ipAddressPools:
                 description: >-
-                  Names of the pools to advertise. Without names and selectors all pools are.
+                  Names of the pools to advertise. If this list and ipAddressPoolSelectors are
+                  both empty, all pools are advertised.
                 type: array
                 items:
                   type: string
               ipAddressPoolSelectors:
-                description: >-
-                  Pools to advertise by their labels, in addition to those named in
-                  ipAddressPools.
+                description: Selects pools to advertise, in addition to those in ipAddressPools.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -77,30 +74,32 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               nodeSelectors:
-                description: "Nodes that may announce; one match is enough. Empty: all nodes."
+                description: >-
+                  Limits the advertisement to nodes that match any selector. Defaults to all
+                  nodes.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -113,32 +112,32 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               serviceSelectors:
                 description: >-
-                  Services this applies to, by their labels; one match is enough. Empty: all.
-                  Cannot serve Services that share an address.
+                  Limits the advertisement to Services that match any selector. Defaults to all
+                  Services. Services that share an IP should match the same advertisements.
                 type: array
                 items:
                   description: >-
-                    A Kubernetes label selector. All its requirements must hold; an empty one
-                    selects everything.
+                    A label selector. The requirements are ANDed. An empty selector matches all
+                    objects.
                   type: object
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         type: object
                         required: [key, operator]
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -151,27 +150,27 @@ spec:
                             items:
                               type: string
                     matchLabels:
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these values.
                       type: object
                       additionalProperties:
                         type: string
               interfaces:
-                description: "Names of the interfaces to announce on. Empty: all."
+                description: Names of the interfaces to announce on. Defaults to all interfaces.
                 type: array
                 items:
                   type: string
               preferredNodeSelectors:
                 description: >-
-                  Nodes that should rather announce than others. The weights of all terms that
-                  match a node add up; the node with the highest sum announces.
+                  Node preferences for the election. The eligible node with the highest sum of
+                  matching weights is preferred.
                 type: array
                 items:
-                  description: A preference for some nodes.
+                  description: A weighted node selector.
                   type: object
                   required: [weight, preference]
                   properties:
                     weight:
-                      description: How much matching adds, 1 to 100.
+                      description: Weight added to each matching node, from 1 to 100.
                       type: integer
                       format: int32
                       minimum: 1
@@ -181,16 +180,16 @@ spec:
                       type: object
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           type: array
                           x-kubernetes-list-type: atomic
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             type: object
                             required: [key, operator]
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -204,27 +203,26 @@ spec:
                                 items:
                                   type: string
                         matchLabels:
-                          description: Labels that must be there with exactly these values.
+                          description: Labels that an object must have, with exactly these values.
                           type: object
                           additionalProperties:
                             type: string
               conflictPolicy:
                 description: >-
-                  What to do when another machine already uses an address that is to be announced
-                  for the first time. Warn (the default) announces it all the same and reports the
-                  conflict; Yield leaves it to the other machine. An extension of this
-                  implementation.
+                  The action to take if another host already uses a VIP when it is first
+                  announced. Warn (the default) announces the VIP and reports the conflict. Yield
+                  waits until the other host releases it. This field is a metallb-c extension.
                 type: string
                 enum: [Warn, Yield]
               spreadConnections:
                 description: >-
-                  Spreads the connections to each address over all nodes with ready pods of the
-                  Service, for Services with externalTrafficPolicy Local. Needs
-                  spec.dataPlane.keepConnections of the MetalLB resource. An extension of this
-                  implementation.
+                  Distributes the connections to each VIP across all nodes with ready endpoints,
+                  for Services with externalTrafficPolicy Local. Requires
+                  spec.dataPlane.keepConnections in the MetalLB resource. This field is a
+                  metallb-c extension.
                 type: boolean
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
     subresources:
       status: {}

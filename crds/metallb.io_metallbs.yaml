@@ -1,10 +1,9 @@
-# The installation itself.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: metallbs.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "2"
 spec:
   group: metallb.io
@@ -20,39 +19,39 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: "The installation: how the programs of this system are run."
+        description: MetalLB configures the operator and the speakers.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: How the programs are run. The object must be called metallb.
+            description: The desired state of the installation. The object must be named metallb.
             type: object
             properties:
               image:
-                description: Ignored; kept for manifests that have it.
+                description: Deprecated and ignored.
                 type: string
               nodeSelector:
-                description: Nodes that run the speaker, by their labels.
+                description: Node selector of the speaker pods.
                 type: object
                 additionalProperties:
                   type: string
               speakerTolerations:
                 description: >-
-                  Taints that the speaker tolerates, in addition to those of control plane nodes.
+                  Tolerations of the speaker pods, in addition to those for control plane nodes.
                 type: array
                 items:
-                  description: A taint that is tolerated.
+                  description: A toleration.
                   type: object
                   properties:
                     key:
-                      description: "Key of the taint. Empty: any."
+                      description: The taint key. An empty key matches all taints.
                       type: string
                     operator:
                       description: Equal (the default) or Exists.
@@ -61,26 +60,28 @@ spec:
                       description: Value of the taint, for Equal.
                       type: string
                     effect:
-                      description: "NoSchedule, PreferNoSchedule or NoExecute. Empty: all."
+                      description: >-
+                        NoSchedule, PreferNoSchedule or NoExecute. An empty value matches all
+                        effects.
                       type: string
                     tolerationSeconds:
                       description: How long a NoExecute taint is tolerated.
                       type: integer
                       format: int64
               controllerNodeSelector:
-                description: Nodes that may run the controller, by their labels.
+                description: Node selector of the controller pods.
                 type: object
                 additionalProperties:
                   type: string
               controllerTolerations:
-                description: Taints that the controller tolerates.
+                description: Tolerations of the controller pods.
                 type: array
                 items:
-                  description: A taint that is tolerated.
+                  description: A toleration.
                   type: object
                   properties:
                     key:
-                      description: "Key of the taint. Empty: any."
+                      description: The taint key. An empty key matches all taints.
                       type: string
                     operator:
                       description: Equal (the default) or Exists.
@@ -89,18 +90,22 @@ spec:
                       description: Value of the taint, for Equal.
                       type: string
                     effect:
-                      description: "NoSchedule, PreferNoSchedule or NoExecute. Empty: all."
+                      description: >-
+                        NoSchedule, PreferNoSchedule or NoExecute. An empty value matches all
+                        effects.
                       type: string
                     tolerationSeconds:
                       description: How long a NoExecute taint is tolerated.
                       type: integer
                       format: int64
               logLevel:
-                description: How much the programs log; info when absent.
+                description: Log level of all components. Defaults to info.
                 type: string
                 enum: [all, debug, info, warn, error, none]
               dataPlane:
-                description: Features that the speakers implement with nftables rules. An extension of this project.
+                description: >-
+                  Features that the speakers implement with nftables rules. This field is a
+                  metallb-c extension.
                 type: object
                 properties:
                   enabled:
@@ -114,7 +119,8 @@ spec:
                     type: boolean
               loadBalancerClass:
                 description: >-
-                  Serve only Services of this class; when absent, only those without one.
+                  Handles only Services of this class. If empty, handles only Services without a
+                  class.
                 type: string
                 pattern: "^([a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?$"
               controllerConfig:
@@ -122,15 +128,15 @@ spec:
                 type: object
                 properties:
                   affinity:
-                    description: Affinity of the pods, in place of the default.
+                    description: Affinity of the pods. Replaces the default.
                     type: object
                     properties:
                       nodeAffinity:
-                        description: Nodes to run on.
+                        description: Node affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -139,7 +145,7 @@ spec:
                               required: [preference, weight]
                               properties:
                                 preference:
-                                  description: Requirements on a node that must all hold.
+                                  description: A node selector term. The requirements are ANDed.
                                   type: object
                                   properties:
                                     matchExpressions:
@@ -147,7 +153,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -169,7 +175,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -187,20 +193,20 @@ spec:
                                             items:
                                               type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: object
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
-                                description: Terms of which one must hold.
+                                description: Node selector terms, which are ORed.
                                 type: array
                                 x-kubernetes-list-type: atomic
                                 items:
-                                  description: Requirements on a node that must all hold.
+                                  description: A node selector term. The requirements are ANDed.
                                   type: object
                                   properties:
                                     matchExpressions:
@@ -208,7 +214,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -230,7 +236,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -248,11 +254,11 @@ spec:
                                             items:
                                               type: string
                       podAffinity:
-                        description: Pods to be near to.
+                        description: Pod affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -261,7 +267,7 @@ spec:
                               required: [podAffinityTerm, weight]
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   type: object
                                   required: [topologyKey]
                                   properties:
@@ -270,16 +276,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -294,22 +302,23 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
                                     matchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        be equal.
+                                        Label keys whose values must equal those of the incoming
+                                        pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: string
                                     mismatchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        differ.
+                                        Label keys whose values must differ from those of the
+                                        incoming pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
@@ -319,16 +328,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -343,7 +354,8 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
@@ -354,19 +366,18 @@ spec:
                                       items:
                                         type: string
                                     topologyKey:
-                                      description: >-
-                                        Label of nodes that tells what counts as the same place.
+                                      description: The node label that defines the topology domain.
                                       type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               type: object
                               required: [topologyKey]
                               properties:
@@ -375,16 +386,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -399,22 +411,22 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
                                 matchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must be
-                                    equal.
+                                    Label keys whose values must equal those of the incoming pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
                                     type: string
                                 mismatchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must
-                                    differ.
+                                    Label keys whose values must differ from those of the incoming
+                                    pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
@@ -424,16 +436,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -448,7 +461,8 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
@@ -459,15 +473,14 @@ spec:
                                   items:
                                     type: string
                                 topologyKey:
-                                  description: >-
-                                    Label of nodes that tells what counts as the same place.
+                                  description: The node label that defines the topology domain.
                                   type: string
                       podAntiAffinity:
-                        description: Pods to be far from.
+                        description: Pod anti-affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -476,7 +489,7 @@ spec:
                               required: [podAffinityTerm, weight]
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   type: object
                                   required: [topologyKey]
                                   properties:
@@ -485,16 +498,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -509,22 +524,23 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
                                     matchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        be equal.
+                                        Label keys whose values must equal those of the incoming
+                                        pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: string
                                     mismatchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        differ.
+                                        Label keys whose values must differ from those of the
+                                        incoming pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
@@ -534,16 +550,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -558,7 +576,8 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
@@ -569,19 +588,18 @@ spec:
                                       items:
                                         type: string
                                     topologyKey:
-                                      description: >-
-                                        Label of nodes that tells what counts as the same place.
+                                      description: The node label that defines the topology domain.
                                       type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               type: object
                               required: [topologyKey]
                               properties:
@@ -590,16 +608,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -614,22 +633,22 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
                                 matchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must be
-                                    equal.
+                                    Label keys whose values must equal those of the incoming pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
                                     type: string
                                 mismatchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must
-                                    differ.
+                                    Label keys whose values must differ from those of the incoming
+                                    pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
@@ -639,16 +658,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -663,7 +683,8 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
@@ -674,8 +695,7 @@ spec:
                                   items:
                                     type: string
                                 topologyKey:
-                                  description: >-
-                                    Label of nodes that tells what counts as the same place.
+                                  description: The node label that defines the topology domain.
                                   type: string
                   annotations:
                     description: Annotations of the pods.
@@ -690,7 +710,7 @@ spec:
                     type: object
                     properties:
                       claims:
-                        description: Resource claims it uses.
+                        description: Resource claims that the container uses.
                         type: array
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -706,7 +726,7 @@ spec:
                               description: Request of the claim.
                               type: string
                       limits:
-                        description: The most it may use.
+                        description: Resource limits.
                         type: object
                         additionalProperties:
                           x-kubernetes-int-or-string: true
@@ -714,7 +734,7 @@ spec:
                           - type: integer
                           - type: string
                       requests:
-                        description: What it is sure to get.
+                        description: Resource requests.
                         type: object
                         additionalProperties:
                           x-kubernetes-int-or-string: true
@@ -773,21 +793,22 @@ spec:
                     type: boolean
                   excludeInterfaces:
                     description: >-
-                      Interfaces that layer 2 leaves alone, as regular expressions on their names. Takes the place of the
-                      default list, which names those of container runtimes and of the node itself.
+                      Regular expressions for the names of interfaces to exclude from layer 2
+                      announcements. Replaces the default list of container runtime and node-local
+                      interfaces.
                     type: array
                     items:
                       type: string
                   affinity:
-                    description: Affinity of the pods, in place of the default.
+                    description: Affinity of the pods. Replaces the default.
                     type: object
                     properties:
                       nodeAffinity:
-                        description: Nodes to run on.
+                        description: Node affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -796,7 +817,7 @@ spec:
                               required: [preference, weight]
                               properties:
                                 preference:
-                                  description: Requirements on a node that must all hold.
+                                  description: A node selector term. The requirements are ANDed.
                                   type: object
                                   properties:
                                     matchExpressions:
@@ -804,7 +825,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -826,7 +847,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -844,20 +865,20 @@ spec:
                                             items:
                                               type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: object
                             required: [nodeSelectorTerms]
                             properties:
                               nodeSelectorTerms:
-                                description: Terms of which one must hold.
+                                description: Node selector terms, which are ORed.
                                 type: array
                                 x-kubernetes-list-type: atomic
                                 items:
-                                  description: Requirements on a node that must all hold.
+                                  description: A node selector term. The requirements are ANDed.
                                   type: object
                                   properties:
                                     matchExpressions:
@@ -865,7 +886,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -887,7 +908,7 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
@@ -905,11 +926,11 @@ spec:
                                             items:
                                               type: string
                       podAffinity:
-                        description: Pods to be near to.
+                        description: Pod affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -918,7 +939,7 @@ spec:
                               required: [podAffinityTerm, weight]
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   type: object
                                   required: [topologyKey]
                                   properties:
@@ -927,16 +948,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -951,22 +974,23 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
                                     matchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        be equal.
+                                        Label keys whose values must equal those of the incoming
+                                        pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: string
                                     mismatchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        differ.
+                                        Label keys whose values must differ from those of the
+                                        incoming pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
@@ -976,16 +1000,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1000,7 +1026,8 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
@@ -1011,19 +1038,18 @@ spec:
                                       items:
                                         type: string
                                     topologyKey:
-                                      description: >-
-                                        Label of nodes that tells what counts as the same place.
+                                      description: The node label that defines the topology domain.
                                       type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               type: object
                               required: [topologyKey]
                               properties:
@@ -1032,16 +1058,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1056,22 +1083,22 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
                                 matchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must be
-                                    equal.
+                                    Label keys whose values must equal those of the incoming pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
                                     type: string
                                 mismatchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must
-                                    differ.
+                                    Label keys whose values must differ from those of the incoming
+                                    pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
@@ -1081,16 +1108,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1105,7 +1133,8 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
@@ -1116,15 +1145,14 @@ spec:
                                   items:
                                     type: string
                                 topologyKey:
-                                  description: >-
-                                    Label of nodes that tells what counts as the same place.
+                                  description: The node label that defines the topology domain.
                                   type: string
                       podAntiAffinity:
-                        description: Pods to be far from.
+                        description: Pod anti-affinity rules.
                         type: object
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
@@ -1133,7 +1161,7 @@ spec:
                               required: [podAffinityTerm, weight]
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   type: object
                                   required: [topologyKey]
                                   properties:
@@ -1142,16 +1170,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1166,22 +1196,23 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
                                     matchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        be equal.
+                                        Label keys whose values must equal those of the incoming
+                                        pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: string
                                     mismatchLabelKeys:
                                       description: >-
-                                        Keys whose values are taken from the pod itself and must
-                                        differ.
+                                        Label keys whose values must differ from those of the
+                                        incoming pod.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
@@ -1191,16 +1222,18 @@ spec:
                                       type: object
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all hold.
+                                          description: >-
+                                            Label selector requirements, which are ANDed.
                                           type: array
                                           x-kubernetes-list-type: atomic
                                           items:
-                                            description: One requirement on the value of a label.
+                                            description: A label selector requirement.
                                             type: object
                                             required: [key, operator]
                                             properties:
                                               key:
-                                                description: The label the requirement is about.
+                                                description: >-
+                                                  The label key that the requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1215,7 +1248,8 @@ spec:
                                                   type: string
                                         matchLabels:
                                           description: >-
-                                            Labels that must be there with exactly these values.
+                                            Labels that an object must have, with exactly these
+                                            values.
                                           type: object
                                           additionalProperties:
                                             type: string
@@ -1226,19 +1260,18 @@ spec:
                                       items:
                                         type: string
                                     topologyKey:
-                                      description: >-
-                                        Label of nodes that tells what counts as the same place.
+                                      description: The node label that defines the topology domain.
                                       type: string
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   type: integer
                                   format: int32
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule the pod.
                             type: array
                             x-kubernetes-list-type: atomic
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               type: object
                               required: [topologyKey]
                               properties:
@@ -1247,16 +1280,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1271,22 +1305,22 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
                                 matchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must be
-                                    equal.
+                                    Label keys whose values must equal those of the incoming pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
                                     type: string
                                 mismatchLabelKeys:
                                   description: >-
-                                    Keys whose values are taken from the pod itself and must
-                                    differ.
+                                    Label keys whose values must differ from those of the incoming
+                                    pod.
                                   type: array
                                   x-kubernetes-list-type: atomic
                                   items:
@@ -1296,16 +1330,17 @@ spec:
                                   type: object
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which are ANDed.
                                       type: array
                                       x-kubernetes-list-type: atomic
                                       items:
-                                        description: One requirement on the value of a label.
+                                        description: A label selector requirement.
                                         type: object
                                         required: [key, operator]
                                         properties:
                                           key:
-                                            description: The label the requirement is about.
+                                            description: >-
+                                              The label key that the requirement applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1320,7 +1355,8 @@ spec:
                                               type: string
                                     matchLabels:
                                       description: >-
-                                        Labels that must be there with exactly these values.
+                                        Labels that an object must have, with exactly these
+                                        values.
                                       type: object
                                       additionalProperties:
                                         type: string
@@ -1331,8 +1367,7 @@ spec:
                                   items:
                                     type: string
                                 topologyKey:
-                                  description: >-
-                                    Label of nodes that tells what counts as the same place.
+                                  description: The node label that defines the topology domain.
                                   type: string
                   annotations:
                     description: Annotations of the pods.
@@ -1347,7 +1382,7 @@ spec:
                     type: object
                     properties:
                       claims:
-                        description: Resource claims it uses.
+                        description: Resource claims that the container uses.
                         type: array
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys: [name]
@@ -1363,7 +1398,7 @@ spec:
                               description: Request of the claim.
                               type: string
                       limits:
-                        description: The most it may use.
+                        description: Resource limits.
                         type: object
                         additionalProperties:
                           x-kubernetes-int-or-string: true
@@ -1371,7 +1406,7 @@ spec:
                           - type: integer
                           - type: string
                       requests:
-                        description: What it is sure to get.
+                        description: Resource requests.
                         type: object
                         additionalProperties:
                           x-kubernetes-int-or-string: true
@@ -1383,8 +1418,8 @@ spec:
                     type: string
               bgpBackend:
                 description: >-
-                  Whose limits and defaults the BGP speaker keeps: native, frr, frr-k8s or
-                  frr-k8s-external.
+                  The BGP backend: native, frr, frr-k8s or frr-k8s-external. Both native and frr
+                  use the built-in BGP implementation, with different defaults.
                 type: string
               frrk8sConfig:
                 description: Settings for frr-k8s.
@@ -1396,21 +1431,24 @@ spec:
                     items:
                       type: string
                   namespace:
-                    description: Namespace of an frr-k8s that is installed already.
+                    description: Namespace of an existing frr-k8s installation.
                     type: string
                   secretPassthrough:
                     description: >-
-                      Hand references to password Secrets on to frr-k8s in place of the passwords.
+                      Passes Secret references to frr-k8s instead of plaintext passwords.
                     type: boolean
           status:
             description: State of the installation.
             type: object
             properties:
               conditions:
-                description: Available, Upgradeable, Progressing and Degraded.
+                description: >-
+                  Available, Upgradeable, Progressing and Degraded. Standby, Layer2Degraded,
+                  DataPlaneUnavailable, KeepConnectionsUnavailable and
+                  SpreadConnectionsUnavailable are present only while true.
                 type: array
                 items:
-                  description: One observation of the state.
+                  description: A standard Kubernetes condition.
                   type: object
                   required: [lastTransitionTime, message, reason, status, type]
                   properties:
@@ -1419,27 +1457,26 @@ spec:
                       type: string
                       format: date-time
                     message:
-                      description: Details for a person to read.
+                      description: A human-readable explanation.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The metadata.generation that this observation was made of.
+                      description: The metadata.generation that the condition is based on.
                       type: integer
                       format: int64
                       minimum: 0
                     reason:
-                      description: >-
-                        A word for programs that tells why the condition has this status.
+                      description: A machine-readable reason for the status, in CamelCase.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: "^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
                     status:
-                      description: Whether the condition holds.
+                      description: The status of the condition.
                       type: string
                       enum: ["True", "False", Unknown]
                     type:
-                      description: What the condition is about.
+                      description: The type of the condition, in CamelCase.
                       type: string
                       maxLength: 316
                       pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$"

@@ -1,10 +1,9 @@
-# To which BGP peers a node announces a Service.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicebgpstatuses.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -20,37 +19,40 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Tells to which peers a node announces a Service. Written by the speakers.
+        description: >-
+          ServiceBGPStatus reports the peers to which a node advertises a Service. It is written
+          by the speaker.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: There is nothing to set.
+            description: Unused.
             type: object
           status:
-            description: Which node announces the Service to which peers.
+            description: The Service, the advertising node and its peers.
             type: object
             properties:
               node:
-                description: Name of the node that announces. Does not change.
+                description: Name of the announcing node. Immutable.
                 type: string
               peers:
-                description: Names of the BGPPeers that get routes to the Service.
+                description: >-
+                  Names of the BGPPeers that the Service is configured to be advertised to.
                 type: array
                 items:
                   type: string
               serviceName:
-                description: Name of the Service. Does not change.
+                description: Name of the Service. Immutable.
                 type: string
               serviceNamespace:
-                description: Namespace of the Service. Does not change.
+                description: Namespace of the Service. Immutable.
                 type: string
     subresources:
       status: {}

@@ -1,10 +1,9 @@
-# Which node announces a Service by ARP and NDP.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicel2statuses.metallb.io
   annotations:
-    # Raised with every change of the schema: the operator upgrades an older one, never a newer one.
+    # Increment on every schema change. The operator upgrades CRDs but never downgrades them.
     metallb.io/schema-version: "1"
 spec:
   group: metallb.io
@@ -20,42 +19,45 @@ spec:
     storage: true
     schema:
       openAPIV3Schema:
-        description: Tells which node announces a Service by ARP and NDP. Written by the speakers.
+        description: >-
+          ServiceL2Status reports the node that announces a Service with ARP and NDP. It is
+          written by the speaker.
         type: object
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: There is nothing to set.
+            description: Unused.
             type: object
           status:
-            description: Who announces.
+            description: The Service, the announcing node and its interfaces.
             type: object
             properties:
               interfaces:
-                description: "Interfaces the addresses are announced on. Empty: all."
+                description: >-
+                  Interfaces on which the VIPs are announced. An empty list means all interfaces.
                 type: array
                 items:
                   description: An interface.
                   type: object
                   properties:
                     name:
-                      description: Its name.
+                      description: Name of the interface.
                       type: string
               node:
-                description: Name of the node that announces. Does not change.
+                description: Name of the announcing node. Immutable.
                 type: string
               serviceName:
-                description: Name of the Service. Does not change.
+                description: Name of the Service. Immutable.
                 type: string
               serviceNamespace:
-                description: Namespace of the Service. Does not change.
+                description: Namespace of the Service. Immutable.
                 type: string
     subresources:
       status: {}

@@ -1,12 +1,12 @@
-# Shared by the scripts in hack/: where things are, and how a step is run and timed.
+# Paths and helper functions for the scripts in hack/.
 # shellcheck shell=bash
 set -euo pipefail
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 JOBS=$(nproc)
 export PYTHONDONTWRITEBYTECODE=1
-# A second clone takes what the first one compiled.
+# Share the compiler cache between clones.
 export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
-# The distribution's Python: its packages are those that hack/deps installs.
+# Use the system Python, which sees the packages that hack/deps installs.
 # shellcheck disable=SC2034
 PYTHON=/usr/bin/python3
 # shellcheck disable=SC2034
@@ -32,7 +32,7 @@ quietly() {
     fi
 }
 
-# build PRESET [TARGET...]: configure when needed, then build quietly; the log on failure.
+# build PRESET [TARGET...]: configures and builds, and shows the log only on failure.
 build() {
     local preset=$1 log="$ROOT/build/$1.log"
     shift

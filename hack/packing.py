@@ -1,6 +1,6 @@
-"""What hack/image and hack/release are made of: programs for one architecture, a root file system, OCI archives.
+"""Shared by hack/image and hack/release: cross-compilation, root file systems, OCI archives and the SBOM.
 
-Times, owners and orders are fixed, so that the same sources and Debian packages give the same bytes.
+Timestamps, file owners and ordering are fixed, so that builds are reproducible.
 """
 
 import collections
@@ -24,12 +24,12 @@ import urllib.parse
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 TRIPLETS = {"amd64": "x86_64-linux-gnu", "arm64": "aarch64-linux-gnu"}
 IMAGE_PROGRAMS = ("operator/operator", "speaker/speaker", "operator/cli/kubectl-metallb")
-# libwebsockets loads it by name at run time, so nothing links it.
+# libwebsockets loads this plugin with dlopen(), so no binary lists it as a dependency.
 PLUGIN = "libwebsockets-evlib_ev.so"
 TITLE = "metallb-c"
 DESCRIPTION = "Load balancer for bare-metal Kubernetes clusters, compatible with MetalLB"
 
-# By Debian source package. One that is missing here stops the build: its licence has to be looked up.
+# SPDX license by Debian source package. A missing entry fails the build, so that new licenses get reviewed.
 LICENCES = {
     "base-files": "GPL-2.0-or-later",
     "ca-certificates": "MPL-2.0 AND GPL-2.0-or-later",
@@ -49,7 +49,7 @@ LICENCES = {
     "zlib": "Zlib",
 }
 
-# version and commit as the programs report them; epoch: of the commit, in seconds; source: a URL or "".
+# version, commit: as printed by --version; epoch: commit time in Unix seconds; source: repository URL or "".
 Build = collections.namedtuple("Build", "version commit epoch source")
 # An image's root file system: its directory and the names of the packages that are in it.
 RootFs = collections.namedtuple("RootFs", "directory packages names")
@@ -84,7 +84,7 @@ def build_lock():
 
 
 def compile_programs(arch, release="", static=False):
-    """Build for `arch`; the directory with stripped programs. `release`: its version, "" for a development build."""
+    """Returns a directory of stripped binaries for `arch`. `release` is the version, or "" for a development build."""
     root, top = sysroot(arch), ROOT / "build/cross" / arch
     tree, out = top / ("static" if static else "shared"), top / ("bin-static" if static else "bin")
     stamp = tree / "sysroot"
@@ -107,7 +107,7 @@ def compile_programs(arch, release="", static=False):
 
 
 def describe_build(arch, source=""):
-    """What the programs for `arch` that were built last say about themselves."""
+    """Returns the version information of the latest build for `arch`."""
     text = (ROOT / "build/cross" / arch / "shared/lib/version/version.c").read_text()
     version, commit = re.findall(r'"(.*)";', text)
     epoch = os.environ.get("SOURCE_DATE_EPOCH") or run("git", "log", "-1", "--format=%ct")
@@ -118,7 +118,7 @@ def describe_build(arch, source=""):
 
 
 class Packages:
-    """The Debian packages of a sysroot: which has a file, and what dpkg says about it."""
+    """The Debian packages of a sysroot, with their files and dpkg metadata."""
 
     def __init__(self, root):
         self.root = root
@@ -128,7 +128,7 @@ class Packages:
                 self.owner[line.split(None, 1)[1].removeprefix("usr/")] = sums.stem
 
     def owner_of(self, path):
-        """Of a file in the sysroot."""
+        """Returns the package that contains a file of the sysroot."""
         name = str(path.resolve().relative_to(self.root.resolve()))
         return self.owner[name.removeprefix("usr/")]
 
@@ -147,7 +147,7 @@ class Packages:
 
 
 def needed_libraries(root, arch, programs):
-    """The shared libraries that `programs` load, but for the loader: files of the sysroot."""
+    """Returns the sysroot paths of the shared libraries that `programs` need, excluding the dynamic loader."""
     folder = root / "usr/lib" / TRIPLETS[arch]
     found, todo = {}, [*programs, folder / PLUGIN]
     while todo:
@@ -169,7 +169,7 @@ def write(root, name, data, mode=0o644):
 
 
 def copy_notices(packages, names, target):
-    """Licences and dpkg's entries; scanners for known holes read those in status.d."""
+    """Copies the licenses, and the dpkg status entries that vulnerability scanners read."""
     common = set()
     for name in sorted(names):
         notice = (packages.root / "usr/share/doc" / name / "copyright").read_bytes()
@@ -182,12 +182,12 @@ def copy_notices(packages, names, target):
 
 
 def make_root(arch, programs, target):
-    """The image's root file system in the directory `target`, from the directory `programs`."""
+    """Creates the image's root file system in `target`, with the binaries in the directory `programs`."""
     root = sysroot(arch)
     packages = Packages(root)
     programs = sorted(programs.iterdir())
     shutil.rmtree(target, ignore_errors=True)
-    names = {"base-files", "ca-certificates", "libcurl4"}  # the last is in the programs
+    names = {"base-files", "ca-certificates", "libcurl4"}  # libcurl is linked statically
     for library in needed_libraries(root, arch, programs):
         names.add(packages.owner_of(library))
         write(target, library.relative_to(root), library.read_bytes(), 0o755)
@@ -212,7 +212,7 @@ def make_root(arch, programs, target):
 
 
 def tar_files(directory, paths, epoch, prefix=""):
-    """A tar archive's bytes: sorted, owned by root, everything as old as the commit."""
+    """Returns a reproducible tar archive: sorted, owned by root, with `epoch` as the modification time."""
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w", format=tarfile.GNU_FORMAT) as archive:
         for path in sorted(paths):
@@ -292,9 +292,9 @@ def is_ours(path):
 
 
 def add_image(archive, arch, root, build):
-    """The image of one architecture: its descriptor, and what Docker's own format says of it.
+    """Adds the image for `arch`. Returns its OCI descriptor and its entry for Docker's manifest.json.
 
-    Debian's libraries are a layer of their own, so that an upgrade brings the programs alone.
+    Debian's libraries are a separate layer from the programs.
     """
     paths = list(root.directory.rglob("*"))
     parts = [path for path in paths if not is_ours(path)], [path for path in paths if is_ours(path)]
@@ -344,30 +344,30 @@ def save_image(images, build, name, path, only=None, pinned=False):
     return top["digest"]
 
 
-# ---- trying the programs ----
+# ---- smoke test ----
 
 
 def runner(arch):
-    """What runs the programs of `arch` here."""
+    """Returns the emulator command for `arch`, or an empty list for the host architecture."""
     return [] if arch == own_architecture() else [f"qemu-{TRIPLETS[arch].split('-')[0]}-static"]
 
 
 def check_image(root, arch, build):
-    """Every program starts with the libraries of the image."""
+    """Checks that every program starts with the image's libraries."""
     loader = next(root.directory.glob("lib*/ld-linux*"))
     library_path = root.directory / "usr/lib" / TRIPLETS[arch]
     for name in IMAGE_PROGRAMS:
         program = root.directory / pathlib.Path(name).name
         said = run(*runner(arch), loader, "--library-path", library_path, program, "--version")
         if said != f"{program.name} {build.version}, commit {build.commit}":
-            sys.exit(f"{program}: --version says {said}")
+            sys.exit(f"{program}: unexpected --version output: {said}")
 
 
-# ---- lists of contents ----
+# ---- software bill of materials ----
 
 
 def linked_packages(arch, packages):
-    """Whose static libraries are in kubectl-metallb, by what the linker says."""
+    """Returns the packages that are statically linked into kubectl-metallb, according to the linker map."""
     text = (ROOT / "build/cross" / arch / "static/kubectl-metallb.map").read_text()
     archives = {pathlib.Path(name).resolve() for name in re.findall(r"^(/.*\.a)\(", text, re.M)}
     inside = {path for path in archives if path.is_relative_to(packages.root.resolve())}
@@ -410,7 +410,7 @@ def own_package(name, build):
 
 
 def write_contents(path, build, images):
-    """SPDX 2.3: what is in the images and in kubectl-metallb."""
+    """Writes the SPDX 2.3 SBOM for the images and kubectl-metallb."""
     found, relations = {}, []
 
     def relate(one, kind, other):

@@ -4,26 +4,26 @@ body:
   - type: markdown
     attributes:
       value: |
-        For a vulnerability use the tab Security, "Report a vulnerability", and not this form.
-        An address that stays pending, or does not answer? docs/troubleshooting.md may have the reason.
+        Do not report vulnerabilities here. Use "Report a vulnerability" on the Security tab.
+        If a Service stays pending or its IP is unreachable, see docs/troubleshooting.md first.
   - type: textarea
     id: what
     attributes:
       label: What happens, and what did you expect?
-      description: With the steps that lead there, if you know them.
+      description: Include steps to reproduce the problem, if possible.
     validations:
       required: true
   - type: textarea
     id: versions
     attributes:
       label: Versions
-      description: Of metallb-c (`kubectl metallb --version`), Kubernetes, CNI; the mode of kube-proxy; for BGP the router.
+      description: metallb-c (`kubectl metallb --version`), Kubernetes, CNI plugin, kube-proxy mode and, for BGP, the router.
     validations:
       required: true
   - type: textarea
     id: why
     attributes:
-      label: What the tools say
+      label: Diagnostic output
       description: The output of `kubectl metallb why SERVICE -n NAMESPACE` and `kubectl metallb doctor`.
       render: text
   - type: textarea
@@ -31,5 +31,5 @@ body:
     attributes:
       label: Bundle
       description: >-
-        Attach the file that `kubectl metallb bundle --mask` writes: configuration, statuses, events and logs, without Secrets and with
-        other addresses than yours. Names stay: look into it before you publish it. Without --mask decisions can be replayed from it.
+        Attach the file that `kubectl metallb bundle --mask` writes. It contains configuration, status, Events and logs, but no Secrets.
+        IPs are masked but names are not, so review it first. Only an unmasked bundle lets us replay decisions.

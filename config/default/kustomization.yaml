@@ -1,7 +1,7 @@
-# Everything: kubectl apply -k config/default
+# The complete installation: kubectl apply -k config/default
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# "bases" and not "resources": kubectl before 1.21 (kustomize 2.0) takes directories only so.
+# kubectl before 1.21 (kustomize 2.0) accepts directories only under "bases".
 bases:
   - ../../crds
   - ../rbac

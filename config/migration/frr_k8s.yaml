@@ -1,4 +1,4 @@
-# The operator has no speakers here, so that it gives them no rights: these may write FRRConfigurations.
+# The operator does not manage the migration speakers, so grant their access to FRRConfigurations here.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -1,8 +1,8 @@
-# Beside a running MetalLB, to take its nodes over one by one: see docs/migration.md.
+# Installs metallb-c alongside MetalLB for a node-by-node migration; see docs/migration.md.
 #
-# Everything has a name and labels of its own. Speakers run where the node has the label
-# metallb.io/migrated=true, and gossip with MetalLB's. The operator stands back while MetalLB's
-# controller is there. CRDs, webhooks and the gossip Secret stay MetalLB's.
+# Names and labels differ from MetalLB's. Speakers run on nodes labeled metallb.io/migrated=true and join MetalLB's
+# gossip cluster. The operator stays on standby while MetalLB's controller exists. MetalLB's CRDs, webhooks and gossip
+# Secret remain in use.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namePrefix: metallb-c-

@@ -1,5 +1,4 @@
-# For the last part of the migration: the speakers of the plain installation only where the node has the
-# label metallb.io/settled=true.
+# The last migration step: runs the operator-managed speakers only on the labeled nodes.
 apiVersion: metallb.io/v1beta1
 kind: MetalLB
 metadata:

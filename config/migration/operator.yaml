@@ -1,4 +1,4 @@
-# config/operator under other labels, without webhooks and without speakers of its own.
+# Patches config/operator: changes the labels, and disables the webhooks and speaker management.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -23,6 +23,6 @@ spec:
             - --webhook-mode=disabled
             - --manage-speakers=false
           env:
-            # Nothing here belongs to this Deployment.
+            # This temporary Deployment must not own any objects.
             - name: METALLB_DEPLOYMENT
               value: ""

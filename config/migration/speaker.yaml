@@ -1,5 +1,4 @@
-# Our speakers on the nodes that are ours already. METALLB_ML_LABELS selects the pods to gossip with:
-# MetalLB's as its own manifests label them, and ours.
+# Speakers for the migrated nodes. METALLB_ML_LABELS selects both these pods and MetalLB's speakers as gossip peers.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -112,7 +111,7 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 3
           securityContext:
-            # another user would not get the capability
+            # Added capabilities are effective only for root.
             runAsUser: 0
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -129,7 +128,7 @@ spec:
             - name: state
               mountPath: /run/metallb
       volumes:
-        # The gossip key, and those that others may still use.
+        # The current gossip key, and previous keys that peers may still use.
         - name: memberlist
           projected:
             defaultMode: 420
@@ -145,7 +144,7 @@ spec:
             name: metallb-excludel2
             defaultMode: 256
             optional: true
-        # What the speaker knows, for when its container starts again while the API server is away.
+        # The cache snapshot, which lets the container restart while the API server is unreachable.
         - name: state
           emptyDir:
             medium: Memory

@@ -17,7 +17,7 @@ spec:
     - port: metricshttps
       path: /metrics
       scheme: https
-      # the certificate is made by the program itself when it starts
+      # The default certificate is self-signed.
       tlsConfig:
         insecureSkipVerify: true
       bearerTokenSecret:

@@ -1,4 +1,4 @@
-# MetalLB's alerts by their names, and some of ours.
+# Alerts that also exist in MetalLB have the same names.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -16,14 +16,14 @@ spec:
           labels:
             severity: warning
           annotations:
-            message: '{{ $labels.job }} on {{ $labels.pod }} runs on with parts of an older configuration for more than 1 minute'
+            message: '{{ $labels.job }} on {{ $labels.pod }} has had a stale configuration for more than 1 minute'
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0
           for: 1m
           labels:
             severity: warning
           annotations:
-            message: '{{ $labels.job }} on {{ $labels.pod }} has loaded no configuration for more than 1 minute'
+            message: '{{ $labels.job }} on {{ $labels.pod }} has not loaded a configuration for more than 1 minute'
         - alert: MetalLBNodeUnhealthy
           expr: count by (target_node) (metallb_speaker_node_state{state=~"Down|Restarting|Stopped"} or metallb_speaker_node_fault)
           for: 3m
@@ -37,26 +37,26 @@ spec:
           labels:
             severity: critical
           annotations:
-            message: 'pool {{ $labels.pool }} has no free address for more than 1 minute'
+            message: 'pool {{ $labels.pool }} has been exhausted for more than 1 minute'
         - alert: MetalLBAddressPoolUsage75Percent
           expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 75
           labels:
             severity: warning
           annotations:
-            message: 'more than 75 % of the addresses of pool {{ $labels.pool }} are in use'
+            message: 'more than 75% of the addresses of pool {{ $labels.pool }} are in use'
         - alert: MetalLBAddressPoolUsage85Percent
           expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 85
           labels:
             severity: warning
           annotations:
-            message: 'more than 85 % of the addresses of pool {{ $labels.pool }} are in use'
+            message: 'more than 85% of the addresses of pool {{ $labels.pool }} are in use'
         - alert: MetalLBAddressPoolUsage95Percent
           expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total * 100 > 95
           labels:
             severity: warning
           annotations:
-            message: 'more than 95 % of the addresses of pool {{ $labels.pool }} are in use'
-        # A pool of both families can be out of one of them and still have millions of the other.
+            message: 'more than 95% of the addresses of pool {{ $labels.pool }} are in use'
+        # A dual-stack pool can run out of IPv4 addresses while its total usage is near zero.
         - alert: MetalLBAddressFamilyNearlyExhausted
           expr: |
             label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) metallb_allocator_ipv4_addresses_total, "family", "IPv4", "", "") > 0.9
@@ -66,28 +66,28 @@ spec:
           labels:
             severity: warning
           annotations:
-            message: 'more than 90 % of the {{ $labels.family }} addresses of pool {{ $labels.pool }} are in use'
+            message: 'more than 90% of the {{ $labels.family }} addresses of pool {{ $labels.pool }} are in use'
         - alert: MetalLBBGPSessionDown
           expr: metallb_bgp_session_up == 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            message: '{{ $labels.pod }} has had no BGP session with {{ $labels.peer }} for more than 1 minute'
+            message: 'the BGP session between {{ $labels.pod }} and {{ $labels.peer }} has been down for more than 1 minute'
         - alert: MetalLBServiceNotAnnounced
           expr: max(metallb_speaker_announceable_services) - (count(count by (service) (metallb_speaker_announced)) or vector(0)) > 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            message: '{{ $value }} Services have a ready pod and an address that no node has announced for more than 1 minute. kubectl metallb status names them'
+            message: '{{ $value }} Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them'
         - alert: MetalLBNoLeader
           expr: sum(metallb_operator_leader) == 0
           for: 1m
           labels:
             severity: critical
           annotations:
-            message: 'no replica of the operator has led for more than 1 minute: no Service gets an address'
+            message: 'the operator has had no leader for more than 1 minute; IPs are not being allocated'
         - alert: MetalLBSpeakerUnreachable
           expr: metallb_memberlist_members{state=~"suspect|dead"} > 0
           for: 5m
@@ -100,4 +100,4 @@ spec:
           labels:
             severity: critical
           annotations:
-            message: 'another machine claims {{ $labels.ip }}, seen by {{ $labels.pod }}'
+            message: '{{ $labels.pod }} detected another host using VIP {{ $labels.ip }}'

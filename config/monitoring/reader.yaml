@@ -1,4 +1,4 @@
-# Who reads the metrics: Prometheus, by the token of this account.
+# Prometheus scrapes the metrics with the token of this ServiceAccount.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

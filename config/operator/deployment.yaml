@@ -68,7 +68,6 @@ spec:
               value: controller
             - name: METALLB_ML_SECRET_NAME
               value: memberlist
-            # Variables and no arguments: an image of a version that does not know them starts all the same.
             - name: METALLB_SPEAKER_SERVICE_ACCOUNT
               value: node-speaker
             - name: METALLB_WEBHOOK_DEPLOYMENT

@@ -1,6 +1,6 @@
-# The operator. Objects that it makes it creates by server-side apply, so that the right to create them is
-# for their names alone. It writes workloads in a namespace that admits privileged pods: anyone who has its
-# token is root on the nodes. So nothing that answers to strangers runs under this account.
+# RBAC for the operator. It creates objects with server-side apply, so "create" can be restricted by resourceNames. It
+# manages workloads in a privileged namespace, which makes its token equivalent to root on the nodes. The webhooks
+# therefore use a separate ServiceAccount.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -11,7 +11,7 @@ rules:
   - apiGroups: [""]
     resources: [services, namespaces, nodes]
     verbs: [list, watch]
-  # Its own one owns the webhooks' configuration.
+  # The operator's Namespace is the owner of the ValidatingWebhookConfiguration.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
@@ -22,14 +22,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # Whether kube-proxy's mode lets layer 2 work. It is in kube-system, and a Role there would be moved out by
-  # the "namespace" of an overlay.
+  # Check kube-proxy's strictARP setting. A Role in kube-system would be moved by the "namespace" of an overlay.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [kube-proxy]
     verbs: [list, watch]
-  # The certificate that it makes goes into the webhooks' configuration and the CRDs' conversion. A newer
-  # operator upgrades the CRDs, and makes those that are missing.
+  # Inject the CA bundle into the admission and conversion webhooks, and create or upgrade the CRDs.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     verbs: [list, watch]
@@ -64,7 +62,7 @@ rules:
     resources: [clusterroles]
     resourceNames: [metallb-system:speaker-frr-k8s]
     verbs: [bind]
-  # Who may read /metrics.
+  # Authenticate and authorize requests for /metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -95,7 +93,7 @@ metadata:
   labels:
     app: metallb
 rules:
-  # Which of the replicas leads. The first creates the Lease, which cannot be limited to a name.
+  # Leader election. The Lease is created with POST, which resourceNames cannot restrict.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -103,36 +101,34 @@ rules:
     resources: [leases]
     resourceNames: [metallb-controller]
     verbs: [get, list, update, watch]
-  # BGPPeers may name any Secret with a password: that is copied for the speakers.
+  # Read the password Secrets that BGPPeers reference, to copy them for the speakers.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [list, watch]
-  # The speakers' gossip keys, the webhooks' certificate, that copy.
+  # Manage the gossip keys, the copied BGP passwords and the webhook certificate.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [memberlist, memberlist-keys, metallb-speaker-passwords, metallb-webhook-cert]
     verbs: [create, get, patch]
-  # The addresses that Services had and may get back; interfaces that layer 2 leaves alone; the last speakers
-  # that were all ready; what a Helm chart says of the speakers.
+  # Allocation history, excluded interfaces, Helm chart settings and speaker revisions for rollback.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [metallb-allocation-history, metallb-excludel2, metallb-settings, metallb-speaker-history]
     verbs: [create, delete, get, list, patch, watch]
-  # The speakers' pods, and its own: who owns what it writes, and which image the speakers get.
+  # Watch the speaker pods, and read the operator's pod for its image and for owner references.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
-  # Whether the webhooks are served.
+  # Check that the webhook Service has endpoints.
   - apiGroups: [""]
     resources: [endpoints]
     resourceNames: [metallb-webhook-service]
     verbs: [get]
-  # Whether MetalLB's controller is here: then it is in charge.
+  # Detect MetalLB's controller, which puts the operator on standby.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list]
-  # Its own Deployment owns the gossip key. Of its fields and those of the webhooks' Deployment the operator
-  # sets the ones that the MetalLB resource speaks of.
+  # Apply the controller settings of the MetalLB resource. The operator's Deployment also owns the gossip Secret.
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [controller, webhook-server]
@@ -150,8 +146,7 @@ rules:
     resources: [networkpolicies]
     resourceNames: [controller]
     verbs: [create, delete, list, patch, watch]
-  # How they are run. The default one is made when there is none; a Helm chart's is kept up to date, and removed
-  # before the chart is.
+  # Create the default MetalLB resource. With Helm, also update it, and delete it on uninstall.
   - apiGroups: [metallb.io]
     resources: [metallbs]
     verbs: [create, list, watch]
@@ -171,7 +166,7 @@ rules:
       - ipaddresspools
       - l2advertisements
     verbs: [list, watch]
-  # Sessions of a node that is not Ready are Unknown.
+  # Mark the sessions of NotReady nodes as Unknown.
   - apiGroups: [metallb.io]
     resources: [bgpsessions]
     verbs: [list, patch, watch]
@@ -179,11 +174,11 @@ rules:
     resources: [configurationstates, configurationstates/status]
     resourceNames: [controller]
     verbs: [create, patch]
-  # With spec.dataPlane: where that cannot work, and why.
+  # Collect the data plane errors that the speakers report.
   - apiGroups: [metallb.io]
     resources: [configurationstates]
     verbs: [list, watch]
-  # Whether all announcements are withdrawn, before the speakers go.
+  # Confirm that all announcements are withdrawn before deleting the speakers.
   - apiGroups: [metallb.io]
     resources: [servicebgpstatuses, servicel2statuses]
     verbs: [list]

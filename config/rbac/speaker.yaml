@@ -1,5 +1,5 @@
-# The speakers, on every node. Their gossip key is mounted; of the Secrets they read the copy of the
-# passwords that BGPPeers name.
+# RBAC for the speakers. The only Secret that they can read through the API is the operator's copy of the BGP
+# passwords; the gossip key is mounted.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -16,7 +16,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # Who may read /metrics.
+  # Authenticate and authorize requests for /metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -39,7 +39,7 @@ subjects:
     name: node-speaker
     namespace: metallb-system
 ---
-# The backends frr-k8s: each speaker writes its node's object, and removes it with another backend.
+# With frr-k8s, each speaker writes its node's FRRConfiguration, and deletes it when the backend changes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -51,7 +51,7 @@ rules:
     resources: [frrconfigurations]
     verbs: [create, delete, list, update, watch]
 ---
-# For no account: the operator puts the speakers' in while the backend is frr-k8s.
+# The operator adds the speakers' ServiceAccount as a subject while the backend is frr-k8s.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
@@ -71,7 +71,7 @@ metadata:
   labels:
     app: metallb
 rules:
-  # The speakers to gossip with; its own pod owns its ConfigurationState.
+  # Discover gossip peers, and read the speaker's own pod for owner references.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
@@ -92,19 +92,19 @@ rules:
       - ipaddresspools
       - l2advertisements
     verbs: [list, watch]
-  # Whether the mark to withdraw everything is on its own DaemonSet.
+  # Watch for the metallb.io/withdraw annotation.
   - apiGroups: [apps]
     resources: [daemonsets]
     resourceNames: [speaker]
     verbs: [list, watch]
-  # To change its owner some clusters ask for the right to delete.
+  # With OwnerReferencesPermissionEnforcement, changing an owner reference requires "delete".
   - apiGroups: [metallb.io]
     resources: [configurationstates]
     verbs: [create, delete, list, patch, watch]
   - apiGroups: [metallb.io]
     resources: [configurationstates/status]
     verbs: [patch]
-  # What this node announces, and its BGP sessions.
+  # Report the node's announcements and BGP sessions.
   - apiGroups: [metallb.io]
     resources: [bgpsessions, servicebgpstatuses, servicel2statuses]
     verbs: [create, delete, list, patch, watch]

@@ -1,5 +1,5 @@
-# The pods that serve the webhooks, to the API server and to any pod that reaches their port: they read what admission
-# looks at and their certificate, and write nothing.
+# RBAC for the webhook server. Any pod can reach its port, so it has read-only access, limited to its certificate and
+# the objects needed for validation.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,7 +10,7 @@ rules:
   - apiGroups: [""]
     resources: [services, namespaces, nodes]
     verbs: [list, watch]
-  # Who may read /metrics.
+  # Authenticate and authorize requests for /metrics.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]

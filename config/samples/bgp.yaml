@@ -1,5 +1,4 @@
-# A pool whose addresses are announced to one router, with a failure detector of a third of a second
-# beside the session.
+# Advertises a pool to one BGP peer. BFD detects failures in 300 ms.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:

@@ -1,4 +1,4 @@
-# Addresses of the local network, announced by ARP and NDP from every node.
+# Announces IPs from the nodes' subnet with ARP and NDP. All nodes are eligible.
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:

@@ -1,4 +1,4 @@
-# How the system runs. An operator that is installed afresh makes this one, empty, by itself.
+# Installation settings. On first installation, the operator creates this resource with an empty spec.
 apiVersion: metallb.io/v1beta1
 kind: MetalLB
 metadata:

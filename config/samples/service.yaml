@@ -1,5 +1,5 @@
-# A dual-stack Service that asks for one pool and, with its key, shares its address with others that
-# have the same key and other ports.
+# A dual-stack Service that requests a pool. It can share its IPs with Services that have the same sharing key and
+# different ports.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,4 @@
-# The API server's questions are answered by pods of their own, whose account can read what admission looks
-# at and write nothing.
+# The webhooks run in separate pods with a read-only ServiceAccount.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -59,7 +58,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            # Certificate and registration are the operator's.
+            # The operator manages the certificate and registers the webhooks.
             - name: METALLB_WEBHOOK_DEPLOYMENT
               value: webhook-server
           resources:

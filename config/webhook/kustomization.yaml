@@ -1,4 +1,4 @@
-# What serves the webhooks, and where the API server reaches it. The operator registers them, once they answer.
+# The webhook server and its Service. The operator registers the webhooks once the server is ready.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

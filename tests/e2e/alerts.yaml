@@ -18,7 +18,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              message: 1 Services have a ready pod and an address that no node has announced for more than 1 minute. kubectl metallb status names them
+              message: 1 Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them
   - name: no node announces anything
     interval: 30s
     input_series:
@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              message: 3 Services have a ready pod and an address that no node has announced for more than 1 minute. kubectl metallb status names them
+              message: 3 Services with an IP and ready endpoints have not been announced for more than 1 minute. kubectl metallb status lists them
   - name: a session goes down and comes back
     interval: 30s
     input_series:
@@ -41,7 +41,7 @@ tests:
         eval_time: 4m
         exp_alerts:
           - exp_labels: {severity: critical, pod: speaker-a, peer: "192.0.2.9:179"}
-            exp_annotations: {message: "speaker-a has had no BGP session with 192.0.2.9:179 for more than 1 minute"}
+            exp_annotations: {message: "the BGP session between speaker-a and 192.0.2.9:179 has been down for more than 1 minute"}
       - {alertname: MetalLBBGPSessionDown, eval_time: 6m}
   - name: a pool of both families runs out of IPv4
     interval: 30s
@@ -61,7 +61,7 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: {severity: warning, pool: p, family: IPv4}
-            exp_annotations: {message: more than 90 % of the IPv4 addresses of pool p are in use}
+            exp_annotations: {message: more than 90% of the IPv4 addresses of pool p are in use}
   - name: a pool fills up, and no replica leads
     interval: 1m
     input_series:

@@ -38,64 +38,65 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Parameters of BFD sessions that watch BGP sessions.
+        description: BFDProfile defines the parameters of the BFD sessions that monitor
+          BGP peers.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The parameters.
+            description: The BFD session parameters.
             properties:
               detectMultiplier:
-                description: Packets that may be lost before the session is down.
-                  3 when absent.
+                description: Number of consecutive missed packets after which the
+                  peer declares the session down. Defaults to 3.
                 format: int32
                 maximum: 255
                 minimum: 2
                 type: integer
               echoInterval:
-                description: Interval of echo packets, sent and received, in milliseconds.
-                  50 when absent.
+                description: Minimum transmit and receive interval for echo packets,
+                  in milliseconds. Defaults to 50.
                 format: int32
                 maximum: 60000
                 minimum: 10
                 type: integer
               echoMode:
-                description: Use echo packets. Not for sessions over several hops,
-                  nor for IPv6.
+                description: Enables the echo function. Not supported for multihop
+                  sessions or for peers that receive IPv6 routes.
                 type: boolean
               minimumTtl:
-                description: Least TTL of packets accepted from a router that is several
-                  hops away.
+                description: Minimum TTL of incoming control packets in a multihop
+                  session.
                 format: int32
                 maximum: 254
                 minimum: 1
                 type: integer
               passiveMode:
-                description: Wait for the router to start the session.
+                description: Waits for the peer to initiate the session.
                 type: boolean
               receiveInterval:
-                description: Least interval between packets that we can receive, in
-                  milliseconds. 300 when absent.
+                description: Required minimum receive interval for control packets,
+                  in milliseconds. Defaults to 300.
                 format: int32
                 maximum: 60000
                 minimum: 10
                 type: integer
               transmitInterval:
-                description: Least interval between packets that we send, in milliseconds.
-                  300 when absent.
+                description: Desired minimum transmit interval for control packets,
+                  in milliseconds. Defaults to 300.
                 format: int32
                 maximum: 60000
                 minimum: 10
                 type: integer
             type: object
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
         type: object
     served: true
@@ -135,31 +136,31 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Announces the addresses of pools to BGP peers.
+        description: BGPAdvertisement advertises the IPs of the selected pools to
+          BGP peers.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: Which pools are announced, to which peers, from which nodes
-              and with which attributes.
+            description: The pools, peers, nodes and path attributes of the advertisement.
             properties:
               aggregationLength:
                 default: 32
-                description: Length of the IPv4 prefixes that are announced. Must
-                  be 32 where serviceSelectors are used.
+                description: Prefix length of the advertised IPv4 routes. Must be
+                  32 if serviceSelectors is set.
                 format: int32
                 minimum: 1
                 type: integer
               aggregationLengthV6:
                 default: 128
-                description: Length of the IPv6 prefixes that are announced. Must
-                  be 128 where serviceSelectors are used.
+                description: Prefix length of the advertised IPv6 routes. Must be
+                  128 if serviceSelectors is set.
                 format: int32
                 type: integer
               communities:
@@ -169,19 +170,19 @@ spec:
                   type: string
                 type: array
               ipAddressPoolSelectors:
-                description: Pools to advertise by their labels, in addition to those
-                  named in ipAddressPools.
+                description: Selects pools to advertise, in addition to those in ipAddressPools.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -202,43 +203,45 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               ipAddressPools:
-                description: Names of the pools to advertise. Without names and selectors
-                  all pools are.
+                description: Names of the pools to advertise. If this list and ipAddressPoolSelectors
+                  are both empty, all pools are advertised.
                 items:
                   type: string
                 type: array
               linkBandwidth:
-                description: Attaches the link-bandwidth community to the routes of
-                  Services with externalTrafficPolicy Local, so that routers share
-                  traffic out by pods and not by nodes. ReadyPods counts the Service's
-                  ready pods on the node, as 1 Mbit/s each. An extension of this implementation.
+                description: Attaches the link bandwidth extended community to the
+                  routes of Services with externalTrafficPolicy Local, for weighted
+                  ECMP. ReadyPods advertises 1 Mbit/s for each ready pod of the Service
+                  on the node. This field is a metallb-c extension.
                 enum:
                 - ReadyPods
                 type: string
               localPref:
-                description: LOCAL_PREF of the routes. Only peers of the same autonomous
-                  system see it.
+                description: LOCAL_PREF attribute of the routes. Sent only to iBGP
+                  peers.
                 format: int32
                 type: integer
               nodeSelectors:
-                description: 'Nodes that may announce; one match is enough. Empty:
-                  all nodes.'
+                description: Limits the advertisement to nodes that match any selector.
+                  Defaults to all nodes.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -259,29 +262,32 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               peers:
-                description: 'Names of the BGPPeers to announce to. Empty: all.'
+                description: Names of the BGPPeers to advertise to. Defaults to all
+                  peers.
                 items:
                   type: string
                 type: array
               serviceSelectors:
-                description: 'Services this applies to, by their labels; one match
-                  is enough. Empty: all.'
+                description: Limits the advertisement to Services that match any selector.
+                  Defaults to all Services.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -302,13 +308,14 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
             type: object
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
         type: object
     served: true
@@ -353,24 +360,26 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: A BGP router to peer with. Superseded by v1beta2.
+        description: BGPPeer defines a BGP neighbor. This version is deprecated; use
+          v1beta2.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The session with the router.
+            description: The BGP session parameters.
             properties:
               bfdProfile:
-                description: Name of the BFDProfile that watches the session.
+                description: Name of the BFDProfile for the session. If empty, BFD
+                  is disabled.
                 type: string
               ebgpMultiHop:
-                description: The router is more than one hop away.
+                description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
               holdTime:
                 description: Hold time of the session. A duration such as 90s or 1m30s.
@@ -380,25 +389,26 @@ spec:
                   as 90s or 1m30s.
                 type: string
               myASN:
-                description: Autonomous system number of our side.
+                description: Local AS number.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
                 type: integer
               nodeSelectors:
-                description: 'Nodes that run the session; one match is enough. Empty:
-                  all nodes.'
+                description: Limits the session to nodes that match any selector.
+                  Defaults to all nodes.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -418,7 +428,8 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
@@ -426,24 +437,24 @@ spec:
                 description: Password for TCP MD5 signatures.
                 type: string
               peerASN:
-                description: Autonomous system number of the router.
+                description: AS number of the peer.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
                 type: integer
               peerAddress:
-                description: Address of the router.
+                description: IP address of the peer.
                 type: string
               peerPort:
-                description: TCP port of the router.
+                description: TCP port of the peer.
                 maximum: 16384
                 minimum: 0
                 type: integer
               routerID:
-                description: BGP identifier of our side.
+                description: Local BGP router ID.
                 type: string
               sourceAddress:
-                description: Address to connect from.
+                description: Source IP address of the session.
                 type: string
             required:
             - myASN
@@ -451,11 +462,11 @@ spec:
             - peerAddress
             type: object
           status:
-            description: What the nodes report. Written by the operator.
+            description: A summary of the sessions, written by the operator.
             properties:
               sessions:
-                description: How many of the nodes' sessions with this peer are up,
-                  such as "2/3". The BGPSessions tell which and why.
+                description: Established and total sessions with this peer, such as
+                  "2/3". See the BGPSession objects for details.
                 type: string
             type: object
         type: object
@@ -482,88 +493,89 @@ spec:
     name: v1beta2
     schema:
       openAPIV3Schema:
-        description: A BGP router to peer with.
+        description: BGPPeer defines a BGP neighbor.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The session with the router.
+            description: The BGP session parameters.
             properties:
               bfdProfile:
-                description: Name of the BFDProfile that watches the session.
+                description: Name of the BFDProfile for the session. If empty, BFD
+                  is disabled.
                 type: string
               connectTime:
-                description: How long to wait between attempts to connect, whole seconds
+                description: Interval between connection attempts, in whole seconds
                   from 1s to 65535s. A duration such as 90s or 1m30s.
                 type: string
               disableMP:
                 default: false
-                description: Without effect; kept for manifests that have it.
+                description: Deprecated and ignored.
                 type: boolean
               dualStackAddressFamily:
                 default: false
-                description: Announce both IPv4 and IPv6 over this session, whatever
-                  family its addresses have.
+                description: Advertises both IPv4 and IPv6 routes, regardless of the
+                  IP family of the session.
                 type: boolean
               dynamicASN:
-                description: 'Accept the number that the router tells: internal, our
-                  own; external, any other.'
+                description: Learns the AS number of the peer from its OPEN message.
+                  "internal" accepts only the local AS number, and "external" accepts
+                  any other.
                 enum:
                 - internal
                 - external
                 type: string
               ebgpMultiHop:
-                description: The router is more than one hop away.
+                description: Allows an eBGP peer that is more than one hop away.
                 type: boolean
               enableGracefulRestart:
-                description: Announce graceful restart (RFC 4724). Cannot be changed
-                  once set.
+                description: Advertises the graceful restart capability (RFC 4724).
+                  Immutable.
                 type: boolean
               holdTime:
                 description: Hold time of the session, 0s or at least 3s. A duration
                   such as 90s or 1m30s.
                 type: string
               interface:
-                description: Interface to find the router on, for a session without
-                  configured addresses.
+                description: Interface on which to discover the peer, for BGP unnumbered.
                 type: string
               keepaliveTime:
                 description: Interval between keepalive messages, at most the hold
                   time. A duration such as 90s or 1m30s.
                 type: string
               localASN:
-                description: Autonomous system number to show to this router in place
-                  of myASN.
+                description: AS number to present to this peer instead of myASN.
                 format: int64
                 maximum: 4294967295
                 minimum: 1
                 type: integer
               myASN:
-                description: Autonomous system number of our side.
+                description: Local AS number.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
                 type: integer
               nodeSelectors:
-                description: 'Nodes that run the session; one match is enough. Empty:
-                  all nodes.'
+                description: Limits the session to nodes that match any selector.
+                  Defaults to all nodes.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -584,16 +596,17 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               password:
-                description: Password for TCP MD5 signatures. Rather use passwordSecret.
+                description: Password for TCP MD5 signatures. Prefer passwordSecret.
                 type: string
               passwordSecret:
-                description: Secret of type kubernetes.io/basic-auth in the namespace
-                  of this system whose key password is the password for TCP MD5 signatures.
+                description: A Secret of type kubernetes.io/basic-auth in the MetalLB
+                  namespace. Its "password" key contains the TCP MD5 password.
                 properties:
                   name:
                     description: Name of the Secret.
@@ -603,26 +616,27 @@ spec:
                     type: string
                 type: object
               peerASN:
-                description: Autonomous system number of the router. Either this or
-                  dynamicASN is needed.
+                description: AS number of the peer. Exactly one of peerASN and dynamicASN
+                  is required.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
                 type: integer
               peerAddress:
-                description: Address of the router. Either this or interface is needed.
+                description: IP address of the peer. Exactly one of peerAddress and
+                  interface is required.
                 type: string
               peerPort:
                 default: 179
-                description: TCP port of the router.
+                description: TCP port of the peer.
                 maximum: 16384
                 minimum: 1
                 type: integer
               routerID:
-                description: BGP identifier of our side, written as an IPv4 address.
+                description: Local BGP router ID, as an IPv4 address.
                 type: string
               sourceAddress:
-                description: Address to connect from.
+                description: Source IP address of the session.
                 type: string
               vrf:
                 description: Linux VRF to run the session in.
@@ -631,11 +645,11 @@ spec:
             - myASN
             type: object
           status:
-            description: What the nodes report. Written by the operator.
+            description: A summary of the sessions, written by the operator.
             properties:
               sessions:
-                description: How many of the nodes' sessions with this peer are up,
-                  such as "2/3". The BGPSessions tell which and why.
+                description: Established and total sessions with this peer, such as
+                  "2/3". See the BGPSession objects for details.
                 type: string
             type: object
         type: object
@@ -681,14 +695,14 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: The BGP session of one node with one BGPPeer. Written by the
-          speakers; there is none while frr-k8s has the sessions.
+        description: BGPSession reports the session between one node and one BGPPeer.
+          It is written by the speaker, except with the frr-k8s backends.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
@@ -696,8 +710,8 @@ spec:
             description: The state of the session.
             properties:
               address:
-                description: The router's address. Where it is still to be found,
-                  the interface that it is looked for on.
+                description: IP address of the peer, or the interface name until an
+                  unnumbered peer is discovered.
                 type: string
               ipv4Error:
                 description: Why the established session cannot carry IPv4 routes
@@ -708,8 +722,8 @@ spec:
                   although the BGPPeer enables them.
                 type: string
               lastError:
-                description: Why the session is not up. Of one that is up, why it
-                  was last down.
+                description: Why the session is down or, if it is established, why
+                  it last went down.
                 type: string
               node:
                 description: Name of the node.
@@ -718,13 +732,13 @@ spec:
                 description: Name of the BGPPeer.
                 type: string
               since:
-                description: Since when it has been in this state.
+                description: When the session entered this state.
                 format: date-time
                 type: string
               state:
-                description: Established; Connecting until the first attempt has ended;
-                  Down; Unknown when the node has not been heard of, so that its speaker
-                  cannot say.
+                description: The session state. Connecting lasts until the first attempt
+                  succeeds or fails. Unknown means that the node is unreachable and
+                  cannot report.
                 enum:
                 - Established
                 - Connecting
@@ -732,8 +746,7 @@ spec:
                 - Unknown
                 type: string
               vrf:
-                description: The VRF that the session runs in, where it is not the
-                  default one.
+                description: VRF of the session. Empty for the default VRF.
                 type: string
             type: object
         type: object
@@ -758,36 +771,37 @@ spec:
   - name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Names for BGP communities, for use in BGPAdvertisements.
+        description: Community defines aliases for BGP communities, for use in BGPAdvertisements.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: The names.
+            description: The community aliases.
             properties:
               communities:
-                description: Names and what they stand for. A name may be defined
-                  once.
+                description: The aliases. Each name must be unique across all Community
+                  objects.
                 items:
-                  description: One name.
+                  description: A community alias.
                   properties:
                     name:
-                      description: The name.
+                      description: Name of the alias.
                       type: string
                     value:
-                      description: 'What it stands for: a:b or large:a:b:c.'
+                      description: A standard community (a:b) or a large community
+                        (large:a:b:c).
                       type: string
                   type: object
                 type: array
             type: object
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
         type: object
     served: true
@@ -823,55 +837,54 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Tells whether a program of this system could use the configuration.
-          Written by that program.
+        description: ConfigurationState reports whether the operator or a speaker
+          has applied the configuration.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           status:
-            description: The verdict.
+            description: The state that the component reports.
             properties:
               conditions:
-                description: The verdict as conditions.
+                description: The conditions of the component.
                 items:
-                  description: One observation of the state.
+                  description: A standard Kubernetes condition.
                   properties:
                     lastTransitionTime:
                       description: When the status last changed.
                       format: date-time
                       type: string
                     message:
-                      description: Details for a person to read.
+                      description: A human-readable explanation.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: The metadata.generation that this observation was
-                        made of.
+                      description: The metadata.generation that the condition is based
+                        on.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: A word for programs that tells why the condition
-                        has this status.
+                      description: A machine-readable reason for the status, in CamelCase.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       type: string
                     status:
-                      description: Whether the condition holds.
+                      description: The status of the condition.
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
-                      description: What the condition is about.
+                      description: The type of the condition, in CamelCase.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       type: string
@@ -887,7 +900,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               errorSummary:
-                description: The reasons, where the configuration is not valid.
+                description: The validation errors, if the configuration is invalid.
                 type: string
               health:
                 description: A speaker's view of its own node and of its peers. An
@@ -895,7 +908,8 @@ spec:
                   combines the reports of all speakers.
                 properties:
                   election:
-                    description: Sticky, or Hash while MetalLB speakers are present.
+                    description: The layer 2 election mode. Sticky (no preemption),
+                      or Hash while MetalLB speakers are present.
                     type: string
                   faults:
                     description: Conditions that keep the node from delivering traffic.
@@ -1020,7 +1034,7 @@ spec:
                     type: string
                 type: object
               result:
-                description: The verdict in one word.
+                description: The result of validating the configuration.
                 enum:
                 - Valid
                 - Invalid
@@ -1075,60 +1089,60 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: A set of addresses that may be given to Services of type LoadBalancer.
+        description: IPAddressPool defines IPs that can be allocated to LoadBalancer
+          Services.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: What addresses the pool has and who may get them.
+            description: The IP ranges and the allocation policy of the pool.
             properties:
               addresses:
-                description: The addresses, each entry a CIDR (192.0.2.0/24) or a
-                  range (192.0.2.10-192.0.2.20), IPv4 or IPv6.
+                description: IPv4 or IPv6 CIDRs (192.0.2.0/24) and ranges (192.0.2.10-192.0.2.20).
                 items:
                   type: string
                 type: array
               autoAssign:
                 default: true
-                description: Whether addresses are given out without being asked for.
-                  When false, a Service must name the pool or an address.
+                description: Enables automatic allocation. If false, a Service must
+                  request the pool or one of its IPs.
                 type: boolean
               avoidAddresses:
-                description: Addresses, CIDRs or ranges of the pool that are never
-                  given out, neither automatically nor on request. An extension of
-                  this implementation.
+                description: IPs, CIDRs or ranges that are never allocated, even if
+                  a Service requests them. This field is a metallb-c extension.
                 items:
                   type: string
                 type: array
               avoidBuggyIPs:
                 default: false
-                description: Never give out IPv4 addresses that end in .0 or .255,
-                  which some equipment mistakes for network addresses.
+                description: Excludes IPv4 addresses that end in .0 or .255, which
+                  some devices mistake for network or broadcast addresses.
                 type: boolean
               serviceAllocation:
-                description: Restricts the pool to some Services. Absent, or with
-                  only a priority, any Service may use it.
+                description: Restricts the pool to certain namespaces or Services.
+                  By default, any Service can use the pool.
                 properties:
                   namespaceSelectors:
-                    description: Namespaces whose Services may use the pool, by their
-                      labels, in addition to those named.
+                    description: Selects namespaces whose Services may use the pool,
+                      in addition to those in namespaces.
                     items:
-                      description: A Kubernetes label selector. All its requirements
-                        must hold; an empty one selects everything.
+                      description: A label selector. The requirements are ANDed. An
+                        empty selector matches all objects.
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies
+                                  to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1149,8 +1163,8 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: Labels that must be there with exactly these
-                            values.
+                          description: Labels that an object must have, with exactly
+                            these values.
                           type: object
                       type: object
                     type: array
@@ -1160,24 +1174,24 @@ spec:
                       type: string
                     type: array
                   priority:
-                    description: 'Order among the pools that suit a Service: lower
-                      numbers first, 0 last.'
+                    description: Priority among the pools that match a Service. Lower
+                      values are preferred, and 0 comes last.
                     type: integer
                   serviceSelectors:
-                    description: Services that may use the pool, by their labels;
-                      one match is enough. Where namespaces are restricted too, both
-                      must match.
+                    description: Limits the pool to Services that match any selector.
+                      Namespace restrictions also apply.
                     items:
-                      description: A Kubernetes label selector. All its requirements
-                        must hold; an empty one selects everything.
+                      description: A label selector. The requirements are ANDed. An
+                        empty selector matches all objects.
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies
+                                  to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1198,8 +1212,8 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: Labels that must be there with exactly these
-                            values.
+                          description: Labels that an object must have, with exactly
+                            these values.
                           type: object
                       type: object
                     type: array
@@ -1208,22 +1222,23 @@ spec:
             - addresses
             type: object
           status:
-            description: How much of the pool is in use.
+            description: The usage of the pool.
             properties:
               assignedIPv4:
-                description: IPv4 addresses in use.
+                description: Number of allocated IPv4 addresses.
                 format: int64
                 type: integer
               assignedIPv6:
-                description: IPv6 addresses in use.
+                description: Number of allocated IPv6 addresses.
                 format: int64
                 type: integer
               availableIPv4:
-                description: IPv4 addresses left.
+                description: Number of available IPv4 addresses.
                 format: int64
                 type: integer
               availableIPv6:
-                description: IPv6 addresses left, the largest 64-bit number at most.
+                description: Number of available IPv6 addresses, capped at the maximum
+                  64-bit integer.
                 format: int64
                 type: integer
             required:
@@ -1272,49 +1287,49 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Announces the addresses of pools in the local network by ARP
-          and NDP.
+        description: L2Advertisement announces the IPs of the selected pools with
+          ARP and NDP.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: Which pools are announced, for which Services, from which
-              nodes and interfaces.
+            description: The pools, Services, nodes and interfaces of the advertisement.
             properties:
               conflictPolicy:
-                description: What to do when another machine already uses an address
-                  that is to be announced for the first time. Warn (the default) announces
-                  it all the same and reports the conflict; Yield leaves it to the
-                  other machine. An extension of this implementation.
+                description: The action to take if another host already uses a VIP
+                  when it is first announced. Warn (the default) announces the VIP
+                  and reports the conflict. Yield waits until the other host releases
+                  it. This field is a metallb-c extension.
                 enum:
                 - Warn
                 - Yield
                 type: string
               interfaces:
-                description: 'Names of the interfaces to announce on. Empty: all.'
+                description: Names of the interfaces to announce on. Defaults to all
+                  interfaces.
                 items:
                   type: string
                 type: array
               ipAddressPoolSelectors:
-                description: Pools to advertise by their labels, in addition to those
-                  named in ipAddressPools.
+                description: Selects pools to advertise, in addition to those in ipAddressPools.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -1335,30 +1350,32 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               ipAddressPools:
-                description: Names of the pools to advertise. Without names and selectors
-                  all pools are.
+                description: Names of the pools to advertise. If this list and ipAddressPoolSelectors
+                  are both empty, all pools are advertised.
                 items:
                   type: string
                 type: array
               nodeSelectors:
-                description: 'Nodes that may announce; one match is enough. Empty:
-                  all nodes.'
+                description: Limits the advertisement to nodes that match any selector.
+                  Defaults to all nodes.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -1379,28 +1396,29 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               preferredNodeSelectors:
-                description: Nodes that should rather announce than others. The weights
-                  of all terms that match a node add up; the node with the highest
-                  sum announces.
+                description: Node preferences for the election. The eligible node
+                  with the highest sum of matching weights is preferred.
                 items:
-                  description: A preference for some nodes.
+                  description: A weighted node selector.
                   properties:
                     preference:
                       description: Selects nodes by their labels; an empty selector
                         selects all.
                       properties:
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Label selector requirements, which are ANDed.
                           items:
-                            description: One requirement on the value of a label.
+                            description: A label selector requirement.
                             properties:
                               key:
-                                description: The label the requirement is about.
+                                description: The label key that the requirement applies
+                                  to.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -1421,12 +1439,12 @@ spec:
                         matchLabels:
                           additionalProperties:
                             type: string
-                          description: Labels that must be there with exactly these
-                            values.
+                          description: Labels that an object must have, with exactly
+                            these values.
                           type: object
                       type: object
                     weight:
-                      description: How much matching adds, 1 to 100.
+                      description: Weight added to each matching node, from 1 to 100.
                       format: int32
                       maximum: 100
                       minimum: 1
@@ -1437,19 +1455,21 @@ spec:
                   type: object
                 type: array
               serviceSelectors:
-                description: 'Services this applies to, by their labels; one match
-                  is enough. Empty: all. Cannot serve Services that share an address.'
+                description: Limits the advertisement to Services that match any selector.
+                  Defaults to all Services. Services that share an IP should match
+                  the same advertisements.
                 items:
-                  description: A Kubernetes label selector. All its requirements must
-                    hold; an empty one selects everything.
+                  description: A label selector. The requirements are ANDed. An empty
+                    selector matches all objects.
                   properties:
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Label selector requirements, which are ANDed.
                       items:
-                        description: One requirement on the value of a label.
+                        description: A label selector requirement.
                         properties:
                           key:
-                            description: The label the requirement is about.
+                            description: The label key that the requirement applies
+                              to.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -1470,19 +1490,20 @@ spec:
                     matchLabels:
                       additionalProperties:
                         type: string
-                      description: Labels that must be there with exactly these values.
+                      description: Labels that an object must have, with exactly these
+                        values.
                       type: object
                   type: object
                 type: array
               spreadConnections:
-                description: Spreads the connections to each address over all nodes
-                  with ready pods of the Service, for Services with externalTrafficPolicy
-                  Local. Needs spec.dataPlane.keepConnections of the MetalLB resource.
-                  An extension of this implementation.
+                description: Distributes the connections to each VIP across all nodes
+                  with ready endpoints, for Services with externalTrafficPolicy Local.
+                  Requires spec.dataPlane.keepConnections in the MetalLB resource.
+                  This field is a metallb-c extension.
                 type: boolean
             type: object
           status:
-            description: Nothing is reported here.
+            description: Unused.
             type: object
         type: object
     served: true
@@ -1521,45 +1542,47 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: 'The installation: how the programs of this system are run.'
+        description: MetalLB configures the operator and the speakers.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: How the programs are run. The object must be called metallb.
+            description: The desired state of the installation. The object must be
+              named metallb.
             properties:
               bgpBackend:
-                description: 'Whose limits and defaults the BGP speaker keeps: native,
-                  frr, frr-k8s or frr-k8s-external.'
+                description: 'The BGP backend: native, frr, frr-k8s or frr-k8s-external.
+                  Both native and frr use the built-in BGP implementation, with different
+                  defaults.'
                 type: string
               controllerConfig:
                 description: Settings of the controller's pods.
                 properties:
                   affinity:
-                    description: Affinity of the pods, in place of the default.
+                    description: Affinity of the pods. Replaces the default.
                     properties:
                       nodeAffinity:
-                        description: Nodes to run on.
+                        description: Node affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 preference:
-                                  description: Requirements on a node that must all
-                                    hold.
+                                  description: A node selector term. The requirements
+                                    are ANDed.
                                   properties:
                                     matchExpressions:
                                       description: Requirements on labels.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -1583,7 +1606,7 @@ spec:
                                     matchFields:
                                       description: Requirements on fields.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -1606,7 +1629,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -1616,18 +1639,19 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             properties:
                               nodeSelectorTerms:
-                                description: Terms of which one must hold.
+                                description: Node selector terms, which are ORed.
                                 items:
-                                  description: Requirements on a node that must all
-                                    hold.
+                                  description: A node selector term. The requirements
+                                    are ANDed.
                                   properties:
                                     matchExpressions:
                                       description: Requirements on labels.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -1651,7 +1675,7 @@ spec:
                                     matchFields:
                                       description: Requirements on fields.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -1680,29 +1704,28 @@ spec:
                             type: object
                         type: object
                       podAffinity:
-                        description: Pods to be near to.
+                        description: Pod affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   properties:
                                     labelSelector:
                                       description: Selects the pods by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -1725,20 +1748,20 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     matchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must be equal.
+                                      description: Label keys whose values must equal
+                                        those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must differ.
+                                      description: Label keys whose values must differ
+                                        from those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
@@ -1747,15 +1770,14 @@ spec:
                                       description: Selects namespaces by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -1778,8 +1800,8 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     namespaces:
@@ -1789,14 +1811,14 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
-                                      description: Label of nodes that tells what
-                                        counts as the same place.
+                                      description: The node label that defines the
+                                        topology domain.
                                       type: string
                                   required:
                                   - topologyKey
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -1806,22 +1828,23 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               properties:
                                 labelSelector:
                                   description: Selects the pods by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1842,20 +1865,20 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 matchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must be equal.
+                                  description: Label keys whose values must equal
+                                    those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must differ.
+                                  description: Label keys whose values must differ
+                                    from those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
@@ -1864,14 +1887,14 @@ spec:
                                   description: Selects namespaces by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -1892,8 +1915,8 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 namespaces:
@@ -1903,8 +1926,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: Label of nodes that tells what counts
-                                    as the same place.
+                                  description: The node label that defines the topology
+                                    domain.
                                   type: string
                               required:
                               - topologyKey
@@ -1913,29 +1936,28 @@ spec:
                             x-kubernetes-list-type: atomic
                         type: object
                       podAntiAffinity:
-                        description: Pods to be far from.
+                        description: Pod anti-affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   properties:
                                     labelSelector:
                                       description: Selects the pods by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -1958,20 +1980,20 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     matchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must be equal.
+                                      description: Label keys whose values must equal
+                                        those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must differ.
+                                      description: Label keys whose values must differ
+                                        from those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
@@ -1980,15 +2002,14 @@ spec:
                                       description: Selects namespaces by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -2011,8 +2032,8 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     namespaces:
@@ -2022,14 +2043,14 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
-                                      description: Label of nodes that tells what
-                                        counts as the same place.
+                                      description: The node label that defines the
+                                        topology domain.
                                       type: string
                                   required:
                                   - topologyKey
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -2039,22 +2060,23 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               properties:
                                 labelSelector:
                                   description: Selects the pods by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2075,20 +2097,20 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 matchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must be equal.
+                                  description: Label keys whose values must equal
+                                    those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must differ.
+                                  description: Label keys whose values must differ
+                                    from those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
@@ -2097,14 +2119,14 @@ spec:
                                   description: Selects namespaces by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2125,8 +2147,8 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 namespaces:
@@ -2136,8 +2158,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: Label of nodes that tells what counts
-                                    as the same place.
+                                  description: The node label that defines the topology
+                                    domain.
                                   type: string
                               required:
                               - topologyKey
@@ -2158,7 +2180,7 @@ spec:
                     description: Resources of the main container.
                     properties:
                       claims:
-                        description: Resource claims it uses.
+                        description: Resource claims that the container uses.
                         items:
                           description: A claim.
                           properties:
@@ -2181,7 +2203,7 @@ spec:
                           - type: integer
                           - type: string
                           x-kubernetes-int-or-string: true
-                        description: The most it may use.
+                        description: Resource limits.
                         type: object
                       requests:
                         additionalProperties:
@@ -2189,7 +2211,7 @@ spec:
                           - type: integer
                           - type: string
                           x-kubernetes-int-or-string: true
-                        description: What it is sure to get.
+                        description: Resource requests.
                         type: object
                     type: object
                   runtimeClassName:
@@ -2199,19 +2221,19 @@ spec:
               controllerNodeSelector:
                 additionalProperties:
                   type: string
-                description: Nodes that may run the controller, by their labels.
+                description: Node selector of the controller pods.
                 type: object
               controllerTolerations:
-                description: Taints that the controller tolerates.
+                description: Tolerations of the controller pods.
                 items:
-                  description: A taint that is tolerated.
+                  description: A toleration.
                   properties:
                     effect:
-                      description: 'NoSchedule, PreferNoSchedule or NoExecute. Empty:
-                        all.'
+                      description: NoSchedule, PreferNoSchedule or NoExecute. An empty
+                        value matches all effects.
                       type: string
                     key:
-                      description: 'Key of the taint. Empty: any.'
+                      description: The taint key. An empty key matches all taints.
                       type: string
                     operator:
                       description: Equal (the default) or Exists.
@@ -2227,7 +2249,7 @@ spec:
                 type: array
               dataPlane:
                 description: Features that the speakers implement with nftables rules.
-                  An extension of this project.
+                  This field is a metallb-c extension.
                 properties:
                   enabled:
                     description: Grants the speakers the capability NET_ADMIN. New
@@ -2248,23 +2270,23 @@ spec:
                       type: string
                     type: array
                   namespace:
-                    description: Namespace of an frr-k8s that is installed already.
+                    description: Namespace of an existing frr-k8s installation.
                     type: string
                   secretPassthrough:
-                    description: Hand references to password Secrets on to frr-k8s
-                      in place of the passwords.
+                    description: Passes Secret references to frr-k8s instead of plaintext
+                      passwords.
                     type: boolean
                 type: object
               image:
-                description: Ignored; kept for manifests that have it.
+                description: Deprecated and ignored.
                 type: string
               loadBalancerClass:
-                description: Serve only Services of this class; when absent, only
-                  those without one.
+                description: Handles only Services of this class. If empty, handles
+                  only Services without a class.
                 pattern: ^([a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([A-Za-z0-9_.-]*[a-z0-9A-Z])?$
                 type: string
               logLevel:
-                description: How much the programs log; info when absent.
+                description: Log level of all components. Defaults to info.
                 enum:
                 - all
                 - debug
@@ -2276,30 +2298,30 @@ spec:
               nodeSelector:
                 additionalProperties:
                   type: string
-                description: Nodes that run the speaker, by their labels.
+                description: Node selector of the speaker pods.
                 type: object
               speakerConfig:
                 description: Settings of the speaker's pods.
                 properties:
                   affinity:
-                    description: Affinity of the pods, in place of the default.
+                    description: Affinity of the pods. Replaces the default.
                     properties:
                       nodeAffinity:
-                        description: Nodes to run on.
+                        description: Node affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 preference:
-                                  description: Requirements on a node that must all
-                                    hold.
+                                  description: A node selector term. The requirements
+                                    are ANDed.
                                   properties:
                                     matchExpressions:
                                       description: Requirements on labels.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -2323,7 +2345,7 @@ spec:
                                     matchFields:
                                       description: Requirements on fields.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -2346,7 +2368,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -2356,18 +2378,19 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             properties:
                               nodeSelectorTerms:
-                                description: Terms of which one must hold.
+                                description: Node selector terms, which are ORed.
                                 items:
-                                  description: Requirements on a node that must all
-                                    hold.
+                                  description: A node selector term. The requirements
+                                    are ANDed.
                                   properties:
                                     matchExpressions:
                                       description: Requirements on labels.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -2391,7 +2414,7 @@ spec:
                                     matchFields:
                                       description: Requirements on fields.
                                       items:
-                                        description: One requirement.
+                                        description: A node selector requirement.
                                         properties:
                                           key:
                                             description: The label or field.
@@ -2420,29 +2443,28 @@ spec:
                             type: object
                         type: object
                       podAffinity:
-                        description: Pods to be near to.
+                        description: Pod affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   properties:
                                     labelSelector:
                                       description: Selects the pods by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -2465,20 +2487,20 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     matchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must be equal.
+                                      description: Label keys whose values must equal
+                                        those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must differ.
+                                      description: Label keys whose values must differ
+                                        from those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
@@ -2487,15 +2509,14 @@ spec:
                                       description: Selects namespaces by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -2518,8 +2539,8 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     namespaces:
@@ -2529,14 +2550,14 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
-                                      description: Label of nodes that tells what
-                                        counts as the same place.
+                                      description: The node label that defines the
+                                        topology domain.
                                       type: string
                                   required:
                                   - topologyKey
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -2546,22 +2567,23 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               properties:
                                 labelSelector:
                                   description: Selects the pods by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2582,20 +2604,20 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 matchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must be equal.
+                                  description: Label keys whose values must equal
+                                    those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must differ.
+                                  description: Label keys whose values must differ
+                                    from those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
@@ -2604,14 +2626,14 @@ spec:
                                   description: Selects namespaces by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2632,8 +2654,8 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 namespaces:
@@ -2643,8 +2665,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: Label of nodes that tells what counts
-                                    as the same place.
+                                  description: The node label that defines the topology
+                                    domain.
                                   type: string
                               required:
                               - topologyKey
@@ -2653,29 +2675,28 @@ spec:
                             x-kubernetes-list-type: atomic
                         type: object
                       podAntiAffinity:
-                        description: Pods to be far from.
+                        description: Pod anti-affinity rules.
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler should rather do.
+                            description: Rules that the scheduler prefers to satisfy.
                             items:
                               description: A weighted term.
                               properties:
                                 podAffinityTerm:
-                                  description: Pods to be near to, or far from.
+                                  description: A pod affinity term.
                                   properties:
                                     labelSelector:
                                       description: Selects the pods by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -2698,20 +2719,20 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     matchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must be equal.
+                                      description: Label keys whose values must equal
+                                        those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     mismatchLabelKeys:
-                                      description: Keys whose values are taken from
-                                        the pod itself and must differ.
+                                      description: Label keys whose values must differ
+                                        from those of the incoming pod.
                                       items:
                                         type: string
                                       type: array
@@ -2720,15 +2741,14 @@ spec:
                                       description: Selects namespaces by their labels.
                                       properties:
                                         matchExpressions:
-                                          description: Requirements that must all
-                                            hold.
+                                          description: Label selector requirements,
+                                            which are ANDed.
                                           items:
-                                            description: One requirement on the value
-                                              of a label.
+                                            description: A label selector requirement.
                                             properties:
                                               key:
-                                                description: The label the requirement
-                                                  is about.
+                                                description: The label key that the
+                                                  requirement applies to.
                                                 type: string
                                               operator:
                                                 description: In, NotIn, Exists or
@@ -2751,8 +2771,8 @@ spec:
                                         matchLabels:
                                           additionalProperties:
                                             type: string
-                                          description: Labels that must be there with
-                                            exactly these values.
+                                          description: Labels that an object must
+                                            have, with exactly these values.
                                           type: object
                                       type: object
                                     namespaces:
@@ -2762,14 +2782,14 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
-                                      description: Label of nodes that tells what
-                                        counts as the same place.
+                                      description: The node label that defines the
+                                        topology domain.
                                       type: string
                                   required:
                                   - topologyKey
                                   type: object
                                 weight:
-                                  description: How much a match counts, 1 to 100.
+                                  description: Weight of the term, from 1 to 100.
                                   format: int32
                                   type: integer
                               required:
@@ -2779,22 +2799,23 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           requiredDuringSchedulingIgnoredDuringExecution:
-                            description: What the scheduler must do.
+                            description: Rules that must be satisfied to schedule
+                              the pod.
                             items:
-                              description: Pods to be near to, or far from.
+                              description: A pod affinity term.
                               properties:
                                 labelSelector:
                                   description: Selects the pods by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2815,20 +2836,20 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 matchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must be equal.
+                                  description: Label keys whose values must equal
+                                    those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 mismatchLabelKeys:
-                                  description: Keys whose values are taken from the
-                                    pod itself and must differ.
+                                  description: Label keys whose values must differ
+                                    from those of the incoming pod.
                                   items:
                                     type: string
                                   type: array
@@ -2837,14 +2858,14 @@ spec:
                                   description: Selects namespaces by their labels.
                                   properties:
                                     matchExpressions:
-                                      description: Requirements that must all hold.
+                                      description: Label selector requirements, which
+                                        are ANDed.
                                       items:
-                                        description: One requirement on the value
-                                          of a label.
+                                        description: A label selector requirement.
                                         properties:
                                           key:
-                                            description: The label the requirement
-                                              is about.
+                                            description: The label key that the requirement
+                                              applies to.
                                             type: string
                                           operator:
                                             description: In, NotIn, Exists or DoesNotExist.
@@ -2865,8 +2886,8 @@ spec:
                                     matchLabels:
                                       additionalProperties:
                                         type: string
-                                      description: Labels that must be there with
-                                        exactly these values.
+                                      description: Labels that an object must have,
+                                        with exactly these values.
                                       type: object
                                   type: object
                                 namespaces:
@@ -2876,8 +2897,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
-                                  description: Label of nodes that tells what counts
-                                    as the same place.
+                                  description: The node label that defines the topology
+                                    domain.
                                   type: string
                               required:
                               - topologyKey
@@ -2901,9 +2922,9 @@ spec:
                       listening. Default: 0.'
                     type: integer
                   excludeInterfaces:
-                    description: Interfaces that layer 2 leaves alone, as regular
-                      expressions on their names. Takes the place of the default list,
-                      which names those of container runtimes and of the node itself.
+                    description: Regular expressions for the names of interfaces to
+                      exclude from layer 2 announcements. Replaces the default list
+                      of container runtime and node-local interfaces.
                     items:
                       type: string
                     type: array
@@ -2941,7 +2962,7 @@ spec:
                     description: Resources of the main container.
                     properties:
                       claims:
-                        description: Resource claims it uses.
+                        description: Resource claims that the container uses.
                         items:
                           description: A claim.
                           properties:
@@ -2964,7 +2985,7 @@ spec:
                           - type: integer
                           - type: string
                           x-kubernetes-int-or-string: true
-                        description: The most it may use.
+                        description: Resource limits.
                         type: object
                       requests:
                         additionalProperties:
@@ -2972,7 +2993,7 @@ spec:
                           - type: integer
                           - type: string
                           x-kubernetes-int-or-string: true
-                        description: What it is sure to get.
+                        description: Resource requests.
                         type: object
                     type: object
                   runtimeClassName:
@@ -2985,17 +3006,17 @@ spec:
                   180s.'
                 type: string
               speakerTolerations:
-                description: Taints that the speaker tolerates, in addition to those
-                  of control plane nodes.
+                description: Tolerations of the speaker pods, in addition to those
+                  for control plane nodes.
                 items:
-                  description: A taint that is tolerated.
+                  description: A toleration.
                   properties:
                     effect:
-                      description: 'NoSchedule, PreferNoSchedule or NoExecute. Empty:
-                        all.'
+                      description: NoSchedule, PreferNoSchedule or NoExecute. An empty
+                        value matches all effects.
                       type: string
                     key:
-                      description: 'Key of the taint. Empty: any.'
+                      description: The taint key. An empty key matches all taints.
                       type: string
                     operator:
                       description: Equal (the default) or Exists.
@@ -3014,40 +3035,41 @@ spec:
             description: State of the installation.
             properties:
               conditions:
-                description: Available, Upgradeable, Progressing and Degraded.
+                description: Available, Upgradeable, Progressing and Degraded. Standby,
+                  Layer2Degraded, DataPlaneUnavailable, KeepConnectionsUnavailable
+                  and SpreadConnectionsUnavailable are present only while true.
                 items:
-                  description: One observation of the state.
+                  description: A standard Kubernetes condition.
                   properties:
                     lastTransitionTime:
                       description: When the status last changed.
                       format: date-time
                       type: string
                     message:
-                      description: Details for a person to read.
+                      description: A human-readable explanation.
                       maxLength: 32768
                       type: string
                     observedGeneration:
-                      description: The metadata.generation that this observation was
-                        made of.
+                      description: The metadata.generation that the condition is based
+                        on.
                       format: int64
                       minimum: 0
                       type: integer
                     reason:
-                      description: A word for programs that tells why the condition
-                        has this status.
+                      description: A machine-readable reason for the status, in CamelCase.
                       maxLength: 1024
                       minLength: 1
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       type: string
                     status:
-                      description: Whether the condition holds.
+                      description: The status of the condition.
                       enum:
                       - "True"
                       - "False"
                       - Unknown
                       type: string
                     type:
-                      description: What the condition is about.
+                      description: The type of the condition, in CamelCase.
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                       type: string
@@ -3094,36 +3116,37 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Tells to which peers a node announces a Service. Written by the
-          speakers.
+        description: ServiceBGPStatus reports the peers to which a node advertises
+          a Service. It is written by the speaker.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: There is nothing to set.
+            description: Unused.
             type: object
           status:
-            description: Which node announces the Service to which peers.
+            description: The Service, the advertising node and its peers.
             properties:
               node:
-                description: Name of the node that announces. Does not change.
+                description: Name of the announcing node. Immutable.
                 type: string
               peers:
-                description: Names of the BGPPeers that get routes to the Service.
+                description: Names of the BGPPeers that the Service is configured
+                  to be advertised to.
                 items:
                   type: string
                 type: array
               serviceName:
-                description: Name of the Service. Does not change.
+                description: Name of the Service. Immutable.
                 type: string
               serviceNamespace:
-                description: Namespace of the Service. Does not change.
+                description: Namespace of the Service. Immutable.
                 type: string
             type: object
         type: object
@@ -3160,41 +3183,42 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: Tells which node announces a Service by ARP and NDP. Written
-          by the speakers.
+        description: ServiceL2Status reports the node that announces a Service with
+          ARP and NDP. It is written by the speaker.
         properties:
           apiVersion:
-            description: Version of the schema that this object is written in.
+            description: The API version of this object.
             type: string
           kind:
-            description: The kind of resource.
+            description: The kind of this object.
             type: string
           metadata:
             type: object
           spec:
-            description: There is nothing to set.
+            description: Unused.
             type: object
           status:
-            description: Who announces.
+            description: The Service, the announcing node and its interfaces.
             properties:
               interfaces:
-                description: 'Interfaces the addresses are announced on. Empty: all.'
+                description: Interfaces on which the VIPs are announced. An empty
+                  list means all interfaces.
                 items:
                   description: An interface.
                   properties:
                     name:
-                      description: Its name.
+                      description: Name of the interface.
                       type: string
                   type: object
                 type: array
               node:
-                description: Name of the node that announces. Does not change.
+                description: Name of the announcing node. Immutable.
                 type: string
               serviceName:
-                description: Name of the Service. Does not change.
+                description: Name of the Service. Immutable.
                 type: string
               serviceNamespace:
-                description: Namespace of the Service. Does not change.
+                description: Namespace of the Service. Immutable.
                 type: string
             type: object
         type: object

@@ -111,7 +111,7 @@ data:
         },
         {
           "id": 2,
-          "title": "Speakers that know all others",
+          "title": "Live gossip members",
           "type": "stat",
           "datasource": {
             "type": "prometheus",
@@ -134,7 +134,7 @@ data:
             {
               "refId": "A",
               "expr": "min(metallb_memberlist_members{state=\"alive\"})",
-              "legendFormat": "fewest known"
+              "legendFormat": "minimum across speakers"
             }
           ]
         },
@@ -198,7 +198,7 @@ data:
         },
         {
           "id": 15,
-          "title": "Who answers for an address in layer 2",
+          "title": "Layer 2 VIP owners",
           "type": "state-timeline",
           "datasource": {
             "type": "prometheus",
@@ -226,7 +226,7 @@ data:
                   "type": "value",
                   "options": {
                     "1": {
-                      "text": "answers",
+                      "text": "owner",
                       "color": "green",
                       "index": 0
                     }
@@ -254,7 +254,7 @@ data:
         },
         {
           "id": 16,
-          "title": "Failovers: time until the dead node was found",
+          "title": "Failure detection time",
           "type": "bargauge",
           "datasource": {
             "type": "prometheus",
@@ -295,7 +295,7 @@ data:
         },
         {
           "id": 17,
-          "title": "Services that no node announces",
+          "title": "Unannounced Services",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",
@@ -411,7 +411,7 @@ data:
         },
         {
           "id": 8,
-          "title": "Members by state",
+          "title": "Gossip members by state",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",
@@ -468,18 +468,18 @@ data:
             {
               "refId": "B",
               "expr": "sum(rate(metallb_layer2_responses_sent[5m]))",
-              "legendFormat": "answers"
+              "legendFormat": "replies"
             },
             {
               "refId": "C",
               "expr": "sum(rate(metallb_layer2_gratuitous_sent[5m]))",
-              "legendFormat": "unsolicited"
+              "legendFormat": "gratuitous"
             }
           ]
         },
         {
           "id": 10,
-          "title": "Layer 2 trouble",
+          "title": "Layer 2 drops and conflicts",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",
@@ -541,7 +541,7 @@ data:
             {
               "refId": "B",
               "expr": "sum by (peer) (metallb_bgp_pending_prefixes_total)",
-              "legendFormat": "{{peer}} wanted"
+              "legendFormat": "{{peer}} pending"
             }
           ]
         },
@@ -609,7 +609,7 @@ data:
             {
               "refId": "B",
               "expr": "histogram_quantile(0.99, sum by (le) (rate(metallb_webhook_request_duration_seconds_bucket[5m])))",
-              "legendFormat": "99 % answered within (s)"
+              "legendFormat": "p99 latency (s)"
             }
           ]
         },
@@ -734,15 +734,15 @@ spec:
     rules:
     - alert: MetalLBStaleConfig
       annotations:
-        message: '{{ $labels.job }} on {{ $labels.pod }} runs on with parts of an
-          older configuration for more than 1 minute'
+        message: '{{ $labels.job }} on {{ $labels.pod }} has had a stale configuration
+          for more than 1 minute'
       expr: metallb_k8s_client_config_stale_bool == 1
       for: 1m
       labels:
         severity: warning
     - alert: MetalLBConfigNotLoaded
       annotations:
-        message: '{{ $labels.job }} on {{ $labels.pod }} has loaded no configuration
+        message: '{{ $labels.job }} on {{ $labels.pod }} has not loaded a configuration
           for more than 1 minute'
       expr: metallb_k8s_client_config_loaded_bool == 0
       for: 1m
@@ -759,14 +759,14 @@ spec:
         severity: warning
     - alert: MetalLBAddressPoolExhausted
       annotations:
-        message: pool {{ $labels.pool }} has no free address for more than 1 minute
+        message: pool {{ $labels.pool }} has been exhausted for more than 1 minute
       expr: metallb_allocator_addresses_in_use_total >= on(pool) metallb_allocator_addresses_total
       for: 1m
       labels:
         severity: critical
     - alert: MetalLBAddressPoolUsage75Percent
       annotations:
-        message: more than 75 % of the addresses of pool {{ $labels.pool }} are in
+        message: more than 75% of the addresses of pool {{ $labels.pool }} are in
           use
       expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total
         * 100 > 75
@@ -774,7 +774,7 @@ spec:
         severity: warning
     - alert: MetalLBAddressPoolUsage85Percent
       annotations:
-        message: more than 85 % of the addresses of pool {{ $labels.pool }} are in
+        message: more than 85% of the addresses of pool {{ $labels.pool }} are in
           use
       expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total
         * 100 > 85
@@ -782,7 +782,7 @@ spec:
         severity: warning
     - alert: MetalLBAddressPoolUsage95Percent
       annotations:
-        message: more than 95 % of the addresses of pool {{ $labels.pool }} are in
+        message: more than 95% of the addresses of pool {{ $labels.pool }} are in
           use
       expr: metallb_allocator_addresses_in_use_total / on(pool) metallb_allocator_addresses_total
         * 100 > 95
@@ -790,7 +790,7 @@ spec:
         severity: warning
     - alert: MetalLBAddressFamilyNearlyExhausted
       annotations:
-        message: more than 90 % of the {{ $labels.family }} addresses of pool {{ $labels.pool
+        message: more than 90% of the {{ $labels.family }} addresses of pool {{ $labels.pool
           }} are in use
       expr: |
         label_replace(metallb_allocator_ipv4_addresses_in_use_total / on(pool) metallb_allocator_ipv4_addresses_total, "family", "IPv4", "", "") > 0.9
@@ -801,16 +801,16 @@ spec:
         severity: warning
     - alert: MetalLBBGPSessionDown
       annotations:
-        message: '{{ $labels.pod }} has had no BGP session with {{ $labels.peer }}
-          for more than 1 minute'
+        message: the BGP session between {{ $labels.pod }} and {{ $labels.peer }}
+          has been down for more than 1 minute
       expr: metallb_bgp_session_up == 0
       for: 1m
       labels:
         severity: critical
     - alert: MetalLBServiceNotAnnounced
       annotations:
-        message: '{{ $value }} Services have a ready pod and an address that no node
-          has announced for more than 1 minute. kubectl metallb status names them'
+        message: '{{ $value }} Services with an IP and ready endpoints have not been
+          announced for more than 1 minute. kubectl metallb status lists them'
       expr: max(metallb_speaker_announceable_services) - (count(count by (service)
         (metallb_speaker_announced)) or vector(0)) > 0
       for: 1m
@@ -818,8 +818,8 @@ spec:
         severity: critical
     - alert: MetalLBNoLeader
       annotations:
-        message: 'no replica of the operator has led for more than 1 minute: no Service
-          gets an address'
+        message: the operator has had no leader for more than 1 minute; IPs are not
+          being allocated
       expr: sum(metallb_operator_leader) == 0
       for: 1m
       labels:
@@ -834,7 +834,8 @@ spec:
         severity: warning
     - alert: MetalLBAddressConflict
       annotations:
-        message: another machine claims {{ $labels.ip }}, seen by {{ $labels.pod }}
+        message: '{{ $labels.pod }} detected another host using VIP {{ $labels.ip
+          }}'
       expr: increase(metallb_layer2_conflicts_total[10m]) > 0
       labels:
         severity: critical

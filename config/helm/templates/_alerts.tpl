@@ -1,4 +1,4 @@
-{{- /* The alerts of config/monitoring as prometheus.prometheusRule has them, as a YAML list. */ -}}
+{{- /* The alerts of config/monitoring with the prometheus.prometheusRule values applied, as a YAML list. */ -}}
 {{- define "metallb.alerts" -}}
 {{- $r := .rule }}
 {{- $said := dict "MetalLBStaleConfig" $r.staleConfig "MetalLBConfigNotLoaded" $r.configNotLoaded

@@ -48,7 +48,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- .Values.speaker.secretName | default (printf "%s-memberlist" (include "metallb.fullname" .)) }}
 {{- end }}
 
-{{- /* The name here of an object in files/default.yaml. */ -}}
+{{- /* The release-specific name of an object in files/default.yaml. */ -}}
 {{- define "metallb.rename" -}}
 {{- $full := include "metallb.fullname" .root }}
 {{- if eq .name "metallb-system:speaker-frr-k8s" }}
@@ -66,7 +66,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{- /* Gives an object of files/ the namespace and the labels that it has here; prints nothing. */ -}}
+{{- /* Sets the release's namespace and labels on an object from files/. Prints nothing. */ -}}
 {{- define "metallb.adopt" -}}
 {{- $meta := .o.metadata }}
 {{- if eq ($meta.namespace | default "") "metallb-system" }}
@@ -75,7 +75,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $_ := set $meta "labels" (merge (include "metallb.labels" .root | fromYaml) ($meta.labels | default dict)) }}
 {{- end }}
 
-{{- /* Which router's defaults BGP has: see values.yaml. */ -}}
+{{- /* The BGP backend; see frrk8s in values.yaml. */ -}}
 {{- define "metallb.backend" -}}
 {{- $k8s := .Values.frrk8s | default dict }}
 {{- $frr := .Values.speaker.frr | default dict }}

@@ -1,5 +1,5 @@
-{{- /* The operator fills it in once the webhooks are served. It is here to go with the chart: what is registered without
-being served refuses every write. */ -}}
+{{- /* The operator adds the webhooks once the server is ready. The chart owns this object so that uninstalling deletes it:
+a registered webhook without a server would reject every write. */ -}}
 {{- include "metallb.defaults" . }}
 {{- if ne .Values.controller.webhookMode "disabled" }}
 apiVersion: admissionregistration.k8s.io/v1
