@@ -6,4 +6,4 @@ metadata:
   namespace: metallb-system
 spec:
   nodeSelector:
-    metallb.io/settled: "true"
+    metallb.io/operator-managed: "true"
