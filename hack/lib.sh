@@ -45,6 +45,6 @@ build() {
     fi
 }
 
-say() {
+heading() {
     printf '\n== %s (%s)\n' "$1" "$(date +%T)"
 }

@@ -30,7 +30,7 @@ TITLE = "metallb-c"
 DESCRIPTION = "Load balancer for bare-metal Kubernetes clusters, compatible with MetalLB"
 
 # SPDX license by Debian source package. A missing entry fails the build, so that new licenses get reviewed.
-LICENCES = {
+LICENSES = {
     "base-files": "GPL-2.0-or-later",
     "ca-certificates": "MPL-2.0 AND GPL-2.0-or-later",
     "curl": "curl",
@@ -62,7 +62,7 @@ def run(*words, **options):
     return done.stdout.strip()
 
 
-def own_architecture():
+def host_architecture():
     return run("dpkg", "--print-architecture")
 
 
@@ -142,8 +142,8 @@ class Packages:
     def source(self, name):
         return self.field(name, "Source", name).split()[0]
 
-    def licence(self, name):
-        return LICENCES[self.source(name)]
+    def license(self, name):
+        return LICENSES[self.source(name)]
 
 
 def needed_libraries(root, arch, programs):
@@ -269,25 +269,25 @@ class Archive:
                 archive.addfile(member, io.BytesIO(data))
 
 
-def labels(build, licences):
+def labels(build, licenses):
     found = {
         "title": TITLE,
         "description": DESCRIPTION,
         "version": build.version,
         "revision": build.commit,
-        "created": time_text(build.epoch),
-        "licenses": " AND ".join(sorted(f"({one})" if " " in one else one for one in {"Apache-2.0", *licences})),
+        "created": rfc3339(build.epoch),
+        "licenses": " AND ".join(sorted(f"({one})" if " " in one else one for one in {"Apache-2.0", *licenses})),
     }
     if build.source:
         found["source"] = found["url"] = build.source
     return {f"org.opencontainers.image.{key}": value for key, value in found.items()}
 
 
-def time_text(epoch):
+def rfc3339(epoch):
     return datetime.datetime.fromtimestamp(epoch, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def is_ours(path):
+def is_project_file(path):
     return path.parent.name == TITLE or "." not in path.name and path.is_file() and os.access(path, os.X_OK)
 
 
@@ -297,21 +297,21 @@ def add_image(archive, arch, root, build):
     Debian's libraries are a separate layer from the programs.
     """
     paths = list(root.directory.rglob("*"))
-    parts = [path for path in paths if not is_ours(path)], [path for path in paths if is_ours(path)]
+    parts = [path for path in paths if not is_project_file(path)], [path for path in paths if is_project_file(path)]
     plain = [tar_files(root.directory, part, build.epoch) for part in parts]
     layers = [archive.add(gzipped(data), "layer.v1.tar+gzip") for data in plain]
-    marks = labels(build, {root.packages.licence(name) for name in root.names})
+    oci_labels = labels(build, {root.packages.license(name) for name in root.names})
     config = archive.add({
         "architecture": arch,
         "os": "linux",
-        "created": time_text(build.epoch),
-        "config": {"User": "65534:65534", "Entrypoint": ["/operator"], "Labels": marks},
+        "created": rfc3339(build.epoch),
+        "config": {"User": "65534:65534", "Entrypoint": ["/operator"], "Labels": oci_labels},
         "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(data).hexdigest() for data in plain]},
-        "history": [{"created": time_text(build.epoch), "created_by": f"hack/image: {part}"}
+        "history": [{"created": rfc3339(build.epoch), "created_by": f"hack/image: {part}"}
                     for part in ("Debian's libraries", "programs")],
     }, "config.v1+json")
     manifest = archive.add({"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-                            "config": config, "layers": layers, "annotations": marks}, "manifest.v1+json")
+                            "config": config, "layers": layers, "annotations": oci_labels}, "manifest.v1+json")
     manifest["platform"] = {"architecture": arch, "os": "linux"}
 
     def blob(descriptor):
@@ -332,11 +332,11 @@ def save_image(images, build, name, path, only=None, pinned=False):
     the name NAME@DIGEST: containerd resolves a pod's digest reference only to an image that was imported by that name.
     """
     archive = Archive()
-    made = {arch: add_image(archive if only in (None, arch) else Archive(), arch, root, build)
+    added = {arch: add_image(archive if only in (None, arch) else Archive(), arch, root, build)
             for arch, root in sorted(images.items())}
-    manifests = [manifest for manifest, _ in made.values()]
-    top = add_index(archive, manifests) if len(made) > 1 else manifests[0]
-    tagged, docker = made[only or next(iter(made))] if only or len(made) == 1 else (top, None)
+    manifests = [manifest for manifest, _ in added.values()]
+    top = add_index(archive, manifests) if len(added) > 1 else manifests[0]
+    tagged, docker = added[only or next(iter(added))] if only or len(added) == 1 else (top, None)
     names = {name: tagged}
     if pinned:
         names[f"{name.rpartition(':')[0]}@{top['digest']}"] = top
@@ -347,9 +347,9 @@ def save_image(images, build, name, path, only=None, pinned=False):
 # ---- smoke test ----
 
 
-def runner(arch):
+def emulator(arch):
     """Returns the emulator command for `arch`, or an empty list for the host architecture."""
-    return [] if arch == own_architecture() else [f"qemu-{TRIPLETS[arch].split('-')[0]}-static"]
+    return [] if arch == host_architecture() else [f"qemu-{TRIPLETS[arch].split('-')[0]}-static"]
 
 
 def check_image(root, arch, build):
@@ -358,9 +358,9 @@ def check_image(root, arch, build):
     library_path = root.directory / "usr/lib" / TRIPLETS[arch]
     for name in IMAGE_PROGRAMS:
         program = root.directory / pathlib.Path(name).name
-        said = run(*runner(arch), loader, "--library-path", library_path, program, "--version")
-        if said != f"{program.name} {build.version}, commit {build.commit}":
-            sys.exit(f"{program}: unexpected --version output: {said}")
+        output = run(*emulator(arch), loader, "--library-path", library_path, program, "--version")
+        if output != f"{program.name} {build.version}, commit {build.commit}":
+            sys.exit(f"{program}: unexpected --version output: {output}")
 
 
 # ---- software bill of materials ----
@@ -384,7 +384,7 @@ def spdx_package(arch, packages, name):
         "downloadLocation": "NOASSERTION",
         "filesAnalyzed": False,
         "licenseConcluded": "NOASSERTION",
-        "licenseDeclared": LICENCES[source],
+        "licenseDeclared": LICENSES[source],
         "copyrightText": "NOASSERTION",
         "sourceInfo": f"Debian source package {source}",
         "externalRefs": [{
@@ -396,7 +396,7 @@ def spdx_package(arch, packages, name):
     }
 
 
-def own_package(name, build):
+def project_package(name, build):
     return {
         "SPDXID": f"SPDXRef-{name}",
         "name": name,
@@ -409,7 +409,7 @@ def own_package(name, build):
     }
 
 
-def write_contents(path, build, images):
+def write_sbom(path, build, images):
     """Writes the SPDX 2.3 SBOM for the images and kubectl-metallb."""
     found, relations = {}, []
 
@@ -419,7 +419,7 @@ def write_contents(path, build, images):
     for arch, root in sorted(images.items()):
         parts = ("image", "CONTAINS", root.names), ("kubectl", "STATIC_LINK", linked_packages(arch, root.packages))
         for part, kind, names in parts:
-            own = own_package(f"{TITLE}-{part}-{arch}", build)
+            own = project_package(f"{TITLE}-{part}-{arch}", build)
             found[own["SPDXID"]] = own
             relate("SPDXRef-DOCUMENT", "DESCRIBES", own["SPDXID"])
             for name in sorted(names):
@@ -432,7 +432,7 @@ def write_contents(path, build, images):
         "SPDXID": "SPDXRef-DOCUMENT",
         "name": f"{TITLE}-{build.version}",
         "documentNamespace": f"https://spdx.org/spdxdocs/{TITLE}-{build.version}-{build.commit}",
-        "creationInfo": {"created": time_text(build.epoch), "creators": ["Tool: hack-release"]},
+        "creationInfo": {"created": rfc3339(build.epoch), "creators": ["Tool: hack-release"]},
         "packages": list(found.values()),
         "relationships": relations,
     }

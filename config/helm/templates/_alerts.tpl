@@ -1,11 +1,11 @@
 {{- /* The alerts of config/monitoring with the prometheus.prometheusRule values applied, as a YAML list. */ -}}
 {{- define "metallb.alerts" -}}
 {{- $r := .rule }}
-{{- $said := dict "MetalLBStaleConfig" $r.staleConfig "MetalLBConfigNotLoaded" $r.configNotLoaded
+{{- $configured := dict "MetalLBStaleConfig" $r.staleConfig "MetalLBConfigNotLoaded" $r.configNotLoaded
   "MetalLBBGPSessionDown" $r.bgpSessionDown "MetalLBAddressPoolExhausted" $r.addressPoolExhausted }}
 {{- $out := list }}
 {{- range $alert := .alerts }}
-{{- $own := index $said $alert.alert | default dict }}
+{{- $own := index $configured $alert.alert | default dict }}
 {{- if eq $alert.alert "MetalLBAddressPoolUsage75Percent" }}
 {{- range ternary list $r.addressPoolUsage.thresholds (not $r.addressPoolUsage.enabled) }}
 {{- $next := toYaml $alert | replace "75" (toString .percent) | fromYaml }}

@@ -40,8 +40,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "metallb.account" -}}
 {{- $own := dig "serviceAccount" dict (index .root.Values .program | default dict) }}
-{{- $made := ne (toString $own.create) "false" }}
-{{- $own.name | default (ternary (printf "%s-%s" (include "metallb.fullname" .root) .program) "default" $made) }}
+{{- $rendered := ne (toString $own.create) "false" }}
+{{- $own.name | default (ternary (printf "%s-%s" (include "metallb.fullname" .root) .program) "default" $rendered) }}
 {{- end }}
 
 {{- define "metallb.gossipSecret" -}}
@@ -79,14 +79,14 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "metallb.backend" -}}
 {{- $k8s := .Values.frrk8s | default dict }}
 {{- $frr := .Values.speaker.frr | default dict }}
-{{- $said := printf "%v %v" $k8s.enabled $frr.enabled }}
-{{- if and $k8s.external (contains "true" $said) }}
+{{- $configured := printf "%v %v" $k8s.enabled $frr.enabled }}
+{{- if and $k8s.external (contains "true" $configured) }}
 {{- fail "frrk8s.external excludes frrk8s.enabled and speaker.frr.enabled" }}
-{{- else if eq $said "true true" }}
+{{- else if eq $configured "true true" }}
 {{- fail "frrk8s.enabled and speaker.frr.enabled exclude each other" }}
 {{- else if $k8s.external }}frr-k8s-external
-{{- else if contains "true" $said }}frr
-{{- else if contains "false" $said }}native
+{{- else if contains "true" $configured }}frr
+{{- else if contains "false" $configured }}native
 {{- else }}frr
 {{- end }}
 {{- end }}
