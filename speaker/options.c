@@ -16,10 +16,10 @@
 #define AT(field) offsetof(struct options, field)
 
 /* Settings use the same parser as the fields of the MetalLB resource. */
-#define FLAG_OF_BOOL  FLAG_OWN_BOOL
-#define FLAG_OF_PORT  FLAG_OWN
-#define FLAG_OF_TIME  FLAG_OWN
-#define FLAG_OF_ALONG FLAG_OWN
+#define FLAG_OF_BOOL         FLAG_OWN_BOOL
+#define FLAG_OF_PORT         FLAG_OWN
+#define FLAG_OF_TIME         FLAG_OWN
+#define FLAG_OF_NONZERO_TIME FLAG_OWN
 
 static const struct flag table[] = {
 	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_TEXT, AT(bgp_debounce),

@@ -14,9 +14,9 @@
 
 enum setting_type {
 	SETTING_BOOL,
-	SETTING_PORT,  /* 0 to 65535 */
-	SETTING_TIME,  /* a duration such as "1m30s": 0, or from `least` to `most` */
-	SETTING_ALONG, /* like SETTING_TIME, but 0 is not allowed */
+	SETTING_PORT,         /* 0 to 65535 */
+	SETTING_TIME,         /* a duration such as "1m30s": 0, or from `least` to `most` */
+	SETTING_NONZERO_TIME, /* like SETTING_TIME, but 0 is not allowed */
 };
 
 /*
@@ -29,19 +29,19 @@ enum setting_type {
 	  refresh, "approximate interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves")
 
 #define SPEAKER_SETTINGS_OF_CONFIG(X)                                                              \
-	X(DRAIN_WAIT, "bgpGracefulShutdownTime", "bgp-graceful-shutdown-time", "METALLB_BGP_GRACEFUL_SHUTDOWN_TIME", "5s", TIME, 1, 20000, \
+	X(GRACEFUL_SHUTDOWN, "bgpGracefulShutdownTime", "bgp-graceful-shutdown-time", "METALLB_BGP_GRACEFUL_SHUTDOWN_TIME", "5s", TIME, 1, 20000, \
 	  drain_wait, "how long routes are advertised with the GRACEFUL_SHUTDOWN community (RFC 8326) before a node withdraws them") \
 	X(BGP_PORT, "bgpListenPort", "bgp-listen-port", NULL, "0", PORT, 0, 0,                         \
 	  bgp_listen_port, "TCP port for incoming BGP connections; 0 disables listening")                     \
 	X(IGNORE_EXCLUDE, "ignoreExcludeLB", "ignore-exclude-lb", NULL, "false", BOOL, 0, 0,           \
 	  ignore_exclude_lb, "announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers") \
-	X(AWAY, "l2GracefulRestartTime", "l2-graceful-restart-time", "METALLB_L2_GRACEFUL_RESTART_TIME", "120s", TIME, 1000, 600000,                    \
+	X(GRACEFUL_RESTART, "l2GracefulRestartTime", "l2-graceful-restart-time", "METALLB_L2_GRACEFUL_RESTART_TIME", "120s", TIME, 1000, 600000,                    \
 	  away_max, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
 	X(UPLINK, "l2UplinkTimeout", "l2-uplink-timeout", "METALLB_L2_UPLINK_TIMEOUT", "0", TIME, 200, 60000, \
 	  uplink, "time without a reply from the default gateway before layer 2 VIPs fail over; 0 disables the uplink check") \
-	X(BEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
+	X(HEARTBEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
 	  liveness_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
-	X(BEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", "METALLB_HEARTBEAT_TIMEOUT", "600ms", ALONG, 60, 100000, \
+	X(HEARTBEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", "METALLB_HEARTBEAT_TIMEOUT", "600ms", NONZERO_TIME, 60, 100000, \
 	  liveness_timeout, "time without a heartbeat before a speaker is declared dead")     \
 	X(WAN, "memberlistWAN", "ml-wan-config", NULL, "false", BOOL, 0, 0,                            \
 	  ml_wan_config, "use gossip timers suited to high-latency networks")

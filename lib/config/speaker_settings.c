@@ -35,7 +35,7 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 	case SETTING_TIME:
 		buf_add_str(out, "0, ");
 		break;
-	case SETTING_ALONG:
+	case SETTING_NONZERO_TIME:
 		break;
 	}
 	buf_printf(out, "%s to %s", duration_format(s->least * NS_PER_MS, least),
@@ -107,7 +107,7 @@ bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speak
 			    struct err *err)
 {
 	*bad = SETTING_UPLINK;
-	if (values[SETTING_UPLINK] > 0 && values[SETTING_BEAT_PORT] == 0)
+	if (values[SETTING_UPLINK] > 0 && values[SETTING_HEARTBEAT_PORT] == 0)
 		return err_set(err, "needs the heartbeats: by them the other speakers learn that a "
 				    "gateway does not answer");
 	return true;

@@ -241,8 +241,8 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 /* Heartbeats use another port if gossip is configured with their default one. */
 static void set_heartbeat_port(struct json_object *box, const struct metallb *m, int64_t gossip)
 {
-	const struct speaker_setting *setting = &speaker_settings[SETTING_BEAT_PORT];
-	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_BEAT_PORT]);
+	const struct speaker_setting *setting = &speaker_settings[SETTING_HEARTBEAT_PORT];
+	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_HEARTBEAT_PORT]);
 	int64_t port = strtol(*given ? given : setting->fallback, NULL, 10);
 
 	if (!*given && port != gossip)

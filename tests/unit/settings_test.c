@@ -71,13 +71,13 @@ static void test_values(void **state)
 	} cases[] = {
 		{SETTING_WAN, "true", 1},
 		{SETTING_WAN, "\"yes\"", -1},
-		{SETTING_BEAT_PORT, "0", 0},
-		{SETTING_BEAT_PORT, "65536", -1},
+		{SETTING_HEARTBEAT_PORT, "0", 0},
+		{SETTING_HEARTBEAT_PORT, "65536", -1},
 		{SETTING_REFRESH, "\"1m\"", 60 * USEC_PER_SEC},
 		{SETTING_REFRESH, "\"0\"", 0},
 		{SETTING_REFRESH, "\"0s\"", 0},
 		{SETTING_REFRESH, "\"25h\"", -1},
-		{SETTING_BEAT_TIMEOUT, "\"0\"", -1},
+		{SETTING_HEARTBEAT_TIMEOUT, "\"0\"", -1},
 		{SETTING_REFRESH, "\"1\\\"m\"", -1},
 		{SETTING_REFRESH, "\"", -1},
 	};
