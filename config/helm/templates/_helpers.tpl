@@ -40,8 +40,8 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "metallb.account" -}}
 {{- $own := dig "serviceAccount" dict (index .root.Values .program | default dict) }}
-{{- $rendered := ne (toString $own.create) "false" }}
-{{- $own.name | default (ternary (printf "%s-%s" (include "metallb.fullname" .root) .program) "default" $rendered) }}
+{{- $create := ne (toString $own.create) "false" }}
+{{- $own.name | default (ternary (printf "%s-%s" (include "metallb.fullname" .root) .program) "default" $create) }}
 {{- end }}
 
 {{- define "metallb.gossipSecret" -}}
