@@ -18,6 +18,7 @@
 #include "metallb/err.h"
 #include "metallb/ip.h"
 #include "metallb/speaker_settings.h"
+#include "metallb/strs.h"
 
 struct json_object; /* json-c */
 
@@ -53,11 +54,6 @@ struct kv {
 /* Sorted by key, keys unique. */
 struct labels {
 	const struct kv *items;
-	size_t n;
-};
-
-struct strs {
-	const char *const *items;
 	size_t n;
 };
 
@@ -108,7 +104,6 @@ char *selector_format(const struct selector *s, struct arena *a);
 
 const char *labels_get(const struct labels *l, const char *key); /* NULL when absent */
 bool labels_equal(const struct labels *a, const struct labels *b);
-bool strs_equal(const struct strs *a, const struct strs *b); /* order-sensitive */
 
 /* ---- metallb.io ---- */
 

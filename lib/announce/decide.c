@@ -38,42 +38,6 @@ const char *announce_reason_text(enum announce_reason reason)
 	return text[reason];
 }
 
-/* ---- sorted lists of names ---- */
-
-static int str_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-const char *strs_find(const struct strs *sorted, const char *s)
-{
-	const char *const *found = sorted->n > 0 ? bsearch(&s, sorted->items, sorted->n,
-							   sizeof(*sorted->items), str_cmp)
-						 : NULL;
-
-	return found ? *found : NULL;
-}
-
-bool strs_contains(const struct strs *sorted, const char *s)
-{
-	return strs_find(sorted, s) != NULL;
-}
-
-struct strs strs_sorted(const struct strs *in, struct arena *a)
-{
-	const char **items = arena_calloc(a, in->n, sizeof(*items));
-	size_t n = 0;
-
-	if (in->n > 0)
-		memcpy(items, in->items, in->n * sizeof(*items));
-	if (in->n > 1)
-		qsort(items, in->n, sizeof(*items), str_cmp);
-	for (size_t i = 0; i < in->n; i++)
-		if (n == 0 || strcmp(items[n - 1], items[i]) != 0)
-			items[n++] = items[i];
-	return (struct strs){items, n};
-}
-
 /* ---- the view ---- */
 
 static int node_cmp(const void *pa, const void *pb)
@@ -132,7 +96,7 @@ static void usable_collect(struct announce_view *view, const struct node_index *
 		if (node_objection(view, node_find(nodes, name)) == ANNOUNCE_YES)
 			names[n++] = arena_strdup(a, name);
 	}
-	view->usable = strs_sorted(&(struct strs){names, n}, a);
+	view->usable = strs_sorted(a, &(struct strs){names, n});
 }
 
 struct announce_view *announce_view_new(const struct announce_options *opt,
@@ -155,7 +119,7 @@ struct announce_view *announce_view_new(const struct announce_options *opt,
 	view->node_says = node_objection(view, node_find(&nodes, opt->node));
 	for (size_t i = 0; i < world->interfaces.n; i++)
 		names[i] = arena_strdup(a, world->interfaces.items[i]);
-	view->interfaces = strs_sorted(&(struct strs){names, world->interfaces.n}, a);
+	view->interfaces = strs_sorted(a, &(struct strs){names, world->interfaces.n});
 	usable_collect(view, &nodes, world->speakers);
 	return view;
 }

@@ -53,7 +53,7 @@ static bool any_endpoint_serves(const struct announce_service *in)
 static bool matching_has_node(const struct matching *m, const char *node)
 {
 	for (size_t i = 0; i < m->n; i++)
-		if (strs_contains(&m->advs[i]->nodes, node))
+		if (strs_bsearch(&m->advs[i]->nodes, node))
 			return true;
 	return false;
 }
@@ -82,7 +82,7 @@ static struct strs serving_nodes(const struct announce_service *in, struct arena
 		slice_for_each (in->slices[i], ep)
 			if (ep.node_name[0] && announce_endpoint_serves(&ep))
 				names[n++] = ep.node_name;
-	return strs_sorted(&(struct strs){names, n}, a);
+	return strs_sorted(a, &(struct strs){names, n});
 }
 
 static struct announce_candidate *candidates_collect(const struct announce_view *view,
@@ -98,7 +98,7 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 	for (size_t i = 0; i < view->usable.n; i++) {
 		const char *node = view->usable.items[i];
 
-		if (!matching_has_node(m, node) || (local && !strs_contains(&serving, node)))
+		if (!matching_has_node(m, node) || (local && !strs_bsearch(&serving, node)))
 			continue;
 		out[(*n)++] =
 			(struct announce_candidate){.node = node, .score = matching_score(m, node)};
@@ -212,14 +212,14 @@ bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, s
 	for (size_t i = 0; i < ip->n_advs; i++) {
 		const struct config_l2adv *adv = ip->advs[i];
 
-		if (!strs_contains(&adv->nodes, node))
+		if (!strs_bsearch(&adv->nodes, node))
 			continue;
 		if (adv->all_interfaces)
 			return true;
 		for (size_t j = 0; j < adv->interfaces.n; j++)
 			names[n++] = adv->interfaces.items[j];
 	}
-	*out = strs_sorted(&(struct strs){names, n}, a);
+	*out = strs_sorted(a, &(struct strs){names, n});
 	return false;
 }
 
@@ -295,7 +295,7 @@ static struct announce_l2_ip part_judge(const struct announce_view *view,
 	out.all_interfaces = announce_l2_interfaces(&out, view->opt.node, a, &out.interfaces);
 	out.lacks_interfaces = !out.all_interfaces;
 	for (size_t i = 0; i < out.interfaces.n; i++)
-		out.lacks_interfaces &= !strs_contains(&view->interfaces, out.interfaces.items[i]);
+		out.lacks_interfaces &= !strs_bsearch(&view->interfaces, out.interfaces.items[i]);
 	candidates_set(&out, p->candidates, p->n, view->opt.node);
 	out.refuse_conflict = any_refuses(&p->m);
 	return out;
@@ -311,12 +311,7 @@ static bool any_spreads(const struct matching *m)
 
 static bool may_serve(const struct announce_view *view, const struct matching *m, const char *node)
 {
-	return strs_contains(&view->usable, node) && matching_has_node(m, node);
-}
-
-static int name_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
+	return strs_bsearch(&view->usable, node) && matching_has_node(m, node);
 }
 
 /* Counts the ready pods on each eligible node, regardless of which node owns the VIP. */
@@ -328,7 +323,7 @@ static void shares_collect(const struct announce_view *view, const struct announ
 	struct announce_share *shares = arena_calloc(a, n, sizeof(*shares));
 
 	if (n > 1)
-		qsort(nodes, n, sizeof(*nodes), name_cmp);
+		qsort(nodes, n, sizeof(*nodes), strs_item_cmp);
 	for (size_t i = 0; i < n; i++) {
 		struct announce_share *last = out->n_shares ? &shares[out->n_shares - 1] : NULL;
 
@@ -446,10 +441,10 @@ bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *o
 
 	for (size_t i = 0; i < other->n_candidates; i++)
 		names[i] = other->candidates[i].node;
-	struct strs theirs = strs_sorted(&(struct strs){names, other->n_candidates}, a);
+	struct strs theirs = strs_sorted(a, &(struct strs){names, other->n_candidates});
 
 	for (size_t i = 0; i < ip->n_candidates; i++)
-		if (strs_contains(&theirs, ip->candidates[i].node))
+		if (strs_bsearch(&theirs, ip->candidates[i].node))
 			common[n++] = ip->candidates[i];
 	advertisements_add(ip, other, a);
 	ip->all_interfaces = announce_l2_interfaces(ip, self, a, &ip->interfaces);

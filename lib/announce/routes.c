@@ -32,9 +32,8 @@ char *announce_community_format(const struct community_value *c, char buf[48])
 static bool lists_disjoint(const struct strs *a, const struct strs *b)
 {
 	for (size_t i = 0; i < a->n; i++)
-		for (size_t j = 0; j < b->n; j++)
-			if (strcmp(a->items[i], b->items[j]) == 0)
-				return false;
+		if (strs_contains(b, a->items[i]))
+			return false;
 	return true;
 }
 
@@ -109,7 +108,7 @@ static struct verdict pool_judge(const struct announce_view *view,
 	for (size_t i = 0; i < pool->n_bgpadvs; i++) {
 		const struct config_bgpadv *adv = pool->bgpadvs[i];
 
-		if (!strs_contains(&adv->nodes, view->opt.node))
+		if (!strs_bsearch(&adv->nodes, view->opt.node))
 			continue;
 		n_node++;
 		if (adv->service_selectors.n == 0 ||
@@ -228,10 +227,7 @@ bool announce_peer_runs(const struct config_peer *peer, const struct labels *lab
 
 bool announce_route_is_for(const struct announce_route *route, const char *peer)
 {
-	for (size_t i = 0; i < route->peers.n; i++)
-		if (strcmp(route->peers.items[i], peer) == 0)
-			return true;
-	return route->peers.n == 0;
+	return route->peers.n == 0 || strs_contains(&route->peers, peer);
 }
 
 static int route_cmp(const void *pa, const void *pb)

@@ -17,12 +17,6 @@ struct announce_view {
 	enum announce_reason node_says; /* why this node is ineligible, or ANNOUNCE_YES */
 };
 
-/* Search a sorted list. strs_find() returns the list's own string, or NULL. */
-bool strs_contains(const struct strs *sorted, const char *s);
-const char *strs_find(const struct strs *sorted, const char *s);
-/* Returns a sorted, deduplicated list allocated in `a`. The strings are borrowed. */
-struct strs strs_sorted(const struct strs *in, struct arena *a);
-
 /*
  * Returns the node name of each ready endpoint in the IP family of `ip`, so names can repeat. The
  * array is allocated in `a`; the names are borrowed from the EndpointSlices.

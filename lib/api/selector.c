@@ -54,33 +54,15 @@ bool labels_equal(const struct labels *a, const struct labels *b)
 	return true;
 }
 
-bool strs_equal(const struct strs *a, const struct strs *b)
-{
-	if (a->n != b->n)
-		return false;
-	for (size_t i = 0; i < a->n; i++)
-		if (strcmp(a->items[i], b->items[i]) != 0)
-			return false;
-	return true;
-}
-
-static bool values_contain(const struct strs *values, const char *s)
-{
-	for (size_t i = 0; i < values->n; i++)
-		if (strcmp(values->items[i], s) == 0)
-			return true;
-	return false;
-}
-
 static bool expr_matches(const struct selector_expr *e, const struct labels *labels)
 {
 	const char *value = labels_get(labels, e->key);
 
 	switch (e->op) {
 	case SEL_IN:
-		return value && values_contain(&e->values, value);
+		return value && strs_contains(&e->values, value);
 	case SEL_NOT_IN:
-		return !value || !values_contain(&e->values, value);
+		return !value || !strs_contains(&e->values, value);
 	case SEL_EXISTS:
 		return value;
 	case SEL_DOES_NOT_EXIST:
@@ -223,11 +205,6 @@ static int requirement_cmp(const void *a, const void *b)
 	return c ? c : (x->order > y->order) - (x->order < y->order);
 }
 
-static int text_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static const char *expr_format(const struct selector_expr *e, struct arena *a)
 {
 	struct buf b = {0};
@@ -240,7 +217,7 @@ static const char *expr_format(const struct selector_expr *e, struct arena *a)
 			arena_memdup(a, e->values.items, e->values.n * sizeof(*values));
 
 		if (e->values.n > 1)
-			qsort(values, e->values.n, sizeof(*values), text_cmp);
+			qsort(values, e->values.n, sizeof(*values), strs_item_cmp);
 		buf_add_str(&b, e->op == SEL_IN ? " in (" : " notin (");
 		for (size_t i = 0; i < e->values.n; i++)
 			buf_printf(&b, "%s%s", i ? "," : "", values[i]);

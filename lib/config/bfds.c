@@ -72,7 +72,7 @@ static const struct pool_work *v6_pool_of(const struct build *b, const char *pee
 		for (size_t j = 0; p->has_v6 && j < p->n_bgpadvs; j++) {
 			const struct adv_work *adv = p->bgpadvs[j];
 
-			if (!adv->bad && (adv->peers.n == 0 || strs_has(&adv->peers, peer)))
+			if (!adv->bad && (adv->peers.n == 0 || strs_bsearch(&adv->peers, peer)))
 				return p;
 		}
 	}

@@ -107,7 +107,7 @@ static bool build_adv(struct build *b, struct adv_work *w)
 
 	w->out = arena_alloc(b->arena, sizeof(*w->out));
 	w->nodes = nodes_select(b, &in->node_selectors);
-	w->peers = sorted_strs(b->scratch, &in->peers);
+	w->peers = strs_sorted(b->scratch, &in->peers);
 	*w->out = (struct config_bgpadv){
 		.name = copy_str(b->arena, in->obj.meta.name),
 		.aggregation_length = (unsigned)in->aggregation_length,
@@ -115,7 +115,7 @@ static bool build_adv(struct build *b, struct adv_work *w)
 		.local_pref = (uint32_t)in->local_pref,
 		.weigh_pods = in->link_bandwidth[0] != '\0',
 		.nodes = w->nodes->names,
-		.peers = copy_strs(b->arena, &w->peers),
+		.peers = strs_copy(b->arena, &w->peers),
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
 	};
 	if (!build_communities_of(b, in, w->out))
@@ -144,7 +144,7 @@ static bool is_wanted(struct build *b, const struct bgpadvertisement *in)
 	for (size_t i = 0; i < in->node_selectors.n; i++)
 		if (!selector_check(&in->node_selectors.items[i], &err))
 			return true;
-	return strs_has(&nodes_select(b, &in->node_selectors)->names, b->opt->node);
+	return strs_bsearch(&nodes_select(b, &in->node_selectors)->names, b->opt->node);
 }
 
 void build_bgpadvs(struct build *b)

@@ -114,13 +114,8 @@ const struct api_object **build_order(struct build *b, const void *list, size_t 
 
 /* The copy_*() functions return deep copies allocated in `a`. */
 const char *copy_str(struct arena *a, const char *s);
-struct strs copy_strs(struct arena *a, const struct strs *s);
 struct labels copy_labels(struct arena *a, const struct labels *l);
 struct selectors copy_selectors(struct arena *a, const struct selectors *s);
-/* Returns a sorted, deduplicated list allocated in `a`. The strings are borrowed. */
-struct strs sorted_strs(struct arena *a, const struct strs *s);
-/* Reports whether a sorted list contains `s`. */
-bool strs_has(const struct strs *sorted, const char *s);
 
 /* ---- selectors (selectors.c) ---- */
 

@@ -12,15 +12,6 @@ const char *copy_str(struct arena *a, const char *s)
 	return *s ? arena_strdup(a, s) : "";
 }
 
-struct strs copy_strs(struct arena *a, const struct strs *s)
-{
-	const char **items = arena_calloc(a, s->n, sizeof(*items));
-
-	for (size_t i = 0; i < s->n; i++)
-		items[i] = copy_str(a, s->items[i]);
-	return (struct strs){items, s->n};
-}
-
 struct labels copy_labels(struct arena *a, const struct labels *l)
 {
 	struct kv *items = arena_calloc(a, l->n, sizeof(*items));
@@ -40,7 +31,7 @@ static struct selector copy_selector(struct arena *a, const struct selector *s)
 			.key = copy_str(a, s->exprs[i].key),
 			.op_text = copy_str(a, s->exprs[i].op_text),
 			.op = s->exprs[i].op,
-			.values = copy_strs(a, &s->exprs[i].values),
+			.values = strs_copy(a, &s->exprs[i].values),
 		};
 	return (struct selector){copy_labels(a, &s->match_labels), exprs, s->n_exprs};
 }
@@ -52,30 +43,6 @@ struct selectors copy_selectors(struct arena *a, const struct selectors *s)
 	for (size_t i = 0; i < s->n; i++)
 		items[i] = copy_selector(a, &s->items[i]);
 	return (struct selectors){items, s->n};
-}
-
-static int text_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-struct strs sorted_strs(struct arena *a, const struct strs *s)
-{
-	const char **items = arena_memdup(a, s->items, s->n * sizeof(*items));
-	size_t n = 0;
-
-	if (s->n > 1)
-		qsort(items, s->n, sizeof(*items), text_cmp);
-	for (size_t i = 0; i < s->n; i++)
-		if (n == 0 || strcmp(items[n - 1], items[i]) != 0)
-			items[n++] = items[i];
-	return (struct strs){items, n};
-}
-
-bool strs_has(const struct strs *sorted, const char *s)
-{
-	return sorted->n > 0 &&
-	       bsearch(&s, sorted->items, sorted->n, sizeof(*sorted->items), text_cmp);
 }
 
 struct ordered {

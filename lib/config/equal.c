@@ -11,27 +11,6 @@ static bool str_eq(const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
-static bool strs_eq(const struct strs *a, const struct strs *b)
-{
-	if (a->n != b->n)
-		return false;
-	for (size_t i = 0; a->items != b->items && i < a->n; i++)
-		if (!str_eq(a->items[i], b->items[i]))
-			return false;
-	return true;
-}
-
-static bool labels_eq(const struct labels *a, const struct labels *b)
-{
-	if (a->n != b->n)
-		return false;
-	for (size_t i = 0; i < a->n; i++)
-		if (!str_eq(a->items[i].key, b->items[i].key) ||
-		    !str_eq(a->items[i].value, b->items[i].value))
-			return false;
-	return true;
-}
-
 static bool selectors_eq(const struct selectors *a, const struct selectors *b)
 {
 	if (a->n != b->n)
@@ -39,12 +18,12 @@ static bool selectors_eq(const struct selectors *a, const struct selectors *b)
 	for (size_t i = 0; i < a->n; i++) {
 		const struct selector *x = &a->items[i], *y = &b->items[i];
 
-		if (!labels_eq(&x->match_labels, &y->match_labels) || x->n_exprs != y->n_exprs)
+		if (!labels_equal(&x->match_labels, &y->match_labels) || x->n_exprs != y->n_exprs)
 			return false;
 		for (size_t j = 0; j < x->n_exprs; j++)
 			if (x->exprs[j].op != y->exprs[j].op ||
 			    !str_eq(x->exprs[j].key, y->exprs[j].key) ||
-			    !strs_eq(&x->exprs[j].values, &y->exprs[j].values))
+			    !strs_equal(&x->exprs[j].values, &y->exprs[j].values))
 				return false;
 	}
 	return true;
@@ -54,8 +33,8 @@ static bool l2adv_eq(const struct config_l2adv *a, const struct config_l2adv *b)
 {
 	return str_eq(a->name, b->name) && a->all_interfaces == b->all_interfaces &&
 	       a->refuse_conflict == b->refuse_conflict && a->spreads == b->spreads &&
-	       strs_eq(&a->interfaces, &b->interfaces) && strs_eq(&a->nodes, &b->nodes) &&
-	       strs_eq(&a->scored_nodes, &b->scored_nodes) &&
+	       strs_equal(&a->interfaces, &b->interfaces) && strs_equal(&a->nodes, &b->nodes) &&
+	       strs_equal(&a->scored_nodes, &b->scored_nodes) &&
 	       memcmp(a->scores, b->scores, a->scored_nodes.n * sizeof(*a->scores)) == 0 &&
 	       selectors_eq(&a->service_selectors, &b->service_selectors);
 }
@@ -76,7 +55,7 @@ static bool bgpadv_eq(const struct config_bgpadv *a, const struct config_bgpadv 
 	for (size_t i = 0; i < a->n_communities; i++)
 		if (!community_eq(&a->communities[i], &b->communities[i]))
 			return false;
-	return strs_eq(&a->nodes, &b->nodes) && strs_eq(&a->peers, &b->peers) &&
+	return strs_equal(&a->nodes, &b->nodes) && strs_equal(&a->peers, &b->peers) &&
 	       selectors_eq(&a->service_selectors, &b->service_selectors);
 }
 
@@ -105,11 +84,11 @@ static bool pool_advs_eq(const struct config_pool *a, const struct config_pool *
 
 static bool pool_eq(const struct config_pool *a, const struct config_pool *b)
 {
-	return str_eq(a->name, b->name) && labels_eq(&a->labels, &b->labels) && ranges_eq(a, b) &&
-	       a->auto_assign == b->auto_assign && a->avoid_buggy_ips == b->avoid_buggy_ips &&
-	       a->has_allocation == b->has_allocation && a->priority == b->priority &&
-	       a->restricts_namespaces == b->restricts_namespaces &&
-	       strs_eq(&a->namespaces, &b->namespaces) &&
+	return str_eq(a->name, b->name) && labels_equal(&a->labels, &b->labels) &&
+	       ranges_eq(a, b) && a->auto_assign == b->auto_assign &&
+	       a->avoid_buggy_ips == b->avoid_buggy_ips && a->has_allocation == b->has_allocation &&
+	       a->priority == b->priority && a->restricts_namespaces == b->restricts_namespaces &&
+	       strs_equal(&a->namespaces, &b->namespaces) &&
 	       selectors_eq(&a->service_selectors, &b->service_selectors) && pool_advs_eq(a, b);
 }
 

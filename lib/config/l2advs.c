@@ -77,7 +77,7 @@ static void score_nodes(struct build *b, const struct l2advertisement *in,
 static size_t class_of(struct build *b, struct table *classes, const struct l2advertisement *in,
 		       const struct node_set *nodes)
 {
-	struct strs interfaces = sorted_strs(b->scratch, &in->interfaces);
+	struct strs interfaces = strs_sorted(b->scratch, &in->interfaces);
 	struct buf key = {0};
 
 	if (in->n_preferred > 0)
@@ -114,7 +114,7 @@ static struct l2_work build_l2adv(struct build *b, struct table *classes,
 	*out = (struct config_l2adv){
 		.name = copy_str(b->arena, in->obj.meta.name),
 		.all_interfaces = in->interfaces.n == 0,
-		.interfaces = copy_strs(b->arena, &in->interfaces),
+		.interfaces = strs_copy(b->arena, &in->interfaces),
 		.nodes = nodes->names,
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
 		.refuse_conflict = strcmp(in->conflict_policy, "Yield") == 0,

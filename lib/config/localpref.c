@@ -29,7 +29,7 @@ static bool peers_meet(const struct adv_work *x, const struct adv_work *y)
 	if (x->peers.n == 0)
 		return true;
 	for (size_t i = 0; i < x->peers.n; i++)
-		if (strs_has(&y->peers, x->peers.items[i]))
+		if (strs_bsearch(&y->peers, x->peers.items[i]))
 			return true;
 	return false;
 }

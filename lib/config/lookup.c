@@ -63,20 +63,8 @@ const struct config_pool *config_pool_of(const struct config *cfg, const struct 
 bool config_pool_selects(const struct config_pool *pool, const char *ns,
 			 const struct labels *labels)
 {
-	if (pool->namespaces.n > 0) {
-		size_t lo = 0, hi = pool->namespaces.n;
-
-		while (lo < hi) {
-			size_t mid = lo + (hi - lo) / 2;
-
-			if (strcmp(pool->namespaces.items[mid], ns) < 0)
-				lo = mid + 1;
-			else
-				hi = mid;
-		}
-		if (lo == pool->namespaces.n || strcmp(pool->namespaces.items[lo], ns) != 0)
-			return false;
-	}
+	if (pool->namespaces.n > 0 && !strs_bsearch(&pool->namespaces, ns))
+		return false;
 	if (pool->service_selectors.n > 0)
 		return selectors_match_any(&pool->service_selectors, labels);
 	/* If serviceAllocation is set but both lists are empty, no namespace was selected. */

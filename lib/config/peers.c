@@ -156,7 +156,7 @@ static bool is_wanted(struct build *b, const struct bgppeer *p)
 	for (size_t i = 0; i < p->node_selectors.n; i++)
 		if (!selector_check(&p->node_selectors.items[i], &err))
 			return true;
-	return strs_has(&nodes_select(b, &p->node_selectors)->names, b->opt->node);
+	return strs_bsearch(&nodes_select(b, &p->node_selectors)->names, b->opt->node);
 }
 
 void build_peers(struct build *b)

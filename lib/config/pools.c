@@ -21,9 +21,9 @@ static struct strs resolve_namespaces(struct build *b, const struct ipaddresspoo
 	for (size_t i = 0; i < o->n_namespaces; i++)
 		if (bits[i / 64] >> (i % 64) & 1)
 			names[n++] = o->namespaces[i]->obj.meta.name;
-	struct strs sorted = sorted_strs(b->scratch, &(struct strs){names, n});
+	struct strs sorted = strs_sorted(b->scratch, &(struct strs){names, n});
 
-	return copy_strs(b->arena, &sorted);
+	return strs_copy(b->arena, &sorted);
 }
 
 static bool build_allocation(struct build *b, const struct ipaddresspool *p,
@@ -119,7 +119,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 		  void (*fn)(struct build *b, struct pool_work *p, void *user), void *user)
 {
 	bool all = names->n == 0 && selectors->n == 0;
-	struct strs sorted = sorted_strs(b->scratch, names);
+	struct strs sorted = strs_sorted(b->scratch, names);
 	uint64_t *bits = arena_calloc(b->scratch, b->pool_labels.n_words, sizeof(*bits));
 
 	for (size_t i = 0; i < sorted.n; i++) {
@@ -137,7 +137,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 	for (size_t i = 0; i < b->n_pools; i++) {
 		struct pool_work *p = &b->pools[i];
 
-		if ((bits[i / 64] >> (i % 64) & 1) && !strs_has(&sorted, p->out->name))
+		if ((bits[i / 64] >> (i % 64) & 1) && !strs_bsearch(&sorted, p->out->name))
 			fn(b, p, user);
 	}
 }

@@ -20,7 +20,7 @@ static const char *selector_key(const struct selector *s, struct arena *a)
 	}
 	buf_add_char(&b, ';');
 	for (size_t i = 0; i < s->n_exprs; i++) {
-		struct strs values = sorted_strs(a, &s->exprs[i].values);
+		struct strs values = strs_sorted(a, &s->exprs[i].values);
 
 		buf_add_str(&b, s->exprs[i].key);
 		buf_add_char(&b, ' ');
@@ -55,7 +55,7 @@ static const char *find_repeat(struct build *b, const struct strs *s)
 {
 	if (s->n < 2)
 		return NULL;
-	struct strs sorted = sorted_strs(b->scratch, s);
+	struct strs sorted = strs_sorted(b->scratch, s);
 
 	if (sorted.n == s->n)
 		return NULL;

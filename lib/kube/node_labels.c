@@ -80,15 +80,6 @@ void node_labels_set(const struct node_labels *l, struct node *node, const struc
 		labels_copy(node, labels);
 }
 
-static struct strs strs_copy(struct arena *a, const struct strs *from)
-{
-	const char **items = arena_calloc(a, from->n, sizeof(*items));
-
-	for (size_t i = 0; i < from->n; i++)
-		items[i] = arena_strdup(a, from->items[i]);
-	return (struct strs){items, from->n};
-}
-
 struct node *node_labels_renew(const struct node_labels *l, const struct node *node)
 {
 	static const struct labels none;

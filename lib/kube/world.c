@@ -153,28 +153,16 @@ static struct json_object *node_of_item(struct json_object *item)
 							    : json_object_get(item);
 }
 
-static bool is_listed(const struct strs *list, const char *text)
-{
-	for (size_t i = 0; i < list->n; i++)
-		if (strcmp(list->items[i], text) == 0)
-			return true;
-	return false;
-}
-
 /* A row has only the first address of each type. If those are known, keep the cached list. */
 static void addresses_complete(void *user, const void *known)
 {
 	const struct strs *old = &((const struct node *)known)->addresses;
 	struct node *after = user;
-	const char **items;
 
 	for (size_t i = 0; i < after->addresses.n; i++)
-		if (!is_listed(old, after->addresses.items[i]))
+		if (!strs_contains(old, after->addresses.items[i]))
 			return;
-	items = arena_calloc(after->obj.arena, old->n, sizeof(*items));
-	for (size_t i = 0; i < old->n; i++)
-		items[i] = arena_strdup(after->obj.arena, old->items[i]);
-	after->addresses = (struct strs){items, old->n};
+	after->addresses = strs_copy(after->obj.arena, old);
 }
 
 const struct kube_resource *world_resource(enum api_kind kind)

@@ -92,14 +92,6 @@ static void on_labels_listed(void *user)
 	world_labels_listed(l->world, l->i);
 }
 
-static bool is_wanted(const struct strs *keys, const char *key)
-{
-	for (size_t i = 0; i < keys->n; i++)
-		if (strcmp(keys->items[i], key) == 0)
-			return true;
-	return false;
-}
-
 static void labels_read(struct world_watch *w, const char *key)
 {
 	struct kube_informer_spec spec;
@@ -125,7 +117,7 @@ void world_watch_read_labels(struct world_watch *w, const struct strs *keys)
 
 		if (!key)
 			continue;
-		if (is_wanted(keys, key)) {
+		if (strs_contains(keys, key)) {
 			items[known.n++] = key;
 			continue;
 		}
@@ -134,7 +126,7 @@ void world_watch_read_labels(struct world_watch *w, const struct strs *keys)
 	}
 	known.items = items;
 	for (size_t i = 0; i < keys->n; i++)
-		if (!is_wanted(&known, keys->items[i]))
+		if (!strs_contains(&known, keys->items[i]))
 			labels_read(w, keys->items[i]);
 }
 

@@ -9,18 +9,10 @@
 
 #define REST_MAX 40 /* bytes of "; and N more pools" */
 
-static bool lists_namespace(const struct pool *p, const char *ns)
-{
-	for (size_t i = 0; i < p->cfg->namespaces.n; i++)
-		if (strcmp(p->cfg->namespaces.items[i], ns) == 0)
-			return true;
-	return false;
-}
-
 static void explain_selection(const struct pool *p, const struct alloc_service *svc,
 			      struct buf *out)
 {
-	if (p->cfg->namespaces.n > 0 && !lists_namespace(p, svc->ns))
+	if (p->cfg->namespaces.n > 0 && !strs_contains(&p->cfg->namespaces, svc->ns))
 		buf_add_str(out, "namespace not selected");
 	else if (p->cfg->service_selectors.n > 0)
 		buf_add_str(out, "labels not selected");

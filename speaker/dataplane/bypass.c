@@ -296,14 +296,9 @@ struct candidate {
 	size_t n_endpoints, cost;
 };
 
-static int name_cmp(const void *name, const void *item)
-{
-	return strcmp(name, *(const char *const *)item);
-}
-
 static bool is_dead(const struct selection *s, const struct endpoint *ep)
 {
-	return bsearch(ep->node_name, s->dead->items, s->dead->n, sizeof(char *), name_cmp);
+	return strs_bsearch(s->dead, ep->node_name);
 }
 
 static bool is_ready(const struct vip *vip, const struct endpointslice *slice,

@@ -146,10 +146,7 @@ bool link_state_publish(struct health *h, const struct links *links, bool settle
 
 static bool is_allowed(const struct strs *allowed, const char *name)
 {
-	for (size_t i = 0; allowed && i < allowed->n; i++)
-		if (strcmp(allowed->items[i], name) == 0)
-			return true;
-	return !allowed;
+	return !allowed || strs_contains(allowed, name);
 }
 
 static enum vip_link state_of(unsigned flags)

@@ -524,9 +524,8 @@ void prober_remove(struct prober *p, const char *node, const struct ip *vip)
 
 static void target_remove(struct prober *p, const char *node, const struct strs *remaining)
 {
-	for (size_t i = 0; i < remaining->n; i++)
-		if (strcmp(remaining->items[i], node) == 0)
-			return;
+	if (strs_contains(remaining, node))
+		return;
 	table_for_each (&p->paths, e)
 		if (strcmp(((struct path *)e->value)->group->node, node) == 0)
 			path_remove(p, e->value);

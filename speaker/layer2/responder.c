@@ -69,10 +69,7 @@ bool link_carries(const struct responder_link *link, enum ip_family family)
 
 static bool names_allow(bool all, const struct strs *names, const struct responder_link *link)
 {
-	for (size_t i = 0; i < names->n; i++)
-		if (strcmp(names->items[i], link->name) == 0)
-			return true;
-	return all && !link->named_only;
+	return strs_contains(names, link->name) || (all && !link->named_only);
 }
 
 bool address_allows(const struct address *addr, const struct responder_link *link)

@@ -10,19 +10,12 @@
 /* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)
 
-static bool was_up(const struct readiness_past *past, const char *peer)
-{
-	for (size_t i = 0; i < past->peers.n; i++)
-		if (strcmp(past->peers.items[i], peer) == 0)
-			return true;
-	return false;
-}
-
 const char *readiness_wait_for(const struct readiness_session *s, size_t n,
 			       const struct readiness_past *past, bool late)
 {
 	for (size_t i = 0; i < n; i++) {
-		bool waits = late ? !s[i].up && was_up(past, s[i].peer) : !s[i].up || !s[i].told;
+		bool waits = late ? !s[i].up && strs_contains(&past->peers, s[i].peer)
+				  : !s[i].up || !s[i].told;
 
 		if (waits)
 			return s[i].peer;
@@ -36,7 +29,7 @@ void readiness_format(const struct readiness_session *s, size_t n,
 	char sep = ' ', at[32];
 
 	for (size_t i = 0; i < n && out->len + strlen(s[i].peer) < TEXT_MAX; i++) {
-		if (!s[i].up && !was_up(past, s[i].peer))
+		if (!s[i].up && !strs_contains(&past->peers, s[i].peer))
 			continue;
 		if (out->len == 0)
 			buf_add_str(out, clock_format_rfc3339(past->peers.n ? past->at : wall, at));

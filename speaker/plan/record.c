@@ -7,15 +7,6 @@
 
 #include "metallb/xalloc.h"
 
-static struct strs strs_copy(const struct strs *in, struct arena *a)
-{
-	const char **items = arena_calloc(a, in->n, sizeof(*items));
-
-	for (size_t i = 0; i < in->n; i++)
-		items[i] = arena_strdup(a, in->items[i]);
-	return (struct strs){items, in->n};
-}
-
 static const struct announce_share *shares_copy(const struct announce_l2_ip *ip, struct arena *a)
 {
 	struct announce_share *shares = arena_calloc(a, ip->n_shares, sizeof(*shares));
@@ -33,7 +24,7 @@ static void l2_copy(struct announce_l2 *to, const struct announce_l2 *from, stru
 	*to = *from;
 	for (size_t i = 0; i < from->n_ips; i++) {
 		ips[i] = from->ips[i];
-		ips[i].interfaces = strs_copy(&from->ips[i].interfaces, a);
+		ips[i].interfaces = strs_copy(a, &from->ips[i].interfaces);
 		ips[i].winner = arena_strdup(a, ips[i].winner);
 		ips[i].best = arena_strdup(a, ips[i].best);
 		ips[i].candidates = NULL;
@@ -58,7 +49,7 @@ static void bgp_copy(struct announce_bgp *to, const struct announce_bgp *from, s
 		routes[i] = *r;
 		routes[i].communities =
 			arena_memdup(a, r->communities, r->n_communities * sizeof(*r->communities));
-		routes[i].peers = strs_copy(&r->peers, a);
+		routes[i].peers = strs_copy(a, &r->peers);
 		routes[i].advertisement = arena_strdup(a, r->advertisement);
 		routes[i].service = arena_strdup(a, r->service);
 	}

@@ -70,10 +70,10 @@ static void advertisements_publish(const struct sessions *s)
 	for (size_t i = 0; s->cfg && s->mode == SESSIONS_ANNOUNCE && i < s->cfg->n_bgpadvs; i++) {
 		const struct config_bgpadv *adv = s->cfg->bgpadvs[i];
 
-		for (size_t j = 0; j < adv->nodes.n && strlen(adv->name) < RECORD_MAX; j++)
-			if (strcmp(adv->nodes.items[j], s->p->opt->node_name) == 0)
-				health_publish_key(s->p->health, RECORD_BGP, adv->name,
-						   has_session(s, adv));
+		if (strlen(adv->name) < RECORD_MAX &&
+		    strs_contains(&adv->nodes, s->p->opt->node_name))
+			health_publish_key(s->p->health, RECORD_BGP, adv->name,
+					   has_session(s, adv));
 	}
 	health_replace_end(s->p->health, RECORD_BGP);
 }

@@ -109,14 +109,6 @@ void statuses_begin(struct statuses *st)
 
 /* ---- desired state ---- */
 
-static bool list_has(const struct strs *list, const char *s)
-{
-	for (size_t i = 0; i < list->n; i++)
-		if (strcmp(list->items[i], s) == 0)
-			return true;
-	return false;
-}
-
 /* Collects the interfaces of the VIPs that this node replies for. An empty list means all. */
 static struct wanted l2_wanted(const struct record *r, const char *own, struct arena *a)
 {
@@ -138,7 +130,7 @@ static struct wanted l2_wanted(const struct record *r, const char *own, struct a
 		want.node = answers ? own : ip->winner;
 		all |= ip->all_interfaces;
 		for (size_t j = 0; j < ip->interfaces.n; j++)
-			if (!list_has(&want.list, ip->interfaces.items[j]))
+			if (!strs_contains(&want.list, ip->interfaces.items[j]))
 				names[want.list.n++] = ip->interfaces.items[j];
 	}
 	if (all)
@@ -184,7 +176,7 @@ static bool says_what_is_wanted(const struct service_status *s, const struct wan
 	    strcmp(s->service_namespace, about->ns) != 0 || has->n != want->list.n)
 		return false;
 	for (size_t i = 0; i < has->n; i++)
-		if (!list_has(&want->list, has->items[i]))
+		if (!strs_contains(&want->list, has->items[i]))
 			return false;
 	return true;
 }

@@ -20,14 +20,6 @@ struct check {
 	json_object *findings;
 };
 
-static bool has_name(const struct strs *names, const char *name)
-{
-	for (size_t i = 0; i < names->n; i++)
-		if (strcmp(names->items[i], name) == 0)
-			return true;
-	return false;
-}
-
 static json_object *check_link(const struct check *c, const struct responder_link *link,
 			       const char *pool, const struct ip *vip)
 {
@@ -68,7 +60,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 		if (subnet_link && subnet_link != link->ifindex)
 			continue;
 		bool receives = adv->all_interfaces ? subnet_link != 0
-						    : has_name(&adv->interfaces, link->name);
+						    : strs_contains(&adv->interfaces, link->name);
 
 		if (!receives || table_set(&c->checked, link->name, c))
 			continue;
@@ -82,7 +74,7 @@ static void check_vip(struct check *c, const struct config_l2adv *adv, const cha
 static void check_pool(struct check *c, const struct config_pool *pool)
 {
 	for (size_t i = 0; i < pool->n_l2advs; i++) {
-		if (!has_name(&pool->l2advs[i]->nodes, c->node))
+		if (!strs_contains(&pool->l2advs[i]->nodes, c->node))
 			continue;
 		for (size_t k = 0; k < pool->n_ranges; k++)
 			if (pool->ranges[k].range.last.family == IP_V4)

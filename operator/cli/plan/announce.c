@@ -43,10 +43,7 @@ void plan_find_speakers(struct model *m)
 
 static bool has_speaker(const struct model *m, const char *node)
 {
-	for (size_t i = 0; i < m->speakers.n; i++)
-		if (strcmp(m->speakers.items[i], node) == 0)
-			return true;
-	return !m->speakers.items;
+	return !m->speakers.items || strs_contains(&m->speakers, node);
 }
 
 void plan_start_views(struct model *m)

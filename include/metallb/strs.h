@@ -1,0 +1,28 @@
+/*
+ * Lists of borrowed strings. No I/O.
+ */
+#ifndef METALLB_STRS_H
+#define METALLB_STRS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "metallb/arena.h"
+
+struct strs {
+	const char *const *items;
+	size_t n;
+};
+
+bool strs_contains(const struct strs *list, const char *s);
+/* Like strs_contains(), in O(log n). The list must be sorted. */
+bool strs_bsearch(const struct strs *sorted, const char *s);
+bool strs_equal(const struct strs *a, const struct strs *b); /* order-sensitive */
+/* Returns a sorted, deduplicated list allocated in `a`. The strings are borrowed. */
+struct strs strs_sorted(struct arena *a, const struct strs *list);
+/* Returns a deep copy allocated in `a`. */
+struct strs strs_copy(struct arena *a, const struct strs *list);
+/* The qsort() comparator for an array of string pointers. */
+int strs_item_cmp(const void *a, const void *b);
+
+#endif
