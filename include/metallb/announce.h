@@ -260,8 +260,6 @@ bool announce_route_is_for(const struct announce_route *route, const char *peer)
 const struct announce_path *announce_paths_build(const struct announce_route *const *routes,
 						 size_t n_routes, const char *peer, struct arena *a,
 						 size_t *n);
-/* Reports whether two paths have the same prefix and advertised attributes. */
-bool announce_path_equal(const struct announce_path *a, const struct announce_path *b);
 /*
  * Reports whether the peer's nodeSelectors match a node. A peer without selectors matches all
  * nodes. Pass NULL if the Node is not known yet; only such peers match then.

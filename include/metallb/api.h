@@ -392,7 +392,4 @@ const struct api_kind_info *api_kind_info(enum api_kind kind);
 /* Looks up a kind by apiVersion and name. Returns false if it is unknown. */
 bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out);
 
-/* Returns "namespace/name", or "name" if there is no namespace, allocated in `a`. */
-char *api_key(const struct meta *meta, struct arena *a);
-
 #endif

@@ -12,12 +12,10 @@
 
 struct err {
 	char msg[ERR_MAX]; /* UTF-8, truncated to fit */
-	bool transient;    /* A referenced object is missing but may be created later. */
 };
 
-/* Both set the message and return false, which allows `return err_set(err, "...")`. */
+/* Sets the message and returns false, which allows `return err_set(err, "...")`. */
 bool err_set(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-bool err_set_transient(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Prefixes the existing message with "<context>: ". Returns false. */
 bool err_wrap(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

@@ -61,7 +61,6 @@ struct http_request {
 	const char *accept;       /* NULL: application/json */
 	const char *body;         /* copied; NULL = none */
 	size_t body_len;
-	usec_t idle_timeout;  /* maximum time without data; 0 = none */
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* bypasses the queue (Lease renewals) */
 	bool patient;         /* low priority (Events) */
@@ -99,7 +98,5 @@ struct http_call *http_start(struct http *h, const struct http_request *request)
 struct http_call *http_cancel(struct http_call *call);
 /* Like http_cancel(), but for a hung connection: later requests use new connections. */
 struct http_call *http_abandon(struct http_call *call);
-/* Returns the number of outstanding calls, including queued calls. */
-size_t http_call_count(const struct http *h);
 
 #endif

@@ -115,7 +115,5 @@ void kube_client_exec(struct kube_client *c, const struct kube_exec *what, kube_
 		      void *user);
 /* Cancels a call without its callback; the server may still execute it. Returns NULL. */
 struct kube_call *kube_client_cancel(struct kube_call *call);
-/* Returns the number of outstanding calls. */
-size_t kube_client_busy(const struct kube_client *c);
 
 #endif

@@ -27,8 +27,5 @@ struct kube_recorder *kube_recorder_free(struct kube_recorder *r);
 /* Queues an Event of type "Normal" or "Warning". All strings are copied. */
 void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object *object,
 			 const char *type, const char *reason, const char *message);
-void kube_recorder_eventf(struct kube_recorder *r, const struct kube_event_object *object,
-			  const char *type, const char *reason, const char *fmt, ...)
-	__attribute__((format(printf, 5, 6)));
 
 #endif

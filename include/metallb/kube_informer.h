@@ -120,7 +120,5 @@ bool kube_informer_is_synced(const struct kube_informer *i);
 const char *kube_informer_error(const struct kube_informer *i);
 /* Reports whether the server serves none of the sources, usually because a CRD is missing. */
 bool kube_informer_is_not_served(const struct kube_informer *i);
-/* Returns the index of the current source in spec->sources. */
-size_t kube_informer_source(const struct kube_informer *i);
 
 #endif

@@ -49,6 +49,5 @@ struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease
 void kube_lease_release(struct kube_lease *l, void (*done)(void *user), void *user);
 struct kube_lease *kube_lease_free(struct kube_lease *l);
 bool kube_lease_is_held(const struct kube_lease *l, usec_t now);
-const char *kube_lease_holder(const struct kube_lease *l); /* last observed; "" if none */
 
 #endif

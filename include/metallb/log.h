@@ -15,7 +15,6 @@ enum log_level { LOG_ALL, LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_NONE };
 /* Parses "all", "debug", "info", "warn", "error" or "none". Returns false otherwise. */
 bool log_parse_level(const char *s, enum log_level *level);
 void log_set_level(enum log_level level);
-enum log_level log_get_level(void);
 /* Selects key=value text instead of the default, JSON. */
 void log_set_text(bool text);
 

@@ -26,11 +26,7 @@ struct metric *metric_new(enum metric_type type, const char *name, const char *h
 void metric_add(struct metric *m, const char *const *values, double v);
 void metric_set(struct metric *m, const char *const *values, double v);
 void metric_observe(struct metric *m, const char *const *values, double v);
-void metric_del(struct metric *m, const char *const *values);
-/* Deletes every series whose label at index `label` equals `value`. */
-void metric_del_where(struct metric *m, size_t label, const char *value);
-void metric_clear(struct metric *m);                                  /* delete all series */
-double metric_get(const struct metric *m, const char *const *values); /* 0 when absent */
+void metric_clear(struct metric *m); /* delete all series */
 /* Appends all non-empty families in registration order, followed by the process metrics. */
 void metrics_format(struct buf *out);
 /* Frees all families. For tests. */

@@ -123,7 +123,7 @@ size_t world_labels_add(struct world *w, const char *key, struct kube_informer_s
 void world_labels_remove(struct world *w, size_t i);           /* free the informer first */
 const char *world_labels_key(const struct world *w, size_t i); /* NULL: none */
 /* Handlers for a label watch's on_change and on_synced. */
-void world_labels_changed(struct world *w, const char *node);
+void world_labels_changed(struct world *w, const char *name);
 void world_labels_listed(struct world *w, size_t i);
 
 /* Fills in the informer spec for subscription i, except callbacks. Returns false past the end. */

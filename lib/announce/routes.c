@@ -317,14 +317,3 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
 	}
 	return paths;
 }
-
-bool announce_path_equal(const struct announce_path *a, const struct announce_path *b)
-{
-	if (prefix_cmp(&a->prefix, &b->prefix) != 0 || a->local_pref != b->local_pref ||
-	    a->pods != b->pods || a->n_communities != b->n_communities)
-		return false;
-	for (size_t i = 0; i < a->n_communities; i++)
-		if (announce_community_cmp(&a->communities[i], &b->communities[i]) != 0)
-			return false;
-	return true;
-}

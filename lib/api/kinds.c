@@ -106,13 +106,6 @@ bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out
 	return false;
 }
 
-char *api_key(const struct meta *meta, struct arena *a)
-{
-	if (!*meta->namespace)
-		return arena_strdup(a, meta->name);
-	return arena_printf(a, "%s/%s", meta->namespace, meta->name);
-}
-
 const struct shape *schema_shape(enum api_kind kind, const char *api_version)
 {
 	if (kind >= API_SERVICE)

@@ -22,7 +22,6 @@ static const struct shape controller_config = SHAPE(config_fields_controller, st
 #define FT_OF_PORT  FT_INT
 #define FT_OF_TIME  FT_STRING
 #define FT_OF_ALONG FT_STRING
-#define FT_OF_GROUP FT_STRING
 #define X(id, field, flag, env, fallback, type, least, most, member, help)                         \
 	{field, FT_OF_##type, FF_RAW, MLB(settings[SETTING_##id])},
 

@@ -6,30 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-static void err_vset(struct err *err, bool transient, const char *fmt, va_list ap)
-{
-	if (!err)
-		return;
-	vsnprintf(err->msg, sizeof(err->msg), fmt, ap);
-	err->transient = transient;
-}
-
 bool err_set(struct err *err, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	err_vset(err, false, fmt, ap);
-	va_end(ap);
-	return false;
-}
-
-bool err_set_transient(struct err *err, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	err_vset(err, true, fmt, ap);
+	if (err)
+		vsnprintf(err->msg, sizeof(err->msg), fmt, ap);
 	va_end(ap);
 	return false;
 }

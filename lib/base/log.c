@@ -49,11 +49,6 @@ void log_set_level(enum log_level level)
 	min_level = level;
 }
 
-enum log_level log_get_level(void)
-{
-	return min_level;
-}
-
 void log_set_text(bool text)
 {
 	as_text = text;

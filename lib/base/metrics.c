@@ -67,16 +67,6 @@ static void make_key(const struct metric *m, const char *const *values, struct b
 		buf_add(key, "", 0);
 }
 
-static struct series *series_find(const struct metric *m, const char *const *values)
-{
-	struct buf key = {0};
-
-	make_key(m, values, &key);
-	struct series *s = table_find_n(&m->series, key.data, key.len);
-	buf_fini(&key);
-	return s;
-}
-
 static struct series *series_get(struct metric *m, const char *const *values)
 {
 	struct buf key = {0};
@@ -124,15 +114,6 @@ void metric_observe(struct metric *m, const char *const *values, double v)
 		}
 }
 
-void metric_del(struct metric *m, const char *const *values)
-{
-	struct buf key = {0};
-
-	make_key(m, values, &key);
-	series_free(table_del_n(&m->series, key.data, key.len));
-	buf_fini(&key);
-}
-
 static const char *label_value(const struct table_entry *e, size_t label)
 {
 	const char *p = e->key;
@@ -142,32 +123,12 @@ static const char *label_value(const struct table_entry *e, size_t label)
 	return p;
 }
 
-void metric_del_where(struct metric *m, size_t label, const char *value)
-{
-	assert(label < m->n_labels);
-	table_for_each (&m->series, e) {
-		if (strcmp(label_value(e, label), value) == 0) {
-			struct series *s = e->value;
-
-			table_del_n(&m->series, e->key, e->key_len);
-			series_free(s);
-		}
-	}
-}
-
 void metric_clear(struct metric *m)
 {
 	table_for_each (&m->series, e)
 		series_free(e->value);
 	table_fini(&m->series);
 	table_init(&m->series);
-}
-
-double metric_get(const struct metric *m, const char *const *values)
-{
-	const struct series *s = series_find(m, values);
-
-	return s ? s->value : 0;
 }
 
 static void add_label_text(struct buf *out, const char *s)
@@ -263,7 +224,8 @@ static void format_process(struct buf *out)
 		   "process_resident_memory_bytes %lld\n",
 		   (long long)pages * sysconf(_SC_PAGESIZE));
 	buf_printf(out,
-		   "# HELP metallb_log_lines_dropped_total Log lines that were not read in time.\n"
+		   "# HELP metallb_log_lines_dropped_total Log lines dropped because stdout was "
+		   "blocked.\n"
 		   "# TYPE metallb_log_lines_dropped_total counter\n"
 		   "metallb_log_lines_dropped_total %llu\n",
 		   (unsigned long long)log_dropped());

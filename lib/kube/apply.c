@@ -118,7 +118,7 @@ static struct json_object *object_of(const struct kube_watch *w, struct json_obj
 	return source->object_of ? source->object_of(item) : json_object_get(item);
 }
 
-static void put(struct kube_watch *w, struct json_object *item)
+void kube_watch_apply_item(struct kube_watch *w, struct json_object *item)
 {
 	struct json_object *object = object_of(w, item);
 
@@ -144,11 +144,6 @@ static void del(struct kube_watch *w, struct json_object *item)
 	if (key)
 		tell(w, key, kube_store_take(w->store, key), NULL);
 	json_object_put(object);
-}
-
-void kube_watch_apply_item(struct kube_watch *w, struct json_object *item)
-{
-	put(w, item);
 }
 
 void kube_watch_apply_list_end(struct kube_watch *w)
@@ -231,7 +226,7 @@ static bool apply_event(struct kube_watch *w, struct json_object *event, struct 
 	/* Only the first event of a watch defines the columns. */
 	kube_page_set_columns(&w->page, kube_json_get(object, "columnDefinitions"));
 	if (strcmp(type, "ADDED") == 0 || strcmp(type, "MODIFIED") == 0) {
-		put(w, item_of(object));
+		kube_watch_apply_item(w, item_of(object));
 	} else if (strcmp(type, "DELETED") == 0) {
 		del(w, item_of(object));
 	} else if (strcmp(type, "BOOKMARK") != 0) {

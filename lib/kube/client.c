@@ -23,7 +23,6 @@ struct kube_client {
 	struct http *http;
 	char *server, *host;
 	struct list calls, informers;
-	size_t n_calls;
 	size_t crowd;
 };
 
@@ -87,7 +86,6 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 static void call_free(struct kube_call *call)
 {
 	list_del(&call->in_client);
-	call->client->n_calls--;
 	free(call->ns);
 	free(call->name);
 	free(call);
@@ -134,11 +132,6 @@ void kube_client_set_crowd(struct kube_client *c, size_t n)
 size_t kube_client_crowd(const struct kube_client *c)
 {
 	return c->crowd;
-}
-
-size_t kube_client_busy(const struct kube_client *c)
-{
-	return c->n_calls;
 }
 
 char *kube_client_url(const struct kube_client *c, const char *path)
@@ -246,7 +239,6 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 		call->name = r->ref->name ? xstrdup(r->ref->name) : NULL;
 	}
 	list_add_tail(&c->calls, &call->in_client);
-	c->n_calls++;
 	call->http = http_start(c->http, &(struct http_request){
 						 .method = r->method,
 						 .url = url,

@@ -303,15 +303,3 @@ void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object
 	job_wait(j, 0);
 	pump(r);
 }
-
-void kube_recorder_eventf(struct kube_recorder *r, const struct kube_event_object *object,
-			  const char *type, const char *reason, const char *fmt, ...)
-{
-	_cleanup_free_ char *message = NULL;
-	va_list ap;
-
-	va_start(ap, fmt);
-	message = xvasprintf(fmt, ap);
-	va_end(ap);
-	kube_recorder_event(r, object, type, reason, message);
-}

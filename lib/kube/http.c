@@ -553,11 +553,6 @@ static void set_request(struct http_call *c)
 	if (r->total_timeout > 0)
 		curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS,
 				 (long)(r->total_timeout / USEC_PER_MSEC));
-	if (r->idle_timeout > 0) {
-		curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-		curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME,
-				 (long)(r->idle_timeout / USEC_PER_SEC));
-	}
 }
 
 static void copy_request(struct http_call *c, const struct http_request *r)
@@ -835,20 +830,6 @@ struct http_call *http_abandon(struct http_call *c)
 	if (c && c->pool && pool_is_current(c->pool))
 		pools_renew(c->http);
 	return http_cancel(c);
-}
-
-size_t http_call_count(const struct http *h)
-{
-	const struct list *const lists[] = {&h->queued, &h->patient, &h->started, &h->done};
-	size_t n = 0;
-
-	for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
-		const struct list *pos;
-
-		list_for_each (pos, lists[i])
-			n++;
-	}
-	return n;
 }
 
 /* ---- client lifecycle ---- */

@@ -282,8 +282,3 @@ bool kube_informer_is_not_served(const struct kube_informer *i)
 {
 	return kube_watch_is_not_served(i->watch);
 }
-
-size_t kube_informer_source(const struct kube_informer *i)
-{
-	return kube_watch_source(i->watch);
-}

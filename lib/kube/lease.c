@@ -131,17 +131,6 @@ static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
 
 /* ---- the watch ---- */
 
-static void *decode(struct json_object *o, struct err *err)
-{
-	(void)err;
-	return json_object_get(o);
-}
-
-static void free_value(void *value)
-{
-	json_object_put(value);
-}
-
 static void on_change(void *user, const char *key, void *before, void *after)
 {
 	struct kube_lease *l = user;
@@ -157,10 +146,10 @@ static void on_change(void *user, const char *key, void *before, void *after)
 static void watch(struct kube_lease *l)
 {
 	struct kube_informer_spec spec = {
-		.sources = {{&kube_leases, decode}},
+		.sources = {{&kube_leases, kube_decode_json}},
 		.n_sources = 1,
 		.ns = l->spec.ns,
-		.free_value = free_value,
+		.free_value = kube_free_json,
 		.on_change = on_change,
 		.user = l,
 	};
@@ -231,9 +220,4 @@ struct kube_lease *kube_lease_free(struct kube_lease *l)
 bool kube_lease_is_held(const struct kube_lease *l, usec_t now)
 {
 	return kube_elect_is_held(l->elect, now);
-}
-
-const char *kube_lease_holder(const struct kube_lease *l)
-{
-	return kube_elect_holder(l->elect);
 }

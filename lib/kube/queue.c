@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "metallb/deadlines.h"
 #include "metallb/list.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
@@ -13,8 +14,7 @@
 struct item {
 	struct list ready; /* in queue.ready while is_ready */
 	char *key;
-	usec_t due;
-	size_t heap_at; /* heap index + 1; 0 if not delayed */
+	struct deadline delay; /* in queue.delayed while delay.pos is set */
 	unsigned failures;
 	bool is_ready, active, dirty;
 };
@@ -22,8 +22,7 @@ struct item {
 struct kube_queue {
 	struct table items; /* key -> struct item */
 	struct list ready;
-	struct item **heap;
-	size_t n_heap, cap_heap;
+	struct deadlines delayed;
 	size_t n_ready, n_active, n_dirty;
 	usec_t base, max;
 	const struct random_source *random;
@@ -54,60 +53,9 @@ struct kube_queue *kube_queue_free(struct kube_queue *q)
 	table_for_each (&q->items, e)
 		item_free(e->value);
 	table_fini(&q->items);
-	free(q->heap);
+	deadlines_fini(&q->delayed);
 	free(q);
 	return NULL;
-}
-
-static void heap_set(struct kube_queue *q, size_t at, struct item *item)
-{
-	q->heap[at] = item;
-	item->heap_at = at + 1;
-}
-
-static void heap_up(struct kube_queue *q, size_t at)
-{
-	struct item *item = q->heap[at];
-
-	while (at > 0 && q->heap[(at - 1) / 2]->due > item->due) {
-		heap_set(q, at, q->heap[(at - 1) / 2]);
-		at = (at - 1) / 2;
-	}
-	heap_set(q, at, item);
-}
-
-static void heap_down(struct kube_queue *q, size_t at)
-{
-	struct item *item = q->heap[at];
-
-	for (size_t child; (child = 2 * at + 1) < q->n_heap; at = child) {
-		if (child + 1 < q->n_heap && q->heap[child + 1]->due < q->heap[child]->due)
-			child++;
-		if (q->heap[child]->due >= item->due)
-			break;
-		heap_set(q, at, q->heap[child]);
-	}
-	heap_set(q, at, item);
-}
-
-static void heap_add(struct kube_queue *q, struct item *item)
-{
-	ARRAY_GROW(q->heap, q->n_heap, q->cap_heap);
-	q->heap[q->n_heap] = item;
-	heap_up(q, q->n_heap++);
-}
-
-static void heap_del(struct kube_queue *q, struct item *item)
-{
-	size_t at = item->heap_at - 1;
-	struct item *last = q->heap[--q->n_heap];
-
-	item->heap_at = 0;
-	if (last == item)
-		return;
-	heap_set(q, at, last);
-	heap_up(q, at);
-	heap_down(q, last->heap_at - 1);
 }
 
 static struct item *find(const struct kube_queue *q, const char *key)
@@ -130,7 +78,7 @@ static struct item *find_or_add(struct kube_queue *q, const char *key)
 
 static void drop_if_idle(struct kube_queue *q, struct item *item)
 {
-	if (item->is_ready || item->active || item->heap_at || item->failures)
+	if (item->is_ready || item->active || item->delay.pos || item->failures)
 		return;
 	table_del(&q->items, item->key);
 	item_free(item);
@@ -141,8 +89,7 @@ static void drop_if_idle(struct kube_queue *q, struct item *item)
 /* Moves the item to the ready list, or marks it dirty if it is being processed. */
 static void make_due(struct kube_queue *q, struct item *item)
 {
-	if (item->heap_at)
-		heap_del(q, item);
+	deadlines_set(&q->delayed, &item->delay, USEC_NEVER);
 	if (item->active) {
 		q->n_dirty += !item->dirty;
 		item->dirty = true;
@@ -164,21 +111,14 @@ void kube_queue_add_after(struct kube_queue *q, const char *key, usec_t due)
 
 	if (item->is_ready || item->dirty)
 		return;
-	if (item->heap_at) {
-		if (due < item->due) {
-			item->due = due;
-			heap_up(q, item->heap_at - 1);
-		}
-		return;
-	}
-	item->due = due;
-	heap_add(q, item);
+	if (!item->delay.pos || due < item->delay.due)
+		deadlines_set(&q->delayed, &item->delay, due);
 }
 
 void kube_queue_hurry(struct kube_queue *q)
 {
-	while (q->n_heap > 0)
-		make_due(q, q->heap[0]);
+	while (q->delayed.n > 0)
+		make_due(q, container_of(deadlines_first(&q->delayed), struct item, delay));
 }
 
 usec_t kube_queue_retry(struct kube_queue *q, const char *key, usec_t now)
@@ -211,8 +151,8 @@ bool kube_queue_pop(struct kube_queue *q, usec_t now, const char **key)
 {
 	struct item *item;
 
-	while (q->n_heap > 0 && q->heap[0]->due <= now)
-		make_due(q, q->heap[0]);
+	while (q->delayed.n > 0 && deadlines_first(&q->delayed)->due <= now)
+		make_due(q, container_of(deadlines_first(&q->delayed), struct item, delay));
 	if (list_is_empty(&q->ready))
 		return false;
 	item = container_of(q->ready.next, struct item, ready);
@@ -244,12 +184,12 @@ usec_t kube_queue_deadline(const struct kube_queue *q)
 {
 	if (q->n_ready > 0)
 		return 0;
-	return q->n_heap > 0 ? q->heap[0]->due : USEC_NEVER;
+	return q->delayed.n > 0 ? deadlines_first(&q->delayed)->due : USEC_NEVER;
 }
 
 size_t kube_queue_count(const struct kube_queue *q)
 {
-	return q->n_ready + q->n_heap + q->n_dirty;
+	return q->n_ready + q->delayed.n + q->n_dirty;
 }
 
 size_t kube_queue_active(const struct kube_queue *q)

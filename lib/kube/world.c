@@ -313,7 +313,7 @@ size_t world_labels_add(struct world *w, const char *key, struct kube_informer_s
 	return i;
 }
 
-static void labels_renew(struct world *w, const char *name)
+void world_labels_changed(struct world *w, const char *name)
 {
 	struct kind *k = &w->kinds[API_NODE];
 	const struct node *known = kube_store_find(k->store, name);
@@ -328,11 +328,6 @@ static void labels_renew(struct world *w, const char *name)
 	kube_store_free_value(k->store, before);
 }
 
-void world_labels_changed(struct world *w, const char *node)
-{
-	labels_renew(w, node);
-}
-
 /* Refreshes every Node, including Nodes that no longer match a label watch. */
 static void labels_renew_all(struct world *w)
 {
@@ -340,7 +335,7 @@ static void labels_renew_all(struct world *w)
 	const char *name;
 
 	for (size_t pos = 0; kube_store_next(store, &pos, &name);)
-		labels_renew(w, name);
+		world_labels_changed(w, name);
 }
 
 void world_labels_listed(struct world *w, size_t i)

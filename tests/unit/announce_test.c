@@ -391,8 +391,13 @@ static void test_routes(void **state)
 
 	assert_int_equal(n, 2);
 	assert_int_equal(q[0].n_communities, 2);
-	assert_false(announce_path_equal(&p[0], &q[0]));
-	assert_true(announce_path_equal(&p[1], &q[1]));
+	assert_int_equal(prefix_cmp(&p[1].prefix, &q[1].prefix), 0);
+	assert_int_equal(p[1].local_pref, q[1].local_pref);
+	assert_int_equal(p[1].pods, q[1].pods);
+	assert_int_equal(p[1].n_communities, q[1].n_communities);
+	for (size_t i = 0; i < p[1].n_communities; i++)
+		assert_int_equal(announce_community_cmp(&p[1].communities[i], &q[1].communities[i]),
+				 0);
 	announce_paths_build(list, 0, "a", a, &n);
 	assert_int_equal(n, 0);
 	arena_free(a);

@@ -443,10 +443,9 @@ static void test_err(void **state)
 	struct err err = {0};
 
 	(void)state;
-	assert_false(err_set_transient(&err, "no secret %s", "x"));
+	assert_false(err_set(&err, "no secret %s", "x"));
 	assert_false(err_wrap(&err, "peer %s", "y"));
 	assert_string_equal(err.msg, "peer y: no secret x");
-	assert_true(err.transient);
 	char big[3 * ERR_MAX];
 	memset(big, 'z', sizeof(big) - 1);
 	big[sizeof(big) - 1] = '\0';
@@ -496,12 +495,9 @@ static void test_metrics(void **state)
 	struct metric *h = metric_new(METRIC_HISTOGRAM, "lat", "Latency.", NULL, bounds, 2);
 	metric_add(c, METRIC_VALUES("a\"b", "1.2.3.4"), 1);
 	metric_add(c, METRIC_VALUES("a\"b", "1.2.3.4"), 1);
-	metric_add(c, METRIC_VALUES("q", "1.2.3.5"), 5);
-	metric_del_where(c, 0, "q");
 	metric_observe(h, NULL, 0.5);
 	metrics_format(&out);
 	assert_non_null(strstr(buf_str(&out), "x_total{pool=\"a\\\"b\",ip=\"1.2.3.4\"} 2\n"));
-	assert_null(strstr(buf_str(&out), "1.2.3.5"));
 	assert_non_null(strstr(buf_str(&out), "lat_bucket{le=\"1\"} 1\n"));
 	assert_non_null(strstr(buf_str(&out), "lat_bucket{le=\"+Inf\"} 1\nlat_sum 0.5\n"));
 	const char *start = strstr(buf_str(&out), "\nprocess_start_time_seconds ");
