@@ -252,6 +252,9 @@ bool api_pattern_check(const char *pattern, struct err *err);
 
 /* ---- core ---- */
 
+/* The Service condition that reports whether IP allocation succeeded. */
+#define SERVICE_CONDITION_ALLOCATED "metallb.io/Allocated"
+
 enum svc_protocol { SVC_TCP, SVC_UDP, SVC_SCTP };
 
 struct service_port {

@@ -396,7 +396,7 @@ void l2_decide(const struct announce_view *view, const struct announce_service *
 usec_t announce_assigned_at(const struct service *svc)
 {
 	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, "metallb.io/Allocated") == 0 &&
+		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0 &&
 		    svc->conditions[i].last_transition)
 			return svc->conditions[i].last_transition;
 	return svc->obj.meta.created;

@@ -27,7 +27,6 @@ struct balancers_options {
 };
 
 #define BALANCERS_EVENTS_MAX 8
-#define BALANCERS_CONDITION  "metallb.io/Allocated"
 #define BALANCERS_HISTORY    "metallb.io/AllocationHistory" /* condition; see ip_history.h */
 
 /* Event and condition reasons. Users search for these strings, and most match MetalLB's. */

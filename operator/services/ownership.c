@@ -41,7 +41,7 @@ static bool condition_lists(const struct api_condition *c, const char *ip)
 /* Without our condition, the annotation that MetalLB also writes is the only evidence. */
 static bool status_is_ours(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, BALANCERS_CONDITION);
+	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	if (!c)
 		return request_annotation(svc, ANNOTATION_FROM)[0] != '\0';
@@ -51,7 +51,7 @@ static bool status_is_ours(const struct service *svc)
 
 usec_t balancers_since(const struct service *svc)
 {
-	const struct api_condition *c = balancers_find_condition(svc, BALANCERS_CONDITION);
+	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	return c && svc->ingress.n > 0 && status_is_ours(svc) ? c->last_transition : 0;
 }

@@ -57,7 +57,8 @@ static bool history_differs(const struct service *svc, const struct balancers_re
 
 static bool condition_differs(const struct service *svc, const struct balancers_result *r)
 {
-	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_CONDITION);
+	const struct api_condition *now =
+		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const struct balancers_condition *want = &r->condition;
 
 	if (r->keep_condition)
@@ -73,7 +74,8 @@ static bool condition_differs(const struct service *svc, const struct balancers_
 static void add_conditions(struct buf *out, const struct service *svc,
 			   const struct balancers_result *r, usec_t wall)
 {
-	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_CONDITION);
+	const struct api_condition *now =
+		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
 	const char *sep = "";
 	bool history = history_differs(svc, r);
@@ -107,7 +109,7 @@ static void add_conditions(struct buf *out, const struct service *svc,
 		buf_add_str(out, sep);
 		api_condition_format(
 			&(struct api_condition){
-				.type = BALANCERS_CONDITION,
+				.type = SERVICE_CONDITION_ALLOCATED,
 				.status = status,
 				.reason = balancers_reason_text(r->condition.reason),
 				.message = r->condition.message,

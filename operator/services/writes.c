@@ -90,7 +90,8 @@ bool writes_find_condition(struct json_object *service)
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		const char *type = kube_json_str(json_object_array_get_idx(list, i), "type");
 
-		if (strcmp(type, BALANCERS_CONDITION) == 0 || strcmp(type, BALANCERS_HISTORY) == 0)
+		if (strcmp(type, SERVICE_CONDITION_ALLOCATED) == 0 ||
+		    strcmp(type, BALANCERS_HISTORY) == 0)
 			return true;
 	}
 	return false;

@@ -114,7 +114,7 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 	svc->ingress = (struct strs){ips, s->ips.n};
 	svc->ingress_hostnames = (struct strs){hosts, s->ips.n};
 	*c = (struct api_condition){
-		BALANCERS_CONDITION, s->condition ? "True" : "False", "", "", 0, 0};
+		SERVICE_CONDITION_ALLOCATED, s->condition ? "True" : "False", "", "", 0, 0};
 	svc->conditions = c;
 	svc->n_conditions = s->condition < 0 ? 0 : 1;
 }
