@@ -17,7 +17,7 @@ struct config_state;
 /* Starts a line of a speaker's ConfigurationState that explains why it installs no rules. */
 #define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
 /* Starts the line that explains why keepConnections is enabled but not in effect. */
-#define CONFIG_STATE_NOT_KEPT "connections are not kept when an address moves: "
+#define CONFIG_STATE_NOT_KEPT "connections are not preserved when a VIP moves: "
 /* Starts the line that explains why spreadConnections is enabled but not in effect. */
 #define CONFIG_STATE_NOT_SPREAD "connections are not spread over nodes: "
 

@@ -13,26 +13,27 @@ static const char *reason_sentence(enum announce_reason reason)
 	static const char *const text[ANNOUNCE_REASON_COUNT] = {
 		[ANNOUNCE_YES] = "announced",
 		[ANNOUNCE_NO_CONFIG] = "no configuration has been loaded yet",
-		[ANNOUNCE_OTHER_CLASS] = "its spec.loadBalancerClass belongs to another system",
-		[ANNOUNCE_NOT_LOADBALANCER] = "its type is not LoadBalancer",
-		[ANNOUNCE_NO_IP] = "it has no address in status.loadBalancer.ingress",
+		[ANNOUNCE_OTHER_CLASS] =
+			"spec.loadBalancerClass selects another load balancer implementation",
+		[ANNOUNCE_NOT_LOADBALANCER] = "the Service type is not LoadBalancer",
+		[ANNOUNCE_NO_IP] = "the Service has no IP in status.loadBalancer.ingress",
 		[ANNOUNCE_INVALID_IP] = "an entry of status.loadBalancer.ingress has no valid ip",
-		[ANNOUNCE_IP_NOT_ALLOWED] = "no IPAddressPool contains its address",
+		[ANNOUNCE_IP_NOT_ALLOWED] = "no IPAddressPool contains the load balancer IP",
 		[ANNOUNCE_WITHDRAWN] = "the speakers are being removed",
-		[ANNOUNCE_NOT_OWNER] = "no advertisement of its pool selects this node",
+		[ANNOUNCE_NOT_OWNER] = "no advertisement for the pool selects this node",
 		[ANNOUNCE_NO_ADVERTISEMENT] = "no advertisement selects this service on this node",
 		[ANNOUNCE_CONFLICTING] =
-			"its BGPAdvertisements give one prefix different localPref values",
+			"BGPAdvertisements set different localPref values for the same prefix",
 		[ANNOUNCE_NETWORK_UNAVAILABLE] = "the node's network is unavailable",
 		[ANNOUNCE_NODE_EXCLUDED] = ("the node has the label " ANNOUNCE_EXCLUDE_LABEL),
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] =
-			"externalTrafficPolicy is Local and no endpoint on this node can serve",
-		[ANNOUNCE_NO_ENDPOINTS] = "no endpoint can serve",
+			"externalTrafficPolicy is Local and this node has no ready endpoints",
+		[ANNOUNCE_NO_ENDPOINTS] = "the Service has no ready endpoints",
 		[ANNOUNCE_ADDRESS_PROBED] =
-			"its address is being probed before it is used for the first time",
-		[ANNOUNCE_ADDRESS_IN_USE] = "another station uses its address",
+			"the VIP is being probed for address conflicts before first use",
+		[ANNOUNCE_ADDRESS_IN_USE] = "the VIP is in use by another host",
 		[ANNOUNCE_NODE_UNHEALTHY] =
-			"this node cannot deliver its traffic, and another node can",
+			"this node is unhealthy and a healthy node is available",
 	};
 
 	assert(reason < ANNOUNCE_REASON_COUNT && text[reason]);
@@ -46,7 +47,8 @@ static void l2_sentence(const struct announce_l2_ip *ip, struct buf *out)
 		buf_add_str(out, reason_sentence(ip->reason));
 		return;
 	case ANNOUNCE_DETAIL_NO_INTERFACE:
-		buf_add_str(out, "elected, but none of the advertised interfaces exists here");
+		buf_add_str(out,
+			    "elected, but none of the advertised interfaces exists on this node");
 		return;
 	case ANNOUNCE_DETAIL_NO_ENDPOINTS:
 		buf_add_str(out, reason_sentence(ANNOUNCE_NO_ENDPOINTS));
@@ -59,7 +61,7 @@ static void l2_sentence(const struct announce_l2_ip *ip, struct buf *out)
 	case ANNOUNCE_DETAIL_LOST:
 		if (ip->proxied) {
 			buf_printf(out,
-				   "node %s owns it; this node replies with that node's MAC "
+				   "node %s owns the VIP; this node replies with that node's MAC "
 				   "address while its speaker restarts",
 				   ip->winner);
 			return;

@@ -120,15 +120,15 @@ static void check_number(struct check *c, const struct field *f, json_object *v)
 	int64_t n;
 
 	if (!json_integer(v, &n)) {
-		add_type(c, v, "an integer of 64 bits");
+		add_type(c, v, "a 64-bit integer");
 		return;
 	}
 	if ((f->flags & FF_MIN) && n < f->min)
 		check_add(c, SCHEMA_INVALID, "%" PRId64 " is less than %" PRId64, n, f->min);
 	if ((f->flags & FF_MAX) && n > f->max)
-		check_add(c, SCHEMA_INVALID, "%" PRId64 " is more than %" PRId64, n, f->max);
+		check_add(c, SCHEMA_INVALID, "%" PRId64 " is greater than %" PRId64, n, f->max);
 	else if ((f->flags & FF_INT32) && (n < INT32_MIN || n > INT32_MAX))
-		check_add(c, SCHEMA_INVALID, "%" PRId64 " does not fit into 32 bits", n);
+		check_add(c, SCHEMA_INVALID, "%" PRId64 " does not fit in 32 bits", n);
 }
 
 /* Counts the code points in a UTF-8 string. */
@@ -158,7 +158,7 @@ static void check_text(struct check *c, const struct field *f, json_object *v)
 	if (f->pattern && !pattern_matches(f->pattern, s))
 		check_add(c, SCHEMA_INVALID, "\"%.100s\" does not match %s", s, f->pattern);
 	if ((f->flags & FF_DATETIME) && !clock_parse_rfc3339(s, &time))
-		check_add(c, SCHEMA_INVALID, "\"%.40s\" is not a time", s);
+		check_add(c, SCHEMA_INVALID, "\"%.40s\" is not an RFC 3339 timestamp", s);
 }
 
 static void check_strings(struct check *c, json_object *v)
@@ -182,7 +182,7 @@ static void check_list_keys(struct check *c, const struct field *f, json_object 
 		json_object *other = decode_member(json_object_array_get_idx(v, j), f->list_key);
 
 		if (other && json_object_equal(key, other)) {
-			check_add(c, SCHEMA_DUPLICATE, "\"%.100s\" is there twice",
+			check_add(c, SCHEMA_DUPLICATE, "\"%.100s\" is listed twice",
 				  json_object_get_string(key));
 			return;
 		}

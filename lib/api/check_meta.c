@@ -31,8 +31,8 @@ static void check_name(struct check *c, json_object *meta)
 
 	if (!label_check_subdomain(s, (size_t)json_object_get_string_len(name)))
 		check_add_at(c, "name", SCHEMA_INVALID,
-			     "\"%.300s\" is not a name: lower case letters, digits, '-' and '.', "
-			     "at most %u, with a letter or digit at both ends of each part",
+			     "\"%.300s\" is not a valid name: must be a lowercase RFC 1123 "
+			     "subdomain of at most %u characters",
 			     s, SUBDOMAIN_MAX);
 }
 
@@ -52,7 +52,8 @@ static void check_namespace(struct check *c, json_object *meta, bool namespaced)
 	if (!is_text(ns))
 		check_add_at(c, "namespace", SCHEMA_TYPE, "must be a string");
 	else if (*json_object_get_string(ns) && !is_dns_label(json_object_get_string(ns)))
-		check_add_at(c, "namespace", SCHEMA_INVALID, "\"%.100s\" is not a name",
+		check_add_at(c, "namespace", SCHEMA_INVALID,
+			     "\"%.100s\" is not a valid namespace name",
 			     json_object_get_string(ns));
 }
 
@@ -92,10 +93,11 @@ static void check_annotations(struct check *c, json_object *annotations)
 			if (label_check_key(lower, &err))
 				continue;
 		}
-		check_add(c, SCHEMA_INVALID, "\"%.100s\" is not an annotation key", key);
+		check_add(c, SCHEMA_INVALID, "\"%.100s\" is not a valid annotation key", key);
 	}
 	if (size > ANNOTATIONS_MAX)
-		check_add(c, SCHEMA_TOO_LONG, "%zu bytes are more than %zu", size, ANNOTATIONS_MAX);
+		check_add(c, SCHEMA_TOO_LONG, "%zu bytes exceed the limit of %zu", size,
+			  ANNOTATIONS_MAX);
 }
 
 static void check_map_of(struct check *c, json_object *meta, const char *name,

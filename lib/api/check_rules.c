@@ -44,7 +44,7 @@ static void check_connect_time(struct check *c, json_object *json)
 	if (!duration_parse(json_object_get_string(v), &ns) || ns < SEC_NS || ns > 65535 * SEC_NS ||
 	    ns % SEC_NS != 0)
 		check_add_at(c, "spec.connectTime", SCHEMA_INVALID,
-			     "\"%.100s\" is not whole seconds from 1s to 65535s",
+			     "\"%.100s\" must be a whole number of seconds from 1s to 65535s",
 			     json_object_get_string(v));
 }
 

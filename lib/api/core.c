@@ -52,7 +52,7 @@ static bool service_port_number(struct decoder *d, json_object *value, void *bas
 	if (!decode_int(d, value, &v))
 		return false;
 	if (v < 0 || v > UINT16_MAX)
-		return decode_refuse(d, "%lld is not a port", (long long)v);
+		return decode_refuse(d, "%lld is not a valid port", (long long)v);
 	((struct service_port *)base)->port = (uint16_t)v;
 	return true;
 }
@@ -418,7 +418,7 @@ static bool secret_entries(struct decoder *d, json_object *value, bool plain, st
 	size_t n = (size_t)json_object_object_length(value), i = 0;
 
 	if (n > API_LIST_MAX)
-		return decode_refuse(d, "%zu entries are more than %u", n, API_LIST_MAX);
+		return decode_refuse(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
 	struct secret_item *items = arena_calloc(d->arena, n + secret->n_items, sizeof(*items));
 
 	json_object_object_foreach(value, key, v)

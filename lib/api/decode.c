@@ -141,12 +141,13 @@ const char *decode_borrow(struct decoder *d, json_object *value, size_t *length)
 	const char *s = json_object_get_string(value);
 
 	if (len > API_STRING_MAX && !d->any_content) {
-		decode_refuse(d, "text of %zu bytes is longer than %u", len, API_STRING_MAX);
+		decode_refuse(d, "string of %zu bytes exceeds the limit of %u", len,
+			      API_STRING_MAX);
 		return NULL;
 	}
 	if (memchr(s, '\0', len)) {
 		if (!d->any_content) {
-			decode_refuse(d, "text holds a NUL character");
+			decode_refuse(d, "string contains a NUL character");
 			return NULL;
 		}
 		s = replace_nul(d, s, &len);
@@ -167,7 +168,7 @@ const char *decode_string(struct decoder *d, json_object *value)
 bool decode_int(struct decoder *d, json_object *value, int64_t *out)
 {
 	if (!json_integer(value, out))
-		return decode_refuse_type(d, value, "an integer of 64 bits");
+		return decode_refuse_type(d, value, "a 64-bit integer");
 	return true;
 }
 
@@ -185,7 +186,7 @@ bool decode_list_size(struct decoder *d, json_object *value, size_t *n)
 		return decode_refuse_type(d, value, "a list");
 	*n = json_object_array_length(value);
 	if (*n > API_LIST_MAX && !d->any_content)
-		return decode_refuse(d, "%zu elements are more than %u", *n, API_LIST_MAX);
+		return decode_refuse(d, "%zu elements exceed the limit of %u", *n, API_LIST_MAX);
 	return true;
 }
 
@@ -204,7 +205,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 	size_t n = (size_t)json_object_object_length(value), i = 0;
 
 	if (n > API_LIST_MAX && !d->any_content)
-		return decode_refuse(d, "%zu entries are more than %u", n, API_LIST_MAX);
+		return decode_refuse(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
 	struct kv *items = arena_calloc(d->arena, n, sizeof(*items));
 
 	json_object_object_foreach(value, key, v)
@@ -236,7 +237,8 @@ bool decode_time(struct decoder *d, json_object *value, usec_t *out)
 		return true;
 	*out = 0; /* The API server also emits years outside 0000-9999. */
 	if (!d->any_content)
-		return decode_refuse(d, "not a time: \"%.40s\"", json_object_get_string(value));
+		return decode_refuse(d, "invalid RFC 3339 timestamp: \"%.40s\"",
+				     json_object_get_string(value));
 	return true;
 }
 
@@ -289,11 +291,11 @@ static bool decode_number(struct decoder *d, const struct field *f, json_object 
 	if ((f->flags & FF_MIN) && v < f->min)
 		return decode_refuse(d, "%" PRId64 " is less than %" PRId64, v, f->min);
 	if ((f->flags & FF_MAX) && v > f->max)
-		return decode_refuse(d, "%" PRId64 " is more than %" PRId64, v, f->max);
+		return decode_refuse(d, "%" PRId64 " is greater than %" PRId64, v, f->max);
 	if ((f->flags & FF_INT32) && (v < INT32_MIN || v > INT32_MAX))
-		return decode_refuse(d, "%" PRId64 " does not fit into 32 bits", v);
+		return decode_refuse(d, "%" PRId64 " does not fit in 32 bits", v);
 	if ((f->flags & FF_UINT32) && (v < 0 || v > UINT32_MAX))
-		return decode_refuse(d, "%" PRId64 " is not in 0..4294967295", v);
+		return decode_refuse(d, "%" PRId64 " must be between 0 and 4294967295", v);
 	*out = v;
 	return true;
 }
@@ -373,7 +375,7 @@ static bool decode_raw(struct decoder *d, json_object *value, const char **out)
 	size_t len = strlen(text);
 
 	if (len > API_STRING_MAX)
-		return decode_refuse(d, "value of %zu bytes is longer than %u", len,
+		return decode_refuse(d, "value of %zu bytes exceeds the limit of %u", len,
 				     API_STRING_MAX);
 	*out = arena_strndup(d->arena, text, len);
 	return true;

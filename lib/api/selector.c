@@ -150,7 +150,7 @@ bool label_check_key(const char *key, struct err *err)
 
 	if (slash && !label_check_subdomain(key, (size_t)(slash - key)))
 		return err_set(err,
-			       "label key \"%.300s\": the part before '/' must be a lower case DNS "
+			       "label key \"%.300s\": the part before '/' must be a lowercase DNS "
 			       "name of at most %u characters",
 			       key, SUBDOMAIN_MAX);
 	if (!is_label_name(name, strlen(name)))

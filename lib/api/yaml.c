@@ -57,7 +57,7 @@ static bool next(struct reader *r)
 		return true;
 	memset(&r->event, 0, sizeof(r->event));
 	return err_set(r->err, "line %zu: %s", r->parser.problem_mark.line + 1,
-		       r->parser.problem ? r->parser.problem : "cannot be read");
+		       r->parser.problem ? r->parser.problem : "invalid YAML");
 }
 
 static void anchors_clear(struct reader *r)
@@ -206,7 +206,7 @@ static bool read_key(struct reader *r, char **key, bool *merge)
 
 	*key = has_nul ? NULL : xstrdup(text);
 	json_object_put(value);
-	return *key || refuse(r, "a key holds a NUL");
+	return *key || refuse(r, "a key contains a NUL character");
 }
 
 /* Adds the entries of `from` that `map` lacks. */
@@ -262,7 +262,7 @@ static bool read_pair(struct reader *r, unsigned depth, struct json_object *map,
 	if (merge || (duplicate && !r->on_duplicate)) {
 		json_object_put(value);
 		return err_set(r->err, "line %zu: key \"%.100s\" is %s", line, key,
-			       merge ? "given twice or null" : "already set in this map");
+			       merge ? "duplicated or null" : "already set in this map");
 	}
 	if (duplicate)
 		r->on_duplicate(r->user, key, line);
@@ -377,7 +377,7 @@ static bool read_text(struct reader *r, const char *text, size_t len, yaml_docum
 	if (len > YAML_TEXT_MAX)
 		return err_set(r->err, "larger than %zu bytes", YAML_TEXT_MAX);
 	if (!yaml_parser_initialize(&r->parser))
-		return err_set(r->err, "cannot set up the YAML parser");
+		return err_set(r->err, "failed to initialize the YAML parser");
 	table_init(&r->anchors);
 	yaml_parser_set_input_string(&r->parser, (const unsigned char *)text, len);
 	ok = read_stream(r, fn, user);
@@ -422,7 +422,7 @@ struct json_object *yaml_parse_one(const char *text, size_t len, struct err *err
 		return NULL;
 	}
 	if (!value)
-		(void)err_set(err, "holds no document");
+		(void)err_set(err, "contains no YAML document");
 	return value;
 }
 
@@ -444,7 +444,7 @@ static bool stop(void *user, struct json_object *value, size_t line, struct err 
 	(void)user;
 	(void)value;
 	(void)line;
-	return err_set(err, "the first document is enough");
+	return err_set(err, "stopped after the first document");
 }
 
 size_t yaml_line_of(const char *text, size_t len, const char *path)

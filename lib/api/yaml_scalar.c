@@ -189,7 +189,7 @@ static bool number_json(const struct number *n, const struct yaml_scalar *s,
 		return true;
 	case KIND_FLOAT:
 		if (!isfinite(n->d))
-			return err_set(err, "%s is not a number that JSON has", s->text);
+			return err_set(err, "%s cannot be represented as a JSON number", s->text);
 		*out = json_double(n->d);
 		return true;
 	}

@@ -34,7 +34,7 @@ struct arena {
 /* arena_new_for() places its first block in the same allocation as the arena. */
 static struct block *first_block(struct arena *a)
 {
-	_Static_assert(sizeof(struct arena) % ALIGN == 0, "a block may follow it");
+	_Static_assert(sizeof(struct arena) % ALIGN == 0, "the first block must be aligned");
 	return (struct block *)(void *)(a + 1);
 }
 

@@ -52,7 +52,7 @@ static bool flag_set(const struct flags *flags, const struct flag *f, void *out,
 		return true;
 	case FLAG_BOOL:
 		return bool_parse(value, at) ||
-		       err_set(err, "--%s: \"%s\" is neither true nor false", f->name, value);
+		       err_set(err, "--%s: \"%s\" must be true or false", f->name, value);
 	case FLAG_NUMBER:
 		return number_parse(value, at) ||
 		       err_set(err, "--%s: \"%s\" must be an integer from 0 to 65535", f->name,

@@ -155,7 +155,7 @@ static void tell_dropped(void)
 	snprintf(lines, sizeof(lines), "%llu", (unsigned long long)(writer.dropped - writer.told));
 	writer.told = writer.dropped;
 	begin_line(&writer.waiting, LOG_WARN, __FILE__, __LINE__,
-		   "log lines were dropped: nothing read them");
+		   "dropped log lines because stdout was blocked");
 	add_pair(&writer.waiting, "lines", lines);
 	end_line(&writer.waiting);
 	atomic_fetch_add(&unwritten, writer.waiting.len - before);
@@ -242,8 +242,8 @@ void log_writer_start(void)
 	r = pthread_create(&thread, NULL, writer_main, NULL);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (r != 0) {
-		log_warn("a log that is not read can hold up this program: no thread to write it",
-			 "error", strerror(r), NULL);
+		log_warn("failed to start log writer thread, logging synchronously", "error",
+			 strerror(r), NULL);
 		return;
 	}
 	pthread_detach(thread);

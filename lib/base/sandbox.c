@@ -211,12 +211,12 @@ void sandbox_enter(void)
 	int r;
 
 	if (setrlimit(RLIMIT_CORE, &no_core) < 0)
-		log_warn("sandbox: core dumps stay on", "error", strerror(errno), NULL);
+		log_warn("sandbox: failed to disable core dumps", "error", strerror(errno), NULL);
 	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
-		log_warn("sandbox: other processes may read this one", "error", strerror(errno),
+		log_warn("sandbox: failed to disable ptrace access", "error", strerror(errno),
 			 NULL);
 	r = sandbox_filter();
 	if (r < 0)
-		log_warn("sandbox: no filter of system calls", "error", strerror(-r), NULL);
+		log_warn("sandbox: failed to install seccomp filter", "error", strerror(-r), NULL);
 #endif
 }

@@ -12,14 +12,15 @@ static bool in_range(struct build *b, const struct bfdprofile *p, const char *fi
 {
 	if (value == BFD_UNSET || (value >= min && value <= max))
 		return true;
-	return build_refuse(b, &p->obj, field, "%" PRId64 " is not in %" PRId64 "..%" PRId64, value,
-			    min, max);
+	return build_refuse(b, &p->obj, field,
+			    "%" PRId64 " must be between %" PRId64 " and %" PRId64, value, min,
+			    max);
 }
 
 static bool check_profile(struct build *b, const struct bfdprofile *p)
 {
 	if (table_find(&b->bfd_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name", "there is another BFDProfile %s",
+		return build_refuse(b, &p->obj, "metadata.name", "duplicate BFDProfile %s",
 				    p->obj.meta.name);
 	return in_range(b, p, "spec.detectMultiplier", p->detect_multiplier, 2, 255) &&
 	       in_range(b, p, "spec.receiveInterval", p->receive_interval, 10, 60000) &&

@@ -20,11 +20,11 @@ static bool check_lengths(struct build *b, const struct bgpadvertisement *in)
 				    "cannot be used with an aggregationLength other than 32 or an "
 				    "aggregationLengthV6 other than 128");
 	if (in->aggregation_length > 32)
-		return build_refuse(b, o, "spec.aggregationLength", "%" PRId64 " is more than 32",
-				    in->aggregation_length);
+		return build_refuse(b, o, "spec.aggregationLength",
+				    "%" PRId64 " is greater than 32", in->aggregation_length);
 	if (in->aggregation_length_v6 > 128)
 		return build_refuse(b, o, "spec.aggregationLengthV6",
-				    "%" PRId64 " is more than 128", in->aggregation_length_v6);
+				    "%" PRId64 " is greater than 128", in->aggregation_length_v6);
 	if (in->aggregation_length < 0)
 		return build_refuse_ours(b, o, "spec.aggregationLength",
 					 "%" PRId64 " is less than 1", in->aggregation_length);
@@ -95,7 +95,7 @@ static void warn_peers(struct build *b, const struct bgpadvertisement *in)
 		const char *name = in->peers.items[i];
 
 		if (!table_find(&b->known_peers, name))
-			build_warn(b, &in->obj, "spec.peers", "there is no BGPPeer %s", name);
+			build_warn(b, &in->obj, "spec.peers", "BGPPeer %s not found", name);
 	}
 }
 

@@ -71,7 +71,7 @@ static bool check_aliases(struct build *b, const struct community *c)
 		struct community_value v;
 
 		if (table_find(&b->aliases, a->name) || table_set(&own, a->name, b))
-			ok = build_refuse(b, &c->obj, field, "the name \"%s\" is defined already",
+			ok = build_refuse(b, &c->obj, field, "the name \"%s\" is already defined",
 					  a->name);
 		else if (!config_parse_community(a->value, &v))
 			ok = build_refuse(b, &c->obj, field,
@@ -128,10 +128,9 @@ static bool refuse_community(struct build *b, const struct bgpadvertisement *in,
 	if (parts == 2 || parts == 4 || b->opt->ignore_references)
 		return build_refuse(b, &in->obj, field,
 				    "\"%s\" is not a community (a:b or large:a:b:c)", text);
-	return build_refuse_transient(b, &in->obj, field,
-				      "\"%s\" is neither a community nor a name that a Community "
-				      "defines",
-				      text);
+	return build_refuse_transient(
+		b, &in->obj, field,
+		"\"%s\" is neither a community nor an alias defined in a Community resource", text);
 }
 
 bool build_communities_of(struct build *b, const struct bgpadvertisement *in,

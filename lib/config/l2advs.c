@@ -22,7 +22,7 @@ static bool check_preferred(struct build *b, const struct l2advertisement *in)
 		const char *field = arena_printf(b->scratch, "spec.preferredNodeSelectors[%zu]", i);
 
 		if (in->preferred[i].weight < 1 || in->preferred[i].weight > 100)
-			return build_refuse(b, &in->obj, field, "weight is not in 1..100");
+			return build_refuse(b, &in->obj, field, "weight must be between 1 and 100");
 		if (!selector_check(&in->preferred[i].preference, &err))
 			return build_refuse(b, &in->obj, field, "%s", err.msg);
 	}

@@ -117,7 +117,7 @@ static void check_pool(struct build *b, struct memory *m, struct pool_work *p, u
 			continue;
 		adv->bad = true;
 		build_refuse(b, &adv->in->obj, "spec.localPref",
-			     "%u contradicts %u of BGPAdvertisement %s for the same routes of "
+			     "%u conflicts with %u in BGPAdvertisement %s for the same routes of "
 			     "IPAddressPool %s",
 			     adv->out->local_pref, other->out->local_pref, other->out->name,
 			     p->out->name);

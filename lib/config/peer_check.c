@@ -47,13 +47,13 @@ static bool check_asns(const struct config_peer *p, struct config_fault *fault)
 		return refuse(fault, "spec.peerASN", "peerASN or dynamicASN is required");
 	if (p->peer_asn != 0 && dynamic)
 		return refuse(fault, "spec.dynamicASN",
-			      "peerASN and dynamicASN exclude each other");
+			      "peerASN and dynamicASN are mutually exclusive");
 	if (dynamic && strcmp(p->dynamic_asn, "internal") != 0 &&
 	    strcmp(p->dynamic_asn, "external") != 0)
 		return refuse(fault, "spec.dynamicASN", "must be internal or external");
 	if (p->peer_asn == p->my_asn && p->ebgp_multihop)
 		return refuse(fault, "spec.ebgpMultiHop",
-			      "cannot be used where peerASN equals myASN");
+			      "cannot be used with iBGP (peerASN equals myASN)");
 	return true;
 }
 
@@ -66,18 +66,17 @@ static bool check_addresses(const struct config_peer *p, struct config_fault *fa
 		return refuse(fault, "spec.peerAddress", "peerAddress or interface is required");
 	if (*peer && is_set(p->interface))
 		return refuse(fault, "spec.interface",
-			      "peerAddress and interface exclude each other");
+			      "peerAddress and interface are mutually exclusive");
 	if (p->address.family == IP_V6 && ip_is_link_local(&p->address))
 		return refuse_ours(fault, "spec.peerAddress",
-				   "%s is link-local: replace it by spec.interface", peer);
+				   "%s is link-local; use spec.interface instead", peer);
 	if (p->source_address.family != IP_NONE && *peer &&
 	    p->source_address.family != p->address.family)
 		return refuse_ours(fault, "spec.sourceAddress",
-				   "%s is of another address family than peerAddress %s",
+				   "%s is not in the same address family as peerAddress %s",
 				   ip_format(&p->source_address, source), peer);
 	if (p->router_id.family == IP_V6)
-		return refuse_ours(fault, "spec.routerID",
-				   "a BGP identifier is an IPv4 address, not %s",
+		return refuse_ours(fault, "spec.routerID", "must be an IPv4 address, not %s",
 				   ip_format(&p->router_id, source));
 	return true;
 }
@@ -89,7 +88,7 @@ static bool check_timers(const struct config_peer *p, struct config_fault *fault
 	if (p->connect_ns != DURATION_UNSET &&
 	    (p->connect_ns < SEC_NS || p->connect_ns > HOLD_MAX_NS || p->connect_ns % SEC_NS != 0))
 		return refuse_ours(fault, "spec.connectTime",
-				   "must be whole seconds from 1s to 65535s");
+				   "must be a whole number of seconds from 1s to 65535s");
 	if (p->hold_ns == DURATION_UNSET)
 		return true;
 	if (hold_s != 0 && hold_s < 3)
@@ -109,12 +108,11 @@ static bool check_password(const struct config_peer *p, struct config_fault *fau
 	if (!p->password || strlen(p->password) <= CONFIG_PASSWORD_MAX)
 		return true;
 	if (p->password_from_secret)
-		return refuse_ours(fault, "spec.passwordSecret",
-				   "the password in Secret %s has more than %d octets, the most "
-				   "that TCP MD5 takes",
-				   p->secret_name, CONFIG_PASSWORD_MAX);
-	return refuse_ours(fault, "spec.password",
-			   "has more than %d octets, the most that TCP MD5 takes",
+		return refuse_ours(
+			fault, "spec.passwordSecret",
+			"the password in Secret %s exceeds the TCP MD5 limit of %d bytes",
+			p->secret_name, CONFIG_PASSWORD_MAX);
+	return refuse_ours(fault, "spec.password", "exceeds the TCP MD5 limit of %d bytes",
 			   CONFIG_PASSWORD_MAX);
 }
 

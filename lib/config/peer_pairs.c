@@ -21,20 +21,19 @@ static bool check_pair(struct build *b, const struct bgppeer *old, const struct 
 	bool same_vrf = strcmp(old->vrf, p->vrf) == 0;
 
 	if (strcmp(old->router_id, p->router_id) != 0)
-		return build_refuse(
-			b, &p->obj, "spec.routerID",
-			"differs from that of BGPPeer %s, which runs on the same nodes; "
-			"frr-k8s needs them equal",
-			old->obj.meta.name);
+		return build_refuse(b, &p->obj, "spec.routerID",
+				    "differs from that of BGPPeer %s, which runs on the same "
+				    "nodes; frr-k8s requires the same value",
+				    old->obj.meta.name);
 	if (same_vrf && strcmp(neighbour(old), neighbour(p)) == 0)
 		return build_refuse(b, &p->obj, "spec.peerAddress",
 				    "BGPPeer %s has a session with %s on the same nodes; frr-k8s "
-				    "allows one",
+				    "allows only one session per neighbor",
 				    old->obj.meta.name, neighbour(p));
 	if (same_vrf && old->my_asn != p->my_asn)
 		return build_refuse(b, &p->obj, "spec.myASN",
 				    "differs from that of BGPPeer %s, which runs on the same nodes "
-				    "in the same VRF; frr-k8s needs them equal",
+				    "in the same VRF; frr-k8s requires the same value",
 				    old->obj.meta.name);
 	return true;
 }

@@ -77,7 +77,7 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 	const struct secret *secret = find_secret(b, name);
 
 	if (!secret)
-		return build_refuse_transient(b, &p->obj, field, "there is no Secret %s", name);
+		return build_refuse_transient(b, &p->obj, field, "Secret %s not found", name);
 	if (strcmp(secret->type, "kubernetes.io/basic-auth") != 0)
 		return build_refuse(b, &p->obj, field,
 				    "Secret %s is of type %s, not kubernetes.io/basic-auth", name,
@@ -89,7 +89,8 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 			continue;
 		if (memchr(item->value, '\0', item->len))
 			return build_refuse_ours(b, &p->obj, field,
-						 "the password in Secret %s has a NUL octet", name);
+						 "the password in Secret %s contains a NUL byte",
+						 name);
 		out->password = copy_password(b, p, field, (const char *)item->value);
 		out->password_from_secret = true;
 		return check_values(b, p, out);
@@ -105,12 +106,12 @@ static bool check_references(struct build *b, const struct bgppeer *p, struct co
 		return true;
 	if (*p->password && *p->password_secret_name)
 		return build_refuse(b, &p->obj, "spec.passwordSecret",
-				    "password and passwordSecret exclude each other");
+				    "password and passwordSecret are mutually exclusive");
 	if (*p->password_secret_name && !b->opt->secret_passthrough && !check_secret(b, p, out))
 		return false;
 	if (*p->bfd_profile && !table_find(&b->bfd_names, p->bfd_profile))
 		return build_refuse_transient(b, &p->obj, "spec.bfdProfile",
-					      "there is no BFDProfile %s", p->bfd_profile);
+					      "BFDProfile %s not found", p->bfd_profile);
 	return true;
 }
 
@@ -133,7 +134,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 		.dual_stack = p->dual_stack,
 	};
 	if (table_find(&b->peer_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name", "there is another BGPPeer %s",
+		return build_refuse(b, &p->obj, "metadata.name", "duplicate BGPPeer %s",
 				    p->obj.meta.name);
 	derive_timers(p, out);
 	if (!parse_addresses(b, p, out) || !check_values(b, p, out) ||

@@ -62,8 +62,8 @@ static bool build_pool(struct build *b, struct pool_work *w)
 	if (!*p->obj.meta.name)
 		return build_refuse(b, &p->obj, "metadata.name", "is required");
 	if (table_find(&b->pool_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name",
-				    "there is another IPAddressPool %s", p->obj.meta.name);
+		return build_refuse(b, &p->obj, "metadata.name", "duplicate IPAddressPool %s",
+				    p->obj.meta.name);
 	return build_ranges(b, w) && build_allocation(b, p, w->out);
 }
 
@@ -129,7 +129,7 @@ void pools_select(struct build *b, const struct api_object *obj, const struct st
 			fn(b, p, user);
 		else if (!b->opt->ignore_references &&
 			 !table_find(&b->known_pools, sorted.items[i]))
-			build_warn(b, obj, "spec.ipAddressPools", "there is no IPAddressPool %s",
+			build_warn(b, obj, "spec.ipAddressPools", "IPAddressPool %s not found",
 				   sorted.items[i]);
 	}
 	if (all || selectors->n > 0)

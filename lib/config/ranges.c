@@ -31,14 +31,13 @@ static bool parse_range(const char *text, struct ip_range *r, struct err *err)
 	const char *dash = strchr(text, '-');
 
 	if (!parse_bound(text, (size_t)(dash - text), &r->first))
-		return err_set(err, "\"%.*s\" starts with no IP address", SHOWN, text);
+		return err_set(err, "\"%.*s\" has an invalid start IP", SHOWN, text);
 	if (!parse_bound(dash + 1, strlen(dash + 1), &r->last))
-		return err_set(err, "\"%.*s\" ends with no IP address", SHOWN, text);
+		return err_set(err, "\"%.*s\" has an invalid end IP", SHOWN, text);
 	if (r->first.family != r->last.family)
-		return err_set(err, "\"%.*s\" goes from one address family to the other", SHOWN,
-			       text);
+		return err_set(err, "\"%.*s\" mixes IPv4 and IPv6", SHOWN, text);
 	if (ip_cmp(&r->first, &r->last) > 0)
-		return err_set(err, "\"%.*s\" starts behind its end", SHOWN, text);
+		return err_set(err, "\"%.*s\" has a start IP greater than its end IP", SHOWN, text);
 	return true;
 }
 
@@ -68,7 +67,7 @@ static bool parse_cidr(const char *text, struct ip_range *r, struct err *err)
 			return err_set(err, "\"%.*s\" is an IPv4-mapped prefix; write it as IPv4",
 				       SHOWN, text);
 	}
-	return err_set(err, "\"%.*s\" is neither a CIDR nor a range of addresses", SHOWN, text);
+	return err_set(err, "\"%.*s\" is neither a CIDR nor an IP range", SHOWN, text);
 }
 
 static bool parse_entry(const char *text, struct ip_range *r, struct err *err)
@@ -158,11 +157,12 @@ static void warn_range(struct build *b, const struct pool_work *p, const char *f
 	struct ip ip;
 
 	if (widest.len == 0)
-		build_warn(b, &p->in->obj, field, "\"%s\" is every address there is", r->text);
+		build_warn(b, &p->in->obj, field, "\"%s\" covers the entire address space",
+			   r->text);
 	else if (slash && ip_parse_n(r->text, (size_t)(slash - r->text), &ip) &&
 		 !ip_eq(&ip, &r->range.first))
-		build_warn(b, &p->in->obj, field, "\"%s\" means %s", r->text,
-			   prefix_format(&widest, buf));
+		build_warn(b, &p->in->obj, field, "\"%s\" has host bits set and is treated as %s",
+			   r->text, prefix_format(&widest, buf));
 }
 
 bool build_ranges(struct build *b, struct pool_work *p)

@@ -92,7 +92,7 @@ bool speaker_setting_parse(const struct speaker_setting *s, const char *text, in
 	if (ok)
 		return true;
 	speaker_setting_range(s, &range);
-	return err_set(err, "\"%.100s\" is not %s", text, buf_str(&range));
+	return err_set(err, "\"%.100s\" is invalid; allowed values: %s", text, buf_str(&range));
 }
 
 char *speaker_setting_text(const char *json)
@@ -108,7 +108,7 @@ bool speaker_settings_check(const int64_t values[SPEAKER_SETTINGS_N], enum speak
 {
 	*bad = SETTING_UPLINK;
 	if (values[SETTING_UPLINK] > 0 && values[SETTING_HEARTBEAT_PORT] == 0)
-		return err_set(err, "needs the heartbeats: by them the other speakers learn that a "
-				    "gateway does not answer");
+		return err_set(err, "requires heartbeats, which report an unreachable gateway to "
+				    "the other speakers");
 	return true;
 }

@@ -48,17 +48,17 @@ static char *object_key(struct kube_watch *w, struct json_object *object)
 	const char *why = NULL;
 
 	if (!json_object_is_type(object, json_type_object))
-		why = "an item that is not an object";
+		why = "item is not an object";
 	else if (!json_object_is_type(kube_json_get(object, "metadata"), json_type_object))
-		why = "an object without metadata";
+		why = "object has no metadata";
 	else if (!name[0])
-		why = "an object whose metadata.name is missing or not a string";
+		why = "metadata.name is missing or not a string";
 	else if (strlen(name) > NAME_MAX_LEN || strlen(ns) > NAME_MAX_LEN)
-		why = "an object whose metadata.name or metadata.namespace is too long";
+		why = "metadata.name or metadata.namespace is too long";
 	else if (strchr(name, '/') || strchr(ns, '/'))
-		why = "an object whose metadata.name or metadata.namespace holds a slash";
+		why = "metadata.name or metadata.namespace contains a slash";
 	else if (r->namespaced && !ns[0])
-		why = "an object whose metadata.namespace is missing or not a string";
+		why = "metadata.namespace is missing or not a string";
 	if (why) {
 		kube_watch_problem(w, KUBE_WATCH_WARN, name, why);
 		return NULL;
@@ -230,7 +230,7 @@ static bool apply_event(struct kube_watch *w, struct json_object *event, struct 
 	} else if (strcmp(type, "DELETED") == 0) {
 		del(w, item_of(object));
 	} else if (strcmp(type, "BOOKMARK") != 0) {
-		what = xasprintf("a watch event of unknown type \"%.40s\"", type);
+		what = xasprintf("watch event has unknown type \"%.40s\"", type);
 		kube_watch_problem(w, KUBE_WATCH_WARN, kube_meta_str(object, "name"), what);
 		return true;
 	}
@@ -257,14 +257,13 @@ size_t kube_watch_take_event(void *user, const uint8_t *data, size_t len, struct
 		return 0;
 	size = (size_t)data[0] << 24 | (size_t)data[1] << 16 | (size_t)data[2] << 8 | data[3];
 	if (size > w->frame.max) {
-		err_set(err, "an event of more than %zu bytes", w->frame.max);
+		err_set(err, "watch event exceeds %zu bytes", w->frame.max);
 		return PB_BAD;
 	}
 	if (len < 4 + size)
 		return 0;
 	event = pb_event_parse(kube_watch_message(w), data + 4, size);
-	ok = event ? apply_event(w, event, err)
-		   : err_set(err, "a watch event that is malformed protobuf");
+	ok = event ? apply_event(w, event, err) : err_set(err, "watch event is malformed protobuf");
 	json_object_put(event);
 	return ok ? 4 + size : PB_BAD;
 }
@@ -279,7 +278,7 @@ bool kube_watch_apply_line(struct kube_watch *w, const char *line, size_t len, s
 	e = json_tokener_get_error(w->tokener);
 	if (e != json_tokener_success || !json_object_is_type(event, json_type_object)) {
 		json_object_put(event);
-		return err_set(err, "a watch event that is not JSON: %s",
+		return err_set(err, "watch event is not JSON: %s",
 			       e == json_tokener_success ? "not an object"
 							 : json_tokener_error_desc(e));
 	}

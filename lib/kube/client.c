@@ -163,7 +163,7 @@ static void explain(const struct kube_call *call, const struct http_end *end,
 	const char *error = end->error;
 
 	if (!error && success && !body && !call->any_body)
-		error = "the answer is not JSON";
+		error = "the response is not JSON";
 	if (!error && success)
 		return;
 	kube_failure_format(&(struct kube_failure){.verb = call->verb,

@@ -81,7 +81,7 @@ static struct kube_config *load_files(const char *list, bool single, const char 
 			 : files_add_list(&files, list, err);
 
 	if (ok && files.n == 0)
-		ok = err_set(err, "KUBECONFIG names no file that exists: %s", list);
+		ok = err_set(err, "none of the files in KUBECONFIG exists: %s", list);
 	if (ok)
 		c = kubeconfig_build(files.items, files.n, context, err);
 	if (c)
@@ -133,8 +133,8 @@ struct kube_config *kube_config_load(const struct kube_config_options *o, struct
 	if (access(path, F_OK) == 0)
 		return load_files(path, true, o->context, err);
 	(void)err_set(err,
-		      "no cluster is configured: give --kubeconfig, set KUBECONFIG, or run in a "
-		      "pod (there is no %s)",
+		      "no cluster is configured: pass --kubeconfig, set KUBECONFIG, or run in a "
+		      "pod (%s not found)",
 		      path);
 	return NULL;
 }

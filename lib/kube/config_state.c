@@ -140,7 +140,7 @@ void config_state_deleted(struct config_state *s)
 struct keep_spec config_state_keep_spec(struct config_state *s)
 {
 	return (struct keep_spec){
-		.problem = "cannot write the ConfigurationState",
+		.problem = "failed to write ConfigurationState",
 		.next = next,
 		.done = done,
 		.user = s,

@@ -180,12 +180,12 @@ static void on_written(void *user, const struct kube_result *result)
 	} else if (may_retry(j, result)) {
 		job_wait(j, clock_now() + (RETRY_DELAY << j->tries) + result->retry_after);
 	} else if (ns_is_going(result)) {
-		log_debug("kube: event not written, its namespace goes", "object", e->name,
+		log_debug("kube: dropped Event in terminating namespace", "object", e->name,
 			  "reason", e->reason, NULL);
 		job_end(j);
 	} else {
-		log_warn("kube: event not written", "object", e->name, "reason", e->reason, "error",
-			 result->message, NULL);
+		log_warn("kube: failed to write Event", "object", e->name, "reason", e->reason,
+			 "error", result->message, NULL);
 		job_end(j);
 	}
 	pump(r);
@@ -288,8 +288,8 @@ void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object
 
 	if (r->n_waiting >= WAITING_MAX) {
 		if (log_limit_ok(&r->full, now, 60 * USEC_PER_SEC, 1, &suppressed))
-			log_warn("kube: too many events wait to be written", "dropped",
-				 log_int(suppressed + 1), NULL);
+			log_warn("kube: Event queue is full", "dropped", log_int(suppressed + 1),
+				 NULL);
 		return;
 	}
 	e = kube_correlate_add(r->correlate, now, clock_wall(), object, type, reason, message);

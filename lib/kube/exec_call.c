@@ -73,7 +73,8 @@ static void explain(const struct exec_call *x, const struct http_end *end,
 									: KUBE_STATUS_TEXT_MAX),
 				buf_str(&o->err));
 	} else if (x->status == 101 || x->status == 0) {
-		why = xstrdup(end->error ? end->error : "the connection ended before the program");
+		why = xstrdup(end->error ? end->error
+					 : "the connection closed before the command exited");
 	}
 	f.error = why;
 	kube_failure_format(&f, out);

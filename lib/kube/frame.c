@@ -51,8 +51,8 @@ static bool refuse_long(struct kube_frame *f, const char *more, size_t len, stru
 		while (name + name_len < f->rest.data + n && name[name_len] != '"')
 			name_len++;
 	}
-	return err_set(err, "an event of more than %zu bytes, for the object named \"%.*s\"",
-		       f->max, (int)name_len, name ? name : "");
+	return err_set(err, "watch event exceeds %zu bytes for object \"%.*s\"", f->max,
+		       (int)name_len, name ? name : "");
 }
 
 bool kube_frame_recv(struct kube_frame *f, const void *data, size_t len, kube_line_fn on_line,

@@ -345,7 +345,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *user)
 	if (c->req.on_data) {
 		if (c->req.on_data(c->req.user, data, len))
 			return len;
-		c->refusal = "refused by the reader";
+		c->refusal = "the response handler aborted the request";
 		return CURL_WRITEFUNC_ERROR;
 	}
 	if (c->body.len + len > HTTP_BODY_MAX) {
@@ -676,12 +676,12 @@ static void call_launch(struct http_call *c)
 	set_transport(c);
 	set_request(c);
 	if (!set_url(c, c->req.url)) {
-		call_fail(c, "not a URL that can be used");
+		call_fail(c, "invalid URL");
 		return;
 	}
 	set_headers(c);
 	if (curl_multi_add_handle(p->multi, c->easy) != CURLM_OK) {
-		call_fail(c, "libcurl does not take the request");
+		call_fail(c, "libcurl failed to start the request");
 		return;
 	}
 	c->pool = p;
@@ -872,7 +872,7 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 	/* Writing to a closed connection must not kill the process. */
 	signal(SIGPIPE, SIG_IGN);
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-		(void)err_set(err, "libcurl cannot be set up");
+		(void)err_set(err, "failed to initialize libcurl");
 		return NULL;
 	}
 	h = xcalloc(1, sizeof(*h));

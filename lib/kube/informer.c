@@ -178,11 +178,11 @@ static void on_problem(void *user, enum kube_watch_level level, const char *key,
 	struct kube_informer *i = user;
 
 	if (key[0])
-		log_write(levels[level], __FILE__, __LINE__, "kube: object cannot be used",
+		log_write(levels[level], __FILE__, __LINE__, "kube: ignoring invalid object",
 			  "resource", i->plural, "object", key, "error", what, NULL);
 	else
-		log_write(levels[level], __FILE__, __LINE__, "kube: watch", "resource", i->plural,
-			  "state", what, NULL);
+		log_write(levels[level], __FILE__, __LINE__, "kube: watch status", "resource",
+			  i->plural, "state", what, NULL);
 }
 
 struct kube_informer *kube_informer_new(struct kube_client *c,

@@ -75,7 +75,7 @@ static bool get_str(const struct entry *e, const char *field, char **out, struct
 	if (!json_object_is_type(value, json_type_string))
 		return entry_err(err, e, field, "not a string");
 	if (strlen(json_object_get_string(value)) != (size_t)json_object_get_string_len(value))
-		return entry_err(err, e, field, "holds a NUL");
+		return entry_err(err, e, field, "contains a NUL character");
 	if (json_object_get_string_len(value) > 0)
 		*out = xstrdup(json_object_get_string(value));
 	return true;
@@ -127,7 +127,7 @@ static bool get_data(const struct entry *e, const char *field, char **out, struc
 	if (!get_str(e, field, &text, err))
 		return false;
 	*out = text ? decode_pem(text) : NULL;
-	return !text || *out || entry_err(err, e, field, "not the base64 of a PEM text");
+	return !text || *out || entry_err(err, e, field, "not base64-encoded PEM data");
 }
 
 /* Reads a field and its "-data" variant. Inline data takes precedence, as in kubectl. */
@@ -179,7 +179,7 @@ static bool check_user(const struct kube_config *c, const struct entry *e, struc
 {
 	if ((c->cert_file || c->cert_data) != (c->key_file || c->key_data))
 		return entry_err(err, e, "client-certificate",
-				 "a certificate and its key are needed together");
+				 "the certificate and key must be set together");
 	if (c->password && !c->username)
 		return entry_err(err, e, "password", "needs a username");
 	return true;
@@ -195,7 +195,7 @@ static bool read_plugin(struct kube_config *c, const struct entry *e, struct err
 		return true;
 	if (!json_object_is_type(exec.value, json_type_object) ||
 	    !*kube_json_str(exec.value, "command"))
-		return entry_err(err, e, "exec", "names no command");
+		return entry_err(err, e, "exec", "command is required");
 	c->plugin_spec = xstrdup(json_object_to_json_string(exec.value));
 	return strchr(kube_json_str(exec.value, "command"), '/')
 		       ? get_path(&exec, "command", &c->plugin, err)
@@ -241,7 +241,7 @@ static bool add_header(struct buf *out, const struct entry *e, const char *field
 		unsigned char c = (unsigned char)json_object_get_string(value)[i];
 
 		if (c < ' ' || c == 0x7f)
-			return entry_err(err, e, field, "holds a control character");
+			return entry_err(err, e, field, "contains a control character");
 		buf_add_char(out, (char)c);
 	}
 	buf_add_char(out, '\n');
@@ -268,7 +268,8 @@ static bool build_impersonation(struct buf *out, const struct entry *e, struct e
 			   *extra = kube_json_get(e->value, "as-user-extra");
 
 	if (!user && (uid || groups || extra))
-		return entry_err(err, e, "as", "missing: a group or uid needs a user");
+		return entry_err(err, e, "as",
+				 "required to impersonate a group, UID or extra field");
 	if ((user && !add_header(out, e, "as", "Impersonate-User", "", user, err)) ||
 	    (uid && !add_header(out, e, "as-uid", "Impersonate-Uid", "", uid, err)) ||
 	    (groups && !add_headers(out, e, "as-groups", "Impersonate-Group", "", groups, err)))
@@ -380,7 +381,7 @@ struct kube_config *kubeconfig_build(const struct kubeconfig_file *files, size_t
 	if (!context || !context[0])
 		context = current_context(files, n);
 	if (!context) {
-		(void)err_set(err, "no current-context is set, and none was asked for");
+		(void)err_set(err, "no current-context is set and no context was specified");
 		return NULL;
 	}
 	c = xcalloc(1, sizeof(*c));

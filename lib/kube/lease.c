@@ -39,7 +39,7 @@ static void keep_error(struct kube_lease *l, const char *error)
 	if (strcmp(error, l->last_error ? l->last_error : "") == 0)
 		return;
 	if (error[0])
-		log_warn("kube: lease", "lease", l->spec.name, "error", error, NULL);
+		log_warn("kube: lease request failed", "lease", l->spec.name, "error", error, NULL);
 	free(l->last_error);
 	l->last_error = xstrdup(error);
 }
@@ -76,7 +76,7 @@ static void tell_holder(struct kube_lease *l)
 		return;
 	free(l->told_holder);
 	l->told_holder = xstrdup(holder);
-	log_info("kube: lease is held", "lease", l->spec.name, "holder", holder, NULL);
+	log_info("kube: lease holder changed", "lease", l->spec.name, "holder", holder, NULL);
 	if (l->spec.on_leader)
 		l->spec.on_leader(l->spec.user, l->told_holder);
 }

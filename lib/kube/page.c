@@ -67,7 +67,7 @@ static bool refuse(const struct kube_page *p, const char *what, struct err *err)
 {
 	if (p->state >= ST_FIRST_ITEM && p->state <= ST_ITEM_COMMA)
 		return err_set(err, "item %zu of the list: %s", p->n_items, what);
-	return err_set(err, "the list's \"%.60s\": %s", buf_str(&p->key), what);
+	return err_set(err, "list field \"%.60s\": %s", buf_str(&p->key), what);
 }
 
 static void keep_meta(struct kube_page *p, struct json_object *meta)
@@ -227,7 +227,7 @@ static bool step(struct kube_page *p, char c, bool *consumed, struct err *err)
 		return true;
 	}
 	if (p->state == ST_KEY && c != '"')
-		return refuse(p, "no key follows", err);
+		return refuse(p, "expected an object key", err);
 	for (size_t i = 0; i < 2; i++) {
 		const struct rule *r = &rules[p->state][i];
 
@@ -237,7 +237,7 @@ static bool step(struct kube_page *p, char c, bool *consumed, struct err *err)
 		p->state = r->next;
 		return true;
 	}
-	return refuse(p, "not the JSON of a list", err);
+	return refuse(p, "invalid JSON syntax", err);
 }
 
 /* ---- protobuf ---- */
@@ -361,9 +361,9 @@ bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item
 bool kube_page_end(const struct kube_page *p, struct err *err)
 {
 	if (p->state != ST_END && (p->state != ST_PB_TAIL || p->item.len > 0))
-		return err_set(err, "the list ends within its text, after %zu items", p->n_items);
+		return err_set(err, "the list is truncated after %zu items", p->n_items);
 	if (!p->has_items)
-		return err_set(err, "the answer has no items: it is not a list");
+		return err_set(err, "the response is not a list: no items field");
 	if (!p->resource_version || !p->resource_version[0])
 		return err_set(err, "the list has no metadata.resourceVersion");
 	return true;

@@ -87,7 +87,7 @@ static void set_error(struct kube_watch *w, const char *error)
 	if (error) {
 		kube_watch_problem(w, KUBE_WATCH_WARN, "", error);
 	} else {
-		_cleanup_free_ char *text = xasprintf("%s: up to date again", r->plural);
+		_cleanup_free_ char *text = xasprintf("%s: watch recovered", r->plural);
 
 		kube_watch_problem(w, KUBE_WATCH_INFO, "", text);
 	}
@@ -295,7 +295,7 @@ static void stream_ended(struct kube_watch *w, usec_t now, const char *error)
 	if (settled && !error && !w->refusal.msg[0])
 		enter(w, KUBE_WATCH_STREAM, now);
 	else if (w->status == 200 && !error && !w->refusal.msg[0])
-		fail(w, now, "the server ended the stream early");
+		fail(w, now, "the server closed the stream early");
 	else
 		fail(w, now, error);
 	if (list)
@@ -408,7 +408,7 @@ void kube_watch_recv_asked(struct kube_watch *w, usec_t now, const struct kube_a
 	forget_question(w);
 	w->last_byte = now;
 	if (answer->error) {
-		(void)err_set(&w->refusal, "no data, and the server does not answer: %s",
+		(void)err_set(&w->refusal, "no data received and the probe request failed: %s",
 			      answer->error);
 		give_up(w, now);
 		return;
@@ -417,7 +417,7 @@ void kube_watch_recv_asked(struct kube_watch *w, usec_t now, const struct kube_a
 	case MISSED_NOTHING:
 		break;
 	case MISSED_EVENTS:
-		(void)err_set(&w->refusal, "the connection brings no events any more");
+		(void)err_set(&w->refusal, "the watch has stalled and is missing events");
 		give_up(w, now);
 		break;
 	case MISSED_UNKNOWN:
@@ -469,7 +469,7 @@ void kube_watch_tick(struct kube_watch *w, usec_t now)
 	} else if (w->state == KUBE_WATCH_WAIT) {
 		enter(w, w->must_list ? KUBE_WATCH_LIST : KUBE_WATCH_STREAM, now);
 	} else if (!is_streaming(w)) {
-		(void)err_set(&w->refusal, "no data for %d s, the connection is given up",
+		(void)err_set(&w->refusal, "no data for %d s, closing the connection",
 			      (int)(KUBE_LIST_SILENCE / USEC_PER_SEC));
 		give_up(w, now);
 	} else if (w->asked) {

@@ -53,7 +53,8 @@ static void certdir_use(struct serve_certdir *d)
 				  d->key.len, &err))
 		log_info("serve: certificate loaded", "dir", d->dir, NULL);
 	else
-		log_error("serve: certificate refused", "dir", d->dir, "error", err.msg, NULL);
+		log_error("serve: failed to load certificate", "dir", d->dir, "error", err.msg,
+			  NULL);
 }
 
 static void certdir_look(struct serve_certdir *d)

@@ -220,7 +220,7 @@ static void conn_new(struct serve *s, int fd, struct turn_source *source)
 
 	/* Send small responses immediately. The deadlines detect dead clients. */
 	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) < 0)
-		log_debug("serve: TCP_NODELAY", "error", strerror(errno), NULL);
+		log_debug("serve: failed to set TCP_NODELAY", "error", strerror(errno), NULL);
 	c->serve = s;
 	c->source = source;
 	c->fd = fd;
@@ -304,8 +304,8 @@ static void on_accept(struct ev_loop *loop, struct ev_io *io, int events)
 		if (fd < 0) {
 			if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
 			    errno == ENOMEM) {
-				log_limited(LOG_WARN, "serve: cannot accept", "listener", s->name,
-					    "error", strerror(errno), NULL);
+				log_limited(LOG_WARN, "serve: failed to accept connection",
+					    "listener", s->name, "error", strerror(errno), NULL);
 				accept_pause(s);
 			}
 			break;

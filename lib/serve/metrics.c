@@ -68,7 +68,7 @@ static void answer(struct serve_metrics *m, struct serve_request *r, int status)
 		serve_reply_text(r, 403, "Authorization denied for /metrics\n");
 		return;
 	default:
-		serve_reply_text(r, 503, "the API server cannot be asked\n");
+		serve_reply_text(r, 503, "Unable to verify the token with the API server\n");
 		return;
 	}
 }

@@ -27,8 +27,8 @@ static const struct {
 	{400, "bad request\n"},
 	{404, "not found\n"},
 	{405, "method not allowed\n"},
-	{408, "the request took too long\n"},
-	{411, "a body needs a Content-Length\n"},
+	{408, "request timeout\n"},
+	{411, "Content-Length is required\n"},
 	{413, "the body is too large\n"},
 	{415, "the body must be application/json\n"},
 };

@@ -73,7 +73,7 @@ static bool curves_add(struct buf *list, const char *text, struct err *err)
 		if (curves_known[i].id != id)
 			continue;
 		if (curves_known[i].name && !list_add(list, curves_known[i].name))
-			return err_set(err, "--tls-curve-preferences: %ld is there twice", id);
+			return err_set(err, "--tls-curve-preferences: %ld is listed twice", id);
 		return true;
 	}
 	return err_set(err, "--tls-curve-preferences: unknown curve %ld", id);
@@ -105,7 +105,7 @@ static bool parse_version(int *version, const char *text, struct err *err)
 		*version = TLS1_2_VERSION;
 	else
 		return err_set(err,
-			       "--tls-min-version: \"%s\" is neither VersionTLS12 nor VersionTLS13",
+			       "--tls-min-version: \"%s\" must be VersionTLS12 or VersionTLS13",
 			       text);
 	return true;
 }
@@ -210,7 +210,7 @@ struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, con
 
 	ERR_clear_error();
 	if (cert_len > SERVE_CERT_MAX || key_len > SERVE_CERT_MAX) {
-		err_set(err, "a certificate or key of more than %zu bytes", SERVE_CERT_MAX);
+		err_set(err, "the certificate or key exceeds %zu bytes", SERVE_CERT_MAX);
 		return NULL;
 	}
 	if (!read_certificates(id, cert_pem, cert_len, err))
@@ -225,7 +225,7 @@ struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, con
 		return NULL;
 	}
 	if (X509_check_private_key(id->cert, id->key) != 1) {
-		err_set(err, "the key does not belong to the certificate");
+		err_set(err, "the key does not match the certificate");
 		ERR_clear_error();
 		return NULL;
 	}

@@ -158,7 +158,7 @@ def test_why_of_an_announced_service(lab):
         f"    layer 2: node {owner} says that it announces",
     ]
     assert f"    not by layer 2 elsewhere: node {owner} is elected ({', '.join(others)})" in lines
-    assert any(line.startswith("    no bgp: no advertisement of its pool") for line in lines)
+    assert any(line.startswith("    no bgp: no advertisement for the pool") for line in lines)
     made = json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)
     assert made["layer2Status"] == [{"node": owner, "interfaces": []}]
     assert [item["node"] for item in made["layer2"]] == [owner]

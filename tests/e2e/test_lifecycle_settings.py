@@ -45,7 +45,7 @@ def test_a_wrong_value_is_refused(installed):  # noqa: F811
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
         "-p", '{"spec":{"speakerConfig":{"heartbeatTimeout":"30ms"}}}',
     )  # fmt: skip
-    assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is not 60ms to' in str(refused)
+    assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to' in str(refused)
     assert speaker_set(installed)["metadata"]["generation"] == before
 
 

@@ -54,7 +54,7 @@ def bundle(cluster):
 
 def refuses_bad_pool(cluster):
     code, text = apply_try(cluster, POOL % ("bad", "10.0.0.0/33"), "--dry-run=server")
-    return code != 0 and "is neither a CIDR nor a range" in text
+    return code != 0 and "is neither a CIDR nor an IP range" in text
 
 
 def test_registration(registered):

@@ -45,12 +45,12 @@
   kind: IPAddressPool
   bad: {addresses: [192.0.2.0/33]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-mask-too-long-6
   kind: IPAddressPool
   bad: {addresses: [fc00::/129]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-no-mask
   kind: IPAddressPool
   bad: {addresses: [192.0.2.1]}
@@ -65,7 +65,7 @@
   kind: IPAddressPool
   bad: {addresses: [ten]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-empty-text
   kind: IPAddressPool
   bad: {addresses: [""]}
@@ -75,52 +75,52 @@
   kind: IPAddressPool
   bad: {addresses: [192.0.2.01/32]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-three-octets
   kind: IPAddressPool
   bad: {addresses: [192.0.2/24]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-negative-mask
   kind: IPAddressPool
   bad: {addresses: [192.0.2.0/-1]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'starts with no IP address'
+  message: 'has an invalid start IP'
 - id: pool-netmask
   kind: IPAddressPool
   bad: {addresses: [192.0.2.0/255.255.255.0]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'is neither a CIDR nor a range of addresses'
+  message: 'is neither a CIDR nor an IP range'
 - id: pool-range-backwards
   kind: IPAddressPool
   bad: {addresses: [192.0.2.9-192.0.2.1]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'starts behind its end'
+  message: 'has a start IP greater than its end IP'
 - id: pool-range-backwards-6
   kind: IPAddressPool
   bad: {addresses: ["fc00::9-fc00::1"]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'starts behind its end'
+  message: 'has a start IP greater than its end IP'
 - id: pool-range-bad-start
   kind: IPAddressPool
   bad: {addresses: [x-192.0.2.1]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'starts with no IP address'
+  message: 'has an invalid start IP'
 - id: pool-range-bad-end
   kind: IPAddressPool
   bad: {addresses: [192.0.2.1-y]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'ends with no IP address'
+  message: 'has an invalid end IP'
 - id: pool-range-no-end
   kind: IPAddressPool
   bad: {addresses: ["192.0.2.1-"]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'ends with no IP address'
+  message: 'has an invalid end IP'
 - id: pool-range-mixed
   kind: IPAddressPool
   bad: {addresses: ["192.0.2.1-fc00::1"]}
   good: {addresses: [192.0.2.0/24]}
-  message: 'goes from one address family to the other'
+  message: 'mixes IPv4 and IPv6'
 - id: pool-mapped
   kind: IPAddressPool
   bad: {addresses: ["::ffff:192.0.2.0/120"]}
@@ -541,7 +541,7 @@
   kind: BGPAdvertisement
   bad: {aggregationLength: 33}
   good: {aggregationLength: 32}
-  message: 'spec.aggregationLength: 33 is more than 32'
+  message: 'spec.aggregationLength: 33 is greater than 32'
 - id: bgp-length-0
   kind: BGPAdvertisement
   bad: {aggregationLength: 0}
@@ -558,7 +558,7 @@
   kind: BGPAdvertisement
   bad: {aggregationLengthV6: 129}
   good: {aggregationLengthV6: 127}
-  message: 'spec.aggregationLengthV6: 129 is more than 128'
+  message: 'spec.aggregationLengthV6: 129 is greater than 128'
 - id: bgp-length-6-negative
   kind: BGPAdvertisement
   bad: {aggregationLengthV6: -1}
@@ -621,13 +621,13 @@
   kind: BGPAdvertisement
   bad: {localPref: 200}
   good: {localPref: 100, communities: ["1:2"]}
-  message: 'spec.localPref: 200 contradicts 100 of BGPAdvertisement adv'
+  message: 'spec.localPref: 200 conflicts with 100 in BGPAdvertisement adv'
   given: [{kind: IPAddressPool, name: some, spec: {addresses: [198.51.100.0/24]}}, {kind: BGPAdvertisement, name: adv, spec: {localPref: 100}}]
 - id: bgp-preference-named
   kind: BGPAdvertisement
   bad: {localPref: 200, ipAddressPools: [some], peers: [router]}
   good: {localPref: 200, ipAddressPools: [other], peers: [router]}
-  message: 'contradicts 100 of BGPAdvertisement adv'
+  message: 'conflicts with 100 in BGPAdvertisement adv'
   given: [{kind: IPAddressPool, name: some, spec: {addresses: [198.51.100.0/24]}}, {kind: BGPAdvertisement, name: adv, spec: {localPref: 100}}]
 - id: bgp-preference-text
   kind: BGPAdvertisement
@@ -701,7 +701,7 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, dynamicASN: external}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1}
-  message: 'spec.dynamicASN: peerASN and dynamicASN exclude each other'
+  message: 'spec.dynamicASN: peerASN and dynamicASN are mutually exclusive'
 - id: peer-dynamic-asn
   kind: BGPPeer
   bad: {myASN: 64512, dynamicASN: any, peerAddress: 192.0.2.1}
@@ -718,7 +718,7 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64512, peerAddress: 192.0.2.1, ebgpMultiHop: true}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, ebgpMultiHop: true}
-  message: 'spec.ebgpMultiHop: cannot be used where peerASN equals myASN'
+  message: 'spec.ebgpMultiHop: cannot be used with iBGP (peerASN equals myASN)'
 - id: peer-no-address
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513}
@@ -728,7 +728,7 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, interface: eth0}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1}
-  message: 'spec.interface: peerAddress and interface exclude each other'
+  message: 'spec.interface: peerAddress and interface are mutually exclusive'
 - id: peer-address-name
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: router.example}
@@ -763,7 +763,7 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, routerID: "fc00::1"}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, routerID: 10.0.0.1}
-  message: 'spec.routerID: a BGP identifier is an IPv4 address'
+  message: 'spec.routerID: must be an IPv4 address'
 - id: peer-hold-1s
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 1s}
@@ -818,17 +818,17 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 500ms}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 5s}
-  message: 'spec.connectTime: must be whole seconds from 1s to 65535s'
+  message: 'spec.connectTime: must be a whole number of seconds from 1s to 65535s'
 - id: peer-connect-fraction
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 1500ms}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 5s}
-  message: 'spec.connectTime: must be whole seconds from 1s to 65535s'
+  message: 'spec.connectTime: must be a whole number of seconds from 1s to 65535s'
 - id: peer-connect-long
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 65536s}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, connectTime: 5s}
-  message: 'spec.connectTime: must be whole seconds from 1s to 65535s'
+  message: 'spec.connectTime: must be a whole number of seconds from 1s to 65535s'
 - id: peer-port-0
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, peerPort: 0}
@@ -883,7 +883,7 @@
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, password: one, passwordSecret: {name: two}}
   good: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, password: one}
-  message: 'spec.passwordSecret: password and passwordSecret exclude each other'
+  message: 'spec.passwordSecret: password and passwordSecret are mutually exclusive'
 - id: peer-echo-6
   kind: BGPPeer
   bad: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, bfdProfile: echo}
@@ -1073,12 +1073,12 @@
   kind: Community
   bad: {communities: [{name: a, value: "1:2"}, {name: a, value: "1:3"}]}
   good: {communities: [{name: a, value: "1:2"}, {name: b, value: "1:2"}]}
-  message: 'spec.communities[1]: the name "a" is defined already'
+  message: 'spec.communities[1]: the name "a" is already defined'
 - id: community-defined
   kind: Community
   bad: {communities: [{name: vpn, value: "1:2"}]}
   good: {communities: [{name: lan, value: "1:2"}]}
-  message: 'the name "vpn" is defined already'
+  message: 'the name "vpn" is already defined'
   given: [{kind: Community, name: older, spec: {communities: [{name: vpn, value: "9:9"}]}}]
 - id: community-list-text
   kind: Community
@@ -1137,7 +1137,7 @@
   kind: MetalLB
   bad: {speakerGratuitousARPInterval: 500ms}
   good: {speakerGratuitousARPInterval: 30s}
-  message: 'spec.speakerGratuitousARPInterval: "500ms" is not 0, 1s to 24h0m0s'
+  message: 'spec.speakerGratuitousARPInterval: "500ms" is invalid; allowed values: 0, 1s to 24h0m0s'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
@@ -1145,7 +1145,7 @@
   kind: MetalLB
   bad: {speakerConfig: {l2UplinkTimeout: 1s, heartbeatPort: 0}}
   good: {speakerConfig: {l2UplinkTimeout: 1s}}
-  message: 'spec.speakerConfig.l2UplinkTimeout: needs the heartbeats'
+  message: 'spec.speakerConfig.l2UplinkTimeout: requires heartbeats'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
@@ -1153,7 +1153,7 @@
   kind: MetalLB
   bad: {speakerConfig: {heartbeatTimeout: 30ms}}
   good: {speakerConfig: {heartbeatTimeout: 5s}}
-  message: 'spec.speakerConfig.heartbeatTimeout: "30ms" is not 60ms to'
+  message: 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true

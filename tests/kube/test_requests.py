@@ -156,11 +156,11 @@ def test_event_that_is_refused_is_logged_unless_its_namespace_goes(api, probe, m
 		p = probe(api.url, "event", "ns/web", "1")
 		wait_until(lambda: step not in api.script)  # noqa: B023
 		if logged:
-			p.wait("event not written")
+			p.wait("failed to write Event")
 		else:
 			time.sleep(1)
 		lines = p.stop()
-		assert any("event not written" in line for line in lines) == logged, lines
+		assert any("failed to write Event" in line for line in lines) == logged, lines
 		assert step not in api.script
 
 

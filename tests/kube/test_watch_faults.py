@@ -139,9 +139,9 @@ def test_answers_that_are_no_list(api, probe):
 	for body in (b"<html>hello</html>", b'{"kind":"List","items":[{},', b'{"kind":"Status"}', b"[]", b""):
 		api.script.append(Step(lambda r, body=body: r.answer(200, body)))
 	p = probe(api.url, "watch", "services")
-	p.wait("not the JSON of a list")
-	p.wait("ends within its text")
-	p.wait("it is not a list")
+	p.wait("invalid JSON syntax")
+	p.wait("is truncated")
+	p.wait("the response is not a list")
 	p.wait("synced 0", timeout=20)
 
 

@@ -146,8 +146,8 @@ static const struct {
 	 ANSWER("v1", "\"allowed\":true")},
 	/* references */
 	{API_BGPPEER, REVIEW("v1", CREATE(PEER("q", ",\"bfdProfile\":\"late\""))),
-	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"spec.bfdProfile: there is no BFDProfile "
-		      "late\"]")},
+	 ANSWER("v1",
+		"\"allowed\":true,\"warnings\":[\"spec.bfdProfile: BFDProfile late not found\"]")},
 	{API_BGPPEER, REVIEW("v1", CREATE(PEER("q", ",\"disableMP\":true"))),
 	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"spec.disableMP: is deprecated and has no "
 		      "effect\"]")},
@@ -304,8 +304,8 @@ static void test_sizes(void **state)
 	assert_string_equal(
 		buf_str(&out),
 		ANSWER("v1", REFUSED("403", "Forbidden",
-				     "IPAddressPool n/c: spec.addresses: 4097 entries are "
-				     "more than 4096: split it into several pools")));
+				     "IPAddressPool n/c: spec.addresses: 4097 entries exceed the "
+				     "limit of 4096: split it into several pools")));
 	assert_int_equal(try_pool("c", "", 50000, &out, &outcome), 200);
 	assert_false(outcome.allowed);
 	assert_string_equal(buf_str(&out),

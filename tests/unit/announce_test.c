@@ -566,11 +566,11 @@ static void test_two_pools_gate(void **state)
 	assert_int_equal(w->d[0].bgp.reasons[1], ANNOUNCE_IP_NOT_ALLOWED);
 	assert_int_equal(w->d[0].bgp.n_routes, 1);
 	announce_explain(&w->d[0], ANNOUNCE_BGP, &text);
-	assert_string_equal(buf_str(&text),
-			    FOUR ": announced; " SIX ": no IPAddressPool contains its address");
+	assert_string_equal(buf_str(&text), FOUR
+			    ": announced; " SIX ": no IPAddressPool contains the load balancer IP");
 	buf_clear(&text);
 	announce_explain_missing(&w->d[0], ANNOUNCE_BGP, &text);
-	assert_string_equal(buf_str(&text), SIX ": no IPAddressPool contains its address");
+	assert_string_equal(buf_str(&text), SIX ": no IPAddressPool contains the load balancer IP");
 	buf_fini(&text);
 	world_free(w);
 }
@@ -647,7 +647,7 @@ static void test_explain_no_candidates(void **state)
 			      POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local",
 					      "192.168.1.240") SLICE("s", READY("node1")));
 	expect_l2(w, "node2",
-		  "externalTrafficPolicy is Local and no endpoint on this node can serve");
+		  "externalTrafficPolicy is Local and this node has no ready endpoints");
 	world_free(w);
 }
 

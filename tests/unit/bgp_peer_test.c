@@ -472,10 +472,10 @@ static void test_a_bad_peer_is_alone(void **state)
 	struct world *w = world_new(false);
 	struct bgp_peer_config up = w->peer->cfg, bad[5], first = other_peer("a", 7);
 	static const char *const why[] = {
-		"bad: spec.peerAddress: fe80::1 is link-local: replace it by spec.interface",
-		("bad: spec.sourceAddress: 2001:db8::1 is of another address family than "
+		"bad: spec.peerAddress: fe80::1 is link-local; use spec.interface instead",
+		("bad: spec.sourceAddress: 2001:db8::1 is not in the same address family as "
 		 "peerAddress 192.0.2.9"),
-		"bad: spec.password: has more than 80 octets, the most that TCP MD5 takes",
+		"bad: spec.password: exceeds the TCP MD5 limit of 80 bytes",
 		"bad: spec.holdTime: must be 0s or at least 3s",
 		"p: there is another peer of that name",
 	};

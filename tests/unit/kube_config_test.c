@@ -87,7 +87,7 @@ static void test_order(void **state)
 	put_config("flag", "f", "flag");
 	put_config("one", "o", "one");
 	put_config("two", "t", "two");
-	assert_refused(NULL, "no cluster is configured: give --kubeconfig");
+	assert_refused(NULL, "no cluster is configured: pass --kubeconfig");
 	setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
 	setenv("KUBERNETES_SERVICE_PORT", "443", 1);
 	assert_refused(NULL, "in-cluster: /var/run/secrets/kubernetes.io/serviceaccount/token");
@@ -109,10 +109,10 @@ static void test_files_that_cannot_be_read(void **state)
 	(void)state;
 	assert_refused(absent, "absent: No such file or directory");
 	setenv("KUBECONFIG", absent, 1);
-	assert_refused(NULL, "KUBECONFIG names no file that exists");
+	assert_refused(NULL, "none of the files in KUBECONFIG exists");
 	unsetenv("KUBECONFIG");
 	assert_refused(put("broken", "a: [1\n"), "broken: line 2: did not find");
-	assert_refused(put("empty", ""), "empty: holds no document");
+	assert_refused(put("empty", ""), "empty: contains no YAML document");
 	assert_refused(dir, "Is a directory");
 }
 

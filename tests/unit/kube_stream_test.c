@@ -71,8 +71,7 @@ static void test_line_too_long(void **state)
 					     strlen(line) - at < piece ? strlen(line) - at : piece,
 					     keep_line, &out, &err);
 		assert_false(ok);
-		assert_string_equal(err.msg, "an event of more than 45 bytes, for the object named "
-					     "\"huge\"");
+		assert_string_equal(err.msg, "watch event exceeds 45 bytes for object \"huge\"");
 		kube_frame_fini(&f);
 	}
 	buf_fini(&out);
@@ -190,19 +189,19 @@ static void test_pages_refused(void **state)
 	static const struct {
 		const char *text, *reason;
 	} cases[] = {
-		{"<html>", "the list's \"\": not the JSON of a list"},
-		{"[]", "the list's \"\": not the JSON of a list"},
-		{"{,", "the list's \"\": no key follows"},
-		{"{\"a\":1,}", "the list's \"a\": no key follows"},
-		{"{\"a\" 1}", "the list's \"a\": not the JSON of a list"},
-		{"{\"items\":{}}", "the list's \"items\": not an array"},
+		{"<html>", "list field \"\": invalid JSON syntax"},
+		{"[]", "list field \"\": invalid JSON syntax"},
+		{"{,", "list field \"\": expected an object key"},
+		{"{\"a\":1,}", "list field \"a\": expected an object key"},
+		{"{\"a\" 1}", "list field \"a\": invalid JSON syntax"},
+		{"{\"items\":{}}", "list field \"items\": not an array"},
 		{"{\"items\":[{},{\"a\":}]}", "item 1 of the list: unexpected character"},
-		{"{\"items\":[{} {}]}", "item 1 of the list: not the JSON of a list"},
+		{"{\"items\":[{} {}]}", "item 1 of the list: invalid JSON syntax"},
 		{"{\"items\":[],\"metadata\":{\"resourceVersion\":\"1\"}} x",
-		 "the list's \"metadata\": not the JSON of a list"},
-		{"{\"items\":[{}", "the list ends within its text, after 1 items"},
-		{"", "the list ends within its text, after 0 items"},
-		{"{\"metadata\":{}}", "the answer has no items: it is not a list"},
+		 "list field \"metadata\": invalid JSON syntax"},
+		{"{\"items\":[{}", "the list is truncated after 1 items"},
+		{"", "the list is truncated after 0 items"},
+		{"{\"metadata\":{}}", "the response is not a list: no items field"},
 		{"{\"items\":[]}", "the list has no metadata.resourceVersion"},
 		{"{\"items\":[],\"metadata\":{\"resourceVersion\":7}}",
 		 "the list has no metadata.resourceVersion"},
@@ -243,7 +242,7 @@ static void test_page_bounds(void **state)
 	for (size_t i = 0; i < KUBE_LIST_META_MAX + 100; i++)
 		buf_add_char(&text, 'x');
 	assert_false(recv_all(&p, buf_str(&text), 100000, &out, &err));
-	assert_string_equal(err.msg, "the list's \"metadata\": too large");
+	assert_string_equal(err.msg, "list field \"metadata\": too large");
 	buf_fini(&text);
 	buf_fini(&out);
 	kube_page_fini(&p);

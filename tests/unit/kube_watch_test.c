@@ -190,10 +190,10 @@ static void test_objects_that_cannot_be_used(void **state)
 	body(&b, EVENT("MODIFIED", OBJ("b", "12", "skip")) EVENT("MODIFIED", OBJ("b", "13", "x")));
 	assert_log(&b, "-d/b +d/b ");
 	body(&b, EVENT("ADDED", "{\"metadata\":{\"namespace\":\"d\"}}") EVENT("ODD", "{}"));
-	assert_log(&b, "!: an object whose metadata.name is missing or not a string "
-		       "!: a watch event of unknown type \"ODD\" ");
+	assert_log(&b, "!: metadata.name is missing or not a string !: watch event has unknown "
+		       "type \"ODD\" ");
 	assert_true(body(&b, EVENT("ADDED", OBJ("a/b", "14", "x"))));
-	assert_log(&b, "!a/b: an object whose metadata.name or metadata.namespace holds a slash ");
+	assert_log(&b, "!a/b: metadata.name or metadata.namespace contains a slash ");
 	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "x");
 	bench_fini(&b);
 }
@@ -262,7 +262,7 @@ static void test_relist_keeps_what_is_known(void **state)
 	bench_start(&b);
 	assert_false(body(
 		&b, EVENT("ERROR", "{\"code\":410,\"reason\":\"Expired\",\"message\":\"old\"}")));
-	kube_watch_recv_end(b.w, b.now, "refused by the reader");
+	kube_watch_recv_end(b.w, b.now, "the response handler aborted the request");
 	wait(&b);
 	assert_request(&b, "limit=500");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
@@ -286,7 +286,7 @@ static void test_error_event_that_is_not_410_resumes(void **state)
 	bench_start(&b);
 	assert_false(
 		body(&b, EVENT("ADDED", OBJ("c", "11", "x")) EVENT("ERROR", "{\"code\":500}")));
-	kube_watch_recv_end(b.w, b.now, "refused by the reader");
+	kube_watch_recv_end(b.w, b.now, "the response handler aborted the request");
 	wait(&b);
 	assert_request(&b, "resourceVersion=11");
 	bench_fini(&b);
@@ -589,7 +589,7 @@ static void test_silence(void **state)
 	assert_request(&b, "resourceVersion=10");
 	wait(&b); /* not even a head this time */
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-	assert_log(&b, "[watch services: no data for 30 s, the connection is given up] ");
+	assert_log(&b, "[watch services: no data for 30 s, closing the connection] ");
 	bench_fini(&b);
 }
 

@@ -119,7 +119,7 @@ static void test_refusals(void **state)
 		const char *text, *reason;
 	} cases[] = {
 		{"[]", "/etc/kube/config: not a kubeconfig"},
-		{"{}", "no current-context is set, and none was asked for"},
+		{"{}", "no current-context is set and no context was specified"},
 		{"current-context: x", "no entry \"x\" in contexts"},
 		{"{current-context: x, contexts: 7}", "/etc/kube/config: contexts is not a list"},
 		{"{current-context: x, contexts: [7, {name: x}, {name: x, context: 5}]}",
@@ -135,15 +135,13 @@ static void test_refusals(void **state)
 		{WITH("server: s, insecure-skip-tls-verify: 'yes'", ""),
 		 "/etc/kube/config: clusters \"c\": insecure-skip-tls-verify: not a boolean"},
 		{WITH("server: s, certificate-authority-data: '%'", ""),
-		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not the base64 of "
-		 "a "
-		 "PEM text"},
+		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not base64-encoded "
+		 "PEM data"},
 		{WITH("server: s, certificate-authority-data: AAAA", ""),
-		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not the base64 of "
-		 "a "
-		 "PEM text"},
+		 "/etc/kube/config: clusters \"c\": certificate-authority-data: not base64-encoded "
+		 "PEM data"},
 		{WITH("server: s", "exec: {args: [aws]}"),
-		 "/etc/kube/config: users \"u\": exec: names no command"},
+		 "/etc/kube/config: users \"u\": exec: command is required"},
 		{WITH("server: s", "auth-provider: {name: gcp}"),
 		 "/etc/kube/config: users \"u\": auth-provider: not supported; use a token or a "
 		 "certificate"},
@@ -151,21 +149,21 @@ static void test_refusals(void **state)
 		 "/etc/kube/config: users \"u\": auth-provider: no id-token: kubectl stores one "
 		 "when it logs in"},
 		{WITH("server: s", "as: \"a\\r\\nb: c\""),
-		 "/etc/kube/config: users \"u\": as: holds a control character"},
+		 "/etc/kube/config: users \"u\": as: contains a control character"},
 		{WITH("server: s", "as: [a]"), "/etc/kube/config: users \"u\": as: not a string"},
-		{WITH("server: s", "as-groups: [a]"),
-		 "/etc/kube/config: users \"u\": as: missing: a group or uid needs a user"},
+		{WITH("server: s", "as-groups: [a]"), "/etc/kube/config: users \"u\": as: required "
+						      "to impersonate a group, UID or extra field"},
 		{WITH("server: s", "as: a, as-groups: b"),
 		 "/etc/kube/config: users \"u\": as-groups: not a list"},
 		{WITH("server: s", "as: a, as-user-extra: [b]"),
 		 "/etc/kube/config: users \"u\": as-user-extra: not an object"},
 		{WITH("server: s", "client-certificate: x"),
-		 "/etc/kube/config: users \"u\": client-certificate: a certificate and its key are "
-		 "needed together"},
+		 "/etc/kube/config: users \"u\": client-certificate: the certificate and key must "
+		 "be set together"},
 		{WITH("server: s", "password: x"),
 		 "/etc/kube/config: users \"u\": password: needs a username"},
 		{WITH("server: \"a\\0b\"", ""),
-		 "/etc/kube/config: clusters \"c\": server: holds a NUL"},
+		 "/etc/kube/config: clusters \"c\": server: contains a NUL character"},
 	};
 
 	(void)state;

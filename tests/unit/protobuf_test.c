@@ -207,7 +207,7 @@ static void test_too_old(void **state)
 	assert_true(answer(&b, 200, list, strlen(list), 7));
 	kube_watch_recv_end(b.w, 1, NULL);
 	assert_false(answer(&b, 200, too_old, sizeof(too_old), 50));
-	kube_watch_recv_end(b.w, 1, "refused by the reader");
+	kube_watch_recv_end(b.w, 1, "the response handler aborted the request");
 	kube_watch_tick(b.w, kube_watch_deadline(b.w));
 	assert_int_equal(kube_watch_output(b.w, 1, &path), KUBE_WATCH_START);
 	assert_non_null(strstr(path, "limit="));
@@ -277,7 +277,7 @@ static void test_malformed(void **state)
 		bench_init(&b, &services);
 		if (answer(&b, 200, cases[i].bytes, cases[i].len, 4096))
 			fail_msg("case %zu is taken", i);
-		kube_watch_recv_end(b.w, 1, "refused by the reader");
+		kube_watch_recv_end(b.w, 1, "the response handler aborted the request");
 		if (!strstr(kube_watch_error(b.w), cases[i].why))
 			fail_msg("case %zu: %s", i, kube_watch_error(b.w));
 		bench_fini(&b);

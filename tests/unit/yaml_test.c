@@ -36,7 +36,7 @@ static const struct {
 	{"[1.5, 1e3, .5, 1., 08, 1e-7]", "[1.5,1000,0.5,1,8,1e-07]"},
 	{"[1.1, 18446744073709551616]", "[1.1,1.8446744073709552e+19]"},
 	{"[1e999, 1.2.3]", "[\"1e999\",\"1.2.3\"]"},
-	{"a: .inf", NULL, "line 1: .inf is not a number that JSON has"},
+	{"a: .inf", NULL, "line 1: .inf cannot be represented as a JSON number"},
 	/* text */
 	{"[2001-12-14, 10.0.0.0/8, a b]", "[\"2001-12-14\",\"10.0.0.0\\/8\",\"a b\"]"},
 	{"a: |\n  x\n  y\n", "{\"a\":\"x\\ny\\n\"}"},
@@ -52,7 +52,7 @@ static const struct {
 	{"{1: a, '1': b}", NULL, "line 1: key \"1\" is already set in this map"},
 	{"? [a]\n: b\n", NULL, "line 1: a key must be a scalar"},
 	{"~: b", NULL, "line 1: a key must be a scalar other than null"},
-	{"\"a\\0b\": 1", NULL, "line 1: a key holds a NUL"},
+	{"\"a\\0b\": 1", NULL, "line 1: a key contains a NUL character"},
 	/* anchors and merge */
 	{"a: &x {b: 1}\nc: *x\n", "{\"a\":{\"b\":1},\"c\":{\"b\":1}}"},
 	{"a: &x {b: 1, c: 2}\nd:\n  <<: *x\n  b: 3\n",
@@ -64,8 +64,8 @@ static const struct {
 	{"a: *x", NULL, "line 1: alias of an unknown anchor"},
 	{"a: &x [*x]", NULL, "line 1: anchored value contains itself"},
 	/* documents */
-	{"", NULL, "holds no document"},
-	{"# nothing\n---\n...\n", NULL, "holds no document"},
+	{"", NULL, "contains no YAML document"},
+	{"# nothing\n---\n...\n", NULL, "contains no YAML document"},
 	{"---\na: 1\n---\n", "{\"a\":1}"},
 	{"a: 1\n---\nb: 1\n", NULL, "line 3: more than one document"},
 	{"a: [1", NULL, "line 2: did not find expected ',' or ']'"},
