@@ -1,17 +1,15 @@
 foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
-    add_subdirectory(${dir})
-  endif()
+  add_subdirectory(${dir})
 endforeach()
 
-# What a speaker knew before its container started again: pure.
+# The cache snapshot format. No I/O.
 add_library(snapshot_core STATIC snapshot.c)
 target_link_libraries(snapshot_core PUBLIC api gossip_core)
 
 add_library(speaker_options STATIC options.c)
 target_link_libraries(speaker_options PUBLIC base_shell config)
 
-# All of the program but main().
+# Everything except main().
 add_library(speaker_program STATIC bfd_metrics.c bgp_metrics.c frrk8s.c handover.c members_io.c net/netlink.c
   print_status.c report.c servers.c snapshot_file.c speaker.c speaker_metrics.c status/publisher.c)
 target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_shell kube health_io layer2_io

@@ -26,7 +26,7 @@ static const struct {
 	enum metric_type type;
 	const char *name, *help;
 } defs[N_FAMILIES] = {
-	[UP] = {METRIC_GAUGE, "metallb_bfd_session_up", "1 while up"},
+	[UP] = {METRIC_GAUGE, "metallb_bfd_session_up", "BFD session state (1 is up, 0 is down)"},
 	[PACKETS_IN] = {METRIC_COUNTER, "metallb_bfd_control_packet_input",
 			"Control packets received"},
 	[PACKETS_OUT] = {METRIC_COUNTER, "metallb_bfd_control_packet_output",
@@ -34,15 +34,15 @@ static const struct {
 	[ECHO_IN] = {METRIC_COUNTER, "metallb_bfd_echo_packet_input", "Echo packets received"},
 	[ECHO_OUT] = {METRIC_COUNTER, "metallb_bfd_echo_packet_output", "Echo packets sent"},
 	[UP_EVENTS] = {METRIC_COUNTER, "metallb_bfd_session_up_events",
-		       "Times that the session came up"},
+		       "Number of BFD session up events"},
 	[DOWN_EVENTS] = {METRIC_COUNTER, "metallb_bfd_session_down_events",
-			 "Times that the session went down"},
+			 "Number of BFD session down events"},
 	[NOTIFICATIONS] = {METRIC_COUNTER, "metallb_bfd_zebra_notifications",
-			   "Changes that the BGP session was told of"},
+			   "Number of BFD state changes reported to BGP"},
 	[DIAGNOSTIC] = {METRIC_GAUGE, "metallb_bfd_last_diagnostic",
-			"Why it last went down, a code of RFC 5880; 0: never"},
+			"RFC 5880 diagnostic code of the last session down event, or 0"},
 	[DETECTION] = {METRIC_GAUGE, "metallb_bfd_detection_seconds",
-		       "Silence after which the peer counts as dead; 0: not heard yet"},
+		       "Negotiated detection time, or 0 before the peer's first packet"},
 };
 
 static struct metric *families[N_FAMILIES], *dropped;
@@ -57,7 +57,7 @@ static void families_init(void)
 	for (size_t i = 0; i < N_FAMILIES; i++)
 		families[i] = metric_new(defs[i].type, defs[i].name, defs[i].help, labels, NULL, 0);
 	dropped = metric_new(METRIC_COUNTER, "metallb_bfd_dropped_total",
-			     "Control packets that were not taken", reason, NULL, 0);
+			     "BFD packets dropped, by reason", reason, NULL, 0);
 }
 
 static void session_show(const struct bfd_session_status *st)

@@ -37,12 +37,12 @@ static void families_init(void)
 
 	if (session_up)
 		return;
-	session_up = metric_new(METRIC_GAUGE, "metallb_bgp_session_up", "1 while established",
-				labels, NULL, 0);
+	session_up = metric_new(METRIC_GAUGE, "metallb_bgp_session_up",
+				"BGP session state (1 is established, 0 is down)", labels, NULL, 0);
 	announced = metric_new(METRIC_GAUGE, "metallb_bgp_announced_prefixes_total",
-			       "Prefixes that the peer was told", labels, NULL, 0);
+			       "Prefixes advertised to the peer", labels, NULL, 0);
 	pending = metric_new(METRIC_GAUGE, "metallb_bgp_pending_prefixes_total",
-			     "Prefixes that the peer is still to be told", labels, NULL, 0);
+			     "Prefixes waiting to be advertised or withdrawn", labels, NULL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(counters); i++)
 		families[i] = metric_new(METRIC_COUNTER, counters[i].name, counters[i].help, labels,
 					 NULL, 0);

@@ -17,7 +17,7 @@
 #define LEFTOVERS "leftovers"
 #define MISSING                                                                                    \
 	"no BGP session: the API server has no FRRConfiguration (frrk8s.metallb.io/v1beta1); "     \
-	"install frr-k8s, or choose the backend native or frr"
+	"install frr-k8s, or use the native or frr backend"
 
 static const struct kube_resource resource = {
 	.group = "frrk8s.metallb.io",
@@ -53,8 +53,8 @@ static void problem_set(struct frrk8s *f, const char *reason, const char *text)
 	f->problem_reason = reason;
 	if (!text)
 		return;
-	log_error("FRRConfiguration cannot be written", "name", f->name, "namespace", f->ns,
-		  "error", text, NULL);
+	log_error("failed to write FRRConfiguration", "name", f->name, "namespace", f->ns, "error",
+		  text, NULL);
 	f->o.on_problem(f->o.user, reason, text);
 }
 
@@ -86,12 +86,12 @@ static void on_written(struct frrk8s *f, enum keep_verb verb, const struct kube_
 			 "name", f->name, "namespace", f->ns, NULL);
 		problem_set(f, NULL, NULL);
 	} else if (result->status == 409 || (verb == KEEP_UPDATE && result->status == 404)) {
-		log_debug("the FRRConfiguration has changed meanwhile", "name", f->name, NULL);
+		log_debug("FRRConfiguration was modified concurrently", "name", f->name, NULL);
 	} else if (result->status >= 400 && result->status < 429) {
 		problem_set(f, "FRRConfigurationRejected", result->message);
 	} else {
-		log_warn("cannot write the FRRConfiguration, trying again", "name", f->name,
-			 "error", result->message, NULL);
+		log_warn("failed to write FRRConfiguration, retrying", "name", f->name, "error",
+			 result->message, NULL);
 	}
 	json_object_put(sending);
 }
@@ -190,7 +190,7 @@ static void next_leftover(const struct frrk8s *f, struct keep_step *step)
 	step->verb = KEEP_DELETE;
 	step->ref.ns = kube_meta_str(f->leftover, "namespace");
 	step->uid = kube_meta_str(f->leftover, "uid");
-	step->why = "removing what is out of use";
+	step->why = "deleting obsolete FRRConfiguration";
 }
 
 static void on_leftovers(struct frrk8s *f, enum keep_verb verb, const struct kube_result *result)
@@ -201,8 +201,8 @@ static void on_leftovers(struct frrk8s *f, enum keep_verb verb, const struct kub
 	json_object_put(f->leftover);
 	f->leftover = NULL;
 	if (!settled || (f->active && result->status == 403))
-		log_warn("cannot remove FRRConfigurations that are out of use", "error",
-			 result->message, NULL);
+		log_warn("failed to delete obsolete FRRConfigurations", "error", result->message,
+			 NULL);
 	if (verb != KEEP_LIST)
 		return; /* The next step lists the objects again. */
 	if (result->ok)

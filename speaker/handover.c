@@ -139,7 +139,7 @@ struct handover *handover_new(const struct handover_options *options)
 {
 	struct handover *h = xcalloc(1, sizeof(*h));
 	struct keep_spec keep = {
-		.problem = "cannot hand over which BGP sessions are up",
+		.problem = "failed to sync the BGP session handover annotation",
 		.next = next,
 		.done = done,
 		.retry_max = RETRY_MAX,

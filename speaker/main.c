@@ -110,7 +110,7 @@ static void process_prepare(const struct options *o)
 	table_seed(seed[0], seed[1]);
 	signal(SIGPIPE, SIG_IGN);
 	for (size_t i = 0; i < o->n_unknown; i++)
-		log_error("unknown flag, which is ignored", "flag", o->unknown[i], NULL);
+		log_error("ignoring unknown flag", "flag", o->unknown[i], NULL);
 	if (o->pprof_address[0])
 		log_warn("--pprof-bind-address has no effect: there is no profiler", NULL);
 }
@@ -161,7 +161,7 @@ int main(int argc, char **argv)
 	if (ok)
 		ev_run(p.loop, 0);
 	else
-		log_error("cannot start", "error", err.msg, NULL);
+		log_error("failed to start", "error", err.msg, NULL);
 	parts_stop(&p);
 	ev_timer_stop(p.loop, &p.leaving);
 	ev_signal_stop(p.loop, &p.term);

@@ -90,7 +90,7 @@ static bool settings_read(const struct options *o, struct swim_config *cfg, stru
 		return true;
 	if (!gossip_config_parse(buf_str(&settings), settings.len, cfg, err))
 		return err_wrap(err, "%s", SETTINGS_FILE);
-	log_info("gossip: settings", "file", SETTINGS_FILE, NULL);
+	log_info("gossip: loaded settings", "file", SETTINGS_FILE, NULL);
 	return true;
 }
 
@@ -117,7 +117,8 @@ static bool config_make(struct members_io *io, struct swim_config *cfg, struct e
 		return false;
 	memcpy(cfg->name, o->node_name, strlen(o->node_name) + 1);
 	if (!ip_parse(o->ml_bind_address, &cfg->addr))
-		return err_set(err, "--ml-bindaddr: \"%s\" is not an address", o->ml_bind_address);
+		return err_set(err, "--ml-bindaddr: \"%s\" is not an IP address",
+			       o->ml_bind_address);
 	if (o->ml_bind_port[0]) {
 		char *end;
 		long port = strtol(o->ml_bind_port, &end, 10);
@@ -131,9 +132,9 @@ static bool config_make(struct members_io *io, struct swim_config *cfg, struct e
 	if (!o->ml_secret_key_path[0])
 		log_warn("no --ml-secret-key-path: gossip is not encrypted", NULL);
 	else if (cfg->keyring.n == 0)
-		log_warn("gossip: secretkey of the gossip Secret is empty: gossip is not encrypted "
-			 "and there are no heartbeats. Fix: delete the Secret, the operator makes "
-			 "it anew",
+		log_warn("gossip: secretkey in the gossip Secret is empty, so gossip is not "
+			 "encrypted and heartbeats are disabled; delete the Secret and the "
+			 "operator will recreate it",
 			 "path", o->ml_secret_key_path, NULL);
 	return true;
 }
@@ -158,7 +159,8 @@ static void drop_count(struct members_io *io, const char *why)
 
 	metric_add(io->dropped, METRIC_VALUES(why), 1);
 	if (log_limit_ok(&io->drops, clock_now(), 60 * USEC_PER_SEC, 5, &held))
-		log_debug("liveness: dropped", "reason", why, "suppressed", log_int(held), NULL);
+		log_debug("heartbeat: packet dropped", "reason", why, "suppressed", log_int(held),
+			  NULL);
 }
 
 static void on_health_output(void *user, const struct health_output *o)
@@ -197,9 +199,9 @@ static void heartbeats_begin(struct members_io *io, uint16_t gossip_port)
 	if (opt->liveness_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
 		return;
 	if (opt->liveness_port == gossip_port)
-		log_error("liveness: --heartbeat-port is the port of gossip", NULL);
+		log_error("heartbeat: --heartbeat-port must differ from the gossip port", NULL);
 	else if (!health_io_listen(io->health, (uint16_t)opt->liveness_port, &err))
-		log_error("liveness: cannot start, trying again", "error", err.msg, NULL);
+		log_error("heartbeat: failed to start, retrying", "error", err.msg, NULL);
 	else
 		members_enable_heartbeats(plan_members(io->o.plan), clock_now());
 }
@@ -241,7 +243,7 @@ static void keys_refresh(struct members_io *io)
 	struct err err;
 
 	if (!keys_load(io, &err))
-		log_error("gossip: cannot read the key", "error", err.msg, NULL);
+		log_error("gossip: failed to read the key", "error", err.msg, NULL);
 	heartbeats_begin(io, members_port(plan_members(io->o.plan)));
 }
 
@@ -259,7 +261,7 @@ static void on_keys(struct ev_loop *loop, ev_timer *w, int revents)
 			log_info("gossip: started", NULL);
 			keys_each(io, KEYS_EACH);
 		} else {
-			log_error("gossip: cannot start", "error", err.msg, NULL);
+			log_error("gossip: failed to start", "error", err.msg, NULL);
 		}
 	}
 	io->o.on_output(io->o.user);
@@ -274,15 +276,14 @@ static void metrics_init(struct members_io *io)
 	io->gossip_dropped = metric_new(METRIC_COUNTER, "metallb_memberlist_dropped_total",
 					"Gossip messages that were dropped", reason, NULL, 0);
 	io->by_state = metric_new(METRIC_GAUGE, "metallb_memberlist_members",
-				  "Nodes by what gossip holds of their speaker", state, NULL, 0);
-	io->score =
-		metric_new(METRIC_GAUGE, "metallb_memberlist_health_score",
-			   "Trouble of this speaker itself to keep up, 0 is none", NULL, NULL, 0);
+				  "Gossip members, by state", state, NULL, 0);
+	io->score = metric_new(METRIC_GAUGE, "metallb_memberlist_health_score",
+			       "Memberlist local health score; 0 is healthy, higher is worse", NULL,
+			       NULL, 0);
 	io->dropped = metric_new(METRIC_COUNTER, "metallb_heartbeat_dropped_total",
-				 "Heartbeats and questions of other speakers that were dropped",
-				 reason, NULL, 0);
+				 "Heartbeat packets dropped, by reason", reason, NULL, 0);
 	io->sessions = metric_new(METRIC_GAUGE, "metallb_heartbeat_peers",
-				  "Speakers that this one watches", state, NULL, 0);
+				  "Peers monitored with heartbeats, by state", state, NULL, 0);
 }
 
 void members_io_sync_metrics(const struct members_io *io)
@@ -331,7 +332,7 @@ bool members_io_new(struct ev_loop *loop, const struct members_io_options *optio
 		return true;
 	metrics_init(io);
 	if (key_is_missing(options->opt)) {
-		log_warn("gossip: no key yet, going by the readiness of speaker pods", NULL);
+		log_warn("gossip: no key yet, falling back to speaker pod readiness", NULL);
 		keys_each(io, KEY_WAIT);
 		return true;
 	}

@@ -23,69 +23,72 @@
 
 static const struct flag table[] = {
 	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_TEXT, AT(bgp_debounce),
-	 "accepted for compatibility: changes are sent at once"},
-	{"context", NULL, "", FLAG_TEXT, AT(context), "context of the kubeconfig"},
+	 "ignored; accepted for compatibility with MetalLB"},
+	{"context", NULL, "", FLAG_TEXT, AT(context), "kubeconfig context to use"},
 	{"daemonset", "METALLB_DAEMONSET", "speaker", FLAG_TEXT, AT(daemonset),
-	 "the speakers' DaemonSet: with the annotation metallb.io/withdraw all is withdrawn"},
+	 "name of the speaker DaemonSet; its annotation metallb.io/withdraw withdraws all VIPs"},
 	{"data-plane", "METALLB_DATA_PLANE", "false", FLAG_BOOL, AT(data_plane),
 	 "bypass endpoints on dead nodes and reply to ping on VIPs; needs the capability "
 	 "NET_ADMIN"},
 	{"exclude-l2-file", NULL, "/etc/metallb/excludel2.yaml", FLAG_TEXT, AT(exclude_file),
-	 "list of interfaces that are not used in layer 2"},
+	 "file that lists the interfaces to exclude from layer 2"},
 	{"frrk8s-namespace", "FRRK8S_NAMESPACE", "", FLAG_TEXT, AT(frrk8s_namespace),
-	 "where FRRConfiguration objects go; default: own namespace"},
+	 "namespace for FRRConfigurations; default: the speaker's namespace"},
 	{"frrk8s-secret-passthrough", NULL, "false", FLAG_BOOL, AT(frrk8s_passthrough),
-	 "refer to password secrets in FRRConfiguration objects"},
+	 "reference password Secrets in FRRConfigurations instead of inlining the passwords"},
 	{"gratuitous-arp-interval", NULL, "0", FLAG_TEXT, AT(garp_text),
-	 "seconds, as MetalLB has it: sets --l2-refresh-interval when it is not 0"},
+	 "seconds between gratuitous ARPs; overrides --l2-refresh-interval unless 0"},
 	{"health-probe-port", NULL, "17472", FLAG_NUMBER, AT(health_port),
-	 "port of /healthz and /readyz on 127.0.0.1; 0: none"},
+	 "port for /healthz and /readyz on 127.0.0.1; 0 disables them"},
 	{"host", "METALLB_HOST", "", FLAG_TEXT, AT(host),
-	 "the node's addresses that /metrics is served on, comma-separated; default: all"},
+	 "comma-separated IP addresses to serve /metrics on; default: all"},
 	{"keep-connections", "METALLB_KEEP_CONNECTIONS", "false", FLAG_BOOL, AT(keep_connections),
-	 "packets of TCP connections that entered by another node find it when an address has "
-	 "moved; needs --data-plane"},
-	{"kubeconfig", NULL, "", FLAG_TEXT, AT(kubeconfig), "default: the pod's service account"},
+	 "preserve TCP connections when a VIP moves by forwarding their packets to the previous "
+	 "node; needs --data-plane"},
+	{"kubeconfig", NULL, "", FLAG_TEXT, AT(kubeconfig),
+	 "path to a kubeconfig file; default: the pod's service account"},
 	{"lb-class", NULL, "", FLAG_TEXT, AT(lb_class),
 	 "announce Services of this spec.loadBalancerClass; default: those without one"},
-	{"log-format", NULL, "json", FLAG_TEXT, AT(log_format), "json or text"},
+	{"log-format", NULL, "json", FLAG_TEXT, AT(log_format), "log format: json or text"},
 	{"log-level", NULL, "info", FLAG_TEXT, AT(log_level_text),
-	 "all, debug, info, warn, error or none"},
+	 "log level: all, debug, info, warn, error or none"},
 	{"metrics-cert-dir", NULL, "", FLAG_TEXT, AT(metrics_cert_dir),
 	 "directory with tls.crt and tls.key for /metrics; default: self-signed"},
 	{"ml-bindaddr", "METALLB_ML_BIND_ADDR", "", FLAG_TEXT, AT(ml_bind_address),
-	 "address to gossip on; default: no gossip"},
+	 "bind address for gossip (memberlist); default: gossip is disabled"},
 	{"ml-bindport", "METALLB_ML_BIND_PORT", "", FLAG_TEXT, AT(ml_bind_port),
-	 "port to gossip on; default: 7946"},
+	 "bind port for gossip; default: 7946"},
 	{"ml-labels", "METALLB_ML_LABELS", "", FLAG_TEXT, AT(ml_labels),
-	 "label selector of the speaker pods; default: no gossip"},
+	 "label selector for the speaker pods; default: gossip is disabled"},
 	{"ml-secret-key-path", "METALLB_ML_SECRET_KEY_PATH", "", FLAG_TEXT, AT(ml_secret_key_path),
-	 "directory with the gossip key, file secretkey"},
+	 "directory that contains the gossip key in the file secretkey"},
 	{"namespace", "METALLB_NAMESPACE", "", FLAG_TEXT, AT(ns),
-	 "own namespace; default: the service account's"},
-	{"node-name", "METALLB_NODE_NAME", "", FLAG_TEXT, AT(node_name), "own node; required"},
+	 "namespace of the speaker; default: the service account's namespace"},
+	{"node-name", "METALLB_NODE_NAME", "", FLAG_TEXT, AT(node_name),
+	 "name of this node; required"},
 	{"passwords-secret", "METALLB_PASSWORDS_SECRET", "", FLAG_TEXT, AT(passwords_secret),
-	 "Secret to which the operator copies the passwords of BGPPeers; default: all Secrets of "
-	 "the namespace are read"},
-	{"pod-name", "METALLB_POD_NAME", "", FLAG_TEXT, AT(pod_name), "own pod"},
-	{"port", NULL, "9120", FLAG_NUMBER, AT(port), "HTTPS port of /metrics; 0: none"},
+	 "Secret into which the operator copies BGPPeer passwords; default: watch all Secrets in "
+	 "the namespace"},
+	{"pod-name", "METALLB_POD_NAME", "", FLAG_TEXT, AT(pod_name), "name of this pod"},
+	{"port", NULL, "9120", FLAG_NUMBER, AT(port), "HTTPS port for /metrics; 0 disables it"},
 	{"pprof-bind-address", NULL, "", FLAG_TEXT, AT(pprof_address),
-	 "accepted for compatibility: there is no profiler"},
+	 "ignored; accepted for compatibility with MetalLB"},
 	{"print-status", NULL, "false", FLAG_BOOL, AT(print_status),
 	 "print /status of the speaker that runs on this node, and exit"},
 	{"state-dir", "METALLB_STATE_DIR", "/run/metallb", FLAG_TEXT, AT(state_dir),
-	 "directory that outlives the container, for what the speaker knows; used if it exists"},
+	 "directory for the cache snapshot, which must survive container restarts; ignored if "
+	 "missing"},
 	{"tls-cipher-suites", NULL, "", FLAG_TEXT, AT(tls_cipher_suites),
-	 "for /metrics, comma-separated; only with VersionTLS12"},
+	 "comma-separated TLS cipher suites for /metrics; only with VersionTLS12"},
 	{"tls-curve-preferences", NULL, "", FLAG_TEXT, AT(tls_curves),
-	 "for /metrics, comma-separated numbers"},
+	 "comma-separated numeric TLS curve IDs for /metrics"},
 	{"tls-min-version", NULL, "", FLAG_TEXT, AT(tls_min_version),
-	 "for /metrics, VersionTLS12 or VersionTLS13 (default)"},
+	 "minimum TLS version for /metrics: VersionTLS12 or VersionTLS13 (default)"},
 #define X(id, field, flag, env, fallback, type, least, most, member, help)                         \
 	{flag, env, fallback, FLAG_OF_##type, AT(member), help, SETTING_##id},
 	SPEAKER_SETTINGS(X)
 #undef X
-		{"help", NULL, "false", FLAG_BOOL, AT(help), "print this and exit"},
+		{"help", NULL, "false", FLAG_BOOL, AT(help), "print this help and exit"},
 	{"version", NULL, "false", FLAG_BOOL, AT(version), "print the version and exit"},
 };
 
@@ -133,7 +136,8 @@ static bool backend_check(struct options *o, struct err *err)
 	const char *type = o->bgp_type_text ? o->bgp_type_text : "";
 
 	if (!config_parse_backend(type, &o->backend))
-		return err_set(err, "METALLB_BGP_TYPE: \"%s\" is none of " CONFIG_BACKENDS, type);
+		return err_set(err, "METALLB_BGP_TYPE: \"%s\" is not one of " CONFIG_BACKENDS,
+			       type);
 	if (o->frrk8s_passthrough && (o->backend != BACKEND_FRR_K8S || !o->frrk8s_namespace[0]))
 		return err_set(err, "--frrk8s-secret-passthrough needs METALLB_BGP_TYPE frr-k8s "
 				    "and --frrk8s-namespace");
@@ -202,8 +206,8 @@ bool speaker_options_parse(struct options *o, int argc, char **argv, flags_env_f
 
 void speaker_options_help(struct buf *out)
 {
-	buf_add_str(out, "Announces the addresses of LoadBalancer Services from this node: ARP, "
-			 "NDP, BGP.\n\nUsage: speaker --node-name=NODE [FLAGS]\n\n");
+	buf_add_str(out, "Announces load balancer IPs from this node with ARP, NDP and "
+			 "BGP.\n\nUsage: speaker --node-name=NODE [FLAGS]\n\n");
 	flags_help(&flags, out);
 	buf_add_str(out, "\nMETALLB_BGP_TYPE: one of " CONFIG_BACKENDS "; default native.\n");
 }

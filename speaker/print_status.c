@@ -23,7 +23,7 @@ static void on_done(void *user, const struct http_end *end)
 	else
 		a->ok = (fwrite(end->body, 1, end->body_len, stdout) == end->body_len &&
 			 fflush(stdout) == 0) ||
-			err_set(&a->err, "cannot write");
+			err_set(&a->err, "failed to write to stdout");
 	ev_break(a->loop, EVBREAK_ALL);
 }
 

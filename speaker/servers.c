@@ -32,7 +32,7 @@ static void on_readyz(struct serve_request *r, void *user)
 	if (speaker_is_ready(s->speaker))
 		serve_reply_text(r, 200, "ok");
 	else
-		serve_reply_text(r, 503, "what this node should announce is not in force yet");
+		serve_reply_text(r, 503, "initial announcements have not been applied yet");
 }
 
 static void on_status(struct serve_request *r, void *user)

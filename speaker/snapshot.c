@@ -20,9 +20,9 @@ static void head_format(const struct snapshot_id *id, struct buf *out)
 }
 
 static const char *const head_reasons[] = {
-	"not written by this version",
-	"from before the node was booted",
-	"of another node",
+	"unsupported format version",
+	"written before the last boot",
+	"written on another node",
 };
 
 /* Used without a gossip key. This key is public, so it only detects corruption. */
@@ -116,7 +116,7 @@ static struct api_object *object_parse(const char *text, size_t len, struct err 
 	}
 	if (!json_object_is_type(version, json_type_string) ||
 	    !json_object_is_type(name, json_type_string))
-		(void)err_set(err, "not an object of a kind");
+		(void)err_set(err, "missing apiVersion or kind");
 	else if (!api_kind_find(json_object_get_string(version), json_object_get_string(name),
 				&kind))
 		(void)err_set(err, "unknown kind %.80s of %.80s", json_object_get_string(name),
@@ -171,7 +171,7 @@ static const char *block_open(struct rd *r, const struct gsp_keyring *ring, cons
 
 	/* The version byte is not authenticated. */
 	if (rd_left(&block) == 0 || *block.p != SEAL_VERSION)
-		return "a block is cut";
+		return "truncated block";
 	return gsp_open(ring, block.p, rd_left(&block), bound->data, bound->len, plain, NULL);
 }
 
@@ -192,7 +192,7 @@ static bool blocks_read(struct rd *r, const struct gsp_keyring *ring, struct buf
 			explicit_bzero(plain.data, plain.len);
 	} while (!why && plain.len > 0);
 	buf_fini(&plain);
-	return !why || err_set(err, "damaged, or sealed with another gossip key: %s", why);
+	return !why || err_set(err, "corrupt, or encrypted with another gossip key: %s", why);
 }
 
 bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,

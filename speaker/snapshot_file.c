@@ -109,7 +109,7 @@ static void write_stop(struct snapshot_file *f)
 static void write_fail(struct snapshot_file *f, const char *why)
 {
 	if (!f->failed)
-		log_warn("snapshot: cannot be written", "file", f->path, "error", why, NULL);
+		log_warn("snapshot: write failed", "file", f->path, "error", why, NULL);
 	f->failed = true;
 	unlink(f->temporary);
 	unlink(f->path);
@@ -245,11 +245,9 @@ void snapshot_file_touch(struct snapshot_file *f)
 static void objects_restore(struct snapshot_file *f, struct snapshot *s)
 {
 	if (s->n_unread > 0)
-		log_warn("snapshot: objects that this version cannot use", "objects",
+		log_warn("snapshot: skipping objects that cannot be decoded", "objects",
 			 log_int((long long)s->n_unread), "first", s->unread.msg, NULL);
-	log_warn("the API server does not answer, or not for all kinds: deciding from what was "
-		 "known "
-		 "before this start",
+	log_warn("timed out syncing with the API server, restoring the cache from the snapshot",
 		 "objects", log_int((long long)s->n), NULL);
 	for (size_t i = 0; i < s->n; i++) {
 		world_watch_restore(f->watch, s->objects[i]);
@@ -268,10 +266,10 @@ static void restore(struct snapshot_file *f)
 	int r = file_read(f->path, SNAPSHOT_SIZE_MAX, &data);
 
 	if (r < 0)
-		log_info("the API server does not answer, and nothing is known from before", "file",
-			 f->path, "error", strerror(-r), NULL);
+		log_info("timed out syncing with the API server, and no snapshot is available",
+			 "file", f->path, "error", strerror(-r), NULL);
 	else if (!snapshot_read(data.data, data.len, &f->id, ring, &s, &err))
-		log_warn("snapshot: not used", "file", f->path, "reason", err.msg, NULL);
+		log_warn("snapshot: rejected", "file", f->path, "reason", err.msg, NULL);
 	else
 		objects_restore(f, &s);
 	snapshot_fini(&s);
@@ -306,7 +304,7 @@ static char *boot_id_read(void)
 		text.data[text.len - 1] = '\0'; /* Strip the newline. */
 		return buf_steal(&text);
 	}
-	log_warn("snapshot: none without the node's boot id", "file", BOOT_ID, NULL);
+	log_warn("snapshot: disabled, failed to read the boot ID", "file", BOOT_ID, NULL);
 	buf_fini(&text);
 	return NULL;
 }

@@ -537,7 +537,7 @@ static void state_begin(struct speaker *s)
 		.node = s->opt->node_name,
 		.field_manager = "metallb-speaker",
 		.condition = "configReconcilerValid",
-		.valid_text = "the whole configuration is in force",
+		.valid_text = "the configuration was applied",
 	};
 
 	s->state = config_state_new(&spec);
@@ -559,7 +559,7 @@ static void bgp_begin(struct speaker *s)
 		return;
 	r = bgp_new(&s->bgp, s->loop, &opt, on_bgp, s);
 	if (r < 0)
-		log_error("BGP cannot be started", "error", strerror(-r), NULL);
+		log_error("failed to start BGP", "error", strerror(-r), NULL);
 	else
 		s->bfd = bfd_new(s->loop, on_bfd, s);
 }
@@ -609,7 +609,7 @@ static bool network_begin(struct speaker *s, struct err *err)
 	int r = netlink_new(s->loop, s->links, on_links, s, &s->netlink);
 
 	if (r < 0)
-		return err_set(err, "cannot follow the network interfaces: %s", strerror(-r));
+		return err_set(err, "cannot watch network interfaces: %s", strerror(-r));
 	l2_io_set_links(s->l2, s->links);
 	plan_links_changed(s->plan, clock_now());
 	plan_set_kube_proxy(s->plan, KUBE_PROXY_PENDING, clock_now());
@@ -675,7 +675,7 @@ struct speaker *speaker_free(struct speaker *s)
 	kube_proxy_check_free(s->kube_proxy);
 	members_io_free(s->members);
 	if (s->bgp) {
-		bgp_router_shutdown(bgp_router(s->bgp), "the speaker stops", clock_now());
+		bgp_router_shutdown(bgp_router(s->bgp), "the speaker is stopping", clock_now());
 		bgp_flush(s->bgp);
 	}
 	/* Stop BFD after BGP, so that routers are already in graceful restart helper mode. */

@@ -23,51 +23,55 @@ void speaker_metrics_init(void)
 	announced = metric_new(METRIC_GAUGE, "metallb_speaker_announced",
 			       "Services announced from this node", service_labels, NULL, 0);
 	due = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
-			 "Services that some node should announce, since an endpoint can serve",
-			 NULL, NULL, 0);
+			 "Services that have a load balancer IP and a serving endpoint", NULL, NULL,
+			 0);
 	updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
-			     "Changes of Kubernetes objects that were worked on", NULL, NULL, 0);
+			     "Kubernetes object updates processed", NULL, NULL, 0);
 	update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",
-				   "Changes of Kubernetes objects that failed", NULL, NULL, 0);
+				   "Kubernetes object updates that failed", NULL, NULL, 0);
 	loaded = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_loaded_bool",
 			    "1 once a configuration was loaded", NULL, NULL, 0);
 	config_stale =
 		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
-			   "1 while some configuration object is refused or stale", NULL, NULL, 0);
-	stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_cache_stale",
-			   "1 while objects are as they were before this start, since the API "
-			   "server does not answer",
-			   NULL, NULL, 0);
+			   "1 if any configuration object is invalid or stale", NULL, NULL, 0);
+	stale = metric_new(
+		METRIC_GAUGE, "metallb_k8s_client_cache_stale",
+		"1 while the cache holds snapshot data because the API server is unreachable", NULL,
+		NULL, 0);
 	requests = metric_new(METRIC_COUNTER, "metallb_layer2_requests_received",
-			      "ARP requests and neighbour solicitations for announced addresses",
+			      "ARP requests and neighbor solicitations received for announced VIPs",
 			      ip_labels, NULL, 0);
-	responses = metric_new(METRIC_COUNTER, "metallb_layer2_responses_sent", "Answers to them",
-			       ip_labels, NULL, 0);
-	gratuitous = metric_new(METRIC_COUNTER, "metallb_layer2_gratuitous_sent",
-				"Unsolicited announcements", ip_labels, NULL, 0);
+	responses = metric_new(METRIC_COUNTER, "metallb_layer2_responses_sent",
+			       "ARP replies and solicited neighbor advertisements sent", ip_labels,
+			       NULL, 0);
+	gratuitous =
+		metric_new(METRIC_COUNTER, "metallb_layer2_gratuitous_sent",
+			   "Gratuitous ARP packets and unsolicited neighbor advertisements sent",
+			   ip_labels, NULL, 0);
 	dropped = metric_new(METRIC_COUNTER, "metallb_layer2_dropped_total",
-			     "ARP and NDP frames that were not answered", reason_labels, NULL, 0);
+			     "ARP and NDP frames ignored, by reason", reason_labels, NULL, 0);
 	overruns = metric_new(METRIC_COUNTER, "metallb_layer2_overruns_total",
-			      "Frames lost because they came too fast", NULL, NULL, 0);
-	conflicts = metric_new(METRIC_COUNTER, "metallb_layer2_conflicts_total",
-			       "Times that another station was found to claim an announced address",
-			       ip_labels, NULL, 0);
+			      "ARP and NDP frames dropped because a socket buffer was full", NULL,
+			      NULL, 0);
+	conflicts =
+		metric_new(METRIC_COUNTER, "metallb_layer2_conflicts_total",
+			   "Address conflicts detected for an announced VIP", ip_labels, NULL, 0);
 	refused = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
-			     "1 for an address that is not announced since another station uses it",
+			     "1 if the VIP is not announced because another host uses it",
 			     ip_labels, NULL, 0);
 	uplink = metric_new(METRIC_GAUGE, "metallb_layer2_uplink_up",
-			    "1 while a default gateway on the interface answers, 0 while none does",
+			    "1 if a default gateway on the interface replies to ARP or NDP",
 			    (const char *const[]){"interface", NULL}, NULL, 0);
 	held = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
-			  "Layer 2 addresses that this node has", NULL, NULL, 0);
+			  "Layer 2 VIPs that this node owns", NULL, NULL, 0);
 	fair = metric_new(METRIC_GAUGE, "metallb_layer2_fair_share",
-			  "Layer 2 addresses that it would have if all nodes had as many", NULL,
-			  NULL, 0);
+			  "Layer 2 VIPs that this node would own if they were evenly distributed",
+			  NULL, NULL, 0);
 	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_seconds",
-			      "Parts of the time that a failover took", stage_labels,
-			      failover_buckets, ARRAY_SIZE(failover_buckets));
+			      "Failover duration, by stage", stage_labels, failover_buckets,
+			      ARRAY_SIZE(failover_buckets));
 	deaths = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",
-			    "Speakers found dead by their heartbeats", NULL, NULL, 0);
+			    "Peers declared down after missed heartbeats", NULL, NULL, 0);
 	metric_add(deaths, NULL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(stages);
 	     i++) /* PromQL's increase() needs an initial zero sample. */

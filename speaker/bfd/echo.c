@@ -183,7 +183,7 @@ const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet
 	if (len < (size_t)(v6 ? IPV6_HEADER : IPV4_HEADER) + UDP_LEN)
 		return "short echo";
 	if (!(v6 ? ipv6_header_take(&r, pkt) : ipv4_header_take(&r, pkt)))
-		return "echo that is not ours";
+		return "unrecognized echo packet";
 	uint16_t port = (rd_u16(&r), rd_u16(&r));
 	uint16_t udp_len = rd_u16(&r);
 	uint8_t bfd = (rd_u16(&r), rd_u8(&r)), content = rd_u8(&r);
@@ -195,17 +195,17 @@ const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet
 	rd_copy(&r, pkt->nonce, sizeof(pkt->nonce));
 	assert(!r.bad);
 	if (port != BFD_ECHO_PORT || udp_len != UDP_LEN || bfd != BFD_VERSION || content != CONTENT)
-		return "echo that is not ours";
+		return "unrecognized echo packet";
 	return NULL;
 }
 
 const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 {
 	if (memcmp(pkt->nonce, e->nonce, sizeof(e->nonce)) != 0)
-		return "echo that is not ours";
+		return "unrecognized echo packet";
 	/* Require heard < number <= sent, allowing for wraparound. */
 	if (pkt->number - e->heard - 1 >= e->sent - e->heard)
-		return "old echo";
+		return "stale echo packet";
 	e->heard = pkt->number;
 	e->works = true;
 	return NULL;

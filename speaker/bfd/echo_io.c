@@ -109,7 +109,7 @@ int bfd_echo_open(struct bfd *b, enum ip_family family)
 	if (r == 0 && bind(fd, (struct sockaddr *)&any, sizeof(any)) < 0)
 		r = -errno;
 	if (r < 0) {
-		log_warn("bfd: cannot open a socket for echoes", "error", strerror(-r), NULL);
+		log_warn("bfd: failed to open echo socket", "error", strerror(-r), NULL);
 		if (fd >= 0)
 			close(fd);
 		return r;

@@ -301,7 +301,7 @@ static const char *packet_take(struct bfd_engine *e, const struct bfd_datagram *
 	if (d->multihop && d->ttl < s->cfg.min_ttl)
 		return "hop limit below the minimum";
 	if (came_astray(s, d))
-		return "not from the interface that leads to the peer";
+		return "reverse path check failed";
 	why = bfd_session_recv(&s->session, &pkt, now, e->random);
 	if (why)
 		return why;
@@ -322,7 +322,7 @@ static const char *echo_take(struct bfd_engine *e, const void *data, size_t len,
 		return why;
 	s = table_find_n(&e->by_discr, &pkt.discr, sizeof(pkt.discr));
 	if (!s || !ip_eq(&pkt.from, &s->seen_local) || !ip_eq(&pkt.to, &s->seen_local))
-		return "echo that is not ours";
+		return "unrecognized echo packet";
 	why = bfd_echo_recv(&s->echo, &pkt);
 	if (why)
 		return why;

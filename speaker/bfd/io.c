@@ -38,8 +38,8 @@ static void packet_send(struct bfd *b, const struct bfd_send *out, usec_t now)
 	unsigned held;
 
 	if (r < 0 && log_limit_ok(&b->send_log, now, 10 * USEC_PER_SEC, 3, &held))
-		log_debug("bfd: cannot send", "peer", ip_format(&out->path->remote, to), "error",
-			  strerror(-r), "suppressed", log_int(held), NULL);
+		log_debug("bfd: failed to send packet", "peer", ip_format(&out->path->remote, to),
+			  "error", strerror(-r), "suppressed", log_int(held), NULL);
 }
 
 void bfd_io_settle(struct bfd *b)

@@ -32,7 +32,7 @@ const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *p
 	if (plen < BFD_PACKET_LEN + (flags & FLAG_AUTH ? BFD_AUTH_LEN_MIN : 0))
 		return "length too small";
 	if (plen > len)
-		return "length beyond the datagram";
+		return "length exceeds the datagram";
 	if (mult == 0)
 		return "zero detect multiplier";
 	if (flags & FLAG_MULTIPOINT)
@@ -40,7 +40,7 @@ const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *p
 	if (mine == 0)
 		return "zero discriminator";
 	if (yours == 0 && state > BFD_DOWN)
-		return "no discriminator of ours in Init or Up";
+		return "Your Discriminator is zero in Init or Up";
 	*pkt = (struct bfd_packet){
 		.diag = vdiag & 0x1f,
 		.state = (enum bfd_state)state,

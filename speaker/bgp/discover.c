@@ -153,8 +153,8 @@ static void on_discovery_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		int r = discovery_open(d);
 
 		if (r < 0)
-			log_debug("bgp: no discovery yet", "interface", d->interface, "error",
-				  strerror(-r), NULL);
+			log_debug("bgp: failed to start unnumbered peer discovery, retrying",
+				  "interface", d->interface, "error", strerror(-r), NULL);
 	}
 	if (d->fd >= 0 && bgp_neighbor_tick(&d->neighbor, clock_now(), &solicit)) {
 		bgp_ra_encode(ra);

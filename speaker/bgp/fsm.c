@@ -198,9 +198,9 @@ static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 		uint8_t subcode;
 		const char *why;
 	} fsm_errors[BGP_ST_COUNT] = {
-		[BGP_ST_OPENSENT] = {1, "message out of turn in OpenSent"},
-		[BGP_ST_OPENCONFIRM] = {2, "message out of turn in OpenConfirm"},
-		[BGP_ST_ESTABLISHED] = {3, "message out of turn in Established"},
+		[BGP_ST_OPENSENT] = {1, "unexpected message in OpenSent"},
+		[BGP_ST_OPENCONFIRM] = {2, "unexpected message in OpenConfirm"},
+		[BGP_ST_ESTABLISHED] = {3, "unexpected message in Established"},
 	};
 
 	switch (ev) {
@@ -217,8 +217,8 @@ static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 	case BGP_EV_HOLD_EXPIRES:
 		return notify_code(f, BGP_ERR_HOLD, 0, "hold timer expired", fail(f, now));
 	case BGP_EV_COLLISION_DUMP:
-		return notify_code(f, BGP_ERR_CEASE, BGP_CEASE_COLLISION,
-				   "another connection with this peer stays", fail(f, now));
+		return notify_code(f, BGP_ERR_CEASE, BGP_CEASE_COLLISION, "connection collision",
+				   fail(f, now));
 	case BGP_EV_TCP_FAILS:
 	case BGP_EV_NOTIF_VERSION:
 	case BGP_EV_NOTIF:

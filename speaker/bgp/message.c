@@ -188,9 +188,10 @@ enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8
 
 	for (size_t i = 0; i < n && i < BGP_MARKER_LEN; i++)
 		if (data[i] != 0xFF) {
-			bgp_error_set(e, BGP_ERR_HEADER, BGP_HDR_SYNC, NULL, 0,
-				      "octet %zu of the marker is 0x%02x, not 0xff: no BGP", i,
-				      data[i]);
+			bgp_error_set(
+				e, BGP_ERR_HEADER, BGP_HDR_SYNC, NULL, 0,
+				"octet %zu of the marker is 0x%02x, not 0xff: not a BGP message", i,
+				data[i]);
 			return BGP_FRAME_BAD;
 		}
 	if (n < BGP_HEADER_LEN)
@@ -215,7 +216,7 @@ enum bgp_frame bgp_frame_decode(const uint8_t *data, size_t n, size_t max, uint8
 	}
 	if (l < min_len(t) || (t == BGP_KEEPALIVE && l != BGP_HEADER_LEN)) {
 		bgp_error_set(e, BGP_ERR_HEADER, BGP_HDR_LENGTH, wire, 2,
-			      "message length %u does not fit type %u", l, t);
+			      "message length %u is invalid for type %u", l, t);
 		return BGP_FRAME_BAD;
 	}
 	*type = t;

@@ -237,10 +237,10 @@ static bool get_caps(struct rd r, struct bgp_caps *c, struct bgp_error *e)
 
 		if (r.bad)
 			return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_UNSPECIFIC, NULL, 0,
-					     "OPEN: capability %u runs past its parameter", code);
+					     "OPEN: capability %u is truncated", code);
 		if (!get_cap(code, v, c))
 			return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_UNSPECIFIC, NULL, 0,
-					     "OPEN: capability %u has a wrong length %u", code,
+					     "OPEN: capability %u has invalid length %u", code,
 					     len);
 	}
 	return true;
@@ -255,7 +255,7 @@ static bool get_params(struct rd r, bool extended, struct bgp_caps *c, struct bg
 
 		if (r.bad)
 			return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_UNSPECIFIC, NULL, 0,
-					     "OPEN: optional parameter %u is cut short", type);
+					     "OPEN: optional parameter %u is truncated", type);
 		if (type != PARAM_CAPABILITIES)
 			return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PARAMETER, NULL, 0,
 					     "OPEN: optional parameter %u is unknown", type);
@@ -282,7 +282,7 @@ static bool get_param_block(struct rd *r, struct bgp_caps *c, struct bgp_error *
 
 	if (r->bad || rd_left(r) != 0)
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_UNSPECIFIC, NULL, 0,
-				     "OPEN: the length of the optional parameters does not fit");
+				     "OPEN: invalid optional parameters length");
 	return get_params(params, extended, c, e);
 }
 

@@ -352,10 +352,10 @@ static const char *ttl_hint(const struct bgp_peer *p)
 static const char *password_hint(const char *password)
 {
 	if (!*password)
-		return ", or it expects an MD5 password";
+		return ", or the peer requires an MD5 password";
 	if (strpbrk(password, "\r\n"))
 		return ", or an MD5 mismatch: the configured password contains a newline";
-	return ", or another MD5 password there";
+	return ", or an MD5 password mismatch";
 }
 
 /* Formats a connection error with troubleshooting hints. */
@@ -369,8 +369,9 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 	switch (error) {
 	case ECONNREFUSED:
 		snprintf(out, BGP_TEXT_MAX,
-			 "connection refused by %s port %u: no BGP there, or a packet filter", a,
-			 p->cfg.port);
+			 "connection refused by %s port %u: BGP is not listening, or a firewall "
+			 "rejects it",
+			 a, p->cfg.port);
 		return;
 	case EHOSTUNREACH: /* also the result of ICMP Time Exceeded */
 		snprintf(out, BGP_TEXT_MAX, "no route to %s: %s%s", a, strerror(error),
@@ -388,14 +389,15 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 			 *p->cfg.interface ? p->cfg.interface : p->cfg.vrf);
 		return;
 	case ETIMEDOUT:
-		snprintf(out, BGP_TEXT_MAX, "no answer from %s port %u: down, filtered%s%s", a,
+		snprintf(out, BGP_TEXT_MAX, "no response from %s port %u: down, filtered%s%s", a,
 			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p));
 		return;
 	case 0:
 	case ECONNRESET:
 		snprintf(out, BGP_TEXT_MAX, "%s closed the connection in state %s%s", a,
 			 bgp_state_format(st),
-			 st == BGP_ST_OPENSENT ? ": it may not know this node as a peer" : "");
+			 st == BGP_ST_OPENSENT ? ": this node may not be configured as its neighbor"
+					       : "");
 		return;
 	default:
 		snprintf(out, BGP_TEXT_MAX, "connection to %s failed: %s", a, strerror(error));
@@ -530,7 +532,7 @@ static const char *timer_reason(const struct bgp_peer *p, const struct bgp_conn 
 		snprintf(out, BGP_TEXT_MAX, "the peer sent no OPEN within %d s",
 			 (int)(BGP_OPEN_TIMEOUT / USEC_PER_SEC));
 	else if (ev == BGP_EV_HOLD_EXPIRES)
-		snprintf(out, BGP_TEXT_MAX, "hold timer expired: nothing from the peer for %u s",
+		snprintf(out, BGP_TEXT_MAX, "hold timer expired: no message from the peer for %u s",
 			 c->fsm.hold_s);
 	else if (ev == BGP_EV_CONNECT_RETRY_EXPIRES)
 		explain(p, c, ETIMEDOUT, out);
@@ -586,7 +588,7 @@ void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifi
 	if (ip_eq(&p->remote, addr) && p->ifindex == ifindex)
 		return;
 	if (p->remote.family != IP_NONE)
-		cease(p, BGP_CEASE_CONFIG, "the neighbour on the interface changed", false, now);
+		cease(p, BGP_CEASE_CONFIG, "the neighbor on the interface changed", false, now);
 	p->remote = *addr;
 	p->ifindex = ifindex;
 	bgp_peer_event(p, BGP_EVENT_NEIGHBOR, "%s", ip_format(addr, text));

@@ -74,9 +74,9 @@ static size_t pick_peers(struct bgp_router *r, const struct bgp_peer_config *pee
 	qsort(sorted, good, sizeof(*sorted), config_ptr_cmp);
 	for (size_t i = 0; i < good; i++) {
 		if (taken > 0 && strcmp(sorted[taken - 1]->name, sorted[i]->name) == 0)
-			refuse_peer(r, sorted[i], "there is another peer of that name");
+			refuse_peer(r, sorted[i], "duplicate peer name");
 		else if (taken == BGP_PEERS_MAX)
-			refuse_peer(r, sorted[i], "there are too many peers");
+			refuse_peer(r, sorted[i], "too many peers");
 		else
 			sorted[taken++] = sorted[i];
 	}
@@ -206,7 +206,7 @@ bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct 
 	if (p->drain != BGP_DRAIN_NONE)
 		return true;
 	if (n > BGP_ROUTES_MAX)
-		return err_set(err, "BGPPeer %s: %zu routes are more than %d", peer, n,
+		return err_set(err, "BGPPeer %s: %zu routes exceed the limit of %d", peer, n,
 			       BGP_ROUTES_MAX);
 	for (size_t i = 0; i < n; i++) {
 		if (check_route(peer, &routes[i], ok ? err : NULL)) {

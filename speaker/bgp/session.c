@@ -78,13 +78,13 @@ static bool check_asn(const struct bgp_peer *p, const struct bgp_open *o, struct
 		if (o->asn == cfg->local_asn)
 			return true;
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "wrong AS: the peer is in AS %u, expected our own, %u", o->asn,
-				     cfg->local_asn);
+				     "wrong AS: the peer is in AS %u, expected the local AS %u",
+				     o->asn, cfg->local_asn);
 	case BGP_DYNAMIC_EXTERNAL:
 		if (o->asn != cfg->local_asn)
 			return true;
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_PEER_AS, NULL, 0,
-				     "wrong AS: the peer is in AS %u, expected another than ours",
+				     "wrong AS: the peer is in AS %u, expected an external AS",
 				     o->asn);
 	default:
 		if (o->asn == cfg->peer_asn)
@@ -103,8 +103,8 @@ static bool check_open(const struct bgp_peer *p, const struct bgp_conn *c, const
 		return false;
 	if (o->id == c->my_id && o->asn == p->cfg.local_asn)
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_ID, NULL, 0,
-				     "the peer has our own BGP identifier %u.%u.%u.%u", o->id >> 24,
-				     o->id >> 16 & 255, o->id >> 8 & 255, o->id & 255);
+				     "the peer uses the same BGP identifier %u.%u.%u.%u",
+				     o->id >> 24, o->id >> 16 & 255, o->id >> 8 & 255, o->id & 255);
 	if (!(o->caps.families & p->cfg.families))
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_CAPABILITY, NULL, 0,
 				     "the peer offers none of the address families%s%s",
@@ -131,7 +131,7 @@ static bool resolve_collision(struct bgp_peer *p, struct bgp_conn *c, const stru
 		if (other->fsm.state == BGP_ST_ESTABLISHED && p->gr) {
 			/* The peer restarted undetected (RFC 4724 section 5). */
 			bgp_peer_step(p, other, BGP_EV_TCP_FAILS, NULL,
-				      "the peer restarted and connected anew", now);
+				      "the peer restarted and reconnected", now);
 			continue;
 		}
 		/* If both connections are incoming, the older one is stale. */
@@ -187,12 +187,12 @@ void bgp_peer_negotiate(struct bgp_peer *p, struct bgp_conn *c)
 	p->enc.next_hop[1] = v6 ? l->addr : l->v6;
 	if ((p->families & BGP_FAMILY_V4) && p->enc.next_hop[0].family == IP_NONE)
 		bgp_peer_event(p, BGP_EVENT_NOTICE,
-			       "no IPv4 routes: the peer takes no IPv6 next hops for them and the "
-			       "interface has no IPv4 address");
+			       "cannot advertise IPv4 routes: the peer lacks the extended next hop "
+			       "capability and the interface has no IPv4 address");
 	if ((p->families & BGP_FAMILY_V6) && p->enc.next_hop[1].family == IP_NONE)
 		bgp_peer_event(p, BGP_EVENT_NOTICE,
-			       "no IPv6 routes: the interface has no global IPv6 address to be the "
-			       "next hop");
+			       "cannot advertise IPv6 routes: the interface has no global IPv6 "
+			       "address to use as the next hop");
 }
 
 static void handle_update(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *body, size_t len,

@@ -314,7 +314,7 @@ static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
 		struct ip ip = sockaddr_to_ip(&from, NULL);
 
 		if (log_limit_ok(&b->refused_log, clock_now(), 10 * USEC_PER_SEC, 3, &held))
-			log_info("bgp: connection refused", "from", ip_format(&ip, buf),
+			log_info("bgp: rejected incoming connection", "from", ip_format(&ip, buf),
 				 "suppressed", log_int(held), NULL);
 		close(fd);
 	}

@@ -154,7 +154,7 @@ static void check_unknown(struct check *c, uint8_t flags, uint8_t type, const ui
 {
 	if (!(flags & FLAG_OPTIONAL))
 		VERDICT(c, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
-			"UPDATE: attribute %u claims to be well-known and is not", type);
+			"UPDATE: unrecognized well-known attribute %u", type);
 }
 
 /* Validates an attribute with value `v`. `at` and `n` span the attribute including its header. */
@@ -196,7 +196,7 @@ static void check_attrs(struct check *c, struct rd r)
 
 		if (r.bad) {
 			VERDICT(c, BGP_UPDATE_WITHDRAW, BGP_UPD_ATTR_LIST, NULL, 0,
-				"UPDATE: attribute %u runs past the attributes", type);
+				"UPDATE: attribute %u is truncated", type);
 			return;
 		}
 		c->n_attrs++;
@@ -231,7 +231,7 @@ void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 
 	if (r.bad) {
 		VERDICT(&c, BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, NULL, 0,
-			"UPDATE: the lengths of withdrawn routes and attributes do not fit");
+			"UPDATE: invalid withdrawn routes length or total path attribute length");
 		return;
 	}
 	if (rd_left(&withdrawn) == 0 && rd_left(&attrs) == 0 && rd_left(&r) == 0)

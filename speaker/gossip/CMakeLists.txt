@@ -1,4 +1,4 @@
-# Debian's libmsgpack-dev has no .pc file of one fixed name for the C library: look for both names.
+# The name of msgpack-c varies between Debian releases.
 find_library(MSGPACK_LIBRARY NAMES msgpackc msgpack-c REQUIRED)
 find_path(MSGPACK_INCLUDE msgpack.h REQUIRED)
 

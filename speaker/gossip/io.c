@@ -181,7 +181,7 @@ static bool stream_make_room(struct stream *st, size_t n)
 
 	if (g->stream_bytes + n <= STREAM_BYTES_MAX)
 		return true;
-	drop_tell(g, "too many bytes of incomplete streams");
+	drop_tell(g, "stream buffer limit exceeded");
 	largest = stream_find_largest(g);
 	if (!largest || largest == st)
 		return false;

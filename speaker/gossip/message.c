@@ -440,7 +440,7 @@ static const char *unpack_compound(struct unpacking *u, struct rd *r, unsigned d
 		const uint8_t *part = rd_take(r, len);
 
 		if (!part)
-			return "a part of a compound runs past its end";
+			return "compound part is truncated";
 		why = unpack(u, part, len, depth + 1);
 		if (why)
 			return why;

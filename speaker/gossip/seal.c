@@ -171,7 +171,7 @@ const char *gsp_open(const struct gsp_keyring *ring, const void *blob, size_t le
 			*used = i;
 	}
 	if (!opened)
-		return "no key opens the message";
+		return "no key decrypts the message";
 	if (version == 0) {
 		if (plain[n - 1] < 1 || plain[n - 1] > BLOCK)
 			return "bad padding";
@@ -196,7 +196,7 @@ const char *gsp_strip_label(struct rd *r, const char *label)
 		*r = from;
 	}
 	if (strlen(label) != n || memcmp(label, got, n) != 0)
-		return n ? "another label" : "no label";
+		return n ? "label mismatch" : "no label";
 	return NULL;
 }
 

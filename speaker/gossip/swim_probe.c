@@ -330,7 +330,7 @@ void swim_on_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t po
 
 	(void)now;
 	if (m->node.n && !is_our_name(s, m->node)) {
-		swim_drop(s, "ping for another name");
+		swim_drop(s, "ping for another node");
 		return;
 	}
 	reply_to(m, from, port, &addr, &to);

@@ -232,15 +232,15 @@ static const char *alive_is_bad(const struct gsp_msg *m)
 	struct ip ip;
 
 	if (m->node.n == 0 || m->node.n > SWIM_NAME_MAX || memchr(m->node.p, 0, m->node.n))
-		return "alive with a bad name";
+		return "alive message with an invalid name";
 	if (!swim_addr(m->addr.p, m->addr.n, &ip))
-		return "alive with a bad address";
+		return "alive message with an invalid address";
 	if (m->meta.n > SWIM_META_MAX)
-		return "alive with too much metadata";
+		return "alive message with too much metadata";
 	if (m->vsn.n != GSP_VSN_LEN) /* The message is rebroadcast unchanged. */
-		return "alive with bad versions";
+		return "alive message with malformed versions";
 	if (m->vsn.p[0] == 0 || m->vsn.p[1] == 0 || m->vsn.p[0] > m->vsn.p[1])
-		return "alive with impossible versions";
+		return "alive message with an invalid version range";
 	return NULL;
 }
 

@@ -78,7 +78,7 @@ uint32_t swim_dial(struct swim *s, const struct ip *addr, uint16_t port, usec_t 
 		   const struct dial *kind, const struct buf *msg)
 {
 	if (s->n_dials == DIALS_MAX) {
-		swim_drop(s, "too many connections under way");
+		swim_drop(s, "too many pending connections");
 		return 0;
 	}
 	struct dial *d = &s->dials[s->n_dials++];
@@ -106,7 +106,7 @@ static void push_pull_with(struct swim *s, usec_t now, const struct ip *addr, ui
 
 		o->addr = *addr;
 		o->port = port;
-		o->why = "too many connections under way";
+		o->why = "too many pending connections";
 	}
 	buf_fini(&msg);
 }
@@ -231,9 +231,9 @@ static const char *parse_push_pull(const struct buf *msg, struct gsp_msg *head, 
 		return why;
 	if (head->nodes < 0 || head->nodes > GSP_NODES_MAX || head->user_state_len < 0 ||
 	    head->user_state_len > (int64_t)GSP_STREAM_MAX)
-		return "push/pull with impossible counts";
+		return "push/pull with invalid counts";
 	*states = r;
-	return gsp_framing_is_done(&all, msg->data, msg->len) ? NULL : "push/pull ends early";
+	return gsp_framing_is_done(&all, msg->data, msg->len) ? NULL : "push/pull is truncated";
 }
 
 /* ---- merging ---- */
@@ -286,12 +286,12 @@ static const char *check_versions(const struct swim *s, struct rd states, int64_
 
 		if (!within(&proto, has ? m.vsn.p[2] : 0) ||
 		    !within(&delegate, has ? m.vsn.p[5] : 0))
-			return "a node of the push/pull speaks another version";
+			return "incompatible protocol version of a remote member";
 	}
 	for (size_t i = 0; i < s->n_members; i++)
 		if (!within(&proto, s->members[i]->vsn[2]) ||
 		    !within(&delegate, s->members[i]->vsn[5]))
-			return "a known node speaks another version than the push/pull";
+			return "incompatible protocol version of a known member";
 	return NULL;
 }
 
@@ -304,7 +304,7 @@ static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n
 		return why;
 	for (int64_t i = 0; i < n; i++) {
 		if (gsp_decode_node_state(&states, &m))
-			return "a node state does not decode";
+			return "malformed node state";
 		m.node = m.name;
 		switch (m.state) {
 		case GSP_ST_ALIVE:
@@ -318,7 +318,7 @@ static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n
 			swim_rule_suspect(s, now, m.node, m.incarnation, swim_text(s->cfg.name));
 			break;
 		default:
-			swim_drop(s, "node state of an unknown kind");
+			swim_drop(s, "unknown node state");
 		}
 	}
 	return NULL;
@@ -338,7 +338,7 @@ static enum swim_stream_verdict serve_push_pull(struct swim *s, usec_t now, cons
 		return SWIM_STREAM_CLOSE;
 	}
 	if (busy >= SWIM_STREAMS_MAX) {
-		swim_drop(s, "too many push/pulls at once");
+		swim_drop(s, "too many concurrent push/pulls");
 		return SWIM_STREAM_CLOSE;
 	}
 	encode_push_pull(s, head.join, answer); /* the state before the merge */
@@ -357,7 +357,7 @@ static enum swim_stream_verdict serve_ping(struct swim *s, const struct buf *msg
 	if (gsp_decode(GSP_PING, &r, &m) ||
 	    (m.node.n &&
 	     (m.node.n != strlen(s->cfg.name) || memcmp(m.node.p, s->cfg.name, m.node.n) != 0))) {
-		swim_drop(s, "TCP ping for another name");
+		swim_drop(s, "TCP ping for another node");
 		return SWIM_STREAM_CLOSE;
 	}
 	ack.seq_no = m.seq_no;
@@ -431,12 +431,12 @@ static const char *take_answer(struct swim *s, usec_t now, const struct dial *d,
 
 	uint8_t type = rd_u8(&r);
 	if (type == GSP_ERROR)
-		return "the peer refused";
+		return "the peer returned an error";
 	if (type != (d->ping ? GSP_ACK : GSP_PUSH_PULL))
-		return "the peer answered something else";
+		return "unexpected response type";
 	if (d->ping) {
 		why = gsp_decode(GSP_ACK, &r, &m);
-		return !why && m.seq_no != d->seq_no ? "the peer answered another ping" : why;
+		return !why && m.seq_no != d->seq_no ? "ack sequence number mismatch" : why;
 	}
 	why = parse_push_pull(msg, &m, &states);
 	return why ? why : merge(s, now, states, m.nodes);
@@ -491,7 +491,7 @@ enum swim_stream_verdict swim_stream_answered(struct swim *s, usec_t now, uint32
 	if (how == ARRIVED_IN_PART && !eof)
 		return SWIM_STREAM_MORE;
 	if (how == ARRIVED_IN_PART)
-		why = len ? "the answer ends early" : "no answer";
+		why = len ? "truncated response" : "no response";
 	d = find_dial(s, id);
 	assert(d);
 	if (why && dial_again(s, now, d))

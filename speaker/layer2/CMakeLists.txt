@@ -1,4 +1,4 @@
-# The layer 2 engine: pure. Its sockets are in io.c.
+# The ARP and NDP responder. No I/O.
 add_library(layer2_core STATIC answer.c arp.c burst.c conflict.c groups.c ndp.c probe.c question.c responder.c uplink.c)
 target_link_libraries(layer2_core PUBLIC base api)
 add_library(layer2_io STATIC filter.c io.c memberships.c)

@@ -84,7 +84,7 @@ static void frame_send(struct l2_io *io, const struct l2_frame *f)
 	const char *why = strerror(errno);
 
 	if (log_limit_ok(&io->limit, clock_now(), 10 * USEC_PER_SEC, 5, &held))
-		log_warn("layer2: cannot send", "interface", port->link.name, "error", why,
+		log_warn("layer2: failed to send frame", "interface", port->link.name, "error", why,
 			 "suppressed", log_int(held), NULL);
 }
 
@@ -101,8 +101,8 @@ static void groups_flush(struct l2_io *io)
 
 		if (r == 0)
 			continue;
-		log_warn("layer2: cannot join group, trying again", "ifindex", log_int(g.ifindex),
-			 "error", strerror(-r), NULL);
+		log_warn("layer2: failed to join multicast group, retrying", "ifindex",
+			 log_int(g.ifindex), "error", strerror(-r), NULL);
 		ev_timer_again(io->loop, &io->retry);
 	}
 }
@@ -205,9 +205,10 @@ static void socket_open(struct port_socket *s, uint16_t ethertype)
 	int r = fd < 0 ? -errno : socket_bind(fd, ethertype, port->link.ifindex);
 
 	if (r < 0) {
-		log_error("layer2: cannot listen, trying again", "interface", port->link.name,
-			  "protocol", ethertype == ETHERTYPE_ARP_VALUE ? "ARP" : "NDP", "error",
-			  strerror(-r), NULL);
+		log_error("layer2: failed to open packet socket, retrying", "interface",
+			  port->link.name, "protocol",
+			  ethertype == ETHERTYPE_ARP_VALUE ? "ARP" : "NDP", "error", strerror(-r),
+			  NULL);
 		if (fd >= 0)
 			close(fd);
 		ev_timer_again(port->io->loop, &port->io->retry);
@@ -318,7 +319,7 @@ void l2_io_set_links(struct l2_io *io, const struct links *links)
 			i++;
 			continue;
 		}
-		log_info("layer2: interface not usable any more", "interface", port->link.name,
+		log_info("layer2: interface is no longer usable", "interface", port->link.name,
 			 NULL);
 		responder_link_del(io->responder, port->link.ifindex);
 		port_free(port);

@@ -87,7 +87,7 @@ static const char *message_decode(struct ndp_packet *pkt, struct rd *r)
 	if (r->bad)
 		return "short frame";
 	if (pkt->type != NDP_SOLICIT && pkt->type != NDP_ADVERTISE)
-		return "not neighbour discovery";
+		return "not neighbor discovery";
 	if (code != 0)
 		return "bad code";
 	pkt->target = ip_from_v6(target);
@@ -109,7 +109,7 @@ static const char *addresses_check(const struct ndp_packet *p)
 		return "bad source";
 	}
 	if (p->type == NDP_ADVERTISE && ip_is_multicast(&p->dst) && (p->flags & NDP_FLAG_SOLICITED))
-		return "solicited advertisement to a group";
+		return "solicited advertisement to a multicast address";
 	if (p->has_lla && !mac_is_station(&p->lla))
 		return "bad link-layer address";
 	return NULL;
@@ -136,7 +136,7 @@ const char *ndp_decode(struct ndp_packet *pkt, const void *frame, size_t len)
 	if (msg.bad || payload < MESSAGE_LEN)
 		return "short frame";
 	if (type != ETHERTYPE_IPV6_VALUE || version != 6 || next != NEXT_ICMP6)
-		return "not neighbour discovery";
+		return "not neighbor discovery";
 	if (hops != HOP_LIMIT)
 		return "hop limit is not 255";
 	if (icmp6_checksum(src, dst, msg.p, payload) != 0)

@@ -1,4 +1,4 @@
-# This node's interfaces, as netlink tells of them: pure.
+# The interface table and its netlink parser. No I/O.
 add_library(links_core STATIC links.c netlink_parse.c)
 target_link_libraries(links_core PUBLIC base api)
 

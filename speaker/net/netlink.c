@@ -47,7 +47,8 @@ static void dump_request(struct netlink *nl, uint16_t type)
 	mnl_nlmsg_put_extra_header(head, type == RTM_GETLINK ? sizeof(struct ifinfomsg)
 							     : sizeof(struct ifaddrmsg));
 	if (mnl_socket_sendto(nl->sock, head, head->nlmsg_len) < 0) {
-		log_error("netlink: cannot ask for interfaces", "error", strerror(errno), NULL);
+		log_error("netlink: failed to request interface dump", "error", strerror(errno),
+			  NULL);
 		nl->dump = DUMP_NONE;
 		ev_timer_again(nl->loop, &nl->retry);
 	}
@@ -85,7 +86,7 @@ static bool event_handle(struct netlink *nl, const struct nl_event *e)
 	if (e->type == NL_DONE)
 		return dump_done(nl);
 	if (e->type == NL_ERROR && e->error != 0) {
-		log_error("netlink: request refused", "error", strerror(-e->error), NULL);
+		log_error("netlink: request failed", "error", strerror(-e->error), NULL);
 		nl->dump = DUMP_NONE;
 		ev_timer_again(nl->loop, &nl->retry);
 		return false;
@@ -122,7 +123,7 @@ static bool receive_one(struct netlink *nl, bool *changed, int *error)
 	if (errno == EINTR)
 		return true;
 	if (errno == ENOBUFS || errno == ENOSPC) {
-		log_warn("netlink: messages were lost, asking for everything again", NULL);
+		log_warn("netlink: receive buffer overrun, resyncing", NULL);
 		if (nl->dump == DUMP_NONE)
 			dump_start(nl);
 		else

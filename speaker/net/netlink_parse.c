@@ -86,7 +86,7 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 		return NULL;
 	}
 	if (info.ifi_index <= 0)
-		return "link without a number";
+		return "link without an ifindex";
 	e->ifindex = (unsigned)info.ifi_index;
 	e->flags = info.ifi_flags;
 	e->hardware = info.ifi_type;

@@ -38,9 +38,10 @@ bool balance_is_uneven(const struct balance *b)
 static void tell(const struct parts *p, const struct balance *b, bool uneven)
 {
 	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
-	_cleanup_free_ char *text = xasprintf(
-		"node %s has %zu layer 2 addresses, its share is %.1f%s", p->opt->node_name,
-		b->held, b->fair, uneven ? "; kubectl metallb rebalance moves some of them" : "");
+	_cleanup_free_ char *text =
+		xasprintf("node %s owns %zu layer 2 VIPs, its fair share is %.1f%s",
+			  p->opt->node_name, b->held, b->fair,
+			  uneven ? "; run kubectl metallb rebalance to redistribute them" : "");
 
 	news_event(p->news, API_POD, pod, uneven, uneven ? "VIPsUnbalanced" : "VIPsBalanced", text);
 }

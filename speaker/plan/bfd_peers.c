@@ -59,7 +59,8 @@ void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now
 			continue;
 		if (!ev->up && ev->reason == BFD_REASON_NEIGHBOR_ADMIN_DOWN) {
 			/* AdminDown is not a path failure (RFC 5882, section 3.2). */
-			news_log(b->p->news, LOG_INFO, "BFD was taken away by the peer", "event",
+			news_log(b->p->news, LOG_INFO,
+				 "BFD session administratively disabled by peer", "event",
 				 "bfdDown", "peer", name, NULL);
 			continue;
 		}

@@ -78,7 +78,8 @@ static void join_finished(struct members *m, const char *how)
 		return;
 	m->joined = m->changed = true;
 	m->join_timeout_at = USEC_NEVER;
-	news_log(m->news, LOG_INFO, "gossip: members are known", "by", how, NULL);
+	news_log(m->news, LOG_INFO, "gossip: initial member discovery complete", "reason", how,
+		 NULL);
 }
 
 /* Finds the pods that are not gossip members and, if `join` is set, contacts them. */
@@ -136,15 +137,15 @@ void members_gossip_output(struct members *m, const struct swim_output *o, usec_
 		return;
 	case SWIM_OUT_CONFLICT:
 		news_log_limited(m->news, LOG_ERROR,
-				 "gossip: another address claims the name of a node", "node",
-				 o->name, NULL);
+				 "gossip: conflicting IP addresses for node name", "node", o->name,
+				 NULL);
 		return;
 	case SWIM_OUT_JOINED:
 		if (o->why)
-			news_log(m->news, LOG_WARN, "gossip: cannot join", "address",
+			news_log(m->news, LOG_WARN, "gossip: failed to join", "address",
 				 ip_format(&o->addr, text), "error", o->why, NULL);
 		else
-			join_finished(m, "exchange");
+			join_finished(m, "push/pull");
 		return;
 	case SWIM_OUT_PINGED:
 		health_gossip_ack(m->health, o->name, now);
@@ -201,7 +202,7 @@ bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t 
 	if (!gsp_keyring_renew(&m->keys, keys))
 		return false;
 	if (m->swim) {
-		news_log(m->news, LOG_INFO, "gossip: new key", NULL);
+		news_log(m->news, LOG_INFO, "gossip: key ring updated", NULL);
 		swim_set_keyring(m->swim, &m->keys);
 	}
 	if (m->heartbeats)

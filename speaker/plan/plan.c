@@ -231,7 +231,7 @@ static void first_pass_done(struct plan *p)
 	char n[24];
 
 	snprintf(n, sizeof(n), "%zu", table_count(&p->parts.records));
-	news_log(&p->news, LOG_INFO, "first pass is complete", "services", n, NULL);
+	news_log(&p->news, LOG_INFO, "initial reconciliation complete", "services", n, NULL);
 	p->parts.first_pass_done = true;
 	if (!p->left)
 		p->nodes.phase = PHASE_READY;
@@ -361,11 +361,11 @@ static void detail_turn(struct plan *p)
 	const char *untold = node_health_without_status(p->parts.health);
 
 	if (p->detail.full)
-		news_log(&p->news, LOG_INFO, "reading all of each Node", "reason",
-			 "a speaker does not tell whether its node has a network", "node",
+		news_log(&p->news, LOG_INFO, "watching full Node objects", "reason",
+			 "a speaker does not publish its NetworkUnavailable condition", "node",
 			 untold ? untold : "", NULL);
 	else
-		news_log(&p->news, LOG_INFO, "reading other Nodes briefly", NULL);
+		news_log(&p->news, LOG_INFO, "watching Nodes in table format", NULL);
 }
 
 void plan_turn(struct plan *p, usec_t now)
@@ -460,9 +460,9 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 	p->withdraw = withdraw;
 	p->view_dirty = true;
 	if (withdraw)
-		news_log(&p->news, LOG_INFO, "withdrawing everything", "reason", mark, NULL);
+		news_log(&p->news, LOG_INFO, "withdrawing all announcements", "reason", mark, NULL);
 	else
-		news_log(&p->news, LOG_INFO, "announcing again", NULL);
+		news_log(&p->news, LOG_INFO, "resuming announcements", NULL);
 	return true;
 }
 
@@ -551,7 +551,7 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 
 void plan_synced(struct plan *p)
 {
-	news_log(&p->news, LOG_INFO, "all objects are known, deciding", NULL);
+	news_log(&p->news, LOG_INFO, "cache synced", NULL);
 	p->pods_dirty = p->config_dirty = p->view_dirty = p->all_dirty = true;
 	p->due = 0;
 }

@@ -284,9 +284,9 @@ void services_rival_gone(struct services *s, const char *key, const char *node, 
 	r->rival = NULL;
 	if (r->untold) /* An Event is already pending. */
 		return;
-	assigned_tell_later(s, key, r,
-			    xasprintf("; back from node \"%s\": a split brain was resolved", node),
-			    now);
+	assigned_tell_later(
+		s, key, r,
+		xasprintf("; reclaimed from node \"%s\": a split brain was resolved", node), now);
 }
 
 static void untold_keep(struct record *new, struct record *old)
@@ -408,8 +408,8 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 
 	if (split && !note->split && v->l2->reason == ANNOUNCE_YES)
 		warn(s, key, "SharedIPNoCommonNode",
-		     "no node can serve both this Service and the older Services that share its "
-		     "load balancer IP; the IP is announced for the older ones");
+		     "no node can serve all Services that share this load balancer IP; the "
+		     "Services that were assigned the IP first take precedence");
 	note->split = split;
 	if (narrow && !split &&
 	    strcmp(in->svc->external_traffic_policy, v->in->svc->external_traffic_policy) == 0)

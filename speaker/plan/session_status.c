@@ -303,7 +303,7 @@ static const char *version(void *user, const char *key)
 struct keep_spec session_status_keep_spec(struct session_status *s)
 {
 	return (struct keep_spec){
-		.problem = "cannot write BGPSession, trying again",
+		.problem = "failed to write BGPSession, retrying",
 		.next = next,
 		.version = version,
 		.settle = SETTLE,

@@ -103,7 +103,8 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_NOTICE:
-		news_log(n, LOG_WARN, "BGP", "peer", ev->peer, "notice", ev->text, NULL);
+		news_log(n, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice", ev->text,
+			 NULL);
 		return;
 	case BGP_EVENT_NEIGHBOR:
 		return; /* The caller updates the BFD sessions. */
@@ -114,8 +115,8 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 			s->news |= SESSIONS_DRAINED;
 		return;
 	case BGP_EVENT_REFUSED:
-		news_log(n, LOG_ERROR, "BGP session refused", "peer", ev->peer, "error", ev->text,
-			 NULL);
+		news_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer, "error",
+			 ev->text, NULL);
 		peer_event(s, ev->peer, true, "ConfigurationError", ev->text);
 		return;
 	}
@@ -127,11 +128,11 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 static void extras_refuse(struct sessions *s)
 {
 	static const char text[] =
-		"the ConfigMap bgpextras is refused: nothing here takes raw configuration of FRR";
+		"ConfigMap bgpextras is ignored: raw FRR configuration is not supported";
 	bool has = s->cfg->bgp_extras[0] != '\0';
 
 	if (has && !s->has_extras)
-		news_log(s->p->news, LOG_ERROR, "raw configuration is refused", "error", text,
+		news_log(s->p->news, LOG_ERROR, "ignoring raw FRR configuration", "error", text,
 			 NULL);
 	if (has)
 		sessions_failed(s, "BGPExtrasRejected", text);
@@ -231,7 +232,7 @@ void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 	else if (s->router && mode == SESSIONS_END)
 		bgp_router_drain(s->router, wait, true, "the speaker is being removed", now);
 	else if (s->router && mode == SESSIONS_SHUTDOWN)
-		bgp_router_drain(s->router, short_wait, true, "the node shuts down", now);
+		bgp_router_drain(s->router, short_wait, true, "the node is shutting down", now);
 	s->mode = mode;
 	advertisements_publish(s);
 	s->routes_dirty = true;
@@ -292,8 +293,8 @@ static void peer_routes_set(struct sessions *s, const char *peer,
 			.bandwidth = weights_get(s->weights, peer, &paths[i], now),
 		};
 	if (!bgp_router_set_routes(s->router, peer, out, n, now, &err))
-		news_log(s->p->news, LOG_ERROR, "a route cannot be announced", "peer", peer,
-			 "error", err.msg, NULL);
+		news_log(s->p->news, LOG_ERROR, "failed to advertise route", "peer", peer, "error",
+			 err.msg, NULL);
 }
 
 void sessions_flush(struct sessions *s, usec_t now)
@@ -363,14 +364,15 @@ static struct readiness_session *states_list(const struct sessions *s, struct ar
 
 static void missing_tell(struct sessions *s, const char *peer)
 {
-	static const char text[] = "the session was up until this node's speaker was replaced, and "
-				   "is not now: the new speaker is not Ready, a rollout stops here";
+	static const char text[] =
+		"the session was not re-established after the speaker was replaced; the new "
+		"speaker stays unready, which blocks the rollout";
 
 	if (s->told_missing)
 		return;
 	s->told_missing = true;
-	news_log(s->p->news, LOG_ERROR, "BGP session is not back", "peer", peer, "error", text,
-		 NULL);
+	news_log(s->p->news, LOG_ERROR, "BGP session not restored after restart", "peer", peer,
+		 "error", text, NULL);
 	peer_event(s, peer, true, "BGPSessionNotRestored", text);
 }
 

@@ -329,7 +329,7 @@ static const char *version(void *user, const char *key)
 struct keep_spec statuses_keep_spec(struct statuses *st)
 {
 	return (struct keep_spec){
-		.problem = "cannot write service status, trying again",
+		.problem = "failed to write Service status object, retrying",
 		.next = next,
 		.version = version,
 		.settle = SETTLE,

@@ -32,14 +32,14 @@ static void state_tell(struct uplink *u, const struct responder_link *link,
 	_cleanup_free_ char *gateways = gateways_text(u, link->ifindex);
 
 	if (state == RESPONDER_UPLINK_DEAD) {
-		news_log(u->p->news, LOG_WARN, "layer2: the gateway does not answer", "interface",
+		news_log(u->p->news, LOG_WARN, "layer2: gateway is unreachable", "interface",
 			 link->name, "gateway", gateways, NULL);
 		free(u->why);
-		u->why = xasprintf("node \"%s\" handed it over: its gateway %s on interface %s "
-				   "does not answer",
-				   u->p->opt->node_name, gateways, link->name);
+		u->why = xasprintf(
+			"node \"%s\" released the VIP: gateway %s on interface %s is unreachable",
+			u->p->opt->node_name, gateways, link->name);
 	} else if (state == RESPONDER_UPLINK_ALIVE) {
-		news_log(u->p->news, LOG_INFO, "layer2: the gateway answers", "interface",
+		news_log(u->p->news, LOG_INFO, "layer2: gateway is reachable", "interface",
 			 link->name, "gateway", gateways, NULL);
 	}
 }

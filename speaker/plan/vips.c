@@ -8,7 +8,7 @@
 
 struct entry {
 	struct vip vip;
-	const char **services; /* owned keys, oldest first */
+	const char **services; /* owned keys, in order of IP assignment */
 	usec_t *assigned;
 	size_t n_services;
 	char *last_move;
@@ -170,7 +170,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 		return "it has no speaker and is NotReady";
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
 	    !announce_node_serves(v->in, node->name))
-		return "no endpoint there can serve";
+		return "it has no serving endpoint";
 	return NULL;
 }
 
@@ -217,7 +217,7 @@ static void transition_report(struct vips *t, const struct context *c, enum vip_
 	conflicts_forget(t->conflicts, &vip->ip);
 	free(c->e->last_move);
 	c->e->last_move =
-		loser ? xasprintf("; before on node \"%s\": %s", loser, buf_str(&reason)) : NULL;
+		loser ? xasprintf("; moved from node \"%s\": %s", loser, buf_str(&reason)) : NULL;
 }
 
 static void proxy_macs_collect(const struct context *c, struct responder_entry *out)
@@ -471,7 +471,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 		refused ? xasprintf("%s uses the address %s, which is therefore not announced "
 				    "(conflictPolicy: Yield)",
 				    host, ip)
-			: xasprintf("another station%s%s, %s, claims the address %s",
+			: xasprintf("another host%s%s, %s, claims the address %s",
 				    node ? ", the speaker of node " : "", node ? node->name : "",
 				    host, ip);
 

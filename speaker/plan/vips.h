@@ -31,7 +31,7 @@ void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_re
 void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
 /* Stops spreading connections to nodes that cannot deliver them, unless no node can. */
 void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
-/* Returns '; before on node "a": REASON' for the last takeover, or "". Borrowed. */
+/* Returns '; moved from node "a": REASON' for the last takeover, or "". Borrowed. */
 const char *vips_last_move(const struct vips *t, const struct ip *ip);
 
 /* Enqueues the VIP's primary Service, if there is one. */

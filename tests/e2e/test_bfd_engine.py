@@ -129,7 +129,7 @@ def test_another_interface_cannot_speak_for_the_peer(lab, family):
     say_down = lab.impostor()
     for _ in range(5):
         say_down(family)
-    strange = "not from the interface that leads to the peer"
+    strange = "reverse path check failed"
     wait_for("five drops", lambda: lab.probe.status()["drops"].get(strange) == 5)
     assert lab.probe.status(THEIRS[family])["down"] == 0
 

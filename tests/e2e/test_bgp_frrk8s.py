@@ -128,10 +128,10 @@ def test_reason_where_frr_k8s_is_missing(backend, lab):
 
     lab.wait(told, 20, "an event of each node")
     text = lab.cluster.kubectl("describe", "bgppeer", "tor", "-n", SYSTEM)
-    assert "install frr-k8s, or choose the backend native or frr" in text
+    assert "install frr-k8s, or use the native or frr backend" in text
     lab.wait(lambda: "install frr-k8s, or set spec.bgpBackend" in degraded(lab), 20, "the MetalLB resource says so")
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
-    assert any(line["msg"] == "FRRConfiguration cannot be written" for line in lines)
+    assert any(line["msg"] == "failed to write FRRConfiguration" for line in lines)
     crd_apply(lab.cluster)
     found = wait_specs(lab, neighbor_of, "an object of each node", timeout=50)
     for node, spec in found.items():

@@ -145,7 +145,7 @@ def test_a_rollout_stops_for_a_session_that_was_up(lab, router):  # noqa: F811
     before = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
     with no_new_sessions(frr):
         restart_all(lab.cluster)
-        lab.wait(lambda: peer_events(lab, "tor", "rollout stops"), 60, "the reason as an event")
+        lab.wait(lambda: peer_events(lab, "tor", "blocks the rollout"), 60, "the reason as an event")
         after = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
         assert len(before & after) == 2
         assert sum(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes) == 2
@@ -167,5 +167,5 @@ def test_a_rollout_passes_a_session_that_was_down(lab, router):  # noqa: F811
         120,
         "all speakers replaced",
     )
-    assert not peer_events(lab, "away", "rollout stops")
+    assert not peer_events(lab, "away", "blocks the rollout")
     wait_sessions(lab, frr)

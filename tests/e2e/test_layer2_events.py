@@ -40,14 +40,14 @@ def test_there_and_back_by_the_label(lab):
     before = len(moves(lab))
     label_node(lab, owner.name, "")
     try:
-        found = wait_last(lab, 10, f'before on node "{owner.name}"', "it has the label")
+        found = wait_last(lab, 10, f'moved from node "{owner.name}"', "it has the label")
         other = lab.wait_answering(address)
         assert other != owner and f'announcing from node "{other.name}"' in found[-1]
         assert len(found) == before + 1
     finally:
         label_node(lab, owner.name, None)
     lab.elect_again("web")
-    found = wait_last(lab, 20, f'announcing from node "{owner.name}"', f'before on node "{other.name}"')
+    found = wait_last(lab, 20, f'announcing from node "{owner.name}"', f'moved from node "{other.name}"')
     assert len(found) == before + 2
 
 
@@ -58,7 +58,7 @@ def test_a_node_that_was_cut_off_changes_nothing(lab):
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
     owner.isolate()
     try:
-        told = wait_last(lab, 20, f'before on node "{owner.name}"', "no reply to heartbeats")
+        told = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
         lab.wait(lambda: shown(lab) - {owner.name}, 10, "the other node in the status")  # back at once, the first keeps it
     finally:
         owner.rejoin()

@@ -90,7 +90,7 @@ def test_streams_that_never_end(net, tmp_path):
     """Four strangers begin messages of 20 MB: what is kept of them is bounded, and gossip goes on."""
     own = net.own("own1", "127.0.0.1", "-key", KEY)
     net.run("/usr/bin/python3", "-c", HALF_STREAMS)
-    own.wait(lambda p: p.count("drop", why="too many bytes of incomplete streams"), 10, "drop")
+    own.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY), "-join", "127.0.0.1:7946")
     both_know(own, go, {"go1", "own1"})
 

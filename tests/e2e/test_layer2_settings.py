@@ -41,7 +41,7 @@ def test_settings_are_taken_at_the_start(lab):
         (new,) = lab.wait(
             lambda: len(others()) == 3 and {pod["metadata"]["name"] for pod in others()} - before, 30, "a new speaker"
         )
-        taken = [line for _, line in lab.log_lines(new) if isinstance(line, dict) and line["msg"] == "gossip: settings"]
+        taken = [line for _, line in lab.log_lines(new) if isinstance(line, dict) and line["msg"] == "gossip: loaded settings"]
         assert [line["file"] for line in taken] == ["/etc/metallb/memberlist/config.json"]
     finally:
         lab.api.delete("ConfigMap", NAME, SYSTEM)

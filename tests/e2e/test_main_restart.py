@@ -178,7 +178,7 @@ def test_booted_node(lab):
     node = lab.wait_answering(address)
 
     def refusals():
-        return sum("from before the node was booted" in str(line) for _, line in lab.log_lines("speaker-"))
+        return sum("written before the last boot" in str(line) for _, line in lab.log_lines("speaker-"))
 
     node.kill()
     before = refusals()

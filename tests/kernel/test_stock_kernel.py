@@ -94,7 +94,7 @@ def streams(lab, count=8):
 def assert_keeps_connections(lab, guest):
     """Each kernel forwards marked copies to the other."""
     native = lab.cluster.nodes[0]
-    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows ask || true"), "rules on both nodes")
+    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows flood || true"), "rules on both nodes")
     announce_from(lab, guest, native)
     for successor in (guest, native):
         with streams(lab) as connections:

@@ -422,15 +422,15 @@ static void echo_check(bool v6)
 	memcpy(copy, echo, sizeof(copy));
 	echo[v6 ? 7 : 8]--; /* a hop */
 	assert_null(bfd_engine_recv_echo(&e, echo, len, now));
-	assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now), "old echo");
-	assert_string_equal(bfd_engine_recv_echo(&e, older, len, now), "old echo");
+	assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now), "stale echo packet");
+	assert_string_equal(bfd_engine_recv_echo(&e, older, len, now), "stale echo packet");
 	assert_string_equal(bfd_engine_recv_echo(&e, echo, len - 1, now), "short echo");
 	assert_string_equal(bfd_engine_recv_echo(&e, echo, 0, now), "short echo");
 	for (size_t i = 0; i < n; i++) {
 		memcpy(echo, copy, sizeof(echo));
 		echo[marred[i]] ^= 1;
 		assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now),
-				    "echo that is not ours");
+				    "unrecognized echo packet");
 	}
 	/* now three are lost: down before control packets are missed */
 	for (; e.wanted[0]->session.state == BFD_UP; now += MS) {
@@ -549,7 +549,7 @@ static void test_only_from_where_the_peer_is(void **ctx)
 			give(&e,
 			     (struct bfd_packet){.state = BFD_DOWN, .your_discr = known * discr},
 			     wrong, 0),
-			"not from the interface that leads to the peer");
+			"reverse path check failed");
 	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
 	/* the way is looked for again, not with every such packet, and only for such */
 	assert_null(bfd_engine_doubt(&e, &right, 0));

@@ -42,11 +42,11 @@ static void test_decode(void **ctx)
 		{"bad version", 0, 24, 0x40},
 		{"length too small", 3, 24, 23},
 		{"length too small", 1, 24, 0xc4},
-		{"length beyond the datagram", 3, 24, 25},
+		{"length exceeds the datagram", 3, 24, 25},
 		{"zero detect multiplier", 2, 24, 0},
 		{"multipoint bit set", 1, 24, 0xc1},
 		{"zero discriminator", 7, 24, 0},
-		{"no discriminator of ours in Init or Up", 11, 24, 0},
+		{"Your Discriminator is zero in Init or Up", 11, 24, 0},
 	};
 
 	(void)ctx;

@@ -477,7 +477,7 @@ static void test_a_bad_peer_is_alone(void **state)
 		 "peerAddress 192.0.2.9"),
 		"bad: spec.password: exceeds the TCP MD5 limit of 80 bytes",
 		"bad: spec.holdTime: must be 0s or at least 3s",
-		"p: there is another peer of that name",
+		"p: duplicate peer name",
 	};
 
 	(void)state;

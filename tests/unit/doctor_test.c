@@ -256,9 +256,9 @@ static void test_moves(void **state)
 	expect_move(&f, m, 1, "n1 > n2: ");
 	set_holder(&f, "n1");
 	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "; before on node \\\"n3\\\": of another move");
+	set_event(&f, "n1", "; moved from node \\\"n3\\\": of another move");
 	expect_move(&f, m, 2, "n2 > n1: ");
-	set_event(&f, "n1", "; before on node \\\"n2\\\": it did not answer for 602 ms");
+	set_event(&f, "n1", "; moved from node \\\"n2\\\": it did not answer for 602 ms");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
 	set_holder(&f, "");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");

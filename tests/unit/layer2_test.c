@@ -47,7 +47,7 @@ static void test_arp_decode(void **state)
 		{"not IPv4 addresses", 17, 1, 42},
 		{"not IPv4 addresses", 19, 16, 42},
 		{"unknown operation", 21, 3, 42},
-		{"bad sender hardware address", 22, 0x03, 42},
+		{"bad sender MAC address", 22, 0x03, 42},
 	};
 	struct arp_packet p;
 
@@ -106,8 +106,8 @@ static void test_ndp_decode(void **state)
 		{"short frame", 0, 0x33, 85},
 		{"short frame", 0, 0x33, 10},
 		{"short frame", 19, 0x10, 86},
-		{"not neighbour discovery", 13, 0x00, 86},
-		{"not neighbour discovery", 20, 17, 86},
+		{"not neighbor discovery", 13, 0x00, 86},
+		{"not neighbor discovery", 20, 17, 86},
 		{"hop limit is not 255", 21, 64, 86},
 		{"bad checksum", 80, 0x03, 86},
 	};
@@ -169,7 +169,7 @@ static void test_ndp_rules(void **state)
 	assert_string_equal(ndp_decode(&p, f, n), "bad source");
 	n = ndp_make(f, NDP_ADVERTISE, NDP_FLAG_SOLICITED, "fe80::1", "ff02::1", "fd00::5",
 		     &his_mac);
-	assert_string_equal(ndp_decode(&p, f, n), "solicited advertisement to a group");
+	assert_string_equal(ndp_decode(&p, f, n), "solicited advertisement to a multicast address");
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::1", "fd00::5", "ff02::5", &his_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "bad target");
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::1", "fd00::5", "fd00::5", &broadcast);

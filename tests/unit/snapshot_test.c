@@ -152,12 +152,12 @@ static void test_of_elsewhere(void **state)
 
 	(void)state;
 	write_all(&ring, &file);
-	assert_refused(&file, file.len, &rebooted, &ring, "from before the node was booted");
-	assert_refused(&file, file.len, &other, &ring, "of another node");
+	assert_refused(&file, file.len, &rebooted, &ring, "written before the last boot");
+	assert_refused(&file, file.len, &other, &ring, "written on another node");
 	assert_refused(&file, file.len, &here, &changed, "another gossip key");
 	assert_refused(&file, file.len, &here, &no_keys, "another gossip key");
 	file.data[strlen("metallb-c snapshot ")]++;
-	assert_refused(&file, file.len, &here, &ring, "not written by this version");
+	assert_refused(&file, file.len, &here, &ring, "unsupported format version");
 	buf_fini(&file);
 }
 
@@ -170,7 +170,7 @@ static void test_cut_or_damaged_anywhere(void **state)
 	write_all(&ring, &file);
 	for (size_t len = 0; len < file.len; len += len < 200 ? 1 : 4999)
 		assert_refused(&file, len, &here, &ring, "");
-	assert_refused(&file, file.len - 1, &here, &ring, "cut");
+	assert_refused(&file, file.len - 1, &here, &ring, "truncated");
 	for (size_t at = 0; at < file.len; at += at < 200 ? 1 : 4999) {
 		file.data[at] ^= 1;
 		assert_refused(&file, file.len, &here, &ring, "");

@@ -83,10 +83,10 @@ cases:
         items:
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T23:59:01Z",
-             message: 'announcing from node "n1" with protocol "layer2"; before on node "n2": it did not answer for 602 ms'}
+             message: 'announcing from node "n1" with protocol "layer2"; moved from node "n2": it did not answer for 602 ms'}
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T22:00:00Z",
-             message: 'announcing from node "n1" with protocol "layer2"; back from node "n3": both announced it'}
+             message: 'announcing from node "n1" with protocol "layer2"; reclaimed from node "n3": both announced it'}
     text: |
       speakers  2 of 2 Ready
       leader    controller-1
@@ -274,15 +274,15 @@ cases:
       reasons:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:58:00Z", message: "another station, 02:00:00:00:00:01 on interface eth0, claims the address"}
-    names: ["a/web (198.51.100.1) has an address conflict: another station, 02:00:00:00:00:01", "Fix: take the address from"]
+             lastTimestamp: "2025-12-31T23:58:00Z", message: "another host, 02:00:00:00:00:01 on interface eth0, claims the address"}
+    names: ["a/web (198.51.100.1) has an address conflict: another host, 02:00:00:00:00:01", "Fix: take the address from"]
   - id: conflict-of-an-hour-ago
     exit: 0
     facts:
       reasons:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
-             lastTimestamp: "2025-12-31T23:05:00Z", message: another station claims the address}
+             lastTimestamp: "2025-12-31T23:05:00Z", message: another host claims the address}
     names: [speakers 2 of 2 Ready]
   - id: not-reported
     exit: 1
@@ -650,7 +650,7 @@ cases:
       reasons:
         items:
           - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
-             message: "another station, the speaker of node n2, claims the address"}
+             message: "another host, the speaker of node n2, claims the address"}
     names: ["speakers 2 of 2"]
     contains: "PAST a/web (198.51.100.1) had an address conflict"
 

@@ -41,10 +41,10 @@ void served_find_moves(struct served *s)
 	}
 }
 
-/* The message ends in: ; before on node "NODE": REASON */
+/* The message ends in: ; moved from node "NODE": REASON */
 bool served_parse_move(json_object *event, struct served_move *out)
 {
-	static const char *const words[] = {"; before on node \"", "; back from node \""};
+	static const char *const words[] = {"; moved from node \"", "; reclaimed from node \""};
 	const char *text = kube_json_str(event, "message");
 
 	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
