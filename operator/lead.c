@@ -294,7 +294,7 @@ static void start(void *user)
 		.user = l,
 	};
 
-	log_info("leading", NULL);
+	log_info("started leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 1);
 	if (l->options->webhook_mode == WEBHOOK_ONLY) {
 		begin(l);
@@ -309,7 +309,7 @@ static void stop(void *user)
 {
 	struct lead *l = user;
 
-	log_info("not leading any more", NULL);
+	log_info("stopped leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 0);
 	l->stand_back = stand_back_free(l->stand_back);
 	l->notice = notice_free(l->notice);
@@ -334,7 +334,8 @@ static void on_restart(struct ev_loop *loop, ev_timer *w, int events)
 	(void)events;
 	if (!l->addresses || l->done)
 		return;
-	log_info("starting over with other settings", "loadBalancerClass", wanted_class(l), NULL);
+	log_info("settings changed, restarting Service reconciler", "loadBalancerClass",
+		 wanted_class(l), NULL);
 	l->addresses = addresses_free(l->addresses);
 	start_addresses(l);
 }
@@ -388,7 +389,7 @@ static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int events)
 static void on_leader(void *user, const char *identity)
 {
 	(void)user;
-	log_info("leader", "identity", identity, NULL);
+	log_info("new leader elected", "identity", identity, NULL);
 }
 
 /*

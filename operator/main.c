@@ -64,7 +64,7 @@ static void on_readyz(struct serve_request *r, void *user)
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
 	else if (p->keeper && !webhook_keeper_is_relieved(p->keeper))
 		/* Scripts for MetalLB create pools as soon as the controller is ready. */
-		serve_reply_text(r, 503, "the webhooks' Deployment has no ready pod yet\n");
+		serve_reply_text(r, 503, "the webhook Deployment has no ready pod yet\n");
 	else
 		serve_reply_text(r, 200, "ok\n");
 }
@@ -81,7 +81,7 @@ static void on_deadline(struct ev_loop *loop, ev_timer *w, int events)
 {
 	(void)w;
 	(void)events;
-	log_warn("stopping without having handed over", NULL);
+	log_warn("graceful shutdown timed out", NULL);
 	ev_break(loop, EVBREAK_ALL);
 }
 
@@ -328,14 +328,14 @@ int main(int argc, char **argv)
 	table_seed(seed[0], seed[1]);
 	p.loop = ev_default_loop(0);
 	if (p.options.webhook_http2)
-		log_warn("--webhook-http2 is ignored: the webhooks are served by HTTP/1.1", NULL);
+		log_warn("--webhook-http2 is ignored: the webhooks are served over HTTP/1.1", NULL);
 
 	bool ok = start(&p, &err);
 
 	if (ok)
 		ev_run(p.loop, 0);
 	else
-		log_error("cannot start", "error", err.msg, NULL);
+		log_error("failed to start", "error", err.msg, NULL);
 	program_fini(&p);
 	log_info("stopped", NULL);
 	return ok ? 0 : 1;

@@ -21,29 +21,28 @@ void operator_metrics_init(void)
 	struct operator_metrics *m = &operator_metrics;
 
 	total[FAM_COUNT] =
-		pool_gauge("metallb_allocator_addresses_total", "Usable addresses of the pool");
+		pool_gauge("metallb_allocator_addresses_total", "Usable addresses, per pool");
 	total[FAM_V4] = pool_gauge("metallb_allocator_ipv4_addresses_total",
-				   "Usable IPv4 addresses of the pool");
+				   "Usable IPv4 addresses, per pool");
 	total[FAM_V6] = pool_gauge("metallb_allocator_ipv6_addresses_total",
-				   "Usable IPv6 addresses of the pool");
+				   "Usable IPv6 addresses, per pool");
 	in_use[FAM_COUNT] = pool_gauge("metallb_allocator_addresses_in_use_total",
-				       "Addresses of the pool that Services have");
+				       "Addresses in use, per pool");
 	in_use[FAM_V4] = pool_gauge("metallb_allocator_ipv4_addresses_in_use_total",
-				    "IPv4 addresses of the pool that Services have");
+				    "IPv4 addresses in use, per pool");
 	in_use[FAM_V6] = pool_gauge("metallb_allocator_ipv6_addresses_in_use_total",
-				    "IPv6 addresses of the pool that Services have");
+				    "IPv6 addresses in use, per pool");
 	m->updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
-				"Changes of Kubernetes objects that were processed", NULL, NULL, 0);
+				"Kubernetes object updates processed", NULL, NULL, 0);
 	m->update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",
-				      "Changes of Kubernetes objects that could not be carried out",
-				      NULL, NULL, 0);
+				      "Kubernetes object updates that failed", NULL, NULL, 0);
 	m->config_loaded = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_loaded_bool",
-				      "1 when a configuration was loaded", NULL, NULL, 0);
-	m->config_stale = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
-				     "1 when some of the newest configuration is not in force",
-				     NULL, NULL, 0);
+				      "1 if a configuration has been loaded", NULL, NULL, 0);
+	m->config_stale =
+		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
+			   "1 if part of the latest configuration was rejected", NULL, NULL, 0);
 	m->leader = metric_new(METRIC_GAUGE, "metallb_operator_leader",
-			       "1 while this replica leads", NULL, NULL, 0);
+			       "1 if this replica is the leader", NULL, NULL, 0);
 	metric_set(m->leader, NULL, 0);
 	metric_add(m->updates, NULL, 0);
 	metric_add(m->update_errors, NULL, 0);

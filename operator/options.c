@@ -11,30 +11,29 @@
 #define AT(field) offsetof(struct options, field)
 
 static const struct flag table[] = {
-	{"help", NULL, "false", FLAG_BOOL, AT(help), "print this and exit"},
+	{"help", NULL, "false", FLAG_BOOL, AT(help), "print this help and exit"},
 	{"version", NULL, "false", FLAG_BOOL, AT(version), "print the version and exit"},
 	{"namespace", "METALLB_NAMESPACE", "", FLAG_TEXT, AT(namespace),
-	 "own namespace; default: that of the pod"},
+	 "namespace of the installation; default: the pod's namespace"},
 	{"kubeconfig", NULL, "", FLAG_TEXT, AT(kubeconfig),
-	 "kubeconfig file; default: $KUBECONFIG, then the pod's account"},
-	{"context", NULL, "", FLAG_TEXT, AT(context), "context of the kubeconfig"},
+	 "kubeconfig file; default: $KUBECONFIG, then the in-cluster configuration"},
+	{"context", NULL, "", FLAG_TEXT, AT(context), "kubeconfig context to use"},
 	{"log-level", NULL, "info", FLAG_TEXT, AT(log_level_text),
 	 "all, debug, info, warn, error or none"},
 	{"log-format", NULL, "json", FLAG_TEXT, AT(log_format_text), "json or text"},
-	{"port", NULL, "9120", FLAG_NUMBER, AT(port), "HTTPS port of the metrics; 0 = off"},
+	{"port", NULL, "9120", FLAG_NUMBER, AT(port), "HTTPS port for metrics; 0 disables it"},
 	{"health-probe-port", NULL, "17472", FLAG_NUMBER, AT(health_port),
-	 "HTTP port of /healthz and /readyz; 0 = off"},
+	 "HTTP port for /healthz and /readyz; 0 disables it"},
 	{"lb-class", NULL, "", FLAG_TEXT, AT(lb_class),
-	 "serve only Services of this loadBalancerClass"},
+	 "handle only Services with this loadBalancerClass"},
 	{"ml-secret-name", "METALLB_ML_SECRET_NAME", "", FLAG_TEXT, AT(ml_secret_name),
-	 "Secret with the speakers' gossip key, made when absent"},
+	 "Secret with the speakers' gossip key, created if missing"},
 	{"deployment", "METALLB_DEPLOYMENT", "", FLAG_TEXT, AT(deployment),
-	 "own Deployment, which owns that Secret"},
+	 "name of the operator's Deployment, which owns the gossip Secret"},
 	{"pod-name", "METALLB_POD_NAME", "", FLAG_TEXT, AT(pod_name),
-	 "own pod, which owns the ConfigurationState"},
+	 "name of this pod, which owns the ConfigurationState"},
 	{"pod-uid", "METALLB_POD_UID", "", FLAG_TEXT, AT(pod_uid),
-	 "uid of the own pod: after a crash its next container leads on without waiting for the "
-	 "Lease"},
+	 "UID of this pod; lets a restarted container reacquire the Lease before it expires"},
 	{"leader-elect", NULL, "true", FLAG_BOOL, AT(leader_elect),
 	 "write only while holding the Lease metallb-controller"},
 	{"webhook-mode", NULL, "enabled", FLAG_TEXT, AT(webhook_mode_text),
@@ -42,34 +41,35 @@ static const struct flag table[] = {
 	{"webhook-failure-policy", "METALLB_WEBHOOK_FAILURE_POLICY", "Fail", FLAG_TEXT,
 	 AT(webhook_policy_text),
 	 "Fail or Ignore: how the API server handles a write when the webhook is unreachable"},
-	{"webhook-port", NULL, "9443", FLAG_NUMBER, AT(webhook_port), "HTTPS port of the webhooks"},
+	{"webhook-port", NULL, "9443", FLAG_NUMBER, AT(webhook_port),
+	 "HTTPS port of the webhook server"},
 	{"webhook-http2", NULL, "false", FLAG_BOOL, AT(webhook_http2),
-	 "accepted and ignored: webhooks are served by HTTP/1.1"},
+	 "accepted and ignored: webhooks are served over HTTP/1.1"},
 	{"webhook-secret", NULL, "metallb-webhook-cert", FLAG_TEXT, AT(webhook_secret),
-	 "Secret with the webhooks' certificate"},
+	 "Secret with the webhook certificate"},
 	{"webhook-deployment", "METALLB_WEBHOOK_DEPLOYMENT", "", FLAG_TEXT, AT(webhook_deployment),
-	 "Deployment that serves the webhooks with --webhook-mode=onlywebhook, while the leader of "
-	 "the operators keeps certificate and registration; default: each does both itself"},
+	 "Deployment that serves the webhooks with --webhook-mode=onlywebhook, while the operator "
+	 "manages their certificate and registration; default: this process does both"},
 	{"cert-service-name", NULL, "metallb-webhook-service", FLAG_TEXT, AT(cert_service_name),
-	 "Service of the webhooks"},
+	 "name of the webhook Service"},
 	{"cert-dir", NULL, "/tmp/k8s-webhook-server/serving-certs", FLAG_TEXT, AT(cert_dir),
-	 "directory of the webhooks' certificate when it is not rotated"},
+	 "directory with the webhook certificate, for --disable-cert-rotation"},
 	{"disable-cert-rotation", NULL, "false", FLAG_BOOL, AT(disable_cert_rotation),
-	 "another program makes the webhooks' certificate"},
+	 "use an externally managed webhook certificate"},
 	{"tls-min-version", NULL, "", FLAG_TEXT, AT(tls_min_version),
 	 "VersionTLS12 or VersionTLS13 (default)"},
 	{"tls-cipher-suites", NULL, "", FLAG_TEXT, AT(tls_cipher_suites),
-	 "comma list; only with VersionTLS12"},
+	 "comma-separated cipher suites; only with VersionTLS12"},
 	{"tls-curve-preferences", NULL, "", FLAG_TEXT, AT(tls_curve_preferences),
-	 "comma list of curve numbers"},
+	 "comma-separated numeric curve IDs"},
 	{"metrics-cert-dir", NULL, "", FLAG_TEXT, AT(metrics_cert_dir),
-	 "directory of tls.crt and tls.key for the metrics"},
+	 "directory with tls.crt and tls.key for the metrics endpoint"},
 	{"pprof-bind-address", NULL, "", FLAG_TEXT, AT(pprof),
-	 "accepted and ignored: there is no Go profiler here"},
+	 "ignored; accepted for compatibility with MetalLB"},
 	{"manage-speakers", NULL, "true", FLAG_BOOL, AT(manage_speakers),
-	 "keep the speakers as the MetalLB resource says; needs --deployment"},
+	 "reconcile the speaker DaemonSet from the MetalLB resource; requires --deployment"},
 	{"speaker-image", "SPEAKER_IMAGE", "", FLAG_TEXT, AT(speaker_image),
-	 "image of the speakers; default: the own pod's"},
+	 "speaker image; default: this pod's image"},
 	{"speaker-service-account", "METALLB_SPEAKER_SERVICE_ACCOUNT", "node-speaker", FLAG_TEXT,
 	 AT(speaker_account), "ServiceAccount that the speakers run under"},
 	{"speaker-port", "METRICS_PORT", "9120", FLAG_NUMBER, AT(speaker_metrics_port),
@@ -77,19 +77,19 @@ static const struct flag table[] = {
 	{"speaker-health-probe-port", "OPERAND_LIVENESS_PORT", "17472", FLAG_NUMBER,
 	 AT(speaker_health_port), "HTTP port of the speakers' /healthz and /readyz"},
 	{"ml-bind-port", "MEMBER_LIST_BIND_PORT", "7946", FLAG_NUMBER, AT(ml_bind_port),
-	 "port of the speakers' gossip"},
+	 "gossip (memberlist) port of the speakers"},
 	{"frrk8s-namespace", "FRRK8S_EXTERNAL_NAMESPACE", "", FLAG_TEXT, AT(frrk8s_namespace),
-	 "namespace of an external frr-k8s, where the MetalLB resource does not say"},
+	 "namespace of an external frr-k8s, unless set in the MetalLB resource"},
 	{"rollout-deadline", "METALLB_ROLLOUT_DEADLINE", "300", FLAG_NUMBER, AT(rollout_deadline_s),
-	 "seconds without progress after which a rollout of the speakers counts as stuck"},
+	 "seconds without progress before a speaker rollout is considered stalled"},
 	{"deploy-podmonitors", "DEPLOY_PODMONITORS", "false", FLAG_BOOL, AT(deploy_podmonitors),
-	 "make PodMonitors"},
+	 "create PodMonitors"},
 	{"deploy-servicemonitors", "DEPLOY_SERVICEMONITORS", "false", FLAG_BOOL,
-	 AT(deploy_servicemonitors), "make ServiceMonitors"},
+	 AT(deploy_servicemonitors), "create ServiceMonitors"},
 	{"disable-network-policies", "DISABLE_NETWORK_POLICIES", "false", FLAG_BOOL,
-	 AT(disable_network_policies), "make no NetworkPolicy for the operator"},
+	 AT(disable_network_policies), "do not create a NetworkPolicy for the operator"},
 	{"avoid-node-addresses", NULL, "true", FLAG_BOOL, AT(avoid_node_addresses),
-	 "never give out a node's own address unasked"},
+	 "exclude node IPs from automatic allocation"},
 };
 
 static const struct flags flags = {table, ARRAY_SIZE(table), NULL, NULL};
@@ -115,13 +115,14 @@ static bool check_words(struct options *o, struct err *err)
 		return err_set(err, "--webhook-failure-policy: \"%s\" is neither Fail nor Ignore",
 			       o->webhook_policy_text);
 	if (!config_parse_backend(o->bgp_type, &o->backend))
-		return err_set(err, "METALLB_BGP_TYPE: \"%s\" is none of " CONFIG_BACKENDS,
+		return err_set(err, "METALLB_BGP_TYPE: \"%s\" is not one of " CONFIG_BACKENDS,
 			       o->bgp_type);
 	if (o->deploy_podmonitors && o->deploy_servicemonitors)
-		return err_set(err, "--deploy-podmonitors and --deploy-servicemonitors exclude "
-				    "each other");
+		return err_set(
+			err,
+			"--deploy-podmonitors and --deploy-servicemonitors are mutually exclusive");
 	if (o->rollout_deadline_s == 0)
-		return err_set(err, "--rollout-deadline: must be above 0");
+		return err_set(err, "--rollout-deadline: must be greater than 0");
 	return true;
 }
 
@@ -138,8 +139,8 @@ bool operator_options_parse(struct options *o, int argc, char **argv, flags_env_
 
 void operator_options_help(struct buf *out)
 {
-	buf_add_str(out, "Usage: operator [FLAGS]\n\n"
-			 "Gives addresses from IPAddressPools to Services of type LoadBalancer and "
-			 "serves the\nwebhooks of the metallb.io resources.\n\n");
+	buf_add_str(out,
+		    "Usage: operator [FLAGS]\n\nAllocates IPs from IPAddressPools to Services of "
+		    "type LoadBalancer and serves the\nwebhooks of the metallb.io resources.\n\n");
 	flags_help(&flags, out);
 }

@@ -155,7 +155,7 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 
 	if (!conf)
 		return err_set(err, "ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
-				    " holds no KubeProxyConfiguration");
+				    " contains no KubeProxyConfiguration");
 	buf_clear(text);
 	edit(old, conf, text);
 	set_strict(conf);
@@ -164,6 +164,8 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 
 	json_object_put(now);
 	json_object_put(conf);
-	return ok || err_set(err, "%s cannot be edited as text: set ipvs.strictARP to true by hand",
-			     *key);
+	return ok ||
+	       err_set(err,
+		       "%s cannot be edited automatically: set ipvs.strictARP to true manually",
+		       *key);
 }

@@ -11,8 +11,8 @@
 #include "operator/coexist/kube_proxy.h"
 
 const char proxy_watch_loose[] =
-	"kube-proxy runs in IPVS mode without strictARP: every node answers ARP for every "
-	"address, and layer 2 cannot work. Fix: kubectl metallb doctor --fix strict-arp";
+	"kube-proxy runs in IPVS mode without strictARP: every node replies to ARP requests for "
+	"every VIP, which breaks layer 2 mode. Fix: kubectl metallb doctor --fix strict-arp";
 
 struct proxy_watch {
 	struct proxy_watch_spec spec;
@@ -42,7 +42,7 @@ static void on_change(void *user, const char *key, void *before, void *after)
 	if (w->loose == was)
 		return;
 	if (!w->loose)
-		log_info("kube-proxy answers ARP no longer for every address", NULL);
+		log_info("kube-proxy ARP conflict resolved", NULL);
 	else
 		log_warn(proxy_watch_loose, NULL);
 	if (w->loose && *own.name)

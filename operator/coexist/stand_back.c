@@ -41,7 +41,7 @@ static void tell_in_charge(struct stand_back *s, usec_t now)
 	if (s->in_charge && now - s->told_at < TELL_PERIOD)
 		return;
 	s->told_at = now;
-	log_warn("standing back", "reason", s->message, NULL);
+	log_warn("operator is on standby", "reason", s->message, NULL);
 	tell(s, "Warning", STAND_BACK_REASON, s->message);
 }
 
@@ -49,16 +49,17 @@ static void tell_taking_over(const struct stand_back *s)
 {
 	if (!s->in_charge)
 		return;
-	log_info("MetalLB's controller is gone: taking over", NULL);
-	tell(s, "Normal", "TakingOver", "MetalLB's controller is gone: addresses are given out");
+	log_info("MetalLB's controller has stopped, taking over", NULL);
+	tell(s, "Normal", "TakingOver",
+	     "MetalLB's controller has stopped: taking over IP allocation");
 }
 
 /* Returns whether the message changed. */
 static bool set_message(struct stand_back *s, const char *name)
 {
-	char *message = name ? xasprintf("MetalLB's controller %s/%s is in charge: no address is "
-					 "given out, and webhooks, CRDs and the gossip Secret are "
-					 "left alone until it is gone",
+	char *message = name ? xasprintf("MetalLB's controller %s/%s is running: until it stops, "
+					 "this operator allocates no IPs and does not modify "
+					 "webhooks, CRDs or the gossip Secret",
 					 s->spec.ns, name)
 			     : NULL;
 	bool same =
@@ -81,7 +82,7 @@ static void on_list(void *user, const struct kube_result *r)
 	else if (r->status != 403 && r->status != 401)
 		return; /* Keep the previous state after a transient error. */
 	else if (!s->complained)
-		log_warn("cannot see whether MetalLB's controller runs here", "error", r->message,
+		log_warn("failed to check for a running MetalLB controller", "error", r->message,
 			 NULL);
 	s->complained = !r->ok;
 	bool changed = set_message(s, name) || !s->known;

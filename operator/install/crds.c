@@ -101,7 +101,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		buf_add_str(&step->body, render_text(want));
 	} else {
 		if (action == CRD_NEWER)
-			log_info("CRD is newer than this operator and stays", "name",
+			log_info("skipping CRD that is newer than this operator", "name",
 				 step->ref.name, NULL);
 		settle(c, crd);
 	}
@@ -122,7 +122,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 	} else if (verb == KEEP_GET && result->status == 404) {
 		crd->absent = true;
 	} else if (result->ok) {
-		log_info(verb == KEEP_APPLY ? "CRD made" : "CRD upgraded", "name",
+		log_info(verb == KEEP_APPLY ? "CRD created" : "CRD upgraded", "name",
 			 kube_meta_str(result->body, "name"), NULL);
 		settle(c, crd);
 	} else if (result->status != 409) {
@@ -136,7 +136,7 @@ struct crds *crds_new(const struct crds_spec *spec)
 {
 	struct crds *c = xcalloc(1, sizeof(*c));
 	struct keep_spec keep = {
-		.problem = "cannot write a CRD",
+		.problem = "failed to install CRD",
 		.next = next,
 		.done = done,
 		.user = c,

@@ -71,11 +71,11 @@ static bool remove_daemonset(struct install_plan *p, usec_t now, struct keep_ste
 	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
 				INSTALL_REMOVAL) ||
 	       wait_for_silence(p, now, step) ||
-	       remove_object(p, step, &kube_daemonsets, p->options->daemonset,
-			     p->n_silent == ARRAY_SIZE(statuses)
-				     ? "removing"
-				     : "removing, though not all announcements were withdrawn in "
-				       "time");
+	       remove_object(
+		       p, step, &kube_daemonsets, p->options->daemonset,
+		       p->n_silent == ARRAY_SIZE(statuses)
+			       ? "deleting"
+			       : "timed out waiting for announcements to be withdrawn, deleting");
 }
 
 static bool is_ours(const struct install_object *o)
@@ -102,7 +102,7 @@ bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step)
 	for (size_t i = 0; i < p->n_objects; i++) {
 		const struct install_object *o = &p->objects[i];
 
-		if (is_ours(o) && remove_object(p, step, o->resource, o->name, "removing"))
+		if (is_ours(o) && remove_object(p, step, o->resource, o->name, "deleting"))
 			return true;
 	}
 	return install_settle_frr(p, step, NULL) || install_drop_leftovers(p, step) ||
@@ -160,7 +160,7 @@ bool install_drop_leftovers(struct install_plan *p, struct keep_step *step)
 		return false;
 	if (p->uid) {
 		install_step(p, step, KEEP_DELETE, l->resource, l->name,
-			     "removing what is out of use");
+			     "deleting unused monitoring object");
 		step->uid = p->uid;
 		p->answer = on_removed;
 	} else {

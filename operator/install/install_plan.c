@@ -225,7 +225,7 @@ static bool settle(struct install_plan *p, struct keep_step *step, const struct 
 		return apply(p, step, o, want->json);
 	render_replace(want, o->live, &step->body);
 	return install_step(p, step, KEEP_JSON_PATCH, o->resource, o->name,
-			    "removing what was added");
+			    "reverting manual additions");
 }
 
 /* ---- DaemonSet rollout and rollback ---- */
@@ -303,7 +303,7 @@ static bool settle_deployment(struct install_plan *p, struct keep_step *step,
 	if (render_give_back(p->metallb, d, o->live, &step->body)) {
 		json_object_put(json);
 		return install_step(p, step, KEEP_JSON_PATCH, o->resource, o->name,
-				    "giving back what was overridden");
+				    "restoring overridden fields");
 	}
 	buf_clear(&step->body);
 	want = (struct render_object){.resource = o->resource, .name = d->name, .json = json};
@@ -387,8 +387,8 @@ bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct j
 	else
 		buf_json(&step->body, "{'subjects':null}");
 	return install_step(p, step, KEEP_MERGE, &kube_clusterrolebindings, INSTALL_FRR,
-			    needed ? "letting the speakers write FRRConfigurations"
-				   : "taking the right to write FRRConfigurations back");
+			    needed ? "granting speakers access to FRRConfigurations"
+				   : "revoking speakers' access to FRRConfigurations");
 }
 
 /* ---- the complete installation ---- */
@@ -430,7 +430,7 @@ static bool drop_policy(struct install_plan *p, struct keep_step *step)
 	return p->options->disable_network_policies && *render_annotation(live, RENDER_SUM) &&
 	       !render_is_unmanaged(live) &&
 	       install_step(p, step, KEEP_DELETE, &kube_networkpolicies, RENDER_CONTAINER,
-			    "removing");
+			    "deleting");
 }
 
 static bool settle_all(struct install_plan *p, struct keep_step *step)
@@ -490,7 +490,7 @@ static bool mark(struct install_plan *p, struct keep_step *step)
 	const char *name = p->options->deployment;
 
 	return !*render_annotation(install_live(p, &kube_deployments, name), INSTALL_MARK) &&
-	       install_annotate(p, step, &kube_deployments, name, INSTALL_MARK, "made");
+	       install_annotate(p, step, &kube_deployments, name, INSTALL_MARK, "created");
 }
 
 bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step)

@@ -144,7 +144,7 @@ void install_undone_format(const struct kube_resource *resource, struct json_obj
 		speaker_compare(&c, live, want);
 	else if (resource == &kube_configmaps)
 		add(&c, "data", "speakerConfig.excludeInterfaces");
-	buf_add_str(out, "a change made by hand is undone");
+	buf_add_str(out, "reverted a manual change");
 	for (size_t i = 0; i < c.n; i++) {
 		const struct change *change = &c.items[i];
 
@@ -155,7 +155,8 @@ void install_undone_format(const struct kube_resource *resource, struct json_obj
 		all &= change->field != NULL;
 	}
 	if (c.n == 0 || !all)
-		buf_add_str(out, "; to look after this object yourself, give it the "
-				 "annotation " RENDER_UNMANAGED "=true");
+		buf_add_str(out,
+			    "; to manage this object yourself, add the annotation " RENDER_UNMANAGED
+			    "=true");
 	arena_free(c.arena);
 }

@@ -45,7 +45,7 @@ struct notice *notice_new(const struct notice_spec *spec)
 {
 	struct notice *n = xcalloc(1, sizeof(*n));
 	struct keep_spec keep = {
-		.problem = "cannot write the status of the MetalLB resource",
+		.problem = "failed to update MetalLB resource status",
 		.next = next,
 		.version = version,
 		.user = n,

@@ -57,7 +57,7 @@ static bool check_speaker(struct json_object *map, struct err *err)
 
 	if (!o && kube_json_get(kube_json_get(map, "data"), RENDER_CHART_SPEAKER))
 		return err_set(err, "ConfigMap " RENDER_CHART ": data[" RENDER_CHART_SPEAKER
-				    "] is not a speaker DaemonSet: install the chart again");
+				    "] is not a speaker DaemonSet: reinstall the chart");
 	json_object_put(o);
 	return true;
 }
@@ -72,7 +72,7 @@ struct json_object *render_chart(struct json_object *map, char sum[24], struct e
 	if (!json_object_is_type(spec, json_type_object)) {
 		json_object_put(spec);
 		err_set(err, "ConfigMap " RENDER_CHART ": data[" RENDER_CHART_KEY
-			     "] is not a JSON object: install the chart again");
+			     "] is not a JSON object: reinstall the chart");
 		return NULL;
 	}
 	o = json_object_new_object();

@@ -65,14 +65,14 @@ static char *waiting_problem(struct json_object *box, struct json_object *waitin
 		struct json_object *code = kube_json_get(last, "exitCode");
 
 		if (code)
-			return xasprintf("it keeps ending with exit code %d",
+			return xasprintf("container is in CrashLoopBackOff with exit code %d",
 					 json_object_get_int(code));
-		return xstrdup("it keeps ending");
+		return xstrdup("container is in CrashLoopBackOff");
 	}
 	if (ends_with(reason, "Error"))
-		return xasprintf("it cannot be started (%s%s%s)", reason, *message ? ": " : "",
+		return xasprintf("container failed to start (%s%s%s)", reason, *message ? ": " : "",
 				 message);
-	return xstrdup("it is being started");
+	return xstrdup("pod is starting");
 }
 
 static char *problem_of(struct json_object *pod)
@@ -85,22 +85,23 @@ static char *problem_of(struct json_object *pod)
 	struct json_object *scheduled = find_condition(status, "PodScheduled");
 
 	if (*kube_meta_str(pod, "deletionTimestamp"))
-		return xstrdup("the old one is ending");
+		return xstrdup("previous pod is terminating");
 	if (is_true(find_condition(status, "Ready")))
 		return xstrdup("");
 	if (waiting)
 		return waiting_problem(box, waiting);
 	if (ended)
-		return xasprintf("it ended with exit code %d",
+		return xasprintf("container terminated with exit code %d",
 				 json_object_get_int(kube_json_get(ended, "exitCode")));
 	if (kube_json_get(state, "running"))
-		return xasprintf("it runs but is not ready (see its log: kubectl logs -n %s %s)",
-				 kube_meta_str(pod, "namespace"), kube_meta_str(pod, "name"));
+		return xasprintf(
+			"pod is running but not ready (see its log: kubectl logs -n %s %s)",
+			kube_meta_str(pod, "namespace"), kube_meta_str(pod, "name"));
 	if (scheduled && !is_true(scheduled))
-		return xasprintf("it cannot be scheduled (%s)", str(scheduled, "message"));
+		return xasprintf("pod cannot be scheduled (%s)", str(scheduled, "message"));
 	if (*str(status, "message"))
 		return xstrdup(str(status, "message"));
-	return xstrdup("it is being started");
+	return xstrdup("pod is starting");
 }
 
 /* Returns the target node of an unscheduled DaemonSet pod, from its node affinity. */
@@ -221,7 +222,7 @@ static void add_progress(const struct install_facts *f, struct buf *out)
 	const struct rollout *r = &f->rollout;
 
 	if (!r->exists)
-		buf_add_str(out, "the speakers are being made");
+		buf_add_str(out, "creating the speaker DaemonSet");
 	else
 		buf_printf(out,
 			   "%" PRId64 " of %" PRId64 " nodes have speaker %s, %" PRId64
@@ -243,19 +244,18 @@ static void judge_rollout(const struct install_facts *f, struct install_verdict 
 	if (f->rolled_back) {
 		degrade(v, "RolledBack");
 		buf_printf(&v->message,
-			   "speaker %s did not get ready; the previous one is %s%s. Another "
-			   "image or a change of this resource is tried again",
+			   "speaker %s did not become ready; the previous revision is %s%s. To "
+			   "retry, change the image or edit this resource",
 			   f->failed_image,
-			   done ? "running again" : "being put back: ", done ? "" : f->image);
+			   done ? "running again" : "being restored: ", done ? "" : f->image);
 		return;
 	}
 	if (done && f->frr_missing) {
 		degrade(v, "FRRConfigurationMissing");
-		buf_add_str(
-			&v->message,
-			"no BGP session runs: the API server has no FRRConfiguration "
-			"(frrk8s.metallb.io/v1beta1); install frr-k8s, or set spec.bgpBackend to "
-			"native or frr");
+		buf_add_str(&v->message,
+			    "BGP sessions cannot start: the cluster has no FRRConfiguration CRD "
+			    "(frrk8s.metallb.io/v1beta1); install frr-k8s, or set spec.bgpBackend "
+			    "to native or frr");
 		return;
 	}
 	if (done) {
@@ -266,14 +266,14 @@ static void judge_rollout(const struct install_facts *f, struct install_verdict 
 			   f->rollout.desired);
 		if (f->rollback_asked)
 			buf_add_str(&v->message, "; the annotation " HISTORY_ROLLBACK
-						 " keeps it at the previous one");
+						 " pins the previous revision");
 		return;
 	}
 	v->state = f->stalled ? INSTALL_DEGRADED : INSTALL_PROGRESSING;
 	v->reason = f->stalled ? "RolloutStalled" : "Progressing";
 	add_progress(f, &v->message);
 	if (f->stalled)
-		buf_add_str(&v->message, "; the other nodes keep what they have");
+		buf_add_str(&v->message, "; the rollout to the remaining nodes is blocked");
 }
 
 void install_judge(const struct install_facts *f, struct install_verdict *v)
@@ -282,18 +282,18 @@ void install_judge(const struct install_facts *f, struct install_verdict *v)
 	if (f->wrong_name) {
 		degrade(v, "IncorrectMetalLBResourceName");
 		buf_printf(&v->message,
-			   "Incorrect MetalLB resource name: %s; the one that counts is metallb",
+			   "Incorrect MetalLB resource name: %s; the name must be metallb",
 			   f->wrong_name);
 	} else if (*f->invalid) {
 		degrade(v, "InvalidSpec");
-		buf_printf(&v->message, "%s; what runs is left as it is", f->invalid);
+		buf_printf(&v->message, "%s; the running speakers are unchanged", f->invalid);
 	} else if (*f->failure) {
 		degrade(v, f->forbidden ? "Forbidden" : "FailedToSyncMetalLBResources");
 		buf_add_str(&v->message, f->failure);
 		if (f->forbidden)
 			buf_add_str(&v->message,
-				    "; the operator's ServiceAccount needs this right: reapply "
-				    "metallb-c.yaml or run helm upgrade");
+				    "; the operator's ServiceAccount needs this RBAC permission: "
+				    "reapply metallb-c.yaml or run helm upgrade");
 	} else {
 		judge_rollout(f, v);
 	}
@@ -383,15 +383,16 @@ bool install_patch(const struct metallb *m, const struct install_verdict *v,
 		const char *otherwise; /* Kubernetes 1.20 rejects an empty message. */
 	} list[] = {
 		{"Available", v->state == INSTALL_AVAILABLE, v->state == INSTALL_AVAILABLE,
-		 "not everything runs as it should"},
+		 "see the Progressing and Degraded conditions"},
 		{"Upgradeable", v->upgradeable, v->state == INSTALL_DEGRADED,
-		 v->upgradeable                    ? "an upgrade may begin"
-		 : v->state == INSTALL_PROGRESSING ? "a rollout is going on"
-						   : "the speakers are kept at the previous image"},
+		 v->upgradeable ? "ready to upgrade"
+		 : v->state == INSTALL_PROGRESSING
+			 ? "a rollout is in progress"
+			 : "the speakers are pinned to the previous revision"},
 		{"Progressing", v->state == INSTALL_PROGRESSING, v->state == INSTALL_PROGRESSING,
-		 "nothing is under way"},
+		 "no rollout is progressing"},
 		{"Degraded", v->state == INSTALL_DEGRADED, v->state == INSTALL_DEGRADED,
-		 "nothing has failed"},
+		 "no failures detected"},
 	};
 	bool differs = m->n_conditions != ARRAY_SIZE(list) + notices->n;
 

@@ -20,7 +20,7 @@
 /*
  * The queue key for the installation. Other keys are MetalLB resource names, which have no spaces.
  */
-#define INSTALL     "the speakers"
+#define INSTALL     "speaker installation"
 #define SETTLE      (50 * USEC_PER_MSEC) /* batches pod updates */
 #define STATUS_PACE (1 * USEC_PER_SEC)
 #define RETRY_MAX   (30 * USEC_PER_SEC)
@@ -136,7 +136,7 @@ static void set_failure(struct speakers *s, const char *text)
 static void fail(struct speakers *s, const char *text)
 {
 	if (!s->failure || strcmp(s->failure, text) != 0)
-		log_error("speakers out of sync", "error", text, NULL);
+		log_error("failed to reconcile speakers", "error", text, NULL);
 	set_failure(s, text);
 }
 
@@ -266,7 +266,7 @@ static const char *note(const struct speakers *s, const struct setting *set)
 {
 	if (*crds_problem(s->crds))
 		return crds_problem(s->crds);
-	return set->has_image ? "spec.image is ignored: the operator's own image counts" : "";
+	return set->has_image ? "spec.image is ignored: speakers use the operator's image" : "";
 }
 
 static bool lacks_frr(const struct speakers *s, const struct metallb *m)
@@ -351,7 +351,7 @@ static void undone_tell(struct speakers *s)
 		.resource_version = kube_meta_str(o->live, "resourceVersion"),
 	};
 
-	log_warn("change undone", "kind", o->resource->kind, "name", o->name, "what",
+	log_warn("manual change reverted", "kind", o->resource->kind, "name", o->name, "change",
 		 s->plan.undone, NULL);
 	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeReverted", s->plan.undone);
 	free(s->plan.undone);
@@ -427,7 +427,7 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 		.user = s,
 	};
 	struct keep_spec keep = {
-		.problem = "request failed, trying again",
+		.problem = "request failed, retrying",
 		.next = next,
 		.done = done,
 		.version = version,

@@ -320,12 +320,12 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 	if (!svc->sharing_key[0] || strcmp(o->sharing_key, svc->sharing_key) != 0)
 		return err_set(err, "%s is in use by %s%s", ip_format(ip, text), o->key,
 			       svc->sharing_key[0] || o->sharing_key[0]
-				       ? " with another sharing key"
+				       ? " with a different sharing key"
 				       : "");
 	if (strcmp(o->backend_key, svc->backend_key) != 0)
 		return err_set(err,
-			       "%s is in use by %s, which has the same sharing key but "
-			       "another externalTrafficPolicy or, under Local, selector",
+			       "%s is in use by %s, which has the same sharing key but a different "
+			       "externalTrafficPolicy or, with policy Local, a different selector",
 			       ip_format(ip, text), o->key);
 	if (a->opt.strict_sharing && may_divert_traffic(svc, o) && is_joining(a, svc, o, ip, why))
 		return err_set(err,
@@ -363,7 +363,7 @@ static const struct place *check_address(const struct allocator *a, const struct
 
 	ip_format(ip, text);
 	if (!place) {
-		err_set(err, "%s is in no pool", text);
+		err_set(err, "%s is not in any pool", text);
 		return NULL;
 	}
 	const char *pool = place->pool->cfg->name;
@@ -375,7 +375,7 @@ static const struct place *check_address(const struct allocator *a, const struct
 		err_set(err, "%s is in avoidAddresses of pool %s", text, pool);
 	else if (!allocator_pool_serves(place->pool, svc))
 		err_set(err,
-			"%s is in pool %s, whose serviceAllocation does not select the service",
+			"%s is in pool %s, whose serviceAllocation does not select the Service",
 			text, pool);
 	else if (allocator_check_sharing(a, svc, ip, why, err))
 		return place;
@@ -389,14 +389,14 @@ bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 
 	assert(ips->n > 0 && ips->n <= ALLOC_IPS_MAX);
 	if (ips->n == 2 && ips->ip[0].family == ips->ip[1].family)
-		return err_set(err, "two addresses of one family");
+		return err_set(err, "both IPs have the same IP family");
 	for (size_t i = 0; i < ips->n; i++) {
 		const struct place *place = check_address(a, svc, &ips->ip[i], why, err);
 
 		if (!place)
 			return false;
 		if (first && first != place->pool && !a->opt.two_pools)
-			return err_set(err, "the addresses are in two pools, %s and %s",
+			return err_set(err, "the IPs are in different pools, %s and %s",
 				       first->cfg->name, place->pool->cfg->name);
 		first = place->pool;
 	}

@@ -274,7 +274,7 @@ static bool choose_named(struct allocator *a, const struct alloc_service *svc,
 	if (!p)
 		return err_set(err, "pool %s does not exist", want->pool);
 	if (!allocator_pool_serves(p, svc))
-		return err_set(err, "pool %s: its serviceAllocation does not select the service",
+		return err_set(err, "pool %s: its serviceAllocation does not select the Service",
 			       want->pool);
 	if (look_at(a, p, svc, want, &f)) {
 		*out = f.ips;
@@ -340,7 +340,7 @@ bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 
 	assert(want->fam[FAM_V4] || want->fam[FAM_V6]);
 	if (is_dual(want) && want->policy == ALLOC_SINGLE)
-		return err_set(err, "the service has cluster IPs of both families, but its "
+		return err_set(err, "the Service has cluster IPs of both families, but its "
 				    "ipFamilyPolicy is SingleStack");
 	if (choose_preferred(a, svc, want, &ips)) {
 		/* Reuse the previous IPs. */

@@ -28,13 +28,13 @@ static void explain_family(struct allocator *a, struct pool *p, const struct all
 	if (!p->has[fam]) {
 		buf_printf(out, "no %s addresses", fam_name(fam));
 	} else if (allocator_offer(a, p, svc, fam, &ip)) {
-		buf_printf(out, "has %s addresses", fam_name(fam));
+		buf_printf(out, "has free %s addresses", fam_name(fam));
 	} else {
 		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam],
 			   p->capacity[fam], fam_name(fam));
 		allocator_explain_claims(a, p, svc, fam, out);
 		if (p->in_use[fam] < p->capacity[fam])
-			buf_add_str(out, ", nodes have the others");
+			buf_add_str(out, ", the rest are node IPs");
 	}
 }
 
@@ -61,7 +61,7 @@ static void explain_requested(const struct allocator *a, const struct pool *p,
 		else if (!allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, &err))
 			buf_add_str(out, err.msg);
 		else
-			buf_printf(out, "has %s", ip_format(ip, text));
+			buf_printf(out, "%s is available", ip_format(ip, text));
 	}
 }
 
@@ -71,7 +71,7 @@ static void explain_pool(struct allocator *a, struct pool *p, const struct alloc
 	const char *sep = "";
 
 	if (want->pool[0] && strcmp(want->pool, p->cfg->name) != 0) {
-		buf_add_str(out, "another pool is asked for");
+		buf_add_str(out, "not the requested pool");
 		return;
 	}
 	if (!want->pool[0] && !p->cfg->auto_assign) {

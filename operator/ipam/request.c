@@ -39,7 +39,7 @@ bool request_families_of(const struct alloc_ips *ips, bool fam[FAM_COUNT], struc
 		unsigned f = fam_of(&ips->ip[i]);
 
 		if (fam[f])
-			return err_set(err, "two %s addresses", fam_name(f));
+			return err_set(err, "more than one %s address", fam_name(f));
 		fam[f] = true;
 	}
 	return ips->n > 0 || err_set(err, "no address");

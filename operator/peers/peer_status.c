@@ -164,7 +164,7 @@ static const char *version(void *user, const char *key)
 struct keep_spec peer_status_keep_spec(struct peer_status *p)
 {
 	return (struct keep_spec){
-		.problem = "cannot write the state of BGP sessions, trying again",
+		.problem = "failed to update BGP session status, retrying",
 		.next = next,
 		.done = done,
 		.version = version,

@@ -162,17 +162,17 @@ static bool pass_guard(struct pass *p)
 		return false;
 	}
 	if (svc->cluster_ips.n == 0 && !svc->cluster_ip[0]) {
-		pass_end_empty(p, BALANCERS_NO_CLUSTER_IP, "the service has no cluster IP");
+		pass_end_empty(p, BALANCERS_NO_CLUSTER_IP, "the Service has no cluster IP");
 		return false;
 	}
 	if (request_policy(svc) == ALLOC_REQUIRE_DUAL && svc->cluster_ips.n < 2) {
 		pass_event(p, true, BALANCERS_FEW_CLUSTER_IPS_EVENT,
-			   "ipFamilyPolicy is RequireDualStack, but the service has only the "
+			   "ipFamilyPolicy is RequireDualStack, but the Service has only the "
 			   "cluster IP %s",
 			   svc->cluster_ips.n ? svc->cluster_ips.items[0] : svc->cluster_ip);
 		p->out->failed = true;
 		pass_end_empty(p, BALANCERS_FEW_CLUSTER_IPS,
-			       "ipFamilyPolicy is RequireDualStack, but the service has only one "
+			       "ipFamilyPolicy is RequireDualStack, but the Service has only one "
 			       "cluster IP");
 		return false;
 	}
@@ -219,10 +219,10 @@ static bool pass_families(struct pass *p)
 	p->held = p->status;
 	if (!p->status_ok)
 		pass_event(p, true, BALANCERS_STATUS_FAMILY,
-			   "the addresses in the status are cleared: %s", p->why_status.msg);
+			   "clearing invalid IPs from the status: %s", p->why_status.msg);
 	if (has_status && !p->families_known) {
 		pass_event(p, true, BALANCERS_SERVICE_FAMILY,
-			   "the families of the service are unknown: %s", p->why_families.msg);
+			   "cannot determine the Service's IP families: %s", p->why_families.msg);
 		p->out->failed = p->out->keep = p->out->keep_condition = true;
 		return false;
 	}
@@ -257,9 +257,7 @@ static bool pass_held(struct pass *p)
 		if (p->duplicate && pass_allows(p, &p->held))
 			ip_history_remove(&p->history, ip_history_find(&p->history, &p->held));
 		pass_event(p, false, BALANCERS_CLEARED,
-			   "the current address is not allowed any more, another one is looked "
-			   "for: %s",
-			   err.msg);
+			   "the current IP is no longer allowed, reallocating: %s", err.msg);
 		pass_clear(p);
 		return true;
 	}
@@ -269,12 +267,12 @@ static bool pass_held(struct pass *p)
 	}
 	if (!p->request_ok) {
 		pass_event(p, true, BALANCERS_INVALID_REQUEST_EVENT,
-			   "invalid request for addresses: %s", p->why_request.msg);
+			   "invalid load balancer IP request: %s", p->why_request.msg);
 		p->out->failed = p->out->keep = true;
 		p->out->condition = (struct balancers_condition){
 			p->s->opt.explain, true, BALANCERS_INVALID_REQUEST,
 			arena_printf(p->out->arena,
-				     "the addresses stay; the new request is invalid: %s",
+				     "keeping the current IPs; the new request is invalid: %s",
 				     p->why_request.msg)};
 		return false;
 	}
@@ -294,7 +292,8 @@ static void pass_top_up(struct pass *p)
 	if (allocator_add_family(p->s->alloc, &p->who, &p->held, &err))
 		pass_event_allocated(p);
 	else
-		pass_event(p, false, BALANCERS_ADDITIONAL_FAILED, "no second address: %s", err.msg);
+		pass_event(p, false, BALANCERS_ADDITIONAL_FAILED,
+			   "failed to allocate an IP of the second family: %s", err.msg);
 }
 
 /* Fills in the result for a Service that has IPs. */
@@ -304,7 +303,7 @@ static void pass_end_allocated(struct pass *p)
 	struct alloc_booking b;
 
 	if (!allocator_find(p->s->alloc, p->who.key, &b))
-		assert(0 && "a service with addresses has a booking");
+		assert(0 && "a Service with IPs must have an allocation");
 	p->out->ips = p->held;
 	if (p->request.n == 2)
 		pass_sort_as_text(&p->out->ips);

@@ -168,8 +168,8 @@ static void note_errors(struct gather *g, const struct config_report *report)
 	}
 	if (g->errors.len && strcmp(buf_str(&before), buf_str(&g->errors)) != 0)
 		news_log(g->news, LOG_ERROR,
-			 "failed to parse the configuration; what is invalid is left out or stays "
-			 "as it was",
+			 "failed to parse the configuration; invalid objects are ignored or keep "
+			 "their last valid version",
 			 "error", buf_str(&g->errors), NULL);
 }
 

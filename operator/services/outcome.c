@@ -124,7 +124,7 @@ static bool get_requested(struct pass *p, struct err *err)
 
 	(void)request_families_of(&p->request, fam, NULL); /* validated by request_ips() */
 	if (fam[FAM_V4] != p->want.fam[FAM_V4] || fam[FAM_V6] != p->want.fam[FAM_V6])
-		return err_set(err, "the requested addresses are %s, the service is %s",
+		return err_set(err, "the requested IPs are %s, but the Service is %s",
 			       p->request.n == 2 ? "IPv4 and IPv6" : fam_name(fam[FAM_V6]),
 			       p->want.fam[FAM_V4] && p->want.fam[FAM_V6]
 				       ? "IPv4 and IPv6"
@@ -134,8 +134,8 @@ static bool get_requested(struct pass *p, struct err *err)
 
 		if (pool && strcmp(pool, p->want.pool) != 0)
 			return err_set(err,
-				       "the requested address is in pool %s, but annotation %s "
-				       "asks for pool %s",
+				       "the requested IP is in pool %s, but annotation %s requests "
+				       "pool %s",
 				       pool, ANNOTATION_POOL, p->want.pool);
 	}
 	p->by_pools = true;
@@ -154,7 +154,7 @@ static void warn_of_nodes(struct pass *p)
 
 		if (node)
 			pass_event(p, true, BALANCERS_NODE_ADDRESS,
-				   "%s was given as requested, but node %s has it",
+				   "%s was allocated as requested, but is also an IP of node %s",
 				   ip_format(&p->request.ip[i], text), node);
 	}
 }

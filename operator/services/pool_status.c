@@ -78,7 +78,7 @@ static const char *version(void *user, const char *key)
 struct keep_spec pool_status_keep_spec(struct parts *p)
 {
 	return (struct keep_spec){
-		.problem = "cannot write the status of an address pool",
+		.problem = "failed to update IPAddressPool status",
 		.next = next,
 		.version = version,
 		.user = p,

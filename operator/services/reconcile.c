@@ -261,7 +261,7 @@ static bool prepare(struct reconcile *r, usec_t wall)
 		return false;
 	if (!r->adopted) {
 		r->adopted = r->config_dirty = r->nodes_dirty = true;
-		log_count(r, "services are known", "count",
+		log_count(r, "Service cache synced", "count",
 			  kube_store_count(world_store(r->parts.world, API_SERVICE)));
 	}
 	if (r->nodes_dirty)
@@ -348,7 +348,7 @@ struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept wh
 		break;
 	}
 	return (struct keep_spec){
-		.problem = "cannot write the status of a service",
+		.problem = "failed to update Service status",
 		.next = next,
 		.done = done,
 		.version = version,
@@ -388,7 +388,7 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 		.component = "controller",
 		.field_manager = "metallb-controller",
 		.condition = "poolReconcilerValid",
-		.valid_text = "all pools are in force",
+		.valid_text = "all pools are valid",
 	};
 
 	r->spec = *spec;

@@ -30,11 +30,11 @@ void remember_load(struct remember *m, const struct kube_result *answer, usec_t 
 		snprintf(n, sizeof(n), "%zu", bad);
 		if (bad > 0)
 			news_log(m->p->news, LOG_WARN,
-				 "lines of ConfigMap " RECONCILE_MEMORY_NAME " cannot be read",
-				 "lines", n, NULL);
+				 "ConfigMap " RECONCILE_MEMORY_NAME " has invalid lines", "lines",
+				 n, NULL);
 	} else if (m->read_failed) {
 		parts_touch(m->p, RECONCILE_MEMORY, RECONCILE_MEMORY_NAME);
-		news_log(m->p->news, LOG_ERROR, "cannot read the remembered addresses", "error",
+		news_log(m->p->news, LOG_ERROR, "failed to read allocation history", "error",
 			 answer->message, NULL);
 	}
 }
@@ -92,7 +92,7 @@ void remember_touch(struct remember *m)
 struct keep_spec remember_keep_spec(struct remember *m)
 {
 	return (struct keep_spec){
-		.problem = "cannot write the remembered addresses",
+		.problem = "failed to save allocation history",
 		.next = next,
 		.done = done,
 		.user = m,

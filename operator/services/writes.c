@@ -46,8 +46,8 @@ static void tell(const struct writes *w, const char *key, const struct balancers
 		for (const struct balancers_related *r = e->related; r; r = r->next)
 			news_event(w->p->news, API_SERVICE, r->key, e->warning, reason, r->message);
 		if (e->warning)
-			news_log(w->p->news, LOG_WARN, "service not converged", "service", key,
-				 "reason", reason, "message", e->message, NULL);
+			news_log(w->p->news, LOG_WARN, "Service reconciled with a warning",
+				 "service", key, "reason", reason, "message", e->message, NULL);
 	}
 }
 
@@ -111,8 +111,8 @@ static void on_written(struct writes *w, const char *key, const struct write *wr
 	if (write->condition && answer->body && !writes_find_condition(answer->body) &&
 	    w->conditions) {
 		news_log(w->p->news, LOG_WARN,
-			 "this API server drops conditions of Services; the reasons of pending "
-			 "Services are told by Events only",
+			 "this API server drops Service conditions; allocation failures are "
+			 "reported only in Events",
 			 NULL);
 		w->conditions = false;
 	}
@@ -120,7 +120,7 @@ static void on_written(struct writes *w, const char *key, const struct write *wr
 		return;
 	news_event(w->p->news, API_SERVICE, key, false,
 		   balancers_reason_text(BALANCERS_IP_ALLOCATED), write->allocated);
-	news_log(w->p->news, LOG_INFO, "service has addresses", "service", key, "event",
+	news_log(w->p->news, LOG_INFO, "IPs assigned to Service", "service", key, "event",
 		 write->allocated, NULL);
 }
 

@@ -189,16 +189,16 @@ static bool read_serving(struct state *s, const struct certs *c, const struct ce
 	if (!key)
 		return err_set(err, "tls.key is missing or unreadable");
 	if (!is_key_of(x, key))
-		return err_set(err, "tls.key does not belong to tls.crt");
+		return err_set(err, "tls.key does not match tls.crt");
 	if (!has_names(x, spec))
-		return err_set(err, "tls.crt is not for %s", spec->names[0]);
+		return err_set(err, "tls.crt is not valid for %s", spec->names[0]);
 	if (!is_valid_at(x, spec->now_s))
 		return err_set(err, "tls.crt has expired or is not valid yet");
 	for (s->signer = 0; s->signer < s->cas.n; s->signer++)
 		if (is_signed_by(x, s->cas.items[s->signer]))
 			break;
 	if (s->signer == s->cas.n)
-		return err_set(err, "tls.crt is not signed by any of ca.crt");
+		return err_set(err, "tls.crt is not signed by any CA in ca.crt");
 	s->tls = x;
 	s->tls_key = key;
 	x = NULL; /* ownership moved */
@@ -297,7 +297,7 @@ static bool next_of_good(struct state *s, const struct certs *have, const struct
 			return false;
 		write_ca(s, next);
 		issue(s, spec, next);
-		err_set(why, "the new CA is trusted everywhere: a certificate signed by it");
+		err_set(why, "the API server now trusts the new CA");
 		return true;
 	}
 	if (!is_valid_at(s->tls, spec->now_s + CERTS_RENEW_DAYS * DAY_S)) {
@@ -311,7 +311,7 @@ static bool next_of_good(struct state *s, const struct certs *have, const struct
 			X509_free(s->cas.items[--s->cas.n]);
 		write_ca(s, next);
 		keep_serving(have, next);
-		err_set(why, "no replica serves a certificate of the former CA any more");
+		err_set(why, "the previous CA is no longer in use");
 		return true;
 	}
 	return false;

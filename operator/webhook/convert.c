@@ -227,7 +227,8 @@ static bool convert_object(struct json_object *object, const char *want, struct 
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
 
 	if (strcmp(kind, "BGPPeer") != 0)
-		return err_set(err, "cannot convert a %s, only BGPPeer", *kind ? kind : "nothing");
+		return err_set(err, "cannot convert a %s, only BGPPeer",
+			       *kind ? kind : "value without a kind");
 	if (strcmp(have, want) == 0)
 		return true;
 	if (strcmp(have, V2) == 0 && strcmp(want, V1) == 0)
@@ -276,7 +277,7 @@ int conversion_init(struct conversion *c, const char *body, size_t len, struct b
 	buf_add(&frame, body, c->at);
 	buf_add(&frame, body + c->end, len - c->end);
 	if (review_weight(buf_str(&frame), frame.len) > REVIEW_WEIGHT_MAX)
-		return refuse(413, "too much beside request.objects", out);
+		return refuse(413, "the request is too large, excluding request.objects", out);
 	if (!review_decode(&c->review, buf_str(&frame), frame.len, GROUP, KIND, &err))
 		return refuse(400, err.msg, out);
 	return 0;
@@ -299,7 +300,7 @@ static bool check_request(const struct conversion *c, struct err *err)
 	if (!objects)
 		return err_set(err, "request.objects is missing");
 	if (json_object_array_length(objects) > 0)
-		return err_set(err, "request.objects is there twice");
+		return err_set(err, "request.objects is duplicated");
 	return true;
 }
 
@@ -366,7 +367,7 @@ int conversion_step(struct conversion *c, struct buf *out)
 			return refuse(status, err.msg, out);
 		c->at = end < c->end ? end + 1 : end;
 		if (end + 1 == c->end)
-			return refuse(400, "the body is not JSON: a ',' too many", out);
+			return refuse(400, "the body is not JSON: trailing comma", out);
 	}
 	return answer(c, &err, out);
 }

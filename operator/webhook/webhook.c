@@ -60,9 +60,10 @@ static void metrics_init(void)
 	if (requests)
 		return;
 	requests = metric_new(METRIC_COUNTER, "metallb_webhook_requests_total",
-			      "Requests to the webhooks, by what was answered.", labels, NULL, 0);
+			      "Webhook requests, by path and result.", labels, NULL, 0);
 	durations = metric_new(METRIC_HISTOGRAM, "metallb_webhook_request_duration_seconds",
-			       "Time to make an answer.", path, buckets, ARRAY_SIZE(buckets));
+			       "Time spent handling a webhook request.", path, buckets,
+			       ARRAY_SIZE(buckets));
 }
 
 static void count(const struct serve_request *r, const char *verdict, usec_t since)
@@ -85,7 +86,7 @@ static void log_refusal(struct webhook *w, const struct serve_request *r, const 
 	unsigned suppressed;
 
 	if (log_limit_ok(&w->limit, clock_now(), USEC_PER_SEC, 20, &suppressed))
-		log_info("webhook: refused", "path", serve_request_path(r), "answer", text,
+		log_info("webhook: request denied", "path", serve_request_path(r), "response", text,
 			 "suppressed", log_int(suppressed), NULL);
 }
 

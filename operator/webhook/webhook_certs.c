@@ -158,12 +158,12 @@ static void repair(struct webhook_certs *c, const struct certs *have, const stru
 		return;
 	if (c->current.tls_crt && !certs_equal(&c->current, have) &&
 	    !certs_next(&c->current, trusted, spec, &other, &unused)) {
-		log_warn("webhook: putting the certificates back", "secret",
-			 c->spec.options->secret_name, "reason", why.msg, NULL);
+		log_warn("webhook: restoring certificates", "secret", c->spec.options->secret_name,
+			 "reason", why.msg, NULL);
 		write_secret(c, &c->current, step);
 		return;
 	}
-	log_info("webhook: new certificates", "secret", c->spec.options->secret_name, "reason",
+	log_info("webhook: updating certificates", "secret", c->spec.options->secret_name, "reason",
 		 why.msg, NULL);
 	write_secret(c, &new, step);
 	free(c->ca_key);
@@ -238,7 +238,7 @@ struct webhook_certs *webhook_certs_new(struct ev_loop *loop, const struct webho
 	struct webhook_certs *c = xcalloc(1, sizeof(*c));
 	const struct webhook_options *o = spec->options;
 	struct keep_spec keep = {
-		.problem = "webhook: cannot store the certificates",
+		.problem = "webhook: failed to store certificates",
 		.next = next,
 		.version = version,
 		.user = c,

@@ -214,8 +214,9 @@ static void unregister(struct webhook_register *r, struct keep_step *step)
 	r->restore_at = 0;
 	if (!live(r, WATCH_CONFIGURATION))
 		return;
-	log_info("webhook: taking the registration away", "reason",
-		 r->stopping ? "our Deployment is gone" : "the Deployment that serves has no pods",
+	log_info("webhook: deleting ValidatingWebhookConfiguration", "reason",
+		 r->stopping ? "this pod's Deployment was deleted or scaled to 0"
+			     : "the webhook Deployment was deleted or scaled to 0",
 		 NULL);
 	step->verb = KEEP_DELETE;
 }
@@ -287,7 +288,7 @@ static void next_crd(struct webhook_register *r, struct keep_step *step)
 
 		webhook_conversion_format(&t, &step->body);
 		if (!covers(crd, &step->body)) {
-			log_info("webhook: registering the conversion of BGPPeer", NULL);
+			log_info("webhook: registering BGPPeer conversion", NULL);
 			step->verb = KEEP_MERGE;
 		}
 	}
@@ -380,7 +381,7 @@ struct webhook_register *webhook_register_new(const struct webhook_register_spec
 {
 	struct webhook_register *r = xcalloc(1, sizeof(*r));
 	struct keep_spec keep = {
-		.problem = "webhook: cannot register",
+		.problem = "webhook: registration failed",
 		.next = next,
 		.done = done,
 		.version = version,

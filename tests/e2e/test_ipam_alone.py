@@ -82,7 +82,7 @@ def check_without_conditions(cluster, operator):
     time.sleep(1)
     assert not any(get(name)["status"].get("conditions") for name in names)
     assert 1 <= cluster.faults.state()["applied"][0] <= 2
-    assert operator.log_text().count("this API server drops conditions of Services") == 1
+    assert operator.log_text().count("this API server drops Service conditions") == 1
 
 
 def test_pools_that_overlap(control, operator):

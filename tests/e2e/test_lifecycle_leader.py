@@ -118,7 +118,7 @@ def check_cut_off(two, number):
         _, seconds = two.wait_other_holder(old, TAKE_OVER_S + 10)
         two.wait_addresses(f"cut{number}")
         lines = [line for source, line in two.log_lines(leader["pod"]) if isinstance(line, dict)]
-        assert any(line["msg"] == "not leading any more" for line in lines)
+        assert any(line["msg"] == "stopped leading" for line in lines)
         print(f"taken over after {seconds:.1f} s")
     finally:
         two.cluster.host.run([*inside, "del", "blackhole", f"{plan.control4}/32"], check=False)

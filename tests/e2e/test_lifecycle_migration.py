@@ -196,7 +196,7 @@ def move(cluster, held, step):
         lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "standing back told")
     told = cluster.wait_for(lambda: standing_back(cluster), 10, "the condition")
     assert (told["status"], told["reason"]) == ("True", "MetalLBControllerRunning")
-    assert f"MetalLB's controller {SYSTEM}/controller is in charge" in told["message"]
+    assert f"MetalLB's controller {SYSTEM}/controller is running" in told["message"]
     service(cluster, "new")
     time.sleep(2)
     assert addresses(cluster, "new") == [] and versions(cluster) == before

@@ -165,7 +165,7 @@ def test_a_speaker_that_never_gets_ready(lab, monitors, upgradable, loads):
         assert {name: one for name, one in after.items() if name != node} == {
             name: one for name, one in before.items() if name != node
         }
-        assert f"speaker not ready on {node}: it runs but is not ready" in degraded["message"]
+        assert f"speaker not ready on {node}: pod is running but not ready" in degraded["message"]
         assert conditions(cluster)["Upgradeable"]["status"] == "False"
         assert monitors("servicemonitors") == ["controller-monitor", "speaker-monitor"]
         patch(cluster, annotations={"metallb.io/auto-rollback": "true"})

@@ -174,7 +174,7 @@ static const struct {
 	 ANSWER("v1", REFUSED("400", "BadRequest", "request.oldObject is missing"))},
 	{API_IPADDRESSPOOL, REVIEW("v1", "\"operation\":\"CONNECT\""),
 	 ANSWER("v1", REFUSED("400", "BadRequest",
-			      "request.operation: \\\"CONNECT\\\" is not handled here"))},
+			      "request.operation: \\\"CONNECT\\\" is not supported"))},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", CREATE("{\"apiVersion\":\"metallb.io/v9\",\"kind\":\"IPAddressPool\"," META(
 			      "x") "}")),
@@ -310,8 +310,8 @@ static void test_sizes(void **state)
 	assert_false(outcome.allowed);
 	assert_string_equal(buf_str(&out),
 			    ANSWER("v1", REFUSED("403", "Forbidden",
-						 "IPAddressPool n/c: too many elements to be "
-						 "checked: split it into several")));
+						 "IPAddressPool n/c: too many elements to "
+						 "validate: split it into several objects")));
 	/* texts are quoted in part */
 	assert_int_equal(try_pool("c", spaces, 0, &out, &outcome), 200);
 	assert_false(outcome.allowed);

@@ -151,12 +151,11 @@ static void test_renew_ca(void **state)
 
 	assert_true(certs_is_trusted(c.ca_crt, c.ca_crt));
 	_cleanup_free_ char *both = xstrdup(c.ca_crt);
-	step(&c, both, late + 20, "the new CA is trusted everywhere: a certificate signed by it");
+	step(&c, both, late + 20, "the API server now trusts the new CA");
 	assert_string_not_equal(c.tls_crt, before.tls_crt);
 	assert_string_equal(c.ca_crt, both);
 	no_step(&c, both, late + 20 + CERTS_SETTLE_S - 1);
-	step(&c, both, late + 20 + CERTS_SETTLE_S + 1,
-	     "no replica serves a certificate of the former CA any more");
+	step(&c, both, late + 20 + CERTS_SETTLE_S + 1, "the previous CA is no longer in use");
 	assert_int_equal(count_certs(c.ca_crt), 1);
 	assert_null(strstr(c.ca_crt, old));
 	no_step(&c, both, late + 2 * CERTS_SETTLE_S);
@@ -182,9 +181,9 @@ static void test_renew_without_ca_key(void **state)
 		assert_string_equal(c.tls_crt, before.tls_crt);
 		no_step(&c, before.ca_crt, late);
 	}
-	step(&c, c.ca_crt, late, "the new CA is trusted everywhere: a certificate signed by it");
+	step(&c, c.ca_crt, late, "the API server now trusts the new CA");
 	replace(&c.ca_key, "");
-	step(&c, c.ca_crt, late + DAY, "no replica serves a certificate of the former CA any more");
+	step(&c, c.ca_crt, late + DAY, "the previous CA is no longer in use");
 	no_step(&c, c.ca_crt, late + DAY);
 	certs_fini(&before);
 	certs_fini(&c);
@@ -208,12 +207,12 @@ static void test_heal(void **state)
 		 false},
 		{offsetof(struct certs, tls_crt), "garbage", "tls.crt is missing or unreadable",
 		 true, false},
-		{offsetof(struct certs, tls_crt), other.tls_crt,
-		 "tls.key does not belong to tls.crt", true, false},
+		{offsetof(struct certs, tls_crt), other.tls_crt, "tls.key does not match tls.crt",
+		 true, false},
 		{offsetof(struct certs, tls_key), "-----BEGIN PRIVATE KEY-----\nAAAA\n",
 		 "tls.key is missing or unreadable", true, false},
-		{offsetof(struct certs, tls_key), other.tls_key,
-		 "tls.key does not belong to tls.crt", true, false},
+		{offsetof(struct certs, tls_key), other.tls_key, "tls.key does not match tls.crt",
+		 true, false},
 		{offsetof(struct certs, ca_crt), "", "ca.crt is missing or unreadable", false,
 		 false},
 		{offsetof(struct certs, ca_crt), other.ca_crt, NEEDS_CA, false, false},
@@ -232,7 +231,8 @@ static void test_heal(void **state)
 	}
 
 	/* consistent in itself, but for other names */
-	step(&other, NULL, T0, "tls.crt is not for metallb-webhook-service.metallb-system.svc");
+	step(&other, NULL, T0,
+	     "tls.crt is not valid for metallb-webhook-service.metallb-system.svc");
 	certs_fini(&good);
 	certs_fini(&other);
 }

@@ -192,20 +192,19 @@ static void test_bad_bodies(void **state)
 	static const struct {
 		const char *body, *text;
 	} cases[] = {
-		{"", "no body\n"},
+		{"", "the body is empty\n"},
 		{"{", "the body is not JSON: continue at byte 1\n"},
-		{"[1,2]", "not a ConversionReview of apiextensions.k8s.io: apiVersion and kind are "
-			  "of something else\n"},
+		{"[1,2]",
+		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{\"apiVersion\":\"apiextensions.k8s.io/v1\",\"kind\":\"ConversionReview\"}",
 		 "not a ConversionReview of apiextensions.k8s.io: request is missing\n"},
 		{FRAME("v1", "", ""),
 		 "not a ConversionReview of apiextensions.k8s.io: request.uid is missing\n"},
 		{FRAME("v2", "u", ""),
-		 "not a ConversionReview of apiextensions.k8s.io: apiVersion and kind are of "
-		 "something else\n"},
+		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{\"a\":\"\xff\"}", "the body is not JSON: invalid utf-8 string at byte 6\n"},
-		{"{\"ü\":\"日本\"}", "not a ConversionReview of apiextensions.k8s.io: apiVersion "
-				     "and kind are of something else\n"},
+		{"{\"ü\":\"日本\"}",
+		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{} {}", "the body is not JSON: something follows at byte 3\n"},
 		{FRAME("v1", "u",
 		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{a}]"),
@@ -213,7 +212,7 @@ static void test_bad_bodies(void **state)
 		{FRAME("v1", "u",
 		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{\"kind\":"
 		       "\"BGPPeer\",\"apiVersion\":\"metallb.io/v1beta1\"},]"),
-		 "the body is not JSON: a ',' too many\n"},
+		 "the body is not JSON: trailing comma\n"},
 	};
 	_cleanup_(buf_fini) struct buf deep = {0};
 	_cleanup_(buf_fini) struct buf out = {0};

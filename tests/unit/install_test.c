@@ -299,8 +299,9 @@ static void test_withdraws_first(void **state)
 	s.announced = true;
 	set_metallb(&s, NULL);
 	began = s.now;
-	assert_string_equal(first(&s), "removing, though not all announcements were withdrawn in "
-				       "time DaemonSet speaker");
+	assert_string_equal(
+		first(&s),
+		"timed out waiting for announcements to be withdrawn, deleting DaemonSet speaker");
 	assert_true(s.now == began + INSTALL_WITHDRAW_TIME);
 	finish(&s);
 
@@ -412,13 +413,13 @@ static void test_each_reason(void **state)
 		{lose_daemonset, "creating DaemonSet speaker"},
 		{edit_daemonset, "updating DaemonSet speaker"},
 		{change_level, "updating DaemonSet speaker"},
-		{add_container, "removing what was added DaemonSet speaker"},
+		{add_container, "reverting manual additions DaemonSet speaker"},
 		{edit_unmanaged, ""},
-		{choose_frrk8s, "letting the speakers write FRRConfigurations ClusterRoleBinding "
+		{choose_frrk8s, "granting speakers access to FRRConfigurations ClusterRoleBinding "
 				"metallb-system:speaker-frr-k8s"},
 		{change_level_before_crds, ""},
 		{refuse_resource, ""},
-		{disable_policies, "removing NetworkPolicy controller"},
+		{disable_policies, "deleting NetworkPolicy controller"},
 		{install_chart, "updating the resource from the Helm chart MetalLB metallb"},
 		{break_chart, ""},
 		{stall, "updating DaemonSet speaker"},

@@ -100,7 +100,7 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		set_state(k, NULL, true);
 		return;
 	}
-	step->why = "copying the passwords of BGPPeers for the speakers";
+	step->why = "syncing BGP passwords to the speakers' Secret";
 	step->verb = copy_of(k) ? KEEP_MERGE : KEEP_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, k->spec.ns, key, NULL};
 }
@@ -154,7 +154,7 @@ struct password_keeper *password_keeper_new(const struct password_keeper_spec *s
 {
 	struct password_keeper *k = xcalloc(1, sizeof(*k));
 	struct keep_spec keep = {
-		.problem = "cannot copy the passwords of BGPPeers for the speakers",
+		.problem = "failed to sync BGP passwords to the speakers' Secret",
 		.next = next,
 		.done = done,
 		.version = version,

@@ -101,7 +101,7 @@ static void next_keys(struct secret_maker *m, usec_t now, struct keep_step *step
 	if (!present)
 		return;
 	if (gossip_keys_patch(kept ? &kept->keys : &none, &present->keys, forget, &data)) {
-		step->why = "keeping the gossip keys";
+		step->why = "updating gossip key ring";
 		step->verb = kept ? KEEP_MERGE : KEEP_APPLY;
 		step->manager = "metallb-operator";
 		step->force = true;
@@ -152,7 +152,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 			m->owner = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
 	} else if (verb == KEEP_CREATE_NAMED) {
 		if (result->ok)
-			log_info("gossip secret made", "secret", key, NULL);
+			log_info("gossip Secret created", "secret", key, NULL);
 		free(m->owner); /* The Deployment may be re-created with a new UID. */
 		m->owner = NULL;
 	}
@@ -217,7 +217,7 @@ struct secret_maker *secret_maker_new(const struct secret_maker_spec *spec)
 {
 	struct secret_maker *m = xcalloc(1, sizeof(*m));
 	struct keep_spec keep = {
-		.problem = "cannot keep the gossip keys",
+		.problem = "failed to reconcile gossip Secrets",
 		.next = next,
 		.done = done,
 		.version = version,

@@ -181,8 +181,7 @@ static void judge(const struct admit_snapshot *s, enum api_kind kind, struct jso
 	if (*review_str(request, "subResource"))
 		return;
 	if (!parse_operation(operation, &op)) {
-		verdict_refuse(v, 400, "request.operation: \"%.20s\" is not handled here",
-			       operation);
+		verdict_refuse(v, 400, "request.operation: \"%.20s\" is not supported", operation);
 		return;
 	}
 	if (op != ADMIT_DELETE && !(object = decode(request, "object", kind, v)))
@@ -244,7 +243,7 @@ static int refuse_heavy(enum api_kind kind, const char *body, size_t len, struct
 			struct admit_outcome *outcome)
 {
 	static const char *const members[] = {"object", "oldObject"};
-	static const char reason[] = "too many elements to be checked: split it into several";
+	static const char reason[] = "too many elements to validate: split it into several objects";
 	struct admit_verdict v = {.allowed = true};
 	_cleanup_(buf_fini) struct buf rest = {0};
 	struct err err = {0};

@@ -221,8 +221,8 @@ static bool check_size(const struct api_object *object, struct admit_verdict *v)
 	if (object->kind != API_IPADDRESSPOOL || p->addresses.n <= ADMIT_RANGES_MAX)
 		return true;
 	return verdict_refuse(v, 403,
-			      "IPAddressPool %s/%s: spec.addresses: %zu entries are more than %u: "
-			      "split it into several pools",
+			      "IPAddressPool %s/%s: spec.addresses: %zu entries exceed the limit "
+			      "of %u: split it into several pools",
 			      object->meta.namespace, object->meta.name, p->addresses.n,
 			      ADMIT_RANGES_MAX);
 }

@@ -40,7 +40,7 @@ static void check_tolerations(const struct metallb *m, const char *field, const 
 		    strcmp(review_str(t, "effect"), "NoExecute") == 0)
 			continue;
 		where = xasprintf("spec.%s[%zu].tolerationSeconds", field, i);
-		refuse(v, m, where, "needs the effect NoExecute");
+		refuse(v, m, where, "requires effect NoExecute");
 	}
 }
 
@@ -82,7 +82,7 @@ static void check_backend(const struct admit_snapshot *s, const struct metallb *
 
 	if (!config_parse_backend(m->bgp_backend, &backend)) {
 		_cleanup_free_ char *what =
-			xasprintf("\"%.100s\" is none of " CONFIG_BACKENDS, m->bgp_backend);
+			xasprintf("\"%.100s\" is not one of " CONFIG_BACKENDS, m->bgp_backend);
 
 		refuse(v, m, "spec.bgpBackend", what);
 	}
@@ -105,7 +105,7 @@ static void check_always_block(const struct metallb *m, struct admit_verdict *v)
 		if (prefix_parse_n(text, n, &p))
 			continue;
 		_cleanup_free_ char *where = xasprintf("spec.frrk8sConfig.alwaysBlock[%zu]", i);
-		_cleanup_free_ char *what = xasprintf("\"%.100s\" is not a prefix", text);
+		_cleanup_free_ char *what = xasprintf("\"%.100s\" is not a valid CIDR", text);
 
 		refuse(v, m, where, what);
 	}
@@ -148,7 +148,7 @@ void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m
 			 struct admit_verdict *v)
 {
 	if (create && strcmp(m->obj.meta.name, NAME) != 0)
-		refuse(v, m, "metadata.name", "the one MetalLB resource is named " NAME);
+		refuse(v, m, "metadata.name", "the MetalLB resource must be named " NAME);
 	check_tolerations(m, "controllerTolerations", m->controller_tolerations, v);
 	check_tolerations(m, "speakerTolerations", m->speaker_tolerations, v);
 	check_affinity(m, "controllerConfig", m->controller.affinity, v);

@@ -101,7 +101,7 @@ struct json_object *review_parse(const char *body, size_t len, struct err *err)
 	if (!t)
 		abort();
 	if (len == 0 || len > INT32_MAX) {
-		err_set(err, "%s body", len ? "too large a" : "no");
+		err_set(err, "the body is %s", len ? "too large" : "empty");
 		return NULL;
 	}
 	/* Not JSON_TOKENER_STRICT: json-c 0.18 would reject every non-ASCII character. */
@@ -112,7 +112,7 @@ struct json_object *review_parse(const char *body, size_t len, struct err *err)
 		return root;
 	err_set(err, "the body is not JSON: %s at byte %zu",
 		json_tokener_get_error(t) == json_tokener_success
-			? "something follows"
+			? "trailing data"
 			: json_tokener_error_desc(json_tokener_get_error(t)),
 		json_tokener_get_parse_end(t));
 	json_object_put(root);
@@ -157,7 +157,7 @@ bool review_decode(struct review *r, const char *body, size_t len, const char *g
 	v.request = review_get(v.root, "request", json_type_object);
 	v.uid = review_str(v.request, "uid");
 	if (strcmp(review_str(v.root, "kind"), kind) != 0 || !is_version_of(v.api_version, group))
-		reason = "apiVersion and kind are of something else";
+		reason = "unexpected apiVersion or kind";
 	else if (!v.request)
 		reason = "request is missing";
 	else if (!*v.uid)
