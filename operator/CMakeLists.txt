@@ -1,24 +1,24 @@
-# The operator program and its pure parts.
+# IP allocation. The *_core libraries do no I/O.
 add_library(operator_core STATIC ipam/allocator.c ipam/books.c ipam/choose.c ipam/claims.c ipam/explain.c
   ipam/ip_history.c ipam/memory.c ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c
   services/outcome.c services/ownership.c services/patch.c services/restore.c)
 target_link_libraries(operator_core PUBLIC config api base)
-# What the operator wants written for Services and pools, and why. Pure.
+# The reconciler for Service and IPAddressPool status.
 add_library(reconcile_core STATIC services/gather.c services/pool_status.c services/reconcile.c
   services/remember.c services/writes.c)
 target_link_libraries(reconcile_core PUBLIC operator_core world_core PkgConfig::JSONC)
 add_library(operator_options STATIC options.c)
 target_link_libraries(operator_options PUBLIC base_shell config)
-# What may stand in the way in a cluster. Pure.
+# Detection of conflicts with kube-proxy and with an existing MetalLB installation.
 add_library(surroundings_core STATIC coexist/kube_proxy.c coexist/rival.c)
 target_link_libraries(surroundings_core PUBLIC yaml kube_core base PkgConfig::JSONC)
-# What the nodes' BGP sessions make of a BGPPeer. Pure.
+# Aggregation of BGPSessions into BGPPeer status.
 add_library(peers_core STATIC peers/peer_status.c)
 target_link_libraries(peers_core PUBLIC world_core)
 add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
-  # All of the program but main().
+  # Everything except main().
   add_library(operator_program STATIC addresses.c lead.c metrics.c settings.c coexist/keep_watch.c coexist/proxy_watch.c
     coexist/stand_back.c
     install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c

@@ -1,4 +1,4 @@
-# The MetalLB resource to the objects that run the system, from manifests that the program carries.
+# Renders the speaker DaemonSet and related objects from the MetalLB resource and embedded manifests.
 function(embed symbol)
   set(out ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)
   add_custom_command(OUTPUT ${out}

@@ -1,4 +1,4 @@
-# Interfaces on which layer 2 never announces: those of container runtimes and of the node itself.
+# Interfaces excluded from layer 2 announcements: loopback and virtual interfaces of CNIs and runtimes.
 apiVersion: v1
 kind: ConfigMap
 metadata:
