@@ -21,8 +21,7 @@ if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
   add_library(operator_program STATIC addresses.c lead.c metrics.c settings.c coexist/keep_watch.c coexist/proxy_watch.c
     coexist/stand_back.c
-    install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c
-    peers/peers.c)
+    install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
     peers_core surroundings_core world version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)

@@ -7,9 +7,9 @@
 #include "metallb/world_watch.h"
 #include "metallb/xalloc.h"
 #include "operator/metrics.h"
-#include "operator/peers/peers.h"
+#include "operator/peers/peer_status.h"
 
-#define WANTS_MAX (RECONCILE_WANTS_MAX + PEERS_WANTS + 1)
+#define WANTS_MAX (RECONCILE_WANTS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
 /* Relist delay in seconds per Node, so that API server load does not grow with cluster size. */
 #define NODE_LIST_EACH 0.1
 
@@ -18,7 +18,8 @@ struct addresses {
 	struct reconcile *reconcile;
 	struct world *world;
 	struct world_watch *watch;
-	struct peers *peers;
+	struct peer_status *peers;
+	struct keeper *peer_writer;
 	ev_timer nodes; /* relists Nodes, because the table-format watch omits secondary IPs */
 	struct keeper *keepers[RECONCILE_KEPT_COUNT];
 	struct kube_call *memory;        /* in-flight GET of RECONCILE_MEMORY_NAME */
@@ -75,7 +76,7 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 	if (kind == API_NODE && world_is_synced(a->world) && addresses_are_partial(before, after))
 		nodes_list_in(a, NODE_LIST_EACH *
 					 (double)kube_store_count(world_store(a->world, API_NODE)));
-	peers_changed(a->peers, kind, key, before, after);
+	peer_status_changed(a->peers, kind, key, before, after);
 	reconcile_changed(a->reconcile, kind, key, before, after, clock_now(), clock_wall());
 }
 
@@ -92,7 +93,7 @@ static void on_listed(void *user, enum api_kind kind)
 	const struct addresses *a = user;
 
 	(void)kind;
-	peers_listed(a->peers);
+	peer_status_listed(a->peers);
 }
 
 static void on_memory(void *user, const struct kube_result *answer)
@@ -175,9 +176,12 @@ void addresses_sync_metrics(struct addresses *a)
 /* Collects the kinds to cache, without duplicates, and returns their number. */
 static size_t wants_gather(const struct addresses *a, struct world_want *out)
 {
-	size_t n = PEERS_WANTS;
+	size_t n = 0;
 
-	peers_wants(a->spec.ns, out);
+	/* BGPPeer status must not delay IP allocation. */
+	out[n++] = (struct world_want){API_BGPPEER, a->spec.ns, .optional = true};
+	out[n++] =
+		(struct world_want){API_BGPSESSION, a->spec.ns, .optional = true, .may_lack = true};
 	if (!a->spec.services.alloc.avoid_nodes)
 		out[n++] = (struct world_want){API_NODE, .bare = true, .optional = true};
 	return n + reconcile_wants(a->reconcile, &out[n]);
@@ -197,7 +201,7 @@ static void world_begin(struct addresses *a)
 
 	a->world = world_new(&spec);
 	reconcile_set_world(a->reconcile, a->world);
-	peers_set_world(a->peers, a->world);
+	peer_status_set_world(a->peers, a->world);
 	a->watch = world_watch_new(a->spec.client, a->world);
 }
 
@@ -207,6 +211,24 @@ static void memory_read(struct addresses *a)
 
 	if (a->spec.services.remember)
 		a->memory = kube_client_get(a->spec.client, &ref, on_memory, a);
+}
+
+static void enqueue_peer(void *user, const char *key)
+{
+	const struct addresses *a = user;
+
+	keeper_touch(a->peer_writer, key);
+}
+
+static void start_peer_status(struct addresses *a)
+{
+	a->peers = peer_status_new(
+		&(struct peer_status_spec){a->spec.ns, clock_wall, enqueue_peer, a});
+	struct keep_spec spec = peer_status_keep_spec(a->peers);
+
+	spec.may_write = a->spec.may_write;
+	spec.may_write_user = a->spec.user;
+	a->peer_writer = keeper_new(a->spec.client, &spec);
 }
 
 struct addresses *addresses_new(const struct addresses_spec *spec)
@@ -230,7 +252,7 @@ struct addresses *addresses_new(const struct addresses_spec *spec)
 		keep.may_write_user = spec->user;
 		a->keepers[i] = keeper_new(spec->client, &keep);
 	}
-	a->peers = peers_new(spec->client, spec->ns, spec->may_write, spec->user);
+	start_peer_status(a);
 	ev_timer_init(&a->nodes, on_nodes, 0., 0.);
 	a->nodes.data = a;
 	world_begin(a);
@@ -259,7 +281,8 @@ struct addresses *addresses_free(struct addresses *a)
 	world_watch_free(a->watch);
 	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)
 		keeper_free(a->keepers[i]);
-	peers_free(a->peers);
+	keeper_free(a->peer_writer);
+	peer_status_free(a->peers);
 	reconcile_free(a->reconcile);
 	world_free(a->world);
 	free(a);

@@ -1,7 +1,7 @@
 /*
  * The I/O layer of the Service reconciler (services/reconcile.h): runs its watches, sends its
- * writes and emits its Events and logs. Runs only in the leader. BGP peer status (peers/peers.h)
- * shares the cache to avoid duplicate watches.
+ * writes and emits its Events and logs. Runs only in the leader. BGP peer status
+ * (peers/peer_status.h) shares the cache to avoid duplicate watches.
  */
 #ifndef OPERATOR_ADDRESSES_H
 #define OPERATOR_ADDRESSES_H

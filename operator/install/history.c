@@ -39,37 +39,18 @@ const struct history_entry *history_choose(const struct history *h,
 	return NULL;
 }
 
-static void add_member(struct json_object *o, const char *name, const char *value)
-{
-	json_object_object_add(o, name, json_object_new_string(value));
-}
-
 bool history_format(const struct history *h, const char *ns, const char *sum,
 		    struct json_object *daemonset, struct buf *out)
 {
-	struct json_object *o, *meta, *labels, *data;
-
 	if (strcmp(h->current.sum, sum) == 0)
 		return false;
-	o = json_object_new_object();
-	meta = json_object_new_object();
-	labels = json_object_new_object();
-	data = json_object_new_object();
-	add_member(o, "apiVersion", "v1");
-	add_member(o, "kind", "ConfigMap");
-	add_member(meta, "name", HISTORY_NAME);
-	add_member(meta, "namespace", ns);
-	add_member(labels, "app", "metallb");
-	json_object_object_add(meta, "labels", labels);
-	json_object_object_add(o, "metadata", meta);
-	add_member(data, "current-checksum", sum);
-	add_member(data, "current", render_text(daemonset));
-	if (*h->current.sum) {
-		add_member(data, "previous-checksum", h->current.sum);
-		add_member(data, "previous", h->current.daemonset);
-	}
-	json_object_object_add(o, "data", data);
-	buf_add_str(out, render_text(o));
-	json_object_put(o);
+	buf_json(out,
+		 "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':%s,'namespace':%s,"
+		 "'labels':{'app':'metallb'}},'data':{'current-checksum':%s,'current':%s",
+		 HISTORY_NAME, ns, sum, render_text(daemonset));
+	if (*h->current.sum)
+		buf_json(out, ",'previous-checksum':%s,'previous':%s", h->current.sum,
+			 h->current.daemonset);
+	buf_add_str(out, "}}");
 	return true;
 }

@@ -455,15 +455,6 @@ void rendered_fini(struct rendered *r)
 		json_object_put(r->items[--r->n].json);
 }
 
-const struct render_object *rendered_find(const struct rendered *r,
-					  const struct kube_resource *resource, const char *name)
-{
-	for (size_t i = 0; i < r->n; i++)
-		if (r->items[i].resource == resource && strcmp(r->items[i].name, name) == 0)
-			return &r->items[i];
-	return NULL;
-}
-
 void render_default(const char *ns, struct buf *out)
 {
 	buf_json(out,

@@ -76,9 +76,6 @@ const char *render_backend(const struct metallb *m, const char *own);
 void render_installation(const struct metallb *m, const struct render_env *env,
 			 struct rendered *out);
 void rendered_fini(struct rendered *r);
-/* Returns the rendered object with this kind and name, or NULL. */
-const struct render_object *rendered_find(const struct rendered *r,
-					  const struct kube_resource *resource, const char *name);
 
 /* One of the operator's own Deployments. */
 struct render_deployment {

@@ -114,7 +114,6 @@ static void user_add(struct allocator *a, struct booking *b, struct user *u, con
 		addr = xcalloc(1, sizeof(*addr));
 		addr->ip = *ip;
 		addr->pool = place->pool;
-		addr->range = place->number;
 		list_init(&addr->users);
 		table_set_n(&a->addresses, ip, sizeof(*ip), addr);
 		allocator_usage_changed(a, ip, before);
@@ -423,11 +422,6 @@ size_t allocator_n_pools(const struct allocator *a)
 	return a->n_pools;
 }
 
-size_t allocator_n_bookings(const struct allocator *a)
-{
-	return table_count(&a->bookings);
-}
-
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out)
 {
 	const struct pool *p = &a->pools[pool];
@@ -484,7 +478,7 @@ void allocator_check(const struct allocator *a)
 		const struct place *place = allocator_place_of(a, &addr->ip);
 		struct list *l;
 
-		assert(place && place->pool == addr->pool && place->number == addr->range);
+		assert(place && place->pool == addr->pool);
 		assert(!list_is_empty(&addr->users));
 		counted[fam_of(&addr->ip)]++;
 		list_for_each (l, &addr->users) {

@@ -145,8 +145,6 @@ const char *allocator_pool_of(const struct allocator *a, const struct ip *ip);
 size_t allocator_n_pools(const struct allocator *a);
 /* Gets the IP counts of a pool. `pool` is an index below allocator_n_pools(). */
 void allocator_counters(const struct allocator *a, size_t pool, struct alloc_counters *out);
-/* Returns the number of Services with an allocation. */
-size_t allocator_n_bookings(const struct allocator *a);
 
 /*
  * Appends why allocation failed for each pool, sorted by name: "pool a: namespace not selected;

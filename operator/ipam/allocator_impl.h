@@ -19,7 +19,6 @@ struct user {
 struct address {
 	struct ip ip;
 	struct pool *pool;
-	size_t range;
 	struct list users;
 };
 

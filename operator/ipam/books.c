@@ -146,7 +146,6 @@ static void rehome(struct allocator *a)
 
 		assert(place);
 		addr->pool = place->pool;
-		addr->range = place->number;
 	}
 	allocator_rebuild_usage(a);
 }

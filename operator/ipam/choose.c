@@ -70,11 +70,7 @@ static struct pool *candidates_next(struct candidates *c, const struct alloc_ser
 
 bool allocator_is_candidate(const struct pool *p, const struct alloc_service *svc)
 {
-	if (!p->cfg->auto_assign)
-		return false;
-	if (!p->cfg->has_allocation)
-		return true;
-	return allocator_pool_serves(p, svc);
+	return p->cfg->auto_assign && (!p->cfg->has_allocation || allocator_pool_serves(p, svc));
 }
 
 struct pool *allocator_find_pool(const struct allocator *a, const char *name)

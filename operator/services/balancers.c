@@ -83,11 +83,6 @@ const char *balancers_next_waiting(const struct balancers *s, size_t *pos)
 	return e ? e->key : NULL;
 }
 
-size_t balancers_n_waiting(const struct balancers *s)
-{
-	return table_count(&s->waiting);
-}
-
 bool balancers_has_class(const struct balancers *s, const struct service *svc)
 {
 	if (!svc->load_balancer_class)

@@ -135,7 +135,6 @@ bool balancers_take_recheck(struct balancers *s);
  * Set *pos to 0 first. Returns NULL at the end.
  */
 const char *balancers_next_waiting(const struct balancers *s, size_t *pos);
-size_t balancers_n_waiting(const struct balancers *s);
 /* Reports whether the Service's loadBalancerClass matches the configured class. */
 bool balancers_has_class(const struct balancers *s, const struct service *svc);
 /*

@@ -357,19 +357,6 @@ bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, s
 	return read_serving(&s, c, spec, err);
 }
 
-bool certs_is_trusted(const char *bundle, const char *trusted)
-{
-	_cleanup_(bundle_fini) struct bundle want = {0};
-	_cleanup_(bundle_fini) struct bundle have = {0};
-
-	bundle_init(&want, bundle);
-	bundle_init(&have, trusted);
-	for (size_t i = 0; i < want.n; i++)
-		if (!bundle_has(&have, want.items[i]))
-			return false;
-	return want.n > 0;
-}
-
 void certs_encode_data(const struct certs *c, struct buf *out)
 {
 	const struct {

@@ -63,8 +63,6 @@ bool certs_next(const struct certs *have, const char *trusted, const struct cert
  * valid, and is signed by a CA in the bundle. Otherwise, returns false and sets `err`.
  */
 bool certs_check_serving(const struct certs *c, const struct certs_spec *spec, struct err *err);
-/* Reports whether `bundle` is not empty and all of its certificates are in `trusted`. */
-bool certs_is_trusted(const char *bundle, const char *trusted);
 
 /* Appends `c`, except ca_key, as the members of a Secret's "data" object (without braces). */
 void certs_encode_data(const struct certs *c, struct buf *out);

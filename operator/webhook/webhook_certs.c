@@ -36,11 +36,6 @@ struct webhook_certs {
 	bool leads;
 };
 
-static void certs_freep(struct certs *c)
-{
-	certs_fini(c);
-}
-
 static struct certs certs_copy(const struct certs *c)
 {
 	return (struct certs){
@@ -148,8 +143,8 @@ static void repair(struct webhook_certs *c, const struct certs *have, const stru
 		   struct keep_step *step)
 {
 	const char *trusted = c->spec.trusted(c->spec.user);
-	_cleanup_(certs_freep) struct certs new = {0};
-	_cleanup_(certs_freep) struct certs other = {0};
+	_cleanup_(certs_fini) struct certs new = {0};
+	_cleanup_(certs_fini) struct certs other = {0};
 	struct certs with_key = *have;
 	struct err why, unused;
 

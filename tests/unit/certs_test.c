@@ -146,10 +146,8 @@ static void test_renew_ca(void **state)
 	assert_int_equal(count_certs(c.ca_crt), 2);
 	assert_non_null(strstr(c.ca_crt, old));
 	assert_string_equal(c.tls_crt, before.tls_crt); /* still the one that is trusted */
-	assert_false(certs_is_trusted(c.ca_crt, old));
 	no_step(&c, old, late + 10);
 
-	assert_true(certs_is_trusted(c.ca_crt, c.ca_crt));
 	_cleanup_free_ char *both = xstrdup(c.ca_crt);
 	step(&c, both, late + 20, "the API server now trusts the new CA");
 	assert_string_not_equal(c.tls_crt, before.tls_crt);
@@ -271,7 +269,6 @@ static void test_encode(void **state)
 					   "\"tls.crt\":\"Y2Nj\",\"tls.key\":\"\"");
 	assert_true(certs_equal(&c, &c));
 	assert_false(certs_equal(&c, &(struct certs){0}));
-	assert_false(certs_is_trusted("", ""));
 }
 
 int main(void)

@@ -394,7 +394,6 @@ static void test_objects(void **state)
 					look(o->json, "metadata.ownerReferences[0].uid"), "u1");
 			/* which YAML before 1.2 does not know */
 			assert_null(strstr(render_text(o->json), "\\/"));
-			assert_ptr_equal(rendered_find(&r, o->resource, o->name), o);
 		}
 		assert_null(cases[i].names[r.n]);
 		rendered_fini(&r);
