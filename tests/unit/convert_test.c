@@ -165,7 +165,7 @@ static void test_failures(void **state)
 		 "BGPPeer n/a: cannot convert from metallb.io/v9 to metallb.io/v1beta2"},
 		{"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"Community\"}",
 		 "metallb.io/v1beta2", "cannot convert a Community, only BGPPeer"},
-		{"5", "metallb.io/v1beta2", "cannot convert a nothing, only BGPPeer"},
+		{"5", "metallb.io/v1beta2", "cannot convert a value without a kind, only BGPPeer"},
 	};
 
 	(void)state;
@@ -205,7 +205,7 @@ static void test_bad_bodies(void **state)
 		{"{\"a\":\"\xff\"}", "the body is not JSON: invalid utf-8 string at byte 6\n"},
 		{"{\"ü\":\"日本\"}",
 		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
-		{"{} {}", "the body is not JSON: something follows at byte 3\n"},
+		{"{} {}", "the body is not JSON: trailing data at byte 3\n"},
 		{FRAME("v1", "u",
 		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{a}]"),
 		 "the body is not JSON: quoted object property name expected at byte 1\n"},
@@ -225,7 +225,7 @@ static void test_bad_bodies(void **state)
 	}
 	buf_clear(&out);
 	assert_int_equal(convert_review("{}\0x", 4, &out), 400);
-	assert_string_equal(buf_str(&out), "the body is not JSON: something follows at byte 2\n");
+	assert_string_equal(buf_str(&out), "the body is not JSON: trailing data at byte 2\n");
 	for (int i = 0; i < 10000; i++)
 		buf_add_char(&deep, '[');
 	buf_clear(&out);
