@@ -164,15 +164,6 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/* RBAC rules that predate the Helm chart deny access to its ConfigMap. Treat it as absent. */
-static bool is_chart_denied(const struct speakers *s, size_t i)
-{
-	const char *error = kube_informer_error(s->informers[i]);
-
-	return strcmp(s->plan.objects[i].name, RENDER_CHART) == 0 && error &&
-	       strstr(error, "403 Forbidden");
-}
-
 /* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
 static bool is_synced(struct speakers *s)
 {
@@ -182,7 +173,7 @@ static bool is_synced(struct speakers *s)
 		const struct kube_resource *r = s->plan.objects[i].resource;
 
 		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !is_chart_denied(s, i) && !is_known(s, s->informers[i]))
+		    !is_known(s, s->informers[i]))
 			return false;
 	}
 	if (!is_known(s, s->pods) || !has_passwords(s))
