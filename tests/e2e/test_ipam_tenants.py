@@ -2,9 +2,11 @@
 
 import copy
 import itertools
+import subprocess
 
 from tests.cluster.kube import ApiError
 from tests.e2e.lab import SYSTEM, Lab, ingress_of, wait_installed
+from tests.e2e.test_ipam_cli import PROGRAM
 from tests.e2e.test_ipam_plan import why
 
 SHARING = "metallb.io/allow-shared-ip"
@@ -173,6 +175,21 @@ def test_foreign_ips_and_duplicates(lab):
 
     lab.service("claimant", type="ClusterIP", externalIPs=[ip_at(lab, 4)])
     assert f"IP conflict: also in spec.externalIPs of {lab.namespace}/claimant" in why(lab, f"{lab.namespace}/shop").stdout
+
+
+def test_status_watch_notices_a_change_of_external_ips(lab, tmp_path):
+    lab.pool(addresses=[lab.cluster.plan.pool4()])
+    ip = create(lab, "shop")
+    lab.service("claimant", type="ClusterIP")
+    output = tmp_path / "status"
+    command = [PROGRAM, "status", "--watch", "-o", "json", "--kubeconfig", lab.cluster.kubeconfig]
+    with output.open("w") as file, subprocess.Popen(command, stdout=file) as watch:
+        try:
+            lab.wait(lambda: ip in output.read_text(), 60, "the initial status")
+            lab.api.patch("Service", "claimant", {"spec": {"externalIPs": [ip]}}, lab.namespace)
+            lab.wait(lambda: f"spec.externalIPs of {lab.namespace}/claimant" in output.read_text(), 60, "the conflict")
+        finally:
+            watch.terminate()
 
 
 def test_foreign_status_fields_are_preserved(lab):
