@@ -10,8 +10,8 @@ target_link_libraries(reconcile_core PUBLIC operator_core world_core PkgConfig::
 add_library(operator_options STATIC options.c)
 target_link_libraries(operator_options PUBLIC base_shell config)
 # Detection of conflicts with kube-proxy and with an existing MetalLB installation.
-add_library(surroundings_core STATIC coexist/kube_proxy.c coexist/rival.c)
-target_link_libraries(surroundings_core PUBLIC yaml kube_core base PkgConfig::JSONC)
+add_library(coexist_core STATIC coexist/kube_proxy.c coexist/rival.c)
+target_link_libraries(coexist_core PUBLIC yaml kube_core base PkgConfig::JSONC)
 # Aggregation of BGPSessions into BGPPeer status.
 add_library(peers_core STATIC peers/peer_status.c)
 target_link_libraries(peers_core PUBLIC world_core)
@@ -23,7 +23,7 @@ if(TARGET config AND TARGET serve_metrics)
     coexist/stand_back.c
     install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
-    peers_core surroundings_core world version serve_metrics PkgConfig::JSONC ev)
+    peers_core coexist_core world version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)
   target_link_libraries(operator PRIVATE operator_program)
 endif()

@@ -37,7 +37,7 @@ struct lead {
 	struct kube_recorder *recorder;
 	struct kube_lease *lease; /* NULL if leader election is disabled */
 	struct addresses *addresses;
-	char *lb_class; /* the class that `addresses` was created with */
+	char *lb_class; /* the class that `ipam_controller` was created with */
 	enum bgp_backend backend;
 	ev_timer restart;            /* restarts the reconciler with new settings */
 	struct secret_maker *secret; /* also runs on standby */

@@ -1,5 +1,5 @@
 /*
- * The operator's entry point: flags, event loop, signals and component setup. See lead.c for IP
+ * The operator's entry point: flags, event loop, signals and component setup. See leader.c for IP
  * allocation and webhook.c for admission and conversion.
  */
 #include <ev.h>

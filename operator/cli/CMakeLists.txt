@@ -7,7 +7,7 @@ add_library(doctor_core STATIC checks/environment.c checks/installation.c checks
   output/escape.c model/balance.c status/history.c model/permissions.c model/services.c model/external_ips.c
   model/unannounced.c model/last_move.c model/routes.c model/sessions.c status/summary.c status/network.c status/text.c
   checks/nodes.c model/node_health.c model/owners.c)
-target_link_libraries(doctor_core PUBLIC operator_core surroundings_core announce config api yaml kube_core base version
+target_link_libraries(doctor_core PUBLIC operator_core coexist_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
 # The rights that the doctor asks for; the CRDs come with render_core.

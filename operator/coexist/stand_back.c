@@ -1,6 +1,6 @@
 /*
- * Polls the Deployments in the operator's namespace and evaluates them with rival.c. If RBAC denies
- * the list, the operator logs a warning and assumes that there is no foreign controller.
+ * Polls the Deployments in the operator's namespace and evaluates them with workload.c. If RBAC
+ * denies the list, the operator logs a warning and assumes that there is no foreign controller.
  */
 #include "operator/coexist/stand_back.h"
 

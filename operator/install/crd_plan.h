@@ -19,7 +19,7 @@ enum crd_action {
 /*
  * Compares schema versions. For CRD_WRITE, *update receives the upgraded CRD, owned by the caller,
  * which retains the live resourceVersion, conversion settings and other non-schema fields. A
- * version in status.storedVersions that `ours` lacks is retained with its live schema.
+ * version in status.storedVersions that `desired_json` lacks is retained with its live schema.
  */
 enum crd_action crd_plan(struct json_object *live, struct json_object *ours,
 			 struct json_object **update);

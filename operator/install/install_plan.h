@@ -70,7 +70,7 @@ struct install_plan {
 	const struct kube_resource *resource; /* with `name`, the target of the last step */
 	const char *name;
 	char *uid;          /* UID of the obsolete monitor to delete, or NULL */
-	size_t n_leftovers; /* number of `leftovers` entries processed */
+	size_t n_leftovers; /* number of `monitor_objects` entries processed */
 	usec_t withdraw_at; /* when speaker removal began, or 0 */
 	usec_t look_at;     /* when to poll again for remaining announcements */
 	size_t n_silent;    /* number of Service status kinds (L2, BGP) with no objects left */
@@ -100,7 +100,7 @@ const char *install_image_of(struct json_object *workload, const char *container
 
 /* ---- internal to install_*.c; true means that a step was planned or the plan must wait ---- */
 
-/* Sets the verb and target of a step and returns true. `why` is a log message or NULL. */
+/* Sets the verb and target of a step and returns true. `log_message` is a log message or NULL. */
 bool install_step(struct install_plan *p, struct keep_step *step, enum keep_verb verb,
 		  const struct kube_resource *resource, const char *name, const char *why);
 /* Sets an annotation, or removes it if value is NULL. Skips a missing or up-to-date object. */

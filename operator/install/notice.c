@@ -10,7 +10,7 @@ struct notice {
 	struct keeper *keeper;
 };
 
-/* Preserves all conditions that are not notices. */
+/* Preserves all conditions except the extra ones. */
 static void next(void *user, const char *key, usec_t now, struct keep_step *step)
 {
 	const struct notice *n = user;

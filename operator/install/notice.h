@@ -1,5 +1,5 @@
 /*
- * Writes the additional conditions (notices; see rollout.h) to the MetalLB resource's status while
+ * Writes the additional conditions (see rollout.h) to the MetalLB resource's status while
  * speakers.c, which normally writes the entire status, is not running: on standby or with
  * --manage-speakers=false.
  */
@@ -17,7 +17,7 @@ struct notice_spec {
 	const char *ns;
 	const struct settings *settings;
 	bool (*may_write)(void *user);
-	/* Collects the current notices. Their strings are borrowed. */
+	/* Collects the current extra conditions. Their strings are borrowed. */
 	void (*gather)(void *user, struct install_notices *out);
 	void *user;
 };
@@ -25,7 +25,7 @@ struct notice_spec {
 /* Starts the writer. Everything that spec points to is borrowed. */
 struct notice *notice_new(const struct notice_spec *spec);
 struct notice *notice_free(struct notice *n);
-/* Schedules a status update. Call this when the notices or the resource change. */
+/* Schedules a status update. Call this when the extra conditions or the resource change. */
 void notice_touch(struct notice *n);
 
 #endif

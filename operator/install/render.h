@@ -67,7 +67,7 @@ struct rendered {
 	size_t n;
 };
 
-/* These return the resource's value if it is set, otherwise `own`. m may be NULL. */
+/* These return the resource's value if it is set, otherwise `fallback`. m may be NULL. */
 const char *render_log_level(const struct metallb *m, const char *own);
 const char *render_lb_class(const struct metallb *m, const char *own);
 const char *render_backend(const struct metallb *m, const char *own);

@@ -63,7 +63,7 @@ struct install_verdict {
 /* Evaluates the state of the installation. The caller frees out->message with buf_fini(). */
 void install_judge(const struct install_facts *f, struct install_verdict *out);
 
-/* Notices: additional conditions that are present, and True, only while their cause persists. */
+/* Extra conditions that are present, and True, only while their cause persists. */
 #define INSTALL_STANDING_BACK "Standby"
 #define INSTALL_LAYER2        "Layer2Degraded"
 #define INSTALL_NOT_KEPT      "KeepConnectionsUnavailable"
@@ -80,12 +80,13 @@ struct install_notices {
 
 /*
  * Appends a status merge patch with the Available, Upgradeable, Progressing and Degraded conditions
- * and the notices. Returns false if the status is up to date. lastTransitionTime is set to `wall`
- * only when a condition's status changes.
+ * and the extra conditions. Returns false if the status is up to date. lastTransitionTime is set to
+ * `wall` only when a condition's status changes.
  */
 bool install_patch(const struct metallb *m, const struct install_verdict *v,
 		   const struct install_notices *notices, usec_t wall, struct buf *out);
-/* Like install_patch(), but updates only the notices and preserves all other conditions. */
+/* Like install_patch(), but updates only the extra conditions and preserves all other conditions.
+ */
 bool install_notices_patch(const struct metallb *m, const struct install_notices *notices,
 			   usec_t wall, struct buf *out);
 
@@ -122,7 +123,7 @@ const struct history_entry *history_choose(const struct history *h,
 					   const struct history_question *q);
 /*
  * Appends the ConfigMap, for server-side apply, that records the completed rollout of revision
- * `sum`. Returns false if that is already the current revision.
+ * `checksum`. Returns false if that is already the current revision.
  */
 bool history_format(const struct history *h, const char *ns, const char *sum,
 		    struct json_object *daemonset, struct buf *out);

@@ -33,7 +33,7 @@ struct speakers {
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
 	struct crds *crds;
-	struct keeper *keeper; /* keys: INSTALL and the names of MetalLB resources */
+	struct keeper *keeper; /* keys: INSTALL_KEY and the names of MetalLB resources */
 	usec_t progress_at;    /* when the rollout last made progress */
 	usec_t status_at;      /* earliest time of the next status write */
 	char *failure;         /* the error of the last step, or NULL */

@@ -32,7 +32,7 @@ struct speakers_spec {
 struct speakers *speakers_new(const struct speakers_spec *spec);
 /* Cancels in-flight requests, which the API server may still apply. Accepts and returns NULL. */
 struct speakers *speakers_free(struct speakers *s);
-/* Schedules a reconciliation. Call this when the settings or the notices change. */
+/* Schedules a reconciliation. Call this when the settings or the extra conditions change. */
 void speakers_touch(struct speakers *s);
 
 #endif

@@ -10,7 +10,7 @@
 
 /* Links an allocation to one of its IPs. */
 struct user {
-	struct list link; /* in address.users */
+	struct list link; /* in address.refs */
 	struct booking *booking;
 	struct address *address;
 };
@@ -62,9 +62,9 @@ struct allocator {
 	struct pool_list selector; /* autoAssign, serviceAllocation without namespaces */
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
 	struct node_ips nodes;
-	struct table bookings;                 /* key -> booking */
+	struct table bookings;                 /* key -> allocation */
 	struct table addresses;                /* bytes of struct ip -> address */
-	struct table shares;                   /* sharing key -> share */
+	struct table shares;                   /* sharing key -> sharing_group */
 	struct table claims[CLAIM_KIND_COUNT]; /* key -> claim_set */
 	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };

@@ -3,8 +3,8 @@
  * gets them back if they are still free. The IPs are not reserved. At the size limit, the oldest
  * entry is evicted.
  *
- * Keys are "namespace/name", and `wall` is wall-clock time. No I/O; services/remember.h persists
- * the entries in a ConfigMap.
+ * Keys are "namespace/name", and `wall` is wall-clock time. No I/O; services/released_store.h
+ * persists the entries in a ConfigMap.
  */
 #ifndef OPERATOR_MEMORY_H
 #define OPERATOR_MEMORY_H

@@ -375,7 +375,7 @@ static void note_waiting(struct pass *p, bool awaits_restore)
 		memcpy(w->said, w->next, sizeof(w->said));
 }
 
-/* Reads the Service. The strings of p->who are allocated in `a`. */
+/* Reads the Service. The strings of p->requester are allocated in `a`. */
 static void pass_init(struct pass *p, struct arena *a)
 {
 	const struct service *svc = p->svc;

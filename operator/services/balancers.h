@@ -97,9 +97,9 @@ struct balancers *balancers_free(struct balancers *s);
 struct allocator *balancers_allocator(struct balancers *s);
 struct memory *balancers_memory(struct balancers *s);
 /*
- * Applies a configuration, which is borrowed until the next call. `broken` names the pools that
- * were left out as invalid; Services with an IP from such a pool are not modified. The caller must
- * then reconcile every Service.
+ * Applies a configuration, which is borrowed until the next call. `invalid_pools` names the pools
+ * that were left out as invalid; Services with an IP from such a pool are not modified. The caller
+ * must then reconcile every Service.
  */
 void balancers_set_config(struct balancers *s, const struct config *cfg, const struct strs *broken);
 /*

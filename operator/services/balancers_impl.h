@@ -12,7 +12,7 @@ struct balancers {
 	struct balancers_options opt;
 	struct allocator *alloc;
 	struct memory *memory;
-	struct table waiting; /* key -> struct waiting */
+	struct table waiting; /* key -> struct pending */
 	struct table broken;  /* names of invalid pools */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
@@ -52,7 +52,7 @@ void pass_event(struct pass *p, bool warning, enum balancers_reason reason, cons
 	__attribute__((format(printf, 4, 5)));
 /* Hashes an Event's reason and messages for deduplication. */
 uint64_t pass_event_hash(const struct balancers_event *e);
-/* Adds the IPAllocated Event for p->held. */
+/* Adds the IPAllocated Event for p->current. */
 void pass_event_allocated(struct pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
 bool pass_is_on_hold(const struct pass *p);
@@ -60,7 +60,7 @@ bool pass_is_on_hold(const struct pass *p);
 const char *pass_identity(const struct pass *p, const struct alloc_booking *b);
 /* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
-/* Allocates the requested IPs, or any if none are requested. Sets p->held, or err on failure. */
+/* Allocates the requested IPs, or any if none are requested. Sets p->current, or err on failure. */
 bool pass_get_addresses(struct pass *p, struct err *err);
 /* Adds the AllocationFailed Event and condition to the result. */
 void pass_explain_failure(struct pass *p, const struct err *err);
@@ -94,7 +94,7 @@ bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
 void pass_load_history(struct pass *p);
 /* Claims the IPs in the history. Returns true if an allowed one is preferred over `current`. */
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
-/* Allocates the first available entry that is preferred over p->held; false if there is none. */
+/* Allocates the first available entry that is preferred over p->current; false if there is none. */
 bool pass_restore(struct pass *p);
 /* Sets p->out->condition.since. Call this before pass_store_history(). */
 void pass_store_since(struct pass *p);

@@ -12,7 +12,7 @@
 
 struct gather;
 
-/* Validation errors are logged through `news`, which is borrowed. */
+/* Validation errors are logged through `outbox`, which is borrowed. */
 struct gather *gather_new(enum bgp_backend backend, struct news *news);
 struct gather *gather_free(struct gather *g); /* Accepts and returns NULL. */
 /* Handles a cache update. Returns true if the configuration must be rebuilt. */

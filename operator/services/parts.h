@@ -19,7 +19,7 @@ struct parts {
 	usec_t pools_from; /* earliest monotonic time of the next pool status check */
 };
 
-/* Enqueues `key` in the API writer for `what`. */
+/* Enqueues `key` in the API writer for `target`. */
 static inline void parts_touch(const struct parts *p, enum reconcile_kept what, const char *key)
 {
 	p->spec->touch(p->spec->user, what, key);

@@ -33,7 +33,7 @@ struct reconcile_spec {
 	enum bgp_backend backend;
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
 	struct balancers_options services;
-	/* Enqueues `key` in the API writer for `what`. */
+	/* Enqueues `key` in the API writer for `target`. */
 	void (*touch)(void *user, enum reconcile_kept what, const char *key);
 	void *user;
 };
@@ -54,7 +54,7 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
 /*
  * Handles the response to the GET of the ConfigMap RECONCILE_MEMORY_NAME. Required only if
- * services.remember is set.
+ * services.reuse_released_ips is set.
  */
 void reconcile_remembered(struct reconcile *r, const struct kube_result *answer, usec_t now,
 			  usec_t wall);
@@ -66,7 +66,7 @@ void reconcile_leave(struct reconcile *r);
 
 /* ---- outputs ---- */
 
-/* Returns the spec of the API writer for `what`. */
+/* Returns the spec of the API writer for `target`. */
 struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept what);
 /* Transfers the pending Events and log entries to the caller. */
 struct news reconcile_take_news(struct reconcile *r);

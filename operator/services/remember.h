@@ -1,7 +1,7 @@
 /*
- * Persists the IPs of deleted Services (ipam/memory.h) in the ConfigMap metallb-allocation-history,
- * which is read at startup and written a few seconds after a change. A failed read or write is
- * retried and never prevents an allocation. No I/O.
+ * Persists the IPs of deleted Services (ipam/released_ips.h) in the ConfigMap
+ * metallb-allocation-history, which is read at startup and written a few seconds after a change. A
+ * failed read or write is retried and never prevents an allocation. No I/O.
  */
 #ifndef OPERATOR_REMEMBER_H
 #define OPERATOR_REMEMBER_H

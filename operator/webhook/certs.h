@@ -48,9 +48,9 @@ void certs_fini(struct certs *c);
 bool certs_equal(const struct certs *a, const struct certs *b);
 
 /*
- * Computes the next rotation step. Any part of `have` may be missing or invalid. `trusted` is the
+ * Computes the next rotation step. Any part of `actual` may be missing or invalid. `trusted` is the
  * PEM CA bundle that the API server uses, or NULL or "" if there is none. Returns false if nothing
- * needs to change. Otherwise, `why` gives the reason, and the caller stores and frees *next.
+ * needs to change. Otherwise, `reason` gives the reason, and the caller stores and frees *next.
  *
  * CA rotation takes two steps: the new CA is added to the bundle, and it signs a serving
  * certificate only once the API server trusts it.

@@ -1,6 +1,6 @@
 /*
- * See covers.h. The API server treats lists of named entries (containers, env, volumes, webhooks)
- * as maps. All other lists are compared as atomic lists. No I/O.
+ * See json_superset.h. The API server treats lists of named entries (containers, env, volumes,
+ * webhooks) as maps. All other lists are compared as atomic lists. No I/O.
  */
 #include "operator/webhook/covers.h"
 

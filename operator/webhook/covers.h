@@ -10,11 +10,12 @@
 struct json_object;
 
 /*
- * Reports whether `have` contains every member of `want` with the same value. Lists are compared by
- * position, except that lists of named entries may be reordered and have extra entries.
+ * Reports whether `actual` contains every member of `desired` with the same value. Lists are
+ * compared by position, except that lists of named entries may be reordered and have extra entries.
  */
 bool json_covers(struct json_object *have, struct json_object *want);
-/* Reports whether `have`, which covers `want`, has extra named list entries or resource limits. */
+/* Reports whether `actual`, a superset of `desired`, has extra named list entries or resource
+ * limits. */
 bool json_has_more(struct json_object *have, struct json_object *want);
 
 #endif

@@ -24,7 +24,7 @@ struct webhook_options {
 	const char *service_name; /* the webhook Service, on port 443 */
 	const char *deployment;   /* this pod's Deployment; "" never unregisters on shutdown */
 	/*
-	 * The dedicated webhook Deployment, or "". If `follows` is set, this process belongs to
+	 * The dedicated webhook Deployment, or "". If `serve_only` is set, this process belongs to
 	 * that Deployment, and the operator manages the certificates and the registration.
 	 */
 	const char *server;

@@ -27,7 +27,7 @@ struct webhook_certs {
 	struct webhook_certs_spec spec;
 	char *selector;
 	char *names[3];
-	struct kube_informer *informer; /* stores struct seen */
+	struct kube_informer *informer; /* stores struct cached_secret */
 	struct serve_certdir *certdir;  /* replaces the informer with --disable-cert-rotation */
 	struct certs current;           /* the certificates being served */
 	char *ca_key; /* PEM, of the last CA that this process created; may be NULL */

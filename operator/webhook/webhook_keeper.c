@@ -11,7 +11,7 @@
 struct webhook_keeper {
 	struct webhook_keeper_spec spec;
 	struct webhook_certs *certs;
-	struct webhook_register *registration; /* NULL with options->follows */
+	struct webhook_register *registration; /* NULL with options->serve_only */
 };
 
 static void on_bundle(void *user)

@@ -21,7 +21,7 @@ struct webhook_keeper_spec {
 	void *user;
 };
 
-/* Starts managing the certificates and, unless options->follows is set, the registration. */
+/* Starts managing the certificates and, unless options->serve_only is set, the registration. */
 struct webhook_keeper *webhook_keeper_new(struct ev_loop *loop,
 					  const struct webhook_keeper_spec *spec);
 struct webhook_keeper *webhook_keeper_free(struct webhook_keeper *k);

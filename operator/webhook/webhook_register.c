@@ -37,7 +37,7 @@ struct webhook_register {
 	bool leads;
 	char *ns_uid;
 	/* Desired state of both objects. If neither flag is set, the CRD is left unchanged. */
-	bool removes, fails; /* fails: served long enough for failurePolicy Fail */
+	bool removes, fails; /* fail_closed: served long enough for failurePolicy Fail */
 	bool has_endpoint, relieved;
 	usec_t ask_at;         /* time of the next Endpoints poll */
 	usec_t unserved_since; /* when the webhook Deployment was deleted or scaled to 0; else 0 */

@@ -26,7 +26,7 @@ struct gossip_keys gossip_keys_present(struct json_object *secret);
 /* Returns key1, key2, ... of the key ring Secret. */
 struct gossip_keys gossip_keys_kept(struct json_object *secret);
 /*
- * Appends the `data` object of a patch that puts the current key first in the key ring. `forget`
+ * Appends the `data` object of a patch that puts the current key first in the key ring. `prune`
  * drops all previous keys. Returns false if the key ring is up to date or there is no current key.
  */
 bool gossip_keys_patch(const struct gossip_keys *kept, const struct gossip_keys *present,

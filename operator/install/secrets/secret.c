@@ -31,7 +31,7 @@ struct seen {
 struct secret_maker {
 	struct secret_maker_spec spec;
 	char *keys_name, *selectors[2];
-	struct kube_informer *gossip, *keys; /* store struct seen */
+	struct kube_informer *gossip, *keys; /* store struct cached_secret */
 	struct keeper *keeper;               /* keyed by Secret name */
 	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
 	usec_t make_at;   /* earliest time to create a missing gossip Secret */

@@ -73,7 +73,7 @@ static bool allows(const struct config *cfg, const struct admit_service *svc, co
 	       config_pool_selects(pool, svc->namespace, &svc->labels);
 }
 
-/* Reports whether the Service has an IP that `had` allows and `has` does not. */
+/* Reports whether the Service has an IP that `before` allows and `after` does not. */
 static bool loses(const struct admit_service *svc, const struct config *had,
 		  const struct config *has)
 {
