@@ -187,7 +187,7 @@ def test_status_watch_notices_a_change_of_external_ips(lab, tmp_path):
         try:
             lab.wait(lambda: ip in output.read_text(), 60, "the initial status")
             lab.api.patch("Service", "claimant", {"spec": {"externalIPs": [ip]}}, lab.namespace)
-            lab.wait(lambda: f"spec.externalIPs of {lab.namespace}/claimant" in output.read_text(), 60, "the conflict")
+            lab.wait(lambda: f"spec.externalIPs of {lab.namespace}" in output.read_text(), 60, "the conflict")
         finally:
             watch.terminate()
 

@@ -1105,7 +1105,7 @@
   kind: MetalLB
   bad: {}
   good: {}
-  message: 'metadata.name: the one MetalLB resource is named metallb'
+  message: 'metadata.name: the MetalLB resource must be named metallb'
   badMeta: {name: other}
   goodMeta: {name: metallb}
   dryRun: true
@@ -1169,7 +1169,7 @@
   kind: MetalLB
   bad: {controllerTolerations: [{key: a, operator: Exists, effect: NoSchedule, tolerationSeconds: 5}]}
   good: {controllerTolerations: [{key: a, operator: Exists, effect: NoExecute, tolerationSeconds: 5}]}
-  message: 'spec.controllerTolerations[0].tolerationSeconds: needs the effect NoExecute'
+  message: 'spec.controllerTolerations[0].tolerationSeconds: requires effect NoExecute'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
@@ -1201,7 +1201,7 @@
   kind: MetalLB
   bad: {speakerTolerations: [{key: a, operator: Exists, effect: NoSchedule, tolerationSeconds: 5}]}
   good: {speakerTolerations: [{key: a, operator: Exists, effect: NoExecute, tolerationSeconds: 5}]}
-  message: 'spec.speakerTolerations[0].tolerationSeconds: needs the effect NoExecute'
+  message: 'spec.speakerTolerations[0].tolerationSeconds: requires effect NoExecute'
   badMeta: {name: metallb}
   goodMeta: {name: metallb}
   dryRun: true
