@@ -389,7 +389,7 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 			 *p->cfg.interface ? p->cfg.interface : p->cfg.vrf);
 		return;
 	case ETIMEDOUT:
-		snprintf(out, BGP_TEXT_MAX, "no response from %s port %u: down, filtered%s%s", a,
+		snprintf(out, BGP_TEXT_MAX, "no answer from %s port %u: down, filtered%s%s", a,
 			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p));
 		return;
 	case 0:

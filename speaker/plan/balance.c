@@ -39,7 +39,7 @@ static void tell(const struct parts *p, const struct balance *b, bool uneven)
 {
 	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
 	_cleanup_free_ char *text =
-		xasprintf("node %s owns %zu layer 2 VIPs, its fair share is %.1f%s",
+		xasprintf("node %s has %zu layer 2 VIPs, its fair share is %.1f%s",
 			  p->opt->node_name, b->held, b->fair,
 			  uneven ? "; run kubectl metallb rebalance to redistribute them" : "");
 

@@ -46,11 +46,11 @@ def test_even_out(lab, accounts):  # noqa: F811
                 label_node(lab, node.name, None)
         time.sleep(3)
         assert owners() == {keeper.mac: SERVICES}
-        told_now = f"node {keeper.name} owns {SERVICES} layer 2 VIPs, its fair share is "  # another test may have had one, too
+        told_now = f"node {keeper.name} has {SERVICES} layer 2 VIPs, its fair share is "  # another test may have had one, too
         lab.wait(lambda: any(event.startswith(told_now) for event in told(lab, "VIPsUnbalanced")), 40, "the event")
         held, share = figures(lab, keeper, words)
         assert held == SERVICES and SERVICES / 3 <= share < SERVICES / 2
-        wait_shows(lab, 0, f"node {keeper.name} has {SERVICES} layer 2 addresses", "kubectl metallb rebalance")
+        wait_shows(lab, 0, f"node {keeper.name} has {SERVICES} layer 2 VIPs", "kubectl metallb rebalance")
         done = subprocess.run(
             [PROGRAM, "rebalance", "--kubeconfig", lab.cluster.kubeconfig], capture_output=True, text=True, timeout=120
         )
