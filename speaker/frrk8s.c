@@ -34,9 +34,9 @@ struct frrk8s {
 	char *name, *selector;
 	struct frr_sync sync;
 	struct kube_informer *informer; /* NULL when not active */
-	struct keeper *keeper;          /* API writer for the keys OBJECT and LEFTOVERS */
-	json_object *sending;           /* the spec of the request in flight */
-	json_object *leftover;          /* the next obsolete object to delete, or NULL */
+	struct keeper *keeper; /* API writer for the FRRConfiguration and for obsolete ones */
+	json_object *sending;  /* the spec of the request in flight */
+	json_object *leftover; /* the next obsolete object to delete, or NULL */
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
 	bool clean;    /* No objects remain from a previous backend or namespace. */

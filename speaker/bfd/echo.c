@@ -203,7 +203,7 @@ const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 {
 	if (memcmp(pkt->nonce, e->nonce, sizeof(e->nonce)) != 0)
 		return "unrecognized echo packet";
-	/* Require heard < number <= sent, allowing for wraparound. */
+	/* Require received < seq <= sent, allowing for wraparound. */
 	if (pkt->number - e->heard - 1 >= e->sent - e->heard)
 		return "stale echo packet";
 	e->heard = pkt->number;

@@ -82,8 +82,8 @@ void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs,
 		    usec_t now);
 /*
  * Returns the session for which this packet would fail the reverse path check, or NULL. The route
- * may have changed, so the caller should refresh cfg.way before calling bfd_engine_recv(). A
- * session is returned at most once per BFD_WAY_GAP.
+ * may have changed, so the caller should refresh cfg.rpf_ifindex before calling bfd_engine_recv().
+ * A session is returned at most once per BFD_WAY_GAP.
  */
 struct bfd_entry *bfd_engine_doubt(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now);
 /* Handles a control packet. Returns NULL or a static drop reason. Drops are counted. */

@@ -32,11 +32,6 @@ struct texts {
 	size_t n, cap;
 };
 
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void texts_add(struct texts *t, const char *s)
 {
 	ARRAY_GROW(t->items, t->n, t->cap);
@@ -48,7 +43,7 @@ static void texts_sort_unique(struct texts *t)
 	size_t n = 0;
 
 	if (t->n > 1)
-		qsort(t->items, t->n, sizeof(*t->items), by_text);
+		qsort(t->items, t->n, sizeof(*t->items), strs_item_cmp);
 	for (size_t i = 0; i < t->n; i++)
 		if (n == 0 || strcmp(t->items[n - 1], t->items[i]) != 0)
 			t->items[n++] = t->items[i];
@@ -208,7 +203,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 		texts_add(all, paths[n++].text);
 	}
 	if (n > 1)
-		qsort(paths, n, sizeof(*paths), by_text); /* `text` is the first member. */
+		qsort(paths, n, sizeof(*paths), strs_item_cmp); /* `text` is the first member. */
 	texts_sort_unique(&own);
 	add_unless_empty(allowed, "prefixes", texts_json(&own));
 	free(own.items);

@@ -192,8 +192,8 @@ static const char *unwrap(struct buf *msg)
 }
 
 /*
- * Parses the bytes received so far, as a response if `dialer` is set. On ARRIVED, *msg holds the
- * plaintext message. *key is set only if a key decrypted the message.
+ * Parses the bytes received so far, as a response if `dialer` is set. On RECV_COMPLETE, *msg holds
+ * the plaintext message. *key is set only if a key decrypted the message.
  */
 static enum arrived receive(const struct swim *s, bool dialer, struct gsp_framing *framing,
 			    const void *data, size_t len, struct buf *msg, size_t *key,

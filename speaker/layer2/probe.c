@@ -1,6 +1,6 @@
 /*
  * Schedules two kinds of tasks: a probe for each VIP, and the classification of each device
- * (station) that replies. All probes share the classification, so a proxy ARP router that replies
+ * (neighbor) that replies. All probes share the classification, so a proxy ARP router that replies
  * for a thousand VIPs is tested only once.
  */
 #include "speaker/layer2/probe.h"
@@ -15,7 +15,7 @@
 #define ASK_ROUNDS    2
 #define ASK_INTERVAL  (100 * USEC_PER_MSEC)
 #define STATIONS_MAX  16 /* cached classifications */
-#define CLAIMANTS_MAX 4  /* replying stations tracked per VIP */
+#define CLAIMANTS_MAX 4  /* replying neighbors tracked per VIP */
 #define NEAR          3  /* test IPs near the VIP, to detect proxy ARP */
 #define WITNESSES     (NEAR + 1)
 
@@ -36,7 +36,7 @@ struct station {
 	usec_t judged_at;               /* when the classification finished or will finish */
 	struct ip witnesses[WITNESSES]; /* unused test IPs; the last is off-link */
 	bool answered[WITNESSES], is_node;
-	unsigned users; /* probes that reference this station */
+	unsigned users; /* probes that reference this neighbor */
 };
 
 struct probe {
@@ -45,7 +45,7 @@ struct probe {
 	usec_t started;
 	unsigned *ifindexes;
 	size_t n_ifindexes;
-	struct station *claimants[CLAIMANTS_MAX]; /* NULL if the station table was full */
+	struct station *claimants[CLAIMANTS_MAX]; /* NULL if the neighbor table was full */
 	size_t n_claimants;
 	struct mac mac; /* the last claimant that could not be classified */
 	unsigned ifindex;
@@ -161,7 +161,7 @@ bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *ou
 	return true;
 }
 
-/* ---- classifying stations ---- */
+/* ---- classifying neighbors ---- */
 
 /*
  * Chooses test IPs that are probably unused: random ones near the VIP, because a router may proxy
@@ -197,7 +197,7 @@ static struct station *station_find(struct probes *p, const struct mac *mac, uns
 	return NULL;
 }
 
-/* Returns a free slot, else the oldest classified station that no probe references, or NULL. */
+/* Returns a free slot, else the oldest classified neighbor that no probe references, or NULL. */
 static struct station *station_place(struct probes *p)
 {
 	struct station *best = NULL;
@@ -214,7 +214,7 @@ static struct station *station_place(struct probes *p)
 	return best;
 }
 
-/* Returns the station and classifies it unless the result is cached. NULL if the table is full. */
+/* Returns the neighbor and classifies it unless the result is cached. NULL if the table is full. */
 static struct station *station_get(struct probes *p, const struct ip *ip, const struct mac *mac,
 				   unsigned ifindex, usec_t now)
 {

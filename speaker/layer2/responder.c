@@ -161,14 +161,11 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 {
 	struct address *addr = address_get(r, &entry->ip), old = *addr;
 	struct arena *a = arena_new_for(entry->interfaces.n * 2 * LINK_NAME_MAX + 1);
-	const char **names = arena_calloc(a, entry->interfaces.n, sizeof(*names));
 	bool gained = false;
 
-	for (size_t i = 0; i < entry->interfaces.n; i++)
-		names[i] = arena_strdup(a, entry->interfaces.items[i]);
 	addr->arena = a;
 	addr->entry = *entry;
-	addr->entry.interfaces.items = names;
+	addr->entry.interfaces = strs_copy(a, &entry->interfaces);
 	addr->entry.proxy_macs =
 		arena_memdup(a, entry->proxy_macs, entry->n_proxy_macs * sizeof(struct link_peer));
 	addr->announcing = !entry->proxy;

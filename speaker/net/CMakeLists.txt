@@ -2,8 +2,8 @@
 add_library(links_core STATIC links.c netlink_parse.c)
 target_link_libraries(links_core PUBLIC base api)
 
-add_library(netlink_ask STATIC netlink_ask.c)
-target_link_libraries(netlink_ask PUBLIC links_core PRIVATE PkgConfig::MNL)
+add_library(netlink_request STATIC netlink_ask.c)
+target_link_libraries(netlink_request PUBLIC links_core PRIVATE PkgConfig::MNL)
 
 # Interfaces excluded by name; the only user of PCRE2.
 add_library(exclude STATIC exclude.c)

@@ -58,13 +58,9 @@ bool label_keys_update(struct label_keys *l, const struct world *w)
 	if (strs_equal(&keys, &l->keys))
 		return false;
 
-	struct arena *a = arena_new();
-	const char **items = arena_calloc(a, keys.n, sizeof(*items));
-
-	for (size_t i = 0; i < keys.n; i++)
-		items[i] = arena_strdup(a, keys.items[i]);
 	arena_free(l->arena);
-	*l = (struct label_keys){a, {items, keys.n}};
+	l->arena = arena_new();
+	l->keys = strs_copy(l->arena, &keys);
 	return true;
 }
 

@@ -39,9 +39,8 @@ static bool link_matters(const struct node_health *n, const struct health_node *
 			 const char *name)
 {
 	for (size_t i = 0; n->cfg && i < n->cfg->n_l2advs; i++)
-		for (size_t j = 0; j < n->cfg->l2advs[i]->interfaces.n; j++)
-			if (strcmp(n->cfg->l2advs[i]->interfaces.items[j], name) == 0)
-				return true;
+		if (strs_contains(&n->cfg->l2advs[i]->interfaces, name))
+			return true;
 	return link_state_has_subnet(node, name) ||
 	       link_state_has_subnet(health_self(n->p->health), name);
 }

@@ -333,14 +333,9 @@ bool sessions_want_past(const struct sessions *s)
 
 void sessions_set_past(struct sessions *s, const struct readiness_past *past)
 {
-	const char **names;
-
 	arena_free(s->past_arena);
 	s->past_arena = arena_new();
-	names = arena_calloc(s->past_arena, past->peers.n, sizeof(*names));
-	for (size_t i = 0; i < past->peers.n; i++)
-		names[i] = arena_strdup(s->past_arena, past->peers.items[i]);
-	s->past = (struct readiness_past){past->at, {names, past->peers.n}};
+	s->past = (struct readiness_past){past->at, strs_copy(s->past_arena, &past->peers)};
 }
 
 static struct readiness_session *states_list(const struct sessions *s, struct arena *a, size_t *n)
