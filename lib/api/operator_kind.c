@@ -18,10 +18,10 @@ static const struct field config_fields_controller[] = {
 static const struct shape controller_config = SHAPE(config_fields_controller, struct metallb);
 
 /* Speaker settings are stored as raw JSON to distinguish an unset value from the default. */
-#define FT_OF_BOOL  FT_BOOL
-#define FT_OF_PORT  FT_INT
-#define FT_OF_TIME  FT_STRING
-#define FT_OF_ALONG FT_STRING
+#define FT_OF_BOOL         FT_BOOL
+#define FT_OF_PORT         FT_INT
+#define FT_OF_TIME         FT_STRING
+#define FT_OF_NONZERO_TIME FT_STRING
 #define X(id, field, flag, env, fallback, type, least, most, member, help)                         \
 	{field, FT_OF_##type, FF_RAW, MLB(settings[SETTING_##id])},
 
