@@ -1,5 +1,6 @@
 /*
- * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes.
+ * HTTP server on libwebsockets: HTTPS for webhooks and metrics, plain HTTP for health probes
+ * and the dashboard.
  *
  * A `struct serve` listens on one port and dispatches from a route table. A handler receives the
  * complete request and owns it, even after the client disconnects, until it calls serve_reply().
@@ -48,7 +49,7 @@ typedef void (*serve_handler_fn)(struct serve_request *r, void *user);
 
 struct serve_route {
 	enum serve_method method;
-	const char *path;
+	const char *path;         /* NULL matches any path */
 	const char *content_type; /* the required media type; NULL accepts any */
 	serve_handler_fn handle;
 	void *user;
@@ -70,6 +71,11 @@ bool serve_tls_parse(struct serve_tls *tls, const char *min_version, const char 
 		     const char *curves, struct err *err);
 void serve_tls_fini(struct serve_tls *tls);
 
+struct serve_header {
+	const char *name; /* lowercase, with a trailing colon */
+	const char *value;
+};
+
 struct serve_options {
 	const char *name;                 /* for logs: "webhook", "metrics", "health" */
 	const char *addresses;            /* comma-separated listen IPs; NULL or "": all */
@@ -78,7 +84,12 @@ struct serve_options {
 	size_t n_routes;
 	const struct serve_tls *tls; /* copied; NULL: plain HTTP */
 	unsigned max_connections;    /* 0: SERVE_CONNECTIONS_MAX */
+	/* Added to every response. Borrowed and terminated by a zeroed entry; may be NULL. */
+	const struct serve_header *headers;
+	/* For static programs, which cannot load libwebsockets' libev plugin. Plain HTTP only. */
+	bool no_plugin;
 	/* 0 selects the SERVE_* default. */
+	uint16_t max_header;
 	size_t max_body;
 	usec_t head_timeout, body_timeout, reply_timeout;
 };
@@ -107,6 +118,12 @@ const char *serve_request_path(const struct serve_request *r);
 const char *serve_request_body(const struct serve_request *r, size_t *len);
 /* Returns the Authorization header, or "". */
 const char *serve_request_authorization(const struct serve_request *r);
+/*
+ * Returns a header's value, or "" if it is absent or the client has disconnected. `name` is as in
+ * struct serve_header; SERVE_QUERY selects the percent-decoded query. The caller frees the result.
+ */
+#define SERVE_QUERY "uri-args"
+char *serve_request_header(const struct serve_request *r, const char *name);
 /* Returns the client IP. */
 const struct ip *serve_request_source(const struct serve_request *r);
 /* Attaches handler state that survives serve_later() and is freed with the request. */
@@ -125,5 +142,9 @@ void serve_wake(struct serve *s);
  */
 void serve_reply(struct serve_request *r, int status, const char *content_type, struct buf *body);
 void serve_reply_text(struct serve_request *r, int status, const char *text);
+/* Like serve_reply(), but opens a stream of server-sent events. `data` is the first event. */
+void serve_reply_stream(struct serve_request *r, const char *data);
+/* Sends a single-line event to all streams. Disconnects clients that have fallen far behind. */
+void serve_broadcast(struct serve *s, const char *data);
 
 #endif

@@ -3,7 +3,7 @@
 add_library(serve_turns STATIC turns.c)
 target_link_libraries(serve_turns PUBLIC base)
 
-add_library(serve STATIC https.c request.c tls.c)
+add_library(serve STATIC https.c poll.c request.c tls.c)
 target_link_libraries(serve PUBLIC serve_turns base_shell PRIVATE PkgConfig::LWS PkgConfig::SSL
   PkgConfig::CRYPTO ev)
 

@@ -69,6 +69,7 @@ static void conn_free(struct conn *c)
 		request_detach(c->request);
 	if (s->adopting == c)
 		s->adopting = NULL;
+	ev_io_stop(s->loop, &c->io);
 	if (c->fd >= 0)
 		close(c->fd);
 	turns_del(&c->turn);
@@ -80,8 +81,7 @@ static void conn_free(struct conn *c)
 		ev_timer_stop(s->loop, &s->sweep);
 }
 
-/* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
-static void conn_kill(struct conn *c)
+void conn_kill(struct conn *c)
 {
 	if (!c->wsi) {
 		conn_free(c);
@@ -452,21 +452,22 @@ static int serve_listen(struct serve *s, const struct serve_options *o)
 	return r;
 }
 
-static int serve_start_lws(struct serve *s)
+static int serve_start_lws(struct serve *s, const struct serve_options *o)
 {
 	void *loops[] = {s->loop};
 	struct lws_context_creation_info info = {
 		.port = CONTEXT_PORT_NO_LISTEN_SERVER,
 		.protocols = protocols,
-		.options = LWS_SERVER_OPTION_LIBEV | LWS_SERVER_OPTION_EXPLICIT_VHOSTS |
+		.options = (o->no_plugin ? 0 : LWS_SERVER_OPTION_LIBEV) |
+			   LWS_SERVER_OPTION_EXPLICIT_VHOSTS |
 			   LWS_SERVER_OPTION_DISABLE_OS_CA_CERTS |
 			   (s->is_tls ? LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT |
 						LWS_SERVER_OPTION_CREATE_VHOST_SSL_CTX
 				      : 0),
-		.foreign_loops = loops,
+		.foreign_loops = o->no_plugin ? NULL : loops,
 		.fd_limit_per_thread = s->max_connections + FDS_SPARE,
 		.pt_serv_buf_size = READ_MAX,
-		.max_http_header_data = SERVE_HEADER_MAX,
+		.max_http_header_data = o->max_header ? o->max_header : SERVE_HEADER_MAX,
 		.max_http_header_pool = (unsigned short)s->max_connections,
 		.timeout_secs = LWS_TIMEOUT_S,
 		.timeout_secs_ah_idle = LWS_TIMEOUT_S,
@@ -478,6 +479,9 @@ static int serve_start_lws(struct serve *s)
 		.user = s,
 	};
 
+	ev_prepare_init(&s->prepare, serve_poll_prepare);
+	if (o->no_plugin)
+		ev_prepare_start(s->loop, &s->prepare);
 	lws_set_log_level(LLL_ERR | LLL_WARN, on_lws_log);
 	s->lws = lws_create_context(&info);
 	if (!s->lws)
@@ -524,6 +528,7 @@ int serve_new(struct ev_loop *loop, const struct serve_options *o, struct serve 
 	s->name = xstrdup(o->name);
 	s->routes = o->routes;
 	s->n_routes = o->n_routes;
+	s->headers = o->headers;
 	s->max_connections = o->max_connections ? o->max_connections : SERVE_CONNECTIONS_MAX;
 	s->max_body = o->max_body ? o->max_body : SERVE_BODY_MAX;
 	s->head_timeout = o->head_timeout ? o->head_timeout : SERVE_HEAD_TIMEOUT;
@@ -536,7 +541,7 @@ int serve_new(struct ev_loop *loop, const struct serve_options *o, struct serve 
 	ev_timer_init(&s->retry, on_retry, 0., ACCEPT_PAUSE);
 	ev_timer_init(&s->turn, on_turn, 0., 0.);
 	s->sweep.data = s->retry.data = s->turn.data = s;
-	r = serve_start_lws(s);
+	r = serve_start_lws(s, o);
 	if (r == 0)
 		r = serve_listen(s, o);
 	if (r < 0)
@@ -557,6 +562,7 @@ struct serve *serve_free(struct serve *s)
 		ev_io_stop(s->loop, &s->accept[i]);
 		close(s->accept[i].fd);
 	}
+	ev_prepare_stop(s->loop, &s->prepare);
 	s->ending = true;
 	list_for_each_safe (pos, tmp, &s->conns) {
 		struct conn *c = container_of(pos, struct conn, link);

@@ -19,6 +19,8 @@ struct serve {
 	char *name;
 	const struct serve_route *routes;
 	size_t n_routes;
+	const struct serve_header *headers;
+	ev_prepare prepare; /* active with no_plugin */
 	struct serve_tls tls;
 	bool is_tls, ending;
 	struct tls_identity *identity;
@@ -48,6 +50,7 @@ struct conn {
 	int fd;           /* -1 after adoption */
 	struct lws *wsi;  /* NULL before adoption */
 	usec_t deadline;  /* applies while there is no request */
+	ev_io io;         /* see poll.c */
 	struct serve_request *request;
 	bool used;   /* has received its only request */
 	bool killed; /* closing; libwebsockets is still flushing */
@@ -84,6 +87,7 @@ struct serve_request {
 	struct buf out;
 	size_t sent;
 	bool head_sent;
+	bool is_stream; /* Server-sent events: the response never ends. */
 };
 
 /* The request lifecycle, in request.c. None of these functions closes a connection. */
@@ -105,5 +109,9 @@ void request_detach(struct serve_request *r);
 
 /* Rearms the scheduler's timer. Call it after changing `turns`. */
 void serve_look(struct serve *s);
+/* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
+void conn_kill(struct conn *c);
+/* Updates the connections' I/O watchers before the event loop blocks (poll.c). */
+void serve_poll_prepare(struct ev_loop *loop, ev_prepare *w, int revents);
 
 #endif

@@ -13,10 +13,11 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 
-#define DRAIN_MAX    ((size_t)16 << 20) /* the largest rejected body to drain */
-#define WRITE_MAX    ((size_t)16 << 10) /* bytes per write: one TLS record */
-#define HEAD_MAX     1024               /* bytes of response headers */
-#define LENGTH_CHARS 16                 /* maximum digits in Content-Length */
+#define DRAIN_MAX    ((size_t)16 << 20)  /* the largest rejected body to drain */
+#define WRITE_MAX    ((size_t)16 << 10)  /* bytes per write: one TLS record */
+#define BACKLOG_MAX  ((size_t)256 << 20) /* buffered bytes per event stream */
+#define HEAD_MAX     1024                /* bytes of response headers */
+#define LENGTH_CHARS 16                  /* maximum digits in Content-Length */
 
 static const char text_plain[] = "text/plain; charset=utf-8";
 
@@ -147,7 +148,7 @@ static void request_answer(struct serve_request *r)
 	r->is_held = false;
 	large_end(r);
 	r->stage = STAGE_REPLY;
-	r->deadline = clock_now() + r->serve->reply_timeout;
+	r->deadline = r->is_stream ? USEC_NEVER : clock_now() + r->serve->reply_timeout;
 	/* libwebsockets does not report writability while reading is paused. */
 	lws_rx_flow_control(r->wsi, 1);
 	lws_callback_on_writable(r->wsi);
@@ -229,7 +230,7 @@ static int request_find_route(struct serve_request *r)
 	for (size_t i = 0; i < s->n_routes; i++) {
 		const struct serve_route *route = &s->routes[i];
 
-		if (strcmp(route->path, r->path) != 0)
+		if (route->path && strcmp(route->path, r->path) != 0)
 			continue;
 		r->route = route; /* for the Allow header too */
 		if (has_header(r->wsi,
@@ -335,6 +336,22 @@ const char *serve_request_authorization(const struct serve_request *r)
 	return r->authorization ? r->authorization : "";
 }
 
+char *serve_request_header(const struct serve_request *r, const char *name)
+{
+	char text[UINT16_MAX + 1]; /* larger than any max_header */
+	int n = r->wsi ? lws_hdr_custom_copy(r->wsi, text, sizeof(text), name, (int)strlen(name))
+		       : 0;
+
+	/* libwebsockets stores the headers that it knows by token instead of by name. */
+	for (enum lws_token_indexes t = 0; n < 0 && t < WSI_TOKEN_COUNT; t++) {
+		const char *known = (const char *)lws_token_to_string(t);
+
+		if (known && strcmp(known, name) == 0)
+			n = lws_hdr_copy(r->wsi, text, sizeof(text), t);
+	}
+	return xstrdup(n > 0 ? text : "");
+}
+
 const struct ip *serve_request_source(const struct serve_request *r)
 {
 	return &r->source;
@@ -398,6 +415,33 @@ void serve_reply_text(struct serve_request *r, int status, const char *text)
 	serve_reply(r, status, text_plain, &body);
 }
 
+void serve_reply_stream(struct serve_request *r, const char *data)
+{
+	struct buf body = {0};
+
+	r->is_stream = true;
+	buf_printf(&body, "retry: 500\n\ndata: %s\n\n", data);
+	serve_reply(r, 200, "text/event-stream", &body);
+}
+
+void serve_broadcast(struct serve *s, const char *data)
+{
+	struct list *pos;
+
+	list_for_each (pos, &s->conns) {
+		struct serve_request *r = container_of(pos, struct conn, link)->request;
+
+		if (!r || !r->is_stream)
+			continue;
+		if (r->out.len > BACKLOG_MAX) {
+			r->deadline = 0; /* The next deadline check closes the connection. */
+			continue;
+		}
+		buf_printf(&r->out, "data: %s\n\n", data);
+		lws_callback_on_writable(r->wsi);
+	}
+}
+
 static bool add_header(struct lws *wsi, const char *name, const char *value, unsigned char **p,
 		       unsigned char *end)
 {
@@ -412,7 +456,8 @@ static int write_head(struct serve_request *r)
 	unsigned char head[LWS_PRE + HEAD_MAX];
 	unsigned char *start = head + LWS_PRE, *p = start, *end = head + sizeof(head);
 
-	if (lws_add_http_common_headers(r->wsi, (unsigned)r->status, r->content_type, r->out.len,
+	if (lws_add_http_common_headers(r->wsi, (unsigned)r->status, r->content_type,
+					r->is_stream ? LWS_ILLEGAL_HTTP_CONTENT_LEN : r->out.len,
 					&p, end))
 		return -1;
 	if (r->status == 405 &&
@@ -422,7 +467,11 @@ static int write_head(struct serve_request *r)
 		return -1;
 	if (r->status == 401 && !add_header(r->wsi, "www-authenticate:", "Bearer", &p, end))
 		return -1;
-	if (!add_header(r->wsi, "connection:", "close", &p, end))
+	for (const struct serve_header *h = r->serve->headers; h && h->name; h++)
+		if (!add_header(r->wsi, h->name, h->value, &p, end))
+			return -1;
+	/* Without a Content-Length, libwebsockets adds this header itself. */
+	if (!r->is_stream && !add_header(r->wsi, "connection:", "close", &p, end))
 		return -1;
 	return lws_finalize_write_http_header(r->wsi, start, &p, end) ? -1 : 0;
 }
@@ -435,7 +484,7 @@ static int write_body(struct serve_request *r)
 
 	memcpy(piece + LWS_PRE, r->out.data + r->sent, n);
 	if (lws_write(r->wsi, piece + LWS_PRE, n,
-		      n == left ? LWS_WRITE_HTTP_FINAL : LWS_WRITE_HTTP) < (int)n)
+		      n == left && !r->is_stream ? LWS_WRITE_HTTP_FINAL : LWS_WRITE_HTTP) < (int)n)
 		return -1;
 	r->sent += n;
 	return n == left;
@@ -457,7 +506,12 @@ int request_write(struct serve_request *r)
 			return 0;
 		}
 	}
-	done = write_body(r);
+	done = r->out.len > 0 ? write_body(r) : 1;
+	if (done == 1 && r->is_stream) {
+		buf_fini(&r->out);
+		r->sent = 0;
+		return 0;
+	}
 	if (done == 0)
 		lws_callback_on_writable(r->wsi);
 	return done;

@@ -14,11 +14,11 @@ target_link_libraries(doctor_core PUBLIC operator_core coexist_core announce con
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
 embed(embedded_rbac ${rbac})
 
-# The dashboard's page, and who may ask for it. Pure.
+# The dashboard's static files and access control.
 file(GLOB page CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/page/*)
 embed(embedded_page ${page})
-add_library(page_core STATIC dashboard/page_request.c)
-target_link_libraries(page_core PUBLIC base)
+add_library(dashboard_access STATIC dashboard/access.c)
+target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
 # A bundle's format, and what is left out of it. Pure.
 add_library(bundle_core STATIC bundle/contents.c bundle/parse.c bundle/mask.c bundle/tar.c)
@@ -30,8 +30,8 @@ add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
 add_executable(kubectl-metallb bundle/gzip.c bundle/bundle.c client/request.c input/cluster.c completion/completion.c convert/convert.c client/credentials.c dashboard/dashboard.c doctor/doctor.c model/fetch.c rebalance/rebalance.c why/explain.c model/resources.c input/input.c client/namespace.c main.c doctor/migration.c validate/notes.c plan/plan.c
-  dashboard/page_server.c plan/announce.c plan/predict.c plan/owners.c plan/text.c output/print.c remove/remove.c status/status.c output/terminal.c validate/validate.c wait/wait.c model/watch.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE bundle_core page_core cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
+  plan/announce.c plan/predict.c plan/owners.c plan/text.c output/print.c remove/remove.c status/status.c output/terminal.c validate/validate.c wait/wait.c model/watch.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
+target_link_libraries(kubectl-metallb PRIVATE bundle_core dashboard_access cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)

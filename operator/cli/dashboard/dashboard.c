@@ -13,7 +13,7 @@
 #include "metallb/kube.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/dashboard/page_server.h"
+#include "operator/cli/dashboard/access.h"
 #include "operator/cli/model/watch.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/status/history.h"
@@ -24,7 +24,8 @@
 struct dashboard {
 	const struct cli_options *opt;
 	struct watched *watched;
-	struct page_server *server;
+	struct serve *server;
+	char token[DASHBOARD_TOKEN_LEN + 1];
 	struct moves *moves;
 	json_object *shown; /* the last status sent; NULL before the first */
 };
@@ -113,7 +114,7 @@ static void on_change(void *user)
 	json_object *news = d->shown ? changes(d->shown, now) : json_object_get(now);
 
 	if (news)
-		page_send(d->server, plain(news));
+		serve_broadcast(d->server, plain(news));
 	json_object_put(news);
 	json_object_put(d->shown);
 	d->shown = now;
@@ -128,28 +129,33 @@ static const char *type_of(const char *file)
 					 : "text/html; charset=utf-8";
 }
 
-static void reply_explained(struct dashboard *d, struct page_client *c, const char *service)
+static void reply_explained(struct dashboard *d, struct serve_request *r)
 {
+	_cleanup_free_ char *service = serve_request_header(r, SERVE_QUERY);
 	json_object *o = strchr(service, '/')
 				 ? explain_service(d->opt, watched_facts(d->watched), service)
 				 : NULL;
-	const char *text = o ? plain(o) : "null";
+	struct buf body = {0};
 
-	page_reply(c, 200, "application/json", text, strlen(text));
+	buf_add_str(&body, o ? plain(o) : "null");
+	serve_reply(r, 200, "application/json", &body);
 	json_object_put(o);
 }
 
-static void on_request(void *user, struct page_client *c, const char *path, const char *query)
+static void on_request(struct serve_request *r, void *user)
 {
-	static const char none[] = "not found\n";
 	struct dashboard *d = user;
+	const char *path = dashboard_authorize(r, d->token);
+	struct buf body = {0};
 
+	if (!path)
+		return;
 	if (strcmp(path, "events") == 0) {
-		page_stream(c, d->shown ? plain(d->shown) : "{}");
+		serve_reply_stream(r, d->shown ? plain(d->shown) : "{}");
 		return;
 	}
 	if (strcmp(path, "why") == 0) {
-		reply_explained(d, c, query);
+		reply_explained(d, r);
 		return;
 	}
 	for (size_t i = 0; i < embedded_page_n; i++) {
@@ -157,24 +163,26 @@ static void on_request(void *user, struct page_client *c, const char *path, cons
 
 		if (strcmp(*path ? path : "page.html", f->name) != 0)
 			continue;
-		page_reply(c, 200, type_of(f->name), f->text, f->len);
+		buf_add(&body, f->text, f->len);
+		serve_reply(r, 200, type_of(f->name), &body);
 		return;
 	}
-	page_reply(c, 404, "text/plain; charset=utf-8", none, sizeof(none) - 1);
+	serve_reply_text(r, 404, "not found\n");
 }
 
 int cli_dashboard(const struct cli_options *opt)
 {
 	struct dashboard d = {.opt = opt, .moves = moves_new()};
-	struct page_server_spec spec = {.port = opt->port, .on_request = on_request, .user = &d};
+	struct serve_route route = {.method = SERVE_GET, .handle = on_request, .user = &d};
 	struct ev_loop *loop = ev_default_loop(0);
 	struct err err;
 	int rc = 0;
 
-	d.server = page_server_new(loop, &spec, &err);
+	dashboard_generate_token(d.token);
+	d.server = dashboard_listen(loop, opt->port, &route, &err);
 	d.watched = d.server ? watched_new(opt, on_change, &d, &err) : NULL;
 	if (d.watched) {
-		terminal_printf(stdout, "%s\n", page_server_url(d.server));
+		terminal_printf(stdout, "http://127.0.0.1:%u/%s/\n", serve_port(d.server), d.token);
 		terminal_printf(
 			stdout,
 			"Open this address in a browser on this machine. Ctrl-C ends it.\n");
@@ -185,7 +193,7 @@ int cli_dashboard(const struct cli_options *opt)
 		rc = 2;
 	}
 	watched_free(d.watched);
-	page_server_free(d.server);
+	serve_free(d.server);
 	moves_free(d.moves);
 	json_object_put(d.shown);
 	return rc;
