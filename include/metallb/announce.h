@@ -94,7 +94,7 @@ enum announce_detail {
 	ANNOUNCE_DETAIL_NONE,
 	/* With ANNOUNCE_NOT_OWNER. LOST also occurs with ANNOUNCE_NO_ADVERTISEMENT. */
 	ANNOUNCE_DETAIL_NO_ENDPOINTS,  /* The Service has no serving endpoint. */
-	ANNOUNCE_DETAIL_NO_CANDIDATES, /* No node is eligible; see `objection`. */
+	ANNOUNCE_DETAIL_NO_CANDIDATES, /* No node is eligible; see `ineligible_reason`. */
 	ANNOUNCE_DETAIL_LOST,          /* Another node, `winner`, was elected. */
 	/* With ANNOUNCE_YES. */
 	ANNOUNCE_DETAIL_NO_INTERFACE /* No selected interface exists (announceFailed). */

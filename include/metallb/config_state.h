@@ -1,7 +1,7 @@
 /*
  * Maintains a component's ConfigurationState (metallb.io/v1beta1), which reports configuration
  * errors. The pod owns the object, so it is garbage-collected with the pod. No I/O; an API writer
- * (keep.h) sends the requests.
+ * (writer.h) sends the requests.
  */
 #ifndef METALLB_CONFIG_STATE_H
 #define METALLB_CONFIG_STATE_H

@@ -19,7 +19,7 @@
 enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_BOOL, FLAG_OWN, FLAG_OWN_BOOL };
 
 struct flag {
-	const char *name, *env, *initial; /* `env` may be NULL; `initial` is the default */
+	const char *name, *env, *initial; /* `env` may be NULL; `default_value` is the default */
 	enum flag_type type;
 	size_t offset; /* of the value in the caller's struct */
 	const char *help;

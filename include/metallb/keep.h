@@ -5,16 +5,16 @@
  * flight. Failures are retried with exponential backoff and honor Retry-After. 404, 409, and 422
  * for a JSON patch count as conflicts, which are logged only if they persist.
  *
- *	static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+ *	static void next(void *user, const char *key, usec_t now, struct keep_step *request)
  *	{
  *		if (...the ConfigMap is up to date...)
  *			return;
- *		step->verb = KEEP_MERGE;
- *		step->ref = (struct kube_ref){&kube_configmaps, ns, name, NULL};
- *		buf_json(&step->body, "{'data':{'addresses':%s}}", text);
+ *		request->verb = KEEP_MERGE;
+ *		request->ref = (struct kube_ref){&kube_configmaps, ns, name, NULL};
+ *		buf_json(&request->body, "{'data':{'addresses':%s}}", text);
  *	}
  *
- *	keeper_touch(k, "addresses"); // the actual or desired state changed
+ *	keeper_touch(w, "addresses"); // the actual or desired state changed
  */
 #ifndef METALLB_KEEP_H
 #define METALLB_KEEP_H
@@ -40,7 +40,7 @@ enum keep_verb {
 	KEEP_DELETE,
 };
 
-/* The request that next() fills in. Initially zero, except for `arena` and `again`. */
+/* The request that next() fills in. Initially zero, except for `arena` and `requeue_at`. */
 struct keep_step {
 	enum keep_verb verb;
 	struct kube_ref ref; /* LIST: a name selects only that object */
@@ -109,7 +109,7 @@ struct keep *keep_free(struct keep *k);
 void keep_touch(struct keep *k, const char *key, usec_t now);
 /*
  * Gets the next request, or returns false if none is due. *key is valid until its keep_done().
- * Release the step with keep_step_fini().
+ * Release the request with keep_step_fini().
  */
 bool keep_next(struct keep *k, usec_t now, const char **key, struct keep_step *step);
 void keep_step_fini(struct keep_step *step);

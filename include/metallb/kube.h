@@ -5,7 +5,7 @@
  *   kube_client.h    get, list, create, update, patch, delete
  *   kube_informer.h  lists and watches one kind into a store (kube_store.h)
  *   kube_queue.h     work queue
- *   keep.h           API writer that reconciles objects
+ *   writer.h         API writer that reconciles objects
  *   kube_event.h     Event recorder
  *   kube_lease.h     leader election
  */

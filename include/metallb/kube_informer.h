@@ -39,7 +39,7 @@ struct kube_source {
 	const char *field_selector;
 	/*
 	 * as_row requests Table format, as kubectl get does. Rows include the object's metadata
-	 * unless `bare` is set. object_of() converts a row to an object and returns a new
+	 * unless `no_metadata` is set. object_of() converts a row to an object and returns a new
 	 * reference. It must also accept full objects, which servers without Table support send.
 	 */
 	bool as_row, bare;

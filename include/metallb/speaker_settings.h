@@ -15,7 +15,7 @@
 enum setting_type {
 	SETTING_BOOL,
 	SETTING_PORT,         /* 0 to 65535 */
-	SETTING_TIME,         /* a duration such as "1m30s": 0, or from `least` to `most` */
+	SETTING_TIME,         /* a duration such as "1m30s": 0, or from `min_ms` to `max_ms` */
 	SETTING_NONZERO_TIME, /* like SETTING_TIME, but 0 is not allowed */
 };
 

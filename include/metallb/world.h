@@ -28,7 +28,7 @@ struct world_want {
 	 */
 	bool brief;
 	/*
-	 * Like `brief`, but without metadata other than the name, about a fortieth of the full
+	 * Like `as_table`, but without metadata other than the name, about a fortieth of the full
 	 * size. To get all addresses, call world_watch_set_brief(false) and
 	 * world_watch_list_again().
 	 */
@@ -132,7 +132,7 @@ bool world_informer_spec(const struct world *w, size_t i, enum api_kind *kind,
 /* Returns the index of the subscription that covers the object, or SIZE_MAX. */
 size_t world_want_of(const struct world *w, const struct api_object *obj);
 bool world_want_is_brief(const struct world *w, size_t i);
-/* Returns the kube_informer_prefer() index for Table rows (brief) or full objects. */
+/* Returns the kube_informer_prefer() index for Table rows or full objects. */
 size_t world_brief_source(bool brief);
 /* Updates the indexes and calls on_change after the kind's store has changed. */
 void world_changed(struct world *w, enum api_kind kind, const char *key, void *before, void *after);

@@ -19,13 +19,14 @@ uint64_t world_watch_position(const struct world_watch *w, enum api_kind kind);
 /* Ends the backoff of all watches that are waiting to retry. */
 void world_watch_retry(struct world_watch *w);
 /*
- * Switches the kind's brief and bare subscriptions between Table format, the default, and full
- * objects. Affects only future updates.
+ * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
+ * full objects. Affects only future updates.
  */
 void world_watch_set_brief(struct world_watch *w, enum api_kind kind, bool brief);
 /* Relists those subscriptions, so that the format also applies to cached objects. */
 void world_watch_list_again(struct world_watch *w, enum api_kind kind);
-/* Sets the label keys to watch for bare Nodes. Nodes with none of the keys appear unlabeled. */
+/* Sets the label keys to watch for no_metadata Nodes. Nodes with none of the keys appear unlabeled.
+ */
 void world_watch_read_labels(struct world_watch *w, const struct strs *keys);
 /* Adds a snapshot object and takes ownership of it. The kind's first list supersedes it. */
 void world_watch_restore(struct world_watch *w, struct api_object *obj);

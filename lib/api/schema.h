@@ -93,7 +93,7 @@ struct decoder {
 
 /* Sets d->err to "path: reason" and returns false. */
 bool decode_refuse(struct decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Like decode_refuse(), for a value that is not of the `wanted` type. */
+/* Like decode_refuse(), for a value that is not of the `expected` type. */
 bool decode_refuse_type(struct decoder *d, json_object *value, const char *wanted);
 /* Extend the error path by a member or an index. Pass the result to decode_leave() to undo. */
 size_t decode_enter(struct decoder *d, const char *name);

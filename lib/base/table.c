@@ -122,7 +122,7 @@ static struct table_entry *lookup(const struct table *t, const void *key, size_t
 	return NULL;
 }
 
-/* Adds an entry, allocating `room` bytes for the key and an optional record after it. */
+/* Adds an entry, allocating `capacity` bytes for the key and an optional record after it. */
 static struct table_entry *add(struct table *t, const void *key, size_t len, uint32_t hash,
 			       size_t room)
 {

@@ -17,7 +17,7 @@ struct holders {
 
 struct label_key {
 	struct holders all;
-	struct table values; /* label value -> struct holders */
+	struct table values; /* label value -> struct object_set */
 };
 
 void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n)

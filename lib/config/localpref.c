@@ -18,7 +18,7 @@ enum known { UNKNOWN, FINE, CONFLICT };
 #define CLASSES_MAX 2048 /* with more classes, results are not cached */
 
 struct memory {
-	uint8_t *pairs[FAMILIES_COUNT]; /* n x n matrices of enum known; NULL if too large */
+	uint8_t *pairs[FAMILIES_COUNT]; /* n x n matrices of cached_result; NULL if too large */
 	size_t n;
 };
 

@@ -21,7 +21,7 @@
 struct kube_elect {
 	struct kube_elect_spec spec;
 	const struct random_source *random;
-	enum kube_elect_order order; /* the current request, or NOTHING */
+	enum kube_elect_order order; /* the current request, or NONE */
 	bool sent;                   /* the request has been issued */
 	bool must_stop;
 	usec_t due; /* when to send the next request, if idle */

@@ -7,8 +7,8 @@
  * connection hangs or a certificate file changes, the pools are drained and new requests use new
  * pools.
  *
- * libcurl forbids adding or removing transfers from its callbacks. `inside` tracks the callback
- * depth, and such operations are deferred to settle().
+ * libcurl forbids adding or removing transfers from its callbacks. `callback_depth` tracks the
+ * callback depth, and such operations are deferred to settle().
  *
  * Redirects, response decompression and cookies are not supported.
  */
@@ -63,14 +63,14 @@ struct pool {
 struct sock {
 	ev_io io;
 	struct pool *pool;
-	struct list in_http; /* in http.gathered, or none */
+	struct list in_http; /* in http.batched, or none */
 	bool unhurried;
 };
 
 enum place { CALL_QUEUED, CALL_STARTED, CALL_DONE };
 
 struct http_call {
-	struct list in_http; /* in http.queued, .patient, .started or .done */
+	struct list in_http; /* in http.queued, .low_priority, .started or .done */
 	struct http *http;
 	struct pool *pool;       /* while STARTED */
 	struct http_request req; /* its strings are copies */
@@ -94,7 +94,7 @@ struct http {
 	size_t n_busy;                    /* started, not streaming */
 	int inside;
 	ev_timer work;        /* runs settle() from the event loop */
-	struct pace pace;     /* read batching for `unhurried` streams */
+	struct pace pace;     /* read batching for `batch_reads` streams */
 	struct list gathered; /* sockets that are read once per batch interval */
 	ev_timer round;
 	CURL *spare[SPARE_HANDLES];

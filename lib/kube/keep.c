@@ -16,7 +16,7 @@
 /* The state of a key's in-flight or last request. */
 struct item {
 	char *from;        /* the resourceVersion that the write was based on, or NULL */
-	usec_t seen_by;    /* deadline for the cache to move past `from`; 0 if none */
+	usec_t seen_by;    /* deadline for the cache to move past `base_version`; 0 if none */
 	usec_t not_before; /* Retry-After */
 	char *told;        /* the last logged error, or NULL */
 	const struct kube_resource *resource; /* of the last request */

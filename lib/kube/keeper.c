@@ -1,5 +1,5 @@
 /*
- * Drives the API writer's state machine (keep.c) with a client and a timer.
+ * Drives the API writer's state machine (writer_fsm.c) with a client and a timer.
  */
 #include <ev.h>
 #include <string.h>
@@ -99,7 +99,7 @@ static void schedule(struct keeper *k)
 	loop_timer_at(kube_client_loop(k->client), &k->timer, due);
 }
 
-/* Sends all due requests. The flush callback may free `k`. */
+/* Sends all due requests. The flush callback may free `w`. */
 static void run(struct keeper *k)
 {
 	usec_t now = clock_now();

@@ -35,8 +35,8 @@ struct json_object *pb_event_parse(const struct pb_message *m, const void *data,
 struct json_object *pb_status_parse(const void *data, size_t len); /* an error Status */
 
 /*
- * Reassembles chunked input in `rest`. `take` receives all unconsumed bytes and returns the number
- * consumed, 0 if it needs more, or PB_BAD with err set.
+ * Reassembles chunked input in `rest`. `consume` receives all unconsumed bytes and returns the
+ * number consumed, 0 if it needs more, or PB_BAD with err set.
  */
 #define PB_BAD SIZE_MAX
 typedef size_t (*pb_take_fn)(void *user, const uint8_t *data, size_t len, struct err *err);

@@ -1,5 +1,5 @@
 /*
- * Emits the log lines, Events and metrics of an outbox (news.h).
+ * Emits the log lines, Events and metrics of an outbox (outbox.h).
  */
 #include "metallb/kube_event.h"
 #include "metallb/news.h"

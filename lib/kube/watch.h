@@ -85,7 +85,7 @@ void kube_watch_tick(struct kube_watch *w, usec_t now);
 usec_t kube_watch_deadline(const struct kube_watch *w);
 /*
  * Returns the next action. After any input, call it until it returns KUBE_WATCH_NOTHING. Sets
- * *path, which is borrowed, for START and ASK.
+ * *path, which is borrowed, for START and PROBE.
  */
 enum kube_watch_order kube_watch_output(struct kube_watch *w, usec_t now, const char **path);
 

@@ -31,7 +31,7 @@ struct world {
 	char *selectors[API_KIND_COUNT]; /* field selectors for `only` and `except` */
 	struct kind kinds[API_KIND_COUNT];
 	bool has_bare_nodes;
-	struct node_labels labels; /* labels for bare Nodes */
+	struct node_labels labels; /* labels for no_metadata Nodes */
 	bool restored, complete;   /* all required kinds were restored; were listed */
 	usec_t first_listed;
 };
@@ -285,7 +285,7 @@ void world_set_restored(struct world *w)
 		w->spec.on_synced(w->spec.user);
 }
 
-/* ---- labels of bare Nodes ---- */
+/* ---- labels of no_metadata Nodes ---- */
 
 size_t world_labels_add(struct world *w, const char *key, struct kube_informer_spec *out)
 {

@@ -165,7 +165,7 @@ static const struct lws_protocols protocols[] = {
 /*
  * Picks a connection to evict from the source IP that has the most. Prefers the oldest unused
  * connection, then the longest idle. If all are busy, returns the newest, or NULL if that source is
- * `mine`.
+ * `requester`.
  */
 static struct conn *conn_find_victim(struct serve *s, struct turn_source *mine)
 {
@@ -352,8 +352,8 @@ static void on_sweep(struct ev_loop *loop, struct ev_timer *t, int events)
 }
 
 /*
- * Returns a listening socket, dual-stack if `both`, or -errno. IP_FREEBIND allows an address that
- * is not currently assigned to the node.
+ * Returns a listening socket, dual-stack if `dual_stack`, or -errno. IP_FREEBIND allows an address
+ * that is not currently assigned to the node.
  */
 static int listen_socket(const struct ip *ip, uint16_t port, bool both)
 {

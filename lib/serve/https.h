@@ -77,7 +77,7 @@ struct serve_request {
 	struct ip source;
 	struct buf body;
 	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
-	bool is_large;    /* has held a large-body slot since `began` */
+	bool is_large;    /* has held a large-body slot since `started_at` */
 	usec_t began;
 	bool is_held; /* waiting for a large-body slot */
 	void *state;  /* see serve_request_keep() */
@@ -107,7 +107,7 @@ int request_write(struct serve_request *r);
 /* Detaches the request from its connection and frees it, unless a handler owns it. */
 void request_detach(struct serve_request *r);
 
-/* Rearms the scheduler's timer. Call it after changing `turns`. */
+/* Rearms the scheduler's timer. Call it after changing `scheduler`. */
 void serve_look(struct serve *s);
 /* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
 void conn_kill(struct conn *c);

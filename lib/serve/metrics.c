@@ -36,7 +36,7 @@ struct serve_metrics {
 	void (*refresh)(void *user);
 	void *user;
 	struct authcache cache;
-	struct list reviews; /* struct asking */
+	struct list reviews; /* struct review */
 	size_t n_reviews;
 	struct serve_route route;
 };

@@ -1,5 +1,5 @@
 /*
- * See turns.h. Linear scans suffice, because there are only a few hundred connections.
+ * Linear scans suffice, because there are only a few hundred connections.
  */
 #include "turns.h"
 

@@ -45,16 +45,16 @@ void turns_fini(struct turns *t); /* requires an empty queue */
 /* Returns a reference to the source for `ip`. Release it with turns_source_put(). */
 struct turn_source *turns_source_get(struct turns *t, const struct ip *ip, usec_t now);
 void turns_source_put(struct turn_source *source);
-/* Returns the source with the most references. `mine` wins a tie. */
+/* Returns the source with the most references. `requester` wins a tie. */
 struct turn_source *turns_source_greediest(struct turns *t, struct turn_source *mine);
 
 void turns_add(struct turns *t, struct turn *turn, struct turn_source *source, usec_t not_before);
 void turns_del(struct turn *turn); /* safe if the task is not queued */
 /* Dequeues the next task. Returns NULL if none may run now. */
 struct turn *turns_next(struct turns *t, usec_t now);
-/* Charges the source for a task that ran for `took` and ended at `now`. */
+/* Charges the source for a task that ran for `elapsed` and ended at `now`. */
 void turns_charge(struct turns *t, struct turn_source *source, usec_t now, usec_t took);
-/* Charges the source for holding a shared resource from `since` for the duration `what`. */
+/* Charges the source for holding a shared resource from `since` for `duration`. */
 void turns_owe(struct turn_source *source, usec_t since, usec_t what);
 /* Returns when the next task may run, or USEC_NEVER if the queue is empty. */
 usec_t turns_deadline(const struct turns *t);
