@@ -6,7 +6,7 @@ target_link_libraries(operator_core PUBLIC config api base)
 # The reconciler for Service and IPAddressPool status.
 add_library(reconcile_core STATIC services/gather.c services/pool_status.c services/reconcile.c
   services/remember.c services/writes.c)
-target_link_libraries(reconcile_core PUBLIC operator_core world_core PkgConfig::JSONC)
+target_link_libraries(reconcile_core PUBLIC operator_core cache_core PkgConfig::JSONC)
 add_library(operator_options STATIC options.c)
 target_link_libraries(operator_options PUBLIC base_shell config)
 # Detection of conflicts with kube-proxy and with an existing MetalLB installation.
@@ -14,7 +14,7 @@ add_library(coexist_core STATIC coexist/kube_proxy.c coexist/rival.c)
 target_link_libraries(coexist_core PUBLIC yaml kube_core base PkgConfig::JSONC)
 # Aggregation of BGPSessions into BGPPeer status.
 add_library(peers_core STATIC peers/peer_status.c)
-target_link_libraries(peers_core PUBLIC world_core)
+target_link_libraries(peers_core PUBLIC cache_core)
 add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
@@ -23,7 +23,7 @@ if(TARGET config AND TARGET serve_metrics)
     coexist/stand_back.c
     install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
-    peers_core coexist_core world version serve_metrics PkgConfig::JSONC ev)
+    peers_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)
   target_link_libraries(operator PRIVATE operator_program)
 endif()

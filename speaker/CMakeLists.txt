@@ -13,7 +13,7 @@ target_link_libraries(speaker_options PUBLIC base_shell config)
 add_library(speaker_program STATIC bfd_metrics.c bgp_metrics.c frrk8s.c handover.c members_io.c net/netlink.c
   print_status.c report.c servers.c snapshot_file.c speaker.c speaker_metrics.c status/publisher.c)
 target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_shell kube health_io layer2_io
-  netlink_request plan_core serve serve_metrics snapshot_core speaker_options dataplane version world
+  netlink_request plan_core serve serve_metrics snapshot_core speaker_options dataplane version cache
   health_status_core PkgConfig::MNL ev)
 add_executable(speaker main.c)
 target_link_libraries(speaker PRIVATE speaker_program warnings)

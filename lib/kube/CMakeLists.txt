@@ -8,7 +8,7 @@ add_library(kube STATIC http.c client.c config.c credfile.c event.c exec_call.c 
 target_link_libraries(kube PUBLIC kube_core base_shell ev PRIVATE version yaml PkgConfig::CURL)
 
 # The cluster cache (no I/O) and the informers that fill it.
-add_library(world_core STATIC news.c node_labels.c world.c)
-target_link_libraries(world_core PUBLIC kube_core api config)
-add_library(world STATIC tell.c world_watch.c)
-target_link_libraries(world PUBLIC world_core kube)
+add_library(cache_core STATIC news.c node_labels.c world.c)
+target_link_libraries(cache_core PUBLIC kube_core api config)
+add_library(cache STATIC tell.c world_watch.c)
+target_link_libraries(cache PUBLIC cache_core kube)

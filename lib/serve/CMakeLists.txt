@@ -1,10 +1,10 @@
 # HTTP servers; nothing else links libwebsockets. Its libev plugin (package libwebsockets-evlib-ev)
 # is loaded at run time.
-add_library(serve_turns STATIC turns.c)
-target_link_libraries(serve_turns PUBLIC base)
+add_library(serve_scheduler STATIC turns.c)
+target_link_libraries(serve_scheduler PUBLIC base)
 
 add_library(serve STATIC https.c poll.c request.c tls.c)
-target_link_libraries(serve PUBLIC serve_turns base_shell PRIVATE PkgConfig::LWS PkgConfig::SSL
+target_link_libraries(serve PUBLIC serve_scheduler base_shell PRIVATE PkgConfig::LWS PkgConfig::SSL
   PkgConfig::CRYPTO ev)
 
 add_library(x509 STATIC x509.c)

@@ -11,4 +11,4 @@ target_link_libraries(webhook_rules PUBLIC admit_core operator_certs)
 
 add_library(operator_webhook STATIC webhook.c webhook_certs.c webhook_keeper.c
   webhook_register.c webhook_store.c)
-target_link_libraries(operator_webhook PUBLIC webhook_rules serve_metrics serve world kube PRIVATE ev)
+target_link_libraries(operator_webhook PUBLIC webhook_rules serve_metrics serve cache kube PRIVATE ev)
