@@ -1,1 +1,1 @@
-"""The product on a whole cluster: real kubectl, its own manifests, traffic on the wire."""
+"""End-to-end tests: the product on a cluster, installed from its manifests with kubectl and tested with real traffic."""

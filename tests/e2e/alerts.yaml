@@ -1,4 +1,4 @@
-# For `promtool test rules`: what raises an alert, and what does not. test_lifecycle_config.py adds the rules.
+# Alert tests for `promtool test rules`. test_lifecycle_config.py supplies the rules.
 evaluation_interval: 30s
 tests:
   - name: a Service that no node announces
@@ -8,7 +8,7 @@ tests:
       - {series: 'metallb_speaker_announceable_services{node="n2"}', values: '2x20'}
       - {series: 'metallb_speaker_announced{service="a/web",ip="192.0.2.1",node="n1",protocol="layer2"}', values: '1x20'}
       - {series: 'metallb_speaker_announced{service="a/web",ip="2001:db8::1",node="n2",protocol="layer2"}', values: '1x20'}
-      # between two nodes, and then none
+      # the VIP moves between two nodes, then has no owner
       - {series: 'metallb_speaker_announced{service="a/mail",ip="192.0.2.2",node="n1",protocol="layer2"}', values: '1x4 stale'}
       - {series: 'metallb_speaker_announced{service="a/mail",ip="192.0.2.2",node="n2",protocol="layer2"}', values: '_x5 1x4 stale'}
     alert_rule_test:

@@ -1,4 +1,4 @@
-"""A cluster on which nothing of ours is installed yet, with the image of hack/image; and what MetalLB leaves in one."""
+"""A cluster with the image from hack/image but nothing installed, and the objects of an existing MetalLB installation."""
 
 import hashlib
 import pathlib
@@ -27,7 +27,7 @@ def bare():
 
 
 def workload(cluster, name, replicas=2):
-    """HTTP servers in the namespace default."""
+    """Creates a Deployment of HTTP servers in the default namespace."""
     probe = {"httpGet": {"path": "/healthz", "port": 8080}, "periodSeconds": 1}
     container = {"name": "backend", "image": "backend", "readinessProbe": probe}
     template = {
@@ -40,7 +40,7 @@ def workload(cluster, name, replicas=2):
 
 
 def service(cluster, name, address=None, app="web"):
-    """A Service in the namespace default, with an address as MetalLB's controller would have written it."""
+    """Creates a Service in the default namespace. `address` is written as MetalLB's controller would write it."""
     spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}]}
     meta = {"name": name, "namespace": "default"}
     cluster.api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
@@ -61,10 +61,10 @@ def custom(cluster, kind, name, spec):
 
 
 def leave_metallbs_objects(cluster, held):
-    """Namespace, CRDs, a pool and its advertisement, the gossip Secret, Services that hold `held`."""
+    """Creates the namespace, the CRDs, a pool, an advertisement, the memberlist Secret and one Service per assigned IP."""
     cluster.kubectl("apply", "-k", ROOT / "crds")
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
-    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "our kinds served", 0.5)
+    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served", 0.5)
     custom(cluster, "IPAddressPool", "old", {"addresses": [f"{held[0]}-{held[-1]}", cluster.plan.pool4(32, 16)]})
     custom(cluster, "L2Advertisement", "old", {})
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "memberlist", "namespace": SYSTEM}}
@@ -75,12 +75,12 @@ def leave_metallbs_objects(cluster, held):
 
 
 def held_addresses(cluster, count):
-    """Some from the middle of the LAN's range, so that nobody gives out just these by chance."""
+    """Returns IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
     base, _, last = cluster.plan.pool4(10, count).partition("-")[0].rpartition(".")
     return [f"{base}.{int(last) + i}" for i in range(count)]
 
 
 def elected(cluster, address):
-    """The node that MetalLB's election gives an address to when all nodes have a speaker."""
+    """Returns the node that wins MetalLB's election for a VIP when all nodes run a speaker."""
     names = [made.name for made in cluster.nodes]
     return min(names, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())

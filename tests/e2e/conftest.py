@@ -1,7 +1,7 @@
-"""One cluster for the whole session, a fresh namespace and no leftovers for each test.
+"""Fixtures: one cluster per session, and one namespace per test that is cleaned up afterward.
 
-METALLB_BUILD names the programs, by default those that were built last (hack/test takes build/release).
-METALLB_E2E_LOGS names a directory for the logs of everything, else only failures show them.
+METALLB_BUILD selects the build directory; the default is the most recent build (hack/test uses build/release).
+METALLB_E2E_LOGS names a directory for all logs. Without it, logs are shown only for failed tests.
 """
 
 import os
@@ -45,7 +45,7 @@ def pytest_collection_modifyitems(items):
 
 @pytest.fixture(scope="session")
 def cluster():
-    """Three nodes with the product installed from config/default, all its Pods Ready."""
+    """A three-node cluster with config/default installed and all pods Ready."""
     images = {"metallb-c": product_image(), "metallb-c-stuck": stuck_image(), **helper_images()}
     with Cluster(nodes=3, images=images) as made:
         try:
@@ -58,7 +58,7 @@ def cluster():
 
 @pytest.fixture
 def lab(cluster):
-    """The test's own corner: a namespace, and ways to make pools, Services and backends."""
+    """A namespace for the test, with helpers that create pools, Services and backends."""
     made = Lab(cluster)
     try:
         yield made
@@ -77,7 +77,7 @@ def pytest_runtest_makereport(item, call):
 
 
 def _evidence(cluster):
-    """What one wants to see after a failure: objects, events, the ends of our programs' logs."""
+    """Yields the report sections for a failed test: objects, Events and log tails."""
     yield "cluster", cluster.kubectl("get", "all,events", "-A", "-o", "wide", check=False)
     yield "configuration", cluster.kubectl("get", "ipaddresspools,l2advertisements", "-A", "-o", "yaml", check=False)
     for name, text in cluster.log("metallb-system", "").items():

@@ -1,7 +1,7 @@
-# Configurations of MetalLB v0.9 to v0.12 (the key `config` of the ConfigMap) and what becomes of them.
+# Configurations of MetalLB v0.9 to v0.12 (the ConfigMap key `config`) and their expected conversion.
 #
-# makes: the resources, each "Kind name" with its spec (a Secret's stringData); error: what the refusal
-# says; note: what a person is told; backend: whose limits `validate` holds the result against.
+# makes: the expected resources, as "Kind name": spec (stringData for a Secret); error: part of the error message;
+# note: part of the message on stderr; backend: the BGP backend for which the result is validated.
 - id: empty
   config: ""
   makes: {}
@@ -375,7 +375,7 @@
   makes:
     BGPPeer peer-1: {peerAddress: 10.0.0.1, peerASN: 1, myASN: 2, keepaliveTime: 5s, peerPort: 16384}
 
-# What is refused, with the line and the key.
+# Invalid configurations. Errors give the line and the key.
 - id: unknown-key-of-a-peer
   config: |
     peers:

@@ -1,4 +1,4 @@
-"""The cluster for failover tests and benchmarks, with default timers. failover_cases.py lists what happens to it.
+"""The test bed for failover tests and benchmarks, with default timers. failover_cases.py lists the faults.
 
     node1   owns all layer 2 VIPs when a case starts
     node2   a bystander

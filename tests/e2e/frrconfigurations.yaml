@@ -1,5 +1,5 @@
-# The CustomResourceDefinition of frr-k8s as far as this system uses it: what a server with frr-k8s
-# accepts, drops and fills in. For tests only; frr-k8s brings its own.
+# The subset of frr-k8s's CRD that the speaker uses, with the same validation, pruning and defaults.
+# For tests only; frr-k8s installs the real CRD.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,7 +1,7 @@
-"""What stands in for frr-k8s on a node: FRR, configured from the spec of an FRRConfiguration.
+"""A substitute for frr-k8s on one node: FRR, configured from the spec of an FRRConfiguration.
 
-Only as far as frr-k8s's documentation says what a field means: what may be advertised to whom, and with
-which attributes; nothing is accepted from a neighbour.
+It implements the documented meaning of the fields that select prefixes, neighbors and path attributes. All inbound
+routes are denied.
 """
 
 from tests.bgp.routers import Frr
@@ -52,7 +52,7 @@ def _session(neighbor):
 
 
 def _out_filter(neighbor):
-    """A route map: attributes for some prefixes, each entry going on to the next; then those that may go out."""
+    """Returns the outbound route map: entries that set attributes and fall through, then the allowed prefixes."""
     told, name = neighbor["toAdvertise"], f"{neighbor['address']}-out"
     entries = []
     for item in told.get("withLocalPref", []):

@@ -1,9 +1,9 @@
-"""Many connections that send the most expensive reviews that are let in, without pause. Runs in a Pod.
+"""Floods the webhook with the most expensive reviews that it accepts. Runs in a pod.
 
     hostile_client.py SECONDS CONNECTIONS ADDRESS...
 
-So many connections to port 9443 of each address; every third makes a new one for each review. Prints how many reviews
-were answered, by status.
+Opens CONNECTIONS connections to port 9443 of each address and reconnects after every third review. Prints the number of
+responses by HTTP status.
 """
 
 import collections
@@ -42,7 +42,7 @@ def ranges(count):
 
 
 def bodies():
-    """Paths and what to post there: large ones, small ones that cost as much, and a write that is waited for."""
+    """Yields (path, body): large reviews, small but equally expensive ones, and a write that is not a dry run."""
     texts = [f"{i}" + "\n\u00e4" * 500 for i in range(600)]
     yield POOL, review("IPAddressPool", {"addresses": ranges(4096)}, {"addresses": ranges(4095)})
     yield ADVERTISEMENT, review("L2Advertisement", {"nodeSelectors": [{}] * 10000})

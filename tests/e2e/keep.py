@@ -16,7 +16,7 @@ CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.
 
 
 def peers(node):
-    """The nodes that a node asks, as the kernel has them."""
+    """Returns the nftables rules that duplicate packets of unknown flows to other nodes, one per peer."""
     text = node.ns.run(["nft", "list", "chain", "ip6", "metallb-flows", "flood"], check=False).stdout
     return [line for line in text.splitlines() if "dup to" in line]
 
@@ -88,7 +88,7 @@ def backends(client, address, port=80, count=20):
 
 
 def wait_known(lab, address):
-    """The rules follow the Services within a second or so."""
+    """Waits until the VIP is in every node's flow forwarding rules."""
 
     def known():
         sets = [node.ns.run(["nft", "list", "set", "ip", "metallb-flows", "services"], check=False) for node in lab.cluster.nodes]
@@ -114,7 +114,7 @@ def wait_owner(lab, address, other_than=None):
 
 
 def move(lab, address):
-    """To another node, and the node that it was on is free again."""
+    """Moves a VIP by setting the exclude label on its owner. Returns that node; the caller removes the label."""
     node = wait_owner(lab, address)
     set_label(lab, node, "")
     wait_owner(lab, address, other_than=node)

@@ -1,4 +1,4 @@
-"""What the end-to-end tests are written with: installing, and a test's own namespace with its objects."""
+"""Helpers for end-to-end tests: installation, and a per-test namespace with its objects."""
 
 import contextlib
 import ipaddress
@@ -29,7 +29,7 @@ def pod_ready(pod):
 
 
 def program_ready(cluster, component, count):
-    """Whether `count` Pods of the operator (component controller) or of the speaker are Ready, and no other is there."""
+    """Returns whether the component has exactly `count` pods and all of them are Ready."""
     pods = cluster.pods(SYSTEM, app="metallb", component=component)
     return len(pods) == count and all(map(pod_ready, pods))
 
@@ -43,19 +43,19 @@ def wait_installed(cluster, timeout=60):
 
 
 def install(cluster):
-    """config/default by kubectl, as a user would."""
+    """Applies config/default with kubectl and waits until all pods are Ready."""
     cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "config", "default"))
     wait_installed(cluster)
 
 
 def ingress_of(service):
-    """The addresses in a Service's status."""
+    """Returns the load balancer IPs in a Service's status."""
     ingress = ((service or {}).get("status", {}).get("loadBalancer") or {}).get("ingress") or []
     return [item["ip"] for item in ingress if "ip" in item]
 
 
 def set_network(cluster, node, available):
-    """The Node's condition NetworkUnavailable, as its CNI writes it."""
+    """Sets the node's NetworkUnavailable condition, as a CNI plugin would."""
     condition = {"type": "NetworkUnavailable", "status": str(not available), "reason": "Test"}
     body = {"status": {"conditions": [condition]}}
     path = f"/api/v1/nodes/{node.name}/status"
@@ -63,9 +63,10 @@ def set_network(cluster, node, available):
 
 
 def tidy(cluster, lab):
-    """After a test: no faults, all nodes up, no configuration, no Services or workloads of its own.
+    """Clears injected faults, starts stopped nodes, and deletes the configuration and the test's Services and
+    workloads.
 
-    Its namespace stays, empty: to delete one, Kubernetes asks for objects of every kind that there is.
+    The empty namespace remains, because deleting a namespace makes Kubernetes list every resource type.
     """
     if cluster.faults:
         cluster.faults.clear()
@@ -80,14 +81,16 @@ def tidy(cluster, lab):
     for kind in CONFIG_KINDS:
         for obj in _list_if_served(cluster, kind):
             cluster.wait_for(lambda: _delete(cluster, kind, obj["metadata"]["name"]), 10, f"{kind} deleted")
-    cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "the test's Services gone")
+    cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "deletion of the test's Services")
     for made in cluster.nodes:
-        made.forget_clients()  # the next test has the same addresses and ports
+        made.forget_clients()  # the next test reuses the IPs and ports
     wait_installed(cluster)
 
 
 def _delete(cluster, kind, name):
-    """False when a webhook refuses: it may not have seen yet that what uses the object is gone."""
+    """Returns False if the webhook denies the deletion. Its cache may still hold a deleted object that refers to this
+    one.
+    """
     try:
         cluster.api.delete(kind, name, SYSTEM)
     except ApiError as error:
@@ -107,7 +110,7 @@ def _list_if_served(cluster, kind):
 
 
 class Lab:
-    """One test's namespace. Names are the test's own; addresses come from the LAN's range for Services."""
+    """One test's namespace. Default pools use the LAN's range for load balancer IPs."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -118,7 +121,9 @@ class Lab:
     # Configuration.
 
     def custom(self, kind, name, spec, version="v1beta1"):
-        """Creates an object of ours; a server may still call a replica whose node an earlier test took away."""
+        """Creates a metallb.io resource. Retries while the API server calls a webhook replica on a node that an earlier
+        test stopped.
+        """
         obj = {"apiVersion": f"metallb.io/{version}", "kind": kind, "metadata": {"name": name, "namespace": SYSTEM}}
         start = time.monotonic()
         while True:
@@ -130,7 +135,7 @@ class Lab:
             time.sleep(0.1)
 
     def pool(self, name="pool", addresses=None, **spec):
-        """An IPAddressPool; by default with 64 IPv4 and 64 IPv6 addresses of the LAN."""
+        """Creates an IPAddressPool, by default with 64 IPv4 and 64 IPv6 addresses on the LAN."""
         if addresses is None:
             addresses = [self.cluster.plan.pool4(), self.cluster.plan.pool6()]
         return self.custom("IPAddressPool", name, {"addresses": addresses, **spec})
@@ -138,7 +143,7 @@ class Lab:
     def l2(self, name="l2", **spec):
         return self.custom("L2Advertisement", name, spec)
 
-    # Services and what stands behind them.
+    # Services and backends.
 
     def service_object(self, name, port=80, **spec):
         wanted = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": port, "targetPort": 8080}]}
@@ -146,8 +151,8 @@ class Lab:
         return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": {**wanted, **spec}}
 
     def elect_again(self, name):
-        """The Service's addresses go to the best node, which keeps them from then on."""
-        time.sleep(1)  # the annotation counts in seconds
+        """Requests a re-election, which moves the Service's VIPs to the preferred node."""
+        time.sleep(1)  # the timestamp has a resolution of one second
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         note = {"metadata": {"annotations": {"metallb.io/re-elect": now}}}
         self.api.patch("Service", name, note, self.namespace)
@@ -158,7 +163,7 @@ class Lab:
         return self.api.create(obj)
 
     def backend(self, name, replicas=2, wait=True, apart=False):
-        """HTTP servers that a Service of the same name selects; apart: no two of them on one node."""
+        """Creates HTTP servers for the Service of the same name. anti_affinity allows at most one per node."""
         container = {
             "name": "backend",
             "image": "backend",
@@ -192,7 +197,7 @@ class Lab:
         return ingress_of(self.get(name))
 
     def wait_addresses(self, name, count=1, timeout=30):
-        """The Service's addresses, once it has `count` of them."""
+        """Waits until the Service has `count` load balancer IPs, and returns them."""
 
         def found():
             addresses = self.addresses(name)
@@ -201,7 +206,7 @@ class Lab:
         return self.wait(found, timeout, f"{count} address(es) for Service {name}")
 
     def stays_pending(self, name, seconds=1.0):
-        """Whether the Service gets no address for a while."""
+        """Returns whether the Service still has no IP after `seconds`."""
         try:
             self.wait(lambda: self.addresses(name), seconds, name)
         except TimeoutError:
@@ -209,7 +214,7 @@ class Lab:
         return False
 
     def events(self, name, reason=None):
-        """The events about a Service of the test."""
+        """Returns the Events of a Service in the test's namespace."""
         found = self.api.list("Event", self.namespace)
         return [
             event
@@ -220,13 +225,13 @@ class Lab:
     def wait_event(self, name, reason, timeout=10):
         return self.wait(lambda: self.events(name, reason), timeout, f"event {reason} for {name}")[0]
 
-    # Our programs.
+    # Operator and speakers.
 
     def operator_containers(self):
         return self.cluster.containers(SYSTEM, "controller-")
 
     def leader(self):
-        """The running container of the replica that leads."""
+        """Returns the running container of the leading operator replica, or None."""
         for lease in self.api.list("Lease", SYSTEM):
             holder = lease["spec"].get("holderIdentity") or ""
             for item in self.operator_containers():
@@ -235,12 +240,12 @@ class Lab:
         return None
 
     def holder(self):
-        """Who leads, by the Lease; every start of a program has an identity of its own. "" when nobody does."""
+        """Returns the Lease's holderIdentity, which changes with every process start, or "" if there is no leader."""
         lease = self.api.get("Lease", "metallb-controller", SYSTEM)
         return ((lease or {}).get("spec") or {}).get("holderIdentity") or ""
 
     def wait_other_holder(self, old, timeout):
-        """Somebody else's identity, and after how many seconds."""
+        """Waits for a new leader. Returns its identity and the elapsed seconds."""
         began = time.monotonic()
         found = self.cluster.wait_for(
             lambda: (now := self.holder()) not in ("", old) and now, timeout, f"a leader after {old}", interval=0.01
@@ -249,10 +254,10 @@ class Lab:
 
     @contextlib.contextmanager
     def hand_over(self):
-        """SIGTERM to the leader's program at the beginning of the block, which gets the identity that it had.
+        """Sends SIGTERM to the leader and yields its identity.
 
-        At the end its Pod is replaced: its program serves on for some seconds, and starts again later and later;
-        meanwhile there would be nobody to take over from the next leader.
+        The pod is replaced on exit. Otherwise its shutdown delay and restart backoff would leave the next leader
+        without a standby.
         """
         leader, old = self.wait(self.leader, 20, "a leader"), self.holder()
         self.cluster.signal_container(leader, signal.SIGTERM)
@@ -260,17 +265,17 @@ class Lab:
             yield old
         finally:
             self.api.delete("Pod", leader["pod"], SYSTEM)
-            self.wait(lambda: not self.api.get("Pod", leader["pod"], SYSTEM), 30, "the old leader's Pod gone")
+            self.wait(lambda: not self.api.get("Pod", leader["pod"], SYSTEM), 30, "deletion of the old leader's pod")
             wait_installed(self.cluster)
 
     def speaker(self, node):
-        """The running speaker container of a node, by the node's name."""
+        """Returns the running speaker container on the named node, or None."""
         return next(
             (i for i in self.cluster.containers(SYSTEM, "speaker-") if i["node"] == node and i["pid"]), None
         )
 
     def speaker_status(self, node):
-        """What the node's speaker answers on /status."""
+        """Returns the speaker's /status response."""
         return json.loads(node.ns.run(["curl", "-sf", "-m", "5", "http://127.0.0.1:17472/status"]).stdout)
 
     def peer_health(self, node):
@@ -283,7 +288,7 @@ class Lab:
         return [line for line in lines if line["msg"] == "node state changed" and line["to"] in states]
 
     def log_lines(self, pod_prefix):
-        """All log lines of Pods of ours, decoded where they are JSON: [(source, dict or text)]."""
+        """Returns [(source, line)] for all pods with this name prefix. JSON lines are decoded."""
         lines = []
         for source, text in self.cluster.log(SYSTEM, pod_prefix).items():
             for line in text.splitlines():
@@ -293,19 +298,21 @@ class Lab:
                     lines.append((source, line))
         return lines
 
-    # On the wire.
+    # Network probes.
 
     def owner(self, address, client=None):
-        """The node that answers for an address, asked once; None if none or several do."""
+        """Resolves a VIP with ARP or NDP. Returns the node that replies, or None unless exactly one does."""
         client = client or self.cluster.client()
         macs = set(client.ndisc(address) if ":" in address else client.arping(address))
         return self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
 
     def wait_answering(self, address, timeout=45):
-        return self.wait(lambda: self.owner(address), timeout, f"one node answering for {address}")
+        return self.wait(lambda: self.owner(address), timeout, f"one node replying for {address}")
 
     def wait_served(self, address, timeout=30):
-        """By the kube-proxy of each node: a connection that comes before its rules has no way to a Pod for minutes."""
+        """Waits until kube-proxy on every node serves the IP. An earlier connection would leave a stale conntrack entry
+        for minutes.
+        """
         url = f"http://[{address}]/" if ":" in address else f"http://{address}/"
         for node in self.cluster.nodes:
             served = lambda: node.ns.run(["curl", "-gsfm1", url], check=False).returncode == 0  # noqa: B023, E731
@@ -313,7 +320,7 @@ class Lab:
 
 
 def in_range(address, text):
-    """Whether an address lies in "first-last" or in a CIDR."""
+    """Returns whether an IP is in a "first-last" range or a CIDR."""
     address = ipaddress.ip_address(address)
     if "/" in text:
         return address in ipaddress.ip_network(text)

@@ -1,7 +1,7 @@
-"""Stands for MetalLB's speaker where it is to be replaced: Go memberlist (mlpeer) and an ARP responder.
+"""A fake MetalLB speaker for migration tests: Go memberlist (mlpeer) and an ARP responder.
 
-It gossips with MetalLB's key and answers for those of $ADDRESSES that MetalLB's election gives to its node
-among all members. SIGTERM: it leaves and stops, as MetalLB's does.
+It gossips with MetalLB's key and replies for each VIP in $ADDRESSES for which its node wins MetalLB's election. On
+SIGTERM it leaves the memberlist cluster and exits, like the real speaker.
 """
 
 import hashlib

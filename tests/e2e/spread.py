@@ -1,4 +1,4 @@
-"""Connections to one address that are spread over all nodes: what its tests set up and look at."""
+"""Helpers for tests of spreadConnections, which distributes the connections to one VIP over all nodes."""
 
 import select
 import socket
@@ -9,7 +9,9 @@ from tests.e2e.keep import wait_owner
 
 
 def serve_spread(lab, spread=True):
-    """Addresses of both families, TCP and UDP, with a pod on each node and the policy Local."""
+    """Creates a dual-stack TCP and UDP Service with externalTrafficPolicy Local and a pod on each node. Returns its
+    VIPs.
+    """
     lab.pool()
     lab.l2(spreadConnections=spread)
     lab.backend("web", replicas=3, apart=True)
@@ -23,14 +25,14 @@ def serve_spread(lab, spread=True):
 
 
 def rows(node):
-    """How many rows of the kernel's tables go to other nodes."""
+    """Returns the number of hash buckets that point to other nodes."""
     text = node.ns.run(["nft", "list", "table", "netdev", "metallb-spread"], check=False).stdout
     return text.count(": goto node-")
 
 
 def wait_spread(lab):
-    """Each node has tables of both families, in which about two thirds of 512 rows are other nodes'."""
-    lab.wait(lambda: all(600 < rows(node) < 760 for node in lab.cluster.nodes), 20, "rows for all three nodes")
+    """Waits until, on every node and for both families, about two thirds of the 512 buckets point to other nodes."""
+    lab.wait(lambda: all(600 < rows(node) < 760 for node in lab.cluster.nodes), 20, "hash buckets for all three nodes")
 
 
 def pod_nodes(lab):
@@ -38,7 +40,7 @@ def pod_nodes(lab):
 
 
 def udp_backends(client, address, count=30):
-    """Who answers each of the client's sockets, and the addresses that the pods saw. The same pod each time."""
+    """Sends three datagrams on each of `count` sockets. Returns, per socket, the names of the pods that replied."""
     code = """
 import socket, sys
 family = socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET
@@ -57,7 +59,7 @@ for _ in range(int(sys.argv[2])):
 
 
 class Talks:
-    """UDP sockets that stay open; pods() is who answers each of them now."""
+    """Long-lived UDP flows. pods() returns the pod that currently serves each flow."""
 
     def __init__(self, client, address, count=30):
         def connect():
@@ -81,7 +83,7 @@ class Talks:
 
 
 class Downloads(traffic.Worker):
-    """As much as many connections get within some seconds."""
+    """Counts the bytes that parallel downloads receive in a fixed time."""
 
     def __init__(self, client, address, seconds, count=30):
         super().__init__(client.ns)
@@ -96,7 +98,7 @@ class Downloads(traffic.Worker):
             sock.sendall(b"GET /fill HTTP/1.1\r\n\r\n")
             sock.setblocking(False)
         self.ready()
-        time.sleep(1)  # what was in the buffers does not count
+        time.sleep(1)  # warm-up
         begin = time.monotonic()
         while time.monotonic() < begin + self._seconds:
             for sock in select.select(socks, [], [], 0.1)[0]:

@@ -1,4 +1,4 @@
-"""The BFD engine against FRR's bfdd and BIRD: coming up, staying up, noticing what is dead."""
+"""The BFD engine against FRR's bfdd and BIRD: session establishment, stability and failure detection."""
 
 import time
 
@@ -53,20 +53,20 @@ def far(family="4", **changes):
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_comes_up(lab, kind):
-    """Both families over one and over two hops; the pace that both ends agree on; AdminDown at the end."""
+    """Covers single-hop and multihop in both families, interval negotiation, and AdminDown on removal."""
     lab.far()
     if kind == "frr":
         lab.frr("".join(frr_peer(MINE[f]) + frr_far(f) for f in "46"))
     else:
         lab.bird(BIRD_FAST + "".join(bird_peer(f) + bird_peer(f, far=True) for f in "46"))
-    hops = {} if kind == "frr" else {"min_ttl": 63}  # BIRD sends its multihop packets with 64
+    hops = {} if kind == "frr" else {"min_ttl": 63}  # BIRD sends multihop packets with TTL 64
     wanted = [near("4"), near("6"), far("4", **hops), far("6", **hops)]
     ours = [MINE["4"], MINE["6"], FAR_MINE["4"], FAR_MINE["6"]]
     lab.probe.sessions(*wanted)
     for session, mine in zip(wanted, ours):
         lab.probe.wait_state(session["remote"])
         lab.wait_peer(mine)
-    wait_for("pace", lambda: all(p["tx_us"] == 100000 for p in lab.probe.status()["peers"]))
+    wait_for("the negotiated interval", lambda: all(p["tx_us"] == 100000 for p in lab.probe.status()["peers"]))
     assert {p["detection_us"] for p in lab.probe.status()["peers"]} == {300000}
     time.sleep(2)
     assert [p["up"] for p in lab.probe.status()["peers"]] == [1, 1, 1, 1]
@@ -84,7 +84,7 @@ def events(lab, kind):
 
 
 def watched(lab, kind="frr", family="4", **changes):
-    """One fast session with FRR or BIRD, up."""
+    """Brings up one session with FRR or BIRD at 100 ms intervals."""
     if kind == "frr":
         lab.frr(frr_peer(MINE[family]))
     else:
@@ -92,12 +92,12 @@ def watched(lab, kind="frr", family="4", **changes):
     lab.probe.sessions(near(family, **changes))
     lab.probe.wait_state(THEIRS[family])
     lab.wait_peer(MINE[family])
-    wait_for("pace", lambda: lab.probe.status(THEIRS[family])["detection_us"] == 300000)
+    wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS[family])["detection_us"] == 300000)
 
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_dead_peer_and_its_return(lab, kind):
-    """Stopped, its link cut, killed: each time noticed, and back when it is."""
+    """Detects a frozen peer, a link failure and a killed peer, and recovers from the first two."""
     watched(lab, kind)
     name = "bfdd" if kind == "frr" else "bird"
 
@@ -106,7 +106,7 @@ def test_dead_peer_and_its_return(lab, kind):
         down = events(lab, "down")[-1]
         assert down["text"] == "detection time expired" and down["diag"] == EXPIRED
 
-    lab.router.process(name).send_signal(19)  # SIGSTOP: neither a word nor an ICMP error
+    lab.router.process(name).send_signal(19)  # SIGSTOP: no packets and no ICMP errors
     try:
         gone(1)
     finally:
@@ -124,7 +124,7 @@ def test_dead_peer_and_its_return(lab, kind):
 
 @pytest.mark.parametrize("family", ["4", "6"])
 def test_another_interface_cannot_speak_for_the_peer(lab, family):
-    """A Down in the router's name that comes from elsewhere, as from a pod, is dropped."""
+    """A Down packet with the router's source address arrives on another interface, as it would from a pod."""
     watched(lab, family=family)
     say_down = lab.impostor()
     for _ in range(5):
@@ -135,13 +135,13 @@ def test_another_interface_cannot_speak_for_the_peer(lab, family):
 
 
 def test_the_peer_moves_to_another_interface(lab):
-    """Both ends route to each other over another link from now on: the session goes on there."""
+    """The session survives when both ends reroute over another link."""
     lab.here.ip(f"link add x type veth peer name x netns {lab.there.path}", "link set x up")
     lab.there.ip("link set x up")
     lab.frr(frr_peer(MINE["4"], interface=""))
     lab.probe.sessions(near())
     lab.probe.wait_state(THEIRS["4"])
-    wait_for("pace", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == 300000)
+    wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == 300000)
     lab.here.ip(f"route add {THEIRS['4']}/32 dev x src {MINE['4']}")
     lab.there.ip(f"route add {MINE['4']}/32 dev x src {THEIRS['4']}")
     lab.here.ip("link set w down")
@@ -152,7 +152,7 @@ def test_the_peer_moves_to_another_interface(lab):
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_one_way_loss(lab, kind):
-    """The peer hears nothing of us and says so: its word is enough."""
+    """The peer stops receiving our packets and signals Down, which takes the session down."""
     watched(lab, kind)
     heal = lab.drop(lab.there, "udp dport 3784")
     down = lab.probe.wait_event("down", THEIRS["4"])
@@ -160,17 +160,17 @@ def test_one_way_loss(lab, kind):
     heal()
     lab.probe.wait_state(THEIRS["4"])
     lab.wait_peer(MINE["4"])
-    heal = lab.drop(lab.here, "udp dport 3784")  # and the other way: we hear nothing
+    heal = lab.drop(lab.here, "udp dport 3784")  # the opposite direction
     wait_for("down", lambda: len(events(lab, "down")) == 2)
     assert events(lab, "down")[1]["text"] == "detection time expired"
-    # BIRD is soon beyond "down": it hears us, and waits for our answer.
+    # BIRD still receives our packets, so it quickly moves from Down to Init.
     wait_for("the peer not up", lambda: lab.router.bfd_session(MINE["4"]).get("status") != "up")
     heal()
     lab.probe.wait_state(THEIRS["4"])
 
 
 def test_one_packet_in_five_is_lost(lab):
-    """With a multiplier of 10 on both sides ten in a row are lost once in 10 million times."""
+    """With a detect multiplier of 10, the probability of ten consecutive losses is 1e-7."""
     lab.frr(frr_peer(MINE["4"], "detect-multiplier 10"))
     lab.probe.sessions(near(mult=10))
     lab.probe.wait_state(THEIRS["4"])
@@ -186,12 +186,12 @@ def test_one_packet_in_five_is_lost(lab):
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_changed_profile_keeps_the_session(lab, kind):
-    """Slower, faster, another multiplier: agreed by polls, no flap on either side."""
+    """Poll sequences change the intervals and the multiplier without a flap on either side."""
     watched(lab, kind)
     for tx, rx, mult in ((400, 100, 3), (50, 200, 5), (100, 100, 3)):
         lab.probe.sessions(near(tx_ms=tx, rx_ms=rx, mult=mult))
         pace = max(tx, 100) * 1000
-        wait_for("pace", lambda: lab.probe.status(THEIRS["4"])["tx_us"] == pace)
+        wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS["4"])["tx_us"] == pace)
         detection = 3 * max(rx, 100) * 1000
         wait_for("detection", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == detection)
         if kind == "frr":
@@ -205,12 +205,12 @@ def test_changed_profile_keeps_the_session(lab, kind):
         assert lab.router.bfd_session(MINE["4"])["session-down"] == 0
 
 
-@pytest.mark.parametrize("side", ["ours", "theirs"])
+@pytest.mark.parametrize("side", ["local", "remote"])
 def test_passive(lab, side):
-    """The passive end says nothing before the other one speaks."""
-    lab.frr(frr_peer(MINE["4"], *(["passive-mode"] if side == "theirs" else ["shutdown"])))
-    lab.probe.sessions(near(passive=side == "ours"))
-    if side == "ours":
+    """The passive end sends nothing until it receives a packet."""
+    lab.frr(frr_peer(MINE["4"], *(["passive-mode"] if side == "remote" else ["shutdown"])))
+    lab.probe.sessions(near(passive=side == "local"))
+    if side == "local":
         time.sleep(1.5)
         assert lab.probe.status(THEIRS["4"])["sent"] == 0
         lab.router.vtysh("configure terminal", "bfd", f"peer {MINE['4']} interface w", "no shutdown")
@@ -219,7 +219,7 @@ def test_passive(lab, side):
 
 
 def test_admin_down_of_the_peer(lab):
-    """Told apart from a failure; back when it is taken back."""
+    """AdminDown is distinguished from a failure, and the session recovers after `no shutdown`."""
     watched(lab)
     lab.router.vtysh("configure terminal", "bfd", f"peer {MINE['4']} interface w", "shutdown")
     down = lab.probe.wait_event("down", THEIRS["4"])
@@ -229,7 +229,7 @@ def test_admin_down_of_the_peer(lab):
 
 
 def test_garbage_beside_a_session(lab):
-    """What no peer of ours sent is dropped, each for its reason, and the session stays."""
+    """Invalid packets are dropped and counted by reason."""
     watched(lab)
     script = """
 import socket, sys
@@ -254,7 +254,7 @@ for i in range(2000):
 
 
 def test_link_local_and_bound_sockets(lab):
-    """Link-local ends, told apart by the interface; sockets of a device, as those of a VRF are."""
+    """Link-local peers are scoped by interface. Sockets are bound to a device, as they are in a VRF."""
     local = {"here": lab.here.link_local("w"), "there": lab.there.link_local("w")}
     lab.frr(frr_peer(MINE["4"]) + frr_peer(local["here"]))
     lab.probe.sessions(near(vrf="w"), near(vrf="w", remote=local["there"], interface="w"))
@@ -271,7 +271,7 @@ FORWARD = {"4": "net.ipv4.ip_forward", "6": "net.ipv6.conf.all.forwarding"}
 
 @pytest.mark.parametrize("family", "46")
 def test_echo_of_ours(lab, family):
-    """The router's kernel sends our echo packets back; when it no longer does, the session is down for that."""
+    """The router's kernel loops our echo packets back. The session goes down when it stops doing so."""
     lab.there.sysctls({FORWARD[family]: 1})
     watched(lab, family=family, mult=4)
     who = THEIRS[family]
@@ -290,7 +290,7 @@ def test_echo_of_ours(lab, family):
 
 @pytest.mark.parametrize("family", "46")
 def test_echo_never_sent_back(lab, family):
-    """FRR promises, but its kernel does not forward: found out, and no harm done."""
+    """FRR advertises echo support, but its kernel does not forward. The session stays up."""
     watched(lab, family=family)
     who = THEIRS[family]
     lab.probe.sessions(near(family, echo_ms=50))
@@ -300,7 +300,7 @@ def test_echo_never_sent_back(lab, family):
 
 
 def test_echo_of_the_peer(lab):
-    """Our kernel sends FRR's echo packets back; when it does not, FRR says so and we hear it."""
+    """Our kernel loops FRR's echo packets back. When it stops, FRR signals Down with the echo diagnostic."""
     lab.here.sysctls({"net.ipv4.ip_forward": 1})
     lab.frr(frr_peer(MINE["4"], "echo-mode", "echo transmit-interval 50"))
     lab.probe.sessions(near(echo_rx_ms=50))

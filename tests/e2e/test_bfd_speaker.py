@@ -1,4 +1,4 @@
-"""BFD as users have it: a BFDProfile, a BGPPeer that names it, and what the router sees of both."""
+"""BFD configured with a BFDProfile and a BGPPeer, as the router sees it."""
 
 import os
 import subprocess
@@ -23,14 +23,14 @@ from tests.e2e.test_bgp_speaker import (
 )
 
 SOAK = bool(os.environ.get("METALLB_SOAK"))
-# Three in a row are lost after 0.9 s, for which a machine with several clusters may well let a program wait less.
+# The detection time of 0.9 s exceeds the scheduling delays on a machine that runs several clusters.
 PROFILE = {"receiveInterval": 300, "transmitInterval": 300}
 FRR_PROFILE = " profile fast\n  receive-interval 300\n  transmit-interval 300\n !\n"
 
 
 @pytest.fixture
 def router(lab):
-    """FRR with bgpd and bfdd on a machine of the LAN."""
+    """Yields a function that starts FRR with bgpd and bfdd on a LAN host."""
     machine = lab.cluster.client("bfd-router")
     made = []
 
@@ -52,7 +52,7 @@ def router(lab):
 
 
 def watched(lab, router, neighbor=None, **spec):
-    """A Service announced to FRR from all nodes, every session and its BFD up."""
+    """Advertises a Service to FRR from all nodes and waits until BGP and BFD are up. Returns the router and the VIP."""
     frr = router(**(neighbor or {}))
     lab.custom("BFDProfile", "fast", PROFILE)
     peer(lab, frr.machine.ip4, bfdProfile="fast", connectTime="1s", **spec)
@@ -77,13 +77,13 @@ def established(frr, node):
 
 
 def told(lab, event, peer_name="tor"):
-    """Lines of the speakers' logs about that event."""
+    """Returns the speakers' log entries for this event and peer."""
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     return [line for line in lines if line.get("event") == event and line.get("peer") == peer_name]
 
 
 def own_ends(lab):
-    """How many sessions went down for another reason than that the router said so because of BFD."""
+    """Counts BGP sessions that went down for any reason other than a Cease/BFD Down from the router."""
     said = "the peer sent NOTIFICATION Cease/BFD Down"
     return sum(line["error"] != said for line in told(lab, "sessionDown"))
 
@@ -95,14 +95,14 @@ def lose(ns, rule):
 
 
 def test_dead_path_takes_the_routes_at_once(lab, router):
-    """A node whose packets are lost on the way to it: its session and routes go, those of others stay."""
+    """BFD packets to one node are dropped. Only that node loses its session and routes."""
     frr, address = watched(lab, router)
     node, other = lab.cluster.nodes[0], lab.cluster.nodes[1]
     before, others = established(frr, node), established(frr, other)
     heal = lose(node.ns, f"ip saddr {frr.machine.ip4} udp dport 3784")
     try:
-        # Far below the hold time of 90 s. The router may be back, and the path with it, before it is asked.
-        lab.wait(lambda: len(paths(frr, host_prefix(address))) == 2 or established(frr, node) > before, 10, "the path gone")
+        # Far below the hold time of 90 s. The session may be reestablished between two polls.
+        lab.wait(lambda: len(paths(frr, host_prefix(address))) == 2 or established(frr, node) > before, 10, "removal of the path")
         line = lab.wait(lambda: told(lab, "bfdDown"), 5, "the reason in the log")[-1]
         assert line["reason"] == "detection time expired"
         assert "control detection time expired" in line["diagnostic"]
@@ -119,7 +119,7 @@ def test_dead_path_takes_the_routes_at_once(lab, router):
         (bfd,), (bgp,) = status["bfd"], status["bgp"]
         assert bfd["address"] == bgp["address"] == frr.machine.ip4 and bfd["timesDown"] >= 1
         assert bfd["state"] != "up" and bfd["lastDiagnostic"] == line["diagnostic"]
-        # not what the status says last: the router comes back within a second
+        # Check the log and not the status, because the router reconnects within a second.
         assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in told(lab, "sessionDown"))
     finally:
         heal()
@@ -134,7 +134,7 @@ def test_dead_path_takes_the_routes_at_once(lab, router):
 
 
 def test_bird(lab):
-    """The same with BIRD: a path that dies and lives again."""
+    """Path failure and recovery with BIRD."""
     node, machine = lab.cluster.nodes[1], lab.cluster.client("bfd-bird")
     neighbor = {"address": node.plan.ip4, "local": machine.ip4, "asn": MY_ASN, "families": "4", "hold": 90, "bfd": ""}
     bird = Bird(machine.ns, [neighbor], bfd='interface "*" { interval 300 ms; multiplier 3; };')
@@ -159,7 +159,7 @@ def test_bird(lab):
 
 
 def test_unnumbered(lab):
-    """A peer that is only named by the interface: BFD between the link-local addresses, found and lost and found."""
+    """With an unnumbered peer, BFD runs between the link-local addresses, detects a failure and recovers."""
     node, machine = lab.cluster.nodes[2], lab.cluster.client("bfd-unnumbered")
     neighbor = {"address": "", "interface": "eth0", "asn": MY_ASN, "families": "46", "hold": 90, "bfd": "fast"}
     frr = Frr(machine.ns, [neighbor], asn=ASN, bfd=FRR_PROFILE)
@@ -178,7 +178,7 @@ def test_unnumbered(lab):
         try:
             line = lab.wait(lambda: told(lab, "bfdDown", "link"), 5, "the reason in the log")[-1]
             assert line["address"] == theirs
-            # TCP still gets through, so that it begins anew
+            # TCP is not blocked, so the BGP session is reestablished.
             lab.wait(lambda: frr.neighbor("eth0")["connectionsEstablished"] > before, 10, "another session")
         finally:
             heal()
@@ -189,7 +189,7 @@ def test_unnumbered(lab):
 
 
 def test_changes_without_a_flap(lab, router):
-    """Another profile while up and changes of Services: nobody notices. Its removal is no failure to us."""
+    """Profile and Service changes cause no flap. The speaker does not treat removal of the profile as a failure."""
     frr, address = watched(lab, router)
     before, earlier = [established(frr, n) for n in lab.cluster.nodes], len(told(lab, "bfdDown"))
     ends = own_ends(lab)
@@ -208,8 +208,8 @@ def test_changes_without_a_flap(lab, router):
     assert has("session-down", 0)
     assert [established(frr, n) for n in lab.cluster.nodes] == before
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": None}}, SYSTEM)
-    lab.wait(lambda: has("status", "down"), 10, "BFD ended")
-    # FRR takes AdminDown for a failure; we end nothing
+    lab.wait(lambda: has("status", "down"), 10, "BFD down")
+    # FRR treats AdminDown as a failure, but the speakers must not close any session themselves.
     assert len(told(lab, "bfdDown")) == earlier
     assert own_ends(lab) == ends
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": "fast"}}, SYSTEM)
@@ -217,7 +217,7 @@ def test_changes_without_a_flap(lab, router):
 
 
 def test_restart_keeps_the_routes(lab, router):
-    """Graceful restart with BFD: the router knows that our BFD ends with the speaker (C bit 0) and waits."""
+    """Our BFD shares fate with the control plane (C bit 0), so the router keeps the routes during a graceful restart."""
     frr, address = watched(lab, router, {"gr": True, "bfd_restarts": True}, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     (old,) = [pod for pod in speakers(lab.cluster) if pod["spec"].get("nodeName") == node.name]
@@ -240,7 +240,7 @@ def test_restart_keeps_the_routes(lab, router):
 
 
 def test_no_false_alarm_under_load(lab, router):
-    """All cores busy, Services come and go (METALLB_SOAK: 1,000 in 10 minutes): nothing is taken for dead."""
+    """No session goes down under full CPU load and Service churn (METALLB_SOAK: 1,000 Services in 10 minutes)."""
     frr, _ = watched(lab, router)
     count, seconds = (1000, 600) if SOAK else (12, 3)
     downs = [frr.bfd_session(n.plan.ip4)["session-down"] for n in lab.cluster.nodes]

@@ -1,4 +1,4 @@
-"""How a node stops announcing: by the exclude label, and by the mark on the speakers' DaemonSet."""
+"""Draining: the exclude label on a node, and the withdraw annotation on the speaker DaemonSet."""
 
 import json
 import signal
@@ -29,7 +29,7 @@ GSHUT = "graceful-shutdown", "gracefulShutdown", "65535:0"
 
 
 def hops(frr, prefix, shutting_down=False):
-    """The nodes' addresses that the router has the prefix from; or of these, those that warn of their leaving."""
+    """Returns the router's next hops for a prefix. With shutting_down, only those with the GRACEFUL_SHUTDOWN community."""
     found = {}
     for path in paths(frr, prefix):
         communities = (path.get("community") or {}).get("list", [])
@@ -38,7 +38,7 @@ def hops(frr, prefix, shutting_down=False):
 
 
 def announced(lab, router, **spec):  # noqa: F811
-    """Three sessions and one Service's route from each of the nodes: the router, the address, the prefix."""
+    """Advertises one Service from all three nodes. Returns the router, the VIP and the prefix."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s", **spec)
     (address,) = serve(lab, [POOL4], "SingleStack")
@@ -57,20 +57,20 @@ def set_mark(lab, value):
 
 
 def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
-    """GRACEFUL_SHUTDOWN, seconds later the withdrawal; no request fails, the session stays, and back again."""
+    """GRACEFUL_SHUTDOWN precedes the withdrawal by several seconds. No request fails and the session stays up."""
     frr, address, prefix = announced(lab, router)
     leaving, stays = lab.cluster.nodes[0], {node.plan.ip4 for node in lab.cluster.nodes[1:]}
     remote = behind(lab, frr)
-    lab.wait(lambda: leaving.name in statuses(lab), 10, "the status of the node")
+    lab.wait(lambda: leaving.name in statuses(lab), 10, "the node's ServiceBGPStatus")
     try:
         with Load(remote, [(address, 80)], again=True) as load:
             set_label(lab, leaving, "")
             lab.wait(lambda: hops(frr, prefix, True) == {leaving.plan.ip4}, 4, "GRACEFUL_SHUTDOWN")
             began = time.monotonic()
-            assert leaving.name in statuses(lab)  # it is still announced
+            assert leaving.name in statuses(lab)  # the route is still advertised
             lab.wait(lambda: hops(frr, prefix) == stays, 10, "withdrawn")
             assert time.monotonic() - began > 3
-            lab.wait(lambda: leaving.name not in statuses(lab), 10, "no status of the node")
+            lab.wait(lambda: leaving.name not in statuses(lab), 10, "deletion of the node's ServiceBGPStatus")
             time.sleep(0.5)
         assert state(frr, leaving) == ESTABLISHED
         assert frr.neighbor(leaving.plan.ip4)["connectionsDropped"] == 0
@@ -82,7 +82,7 @@ def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
 
 
 def behind(lab, frr):
-    """A client whose way to the Services is the router, which forwards by its BGP routes."""
+    """Returns a client that reaches the VIPs through the router's BGP routes."""
     frr.machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv4.fib_multipath_hash_policy": 1})
     remote = lab.cluster.client("behind-router")
     remote.ns.ip(f"route replace {POOL4} via {frr.machine.ip4}")
@@ -91,7 +91,7 @@ def behind(lab, frr):
 
 @pytest.fixture
 def unmarked(lab):
-    """Without the mark again, whatever came."""
+    """Removes the withdraw annotation after the test."""
     yield lab
     set_mark(lab, None)
     for node in lab.cluster.nodes:
@@ -103,14 +103,14 @@ def ended_by_cease(frr, node):
 
 
 def test_node_shuts_down(lab, router):  # noqa: F811
-    """SIGTERM while the Pod is not deleted: no router waits for this node, though graceful restart is on."""
+    """SIGTERM without pod deletion means node shutdown: routes are withdrawn even with graceful restart enabled."""
     frr, address, prefix = announced(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     remote = behind(lab, frr)
     with Load(remote, [(address, 80)], again=True) as load:
         lab.cluster.signal_container(lab.speaker(node.name), signal.SIGTERM)
         lab.wait(lambda: node.plan.ip4 not in hops(frr, prefix), 3, "withdrawn")
-        # Now: the router names the last reason only, and the speaker is soon back.
+        # Check immediately: the router reports only the last reset reason, and the speaker restarts soon.
         lab.wait(lambda: ended_by_cease(frr, node), 3, "Cease")
         time.sleep(0.5)
     assert load.failed() == []
@@ -119,7 +119,7 @@ def test_node_shuts_down(lab, router):  # noqa: F811
 
 @pytest.mark.parametrize("grace_s", [None, 0], ids=["deleted", "deleted by force"])
 def test_pod_is_replaced(lab, router, grace_s):  # noqa: F811
-    """Another speaker follows: the router keeps the routes until it is there."""
+    """The router keeps the routes until the replacement speaker has connected."""
     frr, _, prefix = announced(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     before = frr.neighbor(node.plan.ip4)["connectionsEstablished"]
@@ -149,7 +149,7 @@ def capture(ns, path):
 
 
 def first_frame(pcap, source, match):
-    """When a speaker first sent such a frame, in seconds."""
+    """Returns the capture time, in seconds, of the first matching frame from `source`."""
     out = subprocess.run(
         ["tshark", "-r", pcap, "-Y", f"ip.src == {source} && {match}", "-T", "fields", "-e", "frame.time_relative"],
         capture_output=True,
@@ -169,7 +169,9 @@ def check_order(lab, pcap):
 
 
 def test_mark_withdraws_everything(unmarked, router, tmp_path):  # noqa: F811
-    """Both protocols: warned, withdrawn, ended; gone with it are the statuses. Without the mark all returns."""
+    """Speakers send GRACEFUL_SHUTDOWN, withdraw and Cease, stop layer 2, and delete their status objects. Removing the
+    annotation restores everything.
+    """
     lab = unmarked
     frr, _, prefix = announced(lab, router, enableGracefulRestart=True)
     lab.pool("lan", [lab.cluster.plan.pool4()], autoAssign=False)
@@ -184,8 +186,8 @@ def test_mark_withdraws_everything(unmarked, router, tmp_path):  # noqa: F811
     try:
         set_mark(lab, "the test wants it")
         lab.wait(lambda: len(hops(frr, prefix, True)) == 3, 4, "GRACEFUL_SHUTDOWN")
-        assert lab.api.list("ServiceBGPStatus", SYSTEM)  # the confirmation waits for the end
-        lab.wait(lambda: not any(lab.api.list(kind, SYSTEM) for kind in kinds), 20, "statuses gone")
+        assert lab.api.list("ServiceBGPStatus", SYSTEM)  # deleted only when the drain is complete
+        lab.wait(lambda: not any(lab.api.list(kind, SYSTEM) for kind in kinds), 20, "deletion of the status objects")
         assert hops(frr, prefix) == set()
         assert not lab.cluster.client().arping(near)
         neighbors = [frr.neighbor(node.plan.ip4) for node in lab.cluster.nodes]

@@ -1,4 +1,4 @@
-"""One bad router never delays another: a good one hears of each new route while a bad one does its worst."""
+"""A misbehaving peer must not delay route updates to a healthy peer."""
 
 import os
 import resource
@@ -15,7 +15,7 @@ from tests.cluster.netns import Netns
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 ROUTES = 1_000_000 if SOAK else 100_000
 FLOOD_S = 20 if SOAK else 2
-PATIENCE_S = 5  # for one route, on a machine that does much else
+PATIENCE_S = 5  # per route, on a loaded machine
 GOOD, BAD = "10.66.0.2", "10.67.0.2"
 OURS = {GOOD: "10.66.0.1", BAD: "10.67.0.1"}
 
@@ -38,7 +38,7 @@ class Lab:
         self.routes = 0
 
     def check_good(self, good, count=5):
-        """New routes reach the good router, and its session has never broken."""
+        """Asserts that new routes reach the good router and that its session has never been reset."""
         for _ in range(count):
             self.routes += 1
             prefix = f"198.18.{self.routes >> 8}.{self.routes & 255}/32"
@@ -75,14 +75,14 @@ def with_bad(lab, **fields):
 
 
 def during(seconds):
-    """Turns of a loop for so long."""
+    """Iterates until `seconds` have passed."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         yield
 
 
 def test_a_million_routes(lab, good):
-    """Counted and dropped: 100,000 (1,000,000 with METALLB_SOAK), and the memory does not grow with them."""
+    """Received routes are counted and discarded without memory growth: 100,000, or 1,000,000 with METALLB_SOAK."""
     routes = wire.table(ROUTES)
 
     def behave(sock, rogue):
@@ -104,7 +104,7 @@ def test_a_million_routes(lab, good):
 
 
 def test_notification_flood(lab, good):
-    """A router that answers every connection with a thousand NOTIFICATIONs is tried again, ever more rarely."""
+    """The engine backs off from a router that answers every connection with 1,000 NOTIFICATIONs."""
     flood = wire.message(wire.NOTIFICATION, b"\x06\x05") * 1000
 
     def behave(sock, rogue):
@@ -118,11 +118,11 @@ def test_notification_flood(lab, good):
         wait_for("attempts", lambda: bad.connections > 1)
         assert bad.connections < 10 + 2 * FLOOD_S
     failures = [e for e in lab.probe.events if e["event"] == "failed" and e["peer"] == "bad"]
-    assert len({e["text"] for e in failures}) == len(failures)  # each reason is told once
+    assert len({e["text"] for e in failures}) == len(failures)  # each reason is reported once
 
 
 def test_notifications_of_one_who_comes_to_us(lab, good):
-    """The same by connections to our port: only some a second are taken, the others refused."""
+    """Inbound connections are rate-limited."""
     lab.bad_ns.ip("route add 10.66.0.0/24 via 10.67.0.1")
 
     def behave(sock, rogue):
@@ -139,7 +139,7 @@ def test_notifications_of_one_who_comes_to_us(lab, good):
 
 
 def test_syn_flood(lab):
-    """SYNs from nowhere on our port; a good router that connects to it comes through."""
+    """A good router can still connect during a SYN flood from spoofed addresses."""
     with_bad(lab)
     with wire.SynFlood(lab.bad_ns, "10.67.0.0/24", OURS[BAD]) as flood:
         wait_for("a flood", lambda: flood.sent > 1000)
@@ -151,7 +151,7 @@ def test_syn_flood(lab):
 
 
 def test_half_open_sessions(lab, good):
-    """Connections that say nothing, or half a message: two are held, the others closed."""
+    """Of many connections that send nothing or a partial OPEN, at most two stay open."""
     with_bad(lab)
 
     def pile():
@@ -173,7 +173,7 @@ def test_half_open_sessions(lab, good):
 
 
 def ended(sock):
-    """Whether the other side has closed it; what it sent before does not count."""
+    """Discards pending data and returns whether the remote end has closed the socket."""
     sock.settimeout(0.05)
     try:
         while sock.recv(4096):
@@ -186,7 +186,6 @@ def ended(sock):
 
 
 def test_a_stranger_is_turned_away(lab, good):
-    """Somebody who is no peer gets nothing but the end."""
     lab.bad_ns.ip("address add 10.67.0.77/24 dev eth0")
     with_bad(lab)
     for _ in range(20):
@@ -200,7 +199,7 @@ def test_a_stranger_is_turned_away(lab, good):
 
 
 def test_wrong_password_at_our_port(lab, good):
-    """The kernel drops what is not signed, or signed otherwise; with the right password it is a session."""
+    """The kernel drops segments with a missing or wrong MD5 signature. The correct password establishes a session."""
     with_bad(lab, password="right")
 
     def connect(password):
@@ -221,7 +220,7 @@ def test_wrong_password_at_our_port(lab, good):
 
 
 def test_a_removed_password_is_forgotten(lab, good):
-    """The kernel drops no unsigned connection of an address that was a peer with a password once."""
+    """After the peer is removed, the kernel no longer drops unsigned segments from its address."""
     with_bad(lab, password="right")
     lab.probe.peers(peer("good", GOOD))
     with lab.bad_ns.call(
@@ -232,7 +231,7 @@ def test_a_removed_password_is_forgotten(lab, good):
 
 
 def test_no_descriptor_left(lab, good):
-    """A connection that cannot be taken costs no CPU while it waits, and is taken once it can be."""
+    """A pending connection causes no busy loop and is accepted once a descriptor is available."""
     with_bad(lab)
     pid = lab.probe.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
@@ -249,7 +248,7 @@ def test_no_descriptor_left(lab, good):
 
 @pytest.mark.parametrize("as4", [True, False])
 def test_octet_by_octet(lab, good, as4):
-    """A router that sends every octet alone, with four-octet AS numbers and without."""
+    """The router sends one octet per segment, with and without four-octet AS numbers."""
     path = struct.pack("!BBI", 2, 1, wire.ASN) if as4 else struct.pack("!BBH", 2, 1, wire.ASN)
     attributes = b"\x40\x01\x01\x00\x40\x02" + bytes([len(path)]) + path + b"\x40\x03\x04" + socket.inet_aton(BAD)
     body = struct.pack("!HH", 0, len(attributes)) + attributes + b"\x20\x14\x00\x00\x01"

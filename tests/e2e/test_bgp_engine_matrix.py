@@ -1,7 +1,7 @@
-"""The BGP engine against FRR, BIRD, GoBGP and ExaBGP, every sort of session at once.
+"""Interoperability of the BGP engine with FRR, BIRD, GoBGP and ExaBGP, for all session types at once.
 
-Each router runs in a namespace of its own with one neighbour for each cell of the matrix; the routes
-must be in it with exactly the attributes sent, as it shows them, and go when they are withdrawn.
+Each router runs in its own network namespace, with one neighbor per cell of the matrix. It must show each route with
+exactly the advertised attributes, and remove the route when it is withdrawn.
 """
 
 import threading
@@ -15,7 +15,7 @@ from tests.bgp.routers import ROUTERS
 
 @pytest.fixture(scope="module")
 def matrices():
-    """All four at work side by side; what fails to start fails in its own tests."""
+    """Starts the four routers in parallel. A router that fails to start fails only its own tests."""
     made = {}
 
     def start(kind):
@@ -61,7 +61,7 @@ def check_next_hop(cell, prefix, hops):
     if cell.family == "unnumbered":
         assert any(hop.startswith("fe80:") for hop in hops), hops
     elif cell.family == "dual" and ":" in prefix and cell.session == "multihop":
-        # any of the addresses on the interface that the session leaves by
+        # any address of the session's egress interface
         assert all(hop.startswith(("fd77:", "fd78:")) for hop in hops), hops
     else:
         over_v6 = cell.over_v6 or ":" in prefix
@@ -70,7 +70,7 @@ def check_next_hop(cell, prefix, hops):
 
 @pytest.mark.parametrize("kind", ROUTERS)
 def test_nothing_was_reset(matrices, kind):
-    """Runs last: every session came up once and stayed."""
+    """Runs last: every session was established exactly once."""
     matrix = matrices[kind]
     wait_for("all up", lambda: all(p["state"] == "Established" for p in matrix.probe.status()["peers"]))
     assert {p["established"] for p in matrix.probe.status()["peers"]} == {1}

@@ -1,4 +1,4 @@
-"""What the BGP engine does when sessions begin and end: restarts, drains, mistakes, dead peers."""
+"""Session lifecycle in the BGP engine: restarts, drains, misconfiguration and dead peers."""
 
 import json
 import subprocess
@@ -15,7 +15,7 @@ EBGP = [("ebgp", "v4", "plain")]
 
 @pytest.fixture
 def lab(request):
-    """A matrix of one cell, its router started; ended by the test's end."""
+    """Yields a function that creates a one-cell matrix and starts its router."""
     made = []
 
     def make(kind="frr", cells=EBGP, start=True, **kwargs):
@@ -38,7 +38,7 @@ def up(matrix, cell, **changes):
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_graceful_restart_keeps_the_routes(lab, kind):
-    """Killed and started anew: the router keeps the route, stale, until End-of-RIB, then as before."""
+    """After the engine is killed and restarted, the router keeps the route as stale until End-of-RIB."""
     matrix, cell = lab(kind)
     up(matrix, cell, graceful_restart=True)
     prefix = cell.prefixes[0]
@@ -49,7 +49,7 @@ def test_graceful_restart_keeps_the_routes(lab, kind):
     matrix.probe = Probe(matrix.here, "--restarted")
     matrix.probe.peers({**cell.peer(), "graceful_restart": True})
     matrix.probe.wait_state(cell.name)
-    # without the routes no End-of-RIB: still there
+    # No End-of-RIB is sent until the routes are set, so the route stays stale.
     time.sleep(1)
     check_kept(matrix, prefix, stale=True)
     matrix.probe.routes(cell.name, *cell.routes())
@@ -58,7 +58,7 @@ def test_graceful_restart_keeps_the_routes(lab, kind):
 
 
 def check_kept(matrix, prefix, stale):
-    """It is there; FRR also shows whether it is stale (BIRD does not)."""
+    """Asserts that the route exists. Only FRR reports whether it is stale."""
     route = matrix.router.route(prefix)
     assert route
     if matrix.kind == "frr":
@@ -100,7 +100,7 @@ def capture(ns, interface, path):
 
 
 def frames(pcap, match):
-    """When the matching frames were seen, in seconds."""
+    """Returns the capture times of the matching frames, in seconds."""
     out = subprocess.run(
         ["tshark", "-r", pcap, "-Y", match, "-T", "fields", "-e", "frame.time_relative"],
         capture_output=True,
@@ -111,7 +111,7 @@ def frames(pcap, match):
 
 
 def test_drain_in_order(lab, tmp_path):
-    """GRACEFUL_SHUTDOWN, then the withdrawal, then Cease: read off the wire."""
+    """A packet capture shows GRACEFUL_SHUTDOWN, then the withdrawal, then Cease."""
     matrix, cell = lab()
     pcap = str(tmp_path / "drain.pcapng")
     tshark = capture(matrix.here, cell.interface, pcap)
@@ -174,7 +174,7 @@ def test_dead_router_is_noticed_by_the_hold_timer(lab):
     matrix, cell = lab()
     up(matrix, cell)
     for process in matrix.router.processes:
-        process.send_signal(19)  # SIGSTOP: TCP lives, BGP does not
+        process.send_signal(19)  # SIGSTOP: TCP stays up, but keepalives stop
     try:
         matrix.probe.wait_event("down", cell.name, "hold timer expired", timeout=20)
     finally:
@@ -184,7 +184,7 @@ def test_dead_router_is_noticed_by_the_hold_timer(lab):
 
 
 def test_passive_and_collision(lab):
-    """Both sides connect at will; one session comes of it, and it stays."""
+    """Both sides initiate connections. Collision resolution leaves one stable session."""
     matrix, cell = lab(start=False, listen=179)
     matrix.router.neighbors[0]["active"] = True
     matrix.router.start()
@@ -201,12 +201,12 @@ def test_advertisement_changes_reset_nothing(lab):
     for i in range(30):
         matrix.probe.routes(cell.name, {"prefix": cell.prefixes[0], "communities": [f"65000:{i}"]})
         matrix.probe.peers({**cell.peer(), "connect": f"{i + 1}s"})
-    wait_for("the last", lambda: (matrix.router.route(cell.prefixes[0]) or {}).get("communities") == {"65000:29"})
+    wait_for("the last update", lambda: (matrix.router.route(cell.prefixes[0]) or {}).get("communities") == {"65000:29"})
     status = matrix.probe.status(cell.name)
     assert status["established"] == 1 and status["updates_sent"] < 20
     matrix.probe.peers({**cell.peer(), "hold": "12s"})
     matrix.probe.wait_event("up", cell.name)
-    wait_for("back", lambda: matrix.probe.status(cell.name)["established"] == 2)
+    wait_for("a new session", lambda: matrix.probe.status(cell.name)["established"] == 2)
     matrix.router.wait_route(cell.prefixes[0])
 
 
@@ -222,7 +222,7 @@ def test_ten_thousand_routes(lab):
 
 @pytest.mark.parametrize("kind, my_asn", [("frr", 64512), ("exabgp", 4200000001)])
 def test_router_without_four_octet_as_numbers(lab, kind, my_asn):
-    """What does not fit is AS_TRANS in its path, and AS4_PATH says what it stands for."""
+    """A four-octet ASN is sent as AS_TRANS in AS_PATH, with the real number in AS4_PATH."""
     matrix, cell = lab(kind, start=False)
     matrix.router.neighbors[0].update(old=True, asn=my_asn if my_asn < 65536 else 23456)
     matrix.router.start()
@@ -234,9 +234,9 @@ def test_router_without_four_octet_as_numbers(lab, kind, my_asn):
 
 @pytest.mark.parametrize("vrf", [pytest.param("blue", marks=requires_link("vrf")), ""])
 def test_session_in_a_vrf(lab, vrf):
-    """Bound to the VRF's device, the session finds its router where the main table leads astray.
+    """A session bound to the VRF device reaches its router although the main table has a wrong route.
 
-    An ordinary interface shows the binding where the kernel has no VRFs.
+    The variant with a plain interface tests the binding on kernels without VRF support.
     """
     matrix, cell = lab()
     if vrf:

@@ -1,7 +1,6 @@
-"""The backends frr-k8s: each speaker says in an FRRConfiguration what its node is to announce.
+"""The frr-k8s backends: each speaker writes its node's advertisements to an FRRConfiguration.
 
-frr-k8s itself is not here. Its CustomResourceDefinition is, with the defaults that it fills in, and FRR
-that is configured from the object in its place.
+frr-k8s itself does not run. The tests install its CRD, including the defaults, and configure FRR from the objects.
 """
 
 import base64
@@ -34,7 +33,7 @@ __all__ = ["router"]  # a fixture
 
 def crd_apply(cluster):
     cluster.kubectl("apply", "-f", pathlib.Path(__file__).with_name("frrconfigurations.yaml"))
-    cluster.wait_for(lambda: is_served(cluster), 20, "the kind served")
+    cluster.wait_for(lambda: is_served(cluster), 20, "the CRD to be served")
 
 
 def is_served(cluster):
@@ -49,7 +48,7 @@ def is_served(cluster):
 
 @pytest.fixture(scope="module")
 def backend(cluster):
-    """Speakers with the backend frr-k8s, at first without its CRD."""
+    """Switches the speakers to the frr-k8s backend without installing its CRD."""
     set_backend(cluster, "frr-k8s")
     yield cluster
     set_backend(cluster, "")
@@ -63,13 +62,13 @@ def served(backend):
 
 
 def specs(lab, namespace=SYSTEM):
-    """{node: spec} of all objects."""
+    """Returns {node: spec} for all FRRConfigurations."""
     found = lab.api.list(KIND, namespace)
     return {item["metadata"]["name"].removeprefix("metallb-"): item["spec"] for item in found}
 
 
 def wait_specs(lab, condition, what, namespace=SYSTEM, timeout=10):
-    """The objects of all nodes once each of them is as wanted."""
+    """Waits until every node has an FRRConfiguration that satisfies the condition. Returns {node: spec}."""
 
     def right():
         found = specs(lab, namespace)
@@ -90,7 +89,7 @@ def prefixes_of(spec):
 
 
 def wanted_spec(node, address, prefixes, neighbor, advertise):
-    """As the server keeps it: with the defaults of the CRD."""
+    """Returns the spec as the API server stores it, with the CRD's defaults."""
     allowed = {"mode": "filtered", "prefixes": prefixes} if prefixes else {"mode": "filtered"}
     whole = {
         "asn": 65000,
@@ -119,34 +118,34 @@ def peer_events(lab, reason):
 
 
 def test_reason_where_frr_k8s_is_missing(backend, lab):
-    """No session: each node says so on the BGPPeer. It goes on by itself when the CRD is there."""
+    """Each node emits an Event on the BGPPeer, and recovers when the CRD is installed."""
     peer(lab, "192.0.2.1")
 
     def told():
         messages = " ".join(e["message"] for e in peer_events(lab, "FRRConfigurationMissing"))
         return all(f'node "{node.name}": no BGP session: ' in messages for node in lab.cluster.nodes)
 
-    lab.wait(told, 20, "an event of each node")
+    lab.wait(told, 20, "an Event from each node")
     text = lab.cluster.kubectl("describe", "bgppeer", "tor", "-n", SYSTEM)
     assert "install frr-k8s, or use the native or frr backend" in text
-    lab.wait(lambda: "install frr-k8s, or set spec.bgpBackend" in degraded(lab), 20, "the MetalLB resource says so")
+    lab.wait(lambda: "install frr-k8s, or set spec.bgpBackend" in degraded(lab), 20, "the Degraded condition")
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     assert any(line["msg"] == "failed to write FRRConfiguration" for line in lines)
     crd_apply(lab.cluster)
-    found = wait_specs(lab, neighbor_of, "an object of each node", timeout=50)
+    found = wait_specs(lab, neighbor_of, "an object for each node", timeout=50)
     for node, spec in found.items():
         assert spec == wanted_spec(node, "192.0.2.1", [], {}, {})
-    lab.wait(lambda: degraded(lab) == "", 20, "the MetalLB resource has nothing to say")
+    lab.wait(lambda: degraded(lab) == "", 20, "the Degraded condition to clear")
 
 
 def degraded(lab):
-    """Why the MetalLB resource is Degraded; "" when it is not."""
+    """Returns the message of the MetalLB resource's Degraded condition, or "" if it is not degraded."""
     conditions = lab.api.get("MetalLB", "metallb", SYSTEM).get("status", {}).get("conditions", [])
     return next((c["message"] for c in conditions if (c["type"], c["status"]) == ("Degraded", "True")), "")
 
 
 def test_object_of_each_node(served, lab):
-    """Every node's object says what that node announces, is healed, and goes with the last peer."""
+    """Each object lists its node's prefixes, is restored after drift, and is deleted with the last peer."""
     peer(lab, "192.0.2.1", dualStackAddressFamily=True, holdTime="90s", connectTime="10s", sourceAddress="192.0.2.9")
     addresses = serve(lab, communities=["65000:77", "large:65000:1:7"], localPref=150)
     prefixes = sorted(map(host_prefix, addresses))
@@ -166,19 +165,19 @@ def test_object_of_each_node(served, lab):
 
     check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the prefixes in each object"))
     settled = versions(lab)
-    # an edit is taken back, what does not concern us stays
+    # Edits to the spec are reverted, and foreign labels are preserved.
     name = f"metallb-{lab.cluster.nodes[0].name}"
     lab.cluster.kubectl(
         *("patch", "frrconfiguration", name, "-n", SYSTEM, "--type=merge", "-p"),
         '{"metadata": {"labels": {"mine": "yes"}}, "spec": {"raw": {"rawConfig": "log stdout"}, "bgp": {"routers": []}}}',
     )
-    check(wait_specs(lab, lambda spec: spec["raw"] == {} and prefixes_of(spec) == [prefixes], "the edit taken back"))
+    check(wait_specs(lab, lambda spec: spec["raw"] == {} and prefixes_of(spec) == [prefixes], "the edit reverted"))
     assert lab.api.get(KIND, name, SYSTEM)["metadata"]["labels"] == {"mine": "yes"}
     lab.api.delete(KIND, name, SYSTEM)
-    check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the object made anew"))
-    # nobody wrote where nothing had changed
+    check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the object recreated"))
+    # Unchanged objects were not rewritten.
     assert {n: v for n, v in versions(lab).items() if n != name} == {n: v for n, v in settled.items() if n != name}
-    # a node that may not announce keeps its session
+    # An excluded node keeps its session.
     last = lab.cluster.nodes[-1].name
     label = "node.kubernetes.io/exclude-from-external-load-balancers"
     lab.cluster.kubectl("label", "node", last, f"{label}=yes")
@@ -199,18 +198,18 @@ def versions(lab):
 
 
 def test_peer_of_one_node(served, lab):
-    """An object only where a session runs."""
+    """Only nodes that have a session get an FRRConfiguration."""
     chosen = lab.cluster.nodes[1].name
     selector = {"matchLabels": {"kubernetes.io/hostname": chosen}}
     peer(lab, "192.0.2.1", nodeSelectors=[selector])
-    lab.wait(lambda: set(specs(lab)) == {chosen}, 10, "an object of one node")
+    lab.wait(lambda: set(specs(lab)) == {chosen}, 10, "an FRRConfiguration for the selected node only")
 
 
 def test_mark_removes_the_objects(served, lab):
-    """The mark of a removal: the objects go, then the statuses say that it is done. Without it all returns."""
+    """The FRRConfigurations are deleted before the status objects. Removing the annotation restores them."""
     peer(lab, "192.0.2.1")
     serve(lab, [POOL4], "SingleStack")
-    lab.wait(lambda: len(statuses(lab)) == 3, 10, "a status of each node")
+    lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
     set_mark(lab, "the test wants it")
     try:
         lab.wait(lambda: not statuses(lab), 10, "no status")
@@ -221,7 +220,7 @@ def test_mark_removes_the_objects(served, lab):
 
 
 def test_frr_makes_routes_of_it(served, lab, router):
-    """FRR on each node, configured from that node's object: the router has what was to be announced."""
+    """FRR runs on each node, configured from that node's object. The router receives the expected routes."""
     tor = router()
     peer(lab, tor.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
     addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"])
@@ -248,30 +247,30 @@ def test_frr_makes_routes_of_it(served, lab, router):
 
 
 def test_external_namespace_and_another_backend(served, lab, router):
-    """An frr-k8s of another namespace; what was written elsewhere goes, and all of it with the backend."""
-    tor = router(families="4", password="open-sesame")  # a speaker that runs sessions itself is ready with them
+    """Changing the frr-k8s namespace moves the objects. Changing the backend deletes them."""
+    tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready
     secret = {"name": "md5", "namespace": SYSTEM}
     data = {"password": base64.b64encode(b"open-sesame").decode()}
     body = {"apiVersion": "v1", "kind": "Secret", "metadata": secret, "type": "kubernetes.io/basic-auth", "data": data}
     lab.api.create(body)
     peer(lab, tor.machine.ip4, passwordSecret={"name": "md5"}, connectTime="1s")
     try:
-        found = wait_specs(lab, neighbor_of, "objects in the own namespace")
+        found = wait_specs(lab, neighbor_of, "objects in the speakers' namespace")
         assert {neighbor_of(spec)["passwordSecret"]["name"] for spec in found.values()} == {"md5"}
         set_external(lab.cluster, OTHER)
-        refused = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "the refusal told")
+        refused = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "an Event for the rejected write")
         assert f'namespaces "{OTHER}" not found' in refused[0]["message"]
         lab.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER}})
         found = wait_specs(lab, neighbor_of, "objects in the other namespace", OTHER, 60)
-        # the Secret cannot be read from there
+        # frr-k8s cannot read the Secret from another namespace, so the password is inlined.
         assert {neighbor_of(spec)["password"] for spec in found.values()} == {"open-sesame"}
         assert all(neighbor_of(spec)["passwordSecret"] == {} for spec in found.values())
-        lab.wait(lambda: specs(lab) == {}, 10, "nothing left in the own namespace")
+        lab.wait(lambda: specs(lab) == {}, 10, "no objects in the speakers' namespace")
         for _, line in lab.log_lines("speaker-"):
             assert "open-sesame" not in str(line)
         set_internal(lab.cluster)
         set_backend(lab.cluster, "")
-        lab.wait(lambda: lab.api.list(KIND) == [], 20, "nothing left of frr-k8s")
+        lab.wait(lambda: lab.api.list(KIND) == [], 20, "deletion of all FRRConfigurations")
     finally:
         set_internal(lab.cluster)
         lab.api.delete("Secret", "md5", SYSTEM)

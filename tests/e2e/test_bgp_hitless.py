@@ -1,8 +1,8 @@
-"""HTTP through a router while everything around it changes: no request fails, no session is reset.
+"""HTTP traffic through a router during configuration changes: no request fails and no session is reset.
 
-But for a few that find no route at all (beyond_routing).
-Other Services come and go (50; 500 with METALLB_SOAK), attributes and prefixes change, a second router is
-added and removed, and at last each speaker is replaced, with graceful restart.
+A few requests that find no route at all are tolerated (see beyond_routing). The changes are Service churn (50 Services;
+500 with METALLB_SOAK), attribute and prefix changes, adding and removing a second router, and a graceful restart of
+each speaker.
 """
 
 import os
@@ -26,12 +26,12 @@ SOAK = bool(os.environ.get("METALLB_SOAK"))
 SERVICES = 500 if SOAK else 50
 CHANGES = 100 if SOAK else 10
 RATE = 200
-# outside the pool's /24 the others are announced, too
+# The pool for Service churn, outside the main pool's /24.
 OTHERS = "203.0.112.0/22"
 
 
 def learned(frr, node):
-    """How many prefixes the router has from a node."""
+    """Returns the number of prefixes that the router has accepted from a node."""
     return frr.neighbor(node.plan.ip4)["addressFamilyInfo"]["ipv4Unicast"]["acceptedPrefixCounter"]
 
 
@@ -57,7 +57,7 @@ def attributes_change(lab, frr, prefix):
         time.sleep(0.1)
     last = f"65000:{CHANGES - 1}"
     lab.wait(lambda: {p.get("community", {}).get("string") for p in paths(frr, prefix)} == {last}, 10, last)
-    # both at once: the communities of the two unite
+    # The communities of two advertisements are merged.
     more = {"ipAddressPools": ["routed"], "communities": ["65000:999"], "localPref": 100 + CHANGES - 1}
     lab.custom("BGPAdvertisement", "more", more)
     both = f"{last} 65000:999"
@@ -67,12 +67,12 @@ def attributes_change(lab, frr, prefix):
 
 
 def aggregate_comes_and_goes(lab, frr, prefix):
-    """From the address to its /24 and back."""
+    """Changes aggregationLength from 32 to 24 and back."""
     wide = f"{prefix.rsplit('.', 1)[0]}.0/24"
     lab.api.patch("BGPAdvertisement", "routed", {"spec": {"aggregationLength": 24}}, SYSTEM)
-    lab.wait(lambda: len(paths(frr, wide)) == 3 and not paths(frr, prefix), 10, "the aggregate alone")
+    lab.wait(lambda: len(paths(frr, wide)) == 3 and not paths(frr, prefix), 10, "only the aggregate")
     lab.api.patch("BGPAdvertisement", "routed", {"spec": {"aggregationLength": 32}}, SYSTEM)
-    lab.wait(lambda: len(paths(frr, prefix)) == 3 and not paths(frr, wide), 10, "the address alone")
+    lab.wait(lambda: len(paths(frr, prefix)) == 3 and not paths(frr, wide), 10, "only the host route")
 
 
 def second_router_comes_and_goes(lab, router, prefix):  # noqa: F811
@@ -80,7 +80,7 @@ def second_router_comes_and_goes(lab, router, prefix):  # noqa: F811
     peer(lab, other.machine.ip4, "second", connectTime="1s")
     lab.wait(lambda: len(paths(other, prefix)) == 3, 20, "three paths at the second router")
     lab.api.delete("BGPPeer", "second", SYSTEM)
-    lab.wait(lambda: not paths(other, prefix), 10, "none after its end")
+    lab.wait(lambda: not paths(other, prefix), 10, "no paths after deletion of the peer")
 
 
 def replace_speakers(lab, frr, prefix):
@@ -93,16 +93,16 @@ def replace_speakers(lab, frr, prefix):
 
 
 def resets(frr):
-    """What the router's log says of neighbours that went down."""
+    """Returns the router's log lines about neighbors that went down."""
     lines = (frr.dir / "bgpd.log").read_text().splitlines()
     return [line for line in lines if "%ADJCHANGE" in line and " Down" in line]
 
 
 def check(load, phase, since):
-    """No request that ended since then failed; returns the time up to which that was looked at."""
+    """Asserts that all requests completed after `since` succeeded. Returns the end of the checked interval."""
     until = time.monotonic()
     seen = [r for r in list(load.requests) if since <= r.at + r.seconds < until]
-    assert len(seen) > 20, f"hardly any traffic: {phase}"
+    assert len(seen) > 20, f"too few requests: {phase}"
     assert beyond_routing(unserved(seen)) == [], phase
     return until
 
@@ -125,10 +125,10 @@ def test_nothing_fails_whatever_changes(lab, router):  # noqa: F811
         replace_speakers(lab, frr, prefix)
         time.sleep(1)
         at = check(load, "restarts", at)
-        # The speakers tell the new prefix before they take the old one back, but the router may take
-        # the old one out of its kernel table some milliseconds before the new one is in.
+        # Speakers advertise the new prefix before they withdraw the old one, but the router may update its kernel table
+        # in the opposite order, a few milliseconds apart.
         aggregate_comes_and_goes(lab, frr, prefix)
         time.sleep(0.5)
-    assert len(resets(frr)) == 3  # which shows that the log would have told
+    assert len(resets(frr)) == 3  # proves that the log records resets
     assert beyond_routing(unserved([r for r in load.requests if r.at + r.seconds >= at])) == []
     assert len(load.requests) > 1000

@@ -1,4 +1,4 @@
-"""Of several BGPPeers one is wrong: the sessions with the others, restarts and rollouts do not notice."""
+"""One invalid or unreachable BGPPeer must not affect other sessions, restarts or rollouts."""
 
 import base64
 import contextlib
@@ -26,7 +26,7 @@ from tests.e2e.test_lifecycle_resource import REGISTRATION, is_rolled
 
 @contextlib.contextmanager
 def no_admission(cluster):
-    """No operator, hence no webhook: what is created is as if an older version had let it in."""
+    """Stops the operator, which unregisters the webhook, so that invalid objects can be created."""
     cluster.kubectl("scale", "deployment/controller", "--replicas=0", "-n", SYSTEM)
     cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="controller"), 30, "no operator")
     cluster.wait_for(lambda: not cluster.get("ValidatingWebhookConfiguration", REGISTRATION), 10, "no webhook")
@@ -38,7 +38,7 @@ def no_admission(cluster):
 
 
 def secret(lab, password):
-    """The Secret `tor`, made or changed."""
+    """Creates or updates the Secret `tor`."""
     data = {"password": base64.b64encode(password.encode()).decode()}
     meta = {"name": "tor", "namespace": SYSTEM}
     if lab.api.get("Secret", "tor", SYSTEM):
@@ -58,7 +58,7 @@ def tor_secret(lab):
 
 
 def summaries(lab):
-    """What each speaker's ConfigurationState says is wrong."""
+    """Returns the errorSummary of each speaker's ConfigurationState."""
     found = lab.api.list("ConfigurationState", SYSTEM)
     return [
         obj.get("status", {}).get("errorSummary") or ""
@@ -68,9 +68,9 @@ def summaries(lab):
 
 
 def wait_told(lab, name, *words):
-    """The status and an event of every node name the peer and what is wrong with it."""
+    """Waits until every node reports the peer's error in an Event and in its ConfigurationState."""
     for node in lab.cluster.nodes:
-        lab.wait(lambda where=node.name: peer_events(lab, name, where, *words), 15, f"{name}: an event of {node.name}")
+        lab.wait(lambda where=node.name: peer_events(lab, name, where, *words), 15, f"{name}: an Event from {node.name}")
 
     def in_all():
         texts = summaries(lab)
@@ -93,16 +93,16 @@ def test_a_bad_peer_ends_only_its_own_session(lab, router, tor_secret):  # noqa:
     (address,) = serve(lab, [POOL4], "SingleStack")
     wait_sessions(lab, good)
     wait_sessions(lab, guarded)
-    lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus of each node")
+    lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
 
-    # an edit of the Secret takes this one session away
+    # An invalid password closes only this session.
     secret(lab, "x" * 81)
     wait_told(lab, "guarded", "spec.passwordSecret", "80 octets")
     for node in lab.cluster.nodes:
         lab.wait(lambda where=node: state(guarded, where) != ESTABLISHED, 10, f"no session with {node.name}")
     lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "one peer left")
 
-    # two more that an older version let in; a restarted speaker has the good session at once
+    # Two more invalid peers bypass admission. A restarted speaker still establishes the valid session.
     with no_admission(lab.cluster):
         peer(lab, "fe80::1", "link-local")
         peer(lab, "192.0.2.1", "two-families", sourceAddress="2001:db8::1")
@@ -112,11 +112,11 @@ def test_a_bad_peer_ends_only_its_own_session(lab, router, tor_secret):  # noqa:
     assert state(good, lab.cluster.nodes[0]) == ESTABLISHED
     assert len(paths(good, host_prefix(address))) == 3
 
-    # the others can be changed meanwhile, and the session comes back with its password
+    # Other peers can still be changed, and fixing the password restores the session.
     peer(lab, "192.0.2.2", "late")
-    lab.wait(lambda: all("late" in item["status"]["peers"] for item in statuses(lab).values()), 10, "a peer is added")
+    lab.wait(lambda: all("late" in item["status"]["peers"] for item in statuses(lab).values()), 10, "the added peer")
     lab.api.delete("BGPPeer", "late", SYSTEM)
-    lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "and goes")
+    lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "removal of the peer")
     secret(lab, "right")
     wait_sessions(lab, guarded)
     assert drops(good, lab) == [1, 0, 0]
@@ -128,7 +128,7 @@ def restart_all(cluster):
 
 @contextlib.contextmanager
 def no_new_sessions(frr):
-    """What is connected stays so; nothing new gets through to the router."""
+    """Blocks new connections to the router. Established sessions are unaffected."""
     table = "table inet shut { chain in { type filter hook input priority 0; tcp dport 179 tcp flags syn drop; }; }"
     frr.machine.ns.run(["nft", "-f", "-"], input=table)
     try:
@@ -138,7 +138,7 @@ def no_new_sessions(frr):
 
 
 def test_a_rollout_stops_for_a_session_that_was_up(lab, router):  # noqa: F811
-    """It does not come back on the first node: the others keep their speakers until it does."""
+    """The session is not reestablished on the first node, so the other speakers are not replaced until it is."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)
@@ -149,13 +149,13 @@ def test_a_rollout_stops_for_a_session_that_was_up(lab, router):  # noqa: F811
         after = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
         assert len(before & after) == 2
         assert sum(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes) == 2
-    lab.wait(lambda: is_rolled(lab.cluster), 60, "the rollout goes on")
+    lab.wait(lambda: is_rolled(lab.cluster), 60, "completion of the rollout")
     assert not before & {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
     wait_sessions(lab, frr)
 
 
 def test_a_rollout_passes_a_session_that_was_down(lab, router):  # noqa: F811
-    """One router is away, another one is there: no speaker waits for the first."""
+    """Speakers do not wait for a router that was already unreachable."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     peer(lab, lab.cluster.client("nobody").ip4, "away", connectTime="1s")

@@ -1,4 +1,4 @@
-"""The whole product as a router on the LAN sees it: sessions of all speakers, routes, traffic, reasons."""
+"""BGP as a router on the LAN sees it: sessions, routes, traffic and error reporting."""
 
 import ipaddress
 import json
@@ -21,12 +21,14 @@ def speakers(cluster):
 
 
 def speakers_on(cluster, node):
-    """The speaker Pods of a node: while one is replaced, none, one or two. A new one has no node at first."""
+    """Returns the node's speaker pods: zero to two during a replacement. New pods have no nodeName until they are
+    scheduled.
+    """
     return [pod for pod in speakers(cluster) if pod["spec"].get("nodeName") == node.name]
 
 
 def replace_speaker(cluster, node):
-    """Deletes it and waits until another is Ready."""
+    """Deletes the node's speaker pod and waits until its replacement is Ready."""
     (old,) = speakers_on(cluster, node)
 
     def replaced():
@@ -43,7 +45,7 @@ def backend_of(pod):
 
 
 def set_backend(cluster, value):
-    """The MetalLB resource's bgpBackend; waits until all speakers run with it."""
+    """Sets spec.bgpBackend of the MetalLB resource and waits until all speakers use it."""
     cluster.api.patch("MetalLB", "metallb", {"spec": {"bgpBackend": value or None}}, SYSTEM)
 
     def everywhere():
@@ -62,7 +64,7 @@ def frr_backend(cluster):
 
 @pytest.fixture
 def router(lab):
-    """FRR on a machine of the LAN; to be started with the speakers as neighbours."""
+    """Yields a function that starts FRR on a LAN host, with all speakers as neighbors."""
     made = []
 
     def start(my_asn=MY_ASN, families="46", asn=ASN, machine="router", **neighbor):
@@ -88,7 +90,7 @@ def peer(lab, address, name="tor", **spec):
 
 
 def serve(lab, pool=(POOL4, POOL6), policy="RequireDualStack", **advertisement):
-    """A Service with a backend on each node, announced so: its addresses, of both families if not told else."""
+    """Creates a pool, a BGPAdvertisement and a Service with three backends. Returns the VIPs, IPv4 first."""
     lab.pool("routed", list(pool))
     lab.custom("BGPAdvertisement", "routed", {"ipAddressPools": ["routed"], **advertisement})
     lab.backend("web", replicas=3)
@@ -109,19 +111,19 @@ def wait_sessions(lab, frr):
 
 
 def paths(frr, prefix):
-    """All paths that FRR has for a prefix."""
+    """Returns FRR's paths for a prefix."""
     family = "ipv6" if ":" in prefix else "ipv4"
     text = frr.vtysh(f"show bgp {family} unicast {prefix} json").strip()
     return json.loads(text).get("paths", []) if text else []
 
 
 def global_hops(found):
-    """Next hops; with an IPv6 one FRR may show the link-local address besides."""
+    """Returns the next hops, without the additional link-local ones that FRR shows for IPv6."""
     return {hop["ip"] for path in found for hop in path["nexthops"] if hop.get("scope") != "link-local"}
 
 
 def kernel_hops(frr, prefix):
-    """The gateways of the route in the router's kernel."""
+    """Returns the route's gateways in the router's kernel."""
     option = "-6" if ":" in prefix else "-4"
     routes = json.loads(frr.machine.run(["ip", "-json", option, "route", "show", prefix]).stdout or "[]")
     hops = [hop for route in routes for hop in route.get("nexthops", [route])]
@@ -134,7 +136,7 @@ def statuses(lab):
 
 
 def check_defaults(lab, frr, address, hold_s, local_pref):
-    """What a router sees of a BGPPeer that leaves all open: the hold time and iBGP's preference."""
+    """Checks the hold time and LOCAL_PREF that result from a BGPPeer without optional fields."""
     wait_sessions(lab, frr)
     prefix = host_prefix(address)
     lab.wait(lambda: len(paths(frr, prefix)) == 3, 10, f"three paths for {prefix}")
@@ -179,7 +181,7 @@ def test_three_speakers_one_router(frr_backend, lab, router):
         lab.wait(lambda: len(kernel_hops(frr, address)) == 3, 10, f"ECMP for {prefix} in the kernel")
         assert frr.machine.curl(address) is not None
     check_forwarding(lab, frr.machine, addresses)
-    lab.wait(lambda: set(statuses(lab)) == nodes, 10, "a ServiceBGPStatus of each node")
+    lab.wait(lambda: set(statuses(lab)) == nodes, 10, "a ServiceBGPStatus for each node")
     for item in statuses(lab).values():
         assert item["status"]["peers"] == ["tor"]
         assert item["metadata"]["name"].startswith("bgp-")
@@ -188,18 +190,18 @@ def test_three_speakers_one_router(frr_backend, lab, router):
     for address in addresses:
         lab.wait(lambda: not paths(frr, host_prefix(address)), 5, f"{address} withdrawn")
     lab.wait(lambda: not statuses(lab), 5, "no ServiceBGPStatus")
-    # an end of the Service is no reason to end a session
+    # Deleting the last Service does not close the sessions.
     assert all(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes)
 
 
 def check_forwarding(lab, machine, addresses):
-    """HTTP from a machine whose way to the Services is the router; to each node some of the flows."""
+    """Sends HTTP requests from a client behind the router."""
     machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1})
     remote = lab.cluster.client("behind-router")
     remote.ns.ip(f"route replace {POOL4} via {machine.ip4}", f"-6 route replace {POOL6} via {machine.ip6}")
     for address in addresses:
-        # The router's kernel table, the service proxies: all have heard of it once there is an answer.
-        lab.wait(lambda where=address: remote.curl(where), 10, f"an answer from {address}")
+        # The first response shows that the router's kernel and kube-proxy have converged.
+        lab.wait(lambda where=address: remote.curl(where), 10, f"a response from {address}")
         answers = [remote.curl(address) for _ in range(10)]
         assert None not in answers
 
@@ -216,7 +218,7 @@ def check_metric(lab, line):
 
 
 def test_internal_peer_sees_the_preference(frr_backend, lab, router):
-    """iBGP: what the advertisement says, and the backend's own default after it says nothing."""
+    """LOCAL_PREF comes from the advertisement, or from the backend's default if the field is unset."""
     frr = router(my_asn=ASN)
     peer(lab, frr.machine.ip4, myASN=ASN, connectTime="1s", dualStackAddressFamily=True)
     addresses = serve(lab, localPref=250)
@@ -230,7 +232,7 @@ def test_internal_peer_sees_the_preference(frr_backend, lab, router):
 
 
 class RouteWatch(threading.Thread):
-    """Looks at a route of the router's kernel again and again; keeps every set of gateways it saw."""
+    """Polls a route in the router's kernel and records each set of gateways."""
 
     def __init__(self, frr, address):
         super().__init__(daemon=True)
@@ -252,7 +254,7 @@ class RouteWatch(threading.Thread):
 
 
 def test_restart_of_a_speaker_keeps_its_routes(frr_backend, lab, router):
-    """Graceful restart: the router goes on forwarding to the node while its speaker is replaced."""
+    """With graceful restart, the router keeps forwarding to the node while its speaker is replaced."""
     frr = router()
     peer(lab, frr.machine.ip4, dualStackAddressFamily=True, connectTime="1s", enableGracefulRestart=True)
     address = serve(lab)[0]
@@ -271,7 +273,7 @@ def test_restart_of_a_speaker_keeps_its_routes(frr_backend, lab, router):
 
 
 def test_wrong_as_is_told_with_both_numbers(frr_backend, lab, router):
-    """In the speaker's log and as an event on the BGPPeer; right once the peer is right."""
+    """The mismatch appears in the log and in an Event on the BGPPeer. Fixing the peer brings the sessions up."""
     frr = router(my_asn=MY_ASN)
     peer(lab, frr.machine.ip4, peerASN=64999, connectTime="1s")
 
@@ -297,14 +299,14 @@ def test_wrong_as_is_told_with_both_numbers(frr_backend, lab, router):
 
 
 def peer_events(lab, name, *words):
-    """Messages of events on a BGPPeer that have all these words."""
+    """Returns the messages of a BGPPeer's Events that contain all of these words."""
     events = [e for e in lab.api.list("Event", SYSTEM) if e["involvedObject"].get("kind") == "BGPPeer"]
     mine = [e["message"] for e in events if e["involvedObject"]["name"] == name]
     return [message for message in mine if all(word in message for word in words)]
 
 
 def test_a_peer_that_is_not_up_says_why(lab, router):
-    """Each node tells by an event: refused, no route, a wrong password."""
+    """Each node emits an Event for a refused connection, a missing route and a wrong password."""
     frr = router(families="4", password="right", machine="guarded")
     nobody = lab.cluster.client("nobody")
     peer(lab, nobody.ip4, "refused", connectTime="1s")
@@ -318,7 +320,7 @@ def test_a_peer_that_is_not_up_says_why(lab, router):
 
 
 def test_raw_frr_configuration_is_refused(lab, router):
-    """The ConfigMap bgpextras is told to have no effect, on each BGPPeer; the sessions go on."""
+    """An Event on each BGPPeer reports that the bgpextras ConfigMap has no effect. Sessions stay up."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)
@@ -326,7 +328,7 @@ def test_raw_frr_configuration_is_refused(lab, router):
     lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"extras": "router bgp 1"}})
     try:
         for node in lab.cluster.nodes:
-            lab.wait(lambda: peer_events(lab, "tor", node.name, "bgpextras"), 10, f"refused on {node.name}")
+            lab.wait(lambda: peer_events(lab, "tor", node.name, "bgpextras"), 10, f"an Event from {node.name}")
         assert all(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes)
         assert all(frr.neighbor(node.plan.ip4)["connectionsDropped"] == 0 for node in lab.cluster.nodes)
     finally:

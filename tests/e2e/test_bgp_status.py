@@ -1,4 +1,4 @@
-"""The state of BGP sessions where people look: kubectl get bgpsessions, kubectl get bgppeers."""
+"""BGP session state in `kubectl get bgpsessions` and `kubectl get bgppeers`."""
 
 import time
 
@@ -8,13 +8,13 @@ from tests.e2e.test_bgp_speaker import peer, router, wait_sessions  # noqa: F401
 
 
 def get(lab, kind):
-    """What kubectl prints, as lists of words without the header line, by the first of them."""
+    """Returns the rows of `kubectl get`, split into columns."""
     text = lab.cluster.kubectl("-n", SYSTEM, "get", kind)
     return [line.split() for line in text.splitlines()[1:]]
 
 
 def sessions(lab):
-    """The status of each node's session."""
+    """Returns the BGPSession status by node name."""
     return {item["status"]["node"]: item["status"] for item in lab.api.list("BGPSession", SYSTEM)}
 
 
@@ -59,7 +59,7 @@ def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
         assert node in {made.name for made in lab.cluster.nodes} and since.endswith("s"), lines
 
     before = {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in lab.api.list("BGPSession", SYSTEM)}
-    time.sleep(5)  # what does not change is not written
+    time.sleep(5)  # unchanged objects must not be rewritten
     after = {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in lab.api.list("BGPSession", SYSTEM)}
     assert before == after
 
@@ -71,7 +71,7 @@ def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
 
 
 def test_a_replaced_speaker_reports_anew(lab, router):  # noqa: F811
-    """The objects go with the pod that wrote them, and the next one's take their place."""
+    """BGPSessions are owned by the speaker pod, so a new pod replaces them."""
     frr = router()
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_state(lab, "Established", timeout=40)

@@ -1,4 +1,6 @@
-"""linkBandwidth: a router shares the traffic of a Service with policy Local out by its pods."""
+"""linkBandwidth: the router weights the ECMP paths of a Service with externalTrafficPolicy Local by ready pods per
+node.
+"""
 
 import json
 import re
@@ -15,7 +17,7 @@ from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
 
 
 def more_pods(lab, node, names):
-    """Pods like those of the Deployment, on that node."""
+    """Creates additional backend pods on a node."""
     template = lab.api.get("Deployment", "web", lab.namespace)["spec"]["template"]
     spec = {key: value for key, value in template["spec"].items() if key != "affinity"}
     for name in names:
@@ -28,7 +30,7 @@ def more_pods(lab, node, names):
 
 
 def bandwidths(frr, prefix):
-    """What the router was told, in Mbit/s, by the node's address."""
+    """Returns the advertised link bandwidth in Mbit/s, by next hop."""
     found = {}
     for path in paths(frr, prefix):
         text = path.get("extendedCommunity", {}).get("string", "")
@@ -38,7 +40,7 @@ def bandwidths(frr, prefix):
 
 
 def weights(frr, address):
-    """Of the route's next hops in the router's kernel."""
+    """Returns the next hop weights in the router's kernel."""
     routes = json.loads(frr.machine.run(["ip", "-json", "-4", "route", "show", address]).stdout or "[]")
     return {hop["gateway"]: hop["weight"] for route in routes for hop in route.get("nexthops", [])}
 
@@ -60,9 +62,9 @@ def test_by_pods(lab, router):  # noqa: F811
     lab.wait(lambda: bandwidths(frr, prefix) == wanted, 15, "three pods on the first node")
 
     def by_pods():
-        """The kernel has them a moment after the router's BGP."""
+        """The kernel route is updated shortly after the BGP table."""
         first, second, third = (weights(frr, address).get(node, 0) for node in nodes)
         return second and second == third and 2.8 < first / second < 3.2
 
     lab.wait(by_pods, 5, "three times the traffic for the first node")
-    print(f"told {bandwidths(frr, prefix)} Mbit/s, weights in the kernel {weights(frr, address)}")
+    print(f"advertised {bandwidths(frr, prefix)} Mbit/s, weights in the kernel {weights(frr, address)}")

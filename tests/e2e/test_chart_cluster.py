@@ -19,7 +19,7 @@ from tests.helm import chart, metallb
 pytestmark = [pytest.mark.full, chart.requires_helm()]
 
 SERVICES = 50
-ARP_GAP_S = 3  # clients keep what they know for longer
+ARP_GAP_S = 3  # shorter than the clients' ARP cache lifetime
 OTHER_VALUES = {
     "controller": {"replicas": 1, "logLevel": "debug"},
     "networkpolicies": {"enabled": False},
@@ -45,7 +45,7 @@ def cluster(bare):  # noqa: F811
 
 
 def documented(section):
-    """The indented lines below a heading of docs/helm.md."""
+    """Returns the commands in a section of docs/helm.md."""
     text = (ROOT / "docs/helm.md").read_text()
     part = re.search(rf"^## {section}\n(.*?)(?=^## |\Z)", text, re.MULTILINE | re.DOTALL)
     assert part, section
@@ -53,7 +53,7 @@ def documented(section):
 
 
 def typed(cluster, line):
-    """Runs a line in a shell, in the checkout, as the administrator."""
+    """Runs a shell command in the repository root as cluster administrator."""
     path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
     done = subprocess.run(
         line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
@@ -63,7 +63,7 @@ def typed(cluster, line):
 
 
 def speakers(cluster):
-    """{node: image} of the speakers that are Ready, whoever made them."""
+    """Returns {node: image} for all Ready speakers, including MetalLB's."""
     pods = cluster.pods(SYSTEM, **{"component": "speaker"}) or cluster.pods(SYSTEM, **{"app.kubernetes.io/component": "speaker"})
     return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
 
@@ -86,13 +86,13 @@ def conversion_namespace(cluster):
 
 
 def serve(cluster):
-    """A pool and a Service, if there are none yet; the Service's address, through which it answers."""
+    """Creates a pool and a Service if they do not exist. Returns the Service's IPs once it responds."""
     if not cluster.get("IPAddressPool", "pool", SYSTEM):
         custom(cluster, "IPAddressPool", "pool", {"addresses": [cluster.plan.pool4(32, 16)]})
         custom(cluster, "L2Advertisement", "pool", {})
         service(cluster, "web")
     found = cluster.wait_for(lambda: addresses(cluster, "web"), 20, "an address")
-    cluster.wait_for(lambda: cluster.client().curl(found[0], timeout=1), 20, "an answer")
+    cluster.wait_for(lambda: cluster.client().curl(found[0], timeout=1), 20, "an HTTP response")
     return found
 
 
@@ -185,14 +185,16 @@ def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
 
 
 def versions(cluster):
-    """What an installation of ours must not touch: the same uid, and for the key the same data."""
+    """Returns the UIDs and contents of the objects that a migration must preserve."""
     secret = cluster.get("Secret", "metallb-memberlist", SYSTEM)
     pool = cluster.get("IPAddressPool", "old", SYSTEM)
     return secret["metadata"]["uid"], secret["data"], pool["metadata"]["uid"], pool["spec"]
 
 
 def install_metallb(cluster, directory, held, helm):
-    """MetalLB by its chart, with a pool, Services that hold addresses, and the gossip Secret that its controller makes."""
+    """Installs MetalLB's chart, a pool, Services with assigned IPs, and the memberlist Secret that its controller would
+    create.
+    """
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     peers = [str(plan.ip4) for plan in cluster.node_plans]
     source = metallb.write(directory / "metallb", SYSTEM, peers, held)
@@ -201,7 +203,7 @@ def install_metallb(cluster, directory, held, helm):
     ref = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "metallb-controller", "uid": owner}
     meta = {"name": "metallb-memberlist", "namespace": SYSTEM, "ownerReferences": [ref]}
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "a key"}})
-    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the kinds served", 0.5)
+    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served", 0.5)
     custom(cluster, "IPAddressPool", "old", {"addresses": [f"{held[0]}-{held[-1]}"]})
     custom(cluster, "L2Advertisement", "old", {})
     workload(cluster, "old")
@@ -216,7 +218,7 @@ def all_metallbs(cluster):
 
 
 def refuse(cluster, before):
-    """What would lose speakers, resources or addresses is not begun; the message names the way."""
+    """Commands that would lose speakers, resources or IPs fail before changing anything, and the error gives the fix."""
     *_, upgrade = documented("Migrate from MetalLB's chart")
     for line, words in (
         (upgrade, "delete daemonset metallb-speaker --cascade=orphan"),
@@ -229,7 +231,7 @@ def refuse(cluster, before):
 
 
 def keep_frr_configurations(cluster, upgrade):
-    """The upgrade is refused while it would delete one, until the command is typed that it names."""
+    """An upgrade that would delete an FRRConfiguration fails until the command in its error message has been run."""
     meta = {"name": "mine", "namespace": SYSTEM}
     cluster.apply({"apiVersion": "frrk8s.metallb.io/v1beta1", "kind": "FRRConfiguration", "metadata": meta})
     told = typed(cluster, f"{upgrade} 2>&1 || true")
@@ -244,7 +246,7 @@ def test_from_metallbs_chart_and_back(cluster, tmp_path, helm):
     held = held_addresses(cluster, SERVICES)
     install_metallb(cluster, tmp_path, held, helm)
     before, client = versions(cluster), cluster.client()
-    cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in held), 60, "answers through all addresses")
+    cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in held), 60, "responses from all VIPs")
     targets = [(address, 80) for address in held]
     with traffic.ArpProbe(client, held[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, again=True) as load:
         refuse(cluster, before)
@@ -259,5 +261,5 @@ def test_from_metallbs_chart_and_back(cluster, tmp_path, helm):
             assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in held]
             assert not load.failed(), (section, load.failed()[:5])
     gaps = [probe.longest_gap(address) for address in held[:4]]
-    print(f"{len(load.requests)} requests, none failed, {load.resets} sent again; longest time without an answer by ARP: {max(gaps):.2f} s")
+    print(f"{len(load.requests)} requests, none failed, {load.resets} retried; longest gap in ARP replies: {max(gaps):.2f} s")
     assert max(gaps) < ARP_GAP_S

@@ -1,6 +1,6 @@
-"""Open connections live on while their address moves from node to node: spec.dataPlane.keepConnections.
+"""spec.dataPlane.keepConnections: open connections survive when their VIP moves to another node.
 
-And connections to one address are spread over all nodes, which needs it: spreadConnections of the L2Advertisement.
+Also covers spreadConnections of the L2Advertisement, which depends on it.
 """
 
 import collections
@@ -29,9 +29,9 @@ HANGS_S = 6
 RESETS = "ConnectionResetError", "BrokenPipeError"
 
 
-@pytest.fixture(name="kept", scope="module")
+@pytest.fixture(name="keep_connections", scope="module")
 def _kept(cluster):
-    """No table is there before, and none afterwards."""
+    """Enables keepConnections, and checks that no nftables table exists before or afterward."""
     assert [tables(node) for node in cluster.nodes] == [[]] * len(cluster.nodes)
     set_keeping(cluster, True)
     wait_rules(cluster)
@@ -42,7 +42,7 @@ def _kept(cluster):
 
 
 def serve_layer2(lab):
-    """An address of each family, with a pod on each node."""
+    """Creates a dual-stack Service with a pod on each node. Returns its VIPs."""
     lab.pool()
     lab.l2()
     lab.backend("web", replicas=3, apart=True)
@@ -67,7 +67,7 @@ def check(what, open_ones):
 
 
 def withdraw_route(lab, router, until_ready):  # noqa: F811
-    """Connections through a router over three nodes, while the route of one is withdrawn and comes back."""
+    """Holds connections open through a three-way ECMP route while one node withdraws and readvertises its path."""
     frr, address, prefix = announced(lab, router)
     leaving = lab.cluster.nodes[0]
     remote = behind(lab, frr)
@@ -85,31 +85,31 @@ def withdraw_route(lab, router, until_ready):  # noqa: F811
 
 
 def test_without_keeping(lab):
-    """What there is to keep: without the field a move ends connections. Before all tests with it."""
+    """The baseline. Must run before all tests that enable keepConnections."""
     address = serve_layer2(lab)[0]
     with streams(lab.cluster.client(), [address]) as open_ones:
         node = move(lab, address)
         open_ones.verify()
         set_label(lab, node, None)
-    print(f"1 move without keeping: {len(open_ones.broken)} of {CONNECTIONS} connections broken")
+    print(f"1 move without keepConnections: {len(open_ones.broken)} of {CONNECTIONS} connections broken")
     assert len(open_ones.broken) > CONNECTIONS / 2
 
 
 @pytest.mark.full
 def test_spread_without_keeping(lab):
-    """The field has no effect then, and a condition says so."""
+    """Without keepConnections the field has no effect, and a condition reports that."""
     lab.l2(spreadConnections=True)
     told = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
     print(told["message"])
     assert "spec.dataPlane.keepConnections of the MetalLB resource is not set" in told["message"]
     lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
-    lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition gone")
+    lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
 
 
 @pytest.mark.full
 def test_route_withdrawn_without_keeping(lab, router):  # noqa: F811
     open_ones = withdraw_route(lab, router, lambda address: None)
-    print(f"one of three BGP routes withdrawn and back, without keeping: {len(open_ones.broken)} of {CONNECTIONS} broken")
+    print(f"one of three BGP routes withdrawn and back, without keepConnections: {len(open_ones.broken)} of {CONNECTIONS} broken")
     assert open_ones.broken
 
 
@@ -119,14 +119,14 @@ def bulk_streams(client, addresses):
 
 
 def test_moves(lab, addresses):
-    """By the exclude label, set and removed."""
+    """The VIP is moved by setting and removing the exclude label."""
     before = sum(counters(node)["forwarded"] for node in lab.cluster.nodes)
     client = lab.cluster.client()
     with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
         for _ in range(MOVES):
             node = move(lab, addresses[0])
             time.sleep(0.3)
-            set_label(lab, node, None)  # it may come back, which is one more
+            set_label(lab, node, None)  # may cause an additional move
             time.sleep(0.3)
     assert sum(counters(node)["forwarded"] for node in lab.cluster.nodes) > before
     check(f"{MOVES} moves", open_ones)
@@ -161,7 +161,7 @@ def test_urgent_data(lab, kept, spread):
 
 @pytest.mark.full
 def test_speakers_replaced_afterwards(lab, addresses):
-    """The rules go on while no speaker is there, and the next one takes them over."""
+    """The rules keep working without a speaker, and the next speaker adopts them."""
     with streams(lab.cluster.client(), addresses) as open_ones:
         node = move(lab, addresses[0])
         for other in lab.cluster.nodes:
@@ -177,7 +177,7 @@ def test_speakers_replaced_afterwards(lab, addresses):
 
 
 class Talkers(traffic.Worker):
-    """Connections on which the client sends; how long each did so in vain after `began`, and how it ended."""
+    """Opens connections and sends on each once `start_time` is set. Records when and how each one fails."""
 
     def __init__(self, client, address, count=20):
         super().__init__(client.ns)
@@ -204,19 +204,19 @@ class Talkers(traffic.Worker):
 
 
 def test_known_to_no_node(lab, addresses):
-    """Each node forgets all connections: the client is told, and does not hang."""
+    """After conntrack is flushed on all nodes, clients get a reset instead of hanging."""
     for address in addresses:
         with Talkers(lab.cluster.client(), address) as talkers:
             for node in lab.cluster.nodes:
                 node.forget_connections()
             talkers.began = time.monotonic()
-        print(f"{address}, known to no node: reset after {max(after for after, _ in talkers.ends):.2f} s at most")
+        print(f"{address}, unknown flow: reset after {max(after for after, _ in talkers.ends):.2f} s at most")
         assert {end for _, end in talkers.ends} <= set(RESETS), talkers.ends
 
 
 @pytest.mark.full
 def test_route_withdrawn(lab, router, kept):  # noqa: F811
-    """The router spreads connections over three nodes, and anew over the two that are left."""
+    """The router rehashes the flows from three next hops to the remaining two."""
     open_ones = withdraw_route(lab, router, lambda address: wait_known(lab, address))
     check("one of three BGP routes withdrawn and back", open_ones)
 
@@ -225,13 +225,13 @@ TUNNEL = "metallb-vxlan"
 
 
 def tunnels(cluster):
-    """The nodes that have a device for copies to nodes behind a router."""
+    """Returns the nodes that have the VXLAN interface for forwarding flows across subnets."""
     return [node for node in cluster.nodes if node.ns.run(["ip", "link", "show", TUNNEL], check=False).returncode == 0]
 
 
 @pytest.fixture(name="racks")
 def _racks(cluster, kept):
-    """Each node in a subnet of its own, with a router between them, and strict about where packets come from."""
+    """Puts each node in its own subnet behind a router, with strict reverse path filtering."""
     gateway = cluster.client("gateway")
     gateway.ns.sysctls({f"net.ipv{key}": 1 for key in ("4.ip_forward", "6.conf.all.forwarding")})
     gateway.ns.sysctls({f"net.ipv4.conf.{key}.send_redirects": 0 for key in ("all", "eth0")})
@@ -253,7 +253,7 @@ def _racks(cluster, kept):
 
 @pytest.mark.full
 def test_nodes_behind_a_router(lab, racks):
-    """The same where no node reaches another without a router: in layer 2, by BGP, and with packets of full size."""
+    """Connections survive a layer 2 move between nodes in different subnets, also with full-size packets."""
     addresses = serve_layer2(lab)
     wait_known(lab, addresses[0])
     client = lab.cluster.client()
@@ -281,7 +281,7 @@ def ip_packet(source, target, protocol, data):
 
 
 def packet(address, port, mark=0):
-    """From the middle of a connection that never was."""
+    """Returns a TCP ACK that belongs to no connection."""
     source = f"10.99.{port >> 8}.{port & 255}"
     tcp = struct.pack(">HHIIBBHHH", 1024 + port, 80, 1, 1, 5 << 4, 0x10, 1000, 0, mark)
     ends = socket.inet_aton(source) + socket.inet_aton(address)
@@ -302,7 +302,7 @@ def checksum(data):
 
 @pytest.mark.full
 def test_flood(lab, addresses):
-    """Forged packets from the middle of no connection: copies are few, and nobody else notices."""
+    """Forged mid-stream packets are duplicated at a limited rate and do not affect other traffic."""
     address = next(found for found in addresses if ":" not in found)
     back = move(lab, address)
     node, client = wait_owner(lab, address), lab.cluster.client("attacker")
@@ -339,7 +339,7 @@ def totals(lab):
 
 
 def asked_about(lab):
-    """The clients of the connections that nodes have asked each other about in the last seconds."""
+    """Returns the client IPs of the flows that nodes have recently queried their peers about."""
     found = set()
     for node in lab.cluster.nodes:
         listed = json.loads(node.ns.run(["nft", "-j", "list", "set", "ip", "metallb-flows", "flooded"]).stdout)["nftables"]
@@ -349,7 +349,7 @@ def asked_about(lab):
 
 
 def test_strangers_send_copies(lab, addresses):
-    """A pod, a client, and one with a node's hardware address: nothing is copied twice, and nothing goes round."""
+    """Marked packets from a pod, a client or a spoofed node MAC address are duplicated at most once."""
     address = next(found for found in addresses if ":" not in found)
     client, node = lab.cluster.client(), wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
@@ -364,8 +364,8 @@ def test_strangers_send_copies(lab, addresses):
     subprocess.run(command, input="\n".join(item.hex() for item in data), text=True, check=True)
     time.sleep(1)
     seen = {name: total - before[name] for name, total in totals(lab).items()}
-    print(f"60 copies from a client and 60 from a pod: {seen}")
-    assert 60 <= seen["flooded"] <= 120, "as any other packet from the middle of nothing"
+    print(f"60 marked packets from a client and 60 from a pod: {seen}")
+    assert 60 <= seen["flooded"] <= 120, "expected the same handling as for unmarked packets of unknown flows"
     assert seen["unknown"] <= 2 * seen["flooded"] and seen["accepted"] == seen["forwarded"] == 0
 
     before = totals(lab)
@@ -375,22 +375,22 @@ def test_strangers_send_copies(lab, addresses):
     time.sleep(1)
     seen = {name: total - before[name] for name, total in totals(lab).items()}
     asked = asked_about(lab)
-    print(f"{sent} copies or more in the name of a node: {seen}, nodes asked about {asked}")
-    # Nodes may have asked about others: connections of an earlier test, whose clients still send.
-    assert not asked & {f"10.99.0.{port}" for port in range(60, 120)}, "dropped, and nothing else"
+    print(f"{sent} or more marked packets from a spoofed node MAC: {seen}, nodes asked about {asked}")
+    # The set may also contain flows of an earlier test whose clients are still sending.
+    assert not asked & {f"10.99.0.{port}" for port in range(60, 120)}, "spoofed packets caused queries"
     del seen["flooded"]
-    assert seen.pop("unknown") > 0 and not any(seen.values()), "dropped, and nothing else"
+    assert seen.pop("unknown") > 0 and not any(seen.values()), "spoofed packets must only be dropped"
 
 
 def echo_replies(client):
-    """How many the client's kernel has seen."""
+    """Returns the number of ICMP echo replies that the client has received."""
     names, values = (line.split() for line in client.run(["cat", "/proc/net/snmp"]).stdout.splitlines() if line.startswith("Icmp:"))
     return int(values[names.index("InEchoReps")])
 
 
 @pytest.mark.full
 def test_strangers_in_the_tunnel(lab, racks):
-    """A client or a false node sends VXLAN packets: what is in them comes to nothing."""
+    """The packets come from a client, with its own source IP or with a node's."""
     client, (node, other, _) = lab.cluster.client(), lab.cluster.nodes
     echo = struct.pack(">BBHHH", 8, 0, checksum(struct.pack(">BBHHH", 8, 0, 0, 7, 7)), 7, 7)
     inner = own_mac(node, TUNNEL) + own_mac(other, TUNNEL) + b"\x08\x00" + ip_packet(client.ip4, node.plan.ip4, 1, echo)
@@ -408,7 +408,7 @@ def test_strangers_in_the_tunnel(lab, racks):
     node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "prerouting", "accept"])
     assert answers(client.ip4) == 0, "only nodes reach the tunnel's socket"
     node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "input", "accept"])
-    assert answers(client.ip4) == 1, "without the rules they are answered"
+    assert answers(client.ip4) == 1, "expected a reply with the rules bypassed"
     node.ns.run(["nft", "delete", "table", "ip", "metallb-flows"])
     wait_rules(lab.cluster)
 
@@ -436,7 +436,7 @@ def test_service_on_the_tunnel_port(lab, racks):
 
 @pytest.mark.full
 def test_tunnel_port_taken(lab, racks):
-    """Something else has the port: the node takes no part, says why, and begins once it can."""
+    """The node disables flow forwarding, reports the cause, and recovers when the port is free."""
     node = lab.cluster.nodes[0]
     with node.ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as taken:
         node.ns.run(["ip", "link", "delete", TUNNEL])
@@ -447,20 +447,20 @@ def test_tunnel_port_taken(lab, racks):
         print(told["message"])
         assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in told["message"]
         assert tables(node) == [] and node not in tunnels(lab.cluster)
-    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
     wait_rules(lab.cluster)
 
 
 @pytest.mark.full
 def test_tunnel_removed_by_others(lab, racks):
-    """The device alone; the rules are still there."""
+    """Only the interface is deleted; the rules remain."""
     node = lab.cluster.nodes[0]
     node.ns.run(["ip", "link", "delete", TUNNEL])
-    lab.wait(lambda: node in tunnels(lab.cluster), 5, "the device made again")
+    lab.wait(lambda: node in tunnels(lab.cluster), 5, "the interface to be recreated")
 
 
 def test_spread(lab, kept):
-    """One address, served by pods of all nodes; the announcing node takes only its own connections along."""
+    """Pods on all nodes serve one VIP. When the owner fails, only the connections to its own pod are lost."""
     addresses = serve_spread(lab)
     wait_spread(lab)
     wait_known(lab, next(address for address in addresses if ":" not in address))
@@ -470,7 +470,7 @@ def test_spread(lab, kept):
         assert {answer[1].removeprefix("::ffff:") for answer in answers} == {client.ip6 if ":" in address else client.ip4}
         assert {nodes[answer[0]] for answer in answers} == {node.name for node in lab.cluster.nodes}
         datagrams = udp_backends(client, address)
-        assert set(datagrams) == set(nodes), "all pods, and one for each socket"
+        assert set(datagrams) == set(nodes), "expected all pods in use, and one pod per flow"
 
     with streams(client, addresses) as open_ones:
         back = move(lab, addresses[0])
@@ -497,13 +497,13 @@ def test_spread(lab, kept):
     talks.close()
     moved = [old for old, new in zip(before, after) if old != new]
     print(f"UDP: {len(moved)} of {len(after)} sockets have another pod")
-    assert moved == [pod for pod in before if nodes[pod] == owner.name], "those of the dead node's pod"
+    assert moved == [pod for pod in before if nodes[pod] == owner.name], "only the flows to the dead node's pod may move"
     assert min(shares.values()) > CONNECTIONS / 3 / 3
 
 
 @pytest.mark.full
 def test_throughput(lab, kept):
-    """Answers of one address use the links of all nodes."""
+    """Responses for one VIP use the links of all nodes."""
     addresses = serve_spread(lab, spread=False)
     address = next(found for found in addresses if ":" not in found)
     rates = []
@@ -521,13 +521,13 @@ def test_throughput(lab, kept):
     finally:
         for node in lab.cluster.nodes:
             node.ns.run(["tc", "qdisc", "delete", "dev", "eth0", "root"])
-    print(f"answers of one address over links of 20 Mbit/s: {rates[0]:.1f} Mbit/s, spread {rates[1]:.1f} Mbit/s")
+    print(f"throughput of one VIP over links of 20 Mbit/s: {rates[0]:.1f} Mbit/s, spread {rates[1]:.1f} Mbit/s")
     assert rates[1] >= 2.5 * rates[0]
 
 
 @pytest.mark.full
 def test_not_tracked(lab, addresses):
-    """A node whose packets bypass connection tracking takes no part, says why, and has no rule left."""
+    """A node whose VIP traffic bypasses conntrack removes its rules and reports the cause."""
     address = next(found for found in addresses if ":" not in found)
     node = wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
@@ -539,12 +539,12 @@ def test_not_tracked(lab, addresses):
         print(told["message"])
         assert told["status"] == "True" and f"{node.name}: " in told["message"] and "NOTRACK" in told["message"]
         assert tables(node) == []
-        lab.wait(lambda: all(len(peers(other)) == len(others) - 1 for other in others), 10, "nobody asks it")
+        lab.wait(lambda: all(len(peers(other)) == len(others) - 1 for other in others), 10, "removal of the node from its peers' rules")
     finally:
         node.ns.run(["nft", "delete", "table", "ip", "bypass"])
     replace_speaker(lab.cluster, node)
     wait_installed(lab.cluster)
-    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 30, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 30, "the condition to clear")
     wait_rules(lab.cluster)
 
 
@@ -592,16 +592,16 @@ def test_ebpf_proxy_appears(lab, kept):
 
 @pytest.mark.full
 def test_rules_removed_by_others(lab, kept):
-    """nft flush ruleset is how many machines reload their firewall."""
+    """Many hosts reload their firewall with `nft flush ruleset`."""
     node = lab.cluster.nodes[0]
     for family in ("ip", "ip6"):
         node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
-    lab.wait(lambda: len(tables(node)) == 2, 5, "the rules made again")
+    lab.wait(lambda: len(tables(node)) == 2, 5, "the rules to be restored")
 
 
 @pytest.mark.full
 def test_without_the_capability(lab, kept):
-    """A speaker that may not write rules says so; here somebody has taken the capability from the DaemonSet."""
+    """The capability is removed by editing the DaemonSet."""
     name = "metallb.io/unmanaged"
     without = {"name": "speaker", "securityContext": {"capabilities": {"add": ["NET_RAW"], "drop": ["ALL"]}}}
     change = {"spec": {"template": {"spec": {"containers": [without]}}}}
@@ -614,6 +614,6 @@ def test_without_the_capability(lab, kept):
         assert "the speaker lacks the capability NET_ADMIN" in told["message"]
     finally:
         lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {name: None}}}, SYSTEM)
-    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 90, "the condition gone")
+    lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 90, "the condition to clear")
     wait_installed(lab.cluster)
     wait_rules(lab.cluster)

@@ -1,4 +1,4 @@
-"""The router's configuration in docs/bgp.md, given to FRR word for word: our engines get on with it."""
+"""The router configuration in docs/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
 
 import re
 import time
@@ -18,14 +18,14 @@ NODE = "192.0.2.11"
 
 
 class Ends:
-    """The addresses of the page, as wire() wants them."""
+    """The page's IP addresses, in the form that wire() expects."""
 
     family = "both"
     mine4, mine6, theirs4, theirs6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
 
 
 class DocumentedFrr(Frr):
-    """Daemons that know nothing, and then what the page says."""
+    """FRR that starts unconfigured and then loads the page's configuration."""
 
     page = PAGE
 
@@ -39,7 +39,7 @@ class DocumentedFrr(Frr):
 
 
 def objects():
-    """Of the page's first example, by kind."""
+    """Returns the objects of the page's first example, by kind."""
     return {obj["kind"]: obj for obj in yaml.safe_load_all(re.search(r"```yaml\n(.*?)```", PAGE, re.DOTALL)[1])}
 
 
@@ -74,13 +74,14 @@ def test_session_routes_and_bfd(ends):
     bgp.wait_state("tor")
     route = router.wait_route("203.0.113.1/32")
     assert route["next_hops"] == {NODE} and route["valid"]
-    assert not router.route("198.51.100.1/32")  # not in the pool, so kept out
+    assert not router.route("198.51.100.1/32")  # outside the pool, so the router filters it
 
     bfd.sessions({"remote": peer["peerAddress"], "tx_ms": profile["transmitInterval"], "rx_ms": profile["receiveInterval"]})
     wait_for("BFD is up", lambda: router.bfd_session(NODE).get("status") == "up")
-    # FRR takes the Final bit for the C bit ("control plane independent"), so not straight after the first poll.
+    # FRR mistakes the Final bit for the C bit (control plane independent), so wait until the first poll sequence is
+    # over.
     time.sleep(2 * profile["transmitInterval"] / 1000)
-    # A speaker that is replaced: BFD ends and takes no session down, and the router keeps its routes.
+    # Simulates a speaker restart: BFD stops without taking BGP down, and the router keeps the routes.
     bfd.kill()
     wait_for("BFD is down", lambda: router.bfd_session(NODE).get("status") == "down")
     time.sleep(1)

@@ -1,7 +1,7 @@
-"""The commands that docs/ tells to type, typed as they stand there, on a cluster with what they speak of.
+"""Runs the kubectl commands in docs/ on a cluster that has the objects they refer to.
 
-Those that write are tried on the server, which stores nothing. Not here: what changes a cluster in steps is carried
-out by tests/kubeadm, test_lifecycle_migration.py and test_chart_cluster.py.
+Writes use --dry-run=server. Multi-step procedures are covered by tests/kubeadm, test_lifecycle_migration.py and
+test_chart_cluster.py.
 """
 
 import json
@@ -18,12 +18,12 @@ from tests.e2e.test_lifecycle_doctor import proxy_config  # noqa: F401
 PAGES = ("bgp", "configuration", "connections", "troubleshooting")
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
 ELSEWHERE = (
-    "kubectl metallb dashboard",  # goes on: test_lifecycle_dashboard.py
+    "kubectl metallb dashboard",  # does not exit; see test_lifecycle_dashboard.py
     "kubectl metallb rebalance",  # test_layer2_shares.py
     "kubectl metallb plan --bundle", "kubectl metallb status --bundle",  # test_lifecycle_bundle.py
-    "kubectl get frrconfigurations",  # test_bgp_frrk8s.py has that kind
-    "kubectl -n metallb-system exec",  # by SPDY, which our agent does not speak: test_lifecycle_bundle.py does the same
-    "kubectl -n metallb-system rollout restart",  # stores something: test_lifecycle_resource.py
+    "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
+    "kubectl -n metallb-system exec",  # the node agent lacks SPDY; see test_lifecycle_bundle.py
+    "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py
 )
 
 
@@ -37,7 +37,7 @@ def lines():
 
 @pytest.fixture
 def spoken_of(lab, proxy_config, tmp_path):  # noqa: F811
-    """What the pages speak of, in a namespace that kubectl takes by itself; the environment to type in."""
+    """Creates the objects that the pages refer to. Returns an environment in which kubectl defaults to their namespace."""
     lab.pool()
     lab.l2("local")
     lab.backend("web")
@@ -64,7 +64,7 @@ def test_each_can_be_typed(spoken_of, tmp_path):
             command = command.replace("kubectl ", "kubectl --dry-run=server ", 1)
         done = subprocess.run(["bash", "-c", command], capture_output=True, text=True, timeout=60, check=False, cwd=tmp_path, env=spoken_of)
         typed += 1
-        # 1: something is bad, or grep found nothing
+        # Exit status 1 means that the command found a problem or grep found no match.
         if done.returncode > 1 or re.search(r"^(error|Error|kubectl-metallb:)", done.stderr, re.MULTILINE):
             wrong.append(f"docs/{page}.md: {line}\n{done.stdout[-300:]}{done.stderr}")
     assert typed > 20

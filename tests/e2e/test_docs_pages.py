@@ -1,7 +1,7 @@
-"""README.md, docs/ and .github/ against the programs and the source: what a page names has to exist.
+"""Checks that everything that README.md, docs/ and .github/ refer to exists in the programs or the source.
 
-Links and their anchors, manifests, flags, fields, environment variables, annotations, events, metrics and paths.
-What cannot be checked here (other distributions, other CNIs) has to say so: see UNTESTED.
+Covers links, anchors, manifests, flags, fields, environment variables, annotations, Events, metrics and paths.
+Instructions that cannot be checked (other distributions and CNI plugins) must be marked; see UNTESTED.
 """
 
 import functools
@@ -18,23 +18,23 @@ ROOT = pathlib.Path(PROJECT)
 PAGES = sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob(".github/**/*.md")])
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
-UNTESTED = "not tested here"  # stands in the section of what belongs to other projects and is not run by our tests
+UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 HELM_FLAGS = {"atomic", "force-conflicts", "no-hooks", "values", "wait"}
 KUBERNETES_GROUPS = ("", "apps", "batch", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
-# Of Services and Nodes: pages name them beside ours.
+# Service and Node fields that the pages mention.
 KUBERNETES_FIELDS = {
     "ipMode", "spec.loadBalancerClass", "spec.loadBalancerIP", "spec.ipFamilyPolicy", "spec.externalTrafficPolicy", "spec.type",
     "spec.loadBalancerSourceRanges", "spec.selector", "spec.externalIPs", "status.addresses", "status.conditions",
 }
 
 
-# ---- what there is ----
+# ---- names defined by the product ----
 
 
 @functools.cache
 def source():
-    """The text of everything that is built, installed or run by people."""
+    """Returns the concatenated text of all files in SOURCES."""
     files = [path for top in SOURCES for path in (ROOT / top).rglob("*") if path.is_file()]
     return "\n".join(path.read_text(errors="replace") for path in files)
 
@@ -59,7 +59,7 @@ def flags(program, *command):
 
 @functools.cache
 def definitions():
-    """kind -> its schemas, one for each version."""
+    """Returns {kind: [schema of each version]}."""
     found = {}
     for path in (ROOT / "crds").glob("metallb.io_*.yaml"):
         spec = yaml.safe_load(path.read_text())["spec"]
@@ -75,11 +75,11 @@ def has_field(schema, path):
     return True
 
 
-# ---- what pages say ----
+# ---- page parsing ----
 
 
 class Page:
-    """prose: lines outside of code; blocks: language, lines, the prose of their section; spans: `code` in the prose."""
+    """A Markdown page. prose: lines outside code blocks; blocks: (language, lines, section prose); spans: inline code."""
 
     def __init__(self, path, text):
         self.path, self.text = path, text
@@ -105,7 +105,7 @@ class Page:
         self.spans = re.findall(r"`([^`]+)`", "\n".join(self.prose))
 
     def commands(self):
-        """Lines to type, with their section."""
+        """Yields (shell command, section prose)."""
         for language, lines, section in self.blocks:
             if language in ("", "sh"):
                 yield from ((line.strip().removeprefix("$ "), section) for line in lines)
@@ -136,7 +136,7 @@ def is_marked(section):
     return UNTESTED in " ".join(section)
 
 
-# ---- the checks: each yields what is wrong with a page ----
+# ---- checks: each yields the errors in a page ----
 
 
 def links(page):
@@ -175,7 +175,7 @@ def foreign_commands(page):
 
 
 def known_flags(code):
-    """The flags that a piece of code may have; None where it is another project's program."""
+    """Returns the valid flags for a code snippet, or None if it runs another project's program."""
     if tool := re.search(r"kubectl[- ]metallb(?: ([a-z][a-z-]*))?", code):
         return flags("kubectl-metallb", *([tool[1]] if tool[1] else []))
     if script := re.match(r"hack/[\w-]+", code):
@@ -208,21 +208,21 @@ def paths(page):
 
 
 def names(page):
-    """Environment variables, annotations, metrics, and what is written likeThis: fields, events, reasons."""
+    """Checks environment variables, annotations, metrics and camelCase names (fields and Event reasons)."""
     for code in page.code():
         for name in re.findall(r"\bMETALLB_[A-Z0-9_]+", code):
             if name not in words():
                 yield f"no program reads {name}"
         for name in re.findall(r"metallb\.io/[\w-]*\w", code):
             if name not in source():
-                yield f"no program knows {name}"
+                yield f"unknown annotation {name}"
         for name, star in re.findall(r"\b(metallb_[a-z0-9_]+)(\*?)", code):
             plain = re.sub(r"_(bucket|sum|count)$", "", name)
             if not any(metric in (name, plain) or (star and metric.startswith(name)) for metric in metrics()):
                 yield f"there is no metric {name}"
     for span in page.spans:
         if re.fullmatch(r"[a-z]+[A-Z]\w+", span) and span not in words() | KUBERNETES_FIELDS:
-            yield f"nothing is called {span}"
+            yield f"unknown name {span}"
 
 
 def fields(page):
@@ -230,7 +230,7 @@ def fields(page):
         schemas = definitions().get(kind, []) if kind else [schema for each in definitions().values() for schema in each]
         if path not in KUBERNETES_FIELDS and not any(has_field(schema, path) for schema in schemas):
             yield f"there is no field {kind} {path}"
-    # Tables of fields stand below a heading with the name of their kind.
+    # Field tables are under a heading that names their kind.
     for kind, part in re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", page.text, re.MULTILINE | re.DOTALL):
         for table in re.findall(r"^\| field of `spec` .*?(?=^$|\Z)", part, re.MULTILINE | re.DOTALL):
             for name in re.findall(r"`(\w+)`", " ".join(re.findall(r"^\| (`.*?) \|", table, re.MULTILINE))):

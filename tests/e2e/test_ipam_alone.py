@@ -1,4 +1,4 @@
-"""The operator alone, outside of any Pod and without webhooks."""
+"""The operator as a standalone process, outside a pod and without webhooks."""
 
 import json
 import pathlib
@@ -21,7 +21,7 @@ def control():
     with Cluster(nodes=0, images={}) as made:
         made.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         made.kubectl("create", "namespace", SYSTEM)
-        made.wait_for(lambda: made.api.list("IPAddressPool") is not None, 10, "the kinds")
+        made.wait_for(lambda: made.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         made.kubectl("create", "serviceaccount", "root", "-n", SYSTEM)
         made.kubectl("create", "clusterrolebinding", "root", "--clusterrole=cluster-admin", f"--serviceaccount={SYSTEM}:root")
         yield made
@@ -29,14 +29,14 @@ def control():
 
 @pytest.fixture
 def operator(control, tmp_path):
-    """The operator with a token, by way of the fault proxy; afterwards neither Services nor pools are left."""
+    """Runs the operator with a token through the fault proxy. Deletes all Services and pools afterward."""
     path = tmp_path / "kubeconfig"
     control.pki.kubeconfig(path, f"https://{control.plan.control4}:{control.plan.proxy_port}", "admin")
     config = json.loads(path.read_text())
     asked = control.api.request("POST", f"/api/v1/namespaces/{SYSTEM}/serviceaccounts/root/token", {"spec": {}})
     config["users"][0]["user"] = {"token": asked["status"]["token"]}
     path.write_text(json.dumps(config))
-    # With a Lease the next one would wait for it; and one that loses it reads everything afresh.
+    # With leader election, the next test would wait for the Lease, and losing the Lease would trigger a relist.
     with Operator(control, path, ["--leader-elect=false"]) as started:
         yield started
     control.faults.clear()
@@ -52,7 +52,7 @@ def addresses(cluster, name):
 
 
 def test_server_that_drops_conditions(control, operator):
-    """As servers before 1.20 do: the Events carry the reasons, and nothing is written twice."""
+    """API servers before 1.20 drop Service conditions. Events still give the reasons, and the write is not repeated."""
     control.faults.set({"match": STATUS_WRITTEN, "without": "conditions"})
     check_without_conditions(control, operator)
 
@@ -72,10 +72,10 @@ def check_without_conditions(cluster, operator):
                 return event["message"]
         return None
 
-    cluster.wait_for(lambda: any(addresses(cluster, name) for name in names), 10, "one with the address")
+    cluster.wait_for(lambda: any(addresses(cluster, name) for name in names), 10, "an IP for one Service")
     pending = "second" if addresses(cluster, "first") else "first"
     assert "pool bench: 1 of 1 IPv4 in use" in cluster.wait_for(reason, 10, "the reason in an Event")
-    # Whatever touches the Services afterwards, what the server drops is not sent again and again.
+    # Later reconciliations must not rewrite the dropped conditions.
     for number in range(5):
         for name in names:
             cluster.kubectl("annotate", "--overwrite", "service", name, f"touched={number}")
@@ -86,7 +86,7 @@ def check_without_conditions(cluster, operator):
 
 
 def test_pools_that_overlap(control, operator):
-    """Two that got in all the same: the older one counts, and the verdict on the other is told."""
+    """If overlapping pools bypass admission, the older one is used and the newer one is reported as invalid."""
     assert operator.process.poll() is None
     check_overlap(control)
 
@@ -99,21 +99,23 @@ def check_overlap(cluster):
         obj = cluster.api.get("ConfigurationState", "controller", SYSTEM)
         return (obj or {}).get("status", {}).get("errorSummary") or ""
 
-    cluster.wait_for(lambda: "IPAddressPool b-younger" in summary() and "overlaps" in summary(), 10, "the verdict")
+    cluster.wait_for(lambda: "IPAddressPool b-younger" in summary() and "overlaps" in summary(), 10, "the overlap in errorSummary")
     pinned = service("pinned")
     pinned["metadata"]["annotations"] = {"metallb.io/address-pool": "b-younger"}
     cluster.api.create(pinned)
     cluster.api.create(service("web"))
-    assert cluster.wait_for(lambda: addresses(cluster, "web"), 10, "an address of the older") == ["10.209.0.0"]
+    assert cluster.wait_for(lambda: addresses(cluster, "web"), 10, "an IP from the older pool") == ["10.209.0.0"]
     assert not addresses(cluster, "pinned")
     cluster.api.delete("IPAddressPool", "a-older", SYSTEM)
     for name in ("pinned", "web"):
         cluster.wait_for(lambda name=name: any(in_range(ip, "10.209.0.2-10.209.0.9") for ip in addresses(cluster, name)), 10, name)
-    cluster.wait_for(lambda: not summary(), 10, "all is well")
+    cluster.wait_for(lambda: not summary(), 10, "an empty errorSummary")
 
 
 def test_watch_that_tells_nothing(control, operator):
-    """Its connection stays open, as with Kubernetes 1.20.2: the operator opens it again when it misses a write of its own."""
+    """The connection stays open, as with Kubernetes 1.20.2. The operator reconnects when the watch misses one of its
+    own writes.
+    """
     assert operator.process.poll() is None
     pool(control, "10.208.0.0/30")
     control.api.create(service("first"))
@@ -122,13 +124,13 @@ def test_watch_that_tells_nothing(control, operator):
     control.faults.set({"match": {"watch": True, "path": "/services"}, "count": 1, "stall_after": 0})
     control.wait_for(lambda: control.faults.state()["applied"][0], 20, "the watch stalled")
     control.api.patch("IPAddressPool", "bench", {"spec": {"addresses": ["10.208.1.0/30"]}}, SYSTEM)
-    control.wait_for(lambda: "10.208.1." in str(addresses(control, "first")), 20, "an address of the changed pool")
+    control.wait_for(lambda: "10.208.1." in str(addresses(control, "first")), 20, "an IP from the changed pool")
     control.api.create(service("second"))
-    control.wait_for(lambda: addresses(control, "second"), 20, "an address, though the watch did not tell of the Service")
+    control.wait_for(lambda: addresses(control, "second"), 20, "an IP for a Service that the stalled watch missed")
 
 
 def test_restored_etcd(control, operator, tmp_path):
-    """The last thing before the disaster was a Service's address, which no watch told; the backup has none of it."""
+    """The last write before the restore is an IP assignment that no watch delivered and that the backup lacks."""
     check_restored(control, tmp_path / "backup")
     assert operator.process.poll() is None
 
@@ -138,11 +140,11 @@ def check_restored(cluster, backup):
         return cluster.api.get("Service", "web", "default").get("status") or {}
 
     cluster.api.create(service("web"))
-    cluster.wait_for(lambda: status().get("conditions"), 20, "the Service looked at")
+    cluster.wait_for(lambda: status().get("conditions"), 20, "the first reconciliation")
     cluster.control_plane.back_up(backup)
     cluster.faults.set({"match": {"watch": True, "path": "/services"}, "stall_after": 0})
     pool(cluster)
-    cluster.wait_for(lambda: status().get("loadBalancer"), 30, "its address")
+    cluster.wait_for(lambda: status().get("loadBalancer"), 30, "an IP")
     cluster.control_plane.restore(backup)
     assert not cluster.api.list("IPAddressPool", SYSTEM)
     cluster.faults.clear()

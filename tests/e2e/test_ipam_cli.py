@@ -1,6 +1,6 @@
-"""kubectl-metallb from manifests alone: validate and plan. No cluster is needed.
+"""kubectl-metallb validate and plan on manifest files. No cluster is needed.
 
-METALLB_BUILD names the build directory, build/release by default.
+METALLB_BUILD selects the build directory, build/release by default.
 """
 
 import json
@@ -17,7 +17,7 @@ NS = "metallb-system"
 
 
 def run(*args, stdin=None):
-    """Exit status, standard output, standard error."""
+    """Runs the CLI. Returns (exit status, stdout, stderr)."""
     env = {k: v for k, v in os.environ.items() if k != "METALLB_BGP_TYPE"}
     done = subprocess.run([PROGRAM, *map(str, args)], input=stdin, capture_output=True, text=True, timeout=60, env=env)
     return done.returncode, done.stdout, done.stderr
@@ -227,7 +227,7 @@ def test_plan_leaves_bad_objects_out_and_goes_on():
 
 @pytest.mark.parametrize("good, version", [(pool("p", "192.0.2.0/28"), "metallb.io/v1"), (service("web"), "v2")])
 def test_a_version_that_is_not_served_is_told(good, version):
-    """Such an object counts for nothing, so that the plan would be another one than with it."""
+    """The object is ignored, which changes the plan."""
     bad = {**good, "apiVersion": version}
     _, found = plan(bad)
     assert [(f["severity"], f["kind"], f["name"]) for f in found] == [("error", good["kind"], good["metadata"]["name"])]
@@ -261,7 +261,7 @@ def test_plan_of_a_cluster_needs_one(tmp_path):
 
 
 def test_the_samples_are_good():
-    """What config/samples shows is accepted, and the plan gives the Service both families."""
+    """config/samples passes validation, and the plan assigns both IP families to the Service."""
     samples = sorted((ROOT / "config" / "samples").glob("*.yaml"))
     assert len(samples) >= 3
     status, out, err = run("validate", *samples)

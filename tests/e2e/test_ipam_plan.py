@@ -1,4 +1,4 @@
-"""kubectl-metallb plan --cluster and why tell what the running programs really do."""
+"""`kubectl metallb plan --cluster` and `why` agree with the running operator and speakers."""
 
 import json
 import os
@@ -58,7 +58,7 @@ def test_services_that_share_an_address_are_elected_together():
 
 
 def test_addresses_of_two_pools():
-    """Each by its own pool's advertisements; an address that no node announces is named, with the reason."""
+    """Each IP uses its own pool's advertisements. An unannounced IP is listed with the reason."""
     pools = {"four": "192.168.1.0/24", "six": "2001:db8::/64"}
     objects = [item for item in manifests({"a": ["node1"]}) if item["kind"] in ("Node", "Service", "EndpointSlice")]
     for item in objects:
@@ -76,7 +76,7 @@ def test_addresses_of_two_pools():
 
 
 def test_excluded_nodes_are_named():
-    """kubeadm labels control-plane nodes so: the reason names the label, not that no node is eligible."""
+    """kubeadm sets the exclude label on control plane nodes, so the reason must name the label."""
     objects = manifests({"a": ["node1"]})
     for item in objects:
         if item["kind"] == "Node":
@@ -85,7 +85,7 @@ def test_excluded_nodes_are_named():
 
 
 def test_namespaces_have_their_name_as_label():
-    """As an API server sets it: manifests seldom do, and pools select by it."""
+    """The API server adds this label and pools select on it, but manifests rarely contain it."""
     objects = [item for item in manifests({"a": ["node1"]}) if item["kind"] != "IPAddressPool"]
     objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default"}})
     selectors = [{"matchLabels": {"kubernetes.io/metadata.name": "default"}}]
@@ -105,14 +105,16 @@ def offline(objects, *args):
 
 
 def owners(ready):
-    """{Service: (its node, elected together?)}"""
+    """Returns {Service: (owner, electedTogether)}."""
     done = offline(manifests(ready), "-o", "json")
     assert done.returncode == 0, done.stderr
     return {s["name"]: (s["layer2"][0]["node"], s.get("electedTogether")) for s in json.loads(done.stdout)["services"]}
 
 
 def manifests(ready):
-    """Services with policy Local and one address, each with endpoints on some nodes: {Service: [node]}."""
+    """Returns Services with externalTrafficPolicy Local that share one IP. `ready` maps each Service to the nodes with
+    endpoints.
+    """
 
     def obj(version, kind, name, namespace=None, **rest):
         meta = {"name": name, **({"namespace": namespace} if namespace else {}), **rest.pop("meta", {})}
@@ -139,7 +141,7 @@ def why(lab, *args):
 
 
 def test_why_of_an_announced_service(lab):
-    """The node that answers, what its speaker says, and of each other node the reason."""
+    """The output gives the owner, its reported status, and why the other nodes do not announce."""
     lab.pool()
     lab.l2()
     lab.backend("web")
@@ -165,7 +167,7 @@ def test_why_of_an_announced_service(lab):
 
 
 def test_a_node_without_a_speaker_is_no_candidate(lab):
-    """For plan and why alike; its reason says so."""
+    """Both plan and why give the missing speaker as the reason."""
     lab.pool()
     lab.l2()
     lab.backend("web")
@@ -183,7 +185,7 @@ def test_a_node_without_a_speaker_is_no_candidate(lab):
 
 
 def test_why_there_is_no_address(lab):
-    """The reason of each pool, and of Services that nobody serves."""
+    """The output gives a reason for each pool, and explains Services that the operator does not manage."""
     lab.pool("small", ["192.0.2.7/32"])
     lab.pool("manual", ["192.0.2.8/32"], autoAssign=False)
     lab.l2()

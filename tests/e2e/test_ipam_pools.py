@@ -1,4 +1,4 @@
-"""Addresses under edits of pools, sharing, pinning, and what the pools' status tells."""
+"""IP allocation with pool edits, IP sharing and pool pinning, and the pool status."""
 
 import concurrent.futures
 import os
@@ -20,14 +20,14 @@ def held(lab):
 
 
 def all_in(lab, count, *ranges):
-    """The addresses of all Services, once each has one and all lie in one of the ranges; else None."""
+    """Returns the IPs by Service if `count` Services have an IP in one of the ranges, otherwise None."""
     found = held(lab)
     inside = [a for (a, *_) in filter(None, found.values()) if any(in_range(a, text) for text in ranges)]
     return found if len(inside) == count else None
 
 
 def test_pool_edit_under_many_services(lab):
-    """A pool shrinks: those inside keep theirs, the others move, no address is there twice."""
+    """When a pool shrinks, IPs that are still in it stay assigned, and the others are replaced without duplicates."""
     names = [f"svc{number}" for number in range(MANY)]
     lab.pool("wide", ["10.201.0.0/22"])
     make_many(lab, names)
@@ -57,7 +57,7 @@ def test_dual_stack_partial_has_its_reason(lab):
 
 
 def test_addresses_of_nodes_are_not_given_out(lab):
-    """Both of them, though one is all that a Node's row in a table has."""
+    """Covers both families, although the table format of a Node shows only one IP."""
     own = {entry["address"] for entry in lab.api.get("Node", "node1")["status"]["addresses"] if entry["type"] == "InternalIP"}
     four, six = sorted(own, key=lambda text: ":" in text)
     lab.pool("own", [f"{four}/32", f"{six}/128"])
@@ -129,6 +129,6 @@ def test_memory_returns_the_address(lab):
     mine = lab.addresses("b")
     lab.api.delete("Service", "b", lab.namespace)
     lab.api.delete("Service", "a", lab.namespace)
-    lab.wait(lambda: not held(lab), 5, "both gone")
+    lab.wait(lambda: not held(lab), 5, "deletion of both Services")
     lab.service("b")
     assert lab.wait_addresses("b") == mine

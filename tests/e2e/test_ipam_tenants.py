@@ -148,7 +148,7 @@ def test_ips_survive_a_pool_rename_and_a_start_without_pools(lab):
     lab.service("migrated")
     set_ingress(lab, "migrated", ip=ip_at(lab, 9))
     lab.service("thief", loadBalancerIP=before["web"][0])
-    lab.wait(lambda: lab.get("thief")["status"].get("conditions"), 90, "a leader at work")
+    lab.wait(lambda: lab.get("thief")["status"].get("conditions"), 90, "reconciliation by the new leader")
     assert lab.addresses("migrated") == [ip_at(lab, 9)]
     lab.pool("new")
     expected = {**before, "migrated": [ip_at(lab, 9)], "thief": []}

@@ -1,4 +1,4 @@
-"""Addresses that somebody else uses before we do: conflictPolicy, proxy ARP, and that taking over does not probe."""
+"""Address conflict detection for VIPs: conflictPolicy, proxy ARP, and no probing on takeover."""
 
 import collections
 import contextlib
@@ -14,7 +14,7 @@ IN_USE = "AddressInUse"
 
 @contextlib.contextmanager
 def held(client, *addresses):
-    """A host has the addresses configured."""
+    """Configures the addresses on a host for the duration of the block."""
     for address in addresses:
         client.ns.ip(f"-6 addr add {address}/128 dev eth0 nodad" if ":" in address else f"addr add {address}/32 dev eth0")
     try:
@@ -30,7 +30,7 @@ def first_addresses(lab):
 
 
 def make(lab, policy, **service):
-    """A Service that gets the pool's first addresses."""
+    """Creates a Service, which gets the pool's first IPs, and returns them."""
     lab.pool()
     lab.l2(**({"conflictPolicy": policy} if policy else {}))
     lab.backend("web", replicas=1)
@@ -49,7 +49,7 @@ def _mac_of_eth0():
 
 
 def probes(sniffer, address):
-    """When ARP probes for the address were seen, by the station that sent them."""
+    """Returns the times of the ARP probes for an address, by sender MAC address."""
     seen = collections.defaultdict(list)
     for item in sniffer.arp("0.0.0.0"):
         if item.target_ip == address and item.operation == 1:
@@ -58,7 +58,7 @@ def probes(sniffer, address):
 
 
 def test_refuse_leaves_the_address_to_its_host(lab):
-    """Both families; and each is announced once the host has given it up."""
+    """Each family is announced as soon as the other host releases its address."""
     stranger, client = lab.cluster.client("stranger"), lab.cluster.client()
     mac = interface_mac(stranger)
     v4, v6 = first_addresses(lab)
@@ -89,12 +89,12 @@ def test_warn_announces_and_tells_at_once(lab):
         assert make(lab, None) == [v4]
         event = lab.wait_event("web", "AddressConflict")
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
-        lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "a node that answers, too")
+        lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "an additional ARP reply from a node")
     assert lab.events("web", IN_USE) == []
 
 
 class Router(traffic.Worker):
-    """Answers every ARP request for whatever address, probes too, as a router with proxy ARP may."""
+    """Replies to every ARP request, including probes, as some routers with proxy ARP do."""
 
     def body(self):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
@@ -116,7 +116,9 @@ class Router(traffic.Worker):
 
 
 def test_proxy_arp_is_no_conflict(lab):
-    """A Linux router with proxy_arp, and one that answers even probes. (A station is known for a minute, so another one.)"""
+    """The router uses Linux proxy_arp and also replies to probes. It is a new host, because speakers cache the result
+    per MAC address for a minute.
+    """
     stranger = lab.cluster.client("router")
     stranger.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
     try:
@@ -128,20 +130,20 @@ def test_proxy_arp_is_no_conflict(lab):
         lab.wait_answering(address)
     finally:
         stranger.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)
-        for node in lab.cluster.nodes:  # they reach each other through the router
+        for node in lab.cluster.nodes:  # their ARP caches point to the router
             node.ns.ip("neigh flush dev eth0")
         stranger.ns.sysctl(net__ipv4__conf__all__forwarding=0)
 
 
 def test_probed_once_and_never_when_taking_over(lab):
-    """Three probes before the first announcement; none when another node takes the address, which so takes no longer."""
+    """Three probes precede the first announcement. A takeover sends none, so it is not delayed."""
     client = lab.cluster.client()
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
         (address,) = make(lab, "Yield")
         lab.wait_answering(address)
         seen = probes(sniffer, address)
         announced = min(item.at for item in sniffer.arp(address) if item.gratuitous)
-        # A second node may have thought for a moment that the address would be its own.
+        # A second node may briefly have considered itself the owner.
         assert seen and all(len(times) == 3 for times in seen.values()), seen
         assert max(map(max, seen.values())) < announced
         lab.wait(lambda: statuses(lab), 20, "a status")
@@ -154,12 +156,12 @@ def test_probed_once_and_never_when_taking_over(lab):
             finally:
                 label_node(lab, owner.name, None)
             lab.elect_again("web")
-            lab.wait(lambda: lab.owner(address) == owner, 20, "the first one again")
+            lab.wait(lambda: lab.owner(address) == owner, 20, "the original owner")
         assert probes(sniffer, address) == seen
 
 
 def claim(station, address):
-    """One frame that makes neighbours believe that the station has the address."""
+    """Sends one gratuitous ARP or unsolicited neighbor advertisement for the address from a host."""
 
     def send():
         protocol = traffic.ETH_P_IPV6 if ":" in address else traffic.ETH_P_ARP
@@ -175,12 +177,12 @@ def claim(station, address):
 
 
 def test_claimed_addresses_are_defended(lab):
-    """Neighbours that a foreign claim has misled are put right at once, by one announcement in 10 s."""
+    """The owner corrects neighbor caches immediately after a foreign claim, at most once in 10 s."""
     client, stranger = lab.cluster.client(), lab.cluster.client("stranger")
     foreign = interface_mac(stranger)
     addresses = make(lab, None, ipFamilyPolicy="RequireDualStack")
     owners = {address: lab.wait_answering(address).mac for address in addresses}
-    time.sleep(6)  # the first announcements are over
+    time.sleep(6)  # let the initial announcements finish
     for address in addresses:
         assert lab.wait(lambda where=address: client.curl(where), 10, "HTTP")
     with traffic.Sniffer(client.ns) as sniffer:
@@ -189,16 +191,16 @@ def test_claimed_addresses_are_defended(lab):
             for address in addresses:
                 claim(stranger, address)
             time.sleep(0.5)
-            if time.monotonic() < began + 1:  # the first claim, and its answer
+            if time.monotonic() < began + 1:  # only the first claim is answered
                 assert {a: client.neighbour(a) for a in addresses} == owners
     for address in addresses:
         said = announcements(sniffer, address)
-        assert foreign in said  # or nothing was tested
+        assert foreign in said  # proves that the claims were captured
         assert len(said[owners[address]]) == 1, said
 
 
 def announcements(sniffer, address):
-    """{station: when it said unasked that it has the address}; the two frames of one ARP announcement count once."""
+    """Returns the times of unsolicited announcements by MAC address. A gratuitous ARP request and reply count as one."""
     said = collections.defaultdict(list)
     if ":" not in address:
         for item in sniffer.arp(address):

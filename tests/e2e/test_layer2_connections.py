@@ -1,6 +1,6 @@
-"""Open connections to an address in layer 2 live on while speakers and nodes come and go.
+"""Open connections to layer 2 VIPs survive speaker restarts and the return of a node.
 
-60 of them in the short form, 1,000 with METALLB_SOAK.
+The tests use 60 connections, or 1,000 with METALLB_SOAK.
 """
 
 import os
@@ -13,12 +13,12 @@ from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
 
 CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
-NEW_S = 10  # so long at most a new client finds nobody, on a machine with other clusters to run
+NEW_S = 10  # longest allowed gap in ARP and NDP replies, on a loaded machine
 
 
 @pytest.fixture(name="addresses")
 def _addresses(lab):
-    """One for each node, and a Pod on each: most connections end on another node than they enter by."""
+    """Creates several VIPs and a pod on each node, so that most connections cross nodes."""
     lab.pool()
     lab.l2()
     lab.backend("web", replicas=3, apart=True)
@@ -31,7 +31,7 @@ def _addresses(lab):
 
 
 class Watch:
-    """Open connections, and who answers for the addresses meanwhile."""
+    """Holds connections open and records which nodes reply to ARP and NDP."""
 
     def __init__(self, lab, addresses):
         client = lab.cluster.client()
@@ -51,7 +51,7 @@ class Watch:
             worker.__exit__(*exc)
 
     def check(self, what):
-        """Nothing moved, and nothing broke."""
+        """Asserts that no VIP moved and no connection was dropped."""
         gaps = []
         for probe in self.probes:
             for address, answers in probe.answers.items():
@@ -67,7 +67,7 @@ def speakers(lab):
 
 
 def test_rolling_restart(lab, addresses):
-    """As in every upgrade; the client forgets meanwhile who has the addresses, and asks again."""
+    """The client keeps flushing its neighbor cache, so it has to resolve the VIPs during the restart."""
     old = {pod["metadata"]["name"] for pod in speakers(lab)}
     stamp = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
 
@@ -89,12 +89,12 @@ def ready_endpoints(lab, name):
 
 
 def test_node_returns(lab, addresses):
-    """What others have taken over since it lost its power stays with them."""
+    """A node that returns after a power loss does not preempt the new owners."""
     owner = lab.owner(addresses[0])
     owner.kill()
     owner.set_not_ready()
     try:
-        lab.wait(lambda: all(lab.owner(address) not in (None, owner) for address in addresses), 20, "others answering")
+        lab.wait(lambda: all(lab.owner(address) not in (None, owner) for address in addresses), 20, "failover to other nodes")
         lab.wait(lambda: ready_endpoints(lab, "web0") == 2, 120, "no endpoint on the dead node")
     except BaseException:
         owner.start()
@@ -118,7 +118,7 @@ def test_speaker_killed(lab, addresses):
 
 
 def test_all_speakers_killed(lab, addresses):
-    """Nobody answers until the first is back; who knows the address goes on sending to its node."""
+    """No node replies to ARP until a speaker restarts, but clients keep using their cached entries."""
     with Watch(lab, addresses) as watch:
         for node in lab.cluster.nodes:
             lab.cluster.signal_container(lab.speaker(node.name))
@@ -129,7 +129,7 @@ def test_all_speakers_killed(lab, addresses):
 
 
 def test_speaker_hangs(lab, addresses):
-    """Its node's kernel goes on."""
+    """The node's kernel keeps forwarding."""
     item = lab.speaker(lab.owner(addresses[0]).name)
     with Watch(lab, addresses) as watch:
         lab.cluster.signal_container(item, signal.SIGSTOP)

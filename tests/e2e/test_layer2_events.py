@@ -1,4 +1,4 @@
-"""Events of a Service tell each move of its address: from which node, to which, and why."""
+"""A Service's Events record each move of its VIP, with the old node, the new node and the reason."""
 
 import time
 
@@ -8,7 +8,7 @@ from tests.e2e.test_layer2_moves import announced, label_node
 
 
 def moves(lab):
-    """Messages of the events nodeAssigned, in the order in which kubectl shows them."""
+    """Returns the messages of the nodeAssigned Events, in kubectl's order."""
     events = sorted(lab.events("web", "nodeAssigned"), key=lambda e: (e["lastTimestamp"], int(e["metadata"]["resourceVersion"])))
     return [e["message"] for e in events]
 
@@ -26,7 +26,7 @@ def wait_last(lab, timeout, *words):
 
 
 def shown(lab):
-    """The nodes that ServiceL2Status names."""
+    """Returns the nodes in the ServiceL2Status objects."""
     return {(item.get("status") or {}).get("node") for item in lab.api.list("ServiceL2Status", SYSTEM)} - {None}
 
 
@@ -52,17 +52,17 @@ def test_there_and_back_by_the_label(lab):
 
 
 def test_a_node_that_was_cut_off_changes_nothing(lab):
-    """Another node has taken its address over meanwhile, keeps it, and has the last word."""
+    """The node that took over during the partition keeps the VIP, and its Event remains the latest."""
     address = announced(lab)
     owner = lab.owner(address)
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
     owner.isolate()
     try:
         told = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
-        lab.wait(lambda: shown(lab) - {owner.name}, 10, "the other node in the status")  # back at once, the first keeps it
+        lab.wait(lambda: shown(lab) - {owner.name}, 10, "the other node in the status")  # rejoining earlier could keep the old owner
     finally:
         owner.rejoin()
-    other = lab.wait(lambda: (node := lab.owner(address)) is not owner and node, 20, "the other node alone")
+    other = lab.wait(lambda: (node := lab.owner(address)) is not owner and node, 20, "the new node as the only owner")
     time.sleep(5)
     assert lab.owner(address) is other
     assert moves(lab) == told and f'announcing from node "{other.name}"' in told[-1]

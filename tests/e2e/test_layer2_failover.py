@@ -1,7 +1,7 @@
-"""How long an address in layer 2 is without an announcer after a fault, for IPv4 and IPv6.
+"""Layer 2 failover time for IPv4 and IPv6.
 
-A run is timed from the fault to the first gratuitous ARP and unsolicited neighbour advertisement of the
-node that takes over. One run of each in the short form; METALLB_SOAK makes it 20 and prints percentiles.
+Each run measures from the fault to the new owner's first gratuitous ARP and unsolicited neighbor advertisement.
+METALLB_SOAK runs each case 20 times instead of once.
 """
 
 import os
@@ -18,9 +18,9 @@ from tests.e2e.lab import SYSTEM, set_network, wait_installed
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
 BUSY_S = 600 if os.environ.get("METALLB_SOAK") else 5
-# About 0.7 s on an idle machine. Longer than any other work on it may take, as gossip alone would be: both find it.
+# Failover takes about 0.7 s on an idle machine. The limit allows for load; gossip alone would also meet it.
 CRASH_S = 12
-# How long two nodes may answer after a fault is over, on a machine as busy.
+# How long duplicate owners may persist after recovery, on a loaded machine.
 TWO_S = 3
 HANDOVER_S = 2
 AFTER_S = 2
@@ -28,7 +28,7 @@ ALL_NODES = bytes.fromhex("ff020000000000000000000000000001")
 
 
 class Watch:
-    """Who announces an IPv4 and an IPv6 address of a Service, and who answers for them."""
+    """Records announcements and ARP and NDP replies for a Service's IPv4 and IPv6 VIPs."""
 
     def __init__(self, lab, v4, v6):
         client = lab.cluster.client()
@@ -61,11 +61,11 @@ class Watch:
                 yield at, *found[1:]
 
     def probed(self):
-        """Who asked whether somebody has the IPv4 address, as before a first use."""
+        """Returns the MAC addresses that sent ARP probes for the IPv4 VIP."""
         return {item.sender_mac for item in self.sniffer.arp("0.0.0.0") if item.target_ip == self.v4}
 
     def taken_over(self, since, old_mac):
-        """When another node first announced both addresses, as (IPv4's, IPv6's) time; None before."""
+        """Returns the times of another node's first IPv4 and IPv6 announcements, or None until both were seen."""
         first = {}
         for at, address, mac in self._claims():
             if at > since and mac != old_mac:
@@ -78,7 +78,7 @@ class Watch:
 def _addresses(lab):
     lab.pool()
     lab.l2()
-    # Not one that dies with the owner: nobody announces a Service without a ready endpoint.
+    # One backend must survive the owner: a Service without ready endpoints is not announced.
     lab.backend("web", replicas=2, apart=True)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
@@ -100,9 +100,9 @@ def show(what, seconds):
 
 
 def measure(lab, addresses, what, fault, restore, bound):
-    """Runs a fault and its end; both families are taken over in time, and then two nodes do not answer for long.
+    """Injects and repairs a fault. Checks that both VIPs fail over in time and that duplicate owners are short-lived.
 
-    A crash is told by missing heartbeats, not by gossip. Returns the longest gap of each run.
+    A crash must be detected by heartbeats, not by gossip. Returns the longest reply gap of each run.
     """
     took = {address: [] for address in addresses}
     gaps, together = ({address: [] for address in addresses} for _ in range(2))
@@ -114,13 +114,13 @@ def measure(lab, addresses, what, fault, restore, bound):
             began = time.monotonic()
             fault(owner)
             try:
-                taken = lab.wait(lambda: watch.taken_over(began, owner.mac), bound, f"{what}: take-over")
+                taken = lab.wait(lambda: watch.taken_over(began, owner.mac), bound, f"{what}: takeover")
                 time.sleep(0.5)
             finally:
                 restored = time.monotonic()
                 restore(owner)
             time.sleep(AFTER_S)
-        assert not watch.probed(), "a speaker that takes over does not ask"
+        assert not watch.probed(), "a takeover must not send ARP probes"
         if bound == CRASH_S:
             new = [line for line in failures(lab) if line not in before and line["node"] == owner.name]
             assert any((line["from"], line["to"]) == ("Suspect", "Down") for line in new), new
@@ -131,14 +131,14 @@ def measure(lab, addresses, what, fault, restore, bound):
         settle(lab, addresses)
     for family, address in zip(("IPv4", "IPv6"), addresses):
         show(f"{what}, {family}", took[address])
-        show(f"{what}, {family}, longest time without an answer", gaps[address])
-        show(f"{what}, {family}, two nodes answering after its end", together[address])
+        show(f"{what}, {family}, longest reply gap", gaps[address])
+        show(f"{what}, {family}, duplicate owners after recovery", together[address])
         assert max(together[address]) < TWO_S
     return sum(gaps.values(), [])
 
 
 def settle(lab, addresses):
-    """All speakers are back, and one node answers for both addresses."""
+    """Waits until all speakers are Ready and one node owns both VIPs."""
     wait_installed(lab.cluster)
     lab.wait(
         lambda: (owner := lab.owner(addresses[0])) is not None and owner is lab.owner(addresses[1]),
@@ -148,7 +148,7 @@ def settle(lab, addresses):
 
 
 def nothing(_owner):
-    """Nothing needs to be put right."""
+    """For faults that need no repair."""
 
 
 def test_power_off_and_back(lab, addresses):
@@ -156,12 +156,12 @@ def test_power_off_and_back(lab, addresses):
 
 
 def test_link_cut_and_back(lab, addresses):
-    """The carrier is gone, too. Once it is back the node announces its addresses, and one node answers."""
+    """The node loses carrier. After the link recovers, there is a single owner."""
     measure(lab, addresses, "link cut", lambda owner: owner.partition(), lambda owner: owner.heal(), CRASH_S)
 
 
 def test_partition_and_healed(lab, addresses):
-    """No interface goes down, so nobody notices the end of it but by the others' messages."""
+    """No interface goes down, so only messages from peers reveal that the partition has healed."""
     measure(lab, addresses, "partition", lambda owner: owner.isolate(), lambda owner: owner.rejoin(), CRASH_S)
 
 
@@ -171,7 +171,7 @@ def failures(lab):
 
 
 def test_busy_machine_is_no_failure(lab, addresses):
-    """All cores busy, for 10 minutes in the long form: no node is called dead, and one node answers."""
+    """With all cores busy (for 10 minutes with METALLB_SOAK), no node is declared dead and the owner does not change."""
     owner = lab.wait_answering(addresses[0], 20)
     before = failures(lab)
     burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(2 * os.cpu_count())]
@@ -198,7 +198,7 @@ def test_exclude_label_set_and_removed(lab, addresses):
 
 
 def test_network_unavailable_and_back(lab, addresses):
-    """The others do not read this condition; the node's own speaker tells them."""
+    """Each speaker reads this condition for its own node only and reports it to its peers."""
     gaps = measure(
         lab,
         addresses,
@@ -211,7 +211,7 @@ def test_network_unavailable_and_back(lab, addresses):
 
 
 def test_node_shuts_down(lab, addresses):
-    """SIGTERM to a speaker whose Pod nobody deletes: no other follows on this node."""
+    """SIGTERM without pod deletion means node shutdown, so the speaker hands its VIPs over."""
 
     def end(owner):
         lab.cluster.signal_container(lab.speaker(owner.name), signal.SIGTERM)
@@ -221,7 +221,7 @@ def test_node_shuts_down(lab, addresses):
 
 
 def test_speaker_killed(lab, addresses):
-    """kill -9: the restarted process or, if that takes too long, another node goes on."""
+    """After SIGKILL, the restarted speaker resumes, or another node takes over if the restart is too slow."""
     gaps = []
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
@@ -232,9 +232,9 @@ def test_speaker_killed(lab, addresses):
             lab.wait(
                 lambda: watch.probes[addresses[0]].first_answer_after(addresses[0], killed + 0.1),
                 CRASH_S,
-                "an answer again",
+                "an ARP reply",
             )
         gaps.append(watch.longest_gap(addresses[0]))
         settle(lab, addresses)
-    show("kill -9, longest time without an answer", gaps)
+    show("kill -9, longest reply gap", gaps)
     assert max(gaps) < CRASH_S

@@ -1,4 +1,6 @@
-"""Firewalls between the speakers: whatever they close, one node answers for each address, but for moments."""
+"""Firewalls between the speakers: whichever ports are blocked, each VIP has exactly one owner, apart from brief
+transitions.
+"""
 
 import contextlib
 import os
@@ -11,10 +13,10 @@ from tests.e2e.lab import SYSTEM
 from tests.e2e.test_layer2_flags import set_flags
 from tests.e2e.test_lifecycle_doctor import examine
 
-SERVICES = 6  # so many that each node answers for some
+SERVICES = 6  # enough for each node to own some VIPs
 WRONG_S = 3
 SLICE_S = 0.2
-GIVEN_UP_S = 12  # gossip has made up its mind by then
+GIVEN_UP_S = 12  # long enough for gossip to declare a node dead
 
 BEATS, GOSSIP, GOSSIP_TCP = "udp dport 7947", "udp dport 7946", "tcp dport 7946"
 
@@ -34,7 +36,7 @@ def _addresses(lab):
 
 @contextlib.contextmanager
 def closed(nodes, ports, hooks):
-    """A firewall that drops, on these nodes; hooks: input, output."""
+    """Drops traffic to the ports on these nodes, in the given nftables hooks (input, output)."""
     rules = "; ".join(f"{port} drop" for port in ports)
     table = "".join(f"chain {hook} {{ type filter hook {hook} priority -300; {rules}; }}\n" for hook in hooks)
     try:
@@ -47,7 +49,7 @@ def closed(nodes, ports, hooks):
 
 
 def longest_wrong(answers, since, until):
-    """For how long, in seconds, not exactly one node answered for an address."""
+    """Returns the longest time, in seconds, for which a VIP had no owner or several."""
     slices = [set() for _ in range(int((until - since) / SLICE_S))]
     for at, mac in answers:
         if 0 <= (number := int((at - since) / SLICE_S)) < len(slices):
@@ -60,12 +62,12 @@ def longest_wrong(answers, since, until):
 
 
 def watch(probe, seconds, what):
-    """Lets time pass; afterwards no address may have been without its one answer for long."""
+    """Observes for `seconds` and asserts that no VIP was without a single owner for long."""
     since = time.monotonic()
     time.sleep(seconds)
     until = time.monotonic() - SLICE_S
     wrong = {address: longest_wrong(answers, since, until) for address, answers in probe.answers.items()}
-    print(f"{what}: not one answer for {max(wrong.values()):.1f} s at most")
+    print(f"{what}: no single owner for {max(wrong.values()):.1f} s at most")
     assert max(wrong.values()) <= WRONG_S, wrong
 
 
@@ -92,7 +94,7 @@ CASES = {
 }
 
 
-# METALLB_SOAK=1: each of them.
+# METALLB_SOAK=1 runs all cases.
 SHORT = ("heartbeats-all", "udp-one-out", "all-all")
 
 
@@ -108,7 +110,7 @@ def test_one_answer_whatever_is_closed(lab, addresses, case):
             lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "bad", 30, "doctor reporting the ports")
         watch(probe, 8, f"{case}, open again")
     assert_no_move(probe)
-    lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "ok", 40, "the ports open for the doctor")
+    lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "ok", 40, "doctor reporting the ports as open")
 
 
 def test_start_behind_a_firewall(lab, addresses):

@@ -15,7 +15,7 @@ UNMANAGED = "metallb.io/unmanaged"
 
 
 def set_flags(cluster, mark, values, wait=True):
-    """The environment of the speakers' containers; they are replaced one after another."""
+    """Sets environment variables and the unmanaged annotation on the speaker DaemonSet, which triggers a rollout."""
     env = [{"name": name, "value": value} for name, value in values.items()]
     template = {"spec": {"containers": [{"name": "speaker", "env": env}]}}
     cluster.api.request(
@@ -25,13 +25,13 @@ def set_flags(cluster, mark, values, wait=True):
         content_type="application/strategic-merge-patch+json",
     )
     if wait:
-        cluster.wait_for(lambda: is_rolled(cluster), 90, "speakers with other flags")
+        cluster.wait_for(lambda: is_rolled(cluster), 90, "the speaker rollout")
         wait_installed(cluster)
 
 
-@pytest.fixture(scope="module", name="flags")
+@pytest.fixture(scope="module", name="gateway")
 def _flags(cluster):
-    """For the tests here; and a gateway on the LAN for all nodes."""
+    """Enables the uplink check and gives all nodes a default gateway on the LAN, which it yields."""
     gateway = cluster.client("gateway")
     for node in cluster.nodes:
         node.ns.ip(f"route replace default via {gateway.ip4} dev eth0", f"-6 route replace default via {gateway.ip6} dev eth0")
@@ -41,7 +41,7 @@ def _flags(cluster):
         node.ns.ip("route del default", "-6 route del default")
     cluster.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {UNMANAGED: None}}}, SYSTEM)
     cluster.wait_for(
-        lambda: not set(FLAGS) & environment(cluster) and is_rolled(cluster), 90, "speakers with the flags of before"
+        lambda: not set(FLAGS) & environment(cluster) and is_rolled(cluster), 90, "speakers with the original environment"
     )
     wait_installed(cluster)
 
@@ -57,7 +57,7 @@ def is_stable(lab, node):
 
 
 def deaf(gateway, *nodes):
-    """The gateway answers those nodes no more; call the return value to end that."""
+    """Makes the gateway ignore ARP and NDP from these nodes. Returns a function that undoes this."""
     text = "table arp deaf { chain in { type filter hook input priority 0; %s }; }\n" % " ".join(
         f"arp saddr ether {node.mac} drop;" for node in nodes
     )
@@ -70,7 +70,7 @@ def deaf(gateway, *nodes):
 
 @pytest.fixture(name="uplink")
 def _uplink(accounts):  # noqa: F811
-    """What the metric of a node's speaker says of its gateway; None: it never answered."""
+    """Returns a function that reads a node's uplink metric, or None if the gateway has never replied."""
     words = bearer(accounts, "scraper")
 
     def ask(node):
@@ -92,19 +92,21 @@ def _address(lab, flags, uplink):
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     lab.wait_answering(address)
-    lab.wait(lambda: all(uplink(node) == 1 for node in lab.cluster.nodes), 10, "a gateway that answers everywhere")
+    lab.wait(lambda: all(uplink(node) == 1 for node in lab.cluster.nodes), 10, "the uplink up on all nodes")
     return address
 
 
 def test_dead_uplink_hands_over(lab, flags, address, uplink):
-    """The node is Ready and its speaker lives, but the gateway does not answer it: another node answers, and why."""
+    """The node and its speaker are healthy, but the gateway is unreachable. Another node takes over and an Event gives
+    the reason.
+    """
     owner = lab.wait_answering(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         cut = time.monotonic()
         heal = deaf(flags, owner)
         try:
             at = lab.wait(lambda: probe.first_answer_after(address, cut, owner.mac), 10, "another node")
-            lab.wait(lambda: probe.owner(address) and owner.mac not in probe.owner(address), 5, "the owner silent")
+            lab.wait(lambda: probe.owner(address) and owner.mac not in probe.owner(address), 5, "the old owner to stop replying")
             other = lab.wait_answering(address)
             status = lab.speaker_status(owner)
         finally:
@@ -116,7 +118,7 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
         lab.wait(lambda: is_stable(lab, owner), 10, "the gateway stable")
         lab.elect_again("web")
         lab.wait(lambda: probe.owner(address) == {owner.mac}, 10, "the first owner re-elected")
-    print(f"gateway gone to another node's first answer: {at - cut:.2f} s, longest gap {probe.longest_gap(address):.2f} s")
+    print(f"failover after gateway loss: {at - cut:.2f} s, longest gap {probe.longest_gap(address):.2f} s")
     for part in (owner.name, flags.ip4, flags.ip6, "eth0"):
         assert part in event["message"]
     assert event["type"] == "Warning"
@@ -131,9 +133,9 @@ def test_gateway_that_is_dead_for_all_moves_nothing(lab, flags, address, uplink)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         heal = deaf(flags, *lab.cluster.nodes)
         try:
-            lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the gateway dead for all")
+            lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the uplink down on all nodes")
             assert lab.wait_answering(address) is owner
         finally:
             heal()
-        lab.wait(lambda: all(is_stable(lab, node) for node in lab.cluster.nodes), 10, "the gateway alive for all")
+        lab.wait(lambda: all(is_stable(lab, node) for node in lab.cluster.nodes), 10, "the uplink up on all nodes")
     assert {mac for _, mac in probe.answers[address]} == {owner.mac}

@@ -1,4 +1,6 @@
-"""Floods of ARP requests and solicitations: the speaker lives, answers rightly, keeps its size and counts."""
+"""Under a flood of ARP requests and neighbor solicitations, the speaker keeps replying, counts the packets and does not
+grow.
+"""
 
 import ipaddress
 import pathlib
@@ -11,7 +13,7 @@ from tests.cluster import traffic
 from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
 SECONDS = 3
-# Many frames in one call, since a hundred thousand calls a second are too many for one process of Python.
+# Uses sendmmsg, because Python cannot make 100,000 send calls per second.
 FLOOD = """
 import ctypes, os, socket, sys, time
 
@@ -53,7 +55,7 @@ def own_mac(client, device="eth0"):
 
 
 def frames_for(client, node, v4s, v6s):
-    """To that node alone: a switch that hands each one to everybody would be what is flooded."""
+    """Returns unicast requests to the node. Broadcasts would overload the bridge instead of the speaker."""
     mac = own_mac(client)
     frames = [traffic.arp_frame(mac, client.ip4, address) for address in v4s] + [
         traffic.solicitation(mac, "fe80::f10d", address) for address in v6s
@@ -67,14 +69,14 @@ def anonymous_kb(pid):
 
 
 def counters(accounts, node):
-    """The speaker's layer 2 counters: name with labels -> value."""
+    """Returns the speaker's layer 2 metrics as {name with labels: value}."""
     status, body = scrape(accounts.cluster, node.plan.ip4, *bearer(accounts, "scraper"))
     assert status == 200
     lines = [line.rsplit(" ", 1) for line in body.splitlines() if line.startswith("metallb_layer2_")]
     return {name: float(value) for name, value in lines}
 
 
-@pytest.mark.parametrize("whose", ["ours", "others"])
+@pytest.mark.parametrize("whose", ["vips", "other-ips"])
 def test_flood(accounts, whose):
     lab = accounts
     lab.pool()
@@ -87,25 +89,25 @@ def test_flood(accounts, whose):
     pid = lab.speaker(owner.name)["pid"]
     others = [ipaddress.ip_address(text) for text in (v4, v6)]
     frames = {
-        "ours": frames_for(flooder, owner, [v4], [v6]),
-        "others": frames_for(flooder, owner, *([str(text + n) for n in range(1, 33)] for text in others)),
+        "vips": frames_for(flooder, owner, [v4], [v6]),
+        "other-ips": frames_for(flooder, owner, *([str(text + n) for n in range(1, 33)] for text in others)),
     }[whose]
     before, size = counters(lab, owner), anonymous_kb(pid)
     with traffic.ArpProbe(lab.cluster.client(), [v4]) as probe:
         text = "".join(frame.hex() + "\n" for frame in frames)
         done = flooder.ns.run(["/usr/bin/python3", "-c", FLOOD, str(SECONDS)], input=text)
         flooded = time.monotonic()
-        lab.wait(lambda: probe.first_answer_after(v4, flooded + 0.1), 10, "an answer after the flood")
+        lab.wait(lambda: probe.first_answer_after(v4, flooded + 0.1), 10, "an ARP reply after the flood")
     sent = sum(map(int, done.stdout.split()))
     print(f"{whose}: {sent / SECONDS:.0f} frames/s, {len(probe.answers[v4])} answers to another client")
     assert lab.speaker(owner.name)["pid"] == pid
     assert {mac for _, mac in probe.answers[v4]} == {owner.mac}
-    assert [at for at, _ in probe.answers[v4] if at < flooded], "no answer during the flood"
+    assert [at for at, _ in probe.answers[v4] if at < flooded], "no ARP reply during the flood"
     assert anonymous_kb(pid) < size + 1024
     after = counters(lab, owner)
     grown = {name: value - before.get(name, 0) for name, value in after.items()}
     taken = 'metallb_layer2_dropped_total{reason="otherIP"}'
-    if whose == "ours":
+    if whose == "vips":
         counted = grown[f'metallb_layer2_requests_received{{ip="{v4}"}}']
         counted += grown[f'metallb_layer2_requests_received{{ip="{v6}"}}']
     else:

@@ -1,4 +1,4 @@
-"""Our gossip engine in one cluster with Go memberlist and serf, on real sockets."""
+"""Interoperability of the gossip engine with Go memberlist and Serf, over real sockets."""
 
 import contextlib
 import json
@@ -48,7 +48,7 @@ def test_join_both_ways(net, who_joins, compress):
 
 
 def test_bound_to_every_address(net):
-    """What is advertised is an address that others reach, as with Go's."""
+    """Like Go memberlist, the engine advertises a routable address."""
     net.run("ip", "link", "add", "a0", "type", "veth", "peer", "name", "a1")
     for words in ("addr add 10.9.8.7/24 dev a0", "link set a0 up", "link set a1 up", "route add default dev a0"):
         net.run("ip", *words.split())
@@ -66,7 +66,7 @@ def test_encrypted_and_wrong_key(net, tmp_path):
     own = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
     both_know(own, go, {"go1", "own1"})
     stranger = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.2:7946")
-    stranger.wait(lambda p: p.count("joined") == 1, 15, "answer to the join")
+    stranger.wait(lambda p: p.count("joined") == 1, 15, "the result of the join")
     assert stranger.count("joined", error="") == 0
     time.sleep(1)
     both_know(own, go, {"go1", "own1"}, 1)
@@ -87,7 +87,7 @@ for _ in range((12 << 20) >> 16):
 
 
 def test_streams_that_never_end(net, tmp_path):
-    """Four strangers begin messages of 20 MB: what is kept of them is bounded, and gossip goes on."""
+    """Four clients start 20 MB messages and never finish them. Buffering is bounded and gossip continues."""
     own = net.own("own1", "127.0.0.1", "-key", KEY)
     net.run("/usr/bin/python3", "-c", HALF_STREAMS)
     own.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
@@ -110,7 +110,7 @@ time.sleep(60)
 
 @contextlib.contextmanager
 def strangers(net, *words):
-    """Connections to own1 that never come to an end."""
+    """Holds idle or incomplete connections to own1 open."""
     argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", IDLE, *words]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
         try:
@@ -122,7 +122,7 @@ def strangers(net, *words):
 
 @pytest.mark.parametrize("words", [["200"], ["2", "large"]], ids=["idle", "large"])
 def test_strangers_keep_nobody_out(net, tmp_path, words):
-    """They use up all connections, or all memory for what is incomplete; both sides can still join."""
+    """Joins succeed in both directions although the connection limit or the buffer limit is exhausted."""
     own = net.own("own1", "127.0.0.1", "-key", KEY)
     go = [net.go(f"go{i}", f"127.0.0.1{i}", "-keyfile", keyfile(tmp_path, KEY)) for i in (1, 2)]
     with strangers(net, *words):
@@ -133,7 +133,7 @@ def test_strangers_keep_nobody_out(net, tmp_path, words):
 
 
 def test_no_room_for_connections(net):
-    """Without file descriptors it waits for a connection to end, and does not ask the kernel all the time."""
+    """Without free descriptors, the engine does not spin on accept()."""
     own = net.own("own1", "127.0.0.1")
     pid = own.process.pid
     most = resource.prlimit(pid, resource.RLIMIT_NOFILE)
@@ -191,12 +191,12 @@ def test_restart_with_the_same_address(net):
     own.kill()
     again = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
     both_know(again, go, {"go1", "own1"})
-    time.sleep(8)  # longer than a suspicion: nobody may hold the old death against it
+    time.sleep(8)  # longer than the suspicion timeout of the previous incarnation
     both_know(again, go, {"go1", "own1"}, 1)
 
 
 def replies(own, name, to, wanted):
-    """What comes of one ping until all that is wanted is there, and a little after."""
+    """Sends one ping. Collects its results until all expected ones have arrived, and briefly afterward."""
     before = len(own.events)
     deadline = time.monotonic() + 10
     own.say(f"ping {name} {to}:7946")
@@ -255,7 +255,7 @@ def test_loss_without_false_death(net):
     for i in range(1, n_own + 1):
         peers.append(net.own(f"own{i}", f"127.0.2.{i}", "-join", "127.0.1.1:7946"))
     names = {f"go{i}" for i in range(1, n_go + 1)} | {f"own{i}" for i in range(1, n_own + 1)}
-    # Gossip alone leaves somebody out now and then; the full exchange every 30 s does not.
+    # Gossip occasionally misses a member; the push/pull sync every 30 s repairs that.
     for peer in peers:
         peer.wait_alive(names, 90)
     time.sleep(seconds)
@@ -272,7 +272,7 @@ def serf_members(net, rpc):
 
 
 def test_serf(net):
-    """serf speaks delegate version 5 and sends user messages: counted, otherwise ignored."""
+    """Serf uses delegate version 5 and sends user messages, which are counted and ignored."""
     rpc = "127.0.0.2:7373"
     agent = subprocess.Popen(
         ["ip", "netns", "exec", net.name, "serf", "agent", "-node=serf1", "-bind=127.0.0.2:7946"]

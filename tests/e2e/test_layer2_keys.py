@@ -1,4 +1,4 @@
-"""A changed gossip key, delivered to one node after the other: one node answers for each address all along."""
+"""Gossip key rotation: each VIP keeps a single owner while the new key reaches the nodes at different times."""
 
 import base64
 import os
@@ -11,18 +11,18 @@ from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
 
 SOAK = os.environ.get("METALLB_SOAK") == "1"
-DELAYS_S = (0, 10, 20) if SOAK else (0, 4, 8)  # of a node's kubelet
-SPREAD_S = DELAYS_S[-1] + 25  # the last one, up to 15 s until a speaker looks, and what gossip needs to call a node dead
-TOGETHER_S = 2  # a speaker that goes answers on until the next one does
+DELAYS_S = (0, 10, 20) if SOAK else (0, 4, 8)  # the kubelet's Secret update delay, per node
+SPREAD_S = DELAYS_S[-1] + 25  # adds the speaker's polling interval (up to 15 s) and gossip's failure detection
+TOGETHER_S = 2  # a terminating speaker keeps replying until its successor does
 GAP_S = 3
 
 
 @pytest.fixture(name="addresses")
 def _addresses(lab):
-    """Of Services that all three nodes have their share of."""
+    """Creates enough Services for all three nodes to own VIPs."""
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=2, apart=True)  # one of them outlives a node
+    lab.backend("web", replicas=2, apart=True)  # one backend survives a node failure
     for i in range(8):
         lab.service(f"web{i}", selector={"app": "web"})
     found = [lab.wait_addresses(f"web{i}")[0] for i in range(8)]
@@ -41,7 +41,7 @@ def new_key(lab, key=None):
 
 
 def called_dead(lab, since):
-    """The nodes that a speaker has given up since then, by gossip or heartbeats."""
+    """Returns the nodes that any speaker has declared dead since this time, by gossip or heartbeats."""
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     lines = [line for line in lines if line["msg"] == "gossip: node left or died"]
     lines += lab.node_transitions("Down", "Restarting", "Stopped", "GossipOnly")
@@ -49,7 +49,7 @@ def called_dead(lab, since):
 
 
 def one_answers(lab, addresses, change, moves=None):
-    """Runs change() and waits for it to reach all nodes; `moves`: the node whose speaker goes or comes."""
+    """Runs change() and checks ownership while it propagates. `restarting` is the node whose speaker stops or starts."""
     owners = {address: lab.wait_answering(address) for address in addresses}
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
@@ -57,7 +57,7 @@ def one_answers(lab, addresses, change, moves=None):
         change()
         time.sleep(SPREAD_S)
     assert called_dead(lab, since) <= {moves and moves.name}
-    assert {address: lab.wait_answering(address) for address in addresses} == owners, "none has moved"
+    assert {address: lab.wait_answering(address) for address in addresses} == owners, "a VIP moved"
     for address, owner in owners.items():
         macs = {mac for _, mac in probe.answers[address]}
         if moves == owner:
@@ -75,11 +75,11 @@ def connected(lab, node):
 
 
 def restart_speaker(lab, node):
-    """A Pod made anew gets the Secrets as they are now."""
+    """Replaces the pod. A new pod mounts the current Secrets without delay."""
     pods = lab.cluster.pods(SYSTEM, component="speaker")
     (name,) = [pod["metadata"]["name"] for pod in pods if pod["spec"].get("nodeName") == node.name]
     lab.api.delete("Pod", name, SYSTEM)
-    lab.wait(lambda: not lab.api.get("Pod", name, SYSTEM), 20, "the speaker's Pod gone")
+    lab.wait(lambda: not lab.api.get("Pod", name, SYSTEM), 20, "deletion of the speaker pod")
     wait_installed(lab.cluster)
 
 
@@ -95,7 +95,7 @@ def test_key_changed_while_a_speaker_restarts(lab, addresses):
     one_answers(lab, addresses, change, moves=last)
     assert lab.api.get("Secret", "memberlist-keys", SYSTEM)["data"]["key2"] == old
 
-    # An empty key turns nothing off, not even for a speaker that starts with it.
+    # An empty key disables neither gossip nor heartbeats, even for a speaker that starts with it.
     new_key(lab, "")
     restart_speaker(lab, last)
     lab.wait(lambda: connected(lab, last), 20, "gossip and heartbeats with the others")
@@ -107,7 +107,7 @@ def test_secret_deleted_and_made_anew(lab, addresses):
 
     def change():
         lab.api.delete("Secret", "memberlist", SYSTEM)
-        made = lab.wait(lambda: lab.api.get("Secret", "memberlist", SYSTEM), 30, "the Secret made anew")
+        made = lab.wait(lambda: lab.api.get("Secret", "memberlist", SYSTEM), 30, "the Secret to be recreated")
         assert made["data"] != before
 
     one_answers(lab, addresses, change)
@@ -116,7 +116,7 @@ def test_secret_deleted_and_made_anew(lab, addresses):
 def test_key_changed_while_a_node_joins(lab, addresses):
     joins = lab.cluster.nodes[0]
     joins.kill()
-    lab.wait(lambda: all(lab.owner(a) not in (None, joins) for a in addresses), 60, "the others answering")
+    lab.wait(lambda: all(lab.owner(a) not in (None, joins) for a in addresses), 60, "failover to the other nodes")
 
     def change():
         new_key(lab)

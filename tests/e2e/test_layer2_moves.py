@@ -1,4 +1,4 @@
-"""Addresses in layer 2 that move: on purpose without a gap, and where policy and selectors want them."""
+"""Planned moves of layer 2 VIPs have no gap, and placement follows the traffic policy and the advertisement."""
 
 import json
 import socket
@@ -10,12 +10,12 @@ from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
-# A move without an overlap would cost a fail-over, about 5 s; a busy machine may delay a probe by tenths.
+# A move without a handover would take about 5 s. A loaded machine may delay a probe by a few tenths of a second.
 NO_CRASH_S = 1.5
 
 
 def announced(lab, **service):
-    """A Service with three backends that is answered for: its first address."""
+    """Creates a Service with three backends. Returns its first VIP once a node replies for it."""
     lab.pool()
     lab.l2()
     lab.backend("web", replicas=3)
@@ -43,7 +43,7 @@ def test_drain_by_label_has_no_gap(lab):
         label_node(lab, owner.name, "")
         try:
             lab.wait(
-                lambda: probe.first_answer_after(address, moved, other_than=owner.mac), 5, "another node's answer"
+                lambda: probe.first_answer_after(address, moved, other_than=owner.mac), 5, "a reply from another node"
             )
             time.sleep(0.5)
             assert owner.mac not in probe.owner(address)
@@ -54,7 +54,7 @@ def test_drain_by_label_has_no_gap(lab):
 
 
 def test_who_took_over_keeps_the_address(lab):
-    """... when the first node is back; and gives way when it must."""
+    """The new owner keeps the VIP when the first node is eligible again, until it is excluded itself."""
     address = announced(lab)
     first = lab.owner(address)
     label_node(lab, first.name, "")
@@ -73,7 +73,7 @@ def test_who_took_over_keeps_the_address(lab):
 
 
 def test_speaker_deleted_moves_nothing(lab):
-    """Another speaker answers in the name of the node until its next one is there."""
+    """Another speaker provides proxy ARP for the node until the replacement speaker runs."""
     address = announced(lab)
     owner = lab.owner(address)
     pods = [pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"].get("nodeName") == owner.name]
@@ -99,7 +99,7 @@ def test_status_object_follows_the_owner(lab):
     finally:
         label_node(lab, owner.name, None)
     lab.elect_again("web")
-    lab.wait(lambda: [item["status"]["node"] for item in statuses(lab)] == [owner.name], 5, "the owner's again")
+    lab.wait(lambda: [item["status"]["node"] for item in statuses(lab)] == [owner.name], 5, "the original owner in the status")
     lab.api.delete("Service", "web", lab.namespace)
     lab.wait(lambda: statuses(lab) == [], 5, "no status")
 
@@ -121,7 +121,7 @@ def test_interfaces_of_the_advertisement(lab):
 
 @pytest.fixture(name="second")
 def _second(lab):
-    """A second interface of each node: (node, its port on the switch, its MAC)."""
+    """Adds a second interface to each node. Yields [(node, switch port, MAC address)]."""
     lan, made = lab.cluster.lan, []
     try:
         for node in lab.cluster.nodes:
@@ -135,7 +135,7 @@ def _second(lab):
 
 
 def test_carrier_lost_where_it_is_announced(lab, second):
-    """The node is well and reached by its other interface: another one takes over at once, and keeps it."""
+    """The node stays reachable on its other interface. Another node takes over immediately and keeps the VIP."""
     lab.pool()
     lab.l2(interfaces=["eth1"])
     lab.backend("web", replicas=3)
@@ -147,15 +147,15 @@ def test_carrier_lost_where_it_is_announced(lab, second):
         cut = time.monotonic()
         lab.cluster.lan.port_set(port, False)
         try:
-            at = lab.wait(lambda: probe.first_answer_after(address, cut, other_than=mac), 10, "another node's answer")
-            assert probe.owner(address) < {item[2] for item in second}  # by that interface, too
+            at = lab.wait(lambda: probe.first_answer_after(address, cut, other_than=mac), 10, "a reply from another node")
+            assert probe.owner(address) < {item[2] for item in second}  # the new owner also replies on eth1
         finally:
             lab.cluster.lan.port_set(port, True)
         time.sleep(2)
-        assert mac not in probe.owner(address), f"{owner.name} has taken it back"
+        assert mac not in probe.owner(address), f"{owner.name} preempted the new owner"
         lab.elect_again("web")
         lab.wait(lambda: probe.owner(address) == {mac}, 10, f"{owner.name} answering again")
-    print(f"carrier lost to another node's answer: {at - cut:.2f} s, at most {probe.longest_gap(address):.2f} s without one")
+    print(f"failover after carrier loss: {at - cut:.2f} s, at most {probe.longest_gap(address):.2f} s without a reply")
     assert at - cut < NO_CRASH_S
     assert probe.together(address) < NO_CRASH_S
 
@@ -172,11 +172,11 @@ def test_policy_local_follows_the_backend(lab):
 
 
 def test_both_families_from_one_node(lab):
-    """IPv6 by neighbour discovery, also for one who wants to take the address."""
+    """The IPv4 owner also answers neighbor solicitations, including those for duplicate address detection."""
     announced(lab, ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.addresses("web"), key=lambda text: ":" in text)
     client = lab.cluster.client()
-    lab.wait(lambda: client.ndisc(v6), 8, "an advertisement")
+    lab.wait(lambda: client.ndisc(v6), 8, "a neighbor advertisement")
     assert set(client.ndisc(v6)) == {lab.owner(v4).mac}
     # Duplicate address detection of a host that configures the address must fail.
     client.ns.ip(f"-6 addr add {v6}/64 dev eth0")
@@ -184,14 +184,14 @@ def test_both_families_from_one_node(lab):
         lab.wait(
             lambda: "dadfailed" in client.run(["ip", "-6", "addr", "show", "dev", "eth0"]).stdout,
             6,
-            "the duplicate noticed",
+            "duplicate address detection to fail",
         )
     finally:
         client.ns.ip(f"-6 addr del {v6}/64 dev eth0")
 
 
 class Claimer(traffic.Worker):
-    """Says again and again that an address is its own, as a host that has it configured might."""
+    """Sends gratuitous ARP for an address every 0.5 s."""
 
     def __init__(self, client, address):
         super().__init__(client.ns)
@@ -209,7 +209,7 @@ class Claimer(traffic.Worker):
 
 
 def test_a_station_that_goes_on_claiming_is_told(lab):
-    """An event with its hardware address; and the owner does not yield."""
+    """The Event contains the other host's MAC address, and the owner keeps the VIP."""
     address = announced(lab)
     owner = lab.owner(address)
     client = lab.cluster.client()

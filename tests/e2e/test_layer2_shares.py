@@ -1,4 +1,4 @@
-"""Addresses in layer 2 stay on their node: one with most of them is told of, and evened out on request."""
+"""Without preemption, one node can end up with most layer 2 VIPs. The imbalance is reported, and fixed on request."""
 
 import re
 import subprocess
@@ -16,7 +16,7 @@ SERVICES = 12
 
 
 def figures(lab, node, words):
-    """How many addresses the node has, and its fair share."""
+    """Returns the number of VIPs that the node owns, and its fair share."""
     status, text = scrape(lab.cluster, node.plan.ip4, *words)
     assert status == 200, text
     return [float(re.search(rf"^metallb_layer2_{name} (\S+)$", text, re.M)[1]) for name in ("addresses", "fair_share")]
@@ -46,7 +46,7 @@ def test_even_out(lab, accounts):  # noqa: F811
                 label_node(lab, node.name, None)
         time.sleep(3)
         assert owners() == {keeper.mac: SERVICES}
-        told_now = f"node {keeper.name} has {SERVICES} layer 2 VIPs, its fair share is "  # another test may have had one, too
+        told_now = f"node {keeper.name} has {SERVICES} layer 2 VIPs, its fair share is "  # earlier tests may have left similar Events
         lab.wait(lambda: any(event.startswith(told_now) for event in told(lab, "VIPsUnbalanced")), 40, "the event")
         held, share = figures(lab, keeper, words)
         assert held == SERVICES and SERVICES / 3 <= share < SERVICES / 2
@@ -57,7 +57,7 @@ def test_even_out(lab, accounts):  # noqa: F811
         assert (done.returncode, done.stderr) == (0, "")
         lines = done.stdout.splitlines()
         time.sleep(1)
-        after = lab.wait(owners, 5, "one answer for each")
+        after = lab.wait(owners, 5, "one owner for each VIP")
         print(f"{SERVICES} addresses on one node; after {len(lines) - 1} moves: {sorted(after.values())}")
         assert lines[-1] == f"{len(lines) - 1} Services moved"
         assert after[keeper.mac] == SERVICES - (len(lines) - 1) <= 2 * SERVICES / 3

@@ -1,6 +1,6 @@
-"""Connections to addresses in layer 2 while they move on purpose: none of 200 new ones in a second fails.
+"""No request fails, at 200 new connections per second, during planned moves of layer 2 VIPs.
 
-One run of each in the short form; METALLB_SOAK makes it 20 and prints percentiles.
+METALLB_SOAK runs each case 20 times instead of once.
 """
 
 import os
@@ -22,7 +22,7 @@ RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
 def _addresses(lab):
     lab.pool()
     lab.l2()
-    # Two of them are on nodes that stay.
+    # Two backends are on nodes that stay up.
     lab.backend("web", replicas=3, apart=True)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
@@ -33,7 +33,7 @@ def _addresses(lab):
 
 
 class Traffic:
-    """Requests and questions during a block; afterwards every request must have been answered."""
+    """Sends HTTP requests and ARP or NDP probes during a block. Asserts on exit that every request was served."""
 
     def __init__(self, lab, addresses):
         client = lab.cluster.client()
@@ -66,7 +66,7 @@ class Traffic:
         return [probe.together(address, since) for probe, address in self._addresses]
 
     def moved_from(self, old):
-        """Waits until only other nodes answer."""
+        """Waits until only other nodes reply."""
         for probe, address in self._addresses:
             self._lab.wait(lambda: (macs := probe.owner(address)) and old.mac not in macs, 10, "another node answering")
 
@@ -76,10 +76,10 @@ class Traffic:
 
 
 def all_served(lab, addresses):
-    """Whether each of a second's requests is answered.
+    """Returns whether all requests succeed for one second.
 
-    Another machine asks than the one that counts later: for two minutes, connection tracking sends whatever comes
-    from the port of a lost request to the same dead Pod.
+    Uses a separate client: for two minutes, conntrack sends traffic from the source port of a failed request to the
+    same dead pod.
     """
     targets = [(address, 80) for address in addresses]
     with traffic.Load(lab.cluster.client("asker"), targets, rate=RATE, patience=1) as load:
@@ -88,7 +88,7 @@ def all_served(lab, addresses):
 
 
 def measure(lab, addresses, what, moves, before=None):
-    """`moves(owner, seen)` changes who announces, with requests all the time, the steps of a run one after another."""
+    """Calls each function in `moves` with (owner, monitor) while traffic is running."""
     requests, gaps, together = 0, [], []
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
@@ -104,12 +104,12 @@ def measure(lab, addresses, what, moves, before=None):
         gaps += seen.gaps()
         settle(lab, addresses)
     print(f"{what}: {requests} requests, 0 failed")
-    show(f"{what}, longest time without an answer", gaps)
-    show(f"{what}, two nodes answering", together)
+    show(f"{what}, longest reply gap", gaps)
+    show(f"{what}, duplicate owners", together)
 
 
 def give_back(lab, owner, seen):
-    """The node takes nothing back by itself; elected again, the addresses go to it."""
+    """Checks that the former owner does not preempt, then moves the VIPs back with a re-election."""
     wait_installed(lab.cluster)
     time.sleep(1)
     seen.moved_from(owner)
@@ -118,7 +118,7 @@ def give_back(lab, owner, seen):
 
 
 def restart_speakers(lab):
-    """A rolling restart, as kubectl rollout restart makes one."""
+    """Does the same as `kubectl rollout restart`."""
     before = {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")}
     note = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
     lab.api.patch(
@@ -164,14 +164,14 @@ def test_rolling_restart_loses_no_request(lab, addresses):
 
 
 def test_node_that_is_back_loses_no_request(lab, addresses):
-    """The node that lost its power gets its addresses back from the one that took over, once asked to."""
+    """After a power loss, a re-election returns the VIPs to the recovered node."""
 
     def off(owner):
         owner.kill()
         owner.set_not_ready()
         for address in addresses:
             lab.wait(lambda: (node := lab.owner(address)) and node is not owner, 20, "another node answering")
-        lab.wait(lambda: all_served(lab, addresses), 40, "no connection going to the dead node's backend any more")
+        lab.wait(lambda: all_served(lab, addresses), 40, "removal of the dead node's endpoint")
 
     def back(owner, seen):
         owner.start()

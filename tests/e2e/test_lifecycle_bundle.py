@@ -1,4 +1,4 @@
-"""kubectl metallb bundle: a cluster in a file, and what follows from it, offline."""
+"""kubectl metallb bundle: creating a support bundle and analyzing it offline."""
 
 import json
 import subprocess
@@ -24,7 +24,7 @@ def test_bundle(lab, tmp_path):
     config = ("--kubeconfig", cluster.kubeconfig)
     manifest = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "tor", "namespace": "metallb-system"},
                 "spec": {"myASN": 64512, "peerASN": 64513, "peerAddress": cluster.client("nobody").ip4, "password": PASSWORD}}
-    cluster.kubectl("apply", "-f", "-", stdin=json.dumps(manifest))  # which notes all of it in an annotation
+    cluster.kubectl("apply", "-f", "-", stdin=json.dumps(manifest))  # copies the password into an annotation
     lab.pool(addresses=[str(cluster.plan.pool4())])
     lab.l2()
     lab.backend("web", replicas=3)
@@ -43,7 +43,7 @@ def test_bundle(lab, tmp_path):
     assert any("serviceAnnounced" in text for text in logs.values())
     speakers = [json.loads(text) for name, text in files.items() if name.startswith("speakers/")]
     assert {speaker["node"] for speaker in speakers} == {node.name for node in cluster.nodes}, said
-    assert run("bundle", path, *config)[0] == 2  # it replaces nothing
+    assert run("bundle", path, *config)[0] == 2  # does not overwrite the file
 
     live, replayed = run("plan", "--cluster", "-o", "json", *config), run("plan", "--bundle", path, "-o", "json")
     assert replayed == live and replayed[0] == 0 and owner.name in replayed[1]
@@ -61,7 +61,7 @@ READ = ["services", "endpointslices", "nodes", "deployments", "daemonsets", "pod
 
 
 def test_who_may_only_read(lab, tmp_path):
-    """The kubeconfig acts as somebody else, who may not run programs in containers: that is said, and the rest is there."""
+    """The impersonated user may not exec into pods. The command reports that and collects everything else."""
     cluster = lab.cluster
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "readers"}, "rules": [
         {"apiGroups": ["*"], "resources": READ, "verbs": ["get", "list"]},

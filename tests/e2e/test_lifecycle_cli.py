@@ -1,4 +1,4 @@
-"""kubectl-metallb convert and doctor."""
+"""kubectl-metallb convert."""
 
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""config/: overlays that apply, rights that are used, alerts and a dashboard over metrics that exist."""
+"""config/: the overlays apply, all RBAC permissions are used, and alerts and the dashboard refer to existing metrics."""
 
 import collections
 import itertools
@@ -19,7 +19,7 @@ ROOT = pathlib.Path(PROJECT)
 CONFIG = ROOT / "config"
 OVERLAYS = sorted(path.parent.name for path in CONFIG.glob("*/kustomization.yaml"))
 
-# Of the Prometheus operator, as far as a server must know them to take config/monitoring.
+# Minimal Prometheus Operator CRDs, enough to apply config/monitoring.
 MONITORING_CRDS = "\n---\n".join(
     f"""\
 apiVersion: apiextensions.k8s.io/v1
@@ -70,7 +70,7 @@ def test_the_rendered_file_is_the_default(cluster, tmp_path):
     cluster.kubectl("apply", "--dry-run=server", "-f", file)
 
 
-# ---- rights ----
+# ---- RBAC ----
 
 VERBS = {
     "get": r"kube_client_get\(|KEEP_GET",
@@ -81,8 +81,8 @@ VERBS = {
     "patch": r"kube_client_(patch|create_named)\(|KEEP_(MERGE|JSON_PATCH|APPLY|CREATE_NAMED)",
     "delete": r"kube_client_delete\(|KEEP_DELETE",
 }
-# What the programs ask through the library: their Lease, Events, ConfigurationState with the pod that
-# owns it (whose change OpenShift allows to those that may delete it), and who may read the metrics.
+# Permissions used through lib/: leader election, Events, metrics authorization, and the ConfigurationState and its
+# owner pod (OpenShift requires delete to change an owner reference).
 LIBRARY = {
     ("leases", "get"), ("leases", "list"), ("leases", "watch"), ("leases", "create"), ("leases", "update"),
     ("events", "create"), ("events", "patch"),
@@ -90,10 +90,9 @@ LIBRARY = {
     ("configurationstates", "delete"),
     ("tokenreviews", "create"), ("subjectaccessreviews", "create"),
 }
-# The API server asks for it when the operator puts the speakers into a binding.
+# Required when the operator adds the speakers to a ClusterRoleBinding.
 LIBRARY.add(("clusterroles", "bind"))
-# What is written under any name: these belong to Services, pools and resources of the administrator, or (the first
-# Lease, the default MetalLB resource) cannot be limited to one.
+# Writes without resourceNames: the user chooses the names, or the verb is create, which RBAC cannot restrict by name.
 ANY_NAME = {
     ("events", "create"), ("events", "patch"), ("services/status", "patch"), ("ipaddresspools/status", "patch"),
     ("bgppeers/status", "patch"), ("metallbs/status", "patch"), ("metallbs", "create"), ("bgpsessions", "patch"),
@@ -105,21 +104,23 @@ PLURALS = {"crds": "customresourcedefinitions", "validating_webhooks": "validati
 
 
 def world_resources(text):
-    """What the world (lib/kube/world.c) asks the API server for when it is told of these kinds."""
+    """Returns the resources that the cache watches for the kinds named in `text`."""
     table = dict(re.findall(r"\[(API_\w+)\] = \{(\{&.*?\})\},", (ROOT / "lib/kube/world.c").read_text(), re.DOTALL))
     names = re.findall(r"&kube_(\w+)", "".join(table.get(kind, "") for kind in re.findall(r"API_[A-Z0-9]+", text)))
     return {PLURALS.get(name, name) for name in names}
 
 
 def used_rights(program):
-    """{(resource, verb)} by unit: what files of one name up to '_' name, times what they call."""
+    """Estimates {(resource, verb)}: for each group of files with a common name prefix, the resources named times the
+    verbs called.
+    """
     units = collections.defaultdict(str)
     for path in sorted(set(ROOT.glob(f"{program}/**/*.c")) - set(ROOT.glob("operator/cli/**/*.c"))):
         units[path.stem.partition("_")[0]] += path.read_text()
     used = set(LIBRARY)
     for text in units.values():
         plurals = {PLURALS.get(name, name) for name in re.findall(r"\bkube_([a-z][a-z0-9_]*s|[a-z_]+_v1beta1)\b", text)}
-        plurals |= set(re.findall(r'"([a-z]+s)"', text))  # a kube_resource of the file's own
+        plurals |= set(re.findall(r'"([a-z]+s)"', text))  # a kube_resource defined in the file
         if "embedded_manifests" in text or "install_plan.h" in text:
             kinds = re.findall(r"^kind: (\w+)$", "\n".join(p.read_text() for p in MANIFESTS), re.MULTILINE)
             plurals |= {kind.lower() + "s" for kind in kinds}
@@ -147,7 +148,7 @@ def granted_rights(account):
     for rule in granted_rules(account):
         for resource, verb in itertools.product(rule["resources"], rule["verbs"]):
             assert "*" not in (resource, verb)
-            # a status is written by whoever names its kind
+            # A subresource counts as its parent resource.
             yield resource.partition("/")[0], verb
 
 
@@ -162,7 +163,7 @@ def test_no_right_is_granted_that_nothing_uses(account, program):
 
 
 def test_all_is_in_one_namespace():
-    """So that an overlay with a namespace of its own moves nothing out of another one."""
+    """Otherwise an overlay that sets the namespace would move objects out of another namespace."""
     found = {o["metadata"].get("namespace") for o in kustomize(CONFIG / "default")}
     assert found == {"metallb-system", None}
 
@@ -203,7 +204,7 @@ def test_the_rules_are_good(tmp_path):
 
 
 def test_alerts_fire(tmp_path):
-    """alerts.yaml: what raises each alert, and what does not."""
+    """Runs the promtool unit tests in alerts.yaml."""
     path, _ = rule_file(tmp_path)
     tests = yaml.safe_load(pathlib.Path(__file__).with_name("alerts.yaml").read_text())
     (tmp_path / "tests.yaml").write_text(yaml.safe_dump({**tests, "rule_files": [str(path)]}))
@@ -212,7 +213,7 @@ def test_alerts_fire(tmp_path):
 
 
 def test_the_dashboard_asks_rightly(tmp_path):
-    """Each expression of the Grafana dashboard is one for Prometheus."""
+    """Every expression is valid PromQL, and no panels overlap."""
     dashboard = json.loads((CONFIG / "monitoring" / "dashboard.json").read_text())
     asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
     rules = [{"record": f"panel:{i}", "expr": e.replace("$__range", "3h")} for i, e in enumerate(asked)]
@@ -222,11 +223,11 @@ def test_the_dashboard_asks_rightly(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
     places = [panel["gridPos"] for panel in dashboard["panels"]]
     cells = [(x, y) for p in places for x in range(p["x"], p["x"] + p["w"]) for y in range(p["y"], p["y"] + p["h"])]
-    assert len(cells) == len(set(cells)), "two panels in one place"
+    assert len(cells) == len(set(cells)), "panels overlap"
 
 
 def named_metrics(tmp_path):
-    """Every metric that the rules and the dashboard name."""
+    """Returns the metrics that the rules and the dashboard refer to."""
     dashboard = json.loads((CONFIG / "monitoring" / "dashboard.json").read_text())
     texts = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
     texts += [r["expr"] for r in rule_file(tmp_path)[1]]
@@ -238,7 +239,7 @@ def named_metrics(tmp_path):
 def test_named_metrics_are_served(accounts, tmp_path):  # noqa: F811
     cluster = accounts.cluster
     words = bearer(accounts, "scraper")
-    # Some series are there when there is a pool, an announced Service or a session to speak of.
+    # Some series exist only with a pool, an announced Service or a BGP peer.
     accounts.pool()
     accounts.l2()
     accounts.backend("web", replicas=1)
@@ -254,13 +255,13 @@ def test_named_metrics_are_served(accounts, tmp_path):  # noqa: F811
             found |= set(re.findall(r"^# TYPE (\S+)", body, re.MULTILINE))
         return found
 
-    # Only with a second machine that has the same address (test_layer2_conflict.py).
+    # The conflict counter appears only after an address conflict (test_layer2_conflict.py).
     named = named_metrics(tmp_path)
     declared = "".join(p.read_text() for d in ("operator", "speaker", "lib") for p in ROOT.glob(f"{d}/**/*.c"))
     assert all(f'"{name}"' in declared for name in named)
     named -= {"metallb_layer2_conflicts_total"}
     named -= {"metallb_speaker_node_fault"}  # only while a node has a fault
     try:
-        cluster.wait_for(lambda: named <= served(), 15, "all that is named", 0.5)
+        cluster.wait_for(lambda: named <= served(), 15, "all referenced metrics", 0.5)
     except TimeoutError:
         raise AssertionError(sorted(named - served())) from None

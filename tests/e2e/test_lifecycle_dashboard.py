@@ -1,4 +1,4 @@
-"""kubectl metallb dashboard in a real browser, beside a running cluster."""
+"""kubectl metallb dashboard in a real browser, against a running cluster."""
 
 import contextlib
 import http.client
@@ -21,7 +21,7 @@ HOSTILE = "<img src=x onerror=alert(1)>"
 
 @contextlib.contextmanager
 def dashboard(config):
-    """The running command's address."""
+    """Runs the dashboard and yields its URL."""
     command = subprocess.Popen([PROGRAM, "dashboard", "--kubeconfig", config], stdout=subprocess.PIPE, text=True)
     try:
         yield command.stdout.readline().strip()
@@ -43,16 +43,16 @@ def service_text(key):
 
 
 def wait_neighbour(client, address, old):
-    """When the client has another node's hardware address than before, by the clock."""
+    """Waits until the client's neighbor entry has a new MAC address. Returns the wall-clock time."""
     deadline = time.monotonic() + 30
     while client.neighbour(address) in (old, None):
-        assert time.monotonic() < deadline, "no other node answers"
+        assert time.monotonic() < deadline, "no other node took over"
         time.sleep(0.002)
     return time.time()
 
 
 def test_a_dead_node(lab, page):
-    """The picture and the list of moves follow the address; a click explains the Service."""
+    """The topology and the list of moves follow the VIP. Clicking the Service shows its details."""
     cluster, client = lab.cluster, lab.cluster.client()
     lab.pool(addresses=[str(cluster.plan.pool4())])
     lab.l2()
@@ -85,7 +85,6 @@ def test_a_dead_node(lab, page):
 
 
 def test_names_are_text(lab, page):
-    """What the API says of a Service never becomes a part of the page."""
     lab.pool()
     lab.service("odd", annotations={"metallb.io/address-pool": HOSTILE})
     key = f"{lab.namespace}/odd"
@@ -96,7 +95,7 @@ def test_names_are_text(lab, page):
 
 
 def ask(url, path="", **headers):
-    """The status of the answer to a request for the dashboard's page."""
+    """Sends a GET request to the dashboard and returns the HTTP status."""
     parts = urllib.parse.urlsplit(url)
     connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=10)
     connection.request("GET", path or parts.path, headers=headers)
@@ -107,7 +106,7 @@ def ask(url, path="", **headers):
 
 
 def test_who_may_ask(cluster):
-    """Not without the secret, not by another name of this machine, not for another site."""
+    """Requests without the token, with a foreign Host header or from another origin are rejected."""
     with dashboard(cluster.kubeconfig) as url:
         own = url.split("/")[2]
         assert ask(url) == 200
@@ -120,7 +119,7 @@ def test_who_may_ask(cluster):
 
 
 class Forwarder(socketserver.ThreadingTCPServer):
-    """Hands connections on to the API server, until it is closed."""
+    """A TCP proxy for the API server. close() drops all connections."""
 
     allow_reuse_address = daemon_threads = True
 
@@ -153,7 +152,7 @@ class Forwarder(socketserver.ThreadingTCPServer):
 
 
 def test_without_the_server(cluster, tmp_path):
-    """The page says that it is not up to date, shows what it knows, and goes on by itself."""
+    """The page keeps the last known state, marks it as stale, and recovers automatically."""
     api = urllib.parse.urlsplit(cluster.plan.api_url())
     way = Forwarder(0, (api.hostname, api.port))
     port = way.server_address[1]

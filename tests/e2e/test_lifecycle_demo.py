@@ -1,4 +1,4 @@
-"""hack/demo does what it shows, on the small API server that it brings along."""
+"""hack/demo works with its bundled API server."""
 
 import os
 import subprocess

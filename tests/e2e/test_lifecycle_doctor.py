@@ -22,7 +22,7 @@ ipvs:
 
 
 def run_doctor(cluster, *args):
-    """Exit status and standard output."""
+    """Returns the exit status and stdout."""
     done = subprocess.run(
         [PROGRAM, "doctor", "--kubeconfig", cluster.kubeconfig, *args],
         capture_output=True,
@@ -35,7 +35,7 @@ def run_doctor(cluster, *args):
 
 
 def examine(cluster):
-    """Exit status and {check: [(verdict, message)]}."""
+    """Returns the exit status and {check: [(result, message)]}."""
     status, out = run_doctor(cluster, "-o", "json")
     found = {}
     for item in json.loads(out):
@@ -58,7 +58,7 @@ def workload(kind, name, namespace, image, **spec):
 
 def test_a_good_cluster_is_well(cluster):
     for check in ("webhook", "rollout"):
-        cluster.wait_for(lambda c=check: examine(cluster)[1][c][0][0] == "ok", 30, f"{check} well")
+        cluster.wait_for(lambda c=check: examine(cluster)[1][c][0][0] == "ok", 30, f"check {check} to pass")
     status, found = examine(cluster)
     assert status == 0, found
     for check in ("crds", "workloads", "rollout", "leader", "rbac", "metallb", "other-controllers", "speaker-ports",
@@ -80,7 +80,7 @@ def proxy_config(cluster):
 
 @pytest.fixture
 def taken_right(cluster):
-    """The operator may not write Services' status."""
+    """Revokes the operator's permission to write services/status."""
     role = cluster.get("ClusterRole", "metallb-system:controller", None)
     less = {"rules": [r for r in role["rules"] if "services/status" not in r["resources"]]}
     cluster.api.patch("ClusterRole", "metallb-system:controller", less)
@@ -112,10 +112,10 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     finally:
         cluster.api.delete("DaemonSet", "svclb-web", lab.namespace)
 
-    # the operator has seen it by itself
+    # The operator detects the problem independently.
     lab.wait(
-        lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "its event")
-    told = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "its condition")
+        lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "the operator's Event")
+    told = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "the condition")
     assert (told["status"], told["reason"]) == ("True", "KubeProxyStrictARP")
     assert told["message"].endswith("kubectl metallb doctor --fix strict-arp")
     assert {"Available", "Upgradeable", "Progressing", "Degraded"} < set(conditions(cluster))
@@ -123,7 +123,7 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     assert status == 0 and "rollout restart daemonset kube-proxy" in text
     mended = cluster.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
     assert mended == PROXY.replace("strictARP: false", "strictARP: true")
-    lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition gone")
+    lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition to clear")
     assert examine(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs does not stand in the way")
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "nothing to do" in text

@@ -1,4 +1,4 @@
-"""hack/image: what is in the image, as others read it."""
+"""The contents and format of the image that hack/image builds."""
 
 import json
 import os
@@ -39,7 +39,7 @@ def test_what_is_in_it(built):
 
 
 def test_every_package_is_told_with_its_version_and_licence(built):
-    """That is all that scanners for known holes have to go by: see `status.d` of distroless images."""
+    """Vulnerability scanners rely on these files, which follow the status.d convention of distroless images."""
     found = {path.name: path.read_text() for path in (built / "var/lib/dpkg/status.d").iterdir()}
     assert {"libc6", "libssl3", "libcurl4", "libwebsockets17", "ca-certificates"} <= set(found)
     for name, text in found.items():

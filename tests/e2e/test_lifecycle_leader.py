@@ -1,6 +1,7 @@
-"""Which operator leads: handed over, frozen, cut off. Two never write, and somebody always does soon.
+"""Operator leader election with a terminated, frozen or partitioned leader: takeover is prompt and only one replica
+writes.
 
-METALLB_SOAK=1: 20 hand-overs, 10 cuts.
+METALLB_SOAK=1 runs 20 handovers and 10 partitions.
 """
 
 import contextlib
@@ -15,13 +16,13 @@ from tests.e2e.lab import SYSTEM, wait_installed
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 EXCLUDE = "metallb-excludel2"
 LEASE_S = 15
-# A candidate looks every 2 s and a little; a busy machine adds some.
+# A candidate polls about every 2 s, and a loaded machine adds delay.
 TAKE_OVER_S = LEASE_S + 5
 
 
 @pytest.fixture
 def two(lab):
-    """Two operators, one of which leads; ready to give addresses."""
+    """A Lab with a pool and two operator replicas, one of which is the leader."""
     lab.pool("fence", [lab.cluster.plan.pool4(600, 50)])
     lab.l2("fence", ipAddressPools=["fence"])
     lab.wait(lab.leader, 20, "a leader")
@@ -32,7 +33,7 @@ def two(lab):
 
 
 def test_handed_over_on_sigterm(two):
-    """The record is as client-go writes it, and the next one leads and gives addresses in well under a second."""
+    """The Lease has client-go's format, and the next leader takes over in less than a second."""
     leads, works = [], []
     before = two.api.get("Lease", "metallb-controller", SYSTEM)["spec"]["leaseTransitions"]
     for number in range(20 if SOAK else 5):
@@ -47,12 +48,12 @@ def test_handed_over_on_sigterm(two):
     spec = two.api.get("Lease", "metallb-controller", SYSTEM)["spec"]
     assert set(spec) == {"holderIdentity", "leaseDurationSeconds", "acquireTime", "renewTime", "leaseTransitions"}
     assert spec["leaseDurationSeconds"] == LEASE_S and spec["leaseTransitions"] >= before + len(leads)
-    # Without the watch on the Lease a candidate looks every 2 s only.
-    assert sorted(leads)[-2] < 1, leads  # one may have waited for the processor
+    # Without the watch on the Lease, a candidate would poll only every 2 s.
+    assert sorted(leads)[-2] < 1, leads  # allows one outlier
 
 
 def test_crashed_leader_serves_again(two):
-    """kill -9 of the program that leads: the next container of its Pod leads on, without waiting for the old one's Lease."""
+    """After SIGKILL, the restarted container resumes leadership without waiting for the Lease to expire."""
     leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
     two.cluster.signal_container(leader)
     began = time.monotonic()
@@ -61,7 +62,7 @@ def test_crashed_leader_serves_again(two):
     seconds = time.monotonic() - began
     print(f"an address {seconds:.1f} s after the crash")
     assert two.holder() != old and two.leader()["pod"] == leader["pod"]
-    # The node agent waits for 1 s before it starts a container again.
+    # The node agent restarts a container after 1 s.
     assert seconds < 4
 
 
@@ -72,14 +73,16 @@ def states(lab, count):
 
 
 def wait_unique(lab, count, timeout=20):
-    """All Services have addresses, no two the same; {name: address}."""
+    """Waits until all Services have distinct IPs. Returns {name: IP}."""
     found = {f"fence{n}": lab.wait_addresses(f"fence{n}", timeout=timeout)[0] for n in range(count)}
     assert len(set(found.values())) == count
     return found
 
 
 def test_frozen_leader_writes_nothing(two):
-    """Stopped by SIGSTOP with work before it: another takes over, and when it wakes it changes nothing."""
+    """The leader is stopped with work pending. Another replica takes over, and the old leader writes nothing when it
+    resumes.
+    """
     leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
     os.kill(leader["pid"], signal.SIGSTOP)
     try:
@@ -87,10 +90,10 @@ def test_frozen_leader_writes_nothing(two):
             two.service(f"fence{number}")
         new, seconds = two.wait_other_holder(old, TAKE_OVER_S + 10)
         found = wait_unique(two, 10)
-        # The sleeper has seen neither the addresses nor this: it would give others, and put it back once more.
+        # The frozen leader's cache is stale: if it wrote, it would assign other IPs and revert this change.
         damage = {"data": {"excludel2.yaml": "damaged"}}
         two.api.patch("ConfigMap", EXCLUDE, damage, SYSTEM)
-        two.wait(lambda: two.api.get("ConfigMap", EXCLUDE, SYSTEM)["data"] != damage["data"], 10, "put right")
+        two.wait(lambda: two.api.get("ConfigMap", EXCLUDE, SYSTEM)["data"] != damage["data"], 10, "the ConfigMap to be restored")
         two.api.patch("ConfigMap", EXCLUDE, {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}, SYSTEM)
         two.api.patch("ConfigMap", EXCLUDE, damage, SYSTEM)
         time.sleep(1)
@@ -108,7 +111,7 @@ def test_frozen_leader_writes_nothing(two):
 
 
 def check_cut_off(two, number):
-    """The leader's way to the API server is cut: it stops leading before the next one begins."""
+    """A leader that cannot reach the API server steps down before the next one takes over."""
     leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
     plan = two.cluster.plan
     inside = ["nsenter", "-t", str(leader["pid"]), "-n", "ip", "route"]

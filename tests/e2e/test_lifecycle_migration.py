@@ -1,9 +1,8 @@
-"""From MetalLB to us, node by node, as docs/migration.md says: each address has one answerer at every step.
+"""The node-by-node migration from MetalLB in docs/migration.md: each VIP has one owner at every step.
 
-MetalLB's speakers are Go memberlist with an ARP responder that elects as MetalLB does (old_speaker.py), run by a
-DaemonSet of MetalLB's name and labels; its controller is a Deployment that does nothing, and the test itself
-writes what it would have written. With METALLB_SOAK the second half of the way is gone, too: from our own
-names beside MetalLB to those of a plain installation.
+MetalLB's speakers are faked by old_speaker.py, in a DaemonSet with MetalLB's name and labels. Its controller is an idle
+Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the procedure, from the
+side-by-side names to those of a default installation.
 """
 
 import os
@@ -25,11 +24,11 @@ from tests.e2e.test_migration_preflight import run_with_release_files
 
 LABELS = {"app": "metallb", "component": "speaker"}
 SETTLE_S = 40
-KEY_S = 25  # until a speaker has read a new key, and gossip would have called a node dead that cannot read it
+KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
 
 
 def metallb(cluster, held):
-    """MetalLB as its manifests install it."""
+    """Creates the workloads and the webhook configuration of MetalLB's manifests."""
     field = lambda path: {"fieldRef": {"fieldPath": path}}  # noqa: E731
     peers = ",".join(str(plan.ip4) for plan in cluster.node_plans)
     env = [
@@ -73,7 +72,7 @@ def metallb(cluster, held):
 
 
 class Step:
-    """Watches who answers for the addresses all the time; says when all is as it should be."""
+    """Checks which nodes reply to ARP for the VIPs."""
 
     def __init__(self, cluster, probe, held):
         self.cluster, self.probe, self.held = cluster, probe, held
@@ -81,9 +80,9 @@ class Step:
         self.all_ours = False
 
     def settled(self, step):
-        """Waits until each address is answered for by the elected node, and by no other, for a second.
+        """Waits until only the elected node has replied for each VIP for one second.
 
-        When all speakers are ours, an address stays where it is: then by one node, whichever it is.
+        Once all speakers are migrated there is no preemption, so any single owner is accepted.
         """
         end, since = time.monotonic() + SETTLE_S, None
         while since is None or time.monotonic() - since < 1:
@@ -108,7 +107,7 @@ class Step:
             assert not [name for name in missed if self.cluster.get("Pod", name, SYSTEM)], (step, selector)
 
     def stays(self, step, seconds):
-        """The same for a while, in which nothing may change. An answer may be late on a busy machine."""
+        """Asserts that the owners do not change for `seconds`. Tolerates late replies on a loaded machine."""
         end, last = time.monotonic() + seconds, {a: time.monotonic() for a in self.held}
         while time.monotonic() < end:
             for address in self.held:
@@ -120,7 +119,7 @@ class Step:
 
 
 def rolled(cluster, name):
-    """Whether all pods of a DaemonSet are of its present template, and Ready."""
+    """Returns whether all pods of a DaemonSet are up to date and Ready."""
     obj = cluster.get("DaemonSet", name, SYSTEM)
     status, nodes = obj["status"], len(cluster.nodes)
     seen = status.get("observedGeneration") == obj["metadata"]["generation"]
@@ -132,7 +131,7 @@ def pods_of(cluster, app):
 
 
 def versions(cluster):
-    """What must not be written while MetalLB is in charge."""
+    """Returns the resourceVersions of objects that must not change while MetalLB's controller is active."""
     objects = [cluster.get("Secret", "memberlist", SYSTEM)]
     objects.append(cluster.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration"))
     objects += cluster.api.list("CustomResourceDefinition")
@@ -140,31 +139,31 @@ def versions(cluster):
 
 
 def standing_back(cluster):
-    """The condition of the MetalLB resource that says so, if it is there."""
+    """Returns the MetalLB resource's standby condition, or None."""
     found = (cluster.get("MetalLB", "metallb", SYSTEM).get("status") or {}).get("conditions") or []
     return next((item for item in found if item["type"] == "Standby"), None)
 
 
 def change_key(cluster, step, node):
-    """MetalLB's speakers go on with the old key. So does ours, also one that starts when there is a new one."""
+    """MetalLB's speakers keep using the old key. Migrated speakers must too, even if they start after the change."""
     old = cluster.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"]
     cluster.api.patch("Secret", "memberlist", {"stringData": {"secretkey": "another key"}}, SYSTEM)
 
     def kept():
         return ((cluster.get("Secret", "memberlist-keys", SYSTEM) or {}).get("data") or {}).get("key2") == old
 
-    cluster.wait_for(kept, 10, "the old key kept")
+    cluster.wait_for(kept, 10, "the old key in the keyring")
     step.stays("the key has changed", KEY_S)
     pod = pods_of(cluster, "metallb-c")[node.name]["metadata"]["name"]
     cluster.api.delete("Pod", pod, SYSTEM)
-    cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "our speaker gone")
-    cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, "our speaker back")
+    cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "deletion of the speaker pod")
+    cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, "the replacement speaker")
     step.settled("a speaker that started with the new key")
     step.stays("a speaker that started with the new key", KEY_S)
 
 
 def documented(number):
-    """The shell lines of step `number` of docs/migration.md."""
+    """Returns the commands of step `number` in docs/migration.md."""
     text = (ROOT / "docs/migration.md").read_text()
     part = re.search(rf"^{number}\. (.*?)(?=^\d\. |^## |\Z)", text, re.MULTILINE | re.DOTALL)[1]
     return re.findall(r"^ {7}(kubectl .*)$", part, re.MULTILINE)
@@ -188,12 +187,12 @@ def test_node_by_node(bare):  # noqa: F811
 def move(cluster, held, step):
     step.settled("MetalLB alone")
 
-    # our operator comes, and stands back
+    # The operator starts in standby.
     before = versions(cluster)
     cluster.kubectl("apply", "-f", ROOT / "config/migration/metallb.yaml")
     typed(cluster, 1)
     cluster.wait_for(
-        lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "standing back told")
+        lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "the standby Event")
     told = cluster.wait_for(lambda: standing_back(cluster), 10, "the condition")
     assert (told["status"], told["reason"]) == ("True", "MetalLBControllerRunning")
     assert f"MetalLB's controller {SYSTEM}/controller is running" in told["message"]
@@ -201,43 +200,43 @@ def move(cluster, held, step):
     time.sleep(2)
     assert addresses(cluster, "new") == [] and versions(cluster) == before
     assert not pods_of(cluster, "metallb-c")
-    step.settled("our operator beside")
+    step.settled("operator in standby")
 
     typed(cluster, 2)
     cluster.wait_for(lambda: rolled(cluster, "speaker"), 40, "MetalLB's speakers rolled")
-    step.settled("MetalLB keeps off the label")
+    step.settled("MetalLB excluded from labeled nodes")
 
     for made in cluster.nodes:
         typed(cluster, 3, NODE=made.name)
         cluster.wait_for(lambda: made.name in pods_of(cluster, "metallb-c"), 30, f"our speaker on {made.name}")
-        cluster.wait_for(lambda: made.name not in pods_of(cluster, "metallb"), 30, f"MetalLB gone from {made.name}")
+        cluster.wait_for(lambda: made.name not in pods_of(cluster, "metallb"), 30, f"removal of MetalLB's speaker from {made.name}")
         step.all_ours = made is cluster.nodes[-1]
-        step.settled(f"{made.name} is ours")
+        step.settled(f"{made.name} migrated")
         if made is cluster.nodes[0]:
             change_key(cluster, step, made)
             before = versions(cluster)
     assert addresses(cluster, "new") == [] and versions(cluster) == before
 
-    # MetalLB goes: what is held stays, what waits is served
+    # After MetalLB is removed, assigned IPs stay and pending Services get one.
     typed(cluster, 4)
-    cluster.wait_for(lambda: addresses(cluster, "new"), 30, "an address for the Service that waited")
+    cluster.wait_for(lambda: addresses(cluster, "new"), 30, "an IP for the pending Service")
     assert addresses(cluster, "new")[0] not in held
     assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in held]
-    cluster.wait_for(lambda: not standing_back(cluster), 10, "the condition gone")
+    cluster.wait_for(lambda: not standing_back(cluster), 10, "the condition to clear")
     step.settled("MetalLB is gone")
     if os.environ.get("METALLB_SOAK"):
         settle(cluster, held, step)
 
 
 def settle(cluster, held, step):
-    """To the names of a plain installation."""
+    """Switches to the object names of a default installation."""
     typed(cluster, 5)
-    cluster.wait_for(lambda: program_ready(cluster, "controller", 2), 60, "the operator of the plain installation")
-    step.settled("the plain operator")
+    cluster.wait_for(lambda: program_ready(cluster, "controller", 2), 60, "the operator of the default installation")
+    step.settled("the default operator")
     for made in cluster.nodes:
         typed(cluster, 6, NODE=made.name)
-        cluster.wait_for(lambda: made.name in pods_of(cluster, "metallb"), 60, f"the plain speaker on {made.name}")
-        step.settled(f"{made.name} is plain")
+        cluster.wait_for(lambda: made.name in pods_of(cluster, "metallb"), 60, f"the default speaker on {made.name}")
+        step.settled(f"{made.name} on the default DaemonSet")
     typed(cluster, 7)
     cluster.wait_for(lambda: rolled(cluster, "speaker"), 60, "the speakers without a selector")
     step.settled("done")

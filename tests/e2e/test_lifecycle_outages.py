@@ -1,4 +1,4 @@
-"""Made-up outages of a real cluster: the first five lines of `kubectl metallb status` name the cause and the fix."""
+"""For each injected outage, the first five lines of `kubectl metallb status` give the cause and the fix."""
 
 import contextlib
 import os
@@ -20,19 +20,19 @@ EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
 def beginning(config):
-    """Exit status, and the first five lines as one."""
+    """Returns the exit status and the first five lines, joined."""
     words = [PROGRAM, "status", "--kubeconfig", config]
     done = subprocess.run(words, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"}, check=False)
     return done.returncode, re.sub(r"\s+", " ", " ".join((done.stdout + done.stderr).splitlines()[:5]))
 
 
 def announce(lab, name="web", **service):
-    """A Service with its address."""
+    """Creates a Service and returns its IP."""
     lab.service(name, selector={"app": "web"}, **service)
     return lab.wait_addresses(name)[0]
 
 
-# ---- each breaks something for the duration of its block; the pool "pool" and pods "web" are there ----
+# ---- outages: context managers that expect the pool "pool" and the backend "web" ----
 
 
 @contextlib.contextmanager
@@ -70,7 +70,7 @@ def no_such_interface(lab):
 
 @contextlib.contextmanager
 def local_policy(lab):
-    """Its pods are on nodes that are not selected."""
+    """The Service's pods run only on nodes that the advertisement does not select."""
     pods = lab.cluster.pods(lab.namespace, app="web")
     with_pod = {pod["spec"]["nodeName"] for pod in pods}
     other = next(node.name for node in lab.cluster.nodes if node.name not in with_pod)
@@ -105,7 +105,7 @@ def address_taken(lab):
 
 @contextlib.contextmanager
 def foreign_class(lab):
-    """Kubernetes has classes of Services from 1.21 on; here all Services are without one."""
+    """The operator requires a loadBalancerClass that the Service does not have."""
     lab.api.patch("MetalLB", "metallb", {"spec": {"loadBalancerClass": "example.org/metallb"}}, SYSTEM)
     lab.service("late")
     try:
@@ -118,7 +118,7 @@ def foreign_class(lab):
 
 @contextlib.contextmanager
 def address_in_use(lab):
-    """By a printer, say."""
+    """Another host on the LAN has the VIP."""
     stranger = lab.cluster.client("stranger")
     lab.l2(conflictPolicy="Yield")
     with held(stranger, lab.cluster.plan.pool4().split("-")[0]):
@@ -220,7 +220,7 @@ OUTAGES = {
 
 
 def check(lab, wanted, found=None):
-    """Within half a minute the first lines say all of it."""
+    """Waits up to 30 s until the first lines contain all the texts."""
     address = (lab.addresses("web") if lab.get("web") else None) or [""]
     texts = [text.format(ns=lab.namespace, address=address[0], found=found) for text in wanted]
 
@@ -230,7 +230,7 @@ def check(lab, wanted, found=None):
         return (code, out[:4]) == expected and all(text in out for text in texts)
 
     try:
-        lab.wait(said, 30, "")
+        lab.wait(said, 30, "the diagnosis")
     except TimeoutError:
         raise AssertionError(f"{texts} not in {beginning(lab.cluster.kubeconfig)}") from None
 
@@ -254,7 +254,7 @@ def test_a_router_in_another_as(lab, router):  # noqa: F811
 
 
 def test_speakers_that_crash(lab):
-    """By a flag with a wrong value, set by hand."""
+    """The cause is an invalid environment variable in the DaemonSet."""
     set_flags(lab.cluster, "true", {"METALLB_HEARTBEAT_PORT": "none"}, wait=False)
     try:
         check(lab, ("pod speaker-", "is not Ready: CrashLoopBackOff", "Fix: kubectl -n metallb-system logs speaker-", "--previous"))
@@ -288,7 +288,7 @@ def test_without_the_server(cluster, tmp_path):
 
 
 def test_without_a_crd(lab):
-    """The last one here: what a CRD takes with it is gone for good."""
+    """Must be last: deleting a CRD also deletes its objects."""
     cluster = lab.cluster
     cluster.kubectl("delete", "crd", "l2advertisements.metallb.io")
     try:
@@ -297,4 +297,4 @@ def test_without_a_crd(lab):
         cluster.kubectl("apply", "-k", PROJECT / "crds")
         install(cluster)
     assert "L2Advertisement" in CONFIG_KINDS
-    lab.wait(lambda: beginning(cluster.kubeconfig)[0] == 0, 30, "a good cluster")
+    lab.wait(lambda: beginning(cluster.kubeconfig)[0] == 0, 30, "a healthy cluster")

@@ -1,4 +1,6 @@
-"""The MetalLB resource: what the operator makes of it, keeps so, says about it, and takes away."""
+"""The MetalLB resource: how the operator creates, reconciles and deletes the objects that it manages, and reports
+status.
+"""
 
 import json
 import time
@@ -23,13 +25,13 @@ def speaker_spec(cluster):
 
 
 def conditions(cluster, name="metallb"):
-    """{type: condition} of a MetalLB resource."""
+    """Returns the conditions of a MetalLB resource by type."""
     found = ((cluster.get("MetalLB", name, SYSTEM) or {}).get("status") or {}).get("conditions") or []
     return {item["type"]: item for item in found}
 
 
 def is_state(cluster, kind, reason=None):
-    """The condition `kind` when it is the one that is True, with this reason if one is given."""
+    """Returns the condition if it is True and has the given reason, otherwise None."""
     found = conditions(cluster).get(kind)
     return found if found and found["status"] == "True" and reason in (None, found["reason"]) else None
 
@@ -51,7 +53,7 @@ def patch(cluster, spec=None, annotations=None):
 
 @pytest.fixture
 def installed(cluster):
-    """The shared cluster; afterwards the resource says nothing again, and all is as that wants it."""
+    """The shared cluster. Afterward, resets the resource's spec and annotations and waits until it is Available."""
     try:
         yield cluster
     finally:
@@ -64,7 +66,7 @@ def installed(cluster):
 
 
 def test_applying_the_default_is_the_whole_installation(installed):
-    """The resource, the speakers and what they need are there though nobody applied them; each says whose it is."""
+    """The operator creates the resource, the speakers and their dependencies, with owner references."""
     wait_available(installed)
     found = installed.get("MetalLB", "metallb", SYSTEM)
     assert [item["type"] for item in found["status"]["conditions"]] == CONDITIONS
@@ -73,7 +75,7 @@ def test_applying_the_default_is_the_whole_installation(installed):
     for kind, name in (("ConfigMap", "metallb-excludel2"), ("NetworkPolicy", "controller")):
         (owner,) = installed.get(kind, name, SYSTEM)["metadata"]["ownerReferences"]
         assert (owner["kind"], owner["uid"]) == ("MetalLB", uid)
-    # The collector must not end the speakers before they have withdrawn.
+    # The garbage collector must not delete the speakers before they have withdrawn.
     assert "ownerReferences" not in speaker_set(installed)["metadata"]
     image = installed.get("Deployment", "controller", SYSTEM)["spec"]["template"]["spec"]["containers"][0]["image"]
     assert speaker_spec(installed)["containers"][0]["image"] == image
@@ -85,14 +87,14 @@ def test_applying_the_default_is_the_whole_installation(installed):
 
 
 def test_drift_is_put_back(installed):
-    """What somebody changes, adds or deletes is as before within seconds."""
+    """Manual edits and deletions are reverted within seconds."""
     spec = speaker_spec(installed)
     installed.kubectl("set", "env", "daemonset/speaker", "METALLB_BGP_TYPE=frr", "-n", SYSTEM)
-    installed.wait_for(lambda: speaker_spec(installed) == spec, 5, "the variable gone")
+    installed.wait_for(lambda: speaker_spec(installed) == spec, 5, "removal of the variable")
     change = [{"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "nginx"}]
     installed.kubectl("patch", "daemonset", "speaker", "-n", SYSTEM, "--type=json", "-p", json.dumps(change))
-    installed.wait_for(lambda: speaker_spec(installed) == spec, 5, "the image as before")
-    # A restart on purpose is no drift.
+    installed.wait_for(lambda: speaker_spec(installed) == spec, 5, "the original image")
+    # A rollout restart is not drift.
     installed.kubectl("rollout", "restart", "daemonset/speaker", "-n", SYSTEM)
     installed.wait_for(lambda: is_rolled(installed), 60, "all speakers restarted")
     stamp = speaker_set(installed)["spec"]["template"]["metadata"]["annotations"]
@@ -105,16 +107,16 @@ def test_drift_is_put_back(installed):
             found = installed.get(kind, name, SYSTEM)
             return found and found["metadata"]["uid"] != old
 
-        installed.wait_for(again, 5, f"{kind} {name} made again")
+        installed.wait_for(again, 5, f"{kind} {name} to be recreated")
     data = installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]
     installed.api.patch("ConfigMap", "metallb-excludel2", {"data": {"excludel2.yaml": "x"}}, SYSTEM)
     installed.wait_for(
-        lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the data as before"
+        lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the original data"
     )
 
 
 def is_rolled(cluster):
-    """Whether all speakers are of the DaemonSet's present template, and ready."""
+    """Returns whether all speakers are up to date and available."""
     found = speaker_set(cluster)
     status, nodes = found.get("status") or {}, len(cluster.nodes)
     return (
@@ -125,26 +127,26 @@ def is_rolled(cluster):
 
 
 def test_what_is_marked_is_left_alone(installed):
-    """metallb.io/unmanaged on an object: a person looks after it now."""
+    """The operator skips objects that have the metallb.io/unmanaged annotation."""
     mark = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}, "data": {"excludel2.yaml": "mine"}}
     data = installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]
     installed.api.patch("ConfigMap", "metallb-excludel2", mark, SYSTEM)
     try:
         patch(installed, {"speakerConfig": {"annotations": {"test": "x"}}})
         installed.wait_for(
-            lambda: speaker_set(installed)["spec"]["template"]["metadata"]["annotations"].get("test"), 5, "looked at"
+            lambda: speaker_set(installed)["spec"]["template"]["metadata"]["annotations"].get("test"), 5, "a reconciliation"
         )
         assert installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == {"excludel2.yaml": "mine"}
     finally:
         mark = {"metadata": {"annotations": {"metallb.io/unmanaged": None}}}
         installed.api.patch("ConfigMap", "metallb-excludel2", mark, SYSTEM)
     installed.wait_for(
-        lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the data as before"
+        lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the original data"
     )
 
 
 def test_overrides_come_and_go(installed):
-    """Each field of the resource reaches its pods, and leaves no trace when it is taken away."""
+    """Each field reaches the pod templates, and unsetting it restores the original."""
     before = speaker_spec(installed), operator_spec(installed)
     limits = {"limits": {"memory": "0.25Gi"}, "requests": {"cpu": "0.01"}}
     patch(
@@ -167,13 +169,13 @@ def test_overrides_come_and_go(installed):
     assert operator["tolerations"] == [{"key": "test", "operator": "Exists"}]
     assert operator["containers"][0]["resources"]["limits"]["memory"]
     assert operator["containers"][0]["image"] == before[1]["containers"][0]["image"]
-    # No roll loop: what is said once is not written again.
+    # No rollout loop: an applied change is not written again.
     generations = generations_of(installed)
     time.sleep(3)
     assert generations_of(installed) == generations
     patch(installed, dict.fromkeys(installed.get("MetalLB", "metallb", SYSTEM)["spec"]))
-    installed.wait_for(lambda: (speaker_spec(installed), operator_spec(installed)) == before, 60, "no trace left")
-    installed.wait_for(lambda: is_rolled(installed) and operator_rolled(installed), 90, "both at rest")
+    installed.wait_for(lambda: (speaker_spec(installed), operator_spec(installed)) == before, 60, "the original pod specs")
+    installed.wait_for(lambda: is_rolled(installed) and operator_rolled(installed), 90, "completion of both rollouts")
 
 
 def operator_spec(cluster):
@@ -186,7 +188,7 @@ def changed_operator(cluster, before):
 
 
 def template_of(cluster, key):
-    """{"annotations": value} when the speakers' template has this annotation."""
+    """Returns {"annotations": value} if the speaker pod template has this annotation."""
     value = (speaker_set(cluster)["spec"]["template"]["metadata"].get("annotations") or {}).get(key)
     return {"annotations": value} if value else {}
 
@@ -204,22 +206,22 @@ def operator_rolled(cluster):
 
 
 def test_frrk8s_namespace_of_the_operator(installed):
-    """frr-k8s-external needs a namespace: the resource's own, or the one that the operator was told."""
+    """frr-k8s-external needs a namespace, from the resource or from the operator's environment."""
     spec = json.dumps({"spec": {"bgpBackend": "frr-k8s-external"}})
     ask = ["patch", "metallb", "metallb", "-n", SYSTEM, "--type=merge", "-p", spec, "--dry-run=server"]
     variable = "FRRK8S_EXTERNAL_NAMESPACE"
     assert "spec.frrk8sConfig.namespace" in kubectl_try(installed, *ask)[1]
     installed.kubectl("set", "env", "deployment/controller", f"{variable}=frr-k8s-system", "-n", SYSTEM)
     try:
-        # The operator passes it on to the pods that serve the webhooks.
+        # The operator propagates the variable to the webhook server.
         installed.wait_for(lambda: kubectl_try(installed, *ask)[0] == 0, 60, "the backend admitted", 0.5)
     finally:
         installed.kubectl("set", "env", "deployment/controller", f"{variable}-", "-n", SYSTEM)
-        installed.wait_for(lambda: operator_rolled(installed), 60, "the operator as before")
+        installed.wait_for(lambda: operator_rolled(installed), 60, "the operator rollout")
 
 
 def without_admission(cluster, write):
-    """Does a write that the webhooks would refuse, in a moment in which they are not registered."""
+    """Performs a write that the webhooks would deny, by briefly deleting their configuration."""
 
     def tried():
         cluster.api.delete("ValidatingWebhookConfiguration", REGISTRATION)
@@ -230,11 +232,11 @@ def without_admission(cluster, write):
                 raise
             return None
 
-    cluster.wait_for(tried, 20, "a write past admission")
+    cluster.wait_for(tried, 20, "a write that bypasses admission")
 
 
 def test_what_admission_did_not_see(installed):
-    """A resource of another name does nothing and says so; a wrong one changes nothing and says what is wrong."""
+    """A resource with the wrong name or an invalid spec has no effect and is reported as Degraded."""
     other = {
         "apiVersion": "metallb.io/v1beta1",
         "kind": "MetalLB",
@@ -252,7 +254,7 @@ def test_what_admission_did_not_see(installed):
     wait_available(installed)
     wrong = {"speakerTolerations": [{"key": "x", "effect": "NoSchedule", "tolerationSeconds": 5}], "logLevel": "debug"}
     without_admission(installed, lambda: patch(installed, wrong))
-    degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "InvalidSpec"), 10, "the finding")
+    degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "InvalidSpec"), 10, "the Degraded condition")
     assert "tolerationSeconds" in degraded["message"]
     assert speaker_spec(installed) == before
     patch(installed, {"speakerTolerations": None, "logLevel": None})
@@ -260,14 +262,14 @@ def test_what_admission_did_not_see(installed):
 
 
 def may_patch_daemonsets(cluster):
-    """Whether the server lets the operator; it learns of a changed Role a moment later."""
+    """Returns whether the operator is authorized. The authorizer sees Role changes with a delay."""
     who = f"system:serviceaccount:{SYSTEM}:controller"
     answer = cluster.kubectl("auth", "can-i", "patch", "daemonsets.apps/speaker", "-n", SYSTEM, "--as", who, check=False)
     return "yes" in answer
 
 
 def test_a_missing_right_is_told(installed):
-    """Without the right to write DaemonSets the status names verb and resource; with it all goes on."""
+    """The condition names the verb and the resource, and the operator recovers when the permission is restored."""
     role = installed.get("Role", "controller", SYSTEM)
     rules = [
         {**rule, "verbs": [verb for verb in rule["verbs"] if verb != "patch"]}
@@ -277,7 +279,7 @@ def test_a_missing_right_is_told(installed):
     ]
     installed.api.patch("Role", "controller", {"rules": rules}, SYSTEM)
     try:
-        installed.wait_for(lambda: not may_patch_daemonsets(installed), 20, "the right gone")
+        installed.wait_for(lambda: not may_patch_daemonsets(installed), 20, "the permission to be revoked")
         patch(installed, {"speakerConfig": {"annotations": {"test": "right"}}})
         degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "Forbidden"), 10, "Degraded")
         assert "patch daemonsets.apps" in degraded["message"] and "metallb-c.yaml" in degraded["message"]
@@ -285,14 +287,14 @@ def test_a_missing_right_is_told(installed):
         assert any(item["reason"] == "Forbidden" and item["type"] == "Warning" for item in events)
     finally:
         installed.api.patch("Role", "controller", {"rules": role["rules"]}, SYSTEM)
-    installed.wait_for(lambda: template_of(installed, "test"), 40, "the override applied after all")
+    installed.wait_for(lambda: template_of(installed, "test"), 40, "the override to be applied")
 
 
 SCHEMA = "metallb.io/schema-version"
 
 
 def crd_as(cluster, found, version):
-    """The CRD with another schema and schema version, and a new leader that looks at it."""
+    """Changes the CRD's schema and sets its schema version."""
     versions = json.loads(json.dumps(found["spec"]["versions"]))
     versions[0]["schema"]["openAPIV3Schema"]["description"] = f"of {version}"
     body = {"metadata": {"annotations": {SCHEMA: version}}, "spec": {"versions": versions}}
@@ -300,7 +302,7 @@ def crd_as(cluster, found, version):
 
 
 def test_crds_are_upgraded_and_never_downgraded(lab, installed):
-    """A new leader brings an older CRD up to its own; one of a later operator it leaves alone."""
+    """A new leader upgrades an older CRD and does not modify a newer one."""
     name = "communities.metallb.io"
     found = installed.get("CustomResourceDefinition", name)
     own = found["metadata"]["annotations"][SCHEMA]
@@ -326,13 +328,13 @@ def test_crds_are_upgraded_and_never_downgraded(lab, installed):
 
 
 def test_a_missing_crd_is_made(lab, installed):
-    """Whoever leads next makes it, as it was, and it is of use again."""
+    """The next leader recreates the CRD, and it is usable again."""
     name = "communities.metallb.io"
     before = installed.get("CustomResourceDefinition", name)
     installed.api.delete("CustomResourceDefinition", name)
-    installed.wait_for(lambda: not installed.get("CustomResourceDefinition", name), 20, "the CRD gone")
+    installed.wait_for(lambda: not installed.get("CustomResourceDefinition", name), 20, "deletion of the CRD")
     with lab.hand_over():
-        made = installed.wait_for(lambda: installed.get("CustomResourceDefinition", name), 20, "the CRD made")
+        made = installed.wait_for(lambda: installed.get("CustomResourceDefinition", name), 20, "the CRD to be recreated")
     assert made["spec"]["versions"] == before["spec"]["versions"]
     assert made["metadata"]["annotations"][SCHEMA] == before["metadata"]["annotations"][SCHEMA]
 
@@ -348,24 +350,24 @@ def test_a_missing_crd_is_made(lab, installed):
 
 
 def test_removed_and_back(lab, installed):
-    """Deleting the resource withdraws the addresses, then removes all that was made; making it again brings all back."""
+    """Deleting the resource withdraws the VIPs and then deletes the managed objects. Recreating it restores them."""
     address = announced(lab)
     client = lab.cluster.client()
     assert client.curl(address)
     installed.api.delete("MetalLB", "metallb", SYSTEM)
-    installed.wait_for(lambda: not speaker_set(installed), 25, "the DaemonSet gone")
-    assert not installed.api.list("ServiceL2Status", SYSTEM), "removed before all had withdrawn"
+    installed.wait_for(lambda: not speaker_set(installed), 25, "deletion of the DaemonSet")
+    assert not installed.api.list("ServiceL2Status", SYSTEM), "the DaemonSet was deleted before all speakers had withdrawn"
     assert not client.arping(address)
     for kind, name in (
         ("ConfigMap", "metallb-excludel2"),
         ("ConfigMap", "metallb-speaker-history"),
         ("NetworkPolicy", "controller"),
     ):
-        installed.wait_for(lambda: not installed.get(kind, name, SYSTEM), 10, f"{kind} {name} gone")
+        installed.wait_for(lambda: not installed.get(kind, name, SYSTEM), 10, f"deletion of {kind} {name}")
     installed.wait_for(
-        lambda: not installed.pods(SYSTEM, app="metallb", component="speaker"), 40, "the speakers gone"
+        lambda: not installed.pods(SYSTEM, app="metallb", component="speaker"), 40, "deletion of the speaker pods"
     )
-    # What is a person's stays, and the deletion is not undone, by another leader neither.
+    # The user's objects remain, and not even a new leader recreates the resource.
     assert lab.addresses("web") == [address]
     assert installed.api.list("IPAddressPool", SYSTEM)
     installed.kubectl("delete", "pods", "-l", "component=controller", "-n", SYSTEM)

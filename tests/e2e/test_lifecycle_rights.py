@@ -1,4 +1,4 @@
-"""What the tokens of our programs are worth: each reads and writes what its work takes, and no more."""
+"""Least privilege: each component's ServiceAccount token can read and write only what the component needs."""
 
 import base64
 import time
@@ -14,37 +14,37 @@ PROGRAMS = ("controller-", "speaker-", "webhook-server-")
 
 
 def login(name, password):
-    """A Secret as a BGPPeer may name it."""
+    """Returns a basic-auth Secret for a BGPPeer's passwordSecret."""
     meta = {"name": name, "namespace": SYSTEM}
     data = {"password": base64.b64encode(password.encode()).decode()}
     return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "kubernetes.io/basic-auth", "data": data}
 
 
 def copied(cluster):
-    """{name: value} of the Secrets that were copied for the speakers."""
+    """Returns {name: value} for the Secrets that the operator has copied for the speakers."""
     found = cluster.get("Secret", COPY, SYSTEM) or {}
     return {name: base64.b64decode(value).decode() for name, value in (found.get("data") or {}).items()}
 
 
 def downs(lab):
-    """What the speakers have said so far of sessions that went down."""
+    """Returns the speakers' log entries about sessions that went down."""
     return [line for _, line in lab.log_lines("speaker-") if "BGP session down" in str(line)]
 
 
 def test_passwords_reach_the_speakers(lab, router):  # noqa: F811
-    """Also when the Secret comes after the BGPPeer, and when it changes; what no BGPPeer names is not copied."""
+    """Covers a Secret created after its BGPPeer, and a changed reference. Unreferenced Secrets are not copied."""
     cluster = lab.cluster
     tor = router(families="4", password="open-sesame")
     try:
         lab.api.create(login("unused", "nobody's"))
         peer(lab, tor.machine.ip4, passwordSecret={"name": "late"}, connectTime="1s")
-        cluster.wait_for(lambda: copied(cluster) == {"late": ""}, 10, "a place for the password")
+        cluster.wait_for(lambda: copied(cluster) == {"late": ""}, 10, "a placeholder for the password")
         began = time.monotonic()
         lab.api.create(login("late", "open-sesame"))
         wait_sessions(lab, tor)
         print(f"sessions {time.monotonic() - began:.2f} s after their password")
         assert copied(cluster) == {"late": "kubernetes.io/basic-auth\nopen-sesame"}
-        # Another Secret that is there already: nothing happens to the sessions.
+        # Switching to an existing Secret with the same password does not reset the sessions.
         before = downs(lab)
         lab.api.create(login("next", "open-sesame"))
         cluster.api.patch("BGPPeer", "tor", {"spec": {"passwordSecret": {"name": "next"}}}, SYSTEM)
@@ -61,7 +61,7 @@ def test_passwords_reach_the_speakers(lab, router):  # noqa: F811
 
 @pytest.fixture
 def tokens(lab):
-    """{program: Token}; beside them a BGPPeer with a password, and a Secret with a token of the operator's account."""
+    """Yields {component: Token}. Also creates BGPPeers that refer to a password and to the operator's token Secret."""
     meta = {"name": "token", "namespace": SYSTEM, "annotations": {"kubernetes.io/service-account.name": "controller"}}
     token = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "kubernetes.io/service-account-token"}
     lab.api.create(token)
@@ -77,7 +77,9 @@ def tokens(lab):
 
 
 def test_every_secret_of_the_namespace(lab, tokens):
-    """Speakers see the passwords that BGPPeers name, those who serve webhooks their certificate; they write none."""
+    """Speakers can read only the copied passwords, and the webhook server only its certificate. Neither can write
+    Secrets.
+    """
     secrets = [obj["metadata"]["name"] for obj in lab.api.list("Secret", SYSTEM)]
     assert {COPY, CERTIFICATE, GOSSIP, "token", "tor"} <= set(secrets)
     for name in secrets:
@@ -87,7 +89,7 @@ def test_every_secret_of_the_namespace(lab, tokens):
             own = program == "controller" and name in (COPY, CERTIFICATE, GOSSIP, f"{GOSSIP}-keys")
             assert token.may_patch("Secret", name) == own, (program, name)
             assert not token.may_delete("Secret", name), (program, name)
-    # A BGPPeer that names a Secret of another type does not lead to it.
+    # A BGPPeer cannot expose the contents of a Secret of another type.
     assert copied(lab.cluster)["token"] == "kubernetes.io/service-account-token"
     for program, token in tokens.items():
         assert token.may_list("Secret") == (program == "controller")
@@ -97,7 +99,7 @@ def test_every_secret_of_the_namespace(lab, tokens):
 
 
 def ways_to_root():
-    """Objects by which a token could become another, or code on a node."""
+    """Yields objects that would give their creator more privileges or root on a node."""
     meta = {"name": "thief", "namespace": SYSTEM}
     container = {"name": "thief", "image": "backend", "securityContext": {"privileged": True}}
     pod = {"hostPID": True, "containers": [container]}
@@ -124,7 +126,7 @@ def ways_to_root():
 
 
 def test_ways_to_root_on_the_nodes(tokens):
-    """Only the operator has one, to write its workloads, and it answers no webhook requests."""
+    """Only the operator can escalate, through the workloads that it manages, and it serves no webhook requests."""
     for program, token in tokens.items():
         assert not [obj["kind"] for obj in ways_to_root() if token.may_create(obj)], program
         account = "/api/v1/namespaces/%s/serviceaccounts/controller/token" % SYSTEM
@@ -143,18 +145,18 @@ def test_ways_to_root_on_the_nodes(tokens):
 
 
 def test_webhooks_are_not_served_by_the_operator(lab):
-    """Nothing listens there; the pods that do have an account without rights to write."""
+    """The operator does not listen on the webhook port. The webhook server has its own read-only ServiceAccount."""
     for pod in lab.cluster.pods(SYSTEM, app="metallb", component="controller"):
         done = lab.cluster.nodes[0].ns.run(
             ["curl", "-sk", "-m", "3", f"https://{pod['status']['podIP']}:9443/"], check=False
         )
-        assert done.returncode == 7, "somebody answers"  # refused
+        assert done.returncode == 7, "the operator listens on the webhook port"  # 7: connection refused
     for pod in lab.cluster.pods(SYSTEM, app="metallb", component="webhook-server"):
         assert pod["spec"]["serviceAccountName"] == "webhook-server"
 
 
 def test_frr_configurations_only_with_frr_k8s(lab):
-    """The speakers' right to write them comes with the backend, and goes with it."""
+    """Speakers have access to FRRConfigurations only while the frr-k8s backend is selected."""
     path = "/apis/frrk8s.metallb.io/v1beta1/namespaces/default/frrconfigurations"
 
     def may():
@@ -166,4 +168,4 @@ def test_frr_configurations_only_with_frr_k8s(lab):
         assert may()
     finally:
         set_backend(lab.cluster, "")
-    lab.wait(lambda: not may(), 20, "the right taken back")
+    lab.wait(lambda: not may(), 20, "the permission to be revoked")

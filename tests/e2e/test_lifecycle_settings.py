@@ -1,4 +1,4 @@
-"""Settings of the speakers, made in the MetalLB resource; and what is changed by hand beside it."""
+"""Speaker settings in the MetalLB resource, and manual edits that conflict with them."""
 
 import pytest
 
@@ -16,13 +16,13 @@ from tests.e2e.webhook import kubectl_try
 
 
 def undone(cluster, *words):
-    """Messages of events on the speakers' DaemonSet and ConfigMap that have all these words."""
+    """Returns the messages of Events about reverted edits that contain all of these words."""
     events = [e for e in cluster.api.list("Event", SYSTEM) if e["reason"] == "ChangeReverted"]
     return [e["message"] for e in events if all(word in e["message"] for word in words)]
 
 
 def test_a_cluster_of_excluded_nodes_announces(lab, installed):  # noqa: F811
-    """kubeadm labels control-plane nodes: one field, and they announce all the same."""
+    """kubeadm sets the exclude label on control plane nodes. With ignoreExcludeLB they still announce."""
     for node in lab.cluster.nodes:
         label_node(lab, node.name, "")
     try:
@@ -39,7 +39,7 @@ def test_a_cluster_of_excluded_nodes_announces(lab, installed):  # noqa: F811
 
 
 def test_a_wrong_value_is_refused(installed):  # noqa: F811
-    """With the field and what it takes; nothing reaches the speakers."""
+    """The error names the field and the valid range, and the DaemonSet is unchanged."""
     before = speaker_set(installed)["metadata"]["generation"]
     refused = kubectl_try(
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
@@ -59,12 +59,12 @@ def test_a_wrong_value_is_refused(installed):  # noqa: F811
 def test_a_change_by_hand_is_told_where_it_belongs(installed, words, field):  # noqa: F811
     spec = speaker_spec(installed)
     installed.kubectl("-n", SYSTEM, "set", *words)
-    installed.wait_for(lambda: speaker_spec(installed) == spec, 20, "the DaemonSet as before")
+    installed.wait_for(lambda: speaker_spec(installed) == spec, 20, "the edit to be reverted")
     installed.wait_for(lambda: undone(installed, field), 5, f"an event that names {field}")
 
 
 def test_interfaces_that_layer_2_leaves_alone(lab, installed):  # noqa: F811
-    """Another list, and speakers that have read it."""
+    """A changed list is rolled out to the speakers."""
     patch(installed, {"speakerConfig": {"excludeInterfaces": ["^eth0$"]}})
     installed.wait_for(lambda: "^eth0$" in str(installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]), 10, "the list")
 

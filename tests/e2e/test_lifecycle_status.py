@@ -15,7 +15,7 @@ EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
 def status(config, *args):
-    """Exit status and standard output, with one space between words."""
+    """Returns the exit status and stdout, with whitespace collapsed unless it is JSON."""
     words = [PROGRAM, *args, "--kubeconfig", config]
     done = subprocess.run(words, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"})
     assert done.stderr == ""
@@ -23,7 +23,7 @@ def status(config, *args):
 
 
 def wait_shows(lab, code, *texts):
-    """Until it shows all of the texts with this exit status; all that it shows."""
+    """Waits until `status` exits with this code and prints all texts. Returns the output."""
     got = out = None
 
     def shows():
@@ -38,7 +38,7 @@ def wait_shows(lab, code, *texts):
 
 
 def test_outages_and_their_fixes(lab):
-    """A good cluster; then all nodes are excluded, an address is not to be had, no pod is left."""
+    """Covers a healthy cluster, all nodes excluded, a failed allocation and a Service without pods."""
     cluster = lab.cluster
     lab.pool(addresses=[str(cluster.plan.pool4())])
     lab.l2()
@@ -139,7 +139,7 @@ def test_rp_filter_on_an_interface_without_address(lab):
 
 
 def test_a_session_that_is_refused(lab, router):  # noqa: F811
-    """The only router does not listen; then another one gets the routes."""
+    """The only router refuses connections. A second router then receives the routes."""
     cluster = lab.cluster
     lab.pool("routed", ["198.51.100.0/24"])
     lab.custom("BGPAdvertisement", "routed", {})

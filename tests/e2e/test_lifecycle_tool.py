@@ -1,4 +1,4 @@
-"""kubectl-metallb on other people's machines: completion, manual page, credential plugins, one static file."""
+"""kubectl-metallb on a user's machine: shell completion, man page, credential plugins and the static binary."""
 
 import base64
 import json
@@ -30,7 +30,7 @@ def executable(path, text):
 
 @pytest.fixture(scope="module")
 def installed(tmp_path_factory):
-    """The environment of somebody who has the program on the PATH."""
+    """Returns an environment with the CLI on the PATH."""
     folder = tmp_path_factory.mktemp("bin")
     (folder / "kubectl-metallb").symlink_to(find_program(build_directory(), "kubectl-metallb"))
     executable(folder / "kubectl_complete-metallb", run(folder / "kubectl-metallb", "completion", "kubectl").stdout)
@@ -65,7 +65,7 @@ def test_the_manual_page_has_every_option(installed):
 
 
 def with_plugin(cluster, folder, script):
-    """The administrator's kubeconfig, but the certificate comes from a program."""
+    """Writes an administrator kubeconfig whose client certificate comes from an exec plugin."""
     config = json.loads(cluster.kubeconfig.read_text())
     user = config["users"][0]["user"]
     status = {name: base64.b64decode(user[field]).decode() for name, field in (
@@ -98,7 +98,7 @@ def test_a_plugin_that_fails_is_named(cluster, installed, tmp_path, script, expe
 
 
 def test_one_file_is_enough(cluster, tmp_path):
-    """Without a C library, a shell or anything else beside it; names are found by /etc/hosts and DNS."""
+    """It needs no C library or shell, and resolves names with /etc/hosts and DNS."""
     root = tmp_path / "root"
     (root / "etc").mkdir(parents=True)
     release.build().extract_cli(root)

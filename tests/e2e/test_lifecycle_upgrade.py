@@ -35,7 +35,7 @@ def image_of(cluster):
 
 
 def speakers(cluster):
-    """{node: (image, uid, ready)}."""
+    """Returns {node: (image, uid, ready)}."""
     return {
         pod["spec"].get("nodeName"): (
             pod["spec"]["containers"][0]["image"],
@@ -50,7 +50,7 @@ VARIABLES = ("METALLB_ROLLOUT_DEADLINE", "DEPLOY_PODMONITORS", "DEPLOY_SERVICEMO
 
 
 def set_operator(cluster, image, **variables):
-    """The operator's image and these variables of its environment; the others of VARIABLES are taken away."""
+    """Sets the operator's image and these environment variables, and unsets the rest of VARIABLES."""
     env = [
         {"name": name, "value": str(variables[name])} if name in variables else {"name": name, "$patch": "delete"}
         for name in VARIABLES
@@ -62,13 +62,13 @@ def set_operator(cluster, image, **variables):
 
 
 def wait_upgraded(cluster, image, timeout=180):
-    cluster.wait_for(lambda: operator_rolled(cluster), timeout, f"operators of {image}")
-    cluster.wait_for(lambda: image_of(cluster) == image and is_rolled(cluster), timeout, f"speakers of {image}")
+    cluster.wait_for(lambda: operator_rolled(cluster), timeout, f"operators running {image}")
+    cluster.wait_for(lambda: image_of(cluster) == image and is_rolled(cluster), timeout, f"speakers running {image}")
     wait_available(cluster)
 
 
 def monitor_crd(kind):
-    """A kind of the Prometheus operator's, as far as is needed here."""
+    """Returns a minimal Prometheus Operator CRD."""
     plural = kind.lower() + "s"
     anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": anything}}
@@ -83,7 +83,7 @@ def monitor_crd(kind):
 
 @pytest.fixture(scope="module")
 def monitors(cluster):
-    """The kinds of monitors; returns what there is of one."""
+    """Installs the monitor CRDs. Yields a function that lists the object names of a resource."""
     for kind in ("PodMonitor", "ServiceMonitor"):
         cluster.api.create(monitor_crd(kind))
 
@@ -100,7 +100,7 @@ def monitors(cluster):
 
 @pytest.fixture
 def loads(lab, router):  # noqa: F811
-    """HTTP traffic to Services in layer 2 and by BGP with graceful restart, each half of it; a context manager."""
+    """Returns a context manager that sends HTTP traffic, half over layer 2 and half over BGP with graceful restart."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, enableGracefulRestart=True, connectTime="1s")
     lab.pool("near")
@@ -131,7 +131,7 @@ def loads(lab, router):  # noqa: F811
             ]
             yield made
         for load in made:
-            assert len(load.requests) > RATE, "hardly any traffic"
+            assert len(load.requests) > RATE, "too few requests"
             failed = beyond_routing(traffic.unserved(load.requests))
             print(f"{len(load.requests)} requests, longest gap {load.longest_gap():.3f} s")
             assert not failed, f"{len(failed)} of {len(load.requests)} failed, first: {failed[:3]}"
@@ -141,7 +141,7 @@ def loads(lab, router):  # noqa: F811
 
 @pytest.fixture(scope="module")
 def upgradable(cluster):
-    """The cluster; at the end of all with the first image again, and nothing asked of the resource."""
+    """The shared cluster. Afterward, restores the original image and removes the rollback annotations."""
     try:
         yield cluster
     finally:
@@ -152,7 +152,7 @@ def upgradable(cluster):
 
 
 def test_a_speaker_that_never_gets_ready(lab, monitors, upgradable, loads):
-    """The rollout stops after one node and says which and why; by option the old speaker comes back by itself."""
+    """The rollout stops after one node and reports the node and the cause. auto-rollback restores the old speaker."""
     cluster = upgradable
     set_operator(cluster, FIRST)
     wait_upgraded(cluster, FIRST)
@@ -177,11 +177,11 @@ def test_a_speaker_that_never_gets_ready(lab, monitors, upgradable, loads):
 
         assert STUCK in cluster.wait_for(is_back, 10, "RolledBack")["message"]
         time.sleep(2)
-        assert image_of(cluster) == FIRST, "tried again"
+        assert image_of(cluster) == FIRST, "the failed rollout was retried"
 
 
 def test_monitors_go_with_their_setting(monitors, upgradable):
-    """Those that were turned off are removed, with their Services; those that a person took over are not."""
+    """Their Services are deleted too. Monitors marked as unmanaged remain."""
     cluster = upgradable
     set_operator(cluster, FIRST, DEPLOY_SERVICEMONITORS="true")
     both = ["controller-monitor", "speaker-monitor"]
@@ -189,14 +189,14 @@ def test_monitors_go_with_their_setting(monitors, upgradable):
     assert cluster.get("Service", "speaker-monitor-service", SYSTEM)
     set_operator(cluster, FIRST, DEPLOY_PODMONITORS="true")
     cluster.wait_for(lambda: monitors("podmonitors") == ["controller", "speaker"], 90, "the PodMonitors")
-    cluster.wait_for(lambda: not monitors("servicemonitors"), 30, "the ServiceMonitors gone")
+    cluster.wait_for(lambda: not monitors("servicemonitors"), 30, "deletion of the ServiceMonitors")
     for name in ("controller-monitor-service", "speaker-monitor-service"):
-        cluster.wait_for(lambda name=name: not cluster.get("Service", name, SYSTEM), 10, f"{name} gone")
+        cluster.wait_for(lambda name=name: not cluster.get("Service", name, SYSTEM), 10, f"deletion of {name}")
     path = f"/apis/monitoring.coreos.com/v1/namespaces/{SYSTEM}/podmonitors/speaker"
     mine = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}
     cluster.api.request("PATCH", path, mine, content_type="application/merge-patch+json")
     set_operator(cluster, FIRST)
-    cluster.wait_for(lambda: monitors("podmonitors") == ["speaker"], 90, "the PodMonitor that is ours gone")
+    cluster.wait_for(lambda: monitors("podmonitors") == ["speaker"], 90, "deletion of the managed PodMonitor")
     wait_upgraded(cluster, FIRST)
     time.sleep(2)
     assert monitors("podmonitors") == ["speaker"]

@@ -1,4 +1,4 @@
-"""Services get addresses from pools, keep them, and give them back."""
+"""Allocation and release of load balancer IPs."""
 
 import concurrent.futures
 import ipaddress
@@ -90,7 +90,7 @@ def test_delete_and_re_create(lab):
     first = lab.wait_addresses("web")
     lab.wait_answering(first[0])
     lab.api.delete("Service", "web", lab.namespace)
-    lab.wait(lambda: not lab.cluster.client().arping(first[0], timeout=0.3), 10, "silence after the delete")
+    lab.wait(lambda: not lab.cluster.client().arping(first[0], timeout=0.3), 10, "no ARP replies after the deletion")
     lab.service("web")
     assert lab.wait_addresses("web") == first
     lab.wait_answering(first[0])
@@ -104,11 +104,11 @@ def test_type_change_releases(lab):
     assert lab.stays_pending("second", 0.5)
     lab.api.patch("Service", "first", {"spec": {"type": "ClusterIP"}}, lab.namespace)
     assert lab.wait_addresses("second") == [address]
-    lab.wait(lambda: not lab.addresses("first"), 5, "the first one's status cleared")
+    lab.wait(lambda: not lab.addresses("first"), 5, "the first Service's status to be cleared")
 
 
 def test_pool_too_small(lab):
-    """The one that goes without learns why, and gets an address within a second of one being free."""
+    """The pending Service gets an Event, and gets an IP as soon as one is released."""
     lab.pool("tiny", [lab.cluster.plan.pool4(9, 2)])
     for name in ("a", "b"):
         lab.service(name)
@@ -121,7 +121,7 @@ def test_pool_too_small(lab):
     lab.api.delete("Service", "a", lab.namespace)
     began = time.monotonic()
     assert lab.wait_addresses("c", timeout=5) == freed
-    assert time.monotonic() - began < 5  # at once, and not at some periodic look
+    assert time.monotonic() - began < 5  # triggered by the deletion, not by a periodic resync
 
 
 def test_requested_address(lab):
@@ -132,13 +132,13 @@ def test_requested_address(lab):
 
 
 def wait_all_assigned(lab, names, timeout):
-    """{name: address} of all Services of the test, once each has one; raises when an address is there twice."""
+    """Waits until every Service has an IP and returns {name: IP}. Fails on a duplicate."""
     deadline = time.monotonic() + timeout
     while True:
         services = lab.api.list("Service", lab.namespace)
         held = {item["metadata"]["name"]: ingress_of(item) for item in services}
         flat = [address for addresses in held.values() for address in addresses]
-        assert len(flat) == len(set(flat)), "an address was given twice"
+        assert len(flat) == len(set(flat)), "an IP was assigned twice"
         if set(held) == set(names) and all(held.values()):
             return {name: addresses[0] for name, addresses in held.items()}
         assert time.monotonic() < deadline, f"{sum(map(bool, held.values()))} of {len(names)} have an address"
@@ -146,7 +146,7 @@ def wait_all_assigned(lab, names, timeout):
 
 
 def test_operator_killed_while_200_services_come(lab):
-    """kill -9 of whichever replica leads, three times: no address twice, none lost, none changed."""
+    """The leader is killed repeatedly. No IP is duplicated, lost or changed."""
     names = [f"svc{number}" for number in range(200)]
     lab.pool("many", [lab.cluster.plan.pool4(256, 200)])
     lab.wait(lab.leader, 20, "a leader")
@@ -183,7 +183,7 @@ def test_operator_killed_while_200_services_come(lab):
 
 
 def test_restart_adopts_before_it_gives(lab):
-    """All replicas end at once with every address taken; after it the same Services hold the same addresses."""
+    """All replicas are killed while the pool is exhausted. Every Service keeps its IP."""
     lab.pool("full", [lab.cluster.plan.pool4(300, 10)])
     names = [f"kept{number}" for number in range(10)]
     for name in names:
@@ -200,7 +200,7 @@ def test_restart_adopts_before_it_gives(lab):
 
 
 def test_bad_pool_does_not_hurt_a_good_one(lab):
-    """Refused at once where a webhook runs; without one, told in the log and left out."""
+    """The webhook rejects the pool. Without a webhook, the operator logs the error and ignores the pool."""
     lab.pool("good")
     try:
         lab.pool("bad", ["10.0.0.9-10.0.0.1"])

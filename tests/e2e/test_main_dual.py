@@ -1,4 +1,4 @@
-"""Services of both families whose addresses come from two pools: each announced by its own pool's advertisements."""
+"""Dual-stack Services with IPs from two pools. Each IP is announced according to its own pool's advertisements."""
 
 import time
 
@@ -14,12 +14,12 @@ def two_pools(lab):
 
 
 def only_on(*nodes):
-    """An advertisement's nodeSelectors."""
+    """Returns nodeSelectors that match these nodes."""
     return [{"matchLabels": {"kubernetes.io/hostname": node.name}} for node in nodes]
 
 
 def wait_both(lab, name="web", port=80):
-    """Both addresses, IPv4 first, once they answer HTTP."""
+    """Waits until both VIPs serve HTTP. Returns them, IPv4 first."""
     addresses = sorted(lab.wait_addresses(name, 2), key=lambda text: ":" in text)
     client = lab.cluster.client()
     for address in addresses:
@@ -32,7 +32,7 @@ def status_nodes(lab, name="web"):
 
 
 def test_one_advertisement_for_all(lab):
-    """With either policy; one node has both addresses, and one status object says so."""
+    """With either ipFamilyPolicy, one node owns both VIPs and has one status object."""
     two_pools(lab)
     lab.l2()
     for policy in ("PreferDualStack", "RequireDualStack"):
@@ -46,7 +46,7 @@ def test_one_advertisement_for_all(lab):
 
 
 def test_different_nodes(lab):
-    """Advertised from different nodes: one each, of which neither takes the other's status object away."""
+    """With disjoint node selectors, each VIP has its own owner, and neither deletes the other's status object."""
     one, two, three = lab.cluster.nodes
     two_pools(lab)
     lab.l2("four", ipAddressPools=["four"], nodeSelectors=only_on(one))
@@ -74,7 +74,7 @@ def test_different_nodes(lab):
 
 
 def test_shared_addresses(lab):
-    """One node answers for each address, also where another Service has only one of them."""
+    """Each shared VIP has one owner, even if another Service shares only one of the two."""
     two_pools(lab)
     lab.l2()
     addresses = [pool.split("-")[0] for pool in (lab.cluster.plan.pool4(), lab.cluster.plan.pool6())]
@@ -89,7 +89,7 @@ def test_shared_addresses(lab):
     ask["metallb.io/loadBalancerIPs"] = addresses[1]
     lab.service("six", annotations=ask, port=8080, ipFamilies=["IPv6"], ipFamilyPolicy="SingleStack")
     lab.wait(lambda: lab.cluster.client().curl(addresses[1], 8080), 10, "HTTP from the third Service")
-    time.sleep(3.5)  # until nobody lingers
+    time.sleep(3.5)  # let any handover finish
     assert lab.owner(addresses[0]) == owner
     assert lab.owner(addresses[1])
     for name, port in (("web", 80), ("tls", 443)):
@@ -97,7 +97,7 @@ def test_shared_addresses(lab):
 
 
 def test_routes_of_each_pool(lab, router):  # noqa: F811
-    """BGP: both routes, each with its own pool's attributes; one goes with its advertisement, the other stays."""
+    """Each BGP route has its own pool's attributes. Deleting one advertisement withdraws only its route."""
     frr = router()
     peer(lab, frr.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
     lab.pool("four", [POOL4])

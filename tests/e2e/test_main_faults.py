@@ -1,4 +1,4 @@
-"""The way to the API server misbehaves; the programs go on, and catch up as soon as they can."""
+"""The operator and the speakers keep running during API server faults and catch up afterward."""
 
 import time
 
@@ -15,7 +15,7 @@ def _pool(lab):
 
 
 def get_one(lab, name, timeout):
-    """A new Service's address, and how long it took to come."""
+    """Creates a Service. Returns its IP and the allocation time in seconds."""
     began = time.monotonic()
     lab.service(name)
     (address,) = lab.wait_addresses(name, timeout=timeout)
@@ -23,8 +23,8 @@ def get_one(lab, name, timeout):
 
 
 def test_watch_cut_every_second(lab):
-    """Services come and go all the while; each gets its address, none twice."""
-    # Those that an address needs: the proxy, too, has to make each connection anew.
+    """Services are created and deleted throughout, and each gets a unique IP."""
+    # Only the watches needed for allocation, because the proxy also has to reconnect each one.
     needed = r"/(services|namespaces|ipaddresspools)\?"
     lab.cluster.faults.set({"match": {"watch": True, "path": needed}, "cut_after": 1})
     held = {}
@@ -41,7 +41,7 @@ def test_watch_cut_every_second(lab):
 
 @pytest.mark.parametrize("how", ["answer", "event"])
 def test_watch_too_old(lab, how):
-    """410 as an answer and as an event: listed anew, and nothing that was known is forgotten meanwhile."""
+    """410 Gone, as an HTTP status or as a watch event, triggers a relist that preserves existing allocations."""
     kept, _ = get_one(lab, "kept", 10)
     if how == "answer":
         lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "answer": {"status": 410}})
@@ -49,22 +49,22 @@ def test_watch_too_old(lab, how):
         lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "gone_after": 0.2})
     for number in range(5):
         get_one(lab, f"gone{number}", 15)
-    lab.wait(lambda: lab.cluster.faults.state()["applied"][0] > 10, 20, "410 met")
+    lab.wait(lambda: lab.cluster.faults.state()["applied"][0] > 10, 20, "injected 410 errors")
     assert lab.addresses("kept") == [kept]
 
 
 def test_too_many_requests_with_retry_after(lab):
-    """429: asked again when the server said, not before and not much later."""
+    """Clients honor Retry-After in a 429 response."""
     before = lab.cluster.faults.state()["requests"]
-    # A change of the rules cuts all watches: the first of each program that comes for Services is refused.
+    # Changing the rules closes all watches, so each process gets a 429 for its next Service request.
     refuse = {"match": {"path": r"/api/v1/services\?"}, "count": 10, "answer": {"status": 429, "retry_after": 2}}
     lab.cluster.faults.set(refuse)
     began = time.monotonic()
     get_one(lab, "patient", 40)
     assert time.monotonic() - began >= 1.9
     asked = lab.cluster.faults.state()["requests"] - before
-    # Seven programs with a dozen watches each: every one refused a few times at most, then at its work.
-    assert asked < 300, "they kept knocking"
+    # Seven processes with about a dozen watches each, and only a few retries.
+    assert asked < 300, "too many retries"
 
 
 def test_writes_refused_for_a_while(lab):
@@ -84,7 +84,7 @@ def test_server_errors(lab):
     lab.cluster.faults.set({"match": {"method": "GET"}, "count": 20, "garbage": "{nonsense"})
     get_one(lab, "garbage", 60)
     wait_installed(lab.cluster)
-    assert {item["pid"] for item in lab.cluster.containers(SYSTEM)} == pids, "a program ended"
+    assert {item["pid"] for item in lab.cluster.containers(SYSTEM)} == pids, "a process restarted"
 
 
 def test_slow_answers(lab):
@@ -93,7 +93,7 @@ def test_slow_answers(lab):
 
 
 def test_stalled_watch(lab):
-    """Watches that bring nothing any more, not even bookmarks, are noticed within two minutes."""
+    """A watch that delivers nothing, not even bookmarks, is detected within two minutes."""
     lab.cluster.faults.set({"match": {"watch": True}, "count": 200, "stall_after": 0.1})
     stalled = 0
     while lab.cluster.faults.state()["applied"][0] != stalled or stalled == 0:
@@ -104,7 +104,7 @@ def test_stalled_watch(lab):
 
 
 def test_connections_that_lead_nowhere(lab):
-    """Packets to and from the API server vanish, and no reset tells: noticed within half a minute."""
+    """Packets from the API server are dropped without a reset. The dead connections are closed within 30 s."""
     node = lab.cluster.nodes[0]
     port = lab.cluster.pod_api_port
     began = time.monotonic()
@@ -113,7 +113,7 @@ def test_connections_that_lead_nowhere(lab):
     try:
         open_ones = ["ss", "-tnH", "state", "established", f"dport = :{port}"]
         assert node.ns.run(open_ones).stdout
-        lab.wait(lambda: not node.ns.run(open_ones).stdout, 60, "no connection of old")
+        lab.wait(lambda: not node.ns.run(open_ones).stdout, 60, "the dead connections to close")
         assert time.monotonic() - began < 30
     finally:
         node.ns.run(["nft", "delete", "table", "ip", "dead"])
@@ -122,11 +122,11 @@ def test_connections_that_lead_nowhere(lab):
 
 
 def test_api_server_restarted_under_both_programs(lab):
-    """Announcing goes on while it is away; afterwards work goes on where it stopped."""
+    """VIPs stay announced during the outage, and allocation resumes afterward."""
     lab.backend("web", replicas=2)
     address, _ = get_one(lab, "web", 10)
     lab.wait_answering(address)
-    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an answer over HTTP")
+    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     pids = {item["pid"] for item in lab.cluster.containers(SYSTEM)}
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         with traffic.Load(lab.cluster.client(), [(address, 80)], rate=20) as load:
@@ -135,18 +135,18 @@ def test_api_server_restarted_under_both_programs(lab):
     assert load.failed() == []
     assert probe.longest_gap(address) < 2
     assert lab.addresses("web") == [address]
-    assert {item["pid"] for item in lab.cluster.containers(SYSTEM)} == pids, "a program ended"
+    assert {item["pid"] for item in lab.cluster.containers(SYSTEM)} == pids, "a process restarted"
 
 
 def is_healthy(lab, item):
-    """What the kubelet asks; the speaker answers on its node's loopback, the operator in its Pod's network."""
+    """Runs the liveness probe in the container's network namespace."""
     argv = ["curl", "-sf", "-m", "1", "http://127.0.0.1:17472/healthz"]
     inside = ["nsenter", "-t", str(item["pid"]), "-n"]
     return lab.cluster.host.run([*inside, *argv], check=False).returncode == 0
 
 
 def test_logs_that_are_not_read(lab):
-    """The container runtimes hang: both programs work on, and the lines of that time come when they are back."""
+    """The container runtime stops reading logs. Both programs keep working and deliver the buffered lines later."""
     lab.backend("web")
     address, _ = get_one(lab, "web", 10)
     lab.wait_answering(address)
@@ -161,11 +161,11 @@ def test_logs_that_are_not_read(lab):
     def told(pod_prefix):
         return [line for _, line in lab.log_lines(pod_prefix) if f"{lab.namespace}/unread" in str(line)]
 
-    lab.wait(lambda: told("controller-") and told("speaker-"), 10, "the lines of both programs")
+    lab.wait(lambda: told("controller-") and told("speaker-"), 10, "the buffered log lines")
 
 
 def test_rights_too_narrow_are_told(lab):
-    """Without the right to list Services the log names verb and resource; with it, work goes on."""
+    """The log names the verb and the resource, and the operator recovers when the permission is restored."""
     role = lab.api.get("ClusterRole", "metallb-system:controller")
     rules = [rule for rule in role["rules"] if "services" not in rule.get("resources", [])]
     try:

@@ -1,4 +1,4 @@
-"""Speakers that start again while the API server is away go on with what they knew, within one boot of the node."""
+"""A speaker that restarts during an API server outage resumes from its snapshot, unless the node has rebooted."""
 
 import base64
 import contextlib
@@ -23,7 +23,7 @@ PASSWORD = "open-sesame"
 
 @contextlib.contextmanager
 def api_away(lab):
-    """No request of a Pod is answered in the block."""
+    """Makes all API requests from pods fail for the duration of the block."""
     lab.cluster.faults.set({"hang_up": True})
     try:
         yield
@@ -32,12 +32,12 @@ def api_away(lab):
 
 
 def crash(lab, node):
-    """SIGKILL to the node's speaker."""
+    """Sends SIGKILL to the node's speaker."""
     lab.cluster.signal_container(lab.speaker(node.name))
 
 
 def status(lab, node):
-    """What the node's speaker says of itself; {} while it does not run."""
+    """Returns the speaker's /status response, or {} while it is not running."""
     try:
         return lab.speaker_status(node)
     except (OSError, RuntimeError, ValueError):
@@ -53,7 +53,7 @@ def wait_stale(lab, nodes, wanted=True, timeout=30):
 
 
 def serve_l2(lab, *names):
-    """Services in layer 2, and the address of the first. What is written by then is on all nodes."""
+    """Creates layer 2 Services. Returns their VIPs once they are in every node's snapshot."""
     lab.pool()
     lab.l2()
     for name in names:
@@ -65,25 +65,25 @@ def serve_l2(lab, *names):
 
 
 def test_one_speaker(lab):
-    """It takes its address back; what changed meanwhile counts as soon as the API server is there."""
+    """The speaker reclaims its VIP, and applies missed changes as soon as the API server is reachable."""
     kept, gone = serve_l2(lab, "kept", "gone")
     node = lab.wait_answering(kept)
     with api_away(lab):
         crash(lab, node)
         wait_stale(lab, [node])
-        lab.wait(lambda: lab.owner(kept) == node, 10, "the address on its node again")
+        lab.wait(lambda: lab.owner(kept) == node, 10, "the VIP on its original node")
         lab.api.delete("Service", "gone", lab.namespace)
         time.sleep(1)
-        assert lab.cluster.client().arping(gone), "nobody can know yet"
+        assert lab.cluster.client().arping(gone), "the VIP was released before the speakers could see the deletion"
     began = time.monotonic()
     wait_stale(lab, [node], False, 10)
-    lab.wait(lambda: not lab.cluster.client().arping(gone), 10, "the deleted Service's address given up")
+    lab.wait(lambda: not lab.cluster.client().arping(gone), 10, "release of the deleted Service's VIP")
     assert time.monotonic() - began < 8
     assert lab.owner(kept) == node
 
 
 def test_one_kind_does_not_come(lab):
-    """A speaker may start again without a right that it needs now, or beside a broken conversion webhook."""
+    """This happens with a missing RBAC permission or a broken conversion webhook."""
     (address,) = serve_l2(lab, "web")
     node = lab.cluster.nodes[0]
     lab.cluster.faults.set({"match": {"path": "/bfdprofiles"}, "answer": {"status": 500}})
@@ -104,14 +104,16 @@ def test_all_speakers_at_once(lab):
             crash(lab, node)
         wait_stale(lab, lab.cluster.nodes)
         lab.wait(lambda: lab.owner(address), 10, "one node answering")
-        lab.wait(lambda: lab.cluster.client().curl(address), 10, "an answer over HTTP")
+        lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     gap = probe.longest_gap(address)
-    print(f"all speakers killed, API server away: nobody answered for {gap:.1f} s")
-    assert gap < 15  # the container's restart takes a second of it
+    print(f"all speakers killed, API server unreachable: no ARP reply for {gap:.1f} s")
+    assert gap < 15  # includes one second for the container restart
 
 
 def test_configuration_comes_back_whole(lab):
-    """Pool and advertisement have new labels, and one is listed later: meanwhile the old ones count."""
+    """A pool's labels and the matching selector both change, and one list is delayed. The snapshot applies until both
+    have arrived.
+    """
     labels = {"metadata": {"labels": {"team": "old"}}}
     lab.pool()
     lab.api.patch("IPAddressPool", "pool", labels, SYSTEM)
@@ -138,7 +140,7 @@ def test_configuration_comes_back_whole(lab):
 
 
 def test_bgp(lab, router):
-    """Sessions with a password and their routes; the password is not in the file."""
+    """Sessions with a password are restored with their routes. The snapshot does not contain the plaintext password."""
     frr = router(families="4", password=PASSWORD)
     secret = {
         "apiVersion": "v1",
@@ -173,7 +175,7 @@ def test_bgp(lab, router):
 
 
 def test_booted_node(lab):
-    """After a reboot kube-proxy has no rules: what was known before is not announced."""
+    """kube-proxy has no rules after a reboot, so the node must not announce from its snapshot."""
     (address,) = serve_l2(lab, "web")
     node = lab.wait_answering(address)
 
@@ -189,6 +191,6 @@ def test_booted_node(lab):
         assert status(lab, node)["services"] == []
         lab.wait(lambda: lab.owner(address) not in (None, node), 10, "another node answering")
     wait_stale(lab, [node], False)
-    # On either node: what the status objects say is as old as the API server's absence.
+    # Either node may win, because the status objects date from before the outage.
     lab.wait_answering(address)
-    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an answer over HTTP")
+    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")

@@ -1,4 +1,4 @@
-"""The manifests that the documentation points at, on a real API."""
+"""The manifests in config/samples, against a real API server."""
 
 import pathlib
 
@@ -16,7 +16,7 @@ def test_sample_applies(cluster, path):
 
 
 def test_the_router_of_the_bgp_sample_is_watched():
-    """As its first lines say: the peer names the profile that comes with it."""
+    """The peer refers to the BFDProfile in the same file."""
     objects = list(yaml.safe_load_all(pathlib.Path(PROJECT, "config", "samples", "bgp.yaml").read_text()))
     (peer,) = [obj for obj in objects if obj["kind"] == "BGPPeer"]
     assert peer["spec"]["bfdProfile"] in [obj["metadata"]["name"] for obj in objects if obj["kind"] == "BFDProfile"]

@@ -1,4 +1,4 @@
-"""Addresses on the wire: one node answers, and another one when that cannot."""
+"""ARP behavior: exactly one node replies for a VIP, and another takes over when it fails."""
 
 import socket
 import struct
@@ -11,14 +11,14 @@ from tests.cluster import traffic
 
 @pytest.fixture(name="web")
 def _web(lab):
-    """A Service with backends on the wire: its address."""
+    """Creates a Service with backends. Returns its VIP once it serves HTTP."""
     lab.pool()
     lab.l2()
     lab.backend("web", replicas=3)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     lab.wait_answering(address)
-    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an answer over HTTP")
+    lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     return address
 
 
@@ -48,7 +48,7 @@ def test_no_advertisement_no_answer(lab):
     lab.l2()
     lab.wait_answering(address, 5)
     lab.api.delete("L2Advertisement", "l2", "metallb-system")
-    lab.wait(lambda: not lab.cluster.client().arping(address, timeout=0.3), 5, "silence")
+    lab.wait(lambda: not lab.cluster.client().arping(address, timeout=0.3), 5, "ARP replies to stop")
 
 
 def test_no_ready_backend_no_answer(lab):
@@ -62,7 +62,7 @@ def test_no_ready_backend_no_answer(lab):
 
 
 def test_speaker_killed(lab, web):
-    """kill -9 of the announcing speaker: it or another one answers again, and requests go on."""
+    """After the owner's speaker is killed, ARP replies resume and no request fails."""
     owner = lab.owner(web)
     item = lab.speaker(owner.name)
     with traffic.ArpProbe(lab.cluster.client(), [web]) as probe:
@@ -70,10 +70,10 @@ def test_speaker_killed(lab, web):
             time.sleep(0.3)
             killed = time.monotonic()
             lab.cluster.signal_container(item)
-            lab.wait(lambda: probe.first_answer_after(web, killed + 0.05), 15, "an answer after the kill")
+            lab.wait(lambda: probe.first_answer_after(web, killed + 0.05), 15, "an ARP reply after the kill")
             time.sleep(1)
     assert probe.first_answer_after(web, killed + 0.05) - killed < 10
-    # The client knows the address meanwhile, and the node goes on forwarding.
+    # The client has the MAC address cached, and the node keeps forwarding.
     assert load.failed() == []
 
 
@@ -84,10 +84,10 @@ def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):
         killed = time.monotonic()
         owner.kill()
         lab.wait(lambda: lab.owner(web) not in (None, owner), 15, "another node answering")
-        lab.wait(lambda: client.curl(web, timeout=1), 15, "HTTP by the new way")
+        lab.wait(lambda: client.curl(web, timeout=1), 15, "HTTP through the new owner")
     successor = lab.owner(web)
     announced = [frame for frame in sniffer.arp(web) if frame.gratuitous and frame.at > killed]
-    assert announced, "the new owner has not announced itself"
+    assert announced, "the new owner sent no gratuitous ARP"
     assert {frame.sender_mac for frame in announced} == {successor.mac}
     assert {frame.destination for frame in announced} == {"ff:ff:ff:ff:ff:ff"}
     assert {frame.operation for frame in announced} == {1, 2}
@@ -95,17 +95,17 @@ def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):
 
 
 def test_client_follows_without_asking(lab, web):
-    """A neighbour table that holds the old owner is set right by the announcement alone."""
+    """The client's ARP cache changes without an ARP request."""
     owner = lab.owner(web)
     client = lab.cluster.client()
     client.curl(web)
     assert client.neighbour(web) == owner.mac
     owner.kill()
-    lab.wait(lambda: client.neighbour(web) not in (owner.mac, None), 15, "the neighbour table following")
+    lab.wait(lambda: client.neighbour(web) not in (owner.mac, None), 15, "an updated ARP cache")
 
 
 def raw_arp(operation=1, hardware=1, protocol=0x0800, lengths=(6, 4), target=None, destination=None, cut=None):
-    """Builds ARP frames, odd ones too; the caller fills in the addresses."""
+    """Returns a function that builds a possibly malformed ARP frame from a source MAC address and IP."""
 
     def build(source_mac, source_ip):
         head = (destination or traffic.BROADCAST) + source_mac + struct.pack("!H", traffic.ETH_P_ARP)
@@ -117,7 +117,7 @@ def raw_arp(operation=1, hardware=1, protocol=0x0800, lengths=(6, 4), target=Non
 
 
 def answers_to(client, address, build):
-    """Who answers one raw frame within half a second."""
+    """Sends one raw frame and returns the ARP replies received within 0.5 s."""
 
     def ask():
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
@@ -138,7 +138,7 @@ def answers_to(client, address, build):
 
 
 def test_odd_arp_frames(lab, web):
-    """Short frames, other hardware, replies, requests to somebody else: never answered, and nothing breaks."""
+    """Covers truncated frames, wrong types and lengths, replies, and requests sent to another MAC address."""
     client = lab.cluster.client()
     assert len(answers_to(client, web, raw_arp(target=web))) == 1
     odd = [
@@ -152,7 +152,7 @@ def test_odd_arp_frames(lab, web):
         raw_arp(target=web, destination=bytes.fromhex("02deadbeef00")),
     ]
     for number, build in enumerate(odd):
-        assert answers_to(client, web, build) == [], f"odd frame {number} was answered"
+        assert answers_to(client, web, build) == [], f"invalid frame {number} got a reply"
     (reply,) = answers_to(client, web, raw_arp(target=web))
     owner = lab.owner(web)
     assert (reply.sender_mac, reply.source) == (owner.mac, owner.mac)
@@ -160,7 +160,7 @@ def test_odd_arp_frames(lab, web):
 
 
 def test_somebody_else_claims_the_address(lab, web):
-    """Gratuitous ARP of a stranger with our address: the speaker stays up and goes on answering."""
+    """The speaker keeps running and replying when another host claims the VIP."""
     stranger = lab.cluster.client("stranger")
     owner = lab.owner(web)
 
@@ -191,7 +191,7 @@ def test_each_speaker_says_what_it_thinks_of_the_configuration(lab):
             for obj in found.values()
         )
 
-    lab.wait(lambda: all_are("Valid"), 15, "all speakers content")
+    lab.wait(lambda: all_are("Valid"), 15, "Valid from all speakers")
     for name, obj in states().items():
         assert obj["metadata"]["labels"]["metallb.io/component-type"] == "speaker"
         assert obj["metadata"]["labels"]["metallb.io/node-name"] == name.removeprefix("speaker-")
@@ -199,6 +199,6 @@ def test_each_speaker_says_what_it_thinks_of_the_configuration(lab):
         assert (owner["kind"], owner["name"][:8]) == ("Pod", "speaker-")
     peer = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1", "bfdProfile": "absent"}
     lab.custom("BGPPeer", "strange", peer, "v1beta2")
-    lab.wait(lambda: all_are("Invalid", "BGPPeer strange"), 15, "all speakers naming the peer")
+    lab.wait(lambda: all_are("Invalid", "BGPPeer strange"), 15, "Invalid from all speakers")
     lab.api.delete("BGPPeer", "strange", "metallb-system")
-    lab.wait(lambda: all_are("Valid"), 15, "all speakers content again")
+    lab.wait(lambda: all_are("Valid"), 15, "Valid from all speakers again")

@@ -1,4 +1,4 @@
-"""The webhook port is open to every Pod: one that floods it changes nothing for the others."""
+"""Any pod can reach the webhook port. A flood from one pod must not affect other clients."""
 
 import json
 import pathlib
@@ -20,7 +20,7 @@ SECONDS, CONNECTIONS, APPLIES = 15, 40, 10
 
 
 def apply_times(cluster, first):
-    """Seconds that each kubectl apply took; all succeed."""
+    """Runs kubectl apply repeatedly, asserts success, and returns the durations in seconds."""
     took = []
     for number in range(first, first + APPLIES):
         began = time.monotonic()
@@ -31,7 +31,7 @@ def apply_times(cluster, first):
 
 
 def webhook_addresses(cluster):
-    """Of the Pods behind the webhooks' Service; those without its port are in slices without ports."""
+    """Returns the pod IPs behind the webhook Service. Pods without the port are in EndpointSlices without ports."""
     selector = "kubernetes.io/service-name=metallb-webhook-service"
     slices = json.loads(cluster.kubectl("get", "endpointslices", "-n", SYSTEM, "-l", selector, "-o", "json"))["items"]
     serving = [endpoint for s in slices if s["ports"] for endpoint in s["endpoints"]]
@@ -39,7 +39,7 @@ def webhook_addresses(cluster):
 
 
 def test_flood_of_reviews(lab):
-    """40 connections to each replica send the worst reviews: applies are quick, the Lease and new addresses come as ever."""
+    """40 connections per replica send expensive reviews. Admission, leader election and allocation keep working."""
     wait_registered(lab.cluster)
     lab.pool()
     lab.backend("hostile", replicas=1)
@@ -61,4 +61,4 @@ def test_flood_of_reviews(lab):
     print(f"{figures}; new Service's address after {given:.2f} s; the flood got {answers}")
     assert len(replicas) == 2 and answers.get("200", 0) > 50, answers
     assert lab.holder() == holder
-    assert max(took) < 10 and given < 10, "within what the API server waits for a webhook"
+    assert max(took) < 10 and given < 10, "exceeded the API server's webhook timeout"

@@ -1,4 +1,4 @@
-"""The webhooks come, change and go without ever being the reason that a call fails."""
+"""Installing, updating and removing the webhooks never makes an API request fail."""
 
 import base64
 import collections
@@ -58,7 +58,7 @@ def refuses_bad_pool(cluster):
 
 
 def test_registration(registered):
-    """Writes fail closed, deletions open; all owned by the namespace, so that they go with it."""
+    """Writes fail closed and deletions fail open. The namespace owns the configuration, for garbage collection."""
     configuration = registered.get("ValidatingWebhookConfiguration", CONFIGURATION)
     (owner,) = configuration["metadata"]["ownerReferences"]
     assert (owner["kind"], owner["name"]) == ("Namespace", SYSTEM)
@@ -69,7 +69,7 @@ def test_registration(registered):
 
 
 def test_conversion(registered):
-    """A BGPPeer written in either version, read in the other and written back loses nothing."""
+    """A BGPPeer round-trips between v1beta1 and v1beta2 without loss."""
     old = """
 apiVersion: metallb.io/v1beta1
 kind: BGPPeer
@@ -85,7 +85,7 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
     try:
         new = get("v1beta2")
         assert new["apiVersion"] == "metallb.io/v1beta2" and new["spec"]["holdTime"] == "90s"
-        # what only v1beta2 has survives a write through v1beta1
+        # Fields that exist only in v1beta2 survive a write through v1beta1.
         patch = {"spec": {"vrf": "red", "passwordSecret": {"name": "s"}, "connectTime": "5s"}}
         registered.kubectl(
             "patch", "bgppeers.v1beta2.metallb.io", "converted", "-n", SYSTEM, "--type=merge", "-p", json.dumps(patch)
@@ -93,7 +93,7 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
         seen = get("v1beta1")
         assert "vrf" not in seen["spec"] and "red" in seen["metadata"]["annotations"]["metallb.io/v1beta2-fields"]
         seen["spec"]["holdTime"] = "60s"
-        # The controller may write its status in between, which is no reason to refuse this.
+        # Avoid a conflict with the operator's status updates.
         del seen["metadata"]["resourceVersion"]
         registered.kubectl("replace", "-f", "-", stdin=json.dumps(seen))
         after = get("v1beta2")["spec"]
@@ -105,7 +105,7 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
 
 @pytest.mark.parametrize("how", ["deleted", "emptied", "garbage"])
 def test_secret_is_healed(registered, how):
-    """Whoever damages the Secret gets it back within seconds, and no apply fails."""
+    """A deleted or corrupted Secret is restored within seconds, and no apply fails."""
     before = secret_data(registered)
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
@@ -115,13 +115,13 @@ def test_secret_is_healed(registered, how):
             value = "" if how == "emptied" else base64.b64encode(b"nonsense").decode()
             patch = {"data": {"tls.crt": value, "ca.key": value}}
             registered.kubectl("patch", "secret", SECRET, "-n", SYSTEM, "-p", json.dumps(patch))
-        registered.wait_for(lambda: secret_data(registered) == before, 10, "the Secret as it was")
+        registered.wait_for(lambda: secret_data(registered) == before, 10, "the Secret to be restored")
         loop.run_for(5)
     assert not loop.failures, loop.failures
 
 
 def reissue(cert, key, subject=None, issuer=None, names=(), days=30, ca=False):
-    """A certificate for a public key, signed by `key`."""
+    """Returns a certificate for the public key of `cert`, signed with `key`."""
     now = datetime.datetime.utcnow()
     builder = (
         x509.CertificateBuilder()
@@ -147,7 +147,7 @@ def encoded(data):
 
 
 def signed_by(pem, ca_pem):
-    """Whether a CA's key has signed the certificate."""
+    """Returns whether the CA signed the certificate."""
     cert, ca = x509.load_pem_x509_certificate(pem), x509.load_pem_x509_certificate(ca_pem)
     try:
         ca.public_key().verify(cert.signature, cert.tbs_certificate_bytes, ec.ECDSA(cert.signature_hash_algorithm))
@@ -177,31 +177,31 @@ def test_renewal(registered, ca_days, days):
             now = secret_data(registered)
             return now.get("tls.crt") and not signed_by(now["tls.crt"], soon) and now
 
-        after = registered.wait_for(renewed, 60, "a certificate of a new CA")
+        after = registered.wait_for(renewed, 60, "a certificate from a new CA")
         loop.run_for(10)
     assert not loop.failures, loop.failures
     assert set(before) == set(after) == {"ca.crt", "tls.crt", "tls.key"}
-    # Whoever still serves a certificate of the old one is trusted for an hour.
+    # The old CA stays in the bundle for an hour, for replicas that still serve the old certificate.
     assert signed_by(after["tls.crt"], after["ca.crt"]) and soon.strip() in after["ca.crt"]
     assert bundle(registered) == {base64.b64encode(after["ca.crt"]).decode()}
 
 
 def test_configuration_is_healed(registered):
-    """Deleted or changed by hand, the registration is put right."""
+    """The operator restores a deleted or edited ValidatingWebhookConfiguration."""
     registered.kubectl("delete", "validatingwebhookconfiguration", CONFIGURATION)
     wait_registered(registered, 30)
-    # also the CA
+    # The same applies to the CA bundle.
     patch = [{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": ""}]
     registered.kubectl(
         "patch", "validatingwebhookconfiguration", CONFIGURATION, "--type=json", "-p", json.dumps(patch), check=False
     )
     registered.wait_for(lambda: len(bundle(registered)) == 1 and all(bundle(registered)), 15, "one CA bundle")
-    registered.wait_for(lambda: refuses_bad_pool(registered), 15, "bad pools refused")
+    registered.wait_for(lambda: refuses_bad_pool(registered), 15, "rejection of an invalid pool")
 
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
 def test_rolled_under_applies(registered, name):
-    """The replicas of either Deployment are replaced one after the other: no apply fails."""
+    """No apply fails during a rolling update of either Deployment."""
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
         for number in range(2):
@@ -217,7 +217,7 @@ def test_rolled_under_applies(registered, name):
             registered.wait_for(rolled, 60, "new replicas")
             loop.run_for(10)
     assert not loop.failures, loop.failures
-    # What is registered as it should be is left alone by the next leader.
+    # The new leader does not rewrite a correct configuration.
     for pod in registered.pods(SYSTEM, app="metallb", component="controller") if name == "controller" else ():
         for text in registered.log(SYSTEM, pod["metadata"]["name"]).values():
             assert "webhook: registering" not in text
@@ -225,9 +225,9 @@ def test_rolled_under_applies(registered, name):
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
 def test_gone_with_the_deployment(registered, name):
-    """Either Deployment scaled to nothing, the registration goes; scaled up it comes back."""
+    """Scaling either Deployment to zero unregisters the webhooks, and scaling it up registers them again."""
     registered.kubectl("scale", "deployment", name, "-n", SYSTEM, "--replicas=0")
-    registered.wait_for(lambda: not policies(registered), 20, "the registration taken away")
+    registered.wait_for(lambda: not policies(registered), 20, "deletion of the webhook configuration")
     try:
         code, text = apply_try(registered, POOL % ("free", "198.18.9.0/24"))
         assert code == 0, text
@@ -241,23 +241,23 @@ def test_gone_with_the_deployment(registered, name):
 
 @pytest.fixture(scope="module")
 def own_cluster():
-    """One that is installed and removed again and again."""
+    """A separate cluster for repeated installation and removal."""
     with Cluster(nodes=1) as made:
         yield made
 
 
 def remove_all(cluster):
     cluster.kubectl("delete", "-k", DEFAULT, "--ignore-not-found", "--wait=true", timeout=120)
-    cluster.wait_for(lambda: cluster.get("Namespace", SYSTEM) is None, 90, "the namespace gone")
-    cluster.wait_for(lambda: not policies(cluster), 60, "the registration gone with it")
+    cluster.wait_for(lambda: cluster.get("Namespace", SYSTEM) is None, 90, "deletion of the namespace")
+    cluster.wait_for(lambda: not policies(cluster), 60, "deletion of the webhook configuration")
 
 
 def test_fresh_install_again_and_again(own_cluster):
-    """Everything, configuration included, by one kubectl apply and the next moment: no call fails."""
+    """Configuration can be applied immediately after the manifests, without a failed request."""
     for _ in range(10 if os.environ.get("METALLB_SOAK") else 2):
         own_cluster.kubectl("apply", "-k", DEFAULT)
         failures, number, until = [], 0, time.monotonic() + 60
-        # from the first moment on, and beyond the change to fail closed
+        # Keep applying until the webhooks fail closed, and a few more times afterward.
         while not is_registered(own_cluster) or number < 5:
             assert time.monotonic() < until, "never registered"
             code, text = apply_try(own_cluster, POOL % ("first", f"198.18.{number}.0/24"))
@@ -274,7 +274,9 @@ def test_fresh_install_again_and_again(own_cluster):
 
 
 def check_orphaned_conversion(cluster):
-    """The CRD belongs to nobody: it still wants conversion. What is stored can be read, and one command mends the rest."""
+    """The leftover CRD still refers to the conversion webhook. The storage version is readable, and one patch fixes the
+    other version.
+    """
     peer = {"apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer", "metadata": {"name": "left", "namespace": SYSTEM}}
     peer["spec"] = {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.1"}
     cluster.kubectl("create", "namespace", SYSTEM)
@@ -290,13 +292,13 @@ def check_orphaned_conversion(cluster):
 
 
 def test_killed_and_namespace_deleted(own_cluster):
-    """kill -9 of all replicas, then the namespace: nothing is left that blocks anybody."""
+    """Killing all replicas and deleting the namespace leaves nothing behind that blocks API requests."""
     own_cluster.kubectl("apply", "-k", DEFAULT)
     wait_registered(own_cluster)
     own_cluster.kubectl("apply", "-f", "-", stdin=POOL % ("left", "198.18.1.0/24"))
 
     def kill_all():
-        """Restarted ones too: none of them gets to clean up."""
+        """Also kills restarted containers, so that none can clean up."""
         for item in own_cluster.containers(SYSTEM):
             if not item["pid"]:
                 continue
@@ -310,19 +312,20 @@ def test_killed_and_namespace_deleted(own_cluster):
         kill_all()
         return own_cluster.get("Namespace", SYSTEM) is None
 
-    own_cluster.wait_for(gone, 90, "the namespace gone")
-    own_cluster.wait_for(lambda: not policies(own_cluster), 60, "the registration collected")
+    own_cluster.wait_for(gone, 90, "deletion of the namespace")
+    own_cluster.wait_for(lambda: not policies(own_cluster), 60, "garbage collection of the webhook configuration")
     check_orphaned_conversion(own_cluster)
-    # the next installation finds a clean cluster
+    # Reinstallation works.
     own_cluster.kubectl("apply", "-k", DEFAULT)
     wait_registered(own_cluster)
     remove_all(own_cluster)
 
 
 def test_certificates_of_the_administrator(own_cluster):
-    """--disable-cert-rotation: files that somebody else mounts and renews; the operator makes none of its own.
+    """With --disable-cert-rotation, the operator issues no certificate, and mounted files are reloaded when they
+    change.
 
-    The last of this cluster's tests: it leaves its installation behind.
+    Must be the last test on this cluster: it does not uninstall.
     """
     names = [f"metallb-webhook-service.{SYSTEM}.svc"]
     ca_key, key = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
@@ -333,7 +336,7 @@ def test_certificates_of_the_administrator(own_cluster):
     private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
 
     def mounted():
-        """The Secret with a new certificate."""
+        """Returns the Secret with a newly issued certificate."""
         leaf = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, names[0])])
         cert = pem_of(reissue(holder(key.public_key), ca_key, leaf, name, names))
         data = encoded({"ca.crt": pem_of(ca), "tls.crt": cert, "tls.key": private})
@@ -341,7 +344,7 @@ def test_certificates_of_the_administrator(own_cluster):
         return {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/tls", "metadata": meta, "data": data}
 
     def loaded():
-        """How many certificates the replicas have loaded."""
+        """Returns the number of certificate loads that the replicas have logged."""
         return sum(text.count("serve: certificate loaded") for text in own_cluster.log(SYSTEM, "webhook").values())
 
     objects = list(yaml.safe_load_all(own_cluster.kubectl("kustomize", DEFAULT)))
@@ -349,11 +352,11 @@ def test_certificates_of_the_administrator(own_cluster):
         pod["containers"][0]["args"] += ["--disable-cert-rotation", "--cert-dir=/certs"]
         pod["containers"][0]["volumeMounts"] = [{"name": "certs", "mountPath": "/certs", "readOnly": True}]
         pod["volumes"] = [{"name": "certs", "secret": {"secretName": "own-cert"}}]
-    # The namespace first: kubectl takes them in their order.
+    # kubectl applies objects in order, so the namespace comes first.
     own_cluster.apply(*sorted(objects, key=lambda obj: obj["kind"] != "Namespace"), mounted())
     wait_registered(own_cluster)
     assert bundle(own_cluster) == {encoded({"ca": pem_of(ca)})["ca"]}
-    own_cluster.wait_for(lambda: refuses_bad_pool(own_cluster), 15, "bad pools refused")
+    own_cluster.wait_for(lambda: refuses_bad_pool(own_cluster), 15, "rejection of an invalid pool")
     own_cluster.wait_for(lambda: program_ready(own_cluster, "webhook-server", 2), 30, "both replicas")
     before = loaded()
     with ApplyLoop(own_cluster) as loop:

@@ -1,4 +1,4 @@
-"""The metrics endpoint: HTTPS, for whom the API server allows it, in a form that Prometheus takes."""
+"""The metrics endpoint: HTTPS, authorization through the API server, and the Prometheus exposition format."""
 
 import subprocess
 import time
@@ -38,7 +38,7 @@ def accounts(lab):
 
 
 def scrape(cluster, address, *words):
-    """HTTP status and body."""
+    """Returns the HTTP status and the body."""
     url = f"https://{address}:9120/metrics"
     done = cluster.nodes[0].ns.run(["curl", "-sk", "-m", "10", "-w", "\n%{http_code}", *words, url])
     body, _, status = done.stdout.rpartition("\n")
@@ -61,17 +61,17 @@ def test_only_with_permission(accounts, component):
     status, body = scrape(cluster, address, *words)
     assert status == 200, body
     checked = subprocess.run(["promtool", "check", "metrics"], input=body, text=True, capture_output=True, check=False)
-    # 3 is lint: names that are MetalLB's, not ours to choose
+    # Exit status 3 means lint warnings, which MetalLB's metric names cause.
     assert checked.returncode in (0, 3), checked.stderr
     assert "metallb_k8s_client_updates_total" in body
-    # remembered: no question to the API server for each scrape
+    # Authorization results are cached, so scrapes do not each call the API server.
     began = time.monotonic()
     assert all(scrape(cluster, address, *words)[0] == 200 for _ in range(20))
     assert time.monotonic() - began < 5
 
 
 def test_speakers_serve_on_the_addresses_of_their_pod(lab):
-    """Those that monitors scrape, of both families, and the loopback one; on no other address of the node."""
+    """Covers both IP families. Other addresses of the node refuse connections."""
     cluster, node = lab.cluster, lab.cluster.nodes[0]
     (pod,) = [p for p in cluster.pods(SYSTEM, component="speaker") if p["spec"]["nodeName"] == node.name]
     addresses = [item["ip"] for item in pod["status"]["podIPs"]]

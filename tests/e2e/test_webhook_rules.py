@@ -1,5 +1,6 @@
-"""Every rule of admission by real kubectl: each bad manifest of the table is refused with its message, each good
-twin is accepted."""
+"""The admission rules, tested with kubectl: each invalid manifest in webhook_cases.yaml is rejected with its message,
+and its valid counterpart is accepted.
+"""
 
 import json
 import pathlib
@@ -25,10 +26,10 @@ def registered(cluster):
 
 @pytest.fixture
 def clean(registered):
-    """The table's objects go after each row."""
+    """Yields a list of objects to delete after the test."""
     made = []
     yield made
-    # Profiles last: one that is in use cannot go.
+    # BFDProfiles last, because a profile in use cannot be deleted.
     for obj in sorted(made, key=lambda obj: obj["kind"] == "BFDProfile"):
         meta = obj["metadata"]
         registered.api.delete(obj["kind"], meta["name"], meta["namespace"])
@@ -51,7 +52,7 @@ def row_object(row, which, meta):
 
 
 def create(cluster, made, objects):
-    """In place before the row; a moment for the webhooks to learn of them."""
+    """Creates a row's prerequisites and gives the webhook's cache time to see them."""
     objects = list(objects)
     for obj in objects:
         cluster.apply(obj)
@@ -61,7 +62,9 @@ def create(cluster, made, objects):
 
 
 def expected(row):
-    """What the refusal contains. Of a schema's own, whose words and paths vary with the server, the field's name."""
+    """Returns the expected error text. For schema errors, whose wording depends on the server version, only the field
+    name.
+    """
     if not row.get("schema"):
         return row["message"]
     return re.sub(r"\[\d+\]$", "", row["message"]).split(".")[-1]
@@ -116,7 +119,7 @@ def test_table_is_long_enough():
 
 
 def test_dry_run(registered):
-    """--dry-run=server is judged like the real thing and changes nothing."""
+    """A server-side dry run is validated like a real write and stores nothing."""
     row = next(row for row in TABLE if row["id"] == "pool-mask-too-long")
     for which, wanted in (("bad", 1), ("good", 0)):
         code, text = apply(registered, {"dryRun": True}, row_object(row, which, None))
@@ -125,7 +128,7 @@ def test_dry_run(registered):
 
 
 def test_one_right_after_the_other(registered, clean):
-    """Of two pools that overlap, in one kubectl apply, the second is refused however fast it comes."""
+    """The second of two overlapping pools is rejected, however quickly it follows the first."""
     for number in range(10):
         spec = {"spec": {"addresses": [f"198.18.{number}.0/24"]}}
         pools = [manifest("IPAddressPool", f"twin{word}{number}", spec) for word in "ab"]
@@ -135,7 +138,7 @@ def test_one_right_after_the_other(registered, clean):
 
 
 def test_in_the_place_of_a_deleted_one(registered, clean):
-    """A pool deleted, and at once another one with its addresses: never refused because of what is gone."""
+    """A deleted pool never causes an overlap error."""
     for number in range(20):
         pool = manifest("IPAddressPool", f"next{number}", {"spec": {"addresses": ["198.18.77.0/24"]}})
         registered.api.create(pool)
@@ -143,7 +146,7 @@ def test_in_the_place_of_a_deleted_one(registered, clean):
 
 
 def test_missing_references_warn(registered, clean):
-    """What an object refers to may come later: the write is accepted, with a warning that names it."""
+    """Referenced objects may be created later, so the write is accepted with a warning."""
     peer = manifest(
         "BGPPeer",
         "early",
@@ -164,7 +167,7 @@ def test_missing_references_warn(registered, clean):
 
 @pytest.mark.parametrize(("count", "message"), [(5000, "spec.addresses: 5000 entries"), (60000, "too many elements")])
 def test_too_many_addresses(registered, count, message):
-    """A pool that would take long to judge is refused, and the user is told why."""
+    """A pool that is too large to validate quickly is rejected with an explanation."""
     ranges = [f"198.{18 + number // 65536}.{number // 256 % 256}.{number % 256}/32" for number in range(count)]
     pool = manifest("IPAddressPool", "large", {"spec": {"addresses": ranges}})
     code, text = kubectl_try(registered, "create", "-f", "-", stdin=json.dumps(pool))
@@ -172,7 +175,7 @@ def test_too_many_addresses(registered, count, message):
 
 
 def test_pool_in_use_warns(lab, registered):
-    """Taking a pool's addresses away from Services is allowed, and said."""
+    """A change that takes IPs away from Services is allowed with a warning."""
     wide = registered.plan.pool4(900, 20)
     lab.pool("used", [wide])
     for number in range(12):

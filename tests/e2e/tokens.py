@@ -1,4 +1,4 @@
-"""Requests to the API server with the tokens that our programs run with."""
+"""API requests with the ServiceAccount tokens of the running components."""
 
 import http.client
 import json
@@ -13,7 +13,7 @@ PATCH = "application/merge-patch+json"
 
 
 class Token:
-    """What whoever has stolen the token of a program can do. Nothing is stored: writes are dry runs."""
+    """Probes what an attacker could do with a component's token. All writes are dry runs."""
 
     def __init__(self, cluster, pod_prefix):
         container = next(item for item in cluster.containers(SYSTEM, pod_prefix) if item["pid"])
@@ -23,7 +23,7 @@ class Token:
         self.context = ssl.create_default_context(cafile=cluster.pki.path("ca.crt"))
 
     def ask(self, method, path, body=None, content_type="application/json", **params):
-        """The status and the decoded answer."""
+        """Returns the HTTP status and the decoded body."""
         plan = self.cluster.plan
         connection = http.client.HTTPSConnection(plan.control4, plan.api_port, timeout=20, context=self.context)
         if method not in ("GET",):
@@ -39,7 +39,7 @@ class Token:
             connection.close()
 
     def reads(self, kind, name, namespace=SYSTEM):
-        """Whether it sees an object, by any of the verbs."""
+        """Returns whether the token can read the object with get or list."""
         found, _ = self.ask("GET", path_of(kind, name, namespace))
         listed, answer = self.ask("GET", path_of(kind, None, namespace), fieldSelector=f"metadata.name={name}")
         return found == 200 or listed == 200 and bool(answer["items"])
@@ -48,7 +48,7 @@ class Token:
         return self.ask("GET", path_of(kind, None, namespace))[0] == 200
 
     def may_create(self, obj):
-        """Also by applying it, to which other rights may lead."""
+        """Tries both POST and server-side apply, which are authorized with different verbs."""
         meta = obj["metadata"]
         created, _ = self.ask("POST", path_of(obj["kind"], None, meta.get("namespace")), obj)
         path = path_of(obj["kind"], meta["name"], meta.get("namespace"))

@@ -1,4 +1,4 @@
-"""What the tests of the webhooks share."""
+"""Helpers for the webhook tests."""
 
 import subprocess
 import threading
@@ -10,7 +10,7 @@ CONFIGURATION = "metallb-webhook-configuration"
 
 
 def kubectl_try(cluster, *words, stdin=None):
-    """Runs kubectl; its exit code and all that it printed."""
+    """Runs kubectl. Returns the exit status and the combined output."""
     argv = [cluster.kubectl_path, *map(str, words)]
     done = subprocess.run(
         argv, input=stdin, text=True, capture_output=True, timeout=60, env=cluster.kubectl_env(), check=False
@@ -28,7 +28,7 @@ def policies(cluster):
 
 
 def is_registered(cluster):
-    """In force: writes are refused when nobody answers, and v1beta1 is converted."""
+    """Returns whether validation fails closed and the conversion webhook is configured."""
     crd = cluster.get("CustomResourceDefinition", "bgppeers.metallb.io") or {}
     strategy = crd.get("spec", {}).get("conversion", {}).get("strategy")
     return "Fail" in policies(cluster) and strategy == "Webhook"
@@ -39,7 +39,7 @@ def wait_registered(cluster, timeout=60):
 
 
 class ApplyLoop:
-    """kubectl apply of an ever changing pool, again and again, in a thread of its own."""
+    """Applies a changing IPAddressPool in a background loop and records failures."""
 
     def __init__(self, cluster, name="looped"):
         self.cluster, self.name = cluster, name
@@ -69,7 +69,7 @@ class ApplyLoop:
                 self.failures.append(f"apply {self.count}: {output.strip()}")
 
     def run_for(self, count, timeout=60):
-        """At least so many more applies."""
+        """Waits for at least `count` more applies."""
         until, limit = self.count + count, time.monotonic() + timeout
         while self.count < until:
             assert time.monotonic() < limit, f"only {self.count} applies in {timeout} s"

@@ -1,14 +1,14 @@
-# Manifests that must be refused, each with a good twin that must be accepted: every rule of admission.
+# One case per admission rule: a manifest that must be rejected, and a valid counterpart that must be accepted.
 # Used by the end-to-end test (kubectl against the webhook), by a unit test of admission alone, and by the
 # test of "kubectl-metallb validate".
 #
-#   id       the object's name, unless the metadata say otherwise
-#   bad      spec of the refused object         good     spec of its twin
-#   message  a part of the refusal              schema   refused by the schema: the message names the field
-#   given    objects that are there before      old      spec of the object before: both are updates of it
-#   delete   the bad object is deleted while `given` is there, the good one without
-#   badMeta, goodMeta  further metadata         version  of the API, when not the usual one
-#   dryRun   both are only tried
+#   id       the object's name, unless badMeta or goodMeta overrides it
+#   bad      spec of the invalid object         good     spec of the valid object
+#   message  part of the error message          schema   rejected by the CRD schema; message is the field
+#   given    objects to create first            old      previous spec; bad and good are updates of it
+#   delete   deletion is denied while the `given` objects exist, and allowed without them
+#   badMeta, goodMeta  additional metadata      version  API version, if not the default
+#   dryRun   apply both with --dry-run=server
 
 # ---- IPAddressPool: syntax ----
 
@@ -209,7 +209,7 @@
   message: 'of IPAddressPool older'
   given: [{kind: IPAddressPool, name: older, spec: {addresses: [198.51.100.0/25, "fc00:1::/112"]}}]
 
-# ---- IPAddressPool: whom it is for ----
+# ---- IPAddressPool: serviceAllocation ----
 
 - id: pool-for-list
   kind: IPAddressPool
@@ -297,7 +297,7 @@
   message: 'spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].operator'
   schema: true
 
-# ---- IPAddressPool: what is advertised ----
+# ---- IPAddressPool: consistency with advertisements ----
 
 - id: pool-narrower
   kind: IPAddressPool
@@ -1099,7 +1099,7 @@
   message: 'must be created in the namespace metallb-system'
   badMeta: {namespace: default}
 
-# ---- MetalLB: only tried, since it would take effect ----
+# ---- MetalLB: dry runs, because a write would reconfigure the installation ----
 
 - id: metallb-name
   kind: MetalLB
