@@ -18,11 +18,11 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster import Cluster
-from tests.e2e.keep import pings, set_data_plane, set_keeping, wait_rules
+from tests.e2e.dataplane import pings, set_data_plane, set_keep_connections, wait_rules
 from tests.e2e.lab import SYSTEM, Lab, install
 from tests.e2e.spread import serve_spread, wait_spread
-from tests.e2e.test_connections_kept import SEND_IP, checksum, frame
-from tests.e2e.test_layer2_flood import FLOOD, own_mac
+from tests.e2e.test_keep_connections import SEND_IP, checksum, frame
+from tests.e2e.test_layer2_flood import FLOOD, mac_bytes
 
 
 def datagram(source, target, port):
@@ -42,7 +42,7 @@ def rates(lab, address, seconds, runs):
     """Packets per second, a figure for each run."""
     client, node = lab.cluster.client(), lab.wait_answering(address)
     data = [datagram(client.ip4, address, port) for port in range(256)]
-    frames = "\n".join(frame(node, own_mac(client), item).hex() for item in data)
+    frames = "\n".join(frame(node, mac_bytes(client), item).hex() for item in data)
     found = []
     for _ in range(runs):
         client.ns.run(["/usr/bin/python3", "-c", SEND_IP], input="\n".join(item.hex() for item in data))  # all are known
@@ -65,7 +65,7 @@ def measure(cluster, seconds, runs):
     set_data_plane(cluster, True)
     lab.wait(lambda: pings(cluster.client(), address), 30, "the data plane")
     show("data plane enabled", rates(lab, address, seconds, runs))
-    set_keeping(cluster, True)
+    set_keep_connections(cluster, True)
     wait_rules(cluster)
     show("connections kept", rates(lab, address, seconds, runs))
     cluster.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": True}}, SYSTEM)

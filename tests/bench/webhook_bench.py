@@ -13,9 +13,9 @@ import time
 
 from tests.cluster import Cluster
 from tests.cluster.api import path_of
-from tests.e2e.lab import SYSTEM, program_ready
+from tests.e2e.lab import SYSTEM, component_ready
 from tests.e2e.webhook import policies, wait_registered
-from tests.e2e.test_webhook_life import DEFAULT
+from tests.e2e.test_webhook_lifecycle import DEFAULT
 
 
 def create_dry(cluster, number):
@@ -41,7 +41,7 @@ def scale(cluster, replicas):
     if replicas == 0:
         cluster.wait_for(lambda: not policies(cluster), 60, "the registration taken away")
         return
-    cluster.wait_for(lambda: program_ready(cluster, "controller", replicas), 60, "the operator")
+    cluster.wait_for(lambda: component_ready(cluster, "controller", replicas), 60, "the operator")
     wait_registered(cluster)
 
 

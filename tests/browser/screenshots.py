@@ -12,7 +12,7 @@ from tests.cluster.images import PROJECT, helper_images, product_image
 from tests.e2e.lab import Lab, install
 from tests.e2e.test_bgp_speaker import peer, router, wait_sessions
 from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_lifecycle_dashboard import dashboard
+from tests.e2e.test_cli_dashboard import dashboard
 
 DOCS = PROJECT / "docs"
 SERVICES = {"shop": ("cart", "search", "web"), "media": ("images", "streams"), "office": ("printers", "wiki")}

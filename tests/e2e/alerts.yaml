@@ -1,4 +1,4 @@
-# Alert tests for `promtool test rules`. test_lifecycle_config.py supplies the rules.
+# Alert tests for `promtool test rules`. test_manifests.py supplies the rules.
 evaluation_interval: 30s
 tests:
   - name: a Service that no node announces

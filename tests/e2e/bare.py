@@ -15,15 +15,15 @@ ROOT = pathlib.Path(PROJECT)
 
 @pytest.fixture(scope="module")
 def bare():
-    old = {"/speaker": str(ROOT / "tests/e2e/old_speaker.py"), "/mlpeer": build_mlpeer()}
+    old = {"/speaker": str(ROOT / "tests/e2e/fake_metallb_speaker.py"), "/mlpeer": build_mlpeer()}
     images = {
         "metallb-c": built_image(),
         "speaker": {"files": old, "entrypoint": ["/usr/bin/python3", "-I", "/speaker"]},
         "controller": {"files": {}, "entrypoint": ["/usr/bin/sleep", "infinity"]},
         **helper_images(),
     }
-    with Cluster(nodes=2, images=images, faults=False) as made:
-        yield made
+    with Cluster(nodes=2, images=images, faults=False) as cluster:
+        yield cluster
 
 
 def workload(cluster, name, replicas=2):
@@ -47,8 +47,8 @@ def service(cluster, name, address=None, app="web"):
     if address:
         status = {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}
         cluster.api.patch("Service", name, status, "default", "status")
-        note = {"metadata": {"annotations": {"metallb.universe.tf/ip-allocated-from-pool": "old"}}}
-        cluster.api.patch("Service", name, note, "default")
+        patch = {"metadata": {"annotations": {"metallb.universe.tf/ip-allocated-from-pool": "old"}}}
+        cluster.api.patch("Service", name, patch, "default")
 
 
 def addresses(cluster, name):
@@ -60,21 +60,21 @@ def custom(cluster, kind, name, spec):
     cluster.api.create({"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": meta, "spec": spec})
 
 
-def leave_metallbs_objects(cluster, held):
+def create_metallb_objects(cluster, assigned):
     """Creates the namespace, the CRDs, a pool, an advertisement, the memberlist Secret and one Service per assigned IP."""
     cluster.kubectl("apply", "-k", ROOT / "crds")
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served", 0.5)
-    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{held[0]}-{held[-1]}", cluster.plan.pool4(32, 16)]})
+    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{assigned[0]}-{assigned[-1]}", cluster.plan.pool4(32, 16)]})
     custom(cluster, "L2Advertisement", "old", {})
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "memberlist", "namespace": SYSTEM}}
     cluster.api.create({**secret, "stringData": {"secretkey": "an old key of MetalLB's own"}})
     workload(cluster, "web")
-    for i, address in enumerate(held):
+    for i, address in enumerate(assigned):
         service(cluster, f"old-{i}", address)
 
 
-def held_addresses(cluster, count):
+def preassigned_ips(cluster, count):
     """Returns IPs from the middle of the LAN's range, which an allocator would not pick by coincidence."""
     base, _, last = cluster.plan.pool4(10, count).partition("-")[0].rpartition(".")
     return [f"{base}.{int(last) + i}" for i in range(count)]
@@ -82,5 +82,5 @@ def held_addresses(cluster, count):
 
 def elected(cluster, address):
     """Returns the node that wins MetalLB's election for a VIP when all nodes run a speaker."""
-    names = [made.name for made in cluster.nodes]
+    names = [node.name for node in cluster.nodes]
     return min(names, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())

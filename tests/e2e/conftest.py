@@ -10,22 +10,22 @@ import pytest
 
 from tests.cluster import Cluster
 from tests.cluster.images import helper_images, product_image, stuck_image
-from tests.e2e.lab import Lab, install, tidy
+from tests.e2e.lab import Lab, install, clean_up
 
 # The default run covers the main path of each feature. The other files in this directory are marked "full".
 DEFAULT_RUN = {
-    "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_connections_kept.py", "test_docs_pages.py",
-    "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py", "test_layer2_failover.py",
-    "test_lifecycle_cli.py", "test_lifecycle_config.py", "test_lifecycle_demo.py", "test_lifecycle_hardening.py",
-    "test_lifecycle_rights.py", "test_lifecycle_status.py", "test_main_addresses.py", "test_main_dual.py",
-    "test_data_plane.py", "test_main_samples.py", "test_main_wire.py", "test_webhook_rules.py",
+    "test_alerts.py", "test_bgp_speaker.py", "test_cli_output.py", "test_keep_connections.py", "test_docs_pages.py",
+    "test_failover.py", "test_ipam_cli.py", "test_ipam_plan.py", "test_ipam_tenants.py", "test_layer2_connections.py",
+    "test_layer2_failover.py", "test_cli_convert.py", "test_manifests.py", "test_demo.py", "test_hardening.py",
+    "test_rbac.py", "test_cli_status.py", "test_ipam_allocation.py", "test_dual_stack.py", "test_data_plane.py",
+    "test_samples.py", "test_layer2_arp.py", "test_webhook_rules.py",
 }
 # Files that take more than a minute, longest first. They start early, so that the workers finish together.
 LONG = [f"test_{name}.py" for name in """
-    chart_cluster failover connections_kept main_faults webhook_life layer2_keys layer2_filters webhook_rules main_restart
-    layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics layer2_failover ipam_tenants
-    layer2_gossip lifecycle_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain migration_preflight bfd_engine
-    layer2_traffic bgp_speaker main_wire data_plane
+    chart_cluster failover keep_connections api_faults webhook_lifecycle layer2_keys layer2_firewall webhook_rules
+    speaker_snapshot layer2_connections lifecycle_settings bgp_frrk8s lifecycle_migration cli_diagnostics
+    layer2_failover ipam_tenants layer2_gossip cli_outages lifecycle_resource bfd_speaker bgp_peers bgp_drain
+    migration_preflight bfd_engine layer2_traffic bgp_speaker layer2_arp data_plane
 """.split()]
 
 
@@ -47,23 +47,23 @@ def pytest_collection_modifyitems(items):
 def cluster():
     """A three-node cluster with config/default installed and all pods Ready."""
     images = {"metallb-c": product_image(), "metallb-c-stuck": stuck_image(), **helper_images()}
-    with Cluster(nodes=3, images=images) as made:
+    with Cluster(nodes=3, images=images) as instance:
         try:
-            install(made)
-            yield made
+            install(instance)
+            yield instance
         finally:
             if os.environ.get("METALLB_E2E_LOGS"):
-                made.save_logs(os.environ["METALLB_E2E_LOGS"])
+                instance.save_logs(os.environ["METALLB_E2E_LOGS"])
 
 
 @pytest.fixture
 def lab(cluster):
     """A namespace for the test, with helpers that create pools, Services and backends."""
-    made = Lab(cluster)
+    instance = Lab(cluster)
     try:
-        yield made
+        yield instance
     finally:
-        tidy(cluster, made)
+        clean_up(cluster, instance)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -72,15 +72,15 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     cluster = item.funcargs.get("cluster") or item.funcargs.get("bare") or getattr(item.funcargs.get("lab"), "cluster", None)
     if report.failed and cluster is not None and cluster.state is not None:
-        for title, text in _evidence(cluster):
+        for title, text in _diagnostics(cluster):
             report.sections.append((title, text))
 
 
-def _evidence(cluster):
+def _diagnostics(cluster):
     """Yields the report sections for a failed test: objects, Events and log tails."""
     yield "cluster", cluster.kubectl("get", "all,events", "-A", "-o", "wide", check=False)
     yield "configuration", cluster.kubectl("get", "ipaddresspools,l2advertisements", "-A", "-o", "yaml", check=False)
     for name, text in cluster.log("metallb-system", "").items():
         yield f"log of {name}", "\n".join(text.splitlines()[-60:])
-    for made in cluster.nodes:
-        yield f"agent of {made.name}", made.agent.tail(20)
+    for node in cluster.nodes:
+        yield f"agent of {node.name}", node.agent.tail(20)

@@ -135,8 +135,8 @@ class Bed:
     def status(self):
         """Returns the exit code and the output of `kubectl metallb status`."""
         argv = [build_directory() / "operator/cli/kubectl-metallb", "status"]
-        done = subprocess.run(argv, env=self.cluster.kubectl_env(), text=True, capture_output=True, timeout=90, check=False)
-        return done.returncode, done.stdout + done.stderr
+        result = subprocess.run(argv, env=self.cluster.kubectl_env(), text=True, capture_output=True, timeout=90, check=False)
+        return result.returncode, result.stdout + result.stderr
 
     def next_hops(self, path):
         """Returns the nodes in the router's ECMP group."""

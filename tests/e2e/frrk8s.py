@@ -25,53 +25,53 @@ class NodeFrr(Frr):
         lines += [" no bgp ebgp-requires-policy", " no bgp default ipv4-unicast", " no bgp network import-check"]
         for neighbor in self.router["neighbors"]:
             lines += _session(neighbor)
-        for _, family, mark in FAMILIES:
+        for _, family, separator in FAMILIES:
             lines.append(f" address-family {family} unicast")
-            lines += [f"  network {prefix}" for prefix in self.router.get("prefixes", []) if mark in prefix]
+            lines += [f"  network {prefix}" for prefix in self.router.get("prefixes", []) if separator in prefix]
             for neighbor in self.router["neighbors"]:
-                who = neighbor["address"]
-                if neighbor.get("dualStackAddressFamily") or mark in who:
-                    lines += [f"  neighbor {who} {words}" for words in ("activate", "route-map in in")]
-                    lines.append(f"  neighbor {who} route-map {who}-out out")
+                address = neighbor["address"]
+                if neighbor.get("dualStackAddressFamily") or separator in address:
+                    lines += [f"  neighbor {address} {option}" for option in ("activate", "route-map in in")]
+                    lines.append(f"  neighbor {address} route-map {address}-out out")
             lines.append(" exit-address-family")
         return "\n".join(lines) + "\n"
 
 
 def _session(neighbor):
-    who = neighbor["address"]
+    address = neighbor["address"]
     remote = neighbor.get("asn") or neighbor["dynamicASN"]
-    lines = [f" neighbor {who} remote-as {remote}", f" neighbor {who} port {neighbor['port']}"]
+    lines = [f" neighbor {address} remote-as {remote}", f" neighbor {address} port {neighbor['port']}"]
     if "localASN" in neighbor:
-        lines.append(f" neighbor {who} local-as {neighbor['localASN']} no-prepend replace-as")
+        lines.append(f" neighbor {address} local-as {neighbor['localASN']} no-prepend replace-as")
     if "password" in neighbor:
-        lines.append(f" neighbor {who} password {neighbor['password']}")
+        lines.append(f" neighbor {address} password {neighbor['password']}")
     if "sourceaddress" in neighbor:
-        lines.append(f" neighbor {who} update-source {neighbor['sourceaddress']}")
-    lines.append(f" neighbor {who} timers connect {neighbor.get('connectTime', '120s').rstrip('s')}")
+        lines.append(f" neighbor {address} update-source {neighbor['sourceaddress']}")
+    lines.append(f" neighbor {address} timers connect {neighbor.get('connectTime', '120s').rstrip('s')}")
     return lines
 
 
 def _out_filter(neighbor):
     """Returns the outbound route map: entries that set attributes and fall through, then the allowed prefixes."""
-    told, name = neighbor["toAdvertise"], f"{neighbor['address']}-out"
+    advertise, name = neighbor["toAdvertise"], f"{neighbor['address']}-out"
     entries = []
-    for item in told.get("withLocalPref", []):
+    for item in advertise.get("withLocalPref", []):
         entries.append((item["prefixes"], [f"set local-preference {item['localPref']}", "on-match next"]))
-    for item in told.get("withCommunity", []):
+    for item in advertise.get("withCommunity", []):
         kind, value = "community", item["community"]
         if value.startswith("large:"):
             kind, value = "large-community", value.removeprefix("large:")
         entries.append((item["prefixes"], [f"set {kind} {value} additive", "on-match next"]))
-    entries.append((told["allowed"].get("prefixes", []), []))
+    entries.append((advertise["allowed"].get("prefixes", []), []))
     lines, number = [], 0
-    for prefixes, words in entries:
-        for match, _, mark in FAMILIES:
-            mine = [prefix for prefix in prefixes if mark in prefix]
-            if not mine:
+    for prefixes, actions in entries:
+        for match, _, separator in FAMILIES:
+            selected = [prefix for prefix in prefixes if separator in prefix]
+            if not selected:
                 continue
             number += 1
             plist = f"{name}-{number}"
-            lines += [f"{match} prefix-list {plist} permit {prefix}" for prefix in mine]
+            lines += [f"{match} prefix-list {plist} permit {prefix}" for prefix in selected]
             lines += [f"route-map {name} permit {number}", f" match {match} address prefix-list {plist}"]
-            lines += [f" {word}" for word in words] + ["exit"]
+            lines += [f" {action}" for action in actions] + ["exit"]
     return lines or [f"route-map {name} deny 1", "exit"]

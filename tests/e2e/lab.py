@@ -28,18 +28,18 @@ def pod_ready(pod):
     return any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
 
 
-def program_ready(cluster, component, count):
+def component_ready(cluster, component, count):
     """Returns whether the component has exactly `count` pods and all of them are Ready."""
     pods = cluster.pods(SYSTEM, app="metallb", component=component)
     return len(pods) == count and all(map(pod_ready, pods))
 
 
 def wait_installed(cluster, timeout=60):
-    nodes = sum(made.agent.alive() for made in cluster.nodes)
+    nodes = sum(node.agent.alive() for node in cluster.nodes)
     for name in ("webhook-server", "controller"):
         replicas = cluster.get("Deployment", name, SYSTEM)["spec"]["replicas"]
-        cluster.wait_for(lambda: program_ready(cluster, name, replicas), timeout, f"{name} Ready")  # noqa: B023
-    cluster.wait_for(lambda: program_ready(cluster, "speaker", nodes), timeout, "all speakers Ready")
+        cluster.wait_for(lambda: component_ready(cluster, name, replicas), timeout, f"{name} Ready")  # noqa: B023
+    cluster.wait_for(lambda: component_ready(cluster, "speaker", nodes), timeout, "all speakers Ready")
 
 
 def install(cluster):
@@ -62,7 +62,7 @@ def set_network(cluster, node, available):
     cluster.api.request("PATCH", path, body, content_type="application/strategic-merge-patch+json")
 
 
-def tidy(cluster, lab):
+def clean_up(cluster, lab):
     """Clears injected faults, starts stopped nodes, and deletes the configuration and the test's Services and
     workloads.
 
@@ -70,9 +70,9 @@ def tidy(cluster, lab):
     """
     if cluster.faults:
         cluster.faults.clear()
-    for made in cluster.nodes:
-        if not made.agent.alive():
-            made.start()
+    for node in cluster.nodes:
+        if not node.agent.alive():
+            node.start()
     for kind in ("Service", "Deployment", "Pod"):
         for obj in cluster.api.list(kind, lab.namespace):
             if obj["metadata"].get("ownerReferences"):
@@ -82,8 +82,8 @@ def tidy(cluster, lab):
         for obj in _list_if_served(cluster, kind):
             cluster.wait_for(lambda: _delete(cluster, kind, obj["metadata"]["name"]), 10, f"{kind} deleted")
     cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "deletion of the test's Services")
-    for made in cluster.nodes:
-        made.forget_clients()  # the next test reuses the IPs and ports
+    for node in cluster.nodes:
+        node.forget_clients()  # the next test reuses the IPs and ports
     wait_installed(cluster)
 
 
@@ -146,23 +146,23 @@ class Lab:
     # Services and backends.
 
     def service_object(self, name, port=80, **spec):
-        wanted = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": port, "targetPort": 8080}]}
+        defaults = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": port, "targetPort": 8080}]}
         meta = {"name": name, "namespace": self.namespace}
-        return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": {**wanted, **spec}}
+        return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": {**defaults, **spec}}
 
-    def elect_again(self, name):
+    def reelect(self, name):
         """Requests a re-election, which moves the Service's VIPs to the preferred node."""
         time.sleep(1)  # the timestamp has a resolution of one second
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-        note = {"metadata": {"annotations": {"metallb.io/re-elect": now}}}
-        self.api.patch("Service", name, note, self.namespace)
+        patch = {"metadata": {"annotations": {"metallb.io/re-elect": now}}}
+        self.api.patch("Service", name, patch, self.namespace)
 
     def service(self, name, annotations=None, **spec):
         obj = self.service_object(name, **spec)
         obj["metadata"]["annotations"] = annotations or {}
         return self.api.create(obj)
 
-    def backend(self, name, replicas=2, wait=True, apart=False):
+    def backend(self, name, replicas=2, wait=True, anti_affinity=False):
         """Creates HTTP servers for the Service of the same name. anti_affinity allows at most one per node."""
         container = {
             "name": "backend",
@@ -174,10 +174,10 @@ class Lab:
             "metadata": {"labels": {"app": name}},
             "spec": {"terminationGracePeriodSeconds": 1, "containers": [container]},
         }
-        if apart:
+        if anti_affinity:
             term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": name}}}
-            repel = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
-            template["spec"]["affinity"] = repel
+            affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+            template["spec"]["affinity"] = affinity
         spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
         meta = {"name": name, "namespace": self.namespace}
         self.api.create({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
@@ -246,11 +246,11 @@ class Lab:
 
     def wait_other_holder(self, old, timeout):
         """Waits for a new leader. Returns its identity and the elapsed seconds."""
-        began = time.monotonic()
+        start = time.monotonic()
         found = self.cluster.wait_for(
             lambda: (now := self.holder()) not in ("", old) and now, timeout, f"a leader after {old}", interval=0.01
         )
-        return found, time.monotonic() - began
+        return found, time.monotonic() - start
 
     @contextlib.contextmanager
     def hand_over(self):

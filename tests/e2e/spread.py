@@ -5,7 +5,7 @@ import socket
 import time
 
 from tests.cluster import traffic
-from tests.e2e.keep import wait_owner
+from tests.e2e.dataplane import wait_owner
 
 
 def serve_spread(lab, spread=True):
@@ -14,17 +14,17 @@ def serve_spread(lab, spread=True):
     """
     lab.pool()
     lab.l2(spreadConnections=spread)
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     ports = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
     lab.service("web", externalTrafficPolicy="Local", ipFamilyPolicy="RequireDualStack", ports=ports)
-    found = lab.wait_addresses("web", 2)
-    for address in found:
+    vips = lab.wait_addresses("web", 2)
+    for address in vips:
         wait_owner(lab, address)
         lab.wait(lambda: lab.cluster.client().curl(address), 20, f"{address} served")  # noqa: B023
-    return found
+    return vips
 
 
-def rows(node):
+def remote_buckets(node):
     """Returns the number of hash buckets that point to other nodes."""
     text = node.ns.run(["nft", "list", "table", "netdev", "metallb-spread"], check=False).stdout
     return text.count(": goto node-")
@@ -32,7 +32,7 @@ def rows(node):
 
 def wait_spread(lab):
     """Waits until, on every node and for both families, about two thirds of the 512 buckets point to other nodes."""
-    lab.wait(lambda: all(600 < rows(node) < 760 for node in lab.cluster.nodes), 20, "hash buckets for all three nodes")
+    lab.wait(lambda: all(600 < remote_buckets(node) < 760 for node in lab.cluster.nodes), 20, "hash buckets for all three nodes")
 
 
 def pod_nodes(lab):
@@ -54,21 +54,21 @@ for _ in range(int(sys.argv[2])):
             seen.add(sock.recv(100).split()[0].decode())
         print(*seen)
 """
-    done = client.ns.run(["/usr/bin/python3", "-c", code, address, str(count)])
-    return done.stdout.split("\n")[:-1]
+    result = client.ns.run(["/usr/bin/python3", "-c", code, address, str(count)])
+    return result.stdout.split("\n")[:-1]
 
 
-class Talks:
+class UdpFlows:
     """Long-lived UDP flows. pods() returns the pod that currently serves each flow."""
 
     def __init__(self, client, address, count=30):
         def connect():
             family = socket.AF_INET6 if ":" in address else socket.AF_INET
-            made = [socket.socket(family, socket.SOCK_DGRAM) for _ in range(count)]
-            for sock in made:
+            socks = [socket.socket(family, socket.SOCK_DGRAM) for _ in range(count)]
+            for sock in socks:
                 sock.settimeout(5)
                 sock.connect((address, 80))
-            return made
+            return socks
 
         self._socks = client.ns.call(connect)
 
@@ -90,7 +90,7 @@ class Downloads(traffic.Worker):
         self._target = address, 80
         self._seconds = seconds
         self._count = count
-        self.octets = 0
+        self.received = 0
 
     def body(self):
         socks = [socket.create_connection(self._target, 5) for _ in range(self._count)]
@@ -102,6 +102,6 @@ class Downloads(traffic.Worker):
         begin = time.monotonic()
         while time.monotonic() < begin + self._seconds:
             for sock in select.select(socks, [], [], 0.1)[0]:
-                self.octets += len(sock.recv(1 << 20))
+                self.received += len(sock.recv(1 << 20))
         for sock in socks:
             sock.close()

@@ -13,20 +13,20 @@ EXPIRED = "control detection time expired"
 
 @pytest.fixture
 def lab():
-    made = BfdLab()
+    instance = BfdLab()
     try:
-        yield made
+        yield instance
     finally:
-        made.close()
+        instance.close()
 
 
 def frr_peer(address, *lines, interface="w"):
-    where = f" interface {interface}" if interface else ""
+    options = f" interface {interface}" if interface else ""
     text = "".join(f"  {line}\n" for line in lines)
-    return f" peer {address}{where}\n  receive-interval 100\n  transmit-interval 100\n{text} !\n"
+    return f" peer {address}{options}\n  receive-interval 100\n  transmit-interval 100\n{text} !\n"
 
 
-def frr_far(family, *lines):
+def frr_multihop_peer(family, *lines):
     text = "".join(f"  {line}\n" for line in lines)
     return (
         f" peer {FAR_MINE[family]} multihop local-address {FAR_THEIRS[family]}\n"
@@ -34,103 +34,103 @@ def frr_far(family, *lines):
     )
 
 
-def bird_peer(family, far=False):
-    mine, theirs = (FAR_MINE, FAR_THEIRS) if far else (MINE, THEIRS)
-    where = f"local {theirs[family]} multihop" if far else f'dev "w" local {theirs[family]}'
-    return f"neighbor {mine[family]} {where};"
+def bird_peer(family, multihop=False):
+    local, remote = (FAR_MINE, FAR_THEIRS) if multihop else (MINE, THEIRS)
+    options = f"local {remote[family]} multihop" if multihop else f'dev "w" local {remote[family]}'
+    return f"neighbor {local[family]} {options};"
 
 
 BIRD_FAST = 'interface "*" { interval 100 ms; multiplier 3; }; multihop { interval 100 ms; multiplier 3; };'
 
 
-def near(family="4", **changes):
+def single_hop(family="4", **changes):
     return {"remote": THEIRS[family], **FAST, **changes}
 
 
-def far(family="4", **changes):
+def multihop(family="4", **changes):
     return {"remote": FAR_THEIRS[family], "local": FAR_MINE[family], "multihop": True, **FAST, **changes}
 
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
-def test_comes_up(lab, kind):
+def test_sessions_come_up(lab, kind):
     """Covers single-hop and multihop in both families, interval negotiation, and AdminDown on removal."""
     lab.far()
     if kind == "frr":
-        lab.frr("".join(frr_peer(MINE[f]) + frr_far(f) for f in "46"))
+        lab.frr("".join(frr_peer(MINE[f]) + frr_multihop_peer(f) for f in "46"))
     else:
-        lab.bird(BIRD_FAST + "".join(bird_peer(f) + bird_peer(f, far=True) for f in "46"))
+        lab.bird(BIRD_FAST + "".join(bird_peer(f) + bird_peer(f, multihop=True) for f in "46"))
     hops = {} if kind == "frr" else {"min_ttl": 63}  # BIRD sends multihop packets with TTL 64
-    wanted = [near("4"), near("6"), far("4", **hops), far("6", **hops)]
-    ours = [MINE["4"], MINE["6"], FAR_MINE["4"], FAR_MINE["6"]]
-    lab.probe.sessions(*wanted)
-    for session, mine in zip(wanted, ours):
+    sessions = [single_hop("4"), single_hop("6"), multihop("4", **hops), multihop("6", **hops)]
+    local_ips = [MINE["4"], MINE["6"], FAR_MINE["4"], FAR_MINE["6"]]
+    lab.probe.sessions(*sessions)
+    for session, local in zip(sessions, local_ips):
         lab.probe.wait_state(session["remote"])
-        lab.wait_peer(mine)
+        lab.wait_peer(local)
     wait_for("the negotiated interval", lambda: all(p["tx_us"] == 100000 for p in lab.probe.status()["peers"]))
     assert {p["detection_us"] for p in lab.probe.status()["peers"]} == {300000}
     time.sleep(2)
     assert [p["up"] for p in lab.probe.status()["peers"]] == [1, 1, 1, 1]
     assert [p["down"] for p in lab.probe.status()["peers"]] == [0, 0, 0, 0]
     lab.probe.sessions()
-    for mine in ours:
-        lab.wait_peer(mine, "down")
+    for local in local_ips:
+        lab.wait_peer(local, "down")
     if kind == "frr":
-        said = lab.router.bfd_session(ours[0])["remote-diagnostic"]
-        assert "administratively" in said or "admin" in said, said
+        diagnostic = lab.router.bfd_session(local_ips[0])["remote-diagnostic"]
+        assert "administratively" in diagnostic or "admin" in diagnostic, diagnostic
 
 
 def events(lab, kind):
     return [e for e in lab.probe.events if e["event"] == kind]
 
 
-def watched(lab, kind="frr", family="4", **changes):
+def establish(lab, kind="frr", family="4", **changes):
     """Brings up one session with FRR or BIRD at 100 ms intervals."""
     if kind == "frr":
         lab.frr(frr_peer(MINE[family]))
     else:
         lab.bird(BIRD_FAST + bird_peer(family))
-    lab.probe.sessions(near(family, **changes))
+    lab.probe.sessions(single_hop(family, **changes))
     lab.probe.wait_state(THEIRS[family])
     lab.wait_peer(MINE[family])
     wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS[family])["detection_us"] == 300000)
 
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
-def test_dead_peer_and_its_return(lab, kind):
+def test_peer_failure_and_recovery(lab, kind):
     """Detects a frozen peer, a link failure and a killed peer, and recovers from the first two."""
-    watched(lab, kind)
+    establish(lab, kind)
     name = "bfdd" if kind == "frr" else "bird"
 
-    def gone(number):
+    def wait_down(number):
         wait_for("down", lambda: len(events(lab, "down")) == number)
         down = events(lab, "down")[-1]
         assert down["text"] == "detection time expired" and down["diag"] == EXPIRED
 
     lab.router.process(name).send_signal(19)  # SIGSTOP: no packets and no ICMP errors
     try:
-        gone(1)
+        wait_down(1)
     finally:
         lab.router.process(name).send_signal(18)
     lab.probe.wait_state(THEIRS["4"])
     lab.wait_peer(MINE["4"])
     assert lab.probe.status(THEIRS["4"])["last_diag"] == EXPIRED
     lab.there.ip("link set w down")
-    gone(2)
+    wait_down(2)
     lab.there.ip("link set w up")
     lab.probe.wait_state(THEIRS["4"])
     lab.router.kill()
-    gone(3)
+    wait_down(3)
 
 
 @pytest.mark.parametrize("family", ["4", "6"])
-def test_another_interface_cannot_speak_for_the_peer(lab, family):
+def test_spoofed_packet_on_another_interface_is_dropped(lab, family):
     """A Down packet with the router's source address arrives on another interface, as it would from a pod."""
-    watched(lab, family=family)
-    say_down = lab.impostor()
+    establish(lab, family=family)
+    send_down = lab.impostor()
     for _ in range(5):
-        say_down(family)
-    strange = "reverse path check failed"
-    wait_for("five drops", lambda: lab.probe.status()["drops"].get(strange) == 5)
+        send_down(family)
+    reason = "reverse path check failed"
+    wait_for("five drops", lambda: lab.probe.status()["drops"].get(reason) == 5)
     assert lab.probe.status(THEIRS[family])["down"] == 0
 
 
@@ -139,7 +139,7 @@ def test_the_peer_moves_to_another_interface(lab):
     lab.here.ip(f"link add x type veth peer name x netns {lab.there.path}", "link set x up")
     lab.there.ip("link set x up")
     lab.frr(frr_peer(MINE["4"], interface=""))
-    lab.probe.sessions(near())
+    lab.probe.sessions(single_hop())
     lab.probe.wait_state(THEIRS["4"])
     wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == 300000)
     lab.here.ip(f"route add {THEIRS['4']}/32 dev x src {MINE['4']}")
@@ -153,54 +153,54 @@ def test_the_peer_moves_to_another_interface(lab):
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_one_way_loss(lab, kind):
     """The peer stops receiving our packets and signals Down, which takes the session down."""
-    watched(lab, kind)
-    heal = lab.drop(lab.there, "udp dport 3784")
+    establish(lab, kind)
+    restore = lab.drop(lab.there, "udp dport 3784")
     down = lab.probe.wait_event("down", THEIRS["4"])
     assert down["text"] == "neighbor signaled session down" and down["diag"] == EXPIRED
-    heal()
+    restore()
     lab.probe.wait_state(THEIRS["4"])
     lab.wait_peer(MINE["4"])
-    heal = lab.drop(lab.here, "udp dport 3784")  # the opposite direction
+    restore = lab.drop(lab.here, "udp dport 3784")  # the opposite direction
     wait_for("down", lambda: len(events(lab, "down")) == 2)
     assert events(lab, "down")[1]["text"] == "detection time expired"
     # BIRD still receives our packets, so it quickly moves from Down to Init.
     wait_for("the peer not up", lambda: lab.router.bfd_session(MINE["4"]).get("status") != "up")
-    heal()
+    restore()
     lab.probe.wait_state(THEIRS["4"])
 
 
-def test_one_packet_in_five_is_lost(lab):
+def test_session_survives_20_percent_loss(lab):
     """With a detect multiplier of 10, the probability of ten consecutive losses is 1e-7."""
     lab.frr(frr_peer(MINE["4"], "detect-multiplier 10"))
-    lab.probe.sessions(near(mult=10))
+    lab.probe.sessions(single_hop(mult=10))
     lab.probe.wait_state(THEIRS["4"])
-    heals = [lab.drop(ns, "numgen random mod 5 == 0 udp dport 3784") for ns in (lab.here, lab.there)]
+    restores = [lab.drop(ns, "numgen random mod 5 == 0 udp dport 3784") for ns in (lab.here, lab.there)]
     wait_for("detection", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == 1000000)
     time.sleep(3)
-    for heal in heals:
-        heal()
-    got = lab.probe.status(THEIRS["4"])
-    assert (got["state"], got["up"], got["down"]) == ("up", 1, 0)
-    assert got["received"] > 20
+    for restore in restores:
+        restore()
+    status = lab.probe.status(THEIRS["4"])
+    assert (status["state"], status["up"], status["down"]) == ("up", 1, 0)
+    assert status["received"] > 20
 
 
 @pytest.mark.parametrize("kind", ["frr", "bird"])
 def test_changed_profile_keeps_the_session(lab, kind):
     """Poll sequences change the intervals and the multiplier without a flap on either side."""
-    watched(lab, kind)
+    establish(lab, kind)
     for tx, rx, mult in ((400, 100, 3), (50, 200, 5), (100, 100, 3)):
-        lab.probe.sessions(near(tx_ms=tx, rx_ms=rx, mult=mult))
-        pace = max(tx, 100) * 1000
-        wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS["4"])["tx_us"] == pace)
+        lab.probe.sessions(single_hop(tx_ms=tx, rx_ms=rx, mult=mult))
+        interval = max(tx, 100) * 1000
+        wait_for("the negotiated interval", lambda: lab.probe.status(THEIRS["4"])["tx_us"] == interval)
         detection = 3 * max(rx, 100) * 1000
         wait_for("detection", lambda: lab.probe.status(THEIRS["4"])["detection_us"] == detection)
         if kind == "frr":
             wait_for("FRR", lambda: lab.router.bfd_session(MINE["4"])["remote-transmit-interval"] == tx)
             assert lab.router.bfd_session(MINE["4"])["remote-detect-multiplier"] == mult
         else:
-            wait_for("BIRD", lambda: lab.router.bfd_session(MINE["4"])["timeout"] == mult * pace / 1e6)
-    got = lab.probe.status(THEIRS["4"])
-    assert (got["state"], got["up"], got["down"]) == ("up", 1, 0)
+            wait_for("BIRD", lambda: lab.router.bfd_session(MINE["4"])["timeout"] == mult * interval / 1e6)
+    status = lab.probe.status(THEIRS["4"])
+    assert (status["state"], status["up"], status["down"]) == ("up", 1, 0)
     if kind == "frr":
         assert lab.router.bfd_session(MINE["4"])["session-down"] == 0
 
@@ -209,7 +209,7 @@ def test_changed_profile_keeps_the_session(lab, kind):
 def test_passive(lab, side):
     """The passive end sends nothing until it receives a packet."""
     lab.frr(frr_peer(MINE["4"], *(["passive-mode"] if side == "remote" else ["shutdown"])))
-    lab.probe.sessions(near(passive=side == "local"))
+    lab.probe.sessions(single_hop(passive=side == "local"))
     if side == "local":
         time.sleep(1.5)
         assert lab.probe.status(THEIRS["4"])["sent"] == 0
@@ -218,9 +218,9 @@ def test_passive(lab, side):
     lab.wait_peer(MINE["4"])
 
 
-def test_admin_down_of_the_peer(lab):
+def test_peer_admin_down(lab):
     """AdminDown is distinguished from a failure, and the session recovers after `no shutdown`."""
-    watched(lab)
+    establish(lab)
     lab.router.vtysh("configure terminal", "bfd", f"peer {MINE['4']} interface w", "shutdown")
     down = lab.probe.wait_event("down", THEIRS["4"])
     assert down["text"] == "neighbor is administratively down"
@@ -228,9 +228,9 @@ def test_admin_down_of_the_peer(lab):
     lab.probe.wait_state(THEIRS["4"])
 
 
-def test_garbage_beside_a_session(lab):
+def test_invalid_packets_do_not_affect_a_session(lab):
     """Invalid packets are dropped and counted by reason."""
-    watched(lab)
+    establish(lab)
     script = """
 import socket, sys
 def send(ttl, data, port=3784):
@@ -249,61 +249,61 @@ for i in range(2000):
     assert drops["hop limit is not 255"] >= 1000 and drops["short packet"] >= 1000
     assert drops["unknown discriminator"] >= 2000
     time.sleep(0.5)
-    got = lab.probe.status(THEIRS["4"])
-    assert (got["state"], got["down"]) == ("up", 0)
+    status = lab.probe.status(THEIRS["4"])
+    assert (status["state"], status["down"]) == ("up", 0)
 
 
 def test_link_local_and_bound_sockets(lab):
     """Link-local peers are scoped by interface. Sockets are bound to a device, as they are in a VRF."""
     local = {"here": lab.here.link_local("w"), "there": lab.there.link_local("w")}
     lab.frr(frr_peer(MINE["4"]) + frr_peer(local["here"]))
-    lab.probe.sessions(near(vrf="w"), near(vrf="w", remote=local["there"], interface="w"))
-    for who, ours in ((THEIRS["4"], MINE["4"]), (local["there"], local["here"])):
-        lab.probe.wait_state(who)
-        lab.wait_peer(ours)
+    lab.probe.sessions(single_hop(vrf="w"), single_hop(vrf="w", remote=local["there"], interface="w"))
+    for remote, local_ip in ((THEIRS["4"], MINE["4"]), (local["there"], local["here"])):
+        lab.probe.wait_state(remote)
+        lab.wait_peer(local_ip)
     lab.here.ip("link delete w")
-    for who in (THEIRS["4"], local["there"]):
-        lab.probe.wait_event("down", who)
+    for remote in (THEIRS["4"], local["there"]):
+        lab.probe.wait_event("down", remote)
 
 
 FORWARD = {"4": "net.ipv4.ip_forward", "6": "net.ipv6.conf.all.forwarding"}
 
 
 @pytest.mark.parametrize("family", "46")
-def test_echo_of_ours(lab, family):
+def test_local_echo_function(lab, family):
     """The router's kernel loops our echo packets back. The session goes down when it stops doing so."""
     lab.there.sysctls({FORWARD[family]: 1})
-    watched(lab, family=family, mult=4)
-    who = THEIRS[family]
-    lab.probe.sessions(near(family, mult=4, echo_ms=50))
-    wait_for("echoes", lambda: lab.probe.status(who)["echo_received"] > 10)
-    got = lab.probe.status(who)
-    assert (got["state"], got["down"]) == ("up", 0)
-    heal = lab.drop(lab.there, "udp dport 3785")
-    down = lab.probe.wait_event("down", who)
+    establish(lab, family=family, mult=4)
+    remote = THEIRS[family]
+    lab.probe.sessions(single_hop(family, mult=4, echo_ms=50))
+    wait_for("echoes", lambda: lab.probe.status(remote)["echo_received"] > 10)
+    status = lab.probe.status(remote)
+    assert (status["state"], status["down"]) == ("up", 0)
+    restore = lab.drop(lab.there, "udp dport 3785")
+    down = lab.probe.wait_event("down", remote)
     assert down["text"] == "echo function failed" and down["diag"] == "echo function failed"
-    heal()
-    lab.probe.wait_state(who)
-    before = lab.probe.status(who)["echo_received"]
-    wait_for("echoes", lambda: lab.probe.status(who)["echo_received"] > before + 10)
+    restore()
+    lab.probe.wait_state(remote)
+    before = lab.probe.status(remote)["echo_received"]
+    wait_for("echoes", lambda: lab.probe.status(remote)["echo_received"] > before + 10)
 
 
 @pytest.mark.parametrize("family", "46")
-def test_echo_never_sent_back(lab, family):
+def test_echo_never_looped_back(lab, family):
     """FRR advertises echo support, but its kernel does not forward. The session stays up."""
-    watched(lab, family=family)
-    who = THEIRS[family]
-    lab.probe.sessions(near(family, echo_ms=50))
-    wait_for("echoes", lambda: lab.probe.status(who)["echo_sent"] > 20)
-    got = lab.probe.status(who)
-    assert (got["state"], got["down"], got["echo_received"]) == ("up", 0, 0)
+    establish(lab, family=family)
+    remote = THEIRS[family]
+    lab.probe.sessions(single_hop(family, echo_ms=50))
+    wait_for("echoes", lambda: lab.probe.status(remote)["echo_sent"] > 20)
+    status = lab.probe.status(remote)
+    assert (status["state"], status["down"], status["echo_received"]) == ("up", 0, 0)
 
 
-def test_echo_of_the_peer(lab):
+def test_peer_echo_function(lab):
     """Our kernel loops FRR's echo packets back. When it stops, FRR signals Down with the echo diagnostic."""
     lab.here.sysctls({"net.ipv4.ip_forward": 1})
     lab.frr(frr_peer(MINE["4"], "echo-mode", "echo transmit-interval 50"))
-    lab.probe.sessions(near(echo_rx_ms=50))
+    lab.probe.sessions(single_hop(echo_rx_ms=50))
     lab.probe.wait_state(THEIRS["4"])
 
     def echoes():
@@ -311,9 +311,9 @@ def test_echo_of_the_peer(lab):
 
     wait_for("echoes at FRR", lambda: echoes() > 10)
     assert lab.router.bfd_session(MINE["4"])["session-down"] == 0
-    heal = lab.drop(lab.here, "udp dport 3785")
+    restore = lab.drop(lab.here, "udp dport 3785")
     down = lab.probe.wait_event("down", THEIRS["4"])
     assert down["text"] == "neighbor signaled session down" and down["diag"] == "echo function failed"
-    heal()
+    restore()
     lab.probe.wait_state(THEIRS["4"])
     lab.wait_peer(MINE["4"])

@@ -32,7 +32,7 @@ FRR_PROFILE = " profile fast\n  receive-interval 300\n  transmit-interval 300\n 
 def router(lab):
     """Yields a function that starts FRR with bgpd and bfdd on a LAN host."""
     machine = lab.cluster.client("bfd-router")
-    made = []
+    routers = []
 
     def start(**neighbor):
         neighbors = [
@@ -41,17 +41,17 @@ def router(lab):
             for n in lab.cluster.nodes
         ]
         frr = Frr(machine.ns, neighbors, asn=ASN, bfd=FRR_PROFILE)
-        made.append(frr)
+        routers.append(frr)
         frr.machine = machine
         frr.start()
         return frr
 
     yield start
-    for frr in made:
+    for frr in routers:
         frr.close()
 
 
-def watched(lab, router, neighbor=None, **spec):
+def establish(lab, router, neighbor=None, **spec):
     """Advertises a Service to FRR from all nodes and waits until BGP and BFD are up. Returns the router and the VIP."""
     frr = router(**(neighbor or {}))
     lab.custom("BFDProfile", "fast", PROFILE)
@@ -76,34 +76,34 @@ def established(frr, node):
     return frr.neighbor(node.plan.ip4)["connectionsEstablished"]
 
 
-def told(lab, event, peer_name="tor"):
+def log_entries(lab, event, peer_name="tor"):
     """Returns the speakers' log entries for this event and peer."""
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     return [line for line in lines if line.get("event") == event and line.get("peer") == peer_name]
 
 
-def own_ends(lab):
+def other_session_downs(lab):
     """Counts BGP sessions that went down for any reason other than a Cease/BFD Down from the router."""
-    said = "the peer sent NOTIFICATION Cease/BFD Down"
-    return sum(line["error"] != said for line in told(lab, "sessionDown"))
+    cease = "the peer sent NOTIFICATION Cease/BFD Down"
+    return sum(line["error"] != cease for line in log_entries(lab, "sessionDown"))
 
 
-def lose(ns, rule):
+def drop_packets(ns, rule):
     table = "table inet lossy { chain in { type filter hook input priority 0; %s drop; }; }"
     ns.run(["nft", "-f", "-"], input=table % rule)
     return lambda: ns.run(["nft", "delete", "table", "inet", "lossy"])
 
 
-def test_dead_path_takes_the_routes_at_once(lab, router):
+def test_path_failure_removes_routes_immediately(lab, router):
     """BFD packets to one node are dropped. Only that node loses its session and routes."""
-    frr, address = watched(lab, router)
+    frr, address = establish(lab, router)
     node, other = lab.cluster.nodes[0], lab.cluster.nodes[1]
     before, others = established(frr, node), established(frr, other)
-    heal = lose(node.ns, f"ip saddr {frr.machine.ip4} udp dport 3784")
+    restore = drop_packets(node.ns, f"ip saddr {frr.machine.ip4} udp dport 3784")
     try:
         # Far below the hold time of 90 s. The session may be reestablished between two polls.
         lab.wait(lambda: len(paths(frr, host_prefix(address))) == 2 or established(frr, node) > before, 10, "removal of the path")
-        line = lab.wait(lambda: told(lab, "bfdDown"), 5, "the reason in the log")[-1]
+        line = lab.wait(lambda: log_entries(lab, "bfdDown"), 5, "the reason in the log")[-1]
         assert line["reason"] == "detection time expired"
         assert "control detection time expired" in line["diagnostic"]
         lab.wait(
@@ -120,9 +120,9 @@ def test_dead_path_takes_the_routes_at_once(lab, router):
         assert bfd["address"] == bgp["address"] == frr.machine.ip4 and bfd["timesDown"] >= 1
         assert bfd["state"] != "up" and bfd["lastDiagnostic"] == line["diagnostic"]
         # Check the log and not the status, because the router reconnects within a second.
-        assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in told(lab, "sessionDown"))
+        assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in log_entries(lab, "sessionDown"))
     finally:
-        heal()
+        restore()
     wait_all(lab, frr)
     lab.wait(lambda: len(paths(frr, host_prefix(address))) == 3, 10, "three paths again")
     assert established(frr, node) > before
@@ -146,12 +146,12 @@ def test_bird(lab):
         (address,) = serve(lab, [POOL4], "SingleStack")
         bird.wait_route(host_prefix(address))
         lab.wait(lambda: bird.bfd_session(node.plan.ip4).get("status") == "up", 10, "BFD")
-        heal = lose(machine.ns, f"ip saddr {node.plan.ip4} udp dport 3784")
+        restore = drop_packets(machine.ns, f"ip saddr {node.plan.ip4} udp dport 3784")
         try:
             bird.wait_no_route(host_prefix(address))
-            lab.wait(lambda: told(lab, "bfdDown", "bird"), 5, "the reason in the log")
+            lab.wait(lambda: log_entries(lab, "bfdDown", "bird"), 5, "the reason in the log")
         finally:
-            heal()
+            restore()
         bird.wait_route(host_prefix(address))
         lab.wait(lambda: bird.bfd_session(node.plan.ip4).get("status") == "up", 10, "BFD again")
     finally:
@@ -164,7 +164,7 @@ def test_unnumbered(lab):
     neighbor = {"address": "", "interface": "eth0", "asn": MY_ASN, "families": "46", "hold": 90, "bfd": "fast"}
     frr = Frr(machine.ns, [neighbor], asn=ASN, bfd=FRR_PROFILE)
     frr.start()
-    ours, theirs = node.ns.link_local("eth0"), machine.ns.link_local("eth0")
+    local, remote = node.ns.link_local("eth0"), machine.ns.link_local("eth0")
     try:
         lab.custom("BFDProfile", "fast", PROFILE)
         spec = {"myASN": MY_ASN, "peerASN": ASN, "interface": "eth0", "bfdProfile": "fast", "connectTime": "1s"}
@@ -172,27 +172,27 @@ def test_unnumbered(lab):
         lab.custom("BGPPeer", "link", {**spec, "nodeSelectors": selector}, "v1beta2")
         (address,) = serve(lab, [POOL4], "SingleStack")
         frr.wait_route(host_prefix(address), 30)
-        lab.wait(lambda: frr.bfd_session(ours).get("status") == "up", 10, "BFD")
+        lab.wait(lambda: frr.bfd_session(local).get("status") == "up", 10, "BFD")
         before = frr.neighbor("eth0")["connectionsEstablished"]
-        heal = lose(machine.ns, f"ip6 saddr {ours} udp dport 3784")
+        restore = drop_packets(machine.ns, f"ip6 saddr {local} udp dport 3784")
         try:
-            line = lab.wait(lambda: told(lab, "bfdDown", "link"), 5, "the reason in the log")[-1]
-            assert line["address"] == theirs
+            line = lab.wait(lambda: log_entries(lab, "bfdDown", "link"), 5, "the reason in the log")[-1]
+            assert line["address"] == remote
             # TCP is not blocked, so the BGP session is reestablished.
             lab.wait(lambda: frr.neighbor("eth0")["connectionsEstablished"] > before, 10, "another session")
         finally:
-            heal()
+            restore()
         frr.wait_route(host_prefix(address), 30)
-        lab.wait(lambda: frr.bfd_session(ours).get("status") == "up", 10, "BFD again")
+        lab.wait(lambda: frr.bfd_session(local).get("status") == "up", 10, "BFD again")
     finally:
         frr.close()
 
 
 def test_changes_without_a_flap(lab, router):
     """Profile and Service changes cause no flap. The speaker does not treat removal of the profile as a failure."""
-    frr, address = watched(lab, router)
-    before, earlier = [established(frr, n) for n in lab.cluster.nodes], len(told(lab, "bfdDown"))
-    ends = own_ends(lab)
+    frr, address = establish(lab, router)
+    before, earlier = [established(frr, n) for n in lab.cluster.nodes], len(log_entries(lab, "bfdDown"))
+    downs = other_session_downs(lab)
     ups = [frr.bfd_session(n.plan.ip4)["session-up"] for n in lab.cluster.nodes]
     lab.api.patch("BFDProfile", "fast", {"spec": {"transmitInterval": 250, "detectMultiplier": 5}}, SYSTEM)
 
@@ -210,15 +210,15 @@ def test_changes_without_a_flap(lab, router):
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": None}}, SYSTEM)
     lab.wait(lambda: has("status", "down"), 10, "BFD down")
     # FRR treats AdminDown as a failure, but the speakers must not close any session themselves.
-    assert len(told(lab, "bfdDown")) == earlier
-    assert own_ends(lab) == ends
+    assert len(log_entries(lab, "bfdDown")) == earlier
+    assert other_session_downs(lab) == downs
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": "fast"}}, SYSTEM)
     wait_all(lab, frr)
 
 
 def test_restart_keeps_the_routes(lab, router):
     """Our BFD shares fate with the control plane (C bit 0), so the router keeps the routes during a graceful restart."""
-    frr, address = watched(lab, router, {"gr": True, "bfd_restarts": True}, enableGracefulRestart=True)
+    frr, address = establish(lab, router, {"gr": True, "bfd_restarts": True}, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     (old,) = [pod for pod in speakers(lab.cluster) if pod["spec"].get("nodeName") == node.name]
 
@@ -241,21 +241,21 @@ def test_restart_keeps_the_routes(lab, router):
 
 def test_no_false_alarm_under_load(lab, router):
     """No session goes down under full CPU load and Service churn (METALLB_SOAK: 1,000 Services in 10 minutes)."""
-    frr, _ = watched(lab, router)
+    frr, _ = establish(lab, router)
     count, seconds = (1000, 600) if SOAK else (12, 3)
     downs = [frr.bfd_session(n.plan.ip4)["session-down"] for n in lab.cluster.nodes]
-    earlier = len(told(lab, "bfdDown"))
-    burners = [subprocess.Popen(["/usr/bin/python3", "-c", "while True: pass"]) for _ in range(os.cpu_count())]
+    earlier = len(log_entries(lab, "bfdDown"))
+    cpu_hogs = [subprocess.Popen(["/usr/bin/python3", "-c", "while True: pass"]) for _ in range(os.cpu_count())]
     try:
-        began = time.monotonic()
+        start = time.monotonic()
         for number in range(count):
             lab.service(f"churn{number}")
             if number >= 5:
                 lab.api.delete("Service", f"churn{number - 5}", lab.namespace)
-            time.sleep(max(0, began + seconds * (number + 1) / count - time.monotonic()))
+            time.sleep(max(0, start + seconds * (number + 1) / count - time.monotonic()))
     finally:
-        for burner in burners:
-            burner.kill()
-            burner.wait()
+        for hog in cpu_hogs:
+            hog.kill()
+            hog.wait()
     assert [frr.bfd_session(n.plan.ip4)["session-down"] for n in lab.cluster.nodes] == downs
-    assert len(told(lab, "bfdDown")) == earlier
+    assert len(log_entries(lab, "bfdDown")) == earlier

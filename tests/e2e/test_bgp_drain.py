@@ -24,7 +24,7 @@ from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
 )
 
 LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
-MARK = "metallb.io/withdraw"
+WITHDRAW = "metallb.io/withdraw"
 GSHUT = "graceful-shutdown", "gracefulShutdown", "65535:0"
 
 
@@ -34,10 +34,10 @@ def hops(frr, prefix, shutting_down=False):
     for path in paths(frr, prefix):
         communities = (path.get("community") or {}).get("list", [])
         found[path["nexthops"][0]["ip"]] = any(name in communities for name in GSHUT)
-    return {hop for hop, warns in found.items() if warns or not shutting_down}
+    return {hop for hop, gshut in found.items() if gshut or not shutting_down}
 
 
-def announced(lab, router, **spec):  # noqa: F811
+def advertise_service(lab, router, **spec):  # noqa: F811
     """Advertises one Service from all three nodes. Returns the router, the VIP and the prefix."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s", **spec)
@@ -52,24 +52,24 @@ def set_label(lab, node, value):
     lab.api.patch("Node", node.name, {"metadata": {"labels": {LABEL: value}}})
 
 
-def set_mark(lab, value):
-    lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {MARK: value}}}, SYSTEM)
+def set_withdraw(lab, value):
+    lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {WITHDRAW: value}}}, SYSTEM)
 
 
 def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
     """GRACEFUL_SHUTDOWN precedes the withdrawal by several seconds. No request fails and the session stays up."""
-    frr, address, prefix = announced(lab, router)
-    leaving, stays = lab.cluster.nodes[0], {node.plan.ip4 for node in lab.cluster.nodes[1:]}
-    remote = behind(lab, frr)
+    frr, address, prefix = advertise_service(lab, router)
+    leaving, remaining = lab.cluster.nodes[0], {node.plan.ip4 for node in lab.cluster.nodes[1:]}
+    remote = client_behind(lab, frr)
     lab.wait(lambda: leaving.name in statuses(lab), 10, "the node's ServiceBGPStatus")
     try:
         with Load(remote, [(address, 80)], again=True) as load:
             set_label(lab, leaving, "")
             lab.wait(lambda: hops(frr, prefix, True) == {leaving.plan.ip4}, 4, "GRACEFUL_SHUTDOWN")
-            began = time.monotonic()
+            start = time.monotonic()
             assert leaving.name in statuses(lab)  # the route is still advertised
-            lab.wait(lambda: hops(frr, prefix) == stays, 10, "withdrawn")
-            assert time.monotonic() - began > 3
+            lab.wait(lambda: hops(frr, prefix) == remaining, 10, "withdrawn")
+            assert time.monotonic() - start > 3
             lab.wait(lambda: leaving.name not in statuses(lab), 10, "deletion of the node's ServiceBGPStatus")
             time.sleep(0.5)
         assert state(frr, leaving) == ESTABLISHED
@@ -81,7 +81,7 @@ def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
     assert hops(frr, prefix, True) == set()
 
 
-def behind(lab, frr):
+def client_behind(lab, frr):
     """Returns a client that reaches the VIPs through the router's BGP routes."""
     frr.machine.ns.sysctls({"net.ipv4.ip_forward": 1, "net.ipv4.fib_multipath_hash_policy": 1})
     remote = lab.cluster.client("behind-router")
@@ -90,28 +90,28 @@ def behind(lab, frr):
 
 
 @pytest.fixture
-def unmarked(lab):
+def withdraw_cleanup(lab):
     """Removes the withdraw annotation after the test."""
     yield lab
-    set_mark(lab, None)
+    set_withdraw(lab, None)
     for node in lab.cluster.nodes:
         assert lab.speaker(node.name)
 
 
-def ended_by_cease(frr, node):
+def closed_by_cease(frr, node):
     return "Administrative Shutdown" in json.dumps(frr.neighbor(node.plan.ip4))
 
 
 def test_node_shuts_down(lab, router):  # noqa: F811
     """SIGTERM without pod deletion means node shutdown: routes are withdrawn even with graceful restart enabled."""
-    frr, address, prefix = announced(lab, router, enableGracefulRestart=True)
+    frr, address, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
-    remote = behind(lab, frr)
+    remote = client_behind(lab, frr)
     with Load(remote, [(address, 80)], again=True) as load:
         lab.cluster.signal_container(lab.speaker(node.name), signal.SIGTERM)
         lab.wait(lambda: node.plan.ip4 not in hops(frr, prefix), 3, "withdrawn")
         # Check immediately: the router reports only the last reset reason, and the speaker restarts soon.
-        lab.wait(lambda: ended_by_cease(frr, node), 3, "Cease")
+        lab.wait(lambda: closed_by_cease(frr, node), 3, "Cease")
         time.sleep(0.5)
     assert load.failed() == []
     wait_sessions(lab, frr)
@@ -120,17 +120,17 @@ def test_node_shuts_down(lab, router):  # noqa: F811
 @pytest.mark.parametrize("grace_s", [None, 0], ids=["deleted", "deleted by force"])
 def test_pod_is_replaced(lab, router, grace_s):  # noqa: F811
     """The router keeps the routes until the replacement speaker has connected."""
-    frr, _, prefix = announced(lab, router, enableGracefulRestart=True)
+    frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     before = frr.neighbor(node.plan.ip4)["connectionsEstablished"]
     lab.api.delete("Pod", lab.speaker(node.name)["pod"], SYSTEM, grace_s=grace_s)
 
-    def back():
+    def reconnected():
         assert len(hops(frr, prefix)) == 3
         return frr.neighbor(node.plan.ip4).get("connectionsEstablished", 0) > before
 
-    lab.wait(back, 30, "a new session")
-    assert not ended_by_cease(frr, node)
+    lab.wait(reconnected, 30, "a new session")
+    assert not closed_by_cease(frr, node)
     wait_sessions(lab, frr)
 
 
@@ -168,28 +168,28 @@ def check_order(lab, pcap):
         assert gshut + 4 < withdraw <= cease < withdraw + 5
 
 
-def test_mark_withdraws_everything(unmarked, router, tmp_path):  # noqa: F811
+def test_withdraw_annotation_drains_all_nodes(withdraw_cleanup, router, tmp_path):  # noqa: F811
     """Speakers send GRACEFUL_SHUTDOWN, withdraw and Cease, stop layer 2, and delete their status objects. Removing the
     annotation restores everything.
     """
-    lab = unmarked
-    frr, _, prefix = announced(lab, router, enableGracefulRestart=True)
+    lab = withdraw_cleanup
+    frr, _, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     lab.pool("lan", [lab.cluster.plan.pool4()], autoAssign=False)
     lab.l2("lan", ipAddressPools=["lan"])
     lab.service("near", {"metallb.io/address-pool": "lan"}, selector={"app": "web"})
-    (near,) = lab.wait_addresses("near")
-    lab.wait_answering(near)
+    (layer2_vip,) = lab.wait_addresses("near")
+    lab.wait_answering(layer2_vip)
     kinds = "ServiceL2Status", "ServiceBGPStatus"
     lab.wait(lambda: [len(lab.api.list(kind, SYSTEM)) for kind in kinds] == [1, 3], 10, "statuses")
     pcap = str(tmp_path / "mark.pcapng")
     tshark = capture(frr.machine.ns, pcap)
     try:
-        set_mark(lab, "the test wants it")
+        set_withdraw(lab, "the test wants it")
         lab.wait(lambda: len(hops(frr, prefix, True)) == 3, 4, "GRACEFUL_SHUTDOWN")
         assert lab.api.list("ServiceBGPStatus", SYSTEM)  # deleted only when the drain is complete
         lab.wait(lambda: not any(lab.api.list(kind, SYSTEM) for kind in kinds), 20, "deletion of the status objects")
         assert hops(frr, prefix) == set()
-        assert not lab.cluster.client().arping(near)
+        assert not lab.cluster.client().arping(layer2_vip)
         neighbors = [frr.neighbor(node.plan.ip4) for node in lab.cluster.nodes]
         assert all("Administrative Shutdown" in json.dumps(found) for found in neighbors), neighbors
         time.sleep(0.5)
@@ -197,7 +197,7 @@ def test_mark_withdraws_everything(unmarked, router, tmp_path):  # noqa: F811
         tshark.terminate()
         tshark.wait(timeout=20)
     check_order(lab, pcap)
-    set_mark(lab, None)
+    set_withdraw(lab, None)
     wait_sessions(lab, frr)
     lab.wait(lambda: len(hops(frr, prefix)) == 3, 10, "announced again")
-    lab.wait_answering(near)
+    lab.wait_answering(layer2_vip)

@@ -15,9 +15,9 @@ from tests.cluster.netns import Netns
 SOAK = bool(os.environ.get("METALLB_SOAK"))
 ROUTES = 1_000_000 if SOAK else 100_000
 FLOOD_S = 20 if SOAK else 2
-PATIENCE_S = 5  # per route, on a loaded machine
+ROUTE_TIMEOUT_S = 5  # per route, on a loaded machine
 GOOD, BAD = "10.66.0.2", "10.67.0.2"
-OURS = {GOOD: "10.66.0.1", BAD: "10.67.0.1"}
+LOCAL = {GOOD: "10.66.0.1", BAD: "10.67.0.1"}
 
 
 def peer(name, address, **fields):
@@ -32,7 +32,7 @@ class Lab:
         self.here, self.good_ns, self.bad_ns = (Netns.create(name) for name in ("probe", "good", "bad"))
         for ns, name, address in ((self.good_ns, "good0", GOOD), (self.bad_ns, "bad0", BAD)):
             self.here.ip(f"link add {name} type veth peer name eth0 netns {ns.path}")
-            self.here.ip(f"address add {OURS[address]}/24 dev {name}", f"link set {name} up")
+            self.here.ip(f"address add {LOCAL[address]}/24 dev {name}", f"link set {name} up")
             ns.ip(f"address add {address}/24 dev eth0", "link set eth0 up")
         self.probe = Probe(self.here, "--listen", "179")
         self.routes = 0
@@ -43,7 +43,7 @@ class Lab:
             self.routes += 1
             prefix = f"198.18.{self.routes >> 8}.{self.routes & 255}/32"
             self.probe.ask("routes", peer="good", first="198.18.0.1", count=self.routes)
-            wait_for(prefix, lambda: prefix in good.heard, PATIENCE_S, every=0.01)
+            wait_for(prefix, lambda: prefix in good.heard, ROUTE_TIMEOUT_S, every=0.01)
         assert self.probe.status("good")["established"] == 1
 
     def close(self):
@@ -56,21 +56,21 @@ class Lab:
 
 @pytest.fixture
 def lab():
-    made = Lab()
-    yield made
-    made.close()
+    instance = Lab()
+    yield instance
+    instance.close()
 
 
 @pytest.fixture
 def good(lab):
-    with wire.Rogue(lab.good_ns, GOOD, wire.good) as made:
+    with wire.Rogue(lab.good_ns, GOOD, wire.good) as instance:
         lab.probe.peers(peer("good", GOOD))
         lab.probe.wait_state("good")
         lab.probe.routes("good")
-        yield made
+        yield instance
 
 
-def with_bad(lab, **fields):
+def add_bad_peer(lab, **fields):
     lab.probe.peers(peer("good", GOOD), peer("bad", BAD, **fields))
 
 
@@ -85,16 +85,16 @@ def test_a_million_routes(lab, good):
     """Received routes are counted and discarded without memory growth: 100,000, or 1,000,000 with METALLB_SOAK."""
     routes = wire.table(ROUTES)
 
-    def behave(sock, rogue):
+    def handler(sock, rogue):
         sock.sendall(wire.greeting())
         rogue.take(sock, 1)
         sock.settimeout(60)
         sock.sendall(routes)
         wire.carry_on(sock, rogue)
 
-    with_bad(lab)
+    add_bad_peer(lab)
     before = lab.probe.status()["max_rss_kb"]
-    with wire.Rogue(lab.bad_ns, BAD, behave):
+    with wire.Rogue(lab.bad_ns, BAD, handler):
         wait_for("bad", lambda: lab.probe.status("bad")["prefixes_received"] > 0)
         lab.check_good(good)
         wait_for("all routes", lambda: lab.probe.status("bad")["prefixes_received"] == ROUTES, 60)
@@ -107,12 +107,12 @@ def test_notification_flood(lab, good):
     """The engine backs off from a router that answers every connection with 1,000 NOTIFICATIONs."""
     flood = wire.message(wire.NOTIFICATION, b"\x06\x05") * 1000
 
-    def behave(sock, rogue):
+    def handler(sock, rogue):
         sock.sendall(flood)
         rogue.take(sock, 1)
 
-    with wire.Rogue(lab.bad_ns, BAD, behave) as bad:
-        with_bad(lab)
+    with wire.Rogue(lab.bad_ns, BAD, handler) as bad:
+        add_bad_peer(lab)
         for _ in during(FLOOD_S):
             lab.check_good(good)
         wait_for("attempts", lambda: bad.connections > 1)
@@ -121,29 +121,29 @@ def test_notification_flood(lab, good):
     assert len({e["text"] for e in failures}) == len(failures)  # each reason is reported once
 
 
-def test_notifications_of_one_who_comes_to_us(lab, good):
+def test_notification_flood_on_inbound_connections(lab, good):
     """Inbound connections are rate-limited."""
     lab.bad_ns.ip("route add 10.66.0.0/24 via 10.67.0.1")
 
-    def behave(sock, rogue):
+    def handler(sock, rogue):
         sock.sendall(wire.message(wire.NOTIFICATION, b"\x06\x05") * 100)
         rogue.take(sock, 1)
 
-    with_bad(lab)
-    with wire.Rogue(lab.bad_ns, BAD, behave, connect=(OURS[BAD], 179)) as bad:
+    add_bad_peer(lab)
+    with wire.Rogue(lab.bad_ns, BAD, handler, connect=(LOCAL[BAD], 179)) as bad:
         for _ in during(FLOOD_S):
             lab.check_good(good)
         wait_for("refusals", lambda: lab.probe.status("bad")["refused"] > 10)
     status = lab.probe.status("bad")
-    assert status["notifications_received"] < 10 + 2 * (FLOOD_S + PATIENCE_S) < bad.connections
+    assert status["notifications_received"] < 10 + 2 * (FLOOD_S + ROUTE_TIMEOUT_S) < bad.connections
 
 
 def test_syn_flood(lab):
     """A good router can still connect during a SYN flood from spoofed addresses."""
-    with_bad(lab)
-    with wire.SynFlood(lab.bad_ns, "10.67.0.0/24", OURS[BAD]) as flood:
+    add_bad_peer(lab)
+    with wire.SynFlood(lab.bad_ns, "10.67.0.0/24", LOCAL[BAD]) as flood:
         wait_for("a flood", lambda: flood.sent > 1000)
-        with wire.Rogue(lab.good_ns, GOOD, wire.good, connect=(OURS[GOOD], 179)) as good:
+        with wire.Rogue(lab.good_ns, GOOD, wire.good, connect=(LOCAL[GOOD], 179)) as good:
             lab.probe.wait_state("good")
             for _ in during(FLOOD_S):
                 lab.check_good(good)
@@ -152,27 +152,27 @@ def test_syn_flood(lab):
 
 def test_half_open_sessions(lab, good):
     """Of many connections that send nothing or a partial OPEN, at most two stay open."""
-    with_bad(lab)
+    add_bad_peer(lab)
 
-    def pile():
+    def connect_many():
         socks = []
         for i in range(40):
-            sock = socket.create_connection((OURS[BAD], 179), source_address=(BAD, 0), timeout=5)
+            sock = socket.create_connection((LOCAL[BAD], 179), source_address=(BAD, 0), timeout=5)
             sock.sendall(wire.open_message()[: i % 30])
             socks.append(sock)
         return socks
 
-    socks = lab.bad_ns.call(pile)
+    socks = lab.bad_ns.call(connect_many)
     try:
         wait_for("refusals", lambda: lab.probe.status("bad")["refused"] >= 38)
         lab.check_good(good)
-        assert sum(not ended(sock) for sock in socks) <= 2
+        assert sum(not is_closed(sock) for sock in socks) <= 2
     finally:
         for sock in socks:
             sock.close()
 
 
-def ended(sock):
+def is_closed(sock):
     """Discards pending data and returns whether the remote end has closed the socket."""
     sock.settimeout(0.05)
     try:
@@ -185,33 +185,33 @@ def ended(sock):
         return True
 
 
-def test_a_stranger_is_turned_away(lab, good):
+def test_unconfigured_peer_is_rejected(lab, good):
     lab.bad_ns.ip("address add 10.67.0.77/24 dev eth0")
-    with_bad(lab)
+    add_bad_peer(lab)
     for _ in range(20):
         sock = lab.bad_ns.call(
-            lambda: socket.create_connection((OURS[BAD], 179), source_address=("10.67.0.77", 0), timeout=5)
+            lambda: socket.create_connection((LOCAL[BAD], 179), source_address=("10.67.0.77", 0), timeout=5)
         )
         with sock:
-            assert ended(sock)
+            assert is_closed(sock)
     lab.check_good(good)
     assert lab.probe.status("bad")["total_received"] == 0
 
 
-def test_wrong_password_at_our_port(lab, good):
+def test_inbound_connection_with_wrong_password(lab, good):
     """The kernel drops segments with a missing or wrong MD5 signature. The correct password establishes a session."""
-    with_bad(lab, password="right")
+    add_bad_peer(lab, password="right")
 
     def connect(password):
-        sock = wire.md5_socket(BAD, OURS[BAD], password)
+        sock = wire.md5_socket(BAD, LOCAL[BAD], password)
         sock.settimeout(1.5)
-        sock.connect((OURS[BAD], 179))
+        sock.connect((LOCAL[BAD], 179))
         return sock
 
     with pytest.raises(OSError):
         lab.bad_ns.call(lambda: connect("wrong"))
     with pytest.raises(OSError):
-        lab.bad_ns.call(lambda: socket.create_connection((OURS[BAD], 179), source_address=(BAD, 0), timeout=1.5))
+        lab.bad_ns.call(lambda: socket.create_connection((LOCAL[BAD], 179), source_address=(BAD, 0), timeout=1.5))
     lab.check_good(good)
     with lab.bad_ns.call(lambda: connect("right")) as sock:
         sock.sendall(wire.greeting())
@@ -219,24 +219,24 @@ def test_wrong_password_at_our_port(lab, good):
     lab.check_good(good)
 
 
-def test_a_removed_password_is_forgotten(lab, good):
+def test_md5_key_is_removed_with_its_peer(lab, good):
     """After the peer is removed, the kernel no longer drops unsigned segments from its address."""
-    with_bad(lab, password="right")
+    add_bad_peer(lab, password="right")
     lab.probe.peers(peer("good", GOOD))
     with lab.bad_ns.call(
-        lambda: socket.create_connection((OURS[BAD], 179), source_address=(BAD, 0), timeout=5)
+        lambda: socket.create_connection((LOCAL[BAD], 179), source_address=(BAD, 0), timeout=5)
     ) as sock:
-        assert ended(sock)
+        assert is_closed(sock)
     lab.check_good(good)
 
 
-def test_no_descriptor_left(lab, good):
+def test_file_descriptor_exhaustion(lab, good):
     """A pending connection causes no busy loop and is accepted once a descriptor is available."""
-    with_bad(lab)
+    add_bad_peer(lab)
     pid = lab.probe.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (len(os.listdir(f"/proc/{pid}/fd")), limits[1]))
-    with wire.Rogue(lab.bad_ns, BAD, wire.good, connect=(OURS[BAD], 179)) as bad:
+    with wire.Rogue(lab.bad_ns, BAD, wire.good, connect=(LOCAL[BAD], 179)) as bad:
         wait_for("a connection", lambda: bad.connections)
         before = lab.probe.status()["cpu_us"]
         time.sleep(2)
@@ -254,14 +254,14 @@ def test_octet_by_octet(lab, good, as4):
     body = struct.pack("!HH", 0, len(attributes)) + attributes + b"\x20\x14\x00\x00\x01"
     stream = wire.greeting(as4=as4) + wire.message(wire.UPDATE, body) * 3 + wire.message(wire.KEEPALIVE)
 
-    def behave(sock, rogue):
+    def handler(sock, rogue):
         for at in range(len(stream)):
             sock.sendall(stream[at : at + 1])
             time.sleep(0.001)
         wire.carry_on(sock, rogue)
 
-    with wire.Rogue(lab.bad_ns, BAD, behave):
-        with_bad(lab)
+    with wire.Rogue(lab.bad_ns, BAD, handler):
+        add_bad_peer(lab)
         lab.probe.wait_state("bad")
         wait_for("3 routes", lambda: lab.probe.status("bad")["prefixes_received"] == 3)
         lab.check_good(good)

@@ -16,11 +16,11 @@ from tests.bgp.routers import ROUTERS
 @pytest.fixture(scope="module")
 def matrices():
     """Starts the four routers in parallel. A router that fails to start fails only its own tests."""
-    made = {}
+    by_kind = {}
 
     def start(kind):
-        made[kind] = Matrix(kind)
-        made[kind].start()
+        by_kind[kind] = Matrix(kind)
+        by_kind[kind].start()
 
     threads = [threading.Thread(target=start, args=(kind,)) for kind in ROUTERS]
     for thread in threads:
@@ -28,9 +28,9 @@ def matrices():
     for thread in threads:
         thread.join()
     try:
-        yield made
+        yield by_kind
     finally:
-        for matrix in made.values():
+        for matrix in by_kind.values():
             matrix.close()
 
 
@@ -38,7 +38,7 @@ CELLS = [(kind, *cell) for kind in ROUTERS for cell in cells_of(kind)]
 
 
 @pytest.mark.parametrize("kind,session,family,auth", CELLS, ids=["-".join(c) for c in CELLS])
-def test_routes_arrive_and_go(matrices, kind, session, family, auth):
+def test_advertise_and_withdraw(matrices, kind, session, family, auth):
     matrix = matrices[kind]
     cell = matrix.cell(session, family, auth)
     matrix.probe.wait_state(cell.name, timeout=30)

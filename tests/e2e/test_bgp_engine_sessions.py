@@ -16,21 +16,21 @@ EBGP = [("ebgp", "v4", "plain")]
 @pytest.fixture
 def lab(request):
     """Yields a function that creates a one-cell matrix and starts its router."""
-    made = []
+    matrices = []
 
-    def make(kind="frr", cells=EBGP, start=True, **kwargs):
+    def create(kind="frr", cells=EBGP, start=True, **kwargs):
         matrix = Matrix(kind, cells, **kwargs)
-        made.append(matrix)
+        matrices.append(matrix)
         if start:
             matrix.router.start()
         return matrix, matrix.cells[0]
 
-    yield make
-    for matrix in made:
+    yield create
+    for matrix in matrices:
         matrix.close()
 
 
-def up(matrix, cell, **changes):
+def establish(matrix, cell, **changes):
     matrix.probe.peers({**cell.peer(), **changes})
     matrix.probe.routes(cell.name, *cell.routes())
     matrix.probe.wait_state(cell.name)
@@ -40,24 +40,24 @@ def up(matrix, cell, **changes):
 def test_graceful_restart_keeps_the_routes(lab, kind):
     """After the engine is killed and restarted, the router keeps the route as stale until End-of-RIB."""
     matrix, cell = lab(kind)
-    up(matrix, cell, graceful_restart=True)
+    establish(matrix, cell, graceful_restart=True)
     prefix = cell.prefixes[0]
     matrix.router.wait_route(prefix)
     matrix.probe.kill()
     time.sleep(1)
-    check_kept(matrix, prefix, stale=True)
+    assert_retained(matrix, prefix, stale=True)
     matrix.probe = Probe(matrix.here, "--restarted")
     matrix.probe.peers({**cell.peer(), "graceful_restart": True})
     matrix.probe.wait_state(cell.name)
     # No End-of-RIB is sent until the routes are set, so the route stays stale.
     time.sleep(1)
-    check_kept(matrix, prefix, stale=True)
+    assert_retained(matrix, prefix, stale=True)
     matrix.probe.routes(cell.name, *cell.routes())
     time.sleep(1)
-    check_kept(matrix, prefix, stale=False)
+    assert_retained(matrix, prefix, stale=False)
 
 
-def check_kept(matrix, prefix, stale):
+def assert_retained(matrix, prefix, stale):
     """Asserts that the route exists. Only FRR reports whether it is stale."""
     route = matrix.router.route(prefix)
     assert route
@@ -67,16 +67,16 @@ def check_kept(matrix, prefix, stale):
 
 def test_shutdown_with_graceful_restart_is_silent(lab):
     matrix, cell = lab()
-    up(matrix, cell, graceful_restart=True)
+    establish(matrix, cell, graceful_restart=True)
     matrix.router.wait_route(cell.prefixes[0])
     matrix.probe.ask("shutdown", reason="restart")
     wait_for("stale", lambda: (matrix.router.route(cell.prefixes[0]) or {}).get("stale"))
     assert matrix.probe.status(cell.name)["notifications_sent"] == 0
 
 
-def test_shutdown_without_it_says_so(lab):
+def test_shutdown_without_graceful_restart_sends_cease(lab):
     matrix, cell = lab()
-    up(matrix, cell)
+    establish(matrix, cell)
     matrix.router.wait_route(cell.prefixes[0])
     matrix.probe.ask("shutdown", reason="upgrade of the speaker")
     matrix.router.wait_no_route(cell.prefixes[0])
@@ -116,7 +116,7 @@ def test_drain_in_order(lab, tmp_path):
     pcap = str(tmp_path / "drain.pcapng")
     tshark = capture(matrix.here, cell.interface, pcap)
     try:
-        up(matrix, cell)
+        establish(matrix, cell)
         matrix.router.wait_route(cell.prefixes[0])
         matrix.probe.ask("drain", wait_ms=1500, reason="node drain")
         wait_for(
@@ -143,26 +143,26 @@ def test_drain_in_order(lab, tmp_path):
     assert order[1][0] - order[0][0] >= 1.4
 
 
-def test_wrong_as_is_named_with_both_numbers(lab):
+def test_peer_as_mismatch_reports_both_numbers(lab):
     matrix, cell = lab()
     matrix.probe.peers({**cell.peer(), "peer_asn": 64999})
     event = matrix.probe.wait_event("failed", cell.name, "wrong AS")
     assert "65000" in event["text"] and "64999" in event["text"]
 
 
-def test_our_as_is_not_what_the_router_expects(lab):
+def test_local_as_mismatch(lab):
     matrix, cell = lab()
     matrix.probe.peers({**cell.peer(), "my_asn": 64998})
     assert "64998" in matrix.probe.wait_event("failed", cell.name, "wrong AS")["text"]
 
 
-def test_wrong_password_is_suspected(lab):
+def test_wrong_password_is_diagnosed(lab):
     matrix, cell = lab(cells=[("ebgp", "v4", "md5")])
     matrix.probe.peers({**cell.peer(), "password": PASSWORD + "x"})
     matrix.probe.wait_event("failed", cell.name, "MD5 password", timeout=20)
 
 
-def test_nobody_there(lab):
+def test_connection_refused_and_no_route(lab):
     matrix, cell = lab(start=False)
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, "refused")
@@ -170,9 +170,9 @@ def test_nobody_there(lab):
     matrix.probe.wait_event("failed", cell.name, "no route")
 
 
-def test_dead_router_is_noticed_by_the_hold_timer(lab):
+def test_hold_timer_detects_a_dead_router(lab):
     matrix, cell = lab()
-    up(matrix, cell)
+    establish(matrix, cell)
     for process in matrix.router.processes:
         process.send_signal(19)  # SIGSTOP: TCP stays up, but keepalives stop
     try:
@@ -188,7 +188,7 @@ def test_passive_and_collision(lab):
     matrix, cell = lab(start=False, listen=179)
     matrix.router.neighbors[0]["active"] = True
     matrix.router.start()
-    up(matrix, cell)
+    establish(matrix, cell)
     matrix.router.wait_route(cell.prefixes[0])
     time.sleep(2)
     assert matrix.probe.status(cell.name)["state"] == "Established"
@@ -197,7 +197,7 @@ def test_passive_and_collision(lab):
 
 def test_advertisement_changes_reset_nothing(lab):
     matrix, cell = lab()
-    up(matrix, cell)
+    establish(matrix, cell)
     for i in range(30):
         matrix.probe.routes(cell.name, {"prefix": cell.prefixes[0], "communities": [f"65000:{i}"]})
         matrix.probe.peers({**cell.peer(), "connect": f"{i + 1}s"})
@@ -226,7 +226,7 @@ def test_router_without_four_octet_as_numbers(lab, kind, my_asn):
     matrix, cell = lab(kind, start=False)
     matrix.router.neighbors[0].update(old=True, asn=my_asn if my_asn < 65536 else 23456)
     matrix.router.start()
-    up(matrix, cell, my_asn=my_asn)
+    establish(matrix, cell, my_asn=my_asn)
     route = matrix.router.wait_route(cell.prefixes[0])
     assert route["as_path"] == str(my_asn)
     assert route["communities"] == {"65000:1"}
@@ -250,5 +250,5 @@ def test_session_in_a_vrf(lab, vrf):
     )
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, timeout=20)
-    up(matrix, cell, vrf=vrf or cell.interface)
+    establish(matrix, cell, vrf=vrf or cell.interface)
     matrix.router.wait_route(cell.prefixes[0])

@@ -11,7 +11,7 @@ import pytest
 from tests.cluster.kube import ApiError
 from tests.e2e.frrk8s import NodeFrr
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_drain import set_mark
+from tests.e2e.test_bgp_drain import set_withdraw
 from tests.e2e.test_bgp_speaker import (
     MY_ASN,
     POOL4,
@@ -56,7 +56,7 @@ def backend(cluster):
 
 
 @pytest.fixture
-def served(backend):
+def crd_installed(backend):
     crd_apply(backend)
     return backend
 
@@ -70,28 +70,28 @@ def specs(lab, namespace=SYSTEM):
 def wait_specs(lab, condition, what, namespace=SYSTEM, timeout=10):
     """Waits until every node has an FRRConfiguration that satisfies the condition. Returns {node: spec}."""
 
-    def right():
+    def matching():
         found = specs(lab, namespace)
         names = {node.name for node in lab.cluster.nodes}
         return found if set(found) == names and all(map(condition, found.values())) else None
 
-    return lab.wait(right, timeout, what)
+    return lab.wait(matching, timeout, what)
 
 
 def neighbor_of(spec):
-    (one,) = spec["bgp"]["routers"]
-    (neighbor,) = one["neighbors"]
+    (bgp_router,) = spec["bgp"]["routers"]
+    (neighbor,) = bgp_router["neighbors"]
     return neighbor
 
 
 def prefixes_of(spec):
-    return [one.get("prefixes", []) for one in spec["bgp"]["routers"]]
+    return [bgp_router.get("prefixes", []) for bgp_router in spec["bgp"]["routers"]]
 
 
-def wanted_spec(node, address, prefixes, neighbor, advertise):
+def expected_spec(node, address, prefixes, neighbor, advertise):
     """Returns the spec as the API server stores it, with the CRD's defaults."""
     allowed = {"mode": "filtered", "prefixes": prefixes} if prefixes else {"mode": "filtered"}
-    whole = {
+    full_neighbor = {
         "asn": 65000,
         "address": address,
         "port": 179,
@@ -102,11 +102,11 @@ def wanted_spec(node, address, prefixes, neighbor, advertise):
         "toReceive": {"allowed": {"mode": "filtered"}},
         **neighbor,
     }
-    one = {"asn": MY_ASN, "neighbors": [whole]}
+    bgp_router = {"asn": MY_ASN, "neighbors": [full_neighbor]}
     if prefixes:
-        one["prefixes"] = prefixes
+        bgp_router["prefixes"] = prefixes
     return {
-        "bgp": {"routers": [one]},
+        "bgp": {"routers": [bgp_router]},
         "raw": {},
         "nodeSelector": {"matchLabels": {"kubernetes.io/hostname": node}},
     }
@@ -117,15 +117,15 @@ def peer_events(lab, reason):
     return [e for e in found if e["reason"] == reason and e["involvedObject"].get("kind") == "BGPPeer"]
 
 
-def test_reason_where_frr_k8s_is_missing(backend, lab):
+def test_missing_crd_is_reported(backend, lab):
     """Each node emits an Event on the BGPPeer, and recovers when the CRD is installed."""
     peer(lab, "192.0.2.1")
 
-    def told():
+    def reported():
         messages = " ".join(e["message"] for e in peer_events(lab, "FRRConfigurationMissing"))
         return all(f'node "{node.name}": no BGP session: ' in messages for node in lab.cluster.nodes)
 
-    lab.wait(told, 20, "an Event from each node")
+    lab.wait(reported, 20, "an Event from each node")
     text = lab.cluster.kubectl("describe", "bgppeer", "tor", "-n", SYSTEM)
     assert "install frr-k8s, or use the native or frr backend" in text
     lab.wait(lambda: "install frr-k8s, or set spec.bgpBackend" in degraded(lab), 20, "the Degraded condition")
@@ -134,7 +134,7 @@ def test_reason_where_frr_k8s_is_missing(backend, lab):
     crd_apply(lab.cluster)
     found = wait_specs(lab, neighbor_of, "an object for each node", timeout=50)
     for node, spec in found.items():
-        assert spec == wanted_spec(node, "192.0.2.1", [], {}, {})
+        assert spec == expected_spec(node, "192.0.2.1", [], {}, {})
     lab.wait(lambda: degraded(lab) == "", 20, "the Degraded condition to clear")
 
 
@@ -144,7 +144,7 @@ def degraded(lab):
     return next((c["message"] for c in conditions if (c["type"], c["status"]) == ("Degraded", "True")), "")
 
 
-def test_object_of_each_node(served, lab):
+def test_one_frrconfiguration_per_node(crd_installed, lab):
     """Each object lists its node's prefixes, is restored after drift, and is deleted with the last peer."""
     peer(lab, "192.0.2.1", dualStackAddressFamily=True, holdTime="90s", connectTime="10s", sourceAddress="192.0.2.9")
     addresses = serve(lab, communities=["65000:77", "large:65000:1:7"], localPref=150)
@@ -161,7 +161,7 @@ def test_object_of_each_node(served, lab):
 
     def check(found):
         for node, spec in found.items():
-            assert spec == wanted_spec(node, "192.0.2.1", prefixes, fields, advertise)
+            assert spec == expected_spec(node, "192.0.2.1", prefixes, fields, advertise)
 
     check(wait_specs(lab, lambda spec: prefixes_of(spec) == [prefixes], "the prefixes in each object"))
     settled = versions(lab)
@@ -197,7 +197,7 @@ def versions(lab):
     return {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in found}
 
 
-def test_peer_of_one_node(served, lab):
+def test_peer_with_node_selector(crd_installed, lab):
     """Only nodes that have a session get an FRRConfiguration."""
     chosen = lab.cluster.nodes[1].name
     selector = {"matchLabels": {"kubernetes.io/hostname": chosen}}
@@ -205,48 +205,48 @@ def test_peer_of_one_node(served, lab):
     lab.wait(lambda: set(specs(lab)) == {chosen}, 10, "an FRRConfiguration for the selected node only")
 
 
-def test_mark_removes_the_objects(served, lab):
+def test_withdraw_annotation_deletes_the_objects(crd_installed, lab):
     """The FRRConfigurations are deleted before the status objects. Removing the annotation restores them."""
     peer(lab, "192.0.2.1")
     serve(lab, [POOL4], "SingleStack")
     lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
-    set_mark(lab, "the test wants it")
+    set_withdraw(lab, "the test wants it")
     try:
         lab.wait(lambda: not statuses(lab), 10, "no status")
         assert specs(lab) == {}
     finally:
-        set_mark(lab, None)
+        set_withdraw(lab, None)
     wait_specs(lab, lambda spec: len(prefixes_of(spec)[0]) == 1, "the prefixes in each object again")
 
 
-def test_frr_makes_routes_of_it(served, lab, router):
+def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
     """FRR runs on each node, configured from that node's object. The router receives the expected routes."""
     tor = router()
     peer(lab, tor.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
     addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"])
     found = wait_specs(lab, lambda spec: len(prefixes_of(spec)[0]) == 2, "the prefixes in each object")
-    made = []
+    daemons = []
     try:
         for number, node in enumerate(lab.cluster.nodes):
             frr = NodeFrr(node.ns, found[node.name], f"10.0.0.{number + 1}")
-            made.append(frr)
+            daemons.append(frr)
             frr.start()
         for address in addresses:
             prefix = host_prefix(address)
-            lab.wait(lambda: len(paths(tor, prefix)) == 3, 20, f"three paths for {prefix}: {made[0].logs()}")
+            lab.wait(lambda: len(paths(tor, prefix)) == 3, 20, f"three paths for {prefix}: {daemons[0].logs()}")
             for path in paths(tor, prefix):
                 assert path["aspath"]["string"] == str(MY_ASN)
                 assert path["community"]["list"] == ["65000:77"]
                 assert path["largeCommunity"]["list"] == ["65000:1:7"]
     except TimeoutError as error:
-        shown = [frr.vtysh("show bgp summary", "show running-config") for frr in (tor, *made)]
-        raise AssertionError("\n".join([str(error), *shown])) from None
+        dumps = [frr.vtysh("show bgp summary", "show running-config") for frr in (tor, *daemons)]
+        raise AssertionError("\n".join([str(error), *dumps])) from None
     finally:
-        for frr in made:
+        for frr in daemons:
             frr.close()
 
 
-def test_external_namespace_and_another_backend(served, lab, router):
+def test_external_namespace_and_another_backend(crd_installed, lab, router):
     """Changing the frr-k8s namespace moves the objects. Changing the backend deletes them."""
     tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready
     secret = {"name": "md5", "namespace": SYSTEM}
@@ -258,8 +258,8 @@ def test_external_namespace_and_another_backend(served, lab, router):
         found = wait_specs(lab, neighbor_of, "objects in the speakers' namespace")
         assert {neighbor_of(spec)["passwordSecret"]["name"] for spec in found.values()} == {"md5"}
         set_external(lab.cluster, OTHER)
-        refused = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "an Event for the rejected write")
-        assert f'namespaces "{OTHER}" not found' in refused[0]["message"]
+        events = lab.wait(lambda: peer_events(lab, "FRRConfigurationRejected"), 60, "an Event for the rejected write")
+        assert f'namespaces "{OTHER}" not found' in events[0]["message"]
         lab.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER}})
         found = wait_specs(lab, neighbor_of, "objects in the other namespace", OTHER, 60)
         # frr-k8s cannot read the Secret from another namespace, so the password is inlined.

@@ -11,7 +11,7 @@ import time
 from tests.bgp.routers import beyond_routing
 from tests.cluster.traffic import Load, unserved
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_bgp_drain import announced, behind
+from tests.e2e.test_bgp_drain import advertise_service, client_behind
 from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
     ESTABLISHED,
     paths,
@@ -27,7 +27,7 @@ SERVICES = 500 if SOAK else 50
 CHANGES = 100 if SOAK else 10
 RATE = 200
 # The pool for Service churn, outside the main pool's /24.
-OTHERS = "203.0.112.0/22"
+CHURN_POOL = "203.0.112.0/22"
 
 
 def learned(frr, node):
@@ -35,8 +35,8 @@ def learned(frr, node):
     return frr.neighbor(node.plan.ip4)["addressFamilyInfo"]["ipv4Unicast"]["acceptedPrefixCounter"]
 
 
-def others_come_and_go(lab, frr):
-    lab.pool("others", [OTHERS], autoAssign=False)
+def churn_services(lab, frr):
+    lab.pool("others", [CHURN_POOL], autoAssign=False)
     lab.custom("BGPAdvertisement", "others", {"ipAddressPools": ["others"]})
     names = [f"other-{i}" for i in range(SERVICES)]
     for name in names:
@@ -48,7 +48,7 @@ def others_come_and_go(lab, frr):
     lab.wait(lambda: all(learned(frr, n) == 1 for n in nodes), 30 + SERVICES / 5, "all others withdrawn")
 
 
-def attributes_change(lab, frr, prefix):
+def change_attributes(lab, frr, prefix):
     def patch(**spec):
         lab.api.patch("BGPAdvertisement", "routed", {"spec": spec}, SYSTEM)
 
@@ -66,16 +66,16 @@ def attributes_change(lab, frr, prefix):
     lab.wait(lambda: {p.get("community", {}).get("string") for p in paths(frr, prefix)} == {last}, 10, last)
 
 
-def aggregate_comes_and_goes(lab, frr, prefix):
+def toggle_aggregation(lab, frr, prefix):
     """Changes aggregationLength from 32 to 24 and back."""
-    wide = f"{prefix.rsplit('.', 1)[0]}.0/24"
+    aggregate = f"{prefix.rsplit('.', 1)[0]}.0/24"
     lab.api.patch("BGPAdvertisement", "routed", {"spec": {"aggregationLength": 24}}, SYSTEM)
-    lab.wait(lambda: len(paths(frr, wide)) == 3 and not paths(frr, prefix), 10, "only the aggregate")
+    lab.wait(lambda: len(paths(frr, aggregate)) == 3 and not paths(frr, prefix), 10, "only the aggregate")
     lab.api.patch("BGPAdvertisement", "routed", {"spec": {"aggregationLength": 32}}, SYSTEM)
-    lab.wait(lambda: len(paths(frr, prefix)) == 3 and not paths(frr, wide), 10, "only the host route")
+    lab.wait(lambda: len(paths(frr, prefix)) == 3 and not paths(frr, aggregate), 10, "only the host route")
 
 
-def second_router_comes_and_goes(lab, router, prefix):  # noqa: F811
+def add_and_remove_router(lab, router, prefix):  # noqa: F811
     other = router(families="4", machine="second-router")
     peer(lab, other.machine.ip4, "second", connectTime="1s")
     lab.wait(lambda: len(paths(other, prefix)) == 3, 20, "three paths at the second router")
@@ -107,17 +107,17 @@ def check(load, phase, since):
     return until
 
 
-def test_nothing_fails_whatever_changes(lab, router):  # noqa: F811
-    frr, address, prefix = announced(lab, router, enableGracefulRestart=True)
-    remote = behind(lab, frr)
+def test_changes_are_hitless(lab, router):  # noqa: F811
+    frr, address, prefix = advertise_service(lab, router, enableGracefulRestart=True)
+    remote = client_behind(lab, frr)
     assert remote.curl(address)
     at = time.monotonic()
     with Load(remote, [(address, 80)], rate=RATE) as load:
-        others_come_and_go(lab, frr)
+        churn_services(lab, frr)
         at = check(load, "other Services", at)
-        attributes_change(lab, frr, prefix)
+        change_attributes(lab, frr, prefix)
         at = check(load, "attributes", at)
-        second_router_comes_and_goes(lab, router, prefix)
+        add_and_remove_router(lab, router, prefix)
         at = check(load, "a second router", at)
         assert resets(frr) == []
         assert all(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes)
@@ -127,7 +127,7 @@ def test_nothing_fails_whatever_changes(lab, router):  # noqa: F811
         at = check(load, "restarts", at)
         # Speakers advertise the new prefix before they withdraw the old one, but the router may update its kernel table
         # in the opposite order, a few milliseconds apart.
-        aggregate_comes_and_goes(lab, frr, prefix)
+        toggle_aggregation(lab, frr, prefix)
         time.sleep(0.5)
     assert len(resets(frr)) == 3  # proves that the log records resets
     assert beyond_routing(unserved([r for r in load.requests if r.at + r.seconds >= at])) == []

@@ -21,7 +21,7 @@ from tests.e2e.test_bgp_speaker import (  # noqa: F401
     statuses,
     wait_sessions,
 )
-from tests.e2e.test_lifecycle_resource import REGISTRATION, is_rolled
+from tests.e2e.test_lifecycle_resource import WEBHOOK_CONFIGURATION, speakers_rolled_out
 
 
 @contextlib.contextmanager
@@ -29,7 +29,7 @@ def no_admission(cluster):
     """Stops the operator, which unregisters the webhook, so that invalid objects can be created."""
     cluster.kubectl("scale", "deployment/controller", "--replicas=0", "-n", SYSTEM)
     cluster.wait_for(lambda: not cluster.pods(SYSTEM, component="controller"), 30, "no operator")
-    cluster.wait_for(lambda: not cluster.get("ValidatingWebhookConfiguration", REGISTRATION), 10, "no webhook")
+    cluster.wait_for(lambda: not cluster.get("ValidatingWebhookConfiguration", WEBHOOK_CONFIGURATION), 10, "no webhook")
     try:
         yield
     finally:
@@ -67,10 +67,10 @@ def summaries(lab):
     ]
 
 
-def wait_told(lab, name, *words):
+def wait_reported(lab, name, *words):
     """Waits until every node reports the peer's error in an Event and in its ConfigurationState."""
     for node in lab.cluster.nodes:
-        lab.wait(lambda where=node.name: peer_events(lab, name, where, *words), 15, f"{name}: an Event from {node.name}")
+        lab.wait(lambda target=node.name: peer_events(lab, name, target, *words), 15, f"{name}: an Event from {node.name}")
 
     def in_all():
         texts = summaries(lab)
@@ -86,28 +86,28 @@ def drops(frr, lab):
     return [frr.neighbor(node.plan.ip4)["connectionsDropped"] for node in lab.cluster.nodes]
 
 
-def test_a_bad_peer_ends_only_its_own_session(lab, router, tor_secret):  # noqa: F811
-    good, guarded = router(families="4"), router(families="4", machine="guarded", password="right")
+def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):  # noqa: F811
+    good, with_md5 = router(families="4"), router(families="4", machine="guarded", password="right")
     peer(lab, good.machine.ip4, "good", connectTime="1s")
-    peer(lab, guarded.machine.ip4, "guarded", connectTime="1s", passwordSecret={"name": "tor"})
+    peer(lab, with_md5.machine.ip4, "guarded", connectTime="1s", passwordSecret={"name": "tor"})
     (address,) = serve(lab, [POOL4], "SingleStack")
     wait_sessions(lab, good)
-    wait_sessions(lab, guarded)
+    wait_sessions(lab, with_md5)
     lab.wait(lambda: len(statuses(lab)) == 3, 10, "a ServiceBGPStatus for each node")
 
     # An invalid password closes only this session.
     secret(lab, "x" * 81)
-    wait_told(lab, "guarded", "spec.passwordSecret", "80 octets")
+    wait_reported(lab, "guarded", "spec.passwordSecret", "80 octets")
     for node in lab.cluster.nodes:
-        lab.wait(lambda where=node: state(guarded, where) != ESTABLISHED, 10, f"no session with {node.name}")
+        lab.wait(lambda target=node: state(with_md5, target) != ESTABLISHED, 10, f"no session with {node.name}")
     lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "one peer left")
 
     # Two more invalid peers bypass admission. A restarted speaker still establishes the valid session.
     with no_admission(lab.cluster):
         peer(lab, "fe80::1", "link-local")
         peer(lab, "192.0.2.1", "two-families", sourceAddress="2001:db8::1")
-        wait_told(lab, "link-local", "spec.peerAddress", "spec.interface")
-        wait_told(lab, "two-families", "spec.sourceAddress")
+        wait_reported(lab, "link-local", "spec.peerAddress", "spec.interface")
+        wait_reported(lab, "two-families", "spec.sourceAddress")
     replace_speaker(lab.cluster, lab.cluster.nodes[0])
     assert state(good, lab.cluster.nodes[0]) == ESTABLISHED
     assert len(paths(good, host_prefix(address))) == 3
@@ -118,7 +118,7 @@ def test_a_bad_peer_ends_only_its_own_session(lab, router, tor_secret):  # noqa:
     lab.api.delete("BGPPeer", "late", SYSTEM)
     lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "removal of the peer")
     secret(lab, "right")
-    wait_sessions(lab, guarded)
+    wait_sessions(lab, with_md5)
     assert drops(good, lab) == [1, 0, 0]
 
 
@@ -137,7 +137,7 @@ def no_new_sessions(frr):
         frr.machine.ns.run(["nft", "delete", "table", "inet", "shut"])
 
 
-def test_a_rollout_stops_for_a_session_that_was_up(lab, router):  # noqa: F811
+def test_rollout_pauses_for_a_session_that_was_up(lab, router):  # noqa: F811
     """The session is not reestablished on the first node, so the other speakers are not replaced until it is."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
@@ -149,12 +149,12 @@ def test_a_rollout_stops_for_a_session_that_was_up(lab, router):  # noqa: F811
         after = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
         assert len(before & after) == 2
         assert sum(state(frr, node) == ESTABLISHED for node in lab.cluster.nodes) == 2
-    lab.wait(lambda: is_rolled(lab.cluster), 60, "completion of the rollout")
+    lab.wait(lambda: speakers_rolled_out(lab.cluster), 60, "completion of the rollout")
     assert not before & {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
     wait_sessions(lab, frr)
 
 
-def test_a_rollout_passes_a_session_that_was_down(lab, router):  # noqa: F811
+def test_rollout_ignores_a_session_that_was_down(lab, router):  # noqa: F811
     """Speakers do not wait for a router that was already unreachable."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
@@ -163,7 +163,7 @@ def test_a_rollout_passes_a_session_that_was_down(lab, router):  # noqa: F811
     before = {pod["metadata"]["uid"] for pod in speakers(lab.cluster)}
     restart_all(lab.cluster)
     lab.wait(
-        lambda: is_rolled(lab.cluster) and not before & {pod["metadata"]["uid"] for pod in speakers(lab.cluster)},
+        lambda: speakers_rolled_out(lab.cluster) and not before & {pod["metadata"]["uid"] for pod in speakers(lab.cluster)},
         120,
         "all speakers replaced",
     )

@@ -9,7 +9,7 @@ import pytest
 
 from tests.bgp.routers import ASN, Frr
 from tests.e2e.lab import SYSTEM, pod_ready
-from tests.e2e.test_webhook_metrics import READER, bearer, scrape
+from tests.e2e.test_metrics import READER, bearer, scrape
 
 MY_ASN = 4200000001
 POOL4, POOL6 = "198.51.100.0/24", "2001:db8:77::/120"
@@ -48,11 +48,11 @@ def set_backend(cluster, value):
     """Sets spec.bgpBackend of the MetalLB resource and waits until all speakers use it."""
     cluster.api.patch("MetalLB", "metallb", {"spec": {"bgpBackend": value or None}}, SYSTEM)
 
-    def everywhere():
-        right = [pod for pod in speakers(cluster) if backend_of(pod) == (value or "native") and pod_ready(pod)]
-        return len(right) == len(speakers(cluster)) == len(cluster.nodes)
+    def rolled_out():
+        updated = [pod for pod in speakers(cluster) if backend_of(pod) == (value or "native") and pod_ready(pod)]
+        return len(updated) == len(speakers(cluster)) == len(cluster.nodes)
 
-    cluster.wait_for(everywhere, 60, f"all speakers with bgpBackend {value}")
+    cluster.wait_for(rolled_out, 60, f"all speakers with bgpBackend {value}")
 
 
 @pytest.fixture(scope="module")
@@ -65,7 +65,7 @@ def frr_backend(cluster):
 @pytest.fixture
 def router(lab):
     """Yields a function that starts FRR on a LAN host, with all speakers as neighbors."""
-    made = []
+    routers = []
 
     def start(my_asn=MY_ASN, families="46", asn=ASN, machine="router", **neighbor):
         machine = lab.cluster.client(machine)
@@ -74,19 +74,19 @@ def router(lab):
             for n in lab.cluster.nodes
         ]
         frr = Frr(machine.ns, neighbors, asn=asn)
-        made.append(frr)
+        routers.append(frr)
         frr.machine = machine
         frr.start()
         return frr
 
     yield start
-    for frr in made:
+    for frr in routers:
         frr.close()
 
 
 def peer(lab, address, name="tor", **spec):
-    wanted = {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": address, **spec}
-    return lab.custom("BGPPeer", name, wanted, "v1beta2")
+    full_spec = {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": address, **spec}
+    return lab.custom("BGPPeer", name, full_spec, "v1beta2")
 
 
 def serve(lab, pool=(POOL4, POOL6), policy="RequireDualStack", **advertisement):
@@ -141,18 +141,18 @@ def check_defaults(lab, frr, address, hold_s, local_pref):
     prefix = host_prefix(address)
     lab.wait(lambda: len(paths(frr, prefix)) == 3, 10, f"three paths for {prefix}")
     assert {path.get("locPrf") for path in paths(frr, prefix)} == {local_pref}
-    holds = {frr.neighbor(node.plan.ip4)["bgpTimerHoldTimeMsecs"] for node in lab.cluster.nodes}
-    assert holds == {hold_s * 1000}
+    hold_times = {frr.neighbor(node.plan.ip4)["bgpTimerHoldTimeMsecs"] for node in lab.cluster.nodes}
+    assert hold_times == {hold_s * 1000}
 
 
-def test_defaults_of_native(lab, router):
+def test_native_backend_defaults(lab, router):
     frr = router(my_asn=ASN, families="4", hold=240)
     peer(lab, frr.machine.ip4, myASN=ASN)
     (address,) = serve(lab, [POOL4], "SingleStack")
     check_defaults(lab, frr, address, 90, 0)
 
 
-def test_defaults_of_frr(frr_backend, lab, router):
+def test_frr_backend_defaults(frr_backend, lab, router):
     frr = router(my_asn=ASN, families="4", hold=240)
     peer(lab, frr.machine.ip4, myASN=ASN)
     (address,) = serve(lab, [POOL4], "SingleStack")
@@ -201,9 +201,9 @@ def check_forwarding(lab, machine, addresses):
     remote.ns.ip(f"route replace {POOL4} via {machine.ip4}", f"-6 route replace {POOL6} via {machine.ip6}")
     for address in addresses:
         # The first response shows that the router's kernel and kube-proxy have converged.
-        lab.wait(lambda where=address: remote.curl(where), 10, f"a response from {address}")
-        answers = [remote.curl(address) for _ in range(10)]
-        assert None not in answers
+        lab.wait(lambda vip=address: remote.curl(vip), 10, f"a response from {address}")
+        responses = [remote.curl(address) for _ in range(10)]
+        assert None not in responses
 
 
 def check_metric(lab, line):
@@ -217,7 +217,7 @@ def check_metric(lab, line):
     assert line in body.splitlines()
 
 
-def test_internal_peer_sees_the_preference(frr_backend, lab, router):
+def test_ibgp_local_preference(frr_backend, lab, router):
     """LOCAL_PREF comes from the advertisement, or from the backend's default if the field is unset."""
     frr = router(my_asn=ASN)
     peer(lab, frr.machine.ip4, myASN=ASN, connectTime="1s", dualStackAddressFamily=True)
@@ -253,7 +253,7 @@ class RouteWatch(threading.Thread):
         self.join()
 
 
-def test_restart_of_a_speaker_keeps_its_routes(frr_backend, lab, router):
+def test_speaker_restart_keeps_routes(frr_backend, lab, router):
     """With graceful restart, the router keeps forwarding to the node while its speaker is replaced."""
     frr = router()
     peer(lab, frr.machine.ip4, dualStackAddressFamily=True, connectTime="1s", enableGracefulRestart=True)
@@ -272,16 +272,16 @@ def test_restart_of_a_speaker_keeps_its_routes(frr_backend, lab, router):
     assert all(len(hops) == 3 for hops in watch.seen)
 
 
-def test_wrong_as_is_told_with_both_numbers(frr_backend, lab, router):
+def test_as_mismatch_reports_both_numbers(frr_backend, lab, router):
     """The mismatch appears in the log and in an Event on the BGPPeer. Fixing the peer brings the sessions up."""
     frr = router(my_asn=MY_ASN)
     peer(lab, frr.machine.ip4, peerASN=64999, connectTime="1s")
 
-    def told():
+    def logged():
         lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
         return [line for line in lines if line.get("peer") == "tor" and "64999" in line.get("error", "")]
 
-    line = lab.wait(told, 15, "the reason in the log")[0]
+    line = lab.wait(logged, 15, "the reason in the log")[0]
     assert "64999" in line["error"] and str(ASN) in line["error"]
     lab.wait(
         lambda: [
@@ -293,23 +293,23 @@ def test_wrong_as_is_told_with_both_numbers(frr_backend, lab, router):
         "an event on the BGPPeer",
     )
     lab.api.patch("BGPPeer", "tor", {"spec": {"peerASN": ASN}}, SYSTEM)
-    began = time.monotonic()
+    start = time.monotonic()
     wait_sessions(lab, frr)
-    assert time.monotonic() - began < 10
+    assert time.monotonic() - start < 10
 
 
 def peer_events(lab, name, *words):
     """Returns the messages of a BGPPeer's Events that contain all of these words."""
     events = [e for e in lab.api.list("Event", SYSTEM) if e["involvedObject"].get("kind") == "BGPPeer"]
-    mine = [e["message"] for e in events if e["involvedObject"]["name"] == name]
-    return [message for message in mine if all(word in message for word in words)]
+    messages = [e["message"] for e in events if e["involvedObject"]["name"] == name]
+    return [message for message in messages if all(word in message for word in words)]
 
 
-def test_a_peer_that_is_not_up_says_why(lab, router):
+def test_session_failures_are_reported(lab, router):
     """Each node emits an Event for a refused connection, a missing route and a wrong password."""
     frr = router(families="4", password="right", machine="guarded")
-    nobody = lab.cluster.client("nobody")
-    peer(lab, nobody.ip4, "refused", connectTime="1s")
+    plain_host = lab.cluster.client("nobody")
+    peer(lab, plain_host.ip4, "refused", connectTime="1s")
     peer(lab, "203.0.113.77", "no-route", connectTime="1s")
     peer(lab, frr.machine.ip4, "guarded", connectTime="1s", password="wrong")
     for node in lab.cluster.nodes:
@@ -319,7 +319,7 @@ def test_a_peer_that_is_not_up_says_why(lab, router):
     wait_sessions(lab, frr)
 
 
-def test_raw_frr_configuration_is_refused(lab, router):
+def test_raw_frr_configuration_is_ignored(lab, router):
     """An Event on each BGPPeer reports that the bgpextras ConfigMap has no effect. Sessions stay up."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")

@@ -18,18 +18,18 @@ def sessions(lab):
     return {item["status"]["node"]: item["status"] for item in lab.api.list("BGPSession", SYSTEM)}
 
 
-def wait_state(lab, state, words="", timeout=20):
+def wait_state(lab, state, error="", timeout=20):
     nodes = {node.name for node in lab.cluster.nodes}
 
     def reached():
         found = sessions(lab)
-        right = [s for s in found.values() if s["state"] == state and words in s.get("lastError", "")]
-        return found if set(found) == nodes and len(right) == len(nodes) else None
+        matching = [s for s in found.values() if s["state"] == state and error in s.get("lastError", "")]
+        return found if set(found) == nodes and len(matching) == len(nodes) else None
 
     try:
-        return lab.wait(reached, timeout, f"all sessions {state} {words}")
+        return lab.wait(reached, timeout, f"all sessions {state} {error}")
     except TimeoutError:
-        raise AssertionError(f"not {state} {words}: {sessions(lab)}") from None
+        raise AssertionError(f"not {state} {error}: {sessions(lab)}") from None
 
 
 def peers_show(lab, text):
@@ -37,8 +37,8 @@ def peers_show(lab, text):
 
 
 def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
-    nobody = lab.cluster.client("nobody")
-    peer(lab, nobody.ip4, connectTime="1s", peerASN=64999)
+    plain_host = lab.cluster.client("nobody")
+    peer(lab, plain_host.ip4, connectTime="1s", peerASN=64999)
     wait_state(lab, "Down", "connection refused")
     lab.wait(lambda: peers_show(lab, "0/3"), 10, "0/3 sessions at the BGPPeer")
 
@@ -56,7 +56,7 @@ def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
     assert len(lines) == 3
     for _, node, name, address, state, since, *_ in lines:
         assert (name, address, state) == ("tor", frr.machine.ip4, "Established"), lines
-        assert node in {made.name for made in lab.cluster.nodes} and since.endswith("s"), lines
+        assert node in {member.name for member in lab.cluster.nodes} and since.endswith("s"), lines
 
     before = {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in lab.api.list("BGPSession", SYSTEM)}
     time.sleep(5)  # unchanged objects must not be rewritten
@@ -70,7 +70,7 @@ def test_refused_then_wrong_as_then_up(lab, router):  # noqa: F811
     lab.wait(lambda: not sessions(lab), 10, "no BGPSession without a BGPPeer")
 
 
-def test_a_replaced_speaker_reports_anew(lab, router):  # noqa: F811
+def test_replaced_speaker_recreates_its_sessions(lab, router):  # noqa: F811
     """BGPSessions are owned by the speaker pod, so a new pod replaces them."""
     frr = router()
     peer(lab, frr.machine.ip4, connectTime="1s")
@@ -79,10 +79,10 @@ def test_a_replaced_speaker_reports_anew(lab, router):  # noqa: F811
     (pod,) = [p for p in lab.cluster.pods(SYSTEM, component="speaker") if p["spec"]["nodeName"] == node]
     lab.api.delete("Pod", pod["metadata"]["name"], SYSTEM)
 
-    def anew():
-        mine = [item for item in lab.api.list("BGPSession", SYSTEM) if item["status"]["node"] == node]
-        return len(mine) == 1 and mine[0]["status"]["state"] == "Established" and (
-            mine[0]["metadata"]["ownerReferences"][0]["uid"] != pod["metadata"]["uid"]
+    def recreated():
+        on_node = [item for item in lab.api.list("BGPSession", SYSTEM) if item["status"]["node"] == node]
+        return len(on_node) == 1 and on_node[0]["status"]["state"] == "Established" and (
+            on_node[0]["metadata"]["ownerReferences"][0]["uid"] != pod["metadata"]["uid"]
         )
 
-    lab.wait(anew, 60, "the session of the new speaker")
+    lab.wait(recreated, 60, "the session of the new speaker")

@@ -16,7 +16,7 @@ from tests.e2e.test_bgp_speaker import (  # noqa: F401: a fixture among them
 )
 
 
-def more_pods(lab, node, names):
+def add_pods(lab, node, names):
     """Creates additional backend pods on a node."""
     template = lab.api.get("Deployment", "web", lab.namespace)["spec"]["template"]
     spec = {key: value for key, value in template["spec"].items() if key != "affinity"}
@@ -45,26 +45,26 @@ def weights(frr, address):
     return {hop["gateway"]: hop["weight"] for route in routes for hop in route.get("nexthops", [])}
 
 
-def test_by_pods(lab, router):  # noqa: F811
+def test_weights_follow_ready_pods(lab, router):  # noqa: F811
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     lab.pool("routed", [POOL4])
     lab.custom("BGPAdvertisement", "routed", {"ipAddressPools": ["routed"], "linkBandwidth": "ReadyPods"})
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web", externalTrafficPolicy="Local")
     (address,) = lab.wait_addresses("web")
     wait_sessions(lab, frr)
     prefix = host_prefix(address)
     nodes = [node.plan.ip4 for node in lab.cluster.nodes]
     lab.wait(lambda: bandwidths(frr, prefix) == dict.fromkeys(nodes, 1.0), 10, f"one pod each: {paths(frr, prefix)}")
-    more_pods(lab, lab.cluster.nodes[0], ["web-a", "web-b"])
-    wanted = dict(zip(nodes, (3.0, 1.0, 1.0)))
-    lab.wait(lambda: bandwidths(frr, prefix) == wanted, 15, "three pods on the first node")
+    add_pods(lab, lab.cluster.nodes[0], ["web-a", "web-b"])
+    expected = dict(zip(nodes, (3.0, 1.0, 1.0)))
+    lab.wait(lambda: bandwidths(frr, prefix) == expected, 15, "three pods on the first node")
 
-    def by_pods():
+    def weighted():
         """The kernel route is updated shortly after the BGP table."""
         first, second, third = (weights(frr, address).get(node, 0) for node in nodes)
         return second and second == third and 2.8 < first / second < 3.2
 
-    lab.wait(by_pods, 5, "three times the traffic for the first node")
+    lab.wait(weighted, 5, "three times the traffic for the first node")
     print(f"advertised {bandwidths(frr, prefix)} Mbit/s, weights in the kernel {weights(frr, address)}")

@@ -12,7 +12,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.cluster.images import build_directory
-from tests.e2e.bare import ROOT, addresses, bare, custom, held_addresses, service, workload  # noqa: F401
+from tests.e2e.bare import ROOT, addresses, bare, custom, preassigned_ips, service, workload  # noqa: F401
 from tests.e2e.lab import SYSTEM, pod_ready
 from tests.helm import chart, metallb
 
@@ -52,14 +52,14 @@ def documented(section):
     return re.findall(r"^    ((?:kubectl|helm) .*)$", part[1], re.MULTILINE)
 
 
-def typed(cluster, line):
+def shell(cluster, line):
     """Runs a shell command in the repository root as cluster administrator."""
     path = f"{chart.binary('helm').parent}:{build_directory() / 'operator/cli'}:{os.environ['PATH']}"
-    done = subprocess.run(
+    result = subprocess.run(
         line, shell=True, cwd=ROOT, capture_output=True, text=True, timeout=240, check=False,
         env={**cluster.kubectl_env(), "PATH": path})
-    assert done.returncode == 0, f"{line}\n{done.stdout}{done.stderr}"
-    return done.stdout
+    assert result.returncode == 0, f"{line}\n{result.stdout}{result.stderr}"
+    return result.stdout
 
 
 def speakers(cluster):
@@ -68,7 +68,7 @@ def speakers(cluster):
     return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"] for pod in pods if pod_ready(pod)}
 
 
-def all_ours(cluster):
+def all_speakers_metallb_c(cluster):
     found = speakers(cluster)
     return len(found) == len(cluster.nodes) and all("metallb-c" in image for image in found.values())
 
@@ -100,11 +100,11 @@ def assert_upgrade_fails_with_the_cause(cluster):
     """A single unready speaker fails the upgrade. Fields set on the MetalLB resource survive the rollback."""
     cluster.api.patch("MetalLB", "metallb", {"spec": {"logLevel": "debug"}}, SYSTEM)
     broken = "--set speaker.priorityClassName=missing"
-    typed(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --timeout 10s")
+    shell(cluster, f"! helm upgrade metallb config/helm -n {SYSTEM} --reuse-values {broken} --timeout 10s")
     cause = "no PriorityClass with name missing"
-    cluster.wait_for(lambda: cause in typed(cluster, "! timeout 5 kubectl-metallb wait 2>&1"), 120, cause)
-    typed(cluster, f"helm rollback metallb -n {SYSTEM}")
-    assert all_ours(cluster)
+    cluster.wait_for(lambda: cause in shell(cluster, "! timeout 5 kubectl-metallb wait 2>&1"), 120, cause)
+    shell(cluster, f"helm rollback metallb -n {SYSTEM}")
+    assert all_speakers_metallb_c(cluster)
     assert all("--log-level=debug" in pod["spec"]["containers"][0]["args"] for pod in cluster.pods(SYSTEM, component="speaker"))
 
 
@@ -113,19 +113,19 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     *prepare, install, wait = documented("Install")
     files = " ".join(f"-f {chart.VALUES / name}.yaml" for name in ("gossip-7947", "ignore-webhook", "metrics-off"))
     for line in (*prepare, f"{install} {files}"):
-        typed(cluster, line)
-    assert all_ours(cluster)
-    typed(cluster, wait)
-    typed(cluster, f"kubectl -n {SYSTEM} wait pod --for=condition=Ready -l app.kubernetes.io/component=speaker")
+        shell(cluster, line)
+    assert all_speakers_metallb_c(cluster)
+    shell(cluster, wait)
+    shell(cluster, f"kubectl -n {SYSTEM} wait pod --for=condition=Ready -l app.kubernetes.io/component=speaker")
     found = serve(cluster)
     cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
     assert policies(cluster) == {"Ignore"}
-    typed(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
+    shell(cluster, documented("Upgrade")[0] + " --set crds.validationFailurePolicy=Fail")
     cluster.wait_for(lambda: "Fail" in policies(cluster), 60, "the new failure policy")
-    typed(cluster, "kubectl metallb doctor")
+    shell(cluster, "kubectl metallb doctor")
     assert_upgrade_fails_with_the_cause(cluster)
 
-    typed(cluster, documented("Uninstall")[0])
+    shell(cluster, documented("Uninstall")[0])
     assert not cluster.api.list("ServiceL2Status", SYSTEM) and not cluster.api.list("DaemonSet", SYSTEM)
     cluster.wait_for(lambda: not cluster.pods(SYSTEM), 60, "all pods to be deleted")
     assert not policies(cluster) and not conversion_namespace(cluster)
@@ -135,10 +135,10 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
     crd, version = "ipaddresspools.metallb.io", "metallb.io/schema-version"
     cluster.kubectl("annotate", "crd", crd, f"{version}-")
     (tmp_path / "values.yaml").write_text(json.dumps(OTHER_VALUES))
-    typed(cluster, f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}")
+    shell(cluster, f"helm install lb config/helm -n net --create-namespace --wait -f {tmp_path / 'values.yaml'}")
     cluster.wait_for(lambda: conversion_namespace(cluster) == "net", 60, "the webhooks to be registered")
     cluster.wait_for(lambda: version in cluster.get("CustomResourceDefinition", crd)["metadata"]["annotations"], 60, "the CRD upgrade")
-    typed(cluster, "helm uninstall lb -n net --no-hooks")
+    shell(cluster, "helm uninstall lb -n net --no-hooks")
     cluster.wait_for(lambda: not cluster.pods("net"), 60, "all pods to be deleted")
     assert not cluster.api.list("ValidatingWebhookConfiguration")
     cluster.kubectl("-n", SYSTEM, "annotate", "ipaddresspool", "pool", "writable=true")
@@ -146,11 +146,11 @@ def test_install_uninstall_and_install_under_another_name(cluster, tmp_path):
 
 def assert_reapplying_changes_nothing(cluster, arguments):
     def generations():
-        return typed(cluster, f"kubectl -n {SYSTEM} get daemonset,deployment,crd -o jsonpath={{.items[*].metadata.generation}}")
+        return shell(cluster, f"kubectl -n {SYSTEM} get daemonset,deployment,crd -o jsonpath={{.items[*].metadata.generation}}")
 
     before = generations()
     for verb in ("diff", "apply"):
-        typed(cluster, f"kubectl {verb} {arguments}")
+        shell(cluster, f"kubectl {verb} {arguments}")
     assert generations() == before
 
 
@@ -162,8 +162,8 @@ def test_apply_twice(cluster, tmp_path, source, server_side):
         (tmp_path / "all.yaml").write_text(chart.run())
         arguments = f"--server-side={server_side} -f {tmp_path / 'all.yaml'}"
         cluster.kubectl("create", "namespace", SYSTEM)
-    typed(cluster, f"kubectl apply {arguments} && kubectl metallb wait")
-    assert all_ours(cluster)
+    shell(cluster, f"kubectl apply {arguments} && kubectl metallb wait")
+    assert all_speakers_metallb_c(cluster)
     cluster.wait_for(lambda: conversion_namespace(cluster), 60, "the webhooks to be registered")
     assert_reapplying_changes_nothing(cluster, arguments)
 
@@ -173,10 +173,10 @@ def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
         def images():
             return {pod["spec"]["containers"][0]["image"] for pod in cluster.pods(SYSTEM, app="metallb")}
 
-        cluster.wait_for(lambda: images() == {image} and all_ours(cluster), 120, f"all pods on {image}")
+        cluster.wait_for(lambda: images() == {image} and all_speakers_metallb_c(cluster), 120, f"all pods on {image}")
 
     for image in ("metallb-c:1", "metallb-c:2"):
-        typed(cluster, f"hack/render --image {image} - | kubectl apply --server-side -f -")
+        shell(cluster, f"hack/render --image {image} - | kubectl apply --server-side -f -")
         wait_for_image(image)
         fields = cluster.get("Deployment", "webhook-server", SYSTEM)["metadata"]["managedFields"]
         assert [entry["manager"] for entry in fields if "'f:image'" in str(entry)] == ["kubectl"]
@@ -184,82 +184,82 @@ def test_upgrade_by_server_side_apply_and_by_set_image(cluster):
     wait_for_image("metallb-c:3")
 
 
-def versions(cluster):
+def preserved_state(cluster):
     """Returns the UIDs and contents of the objects that a migration must preserve."""
     secret = cluster.get("Secret", "metallb-memberlist", SYSTEM)
     pool = cluster.get("IPAddressPool", "old", SYSTEM)
     return secret["metadata"]["uid"], secret["data"], pool["metadata"]["uid"], pool["spec"]
 
 
-def install_metallb(cluster, directory, held, helm):
+def install_metallb(cluster, directory, assigned, helm):
     """Installs MetalLB's chart, a pool, Services with assigned IPs, and the memberlist Secret that its controller would
     create.
     """
     cluster.kubectl("apply", "-f", ROOT / "config/default/namespace.yaml")
     peers = [str(plan.ip4) for plan in cluster.node_plans]
-    source = metallb.write(directory / "metallb", SYSTEM, peers, held)
-    typed(cluster, f"{helm} install metallb {source} --namespace {SYSTEM}")
+    source = metallb.write(directory / "metallb", SYSTEM, peers, assigned)
+    shell(cluster, f"{helm} install metallb {source} --namespace {SYSTEM}")
     owner = cluster.get("Deployment", "metallb-controller", SYSTEM)["metadata"]["uid"]
     ref = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "metallb-controller", "uid": owner}
     meta = {"name": "metallb-memberlist", "namespace": SYSTEM, "ownerReferences": [ref]}
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"secretkey": "a key"}})
     cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served", 0.5)
-    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{held[0]}-{held[-1]}"]})
+    custom(cluster, "IPAddressPool", "old", {"addresses": [f"{assigned[0]}-{assigned[-1]}"]})
     custom(cluster, "L2Advertisement", "old", {})
     workload(cluster, "old")
-    for i, address in enumerate(held):
+    for i, address in enumerate(assigned):
         service(cluster, f"old-{i}", address, "old")
     cluster.wait_for(lambda: len(speakers(cluster)) == len(cluster.nodes), 60, "MetalLB's speakers")
 
 
-def all_metallbs(cluster):
+def all_speakers_upstream(cluster):
     found = speakers(cluster)
     return len(found) == len(cluster.nodes) and all("metallb/speaker" in image for image in found.values())
 
 
-def refuse(cluster, before):
+def assert_unsafe_upgrades_fail(cluster, before):
     """Commands that would lose speakers, resources or IPs fail before changing anything, and the error gives the fix."""
     *_, upgrade = documented("Migrate from MetalLB's chart")
-    for line, words in (
+    for line, message in (
         (upgrade, "delete daemonset metallb-speaker --cascade=orphan"),
         (f"{upgrade} --set crds.enabled=false", "crds.enabled is false, and Helm would delete the CRD"),
         ("helm install second config/helm", f"Deployment {SYSTEM}/metallb-controller runs MetalLB's controller"),
     ):
-        told = typed(cluster, f"{line} 2>&1 || true")
-        assert words in told, (line, told)
-    assert versions(cluster) == before and all_metallbs(cluster)
+        output = shell(cluster, f"{line} 2>&1 || true")
+        assert message in output, (line, output)
+    assert preserved_state(cluster) == before and all_speakers_upstream(cluster)
 
 
 def keep_frr_configurations(cluster, upgrade):
     """An upgrade that would delete an FRRConfiguration fails until the command in its error message has been run."""
     meta = {"name": "mine", "namespace": SYSTEM}
     cluster.apply({"apiVersion": "frrk8s.metallb.io/v1beta1", "kind": "FRRConfiguration", "metadata": meta})
-    told = typed(cluster, f"{upgrade} 2>&1 || true")
-    typed(cluster, re.search(r"would delete FRRConfiguration mine with its CRD. First: (kubectl .*)", told)[1])
-    typed(cluster, upgrade)
+    output = shell(cluster, f"{upgrade} 2>&1 || true")
+    shell(cluster, re.search(r"would delete FRRConfiguration mine with its CRD. First: (kubectl .*)", output)[1])
+    shell(cluster, upgrade)
     assert cluster.get("FRRConfiguration", "mine", SYSTEM)
     cluster.kubectl("delete", "crd", "frrconfigurations.frrk8s.metallb.io")
 
 
 @chart.both_helms
-def test_from_metallbs_chart_and_back(cluster, tmp_path, helm):
-    held = held_addresses(cluster, SERVICES)
-    install_metallb(cluster, tmp_path, held, helm)
-    before, client = versions(cluster), cluster.client()
-    cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in held), 60, "responses from all VIPs")
-    targets = [(address, 80) for address in held]
-    with traffic.ArpProbe(client, held[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, again=True) as load:
-        refuse(cluster, before)
-        for section, arrived in (("Migrate from MetalLB's chart", all_ours), ("Roll back to MetalLB's chart", all_metallbs)):
+def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, helm):
+    assigned = preassigned_ips(cluster, SERVICES)
+    install_metallb(cluster, tmp_path, assigned, helm)
+    before, client = preserved_state(cluster), cluster.client()
+    cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in assigned), 60, "responses from all VIPs")
+    targets = [(address, 80) for address in assigned]
+    with traffic.ArpProbe(client, assigned[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, again=True) as load:
+        assert_unsafe_upgrades_fail(cluster, before)
+        for section, complete in (("Migrate from MetalLB's chart", all_speakers_metallb_c), ("Roll back to MetalLB's chart", all_speakers_upstream)):
             for line in documented(section):
                 if helm == "helm3":
                     line = re.sub("^helm", helm, line).replace(" --force-conflicts", "")
-                (keep_frr_configurations if " upgrade " in line else typed)(cluster, line)
-            cluster.wait_for(lambda: arrived(cluster), 90, section)  # noqa: B023
+                (keep_frr_configurations if " upgrade " in line else shell)(cluster, line)
+            cluster.wait_for(lambda: complete(cluster), 90, section)  # noqa: B023
             time.sleep(2)
-            assert versions(cluster) == before
-            assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in held]
+            assert preserved_state(cluster) == before
+            assert [addresses(cluster, f"old-{i}") for i in range(SERVICES)] == [[address] for address in assigned]
             assert not load.failed(), (section, load.failed()[:5])
-    gaps = [probe.longest_gap(address) for address in held[:4]]
+    gaps = [probe.longest_gap(address) for address in assigned[:4]]
     print(f"{len(load.requests)} requests, none failed, {load.resets} retried; longest gap in ARP replies: {max(gaps):.2f} s")
     assert max(gaps) < ARP_GAP_S

@@ -38,11 +38,11 @@ def installation():
 
 @pytest.fixture
 def lab(installation):
-    made = Lab(installation)
-    yield made
-    for kind, namespace in (("Service", made.namespace), ("BGPPeer", NAMESPACE)):
-        for item in made.api.list(kind, namespace):
-            made.api.delete(kind, item["metadata"]["name"], namespace)
+    instance = Lab(installation)
+    yield instance
+    for kind, namespace in (("Service", instance.namespace), ("BGPPeer", NAMESPACE)):
+        for item in instance.api.list(kind, namespace):
+            instance.api.delete(kind, item["metadata"]["name"], namespace)
 
 
 def create(cluster, kind, name, **spec):

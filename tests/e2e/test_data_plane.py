@@ -10,9 +10,9 @@ import socket
 import pytest
 
 from tests.cluster import Cluster, traffic
-from tests.e2e.keep import backends, bypasses, pings, set_data_plane
+from tests.e2e.dataplane import backends, bypasses, pings, set_data_plane
 from tests.e2e.lab import Lab, install
-from tests.e2e.spread import Talks, pod_nodes
+from tests.e2e.spread import UdpFlows, pod_nodes
 
 TIMEOUT = 60
 RESTRICTED = 81  # a second Service on the same VIPs, with source ranges
@@ -26,7 +26,7 @@ def _lab():
         lab, client = Lab(cluster), cluster.client()
         lab.pool()
         lab.l2(nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": cluster.nodes[0].name}}])
-        lab.backend("web", replicas=3, apart=True)
+        lab.backend("web", replicas=3, anti_affinity=True)
         shared, common = {"metallb.io/allow-shared-ip": "web"}, {"selector": {"app": "web"}, "ipFamilyPolicy": "RequireDualStack"}
         ports = [{"name": name.lower(), "protocol": name, "port": 80, "targetPort": 8080} for name in ("TCP", "UDP")]
         lab.service("web", shared, ports=ports, **common)
@@ -108,17 +108,17 @@ def test_path_mtu_discovery(lab):
 def test_node_wrongly_declared_dead(lab):
     """Neither its speaker nor its kernel replies to the other nodes, but it still forwards to its pod."""
     owner, other, victim = lab.cluster.nodes
-    for here, there in (owner, victim), (victim, owner):
-        for ip in there.plan.ip4, there.plan.ip6:
-            here.ns.run(["ip", "neighbor", "replace", ip, "lladdr", there.mac, "dev", "eth0", "nud", "permanent"])
-    deaf = (f"ip daddr {victim.plan.pod_cidr4} accept; ip6 daddr {victim.plan.pod_cidr6} accept; "
+    for node, neighbor in (owner, victim), (victim, owner):
+        for ip in neighbor.plan.ip4, neighbor.plan.ip6:
+            node.ns.run(["ip", "neighbor", "replace", ip, "lladdr", neighbor.mac, "dev", "eth0", "nud", "permanent"])
+    drop_peers = (f"ip daddr {victim.plan.pod_cidr4} accept; ip6 daddr {victim.plan.pod_cidr6} accept; "
             f"ether saddr {{ {owner.mac}, {other.mac} }} drop")
     client = lab.cluster.client()
     assert not any(map(bypasses, lab.cluster.nodes))
     with contextlib.ExitStack() as stack:
         load = stack.enter_context(traffic.Load(client, targets(lab)))
         before = stack.enter_context(traffic.Streams(client, targets(lab), each=0.5))
-        with frozen_speaker(lab, victim), rules(victim, "netdev", "ingress device eth0", deaf):
+        with frozen_speaker(lab, victim), rules(victim, "netdev", "ingress device eth0", drop_peers):
             lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
             during = stack.enter_context(traffic.Streams(client, targets(lab), each=0.5))
             before.verify()
@@ -141,9 +141,9 @@ def test_isolated_node_changes_nothing(lab):
     lab.wait(lambda: not any(map(bypasses, lab.cluster.nodes)), TIMEOUT, "removal of the bypass")
 
 
-def udp_pods(talks):
+def udp_pods(udp_flows):
     with contextlib.suppress(TimeoutError):
-        return talks.pods()
+        return udp_flows.pods()
     return None
 
 
@@ -181,8 +181,8 @@ def test_power_off(lab):
     (owner, _, victim), client = lab.cluster.nodes, lab.cluster.client()
     with contextlib.ExitStack() as stack:
         blocked = stack.enter_context(traffic.Load(lab.cluster.client("outsider"), targets(lab, RESTRICTED), rate=10, patience=1))
-        flows = [stack.enter_context(contextlib.closing(Talks(client, vip, 40))) for vip in lab.vips]
-        before = [talks.pods() for talks in flows]
+        flows = [stack.enter_context(contextlib.closing(UdpFlows(client, vip, 40))) for vip in lab.vips]
+        before = [udp_flows.pods() for udp_flows in flows]
         # The SYNs that precede the bypass succeed when they are retransmitted.
         victim.isolate()
         with traffic.Load(client, targets(lab), patience=20) as first:
@@ -190,8 +190,8 @@ def test_power_off(lab):
             lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
         assert first.requests and not first.failed()
         assert_access_is_unchanged(lab)
-        for talks, old in zip(flows, before):
-            new = lab.wait(lambda talks=talks: udp_pods(talks), TIMEOUT, "replies on all UDP sockets")
+        for udp_flows, old in zip(flows, before):
+            new = lab.wait(lambda udp_flows=udp_flows: udp_pods(udp_flows), TIMEOUT, "replies on all UDP sockets")
             assert {was for was, now in zip(old, new) if was != now} == set(lab.pods) - lab.survivors
         streams = stack.enter_context(traffic.Streams(client, targets(lab), count=20, each=0.5, patience=30))
         assert "metallb-bypass" in owner.ns.run(["nft", "list", "ruleset"]).stdout

@@ -17,7 +17,7 @@ PAGE = (PROJECT / "docs/bgp.md").read_text()
 NODE = "192.0.2.11"
 
 
-class Ends:
+class Addresses:
     """The page's IP addresses, in the form that wire() expects."""
 
     family = "both"
@@ -44,12 +44,12 @@ def objects():
 
 
 @pytest.fixture
-def ends():
-    here, there = Netns.create("docs-node"), Netns.create("docs-router")
-    for ns in (here, there):
+def daemons():
+    node_ns, router_ns = Netns.create("docs-node"), Netns.create("docs-router")
+    for ns in (node_ns, router_ns):
         ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
-    wire(here, there, "w", Ends)
-    router, bgp, bfd = DocumentedFrr(there, [{}], bfd=" "), Probe(here), BfdProbe(here)
+    wire(node_ns, router_ns, "w", Addresses)
+    router, bgp, bfd = DocumentedFrr(router_ns, [{}], bfd=" "), Probe(node_ns), BfdProbe(node_ns)
     try:
         router.start()
         yield router, bgp, bfd
@@ -57,18 +57,18 @@ def ends():
         bgp.close()
         bfd.close()
         router.close()
-        here.close()
-        there.close()
+        node_ns.close()
+        router_ns.close()
 
 
-def test_session_routes_and_bfd(ends):
-    router, bgp, bfd = ends
-    made = objects()
-    peer, profile = made["BGPPeer"]["spec"], made["BFDProfile"]["spec"]
+def test_session_routes_and_bfd(daemons):
+    router, bgp, bfd = daemons
+    example = objects()
+    peer, profile = example["BGPPeer"]["spec"], example["BFDProfile"]["spec"]
     bgp.peers({
         "name": "tor", "my_asn": peer["myASN"], "peer_asn": peer["peerASN"], "address": peer["peerAddress"],
         "port": 179, "hold": "90s", "keepalive": "30s", "connect": "1s", "router_id": NODE,
-        "password": made["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
+        "password": example["Secret"]["stringData"]["password"], "graceful_restart": peer["enableGracefulRestart"],
     })
     bgp.routes("tor", {"prefix": "203.0.113.1/32"}, {"prefix": "198.51.100.1/32"})
     bgp.wait_state("tor")

@@ -13,30 +13,30 @@ import pytest
 
 from tests.cluster.images import build_directory
 from tests.e2e.test_docs_pages import ROOT, read
-from tests.e2e.test_lifecycle_doctor import proxy_config  # noqa: F401
+from tests.e2e.test_cli_doctor import proxy_config  # noqa: F401
 
 PAGES = ("bgp", "configuration", "connections", "troubleshooting")
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
-ELSEWHERE = (
-    "kubectl metallb dashboard",  # does not exit; see test_lifecycle_dashboard.py
-    "kubectl metallb rebalance",  # test_layer2_shares.py
-    "kubectl metallb plan --bundle", "kubectl metallb status --bundle",  # test_lifecycle_bundle.py
+TESTED_ELSEWHERE = (
+    "kubectl metallb dashboard",  # does not exit; see test_cli_dashboard.py
+    "kubectl metallb rebalance",  # test_layer2_rebalance.py
+    "kubectl metallb plan --bundle", "kubectl metallb status --bundle",  # test_cli_bundle.py
     "kubectl get frrconfigurations",  # needs the CRD; see test_bgp_frrk8s.py
-    "kubectl -n metallb-system exec",  # the node agent lacks SPDY; see test_lifecycle_bundle.py
+    "kubectl -n metallb-system exec",  # the node agent lacks SPDY; see test_cli_bundle.py
     "kubectl -n metallb-system rollout restart",  # has no dry run; see test_lifecycle_resource.py
 )
 
 
-def lines():
+def documented_commands():
     for name in PAGES:
         for line, _ in read(ROOT / "docs" / f"{name}.md").commands():
             synopsis = re.search(r"[A-Z]\||\[[A-Z-]|NEW", line)
-            if re.match(r"kubectl[ -]", line) and not synopsis and not line.startswith(ELSEWHERE):
+            if re.match(r"kubectl[ -]", line) and not synopsis and not line.startswith(TESTED_ELSEWHERE):
                 yield name, line
 
 
 @pytest.fixture
-def spoken_of(lab, proxy_config, tmp_path):  # noqa: F811
+def shell_env(lab, proxy_config, tmp_path):  # noqa: F811
     """Creates the objects that the pages refer to. Returns an environment in which kubectl defaults to their namespace."""
     lab.pool()
     lab.l2("local")
@@ -54,18 +54,18 @@ def spoken_of(lab, proxy_config, tmp_path):  # noqa: F811
     return {**lab.cluster.kubectl_env(), "KUBECONFIG": str(tmp_path / "kubeconfig"), "PATH": path}
 
 
-def test_each_can_be_typed(spoken_of, tmp_path):
-    wrong, typed = [], 0
-    for page, line in lines():
+def test_documented_commands_run(shell_env, tmp_path):
+    failures, count = [], 0
+    for page, line in documented_commands():
         command = line
-        for written, real in ((" NAME", " tor"), (" FILE", " pool.yaml"), ("-n default", ""), (" delete ", " delete --ignore-not-found ")):
-            command = command.replace(written, real)
+        for placeholder, real in ((" NAME", " tor"), (" FILE", " pool.yaml"), ("-n default", ""), (" delete ", " delete --ignore-not-found ")):
+            command = command.replace(placeholder, real)
         if re.match(WRITES, command):
             command = command.replace("kubectl ", "kubectl --dry-run=server ", 1)
-        done = subprocess.run(["bash", "-c", command], capture_output=True, text=True, timeout=60, check=False, cwd=tmp_path, env=spoken_of)
-        typed += 1
+        result = subprocess.run(["bash", "-c", command], capture_output=True, text=True, timeout=60, check=False, cwd=tmp_path, env=shell_env)
+        count += 1
         # Exit status 1 means that the command found a problem or grep found no match.
-        if done.returncode > 1 or re.search(r"^(error|Error|kubectl-metallb:)", done.stderr, re.MULTILINE):
-            wrong.append(f"docs/{page}.md: {line}\n{done.stdout[-300:]}{done.stderr}")
-    assert typed > 20
-    assert not wrong, "\n".join(wrong)
+        if result.returncode > 1 or re.search(r"^(error|Error|kubectl-metallb:)", result.stderr, re.MULTILINE):
+            failures.append(f"docs/{page}.md: {line}\n{result.stdout[-300:]}{result.stderr}")
+    assert count > 20
+    assert not failures, "\n".join(failures)

@@ -161,9 +161,9 @@ def manifests(page):
             continue
         groups = {obj.get("apiVersion", "").rpartition("/")[0] for obj in objects}
         if "metallb.io" in groups:
-            done = subprocess.run([tool, "validate", "-"], input=text, capture_output=True, text=True, check=False)
-            if done.returncode != 0:
-                yield f"{done.stdout}{done.stderr}\n{text}"
+            result = subprocess.run([tool, "validate", "-"], input=text, capture_output=True, text=True, check=False)
+            if result.returncode != 0:
+                yield f"{result.stdout}{result.stderr}\n{text}"
         if groups - {"metallb.io", *KUBERNETES_GROUPS} and not is_marked(section):
             yield f'say "{UNTESTED}" above this:\n{text}'
 
@@ -246,8 +246,8 @@ CHECKS = (links, manifests, foreign_commands, named_flags, paths, names, fields)
 
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: str(path.relative_to(ROOT)))
 def test_page(path):
-    wrong = [finding for check in CHECKS for finding in check(read(path))]
-    assert not wrong, "\n".join(wrong)
+    errors = [finding for check in CHECKS for finding in check(read(path))]
+    assert not errors, "\n".join(errors)
 
 
 @pytest.mark.parametrize("check, text", [
@@ -271,7 +271,7 @@ def test_page(path):
     (fields, "the field `IPAddressPool.spec.peerAddress`"),
     (fields, "## BGPPeer\n\n| field of `spec` | type |\n|---|---|\n| `myAsn` | integer |\n"),
 ])
-def test_a_mistake_is_found(check, text):
+def test_checks_detect_mistakes(check, text):
     assert len(list(check(Page(ROOT / "docs/page.md", f"# Page\n\n{text}\n")))) == 1
 
 

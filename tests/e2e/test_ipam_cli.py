@@ -19,8 +19,8 @@ NS = "metallb-system"
 def run(*args, stdin=None):
     """Runs the CLI. Returns (exit status, stdout, stderr)."""
     env = {k: v for k, v in os.environ.items() if k != "METALLB_BGP_TYPE"}
-    done = subprocess.run([PROGRAM, *map(str, args)], input=stdin, capture_output=True, text=True, timeout=60, env=env)
-    return done.returncode, done.stdout, done.stderr
+    result = subprocess.run([PROGRAM, *map(str, args)], input=stdin, capture_output=True, text=True, timeout=60, env=env)
+    return result.returncode, result.stdout, result.stderr
 
 
 def obj(kind, name, spec, version="metallb.io/v1beta1", ns=NS, **more):
@@ -61,8 +61,8 @@ def findings(*objects, args=()):
 def plan(*objects, args=()):
     status, out, err = run("plan", "-o", "json", *args, "-", stdin=stream(*objects))
     assert (status, err) == (0, "")
-    made = json.loads(out)
-    return {s["name"]: s for s in made["services"]}, [f for f in made["findings"] if f["severity"] != "note"]
+    report = json.loads(out)
+    return {s["name"]: s for s in report["services"]}, [f for f in report["findings"] if f["severity"] != "note"]
 
 
 def test_version_and_help():
@@ -71,12 +71,12 @@ def test_version_and_help():
 
 
 @pytest.mark.parametrize("args", [[], ["dance"], ["validate"], ["plan"], ["validate", "-o", "xml", "-"], ["--frob"]])
-def test_wrong_use_is_told(args):
+def test_usage_errors(args):
     status, out, err = run(*args)
     assert status == 2 and out == "" and "kubectl" in err
 
 
-def test_a_good_stream_passes():
+def test_valid_manifests_pass():
     status, out, err = run("validate", "-", stdin=stream(pool("a", "10.0.0.0/24"), obj("L2Advertisement", "b", {})))
     assert (status, out, err) == (0, "", "")
 
@@ -112,7 +112,7 @@ def test_validate_names_object_and_field(objects, expected):
     assert status == (1 if expected[0] == "error" else 0)
 
 
-def test_an_update_is_judged_against_its_former_self():
+def test_update_is_validated_against_the_previous_version():
     peer = {"myASN": 1, "peerASN": 2, "peerAddress": "10.9.9.9", "enableGracefulRestart": True}
     before = obj("BGPPeer", "a", peer, "metallb.io/v1beta2")
     after = obj("BGPPeer", "a", {**peer, "enableGracefulRestart": False}, "metallb.io/v1beta2")
@@ -120,7 +120,7 @@ def test_an_update_is_judged_against_its_former_self():
     assert findings(pool("a", "10.0.0.0/24"), pool("a", "10.0.0.0/23"))[0] == 0
 
 
-def test_limits_of_frr_k8s_hold_only_there():
+def test_frr_k8s_restrictions_apply_only_to_that_backend():
     peers = [obj("BGPPeer", n, {"myASN": 1, "peerASN": 2, "peerAddress": "10.9.9.9"}, "metallb.io/v1beta2") for n in "ab"]
     assert findings(*peers)[0] == 0
     status, found = findings(*peers, args=["--backend", "frr-k8s"])
@@ -138,12 +138,12 @@ def test_lines_files_and_directories(tmp_path):
 
 
 @pytest.mark.parametrize("text", ["a: [", "a: 1\n b: 2\n", "\t- x"])
-def test_what_is_no_yaml_is_told(text):
+def test_invalid_yaml_is_reported(text):
     status, out, err = run("validate", "-", stdin=text)
     assert status == 2 and out == "" and "line" in err
 
 
-def test_files_that_are_not_there():
+def test_missing_file():
     assert run("validate", "/no/such/file")[0] == 2
 
 
@@ -160,7 +160,7 @@ def test_ten_thousand_pools_in_a_few_seconds():
 NODES = [node("n1", rack="a"), node("n2", rack="b")]
 
 
-def test_plan_gives_addresses_and_tells_why_not():
+def test_plan_assigns_ips_and_explains_failures():
     services, found = plan(pool("p", "192.0.2.1/32"), obj("L2Advertisement", "l", {}), *NODES,
                            service("one"), service("two"), slice_of("one", "n1"))
     assert found == []
@@ -169,7 +169,7 @@ def test_plan_gives_addresses_and_tells_why_not():
     assert services["two"]["addresses"] == [] and "1 of 1 IPv4 in use" in services["two"]["reason"]
 
 
-def test_what_is_valid_and_seldom_meant():
+def test_likely_mistakes_get_notes():
     typo = service("web")
     typo["metadata"]["annotations"] = {"metallb.io/loadBalancerIP": "192.0.2.9"}
     inside = {**node("n1"), "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.7"}]}}
@@ -187,7 +187,7 @@ def test_what_is_valid_and_seldom_meant():
     assert "Service default/other: spec.loadBalancerClass: left to another controller" in out
 
 
-def test_files_that_do_not_say_who_runs_where():
+def test_plan_without_nodes_or_endpoints():
     objects = [pool("p", "192.0.2.0/28"), obj("L2Advertisement", "l", {}), service("web")]
     assert "add the output of kubectl get nodes -o yaml" in run("plan", "-", stdin=stream(*objects))[1]
     out = run("plan", "-", stdin=stream(*objects, node("n1")))[1]
@@ -200,7 +200,7 @@ def test_did_you_mean():
     assert "Did you mean validate?" in run("validat", "-")[2]
 
 
-def test_plan_keeps_what_services_hold():
+def test_plan_keeps_assigned_ips():
     services, _ = plan(pool("p", "192.0.2.0/29"), service("new"), service("old", ip="192.0.2.0"))
     assert services["old"]["addresses"] == ["192.0.2.0"] and services["new"]["addresses"] == ["192.0.2.1"]
 
@@ -219,14 +219,14 @@ def test_plan_shows_routes_with_their_attributes():
     assert services["web"]["layer2"] == [] and services["web"]["layer2Reasons"]
 
 
-def test_plan_leaves_bad_objects_out_and_goes_on():
+def test_plan_skips_invalid_objects():
     services, found = plan(pool("bad", "x"), pool("good", "192.0.2.0/28"), service("web"))
     assert services["web"]["pool"] == "good"
     assert [(f["kind"], f["name"], f["field"]) for f in found] == [("IPAddressPool", "bad", "spec.addresses[0]")]
 
 
 @pytest.mark.parametrize("good, version", [(pool("p", "192.0.2.0/28"), "metallb.io/v1"), (service("web"), "v2")])
-def test_a_version_that_is_not_served_is_told(good, version):
+def test_unserved_api_version_is_reported(good, version):
     """The object is ignored, which changes the plan."""
     bad = {**good, "apiVersion": version}
     _, found = plan(bad)
@@ -249,25 +249,25 @@ def test_plan_before_shows_what_moves(tmp_path):
     assert (status, out) == (0, "no change\n")
 
 
-def test_plan_as_yaml_says_the_same_as_json():
+def test_yaml_and_json_output_match():
     objects = stream(pool("p", "192.0.2.0/28", "2001:db8::/120"), *NODES, service("web"), slice_of("web", "n2"))
     as_json = json.loads(run("plan", "-o", "json", "-", stdin=objects)[1])
     assert yaml.safe_load(run("plan", "-o", "yaml", "-", stdin=objects)[1]) == as_json
 
 
-def test_plan_of_a_cluster_needs_one(tmp_path):
+def test_plan_cluster_requires_a_kubeconfig(tmp_path):
     status, out, err = run("plan", "--cluster", "--kubeconfig", tmp_path / "none")
     assert status == 2 and out == "" and "none" in err
 
 
-def test_the_samples_are_good():
+def test_samples_are_valid():
     """config/samples passes validation, and the plan assigns both IP families to the Service."""
     samples = sorted((ROOT / "config" / "samples").glob("*.yaml"))
     assert len(samples) >= 3
     status, out, err = run("validate", *samples)
     assert status == 0, out + err
-    made = [o for sample in samples for o in yaml.safe_load_all(sample.read_text())]
-    used = {o["spec"].get("bfdProfile") for o in made if o["kind"] == "BGPPeer"}
-    assert {o["metadata"]["name"] for o in made if o["kind"] == "BFDProfile"} == used
+    objects = [o for sample in samples for o in yaml.safe_load_all(sample.read_text())]
+    used = {o["spec"].get("bfdProfile") for o in objects if o["kind"] == "BGPPeer"}
+    assert {o["metadata"]["name"] for o in objects if o["kind"] == "BFDProfile"} == used
     status, out, err = run("plan", *samples)
     assert "192.168.1.240, fd00:1:2:3::240" in out, out + err

@@ -14,10 +14,10 @@ PROGRAM = pathlib.Path(os.environ.get("METALLB_BUILD", ROOT / "build/release")) 
 
 def plan(lab, *args, stdin=None):
     command = [PROGRAM, "plan", "--cluster", "--kubeconfig", lab.cluster.kubeconfig, "-o", "json", *args]
-    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=True)
-    assert done.stderr == ""
-    made = json.loads(done.stdout)
-    return {s["name"]: s for s in made["services"] if s["namespace"] == lab.namespace}
+    result = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60, check=True)
+    assert result.stderr == ""
+    report = json.loads(result.stdout)
+    return {s["name"]: s for s in report["services"] if s["namespace"] == lab.namespace}
 
 
 def test_plan_agrees_with_the_cluster(lab):
@@ -33,31 +33,31 @@ def test_plan_agrees_with_the_cluster(lab):
     assert [(x["address"], x["node"], x["interfaces"]) for x in planned["layer2"]] == [(address, owner.name, "all")]
 
 
-def test_files_on_top_show_what_applying_them_would_do(lab):
+def test_plan_overlays_files_on_the_cluster(lab):
     lab.pool()
     lab.service("held")
-    (held,) = lab.wait_addresses("held")
+    (assigned,) = lab.wait_addresses("held")
     waiting = lab.service_object("waiting", ipFamilies=["IPv4"], clusterIP="10.96.200.9", clusterIPs=["10.96.200.9"])
     planned = plan(lab, "-", stdin=json.dumps(waiting))
-    assert planned["held"]["addresses"] == [held]
-    assert len(planned["waiting"]["addresses"]) == 1 and planned["waiting"]["addresses"] != [held]
+    assert planned["held"]["addresses"] == [assigned]
+    assert len(planned["waiting"]["addresses"]) == 1 and planned["waiting"]["addresses"] != [assigned]
 
 
 def test_services_that_share_an_address_are_elected_together():
     """A shared IP has one owner. If no node can serve all of its Services, the oldest Service decides."""
     ready = {"a": ["node1", "node2"], "b": ["node2", "node3"]}
     assert owners(ready) == {"a": ("node2", True), "b": ("node2", True)}
-    apart = {"a": ["node1"], "b": ["node3"]}
-    assert owners(apart) == {"a": ("node1", False), "b": ("node1", False)}
+    disjoint = {"a": ["node1"], "b": ["node3"]}
+    assert owners(disjoint) == {"a": ("node1", False), "b": ("node1", False)}
     alone = {"a": ["node1"]}
     assert owners(alone) == {"a": ("node1", None)}
-    done = offline(manifests(ready))
-    assert "    layer 2: elected together with default/b\n" in done.stdout
-    done = offline(manifests(apart))
-    assert "    layer 2: no node can also serve default/b; the oldest Service decides\n" in done.stdout
+    result = offline(manifests(ready))
+    assert "    layer 2: elected together with default/b\n" in result.stdout
+    result = offline(manifests(disjoint))
+    assert "    layer 2: no node can also serve default/b; the oldest Service decides\n" in result.stdout
 
 
-def test_addresses_of_two_pools():
+def test_ips_from_two_pools():
     """Each IP uses its own pool's advertisements. An unannounced IP is listed with the reason."""
     pools = {"four": "192.168.1.0/24", "six": "2001:db8::/64"}
     objects = [item for item in manifests({"a": ["node1"]}) if item["kind"] in ("Node", "Service", "EndpointSlice")]
@@ -66,13 +66,13 @@ def test_addresses_of_two_pools():
             item["spec"].update(externalTrafficPolicy="Cluster", ipFamilyPolicy="RequireDualStack")
     for name, addresses in pools.items():
         objects.append(system("IPAddressPool", name, addresses=[addresses]))
-    done = offline([*objects, system("L2Advertisement", "all")], "-o", "json")
-    (planned,) = json.loads(done.stdout)["services"]
+    result = offline([*objects, system("L2Advertisement", "all")], "-o", "json")
+    (planned,) = json.loads(result.stdout)["services"]
     assert planned["addresses"] == ["192.168.1.0", "2001:db8::"] and planned["unannounced"] == []
     assert len({item["node"] for item in planned["layer2"]}) == 1 and len(planned["layer2"]) == 2
-    done = offline([*objects, system("L2Advertisement", "one", ipAddressPools=["four"])])
-    assert "    announced by no node: 2001:db8::\n" in done.stdout
-    assert "2001:db8::: no advertisement selects this service on this node" in done.stdout
+    result = offline([*objects, system("L2Advertisement", "one", ipAddressPools=["four"])])
+    assert "    announced by no node: 2001:db8::\n" in result.stdout
+    assert "2001:db8::: no advertisement selects this service on this node" in result.stdout
 
 
 def test_excluded_nodes_are_named():
@@ -106,9 +106,9 @@ def offline(objects, *args):
 
 def owners(ready):
     """Returns {Service: (owner, electedTogether)}."""
-    done = offline(manifests(ready), "-o", "json")
-    assert done.returncode == 0, done.stderr
-    return {s["name"]: (s["layer2"][0]["node"], s.get("electedTogether")) for s in json.loads(done.stdout)["services"]}
+    result = offline(manifests(ready), "-o", "json")
+    assert result.returncode == 0, result.stderr
+    return {s["name"]: (s["layer2"][0]["node"], s.get("electedTogether")) for s in json.loads(result.stdout)["services"]}
 
 
 def manifests(ready):
@@ -120,19 +120,19 @@ def manifests(ready):
         meta = {"name": name, **({"namespace": namespace} if namespace else {}), **rest.pop("meta", {})}
         return {"apiVersion": version, "kind": kind, "metadata": meta, **rest}
 
-    made = [obj("v1", "Node", f"node{n}") for n in (1, 2, 3)]
-    made.append(obj("metallb.io/v1beta1", "IPAddressPool", "p", SYSTEM, spec={"addresses": ["192.168.1.240/32"]}))
-    made.append(obj("metallb.io/v1beta1", "L2Advertisement", "l", SYSTEM))
+    objects = [obj("v1", "Node", f"node{n}") for n in (1, 2, 3)]
+    objects.append(obj("metallb.io/v1beta1", "IPAddressPool", "p", SYSTEM, spec={"addresses": ["192.168.1.240/32"]}))
+    objects.append(obj("metallb.io/v1beta1", "L2Advertisement", "l", SYSTEM))
     for number, (name, nodes) in enumerate(ready.items()):
         spec = {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80 + number}]}
         spec["selector"] = {"app": "both"}
         meta = {"annotations": {"metallb.io/allow-shared-ip": "k"}}
-        made.append(obj("v1", "Service", name, "default", meta=meta, spec=spec))
+        objects.append(obj("v1", "Service", name, "default", meta=meta, spec=spec))
         endpoints = [{"addresses": ["10.0.0.1"], "nodeName": n, "conditions": {"ready": True}} for n in nodes]
         meta = {"labels": {"kubernetes.io/service-name": name}}
         slice_ = obj("discovery.k8s.io/v1", "EndpointSlice", name, "default", meta=meta)
-        made.append({**slice_, "addressType": "IPv4", "endpoints": endpoints})
-    return made
+        objects.append({**slice_, "addressType": "IPv4", "endpoints": endpoints})
+    return objects
 
 
 def why(lab, *args):
@@ -140,7 +140,7 @@ def why(lab, *args):
     return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
 
 
-def test_why_of_an_announced_service(lab):
+def test_why_for_an_announced_service(lab):
     """The output gives the owner, its reported status, and why the other nodes do not announce."""
     lab.pool()
     lab.l2()
@@ -150,9 +150,9 @@ def test_why_of_an_announced_service(lab):
     owner = lab.wait_answering(address).name
     others = sorted(node.name for node in lab.cluster.nodes if node.name != owner)
     lab.wait(lambda: lab.api.list("ServiceL2Status", SYSTEM), 10, "the status")
-    done = why(lab, "web", "-n", lab.namespace)
-    assert (done.returncode, done.stderr) == (0, "")
-    lines = done.stdout.splitlines()
+    result = why(lab, "web", "-n", lab.namespace)
+    assert (result.returncode, result.stderr) == (0, "")
+    lines = result.stdout.splitlines()
     assert lines[:4] == [
         f"{lab.namespace}/web",
         f"    address: {address} from pool pool",
@@ -161,9 +161,9 @@ def test_why_of_an_announced_service(lab):
     ]
     assert f"    not by layer 2 elsewhere: node {owner} is elected ({', '.join(others)})" in lines
     assert any(line.startswith("    no bgp: no advertisement for the pool") for line in lines)
-    made = json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)
-    assert made["layer2Status"] == [{"node": owner, "interfaces": []}]
-    assert [item["node"] for item in made["layer2"]] == [owner]
+    report = json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)
+    assert report["layer2Status"] == [{"node": owner, "interfaces": []}]
+    assert [item["node"] for item in report["layer2"]] == [owner]
 
 
 def test_a_node_without_a_speaker_is_no_candidate(lab):
@@ -176,15 +176,15 @@ def test_a_node_without_a_speaker_is_no_candidate(lab):
     taints = [{"key": "metallb.io/test", "effect": "NoSchedule"}]
     lab.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "bare"}, "spec": {"taints": taints}})
     try:
-        for made in (json.loads(why(lab, "web", "-n", lab.namespace, "-o", "json").stdout), plan(lab)["web"]):
-            assert made["layer2Reasons"]["no Ready speaker runs there"] == ["bare"]
-            assert made["bgpReasons"]["no Ready speaker runs there"] == ["bare"]
-            assert len(made["layer2"]) == 1
+        for report in (json.loads(why(lab, "web", "-n", lab.namespace, "-o", "json").stdout), plan(lab)["web"]):
+            assert report["layer2Reasons"]["no Ready speaker runs there"] == ["bare"]
+            assert report["bgpReasons"]["no Ready speaker runs there"] == ["bare"]
+            assert len(report["layer2"]) == 1
     finally:
         lab.api.delete("Node", "bare")
 
 
-def test_why_there_is_no_address(lab):
+def test_why_for_a_service_without_an_ip(lab):
     """The output gives a reason for each pool, and explains Services that the operator does not manage."""
     lab.pool("small", ["192.0.2.7/32"])
     lab.pool("manual", ["192.0.2.8/32"], autoAssign=False)
@@ -192,16 +192,16 @@ def test_why_there_is_no_address(lab):
     lab.service("first")
     lab.wait_addresses("first")
     lab.service("second")
-    done = why(lab, "second", "-n", lab.namespace)
-    assert done.returncode == 1
-    (reason,) = [line for line in done.stdout.splitlines() if "pending" in line]
+    result = why(lab, "second", "-n", lab.namespace)
+    assert result.returncode == 1
+    (reason,) = [line for line in result.stdout.splitlines() if "pending" in line]
     assert "pool small: 1 of 1 IPv4 in use" in reason and "pool manual: autoAssign is false" in reason
-    assert "    address: none\n" in done.stdout
+    assert "    address: none\n" in result.stdout
     lab.service("inside", type="ClusterIP")
-    done = why(lab, "inside", "-n", lab.namespace)
-    assert (done.returncode, "is of type ClusterIP" in done.stdout) == (1, True)
-    done = why(lab, "nothing", "-n", lab.namespace)
-    assert (done.returncode, done.stderr) == (2, f"kubectl-metallb: there is no Service {lab.namespace}/nothing\n")
-    done = why(lab, "first", "-n", lab.namespace, "--lb-class", "other")
-    assert (done.returncode, 'has the loadBalancerClass ""' in done.stdout) == (1, True)
+    result = why(lab, "inside", "-n", lab.namespace)
+    assert (result.returncode, "is of type ClusterIP" in result.stdout) == (1, True)
+    result = why(lab, "nothing", "-n", lab.namespace)
+    assert (result.returncode, result.stderr) == (2, f"kubectl-metallb: there is no Service {lab.namespace}/nothing\n")
+    result = why(lab, "first", "-n", lab.namespace, "--lb-class", "other")
+    assert (result.returncode, 'has the loadBalancerClass ""' in result.stdout) == (1, True)
     assert why(lab).returncode == 2

@@ -6,22 +6,22 @@ import os
 from tests.e2e.lab import SYSTEM, in_range, ingress_of
 
 SHARING = "metallb.io/allow-shared-ip"
-FROM = "metallb.io/ip-allocated-from-pool"
+POOL_ANNOTATION = "metallb.io/ip-allocated-from-pool"
 MANY = 500 if os.environ.get("METALLB_SOAK") else 100
 
 
-def make_many(lab, names):
+def create_services(lab, names):
     with concurrent.futures.ThreadPoolExecutor(8) as threads:
         list(threads.map(lab.service, names))
 
 
-def held(lab):
+def allocation(lab):
     return {item["metadata"]["name"]: ingress_of(item) for item in lab.api.list("Service", lab.namespace)}
 
 
 def all_in(lab, count, *ranges):
     """Returns the IPs by Service if `count` Services have an IP in one of the ranges, otherwise None."""
-    found = held(lab)
+    found = allocation(lab)
     inside = [a for (a, *_) in filter(None, found.values()) if any(in_range(a, text) for text in ranges)]
     return found if len(inside) == count else None
 
@@ -30,7 +30,7 @@ def test_pool_edit_under_many_services(lab):
     """When a pool shrinks, IPs that are still in it stay assigned, and the others are replaced without duplicates."""
     names = [f"svc{number}" for number in range(MANY)]
     lab.pool("wide", ["10.201.0.0/22"])
-    make_many(lab, names)
+    create_services(lab, names)
     before = lab.wait(lambda: all_in(lab, MANY, "10.201.0.0/22"), 30, f"{MANY} addresses")
     lab.api.patch("IPAddressPool", "wide", {"spec": {"addresses": ["10.201.0.64/26", "10.202.0.0/23"]}}, SYSTEM)
     after = lab.wait(lambda: all_in(lab, MANY, "10.201.0.64/26", "10.202.0.0/23"), 30, "all moved")
@@ -45,10 +45,10 @@ def test_dual_stack_from_two_pools(lab):
     lab.pool("six", ["fd00:203::/126"])
     lab.service("both", ipFamilyPolicy="RequireDualStack")
     assert lab.wait_addresses("both", 2) == ["10.203.0.0", "fd00:203::"]
-    assert lab.get("both")["metadata"]["annotations"][FROM] == "four,six"
+    assert lab.get("both")["metadata"]["annotations"][POOL_ANNOTATION] == "four,six"
 
 
-def test_dual_stack_partial_has_its_reason(lab):
+def test_partial_dual_stack_allocation_is_reported(lab):
     lab.pool("four", ["10.203.0.0/30"])
     lab.service("part", ipFamilyPolicy="PreferDualStack", ipFamilies=["IPv4", "IPv6"])
     assert lab.wait_addresses("part") == ["10.203.0.0"]
@@ -56,11 +56,11 @@ def test_dual_stack_partial_has_its_reason(lab):
     assert "IPv6" in event["message"]
 
 
-def test_addresses_of_nodes_are_not_given_out(lab):
+def test_node_ips_are_not_allocated(lab):
     """Covers both families, although the table format of a Node shows only one IP."""
-    own = {entry["address"] for entry in lab.api.get("Node", "node1")["status"]["addresses"] if entry["type"] == "InternalIP"}
-    four, six = sorted(own, key=lambda text: ":" in text)
-    lab.pool("own", [f"{four}/32", f"{six}/128"])
+    node_ips = {entry["address"] for entry in lab.api.get("Node", "node1")["status"]["addresses"] if entry["type"] == "InternalIP"}
+    ip4, ip6 = sorted(node_ips, key=lambda text: ":" in text)
+    lab.pool("own", [f"{ip4}/32", f"{ip6}/128"])
     for number, family in enumerate(("IPv4", "IPv6")):
         lab.service(f"web{number}", ipFamilies=[family])
         assert lab.stays_pending(f"web{number}")
@@ -93,21 +93,21 @@ def test_pinning_by_namespace(lab):
 
 def test_counters_in_kubectl_get(lab):
     lab.pool("counted", ["10.206.0.0/29"])
-    make_many(lab, ["a", "b", "c"])
-    wanted = {"assignedIPv4": 3, "assignedIPv6": 0, "availableIPv4": 5, "availableIPv6": 0}
+    create_services(lab, ["a", "b", "c"])
+    expected = {"assignedIPv4": 3, "assignedIPv6": 0, "availableIPv4": 5, "availableIPv6": 0}
 
     def status():
-        return lab.api.get("IPAddressPool", "counted", SYSTEM).get("status") == wanted
+        return lab.api.get("IPAddressPool", "counted", SYSTEM).get("status") == expected
 
     lab.wait(status, 5, "the counters")
-    shown = lab.cluster.kubectl("-n", SYSTEM, "get", "ipaddresspools", "counted", "-o", "yaml")
-    assert "assignedIPv4: 3" in shown
+    output = lab.cluster.kubectl("-n", SYSTEM, "get", "ipaddresspools", "counted", "-o", "yaml")
+    assert "assignedIPv4: 3" in output
     lab.api.delete("Service", "a", lab.namespace)
-    wanted.update(assignedIPv4=2, availableIPv4=6)
+    expected.update(assignedIPv4=2, availableIPv4=6)
     lab.wait(status, 5, "the counters after a delete")
 
 
-def test_condition_tells_why(lab):
+def test_allocated_condition(lab):
     lab.pool("tiny", ["10.207.0.0/32"])
     lab.service("first")
     lab.wait_addresses("first")
@@ -121,14 +121,14 @@ def test_condition_tells_why(lab):
     lab.wait(lambda: condition("first") == "True" and condition("second") == "False", 5, "the conditions")
 
 
-def test_memory_returns_the_address(lab):
+def test_recreated_service_gets_its_previous_ip(lab):
     lab.pool("many", ["10.208.0.0/29"])
     for name in ("a", "b"):
         lab.service(name)
         lab.wait_addresses(name)
-    mine = lab.addresses("b")
+    previous = lab.addresses("b")
     lab.api.delete("Service", "b", lab.namespace)
     lab.api.delete("Service", "a", lab.namespace)
-    lab.wait(lambda: not held(lab), 5, "deletion of both Services")
+    lab.wait(lambda: not allocation(lab), 5, "deletion of both Services")
     lab.service("b")
-    assert lab.wait_addresses("b") == mine
+    assert lab.wait_addresses("b") == previous

@@ -13,7 +13,7 @@ IN_USE = "AddressInUse"
 
 
 @contextlib.contextmanager
-def held(client, *addresses):
+def configured_on(client, *addresses):
     """Configures the addresses on a host for the duration of the block."""
     for address in addresses:
         client.ns.ip(f"-6 addr add {address}/128 dev eth0 nodad" if ":" in address else f"addr add {address}/32 dev eth0")
@@ -29,7 +29,7 @@ def first_addresses(lab):
     return [plan.pool4().split("-")[0], plan.pool6().split("-")[0]]
 
 
-def make(lab, policy, **service):
+def create_service(lab, policy, **service):
     """Creates a Service, which gets the pool's first IPs, and returns them."""
     lab.pool()
     lab.l2(**({"conflictPolicy": policy} if policy else {}))
@@ -57,14 +57,14 @@ def probes(sniffer, address):
     return seen
 
 
-def test_refuse_leaves_the_address_to_its_host(lab):
+def test_refuse_policy_does_not_announce_an_ip_in_use(lab):
     """Each family is announced as soon as the other host releases its address."""
-    stranger, client = lab.cluster.client("stranger"), lab.cluster.client()
-    mac = interface_mac(stranger)
+    other_host, client = lab.cluster.client("stranger"), lab.cluster.client()
+    mac = interface_mac(other_host)
     v4, v6 = first_addresses(lab)
-    with held(stranger, v6):
-        with held(stranger, v4):
-            assert set(make(lab, "Yield", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
+    with configured_on(other_host, v6):
+        with configured_on(other_host, v4):
+            assert set(create_service(lab, "Yield", ipFamilyPolicy="RequireDualStack")) == {v4, v6}
             for address in (v4, v6):
                 lab.wait(
                     lambda a=address: [e for e in lab.events("web", IN_USE) if f"address {a}," in e["message"]],
@@ -81,35 +81,35 @@ def test_refuse_leaves_the_address_to_its_host(lab):
     lab.wait_answering(v6, 20)
 
 
-def test_warn_announces_and_tells_at_once(lab):
-    stranger, client = lab.cluster.client("stranger"), lab.cluster.client()
-    mac = interface_mac(stranger)
+def test_warn_policy_announces_and_emits_an_event(lab):
+    other_host, client = lab.cluster.client("stranger"), lab.cluster.client()
+    mac = interface_mac(other_host)
     (v4, _) = first_addresses(lab)
-    with held(stranger, v4):
-        assert make(lab, None) == [v4]
+    with configured_on(other_host, v4):
+        assert create_service(lab, None) == [v4]
         event = lab.wait_event("web", "AddressConflict")
         assert mac in event["message"] and v4 in event["message"] and "interface eth0" in event["message"]
         lab.wait(lambda: set(client.arping(v4)) - {mac}, 5, "an additional ARP reply from a node")
     assert lab.events("web", IN_USE) == []
 
 
-class Router(traffic.Worker):
+class ProxyArpRouter(traffic.Worker):
     """Replies to every ARP request, including probes, as some routers with proxy ARP do."""
 
     def body(self):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
             sock.bind(("eth0", traffic.ETH_P_ARP))
-            own = sock.getsockname()[4]
+            mac = sock.getsockname()[4]
             self.answered = 0
             self.ready()
             while not self.stopping.is_set():
                 if not select.select([sock], [], [], 0.05)[0]:
                     continue
-                ask = traffic.parse_arp(sock.recv(2048), 0)
-                if not ask or ask.operation != 1 or ask.gratuitous or ask.source == traffic.mac_text(own):
+                request = traffic.parse_arp(sock.recv(2048), 0)
+                if not request or request.operation != 1 or request.gratuitous or request.source == traffic.mac_text(mac):
                     continue
-                frame = bytearray(traffic.arp_frame(own, ask.target_ip, ask.sender_ip))
-                frame[0:6] = frame[32:38] = bytes.fromhex(ask.source.replace(":", ""))
+                frame = bytearray(traffic.arp_frame(mac, request.target_ip, request.sender_ip))
+                frame[0:6] = frame[32:38] = bytes.fromhex(request.source.replace(":", ""))
                 frame[21] = 2
                 sock.send(frame)
                 self.answered += 1
@@ -119,27 +119,27 @@ def test_proxy_arp_is_no_conflict(lab):
     """The router uses Linux proxy_arp and also replies to probes. It is a new host, because speakers cache the result
     per MAC address for a minute.
     """
-    stranger = lab.cluster.client("router")
-    stranger.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
+    other_host = lab.cluster.client("router")
+    other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=1, net__ipv4__conf__all__forwarding=1)
     try:
-        with Router(stranger.ns) as router:
-            (address,) = make(lab, "Yield")
+        with ProxyArpRouter(other_host.ns) as router:
+            (address,) = create_service(lab, "Yield")
             lab.wait(lambda: lab.events("web", "nodeAssigned"), 10, "the Service announced")
             assert router.answered > 0
         assert lab.events("web", IN_USE) == []
         lab.wait_answering(address)
     finally:
-        stranger.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)
+        other_host.ns.sysctl(net__ipv4__conf__eth0__proxy_arp=0)
         for node in lab.cluster.nodes:  # their ARP caches point to the router
             node.ns.ip("neigh flush dev eth0")
-        stranger.ns.sysctl(net__ipv4__conf__all__forwarding=0)
+        other_host.ns.sysctl(net__ipv4__conf__all__forwarding=0)
 
 
 def test_probed_once_and_never_when_taking_over(lab):
     """Three probes precede the first announcement. A takeover sends none, so it is not delayed."""
     client = lab.cluster.client()
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
-        (address,) = make(lab, "Yield")
+        (address,) = create_service(lab, "Yield")
         lab.wait_answering(address)
         seen = probes(sniffer, address)
         announced = min(item.at for item in sniffer.arp(address) if item.gratuitous)
@@ -155,60 +155,60 @@ def test_probed_once_and_never_when_taking_over(lab):
                 lab.wait(lambda: probe.first_answer_after(address, moved, other_than=owner.mac), 20, "another node")
             finally:
                 label_node(lab, owner.name, None)
-            lab.elect_again("web")
+            lab.reelect("web")
             lab.wait(lambda: lab.owner(address) == owner, 20, "the original owner")
         assert probes(sniffer, address) == seen
 
 
-def claim(station, address):
+def claim(host, address):
     """Sends one gratuitous ARP or unsolicited neighbor advertisement for the address from a host."""
 
     def send():
         protocol = traffic.ETH_P_IPV6 if ":" in address else traffic.ETH_P_ARP
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(protocol)) as sock:
             sock.bind(("eth0", protocol))
-            own = sock.getsockname()[4]
+            mac = sock.getsockname()[4]
             if ":" in address:
-                sock.send(traffic.unsolicited(own, station.ip6, address))
+                sock.send(traffic.unsolicited(mac, host.ip6, address))
             else:
-                sock.send(traffic.arp_frame(own, address, address))
+                sock.send(traffic.arp_frame(mac, address, address))
 
-    station.ns.call(send)
+    host.ns.call(send)
 
 
 def test_claimed_addresses_are_defended(lab):
     """The owner corrects neighbor caches immediately after a foreign claim, at most once in 10 s."""
-    client, stranger = lab.cluster.client(), lab.cluster.client("stranger")
-    foreign = interface_mac(stranger)
-    addresses = make(lab, None, ipFamilyPolicy="RequireDualStack")
+    client, other_host = lab.cluster.client(), lab.cluster.client("stranger")
+    foreign = interface_mac(other_host)
+    addresses = create_service(lab, None, ipFamilyPolicy="RequireDualStack")
     owners = {address: lab.wait_answering(address).mac for address in addresses}
     time.sleep(6)  # let the initial announcements finish
     for address in addresses:
-        assert lab.wait(lambda where=address: client.curl(where), 10, "HTTP")
+        assert lab.wait(lambda vip=address: client.curl(vip), 10, "HTTP")
     with traffic.Sniffer(client.ns) as sniffer:
-        began = time.monotonic()
-        while time.monotonic() < began + 8:
+        start = time.monotonic()
+        while time.monotonic() < start + 8:
             for address in addresses:
-                claim(stranger, address)
+                claim(other_host, address)
             time.sleep(0.5)
-            if time.monotonic() < began + 1:  # only the first claim is answered
+            if time.monotonic() < start + 1:  # only the first claim is answered
                 assert {a: client.neighbour(a) for a in addresses} == owners
     for address in addresses:
-        said = announcements(sniffer, address)
-        assert foreign in said  # proves that the claims were captured
-        assert len(said[owners[address]]) == 1, said
+        by_mac = announcements(sniffer, address)
+        assert foreign in by_mac  # proves that the claims were captured
+        assert len(by_mac[owners[address]]) == 1, by_mac
 
 
 def announcements(sniffer, address):
     """Returns the times of unsolicited announcements by MAC address. A gratuitous ARP request and reply count as one."""
-    said = collections.defaultdict(list)
+    by_mac = collections.defaultdict(list)
     if ":" not in address:
         for item in sniffer.arp(address):
             if item.gratuitous and item.operation == 1:
-                said[item.sender_mac].append(item.at)
-        return said
+                by_mac[item.sender_mac].append(item.at)
+        return by_mac
     for at, frame in list(sniffer.frames):
         seen = traffic.advertisement(frame)
         if seen and seen[0][0] == 0xFF and seen[1] == address:
-            said[seen[2]].append(at)
-    return said
+            by_mac[seen[2]].append(at)
+    return by_mac

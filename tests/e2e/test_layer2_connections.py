@@ -12,8 +12,8 @@ import pytest
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
 
-CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
-NEW_S = 10  # longest allowed gap in ARP and NDP replies, on a loaded machine
+CONNECTIONS, SEND_INTERVAL_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
+MAX_GAP_S = 10  # longest allowed gap in ARP and NDP replies, on a loaded machine
 
 
 @pytest.fixture(name="addresses")
@@ -21,23 +21,23 @@ def _addresses(lab):
     """Creates several VIPs and a pod on each node, so that most connections cross nodes."""
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     for i in range(4):
         lab.service(f"web{i}", selector={"app": "web"}, ipFamilyPolicy="RequireDualStack")
-    found = [address for i in range(4) for address in lab.wait_addresses(f"web{i}", 2)]
-    for address in found:
+    vips = [address for i in range(4) for address in lab.wait_addresses(f"web{i}", 2)]
+    for address in vips:
         lab.wait_answering(address)
-    return found
+    return vips
 
 
-class Watch:
+class Monitor:
     """Holds connections open and records which nodes reply to ARP and NDP."""
 
     def __init__(self, lab, addresses):
         client = lab.cluster.client()
         v4 = [address for address in addresses if ":" not in address]
         v6 = [address for address in addresses if ":" in address]
-        self.streams = traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=EACH_S)
+        self.streams = traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=SEND_INTERVAL_S)
         self.probes = [traffic.ArpProbe(client, v4, interval=0.05), traffic.NdpProbe(client, v6, interval=0.05)]
 
     def __enter__(self):
@@ -54,12 +54,12 @@ class Watch:
         """Asserts that no VIP moved and no connection was dropped."""
         gaps = []
         for probe in self.probes:
-            for address, answers in probe.answers.items():
-                assert len({mac for _, mac in answers}) == 1, (what, address, {mac for _, mac in answers})
+            for address, replies in probe.answers.items():
+                assert len({mac for _, mac in replies}) == 1, (what, address, {mac for _, mac in replies})
                 gaps.append(probe.longest_gap(address))
         print(f"{what}: {len(self.streams.broken)} of {CONNECTIONS} connections broken, no answer for {max(gaps):.2f} s at most")
         assert not self.streams.broken, self.streams.broken
-        assert max(gaps) < NEW_S
+        assert max(gaps) < MAX_GAP_S
 
 
 def speakers(lab):
@@ -69,18 +69,18 @@ def speakers(lab):
 def test_rolling_restart(lab, addresses):
     """The client keeps flushing its neighbor cache, so it has to resolve the VIPs during the restart."""
     old = {pod["metadata"]["name"] for pod in speakers(lab)}
-    stamp = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
+    annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
 
-    def done():
+    def replaced():
         lab.cluster.client().forget_neighbours()
         return not old & {pod["metadata"]["name"] for pod in speakers(lab)}
 
-    with Watch(lab, addresses) as watch:
-        lab.api.patch("DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": stamp}}}}, SYSTEM)
-        lab.wait(done, 120, "new speakers")
+    with Monitor(lab, addresses) as monitor:
+        lab.api.patch("DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": annotations}}}}, SYSTEM)
+        lab.wait(replaced, 120, "new speakers")
         wait_installed(lab.cluster)
         time.sleep(2)
-    watch.check("rolling restart")
+    monitor.check("rolling restart")
 
 
 def ready_endpoints(lab, name):
@@ -99,41 +99,41 @@ def test_node_returns(lab, addresses):
     except BaseException:
         owner.start()
         raise
-    with Watch(lab, addresses) as watch:
+    with Monitor(lab, addresses) as monitor:
         owner.start()
         wait_installed(lab.cluster)
         lab.wait(lambda: ready_endpoints(lab, "web0") == 3, 60, "the node's Pod ready again")
         time.sleep(5)
-    watch.check("a node returns after a power-off")
+    monitor.check("a node returns after a power-off")
 
 
 def test_speaker_killed(lab, addresses):
-    with Watch(lab, addresses) as watch:
+    with Monitor(lab, addresses) as monitor:
         for node in lab.cluster.nodes:
             lab.cluster.signal_container(lab.speaker(node.name))
             time.sleep(1)
             wait_installed(lab.cluster)
         time.sleep(2)
-    watch.check("kill -9 of each speaker")
+    monitor.check("kill -9 of each speaker")
 
 
 def test_all_speakers_killed(lab, addresses):
     """No node replies to ARP until a speaker restarts, but clients keep using their cached entries."""
-    with Watch(lab, addresses) as watch:
+    with Monitor(lab, addresses) as monitor:
         for node in lab.cluster.nodes:
             lab.cluster.signal_container(lab.speaker(node.name))
         time.sleep(1)
         wait_installed(lab.cluster)
         time.sleep(2)
-    watch.check("kill -9 of all speakers at once")
+    monitor.check("kill -9 of all speakers at once")
 
 
 def test_speaker_hangs(lab, addresses):
     """The node's kernel keeps forwarding."""
     item = lab.speaker(lab.owner(addresses[0]).name)
-    with Watch(lab, addresses) as watch:
+    with Monitor(lab, addresses) as monitor:
         lab.cluster.signal_container(item, signal.SIGSTOP)
         time.sleep(4)
         lab.cluster.signal_container(item, signal.SIGCONT)
         time.sleep(2)
-    watch.check("a speaker hangs for 4 s")
+    monitor.check("a speaker hangs for 4 s")

@@ -4,7 +4,7 @@ import time
 
 from tests.e2e.lab import SYSTEM
 from tests.e2e.test_bgp_speaker import replace_speaker
-from tests.e2e.test_layer2_moves import announced, label_node
+from tests.e2e.test_layer2_moves import announce_service, label_node
 
 
 def moves(lab):
@@ -13,29 +13,29 @@ def moves(lab):
     return [e["message"] for e in events]
 
 
-def last_names(lab, *words):
+def last_contains(lab, *words):
     found = moves(lab)
     return found if found and all(word in found[-1] for word in words) else None
 
 
 def wait_last(lab, timeout, *words):
     try:
-        return lab.wait(lambda: last_names(lab, *words), timeout, f"a last event with {words}")
+        return lab.wait(lambda: last_contains(lab, *words), timeout, f"a last event with {words}")
     except TimeoutError:
         raise AssertionError(f"{words} not in the last of {moves(lab)}") from None
 
 
-def shown(lab):
+def status_nodes(lab):
     """Returns the nodes in the ServiceL2Status objects."""
     return {(item.get("status") or {}).get("node") for item in lab.api.list("ServiceL2Status", SYSTEM)} - {None}
 
 
-def test_there_and_back_by_the_label(lab):
-    address = announced(lab)
+def test_move_by_exclude_label_and_reelection(lab):
+    address = announce_service(lab)
     owner = lab.owner(address)
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
     replace_speaker(lab.cluster, owner)  # a recent restart must not be given as the reason
-    lab.wait(lambda: shown(lab) == {owner.name}, 20, "the owner in the status")
+    lab.wait(lambda: status_nodes(lab) == {owner.name}, 20, "the owner in the status")
     time.sleep(1)
     before = len(moves(lab))
     label_node(lab, owner.name, "")
@@ -46,23 +46,23 @@ def test_there_and_back_by_the_label(lab):
         assert len(found) == before + 1
     finally:
         label_node(lab, owner.name, None)
-    lab.elect_again("web")
+    lab.reelect("web")
     found = wait_last(lab, 20, f'announcing from node "{owner.name}"', f'moved from node "{other.name}"')
     assert len(found) == before + 2
 
 
-def test_a_node_that_was_cut_off_changes_nothing(lab):
+def test_rejoining_node_emits_no_event(lab):
     """The node that took over during the partition keeps the VIP, and its Event remains the latest."""
-    address = announced(lab)
+    address = announce_service(lab)
     owner = lab.owner(address)
     wait_last(lab, 10, f'announcing from node "{owner.name}"')
     owner.isolate()
     try:
-        told = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
-        lab.wait(lambda: shown(lab) - {owner.name}, 10, "the other node in the status")  # rejoining earlier could keep the old owner
+        messages = wait_last(lab, 20, f'moved from node "{owner.name}"', "no reply to heartbeats")
+        lab.wait(lambda: status_nodes(lab) - {owner.name}, 10, "the other node in the status")  # rejoining earlier could keep the old owner
     finally:
         owner.rejoin()
     other = lab.wait(lambda: (node := lab.owner(address)) is not owner and node, 20, "the new node as the only owner")
     time.sleep(5)
     assert lab.owner(address) is other
-    assert moves(lab) == told and f'announcing from node "{other.name}"' in told[-1]
+    assert moves(lab) == messages and f'announcing from node "{other.name}"' in messages[-1]

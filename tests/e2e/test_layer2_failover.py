@@ -21,13 +21,13 @@ BUSY_S = 600 if os.environ.get("METALLB_SOAK") else 5
 # Failover takes about 0.7 s on an idle machine. The limit allows for load; gossip alone would also meet it.
 CRASH_S = 12
 # How long duplicate owners may persist after recovery, on a loaded machine.
-TWO_S = 3
+MAX_OVERLAP_S = 3
 HANDOVER_S = 2
 AFTER_S = 2
 ALL_NODES = bytes.fromhex("ff020000000000000000000000000001")
 
 
-class Watch:
+class Monitor:
     """Records announcements and ARP and NDP replies for a Service's IPv4 and IPv6 VIPs."""
 
     def __init__(self, lab, v4, v6):
@@ -70,8 +70,8 @@ class Watch:
         for at, address, mac in self._claims():
             if at > since and mac != old_mac:
                 first.setdefault(address, at)
-        wanted = [first.get(self.v4), first.get(self.v6)]
-        return None if None in wanted else wanted
+        times = [first.get(self.v4), first.get(self.v6)]
+        return None if None in times else times
 
 
 @pytest.fixture(name="addresses")
@@ -79,7 +79,7 @@ def _addresses(lab):
     lab.pool()
     lab.l2()
     # One backend must survive the owner: a Service without ready endpoints is not announced.
-    lab.backend("web", replicas=2, apart=True)
+    lab.backend("web", replicas=2, anti_affinity=True)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
     lab.wait_answering(v4)
@@ -87,12 +87,12 @@ def _addresses(lab):
     return v4, v6
 
 
-def percentile(values, part):
+def percentile(values, fraction):
     values = sorted(values)
-    return values[min(len(values) - 1, int(len(values) * part))]
+    return values[min(len(values) - 1, int(len(values) * fraction))]
 
 
-def show(what, seconds):
+def print_percentiles(what, seconds):
     print(
         f"{what}: {len(seconds)} run(s), p50 {percentile(seconds, 0.5):.2f} s, "
         f"p99 {percentile(seconds, 0.99):.2f} s, max {max(seconds):.2f} s"
@@ -104,36 +104,36 @@ def measure(lab, addresses, what, fault, restore, bound):
 
     A crash must be detected by heartbeats, not by gossip. Returns the longest reply gap of each run.
     """
-    took = {address: [] for address in addresses}
-    gaps, together = ({address: [] for address in addresses} for _ in range(2))
+    durations = {address: [] for address in addresses}
+    gaps, overlaps = ({address: [] for address in addresses} for _ in range(2))
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
         before = failures(lab)
-        with Watch(lab, *addresses) as watch:
+        with Monitor(lab, *addresses) as monitor:
             time.sleep(0.2)
-            began = time.monotonic()
+            start = time.monotonic()
             fault(owner)
             try:
-                taken = lab.wait(lambda: watch.taken_over(began, owner.mac), bound, f"{what}: takeover")
+                takeover = lab.wait(lambda: monitor.taken_over(start, owner.mac), bound, f"{what}: takeover")
                 time.sleep(0.5)
             finally:
                 restored = time.monotonic()
                 restore(owner)
             time.sleep(AFTER_S)
-        assert not watch.probed(), "a takeover must not send ARP probes"
+        assert not monitor.probed(), "a takeover must not send ARP probes"
         if bound == CRASH_S:
             new = [line for line in failures(lab) if line not in before and line["node"] == owner.name]
             assert any((line["from"], line["to"]) == ("Suspect", "Down") for line in new), new
-        for address, at in zip(addresses, taken):
-            took[address].append(at - began)
-            gaps[address].append(watch.longest_gap(address))
-            together[address].append(watch.probes[address].together(address, restored))
+        for address, at in zip(addresses, takeover):
+            durations[address].append(at - start)
+            gaps[address].append(monitor.longest_gap(address))
+            overlaps[address].append(monitor.probes[address].together(address, restored))
         settle(lab, addresses)
     for family, address in zip(("IPv4", "IPv6"), addresses):
-        show(f"{what}, {family}", took[address])
-        show(f"{what}, {family}, longest reply gap", gaps[address])
-        show(f"{what}, {family}, duplicate owners after recovery", together[address])
-        assert max(together[address]) < TWO_S
+        print_percentiles(f"{what}, {family}", durations[address])
+        print_percentiles(f"{what}, {family}, longest reply gap", gaps[address])
+        print_percentiles(f"{what}, {family}, duplicate owners after recovery", overlaps[address])
+        assert max(overlaps[address]) < MAX_OVERLAP_S
     return sum(gaps.values(), [])
 
 
@@ -147,20 +147,20 @@ def settle(lab, addresses):
     )
 
 
-def nothing(_owner):
+def no_repair(_owner):
     """For faults that need no repair."""
 
 
-def test_power_off_and_back(lab, addresses):
+def test_power_loss_and_recovery(lab, addresses):
     measure(lab, addresses, "power off", lambda owner: owner.kill(), lambda owner: owner.start(), CRASH_S)
 
 
-def test_link_cut_and_back(lab, addresses):
+def test_link_failure_and_recovery(lab, addresses):
     """The node loses carrier. After the link recovers, there is a single owner."""
     measure(lab, addresses, "link cut", lambda owner: owner.partition(), lambda owner: owner.heal(), CRASH_S)
 
 
-def test_partition_and_healed(lab, addresses):
+def test_partition_and_recovery(lab, addresses):
     """No interface goes down, so only messages from peers reveal that the partition has healed."""
     measure(lab, addresses, "partition", lambda owner: owner.isolate(), lambda owner: owner.rejoin(), CRASH_S)
 
@@ -170,21 +170,21 @@ def failures(lab):
     return lab.node_transitions("Down", "Restarting", "Stopped")
 
 
-def test_busy_machine_is_no_failure(lab, addresses):
+def test_cpu_load_causes_no_failover(lab, addresses):
     """With all cores busy (for 10 minutes with METALLB_SOAK), no node is declared dead and the owner does not change."""
     owner = lab.wait_answering(addresses[0], 20)
     before = failures(lab)
-    burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(2 * os.cpu_count())]
+    cpu_hogs = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(2 * os.cpu_count())]
     try:
-        with Watch(lab, *addresses) as watch:
+        with Monitor(lab, *addresses) as monitor:
             time.sleep(BUSY_S)
     finally:
-        for burner in burners:
-            burner.kill()
-            burner.wait()
+        for hog in cpu_hogs:
+            hog.kill()
+            hog.wait()
     assert [line for line in failures(lab) if line not in before] == []
     for address in addresses:
-        assert {mac for _, mac in watch.answers(address)} == {owner.mac}
+        assert {mac for _, mac in monitor.answers(address)} == {owner.mac}
 
 
 def test_exclude_label_set_and_removed(lab, addresses):
@@ -213,10 +213,10 @@ def test_network_unavailable_and_back(lab, addresses):
 def test_node_shuts_down(lab, addresses):
     """SIGTERM without pod deletion means node shutdown, so the speaker hands its VIPs over."""
 
-    def end(owner):
+    def terminate(owner):
         lab.cluster.signal_container(lab.speaker(owner.name), signal.SIGTERM)
 
-    gaps = measure(lab, addresses, "SIGTERM", end, nothing, HANDOVER_S)
+    gaps = measure(lab, addresses, "SIGTERM", terminate, no_repair, HANDOVER_S)
     assert max(gaps) < HANDOVER_S
 
 
@@ -225,16 +225,16 @@ def test_speaker_killed(lab, addresses):
     gaps = []
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
-        with Watch(lab, *addresses) as watch:
+        with Monitor(lab, *addresses) as monitor:
             time.sleep(0.2)
             lab.cluster.signal_container(lab.speaker(owner.name))
             killed = time.monotonic()
             lab.wait(
-                lambda: watch.probes[addresses[0]].first_answer_after(addresses[0], killed + 0.1),
+                lambda: monitor.probes[addresses[0]].first_answer_after(addresses[0], killed + 0.1),
                 CRASH_S,
                 "an ARP reply",
             )
-        gaps.append(watch.longest_gap(addresses[0]))
+        gaps.append(monitor.longest_gap(addresses[0]))
         settle(lab, addresses)
-    show("kill -9, longest reply gap", gaps)
+    print_percentiles("kill -9, longest reply gap", gaps)
     assert max(gaps) < CRASH_S

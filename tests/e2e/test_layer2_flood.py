@@ -10,7 +10,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
 SECONDS = 3
 # Uses sendmmsg, because Python cannot make 100,000 send calls per second.
@@ -45,18 +45,18 @@ if child:
 """
 
 
-def own_mac(client, device="eth0"):
-    def ask():
+def mac_bytes(client, device="eth0"):
+    def read():
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as sock:
             sock.bind((device, 0))
             return sock.getsockname()[4]
 
-    return client.ns.call(ask)
+    return client.ns.call(read)
 
 
 def frames_for(client, node, v4s, v6s):
     """Returns unicast requests to the node. Broadcasts would overload the bridge instead of the speaker."""
-    mac = own_mac(client)
+    mac = mac_bytes(client)
     frames = [traffic.arp_frame(mac, client.ip4, address) for address in v4s] + [
         traffic.solicitation(mac, "fe80::f10d", address) for address in v6s
     ]
@@ -76,8 +76,8 @@ def counters(accounts, node):
     return {name: float(value) for name, value in lines}
 
 
-@pytest.mark.parametrize("whose", ["vips", "other-ips"])
-def test_flood(accounts, whose):
+@pytest.mark.parametrize("target", ["vips", "other-ips"])
+def test_flood(accounts, target):
     lab = accounts
     lab.pool()
     lab.l2()
@@ -91,26 +91,26 @@ def test_flood(accounts, whose):
     frames = {
         "vips": frames_for(flooder, owner, [v4], [v6]),
         "other-ips": frames_for(flooder, owner, *([str(text + n) for n in range(1, 33)] for text in others)),
-    }[whose]
+    }[target]
     before, size = counters(lab, owner), anonymous_kb(pid)
     with traffic.ArpProbe(lab.cluster.client(), [v4]) as probe:
         text = "".join(frame.hex() + "\n" for frame in frames)
-        done = flooder.ns.run(["/usr/bin/python3", "-c", FLOOD, str(SECONDS)], input=text)
+        result = flooder.ns.run(["/usr/bin/python3", "-c", FLOOD, str(SECONDS)], input=text)
         flooded = time.monotonic()
         lab.wait(lambda: probe.first_answer_after(v4, flooded + 0.1), 10, "an ARP reply after the flood")
-    sent = sum(map(int, done.stdout.split()))
-    print(f"{whose}: {sent / SECONDS:.0f} frames/s, {len(probe.answers[v4])} answers to another client")
+    sent = sum(map(int, result.stdout.split()))
+    print(f"{target}: {sent / SECONDS:.0f} frames/s, {len(probe.answers[v4])} answers to another client")
     assert lab.speaker(owner.name)["pid"] == pid
     assert {mac for _, mac in probe.answers[v4]} == {owner.mac}
     assert [at for at, _ in probe.answers[v4] if at < flooded], "no ARP reply during the flood"
     assert anonymous_kb(pid) < size + 1024
     after = counters(lab, owner)
-    grown = {name: value - before.get(name, 0) for name, value in after.items()}
-    taken = 'metallb_layer2_dropped_total{reason="otherIP"}'
-    if whose == "vips":
-        counted = grown[f'metallb_layer2_requests_received{{ip="{v4}"}}']
-        counted += grown[f'metallb_layer2_requests_received{{ip="{v6}"}}']
+    deltas = {name: value - before.get(name, 0) for name, value in after.items()}
+    dropped = 'metallb_layer2_dropped_total{reason="otherIP"}'
+    if target == "vips":
+        counted = deltas[f'metallb_layer2_requests_received{{ip="{v4}"}}']
+        counted += deltas[f'metallb_layer2_requests_received{{ip="{v6}"}}']
     else:
-        counted = grown[taken]
-    lost = grown.get("metallb_layer2_overruns_total", 0)
+        counted = deltas[dropped]
+    lost = deltas.get("metallb_layer2_overruns_total", 0)
     assert counted > sent / 100 and counted + lost >= sent, (sent, counted, lost)

@@ -19,8 +19,8 @@ SOAK = bool(os.environ.get("METALLB_SOAK"))
 
 @pytest.fixture
 def net():
-    with Net() as made:
-        yield made
+    with Net() as network:
+        yield network
 
 
 def keyfile(tmp_path, *keys):
@@ -29,32 +29,32 @@ def keyfile(tmp_path, *keys):
     return str(path)
 
 
-def both_know(a, b, names, seconds=15):
+def wait_members(a, b, names, seconds=15):
     a.wait_alive(names, seconds)
     b.wait_alive(names, seconds)
 
 
 @pytest.mark.parametrize("compress", [True, False], ids=["compressed", "plain"])
-@pytest.mark.parametrize("who_joins", ["own", "go"])
-def test_join_both_ways(net, who_joins, compress):
+@pytest.mark.parametrize("initiator", ["own", "go"])
+def test_join_both_ways(net, initiator, compress):
     go = net.go("go1", "127.0.0.2", f"-compress={'true' if compress else 'false'}")
-    own = net.own("own1", "127.0.0.1", *([] if compress else ["-nocompress"]))
-    if who_joins == "own":
-        own.say("join 127.0.0.2:7946")
+    engine = net.own("own1", "127.0.0.1", *([] if compress else ["-nocompress"]))
+    if initiator == "own":
+        engine.say("join 127.0.0.2:7946")
     else:
         go.say("join 127.0.0.1:7946")
-    both_know(own, go, {"go1", "own1"})
-    assert own.count("drop") == 0, own.events
+    wait_members(engine, go, {"go1", "own1"})
+    assert engine.count("drop") == 0, engine.events
 
 
-def test_bound_to_every_address(net):
+def test_wildcard_bind_address(net):
     """Like Go memberlist, the engine advertises a routable address."""
     net.run("ip", "link", "add", "a0", "type", "veth", "peer", "name", "a1")
-    for words in ("addr add 10.9.8.7/24 dev a0", "link set a0 up", "link set a1 up", "route add default dev a0"):
-        net.run("ip", *words.split())
-    own = net.own("own1", "0.0.0.0")
+    for args in ("addr add 10.9.8.7/24 dev a0", "link set a0 up", "link set a1 up", "route add default dev a0"):
+        net.run("ip", *args.split())
+    engine = net.own("own1", "0.0.0.0")
     go = net.go("go1", "127.0.0.2", "-port", "7950", "-join", "10.9.8.7:7946")
-    both_know(own, go, {"go1", "own1"})
+    wait_members(engine, go, {"go1", "own1"})
     before = go.count("members")
     go.say("members")
     go.wait(lambda p: p.count("members") > before, 10, "members")
@@ -63,16 +63,16 @@ def test_bound_to_every_address(net):
 
 def test_encrypted_and_wrong_key(net, tmp_path):
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY))
-    own = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
-    both_know(own, go, {"go1", "own1"})
-    stranger = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.2:7946")
-    stranger.wait(lambda p: p.count("joined") == 1, 15, "the result of the join")
-    assert stranger.count("joined", error="") == 0
+    engine = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
+    wait_members(engine, go, {"go1", "own1"})
+    wrong_key = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.2:7946")
+    wrong_key.wait(lambda p: p.count("joined") == 1, 15, "the result of the join")
+    assert wrong_key.count("joined", error="") == 0
     time.sleep(1)
-    both_know(own, go, {"go1", "own1"}, 1)
+    wait_members(engine, go, {"go1", "own1"}, 1)
 
 
-HALF_STREAMS = """
+INCOMPLETE_STREAMS = """
 import socket, struct
 peers = [socket.create_connection(("127.0.0.1", 7946)) for _ in range(4)]
 for peer in peers:
@@ -86,13 +86,13 @@ for _ in range((12 << 20) >> 16):
 """
 
 
-def test_streams_that_never_end(net, tmp_path):
+def test_incomplete_streams_are_bounded(net, tmp_path):
     """Four clients start 20 MB messages and never finish them. Buffering is bounded and gossip continues."""
-    own = net.own("own1", "127.0.0.1", "-key", KEY)
-    net.run("/usr/bin/python3", "-c", HALF_STREAMS)
-    own.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
+    engine = net.own("own1", "127.0.0.1", "-key", KEY)
+    net.run("/usr/bin/python3", "-c", INCOMPLETE_STREAMS)
+    engine.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY), "-join", "127.0.0.1:7946")
-    both_know(own, go, {"go1", "own1"})
+    wait_members(engine, go, {"go1", "own1"})
 
 
 IDLE = """
@@ -109,9 +109,9 @@ time.sleep(60)
 
 
 @contextlib.contextmanager
-def strangers(net, *words):
+def stalled_connections(net, *args):
     """Holds idle or incomplete connections to own1 open."""
-    argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", IDLE, *words]
+    argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", IDLE, *args]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout.readline() == "held\n"
@@ -120,31 +120,31 @@ def strangers(net, *words):
             process.kill()
 
 
-@pytest.mark.parametrize("words", [["200"], ["2", "large"]], ids=["idle", "large"])
-def test_strangers_keep_nobody_out(net, tmp_path, words):
+@pytest.mark.parametrize("args", [["200"], ["2", "large"]], ids=["idle", "large"])
+def test_stalled_connections_do_not_block_joins(net, tmp_path, args):
     """Joins succeed in both directions although the connection limit or the buffer limit is exhausted."""
-    own = net.own("own1", "127.0.0.1", "-key", KEY)
+    engine = net.own("own1", "127.0.0.1", "-key", KEY)
     go = [net.go(f"go{i}", f"127.0.0.1{i}", "-keyfile", keyfile(tmp_path, KEY)) for i in (1, 2)]
-    with strangers(net, *words):
-        own.say("join 127.0.0.11:7946")
-        both_know(own, go[0], {"go1", "own1"}, 5)
+    with stalled_connections(net, *args):
+        engine.say("join 127.0.0.11:7946")
+        wait_members(engine, go[0], {"go1", "own1"}, 5)
         go[1].say("join 127.0.0.1:7946")
-        both_know(own, go[1], {"go1", "go2", "own1"}, 5)
+        wait_members(engine, go[1], {"go1", "go2", "own1"}, 5)
 
 
-def test_no_room_for_connections(net):
+def test_file_descriptor_exhaustion(net):
     """Without free descriptors, the engine does not spin on accept()."""
-    own = net.own("own1", "127.0.0.1")
-    pid = own.process.pid
-    most = resource.prlimit(pid, resource.RLIMIT_NOFILE)
-    resource.prlimit(pid, resource.RLIMIT_NOFILE, (12, most[1]))
-    with strangers(net, "40"):
+    engine = net.own("own1", "127.0.0.1")
+    pid = engine.process.pid
+    limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (12, limits[1]))
+    with stalled_connections(net, "40"):
         before = cpu_seconds(pid)
         time.sleep(2)
         assert cpu_seconds(pid) - before < 0.5
-    resource.prlimit(pid, resource.RLIMIT_NOFILE, most)
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
     go = net.go("go1", "127.0.0.2", "-join", "127.0.0.1:7946")
-    both_know(own, go, {"go1", "own1"})
+    wait_members(engine, go, {"go1", "own1"})
 
 
 def cpu_seconds(pid):
@@ -154,87 +154,87 @@ def cpu_seconds(pid):
 
 def test_key_rotation_in_flight(net, tmp_path):
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY))
-    own = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
-    both_know(own, go, {"go1", "own1"})
+    engine = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
+    wait_members(engine, go, {"go1", "own1"})
     for step in ("addkey", "usekey"):
-        for peer in (own, go):
-            peer.say(f"{step} {KEY2 if peer is own else 'hex:' + KEY2}")
+        for peer in (engine, go):
+            peer.say(f"{step} {KEY2 if peer is engine else 'hex:' + KEY2}")
             time.sleep(0.5)
-    for peer in (own, go):
-        peer.say(f"rmkey {KEY if peer is own else 'hex:' + KEY}")
+    for peer in (engine, go):
+        peer.say(f"rmkey {KEY if peer is engine else 'hex:' + KEY}")
     late = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.1:7946")
-    for peer in (own, go, late):
+    for peer in (engine, go, late):
         peer.wait_alive({"go1", "own1", "own2"}, 15)
-    assert go.count("leave") == 0 and own.count("leave") == 0
+    assert go.count("leave") == 0 and engine.count("leave") == 0
 
 
 def test_crash_and_leave_seen_both_ways(net):
     go = net.go("go1", "127.0.0.2")
-    own = [net.own(f"own{i}", f"127.0.0.{10 + i}", "-join", "127.0.0.2:7946") for i in (1, 2, 3)]
-    for peer in (go, *own):
+    engine = [net.own(f"own{i}", f"127.0.0.{10 + i}", "-join", "127.0.0.2:7946") for i in (1, 2, 3)]
+    for peer in (go, *engine):
         peer.wait_alive({"go1", "own1", "own2", "own3"}, 15)
-    own[0].say("leave")
+    engine[0].say("leave")
     go.wait(lambda p: p.count("leave") == 1, 3, "leave of own1")
-    own[1].wait(lambda p: p.count("leave", name="own1") == 1, 3, "leave of own1")
-    own[2].kill()
+    engine[1].wait(lambda p: p.count("leave", name="own1") == 1, 3, "leave of own1")
+    engine[2].kill()
     go.wait(lambda p: p.count("leave") == 2, 40, "death of own3")
-    own[1].wait(lambda p: p.count("leave", name="own3") == 1, 40, "death of own3")
+    engine[1].wait(lambda p: p.count("leave", name="own3") == 1, 40, "death of own3")
     go.kill()
-    own[1].wait(lambda p: p.count("leave", name="go1") == 1, 40, "death of go1")
-    assert own[1].alive() == {"own2"}
+    engine[1].wait(lambda p: p.count("leave", name="go1") == 1, 40, "death of go1")
+    assert engine[1].alive() == {"own2"}
 
 
 def test_restart_with_the_same_address(net):
     go = net.go("go1", "127.0.0.2")
-    own = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
-    both_know(own, go, {"go1", "own1"})
-    own.kill()
-    again = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
-    both_know(again, go, {"go1", "own1"})
+    engine = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
+    wait_members(engine, go, {"go1", "own1"})
+    engine.kill()
+    restarted = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
+    wait_members(restarted, go, {"go1", "own1"})
     time.sleep(8)  # longer than the suspicion timeout of the previous incarnation
-    both_know(again, go, {"go1", "own1"}, 1)
+    wait_members(restarted, go, {"go1", "own1"}, 1)
 
 
-def replies(own, name, to, wanted):
+def replies(engine, name, to, expected):
     """Sends one ping. Collects its results until all expected ones have arrived, and briefly afterward."""
-    before = len(own.events)
+    before = len(engine.events)
     deadline = time.monotonic() + 10
-    own.say(f"ping {name} {to}:7946")
+    engine.say(f"ping {name} {to}:7946")
 
-    def came():
-        return {event[name] for event in own.events[before:] if event["event"] == "pinged"}
+    def received():
+        return {event[name] for event in engine.events[before:] if event["event"] == "pinged"}
 
-    while not wanted <= came() and time.monotonic() < deadline:
+    while not expected <= received() and time.monotonic() < deadline:
         time.sleep(0.05)
     time.sleep(0.5)
-    return came()
+    return received()
 
 
 def test_ping_on_demand(net):
     """memberlist acknowledges a non-member over UDP or TCP; a hung or absent speaker does not."""
-    go, own = net.go("go1", "127.0.0.2"), net.own("own1", "127.0.0.1")
-    assert "ack" in replies(own, "go1", "127.0.0.2", {"ack"})
-    assert replies(own, "go1", "127.0.0.3", set()) == set()
+    go, engine = net.go("go1", "127.0.0.2"), net.own("own1", "127.0.0.1")
+    assert "ack" in replies(engine, "go1", "127.0.0.2", {"ack"})
+    assert replies(engine, "go1", "127.0.0.3", set()) == set()
     net.run("nft", "-f", "-", input="table inet t { chain c { type filter hook input priority 0; udp dport 7946 drop; }\n }\n", text=True)
-    assert replies(own, "go1", "127.0.0.2", {"ack"}) == {"ack"}
+    assert replies(engine, "go1", "127.0.0.2", {"ack"}) == {"ack"}
     os.kill(go.process.pid, 19)
-    assert replies(own, "go1", "127.0.0.2", set()) == set()
+    assert replies(engine, "go1", "127.0.0.2", set()) == set()
     os.kill(go.process.pid, 18)
 
 
 def test_frozen_process_refutes(net):
     go = [net.go(f"go{i}", f"127.0.0.{20 + i}", "-join", "127.0.0.21:7946") for i in (1, 2)]
-    own = net.own("own1", "127.0.0.1", "-join", "127.0.0.21:7946")
-    for peer in (*go, own):
+    engine = net.own("own1", "127.0.0.1", "-join", "127.0.0.21:7946")
+    for peer in (*go, engine):
         peer.wait_alive({"go1", "go2", "own1"}, 15)
-    pid = own.process.pid
+    pid = engine.process.pid
     os.kill(pid, 19)
     time.sleep(2.5)
     os.kill(pid, 18)
     time.sleep(6)
-    for peer in (*go, own):
+    for peer in (*go, engine):
         peer.wait_alive({"go1", "go2", "own1"}, 1)
-    assert all(p.count("leave") == 0 for p in (*go, own))
+    assert all(p.count("leave") == 0 for p in (*go, engine))
 
 
 def test_loss_without_false_death(net):
@@ -282,15 +282,15 @@ def test_serf(net):
     )
     try:
         time.sleep(1.5)
-        own = net.own("own1", "127.0.0.1", "-dvsn", "2,5,4", "-join", "127.0.0.2:7946")
-        own.wait_alive({"own1", "serf1"}, 15)
+        engine = net.own("own1", "127.0.0.1", "-dvsn", "2,5,4", "-join", "127.0.0.2:7946")
+        engine.wait_alive({"own1", "serf1"}, 15)
         end = time.monotonic() + 10
         while serf_members(net, rpc).get("own1") != "alive":
             assert time.monotonic() < end, serf_members(net, rpc)
             time.sleep(0.3)
         net.run("serf", "event", f"-rpc-addr={rpc}", "hello", "world", stdout=subprocess.DEVNULL)
-        own.wait(lambda p: p.count("drop", why="user message"), 10, "user message counted")
-        assert own.alive() == {"own1", "serf1"}
+        engine.wait(lambda p: p.count("drop", why="user message"), 10, "user message counted")
+        assert engine.alive() == {"own1", "serf1"}
     finally:
         agent.terminate()
         agent.wait()

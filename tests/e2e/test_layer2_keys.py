@@ -12,9 +12,9 @@ from tests.e2e.lab import SYSTEM, wait_installed
 
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 DELAYS_S = (0, 10, 20) if SOAK else (0, 4, 8)  # the kubelet's Secret update delay, per node
-SPREAD_S = DELAYS_S[-1] + 25  # adds the speaker's polling interval (up to 15 s) and gossip's failure detection
-TOGETHER_S = 2  # a terminating speaker keeps replying until its successor does
-GAP_S = 3
+PROPAGATION_S = DELAYS_S[-1] + 25  # adds the speaker's polling interval (up to 15 s) and gossip's failure detection
+MAX_OVERLAP_S = 2  # a terminating speaker keeps replying until its successor does
+MAX_GAP_S = 3
 
 
 @pytest.fixture(name="addresses")
@@ -22,7 +22,7 @@ def _addresses(lab):
     """Creates enough Services for all three nodes to own VIPs."""
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=2, apart=True)  # one backend survives a node failure
+    lab.backend("web", replicas=2, anti_affinity=True)  # one backend survives a node failure
     for i in range(8):
         lab.service(f"web{i}", selector={"app": "web"})
     found = [lab.wait_addresses(f"web{i}")[0] for i in range(8)]
@@ -40,7 +40,7 @@ def new_key(lab, key=None):
     lab.api.patch("Secret", "memberlist", {"stringData": {"secretkey": key}}, SYSTEM)
 
 
-def called_dead(lab, since):
+def declared_dead(lab, since):
     """Returns the nodes that any speaker has declared dead since this time, by gossip or heartbeats."""
     lines = [line for _, line in lab.log_lines("speaker-") if isinstance(line, dict)]
     lines = [line for line in lines if line["msg"] == "gossip: node left or died"]
@@ -48,23 +48,23 @@ def called_dead(lab, since):
     return {line["node"] for line in lines if line["ts"] >= since}
 
 
-def one_answers(lab, addresses, change, moves=None):
+def assert_stable_owners(lab, addresses, change, restarting=None):
     """Runs change() and checks ownership while it propagates. `restarting` is the node whose speaker stops or starts."""
     owners = {address: lab.wait_answering(address) for address in addresses}
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
         time.sleep(1.5)
         change()
-        time.sleep(SPREAD_S)
-    assert called_dead(lab, since) <= {moves and moves.name}
+        time.sleep(PROPAGATION_S)
+    assert declared_dead(lab, since) <= {restarting and restarting.name}
     assert {address: lab.wait_answering(address) for address in addresses} == owners, "a VIP moved"
     for address, owner in owners.items():
         macs = {mac for _, mac in probe.answers[address]}
-        if moves == owner:
-            assert probe.together(address) < TOGETHER_S, (address, macs)
+        if restarting == owner:
+            assert probe.together(address) < MAX_OVERLAP_S, (address, macs)
         else:
             assert macs == {owner.mac}, (address, macs)
-        assert probe.longest_gap(address) < GAP_S, address
+        assert probe.longest_gap(address) < MAX_GAP_S, address
 
 
 def connected(lab, node):
@@ -92,7 +92,7 @@ def test_key_changed_while_a_speaker_restarts(lab, addresses):
         restart_speaker(lab, last)
 
     old = lab.api.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"]
-    one_answers(lab, addresses, change, moves=last)
+    assert_stable_owners(lab, addresses, change, restarting=last)
     assert lab.api.get("Secret", "memberlist-keys", SYSTEM)["data"]["key2"] == old
 
     # An empty key disables neither gossip nor heartbeats, even for a speaker that starts with it.
@@ -102,26 +102,26 @@ def test_key_changed_while_a_speaker_restarts(lab, addresses):
     new_key(lab)
 
 
-def test_secret_deleted_and_made_anew(lab, addresses):
+def test_secret_deleted_and_recreated(lab, addresses):
     before = lab.api.get("Secret", "memberlist", SYSTEM)["data"]
 
     def change():
         lab.api.delete("Secret", "memberlist", SYSTEM)
-        made = lab.wait(lambda: lab.api.get("Secret", "memberlist", SYSTEM), 30, "the Secret to be recreated")
-        assert made["data"] != before
+        secret = lab.wait(lambda: lab.api.get("Secret", "memberlist", SYSTEM), 30, "the Secret to be recreated")
+        assert secret["data"] != before
 
-    one_answers(lab, addresses, change)
+    assert_stable_owners(lab, addresses, change)
 
 
 def test_key_changed_while_a_node_joins(lab, addresses):
-    joins = lab.cluster.nodes[0]
-    joins.kill()
-    lab.wait(lambda: all(lab.owner(a) not in (None, joins) for a in addresses), 60, "failover to the other nodes")
+    joining = lab.cluster.nodes[0]
+    joining.kill()
+    lab.wait(lambda: all(lab.owner(a) not in (None, joining) for a in addresses), 60, "failover to the other nodes")
 
     def change():
         new_key(lab)
         time.sleep(1)
-        joins.start()
+        joining.start()
         wait_installed(lab.cluster)
 
-    one_answers(lab, addresses, change, moves=joins)
+    assert_stable_owners(lab, addresses, change, restarting=joining)

@@ -11,10 +11,10 @@ from tests.e2e.lab import SYSTEM
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 # A move without a handover would take about 5 s. A loaded machine may delay a probe by a few tenths of a second.
-NO_CRASH_S = 1.5
+HANDOVER_S = 1.5
 
 
-def announced(lab, **service):
+def announce_service(lab, **service):
     """Creates a Service with three backends. Returns its first VIP once a node replies for it."""
     lab.pool()
     lab.l2()
@@ -35,7 +35,7 @@ def label_node(lab, name, value):
 
 
 def test_drain_by_label_has_no_gap(lab):
-    address = announced(lab)
+    address = announce_service(lab)
     owner = lab.owner(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         time.sleep(0.3)
@@ -49,13 +49,13 @@ def test_drain_by_label_has_no_gap(lab):
             assert owner.mac not in probe.owner(address)
         finally:
             label_node(lab, owner.name, None)
-    assert probe.longest_gap(address) < NO_CRASH_S
-    assert probe.together(address) < NO_CRASH_S
+    assert probe.longest_gap(address) < HANDOVER_S
+    assert probe.together(address) < HANDOVER_S
 
 
-def test_who_took_over_keeps_the_address(lab):
+def test_no_preemption(lab):
     """The new owner keeps the VIP when the first node is eligible again, until it is excluded itself."""
-    address = announced(lab)
+    address = announce_service(lab)
     first = lab.owner(address)
     label_node(lab, first.name, "")
     try:
@@ -74,19 +74,19 @@ def test_who_took_over_keeps_the_address(lab):
 
 def test_speaker_deleted_moves_nothing(lab):
     """Another speaker provides proxy ARP for the node until the replacement speaker runs."""
-    address = announced(lab)
+    address = announce_service(lab)
     owner = lab.owner(address)
     pods = [pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"].get("nodeName") == owner.name]
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         time.sleep(0.3)
         lab.api.delete("Pod", pods[0]["metadata"]["name"], SYSTEM)
         time.sleep(4)
-    assert probe.longest_gap(address) < NO_CRASH_S
+    assert probe.longest_gap(address) < HANDOVER_S
     assert {mac for _, mac in probe.answers[address]} == {owner.mac}
 
 
 def test_status_object_follows_the_owner(lab):
-    address = announced(lab)
+    address = announce_service(lab)
     owner = lab.owner(address)
     lab.wait(lambda: [item["status"]["node"] for item in statuses(lab)] == [owner.name], 5, "the owner's status")
     (item,) = statuses(lab)
@@ -98,7 +98,7 @@ def test_status_object_follows_the_owner(lab):
         lab.wait(lambda: [s["status"]["node"] for s in statuses(lab)] not in ([], [owner.name]), 5, "a new status")
     finally:
         label_node(lab, owner.name, None)
-    lab.elect_again("web")
+    lab.reelect("web")
     lab.wait(lambda: [item["status"]["node"] for item in statuses(lab)] == [owner.name], 5, "the original owner in the status")
     lab.api.delete("Service", "web", lab.namespace)
     lab.wait(lambda: statuses(lab) == [], 5, "no status")
@@ -122,19 +122,19 @@ def test_interfaces_of_the_advertisement(lab):
 @pytest.fixture(name="second")
 def _second(lab):
     """Adds a second interface to each node. Yields [(node, switch port, MAC address)]."""
-    lan, made = lab.cluster.lan, []
+    lan, interfaces = lab.cluster.lan, []
     try:
         for node in lab.cluster.nodes:
             port = lan.plug(node.ns, "eth1")
             links = json.loads(node.ns.run(["ip", "-json", "link", "show", "eth1"]).stdout)
-            made.append((node, port, links[0]["address"]))
-        yield made
+            interfaces.append((node, port, links[0]["address"]))
+        yield interfaces
     finally:
-        for _, port, _ in made:
+        for _, port, _ in interfaces:
             lan.unplug(port)
 
 
-def test_carrier_lost_where_it_is_announced(lab, second):
+def test_carrier_loss_on_the_announcing_interface(lab, second):
     """The node stays reachable on its other interface. Another node takes over immediately and keeps the VIP."""
     lab.pool()
     lab.l2(interfaces=["eth1"])
@@ -142,7 +142,7 @@ def test_carrier_lost_where_it_is_announced(lab, second):
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
-        mac = lab.wait(lambda: len(found := probe.owner(address)) == 1 and min(found), 30, "one node answering")
+        mac = lab.wait(lambda: len(found := probe.owner(address)) == 1 and min(found), 30, "one node replying")
         owner, port, _ = next(item for item in second if item[2] == mac)
         cut = time.monotonic()
         lab.cluster.lan.port_set(port, False)
@@ -153,11 +153,11 @@ def test_carrier_lost_where_it_is_announced(lab, second):
             lab.cluster.lan.port_set(port, True)
         time.sleep(2)
         assert mac not in probe.owner(address), f"{owner.name} preempted the new owner"
-        lab.elect_again("web")
-        lab.wait(lambda: probe.owner(address) == {mac}, 10, f"{owner.name} answering again")
+        lab.reelect("web")
+        lab.wait(lambda: probe.owner(address) == {mac}, 10, f"{owner.name} replying again")
     print(f"failover after carrier loss: {at - cut:.2f} s, at most {probe.longest_gap(address):.2f} s without a reply")
-    assert at - cut < NO_CRASH_S
-    assert probe.together(address) < NO_CRASH_S
+    assert at - cut < HANDOVER_S
+    assert probe.together(address) < HANDOVER_S
 
 
 def test_policy_local_follows_the_backend(lab):
@@ -173,7 +173,7 @@ def test_policy_local_follows_the_backend(lab):
 
 def test_both_families_from_one_node(lab):
     """The IPv4 owner also answers neighbor solicitations, including those for duplicate address detection."""
-    announced(lab, ipFamilyPolicy="RequireDualStack")
+    announce_service(lab, ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.addresses("web"), key=lambda text: ":" in text)
     client = lab.cluster.client()
     lab.wait(lambda: client.ndisc(v6), 8, "a neighbor advertisement")
@@ -201,16 +201,16 @@ class Claimer(traffic.Worker):
     def body(self):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
             sock.bind(("eth0", traffic.ETH_P_ARP))
-            own = sock.getsockname()[4]
-            self.mac = traffic.mac_text(own)
+            mac = sock.getsockname()[4]
+            self.mac = traffic.mac_text(mac)
             self.ready()
             while not self.stopping.wait(0.5):
-                sock.send(traffic.arp_frame(own, self._address, self._address))
+                sock.send(traffic.arp_frame(mac, self._address, self._address))
 
 
-def test_a_station_that_goes_on_claiming_is_told(lab):
+def test_persistent_conflict_emits_an_event(lab):
     """The Event contains the other host's MAC address, and the owner keeps the VIP."""
-    address = announced(lab)
+    address = announce_service(lab)
     owner = lab.owner(address)
     client = lab.cluster.client()
     with traffic.ArpProbe(client, [address]) as probe, Claimer(client, address) as claimer:

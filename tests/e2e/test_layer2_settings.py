@@ -28,20 +28,20 @@ SETTINGS = {
 }
 
 
-def test_settings_are_taken_at_the_start(lab):
-    def others():
+def test_settings_are_loaded_at_startup(lab):
+    def ready_speakers():
         return [pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod_ready(pod)]
 
     data = {"config.json": json.dumps(SETTINGS)}
     meta = {"name": NAME, "namespace": SYSTEM}
     lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": data})
     try:
-        before = {pod["metadata"]["name"] for pod in others()}
+        before = {pod["metadata"]["name"] for pod in ready_speakers()}
         lab.api.delete("Pod", min(before), SYSTEM)
         (new,) = lab.wait(
-            lambda: len(others()) == 3 and {pod["metadata"]["name"] for pod in others()} - before, 30, "a new speaker"
+            lambda: len(ready_speakers()) == 3 and {pod["metadata"]["name"] for pod in ready_speakers()} - before, 30, "a new speaker"
         )
-        taken = [line for _, line in lab.log_lines(new) if isinstance(line, dict) and line["msg"] == "gossip: loaded settings"]
-        assert [line["file"] for line in taken] == ["/etc/metallb/memberlist/config.json"]
+        loaded = [line for _, line in lab.log_lines(new) if isinstance(line, dict) and line["msg"] == "gossip: loaded settings"]
+        assert [line["file"] for line in loaded] == ["/etc/metallb/memberlist/config.json"]
     finally:
         lab.api.delete("ConfigMap", NAME, SYSTEM)

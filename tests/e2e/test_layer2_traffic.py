@@ -11,7 +11,7 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_layer2_failover import settle, show
+from tests.e2e.test_layer2_failover import settle, print_percentiles
 from tests.e2e.test_layer2_moves import label_node
 
 RATE = 200
@@ -23,7 +23,7 @@ def _addresses(lab):
     lab.pool()
     lab.l2()
     # Two backends are on nodes that stay up.
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web", ipFamilyPolicy="RequireDualStack")
     v4, v6 = sorted(lab.wait_addresses("web", 2), key=lambda text: ":" in text)
     for address in (v4, v6):
@@ -68,11 +68,11 @@ class Traffic:
     def moved_from(self, old):
         """Waits until only other nodes reply."""
         for probe, address in self._addresses:
-            self._lab.wait(lambda: (macs := probe.owner(address)) and old.mac not in macs, 10, "another node answering")
+            self._lab.wait(lambda: (macs := probe.owner(address)) and old.mac not in macs, 10, "another node replying")
 
     def moved_to(self, node):
         for probe, address in self._addresses:
-            self._lab.wait(lambda: probe.owner(address) == {node.mac}, 30, f"only {node.name} answering for {address}")
+            self._lab.wait(lambda: probe.owner(address) == {node.mac}, 30, f"only {node.name} replying for {address}")
 
 
 def all_served(lab, addresses):
@@ -89,40 +89,40 @@ def all_served(lab, addresses):
 
 def measure(lab, addresses, what, moves, before=None):
     """Calls each function in `moves` with (owner, monitor) while traffic is running."""
-    requests, gaps, together = 0, [], []
+    requests, gaps, overlaps = 0, [], []
     for _ in range(RUNS):
         owner = lab.wait_answering(addresses[0], 20)
         if before:
             before(owner)
-        with Traffic(lab, addresses) as seen:
+        with Traffic(lab, addresses) as monitor:
             for move in moves:
-                began = time.monotonic()
-                move(owner, seen)
+                start = time.monotonic()
+                move(owner, monitor)
                 time.sleep(0.3)
-                together += seen.together(began)
-        requests += len(seen.load.requests)
-        gaps += seen.gaps()
+                overlaps += monitor.together(start)
+        requests += len(monitor.load.requests)
+        gaps += monitor.gaps()
         settle(lab, addresses)
     print(f"{what}: {requests} requests, 0 failed")
-    show(f"{what}, longest reply gap", gaps)
-    show(f"{what}, duplicate owners", together)
+    print_percentiles(f"{what}, longest reply gap", gaps)
+    print_percentiles(f"{what}, duplicate owners", overlaps)
 
 
-def give_back(lab, owner, seen):
+def fail_back(lab, owner, monitor):
     """Checks that the former owner does not preempt, then moves the VIPs back with a re-election."""
     wait_installed(lab.cluster)
     time.sleep(1)
-    seen.moved_from(owner)
-    lab.elect_again("web")
-    seen.moved_to(owner)
+    monitor.moved_from(owner)
+    lab.reelect("web")
+    monitor.moved_to(owner)
 
 
 def restart_speakers(lab):
     """Does the same as `kubectl rollout restart`."""
     before = {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")}
-    note = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
+    annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
     lab.api.patch(
-        "DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": note}}}}, SYSTEM
+        "DaemonSet", "speaker", {"spec": {"template": {"metadata": {"annotations": annotations}}}}, SYSTEM
     )
     lab.wait(
         lambda: not before & {pod["metadata"]["name"] for pod in lab.cluster.pods(SYSTEM, component="speaker")},
@@ -133,48 +133,48 @@ def restart_speakers(lab):
 
 
 def test_sigterm_loses_no_request(lab, addresses):
-    def away(owner, seen):
+    def move_away(owner, monitor):
         lab.cluster.signal_container(lab.speaker(owner.name), signal.SIGTERM)
-        seen.moved_from(owner)
+        monitor.moved_from(owner)
 
-    def back(owner, seen):
-        give_back(lab, owner, seen)
+    def move_back(owner, monitor):
+        fail_back(lab, owner, monitor)
 
-    measure(lab, addresses, "SIGTERM", [away, back])
+    measure(lab, addresses, "SIGTERM", [move_away, move_back])
 
 
 def test_exclude_label_loses_no_request(lab, addresses):
-    def away(owner, seen):
+    def move_away(owner, monitor):
         label_node(lab, owner.name, "")
         try:
-            seen.moved_from(owner)
+            monitor.moved_from(owner)
         except BaseException:
             label_node(lab, owner.name, None)
             raise
 
-    def back(owner, seen):
+    def move_back(owner, monitor):
         label_node(lab, owner.name, None)
-        give_back(lab, owner, seen)
+        fail_back(lab, owner, monitor)
 
-    measure(lab, addresses, "exclude label", [away, back])
+    measure(lab, addresses, "exclude label", [move_away, move_back])
 
 
 def test_rolling_restart_loses_no_request(lab, addresses):
-    measure(lab, addresses, "rolling restart", [lambda _owner, _seen: restart_speakers(lab)])
+    measure(lab, addresses, "rolling restart", [lambda _owner, _monitor: restart_speakers(lab)])
 
 
-def test_node_that_is_back_loses_no_request(lab, addresses):
+def test_failback_loses_no_request(lab, addresses):
     """After a power loss, a re-election returns the VIPs to the recovered node."""
 
-    def off(owner):
+    def power_off(owner):
         owner.kill()
         owner.set_not_ready()
         for address in addresses:
-            lab.wait(lambda: (node := lab.owner(address)) and node is not owner, 20, "another node answering")
+            lab.wait(lambda: (node := lab.owner(address)) and node is not owner, 20, "another node replying")
         lab.wait(lambda: all_served(lab, addresses), 40, "removal of the dead node's endpoint")
 
-    def back(owner, seen):
+    def move_back(owner, monitor):
         owner.start()
-        give_back(lab, owner, seen)
+        fail_back(lab, owner, monitor)
 
-    measure(lab, addresses, "node back", [back], before=off)
+    measure(lab, addresses, "node back", [move_back], before=power_off)

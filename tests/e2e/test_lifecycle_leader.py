@@ -21,7 +21,7 @@ TAKE_OVER_S = LEASE_S + 5
 
 
 @pytest.fixture
-def two(lab):
+def ha_lab(lab):
     """A Lab with a pool and two operator replicas, one of which is the leader."""
     lab.pool("fence", [lab.cluster.plan.pool4(600, 50)])
     lab.l2("fence", ipAddressPools=["fence"])
@@ -32,44 +32,44 @@ def two(lab):
         wait_installed(lab.cluster)
 
 
-def test_handed_over_on_sigterm(two):
+def test_handed_over_on_sigterm(ha_lab):
     """The Lease has client-go's format, and the next leader takes over in less than a second."""
-    leads, works = [], []
-    before = two.api.get("Lease", "metallb-controller", SYSTEM)["spec"]["leaseTransitions"]
+    takeovers, allocations = [], []
+    before = ha_lab.api.get("Lease", "metallb-controller", SYSTEM)["spec"]["leaseTransitions"]
     for number in range(20 if SOAK else 5):
-        with two.hand_over() as old:
-            began = time.monotonic()
-            two.service(f"after{number}")
-            two.wait_other_holder(old, 10)
-            leads.append(time.monotonic() - began)
-            two.wait_addresses(f"after{number}", timeout=10)
-            works.append(time.monotonic() - began)
-    print(f"hand-over: leads after {[round(s, 3) for s in leads]} s, an address after {[round(s, 3) for s in works]} s")
-    spec = two.api.get("Lease", "metallb-controller", SYSTEM)["spec"]
+        with ha_lab.hand_over() as old:
+            start = time.monotonic()
+            ha_lab.service(f"after{number}")
+            ha_lab.wait_other_holder(old, 10)
+            takeovers.append(time.monotonic() - start)
+            ha_lab.wait_addresses(f"after{number}", timeout=10)
+            allocations.append(time.monotonic() - start)
+    print(f"hand-over: leads after {[round(s, 3) for s in takeovers]} s, an address after {[round(s, 3) for s in allocations]} s")
+    spec = ha_lab.api.get("Lease", "metallb-controller", SYSTEM)["spec"]
     assert set(spec) == {"holderIdentity", "leaseDurationSeconds", "acquireTime", "renewTime", "leaseTransitions"}
-    assert spec["leaseDurationSeconds"] == LEASE_S and spec["leaseTransitions"] >= before + len(leads)
+    assert spec["leaseDurationSeconds"] == LEASE_S and spec["leaseTransitions"] >= before + len(takeovers)
     # Without the watch on the Lease, a candidate would poll only every 2 s.
-    assert sorted(leads)[-2] < 1, leads  # allows one outlier
+    assert sorted(takeovers)[-2] < 1, takeovers  # allows one outlier
 
 
-def test_crashed_leader_serves_again(two):
+def test_crashed_leader_serves_again(ha_lab):
     """After SIGKILL, the restarted container resumes leadership without waiting for the Lease to expire."""
-    leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
-    two.cluster.signal_container(leader)
-    began = time.monotonic()
-    two.service("crashed")
-    two.wait_addresses("crashed", timeout=TAKE_OVER_S + 10)
-    seconds = time.monotonic() - began
+    leader, old = ha_lab.wait(ha_lab.leader, 20, "a leader"), ha_lab.holder()
+    ha_lab.cluster.signal_container(leader)
+    start = time.monotonic()
+    ha_lab.service("crashed")
+    ha_lab.wait_addresses("crashed", timeout=TAKE_OVER_S + 10)
+    seconds = time.monotonic() - start
     print(f"an address {seconds:.1f} s after the crash")
-    assert two.holder() != old and two.leader()["pod"] == leader["pod"]
+    assert ha_lab.holder() != old and ha_lab.leader()["pod"] == leader["pod"]
     # The node agent restarts a container after 1 s.
     assert seconds < 4
 
 
-def states(lab, count):
+def resource_versions(lab, count):
     services = [lab.get(f"fence{number}") for number in range(count)]
-    ours = lab.api.get("ConfigMap", EXCLUDE, SYSTEM)
-    return [item["metadata"]["resourceVersion"] for item in (*services, ours)]
+    config_map = lab.api.get("ConfigMap", EXCLUDE, SYSTEM)
+    return [item["metadata"]["resourceVersion"] for item in (*services, config_map)]
 
 
 def wait_unique(lab, count, timeout=20):
@@ -79,56 +79,56 @@ def wait_unique(lab, count, timeout=20):
     return found
 
 
-def test_frozen_leader_writes_nothing(two):
+def test_frozen_leader_writes_nothing(ha_lab):
     """The leader is stopped with work pending. Another replica takes over, and the old leader writes nothing when it
     resumes.
     """
-    leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
+    leader, old = ha_lab.wait(ha_lab.leader, 20, "a leader"), ha_lab.holder()
     os.kill(leader["pid"], signal.SIGSTOP)
     try:
         for number in range(10):
-            two.service(f"fence{number}")
-        new, seconds = two.wait_other_holder(old, TAKE_OVER_S + 10)
-        found = wait_unique(two, 10)
+            ha_lab.service(f"fence{number}")
+        new, seconds = ha_lab.wait_other_holder(old, TAKE_OVER_S + 10)
+        found = wait_unique(ha_lab, 10)
         # The frozen leader's cache is stale: if it wrote, it would assign other IPs and revert this change.
-        damage = {"data": {"excludel2.yaml": "damaged"}}
-        two.api.patch("ConfigMap", EXCLUDE, damage, SYSTEM)
-        two.wait(lambda: two.api.get("ConfigMap", EXCLUDE, SYSTEM)["data"] != damage["data"], 10, "the ConfigMap to be restored")
-        two.api.patch("ConfigMap", EXCLUDE, {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}, SYSTEM)
-        two.api.patch("ConfigMap", EXCLUDE, damage, SYSTEM)
+        drift = {"data": {"excludel2.yaml": "damaged"}}
+        ha_lab.api.patch("ConfigMap", EXCLUDE, drift, SYSTEM)
+        ha_lab.wait(lambda: ha_lab.api.get("ConfigMap", EXCLUDE, SYSTEM)["data"] != drift["data"], 10, "the ConfigMap to be restored")
+        ha_lab.api.patch("ConfigMap", EXCLUDE, {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}, SYSTEM)
+        ha_lab.api.patch("ConfigMap", EXCLUDE, drift, SYSTEM)
         time.sleep(1)
-        before = states(two, 10)
+        before = resource_versions(ha_lab, 10)
     finally:
         with contextlib.suppress(ProcessLookupError):
             os.kill(leader["pid"], signal.SIGCONT)
     try:
         time.sleep(4)
-        assert states(two, 10) == before
+        assert resource_versions(ha_lab, 10) == before
     finally:
-        two.api.patch("ConfigMap", EXCLUDE, {"metadata": {"annotations": {"metallb.io/unmanaged": None}}}, SYSTEM)
-    assert wait_unique(two, 10) == found and two.holder() == new
+        ha_lab.api.patch("ConfigMap", EXCLUDE, {"metadata": {"annotations": {"metallb.io/unmanaged": None}}}, SYSTEM)
+    assert wait_unique(ha_lab, 10) == found and ha_lab.holder() == new
     print(f"taken over after {seconds:.1f} s")
 
 
-def check_cut_off(two, number):
+def check_cut_off(ha_lab, number):
     """A leader that cannot reach the API server steps down before the next one takes over."""
-    leader, old = two.wait(two.leader, 20, "a leader"), two.holder()
-    plan = two.cluster.plan
-    inside = ["nsenter", "-t", str(leader["pid"]), "-n", "ip", "route"]
-    two.cluster.host.run([*inside, "add", "blackhole", f"{plan.control4}/32"])
+    leader, old = ha_lab.wait(ha_lab.leader, 20, "a leader"), ha_lab.holder()
+    plan = ha_lab.cluster.plan
+    ip_route = ["nsenter", "-t", str(leader["pid"]), "-n", "ip", "route"]
+    ha_lab.cluster.host.run([*ip_route, "add", "blackhole", f"{plan.control4}/32"])
     try:
-        two.service(f"cut{number}")
-        _, seconds = two.wait_other_holder(old, TAKE_OVER_S + 10)
-        two.wait_addresses(f"cut{number}")
-        lines = [line for source, line in two.log_lines(leader["pod"]) if isinstance(line, dict)]
+        ha_lab.service(f"cut{number}")
+        _, seconds = ha_lab.wait_other_holder(old, TAKE_OVER_S + 10)
+        ha_lab.wait_addresses(f"cut{number}")
+        lines = [line for source, line in ha_lab.log_lines(leader["pod"]) if isinstance(line, dict)]
         assert any(line["msg"] == "stopped leading" for line in lines)
         print(f"taken over after {seconds:.1f} s")
     finally:
-        two.cluster.host.run([*inside, "del", "blackhole", f"{plan.control4}/32"], check=False)
+        ha_lab.cluster.host.run([*ip_route, "del", "blackhole", f"{plan.control4}/32"], check=False)
 
 
 if SOAK:
 
     @pytest.mark.parametrize("number", range(10))
-    def test_leader_cut_off(two, number):
-        check_cut_off(two, number)
+    def test_leader_cut_off(ha_lab, number):
+        check_cut_off(ha_lab, number)

@@ -1,8 +1,8 @@
 """The node-by-node migration from MetalLB in docs/migration.md: each VIP has one owner at every step.
 
-MetalLB's speakers are faked by old_speaker.py, in a DaemonSet with MetalLB's name and labels. Its controller is an idle
-Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the procedure, from the
-side-by-side names to those of a default installation.
+MetalLB's speakers are replaced by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. Its controller
+is an idle Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the procedure,
+from the side-by-side names to those of a default installation.
 """
 
 import os
@@ -15,11 +15,11 @@ from tests.e2e.bare import (  # noqa: F401
     addresses,
     bare,
     elected,
-    held_addresses,
-    leave_metallbs_objects,
+    preassigned_ips,
+    create_metallb_objects,
     service,
 )
-from tests.e2e.lab import SYSTEM, pod_ready, program_ready
+from tests.e2e.lab import SYSTEM, pod_ready, component_ready
 from tests.e2e.test_migration_preflight import run_with_release_files
 
 LABELS = {"app": "metallb", "component": "speaker"}
@@ -27,7 +27,7 @@ SETTLE_S = 40
 KEY_S = 25  # time for a speaker to load a new key, and for gossip to declare a node with the wrong key dead
 
 
-def metallb(cluster, held):
+def install_metallb(cluster, vips):
     """Creates the workloads and the webhook configuration of MetalLB's manifests."""
     field = lambda path: {"fieldRef": {"fieldPath": path}}  # noqa: E731
     peers = ",".join(str(plan.ip4) for plan in cluster.node_plans)
@@ -35,7 +35,7 @@ def metallb(cluster, held):
         {"name": "METALLB_NODE_NAME", "valueFrom": field("spec.nodeName")},
         {"name": "METALLB_HOST", "valueFrom": field("status.hostIP")},
         {"name": "METALLB_ML_LABELS", "value": "app=metallb,component=speaker"},
-        {"name": "ADDRESSES", "value": ",".join(held)},
+        {"name": "ADDRESSES", "value": ",".join(vips)},
         {"name": "PEERS", "value": peers},
     ]
     speaker = {
@@ -71,13 +71,13 @@ def metallb(cluster, held):
     cluster.api.create({"apiVersion": version, "kind": "ValidatingWebhookConfiguration", "metadata": meta, "webhooks": []})
 
 
-class Step:
+class OwnerMonitor:
     """Checks which nodes reply to ARP for the VIPs."""
 
-    def __init__(self, cluster, probe, held):
-        self.cluster, self.probe, self.held = cluster, probe, held
-        self.wanted = {a: {cluster.node(elected(cluster, a)).mac} for a in held}
-        self.all_ours = False
+    def __init__(self, cluster, probe, vips):
+        self.cluster, self.probe, self.vips = cluster, probe, vips
+        self.expected = {a: {cluster.node(elected(cluster, a)).mac} for a in vips}
+        self.all_migrated = False
 
     def settled(self, step):
         """Waits until only the elected node has replied for each VIP for one second.
@@ -86,14 +86,14 @@ class Step:
         """
         end, since = time.monotonic() + SETTLE_S, None
         while since is None or time.monotonic() - since < 1:
-            found = {a: set(self.probe.owner(a)) for a in self.held}
-            if self.all_ours and found != self.wanted and all(len(macs) == 1 for macs in found.values()):
-                self.wanted, since = found, None
-            if found != self.wanted:
+            found = {a: set(self.probe.owner(a)) for a in self.vips}
+            if self.all_migrated and found != self.expected and all(len(macs) == 1 for macs in found.values()):
+                self.expected, since = found, None
+            if found != self.expected:
                 since = None
             elif since is None:
                 since = time.monotonic()
-            assert time.monotonic() < end, (step, found, self.wanted)
+            assert time.monotonic() < end, (step, found, self.expected)
             time.sleep(0.05)
         self.check_discovery(step)
 
@@ -108,17 +108,17 @@ class Step:
 
     def stays(self, step, seconds):
         """Asserts that the owners do not change for `seconds`. Tolerates late replies on a loaded machine."""
-        end, last = time.monotonic() + seconds, {a: time.monotonic() for a in self.held}
+        end, last = time.monotonic() + seconds, {a: time.monotonic() for a in self.vips}
         while time.monotonic() < end:
-            for address in self.held:
+            for address in self.vips:
                 found = set(self.probe.owner(address))
                 last[address] = time.monotonic() if found else last[address]
-                assert found in (self.wanted[address], set()), (step, address, found, self.wanted[address])
+                assert found in (self.expected[address], set()), (step, address, found, self.expected[address])
                 assert time.monotonic() - last[address] < 1, (step, address, "no answer")
             time.sleep(0.05)
 
 
-def rolled(cluster, name):
+def rolled_out(cluster, name):
     """Returns whether all pods of a DaemonSet are up to date and Ready."""
     obj = cluster.get("DaemonSet", name, SYSTEM)
     status, nodes = obj["status"], len(cluster.nodes)
@@ -138,28 +138,28 @@ def versions(cluster):
     return {o["metadata"]["name"]: o["metadata"]["resourceVersion"] for o in objects}
 
 
-def standing_back(cluster):
+def standby_condition(cluster):
     """Returns the MetalLB resource's standby condition, or None."""
     found = (cluster.get("MetalLB", "metallb", SYSTEM).get("status") or {}).get("conditions") or []
     return next((item for item in found if item["type"] == "Standby"), None)
 
 
-def change_key(cluster, step, node):
+def change_key(cluster, monitor, node):
     """MetalLB's speakers keep using the old key. Migrated speakers must too, even if they start after the change."""
     old = cluster.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"]
     cluster.api.patch("Secret", "memberlist", {"stringData": {"secretkey": "another key"}}, SYSTEM)
 
-    def kept():
+    def in_keyring():
         return ((cluster.get("Secret", "memberlist-keys", SYSTEM) or {}).get("data") or {}).get("key2") == old
 
-    cluster.wait_for(kept, 10, "the old key in the keyring")
-    step.stays("the key has changed", KEY_S)
+    cluster.wait_for(in_keyring, 10, "the old key in the keyring")
+    monitor.stays("the key has changed", KEY_S)
     pod = pods_of(cluster, "metallb-c")[node.name]["metadata"]["name"]
     cluster.api.delete("Pod", pod, SYSTEM)
     cluster.wait_for(lambda: not cluster.get("Pod", pod, SYSTEM), 20, "deletion of the speaker pod")
     cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, "the replacement speaker")
-    step.settled("a speaker that started with the new key")
-    step.stays("a speaker that started with the new key", KEY_S)
+    monitor.settled("a speaker that started with the new key")
+    monitor.stays("a speaker that started with the new key", KEY_S)
 
 
 def documented(number):
@@ -169,7 +169,7 @@ def documented(number):
     return re.findall(r"^ {7}(kubectl .*)$", part, re.MULTILINE)
 
 
-def typed(cluster, number, **names):
+def run_step(cluster, number, **names):
     lines = documented(number)
     for name, value in names.items():
         lines = [line.replace(name, value) for line in lines]
@@ -177,69 +177,69 @@ def typed(cluster, number, **names):
 
 
 def test_node_by_node(bare):  # noqa: F811
-    held = held_addresses(bare, 4)
-    leave_metallbs_objects(bare, held)
-    metallb(bare, held)
-    with traffic.ArpProbe(bare.client(), held) as probe:
-        move(bare, held, Step(bare, probe, held))
+    vips = preassigned_ips(bare, 4)
+    create_metallb_objects(bare, vips)
+    install_metallb(bare, vips)
+    with traffic.ArpProbe(bare.client(), vips) as probe:
+        migrate(bare, vips, OwnerMonitor(bare, probe, vips))
 
 
-def move(cluster, held, step):
-    step.settled("MetalLB alone")
+def migrate(cluster, vips, monitor):
+    monitor.settled("MetalLB alone")
 
     # The operator starts in standby.
     before = versions(cluster)
     cluster.kubectl("apply", "-f", ROOT / "config/migration/metallb.yaml")
-    typed(cluster, 1)
+    run_step(cluster, 1)
     cluster.wait_for(
         lambda: any(e["reason"] == "MetalLBControllerRunning" for e in cluster.api.list("Event", SYSTEM)), 30, "the standby Event")
-    told = cluster.wait_for(lambda: standing_back(cluster), 10, "the condition")
-    assert (told["status"], told["reason"]) == ("True", "MetalLBControllerRunning")
-    assert f"MetalLB's controller {SYSTEM}/controller is running" in told["message"]
+    condition = cluster.wait_for(lambda: standby_condition(cluster), 10, "the condition")
+    assert (condition["status"], condition["reason"]) == ("True", "MetalLBControllerRunning")
+    assert f"MetalLB's controller {SYSTEM}/controller is running" in condition["message"]
     service(cluster, "new")
     time.sleep(2)
     assert addresses(cluster, "new") == [] and versions(cluster) == before
     assert not pods_of(cluster, "metallb-c")
-    step.settled("operator in standby")
+    monitor.settled("operator in standby")
 
-    typed(cluster, 2)
-    cluster.wait_for(lambda: rolled(cluster, "speaker"), 40, "MetalLB's speakers rolled")
-    step.settled("MetalLB excluded from labeled nodes")
+    run_step(cluster, 2)
+    cluster.wait_for(lambda: rolled_out(cluster, "speaker"), 40, "MetalLB's speakers rolled")
+    monitor.settled("MetalLB excluded from labeled nodes")
 
-    for made in cluster.nodes:
-        typed(cluster, 3, NODE=made.name)
-        cluster.wait_for(lambda: made.name in pods_of(cluster, "metallb-c"), 30, f"our speaker on {made.name}")
-        cluster.wait_for(lambda: made.name not in pods_of(cluster, "metallb"), 30, f"removal of MetalLB's speaker from {made.name}")
-        step.all_ours = made is cluster.nodes[-1]
-        step.settled(f"{made.name} migrated")
-        if made is cluster.nodes[0]:
-            change_key(cluster, step, made)
+    for node in cluster.nodes:
+        run_step(cluster, 3, NODE=node.name)
+        cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb-c"), 30, f"our speaker on {node.name}")
+        cluster.wait_for(lambda: node.name not in pods_of(cluster, "metallb"), 30, f"removal of MetalLB's speaker from {node.name}")
+        monitor.all_migrated = node is cluster.nodes[-1]
+        monitor.settled(f"{node.name} migrated")
+        if node is cluster.nodes[0]:
+            change_key(cluster, monitor, node)
             before = versions(cluster)
     assert addresses(cluster, "new") == [] and versions(cluster) == before
 
     # After MetalLB is removed, assigned IPs stay and pending Services get one.
-    typed(cluster, 4)
+    run_step(cluster, 4)
     cluster.wait_for(lambda: addresses(cluster, "new"), 30, "an IP for the pending Service")
-    assert addresses(cluster, "new")[0] not in held
-    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in held]
-    cluster.wait_for(lambda: not standing_back(cluster), 10, "the condition to clear")
-    step.settled("MetalLB is gone")
+    assert addresses(cluster, "new")[0] not in vips
+    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in vips]
+    cluster.wait_for(lambda: not standby_condition(cluster), 10, "the condition to clear")
+    monitor.settled("MetalLB is gone")
     if os.environ.get("METALLB_SOAK"):
-        settle(cluster, held, step)
+        adopt_default_names(cluster, vips, monitor)
 
 
-def settle(cluster, held, step):
+def adopt_default_names(cluster, vips, monitor):
     """Switches to the object names of a default installation."""
-    typed(cluster, 5)
-    cluster.wait_for(lambda: program_ready(cluster, "controller", 2), 60, "the operator of the default installation")
-    step.settled("the default operator")
-    for made in cluster.nodes:
-        typed(cluster, 6, NODE=made.name)
-        cluster.wait_for(lambda: made.name in pods_of(cluster, "metallb"), 60, f"the default speaker on {made.name}")
-        step.settled(f"{made.name} on the default DaemonSet")
-    typed(cluster, 7)
-    cluster.wait_for(lambda: rolled(cluster, "speaker"), 60, "the speakers without a selector")
-    step.settled("done")
-    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in held]
+    run_step(cluster, 5)
+    cluster.wait_for(lambda: component_ready(cluster, "controller", 2), 60, "the operator of the default installation")
+    monitor.settled("the default operator")
+    for node in cluster.nodes:
+        run_step(cluster, 6, NODE=node.name)
+        cluster.wait_for(lambda: node.name in pods_of(cluster, "metallb"), 60, f"the default speaker on {node.name}")
+        monitor.settled(f"{node.name} on the default DaemonSet")
+    run_step(cluster, 7)
+    cluster.wait_for(lambda: rolled_out(cluster, "speaker"), 60, "the speakers without a selector")
+    monitor.settled("done")
+    assert [addresses(cluster, f"old-{i}") for i in range(4)] == [[a] for a in vips]
     left = cluster.kubectl("get", "all,roles,rolebindings", "-n", SYSTEM, "-o", "name")
     assert "metallb-c-" not in left, left

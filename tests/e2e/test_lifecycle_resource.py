@@ -8,20 +8,20 @@ import time
 import pytest
 
 from tests.cluster.kube import ApiError
-from tests.e2e.lab import SYSTEM, pod_ready, program_ready, wait_installed
-from tests.e2e.test_layer2_moves import announced
+from tests.e2e.lab import SYSTEM, pod_ready, component_ready, wait_installed
+from tests.e2e.test_layer2_moves import announce_service
 from tests.e2e.webhook import kubectl_try
 
-REGISTRATION = "metallb-webhook-configuration"
+WEBHOOK_CONFIGURATION = "metallb-webhook-configuration"
 CONDITIONS = ["Available", "Upgradeable", "Progressing", "Degraded"]
 
 
-def speaker_set(cluster):
+def speaker_daemonset(cluster):
     return cluster.get("DaemonSet", "speaker", SYSTEM)
 
 
 def speaker_spec(cluster):
-    return speaker_set(cluster)["spec"]["template"]["spec"]
+    return speaker_daemonset(cluster)["spec"]["template"]["spec"]
 
 
 def conditions(cluster, name="metallb"):
@@ -30,7 +30,7 @@ def conditions(cluster, name="metallb"):
     return {item["type"]: item for item in found}
 
 
-def is_state(cluster, kind, reason=None):
+def true_condition(cluster, kind, reason=None):
     """Returns the condition if it is True and has the given reason, otherwise None."""
     found = conditions(cluster).get(kind)
     return found if found and found["status"] == "True" and reason in (None, found["reason"]) else None
@@ -40,7 +40,7 @@ def wait_available(cluster, timeout=60):
     generation = cluster.get("MetalLB", "metallb", SYSTEM)["metadata"]["generation"]
 
     def available():
-        found = is_state(cluster, "Available")
+        found = true_condition(cluster, "Available")
         return found and found["observedGeneration"] == generation
 
     cluster.wait_for(available, timeout, "the MetalLB resource Available")
@@ -65,7 +65,7 @@ def installed(cluster):
         wait_available(cluster)
 
 
-def test_applying_the_default_is_the_whole_installation(installed):
+def test_default_manifests_install_everything(installed):
     """The operator creates the resource, the speakers and their dependencies, with owner references."""
     wait_available(installed)
     found = installed.get("MetalLB", "metallb", SYSTEM)
@@ -76,17 +76,17 @@ def test_applying_the_default_is_the_whole_installation(installed):
         (owner,) = installed.get(kind, name, SYSTEM)["metadata"]["ownerReferences"]
         assert (owner["kind"], owner["uid"]) == ("MetalLB", uid)
     # The garbage collector must not delete the speakers before they have withdrawn.
-    assert "ownerReferences" not in speaker_set(installed)["metadata"]
+    assert "ownerReferences" not in speaker_daemonset(installed)["metadata"]
     image = installed.get("Deployment", "controller", SYSTEM)["spec"]["template"]["spec"]["containers"][0]["image"]
     assert speaker_spec(installed)["containers"][0]["image"] == image
     # Nothing is written when nothing changes.
-    before = (found["metadata"]["resourceVersion"], speaker_set(installed)["metadata"]["generation"])
+    before = (found["metadata"]["resourceVersion"], speaker_daemonset(installed)["metadata"]["generation"])
     time.sleep(3)
     found = installed.get("MetalLB", "metallb", SYSTEM)
-    assert before == (found["metadata"]["resourceVersion"], speaker_set(installed)["metadata"]["generation"])
+    assert before == (found["metadata"]["resourceVersion"], speaker_daemonset(installed)["metadata"]["generation"])
 
 
-def test_drift_is_put_back(installed):
+def test_drift_is_reverted(installed):
     """Manual edits and deletions are reverted within seconds."""
     spec = speaker_spec(installed)
     installed.kubectl("set", "env", "daemonset/speaker", "METALLB_BGP_TYPE=frr", "-n", SYSTEM)
@@ -96,18 +96,18 @@ def test_drift_is_put_back(installed):
     installed.wait_for(lambda: speaker_spec(installed) == spec, 5, "the original image")
     # A rollout restart is not drift.
     installed.kubectl("rollout", "restart", "daemonset/speaker", "-n", SYSTEM)
-    installed.wait_for(lambda: is_rolled(installed), 60, "all speakers restarted")
-    stamp = speaker_set(installed)["spec"]["template"]["metadata"]["annotations"]
-    assert "kubectl.kubernetes.io/restartedAt" in stamp
+    installed.wait_for(lambda: speakers_rolled_out(installed), 60, "all speakers restarted")
+    annotations = speaker_daemonset(installed)["spec"]["template"]["metadata"]["annotations"]
+    assert "kubectl.kubernetes.io/restartedAt" in annotations
     for kind, name in (("ConfigMap", "metallb-excludel2"), ("NetworkPolicy", "controller")):
         old = installed.get(kind, name, SYSTEM)["metadata"]["uid"]
         installed.api.delete(kind, name, SYSTEM)
 
-        def again(kind=kind, name=name, old=old):
+        def recreated(kind=kind, name=name, old=old):
             found = installed.get(kind, name, SYSTEM)
             return found and found["metadata"]["uid"] != old
 
-        installed.wait_for(again, 5, f"{kind} {name} to be recreated")
+        installed.wait_for(recreated, 5, f"{kind} {name} to be recreated")
     data = installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]
     installed.api.patch("ConfigMap", "metallb-excludel2", {"data": {"excludel2.yaml": "x"}}, SYSTEM)
     installed.wait_for(
@@ -115,9 +115,9 @@ def test_drift_is_put_back(installed):
     )
 
 
-def is_rolled(cluster):
+def speakers_rolled_out(cluster):
     """Returns whether all speakers are up to date and available."""
-    found = speaker_set(cluster)
+    found = speaker_daemonset(cluster)
     status, nodes = found.get("status") or {}, len(cluster.nodes)
     return (
         status.get("observedGeneration") == found["metadata"]["generation"]
@@ -126,26 +126,26 @@ def is_rolled(cluster):
     )
 
 
-def test_what_is_marked_is_left_alone(installed):
+def test_unmanaged_objects_are_not_reconciled(installed):
     """The operator skips objects that have the metallb.io/unmanaged annotation."""
-    mark = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}, "data": {"excludel2.yaml": "mine"}}
+    body = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}, "data": {"excludel2.yaml": "mine"}}
     data = installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]
-    installed.api.patch("ConfigMap", "metallb-excludel2", mark, SYSTEM)
+    installed.api.patch("ConfigMap", "metallb-excludel2", body, SYSTEM)
     try:
         patch(installed, {"speakerConfig": {"annotations": {"test": "x"}}})
         installed.wait_for(
-            lambda: speaker_set(installed)["spec"]["template"]["metadata"]["annotations"].get("test"), 5, "a reconciliation"
+            lambda: speaker_daemonset(installed)["spec"]["template"]["metadata"]["annotations"].get("test"), 5, "a reconciliation"
         )
         assert installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == {"excludel2.yaml": "mine"}
     finally:
-        mark = {"metadata": {"annotations": {"metallb.io/unmanaged": None}}}
-        installed.api.patch("ConfigMap", "metallb-excludel2", mark, SYSTEM)
+        body = {"metadata": {"annotations": {"metallb.io/unmanaged": None}}}
+        installed.api.patch("ConfigMap", "metallb-excludel2", body, SYSTEM)
     installed.wait_for(
         lambda: installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"] == data, 5, "the original data"
     )
 
 
-def test_overrides_come_and_go(installed):
+def test_overrides_are_applied_and_removed(installed):
     """Each field reaches the pod templates, and unsetting it restores the original."""
     before = speaker_spec(installed), operator_spec(installed)
     limits = {"limits": {"memory": "0.25Gi"}, "requests": {"cpu": "0.01"}}
@@ -175,7 +175,7 @@ def test_overrides_come_and_go(installed):
     assert generations_of(installed) == generations
     patch(installed, dict.fromkeys(installed.get("MetalLB", "metallb", SYSTEM)["spec"]))
     installed.wait_for(lambda: (speaker_spec(installed), operator_spec(installed)) == before, 60, "the original pod specs")
-    installed.wait_for(lambda: is_rolled(installed) and operator_rolled(installed), 90, "completion of both rollouts")
+    installed.wait_for(lambda: speakers_rolled_out(installed) and operator_rolled_out(installed), 90, "completion of both rollouts")
 
 
 def operator_spec(cluster):
@@ -189,7 +189,7 @@ def changed_operator(cluster, before):
 
 def template_of(cluster, key):
     """Returns {"annotations": value} if the speaker pod template has this annotation."""
-    value = (speaker_set(cluster)["spec"]["template"]["metadata"].get("annotations") or {}).get(key)
+    value = (speaker_daemonset(cluster)["spec"]["template"]["metadata"].get("annotations") or {}).get(key)
     return {"annotations": value} if value else {}
 
 
@@ -198,33 +198,33 @@ def generations_of(cluster):
     return [cluster.get(kind, name, SYSTEM)["metadata"]["generation"] for kind, name in names]
 
 
-def operator_rolled(cluster):
+def operator_rolled_out(cluster):
     found = cluster.get("Deployment", "controller", SYSTEM)
-    status, wanted = found["status"], found["spec"]["replicas"]
+    status, replicas = found["status"], found["spec"]["replicas"]
     current = status.get("observedGeneration") == found["metadata"]["generation"]
-    return current and status.get("updatedReplicas") == wanted and program_ready(cluster, "controller", wanted)
+    return current and status.get("updatedReplicas") == replicas and component_ready(cluster, "controller", replicas)
 
 
-def test_frrk8s_namespace_of_the_operator(installed):
+def test_frrk8s_namespace_from_the_environment(installed):
     """frr-k8s-external needs a namespace, from the resource or from the operator's environment."""
     spec = json.dumps({"spec": {"bgpBackend": "frr-k8s-external"}})
-    ask = ["patch", "metallb", "metallb", "-n", SYSTEM, "--type=merge", "-p", spec, "--dry-run=server"]
+    args = ["patch", "metallb", "metallb", "-n", SYSTEM, "--type=merge", "-p", spec, "--dry-run=server"]
     variable = "FRRK8S_EXTERNAL_NAMESPACE"
-    assert "spec.frrk8sConfig.namespace" in kubectl_try(installed, *ask)[1]
+    assert "spec.frrk8sConfig.namespace" in kubectl_try(installed, *args)[1]
     installed.kubectl("set", "env", "deployment/controller", f"{variable}=frr-k8s-system", "-n", SYSTEM)
     try:
         # The operator propagates the variable to the webhook server.
-        installed.wait_for(lambda: kubectl_try(installed, *ask)[0] == 0, 60, "the backend admitted", 0.5)
+        installed.wait_for(lambda: kubectl_try(installed, *args)[0] == 0, 60, "the backend admitted", 0.5)
     finally:
         installed.kubectl("set", "env", "deployment/controller", f"{variable}-", "-n", SYSTEM)
-        installed.wait_for(lambda: operator_rolled(installed), 60, "the operator rollout")
+        installed.wait_for(lambda: operator_rolled_out(installed), 60, "the operator rollout")
 
 
 def without_admission(cluster, write):
     """Performs a write that the webhooks would deny, by briefly deleting their configuration."""
 
-    def tried():
-        cluster.api.delete("ValidatingWebhookConfiguration", REGISTRATION)
+    def attempt():
+        cluster.api.delete("ValidatingWebhookConfiguration", WEBHOOK_CONFIGURATION)
         try:
             return write() or True
         except ApiError as error:
@@ -232,10 +232,10 @@ def without_admission(cluster, write):
                 raise
             return None
 
-    cluster.wait_for(tried, 20, "a write that bypasses admission")
+    cluster.wait_for(attempt, 20, "a write that bypasses admission")
 
 
-def test_what_admission_did_not_see(installed):
+def test_invalid_resources_that_bypass_admission(installed):
     """A resource with the wrong name or an invalid spec has no effect and is reported as Degraded."""
     other = {
         "apiVersion": "metallb.io/v1beta1",
@@ -252,9 +252,9 @@ def test_what_admission_did_not_see(installed):
     finally:
         installed.api.delete("MetalLB", "second", SYSTEM)
     wait_available(installed)
-    wrong = {"speakerTolerations": [{"key": "x", "effect": "NoSchedule", "tolerationSeconds": 5}], "logLevel": "debug"}
-    without_admission(installed, lambda: patch(installed, wrong))
-    degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "InvalidSpec"), 10, "the Degraded condition")
+    invalid = {"speakerTolerations": [{"key": "x", "effect": "NoSchedule", "tolerationSeconds": 5}], "logLevel": "debug"}
+    without_admission(installed, lambda: patch(installed, invalid))
+    degraded = installed.wait_for(lambda: true_condition(installed, "Degraded", "InvalidSpec"), 10, "the Degraded condition")
     assert "tolerationSeconds" in degraded["message"]
     assert speaker_spec(installed) == before
     patch(installed, {"speakerTolerations": None, "logLevel": None})
@@ -263,12 +263,12 @@ def test_what_admission_did_not_see(installed):
 
 def may_patch_daemonsets(cluster):
     """Returns whether the operator is authorized. The authorizer sees Role changes with a delay."""
-    who = f"system:serviceaccount:{SYSTEM}:controller"
-    answer = cluster.kubectl("auth", "can-i", "patch", "daemonsets.apps/speaker", "-n", SYSTEM, "--as", who, check=False)
-    return "yes" in answer
+    user = f"system:serviceaccount:{SYSTEM}:controller"
+    output = cluster.kubectl("auth", "can-i", "patch", "daemonsets.apps/speaker", "-n", SYSTEM, "--as", user, check=False)
+    return "yes" in output
 
 
-def test_a_missing_right_is_told(installed):
+def test_missing_permission_is_reported(installed):
     """The condition names the verb and the resource, and the operator recovers when the permission is restored."""
     role = installed.get("Role", "controller", SYSTEM)
     rules = [
@@ -281,7 +281,7 @@ def test_a_missing_right_is_told(installed):
     try:
         installed.wait_for(lambda: not may_patch_daemonsets(installed), 20, "the permission to be revoked")
         patch(installed, {"speakerConfig": {"annotations": {"test": "right"}}})
-        degraded = installed.wait_for(lambda: is_state(installed, "Degraded", "Forbidden"), 10, "Degraded")
+        degraded = installed.wait_for(lambda: true_condition(installed, "Degraded", "Forbidden"), 10, "Degraded")
         assert "patch daemonsets.apps" in degraded["message"] and "metallb-c.yaml" in degraded["message"]
         events = installed.api.list("Event", SYSTEM)
         assert any(item["reason"] == "Forbidden" and item["type"] == "Warning" for item in events)
@@ -293,7 +293,7 @@ def test_a_missing_right_is_told(installed):
 SCHEMA = "metallb.io/schema-version"
 
 
-def crd_as(cluster, found, version):
+def set_crd_version(cluster, found, version):
     """Changes the CRD's schema and sets its schema version."""
     versions = json.loads(json.dumps(found["spec"]["versions"]))
     versions[0]["schema"]["openAPIV3Schema"]["description"] = f"of {version}"
@@ -305,17 +305,17 @@ def test_crds_are_upgraded_and_never_downgraded(lab, installed):
     """A new leader upgrades an older CRD and does not modify a newer one."""
     name = "communities.metallb.io"
     found = installed.get("CustomResourceDefinition", name)
-    own = found["metadata"]["annotations"][SCHEMA]
+    current = found["metadata"]["annotations"][SCHEMA]
 
     def state():
         crd = installed.get("CustomResourceDefinition", name)
         return crd["metadata"]["annotations"][SCHEMA], crd["spec"]["versions"]
 
     try:
-        crd_as(installed, found, "0")
+        set_crd_version(installed, found, "0")
         with lab.hand_over():
-            installed.wait_for(lambda: state() == (own, found["spec"]["versions"]), 20, "the CRD upgraded")
-        crd_as(installed, found, "99")
+            installed.wait_for(lambda: state() == (current, found["spec"]["versions"]), 20, "the CRD upgraded")
+        set_crd_version(installed, found, "99")
         newer = state()
         with lab.hand_over() as old:
             lab.wait_other_holder(old, 20)
@@ -323,20 +323,20 @@ def test_crds_are_upgraded_and_never_downgraded(lab, installed):
         time.sleep(1)
         assert state() == newer
     finally:
-        body = {"metadata": {"annotations": {SCHEMA: own}}, "spec": {"versions": found["spec"]["versions"]}}
+        body = {"metadata": {"annotations": {SCHEMA: current}}, "spec": {"versions": found["spec"]["versions"]}}
         installed.api.patch("CustomResourceDefinition", name, body)
 
 
-def test_a_missing_crd_is_made(lab, installed):
+def test_missing_crd_is_recreated(lab, installed):
     """The next leader recreates the CRD, and it is usable again."""
     name = "communities.metallb.io"
     before = installed.get("CustomResourceDefinition", name)
     installed.api.delete("CustomResourceDefinition", name)
     installed.wait_for(lambda: not installed.get("CustomResourceDefinition", name), 20, "deletion of the CRD")
     with lab.hand_over():
-        made = installed.wait_for(lambda: installed.get("CustomResourceDefinition", name), 20, "the CRD to be recreated")
-    assert made["spec"]["versions"] == before["spec"]["versions"]
-    assert made["metadata"]["annotations"][SCHEMA] == before["metadata"]["annotations"][SCHEMA]
+        crd = installed.wait_for(lambda: installed.get("CustomResourceDefinition", name), 20, "the CRD to be recreated")
+    assert crd["spec"]["versions"] == before["spec"]["versions"]
+    assert crd["metadata"]["annotations"][SCHEMA] == before["metadata"]["annotations"][SCHEMA]
 
     def created():
         try:
@@ -349,13 +349,13 @@ def test_a_missing_crd_is_made(lab, installed):
     wait_available(installed)
 
 
-def test_removed_and_back(lab, installed):
+def test_delete_and_recreate(lab, installed):
     """Deleting the resource withdraws the VIPs and then deletes the managed objects. Recreating it restores them."""
-    address = announced(lab)
+    address = announce_service(lab)
     client = lab.cluster.client()
     assert client.curl(address)
     installed.api.delete("MetalLB", "metallb", SYSTEM)
-    installed.wait_for(lambda: not speaker_set(installed), 25, "deletion of the DaemonSet")
+    installed.wait_for(lambda: not speaker_daemonset(installed), 25, "deletion of the DaemonSet")
     assert not installed.api.list("ServiceL2Status", SYSTEM), "the DaemonSet was deleted before all speakers had withdrawn"
     assert not client.arping(address)
     for kind, name in (
@@ -371,10 +371,10 @@ def test_removed_and_back(lab, installed):
     assert lab.addresses("web") == [address]
     assert installed.api.list("IPAddressPool", SYSTEM)
     installed.kubectl("delete", "pods", "-l", "component=controller", "-n", SYSTEM)
-    installed.wait_for(lambda: program_ready(installed, "controller", 2), 60, "new replicas")
+    installed.wait_for(lambda: component_ready(installed, "controller", 2), 60, "new replicas")
     installed.wait_for(lab.leader, 20, "a leader")
     time.sleep(2)
-    assert not installed.get("MetalLB", "metallb", SYSTEM) and not speaker_set(installed)
+    assert not installed.get("MetalLB", "metallb", SYSTEM) and not speaker_daemonset(installed)
     lab.custom("MetalLB", "metallb", {})
     wait_installed(installed)
     lab.wait_answering(address)

@@ -4,24 +4,24 @@ import pytest
 
 from tests.cluster.netns import NetnsError
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_layer2_moves import EXCLUDE, announced, label_node
+from tests.e2e.test_layer2_moves import EXCLUDE, announce_service, label_node
 from tests.e2e.test_lifecycle_resource import (  # noqa: F401
     installed,
-    is_rolled,
+    speakers_rolled_out,
     patch,
-    speaker_set,
+    speaker_daemonset,
     speaker_spec,
 )
 from tests.e2e.webhook import kubectl_try
 
 
-def undone(cluster, *words):
+def revert_events(cluster, *words):
     """Returns the messages of Events about reverted edits that contain all of these words."""
     events = [e for e in cluster.api.list("Event", SYSTEM) if e["reason"] == "ChangeReverted"]
     return [e["message"] for e in events if all(word in e["message"] for word in words)]
 
 
-def test_a_cluster_of_excluded_nodes_announces(lab, installed):  # noqa: F811
+def test_ignore_exclude_label(lab, installed):  # noqa: F811
     """kubeadm sets the exclude label on control plane nodes. With ignoreExcludeLB they still announce."""
     for node in lab.cluster.nodes:
         label_node(lab, node.name, "")
@@ -30,40 +30,40 @@ def test_a_cluster_of_excluded_nodes_announces(lab, installed):  # noqa: F811
         installed.wait_for(
             lambda: "--ignore-exclude-lb=true" in speaker_spec(installed)["containers"][0]["args"], 10, "the flag"
         )
-        installed.wait_for(lambda: is_rolled(installed), 120, "speakers with the flag")
-        announced(lab)
+        installed.wait_for(lambda: speakers_rolled_out(installed), 120, "speakers with the flag")
+        announce_service(lab)
     finally:
         for node in lab.cluster.nodes:
             label_node(lab, node.name, None)
     assert EXCLUDE not in str(lab.api.list("Node"))
 
 
-def test_a_wrong_value_is_refused(installed):  # noqa: F811
+def test_invalid_value_is_rejected(installed):  # noqa: F811
     """The error names the field and the valid range, and the DaemonSet is unchanged."""
-    before = speaker_set(installed)["metadata"]["generation"]
-    refused = kubectl_try(
+    before = speaker_daemonset(installed)["metadata"]["generation"]
+    result = kubectl_try(
         installed, "-n", SYSTEM, "patch", "metallb", "metallb", "--type=merge",
         "-p", '{"spec":{"speakerConfig":{"heartbeatTimeout":"30ms"}}}',
     )  # fmt: skip
-    assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to' in str(refused)
-    assert speaker_set(installed)["metadata"]["generation"] == before
+    assert 'spec.speakerConfig.heartbeatTimeout: "30ms" is invalid; allowed values: 60ms to' in str(result)
+    assert speaker_daemonset(installed)["metadata"]["generation"] == before
 
 
 @pytest.mark.parametrize(
-    "words, field",
+    "args, field",
     [
         (("env", "daemonset/speaker", "METALLB_L2_GRACEFUL_RESTART_TIME=60s"), "spec.speakerConfig.l2GracefulRestartTime"),
         (("resources", "daemonset/speaker", "--limits=memory=300Mi"), "spec.speakerConfig.resources"),
     ],
 )
-def test_a_change_by_hand_is_told_where_it_belongs(installed, words, field):  # noqa: F811
+def test_reverted_edit_names_the_field_to_use(installed, args, field):  # noqa: F811
     spec = speaker_spec(installed)
-    installed.kubectl("-n", SYSTEM, "set", *words)
+    installed.kubectl("-n", SYSTEM, "set", *args)
     installed.wait_for(lambda: speaker_spec(installed) == spec, 20, "the edit to be reverted")
-    installed.wait_for(lambda: undone(installed, field), 5, f"an event that names {field}")
+    installed.wait_for(lambda: revert_events(installed, field), 5, f"an event that names {field}")
 
 
-def test_interfaces_that_layer_2_leaves_alone(lab, installed):  # noqa: F811
+def test_exclude_interfaces(lab, installed):  # noqa: F811
     """A changed list is rolled out to the speakers."""
     patch(installed, {"speakerConfig": {"excludeInterfaces": ["^eth0$"]}})
     installed.wait_for(lambda: "^eth0$" in str(installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]), 10, "the list")
@@ -75,6 +75,6 @@ def test_interfaces_that_layer_2_leaves_alone(lab, installed):  # noqa: F811
             return False  # that speaker is being replaced
         return not any(item["name"] == "eth0" for names in found for item in names)
 
-    installed.wait_for(lambda: is_rolled(installed), 120, "speakers with the list")
+    installed.wait_for(lambda: speakers_rolled_out(installed), 120, "speakers with the list")
     wait_installed(installed)
     installed.wait_for(unused, 90, "eth0 not used")

@@ -15,11 +15,11 @@ from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
 from tests.e2e.test_bgp_speaker import kernel_hops, peer, router, wait_sessions  # noqa: F401
 from tests.e2e.test_lifecycle_resource import (
     conditions,
-    is_rolled,
-    is_state,
-    operator_rolled,
+    speakers_rolled_out,
+    true_condition,
+    operator_rolled_out,
     patch,
-    speaker_set,
+    speaker_daemonset,
     wait_available,
 )
 
@@ -27,11 +27,11 @@ pytestmark = pytest.mark.full
 SOAK = os.environ.get("METALLB_SOAK") == "1"
 SERVICES, RATE = (20, 200) if SOAK else (6, 60)
 ROUTED = "198.51.100.0/24"
-FIRST, STUCK = "metallb-c:latest", "metallb-c-stuck:1"
+ORIGINAL, STUCK = "metallb-c:latest", "metallb-c-stuck:1"
 
 
 def image_of(cluster):
-    return speaker_set(cluster)["spec"]["template"]["spec"]["containers"][0]["image"]
+    return speaker_daemonset(cluster)["spec"]["template"]["spec"]["containers"][0]["image"]
 
 
 def speakers(cluster):
@@ -55,23 +55,23 @@ def set_operator(cluster, image, **variables):
         {"name": name, "value": str(variables[name])} if name in variables else {"name": name, "$patch": "delete"}
         for name in VARIABLES
     ]
-    box = {"name": "controller", "image": image, "env": env}
-    body = {"spec": {"template": {"spec": {"containers": [box]}}}}
+    container = {"name": "controller", "image": image, "env": env}
+    body = {"spec": {"template": {"spec": {"containers": [container]}}}}
     path = f"/apis/apps/v1/namespaces/{SYSTEM}/deployments/controller"
     cluster.api.request("PATCH", path, body, content_type="application/strategic-merge-patch+json")
 
 
 def wait_upgraded(cluster, image, timeout=180):
-    cluster.wait_for(lambda: operator_rolled(cluster), timeout, f"operators running {image}")
-    cluster.wait_for(lambda: image_of(cluster) == image and is_rolled(cluster), timeout, f"speakers running {image}")
+    cluster.wait_for(lambda: operator_rolled_out(cluster), timeout, f"operators running {image}")
+    cluster.wait_for(lambda: image_of(cluster) == image and speakers_rolled_out(cluster), timeout, f"speakers running {image}")
     wait_available(cluster)
 
 
 def monitor_crd(kind):
     """Returns a minimal Prometheus Operator CRD."""
     plural = kind.lower() + "s"
-    anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": anything}}
+    schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
     names = {"kind": kind, "listKind": kind + "List", "plural": plural, "singular": kind.lower()}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -122,15 +122,15 @@ def loads(lab, router):  # noqa: F811
 
     @contextlib.contextmanager
     def run():
-        near = [(address, 80) for address in addresses["near"]]
+        layer2 = [(address, 80) for address in addresses["near"]]
         routed = [(address, 80) for address in addresses["routed"]]
         with contextlib.ExitStack() as stack:
-            made = [
-                stack.enter_context(traffic.Load(lab.cluster.client(), near, rate=RATE / 2)),
+            generators = [
+                stack.enter_context(traffic.Load(lab.cluster.client(), layer2, rate=RATE / 2)),
                 stack.enter_context(traffic.Load(frr.machine, routed, rate=RATE / 2)),
             ]
-            yield made
-        for load in made:
+            yield generators
+        for load in generators:
             assert len(load.requests) > RATE, "too few requests"
             failed = beyond_routing(traffic.unserved(load.requests))
             print(f"{len(load.requests)} requests, longest gap {load.longest_gap():.3f} s")
@@ -146,58 +146,58 @@ def upgradable(cluster):
         yield cluster
     finally:
         patch(cluster, annotations={"metallb.io/auto-rollback": None, "metallb.io/rollback": None})
-        set_operator(cluster, FIRST)
-        wait_upgraded(cluster, FIRST)
+        set_operator(cluster, ORIGINAL)
+        wait_upgraded(cluster, ORIGINAL)
         wait_installed(cluster)
 
 
-def test_a_speaker_that_never_gets_ready(lab, monitors, upgradable, loads):
+def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads):
     """The rollout stops after one node and reports the node and the cause. auto-rollback restores the old speaker."""
     cluster = upgradable
-    set_operator(cluster, FIRST)
-    wait_upgraded(cluster, FIRST)
+    set_operator(cluster, ORIGINAL)
+    wait_upgraded(cluster, ORIGINAL)
     before = speakers(cluster)
     with loads():
         set_operator(cluster, STUCK, METALLB_ROLLOUT_DEADLINE=4, DEPLOY_SERVICEMONITORS="true")
-        degraded = cluster.wait_for(lambda: is_state(cluster, "Degraded", "RolloutStalled"), 90, "RolloutStalled")
+        degraded = cluster.wait_for(lambda: true_condition(cluster, "Degraded", "RolloutStalled"), 90, "RolloutStalled")
         after = speakers(cluster)
-        (node,) = [name for name, one in after.items() if one[0] == STUCK]
-        assert {name: one for name, one in after.items() if name != node} == {
-            name: one for name, one in before.items() if name != node
+        (node,) = [name for name, speaker in after.items() if speaker[0] == STUCK]
+        assert {name: speaker for name, speaker in after.items() if name != node} == {
+            name: speaker for name, speaker in before.items() if name != node
         }
         assert f"speaker not ready on {node}: pod is running but not ready" in degraded["message"]
         assert conditions(cluster)["Upgradeable"]["status"] == "False"
         assert monitors("servicemonitors") == ["controller-monitor", "speaker-monitor"]
         patch(cluster, annotations={"metallb.io/auto-rollback": "true"})
-        cluster.wait_for(lambda: image_of(cluster) == FIRST and is_rolled(cluster), 60, "the old speaker")
+        cluster.wait_for(lambda: image_of(cluster) == ORIGINAL and speakers_rolled_out(cluster), 60, "the old speaker")
 
-        def is_back():
-            found = is_state(cluster, "Degraded", "RolledBack")
+        def rolled_back():
+            found = true_condition(cluster, "Degraded", "RolledBack")
             return found and "running again" in found["message"] and found
 
-        assert STUCK in cluster.wait_for(is_back, 10, "RolledBack")["message"]
+        assert STUCK in cluster.wait_for(rolled_back, 10, "RolledBack")["message"]
         time.sleep(2)
-        assert image_of(cluster) == FIRST, "the failed rollout was retried"
+        assert image_of(cluster) == ORIGINAL, "the failed rollout was retried"
 
 
-def test_monitors_go_with_their_setting(monitors, upgradable):
+def test_disabled_monitors_are_deleted(monitors, upgradable):
     """Their Services are deleted too. Monitors marked as unmanaged remain."""
     cluster = upgradable
-    set_operator(cluster, FIRST, DEPLOY_SERVICEMONITORS="true")
+    set_operator(cluster, ORIGINAL, DEPLOY_SERVICEMONITORS="true")
     both = ["controller-monitor", "speaker-monitor"]
     cluster.wait_for(lambda: monitors("servicemonitors") == both, 90, "the ServiceMonitors")
     assert cluster.get("Service", "speaker-monitor-service", SYSTEM)
-    set_operator(cluster, FIRST, DEPLOY_PODMONITORS="true")
+    set_operator(cluster, ORIGINAL, DEPLOY_PODMONITORS="true")
     cluster.wait_for(lambda: monitors("podmonitors") == ["controller", "speaker"], 90, "the PodMonitors")
     cluster.wait_for(lambda: not monitors("servicemonitors"), 30, "deletion of the ServiceMonitors")
     for name in ("controller-monitor-service", "speaker-monitor-service"):
         cluster.wait_for(lambda name=name: not cluster.get("Service", name, SYSTEM), 10, f"deletion of {name}")
     path = f"/apis/monitoring.coreos.com/v1/namespaces/{SYSTEM}/podmonitors/speaker"
-    mine = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}
-    cluster.api.request("PATCH", path, mine, content_type="application/merge-patch+json")
-    set_operator(cluster, FIRST)
+    unmanaged = {"metadata": {"annotations": {"metallb.io/unmanaged": "true"}}}
+    cluster.api.request("PATCH", path, unmanaged, content_type="application/merge-patch+json")
+    set_operator(cluster, ORIGINAL)
     cluster.wait_for(lambda: monitors("podmonitors") == ["speaker"], 90, "deletion of the managed PodMonitor")
-    wait_upgraded(cluster, FIRST)
+    wait_upgraded(cluster, ORIGINAL)
     time.sleep(2)
     assert monitors("podmonitors") == ["speaker"]
     cluster.api.request("DELETE", path)

@@ -12,11 +12,11 @@ import tempfile
 import pytest
 
 from tests.cluster import Cluster
-from tests.e2e.bare import ROOT, addresses, custom, held_addresses, service
+from tests.e2e.bare import ROOT, addresses, custom, preassigned_ips, service
 from tests.e2e.lab import SYSTEM, Lab, wait_installed
 from tests.e2e.test_ipam_cli import PROGRAM, obj, slice_of
-from tests.e2e.test_lifecycle_cli import config_map
-from tests.e2e.test_lifecycle_doctor import examine, workload
+from tests.e2e.test_cli_convert import config_map
+from tests.e2e.test_cli_doctor import doctor_findings, workload
 from tests.kubeadm import release
 from tests.kubeadm.node import run_shell
 
@@ -35,18 +35,18 @@ def run_with_release_files(cluster, lines):
     env = cluster.kubectl_env()
     env["PATH"] = f"{PROGRAM.absolute().parent}:{os.environ['PATH']}"
     assert lines
-    with tempfile.TemporaryDirectory() as folder:
-        shutil.copytree(release.build().directory, folder, dirs_exist_ok=True)
+    with tempfile.TemporaryDirectory() as directory:
+        shutil.copytree(release.build().directory, directory, dirs_exist_ok=True)
         for line in lines:
-            run_shell([], line, env, cwd=folder)
+            run_shell([], line, env, cwd=directory)
 
 
-def expect(cluster, status, *wanted):
+def expect(cluster, status, *expected):
     """Checks doctor's exit status and the start of each of its migration findings."""
-    code, found = examine(cluster)
-    lines = [f"{verdict} {message}" for verdict, message in found["migration"]]
-    assert code == status and len(lines) == len(wanted), found
-    assert all(map(str.startswith, lines, wanted)), lines
+    code, found = doctor_findings(cluster)
+    lines = [f"{severity} {message}" for severity, message in found["migration"]]
+    assert code == status and len(lines) == len(expected), found
+    assert all(map(str.startswith, lines, expected)), lines
 
 
 def add_endpoint(cluster, name):
@@ -55,9 +55,9 @@ def add_endpoint(cluster, name):
 
 
 def test_migration_from_a_configmap_keeps_every_ip(old):
-    held = dict(zip(("web", "mail", "dns"), held_addresses(old, 3)))
+    assigned = dict(zip(("web", "mail", "dns"), preassigned_ips(old, 3)))
     old.apply(config_map(f"address-pools: [{{name: old, protocol: layer2, addresses: [{old.plan.pool4()}]}}]"))
-    for name, ip in held.items():
+    for name, ip in assigned.items():
         service(old, name, ip)
     add_endpoint(old, "web")
     expect(old, 1, "bad ConfigMap config has not been converted")
@@ -66,9 +66,9 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     run_with_release_files(old, re.findall(r"^    (kubectl .*)$", section, re.MULTILINE))
     wait_installed(old, 120)
     service(old, "new")
-    assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in held.values()
-    assert {name: addresses(old, name)[0] for name in held} == held
-    Lab(old).wait_answering(held["web"])
+    assert old.wait_for(lambda: addresses(old, "new"), 60, "an IP for a new Service")[0] not in assigned.values()
+    assert {name: addresses(old, name)[0] for name in assigned} == assigned
+    Lab(old).wait_answering(assigned["web"])
 
 
 def test_doctor_lists_what_would_change(old):
@@ -89,8 +89,8 @@ def test_doctor_lists_what_would_change(old):
     old.kubectl("-n", SYSTEM, "set", "env", "daemonset/speaker", "METALLB_BGP_TYPE=frr")
     old.kubectl("-n", SYSTEM, "create", "configmap", "bgpextras", "--from-literal=extras=router bgp 64512")
     old.api.patch("BGPPeer", "tor", {"spec": {"holdTime": "24h"}}, SYSTEM)
-    nobody = {"namespaceSelectors": [{"matchLabels": {"no": "match"}}]}
-    custom(old, "IPAddressPool", "unselected", {"addresses": ["203.0.113.0/24"], "serviceAllocation": nobody})
+    no_match = {"namespaceSelectors": [{"matchLabels": {"no": "match"}}]}
+    custom(old, "IPAddressPool", "unselected", {"addresses": ["203.0.113.0/24"], "serviceAllocation": no_match})
     service(old, "named", "203.0.113.7")
     expect(old, 1,
            "bad BGPPeer tor would be rejected: spec.holdTime",

@@ -4,7 +4,7 @@ import pytest
 
 from tests.cluster import Cluster, real
 from tests.cluster.markers import requires
-from tests.e2e.keep import backends, bypasses, move, pings, set_keeping, streams, wait_known, wait_rules
+from tests.e2e.dataplane import backends, bypasses, move, pings, set_keep_connections, streams, wait_vip_in_rules, wait_rules
 from tests.e2e.lab import Lab, install
 from tests.e2e.test_bgp_drain import set_label
 
@@ -20,11 +20,11 @@ pytestmark = [pytest.mark.full, requires(no_nftables_mode)]
 def _lab():
     with Cluster(nodes=2, faults=False, proxy_mode="nftables") as cluster:
         install(cluster)
-        set_keeping(cluster, True)
+        set_keep_connections(cluster, True)
         lab = Lab(cluster)
         lab.pool()
         lab.l2()
-        lab.backend("web", replicas=2, apart=True)
+        lab.backend("web", replicas=2, anti_affinity=True)
         for policy in ("Cluster", "Local"):
             name = policy.lower()
             lab.service(name, selector={"app": "web"}, externalTrafficPolicy=policy, ipFamilyPolicy="RequireDualStack")
@@ -50,7 +50,7 @@ def test_traffic(lab):
 def test_keep_connections(lab, name):
     addresses = lab.addresses(name)
     wait_rules(lab.cluster)
-    wait_known(lab, addresses[0])
+    wait_vip_in_rules(lab, addresses[0])
     with streams(lab.cluster.client(), addresses) as connections:
         previous = move(lab, addresses[0])
     set_label(lab, previous, None)

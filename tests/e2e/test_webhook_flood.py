@@ -21,13 +21,13 @@ SECONDS, CONNECTIONS, APPLIES = 15, 40, 10
 
 def apply_times(cluster, first):
     """Runs kubectl apply repeatedly, asserts success, and returns the durations in seconds."""
-    took = []
+    durations = []
     for number in range(first, first + APPLIES):
-        began = time.monotonic()
+        start = time.monotonic()
         code, text = apply_try(cluster, POOL % number)
-        took.append(time.monotonic() - began)
+        durations.append(time.monotonic() - start)
         assert code == 0, text
-    return took
+    return durations
 
 
 def webhook_addresses(cluster):
@@ -45,20 +45,20 @@ def test_flood_of_reviews(lab):
     lab.backend("hostile", replicas=1)
     pod = next(i for i in lab.cluster.containers(lab.namespace, "hostile") if i["pid"])
     replicas = webhook_addresses(lab.cluster)
-    quiet, holder = apply_times(lab.cluster, 0), lab.holder()
+    baseline, holder = apply_times(lab.cluster, 0), lab.holder()
     argv = ["/usr/bin/python3", "-I", "-c", CLIENT, str(SECONDS), str(CONNECTIONS), *replicas]
     with lab.cluster.background(pod, argv) as flood:
         assert flood.stdout.readline() == "started\n"
         time.sleep(2)
-        took = apply_times(lab.cluster, 100)
-        began = time.monotonic()
+        durations = apply_times(lab.cluster, 100)
+        start = time.monotonic()
         lab.service("fresh")
         lab.wait_addresses("fresh", 1)
-        given = time.monotonic() - began
-        answers = json.loads(flood.stdout.readline())
+        allocation_s = time.monotonic() - start
+        responses = json.loads(flood.stdout.readline())
     lab.api.delete("IPAddressPool", "honest", SYSTEM)
-    figures = f"apply {statistics.median(took):.2f} s, at most {max(took):.2f} s (quiet {statistics.median(quiet):.2f} s)"
-    print(f"{figures}; new Service's address after {given:.2f} s; the flood got {answers}")
-    assert len(replicas) == 2 and answers.get("200", 0) > 50, answers
+    summary = f"apply {statistics.median(durations):.2f} s, at most {max(durations):.2f} s (quiet {statistics.median(baseline):.2f} s)"
+    print(f"{summary}; new Service's address after {allocation_s:.2f} s; the flood got {responses}")
+    assert len(replicas) == 2 and responses.get("200", 0) > 50, responses
     assert lab.holder() == holder
-    assert max(took) < 10 and given < 10, "exceeded the API server's webhook timeout"
+    assert max(durations) < 10 and allocation_s < 10, "exceeded the API server's webhook timeout"

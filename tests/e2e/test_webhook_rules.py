@@ -25,12 +25,12 @@ def registered(cluster):
 
 
 @pytest.fixture
-def clean(registered):
+def cleanup(registered):
     """Yields a list of objects to delete after the test."""
-    made = []
-    yield made
+    created = []
+    yield created
     # BFDProfiles last, because a profile in use cannot be deleted.
-    for obj in sorted(made, key=lambda obj: obj["kind"] == "BFDProfile"):
+    for obj in sorted(created, key=lambda obj: obj["kind"] == "BFDProfile"):
         meta = obj["metadata"]
         registered.api.delete(obj["kind"], meta["name"], meta["namespace"])
 
@@ -51,12 +51,12 @@ def row_object(row, which, meta):
     return manifest(row["kind"], row["id"], {"spec": row[which]}, row.get(meta), row.get("version"))
 
 
-def create(cluster, made, objects):
+def create(cluster, created, objects):
     """Creates a row's prerequisites and gives the webhook's cache time to see them."""
     objects = list(objects)
     for obj in objects:
         cluster.apply(obj)
-        made.append(obj)
+        created.append(obj)
     if objects:
         time.sleep(0.3)
 
@@ -85,28 +85,28 @@ def written_rows():
 
 
 @pytest.mark.parametrize("row", written_rows())
-def test_written(registered, clean, row):
-    create(registered, clean, given_objects(row))
+def test_create_or_update(registered, cleanup, row):
+    create(registered, cleanup, given_objects(row))
     if "old" in row:
-        create(registered, clean, [row_object(row, "old", "oldMeta")])
+        create(registered, cleanup, [row_object(row, "old", "oldMeta")])
     code, text = apply(registered, row, row_object(row, "bad", "badMeta"))
     assert code != 0, f"accepted: {text}"
     assert expected(row) in text
     good = row_object(row, "good", "goodMeta")
     code, text = apply(registered, row, good)
     if not row.get("dryRun") and "old" not in row:
-        clean.append(good)
+        cleanup.append(good)
     assert code == 0, text
 
 
 @pytest.mark.parametrize("row", [row for row in TABLE if row.get("delete")], ids=lambda row: row["id"])
-def test_deleted(registered, clean, row):
+def test_delete(registered, cleanup, row):
     obj = row_object(row, "good", "goodMeta")
-    create(registered, clean, [*given_objects(row), obj])
+    create(registered, cleanup, [*given_objects(row), obj])
     code, text = kubectl_try(registered, "delete", row["kind"], row["id"], "-n", SYSTEM)
     assert code != 0 and row["message"] in text
-    while len(clean) > 1:
-        other = clean.pop(0)
+    while len(cleanup) > 1:
+        other = cleanup.pop(0)
         registered.api.delete(other["kind"], other["metadata"]["name"], SYSTEM)
     code, text = kubectl_try(registered, "delete", row["kind"], row["id"], "-n", SYSTEM)
     assert code == 0, text
@@ -121,23 +121,23 @@ def test_table_is_long_enough():
 def test_dry_run(registered):
     """A server-side dry run is validated like a real write and stores nothing."""
     row = next(row for row in TABLE if row["id"] == "pool-mask-too-long")
-    for which, wanted in (("bad", 1), ("good", 0)):
+    for which, rejected in (("bad", 1), ("good", 0)):
         code, text = apply(registered, {"dryRun": True}, row_object(row, which, None))
-        assert (code != 0) == bool(wanted), text
+        assert (code != 0) == bool(rejected), text
     assert registered.get("IPAddressPool", row["id"], SYSTEM) is None
 
 
-def test_one_right_after_the_other(registered, clean):
+def test_overlap_within_one_apply(registered, cleanup):
     """The second of two overlapping pools is rejected, however quickly it follows the first."""
     for number in range(10):
         spec = {"spec": {"addresses": [f"198.18.{number}.0/24"]}}
         pools = [manifest("IPAddressPool", f"twin{word}{number}", spec) for word in "ab"]
-        clean.extend(pools)
+        cleanup.extend(pools)
         code, text = apply_try(registered, "".join(f"---\n{json.dumps(pool)}\n" for pool in pools))
         assert code != 0 and f"of IPAddressPool twina{number}" in text, text
 
 
-def test_in_the_place_of_a_deleted_one(registered, clean):
+def test_range_of_a_deleted_pool_is_reusable_immediately(registered, cleanup):
     """A deleted pool never causes an overlap error."""
     for number in range(20):
         pool = manifest("IPAddressPool", f"next{number}", {"spec": {"addresses": ["198.18.77.0/24"]}})
@@ -145,7 +145,7 @@ def test_in_the_place_of_a_deleted_one(registered, clean):
         registered.api.delete("IPAddressPool", f"next{number}", SYSTEM)
 
 
-def test_missing_references_warn(registered, clean):
+def test_missing_references_warn(registered, cleanup):
     """Referenced objects may be created later, so the write is accepted with a warning."""
     peer = manifest(
         "BGPPeer",
@@ -159,7 +159,7 @@ def test_missing_references_warn(registered, clean):
     for obj, words in ((peer, ["BFDProfile later"]), (advert, ["vpn", "IPAddressPool later", "BGPPeer other"])):
         code, text = apply_try(registered, json.dumps(obj))
         assert code == 0, text
-        clean.append(obj)
+        cleanup.append(obj)
         warnings.append((text, words))
     if subprocess.run([registered.kubectl_path, "version", "--client"], capture_output=True, check=True):
         assert any("Warning:" in text and words[0] in text for text, words in warnings), warnings

@@ -22,7 +22,7 @@ class Token:
         self.cluster = cluster
         self.context = ssl.create_default_context(cafile=cluster.pki.path("ca.crt"))
 
-    def ask(self, method, path, body=None, content_type="application/json", **params):
+    def request(self, method, path, body=None, content_type="application/json", **params):
         """Returns the HTTP status and the decoded body."""
         plan = self.cluster.plan
         connection = http.client.HTTPSConnection(plan.control4, plan.api_port, timeout=20, context=self.context)
@@ -32,35 +32,35 @@ class Token:
         data = None if body is None else json.dumps(body)
         try:
             connection.request(method, f"{path}?{urlencode(params)}", data, headers)
-            answer = connection.getresponse()
-            text = answer.read()
-            return answer.status, json.loads(text) if text.startswith(b"{") else {}
+            response = connection.getresponse()
+            text = response.read()
+            return response.status, json.loads(text) if text.startswith(b"{") else {}
         finally:
             connection.close()
 
     def reads(self, kind, name, namespace=SYSTEM):
         """Returns whether the token can read the object with get or list."""
-        found, _ = self.ask("GET", path_of(kind, name, namespace))
-        listed, answer = self.ask("GET", path_of(kind, None, namespace), fieldSelector=f"metadata.name={name}")
-        return found == 200 or listed == 200 and bool(answer["items"])
+        found, _ = self.request("GET", path_of(kind, name, namespace))
+        listed, response = self.request("GET", path_of(kind, None, namespace), fieldSelector=f"metadata.name={name}")
+        return found == 200 or listed == 200 and bool(response["items"])
 
     def may_list(self, kind, namespace=SYSTEM):
-        return self.ask("GET", path_of(kind, None, namespace))[0] == 200
+        return self.request("GET", path_of(kind, None, namespace))[0] == 200
 
     def may_create(self, obj):
         """Tries both POST and server-side apply, which are authorized with different verbs."""
         meta = obj["metadata"]
-        created, _ = self.ask("POST", path_of(obj["kind"], None, meta.get("namespace")), obj)
+        created, _ = self.request("POST", path_of(obj["kind"], None, meta.get("namespace")), obj)
         path = path_of(obj["kind"], meta["name"], meta.get("namespace"))
-        applied, _ = self.ask("PATCH", path, obj, "application/apply-patch+yaml", fieldManager="thief")
+        applied, _ = self.request("PATCH", path, obj, "application/apply-patch+yaml", fieldManager="thief")
         assert {created, applied} <= {200, 201, 403, 409}, (created, applied, obj)
         return created != 403 or applied != 403
 
     def may_patch(self, kind, name, namespace=SYSTEM, subresource=""):
         body = {"metadata": {"labels": {"stolen": "true"}}}
-        status, answer = self.ask("PATCH", path_of(kind, name, namespace) + subresource, body, PATCH)
-        assert status in (200, 403, 404), answer
+        status, response = self.request("PATCH", path_of(kind, name, namespace) + subresource, body, PATCH)
+        assert status in (200, 403, 404), response
         return status != 403
 
     def may_delete(self, kind, name, namespace=SYSTEM):
-        return self.ask("DELETE", path_of(kind, name, namespace))[0] != 403
+        return self.request("DELETE", path_of(kind, name, namespace))[0] != 403

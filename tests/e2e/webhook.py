@@ -9,17 +9,17 @@ from tests.cluster.cluster import APPLY
 CONFIGURATION = "metallb-webhook-configuration"
 
 
-def kubectl_try(cluster, *words, stdin=None):
+def kubectl_try(cluster, *args, stdin=None):
     """Runs kubectl. Returns the exit status and the combined output."""
-    argv = [cluster.kubectl_path, *map(str, words)]
-    done = subprocess.run(
+    argv = [cluster.kubectl_path, *map(str, args)]
+    result = subprocess.run(
         argv, input=stdin, text=True, capture_output=True, timeout=60, env=cluster.kubectl_env(), check=False
     )
-    return done.returncode, done.stderr + done.stdout
+    return result.returncode, result.stderr + result.stdout
 
 
-def apply_try(cluster, text, *words):
-    return kubectl_try(cluster, *APPLY, *words, stdin=text)
+def apply_try(cluster, text, *args):
+    return kubectl_try(cluster, *APPLY, *args, stdin=text)
 
 
 def policies(cluster):

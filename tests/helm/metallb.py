@@ -1,6 +1,6 @@
 """A chart that installs MetalLB as its own chart does: the same names, labels, selectors and owners.
 
-Its speakers are tests/e2e/old_speaker.py; its controller does nothing.
+Its speakers are tests/e2e/fake_metallb_speaker.py; its controller does nothing.
 """
 
 import json

@@ -11,9 +11,9 @@ from tests.bgp.routers import Frr
 from tests.cluster import Cluster, traffic
 from tests.cluster.images import PROJECT
 from tests.cluster.markers import requires
-from tests.e2e.keep import backends, peers, pings, set_keeping
+from tests.e2e.dataplane import backends, peers, pings, set_keep_connections
 from tests.e2e.lab import SYSTEM, Lab, install
-from tests.e2e.spread import Talks, rows
+from tests.e2e.spread import UdpFlows, remote_buckets
 from tests.e2e.test_bgp_speaker import MY_ASN, peer
 from tests.kernel import vm
 from tests.kernel.node import NICS, GuestNode
@@ -31,7 +31,7 @@ def _lab():
         install(cluster)
         # An emulated node can stall for longer than the default timeout.
         cluster.api.patch("MetalLB", "metallb", {"spec": {"speakerConfig": {"heartbeatTimeout": "10s"}}}, SYSTEM)
-        set_keeping(cluster, True)
+        set_keep_connections(cluster, True)
         lab = Lab(cluster)
         lab.backend("web", replicas=1)
         for name, addresses in (("lan", None), ("vlan", [f"{VLAN_VIP}/32"]), ("bgp", [f"{BGP_VIP}/32"]), ("vrf", [f"{VRF_VIP}/32"])):
@@ -264,7 +264,7 @@ def test_ipvs_spread_connections(lab, guest, guest_pod):
     wait_backends(lab, guest, 1)
     with streams(lab, 16) as connections:
         lab.api.patch("L2Advertisement", "lan", {"spec": {"spreadConnections": True, "nodeSelectors": None}}, SYSTEM)
-        guest.wait(lambda: rows(native), "the spreading rules")
+        guest.wait(lambda: remote_buckets(native), "the spreading rules")
         wait_backends(lab, guest, 2)
         connections.verify()
         announce_from(lab, guest, native)
@@ -280,7 +280,7 @@ def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
     wait_backends(lab, guest, 2)
     guest.wait(lambda: all(pings(client, address) for address in addresses), "echo replies")
     with contextlib.ExitStack() as stack:
-        flows = [stack.enter_context(contextlib.closing(Talks(client, address, 6))) for address in addresses]
+        flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
         assert all(len(set(talks.pods())) == 2 for talks in flows)
         lab.cluster.nodes[0].kill()
         guest.wait(lambda: "deleted conntrack entries" in (guest.state / "speaker.log").read_text(), "the bypass")

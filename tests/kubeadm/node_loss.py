@@ -13,7 +13,7 @@ import time
 
 from tests.cluster import traffic
 from tests.cluster.workloads import ready
-from tests.e2e.keep import bypasses, pings
+from tests.e2e.dataplane import bypasses, pings
 from tests.e2e.test_docs_bgp import DocumentedFrr
 
 from . import docs, release

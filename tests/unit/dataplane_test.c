@@ -1,6 +1,6 @@
 /*
  * The netlink messages that each change takes. tests/e2e/test_data_plane.py and
- * test_connections_kept.py cover what the rules do in the kernel.
+ * test_keep_connections.py cover what the rules do in the kernel.
  */
 #include <linux/rtnetlink.h>
 

@@ -1,6 +1,6 @@
 /*
  * One address on all nodes: how rows are shared out, and what the kernel is told when. That it
- * takes the rules and what they do is tried in tests/e2e/test_connections_kept.py.
+ * takes the rules and what they do is tried in tests/e2e/test_keep_connections.py.
  */
 #include "speaker/dataplane/rows.h"
 #include "speaker/dataplane/tables.h"

@@ -28,17 +28,17 @@ def owner(address):
         return min(members, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())
 
 
-def gossip():
+def start_gossip():
     secret = pathlib.Path("/etc/ml_secret_key/secretkey").read_bytes()
     key = (secret + hashlib.sha256(b"").digest())[:32]
     keyfile = pathlib.Path("/tmp", f"key-{NODE}")
     keyfile.write_text(f"hex:{key.hex()}\n")
     peers = ",".join(f"{ip}:7946" for ip in os.environ["PEERS"].split(",") if ip != HOST)
-    words = ["/mlpeer", "-name", NODE, "-bind", HOST, "-keyfile", str(keyfile), "-join", peers, "-join-retry"]
-    return subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    argv = ["/mlpeer", "-name", NODE, "-bind", HOST, "-keyfile", str(keyfile), "-join", peers, "-join-retry"]
+    return subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
-def follow(process):
+def track_members(process):
     for line in process.stdout:
         event = json.loads(line)
         if event["event"] not in ("join", "leave"):
@@ -49,7 +49,7 @@ def follow(process):
     os._exit(0)
 
 
-def answer():
+def respond_to_arp():
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0806))
     sock.bind((INTERFACE, 0))
     mac = sock.getsockname()[4]
@@ -63,7 +63,7 @@ def answer():
 
 
 def main():
-    process = gossip()
+    process = start_gossip()
 
     def leave(*_):
         process.stdin.write("leave\n")
@@ -72,8 +72,8 @@ def main():
         process.stdin.flush()
 
     signal.signal(signal.SIGTERM, leave)
-    threading.Thread(target=follow, args=(process,), daemon=True).start()
-    threading.Thread(target=answer, daemon=True).start()
+    threading.Thread(target=track_members, args=(process,), daemon=True).start()
+    threading.Thread(target=respond_to_arp, daemon=True).start()
     while True:
         signal.pause()
 

@@ -37,11 +37,11 @@ def accounts(lab):
     lab.cluster.kubectl("delete", "-f", "-", "--ignore-not-found", stdin=text)
 
 
-def scrape(cluster, address, *words):
+def scrape(cluster, address, *curl_args):
     """Returns the HTTP status and the body."""
     url = f"https://{address}:9120/metrics"
-    done = cluster.nodes[0].ns.run(["curl", "-sk", "-m", "10", "-w", "\n%{http_code}", *words, url])
-    body, _, status = done.stdout.rpartition("\n")
+    result = cluster.nodes[0].ns.run(["curl", "-sk", "-m", "10", "-w", "\n%{http_code}", *curl_args, url])
+    body, _, status = result.stdout.rpartition("\n")
     return int(status), body + "\n"
 
 
@@ -57,20 +57,20 @@ def test_only_with_permission(accounts, component):
     assert scrape(cluster, address)[0] == 401
     assert scrape(cluster, address, "-H", "Authorization: Bearer nonsense")[0] == 401
     assert scrape(cluster, address, *bearer(accounts, "nobody"))[0] == 403
-    words = bearer(accounts, "scraper")
-    status, body = scrape(cluster, address, *words)
+    auth = bearer(accounts, "scraper")
+    status, body = scrape(cluster, address, *auth)
     assert status == 200, body
     checked = subprocess.run(["promtool", "check", "metrics"], input=body, text=True, capture_output=True, check=False)
     # Exit status 3 means lint warnings, which MetalLB's metric names cause.
     assert checked.returncode in (0, 3), checked.stderr
     assert "metallb_k8s_client_updates_total" in body
     # Authorization results are cached, so scrapes do not each call the API server.
-    began = time.monotonic()
-    assert all(scrape(cluster, address, *words)[0] == 200 for _ in range(20))
-    assert time.monotonic() - began < 5
+    start = time.monotonic()
+    assert all(scrape(cluster, address, *auth)[0] == 200 for _ in range(20))
+    assert time.monotonic() - start < 5
 
 
-def test_speakers_serve_on_the_addresses_of_their_pod(lab):
+def test_speakers_listen_only_on_pod_ips_and_loopback(lab):
     """Covers both IP families. Other addresses of the node refuse connections."""
     cluster, node = lab.cluster, lab.cluster.nodes[0]
     (pod,) = [p for p in cluster.pods(SYSTEM, component="speaker") if p["spec"]["nodeName"] == node.name]

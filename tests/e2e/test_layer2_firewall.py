@@ -10,22 +10,22 @@ import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_layer2_flags import set_flags
-from tests.e2e.test_lifecycle_doctor import examine
+from tests.e2e.test_layer2_uplink import set_speaker_env
+from tests.e2e.test_cli_doctor import doctor_findings
 
 SERVICES = 6  # enough for each node to own some VIPs
-WRONG_S = 3
+MAX_VIOLATION_S = 3
 SLICE_S = 0.2
-GIVEN_UP_S = 12  # long enough for gossip to declare a node dead
+GOSSIP_TIMEOUT_S = 12  # long enough for gossip to declare a node dead
 
-BEATS, GOSSIP, GOSSIP_TCP = "udp dport 7947", "udp dport 7946", "tcp dport 7946"
+HEARTBEATS, GOSSIP, GOSSIP_TCP = "udp dport 7947", "udp dport 7946", "tcp dport 7946"
 
 
 @pytest.fixture(name="addresses")
 def _addresses(lab):
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     for number in range(SERVICES):
         lab.service(f"web-{number}", selector={"app": "web"})
     found = [lab.wait_addresses(f"web-{number}")[0] for number in range(SERVICES)]
@@ -35,7 +35,7 @@ def _addresses(lab):
 
 
 @contextlib.contextmanager
-def closed(nodes, ports, hooks):
+def blocked_ports(nodes, ports, hooks):
     """Drops traffic to the ports on these nodes, in the given nftables hooks (input, output)."""
     rules = "; ".join(f"{port} drop" for port in ports)
     table = "".join(f"chain {hook} {{ type filter hook {hook} priority -300; {rules}; }}\n" for hook in hooks)
@@ -48,10 +48,10 @@ def closed(nodes, ports, hooks):
             node.ns.run(["nft", "delete", "table", "inet", "firewall"], check=False)
 
 
-def longest_wrong(answers, since, until):
+def longest_violation(replies, since, until):
     """Returns the longest time, in seconds, for which a VIP had no owner or several."""
     slices = [set() for _ in range(int((until - since) / SLICE_S))]
-    for at, mac in answers:
+    for at, mac in replies:
         if 0 <= (number := int((at - since) / SLICE_S)) < len(slices):
             slices[number].add(mac)
     longest = run = 0
@@ -61,17 +61,17 @@ def longest_wrong(answers, since, until):
     return longest * SLICE_S
 
 
-def watch(probe, seconds, what):
+def assert_single_owner(probe, seconds, what):
     """Observes for `seconds` and asserts that no VIP was without a single owner for long."""
     since = time.monotonic()
     time.sleep(seconds)
     until = time.monotonic() - SLICE_S
-    wrong = {address: longest_wrong(answers, since, until) for address, answers in probe.answers.items()}
-    print(f"{what}: no single owner for {max(wrong.values()):.1f} s at most")
-    assert max(wrong.values()) <= WRONG_S, wrong
+    violations = {address: longest_violation(replies, since, until) for address, replies in probe.answers.items()}
+    print(f"{what}: no single owner for {max(violations.values()):.1f} s at most")
+    assert max(violations.values()) <= MAX_VIOLATION_S, violations
 
 
-def told(lab, reason):
+def event_messages(lab, reason):
     return [e["message"] for e in lab.api.list("Event", SYSTEM) if e["reason"] == reason]
 
 
@@ -80,37 +80,37 @@ def reported_blocked(lab, port):
 
 
 def assert_no_move(probe):
-    owners = {address: {mac for _, mac in answers} for address, answers in probe.answers.items()}
+    owners = {address: {mac for _, mac in replies} for address, replies in probe.answers.items()}
     assert all(len(macs) == 1 for macs in owners.values()), owners
 
 
 CASES = {
-    "heartbeats-one-in": ([BEATS], 1, ["input"], ["heartbeat"]),
-    "heartbeats-all": ([BEATS], 3, ["input"], ["heartbeat"]),
+    "heartbeats-one-in": ([HEARTBEATS], 1, ["input"], ["heartbeat"]),
+    "heartbeats-all": ([HEARTBEATS], 3, ["input"], ["heartbeat"]),
     "gossip-one": ([GOSSIP, GOSSIP_TCP], 1, ["input", "output"], ["gossip"]),
-    "udp-one-out": ([BEATS, GOSSIP], 1, ["output"], ["heartbeat", "gossip"]),
-    "all-one": ([BEATS, GOSSIP, GOSSIP_TCP], 1, ["input"], ["gossip"]),
-    "all-all": ([BEATS, GOSSIP, GOSSIP_TCP], 3, ["input", "output"], ["gossip"]),
+    "udp-one-out": ([HEARTBEATS, GOSSIP], 1, ["output"], ["heartbeat", "gossip"]),
+    "all-one": ([HEARTBEATS, GOSSIP, GOSSIP_TCP], 1, ["input"], ["gossip"]),
+    "all-all": ([HEARTBEATS, GOSSIP, GOSSIP_TCP], 3, ["input", "output"], ["gossip"]),
 }
 
 
 # METALLB_SOAK=1 runs all cases.
-SHORT = ("heartbeats-all", "udp-one-out", "all-all")
+DEFAULT_CASES = ("heartbeats-all", "udp-one-out", "all-all")
 
 
-@pytest.mark.parametrize("case", CASES if os.environ.get("METALLB_SOAK") == "1" else SHORT)
-def test_one_answer_whatever_is_closed(lab, addresses, case):
+@pytest.mark.parametrize("case", CASES if os.environ.get("METALLB_SOAK") == "1" else DEFAULT_CASES)
+def test_single_owner_with_blocked_ports(lab, addresses, case):
     ports, count, hooks, names = CASES[case]
     nodes = lab.cluster.nodes[:count]
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
-        with closed(nodes, ports, hooks):
-            watch(probe, GIVEN_UP_S, f"{case}, closed")
+        with blocked_ports(nodes, ports, hooks):
+            assert_single_owner(probe, GOSSIP_TIMEOUT_S, f"{case}, closed")
             for name in names:
                 lab.wait(lambda n=name: reported_blocked(lab, n), 30, f"the {name} port reported as blocked")
-            lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "bad", 30, "doctor reporting the ports")
-        watch(probe, 8, f"{case}, open again")
+            lab.wait(lambda: doctor_findings(lab.cluster)[1]["speaker-ports"][0][0] == "bad", 30, "doctor reporting the ports")
+        assert_single_owner(probe, 8, f"{case}, open again")
     assert_no_move(probe)
-    lab.wait(lambda: examine(lab.cluster)[1]["speaker-ports"][0][0] == "ok", 40, "doctor reporting the ports as open")
+    lab.wait(lambda: doctor_findings(lab.cluster)[1]["speaker-ports"][0][0] == "ok", 40, "doctor reporting the ports as open")
 
 
 def test_start_behind_a_firewall(lab, addresses):
@@ -119,21 +119,21 @@ def test_start_behind_a_firewall(lab, addresses):
     peer = next(other for other in lab.cluster.nodes if other is not node)
     old = next(pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"]["nodeName"] == node.name)
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
-        with closed([node], [BEATS, GOSSIP, GOSSIP_TCP], ["input", "output"]):
+        with blocked_ports([node], [HEARTBEATS, GOSSIP, GOSSIP_TCP], ["input", "output"]):
             lab.api.delete("Pod", old["metadata"]["name"], SYSTEM)
-            watch(probe, 12, "started behind a firewall")
+            assert_single_owner(probe, 12, "started behind a firewall")
             lab.wait(lambda: lab.peer_health(peer)[node.name]["state"] == "Up", 30, "the node Up")
             lab.wait(lambda: reported_blocked(lab, "heartbeat"), 30, "the heartbeat port reported as blocked")
     assert_no_move(probe)
 
 
-def test_speakers_that_become_mute(lab, addresses):
-    """--heartbeat-port=0 node by node: who had heartbeats comes back without them; and the other way round."""
+def test_heartbeats_disabled_and_enabled(lab, addresses):
+    """Rolls out a heartbeat port of 0, which disables heartbeats, and then the default port."""
     with traffic.ArpProbe(lab.cluster.client(), addresses, interval=0.05) as probe:
-        for mark, port in ("true", "0"), (None, "7947"):
+        for unmanaged, port in ("true", "0"), (None, "7947"):
             since = time.monotonic()
-            set_flags(lab.cluster, mark, {"METALLB_HEARTBEAT_PORT": port})
-            watch(probe, 5, f"heartbeats on port {port}")
+            set_speaker_env(lab.cluster, unmanaged, {"METALLB_HEARTBEAT_PORT": port})
+            assert_single_owner(probe, 5, f"heartbeats on port {port}")
             until = time.monotonic() - 1
-            wrong = {a: longest_wrong(answers, since, until) for a, answers in probe.answers.items()}
-            assert max(wrong.values()) <= WRONG_S, wrong
+            violations = {a: longest_violation(replies, since, until) for a, replies in probe.answers.items()}
+            assert max(violations.values()) <= MAX_VIOLATION_S, violations

@@ -22,7 +22,7 @@ def _web(lab):
     return address
 
 
-def test_exactly_one_node_answers(lab, web):
+def test_exactly_one_node_replies(lab, web):
     with traffic.ArpProbe(lab.cluster.client(), [web]) as probe:
         time.sleep(1)
     macs = {mac for _, mac in probe.answers[web]}
@@ -39,7 +39,7 @@ def test_requests_flow(lab, web):
     assert lab.get("web")["spec"]["type"] == "LoadBalancer"
 
 
-def test_no_advertisement_no_answer(lab):
+def test_no_reply_without_an_advertisement(lab):
     lab.pool()
     lab.backend("web", replicas=1)
     lab.service("web")
@@ -51,7 +51,7 @@ def test_no_advertisement_no_answer(lab):
     lab.wait(lambda: not lab.cluster.client().arping(address, timeout=0.3), 5, "ARP replies to stop")
 
 
-def test_no_ready_backend_no_answer(lab):
+def test_no_reply_without_a_ready_backend(lab):
     lab.pool()
     lab.l2()
     lab.service("web")
@@ -83,7 +83,7 @@ def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):
     with traffic.Sniffer(client.ns, protocol=traffic.ETH_P_ARP) as sniffer:
         killed = time.monotonic()
         owner.kill()
-        lab.wait(lambda: lab.owner(web) not in (None, owner), 15, "another node answering")
+        lab.wait(lambda: lab.owner(web) not in (None, owner), 15, "another node replying")
         lab.wait(lambda: client.curl(web, timeout=1), 15, "HTTP through the new owner")
     successor = lab.owner(web)
     announced = [frame for frame in sniffer.arp(web) if frame.gratuitous and frame.at > killed]
@@ -94,7 +94,7 @@ def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):
     assert client.neighbour(web) == successor.mac
 
 
-def test_client_follows_without_asking(lab, web):
+def test_gratuitous_arp_updates_the_client_cache(lab, web):
     """The client's ARP cache changes without an ARP request."""
     owner = lab.owner(web)
     client = lab.cluster.client()
@@ -104,22 +104,22 @@ def test_client_follows_without_asking(lab, web):
     lab.wait(lambda: client.neighbour(web) not in (owner.mac, None), 15, "an updated ARP cache")
 
 
-def raw_arp(operation=1, hardware=1, protocol=0x0800, lengths=(6, 4), target=None, destination=None, cut=None):
+def raw_arp(operation=1, hardware=1, protocol=0x0800, lengths=(6, 4), target=None, destination=None, truncate=None):
     """Returns a function that builds a possibly malformed ARP frame from a source MAC address and IP."""
 
     def build(source_mac, source_ip):
         head = (destination or traffic.BROADCAST) + source_mac + struct.pack("!H", traffic.ETH_P_ARP)
         body = struct.pack("!HHBBH", hardware, protocol, *lengths, operation)
         body += source_mac + socket.inet_aton(source_ip) + bytes(6) + socket.inet_aton(target)
-        return (head + body)[:cut]
+        return (head + body)[:truncate]
 
     return build
 
 
-def answers_to(client, address, build):
+def replies_to(client, address, build):
     """Sends one raw frame and returns the ARP replies received within 0.5 s."""
 
-    def ask():
+    def exchange():
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(traffic.ETH_P_ARP)) as sock:
             sock.bind(("eth0", traffic.ETH_P_ARP))
             sock.settimeout(0.05)
@@ -134,34 +134,34 @@ def answers_to(client, address, build):
                     seen.append(frame)
             return seen
 
-    return client.ns.call(ask)
+    return client.ns.call(exchange)
 
 
-def test_odd_arp_frames(lab, web):
+def test_invalid_arp_frames_are_ignored(lab, web):
     """Covers truncated frames, wrong types and lengths, replies, and requests sent to another MAC address."""
     client = lab.cluster.client()
-    assert len(answers_to(client, web, raw_arp(target=web))) == 1
-    odd = [
+    assert len(replies_to(client, web, raw_arp(target=web))) == 1
+    invalid = [
         raw_arp(target=web, operation=2),
         raw_arp(target=web, operation=0),
         raw_arp(target=web, hardware=6),
         raw_arp(target=web, protocol=0x86DD),
         raw_arp(target=web, lengths=(8, 4)),
         raw_arp(target=web, lengths=(6, 16)),
-        raw_arp(target=web, cut=30),
+        raw_arp(target=web, truncate=30),
         raw_arp(target=web, destination=bytes.fromhex("02deadbeef00")),
     ]
-    for number, build in enumerate(odd):
-        assert answers_to(client, web, build) == [], f"invalid frame {number} got a reply"
-    (reply,) = answers_to(client, web, raw_arp(target=web))
+    for number, build in enumerate(invalid):
+        assert replies_to(client, web, build) == [], f"invalid frame {number} got a reply"
+    (reply,) = replies_to(client, web, raw_arp(target=web))
     owner = lab.owner(web)
     assert (reply.sender_mac, reply.source) == (owner.mac, owner.mac)
     assert (reply.target_ip, reply.target_mac) == (client.ip4, reply.destination)
 
 
-def test_somebody_else_claims_the_address(lab, web):
+def test_foreign_gratuitous_arp(lab, web):
     """The speaker keeps running and replying when another host claims the VIP."""
-    stranger = lab.cluster.client("stranger")
+    other_host = lab.cluster.client("stranger")
     owner = lab.owner(web)
 
     def claim():
@@ -170,14 +170,14 @@ def test_somebody_else_claims_the_address(lab, web):
             for _ in range(5):
                 sock.send(traffic.arp_frame(sock.getsockname()[4], web, web))
 
-    stranger.ns.call(claim)
+    other_host.ns.call(claim)
     pid = lab.speaker(owner.name)["pid"]
     time.sleep(0.5)
     assert lab.speaker(owner.name)["pid"] == pid
     assert lab.owner(web) is not None
 
 
-def test_each_speaker_says_what_it_thinks_of_the_configuration(lab):
+def test_each_speaker_reports_its_configuration_state(lab):
     names = {f"speaker-{node.name}" for node in lab.cluster.nodes}
 
     def states():

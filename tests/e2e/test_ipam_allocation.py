@@ -43,8 +43,8 @@ def test_kubectl_shows_the_address(lab):
     row = lab.cluster.kubectl("-n", lab.namespace, "get", "service", "shown", "--no-headers").split()
     assert row[1] == "LoadBalancer"
     assert row[3] == address
-    waited = lab.cluster.kubectl("-n", "metallb-system", "get", "ipaddresspools")
-    assert "pool" in waited
+    output = lab.cluster.kubectl("-n", "metallb-system", "get", "ipaddresspools")
+    assert "pool" in output
 
 
 def test_two_pools(lab):
@@ -69,7 +69,7 @@ def test_two_pools(lab):
     [(["IPv4"], "SingleStack"), (["IPv6"], "SingleStack"), (["IPv4", "IPv6"], "RequireDualStack")],
     ids=["ipv4", "ipv6", "dual"],
 )
-def test_families_from_address_to_answer(lab, families, policy):
+def test_each_ip_family_serves_traffic(lab, families, policy):
     lab.pool()
     lab.l2()
     lab.backend("web")
@@ -82,7 +82,7 @@ def test_families_from_address_to_answer(lab, families, policy):
         lab.wait(lambda a=address: lab.cluster.client().curl(a), 10, f"HTTP from {address}")
 
 
-def test_delete_and_re_create(lab):
+def test_delete_and_recreate(lab):
     lab.pool("single", [lab.cluster.plan.pool4(5, 1)])
     lab.l2()
     lab.backend("web", replicas=1)
@@ -107,7 +107,7 @@ def test_type_change_releases(lab):
     lab.wait(lambda: not lab.addresses("first"), 5, "the first Service's status to be cleared")
 
 
-def test_pool_too_small(lab):
+def test_pool_exhausted(lab):
     """The pending Service gets an Event, and gets an IP as soon as one is released."""
     lab.pool("tiny", [lab.cluster.plan.pool4(9, 2)])
     for name in ("a", "b"):
@@ -119,16 +119,16 @@ def test_pool_too_small(lab):
     assert "no available IPs" in event["message"] or "in use" in event["message"], event["message"]
     freed = lab.addresses("a")
     lab.api.delete("Service", "a", lab.namespace)
-    began = time.monotonic()
+    start = time.monotonic()
     assert lab.wait_addresses("c", timeout=5) == freed
-    assert time.monotonic() - began < 5  # triggered by the deletion, not by a periodic resync
+    assert time.monotonic() - start < 5  # triggered by the deletion, not by a periodic resync
 
 
 def test_requested_address(lab):
     lab.pool()
-    wanted = lab.cluster.plan.pool4(33, 1).split("-", maxsplit=1)[0]
-    lab.service("asks", annotations={"metallb.io/loadBalancerIPs": wanted})
-    assert lab.wait_addresses("asks") == [wanted]
+    requested = lab.cluster.plan.pool4(33, 1).split("-", maxsplit=1)[0]
+    lab.service("asks", annotations={"metallb.io/loadBalancerIPs": requested})
+    assert lab.wait_addresses("asks") == [requested]
 
 
 def wait_all_assigned(lab, names, timeout):
@@ -136,28 +136,28 @@ def wait_all_assigned(lab, names, timeout):
     deadline = time.monotonic() + timeout
     while True:
         services = lab.api.list("Service", lab.namespace)
-        held = {item["metadata"]["name"]: ingress_of(item) for item in services}
-        flat = [address for addresses in held.values() for address in addresses]
+        assigned = {item["metadata"]["name"]: ingress_of(item) for item in services}
+        flat = [address for addresses in assigned.values() for address in addresses]
         assert len(flat) == len(set(flat)), "an IP was assigned twice"
-        if set(held) == set(names) and all(held.values()):
-            return {name: addresses[0] for name, addresses in held.items()}
-        assert time.monotonic() < deadline, f"{sum(map(bool, held.values()))} of {len(names)} have an address"
+        if set(assigned) == set(names) and all(assigned.values()):
+            return {name: addresses[0] for name, addresses in assigned.items()}
+        assert time.monotonic() < deadline, f"{sum(map(bool, assigned.values()))} of {len(names)} have an address"
         time.sleep(0.2)
 
 
-def test_operator_killed_while_200_services_come(lab):
+def test_operator_killed_while_creating_200_services(lab):
     """The leader is killed repeatedly. No IP is duplicated, lost or changed."""
     names = [f"svc{number}" for number in range(200)]
     lab.pool("many", [lab.cluster.plan.pool4(256, 200)])
     lab.wait(lab.leader, 20, "a leader")
-    done = threading.Event()
+    finished = threading.Event()
     seen = {}
 
     def create(name):
         lab.service(name, ports=[{"port": 80}], selector=None)
 
     def kill():
-        while not done.wait(1.0):
+        while not finished.wait(1.0):
             item = lab.leader()
             if item:
                 lab.cluster.signal_container(item)
@@ -174,15 +174,15 @@ def test_operator_killed_while_200_services_come(lab):
                 if number % 50 == 49:
                     time.sleep(1)
     finally:
-        done.set()
+        finished.set()
         killer.join()
-    held = wait_all_assigned(lab, names, 60)
+    assigned = wait_all_assigned(lab, names, 60)
     for name, addresses in seen.items():
-        assert addresses == {held[name]}, f"{name} changed its address: {addresses}"
-    assert all(in_range(address, lab.cluster.plan.pool4(256, 200)) for address in held.values())
+        assert addresses == {assigned[name]}, f"{name} changed its address: {addresses}"
+    assert all(in_range(address, lab.cluster.plan.pool4(256, 200)) for address in assigned.values())
 
 
-def test_restart_adopts_before_it_gives(lab):
+def test_restart_adopts_assigned_ips_before_allocating(lab):
     """All replicas are killed while the pool is exhausted. Every Service keeps its IP."""
     lab.pool("full", [lab.cluster.plan.pool4(300, 10)])
     names = [f"kept{number}" for number in range(10)]
@@ -199,7 +199,7 @@ def test_restart_adopts_before_it_gives(lab):
     assert after == before
 
 
-def test_bad_pool_does_not_hurt_a_good_one(lab):
+def test_invalid_pool_does_not_affect_a_valid_one(lab):
     """The webhook rejects the pool. Without a webhook, the operator logs the error and ignores the pool."""
     lab.pool("good")
     try:

@@ -23,30 +23,30 @@ def test_the_table_is_large_enough():
 
 
 @pytest.mark.parametrize("case", GOOD, ids=lambda case: case["id"])
-def test_an_old_configuration_becomes_resources(case):
+def test_legacy_config_is_converted(case):
     status, out, err = run("convert", "-", stdin=config_map(case["config"]))
     assert status == 0, err
-    made = list(yaml.safe_load_all(out))
-    assert all(o["metadata"]["namespace"] == NS for o in made)
-    found = {f"{o['kind']} {o['metadata']['name']}": o.get("spec", o.get("stringData")) for o in made}
-    assert found == case["makes"] and len(found) == len(made)
+    objects = list(yaml.safe_load_all(out))
+    assert all(o["metadata"]["namespace"] == NS for o in objects)
+    found = {f"{o['kind']} {o['metadata']['name']}": o.get("spec", o.get("stringData")) for o in objects}
+    assert found == case["makes"] and len(found) == len(objects)
     assert case["note"] in err if "note" in case else err == ""
 
     status, findings, err = run("validate", "--backend", case.get("backend", "native"), "-", stdin=out)
     assert (status, findings, err) == (0, "", "")
 
     status, as_json, _ = run("convert", "-o", "json", "-", stdin=config_map(case["config"]))
-    assert status == 0 and json.loads(as_json)["items"] == made
+    assert status == 0 and json.loads(as_json)["items"] == objects
 
 
 @pytest.mark.parametrize("case", BAD, ids=lambda case: case["id"])
-def test_what_metallb_refused_is_refused_with_its_place(case):
+def test_invalid_config_is_rejected_with_its_location(case):
     status, out, err = run("convert", "-", stdin=config_map(case["config"]))
     assert status == 1 and out == ""
     assert err.startswith("kubectl-metallb: -:1: ConfigMap config: key config: ") and case["error"] in err
 
 
-def test_the_map_is_found_among_other_objects(tmp_path):
+def test_configmap_is_found_among_other_objects(tmp_path):
     config_maps = [
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "x"}, "data": data}
         for name, data in (("other", {"a": "b"}), ("config", {"config": GOOD[1]["config"]}))
@@ -56,7 +56,7 @@ def test_the_map_is_found_among_other_objects(tmp_path):
     assert (status, err) == (0, "") and [o["metadata"]["namespace"] for o in yaml.safe_load_all(out)] == ["lb", "lb"]
 
 
-@pytest.mark.parametrize("text, said", [("a: 1", "no ConfigMap"), ("address-pools: []", "the configuration itself")])
-def test_what_is_no_map_is_told(text, said):
+@pytest.mark.parametrize("text, message", [("a: 1", "no ConfigMap"), ("address-pools: []", "the configuration itself")])
+def test_input_without_a_configmap_is_reported(text, message):
     status, out, err = run("convert", "-", stdin=text)
-    assert status in (1, 2) and out == "" and said in err
+    assert status in (1, 2) and out == "" and message in err

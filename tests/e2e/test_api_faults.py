@@ -14,12 +14,12 @@ def _pool(lab):
     lab.l2()
 
 
-def get_one(lab, name, timeout):
+def allocate(lab, name, timeout):
     """Creates a Service. Returns its IP and the allocation time in seconds."""
-    began = time.monotonic()
+    start = time.monotonic()
     lab.service(name)
     (address,) = lab.wait_addresses(name, timeout=timeout)
-    return address, time.monotonic() - began
+    return address, time.monotonic() - start
 
 
 def test_watch_cut_every_second(lab):
@@ -27,69 +27,69 @@ def test_watch_cut_every_second(lab):
     # Only the watches needed for allocation, because the proxy also has to reconnect each one.
     needed = r"/(services|namespaces|ipaddresspools)\?"
     lab.cluster.faults.set({"match": {"watch": True, "path": needed}, "cut_after": 1})
-    held = {}
+    assigned = {}
     for number in range(40):
-        address, _ = get_one(lab, f"cut{number}", 10)
-        assert address not in held.values()
-        held[number] = address
+        address, _ = allocate(lab, f"cut{number}", 10)
+        assert address not in assigned.values()
+        assigned[number] = address
         if number % 3 == 2:
             lab.api.delete("Service", f"cut{number - 1}", lab.namespace)
-            del held[number - 1]
+            del assigned[number - 1]
         time.sleep(0.4)
     assert lab.cluster.faults.state()["applied"][0] > 100
 
 
-@pytest.mark.parametrize("how", ["answer", "event"])
-def test_watch_too_old(lab, how):
+@pytest.mark.parametrize("delivery", ["answer", "event"])
+def test_watch_too_old(lab, delivery):
     """410 Gone, as an HTTP status or as a watch event, triggers a relist that preserves existing allocations."""
-    kept, _ = get_one(lab, "kept", 10)
-    if how == "answer":
+    existing, _ = allocate(lab, "kept", 10)
+    if delivery == "answer":
         lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "answer": {"status": 410}})
     else:
         lab.cluster.faults.set({"match": {"watch": True}, "count": 40, "gone_after": 0.2})
     for number in range(5):
-        get_one(lab, f"gone{number}", 15)
+        allocate(lab, f"gone{number}", 15)
     lab.wait(lambda: lab.cluster.faults.state()["applied"][0] > 10, 20, "injected 410 errors")
-    assert lab.addresses("kept") == [kept]
+    assert lab.addresses("kept") == [existing]
 
 
 def test_too_many_requests_with_retry_after(lab):
     """Clients honor Retry-After in a 429 response."""
     before = lab.cluster.faults.state()["requests"]
     # Changing the rules closes all watches, so each process gets a 429 for its next Service request.
-    refuse = {"match": {"path": r"/api/v1/services\?"}, "count": 10, "answer": {"status": 429, "retry_after": 2}}
-    lab.cluster.faults.set(refuse)
-    began = time.monotonic()
-    get_one(lab, "patient", 40)
-    assert time.monotonic() - began >= 1.9
-    asked = lab.cluster.faults.state()["requests"] - before
+    throttle = {"match": {"path": r"/api/v1/services\?"}, "count": 10, "answer": {"status": 429, "retry_after": 2}}
+    lab.cluster.faults.set(throttle)
+    start = time.monotonic()
+    allocate(lab, "patient", 40)
+    assert time.monotonic() - start >= 1.9
+    requests = lab.cluster.faults.state()["requests"] - before
     # Seven processes with about a dozen watches each, and only a few retries.
-    assert asked < 300, "too many retries"
+    assert requests < 300, "too many retries"
 
 
-def test_writes_refused_for_a_while(lab):
+def test_throttled_writes_are_retried(lab):
     lab.cluster.faults.set(
         {"match": {"method": "PATCH|PUT", "path": "services/"}, "count": 5, "answer": {"status": 429, "retry_after": 1}}
     )
-    get_one(lab, "refused", 30)
+    allocate(lab, "refused", 30)
     assert lab.cluster.faults.state()["applied"] == [5]
 
 
 def test_server_errors(lab):
     pids = {item["pid"] for item in lab.cluster.containers(SYSTEM)}
     lab.cluster.faults.set({"count": 60, "answer": {"status": 500}})
-    get_one(lab, "error", 60)
+    allocate(lab, "error", 60)
     lab.cluster.faults.set({"count": 30, "hang_up": True})
-    get_one(lab, "hangup", 60)
+    allocate(lab, "hangup", 60)
     lab.cluster.faults.set({"match": {"method": "GET"}, "count": 20, "garbage": "{nonsense"})
-    get_one(lab, "garbage", 60)
+    allocate(lab, "garbage", 60)
     wait_installed(lab.cluster)
     assert {item["pid"] for item in lab.cluster.containers(SYSTEM)} == pids, "a process restarted"
 
 
-def test_slow_answers(lab):
+def test_slow_responses(lab):
     lab.cluster.faults.set({"slow": 20000, "delay": 0.3})
-    get_one(lab, "slow", 30)
+    allocate(lab, "slow", 30)
 
 
 def test_stalled_watch(lab):
@@ -99,39 +99,39 @@ def test_stalled_watch(lab):
     while lab.cluster.faults.state()["applied"][0] != stalled or stalled == 0:
         stalled = lab.cluster.faults.state()["applied"][0]
         time.sleep(3)
-    _, seconds = get_one(lab, "stalled", 120)
+    _, seconds = allocate(lab, "stalled", 120)
     assert 20 < seconds < 120, f"{stalled} watches stalled"
 
 
-def test_connections_that_lead_nowhere(lab):
+def test_blackholed_connections(lab):
     """Packets from the API server are dropped without a reset. The dead connections are closed within 30 s."""
     node = lab.cluster.nodes[0]
     port = lab.cluster.pod_api_port
-    began = time.monotonic()
+    start = time.monotonic()
     node.ns.run(["nft", "add table ip dead; add chain ip dead in { type filter hook prerouting priority -400; }; "
                  f"add rule ip dead in tcp sport {port} drop"])
     try:
-        open_ones = ["ss", "-tnH", "state", "established", f"dport = :{port}"]
-        assert node.ns.run(open_ones).stdout
-        lab.wait(lambda: not node.ns.run(open_ones).stdout, 60, "the dead connections to close")
-        assert time.monotonic() - began < 30
+        list_connections = ["ss", "-tnH", "state", "established", f"dport = :{port}"]
+        assert node.ns.run(list_connections).stdout
+        lab.wait(lambda: not node.ns.run(list_connections).stdout, 60, "the dead connections to close")
+        assert time.monotonic() - start < 30
     finally:
         node.ns.run(["nft", "delete", "table", "ip", "dead"])
-    began = time.monotonic()
-    lab.wait(lambda: len(node.ns.run(open_ones).stdout.splitlines()) > 10, 15, "the speaker's watches again")
+    start = time.monotonic()
+    lab.wait(lambda: len(node.ns.run(list_connections).stdout.splitlines()) > 10, 15, "the speaker's watches again")
 
 
-def test_api_server_restarted_under_both_programs(lab):
+def test_api_server_restart(lab):
     """VIPs stay announced during the outage, and allocation resumes afterward."""
     lab.backend("web", replicas=2)
-    address, _ = get_one(lab, "web", 10)
+    address, _ = allocate(lab, "web", 10)
     lab.wait_answering(address)
     lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     pids = {item["pid"] for item in lab.cluster.containers(SYSTEM)}
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         with traffic.Load(lab.cluster.client(), [(address, 80)], rate=20) as load:
             lab.cluster.restart_api(down_s=2)
-            get_one(lab, "after", 30)
+            allocate(lab, "after", 30)
     assert load.failed() == []
     assert probe.longest_gap(address) < 2
     assert lab.addresses("web") == [address]
@@ -141,30 +141,30 @@ def test_api_server_restarted_under_both_programs(lab):
 def is_healthy(lab, item):
     """Runs the liveness probe in the container's network namespace."""
     argv = ["curl", "-sf", "-m", "1", "http://127.0.0.1:17472/healthz"]
-    inside = ["nsenter", "-t", str(item["pid"]), "-n"]
-    return lab.cluster.host.run([*inside, *argv], check=False).returncode == 0
+    nsenter = ["nsenter", "-t", str(item["pid"]), "-n"]
+    return lab.cluster.host.run([*nsenter, *argv], check=False).returncode == 0
 
 
-def test_logs_that_are_not_read(lab):
+def test_blocked_log_pipe(lab):
     """The container runtime stops reading logs. Both programs keep working and deliver the buffered lines later."""
     lab.backend("web")
-    address, _ = get_one(lab, "web", 10)
+    address, _ = allocate(lab, "web", 10)
     lab.wait_answering(address)
-    ours = lab.cluster.containers(SYSTEM)
-    with lab.cluster.logs_unread(ours):
-        new, _ = get_one(lab, "unread", 10)
+    containers = lab.cluster.containers(SYSTEM)
+    with lab.cluster.logs_unread(containers):
+        new, _ = allocate(lab, "unread", 10)
         lab.backend("unread")
         lab.wait_answering(new, 10)
         assert lab.owner(address)
-        assert [item["pod"] for item in ours if not is_healthy(lab, item)] == []
+        assert [item["pod"] for item in containers if not is_healthy(lab, item)] == []
 
-    def told(pod_prefix):
+    def logged(pod_prefix):
         return [line for _, line in lab.log_lines(pod_prefix) if f"{lab.namespace}/unread" in str(line)]
 
-    lab.wait(lambda: told("controller-") and told("speaker-"), 10, "the buffered log lines")
+    lab.wait(lambda: logged("controller-") and logged("speaker-"), 10, "the buffered log lines")
 
 
-def test_rights_too_narrow_are_told(lab):
+def test_missing_permission_is_logged(lab):
     """The log names the verb and the resource, and the operator recovers when the permission is restored."""
     role = lab.api.get("ClusterRole", "metallb-system:controller")
     rules = [rule for rule in role["rules"] if "services" not in rule.get("resources", [])]
@@ -173,14 +173,14 @@ def test_rights_too_narrow_are_told(lab):
         for item in lab.operator_containers():
             lab.cluster.signal_container(item)
 
-        def told():
+        def logged():
             for _, line in lab.log_lines("controller-"):
                 text = str(line)
                 if "services" in text and "list" in text and ("forbidden" in text.lower() or "may not" in text):
                     return line
             return None
 
-        lab.wait(told, 30, "a log line that names verb and resource")
+        lab.wait(logged, 30, "a log line that names verb and resource")
     finally:
         lab.api.patch("ClusterRole", "metallb-system:controller", {"rules": role["rules"]})
-    get_one(lab, "allowed", 60)
+    allocate(lab, "allowed", 60)

@@ -12,7 +12,7 @@ from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_bgp_drain import set_label
 
-CONNECTIONS, EACH_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
+CONNECTIONS, SEND_INTERVAL_S = (1000, 1.0) if os.environ.get("METALLB_SOAK") else (60, 0.1)
 
 
 def peers(node):
@@ -53,8 +53,8 @@ def set_data_plane(cluster, enabled, keep_connections=False):
     wait_installed(cluster)
 
 
-def set_keeping(cluster, on):
-    set_data_plane(cluster, on, keep_connections=on)
+def set_keep_connections(cluster, enabled):
+    set_data_plane(cluster, enabled, keep_connections=enabled)
 
 
 def bypasses(node):
@@ -87,18 +87,18 @@ def backends(client, address, port=80, count=20):
     return client.ns.call(lambda: {request() for _ in range(count)})
 
 
-def wait_known(lab, address):
+def wait_vip_in_rules(lab, address):
     """Waits until the VIP is in every node's flow forwarding rules."""
 
-    def known():
+    def installed():
         sets = [node.ns.run(["nft", "list", "set", "ip", "metallb-flows", "services"], check=False) for node in lab.cluster.nodes]
         return all(f"{address} . 80" in found.stdout for found in sets)
 
-    lab.wait(known, 10, f"{address} in all rules")
+    lab.wait(installed, 10, f"{address} in all rules")
 
 
 def streams(client, addresses):
-    return traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=EACH_S)
+    return traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=SEND_INTERVAL_S)
 
 
 def wait_owner(lab, address, other_than=None):

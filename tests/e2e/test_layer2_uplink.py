@@ -7,41 +7,41 @@ import pytest
 from tests.cluster import traffic
 from tests.cluster.api import path_of
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.test_lifecycle_resource import is_rolled
-from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
+from tests.e2e.test_lifecycle_resource import speakers_rolled_out
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401 (a fixture)
 
-FLAGS = {"METALLB_L2_UPLINK_TIMEOUT": "600ms"}
+ENV = {"METALLB_L2_UPLINK_TIMEOUT": "600ms"}
 UNMANAGED = "metallb.io/unmanaged"
 
 
-def set_flags(cluster, mark, values, wait=True):
+def set_speaker_env(cluster, unmanaged, values, wait=True):
     """Sets environment variables and the unmanaged annotation on the speaker DaemonSet, which triggers a rollout."""
     env = [{"name": name, "value": value} for name, value in values.items()]
     template = {"spec": {"containers": [{"name": "speaker", "env": env}]}}
     cluster.api.request(
         "PATCH",
         path_of("DaemonSet", "speaker", SYSTEM),
-        {"metadata": {"annotations": {UNMANAGED: mark}}, "spec": {"template": template}},
+        {"metadata": {"annotations": {UNMANAGED: unmanaged}}, "spec": {"template": template}},
         content_type="application/strategic-merge-patch+json",
     )
     if wait:
-        cluster.wait_for(lambda: is_rolled(cluster), 90, "the speaker rollout")
+        cluster.wait_for(lambda: speakers_rolled_out(cluster), 90, "the speaker rollout")
         wait_installed(cluster)
 
 
 @pytest.fixture(scope="module", name="gateway")
-def _flags(cluster):
+def _gateway(cluster):
     """Enables the uplink check and gives all nodes a default gateway on the LAN, which it yields."""
     gateway = cluster.client("gateway")
     for node in cluster.nodes:
         node.ns.ip(f"route replace default via {gateway.ip4} dev eth0", f"-6 route replace default via {gateway.ip6} dev eth0")
-    set_flags(cluster, "true", FLAGS)
+    set_speaker_env(cluster, "true", ENV)
     yield gateway
     for node in cluster.nodes:
         node.ns.ip("route del default", "-6 route del default")
     cluster.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {UNMANAGED: None}}}, SYSTEM)
     cluster.wait_for(
-        lambda: not set(FLAGS) & environment(cluster) and is_rolled(cluster), 90, "speakers with the original environment"
+        lambda: not set(ENV) & environment(cluster) and speakers_rolled_out(cluster), 90, "speakers with the original environment"
     )
     wait_installed(cluster)
 
@@ -56,7 +56,7 @@ def is_stable(lab, node):
     return any(item["uplink"] == "alive" for item in lab.speaker_status(node)["interfaces"])
 
 
-def deaf(gateway, *nodes):
+def block_gateway(gateway, *nodes):
     """Makes the gateway ignore ARP and NDP from these nodes. Returns a function that undoes this."""
     text = "table arp deaf { chain in { type filter hook input priority 0; %s }; }\n" % " ".join(
         f"arp saddr ether {node.mac} drop;" for node in nodes
@@ -71,24 +71,24 @@ def deaf(gateway, *nodes):
 @pytest.fixture(name="uplink")
 def _uplink(accounts):  # noqa: F811
     """Returns a function that reads a node's uplink metric, or None if the gateway has never replied."""
-    words = bearer(accounts, "scraper")
+    auth = bearer(accounts, "scraper")
 
-    def ask(node):
-        status, text = scrape(accounts.cluster, node.plan.ip4, *words)
+    def read(node):
+        status, text = scrape(accounts.cluster, node.plan.ip4, *auth)
         assert status == 200, text
         for line in text.splitlines():
             if line.startswith('metallb_layer2_uplink_up{interface="eth0"}'):
                 return float(line.split()[-1])
         return None
 
-    return ask
+    return read
 
 
 @pytest.fixture(name="address")
-def _address(lab, flags, uplink):
+def _address(lab, gateway, uplink):
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=2, apart=True)
+    lab.backend("web", replicas=2, anti_affinity=True)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     lab.wait_answering(address)
@@ -96,30 +96,30 @@ def _address(lab, flags, uplink):
     return address
 
 
-def test_dead_uplink_hands_over(lab, flags, address, uplink):
+def test_uplink_failure_moves_the_vip(lab, gateway, address, uplink):
     """The node and its speaker are healthy, but the gateway is unreachable. Another node takes over and an Event gives
     the reason.
     """
     owner = lab.wait_answering(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         cut = time.monotonic()
-        heal = deaf(flags, owner)
+        restore = block_gateway(gateway, owner)
         try:
             at = lab.wait(lambda: probe.first_answer_after(address, cut, owner.mac), 10, "another node")
             lab.wait(lambda: probe.owner(address) and owner.mac not in probe.owner(address), 5, "the old owner to stop replying")
             other = lab.wait_answering(address)
             status = lab.speaker_status(owner)
         finally:
-            heal()
+            restore()
         event = lab.wait_event("web", "UplinkDown")
-        lab.wait(lambda: uplink(owner) == 1, 10, "the gateway answering again")
+        lab.wait(lambda: uplink(owner) == 1, 10, "the gateway replying again")
         lab.wait(lambda: lab.peer_health(other)[owner.name]["state"] == "Up", 10, "the first owner healthy again")
         assert lab.wait_answering(address) is other
         lab.wait(lambda: is_stable(lab, owner), 10, "the gateway stable")
-        lab.elect_again("web")
+        lab.reelect("web")
         lab.wait(lambda: probe.owner(address) == {owner.mac}, 10, "the first owner re-elected")
     print(f"failover after gateway loss: {at - cut:.2f} s, longest gap {probe.longest_gap(address):.2f} s")
-    for part in (owner.name, flags.ip4, flags.ip6, "eth0"):
+    for part in (owner.name, gateway.ip4, gateway.ip6, "eth0"):
         assert part in event["message"]
     assert event["type"] == "Warning"
     assert ["dead"] == [item["uplink"] for item in status["interfaces"] if item["name"] == "eth0"]
@@ -128,14 +128,14 @@ def test_dead_uplink_hands_over(lab, flags, address, uplink):
     assert probe.longest_gap(address) < 1
 
 
-def test_gateway_that_is_dead_for_all_moves_nothing(lab, flags, address, uplink):
+def test_gateway_failure_on_all_nodes_moves_nothing(lab, gateway, address, uplink):
     owner = lab.wait_answering(address)
     with traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
-        heal = deaf(flags, *lab.cluster.nodes)
+        restore = block_gateway(gateway, *lab.cluster.nodes)
         try:
             lab.wait(lambda: all(uplink(node) == 0 for node in lab.cluster.nodes), 10, "the uplink down on all nodes")
             assert lab.wait_answering(address) is owner
         finally:
-            heal()
+            restore()
         lab.wait(lambda: all(is_stable(lab, node) for node in lab.cluster.nodes), 10, "the uplink up on all nodes")
     assert {mac for _, mac in probe.answers[address]} == {owner.mac}

@@ -15,28 +15,28 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.keep import CONNECTIONS, counters, move, peers, set_keeping, streams, tables, wait_known, wait_owner, wait_rules
+from tests.e2e.dataplane import CONNECTIONS, counters, move, peers, set_keep_connections, streams, tables, wait_vip_in_rules, wait_owner, wait_rules
 from tests.e2e.lab import SYSTEM, wait_installed
-from tests.e2e.spread import Downloads, Talks, pod_nodes, serve_spread, udp_backends, wait_spread
-from tests.e2e.test_bgp_drain import announced, behind, hops, set_label
+from tests.e2e.spread import Downloads, UdpFlows, pod_nodes, serve_spread, udp_backends, wait_spread
+from tests.e2e.test_bgp_drain import advertise_service, client_behind, hops, set_label
 from tests.e2e.test_bgp_speaker import replace_speaker, router  # noqa: F401 (a fixture)
-from tests.e2e.test_layer2_flood import FLOOD, own_mac
+from tests.e2e.test_layer2_flood import FLOOD, mac_bytes
 from tests.e2e.test_lifecycle_resource import conditions
 
 MOVES = 20 if os.environ.get("METALLB_SOAK") else 4
 CONDITIONS = {"DataPlaneUnavailable", "KeepConnectionsUnavailable", "SpreadConnectionsUnavailable"}
-HANGS_S = 6
+RESET_TIMEOUT_S = 6
 RESETS = "ConnectionResetError", "BrokenPipeError"
 
 
 @pytest.fixture(name="keep_connections", scope="module")
-def _kept(cluster):
+def _keep_connections(cluster):
     """Enables keepConnections, and checks that no nftables table exists before or afterward."""
     assert [tables(node) for node in cluster.nodes] == [[]] * len(cluster.nodes)
-    set_keeping(cluster, True)
+    set_keep_connections(cluster, True)
     wait_rules(cluster)
     yield
-    set_keeping(cluster, False)
+    set_keep_connections(cluster, False)
     for node in cluster.nodes:
         assert "metallb" not in node.ns.run(["nft", "list", "tables"]).stdout
 
@@ -45,7 +45,7 @@ def serve_layer2(lab):
     """Creates a dual-stack Service with a pod on each node. Returns its VIPs."""
     lab.pool()
     lab.l2()
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web", selector={"app": "web"}, ipFamilyPolicy="RequireDualStack")
     found = lab.wait_addresses("web", 2)
     for address in found:
@@ -55,62 +55,62 @@ def serve_layer2(lab):
 
 
 @pytest.fixture(name="addresses")
-def _addresses(lab, kept):
+def _addresses(lab, keep_connections):
     found = serve_layer2(lab)
-    wait_known(lab, found[0])
+    wait_vip_in_rules(lab, found[0])
     return found
 
 
-def check(what, open_ones):
-    print(f"{what}: {len(open_ones.broken)} of {CONNECTIONS} connections broken")
-    assert not open_ones.broken, open_ones.broken
+def assert_survived(what, connections):
+    print(f"{what}: {len(connections.broken)} of {CONNECTIONS} connections broken")
+    assert not connections.broken, connections.broken
 
 
 def withdraw_route(lab, router, until_ready):  # noqa: F811
     """Holds connections open through a three-way ECMP route while one node withdraws and readvertises its path."""
-    frr, address, prefix = announced(lab, router)
+    frr, address, prefix = advertise_service(lab, router)
     leaving = lab.cluster.nodes[0]
-    remote = behind(lab, frr)
+    remote = client_behind(lab, frr)
     until_ready(address)
     try:
-        with streams(remote, [address]) as open_ones:
+        with streams(remote, [address]) as connections:
             set_label(lab, leaving, "")
             lab.wait(lambda: leaving.plan.ip4 not in hops(frr, prefix), 15, "withdrawn")
-            open_ones.verify()
+            connections.verify()
             set_label(lab, leaving, None)
             lab.wait(lambda: leaving.plan.ip4 in hops(frr, prefix), 15, "announced again")
     finally:
         set_label(lab, leaving, None)
-    return open_ones
+    return connections
 
 
-def test_without_keeping(lab):
+def test_move_drops_connections_by_default(lab):
     """The baseline. Must run before all tests that enable keepConnections."""
     address = serve_layer2(lab)[0]
-    with streams(lab.cluster.client(), [address]) as open_ones:
+    with streams(lab.cluster.client(), [address]) as connections:
         node = move(lab, address)
-        open_ones.verify()
+        connections.verify()
         set_label(lab, node, None)
-    print(f"1 move without keepConnections: {len(open_ones.broken)} of {CONNECTIONS} connections broken")
-    assert len(open_ones.broken) > CONNECTIONS / 2
+    print(f"1 move without keepConnections: {len(connections.broken)} of {CONNECTIONS} connections broken")
+    assert len(connections.broken) > CONNECTIONS / 2
 
 
 @pytest.mark.full
-def test_spread_without_keeping(lab):
+def test_spread_requires_keep_connections(lab):
     """Without keepConnections the field has no effect, and a condition reports that."""
     lab.l2(spreadConnections=True)
-    told = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
-    print(told["message"])
-    assert "spec.dataPlane.keepConnections of the MetalLB resource is not set" in told["message"]
+    condition = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
+    print(condition["message"])
+    assert "spec.dataPlane.keepConnections of the MetalLB resource is not set" in condition["message"]
     lab.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": None}}, SYSTEM)
     lab.wait(lambda: "SpreadConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
 
 
 @pytest.mark.full
-def test_route_withdrawn_without_keeping(lab, router):  # noqa: F811
-    open_ones = withdraw_route(lab, router, lambda address: None)
-    print(f"one of three BGP routes withdrawn and back, without keepConnections: {len(open_ones.broken)} of {CONNECTIONS} broken")
-    assert open_ones.broken
+def test_route_withdrawal_drops_connections_by_default(lab, router):  # noqa: F811
+    connections = withdraw_route(lab, router, lambda address: None)
+    print(f"one of three BGP routes withdrawn and back, without keepConnections: {len(connections.broken)} of {CONNECTIONS} broken")
+    assert connections.broken
 
 
 def bulk_streams(client, addresses):
@@ -118,27 +118,27 @@ def bulk_streams(client, addresses):
     return traffic.Streams(client, [(address, 80) for address in addresses], 12, each=0.5, size=40000)
 
 
-def test_moves(lab, addresses):
+def test_connections_survive_moves(lab, addresses):
     """The VIP is moved by setting and removing the exclude label."""
     before = sum(counters(node)["forwarded"] for node in lab.cluster.nodes)
     client = lab.cluster.client()
-    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
+    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as connections:
         for _ in range(MOVES):
             node = move(lab, addresses[0])
             time.sleep(0.3)
             set_label(lab, node, None)  # may cause an additional move
             time.sleep(0.3)
     assert sum(counters(node)["forwarded"] for node in lab.cluster.nodes) > before
-    check(f"{MOVES} moves", open_ones)
+    assert_survived(f"{MOVES} moves", connections)
     assert not bulk.broken
 
 
 @pytest.mark.parametrize("spread", (False, True), ids=("moved", "spread"))
 @pytest.mark.full
-def test_urgent_data(lab, kept, spread):
+def test_urgent_data(lab, keep_connections, spread):
     """The mark shares a field with the urgent pointer: the pod must skip exactly the out-of-band byte."""
     address = next(found for found in serve_spread(lab, spread) if ":" not in found)
-    wait_known(lab, address)
+    wait_vip_in_rules(lab, address)
     if spread:
         wait_spread(lab)
     with contextlib.ExitStack() as stack:
@@ -160,9 +160,9 @@ def test_urgent_data(lab, kept, spread):
 
 
 @pytest.mark.full
-def test_speakers_replaced_afterwards(lab, addresses):
+def test_connections_survive_speaker_restarts_after_a_move(lab, addresses):
     """The rules keep working without a speaker, and the next speaker adopts them."""
-    with streams(lab.cluster.client(), addresses) as open_ones:
+    with streams(lab.cluster.client(), addresses) as connections:
         node = move(lab, addresses[0])
         for other in lab.cluster.nodes:
             replace_speaker(lab.cluster, other)
@@ -171,54 +171,54 @@ def test_speakers_replaced_afterwards(lab, addresses):
             time.sleep(1)
             wait_installed(lab.cluster)
         wait_rules(lab.cluster)
-        open_ones.verify()
+        connections.verify()
         set_label(lab, node, None)
-    check("moved, then all speakers replaced and killed", open_ones)
+    assert_survived("moved, then all speakers replaced and killed", connections)
 
 
-class Talkers(traffic.Worker):
+class Senders(traffic.Worker):
     """Opens connections and sends on each once `start_time` is set. Records when and how each one fails."""
 
     def __init__(self, client, address, count=20):
         super().__init__(client.ns)
         self._target = address, 80
         self._count = count
-        self.began = None
-        self.ends = []
+        self.start_time = None
+        self.outcomes = []
 
     def body(self):
-        open_ones = [socket.create_connection(self._target, 5) for _ in range(self._count)]
+        connections = [socket.create_connection(self._target, 5) for _ in range(self._count)]
         self.ready()
-        while self.began is None:
+        while self.start_time is None:
             time.sleep(0.01)
-        for sock in open_ones:
+        for sock in connections:
             sock.sendall(b"GET /")
-        for sock in open_ones:
-            sock.settimeout(HANGS_S)
+        for sock in connections:
+            sock.settimeout(RESET_TIMEOUT_S)
             try:
                 sock.recv(1)
-                end = "closed"
-            except OSError as caught:
-                end = type(caught).__name__
-            self.ends.append((time.monotonic() - self.began, end))
+                outcome = "closed"
+            except OSError as error:
+                outcome = type(error).__name__
+            self.outcomes.append((time.monotonic() - self.start_time, outcome))
 
 
-def test_known_to_no_node(lab, addresses):
+def test_unknown_flows_are_reset(lab, addresses):
     """After conntrack is flushed on all nodes, clients get a reset instead of hanging."""
     for address in addresses:
-        with Talkers(lab.cluster.client(), address) as talkers:
+        with Senders(lab.cluster.client(), address) as senders:
             for node in lab.cluster.nodes:
                 node.forget_connections()
-            talkers.began = time.monotonic()
-        print(f"{address}, unknown flow: reset after {max(after for after, _ in talkers.ends):.2f} s at most")
-        assert {end for _, end in talkers.ends} <= set(RESETS), talkers.ends
+            senders.start_time = time.monotonic()
+        print(f"{address}, unknown flow: reset after {max(after for after, _ in senders.outcomes):.2f} s at most")
+        assert {outcome for _, outcome in senders.outcomes} <= set(RESETS), senders.outcomes
 
 
 @pytest.mark.full
-def test_route_withdrawn(lab, router, kept):  # noqa: F811
+def test_route_withdrawn(lab, router, keep_connections):  # noqa: F811
     """The router rehashes the flows from three next hops to the remaining two."""
-    open_ones = withdraw_route(lab, router, lambda address: wait_known(lab, address))
-    check("one of three BGP routes withdrawn and back", open_ones)
+    connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
+    assert_survived("one of three BGP routes withdrawn and back", connections)
 
 
 TUNNEL = "metallb-vxlan"
@@ -230,7 +230,7 @@ def tunnels(cluster):
 
 
 @pytest.fixture(name="racks")
-def _racks(cluster, kept):
+def _racks(cluster, keep_connections):
     """Puts each node in its own subnet behind a router, with strict reverse path filtering."""
     gateway = cluster.client("gateway")
     gateway.ns.sysctls({f"net.ipv{key}": 1 for key in ("4.ip_forward", "6.conf.all.forwarding")})
@@ -255,28 +255,28 @@ def _racks(cluster, kept):
 def test_nodes_behind_a_router(lab, racks):
     """Connections survive a layer 2 move between nodes in different subnets, also with full-size packets."""
     addresses = serve_layer2(lab)
-    wait_known(lab, addresses[0])
+    wait_vip_in_rules(lab, addresses[0])
     client = lab.cluster.client()
-    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as open_ones:
+    with bulk_streams(client, addresses) as bulk, streams(client, addresses) as connections:
         node = move(lab, addresses[0])
         bulk.verify()
         set_label(lab, node, None)
-    check("nodes behind a router, 1 move", open_ones)
+    assert_survived("nodes behind a router, 1 move", connections)
     assert not bulk.broken
 
 
 @pytest.mark.full
 def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
-    open_ones = withdraw_route(lab, router, lambda address: wait_known(lab, address))
-    check("nodes behind a router, one of three BGP routes withdrawn and back", open_ones)
+    connections = withdraw_route(lab, router, lambda address: wait_vip_in_rules(lab, address))
+    assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
 WHOSE, YOURS, MINE = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
 
 
 def ip_packet(source, target, protocol, data):
-    ends = socket.inet_aton(source) + socket.inet_aton(target)
-    head = struct.pack(">BBHHHBBH", 0x45, 0, 20 + len(data), 0, 0, 64, protocol, 0) + ends
+    endpoints = socket.inet_aton(source) + socket.inet_aton(target)
+    head = struct.pack(">BBHHHBBH", 0x45, 0, 20 + len(data), 0, 0, 64, protocol, 0) + endpoints
     return head[:10] + struct.pack(">H", checksum(head)) + head[12:] + data
 
 
@@ -284,8 +284,8 @@ def packet(address, port, mark=0):
     """Returns a TCP ACK that belongs to no connection."""
     source = f"10.99.{port >> 8}.{port & 255}"
     tcp = struct.pack(">HHIIBBHHH", 1024 + port, 80, 1, 1, 5 << 4, 0x10, 1000, 0, mark)
-    ends = socket.inet_aton(source) + socket.inet_aton(address)
-    total = checksum(ends + struct.pack(">BBH", 0, 6, len(tcp)) + tcp)
+    endpoints = socket.inet_aton(source) + socket.inet_aton(address)
+    total = checksum(endpoints + struct.pack(">BBH", 0, 6, len(tcp)) + tcp)
     return ip_packet(source, address, 6, tcp[:16] + struct.pack(">H", total) + tcp[18:])
 
 
@@ -304,23 +304,23 @@ def checksum(data):
 def test_flood(lab, addresses):
     """Forged mid-stream packets are duplicated at a limited rate and do not affect other traffic."""
     address = next(found for found in addresses if ":" not in found)
-    back = move(lab, address)
+    previous = move(lab, address)
     node, client = wait_owner(lab, address), lab.cluster.client("attacker")
-    frames = "\n".join(frame(node, own_mac(client), packet(address, port)).hex() for port in range(256))
+    frames = "\n".join(frame(node, mac_bytes(client), packet(address, port)).hex() for port in range(256))
     before = {name: counters(node)[name] for name in ("flooded", "forwarded", "ratelimited", "reset")}
     try:
-        with streams(lab.cluster.client(), addresses) as open_ones:
+        with streams(lab.cluster.client(), addresses) as connections:
             with traffic.Load(lab.cluster.client(), [(address, 80)], rate=50) as load:
-                done = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
-                sent = sum(map(int, done.stdout.split()))
+                result = client.ns.run(["/usr/bin/python3", "-c", FLOOD, "3"], input=frames)
+                sent = sum(map(int, result.stdout.split()))
     finally:
-        set_label(lab, back, None)
+        set_label(lab, previous, None)
     counted = {name: counters(node)[name] - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
     # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000.
     assert 0 < counted["flooded"] < 20000
     assert load.failed() == []
-    check("flood", open_ones)
+    assert_survived("flood", connections)
 
 
 SEND_IP = """
@@ -338,7 +338,7 @@ def totals(lab):
     return {name: total[name] for name in names}
 
 
-def asked_about(lab):
+def queried_clients(lab):
     """Returns the client IPs of the flows that nodes have recently queried their peers about."""
     found = set()
     for node in lab.cluster.nodes:
@@ -348,7 +348,7 @@ def asked_about(lab):
     return found
 
 
-def test_strangers_send_copies(lab, addresses):
+def test_forged_marks_cause_no_loops(lab, addresses):
     """Marked packets from a pod, a client or a spoofed node MAC address are duplicated at most once."""
     address = next(found for found in addresses if ":" not in found)
     client, node = lab.cluster.client(), wait_owner(lab, address)
@@ -374,10 +374,10 @@ def test_strangers_send_copies(lab, addresses):
     sent = int(client.ns.run(["/usr/bin/python3", "-c", FLOOD, "0.01"], input=frames).stdout.split()[0])
     time.sleep(1)
     seen = {name: total - before[name] for name, total in totals(lab).items()}
-    asked = asked_about(lab)
-    print(f"{sent} or more marked packets from a spoofed node MAC: {seen}, nodes asked about {asked}")
+    queried = queried_clients(lab)
+    print(f"{sent} or more marked packets from a spoofed node MAC: {seen}, nodes asked about {queried}")
     # The set may also contain flows of an earlier test whose clients are still sending.
-    assert not asked & {f"10.99.0.{port}" for port in range(60, 120)}, "spoofed packets caused queries"
+    assert not queried & {f"10.99.0.{port}" for port in range(60, 120)}, "spoofed packets caused queries"
     del seen["flooded"]
     assert seen.pop("unknown") > 0 and not any(seen.values()), "spoofed packets must only be dropped"
 
@@ -389,26 +389,26 @@ def echo_replies(client):
 
 
 @pytest.mark.full
-def test_strangers_in_the_tunnel(lab, racks):
+def test_forged_vxlan_packets_are_dropped(lab, racks):
     """The packets come from a client, with its own source IP or with a node's."""
     client, (node, other, _) = lab.cluster.client(), lab.cluster.nodes
     echo = struct.pack(">BBHHH", 8, 0, checksum(struct.pack(">BBHHH", 8, 0, 0, 7, 7)), 7, 7)
-    inner = own_mac(node, TUNNEL) + own_mac(other, TUNNEL) + b"\x08\x00" + ip_packet(client.ip4, node.plan.ip4, 1, echo)
+    inner = mac_bytes(node, TUNNEL) + mac_bytes(other, TUNNEL) + b"\x08\x00" + ip_packet(client.ip4, node.plan.ip4, 1, echo)
     vxlan = struct.pack(">II", 8 << 24, 7948 << 8) + inner
     datagram = struct.pack(">HHHH", 7948, 7948, 8 + len(vxlan), 0) + vxlan
 
-    def answers(source):
+    def replies(source):
         before = echo_replies(client)
         client.run(["/usr/bin/python3", "-c", SEND_IP], input=ip_packet(source, node.plan.ip4, 17, datagram).hex())
         time.sleep(0.3)
         return echo_replies(client) - before
 
-    assert answers(client.ip4) == 0
-    assert answers(other.plan.ip4) == 0
+    assert replies(client.ip4) == 0
+    assert replies(other.plan.ip4) == 0
     node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "prerouting", "accept"])
-    assert answers(client.ip4) == 0, "only nodes reach the tunnel's socket"
+    assert replies(client.ip4) == 0, "only nodes reach the tunnel's socket"
     node.ns.run(["nft", "insert", "rule", "ip", "metallb-flows", "input", "accept"])
-    assert answers(client.ip4) == 1, "expected a reply with the rules bypassed"
+    assert replies(client.ip4) == 1, "expected a reply with the rules bypassed"
     node.ns.run(["nft", "delete", "table", "ip", "metallb-flows"])
     wait_rules(lab.cluster)
 
@@ -418,7 +418,7 @@ def test_service_on_the_tunnel_port(lab, racks):
     """The rule that protects the tunnel's socket does not drop the traffic of a UDP Service."""
     lab.pool()
     lab.l2()
-    lab.backend("echo", replicas=3, apart=True)
+    lab.backend("echo", replicas=3, anti_affinity=True)
     lab.service("echo", ports=[{"port": 7948, "targetPort": 8080, "protocol": "UDP"}], externalTrafficPolicy="Local")
     (address,) = lab.wait_addresses("echo")
 
@@ -435,66 +435,66 @@ def test_service_on_the_tunnel_port(lab, racks):
 
 
 @pytest.mark.full
-def test_tunnel_port_taken(lab, racks):
+def test_tunnel_port_in_use(lab, racks):
     """The node disables flow forwarding, reports the cause, and recovers when the port is free."""
     node = lab.cluster.nodes[0]
-    with node.ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as taken:
+    with node.ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as blocker:
         node.ns.run(["ip", "link", "delete", TUNNEL])
-        taken.bind(("", 7948))
+        blocker.bind(("", 7948))
         for family in ("ip", "ip6"):
             node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
-        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
-        print(told["message"])
-        assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in told["message"]
+        condition = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
+        print(condition["message"])
+        assert f"{node.name}: failed to create the VXLAN interface {TUNNEL}" in condition["message"]
         assert tables(node) == [] and node not in tunnels(lab.cluster)
     lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 20, "the condition to clear")
     wait_rules(lab.cluster)
 
 
 @pytest.mark.full
-def test_tunnel_removed_by_others(lab, racks):
+def test_deleted_tunnel_is_recreated(lab, racks):
     """Only the interface is deleted; the rules remain."""
     node = lab.cluster.nodes[0]
     node.ns.run(["ip", "link", "delete", TUNNEL])
     lab.wait(lambda: node in tunnels(lab.cluster), 5, "the interface to be recreated")
 
 
-def test_spread(lab, kept):
+def test_spread(lab, keep_connections):
     """Pods on all nodes serve one VIP. When the owner fails, only the connections to its own pod are lost."""
     addresses = serve_spread(lab)
     wait_spread(lab)
-    wait_known(lab, next(address for address in addresses if ":" not in address))
+    wait_vip_in_rules(lab, next(address for address in addresses if ":" not in address))
     client, nodes = lab.cluster.client(), pod_nodes(lab)
     for address in addresses:
-        answers = [client.curl(address).split() for _ in range(30)]
-        assert {answer[1].removeprefix("::ffff:") for answer in answers} == {client.ip6 if ":" in address else client.ip4}
-        assert {nodes[answer[0]] for answer in answers} == {node.name for node in lab.cluster.nodes}
+        responses = [client.curl(address).split() for _ in range(30)]
+        assert {response[1].removeprefix("::ffff:") for response in responses} == {client.ip6 if ":" in address else client.ip4}
+        assert {nodes[response[0]] for response in responses} == {node.name for node in lab.cluster.nodes}
         datagrams = udp_backends(client, address)
         assert set(datagrams) == set(nodes), "expected all pods in use, and one pod per flow"
 
-    with streams(client, addresses) as open_ones:
-        back = move(lab, addresses[0])
-        open_ones.verify()
-        set_label(lab, back, None)
-        open_ones.verify()
-        check("exclude label set and removed while connections are spread", open_ones)
-        shares = collections.Counter(nodes[pod] for pod in open_ones.backends.values())
-        talks = Talks(client, addresses[0])
-        before = talks.pods()
+    with streams(client, addresses) as connections:
+        previous = move(lab, addresses[0])
+        connections.verify()
+        set_label(lab, previous, None)
+        connections.verify()
+        assert_survived("exclude label set and removed while connections are spread", connections)
+        shares = collections.Counter(nodes[pod] for pod in connections.backends.values())
+        udp_flows = UdpFlows(client, addresses[0])
+        before = udp_flows.pods()
         owner = lab.owner(addresses[0])
         owner.kill()
         try:
-            lab.wait(lambda: lab.owner(addresses[0]) not in (None, owner), 10, "another node answering")
-            open_ones.verify()
-            after = talks.pods()
+            lab.wait(lambda: lab.owner(addresses[0]) not in (None, owner), 10, "another node replying")
+            connections.verify()
+            after = udp_flows.pods()
         finally:
             owner.start()
-    there = {number for number, pod in open_ones.backends.items() if nodes[pod] == owner.name}
-    print(f"{dict(shares)}; announcing node {owner.name} dead: {len(open_ones.broken)} of {CONNECTIONS} broken")
+    on_owner = {number for number, pod in connections.backends.items() if nodes[pod] == owner.name}
+    print(f"{dict(shares)}; announcing node {owner.name} dead: {len(connections.broken)} of {CONNECTIONS} broken")
     wait_installed(lab.cluster)
     wait_rules(lab.cluster)
-    assert set(open_ones.broken) == there
-    talks.close()
+    assert set(connections.broken) == on_owner
+    udp_flows.close()
     moved = [old for old, new in zip(before, after) if old != new]
     print(f"UDP: {len(moved)} of {len(after)} sockets have another pod")
     assert moved == [pod for pod in before if nodes[pod] == owner.name], "only the flows to the dead node's pod may move"
@@ -502,7 +502,7 @@ def test_spread(lab, kept):
 
 
 @pytest.mark.full
-def test_throughput(lab, kept):
+def test_throughput(lab, keep_connections):
     """Responses for one VIP use the links of all nodes."""
     addresses = serve_spread(lab, spread=False)
     address = next(found for found in addresses if ":" not in found)
@@ -517,7 +517,7 @@ def test_throughput(lab, kept):
                 wait_spread(lab)
             with Downloads(lab.cluster.client(), address, 4) as downloads:
                 pass
-            rates.append(downloads.octets * 8 / 4 / 1e6)
+            rates.append(downloads.received * 8 / 4 / 1e6)
     finally:
         for node in lab.cluster.nodes:
             node.ns.run(["tc", "qdisc", "delete", "dev", "eth0", "root"])
@@ -526,7 +526,7 @@ def test_throughput(lab, kept):
 
 
 @pytest.mark.full
-def test_not_tracked(lab, addresses):
+def test_notrack_disables_flow_forwarding(lab, addresses):
     """A node whose VIP traffic bypasses conntrack removes its rules and reports the cause."""
     address = next(found for found in addresses if ":" not in found)
     node = wait_owner(lab, address)
@@ -535,9 +535,9 @@ def test_not_tracked(lab, addresses):
     node.ns.run(["nft", "-f", "-"], input=rules)
     try:
         lab.cluster.client().ns.run(["curl", "-s", "-m", "1", f"http://{address}/"], check=False)
-        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
-        print(told["message"])
-        assert told["status"] == "True" and f"{node.name}: " in told["message"] and "NOTRACK" in told["message"]
+        condition = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 15, "the condition")
+        print(condition["message"])
+        assert condition["status"] == "True" and f"{node.name}: " in condition["message"] and "NOTRACK" in condition["message"]
         assert tables(node) == []
         lab.wait(lambda: all(len(peers(other)) == len(others) - 1 for other in others), 10, "removal of the node from its peers' rules")
     finally:
@@ -559,7 +559,7 @@ def wait_recovered(lab):
 
 
 @pytest.mark.parametrize("family", ("ip", pytest.param("ip6", marks=pytest.mark.full)))
-def test_self_test_fails(lab, kept, family):
+def test_self_test_fails(lab, keep_connections, family):
     """A node on which copies lose their mark disables the feature until the self-test passes."""
     node = lab.cluster.nodes[0]
     chain = "chain out { type filter hook postrouting priority 0; tcp urgptr set 0; }"
@@ -574,7 +574,7 @@ def test_self_test_fails(lab, kept, family):
     assert "metallb-selftest" not in node.ns.run(["nft", "list", "tables"]).stdout
 
 
-def test_ebpf_proxy_appears(lab, kept):
+def test_ebpf_proxy_appears(lab, keep_connections):
     """A running speaker removes all of its rules and reports why."""
     serve_spread(lab)
     wait_spread(lab)
@@ -591,7 +591,7 @@ def test_ebpf_proxy_appears(lab, kept):
 
 
 @pytest.mark.full
-def test_rules_removed_by_others(lab, kept):
+def test_deleted_rules_are_restored(lab, keep_connections):
     """Many hosts reload their firewall with `nft flush ruleset`."""
     node = lab.cluster.nodes[0]
     for family in ("ip", "ip6"):
@@ -600,7 +600,7 @@ def test_rules_removed_by_others(lab, kept):
 
 
 @pytest.mark.full
-def test_without_the_capability(lab, kept):
+def test_missing_net_admin_is_reported(lab, keep_connections):
     """The capability is removed by editing the DaemonSet."""
     name = "metallb.io/unmanaged"
     without = {"name": "speaker", "securityContext": {"capabilities": {"add": ["NET_RAW"], "drop": ["ALL"]}}}
@@ -609,9 +609,9 @@ def test_without_the_capability(lab, kept):
     lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {name: "true"}}}, SYSTEM)
     try:
         lab.api.request("PATCH", path, change, content_type="application/strategic-merge-patch+json")
-        told = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 60, "the condition")
-        print(told["message"])
-        assert "the speaker lacks the capability NET_ADMIN" in told["message"]
+        condition = lab.wait(lambda: conditions(lab.cluster).get("KeepConnectionsUnavailable"), 60, "the condition")
+        print(condition["message"])
+        assert "the speaker lacks the capability NET_ADMIN" in condition["message"]
     finally:
         lab.api.patch("DaemonSet", "speaker", {"metadata": {"annotations": {name: None}}}, SYSTEM)
     lab.wait(lambda: "KeepConnectionsUnavailable" not in conditions(lab.cluster), 90, "the condition to clear")

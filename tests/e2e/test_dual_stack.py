@@ -23,7 +23,7 @@ def wait_both(lab, name="web", port=80):
     addresses = sorted(lab.wait_addresses(name, 2), key=lambda text: ":" in text)
     client = lab.cluster.client()
     for address in addresses:
-        lab.wait(lambda where=address: client.curl(where, port), 10, f"HTTP from {address}")
+        lab.wait(lambda vip=address: client.curl(vip, port), 10, f"HTTP from {address}")
     return addresses
 
 
@@ -58,13 +58,13 @@ def test_different_nodes(lab):
     other = lab.wait_answering(v6)
     assert other in (two, three)
     lab.wait(lambda: len(statuses(lab)) == 2, 5, "two status objects")
-    kept = {item["metadata"]["uid"] for item in statuses(lab)}
+    uids = {item["metadata"]["uid"] for item in statuses(lab)}
     for node, address in ((one, v4), (other, v6)):
         (event,) = [e for e in lab.events("web", "nodeAssigned") if node.name in e["message"]]
         assert event["message"].endswith(f'with protocol "layer2": {address}')
     lab.api.patch("Service", "web", {"metadata": {"labels": {"looked": "at"}}}, lab.namespace)
     time.sleep(3)
-    assert {item["metadata"]["uid"] for item in statuses(lab)} == kept
+    assert {item["metadata"]["uid"] for item in statuses(lab)} == uids
     assert status_nodes(lab) == sorted([one.name, other.name])
     # From now on one node may announce both.
     lab.api.patch("L2Advertisement", "six", {"spec": {"nodeSelectors": only_on(one, two)}}, SYSTEM)
@@ -78,16 +78,16 @@ def test_shared_addresses(lab):
     two_pools(lab)
     lab.l2()
     addresses = [pool.split("-")[0] for pool in (lab.cluster.plan.pool4(), lab.cluster.plan.pool6())]
-    ask = {SHARING: "k", "metallb.io/loadBalancerIPs": ",".join(addresses)}
+    annotations = {SHARING: "k", "metallb.io/loadBalancerIPs": ",".join(addresses)}
     for name, port in (("web", 80), ("tls", 443)):
         lab.backend(name, replicas=1)
-        lab.service(name, annotations=ask, port=port, ipFamilyPolicy="RequireDualStack")
+        lab.service(name, annotations=annotations, port=port, ipFamilyPolicy="RequireDualStack")
         assert wait_both(lab, name, port) == addresses
     owner = lab.wait_answering(addresses[0])
     assert lab.wait_answering(addresses[1]) == owner
     lab.backend("six", replicas=1)
-    ask["metallb.io/loadBalancerIPs"] = addresses[1]
-    lab.service("six", annotations=ask, port=8080, ipFamilies=["IPv6"], ipFamilyPolicy="SingleStack")
+    annotations["metallb.io/loadBalancerIPs"] = addresses[1]
+    lab.service("six", annotations=annotations, port=8080, ipFamilies=["IPv6"], ipFamilyPolicy="SingleStack")
     lab.wait(lambda: lab.cluster.client().curl(addresses[1], 8080), 10, "HTTP from the third Service")
     time.sleep(3.5)  # let any handover finish
     assert lab.owner(addresses[0]) == owner

@@ -12,39 +12,39 @@ from tests.cluster.images import PROJECT, built_image
 from tests.kubeadm import release
 
 ROOT = pathlib.Path(PROJECT)
-GOAL = 8 << 20  # bytes, compressed
-LIBRARIES = 17
+MAX_SIZE = 8 << 20  # bytes, compressed
+MAX_LIBRARIES = 17
 
 
-def run(*words):
-    done = subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False,
+def run(*argv):
+    result = subprocess.run(list(map(str, argv)), capture_output=True, text=True, check=False,
                           env={**os.environ, "STORAGE_DRIVER": "vfs"})
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
 
 
 @pytest.fixture(scope="module")
-def built():
+def rootfs():
     return pathlib.Path(built_image()["rootfs"])
 
 
-def test_what_is_in_it(built):
-    assert 1 << 20 < (ROOT / "build/image.tar").stat().st_size < GOAL
-    names = {str(path.relative_to(built)) for path in built.rglob("*")}
+def test_contents(rootfs):
+    assert 1 << 20 < (ROOT / "build/image.tar").stat().st_size < MAX_SIZE
+    names = {str(path.relative_to(rootfs)) for path in rootfs.rglob("*")}
     assert {"operator", "speaker", "kubectl-metallb", "etc/ssl/certs/ca-certificates.crt"} <= names
     assert not {name for name in names if re.search(r"bin/|(^|/)(sh|bash|dash|busybox)$", name)}
-    assert len([name for name in names if ".so" in name and "/ld-linux" not in name]) <= LIBRARIES
+    assert len([name for name in names if ".so" in name and "/ld-linux" not in name]) <= MAX_LIBRARIES
     for program in ("operator", "speaker", "kubectl-metallb"):
-        assert program in run("chroot", built, f"/{program}", "--version")
+        assert program in run("chroot", rootfs, f"/{program}", "--version")
 
 
-def test_every_package_is_told_with_its_version_and_licence(built):
+def test_packages_have_version_and_license(rootfs):
     """Vulnerability scanners rely on these files, which follow the status.d convention of distroless images."""
-    found = {path.name: path.read_text() for path in (built / "var/lib/dpkg/status.d").iterdir()}
+    found = {path.name: path.read_text() for path in (rootfs / "var/lib/dpkg/status.d").iterdir()}
     assert {"libc6", "libssl3", "libcurl4", "libwebsockets17", "ca-certificates"} <= set(found)
     for name, text in found.items():
         assert re.search(rf"^Package: {re.escape(name)}$", text, re.M) and re.search(r"^Version: \d", text, re.M), text
-        assert (built / "usr/share/doc" / name / "copyright").stat().st_size > 100
+        assert (rootfs / "usr/share/doc" / name / "copyright").stat().st_size > 100
     assert "\nSource: curl\n" in found["libcurl4"]
 
 
@@ -53,7 +53,7 @@ def test_every_package_is_told_with_its_version_and_licence(built):
     "docker-archive:{development}", "oci-archive:{development}",
     "docker-archive:{release.image_archive}", "oci-archive:{release.image_archive}:metallb-c:{release.version}",
 ])
-def test_others_can_read_it(built, source, tmp_path):
+def test_buildah_can_load_the_archive(rootfs, source, tmp_path):
     """buildah reads archives with the same library as skopeo and podman."""
     buildah = ("buildah", "--root", tmp_path / "root", "--runroot", tmp_path / "run", "--storage-driver", "vfs")
     name = run(*buildah, "pull", "-q", source.format(development=ROOT / "build/image.tar", release=release.build())).strip()
@@ -61,7 +61,7 @@ def test_others_can_read_it(built, source, tmp_path):
     root = run(*buildah, "mount", run(*buildah, "from", name).strip()).strip()
     config = image["config"]
     assert config["User"] == "65534:65534" and config["Entrypoint"] == ["/operator"]
-    marks = {key.rsplit(".", 1)[1]: value for key, value in config["Labels"].items()}
-    said = run("chroot", root, "/operator", "--version")
-    assert f"operator {marks['version']}, commit {marks['revision']}\n" == said
-    assert "LGPL-2.1-or-later" in marks["licenses"] and marks["created"] == image["created"]
+    labels = {key.rsplit(".", 1)[1]: value for key, value in config["Labels"].items()}
+    output = run("chroot", root, "/operator", "--version")
+    assert f"operator {labels['version']}, commit {labels['revision']}\n" == output
+    assert "LGPL-2.1-or-later" in labels["licenses"] and labels["created"] == image["created"]

@@ -13,7 +13,7 @@ COPY, CERTIFICATE, GOSSIP = "metallb-speaker-passwords", "metallb-webhook-cert",
 PROGRAMS = ("controller-", "speaker-", "webhook-server-")
 
 
-def login(name, password):
+def password_secret(name, password):
     """Returns a basic-auth Secret for a BGPPeer's passwordSecret."""
     meta = {"name": name, "namespace": SYSTEM}
     data = {"password": base64.b64encode(password.encode()).decode()}
@@ -26,7 +26,7 @@ def copied(cluster):
     return {name: base64.b64decode(value).decode() for name, value in (found.get("data") or {}).items()}
 
 
-def downs(lab):
+def session_downs(lab):
     """Returns the speakers' log entries about sessions that went down."""
     return [line for _, line in lab.log_lines("speaker-") if "BGP session down" in str(line)]
 
@@ -36,22 +36,22 @@ def test_passwords_reach_the_speakers(lab, router):  # noqa: F811
     cluster = lab.cluster
     tor = router(families="4", password="open-sesame")
     try:
-        lab.api.create(login("unused", "nobody's"))
+        lab.api.create(password_secret("unused", "nobody's"))
         peer(lab, tor.machine.ip4, passwordSecret={"name": "late"}, connectTime="1s")
         cluster.wait_for(lambda: copied(cluster) == {"late": ""}, 10, "a placeholder for the password")
-        began = time.monotonic()
-        lab.api.create(login("late", "open-sesame"))
+        start = time.monotonic()
+        lab.api.create(password_secret("late", "open-sesame"))
         wait_sessions(lab, tor)
-        print(f"sessions {time.monotonic() - began:.2f} s after their password")
+        print(f"sessions {time.monotonic() - start:.2f} s after their password")
         assert copied(cluster) == {"late": "kubernetes.io/basic-auth\nopen-sesame"}
         # Switching to an existing Secret with the same password does not reset the sessions.
-        before = downs(lab)
-        lab.api.create(login("next", "open-sesame"))
+        before = session_downs(lab)
+        lab.api.create(password_secret("next", "open-sesame"))
         cluster.api.patch("BGPPeer", "tor", {"spec": {"passwordSecret": {"name": "next"}}}, SYSTEM)
         cluster.wait_for(lambda: set(copied(cluster)) == {"next"}, 10, "the other password copied")
         time.sleep(1.5)
         wait_sessions(lab, tor)
-        assert downs(lab) == before
+        assert session_downs(lab) == before
         lab.api.delete("BGPPeer", "tor", SYSTEM)
         cluster.wait_for(lambda: copied(cluster) == {}, 5, "no password left")
     finally:
@@ -65,7 +65,7 @@ def tokens(lab):
     meta = {"name": "token", "namespace": SYSTEM, "annotations": {"kubernetes.io/service-account.name": "controller"}}
     token = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "kubernetes.io/service-account-token"}
     lab.api.create(token)
-    lab.api.create(login("tor", "open-sesame"))
+    lab.api.create(password_secret("tor", "open-sesame"))
     peer(lab, "192.0.2.1", passwordSecret={"name": "tor"})
     peer(lab, "192.0.2.2", name="greedy", passwordSecret={"name": "token"})
     try:
@@ -76,7 +76,7 @@ def tokens(lab):
         lab.api.delete("Secret", "tor", SYSTEM)
 
 
-def test_every_secret_of_the_namespace(lab, tokens):
+def test_secret_access(lab, tokens):
     """Speakers can read only the copied passwords, and the webhook server only its certificate. Neither can write
     Secrets.
     """
@@ -86,8 +86,8 @@ def test_every_secret_of_the_namespace(lab, tokens):
         assert tokens["speaker"].reads("Secret", name) == (name == COPY), name
         assert tokens["webhook-server"].reads("Secret", name) == (name == CERTIFICATE), name
         for program, token in tokens.items():
-            own = program == "controller" and name in (COPY, CERTIFICATE, GOSSIP, f"{GOSSIP}-keys")
-            assert token.may_patch("Secret", name) == own, (program, name)
+            managed = program == "controller" and name in (COPY, CERTIFICATE, GOSSIP, f"{GOSSIP}-keys")
+            assert token.may_patch("Secret", name) == managed, (program, name)
             assert not token.may_delete("Secret", name), (program, name)
     # A BGPPeer cannot expose the contents of a Secret of another type.
     assert copied(lab.cluster)["token"] == "kubernetes.io/service-account-token"
@@ -95,10 +95,10 @@ def test_every_secret_of_the_namespace(lab, tokens):
         assert token.may_list("Secret") == (program == "controller")
         for namespace in ("kube-system", lab.namespace):
             assert not token.may_list("Secret", namespace), (program, namespace)
-        assert not token.may_create(login("new", "x")), program
+        assert not token.may_create(password_secret("new", "x")), program
 
 
-def ways_to_root():
+def escalation_objects():
     """Yields objects that would give their creator more privileges or root on a node."""
     meta = {"name": "thief", "namespace": SYSTEM}
     container = {"name": "thief", "image": "backend", "securityContext": {"privileged": True}}
@@ -125,19 +125,19 @@ def ways_to_root():
     yield {"apiVersion": "admissionregistration.k8s.io/v1", **hooks}
 
 
-def test_ways_to_root_on_the_nodes(tokens):
+def test_privilege_escalation(tokens):
     """Only the operator can escalate, through the workloads that it manages, and it serves no webhook requests."""
     for program, token in tokens.items():
-        assert not [obj["kind"] for obj in ways_to_root() if token.may_create(obj)], program
+        assert not [obj["kind"] for obj in escalation_objects() if token.may_create(obj)], program
         account = "/api/v1/namespaces/%s/serviceaccounts/controller/token" % SYSTEM
         request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {"audiences": []}}
-        assert token.ask("POST", account, request)[0] == 403, program
-        may = program == "controller"
-        assert token.may_patch("DaemonSet", "speaker") == may
-        assert token.may_patch("Deployment", "controller") == may
-        assert token.may_patch("Deployment", "webhook-server") == may
-        assert token.may_patch("ValidatingWebhookConfiguration", "metallb-webhook-configuration", None) == may
-        assert token.may_patch("CustomResourceDefinition", "bgppeers.metallb.io", None) == may
+        assert token.request("POST", account, request)[0] == 403, program
+        allowed = program == "controller"
+        assert token.may_patch("DaemonSet", "speaker") == allowed
+        assert token.may_patch("Deployment", "controller") == allowed
+        assert token.may_patch("Deployment", "webhook-server") == allowed
+        assert token.may_patch("ValidatingWebhookConfiguration", "metallb-webhook-configuration", None) == allowed
+        assert token.may_patch("CustomResourceDefinition", "bgppeers.metallb.io", None) == allowed
         assert not token.may_patch("CustomResourceDefinition", "other.example.org", None)
         assert not token.may_patch("ClusterRoleBinding", "metallb-system:controller", None)
         assert not token.may_patch("ClusterRole", "metallb-system:speaker-frr-k8s", None)
@@ -147,10 +147,10 @@ def test_ways_to_root_on_the_nodes(tokens):
 def test_webhooks_are_not_served_by_the_operator(lab):
     """The operator does not listen on the webhook port. The webhook server has its own read-only ServiceAccount."""
     for pod in lab.cluster.pods(SYSTEM, app="metallb", component="controller"):
-        done = lab.cluster.nodes[0].ns.run(
+        result = lab.cluster.nodes[0].ns.run(
             ["curl", "-sk", "-m", "3", f"https://{pod['status']['podIP']}:9443/"], check=False
         )
-        assert done.returncode == 7, "the operator listens on the webhook port"  # 7: connection refused
+        assert result.returncode == 7, "the operator listens on the webhook port"  # 7: connection refused
     for pod in lab.cluster.pods(SYSTEM, app="metallb", component="webhook-server"):
         assert pod["spec"]["serviceAccountName"] == "webhook-server"
 
@@ -159,13 +159,13 @@ def test_frr_configurations_only_with_frr_k8s(lab):
     """Speakers have access to FRRConfigurations only while the frr-k8s backend is selected."""
     path = "/apis/frrk8s.metallb.io/v1beta1/namespaces/default/frrconfigurations"
 
-    def may():
-        return Token(lab.cluster, "speaker-").ask("GET", path)[0] != 403
+    def allowed():
+        return Token(lab.cluster, "speaker-").request("GET", path)[0] != 403
 
-    assert not may()
+    assert not allowed()
     try:
         set_backend(lab.cluster, "frr-k8s")
-        assert may()
+        assert allowed()
     finally:
         set_backend(lab.cluster, "")
-    lab.wait(lambda: not may(), 20, "the permission to be revoked")
+    lab.wait(lambda: not allowed(), 20, "the permission to be revoked")

@@ -9,9 +9,9 @@ from tests.e2e.test_ipam_cli import PROGRAM
 PASSWORD = "a-password-of-a-router"
 
 
-def run(*words):
-    done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, timeout=120, check=False)
-    return done.returncode, done.stdout, done.stderr
+def run(*args):
+    result = subprocess.run([PROGRAM, *map(str, args)], capture_output=True, text=True, timeout=120, check=False)
+    return result.returncode, result.stdout, result.stderr
 
 
 def contents(path):
@@ -33,16 +33,16 @@ def test_bundle(lab, tmp_path):
     owner = lab.wait_answering(address)
 
     path = tmp_path / "bundle.tar.gz"
-    code, out, said = run("bundle", path, *config)
-    assert (code, out) == (0, f"{path}\n"), said
+    code, out, err = run("bundle", path, *config)
+    assert (code, out) == (0, f"{path}\n"), err
     files = contents(path)
     assert not any(PASSWORD in text for text in files.values())
     assert address in files["status.txt"] and "secrets" not in " ".join(files)
     logs = {name.split("/")[1]: text for name, text in files.items() if name.startswith("logs/")}
-    assert set(logs) == {pod["metadata"]["name"] for pod in cluster.pods("metallb-system")}, said
+    assert set(logs) == {pod["metadata"]["name"] for pod in cluster.pods("metallb-system")}, err
     assert any("serviceAnnounced" in text for text in logs.values())
     speakers = [json.loads(text) for name, text in files.items() if name.startswith("speakers/")]
-    assert {speaker["node"] for speaker in speakers} == {node.name for node in cluster.nodes}, said
+    assert {speaker["node"] for speaker in speakers} == {node.name for node in cluster.nodes}, err
     assert run("bundle", path, *config)[0] == 2  # does not overwrite the file
 
     live, replayed = run("plan", "--cluster", "-o", "json", *config), run("plan", "--bundle", path, "-o", "json")
@@ -53,14 +53,14 @@ def test_bundle(lab, tmp_path):
     assert run("bundle", masked, "--mask", *config)[0] == 0
     files = contents(masked)
     assert not any(address in text or owner.mac in text for text in files.values())
-    code, out, said = run("plan", "--bundle", masked)
-    assert (code, out) == (2, "") and "masked, so that decisions cannot be replayed" in said
+    code, out, err = run("plan", "--bundle", masked)
+    assert (code, out) == (2, "") and "masked, so that decisions cannot be replayed" in err
 
 
 READ = ["services", "endpointslices", "nodes", "deployments", "daemonsets", "pods", "pods/log", "leases", "events", "configmaps", "namespaces"]
 
 
-def test_who_may_only_read(lab, tmp_path):
+def test_read_only_user(lab, tmp_path):
     """The impersonated user may not exec into pods. The command reports that and collects everything else."""
     cluster = lab.cluster
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "readers"}, "rules": [
@@ -72,10 +72,10 @@ def test_who_may_only_read(lab, tmp_path):
     config["users"][0]["user"].update({"as": "jane", "as-groups": ["readers"]})
     (tmp_path / "kubeconfig").write_text(json.dumps(config))
     try:
-        code, _, said = run("bundle", tmp_path / "bundle.tar.gz", "--kubeconfig", tmp_path / "kubeconfig")
+        code, _, err = run("bundle", tmp_path / "bundle.tar.gz", "--kubeconfig", tmp_path / "kubeconfig")
     finally:
         cluster.kubectl("delete", "clusterrolebinding,clusterrole", "readers")
-    left_out = [line for line in said.splitlines() if line.startswith("left out: ")]
-    assert code == 0 and len(left_out) == 1, said
+    left_out = [line for line in err.splitlines() if line.startswith("left out: ")]
+    assert code == 0 and len(left_out) == 1, err
     assert left_out[0].startswith("left out: speakers: exec pods") and 'User "jane" cannot' in left_out[0]
     assert any(name.startswith("logs/") for name in contents(tmp_path / "bundle.tar.gz"))

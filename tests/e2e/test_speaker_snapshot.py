@@ -22,7 +22,7 @@ PASSWORD = "open-sesame"
 
 
 @contextlib.contextmanager
-def api_away(lab):
+def api_outage(lab):
     """Makes all API requests from pods fail for the duration of the block."""
     lab.cluster.faults.set({"hang_up": True})
     try:
@@ -44,11 +44,11 @@ def status(lab, node):
         return {}
 
 
-def wait_stale(lab, nodes, wanted=True, timeout=30):
+def wait_stale(lab, nodes, expected=True, timeout=30):
     lab.wait(
-        lambda: all(status(lab, node).get("stale") is wanted and status(lab, node)["ready"] for node in nodes),
+        lambda: all(status(lab, node).get("stale") is expected and status(lab, node)["ready"] for node in nodes),
         timeout,
-        f"stale={wanted} on {[node.name for node in nodes]}",
+        f"stale={expected} on {[node.name for node in nodes]}",
     )
 
 
@@ -66,23 +66,23 @@ def serve_l2(lab, *names):
 
 def test_one_speaker(lab):
     """The speaker reclaims its VIP, and applies missed changes as soon as the API server is reachable."""
-    kept, gone = serve_l2(lab, "kept", "gone")
-    node = lab.wait_answering(kept)
-    with api_away(lab):
+    remaining, deleted = serve_l2(lab, "kept", "gone")
+    node = lab.wait_answering(remaining)
+    with api_outage(lab):
         crash(lab, node)
         wait_stale(lab, [node])
-        lab.wait(lambda: lab.owner(kept) == node, 10, "the VIP on its original node")
+        lab.wait(lambda: lab.owner(remaining) == node, 10, "the VIP on its original node")
         lab.api.delete("Service", "gone", lab.namespace)
         time.sleep(1)
-        assert lab.cluster.client().arping(gone), "the VIP was released before the speakers could see the deletion"
-    began = time.monotonic()
+        assert lab.cluster.client().arping(deleted), "the VIP was released before the speakers could see the deletion"
+    start = time.monotonic()
     wait_stale(lab, [node], False, 10)
-    lab.wait(lambda: not lab.cluster.client().arping(gone), 10, "release of the deleted Service's VIP")
-    assert time.monotonic() - began < 8
-    assert lab.owner(kept) == node
+    lab.wait(lambda: not lab.cluster.client().arping(deleted), 10, "release of the deleted Service's VIP")
+    assert time.monotonic() - start < 8
+    assert lab.owner(remaining) == node
 
 
-def test_one_kind_does_not_come(lab):
+def test_one_resource_cannot_be_listed(lab):
     """This happens with a missing RBAC permission or a broken conversion webhook."""
     (address,) = serve_l2(lab, "web")
     node = lab.cluster.nodes[0]
@@ -98,19 +98,19 @@ def test_one_kind_does_not_come(lab):
 
 def test_all_speakers_at_once(lab):
     (address,) = serve_l2(lab, "web")
-    with api_away(lab), traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
+    with api_outage(lab), traffic.ArpProbe(lab.cluster.client(), [address]) as probe:
         time.sleep(0.5)
         for node in lab.cluster.nodes:
             crash(lab, node)
         wait_stale(lab, lab.cluster.nodes)
-        lab.wait(lambda: lab.owner(address), 10, "one node answering")
+        lab.wait(lambda: lab.owner(address), 10, "one node replying")
         lab.wait(lambda: lab.cluster.client().curl(address), 10, "an HTTP response")
     gap = probe.longest_gap(address)
     print(f"all speakers killed, API server unreachable: no ARP reply for {gap:.1f} s")
     assert gap < 15  # includes one second for the container restart
 
 
-def test_configuration_comes_back_whole(lab):
+def test_live_configuration_replaces_the_snapshot_atomically(lab):
     """A pool's labels and the matching selector both change, and one list is delayed. The snapshot applies until both
     have arrived.
     """
@@ -123,7 +123,7 @@ def test_configuration_comes_back_whole(lab):
     (address,) = lab.wait_addresses("web")
     lab.wait_answering(address)
     time.sleep(3)
-    with api_away(lab):
+    with api_outage(lab):
         for node in lab.cluster.nodes:
             crash(lab, node)
         wait_stale(lab, lab.cluster.nodes)
@@ -163,7 +163,7 @@ def test_bgp(lab, router):
             text = pathlib.Path(path).read_bytes()
             assert len(text) > 1000 and PASSWORD.encode() not in text
             assert secret["data"]["password"].encode() not in text
-        with api_away(lab):
+        with api_outage(lab):
             for node in lab.cluster.nodes:
                 crash(lab, node)
             lab.wait(lambda: len(paths(frr, prefix)) < 3, 10, "sessions lost")
@@ -174,22 +174,22 @@ def test_bgp(lab, router):
         lab.api.delete("Secret", "md5", SYSTEM)
 
 
-def test_booted_node(lab):
+def test_snapshot_is_ignored_after_a_reboot(lab):
     """kube-proxy has no rules after a reboot, so the node must not announce from its snapshot."""
     (address,) = serve_l2(lab, "web")
     node = lab.wait_answering(address)
 
-    def refusals():
+    def rejections():
         return sum("written before the last boot" in str(line) for _, line in lab.log_lines("speaker-"))
 
     node.kill()
-    before = refusals()
-    with api_away(lab):
+    before = rejections()
+    with api_outage(lab):
         node.start()
-        lab.wait(lambda: refusals() > before, 30, "the log line")
+        lab.wait(lambda: rejections() > before, 30, "the log line")
         time.sleep(3)
         assert status(lab, node)["services"] == []
-        lab.wait(lambda: lab.owner(address) not in (None, node), 10, "another node answering")
+        lab.wait(lambda: lab.owner(address) not in (None, node), 10, "another node replying")
     wait_stale(lab, [node], False)
     # Either node may win, because the status objects date from before the outage.
     lab.wait_answering(address)

@@ -16,13 +16,13 @@ EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 def status(config, *args):
     """Returns the exit status and stdout, with whitespace collapsed unless it is JSON."""
-    words = [PROGRAM, *args, "--kubeconfig", config]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"})
-    assert done.stderr == ""
-    return done.returncode, done.stdout if "json" in args else re.sub(r"\s+", " ", done.stdout)
+    argv = [PROGRAM, *args, "--kubeconfig", config]
+    result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"})
+    assert result.stderr == ""
+    return result.returncode, result.stdout if "json" in args else re.sub(r"\s+", " ", result.stdout)
 
 
-def wait_shows(lab, code, *texts):
+def wait_status_output(lab, code, *texts):
     """Waits until `status` exits with this code and prints all texts. Returns the output."""
     got = out = None
 
@@ -46,7 +46,7 @@ def test_outages_and_their_fixes(lab):
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     owner = lab.wait_answering(address)
-    wait_shows(lab, 0, "speakers 3 of 3 Ready", "leader controller-", "version 0.", "pool pool: 63 IPv4",
+    wait_status_output(lab, 0, "speakers 3 of 3 Ready", "leader controller-", "version 0.", "pool pool: 63 IPv4",
                f"{lab.namespace}/web {address} {owner.name} ")
     code, out = status(cluster.kubeconfig, "status", "-o", "json")
     (found,) = json.loads(out)["services"]
@@ -56,22 +56,22 @@ def test_outages_and_their_fixes(lab):
     for node in cluster.nodes:
         cluster.api.patch("Node", node.name, {"metadata": {"labels": {EXCLUDE: ""}}})
     try:
-        out = wait_shows(lab, 1, f"{lab.namespace}/web ({address}) is not announced: its nodes have the label {EXCLUDE}")
+        out = wait_status_output(lab, 1, f"{lab.namespace}/web ({address}) is not announced: its nodes have the label {EXCLUDE}")
         assert out.startswith("BAD ")
     finally:
         fix = f"kubectl label node node1 {EXCLUDE}-"
         assert f"Fix: {fix} " in status(cluster.kubeconfig)[1]
         cluster.kubectl(*fix.split()[1:])
-        wait_shows(lab, 0, f"{lab.namespace}/web {address} node1 ")
+        wait_status_output(lab, 0, f"{lab.namespace}/web {address} node1 ")
         for node in cluster.nodes:
             cluster.api.patch("Node", node.name, {"metadata": {"labels": {EXCLUDE: None}}})
 
     lab.service("asks", annotations={"metallb.io/address-pool": "none"})
-    wait_shows(lab, 0, f"WARN {lab.namespace}/asks has no address: ")
+    wait_status_output(lab, 0, f"WARN {lab.namespace}/asks has no address: ")
     cluster.api.delete("Service", "asks", lab.namespace)
 
     cluster.api.patch("Deployment", "web", {"spec": {"replicas": 0}}, lab.namespace)
-    wait_shows(lab, 0, f"not announced, since no pod is ready: {lab.namespace}/web")
+    wait_status_output(lab, 0, f"not announced, since no pod is ready: {lab.namespace}/web")
 
 
 def test_node_that_cannot_forward(lab):
@@ -79,18 +79,18 @@ def test_node_that_cannot_forward(lab):
     config, service = lab.cluster.kubeconfig, f"{lab.namespace}/web"
     lab.pool(addresses=[str(lab.cluster.plan.pool4())])
     lab.l2()
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web", externalTrafficPolicy="Local")
     (vip,) = lab.wait_addresses("web")
     first = lab.wait_answering(vip)
-    wait_shows(lab, 0, "nodes 3 Up", f"{vip} {first.name} (reachable)")
+    wait_status_output(lab, 0, "nodes 3 Up", f"{vip} {first.name} (reachable)")
     first.ns.sysctls({"net.ipv4.ip_forward": 0})
     try:
-        out = wait_shows(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "(reachable)")
+        out = wait_status_output(lab, 1, f"BAD node {first.name} is ", "Fix: check IP forwarding", "(reachable)")
         assert out.count("BAD ") == 1, out
     finally:
         first.ns.sysctls({"net.ipv4.ip_forward": 1})
-    wait_shows(lab, 0, "nodes 3 Up", "(reachable)")
+    wait_status_output(lab, 0, "nodes 3 Up", "(reachable)")
     owner = lab.wait_answering(vip)
     assert owner is not first
     for command in (["why", service], ["plan", "--cluster"]):
@@ -106,7 +106,7 @@ def test_rolling_restart_is_no_failure(lab):
     lab.backend("web")
     lab.service("web")
     owner = lab.wait_answering(lab.wait_addresses("web")[0])
-    wait_shows(lab, 0, "nodes 3 Up")
+    wait_status_output(lab, 0, "nodes 3 Up")
 
     def pods():
         return [pod for pod in lab.cluster.pods(SYSTEM, component="speaker") if pod["spec"].get("nodeName") == owner.name]
@@ -132,13 +132,13 @@ def test_rp_filter_on_an_interface_without_address(lab):
         node.ns.sysctls({"net.ipv4.conf.dmz0.rp_filter": 2})
         lab.pool(addresses=["198.51.100.0/28"])
         lab.l2(interfaces=["dmz0"])
-        wait_shows(lab, 1, f"BAD rp_filter=2 on interface dmz0 of {node.name} ")
+        wait_status_output(lab, 1, f"BAD rp_filter=2 on interface dmz0 of {node.name} ")
     finally:
         node.ns.run(["ip", "link", "del", "dmz0"])
-    wait_shows(lab, 0)
+    wait_status_output(lab, 0)
 
 
-def test_a_session_that_is_refused(lab, router):  # noqa: F811
+def test_bgp_connection_refused(lab, router):  # noqa: F811
     """The only router refuses connections. A second router then receives the routes."""
     cluster = lab.cluster
     lab.pool("routed", ["198.51.100.0/24"])
@@ -147,15 +147,15 @@ def test_a_session_that_is_refused(lab, router):  # noqa: F811
     lab.backend("web", replicas=3)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
-    wait_shows(lab, 1, "BAD BGPPeer deaf: session down on node1, node2, node3: connection refused", "Fix: start BGP on the router",
+    wait_status_output(lab, 1, "BAD BGPPeer deaf: session down on node1, node2, node3: connection refused", "Fix: start BGP on the router",
                f"{lab.namespace}/web ({address}) is not announced: it is announced by BGP only, and all sessions are down")
     code, out = status(cluster.kubeconfig, "why", f"{lab.namespace}/web")
     assert code == 1 and "NOT announced: it is announced by BGP only, and all sessions are down" in out, out
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)
-    out = wait_shows(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to tor ")
+    out = wait_status_output(lab, 1, "BAD BGPPeer deaf: session down", f"{lab.namespace}/web {address} 3 nodes to tor ")
     assert "not announced" not in out
     assert status(cluster.kubeconfig, "why", f"{lab.namespace}/web")[0] == 0
     cluster.api.delete("BGPPeer", "deaf", SYSTEM)
-    wait_shows(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")
+    wait_status_output(lab, 0, f"{lab.namespace}/web {address} 3 nodes to tor")

@@ -19,7 +19,7 @@ from cryptography.x509.oid import NameOID
 
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT
-from tests.e2e.lab import SYSTEM, program_ready, wait_installed
+from tests.e2e.lab import SYSTEM, component_ready, wait_installed
 from tests.e2e.webhook import CONFIGURATION, ApplyLoop, apply_try, is_registered, kubectl_try, policies, wait_registered
 
 DEFAULT = pathlib.Path(PROJECT, "config", "default")
@@ -52,7 +52,7 @@ def bundle(cluster):
     return {item["clientConfig"].get("caBundle", "") for item in configuration["webhooks"]}
 
 
-def refuses_bad_pool(cluster):
+def rejects_invalid_pool(cluster):
     code, text = apply_try(cluster, POOL % ("bad", "10.0.0.0/33"), "--dry-run=server")
     return code != 0 and "is neither a CIDR nor an IP range" in text
 
@@ -65,7 +65,7 @@ def test_registration(registered):
     for item in configuration["webhooks"]:
         operations = [operation for rule in item["rules"] for operation in rule["operations"]]
         assert item["failurePolicy"] == ("Ignore" if operations == ["DELETE"] else "Fail")
-    assert refuses_bad_pool(registered)
+    assert rejects_invalid_pool(registered)
 
 
 def test_conversion(registered):
@@ -103,16 +103,16 @@ spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, holdTime: 90s, keep
         registered.api.delete("BGPPeer", "converted", SYSTEM)
 
 
-@pytest.mark.parametrize("how", ["deleted", "emptied", "garbage"])
-def test_secret_is_healed(registered, how):
+@pytest.mark.parametrize("damage", ["deleted", "emptied", "garbage"])
+def test_secret_is_restored(registered, damage):
     """A deleted or corrupted Secret is restored within seconds, and no apply fails."""
     before = secret_data(registered)
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
-        if how == "deleted":
+        if damage == "deleted":
             registered.kubectl("delete", "secret", SECRET, "-n", SYSTEM)
         else:
-            value = "" if how == "emptied" else base64.b64encode(b"nonsense").decode()
+            value = "" if damage == "emptied" else base64.b64encode(b"nonsense").decode()
             patch = {"data": {"tls.crt": value, "ca.key": value}}
             registered.kubectl("patch", "secret", SECRET, "-n", SYSTEM, "-p", json.dumps(patch))
         registered.wait_for(lambda: secret_data(registered) == before, 10, "the Secret to be restored")
@@ -162,31 +162,31 @@ def test_renewal(registered, ca_days, days):
     before = secret_data(registered)
     ca_key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"test-{ca_days}")])
-    soon = pem_of(reissue(ca_key, ca_key, name, name, days=ca_days, ca=True))
+    test_ca = pem_of(reissue(ca_key, ca_key, name, name, days=ca_days, ca=True))
     served = x509.load_pem_x509_certificate(before["tls.crt"])
     names = served.extensions.get_extension_for_class(x509.SubjectAlternativeName).value.get_values_for_type(x509.DNSName)
     cert = pem_of(reissue(served, ca_key, issuer=name, names=names, days=days))
-    trusted = encoded({"ca.crt": before["ca.crt"] + soon})
+    trusted = encoded({"ca.crt": before["ca.crt"] + test_ca})
     registered.api.patch("Secret", SECRET, {"data": trusted}, SYSTEM)
     registered.wait_for(lambda: bundle(registered) == {trusted["ca.crt"]}, 60, "the test's CA to be trusted")
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
-        registered.api.patch("Secret", SECRET, {"data": encoded({"ca.crt": soon + before["ca.crt"], "tls.crt": cert})}, SYSTEM)
+        registered.api.patch("Secret", SECRET, {"data": encoded({"ca.crt": test_ca + before["ca.crt"], "tls.crt": cert})}, SYSTEM)
 
         def renewed():
             now = secret_data(registered)
-            return now.get("tls.crt") and not signed_by(now["tls.crt"], soon) and now
+            return now.get("tls.crt") and not signed_by(now["tls.crt"], test_ca) and now
 
         after = registered.wait_for(renewed, 60, "a certificate from a new CA")
         loop.run_for(10)
     assert not loop.failures, loop.failures
     assert set(before) == set(after) == {"ca.crt", "tls.crt", "tls.key"}
     # The old CA stays in the bundle for an hour, for replicas that still serve the old certificate.
-    assert signed_by(after["tls.crt"], after["ca.crt"]) and soon.strip() in after["ca.crt"]
+    assert signed_by(after["tls.crt"], after["ca.crt"]) and test_ca.strip() in after["ca.crt"]
     assert bundle(registered) == {base64.b64encode(after["ca.crt"]).decode()}
 
 
-def test_configuration_is_healed(registered):
+def test_configuration_is_restored(registered):
     """The operator restores a deleted or edited ValidatingWebhookConfiguration."""
     registered.kubectl("delete", "validatingwebhookconfiguration", CONFIGURATION)
     wait_registered(registered, 30)
@@ -196,23 +196,23 @@ def test_configuration_is_healed(registered):
         "patch", "validatingwebhookconfiguration", CONFIGURATION, "--type=json", "-p", json.dumps(patch), check=False
     )
     registered.wait_for(lambda: len(bundle(registered)) == 1 and all(bundle(registered)), 15, "one CA bundle")
-    registered.wait_for(lambda: refuses_bad_pool(registered), 15, "rejection of an invalid pool")
+    registered.wait_for(lambda: rejects_invalid_pool(registered), 15, "rejection of an invalid pool")
 
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
-def test_rolled_under_applies(registered, name):
+def test_rolling_update(registered, name):
     """No apply fails during a rolling update of either Deployment."""
     with ApplyLoop(registered) as loop:
         loop.run_for(3)
         for number in range(2):
             before = {pod["metadata"]["uid"] for pod in registered.pods(SYSTEM, app="metallb", component=name)}
-            stamp = {"spec": {"template": {"metadata": {"annotations": {"test/roll": f"{time.time()} {number}"}}}}}
-            registered.kubectl("patch", "deployment", name, "-n", SYSTEM, "-p", json.dumps(stamp))
+            patch = {"spec": {"template": {"metadata": {"annotations": {"test/roll": f"{time.time()} {number}"}}}}}
+            registered.kubectl("patch", "deployment", name, "-n", SYSTEM, "-p", json.dumps(patch))
 
             def rolled(before=before):
                 pods = registered.pods(SYSTEM, app="metallb", component=name)
-                gone = not before & {pod["metadata"]["uid"] for pod in pods}
-                return gone and program_ready(registered, name, 2)
+                deleted = not before & {pod["metadata"]["uid"] for pod in pods}
+                return deleted and component_ready(registered, name, 2)
 
             registered.wait_for(rolled, 60, "new replicas")
             loop.run_for(10)
@@ -224,7 +224,7 @@ def test_rolled_under_applies(registered, name):
 
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])
-def test_gone_with_the_deployment(registered, name):
+def test_unregistered_when_scaled_to_zero(registered, name):
     """Scaling either Deployment to zero unregisters the webhooks, and scaling it up registers them again."""
     registered.kubectl("scale", "deployment", name, "-n", SYSTEM, "--replicas=0")
     registered.wait_for(lambda: not policies(registered), 20, "deletion of the webhook configuration")
@@ -240,10 +240,10 @@ def test_gone_with_the_deployment(registered, name):
 
 
 @pytest.fixture(scope="module")
-def own_cluster():
+def scratch_cluster():
     """A separate cluster for repeated installation and removal."""
-    with Cluster(nodes=1) as made:
-        yield made
+    with Cluster(nodes=1) as cluster:
+        yield cluster
 
 
 def remove_all(cluster):
@@ -252,25 +252,25 @@ def remove_all(cluster):
     cluster.wait_for(lambda: not policies(cluster), 60, "deletion of the webhook configuration")
 
 
-def test_fresh_install_again_and_again(own_cluster):
+def test_repeated_fresh_install(scratch_cluster):
     """Configuration can be applied immediately after the manifests, without a failed request."""
     for _ in range(10 if os.environ.get("METALLB_SOAK") else 2):
-        own_cluster.kubectl("apply", "-k", DEFAULT)
+        scratch_cluster.kubectl("apply", "-k", DEFAULT)
         failures, number, until = [], 0, time.monotonic() + 60
         # Keep applying until the webhooks fail closed, and a few more times afterward.
-        while not is_registered(own_cluster) or number < 5:
+        while not is_registered(scratch_cluster) or number < 5:
             assert time.monotonic() < until, "never registered"
-            code, text = apply_try(own_cluster, POOL % ("first", f"198.18.{number}.0/24"))
+            code, text = apply_try(scratch_cluster, POOL % ("first", f"198.18.{number}.0/24"))
             number += 1
             if code != 0 and "ensure CRDs are installed first" not in text:
                 failures.append(text)
         for last in range(5):
-            code, text = apply_try(own_cluster, POOL % ("first", f"198.19.{last}.0/24"))
+            code, text = apply_try(scratch_cluster, POOL % ("first", f"198.19.{last}.0/24"))
             if code != 0:
                 failures.append(text)
         assert not failures, failures
-        assert refuses_bad_pool(own_cluster)
-        remove_all(own_cluster)
+        assert rejects_invalid_pool(scratch_cluster)
+        remove_all(scratch_cluster)
 
 
 def check_orphaned_conversion(cluster):
@@ -291,37 +291,37 @@ def check_orphaned_conversion(cluster):
     cluster.kubectl("delete", "bgppeers.v1beta2.metallb.io", "left", "-n", SYSTEM)
 
 
-def test_killed_and_namespace_deleted(own_cluster):
+def test_killed_and_namespace_deleted(scratch_cluster):
     """Killing all replicas and deleting the namespace leaves nothing behind that blocks API requests."""
-    own_cluster.kubectl("apply", "-k", DEFAULT)
-    wait_registered(own_cluster)
-    own_cluster.kubectl("apply", "-f", "-", stdin=POOL % ("left", "198.18.1.0/24"))
+    scratch_cluster.kubectl("apply", "-k", DEFAULT)
+    wait_registered(scratch_cluster)
+    scratch_cluster.kubectl("apply", "-f", "-", stdin=POOL % ("left", "198.18.1.0/24"))
 
     def kill_all():
         """Also kills restarted containers, so that none can clean up."""
-        for item in own_cluster.containers(SYSTEM):
+        for item in scratch_cluster.containers(SYSTEM):
             if not item["pid"]:
                 continue
             with contextlib.suppress(ProcessLookupError):
-                own_cluster.signal_container(item)
+                scratch_cluster.signal_container(item)
 
     kill_all()
-    own_cluster.kubectl("delete", "namespace", SYSTEM, "--wait=false")
+    scratch_cluster.kubectl("delete", "namespace", SYSTEM, "--wait=false")
 
-    def gone():
+    def deleted():
         kill_all()
-        return own_cluster.get("Namespace", SYSTEM) is None
+        return scratch_cluster.get("Namespace", SYSTEM) is None
 
-    own_cluster.wait_for(gone, 90, "deletion of the namespace")
-    own_cluster.wait_for(lambda: not policies(own_cluster), 60, "garbage collection of the webhook configuration")
-    check_orphaned_conversion(own_cluster)
+    scratch_cluster.wait_for(deleted, 90, "deletion of the namespace")
+    scratch_cluster.wait_for(lambda: not policies(scratch_cluster), 60, "garbage collection of the webhook configuration")
+    check_orphaned_conversion(scratch_cluster)
     # Reinstallation works.
-    own_cluster.kubectl("apply", "-k", DEFAULT)
-    wait_registered(own_cluster)
-    remove_all(own_cluster)
+    scratch_cluster.kubectl("apply", "-k", DEFAULT)
+    wait_registered(scratch_cluster)
+    remove_all(scratch_cluster)
 
 
-def test_certificates_of_the_administrator(own_cluster):
+def test_externally_managed_certificates(scratch_cluster):
     """With --disable-cert-rotation, the operator issues no certificate, and mounted files are reloaded when they
     change.
 
@@ -345,24 +345,24 @@ def test_certificates_of_the_administrator(own_cluster):
 
     def loaded():
         """Returns the number of certificate loads that the replicas have logged."""
-        return sum(text.count("serve: certificate loaded") for text in own_cluster.log(SYSTEM, "webhook").values())
+        return sum(text.count("serve: certificate loaded") for text in scratch_cluster.log(SYSTEM, "webhook").values())
 
-    objects = list(yaml.safe_load_all(own_cluster.kubectl("kustomize", DEFAULT)))
+    objects = list(yaml.safe_load_all(scratch_cluster.kubectl("kustomize", DEFAULT)))
     for pod in (obj["spec"]["template"]["spec"] for obj in objects if obj["kind"] == "Deployment"):
         pod["containers"][0]["args"] += ["--disable-cert-rotation", "--cert-dir=/certs"]
         pod["containers"][0]["volumeMounts"] = [{"name": "certs", "mountPath": "/certs", "readOnly": True}]
         pod["volumes"] = [{"name": "certs", "secret": {"secretName": "own-cert"}}]
     # kubectl applies objects in order, so the namespace comes first.
-    own_cluster.apply(*sorted(objects, key=lambda obj: obj["kind"] != "Namespace"), mounted())
-    wait_registered(own_cluster)
-    assert bundle(own_cluster) == {encoded({"ca": pem_of(ca)})["ca"]}
-    own_cluster.wait_for(lambda: refuses_bad_pool(own_cluster), 15, "rejection of an invalid pool")
-    own_cluster.wait_for(lambda: program_ready(own_cluster, "webhook-server", 2), 30, "both replicas")
+    scratch_cluster.apply(*sorted(objects, key=lambda obj: obj["kind"] != "Namespace"), mounted())
+    wait_registered(scratch_cluster)
+    assert bundle(scratch_cluster) == {encoded({"ca": pem_of(ca)})["ca"]}
+    scratch_cluster.wait_for(lambda: rejects_invalid_pool(scratch_cluster), 15, "rejection of an invalid pool")
+    scratch_cluster.wait_for(lambda: component_ready(scratch_cluster, "webhook-server", 2), 30, "both replicas")
     before = loaded()
-    with ApplyLoop(own_cluster) as loop:
+    with ApplyLoop(scratch_cluster) as loop:
         loop.run_for(3)
-        own_cluster.apply(mounted())
-        own_cluster.wait_for(lambda: loaded() >= before + 2, 40, "the new certificate loaded by both replicas")
+        scratch_cluster.apply(mounted())
+        scratch_cluster.wait_for(lambda: loaded() >= before + 2, 40, "the new certificate loaded by both replicas")
         loop.run_for(5)
     assert not loop.failures, loop.failures
-    assert not secret_data(own_cluster)
+    assert not secret_data(scratch_cluster)

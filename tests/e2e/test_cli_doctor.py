@@ -23,24 +23,24 @@ ipvs:
 
 def run_doctor(cluster, *args):
     """Returns the exit status and stdout."""
-    done = subprocess.run(
+    result = subprocess.run(
         [PROGRAM, "doctor", "--kubeconfig", cluster.kubeconfig, *args],
         capture_output=True,
         text=True,
         timeout=60,
         env={**os.environ, "NO_COLOR": "1"},
     )
-    assert done.stderr == ""
-    return done.returncode, done.stdout
+    assert result.stderr == ""
+    return result.returncode, result.stdout
 
 
-def examine(cluster):
+def doctor_findings(cluster):
     """Returns the exit status and {check: [(result, message)]}."""
     status, out = run_doctor(cluster, "-o", "json")
     found = {}
     for item in json.loads(out):
         found.setdefault(item["check"], []).append((item["result"], item["message"]))
-    assert status == int(any(verdict == "bad" for rows in found.values() for verdict, _ in rows)), out
+    assert status == int(any(severity == "bad" for rows in found.values() for severity, _ in rows)), out
     return status, found
 
 
@@ -56,10 +56,10 @@ def workload(kind, name, namespace, image, **spec):
     return {"apiVersion": "apps/v1", "kind": kind, "metadata": meta, "spec": spec}
 
 
-def test_a_good_cluster_is_well(cluster):
+def test_healthy_cluster_passes(cluster):
     for check in ("webhook", "rollout"):
-        cluster.wait_for(lambda c=check: examine(cluster)[1][c][0][0] == "ok", 30, f"check {check} to pass")
-    status, found = examine(cluster)
+        cluster.wait_for(lambda c=check: doctor_findings(cluster)[1][c][0][0] == "ok", 30, f"check {check} to pass")
+    status, found = doctor_findings(cluster)
     assert status == 0, found
     for check in ("crds", "workloads", "rollout", "leader", "rbac", "metallb", "other-controllers", "speaker-ports",
                   "node-addresses", "clocks", "configuration", "services"):
@@ -79,16 +79,16 @@ def proxy_config(cluster):
 
 
 @pytest.fixture
-def taken_right(cluster):
+def revoked_permission(cluster):
     """Revokes the operator's permission to write services/status."""
     role = cluster.get("ClusterRole", "metallb-system:controller", None)
-    less = {"rules": [r for r in role["rules"] if "services/status" not in r["resources"]]}
-    cluster.api.patch("ClusterRole", "metallb-system:controller", less)
+    reduced = {"rules": [r for r in role["rules"] if "services/status" not in r["resources"]]}
+    cluster.api.patch("ClusterRole", "metallb-system:controller", reduced)
     yield
     cluster.api.patch("ClusterRole", "metallb-system:controller", {"rules": role["rules"]})
 
 
-def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config, taken_right):
+def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_config, revoked_permission):
     node = cluster.get("Node", "node1", None)
     address = next(a["address"] for a in node["status"]["addresses"] if ":" not in a["address"])
     lab.pool(addresses=[f"{address}/32"], autoAssign=False)
@@ -96,17 +96,17 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     cluster.api.create(workload("Deployment", "controller", lab.namespace, "quay.io/metallb/controller:v0.14.9"))
     cluster.api.create(workload("DaemonSet", "svclb-web", lab.namespace, "rancher/klipper-lb:v0.4.9"))
     try:
-        lab.wait(lambda: "autoAssign" in str(examine(cluster)[1]["services"]), 20, "the reason of the pending Service")
-        status, found = examine(cluster)
+        lab.wait(lambda: "autoAssign" in str(doctor_findings(cluster)[1]["services"]), 20, "the reason of the pending Service")
+        status, found = doctor_findings(cluster)
         assert status == 1
-        said = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
-        assert set(said) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
-        assert "mode ipvs without strictARP" in said["kube-proxy"]
-        assert "controller may not patch services/status" in said["rbac"]
-        assert f"{lab.namespace}/controller with image quay.io/metallb/controller:v0.14.9" in said["metallb"]
-        assert f"ServiceLB of k3s ({lab.namespace}/svclb-web)" in said["other-controllers"]
-        assert f"address {address} of node node1 is in pool pool" in said["node-addresses"]
-        assert f"{lab.namespace}/waits has no address: " in said["services"]
+        messages = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
+        assert set(messages) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
+        assert "mode ipvs without strictARP" in messages["kube-proxy"]
+        assert "controller may not patch services/status" in messages["rbac"]
+        assert f"{lab.namespace}/controller with image quay.io/metallb/controller:v0.14.9" in messages["metallb"]
+        assert f"ServiceLB of k3s ({lab.namespace}/svclb-web)" in messages["other-controllers"]
+        assert f"address {address} of node node1 is in pool pool" in messages["node-addresses"]
+        assert f"{lab.namespace}/waits has no address: " in messages["services"]
         status, text = run_doctor(cluster)
         assert status == 1 and "-> kubectl metallb doctor --fix strict-arp\n" in text
     finally:
@@ -115,35 +115,35 @@ def test_each_trouble_is_named_and_strict_arp_mended(lab, cluster, proxy_config,
     # The operator detects the problem independently.
     lab.wait(
         lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "the operator's Event")
-    told = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "the condition")
-    assert (told["status"], told["reason"]) == ("True", "KubeProxyStrictARP")
-    assert told["message"].endswith("kubectl metallb doctor --fix strict-arp")
+    condition = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "the condition")
+    assert (condition["status"], condition["reason"]) == ("True", "KubeProxyStrictARP")
+    assert condition["message"].endswith("kubectl metallb doctor --fix strict-arp")
     assert {"Available", "Upgradeable", "Progressing", "Degraded"} < set(conditions(cluster))
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "rollout restart daemonset kube-proxy" in text
-    mended = cluster.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
-    assert mended == PROXY.replace("strictARP: false", "strictARP: true")
+    fixed = cluster.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
+    assert fixed == PROXY.replace("strictARP: false", "strictARP: true")
     lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition to clear")
-    assert examine(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs does not stand in the way")
+    assert doctor_findings(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs does not stand in the way")
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "nothing to do" in text
 
 
-def test_who_may_nothing_is_told_what_was_not_checked(cluster, tmp_path):
+def test_checks_without_permission_are_reported_as_skipped(cluster, tmp_path):
     cluster.pki.issue("guest", "guest")
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, cluster.plan.api_url(), "guest")
-    done = subprocess.run([PROGRAM, "doctor", "--kubeconfig", config, "-o", "json"], capture_output=True, text=True)
-    found = json.loads(done.stdout)
-    assert done.returncode == 0 and done.stderr == ""
+    result = subprocess.run([PROGRAM, "doctor", "--kubeconfig", config, "-o", "json"], capture_output=True, text=True)
+    found = json.loads(result.stdout)
+    assert result.returncode == 0 and result.stderr == ""
     assert {item["result"] for item in found} == {"unknown", "note"}
-    said = {item["check"]: item["message"] for item in found}
-    assert said["crds"].startswith("not checked: ") and "customresourcedefinitions" in said["crds"]
+    messages = {item["check"]: item["message"] for item in found}
+    assert messages["crds"].startswith("not checked: ") and "customresourcedefinitions" in messages["crds"]
     notes = [item["message"] for item in found if item["result"] == "note"]
     assert notes[0].startswith("you yourself may not create ipaddresspools in " + SYSTEM)
 
 
 def test_without_a_cluster(tmp_path):
-    done = subprocess.run(
+    result = subprocess.run(
         [PROGRAM, "doctor", "--kubeconfig", tmp_path / "none"], capture_output=True, text=True, check=False)
-    assert done.returncode == 2 and done.stdout == "" and "none" in done.stderr
+    assert result.returncode == 2 and result.stdout == "" and "none" in result.stderr

@@ -18,13 +18,13 @@ STATUS_WRITTEN = {"method": "PATCH", "path": "/services/.*/status"}
 @pytest.fixture(scope="module")
 def control():
     """A control plane without nodes."""
-    with Cluster(nodes=0, images={}) as made:
-        made.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
-        made.kubectl("create", "namespace", SYSTEM)
-        made.wait_for(lambda: made.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
-        made.kubectl("create", "serviceaccount", "root", "-n", SYSTEM)
-        made.kubectl("create", "clusterrolebinding", "root", "--clusterrole=cluster-admin", f"--serviceaccount={SYSTEM}:root")
-        yield made
+    with Cluster(nodes=0, images={}) as cluster:
+        cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
+        cluster.kubectl("create", "namespace", SYSTEM)
+        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
+        cluster.kubectl("create", "serviceaccount", "root", "-n", SYSTEM)
+        cluster.kubectl("create", "clusterrolebinding", "root", "--clusterrole=cluster-admin", f"--serviceaccount={SYSTEM}:root")
+        yield cluster
 
 
 @pytest.fixture
@@ -33,8 +33,8 @@ def operator(control, tmp_path):
     path = tmp_path / "kubeconfig"
     control.pki.kubeconfig(path, f"https://{control.plan.control4}:{control.plan.proxy_port}", "admin")
     config = json.loads(path.read_text())
-    asked = control.api.request("POST", f"/api/v1/namespaces/{SYSTEM}/serviceaccounts/root/token", {"spec": {}})
-    config["users"][0]["user"] = {"token": asked["status"]["token"]}
+    token_request = control.api.request("POST", f"/api/v1/namespaces/{SYSTEM}/serviceaccounts/root/token", {"spec": {}})
+    config["users"][0]["user"] = {"token": token_request["status"]["token"]}
     path.write_text(json.dumps(config))
     # With leader election, the next test would wait for the Lease, and losing the Lease would trigger a relist.
     with Operator(control, path, ["--leader-elect=false"]) as started:
@@ -112,7 +112,7 @@ def check_overlap(cluster):
     cluster.wait_for(lambda: not summary(), 10, "an empty errorSummary")
 
 
-def test_watch_that_tells_nothing(control, operator):
+def test_stalled_watch_is_restarted(control, operator):
     """The connection stays open, as with Kubernetes 1.20.2. The operator reconnects when the watch misses one of its
     own writes.
     """

@@ -13,7 +13,7 @@ import yaml
 
 from tests.cluster.images import PROJECT
 from tests.e2e.lab import SYSTEM
-from tests.e2e.test_webhook_metrics import accounts, bearer, scrape  # noqa: F401
+from tests.e2e.test_metrics import accounts, bearer, scrape  # noqa: F401
 
 ROOT = pathlib.Path(PROJECT)
 CONFIG = ROOT / "config"
@@ -40,8 +40,8 @@ spec:
 
 
 def kustomize(directory):
-    done = subprocess.run(["kubectl", "kustomize", directory], capture_output=True, text=True, check=True)
-    return [obj for obj in yaml.safe_load_all(done.stdout) if obj]
+    result = subprocess.run(["kubectl", "kustomize", directory], capture_output=True, text=True, check=True)
+    return [obj for obj in yaml.safe_load_all(result.stdout) if obj]
 
 
 # ---- overlays ----
@@ -60,7 +60,7 @@ def test_overlay_applies(cluster, monitoring_kinds, name):
     cluster.kubectl("apply", "--dry-run=server", "-k", CONFIG / name)
 
 
-def test_the_rendered_file_is_the_default(cluster, tmp_path):
+def test_rendered_manifest_equals_the_default_overlay(cluster, tmp_path):
     file = tmp_path / "metallb.yaml"
     subprocess.run([ROOT / "hack/render", "--image", "registry.example.org/lb:1", file], check=True, capture_output=True)
     text = file.read_text()
@@ -103,14 +103,14 @@ PLURALS = {"crds": "customresourcedefinitions", "validating_webhooks": "validati
            "endpointslices_v1beta1": "endpointslices"}
 
 
-def world_resources(text):
+def cached_resources(text):
     """Returns the resources that the cache watches for the kinds named in `text`."""
     table = dict(re.findall(r"\[(API_\w+)\] = \{(\{&.*?\})\},", (ROOT / "lib/kube/world.c").read_text(), re.DOTALL))
     names = re.findall(r"&kube_(\w+)", "".join(table.get(kind, "") for kind in re.findall(r"API_[A-Z0-9]+", text)))
     return {PLURALS.get(name, name) for name in names}
 
 
-def used_rights(program):
+def used_permissions(program):
     """Estimates {(resource, verb)}: for each group of files with a common name prefix, the resources named times the
     verbs called.
     """
@@ -125,11 +125,11 @@ def used_rights(program):
             kinds = re.findall(r"^kind: (\w+)$", "\n".join(p.read_text() for p in MANIFESTS), re.MULTILINE)
             plurals |= {kind.lower() + "s" for kind in kinds}
         if "world_resource(" in text:
-            plurals |= world_resources(text)
+            plurals |= cached_resources(text)
         verbs = {verb for verb, pattern in VERBS.items() if re.search(pattern, text)}
         used |= set(itertools.product(plurals, verbs))
         for wants in re.findall(r"struct world_want \w+\[\w*\] = \{(.*?)\n\t\};", text, re.DOTALL):
-            used |= set(itertools.product(world_resources(wants), ("list", "watch")))
+            used |= set(itertools.product(cached_resources(wants), ("list", "watch")))
     return used
 
 
@@ -144,7 +144,7 @@ def granted_rules(account):
         yield from role["rules"]
 
 
-def granted_rights(account):
+def granted_permissions(account):
     for rule in granted_rules(account):
         for resource, verb in itertools.product(rule["resources"], rule["verbs"]):
             assert "*" not in (resource, verb)
@@ -155,20 +155,20 @@ def granted_rights(account):
 @pytest.mark.parametrize(
     "account, program", [("controller", "operator"), ("node-speaker", "speaker"), ("webhook-server", "operator")]
 )
-def test_no_right_is_granted_that_nothing_uses(account, program):
-    granted = set(granted_rights(account))
+def test_no_unused_permissions(account, program):
+    granted = set(granted_permissions(account))
     assert len(granted) > 10
-    unused = granted - used_rights(program)
+    unused = granted - used_permissions(program)
     assert not unused, sorted(unused)
 
 
-def test_all_is_in_one_namespace():
+def test_all_objects_are_in_one_namespace():
     """Otherwise an overlay that sets the namespace would move objects out of another namespace."""
     found = {o["metadata"].get("namespace") for o in kustomize(CONFIG / "default")}
     assert found == {"metallb-system", None}
 
 
-def test_what_the_operator_writes_is_named():
+def test_operator_writes_are_restricted_by_name():
     written = {
         (resource, verb)
         for rule in granted_rules("controller")
@@ -179,8 +179,8 @@ def test_what_the_operator_writes_is_named():
     assert written == ANY_NAME
 
 
-def test_those_who_serve_webhooks_write_nothing():
-    verbs = {(resource, verb) for resource, verb in granted_rights("webhook-server") if verb not in ("list", "watch")}
+def test_webhook_server_is_read_only():
+    verbs = {(resource, verb) for resource, verb in granted_permissions("webhook-server") if verb not in ("list", "watch")}
     assert verbs == {("tokenreviews", "create"), ("subjectaccessreviews", "create")}
 
 
@@ -194,13 +194,13 @@ def rule_file(tmp_path):
     return path, [r for group in rule["spec"]["groups"] for r in group["rules"]]
 
 
-def test_the_rules_are_good(tmp_path):
+def test_alert_rules_are_valid(tmp_path):
     path, rules = rule_file(tmp_path)
-    done = subprocess.run(["promtool", "check", "rules", path], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    theirs = {"MetalLBStaleConfig", "MetalLBConfigNotLoaded", "MetalLBAddressPoolExhausted", "MetalLBBGPSessionDown"}
-    theirs |= {f"MetalLBAddressPoolUsage{n}Percent" for n in (75, 85, 95)}
-    assert theirs <= {r["alert"] for r in rules}
+    result = subprocess.run(["promtool", "check", "rules", path], capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+    upstream = {"MetalLBStaleConfig", "MetalLBConfigNotLoaded", "MetalLBAddressPoolExhausted", "MetalLBBGPSessionDown"}
+    upstream |= {f"MetalLBAddressPoolUsage{n}Percent" for n in (75, 85, 95)}
+    assert upstream <= {r["alert"] for r in rules}
 
 
 def test_alerts_fire(tmp_path):
@@ -208,25 +208,25 @@ def test_alerts_fire(tmp_path):
     path, _ = rule_file(tmp_path)
     tests = yaml.safe_load(pathlib.Path(__file__).with_name("alerts.yaml").read_text())
     (tmp_path / "tests.yaml").write_text(yaml.safe_dump({**tests, "rule_files": [str(path)]}))
-    done = subprocess.run(["promtool", "test", "rules", tmp_path / "tests.yaml"], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
+    result = subprocess.run(["promtool", "test", "rules", tmp_path / "tests.yaml"], capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
 
 
-def test_the_dashboard_asks_rightly(tmp_path):
+def test_grafana_dashboard_is_valid(tmp_path):
     """Every expression is valid PromQL, and no panels overlap."""
     dashboard = json.loads((CONFIG / "monitoring" / "dashboard.json").read_text())
-    asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
-    rules = [{"record": f"panel:{i}", "expr": e.replace("$__range", "3h")} for i, e in enumerate(asked)]
+    queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+    rules = [{"record": f"panel:{i}", "expr": e.replace("$__range", "3h")} for i, e in enumerate(queries)]
     path = tmp_path / "dashboard.yaml"
     path.write_text(yaml.safe_dump({"groups": [{"name": "dashboard", "rules": rules}]}))
-    done = subprocess.run(["promtool", "check", "rules", path], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    places = [panel["gridPos"] for panel in dashboard["panels"]]
-    cells = [(x, y) for p in places for x in range(p["x"], p["x"] + p["w"]) for y in range(p["y"], p["y"] + p["h"])]
+    result = subprocess.run(["promtool", "check", "rules", path], capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+    positions = [panel["gridPos"] for panel in dashboard["panels"]]
+    cells = [(x, y) for p in positions for x in range(p["x"], p["x"] + p["w"]) for y in range(p["y"], p["y"] + p["h"])]
     assert len(cells) == len(set(cells)), "panels overlap"
 
 
-def named_metrics(tmp_path):
+def referenced_metrics(tmp_path):
     """Returns the metrics that the rules and the dashboard refer to."""
     dashboard = json.loads((CONFIG / "monitoring" / "dashboard.json").read_text())
     texts = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
@@ -236,9 +236,9 @@ def named_metrics(tmp_path):
     return {re.sub(r"_bucket$", "", name) for name in found}
 
 
-def test_named_metrics_are_served(accounts, tmp_path):  # noqa: F811
+def test_referenced_metrics_are_exported(accounts, tmp_path):  # noqa: F811
     cluster = accounts.cluster
-    words = bearer(accounts, "scraper")
+    auth = bearer(accounts, "scraper")
     # Some series exist only with a pool, an announced Service or a BGP peer.
     accounts.pool()
     accounts.l2()
@@ -250,18 +250,18 @@ def test_named_metrics_are_served(accounts, tmp_path):  # noqa: F811
     def served():
         found = set()
         for pod in cluster.pods(SYSTEM, app="metallb"):
-            status, body = scrape(cluster, pod["status"]["podIP"], *words)
+            status, body = scrape(cluster, pod["status"]["podIP"], *auth)
             assert status == 200
             found |= set(re.findall(r"^# TYPE (\S+)", body, re.MULTILINE))
         return found
 
     # The conflict counter appears only after an address conflict (test_layer2_conflict.py).
-    named = named_metrics(tmp_path)
+    referenced = referenced_metrics(tmp_path)
     declared = "".join(p.read_text() for d in ("operator", "speaker", "lib") for p in ROOT.glob(f"{d}/**/*.c"))
-    assert all(f'"{name}"' in declared for name in named)
-    named -= {"metallb_layer2_conflicts_total"}
-    named -= {"metallb_speaker_node_fault"}  # only while a node has a fault
+    assert all(f'"{name}"' in declared for name in referenced)
+    referenced -= {"metallb_layer2_conflicts_total"}
+    referenced -= {"metallb_speaker_node_fault"}  # only while a node has a fault
     try:
-        cluster.wait_for(lambda: named <= served(), 15, "all referenced metrics", 0.5)
+        cluster.wait_for(lambda: referenced <= served(), 15, "all referenced metrics", 0.5)
     except TimeoutError:
-        raise AssertionError(sorted(named - served())) from None
+        raise AssertionError(sorted(referenced - served())) from None

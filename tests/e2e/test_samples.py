@@ -15,7 +15,7 @@ def test_sample_applies(cluster, path):
     cluster.kubectl("apply", "--dry-run=server", "-f", path)
 
 
-def test_the_router_of_the_bgp_sample_is_watched():
+def test_bgp_sample_uses_bfd():
     """The peer refers to the BFDProfile in the same file."""
     objects = list(yaml.safe_load_all(pathlib.Path(PROJECT, "config", "samples", "bgp.yaml").read_text()))
     (peer,) = [obj for obj in objects if obj["kind"] == "BGPPeer"]

@@ -11,19 +11,19 @@ from tests.cluster.images import PROJECT
 from tests.e2e.lab import CONFIG_KINDS, SYSTEM, install, wait_installed
 from tests.e2e.test_bgp_speaker import peer, router  # noqa: F401
 from tests.e2e.test_ipam_cli import PROGRAM
-from tests.e2e.test_layer2_conflict import held, interface_mac
-from tests.e2e.test_layer2_filters import BEATS, GOSSIP, GOSSIP_TCP, closed
-from tests.e2e.test_layer2_flags import set_flags
-from tests.e2e.test_lifecycle_doctor import PROXY, workload
+from tests.e2e.test_layer2_conflict import configured_on, interface_mac
+from tests.e2e.test_layer2_firewall import HEARTBEATS, GOSSIP, GOSSIP_TCP, blocked_ports
+from tests.e2e.test_layer2_uplink import set_speaker_env
+from tests.e2e.test_cli_doctor import PROXY, workload
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
-def beginning(config):
+def status_head(config):
     """Returns the exit status and the first five lines, joined."""
-    words = [PROGRAM, "status", "--kubeconfig", config]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"}, check=False)
-    return done.returncode, re.sub(r"\s+", " ", " ".join((done.stdout + done.stderr).splitlines()[:5]))
+    argv = [PROGRAM, "status", "--kubeconfig", config]
+    result = subprocess.run(argv, capture_output=True, text=True, timeout=60, env={**os.environ, "NO_COLOR": "1"}, check=False)
+    return result.returncode, re.sub(r"\s+", " ", " ".join((result.stdout + result.stderr).splitlines()[:5]))
 
 
 def announce(lab, name="web", **service):
@@ -36,7 +36,7 @@ def announce(lab, name="web", **service):
 
 
 @contextlib.contextmanager
-def labels(lab):
+def all_nodes_excluded(lab):
     lab.l2()
     announce(lab)
     for node in lab.cluster.nodes:
@@ -80,7 +80,7 @@ def local_policy(lab):
 
 
 @contextlib.contextmanager
-def pool_full(lab):
+def pool_exhausted(lab):
     lab.custom("IPAddressPool", "small", {"addresses": ["198.51.100.1/32"], "autoAssign": False})
     lab.l2()
     small = {"metallb.io/address-pool": "small"}
@@ -119,18 +119,18 @@ def foreign_class(lab):
 @contextlib.contextmanager
 def address_in_use(lab):
     """Another host on the LAN has the VIP."""
-    stranger = lab.cluster.client("stranger")
+    other_host = lab.cluster.client("stranger")
     lab.l2(conflictPolicy="Yield")
-    with held(stranger, lab.cluster.plan.pool4().split("-")[0]):
+    with configured_on(other_host, lab.cluster.plan.pool4().split("-")[0]):
         announce(lab)
-        yield interface_mac(stranger)
+        yield interface_mac(other_host)
 
 
 @contextlib.contextmanager
 def closed_ports(lab):
     lab.l2()
     announce(lab)
-    with closed(lab.cluster.nodes[:1], [BEATS, GOSSIP, GOSSIP_TCP], ["input"]):
+    with blocked_ports(lab.cluster.nodes[:1], [HEARTBEATS, GOSSIP, GOSSIP_TCP], ["input"]):
         yield
 
 
@@ -179,13 +179,13 @@ def dead_node(lab):
 
 
 @contextlib.contextmanager
-def metallb_beside(lab):
+def foreign_controller(lab):
     lab.api.create(workload("Deployment", "controller", lab.namespace, "quay.io/metallb/controller:v0.14.9"))
     yield
 
 
 @contextlib.contextmanager
-def loose_kube_proxy(lab):
+def no_strict_arp(lab):
     meta = {"name": "kube-proxy", "namespace": "kube-system"}
     lab.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": {"config.conf": PROXY}})
     try:
@@ -196,13 +196,13 @@ def loose_kube_proxy(lab):
 
 WEB = "{ns}/web ({address}) is not announced: "
 OUTAGES = {
-    labels: (WEB + "its nodes have the label " + EXCLUDE, "Fix: kubectl label node node1 " + EXCLUDE + "-"),
+    all_nodes_excluded: (WEB + "its nodes have the label " + EXCLUDE, "Fix: kubectl label node node1 " + EXCLUDE + "-"),
     no_advertisement: (WEB + "no L2Advertisement or BGPAdvertisement selects pool pool",
                        "Fix: create an L2Advertisement with spec.ipAddressPools: [pool]"),
     no_such_node: (WEB + "no advertisement selects it on a node with a Ready speaker", "Fix: check nodeSelectors"),
     no_such_interface: (WEB + "the interfaces specified by", "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
-    pool_full: ("{ns}/late has no address: ", "small", "1 of 1", "Fix: add addresses to the pool"),
+    pool_exhausted: ("{ns}/late has no address: ", "small", "1 of 1", "Fix: add addresses to the pool"),
     no_such_pool: ("WARN {ns}/late has no address: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
     address_taken: ("WARN {ns}/late has no address: ", "{ns}/web", "Fix: choose another address"),
     foreign_class: ("WARN {ns}/late has no address: only Services of loadBalancerClass example.org/metallb are served here",
@@ -214,76 +214,76 @@ OUTAGES = {
     webhook_down: ("the webhook server has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment webhook-server"),
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
-    metallb_beside: ("WARN MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
-    loose_kube_proxy: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
+    foreign_controller: ("WARN MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
+    no_strict_arp: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 
 
-def check(lab, wanted, found=None):
+def check(lab, templates, found=None):
     """Waits up to 30 s until the first lines contain all the texts."""
     address = (lab.addresses("web") if lab.get("web") else None) or [""]
-    texts = [text.format(ns=lab.namespace, address=address[0], found=found) for text in wanted]
+    texts = [text.format(ns=lab.namespace, address=address[0], found=found) for text in templates]
 
-    def said():
-        code, out = beginning(lab.cluster.kubeconfig)
+    def reported():
+        code, out = status_head(lab.cluster.kubeconfig)
         expected = (0, "WARN") if texts[0].startswith("WARN ") else (1, "BAD ")
         return (code, out[:4]) == expected and all(text in out for text in texts)
 
     try:
-        lab.wait(said, 30, "the diagnosis")
+        lab.wait(reported, 30, "the diagnosis")
     except TimeoutError:
-        raise AssertionError(f"{texts} not in {beginning(lab.cluster.kubeconfig)}") from None
+        raise AssertionError(f"{texts} not in {status_head(lab.cluster.kubeconfig)}") from None
 
 
 @pytest.mark.parametrize("outage", OUTAGES, ids=lambda outage: outage.__name__)
-def test_named_with_its_fix(lab, outage):
+def test_cause_and_fix_are_reported(lab, outage):
     lab.pool()
     lab.backend("web", replicas=1)
     with outage(lab) as found:
         check(lab, OUTAGES[outage], found)
         if OUTAGES[outage][0].startswith(WEB):
-            words = [PROGRAM, "why", f"{lab.namespace}/web", "--kubeconfig", lab.cluster.kubeconfig]
-            done = subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
-            assert done.returncode == 1 and "NOT announced: " in done.stdout, done.stdout + done.stderr
+            argv = [PROGRAM, "why", f"{lab.namespace}/web", "--kubeconfig", lab.cluster.kubeconfig]
+            result = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
+            assert result.returncode == 1 and "NOT announced: " in result.stdout, result.stdout + result.stderr
 
 
-def test_a_router_in_another_as(lab, router):  # noqa: F811
+def test_as_mismatch(lab, router):  # noqa: F811
     frr = router(families="4", asn=64999)
     peer(lab, frr.machine.ip4, connectTime="1s")
     check(lab, ("BGPPeer tor: session down on node1, node2, node3: wrong AS: the peer is in AS 64999", "Fix: set spec.peerASN"))
 
 
-def test_speakers_that_crash(lab):
+def test_speaker_crash_loop(lab):
     """The cause is an invalid environment variable in the DaemonSet."""
-    set_flags(lab.cluster, "true", {"METALLB_HEARTBEAT_PORT": "none"}, wait=False)
+    set_speaker_env(lab.cluster, "true", {"METALLB_HEARTBEAT_PORT": "none"}, wait=False)
     try:
         check(lab, ("pod speaker-", "is not Ready: CrashLoopBackOff", "Fix: kubectl -n metallb-system logs speaker-", "--previous"))
     finally:
-        set_flags(lab.cluster, None, {"METALLB_HEARTBEAT_PORT": "7947"})
+        set_speaker_env(lab.cluster, None, {"METALLB_HEARTBEAT_PORT": "7947"})
 
 
-def test_no_pod_is_no_outage(lab):
+def test_service_without_pods_is_not_an_outage(lab):
     lab.pool()
     lab.l2()
     announce(lab)
-    words = [PROGRAM, "status", "--kubeconfig", lab.cluster.kubeconfig]
-    lab.wait(lambda: beginning(lab.cluster.kubeconfig)[0] == 0, 30, "exit status 0")
-    out = subprocess.run(words, capture_output=True, text=True, check=True).stdout
+    argv = [PROGRAM, "status", "--kubeconfig", lab.cluster.kubeconfig]
+    lab.wait(lambda: status_head(lab.cluster.kubeconfig)[0] == 0, 30, "exit status 0")
+    out = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
     assert f"not announced, since no pod is ready:\n  {lab.namespace}/web" in out
 
 
-def test_without_rights(cluster, tmp_path):
+def test_without_permissions(cluster, tmp_path):
     cluster.pki.issue("guest", "guest")
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, cluster.plan.api_url(), "guest")
-    code, out = beginning(config)
+    code, out = status_head(config)
     assert code == 2 and out.startswith("? you may not read ") and "Fix: ask an administrator" in out, out
 
 
-def test_without_the_server(cluster, tmp_path):
+def test_api_server_unreachable(cluster, tmp_path):
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, "https://127.0.0.1:1", "admin")
-    code, out = beginning(config)
+    code, out = status_head(config)
     assert code == 2 and "Failed to connect to 127.0.0.1 port 1 " in out and "Fix: check that the API server runs" in out, out
 
 
@@ -297,4 +297,4 @@ def test_without_a_crd(lab):
         cluster.kubectl("apply", "-k", PROJECT / "crds")
         install(cluster)
     assert "L2Advertisement" in CONFIG_KINDS
-    lab.wait(lambda: beginning(cluster.kubeconfig)[0] == 0, 30, "a healthy cluster")
+    lab.wait(lambda: status_head(cluster.kubeconfig)[0] == 0, 30, "a healthy cluster")

@@ -42,7 +42,7 @@ def service_text(key):
     return f"document.querySelector('.service[data-key=\"{key}\"]')?.innerText ?? ''"
 
 
-def wait_neighbour(client, address, old):
+def wait_neighbor(client, address, old):
     """Waits until the client's neighbor entry has a new MAC address. Returns the wall-clock time."""
     deadline = time.monotonic() + 30
     while client.neighbour(address) in (old, None):
@@ -51,12 +51,12 @@ def wait_neighbour(client, address, old):
     return time.time()
 
 
-def test_a_dead_node(lab, page):
+def test_node_failure(lab, page):
     """The topology and the list of moves follow the VIP. Clicking the Service shows its details."""
     cluster, client = lab.cluster, lab.cluster.client()
     lab.pool(addresses=[str(cluster.plan.pool4())])
     lab.l2()
-    lab.backend("web", replicas=3, apart=True)
+    lab.backend("web", replicas=3, anti_affinity=True)
     lab.service("web")
     (address,) = lab.wait_addresses("web")
     owner = lab.wait_answering(address)
@@ -67,7 +67,7 @@ def test_a_dead_node(lab, page):
              .observe(document.getElementById('moves'), {childList: true}), 0""")
     before = client.neighbour(address)
     owner.kill()
-    answered = wait_neighbour(client, address, before)
+    answered = wait_neighbor(client, address, before)
     seen = page.wait("window.moved")
     new = lab.wait_answering(address)
     print(f"the page shows the move {seen / 1000 - answered:.3f} s after the new node's first answer")
@@ -84,7 +84,7 @@ def test_a_dead_node(lab, page):
     page.wait("document.getElementById('details').hidden")
 
 
-def test_names_are_text(lab, page):
+def test_html_in_service_data_is_escaped(lab, page):
     lab.pool()
     lab.service("odd", annotations={"metallb.io/address-pool": HOSTILE})
     key = f"{lab.namespace}/odd"
@@ -94,7 +94,7 @@ def test_names_are_text(lab, page):
     assert page.run("document.querySelectorAll('img').length") == 0
 
 
-def ask(url, path="", **headers):
+def get_status(url, path="", **headers):
     """Sends a GET request to the dashboard and returns the HTTP status."""
     parts = urllib.parse.urlsplit(url)
     connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=10)
@@ -105,17 +105,17 @@ def ask(url, path="", **headers):
         connection.close()
 
 
-def test_who_may_ask(cluster):
+def test_access_control(cluster):
     """Requests without the token, with a foreign Host header or from another origin are rejected."""
     with dashboard(cluster.kubeconfig) as url:
-        own = url.split("/")[2]
-        assert ask(url) == 200
-        assert ask(url, Origin=f"http://{own}", **{"Sec-Fetch-Site": "same-origin"}) == 200
-        assert ask(url, "/") == ask(url, "/events") == ask(url, f"/{'0' * 32}/events") == 403
-        assert ask(url, Host="rebound.example.org") == 403
-        assert ask(url, Origin="http://example.org") == 403
-        assert ask(url, Origin="http://127.0.0.1:1") == 403
-        assert ask(url, **{"Sec-Fetch-Site": "cross-site"}) == 403
+        host = url.split("/")[2]
+        assert get_status(url) == 200
+        assert get_status(url, Origin=f"http://{host}", **{"Sec-Fetch-Site": "same-origin"}) == 200
+        assert get_status(url, "/") == get_status(url, "/events") == get_status(url, f"/{'0' * 32}/events") == 403
+        assert get_status(url, Host="rebound.example.org") == 403
+        assert get_status(url, Origin="http://example.org") == 403
+        assert get_status(url, Origin="http://127.0.0.1:1") == 403
+        assert get_status(url, **{"Sec-Fetch-Site": "cross-site"}) == 403
 
 
 class Forwarder(socketserver.ThreadingTCPServer):
@@ -151,11 +151,11 @@ class Forwarder(socketserver.ThreadingTCPServer):
                 end.shutdown(socket.SHUT_RDWR)
 
 
-def test_without_the_server(cluster, tmp_path):
+def test_api_server_outage(cluster, tmp_path):
     """The page keeps the last known state, marks it as stale, and recovers automatically."""
     api = urllib.parse.urlsplit(cluster.plan.api_url())
-    way = Forwarder(0, (api.hostname, api.port))
-    port = way.server_address[1]
+    proxy = Forwarder(0, (api.hostname, api.port))
+    port = proxy.server_address[1]
     config = yaml.safe_load(pathlib.Path(cluster.kubeconfig).read_text())
     config["clusters"][0]["cluster"].update(server=f"https://127.0.0.1:{port}", **{"tls-server-name": api.hostname})
     path = tmp_path / "kubeconfig"
@@ -165,11 +165,11 @@ def test_without_the_server(cluster, tmp_path):
         with dashboard(path) as url, Chromium() as browser:
             browser.open(url)
             browser.wait(f"{facts}.includes('3 of 3 Ready') && {notice} === ''")
-            way.close()
+            proxy.close()
             browser.wait(f"{notice}.startsWith('Not up to date')", timeout=60)
             assert "3 of 3 Ready" in browser.run(facts)
-            way = Forwarder(port, (api.hostname, api.port))
+            proxy = Forwarder(port, (api.hostname, api.port))
             browser.wait(f"{notice} === ''", timeout=60)
             assert browser.errors == []
     finally:
-        way.close()
+        proxy.close()
