@@ -13,7 +13,7 @@ import time
 import pytest
 
 from tests.cluster import traffic
-from tests.e2e.lab import SYSTEM, set_network, wait_installed
+from tests.e2e.lab import set_network, wait_installed
 
 EXCLUDE = "node.kubernetes.io/exclude-from-external-load-balancers"
 RUNS = 20 if os.environ.get("METALLB_SOAK") else 1
