@@ -79,7 +79,7 @@ unit_test(session_status_test plan_core PkgConfig::JSONC)
 unit_test(settings_test config)
 unit_test(peer_status_test peers_core PkgConfig::JSONC)
 
-# The core of admission, built to call __sanitizer_cov_trace_pc() for each basic block.
+# The admission code, instrumented to call __sanitizer_cov_trace_pc() for each basic block.
 add_library(admit_counted STATIC)
 foreach(lib admit_core config api base)
   get_target_property(sources ${lib} SOURCES)

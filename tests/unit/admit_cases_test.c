@@ -1,6 +1,6 @@
 /*
- * operator/webhook/admission/admit against the table of the end-to-end test: each bad object is
- * refused with the message that the table expects, its good twin is not.
+ * Runs admission against the cases of the end-to-end test. Each invalid object must be denied with
+ * the expected message, and its valid counterpart must be allowed.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -54,7 +54,7 @@ static size_t kind_of(json_object *row)
 	return 0;
 }
 
-/* The object as the API server would have it. */
+/* Builds the object as the API server would store it. */
 static json_object *make_object(json_object *row, const char *name, json_object *spec,
 				json_object *more_meta)
 {
@@ -78,7 +78,7 @@ static json_object *make_object(json_object *row, const char *name, json_object 
 	return o;
 }
 
-/* The objects that are there. */
+/* The objects that already exist in the cluster. */
 struct world {
 	struct api_object *owned[16];
 	const void *lists[ARRAY_SIZE(kinds)][16];
@@ -145,7 +145,7 @@ static void world_fini(struct world *w)
 		api_object_free(w->owned[i]);
 }
 
-/* The answer to a review; the caller puts it. object and old are given away. */
+/* Returns the review response, which the caller releases. Consumes `object` and `old`. */
 static json_object *review(const struct world *w, size_t k, const char *operation,
 			   json_object *object, json_object *old)
 {
@@ -216,7 +216,7 @@ static void row_fail(json_object *row, const char *what, const char *got)
 	rows_failed++;
 }
 
-/* Refused by the API server itself: an issue with the field that the table names. */
+/* Checks that schema validation reports the expected field, or nothing for a valid object. */
 static void check_schema(json_object *row, bool bad)
 {
 	json_object *o = make_object(row, text(row, "id"), get(row, bad ? "bad" : "good"),
@@ -228,9 +228,9 @@ static void check_schema(json_object *row, bool bad)
 	for (size_t i = 0; i < report.n_issues; i++)
 		found |= strcmp(report.issues[i].field, text(row, "message")) == 0;
 	if (bad && !found)
-		row_fail(row, "the schema does not refuse", text(row, "message"));
+		row_fail(row, "not rejected by the schema", text(row, "message"));
 	if (!bad && report.n_issues > 0)
-		row_fail(row, "the schema refuses the good twin", report.issues[0].field);
+		row_fail(row, "valid object rejected by the schema", report.issues[0].field);
 	schema_report_fini(&report);
 	json_object_put(o);
 }
@@ -249,7 +249,7 @@ static void check_row(json_object *row)
 		row_fail(row, text(row, "message"), why);
 	check_schema(row, false);
 	if (!json_object_get_boolean(get(get(good, "response"), "allowed")))
-		row_fail(row, "the good twin is refused",
+		row_fail(row, "valid object denied",
 			 text(get(get(good, "response"), "status"), "message"));
 	json_object_put(bad);
 	json_object_put(good);

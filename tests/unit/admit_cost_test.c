@@ -1,7 +1,7 @@
 /*
- * What the most expensive reviews cost, counted in steps of our own code (basic blocks; the
- * libraries under test are built to report each): it grows with the size of the object, not with
- * its square, and not with the size of the object times that of the cluster.
+ * Worst-case cost of an admission review, counted in executed basic blocks of instrumented
+ * libraries. The cost must be linear in the object size and must not multiply with the cluster
+ * size.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,11 +11,11 @@
 
 #include "tests/probe/worst_reviews.h"
 
-#define SMALL 100 /* pools of a cluster */
+#define SMALL 100 /* pools in the cluster */
 #define LARGE 400
-/* Of the largest object that is let in: a test with sanitizers takes its time. */
+/* Divides the maximum object size, because sanitizer builds are slow. */
 #define SHARE 4
-/* For that share. The whole is then judged in some 20 ms (tests/bench/admit_bench.c). */
+/* Limit at the reduced size. The full size then takes about 20 ms (tests/bench/admit_bench.c). */
 #define STEPS_MAX 8000000
 
 void __sanitizer_cov_trace_pc(void);
@@ -47,7 +47,7 @@ static bool is_cheap(const struct world *small, const struct world *large, const
 {
 	size_t n = worst_count(w, update) / SHARE;
 	size_t half = judge(small, w, n / 2, update), whole = judge(small, w, n, update);
-	/* what the other objects cost alone, and with this one */
+	/* Cost in the large cluster with a minimal and with a large object. */
 	size_t others = judge(large, w, 1, update), all = judge(large, w, n, update);
 
 	if (whole <= 5 * half / 2 && all <= 3 * whole / 2 + others && all <= STEPS_MAX)

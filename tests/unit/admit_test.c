@@ -1,6 +1,6 @@
 /*
- * operator/webhook/admission/admit: the frame around the rules, what is in use, and mistakes that
- * were there before. The rules themselves are in admit_cases_test.c.
+ * AdmissionReview handling, warnings about objects in use, and preexisting errors.
+ * admit_cases_test.c covers the validation rules.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -50,7 +50,7 @@ static int setup(void **state)
 	(void)state;
 	pools[0] = decode(API_IPADDRESSPOOL, POOL("a", "\"10.0.0.0/24\""));
 	pools[1] = decode(API_IPADDRESSPOOL, POOL("b", "\"10.1.0.0/24\""));
-	/* a mistake that is there already */
+	/* A preexisting error: z overlaps b. */
 	pools[2] = decode(API_IPADDRESSPOOL, POOL("z", "\"10.1.0.0/25\""));
 	peers[0] = decode(API_BGPPEER, PEER("p", ",\"bfdProfile\":\"f\""));
 	for (size_t i = 0; i < ARRAY_SIZE(services); i++) {
@@ -111,11 +111,11 @@ static const struct {
 	 ANSWER("v1", REFUSED("403", "Forbidden",
 			      "IPAddressPool n/c: spec.addresses[0]: \\\"10.0.0.7/32\\\" overlaps "
 			      "\\\"10.0.0.0/24\\\" of IPAddressPool a"))},
-	/* the broken pool does not stand in the way of others, and can be mended */
+	/* The invalid pool does not block other changes and can be fixed. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("z", "\"10.3.0.0/25\""), POOL("z", "\"10.1.0.0/25\""))),
 	 ANSWER("v1", "\"allowed\":true")},
-	/* in use: shrunk, moved, deleted; elsewhere nobody loses anything */
+	/* Shrinking or deleting a pool warns only if Services lose their IPs. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("a", "\"10.0.0.0/25\""), POOL("a", "\"10.0.0.0/24\""))),
 	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 6 Services lose their "
@@ -133,7 +133,7 @@ static const struct {
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"ns\"]"), POOL("a", "\"10.0.0.0/24\""))),
 	 ANSWER("v1", "\"allowed\":true")},
-	/* made up: the uid is not the stored one, or there is no such pool */
+	/* Forged requests: the UID differs from the stored one, or the pool does not exist. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", DELETE("{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
 			     "\"metadata\":{\"name\":\"a\",\"namespace\":\"n\",\"uid\":\"x\"},"
@@ -154,7 +154,7 @@ static const struct {
 	{API_BFDPROFILE, REVIEW("v1", DELETE(BFD("f"))),
 	 ANSWER("v1", REFUSED("403", "Forbidden", "BFDProfile n/f: used by BGPPeer p"))},
 	{API_BFDPROFILE, REVIEW("v1", DELETE(BFD("g"))), ANSWER("v1", "\"allowed\":true")},
-	/* not judged: another subresource, an object on its way out, one that is stored broken */
+	/* Not validated: a subresource, a terminating object, an invalid oldObject. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", "\"subResource\":\"status\"," CREATE(POOL("c", "\"10.0.0.7/32\""))),
 	 ANSWER("v1", "\"allowed\":true")},
@@ -167,7 +167,7 @@ static const struct {
 	 ANSWER("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"10.2.0.0/24\""), POOL("c", "5"))),
 	 ANSWER("v1", "\"allowed\":true")},
-	/* not a review of what is handled here */
+	/* Malformed or unsupported requests. */
 	{API_IPADDRESSPOOL, REVIEW("v1", "\"operation\":\"CREATE\""),
 	 ANSWER("v1", REFUSED("400", "BadRequest", "request.object is missing"))},
 	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"10.2.0.0/24\""), "null")),
@@ -217,7 +217,7 @@ static void test_bad_bodies(void **state)
 		assert_int_equal(admit_review(&snapshot, API_IPADDRESSPOOL, bodies[i],
 					      strlen(bodies[i]), &out, &outcome),
 				 400);
-	/* a member that is there twice counts in its last form */
+	/* With duplicate JSON keys, the last value wins. */
 	buf_clear(&out);
 	static const char twice[] =
 		REVIEW("v1", "\"operation\":\"CONNECT\"," CREATE(POOL("c", "\"10.2.0.0/24\"")));
@@ -227,7 +227,7 @@ static void test_bad_bodies(void **state)
 	assert_true(outcome.allowed);
 }
 
-/* `n` times `piece`, between the other two. */
+/* Returns `before`, `n` copies of `piece`, and `after`. The caller frees the result. */
 static char *repeated(const char *before, const char *piece, size_t n, const char *after)
 {
 	_cleanup_(buf_fini) struct buf b = {0};
@@ -239,11 +239,10 @@ static char *repeated(const char *before, const char *piece, size_t n, const cha
 	return xstrdup(buf_str(&b));
 }
 
-/* Sizes and bytes that nobody sends in good faith. */
 static void test_absurd_bodies(void **state)
 {
 	char *const bodies[] = {
-		/* nesting, closed or not; a long name of the request; text that is no UTF-8 */
+		/* Deep nesting, an oversized UID, invalid UTF-8, and trailing data. */
 		repeated("", "[", 10000, ""),
 		repeated("{\"request\":", "{\"a\":", 70, "1"),
 		repeated("{\"apiVersion\":\"admission.k8s.io/v1\",\"kind\":\"AdmissionReview\","
@@ -265,7 +264,7 @@ static void test_absurd_bodies(void **state)
 		assert_int_equal(admit_review(&snapshot, API_IPADDRESSPOOL, bodies[i],
 					      strlen(bodies[i]), &out, &outcome),
 				 400);
-		assert_in_range(out.len, 1, 1000); /* a reason, not all of it again */
+		assert_in_range(out.len, 1, 1000); /* The error does not echo the body. */
 		free(bodies[i]);
 	}
 }
@@ -312,14 +311,13 @@ static void test_sizes(void **state)
 			    ANSWER("v1", REFUSED("403", "Forbidden",
 						 "IPAddressPool n/c: too many elements to "
 						 "validate: split it into several objects")));
-	/* texts are quoted in part */
+	/* Long values are truncated in the error message. */
 	assert_int_equal(try_pool("c", spaces, 0, &out, &outcome), 200);
 	assert_false(outcome.allowed);
 	assert_in_range(out.len, 1, ADMIT_REASON_MAX + 500);
 }
 
-/* Whether a refusal can end with other objects: asked when one of them may just have been deleted.
- */
+/* A denial records whether other objects caused it, as they may just have been deleted. */
 static void test_by_others(void **state)
 {
 	static const struct {
@@ -346,13 +344,13 @@ static void test_by_others(void **state)
 	assert_true(outcome.by_others);
 }
 
-/* What the next review has to wait for: a write that makes a difference. */
+/* Subsequent reviews wait only for writes that change an object. */
 static void test_changes(void **state)
 {
 #define LABELLED "{\"kind\":\"IPAddressPool\",\"apiVersion\":\"metallb.io/v1beta1\","
 	static const char a[] = POOL("c", "\"10.2.0.0/24\"");
 	static const char *const old[] = {
-		/* the same, other addresses, other labels, none */
+		/* Identical, different addresses, different labels, no old object. */
 		a, POOL("c", "\"10.3.0.0/24\""),
 		LABELLED
 		"\"metadata\":{\"name\":\"c\",\"namespace\":\"n\",\"labels\":{\"x\":\"y\"}},"

@@ -1,5 +1,5 @@
 /*
- * Address allocation, rule by rule: runs, pools, choice, sharing, the memory, requests, patches.
+ * IP allocation: range sets, pool selection, sharing, allocation history and requested IPs.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,7 +52,7 @@ static void test_runs(void **state)
 	runs_fini(&runs);
 }
 
-/* One pool of up to two ranges; the rest as the case sets it. */
+/* Up to three pools with up to two ranges each. */
 struct fixture {
 	struct config config;
 	struct config_pool pools[3];
@@ -95,7 +95,7 @@ static struct alloc_service who(const char *key, const char *sharing, uint16_t p
 	return (struct alloc_service){key, "default", &none, sharing, "", p, 1};
 }
 
-/* The addresses as text, or the reason. */
+/* Allocates and returns the IPs as text, or the error message. */
 static const char *get(struct fixture *f, struct alloc_service svc, struct alloc_want want)
 {
 	static char text[ERR_MAX];
@@ -182,7 +182,7 @@ static void test_priority_and_names(void **state)
 	add_pool(&f, "c", "10.0.2.0/32", NULL);
 	f.pools[1].has_allocation = f.pools[2].has_allocation = true;
 	f.pools[1].namespaces = f.pools[2].namespaces = (struct strs){ns, 1};
-	f.pools[2].priority = 5; /* b has none and comes after c */
+	f.pools[2].priority = 5; /* b has no priority and ranks after c. */
 	start(&f, false);
 	assert_string_equal(get(&f, who("d/a", "", 80), v4), "10.0.2.0");
 	assert_string_equal(get(&f, who("d/b", "", 80), v4), "10.0.1.0");
@@ -292,7 +292,7 @@ static void test_requests(void **state)
 {
 	static const struct {
 		const char *annotation, *spec;
-		size_t n; /* 0 with ok: nothing asked for */
+		size_t n; /* number of requested IPs */
 		bool ok;
 	} cases[] = {
 		{"", "", 0, true},

@@ -1,6 +1,5 @@
 /*
- * lib/announce: the election with its published values, every reason, groups of Services that share
- * an address, and the routes of a peer.
+ * lib/announce: election test vectors, decision reasons, shared IPs and per-peer routes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -141,7 +140,7 @@ static void services_make(struct world *w)
 	}
 }
 
-/* Decide everything for `node`, with speakers on `alive` (ended by NULL; NULL: everywhere). */
+/* Evaluates all Services on `node`. `alive` is a NULL-terminated list, or NULL for all nodes. */
 static void world_decide(struct world *w, const char *node, const char *const *alive)
 {
 	static const char *const interfaces[] = {"eth0", "eth1"};
@@ -425,7 +424,7 @@ static void test_pods(void **state)
 	world_free(w);
 }
 
-/* spreadConnections: "node1=2 node3=1", the same on each node, whoever answers. */
+/* With spreadConnections, all nodes compute the same weights regardless of the owner. */
 static void test_shares(void **state)
 {
 	static const char *const all[] = {"node1", "node2", "node3", NULL}, *const two[] = {"node1",
@@ -458,7 +457,7 @@ static void test_shares(void **state)
 	world_free(w);
 }
 
-/* All speakers shall withdraw: no service is announced, in neither protocol. */
+/* A withdrawal request stops both layer 2 and BGP announcements. */
 static void test_withdraw(void **state)
 {
 	struct world *w = world_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
@@ -495,7 +494,7 @@ static void test_withdraw(void **state)
 	       "{ipAddressPools: [" pool "], nodeSelectors: [{matchExpressions: [{key: zone, "     \
 	       "operator: In, values: [" nodes "]}]}]}")
 
-/* Which nodes answer for address i of a service: "node1 node3". */
+/* Returns the nodes that announce IP `i` of a Service, such as "node1 node3". */
 static char *answerers(struct world *w, size_t service, size_t i)
 {
 	static const char *const nodes[] = {"node1", "node2", "node3"};
@@ -514,15 +513,15 @@ static void test_two_pools(void **state)
 	static const struct {
 		const char *advertisements, *four, *six;
 	} cases[] = {
-		/* one node for both, elected as for the IPv4 address alone */
+		/* One node owns both IPs, elected by the IPv4 address. */
 		{L2, "node3", "node3"},
 		{L2_FOR("four", "node1, node2") L2_FOR("six", "node2, node3"), "node2", "node2"},
-		/* none may announce both */
+		/* No node is eligible for both IPs. */
 		{L2_FOR("four", "node1") L2_FOR("six", "node2, node3"), "node1", "node2"},
 		{L2_FOR("four", "node2"), "node2", ""},
 		{L2_FOR("six", "node1"), "", "node1"},
 		{L2_FOR("four", "node9") L2_FOR("six", "node1"), "", "node1"},
-		/* what a node is preferred for adds up */
+		/* Preference weights of both pools are summed. */
 		{L2 CUSTOM(
 			 "L2Advertisement", "likes",
 			 "{ipAddressPools: [six], preferredNodeSelectors: [{weight: 1, preference: "
@@ -543,7 +542,10 @@ static void test_two_pools(void **state)
 	}
 }
 
-/* As MetalLB: not announced. And an address that has lost its pool takes the other not along. */
+/*
+ * In MetalLB mode, IPs from two pools are not announced. Otherwise, an IP without a pool does not
+ * affect the Service's other IP.
+ */
 static void test_two_pools_gate(void **state)
 {
 	struct announce_options opt = {.node = "node3", .lb_class = ""};
@@ -575,7 +577,7 @@ static void test_two_pools_gate(void **state)
 	world_free(w);
 }
 
-/* Routes of each address by the advertisements of its own pool. */
+/* Each IP uses the advertisements of its own pool. */
 static void test_two_pools_routes(void **state)
 {
 	struct world *w = world_new(
@@ -600,7 +602,7 @@ static void test_two_pools_routes(void **state)
 	world_free(w);
 }
 
-/* ---- in words ---- */
+/* ---- explanations ---- */
 
 static void expect_l2(struct world *w, const char *node, const char *want)
 {
@@ -632,7 +634,7 @@ static void test_explain(void **state)
 	world_free(w);
 }
 
-/* Why a node is no candidate, when none is. */
+/* If there are no candidates, each node explains why it is ineligible. */
 static void test_explain_no_candidates(void **state)
 {
 #define EXCLUDED ", node.kubernetes.io/exclude-from-external-load-balancers: \"\""

@@ -1,5 +1,5 @@
 /*
- * Decoders of every kind: values, defaults, required fields, bounds and the reasons given.
+ * Decoders of every kind: values, defaults, required fields, bounds and error messages.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -24,8 +24,7 @@ static struct api_object *decode(enum api_kind kind, const char *text, struct er
 	return obj;
 }
 
-/* What api_encode() makes of the object is decoded again, so that every check below is of both
- * ways. */
+/* Decodes, encodes and decodes again, so that every assertion also covers api_encode(). */
 static void *decode_ok(enum api_kind kind, const char *text)
 {
 	struct err err = {.msg = ""};

@@ -1,5 +1,5 @@
 /*
- * lib/serve/authcache: verdicts expire, are replaced, and never grow in number.
+ * The authorization cache: expiry, replacement and the size limit.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,7 +55,7 @@ static void test_bound(void **state)
 		add(&c, token, 200, i);
 		assert_int_equal(find(&c, token, i), 200);
 	}
-	/* the oldest have gone, the newest are all there */
+	/* Only the oldest entries were evicted. */
 	for (int i = 0; i < 3 * AUTHCACHE_MAX; i++) {
 		snprintf(token, sizeof(token), "t%d", i);
 		assert_int_equal(find(&c, token, 1000), i < 2 * AUTHCACHE_MAX ? 0 : 200);

@@ -55,7 +55,7 @@ static void test_wire(void **state)
 static void test_ip_text(void **state)
 {
 	static const struct {
-		const char *in, *out; /* out NULL: refused */
+		const char *in, *out; /* out is NULL for invalid input */
 	} cases[] = {
 		{"192.168.1.240", "192.168.1.240"},
 		{"0.0.0.0", "0.0.0.0"},
@@ -199,7 +199,7 @@ static void test_duration(void **state)
 	static const struct {
 		const char *in;
 		int64_t ns;
-		const char *out; /* NULL: refused */
+		const char *out; /* NULL for invalid input */
 	} cases[] = {
 		{"90s", 90000000000, "1m30s"},
 		{"0", 0, "0s"},
@@ -235,12 +235,12 @@ static void test_duration(void **state)
 	}
 }
 
-/* With a key of zeros, as Python computes it (PYTHONHASHSEED=0, siphash13). */
+/* Expected values are from Python's SipHash-1-3 with a zero key (PYTHONHASHSEED=0). */
 static void test_table_hash(void **state)
 {
 	static const struct {
 		const char *key;
-		uint64_t hash; /* of which the table has half */
+		uint64_t hash; /* The table stores the low 32 bits. */
 	} cases[] = {{"a", 0x407448d2b89b1813u},
 		     {"12345678", 0x3489982430560a87u},
 		     {"default/web", 0xb228769609eed531u},
@@ -254,7 +254,7 @@ static void test_table_hash(void **state)
 		assert_true(t.entries[i].hash == (uint32_t)cases[i].hash);
 	}
 	table_fini(&t);
-	/* another key, other hashes */
+	/* A different seed changes the hashes. */
 	table_seed(1, 2);
 	table_set(&t, "a", &t);
 	assert_false(t.entries[0].hash == (uint32_t)cases[0].hash);
@@ -291,7 +291,7 @@ static void test_table_records(void **state)
 	table_fini(&t);
 }
 
-/* The same values in any order; each is 1 << its number. */
+/* Returns the values of `key` as a bitmask of their indexes in `values`. */
 static unsigned values_of(const struct multimap *m, const char *key, const int *values)
 {
 	struct multimap_list list = multimap_find(m, key);
@@ -327,7 +327,7 @@ static void test_multimap(void **state)
 	assert_int_equal(multimap_find(&m, "a").n, 0);
 	multimap_del(&m, "b", &values[3]);
 	assert_int_equal(table_count(&m.keys), 0);
-	multimap_add(&m, "a", &values[0]); /* a list is left for the end */
+	multimap_add(&m, "a", &values[0]); /* left for multimap_fini() to free */
 	multimap_add(&m, "a", &values[1]);
 	multimap_fini(&m);
 }
@@ -394,7 +394,7 @@ static void test_arena(void **state)
 	assert_string_equal(arena_strndup(a, "0123456789x", 10), "0123456789");
 	assert_string_equal(s, "text");
 	assert_int_equal(arena_used(a), 5 + 80 + 11);
-	/* all in the one piece that was expected */
+	/* Both allocations fit in the preallocated block. */
 	assert_in_range((uintptr_t)s, (uintptr_t)a, (uintptr_t)a + 160);
 	assert_in_range((uintptr_t)aligned, (uintptr_t)a, (uintptr_t)a + 160);
 	s = arena_strdup(a, "more than there is room for");
@@ -509,7 +509,7 @@ static void test_metrics(void **state)
 
 /* ---- base64 ---- */
 
-/* RFC 4648, 10; what is no base64 has no text. */
+/* Test vectors from RFC 4648, section 10. `text` is NULL for invalid input. */
 static void test_base64(void **state)
 {
 	static const struct {

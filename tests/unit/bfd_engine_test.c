@@ -1,4 +1,5 @@
-/* The set of BFD sessions: what it drops and why, demultiplexing, AdminDown at the end, profiles.
+/*
+ * The BFD engine: drop reasons, demultiplexing, AdminDown on removal, profiles and echo.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +13,7 @@
 
 #define MS 1000u
 
-/* Different numbers each time, the same in each run. */
+/* A deterministic pseudorandom source. */
 static void fill_counting(void *user, void *buf, size_t n)
 {
 	uint8_t *p = buf;
@@ -33,7 +34,7 @@ static struct bfd_session_config config(const char *remote, bool multihop)
 	};
 }
 
-/* A packet from 192.0.2.1 on interface 5. */
+/* Delivers a packet, by default from 192.0.2.1 on interface 5. Returns the drop reason. */
 static const char *give(struct bfd_engine *e, struct bfd_packet pkt, struct bfd_datagram d,
 			usec_t now)
 {
@@ -55,7 +56,7 @@ static const char *give(struct bfd_engine *e, struct bfd_packet pkt, struct bfd_
 	return bfd_engine_recv(e, &d, now);
 }
 
-/* All that is to be sent; the last packet decoded in *last. */
+/* Drains the output and returns the packet count. Decodes the last packet into `*last`. */
 static size_t drain(struct bfd_engine *e, usec_t now, struct bfd_packet *last)
 {
 	struct bfd_send out;
@@ -118,7 +119,7 @@ static void test_drops(void **ctx)
 		give(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2"), .vrf = "red"}, 0));
 	uint32_t single = bring_up(&e, (struct bfd_datagram){0}, 0);
 
-	/* our discriminator, but another address or number of hops: not our peer */
+	/* The discriminator matches, but the source address or hop mode does not. */
 	down.your_discr = single;
 	assert_string_equal(give(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2")}, 1),
 			    "unknown discriminator");
@@ -145,12 +146,12 @@ static void test_events(void **ctx)
 	down.your_discr = bring_up(&e, (struct bfd_datagram){0}, 0);
 	assert_int_equal(e.n_events, 1);
 	assert_true(e.events[0].up);
-	/* the peer says why */
+	/* The peer signals Down with a diagnostic code. */
 	assert_null(give(&e, down, (struct bfd_datagram){0}, 10));
 	assert_int_equal(e.n_events, 2);
 	assert_int_equal(e.events[1].reason, BFD_REASON_NEIGHBOR_DOWN);
 	assert_int_equal(e.events[1].diag, BFD_DIAG_PATH_DOWN);
-	/* silence */
+	/* The detection time expires. */
 	drain(&e, 10, &out);
 	bring_up(&e, (struct bfd_datagram){0}, 2000 * MS);
 	bfd_engine_tick(&e, 2300 * MS);
@@ -171,7 +172,7 @@ static void test_removal(void **ctx)
 	(void)ctx;
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, &cfg, 1, 0);
-	bfd_engine_set(&e, &none, 0, 0); /* the peer was never heard: nobody to tell */
+	bfd_engine_set(&e, &none, 0, 0); /* The peer never replied, so no AdminDown is sent. */
 	assert_int_equal(bfd_engine_deadline(&e), USEC_NEVER);
 
 	bfd_engine_set(&e, &cfg, 1, 0);
@@ -189,7 +190,7 @@ static void test_removal(void **ctx)
 		assert_true(now < 2 * BFD_LINGER);
 	}
 	assert_in_range(told, 2, 4);
-	assert_int_equal(e.n_events, 1); /* that it went down is no news to those who did it */
+	assert_int_equal(e.n_events, 1); /* Removal emits no Down event. */
 	bfd_engine_fini(&e);
 }
 
@@ -237,7 +238,7 @@ static void test_profile_change(void **ctx)
 	bfd_engine_fini(&e);
 }
 
-/* Many at once: no burst, and each of them starts. */
+/* Sessions that are configured together start staggered. */
 static void test_start(void **ctx)
 {
 	struct bfd_session_config cfgs[200];
@@ -252,7 +253,7 @@ static void test_start(void **ctx)
 	}
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0);
-	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0); /* said again: nothing new */
+	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0); /* idempotent */
 	for (usec_t now = 0; now <= USEC_PER_SEC; now += BFD_START_GAP) {
 		bfd_engine_tick(&e, now);
 		size_t n = drain(&e, now, &out);
@@ -287,13 +288,13 @@ static void test_config(void **ctx)
 		unsigned ifindex;
 		bool multihop;
 	} cases[] = {
-		{1, 0, 2, "", false, false, 0, false}, /* external: one hop, whatever the subnet */
+		{1, 0, 2, "", false, false, 0, false}, /* eBGP defaults to single-hop */
 		{1, 0, 2, "", false, true, 0, true},
 		{1, 0, 1, "", true, false, 0, false},
 		{1, 0, 1, "", false, false, 0, true},
 		{1, 0, 1, "", false, false, 3, false},
-		{1, 2, 1, "", false, false, 0, true}, /* eBGP by localASN, but ebgpMultiHop is
-							 invalid */
+		/* eBGP by localASN, but ebgpMultiHop is invalid */
+		{1, 2, 1, "", false, false, 0, true},
 		{1, 2, 2, "", false, false, 0, true},
 		{1, 0, 0, "internal", false, false, 0, true},
 		{1, 0, 0, "external", false, false, 0, false},
@@ -333,19 +334,19 @@ static void test_config(void **ctx)
 	bfd_session_config_build(&external, &echo, &here, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
 	assert_int_equal(got.params.echo_rx, 20 * MS);
-	here.forwards = false; /* what we cannot send back we do not promise */
+	here.forwards = false; /* Receiving echo packets requires IP forwarding. */
 	bfd_session_config_build(&external, &echo, &here, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
 	assert_int_equal(got.params.echo_rx, 0);
 	here.remote = ip_of("2001:db8::1");
 	bfd_session_config_build(&external, &echo, &here, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
-	here.remote = ip_of("fe80::1"); /* which nobody forwards */
+	here.remote = ip_of("fe80::1"); /* Link-local packets are not forwarded. */
 	bfd_session_config_build(&external, &echo, &here, &got);
 	assert_int_equal(got.params.echo, 0);
 }
 
-/* The length of the echo that is sent now; 0: none is. */
+/* Returns the length of the echo packet that is due, or 0. */
 static size_t next_echo(struct bfd_engine *e, usec_t now, uint8_t out[BFD_ECHO_MAX])
 {
 	struct bfd_send send;
@@ -360,11 +361,11 @@ static size_t next_echo(struct bfd_engine *e, usec_t now, uint8_t out[BFD_ECHO_M
 	return found;
 }
 
-/* The two ends, by family. */
+/* Local and peer addresses, indexed by family. */
 static const char *const near_end[] = {"192.0.2.9", "2001:db8::9"};
 static const char *const far_end[] = {"192.0.2.1", "2001:db8::1"};
 
-/* Up with a peer that promises to send echo packets back. */
+/* Brings the session Up with a peer that supports the echo function. */
 static void echo_up(struct bfd_engine *e, bool v6, usec_t now)
 {
 	struct bfd_packet out;
@@ -413,14 +414,14 @@ static void echo_check(bool v6)
 	bfd_engine_tick(&e, now);
 	len = next_echo(&e, now, older);
 	assert_int_equal(len, v6 ? 72 : 52);
-	/* none came back ever: that is no failure, the peer may not do it after all */
+	/* Loss is not a failure until the peer has looped back at least one echo packet. */
 	for (; now < 90 * MS; now += MS) {
 		bfd_engine_tick(&e, now);
 		next_echo(&e, now, echo);
 	}
 	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
 	memcpy(copy, echo, sizeof(copy));
-	echo[v6 ? 7 : 8]--; /* a hop */
+	echo[v6 ? 7 : 8]--; /* The peer decrements the TTL. */
 	assert_null(bfd_engine_recv_echo(&e, echo, len, now));
 	assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now), "stale echo packet");
 	assert_string_equal(bfd_engine_recv_echo(&e, older, len, now), "stale echo packet");
@@ -432,7 +433,7 @@ static void echo_check(bool v6)
 		assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now),
 				    "unrecognized echo packet");
 	}
-	/* now three are lost: down before control packets are missed */
+	/* Three lost echo packets take the session down before the detection time expires. */
 	for (; e.wanted[0]->session.state == BFD_UP; now += MS) {
 		assert_true(now < 290 * MS);
 		bfd_engine_tick(&e, now);
@@ -452,7 +453,7 @@ static void test_echo(void **ctx)
 	echo_check(true);
 }
 
-/* The process slept: one late echo, no failure. */
+/* A stalled process sends its echo late without declaring a failure. */
 static void test_echo_late(void **ctx)
 {
 	uint8_t echo[BFD_ECHO_MAX];
@@ -471,7 +472,7 @@ static void test_echo_late(void **ctx)
 	bfd_engine_fini(&e);
 }
 
-/* RFC 1071 over an even number of octets, with what a pseudo header adds; 0xffff: it is right. */
+/* Adds an even number of bytes to an RFC 1071 checksum. A valid packet sums to 0xffff. */
 static uint32_t sum_of(uint32_t sum, const uint8_t *data, size_t len)
 {
 	for (size_t i = 0; i < len; i += 2)
@@ -481,7 +482,7 @@ static uint32_t sum_of(uint32_t sum, const uint8_t *data, size_t len)
 	return sum;
 }
 
-/* What goes out: packets from us to us, as one can check by hand. */
+/* Echo packets use the local address as both source and destination. */
 static void test_echo_packet(void **ctx)
 {
 	static const uint8_t v4[] = {0x45, 0xc0, 0,    52,   0, 0,  0,   0, 255, 17,
@@ -522,8 +523,7 @@ static void test_echo_packet(void **ctx)
 	bfd_engine_fini(&e);
 }
 
-/* One hop away, but by another interface than the one that leads there: a pod, in the peer's name.
- */
+/* Single-hop packets on the wrong interface are dropped, as when a pod spoofs the peer. */
 static void test_only_from_where_the_peer_is(void **ctx)
 {
 	struct bfd_session_config cfg = config("192.0.2.1", false);
@@ -551,7 +551,7 @@ static void test_only_from_where_the_peer_is(void **ctx)
 			     wrong, 0),
 			"reverse path check failed");
 	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
-	/* the way is looked for again, not with every such packet, and only for such */
+	/* Only such packets trigger a new route lookup, which is rate limited. */
 	assert_null(bfd_engine_doubt(&e, &right, 0));
 	s = bfd_engine_doubt(&e, &wrong, 0);
 	assert_ptr_equal(s, e.wanted[0]);

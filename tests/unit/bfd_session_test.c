@@ -1,4 +1,5 @@
-/* The BFD codec's checks one by one, every (state, packet) pair, poll sequences, detection, pace.
+/*
+ * BFD packet validation, state transitions, poll sequences, detection time and rate limits.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -138,7 +139,7 @@ static void test_detection(void **ctx)
 	(void)ctx;
 	start(&s, false, 50);
 	bring_up(&s);
-	/* the peer's multiplier times the slower of what it sends and what we take */
+	/* Remote Detect Mult times the larger of the remote TX and local RX intervals. */
 	assert_int_equal(bfd_session_detection_time(&s), 300 * MS);
 	bfd_session_tick(&s, 300 * MS - 1, &latest);
 	assert_int_equal(s.state, BFD_UP);
@@ -150,7 +151,7 @@ static void test_detection(void **ctx)
 	assert_true(bfd_session_tx_interval(&s) >= BFD_SLOW_TX);
 }
 
-/* What was learnt in AdminDown expires, too: the peer may be another process when it ends. */
+/* The remote discriminator also expires in AdminDown, because the peer may restart meanwhile. */
 static void test_admin_down_forgets(void **ctx)
 {
 	struct bfd_packet out, p = packet(BFD_DOWN, 42);
@@ -169,7 +170,7 @@ static void test_admin_down_forgets(void **ctx)
 	assert_int_equal(s.remote_discr, 0);
 	assert_int_equal(s.state, BFD_DOWN);
 	assert_true(bfd_session_output(&s, 800 * MS, &out));
-	assert_int_equal(out.your_discr, 0); /* so whoever is there now takes it */
+	assert_int_equal(out.your_discr, 0); /* A restarted peer accepts this. */
 }
 
 static void test_poll(void **ctx)
@@ -204,14 +205,14 @@ static void test_silence(void **ctx)
 	struct bfd_session s;
 
 	(void)ctx;
-	start(&s, true, 100); /* passive: nothing before the peer speaks */
+	start(&s, true, 100); /* A passive session waits for the peer. */
 	bfd_session_tick(&s, 5000 * MS, &latest);
 	assert_false(bfd_session_output(&s, 5000 * MS, &out));
 	give(&s, packet(BFD_DOWN, 0), 5000 * MS);
 	assert_true(bfd_session_output(&s, 5000 * MS, &out));
 	assert_int_equal(out.state, BFD_INIT);
 
-	start(&s, false, 100); /* demand mode of the peer: quiet once Up, but for polls */
+	start(&s, false, 100); /* In Demand mode, only polls are answered. */
 	bring_up(&s);
 	p.demand = true;
 	give(&s, p, 101 * MS);
@@ -235,7 +236,7 @@ static void test_refusals(void **ctx)
 	p = packet(BFD_DOWN, 42);
 	p.auth = true;
 	assert_string_equal(bfd_session_recv(&s, &p, 0, &latest), "authentication is not in use");
-	for (int i = 0; i < 1000; i++) { /* a peer that flaps does not make us a source of floods */
+	for (int i = 0; i < 1000; i++) { /* A flapping peer must not cause a flood. */
 		give(&s, packet(i % 2 ? BFD_ADMIN_DOWN : BFD_DOWN, 42), i);
 		while (bfd_session_output(&s, i, &out))
 			sent++;

@@ -1,7 +1,7 @@
 /*
- * What FRR 8.4 and BIRD 2.0 send in the life of a session (tests/vectors/bfd, made by
- * tests/bfd/record.py): each packet means what tshark says, is written again octet for octet, and
- * all of them in turn take a session of ours up and down.
+ * Replays sessions captured from FRR 8.4 and BIRD 2.0 (tests/vectors/bfd, recorded by
+ * tests/bfd/record.py). Each packet must decode as it does in tshark and re-encode identically.
+ * Each capture must bring a session up and down.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ static void describe(const struct bfd_packet *p, char out[128])
 		 p->min_rx, p->min_echo_rx);
 }
 
-/* Any discriminator of ours will do, if it is the one that the peer was told. */
+/* Delivers a captured packet, adopting the local discriminator used in the capture. */
 static void replay(struct bfd_session *s, const struct bfd_packet *p, usec_t now)
 {
 	struct bfd_packet out;
@@ -66,7 +66,7 @@ static void check_file(const char *name, size_t n_wanted, enum bfd_reason end)
 		describe(&p, got);
 		meaning[strcspn(meaning, "\n")] = '\0';
 		assert_string_equal(got, meaning + 2);
-		if (!p.independent) { /* we never write that bit */
+		if (!p.independent) { /* The encoder never sets the C bit. */
 			bfd_packet_encode(&p, again);
 			assert_memory_equal(again, data, sizeof(data));
 		}

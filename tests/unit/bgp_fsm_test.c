@@ -1,6 +1,6 @@
 /*
- * Every (state, event) pair of the BGP state machine: next state and actions, as one table; then
- * timers, negotiation and the pauses between attempts.
+ * The BGP state machine: every transition and its actions, hold time negotiation and reconnect
+ * backoff.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static const struct bgp_fsm_params params = {
 
 #define T0 (1000 * USEC_PER_SEC)
 
-/* Shorthand of the table: next state, actions. */
+/* Abbreviations for the states and actions in the table. */
 #define ID BGP_ST_IDLE
 #define CO BGP_ST_CONNECT
 #define AC BGP_ST_ACTIVE
@@ -48,7 +48,7 @@ struct cell {
 	{                                                                                          \
 		st, 0, 0, 0                                                                        \
 	}
-/* the error given with the event */
+/* The error code and subcode passed in with the event. */
 #define GIVEN 6, 99
 
 static const struct cell table[BGP_EV_COUNT][BGP_ST_COUNT] = {
@@ -124,7 +124,7 @@ static const struct cell table[BGP_EV_COUNT][BGP_ST_COUNT] = {
 		{STAY(ID), {ID, D}, {ID, D}, {ID, N | D, 5, 1}, {ID, N | D, 5, 2}, STAY(ES)},
 };
 
-/* The shortest way into each state. */
+/* Drives the state machine to `st` by the shortest path. */
 static void bring_to(struct bgp_fsm *f, enum bgp_state st, uint16_t hold_s)
 {
 	static const enum bgp_fsm_event way[] = {BGP_EV_START, BGP_EV_TCP_UP, BGP_EV_OPEN,
@@ -167,7 +167,10 @@ static void test_every_pair(void **state)
 				assert_int_equal(f.notify.code, want->code);
 				assert_int_equal(f.notify.subcode, want->subcode);
 			}
-			/* nothing but a pause runs in Idle; something always runs elsewhere */
+			/*
+			 * Idle runs only the idle hold timer. Connecting and open sessions need a
+			 * timer.
+			 */
 			if (f.state == BGP_ST_IDLE)
 				assert_true(bgp_fsm_deadline(&f) == USEC_NEVER ||
 					    bgp_fsm_deadline(&f) == f.timer[BGP_TIMER_IDLE_HOLD]);

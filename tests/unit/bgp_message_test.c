@@ -1,7 +1,7 @@
 /*
- * BGP messages that are wrong, and what the RFCs ask for: RFC 4271 section 6 (header, OPEN), RFC
- * 7606 (UPDATE), the words for NOTIFICATIONs, router advertisements (RFC 4861 section 6.1); and
- * what a BGPPeer means under each backend's name.
+ * Error handling for BGP headers and OPEN (RFC 4271, section 6), UPDATE (RFC 7606) and router
+ * advertisements (RFC 4861, section 6.1). Also covers NOTIFICATION formatting and each backend's
+ * BGPPeer defaults.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +18,7 @@
 
 #define HEX_MAX 512
 
-/* Digits in pairs, blanks anywhere between them. */
+/* Decodes hex digit pairs, ignoring spaces. Returns the number of bytes. */
 static size_t hex_decode(const char *hex, uint8_t out[HEX_MAX])
 {
 	size_t n = 0;
@@ -41,31 +41,31 @@ struct frame_case {
 	size_t have, max;
 	enum bgp_frame want;
 	uint8_t subcode;
-	const char *data; /* of the NOTIFICATION */
+	const char *data; /* expected NOTIFICATION data */
 };
 
 static const struct frame_case frame_cases[] = {
-	{"nothing", 19, 4, 0, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
+	{"empty", 19, 4, 0, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
 	{"part of a marker", 19, 4, 15, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
 	{"all but the type", 19, 4, 18, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
 	{"KEEPALIVE", 19, 4, 19, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
 	{"KEEPALIVE and more", 19, 4, 40, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"KEEPALIVE of 20", 20, 4, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
+	{"KEEPALIVE length 20", 20, 4, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
 	{"length 0", 0, 4, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0000"},
 	{"length 18", 18, 4, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0012"},
-	{"UPDATE of 22", 22, 2, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
-	{"UPDATE of 23", 23, 2, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"UPDATE of 4096, cut", 4096, 2, 19, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
-	{"UPDATE of 4097", 4097, 2, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
+	{"UPDATE length 22", 22, 2, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
+	{"UPDATE length 23", 23, 2, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
+	{"UPDATE length 4096, truncated", 4096, 2, 19, BGP_MSG_MAX, BGP_FRAME_MORE, 0, ""},
+	{"UPDATE length 4097", 4097, 2, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
 	{"extended UPDATE", 4097, 2, 19, BGP_MSG_EXT_MAX, BGP_FRAME_MORE, 0, ""},
 	{"extended UPDATE, longest", 65535, 2, 19, BGP_MSG_EXT_MAX, BGP_FRAME_MORE, 0, ""},
 	{"extended OPEN", 4097, 1, 19, BGP_MSG_EXT_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "1001"},
-	{"OPEN of 28", 28, 1, 28, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "001c"},
-	{"OPEN of 29", 29, 1, 29, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"NOTIFICATION of 20", 20, 3, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
-	{"NOTIFICATION of 21", 21, 3, 21, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
-	{"ROUTE-REFRESH of 22", 22, 5, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
-	{"ROUTE-REFRESH of 23", 23, 5, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
+	{"OPEN length 28", 28, 1, 28, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "001c"},
+	{"OPEN length 29", 29, 1, 29, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
+	{"NOTIFICATION length 20", 20, 3, 20, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0014"},
+	{"NOTIFICATION length 21", 21, 3, 21, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
+	{"ROUTE-REFRESH length 22", 22, 5, 22, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_LENGTH, "0016"},
+	{"ROUTE-REFRESH length 23", 23, 5, 23, BGP_MSG_MAX, BGP_FRAME_OK, 0, ""},
 	{"type 0", 19, 0, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "00"},
 	{"type 6", 19, 6, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "06"},
 	{"type 255", 19, 255, 19, BGP_MSG_MAX, BGP_FRAME_BAD, BGP_HDR_TYPE, "ff"},
@@ -115,7 +115,7 @@ static void test_marker(void **state)
 
 		memset(data, 0xFF, sizeof(data));
 		data[i] = 0x16;
-		/* noticed at once, not only when the header is whole */
+		/* The error is detected before the header is complete. */
 		assert_int_equal(bgp_frame_decode(data, i + 1, BGP_MSG_MAX, &type, &len, &e),
 				 BGP_FRAME_BAD);
 		assert_int_equal(e.code, BGP_ERR_HEADER);
@@ -137,7 +137,7 @@ struct open_case {
 #define HEAD "04 fc00 005a c0000201 "
 
 static const struct open_case open_cases[] = {
-	{"least", HEAD "00", true, 0, ""},
+	{"minimal", HEAD "00", true, 0, ""},
 	{"hold 0", "04 fc00 0000 c0000201 00", true, 0, ""},
 	{"hold 3", "04 fc00 0003 c0000201 00", true, 0, ""},
 	{"hold 1", "04 fc00 0001 c0000201 00", false, BGP_OPEN_HOLD, ""},
@@ -148,9 +148,9 @@ static const struct open_case open_cases[] = {
 	{"four-octet AS 0", HEAD "08 0206 4104 00000000", false, BGP_OPEN_PEER_AS, ""},
 	{"identifier 0", "04 fc00 005a 00000000 00", false, BGP_OPEN_ID, ""},
 	{"too short", "04 fc00 005a c00002", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"no parameters' length", "04 fc00 005a c0000201", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"parameters cut", HEAD "04 0202", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"octets behind the parameters", HEAD "00 00", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"missing parameters length", "04 fc00 005a c0000201", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"parameters truncated", HEAD "04 0202", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"trailing bytes", HEAD "00 00", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"parameter of one octet", HEAD "01 02", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"parameter past the end", HEAD "02 0205", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"authentication parameter", HEAD "03 0101 00", false, BGP_OPEN_PARAMETER, ""},
@@ -159,17 +159,18 @@ static const struct open_case open_cases[] = {
 	{"unknown capability", HEAD "06 0204 8002 abcd", true, 0, ""},
 	{"capability without length", HEAD "03 0201 80", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"capability past its parameter", HEAD "04 0202 8001", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"multiprotocol of 3", HEAD "07 0205 0103 000100", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"four-octet AS of 2", HEAD "06 0204 4102 fc00", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"four-octet AS of 5", HEAD "09 0207 4105 0000fc0000", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"refresh of 1", HEAD "05 0203 0201 00", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"restart of 1", HEAD "05 0203 4001 00", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"restart of 5", HEAD "09 0207 4005 0078000100", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"next hop of 5", HEAD "09 0207 0505 0001000100", false, BGP_OPEN_UNSPECIFIC, ""},
-	{"long-lived of 6", HEAD "0a 0208 4706 000101800000", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"multiprotocol length 3", HEAD "07 0205 0103 000100", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"four-octet AS length 2", HEAD "06 0204 4102 fc00", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"four-octet AS length 5", HEAD "09 0207 4105 0000fc0000", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"refresh length 1", HEAD "05 0203 0201 00", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"restart length 1", HEAD "05 0203 4001 00", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"restart length 5", HEAD "09 0207 4005 0078000100", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"next hop length 5", HEAD "09 0207 0505 0001000100", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"long-lived length 6", HEAD "0a 0208 4706 000101800000", false, BGP_OPEN_UNSPECIFIC, ""},
 	{"extended parameters", HEAD "ff ff 0009 02 0006 4104 0000fc00", true, 0, ""},
 	{"extended, other first octet", HEAD "0c ff 0009 02 0006 4104 0000fc00", true, 0, ""},
-	{"extended, cut", HEAD "ff ff 0009 02 0006 4104 0000", false, BGP_OPEN_UNSPECIFIC, ""},
+	{"extended, truncated", HEAD "ff ff 0009 02 0006 4104 0000", false, BGP_OPEN_UNSPECIFIC,
+	 ""},
 };
 
 static void test_opens(void **state)
@@ -184,7 +185,7 @@ static void test_opens(void **state)
 		bool ok = bgp_open_decode(body, n, &o, &e);
 
 		if (ok != c->ok)
-			fail_msg("%s: %s", c->name, ok ? "taken" : e.why);
+			fail_msg("%s: %s", c->name, ok ? "accepted" : e.why);
 		if (ok)
 			continue;
 		if (e.code != BGP_ERR_OPEN || e.subcode != c->subcode || e.why[0] == '\0')
@@ -193,7 +194,7 @@ static void test_opens(void **state)
 	}
 }
 
-/* Whatever is cut off a good OPEN, it is refused. */
+/* Every truncation of a valid OPEN is rejected. */
 static void test_cut_opens(void **state)
 {
 	static const char good[] =
@@ -230,10 +231,10 @@ static const struct update_case update_cases[] = {
 	{"no ORIGIN", PATH4 HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"no AS_PATH", ORIGIN HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"no NEXT_HOP", ORIGIN PATH4, NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"no LOCAL_PREF inside", ORIGIN PATH4 HOP, NLRI, true, BGP_UPDATE_WITHDRAW},
+	{"no LOCAL_PREF, iBGP", ORIGIN PATH4 HOP, NLRI, true, BGP_UPDATE_WITHDRAW},
 	{"no attributes", "", NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"ORIGIN 3", "40 01 01 03" PATH4 HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"ORIGIN of 2", "40 01 02 0000" PATH4 HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
+	{"ORIGIN length 2", "40 01 02 0000" PATH4 HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"ORIGIN optional", "c0 01 01 00" PATH4 HOP, NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"ORIGIN twice", ORIGIN ORIGIN PATH4 HOP, NLRI, false, BGP_UPDATE_DISCARD},
 	{"AS_PATH, segment 0", ORIGIN HOP "40 02 06 00 01 0000fc00", NLRI, false,
@@ -243,51 +244,53 @@ static const struct update_case update_cases[] = {
 	{"AS_PATH, empty segment", ORIGIN HOP "40 02 02 02 00", NLRI, false, BGP_UPDATE_WITHDRAW},
 	{"AS_PATH, segment too long", ORIGIN HOP "40 02 06 02 02 0000fc00", NLRI, false,
 	 BGP_UPDATE_WITHDRAW},
-	{"NEXT_HOP of 3", ORIGIN PATH4 "40 03 03 c00002", NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"NEXT_HOP of 16", ORIGIN PATH4 "40 03 10 00000000000000000000000000000001", NLRI, false,
+	{"NEXT_HOP length 3", ORIGIN PATH4 "40 03 03 c00002", NLRI, false, BGP_UPDATE_WITHDRAW},
+	{"NEXT_HOP length 16", ORIGIN PATH4 "40 03 10 00000000000000000000000000000001", NLRI,
+	 false, BGP_UPDATE_WITHDRAW},
+	{"MED length 3", ORIGIN PATH4 HOP "80 04 03 000000", NLRI, false, BGP_UPDATE_WITHDRAW},
+	{"LOCAL_PREF length 3, iBGP", ORIGIN PATH4 HOP "40 05 03 000000", NLRI, true,
 	 BGP_UPDATE_WITHDRAW},
-	{"MED of 3", ORIGIN PATH4 HOP "80 04 03 000000", NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"LOCAL_PREF of 3 inside", ORIGIN PATH4 HOP "40 05 03 000000", NLRI, true,
-	 BGP_UPDATE_WITHDRAW},
-	{"LOCAL_PREF of 3 from outside", ORIGIN PATH4 HOP "40 05 03 000000", NLRI, false,
+	{"LOCAL_PREF length 3, eBGP", ORIGIN PATH4 HOP "40 05 03 000000", NLRI, false,
 	 BGP_UPDATE_OK},
-	{"ATOMIC_AGGREGATE of 1", ORIGIN PATH4 HOP "40 06 01 00", NLRI, false, BGP_UPDATE_DISCARD},
-	{"AGGREGATOR of 6", ORIGIN PATH4 HOP "c0 07 06 fc00c0000201", NLRI, false,
+	{"ATOMIC_AGGREGATE length 1", ORIGIN PATH4 HOP "40 06 01 00", NLRI, false,
 	 BGP_UPDATE_DISCARD},
-	{"AGGREGATOR of 8", ORIGIN PATH4 HOP "c0 07 08 0000fc00c0000201", NLRI, false,
+	{"AGGREGATOR length 6", ORIGIN PATH4 HOP "c0 07 06 fc00c0000201", NLRI, false,
+	 BGP_UPDATE_DISCARD},
+	{"AGGREGATOR length 8", ORIGIN PATH4 HOP "c0 07 08 0000fc00c0000201", NLRI, false,
 	 BGP_UPDATE_OK},
-	{"COMMUNITIES of 0", ORIGIN PATH4 HOP "c0 08 00", NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"COMMUNITIES of 6", ORIGIN PATH4 HOP "c0 08 06 000000000000", NLRI, false,
+	{"COMMUNITIES length 0", ORIGIN PATH4 HOP "c0 08 00", NLRI, false, BGP_UPDATE_WITHDRAW},
+	{"COMMUNITIES length 6", ORIGIN PATH4 HOP "c0 08 06 000000000000", NLRI, false,
 	 BGP_UPDATE_WITHDRAW},
-	{"ORIGINATOR_ID of 3 from outside", ORIGIN PATH4 HOP "80 09 03 000000", NLRI, false,
+	{"ORIGINATOR_ID length 3, eBGP", ORIGIN PATH4 HOP "80 09 03 000000", NLRI, false,
 	 BGP_UPDATE_OK},
-	{"extended communities of 7", ORIGIN PATH4 HOP "c0 10 07 00000000000000", NLRI, false,
+	{"extended communities length 7", ORIGIN PATH4 HOP "c0 10 07 00000000000000", NLRI, false,
 	 BGP_UPDATE_WITHDRAW},
 	{"AS4_PATH, malformed", ORIGIN PATH4 HOP "c0 11 01 02", NLRI, false, BGP_UPDATE_DISCARD},
-	{"AS4_AGGREGATOR of 7", ORIGIN PATH4 HOP "c0 12 07 00000000000000", NLRI, false,
+	{"AS4_AGGREGATOR length 7", ORIGIN PATH4 HOP "c0 12 07 00000000000000", NLRI, false,
 	 BGP_UPDATE_DISCARD},
-	{"large communities of 11", ORIGIN PATH4 HOP "c0 20 0b 0000000000000000000000", NLRI, false,
-	 BGP_UPDATE_WITHDRAW},
+	{"large communities length 11", ORIGIN PATH4 HOP "c0 20 0b 0000000000000000000000", NLRI,
+	 false, BGP_UPDATE_WITHDRAW},
 	{"unknown optional", ORIGIN PATH4 HOP "c0 63 02 abcd", NLRI, false, BGP_UPDATE_OK},
 	{"unknown well-known", ORIGIN PATH4 HOP "40 63 02 abcd", NLRI, false, BGP_UPDATE_RESET},
 	{"attribute past the end", ORIGIN PATH4 HOP "c0 08 09 00000000", NLRI, false,
 	 BGP_UPDATE_WITHDRAW},
 	{"attribute of one octet", ORIGIN PATH4 HOP "c0", NLRI, false, BGP_UPDATE_WITHDRAW},
-	{"prefix of 33", ORIGIN PATH4 HOP, "21 c633640100", false, BGP_UPDATE_RESET},
-	{"prefix cut", ORIGIN PATH4 HOP, "20 c63364", false, BGP_UPDATE_RESET},
+	{"prefix length 33", ORIGIN PATH4 HOP, "21 c633640100", false, BGP_UPDATE_RESET},
+	{"prefix truncated", ORIGIN PATH4 HOP, "20 c63364", false, BGP_UPDATE_RESET},
 	{"IPv6", ORIGIN PATH4 "80 0e 16 0002 01 10 20010db8000000000000000000000001 00 00", "",
 	 false, BGP_UPDATE_OK},
 	{"IPv4 over IPv6",
 	 ORIGIN PATH4 "80 0e 1a 0001 01 10 20010db8000000000000000000000001 00 20c6336401", "",
 	 false, BGP_UPDATE_OK},
-	{"IPv6, next hop of 4", ORIGIN PATH4 "80 0e 0a 0002 01 04 c0000201 00 00", "", false,
+	{"IPv6, next hop length 4", ORIGIN PATH4 "80 0e 0a 0002 01 04 c0000201 00 00", "", false,
 	 BGP_UPDATE_RESET},
-	{"IPv6, prefix of 129",
+	{"IPv6, prefix length 129",
 	 ORIGIN PATH4 "80 0e 27 0002 01 10 20010db8000000000000000000000001 00 "
 		      "81 0000000000000000000000000000000000",
 	 "", false, BGP_UPDATE_RESET},
-	{"MP_REACH_NLRI cut", ORIGIN PATH4 "80 0e 04 0002 01 10", "", false, BGP_UPDATE_RESET},
-	{"MP_UNREACH_NLRI cut", "80 0f 02 0002", "", false, BGP_UPDATE_RESET},
+	{"MP_REACH_NLRI truncated", ORIGIN PATH4 "80 0e 04 0002 01 10", "", false,
+	 BGP_UPDATE_RESET},
+	{"MP_UNREACH_NLRI truncated", "80 0f 02 0002", "", false, BGP_UPDATE_RESET},
 	{"MP_UNREACH_NLRI twice", "80 0f 03 000201 80 0f 03 000201", "", false, BGP_UPDATE_RESET},
 	{"another family", ORIGIN PATH4 "80 0e 05 0019 46 00 00", "", false, BGP_UPDATE_OK},
 };
@@ -320,7 +323,7 @@ static void test_updates(void **state)
 			fail_msg("%s: %d instead of %d (%s)", c->name, info.verdict, c->want,
 				 info.error.why);
 		if ((c->want == BGP_UPDATE_OK) != (info.error.why[0] == '\0'))
-			fail_msg("%s: said \"%s\"", c->name, info.error.why);
+			fail_msg("%s: unexpected error \"%s\"", c->name, info.error.why);
 		if (c->want == BGP_UPDATE_RESET && info.error.code != BGP_ERR_UPDATE)
 			fail_msg("%s: code %u", c->name, info.error.code);
 	}
@@ -340,7 +343,7 @@ static const struct raw_update raw_updates[] = {
 	{"two withdrawn", "0007 18 cb0071 10 0a01 0000", BGP_UPDATE_OK, 0, 0, 2},
 	{"withdrawn past the end", "0009 18 cb0071", BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, 0, 0},
 	{"attributes past the end", "0000 0009 40 01", BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, 0, 0},
-	{"withdrawn of 33", "0006 21 cb00710000 0000", BGP_UPDATE_RESET, BGP_UPD_NETWORK, 0, 0},
+	{"withdrawn length 33", "0006 21 cb00710000 0000", BGP_UPDATE_RESET, BGP_UPD_NETWORK, 0, 0},
 	{"empty", "", BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, 0, 0},
 };
 
@@ -356,7 +359,7 @@ static void test_update_lengths(void **state)
 		bgp_update_check(body, n, true, false, &info);
 		if (info.verdict != c->want || info.error.subcode != c->subcode ||
 		    info.eor != c->eor || info.n_withdrawn != c->n_withdrawn)
-			fail_msg("%s: verdict %d, subcode %u, end of %u, %u withdrawn (%s)",
+			fail_msg("%s: result %d, subcode %u, End-of-RIB %u, %u withdrawn (%s)",
 				 c->name, info.verdict, info.error.subcode, info.eor,
 				 info.n_withdrawn, info.error.why);
 	}
@@ -372,7 +375,7 @@ static const struct {
 	{"0602", "Cease/Administrative Shutdown"},
 	{"0602 05 68656c6c6f", "Cease/Administrative Shutdown: \"hello\""},
 	{"0604 03 610a62", "Cease/Administrative Reset: \"a?b\""},
-	{"0602 09 68656c6c6f", "Cease/Administrative Shutdown"}, /* longer than what is there */
+	{"0602 09 68656c6c6f", "Cease/Administrative Shutdown"}, /* length exceeds the data */
 	{"0602 00", "Cease/Administrative Shutdown"},
 	{"0609 0602 02 6f6b", "Cease/Hard Reset (Cease/Administrative Shutdown): \"ok\""},
 	{"0609 06", "Cease/Hard Reset"},
@@ -425,8 +428,8 @@ static const struct {
 	{"solicitation", "8500 0000 00000000", "fe80::2", 255, BGP_ND_SOLICITATION},
 	{"solicitation, unspecified source", "8500 0000 00000000", "::", 255, BGP_ND_SOLICITATION},
 	{"solicitation, short", "8500 0000 000000", "fe80::2", 255, BGP_ND_OTHER},
-	{"neighbour solicitation", "8700 0000 00000000", "fe80::2", 255, BGP_ND_OTHER},
-	{"nothing", "", "fe80::2", 255, BGP_ND_OTHER},
+	{"neighbor solicitation", "8700 0000 00000000", "fe80::2", 255, BGP_ND_OTHER},
+	{"empty", "", "fe80::2", 255, BGP_ND_OTHER},
 };
 
 static void test_router_advertisements(void **state)
@@ -443,7 +446,7 @@ static void test_router_advertisements(void **state)
 	}
 }
 
-/* ---- what a BGPPeer means ---- */
+/* ---- BGPPeer defaults ---- */
 
 #define S  INT64_C(1000000000)
 #define NO DURATION_UNSET
@@ -460,12 +463,12 @@ static const struct defaults_case {
 	uint8_t ttl;
 } defaults_cases[] = {
 	{"native", BACKEND_NATIVE, 65000, "", false, NO, NO, NO, 90, 30, 30, 0, 0},
-	{"native, inside", BACKEND_NATIVE, 64512, "", false, NO, NO, NO, 90, 30, 30, 0, 0},
+	{"native, iBGP", BACKEND_NATIVE, 64512, "", false, NO, NO, NO, 90, 30, 30, 0, 0},
 	{"native, multihop", BACKEND_NATIVE, 65000, "", true, NO, NO, NO, 90, 30, 30, 0, 0},
 	{"native, hold 9", BACKEND_NATIVE, 65000, "", false, 9 * S, NO, NO, 9, 3, 30, 0, 0},
 	{"native, hold 0", BACKEND_NATIVE, 65000, "", false, 0, NO, NO, 0, 0, 30, 0, 0},
 	{"frr", BACKEND_FRR, 65000, "", false, NO, NO, NO, 180, 60, 30, 100, 1},
-	{"frr, inside", BACKEND_FRR, 64512, "", false, NO, NO, NO, 180, 60, 30, 100, 255},
+	{"frr, iBGP", BACKEND_FRR, 64512, "", false, NO, NO, NO, 180, 60, 30, 100, 255},
 	{"frr, multihop", BACKEND_FRR, 65000, "", true, NO, NO, NO, 180, 60, 30, 100, 255},
 	{"frr, internal", BACKEND_FRR, 0, "internal", false, NO, NO, NO, 180, 60, 30, 100, 255},
 	{"frr, external", BACKEND_FRR, 0, "external", false, NO, NO, NO, 180, 60, 30, 100, 1},

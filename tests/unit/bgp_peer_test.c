@@ -1,7 +1,7 @@
 /*
- * One peer from the outside, the test being router and shell: drains of both kinds, what a restart
- * means during one, messages in pieces, NOTIFICATION upon NOTIFICATION. What is sent is read as a
- * line of words.
+ * Black-box tests of one BGP peer: draining, shutdown, fragmented messages and NOTIFICATION floods.
+ * The test acts as both the remote router and the I/O layer, and records sent messages as a text
+ * trace.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -21,9 +21,9 @@ struct world {
 	struct bgp_router router;
 	struct bgp_peer *peer;
 	usec_t now;
-	size_t connects; /* attempts */
+	size_t connects; /* connection attempts */
 	struct buf said; /* "open keepalive update gshut withdraw eor cease/2 ..." */
-	struct buf wire; /* not yet read */
+	struct buf wire; /* sent bytes that are not yet parsed */
 };
 
 static void fill_zero(void *user, void *buf, size_t n)
@@ -70,7 +70,7 @@ static void read_wire(struct world *w)
 	}
 }
 
-/* What the shell does after each call: the bytes go out, closes and connects happen. */
+/* Emulates the I/O layer: sends pending bytes, then closes and opens connections. */
 static void sync_io(struct world *w)
 {
 	for (size_t i = 0; i < BGP_CONNS; i++) {
@@ -89,7 +89,7 @@ static void sync_io(struct world *w)
 		c->is_open = true;
 		w->connects++;
 		bgp_peer_connected(w->peer, i, &local, w->now);
-		i--; /* the OPEN */
+		i--; /* Repeat to send the OPEN. */
 	}
 	w->router.shared.events.n = 0;
 }
@@ -104,7 +104,7 @@ static void run_until(struct world *w, usec_t end)
 	w->now = end;
 }
 
-/* What was said since the last call. */
+/* Checks the messages sent since the last call. */
 static void expect(struct world *w, const char *words)
 {
 	assert_string_equal(buf_str(&w->said), words);
@@ -118,7 +118,7 @@ static void feed(struct world *w, const void *data, size_t len)
 	sync_io(w);
 }
 
-/* OPEN of a router that can restart gracefully, and its KEEPALIVE. */
+/* Encodes an OPEN with the graceful restart capability, followed by a KEEPALIVE. */
 static struct wr greeting(uint8_t *buf, size_t size)
 {
 	struct wr w = wr_init(buf, size);
@@ -192,9 +192,9 @@ static void come_up(struct world *w)
 	assert_non_null(w->peer->up);
 }
 
-/* ---- a router that refuses ---- */
+/* ---- connection refused ---- */
 
-/* The API server forgets the event after an hour, the session is still down then. */
+/* Events expire after an hour, so a persistent failure must be reported again. */
 static void test_a_lasting_failure_is_told_again(void **state)
 {
 	struct world *w = world_new(false);
@@ -243,7 +243,7 @@ static void test_drain_keeps_the_session(void **state)
 	expect(w, "withdraw");
 	assert_true(bgp_router_is_drained(&w->router));
 	assert_non_null(w->peer->up);
-	/* the same again is no news; the end is */
+	/* Draining is idempotent. Undraining advertises the routes again. */
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
 	sync_io(w);
 	expect(w, "");
@@ -374,12 +374,12 @@ static void test_shutdown(void **state)
 		}
 }
 
-/* ---- bad routers ---- */
+/* ---- misbehaving routers ---- */
 
-/* An OPEN, KEEPALIVE, an UPDATE that is treated as withdraw and a NOTIFICATION: at every cut. */
+/* Splits an OPEN, KEEPALIVE, treat-as-withdraw UPDATE and NOTIFICATION at every offset. */
 static void test_messages_in_pieces(void **state)
 {
-	static const uint8_t no_attributes[] = {0, 0, 0, 0, 8, 10}; /* 10.0.0.0/8 out of nothing */
+	static const uint8_t no_attributes[] = {0, 0, 0, 0, 8, 10}; /* 10.0.0.0/8 */
 	struct bgp_error e = {.code = BGP_ERR_CEASE, .subcode = BGP_CEASE_RESET};
 	uint8_t buf[BGP_MSG_MAX];
 	struct wr g = greeting(buf, sizeof(buf));
@@ -409,7 +409,7 @@ static void test_messages_in_pieces(void **state)
 	}
 }
 
-/* A router that answers every OPEN with a NOTIFICATION is asked ever more rarely, and told once. */
+/* A router that rejects every OPEN is retried with backoff and reported once. */
 static void test_notification_flood(void **state)
 {
 	struct world *w = world_new(false);
@@ -451,7 +451,7 @@ static struct bgp_peer_config other_peer(const char *name, uint8_t host)
 	};
 }
 
-/* What the engine said of peers that it refused: "name: reason", the last one. */
+/* Checks the last peer rejection event, formatted as "name: reason". */
 static void expect_refused(struct world *w, const char *text)
 {
 	const struct bgp_events *q = &w->router.shared.events;
@@ -464,7 +464,7 @@ static void expect_refused(struct world *w, const char *text)
 	w->router.shared.events.n = 0;
 }
 
-/* In every set one peer is bad: the session that is up never ends, and the others come and go. */
+/* An invalid peer affects neither established sessions nor changes to other peers. */
 static void test_a_bad_peer_is_alone(void **state)
 {
 	static const char password[] = "0123456789012345678901234567890123456789"
@@ -498,7 +498,7 @@ static void test_a_bad_peer_is_alone(void **state)
 		expect_refused(w, why[i]);
 		assert_int_equal(w->router.n_peers, 3);
 		assert_non_null(bgp_router_find(&w->router, "z"));
-		/* a peer that is deleted goes, although another one is bad */
+		/* Deleting a peer works while another peer is invalid. */
 		bgp_router_set_peers(&w->router, &set[1], 2, w->now);
 		assert_int_equal(w->router.n_peers, 1);
 		assert_ptr_equal(w->router.peers[0], w->peer);
@@ -507,7 +507,7 @@ static void test_a_bad_peer_is_alone(void **state)
 	world_free(w);
 }
 
-/* One that becomes bad ends as if it were deleted, and comes back when it is good again. */
+/* A peer that becomes invalid is deconfigured until it is fixed. */
 static void test_a_peer_becomes_bad(void **state)
 {
 	struct world *w = world_new(false);

@@ -1,6 +1,6 @@
 /*
- * Adj-rib-out: only differences go out, packed, changes of attributes paced; and the sent side
- * always matches what a peer that reads the UPDATEs would have.
+ * Adj-RIB-Out: incremental updates, packing, pacing of attribute changes, and consistency with the
+ * peer's view.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +30,7 @@ static struct bgp_route route(const char *prefix, uint32_t local_pref)
 	return r;
 }
 
-/* Drain the output; counts messages, announced and withdrawn prefixes. */
+/* Counts of sent messages, advertised and withdrawn prefixes, and End-of-RIB markers. */
 struct totals {
 	size_t messages, reach, withdrawn, eor;
 };
@@ -84,7 +84,7 @@ static void test_link_bandwidth(void **state)
 		assert_non_null(memmem(out, n, inside ? ibgp : ebgp, sizeof(ebgp)));
 		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, inside, &info);
 		assert_int_equal(info.verdict, BGP_UPDATE_OK);
-		r.bandwidth++; /* another route */
+		r.bandwidth++; /* counts as an attribute change */
 		bgp_rib_set(&rib, &r, 1);
 		assert_int_equal(bgp_rib_pending(&rib), 1);
 		r.bandwidth--;
@@ -116,7 +116,7 @@ static void test_differences(void **state)
 	assert_int_equal(t.messages, 2);
 	assert_int_equal(t.reach, 1);
 	assert_int_equal(t.withdrawn, 1);
-	/* there and back before anybody looked: nothing */
+	/* A change that is reverted before the next output sends nothing. */
 	bgp_rib_set(&rib, r, 0);
 	bgp_rib_set(&rib, r, 2);
 	assert_int_equal(drain(&rib, T0).messages, 0);
@@ -159,7 +159,7 @@ static void test_packing(void **state)
 	free(r);
 }
 
-/* An address that was used moments ago, or that comes and goes all the time, never waits. */
+/* Advertisements and withdrawals are never delayed, even for a flapping prefix. */
 static void test_routes_never_wait(void **state)
 {
 	struct bgp_route r = route("10.0.0.1/32", 0);
@@ -182,7 +182,7 @@ static void test_routes_never_wait(void **state)
 	bgp_rib_fini(&rib);
 }
 
-/* The router has the route meanwhile: only the last word counts, and it arrives by itself. */
+/* Attribute changes are coalesced, and a timer sends the latest value. */
 static void test_attributes_are_paced(void **state)
 {
 	struct bgp_route r = route("10.0.0.1/32", 0);
@@ -205,7 +205,7 @@ static void test_attributes_are_paced(void **state)
 	bgp_rib_fini(&rib);
 }
 
-/* A change that is held back holds back neither the withdrawal nor the route's return. */
+/* A pending attribute change delays neither withdrawal nor readvertisement. */
 static void test_pacing_ends_with_the_route(void **state)
 {
 	struct bgp_route r = route("10.0.0.1/32", 0);
@@ -228,7 +228,7 @@ static void test_pacing_ends_with_the_route(void **state)
 	bgp_rib_fini(&rib);
 }
 
-/* Random changes; a mirror built from what is sent must equal what is wanted. */
+/* After random changes, a RIB built from the sent UPDATEs must equal the desired routes. */
 static void test_mirror(void **state)
 {
 	enum { PREFIXES = 64, STEPS = 3000 };

@@ -1,6 +1,6 @@
 /*
- * What FRR 8.4, BIRD 2.0, GoBGP 3.10 and ExaBGP 4.2 say (tests/vectors/bgp, made by
- * tests/bgp/record.py): each message is framed at every cut, and read as what it means.
+ * Frames and decodes messages captured from FRR 8.4, BIRD 2.0, GoBGP 3.10 and ExaBGP 4.2
+ * (tests/vectors/bgp, recorded by tests/bgp/record.py).
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,7 +19,7 @@
 struct router_case {
 	const char *file;
 	struct bgp_open open;
-	uint32_t n_reach; /* of all its UPDATEs */
+	uint32_t n_reach; /* prefixes in all UPDATEs */
 	unsigned eor;
 	size_t n_messages;
 	const char *notifications[TEXTS_MAX];
@@ -107,7 +107,7 @@ static const struct router_case cases[] = {
 	},
 };
 
-/* What was found in one file. */
+/* Totals for one capture file. */
 struct found {
 	size_t n_messages, n_opens, n_keepalives, n_notifications;
 	uint32_t n_reach;

@@ -1,5 +1,5 @@
 /*
- * What goes into a bundle: its format, masked addresses, and objects without passwords.
+ * Support bundles: the tar format, address masking and password redaction.
  */
 #include <setjmp.h>
 #include <stdarg.h>

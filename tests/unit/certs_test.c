@@ -1,5 +1,6 @@
 /*
- * operator/webhook/certs: renewing in steps, healing what was changed, what is trusted meanwhile.
+ * Webhook certificates: staged renewal, repair of a modified Secret, and the CA bundle during
+ * rotation.
  */
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -32,7 +33,7 @@ static struct certs_spec at(int64_t now)
 	return spec;
 }
 
-/* One step that must be needed, for the given reason; replaces *c. */
+/* Asserts that a renewal step is needed for reason `why`, and applies it to `*c`. */
 static void step(struct certs *c, const char *trusted, int64_t now, const char *why)
 {
 	struct certs_spec spec = at(now);
@@ -130,7 +131,7 @@ static void test_renew_serving(void **state)
 	certs_fini(&c);
 }
 
-/* The CA in its last 90 days: trusted first, then used, then the old one forgotten. */
+/* CA rotation: trust the new CA, issue a certificate from it, then remove the old CA. */
 static void test_renew_ca(void **state)
 {
 	const int64_t late = T0 + (3650 - 90) * DAY + 1;
@@ -145,7 +146,7 @@ static void test_renew_ca(void **state)
 	step(&c, old, late, "the CA expires in less than 90 days");
 	assert_int_equal(count_certs(c.ca_crt), 2);
 	assert_non_null(strstr(c.ca_crt, old));
-	assert_string_equal(c.tls_crt, before.tls_crt); /* still the one that is trusted */
+	assert_string_equal(c.tls_crt, before.tls_crt); /* still signed by the old CA */
 	no_step(&c, old, late + 10);
 
 	_cleanup_free_ char *both = xstrdup(c.ca_crt);
@@ -223,12 +224,12 @@ static void test_heal(void **state)
 		step(&c, good.ca_crt, T0 + DAY, cases[i].why);
 		assert_int_equal(strcmp(c.ca_key, good.ca_key) == 0, cases[i].keeps_ca);
 		assert_int_equal(strcmp(c.tls_crt, good.tls_crt) == 0, cases[i].keeps_tls);
-		/* whoever still serves the good one goes on being trusted */
+		/* Replicas that still serve the previous certificate remain trusted. */
 		assert_non_null(strstr(c.ca_crt, good.ca_crt));
 		certs_fini(&c);
 	}
 
-	/* consistent in itself, but for other names */
+	/* A valid certificate for the wrong DNS names. */
 	step(&other, NULL, T0,
 	     "tls.crt is not valid for metallb-webhook-service.metallb-system.svc");
 	certs_fini(&good);

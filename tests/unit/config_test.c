@@ -1,5 +1,5 @@
 /*
- * The rules of the configuration, one by one: objects as JSON, and the findings they give.
+ * Configuration validation: JSON objects and the findings that they produce.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -25,7 +25,7 @@ struct fixture {
 	struct config_report *report;
 };
 
-/* Nodes and namespaces: labels in place of the spec. Secrets: members of the object. */
+/* Adds an object. `spec` holds the labels of a Node or Namespace, or the fields of a Secret. */
 static void add(struct fixture *f, const char *version, const char *kind_name, const char *name,
 		const char *spec)
 {
@@ -132,7 +132,7 @@ static void clear(struct fixture *f)
 	}
 #define P4        POOL("p", "{\"addresses\":[\"10.0.0.0/24\"]}")
 #define BASE_PEER "\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"10.9.9.9\""
-/* A password of 78 octets and more, base64 of it, and the members of a Secret with one. */
+/* A 78-byte password prefix, its base64 encoding, and the fields of a basic-auth Secret. */
 #define A78 "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define YWFH26                                                                                     \
 	"YWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFh" \
@@ -145,7 +145,7 @@ static const struct rule_case {
 	struct {
 		const char *version, *kind, *name, *spec;
 	} objects[6];
-	/* "severity kind/name field": the only finding; NULL: none but warnings */
+	/* The only expected finding, as "severity kind/name field". NULL allows only warnings. */
 	const char *finding;
 	enum bgp_backend backend;
 	bool ignore_references;
@@ -155,7 +155,7 @@ static const struct rule_case {
 	 {POOL("p", "{\"addresses\":[\"10.0.0.0/24\",\"10.1.0.1 - 10.1.0.9\"]}")}},
 	{"host bits", {POOL("p", "{\"addresses\":[\"10.0.0.7/24\"]}")}},
 	{"leading zero of a length", {POOL("p", "{\"addresses\":[\"10.0.0.0/024\"]}")}},
-	{"everything", {POOL("p", "{\"addresses\":[\"0.0.0.0/0\",\"::/0\"]}")}},
+	{"entire address space", {POOL("p", "{\"addresses\":[\"0.0.0.0/0\",\"::/0\"]}")}},
 	{"no addresses", {POOL("p", "{\"addresses\":[]}")}, "error IPAddressPool/p spec.addresses"},
 	{"plain address",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.1\"]}")},
@@ -172,7 +172,7 @@ static const struct rule_case {
 	{"unicode digits",
 	 {POOL("p", "{\"addresses\":[\"\xef\xbc\x91\x30.0.0.0/24\"]}")},
 	 "error IPAddressPool/p spec.addresses[0]"},
-	{"start behind end",
+	{"start after end",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.9-10.0.0.1\"]}")},
 	 "error IPAddressPool/p spec.addresses[0]"},
 	{"three bounds",
@@ -181,7 +181,7 @@ static const struct rule_case {
 	{"families mixed",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.1-2001:db8::1\"]}")},
 	 "ours IPAddressPool/p spec.addresses[0]"},
-	{"families mixed, wrong way",
+	{"families mixed, IPv6 first",
 	 {POOL("p", "{\"addresses\":[\"2001:db8::1-10.0.0.1\"]}")},
 	 "error IPAddressPool/p spec.addresses[0]"},
 	{"mapped prefix",
@@ -190,7 +190,7 @@ static const struct rule_case {
 	{"avoided addresses",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.0/24\"],\"avoidAddresses\":[\"10.0.0.1\","
 		    "\"10.0.0.8/30\",\"10.0.0.20-10.0.0.30\"]}")}},
-	{"avoided nonsense",
+	{"invalid avoided address",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.0/24\"],\"avoidAddresses\":[\"x\"]}")},
 	 "ours IPAddressPool/p spec.avoidAddresses[0]"},
 	/* overlaps */
@@ -203,7 +203,8 @@ static const struct rule_case {
 	{"containing, two pools",
 	 {P4, POOL("q", "{\"addresses\":[\"10.0.0.0/8\"]}")},
 	 "error IPAddressPool/q spec.addresses[0]"},
-	{"side by side", {P4, POOL("q", "{\"addresses\":[\"10.0.1.0/24\",\"9.255.255.255/32\"]}")}},
+	{"adjacent pools",
+	 {P4, POOL("q", "{\"addresses\":[\"10.0.1.0/24\",\"9.255.255.255/32\"]}")}},
 	/* service allocation */
 	{"namespace twice",
 	 {POOL("p", "{\"addresses\":[\"10.0.0.0/24\"],\"serviceAllocation\":{\"namespaces\":"
@@ -246,13 +247,13 @@ static const struct rule_case {
 	{"community too large",
 	 {ADV("a", "{\"communities\":[\"65536:1\"]}")},
 	 "error BGPAdvertisement/a spec.communities[0]"},
-	{"other marker",
+	{"unknown community prefix",
 	 {ADV("a", "{\"communities\":[\"small:1:2:3\"]}")},
 	 "error BGPAdvertisement/a spec.communities[0]"},
-	{"alias to come",
+	{"missing alias",
 	 {ADV("a", "{\"communities\":[\"gold\"]}")},
 	 "transient BGPAdvertisement/a spec.communities[0]"},
-	{"alias not looked at", {ADV("a", "{\"communities\":[\"gold\"]}")}, NULL, 0, true},
+	{"alias reference ignored", {ADV("a", "{\"communities\":[\"gold\"]}")}, NULL, 0, true},
 	{"no alias at admission",
 	 {ADV("a", "{\"communities\":[\"1:2:3\"]}")},
 	 "error BGPAdvertisement/a spec.communities[0]",
@@ -265,7 +266,7 @@ static const struct rule_case {
 	 {COMM("c", "{\"communities\":[{\"name\":\"gold\",\"value\":\"1:2\"}]}"),
 	  COMM("d", "{\"communities\":[{\"name\":\"gold\",\"value\":\"1:3\"}]}")},
 	 "error Community/d spec.communities[0]"},
-	{"alias of nothing",
+	{"alias without value",
 	 {COMM("c", "{\"communities\":[{\"name\":\"gold\"}]}")},
 	 "error Community/c spec.communities[0]"},
 	{"community twice",
@@ -305,7 +306,7 @@ static const struct rule_case {
 	{"preferences differ, nodes not known",
 	 {P4, ADV("a", "{\"localPref\":1}"), ADV("b", "{\"localPref\":2}")},
 	 "error BGPAdvertisement/b spec.localPref"},
-	{"preferences differ, nodes not known, perhaps others",
+	{"preferences differ, nodes not known, different selectors",
 	 {P4, ADV("a", "{\"localPref\":1,\"nodeSelectors\":[{\"matchLabels\":{\"a\":\"1\"}}]}"),
 	  ADV("b", "{\"localPref\":2,\"nodeSelectors\":[{\"matchLabels\":{\"a\":\"2\"}}]}")}},
 	{"preferences differ, other length",
@@ -331,16 +332,16 @@ static const struct rule_case {
 	  ADV("b", "{\"localPref\":2,\"serviceSelectors\":[{}]}")}},
 	/* peers */
 	{"peer", {PEER("r", "{" BASE_PEER "}")}},
-	{"no AS of ours",
+	{"missing myASN",
 	 {PEER("r", "{\"myASN\":0,\"peerASN\":2,\"peerAddress\":\"10.9.9.9\"}")},
 	 "error BGPPeer/r spec.myASN"},
-	{"no AS of the peer",
+	{"missing peerASN",
 	 {PEER("r", "{\"myASN\":1,\"peerAddress\":\"10.9.9.9\"}")},
 	 "error BGPPeer/r spec.peerASN"},
-	{"both kinds of AS",
+	{"peerASN and dynamicASN",
 	 {PEER("r", "{" BASE_PEER ",\"dynamicASN\":\"external\"}")},
 	 "error BGPPeer/r spec.dynamicASN"},
-	{"many hops within an AS",
+	{"ebgpMultiHop with iBGP",
 	 {PEER("r",
 	       "{\"myASN\":2,\"peerASN\":2,\"peerAddress\":\"10.9.9.9\",\"ebgpMultiHop\":true}")},
 	 "error BGPPeer/r spec.ebgpMultiHop"},
@@ -356,7 +357,7 @@ static const struct rule_case {
 	{"bad source",
 	 {PEER("r", "{" BASE_PEER ",\"sourceAddress\":\"x\"}")},
 	 "error BGPPeer/r spec.sourceAddress"},
-	{"router ID of IPv6",
+	{"IPv6 router ID",
 	 {PEER("r", "{" BASE_PEER ",\"routerID\":\"::1\"}")},
 	 "ours BGPPeer/r spec.routerID"},
 	{"link-local address",
@@ -390,14 +391,14 @@ static const struct rule_case {
 	{"keepalive without hold time",
 	 {PEER("r", "{" BASE_PEER ",\"holdTime\":\"0s\",\"keepaliveTime\":\"1s\"}")},
 	 "error BGPPeer/r spec.keepaliveTime"},
-	{"connect time in parts",
+	{"fractional connect time",
 	 {PEER("r", "{" BASE_PEER ",\"connectTime\":\"1.5s\"}")},
 	 "ours BGPPeer/r spec.connectTime"},
-	{"profile to come",
+	{"missing profile",
 	 {PEER("r", "{" BASE_PEER ",\"bfdProfile\":\"b\"}")},
 	 "transient BGPPeer/r spec.bfdProfile"},
 	{"profile", {PEER("r", "{" BASE_PEER ",\"bfdProfile\":\"b\"}"), BFD("b", "{}")}},
-	{"secret to come",
+	{"missing secret",
 	 {PEER("r", "{" BASE_PEER ",\"passwordSecret\":{\"name\":\"s\"}}")},
 	 "transient BGPPeer/r spec.passwordSecret"},
 	{"secret of another type",
@@ -419,9 +420,9 @@ static const struct rule_case {
 	{"echo over IPv6 to another peer",
 	 {BFD("b", "{\"echoMode\":true}"), PEER("r", "{" BASE_PEER ",\"bfdProfile\":\"b\"}"),
 	  POOL("p", "{\"addresses\":[\"2001:db8::/120\"]}"), ADV("a", "{\"peers\":[\"q\"]}")}},
-	/* limits of frr-k8s, and their absence elsewhere */
-	{"one neighbour twice", {PEER("r", "{" BASE_PEER "}"), PEER("s", "{" BASE_PEER "}")}},
-	{"one neighbour twice, frr-k8s",
+	/* restrictions that apply only to frr-k8s */
+	{"duplicate neighbor", {PEER("r", "{" BASE_PEER "}"), PEER("s", "{" BASE_PEER "}")}},
+	{"duplicate neighbor, frr-k8s",
 	 {PEER("r", "{" BASE_PEER "}"), PEER("s", "{" BASE_PEER "}")},
 	 "error BGPPeer/s spec.peerAddress",
 	 BACKEND_FRR_K8S},
@@ -490,7 +491,7 @@ static void rules_hold(void **state)
 	}
 }
 
-/* A bad object takes no good one down, and the younger of two gives way. */
+/* Invalid objects do not affect valid ones. In a conflict, the newer object is rejected. */
 static void bad_objects_stand_alone(void **state)
 {
 	struct fixture f = {0};
@@ -535,7 +536,7 @@ static void nodes_and_scores(void **state)
 
 	const struct config_pool *p = config_find_pool(f.cfg, "p");
 
-	assert_int_equal(p->n_l2advs, 2); /* b and c say the same */
+	assert_int_equal(p->n_l2advs, 2); /* b and c are deduplicated */
 	assert_int_equal(p->l2advs[0]->nodes.n, 2);
 	assert_string_equal(p->l2advs[0]->nodes.items[0], "n1");
 	assert_string_equal(p->l2advs[0]->scored_nodes.items[1], "n2");
@@ -569,7 +570,7 @@ static void namespaces_are_resolved(void **state)
 	assert_string_equal(p->namespaces.items[1], "zoo");
 	assert_int_equal(p->priority, 7);
 	assert_true(p->restricts_namespaces && !q->restricts_namespaces);
-	assert_int_equal(q->service_selectors.n, 1); /* everything */
+	assert_int_equal(q->service_selectors.n, 1); /* matches all Services */
 	clear(&f);
 }
 
@@ -603,7 +604,7 @@ static void timers_are_derived(void **state)
 	}
 }
 
-/* An edit of a Secret takes away the peer that uses it, and no other. */
+/* An invalid Secret disables only the peer that references it. */
 static void a_bad_peer_stands_alone(void **state)
 {
 	static const char *const passwords[] = {AUTH("cGE="), AUTH(YWFH26 "YWFh"), AUTH("cGE=")};

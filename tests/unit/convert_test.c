@@ -1,6 +1,5 @@
 /*
- * operator/webhook/convert: what each version looks like in the other, and that nothing is lost on
- * the way there and back.
+ * BGPPeer conversion between v1beta1 and v1beta2, including lossless round trips.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -13,7 +12,7 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/convert.h"
 
-/* The answer to a review of one object, parsed; the caller puts it. */
+/* Converts one object and returns the parsed response, which the caller releases. */
 static struct json_object *convert(const char *review_version, const char *want, const char *object)
 {
 	_cleanup_(buf_fini) struct buf in = {0};
@@ -100,29 +99,29 @@ static void test_pairs(void **state)
 		json_object_put(want);
 		want = json_tokener_parse(pairs[i].v2);
 		if (!json_object_equal(get(up, "/response/convertedObjects/0"), want))
-			fail_msg("case %zu and back: %s", i, first_object(up));
+			fail_msg("case %zu, round trip: %s", i, first_object(up));
 		json_object_put(up);
 		json_object_put(down);
 		json_object_put(want);
 	}
 }
 
-/* One way only: object, wanted version, result. */
+/* One-way conversions: input, target version, expected output. */
 static const struct {
 	const char *object, *version, *want;
 } ways[] = {
-	/* the defaults need not be kept */
+	/* Default values are not stored in the annotation. */
 	{V2(NAME, PLAIN ",\"disableMP\":false,\"dualStackAddressFamily\":false"),
 	 "metallb.io/v1beta1", V1(NAME, PLAIN)},
 	/* 0 is the default port */
 	{V1(NAME, PLAIN ",\"peerPort\":0"), "metallb.io/v1beta2", V2(NAME, PLAIN)},
-	/* a timer that is left out */
+	/* An omitted timer becomes 0s. */
 	{V1(NAME, BASE ",\"holdTime\":\"9s\""), "metallb.io/v1beta2",
 	 V2(NAME, BASE ",\"holdTime\":\"9s\",\"keepaliveTime\":\"0s\"")},
-	/* the value was filled in meanwhile */
+	/* A field recorded as absent has since been set. */
 	{V1(NAME KEPT("{\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"), PLAIN),
 	 "metallb.io/v1beta2", V2(NAME, PLAIN)},
-	/* a user's own text in the annotation: kept, or only what fits */
+	/* An edited annotation is preserved if unparsable. Otherwise only valid fields apply. */
 	{V1(NAME KEPT("garbage"), PLAIN), "metallb.io/v1beta2", V2(NAME KEPT("garbage"), PLAIN)},
 	{V1(NAME KEPT("{\\\"vrf\\\":5,\\\"localASN\\\":7,\\\"myASN\\\":9,\\\"absent\\\":3}"),
 	    PLAIN),
@@ -130,7 +129,7 @@ static const struct {
 	/* the same version */
 	{V2(NAME, PLAIN ",\"vrf\":\"red\""), "metallb.io/v1beta2",
 	 V2(NAME, PLAIN ",\"vrf\":\"red\"")},
-	/* unknown fields stay */
+	/* Unknown fields are preserved. */
 	{V1(NAME ",\"uid\":\"1\"", PLAIN ",\"what\":[1.50,null]"), "metallb.io/v1beta2",
 	 V2(NAME ",\"uid\":\"1\"", PLAIN ",\"what\":[1.50,null]")},
 	{"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"BGPPeer\"}", "metallb.io/v1beta2",
@@ -243,7 +242,7 @@ static void test_bad_bodies(void **state)
 					   "request.uid is too long\n");
 }
 
-/* A list of all BGPPeers is converted piece by piece, each object as if it were alone. */
+/* A large list is converted incrementally, in several steps. */
 static void test_many(void **state)
 {
 	static const char *const heads[] = {

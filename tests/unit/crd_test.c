@@ -1,6 +1,5 @@
 /*
- * The tables of lib/api and the files of crds/ describe the same fields: every row is held against
- * the CRD, and every property of the CRD against the rows.
+ * Checks in both directions that the schema tables in lib/api match the CRDs in crds/.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -87,7 +86,7 @@ static void compare_enums(const char *path, const struct field *f, json_object *
 		if (!in_list(list, f->enums[n++]))
 			fail_msg("%s: the CRD lacks the value %s", path, f->enums[n - 1]);
 	if ((list ? json_object_array_length(list) : 0) != n)
-		fail_msg("%s: the CRD has other values", path);
+		fail_msg("%s: enum values differ", path);
 }
 
 static void compare_default(const char *path, const struct field *f, json_object *schema)
@@ -155,7 +154,7 @@ static void compare_field(const char *path, const struct field *f, json_object *
 	compare_enums(path, f, schema);
 	compare_default(path, f, schema);
 	if (strlen(text_of(schema, "description")) < 5)
-		fail_msg("%s: the CRD does not describe it", path);
+		fail_msg("%s: no description in the CRD", path);
 	if (f->type == FT_STRINGS || f->type == FT_LIST)
 		compare_list(path, f, schema);
 	else if (f->type == FT_OBJECT)
@@ -176,7 +175,7 @@ static const struct field *find_field(const struct shape *shape, const char *nam
 	return NULL;
 }
 
-/* Every row in the CRD, every property in the rows, required ones in both. */
+/* Checks that the table and the CRD have the same fields and require the same ones. */
 static void compare_shape(const char *path, const struct shape *shape, json_object *schema)
 {
 	json_object *props = get(schema, "properties"), *required = get(schema, "required");
@@ -260,7 +259,7 @@ static void crds_name_their_kinds(void **state)
 				assert_string_equal(text_of(v, "name"), info->version);
 				stored++;
 			}
-			/* a BGPSession is written whole, in one request */
+			/* BGPSession has no status subresource, so one request writes it. */
 			assert_int_equal(!get(get(v, "subresources"), "status"),
 					 k == API_BGPSESSION);
 		}
@@ -269,7 +268,7 @@ static void crds_name_their_kinds(void **state)
 	}
 }
 
-/* Nothing that a server of 1.20 does not know may be in the files. */
+/* Fails on keys that the CRD files must not use, such as those unknown to Kubernetes 1.20. */
 static void refuse_new_words(const char *kind, json_object *v)
 {
 	static const char *const words[] = {"x-kubernetes-validations", "x-kubernetes-map-type",

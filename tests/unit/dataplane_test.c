@@ -94,7 +94,9 @@ static void test_many(void **state)
 	ruleset_free(r);
 }
 
-/* A MAC address belongs to one peer. A peer gets no copies of a family in which it has no IP. */
+/*
+ * A MAC address belongs to one peer. Flows are forwarded only in families where a peer has an IP.
+ */
 static void test_odd_peers(void **state)
 {
 	struct flow_peer peers[] = {peer("10.0.0.2", "fd00::2", 2), peer("10.0.0.3", NULL, 2),
@@ -110,7 +112,7 @@ static void test_odd_peers(void **state)
 	ruleset_free(r);
 }
 
-/* How many requests of each kind; only the last asks for an answer. */
+/* Counts the netlink requests by type and checks that only the last sets NLM_F_ACK. */
 static void requests_count(const struct buf *b, size_t kinds[RTM_MAX])
 {
 	struct nlmsghdr head;
@@ -125,7 +127,7 @@ static void requests_count(const struct buf *b, size_t kinds[RTM_MAX])
 	}
 }
 
-/* One that is near needs no tunnel, one that is far has a place in it for each family. */
+/* On-link peers need no tunnel. Routed peers get one tunnel address per family. */
 static void test_behind_a_router(void **state)
 {
 	struct ip v4 = tunnel_address(IP_V4, 0), v6 = tunnel_address(IP_V6, 249);
@@ -145,7 +147,7 @@ static void test_behind_a_router(void **state)
 	assert_null(tunnel_local(peers, 3));
 	size_t chains = change(&r, flows_build(&v)).types[NFT_MSG_NEWCHAIN];
 
-	/* the second by both families, the third by IPv6 only */
+	/* The second peer is tunneled for both families, the third only for IPv6. */
 	assert_true(ip_parse("10.1.0.3", &peers[1].remote));
 	peers[1].v4 = v4;
 	peers[1].v6 = tunnel_address(IP_V6, 0);
@@ -155,7 +157,7 @@ static void test_behind_a_router(void **state)
 	assert_ptr_equal(tunnel_local(peers, 3), &peers[2].local);
 	struct seen c = change(&r, flows_build(&v));
 
-	/* of each family the tunnel's own, and of peers: the second in both, the third in IPv6 */
+	/* Four tunnel chains, plus two for the second peer and one for the third. */
 	assert_int_equal(c.types[NFT_MSG_NEWCHAIN], chains + 4 + 3);
 	assert_int_equal(seen_set(&c, "tunnel-endpoints")->added, 2);
 

@@ -1,6 +1,6 @@
-# Facts about a cluster, and what the doctor says. Each case changes the facts of `base` (null: gone,
-# a text: the reason why it could not be read); says: "verdict check: part of the message", all findings
-# that are not ok, in order.
+# Cluster states and the expected output of `kubectl metallb doctor`. Each case overrides inputs of
+# `base`: null removes an input, and a string is the error from reading it. `says` lists every finding
+# that is not ok, in order, as "result check: message prefix".
 base:
   deployments:
     items:
@@ -54,20 +54,20 @@ base:
   probe: {status: 403, message: 'admission webhook "x" denied the request: no'}
 
 cases:
-  - id: all-well
+  - id: healthy
     says: []
   - id: data-plane-disabled
     facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
     says: ["note rollout: the data plane is disabled"]
 
-  # programs
+  # workloads
   - id: not-installed
     facts: {deployments: {items: []}, daemonsets: {items: []}, lease: null}
     says:
       - "bad workloads: there is no operator of ours in namespace ns"
       - "bad workloads: there is no speaker of ours in namespace ns"
       - "unknown leader: not checked: the server does not have it"
-  - id: pod-waits
+  - id: pod-pending
     facts:
       daemonsets:
         items:
@@ -88,7 +88,7 @@ cases:
     says:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
       - "note workloads: 2 of 3 pods of the speaker are Ready"
-  - id: no-node-wanted
+  - id: no-node-selected
     facts:
       daemonsets:
         items:
@@ -96,7 +96,7 @@ cases:
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
     says: ["bad workloads: the speaker is wanted on no node"]
-  - id: may-not-list
+  - id: list-forbidden
     facts: {deployments: you may not list deployments}
     says:
       - "unknown workloads: not checked: you may not list deployments"
@@ -120,12 +120,12 @@ cases:
     facts: {metallbs: {items: []}}
     says: ["note rollout: there is no MetalLB resource"]
 
-  # the lease and the clocks
-  - id: lease-ran-out
+  # leader election and clock skew
+  - id: lease-expired
     facts:
       lease: {spec: {holderIdentity: controller-1, leaseDurationSeconds: 15, renewTime: "2025-12-31T23:59:00.000000Z"}}
     says: ["bad leader: the Lease of controller-1 ran out 45 s ago"]
-  - id: nobody-leads
+  - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
     says: ["bad leader: no replica of the operator leads"]
   - id: operator-clock-ahead
@@ -138,11 +138,11 @@ cases:
   - id: node-clock-behind
     facts: {node-leases: {items: [{metadata: {name: n1}, spec: {renewTime: "2025-12-31T23:58:00.000000Z"}}]}}
     says: ["bad clocks: the clock of node n1 seems to be 120 s behind"]
-  - id: dead-node-is-no-clock
+  - id: dead-node-is-not-clock-skew
     facts:
       node-leases: {items: [{metadata: {name: n2}, spec: {renewTime: "2025-12-31T23:58:00.000000Z"}}]}
     says: []
-  - id: time-of-the-server-unknown
+  - id: server-time-unknown
     now: 0
     says:
       - "unknown leader: not checked: the time of the renewal is not known"
@@ -152,23 +152,23 @@ cases:
   - id: webhook-not-registered
     facts: {webhook: null, probe: {status: 201, message: ""}}
     says: ["bad webhook: no webhook is registered"]
-  - id: webhook-not-asked
+  - id: webhook-not-called
     facts: {probe: {status: 201, message: ""}}
     says: ["bad webhook: a pool that is no pool was accepted"]
-  - id: webhook-not-reached
+  - id: webhook-unreachable
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
     says: ["bad webhook: the API server cannot reach it: failed calling webhook"]
-  - id: webhook-may-not-be-tried
+  - id: webhook-test-forbidden
     facts: {probe: {status: 403, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
     says: ["unknown webhook: not checked: ipaddresspools is forbidden"]
 
-  # rights
-  - id: right-missing
+  # RBAC permissions
+  - id: permission-missing
     rights:
       - {account: controller, right: patch services/status, allowed: false}
       - {account: speaker, right: list nodes, allowed: true}
     says: ["bad rbac: controller may not patch services/status"]
-  - id: six-rights-missing
+  - id: six-permissions-missing
     rights:
       - {account: speaker, right: a, allowed: false}
       - {account: speaker, right: b, allowed: false}
@@ -177,7 +177,7 @@ cases:
       - {account: speaker, right: e, allowed: false}
       - {account: speaker, right: f, allowed: false}
     says: ["bad rbac: speaker may not a, speaker may not b, speaker may not c, speaker may not d, speaker may not e and more"]
-  - id: own-right-missing
+  - id: own-permission-missing
     rights: [{account: "", right: create ipaddresspools, allowed: false}]
     says: ["note rbac: you yourself may not create ipaddresspools"]
   - id: reviews-not-allowed
@@ -185,7 +185,7 @@ cases:
     says: ["unknown rbac: not checked: you may not ask"]
 
   # kube-proxy
-  - id: ipvs-loose
+  - id: ipvs-without-strict-arp
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
     says: ["bad kube-proxy: mode ipvs without strictARP"]
   - id: ipvs-strict
@@ -201,8 +201,8 @@ cases:
     facts: {kube-proxy: {data: {config.conf: "kind: Other", kubeconfig: "a: ["}}}
     says: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy holds no configuration"]
 
-  # others
-  - id: metallb-beside
+  # other load balancers
+  - id: metallb-also-installed
     facts:
       deployments:
         items:
@@ -247,7 +247,7 @@ cases:
           - metadata: {name: x, namespace: tenant}
             spec: {template: {spec: {containers: [{image: openelb}]}}}
     says: ["bad other-controllers: the ServiceLB of k3s (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
-  - id: with-a-class-of-our-own-others-do-not-matter
+  - id: load-balancer-class-avoids-conflicts
     facts:
       deployments:
         items:
@@ -265,7 +265,7 @@ cases:
           - {metadata: {name: theirs, namespace: a}, spec: {type: LoadBalancer}, status: {loadBalancer: {ingress: [{ip: 203.0.113.9}]}}}
           - {metadata: {name: ours, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}
     says: ["bad services: a/ours has no address: the operator has not said why"]
-  - id: address-of-nobody
+  - id: foreign-ip
     facts:
       services:
         items:
@@ -280,7 +280,7 @@ cases:
       - "bad other-controllers: a/t has lb.example.org, which is in no pool of ours"
 
   # balance
-  - id: uneven
+  - id: unbalanced
     facts:
       events:
         items:
@@ -318,7 +318,7 @@ cases:
     says: ["note configuration: there is no IPAddressPool"]
 
   # BGP
-  - id: restarts-end-connections
+  - id: restarts-drop-connections
     facts:
       bgppeers:
         items:
@@ -359,7 +359,7 @@ cases:
           - {metadata: {name: c, namespace: a}, spec: {type: ClusterIP}}
     says: ["bad services: a/s, a/s, a/s and 4 more have no address: the operator has not said why"]
 
-  # CRDs: those of this version are given as `wanted`
+  # CRDs: `wanted` lists the CRDs that this version expects
   - id: crd-missing
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}]}}]
     facts: {crds: {items: []}}

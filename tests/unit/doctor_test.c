@@ -1,7 +1,6 @@
 /*
- * operator/cli/doctor_checks, doctor_around, doctor_served and rights: tables of facts and
- * findings; status: tables of outages and what is shown of them; and operator/coexist/kube_proxy,
- * mending the text of a ConfigMap.
+ * Table-driven tests of the doctor and status commands, rebalancing, RBAC checks, the kube-proxy
+ * strictARP fix, and detection of MetalLB workloads.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -43,7 +42,7 @@ static json_object *read_cases(const char *name)
 	return doc;
 }
 
-/* A fact of the case, else of the base. */
+/* Sets one input from the test case, falling back to the base cluster. */
 static void set_fact(struct doctor_known *k, json_object *base, json_object *facts,
 		     const char *name)
 {
@@ -75,7 +74,7 @@ static void check_says(json_object *row, json_object *findings)
 
 		if (!want || strncmp(got, json_object_get_string(want),
 				     strlen(json_object_get_string(want))) != 0)
-			fail_msg("%s: says \"%s\", expected \"%s\"", kube_json_str(row, "id"), got,
+			fail_msg("%s: got \"%s\", expected \"%s\"", kube_json_str(row, "id"), got,
 				 want ? json_object_get_string(want) : "nothing more");
 	}
 	if (n != json_object_array_length(says))
@@ -129,7 +128,7 @@ static void test_cases(void **state)
 
 /* ---- status ---- */
 
-/* The first lines, with single spaces between words. */
+/* Appends the first `n_lines` lines of `text`, collapsing whitespace. */
 static void add_beginning(const char *text, size_t n_lines, struct buf *out)
 {
 	for (; *text && n_lines > 0; text++) {
@@ -161,7 +160,7 @@ static void run_status_case(json_object *base, json_object *row)
 	status_format(status, &look, &text);
 	add_beginning(buf_str(&text), 5, &beginning);
 	if (*whole && strcmp(whole, buf_str(&text)) != 0)
-		fail_msg("%s: shows\n%s", id, buf_str(&text));
+		fail_msg("%s: unexpected output\n%s", id, buf_str(&text));
 	for (size_t i = 0; names && i < json_object_array_length(names); i++)
 		if (!strstr(buf_str(&beginning),
 			    json_object_get_string(json_object_array_get_idx(names, i))))
@@ -196,7 +195,7 @@ static void test_status(void **state)
 
 /* ---- moves ---- */
 
-/* Who announces a/web, from now on. */
+/* Sets the node that announces a/web, or none if `node` is empty. */
 static void set_holder(struct doctor_facts *f, const char *node)
 {
 	_cleanup_free_ char *item = xasprintf(
@@ -209,7 +208,7 @@ static void set_holder(struct doctor_facts *f, const char *node)
 	k->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
 }
 
-/* What the speaker of the node has told of a/web, just now. */
+/* Sets a current nodeAssigned Event for a/web from the speaker on `node`. */
 static void set_event(struct doctor_facts *f, const char *node, const char *why)
 {
 	_cleanup_free_ char *item =
@@ -225,7 +224,7 @@ static void set_event(struct doctor_facts *f, const char *node, const char *why)
 	assert_non_null(k->value);
 }
 
-/* How many moves there are now; the last one says this. */
+/* Checks the number of recorded moves and the text of the last one. */
 static void expect_move(struct doctor_facts *f, struct moves *m, size_t n, const char *text)
 {
 	json_object *status = status_model(f, m), *list = kube_json_get(status, "moves");
@@ -249,7 +248,7 @@ static void test_moves(void **state)
 
 	(void)state;
 	expect_move(&f, m, 0, "");
-	set_holder(&f, ""); /* a moment between two statuses is none */
+	set_holder(&f, ""); /* A brief gap between two owners is not a move. */
 	expect_move(&f, m, 0, "");
 	set_holder(&f, "n2");
 	expect_move(&f, m, 1, "n1 > n2: ");
@@ -269,7 +268,7 @@ static void test_moves(void **state)
 		    "n1 > : the speakers do not report it, though they should announce it");
 	set_holder(&f, "n1");
 	expect_move(&f, m, 4, " > n1: ");
-	/* a dashboard that is opened later knows it from the event */
+	/* A dashboard opened later reconstructs the move from the Event. */
 	later = moves_new();
 	expect_move(&f, later, 1, "n2 > n1: it did not answer for 602 ms");
 	moves_free(later);
@@ -301,7 +300,7 @@ static void set_many(struct doctor_known *k, const char *item, int n)
 	buf_fini(&list);
 }
 
-/* One cause is one problem, however many Services it ends. */
+/* One root cause is reported once, however many Services it affects. */
 static void test_status_of_many(void **state)
 {
 	json_object *doc = read_cases("status_cases.yaml");
@@ -355,7 +354,7 @@ static void test_status_of_many(void **state)
 	doctor_facts_fini(&f);
 }
 
-/* All on one node: those go that the election gives to others, until it has its share. */
+/* With all VIPs on one node, rebalancing moves them to their hash winners until it is even. */
 static void test_evenness(void **state)
 {
 	static const char *const names[] = {"n1", "n2", "n3"};
@@ -423,7 +422,7 @@ static void test_rights(void **state)
 	buf_fini(&got);
 }
 
-/* A Helm release has names of its own. */
+/* A Helm release uses different object names. */
 static void test_names_of_a_release(void **state)
 {
 	static const char deployment[] =
@@ -465,7 +464,7 @@ static void test_names_of_a_release(void **state)
 static void test_mending(void **state)
 {
 	static const struct {
-		const char *before, *after; /* after NULL: refused */
+		const char *before, *after; /* after is NULL if the edit must fail */
 	} cases[] = {
 		{KIND "mode: ipvs\nipvs:\n  strictARP: false # why\n  x: 1\n",
 		 KIND "mode: ipvs\nipvs:\n  strictARP: true # why\n  x: 1\n"},
@@ -548,21 +547,22 @@ static void test_who_is_what(void **state)
 	}
 }
 
-/* Whether MetalLB's controller is in charge, step by step. */
+/* Tracks whether MetalLB's controller is active as its Deployment changes. */
 static void test_who_is_in_charge(void **state)
 {
 	static const struct {
 		int second;
-		const char *deployments; /* spec and status of one, or "" */
+		const char *deployments; /* spec and status of one Deployment, or "" */
 		bool in_charge;
 	} steps[] = {
-		{1, "spec: {replicas: 1}, status: {}", true}, /* it may just be starting */
+		{1, "spec: {replicas: 1}, status: {}", true}, /* may be starting */
 		{50, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},
 		{100, "spec: {replicas: 1}, status: {readyReplicas: 0}", true},
 		{109, "spec: {x: 1}, status: {readyReplicas: 0}", true},
-		{111, "spec: {replicas: 1}, status: {readyReplicas: 0}", false}, /* for a minute */
-		{120, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},  /* and back */
-		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* told to go */
+		/* down for 1 min */
+		{111, "spec: {replicas: 1}, status: {readyReplicas: 0}", false},
+		{120, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},  /* recovered */
+		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* scaled down */
 		{122, "", false},
 	};
 	struct rival_watch w = {0};

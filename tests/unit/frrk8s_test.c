@@ -1,6 +1,6 @@
 /*
- * The backend frr-k8s: peers and routes as the spec of an FRRConfiguration, and the steps that keep
- * the object as it should be.
+ * The frr-k8s backend: rendering peers and routes as an FRRConfiguration, and reconciling that
+ * object.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -82,7 +82,7 @@ static struct config *config_of(const char *yaml)
 	return cfg;
 }
 
-/* As text; each list ends with NULL. */
+/* A route in text form. The lists are NULL-terminated. */
 struct route {
 	const char *prefix;
 	uint32_t local_pref;
@@ -117,7 +117,7 @@ static const struct announce_route *route_make(const struct route *in, struct ar
 
 #define ROUTES_MAX 6
 
-/* The caller puts it. */
+/* Renders the FRRConfiguration spec, which the caller releases. */
 static json_object *spec_of(const char *yaml, const struct route *routes, bool pass_secrets)
 {
 	struct config *cfg = config_of(yaml);
@@ -168,7 +168,7 @@ static const struct {
 	bool pass_secrets;
 	const char *want;
 } specs[] = {
-	/* no route yet: the session is there */
+	/* A neighbor is configured even without routes. */
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
 	 {{0}},
 	 false,
@@ -190,7 +190,7 @@ static const struct {
 	 "dualStackAddressFamily: true, " QUIET "}]}], bfdProfiles: [{name: fast, "
 	 "receiveInterval: 100, echoMode: false, passiveMode: false}]}, raw: {}, nodeSelector: "
 	 "{matchLabels: {kubernetes.io/hostname: node-a}}}"},
-	/* unnumbered, any AS of another system */
+	/* Unnumbered peering with a dynamic external ASN. */
 	{PEER("a", "dynamicASN: external, interface: eth1"),
 	 {{"192.0.2.128/32", 0, {0}, {0}}, {"2001:db8::1/128", 0, {0}, {0}}},
 	 false,
@@ -198,7 +198,7 @@ static const struct {
 		"{}, toAdvertise: {allowed: {prefixes: [192.0.2.128/32, "
 		"'2001:db8::1/128']}}, " NOTHING
 		"}], prefixes: [192.0.2.128/32, '2001:db8::1/128']")},
-	/* the password of a Secret, in clear and by reference */
+	/* A password from a Secret, inlined and by reference. */
 	{SECRET PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1, passwordSecret: {name: sec}"),
 	 {{0}},
 	 false,
@@ -210,7 +210,7 @@ static const struct {
 	 true,
 	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, passwordSecret: {name: "
 		"sec, namespace: x}, toAdvertise: {allowed: {}}, " NOTHING "}]")},
-	/* a family that the session does not carry; order is that of text */
+	/* Families that the session does not carry are omitted. Prefixes sort as strings. */
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
 	 {{"192.0.2.25/32", 0, {0}, {0}},
 	  {"192.0.2.4/32", 0, {0}, {0}},
@@ -220,7 +220,7 @@ static const struct {
 	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, passwordSecret: {}, "
 		"toAdvertise: {allowed: {prefixes: [192.0.2.25/32, 192.0.2.4/32]}}, " NOTHING
 		"}], prefixes: [192.0.2.25/32, 192.0.2.4/32]")},
-	/* attributes of one prefix from two advertisements, preferences in the order of numbers */
+	/* Attributes from two advertisements are merged. Local preferences sort numerically. */
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
 	 {{"192.0.2.1/32", 1000, {"65000:2", "65000:10"}, {0}},
 	  {"192.0.2.1/32", 0, {"large:1:2:3"}, {0}},
@@ -234,7 +234,7 @@ static const struct {
 		"192.0.2.2/32], community: '65000:10'}, {prefixes: [192.0.2.1/32], community: "
 		"'65000:2'}, {prefixes: [192.0.2.1/32], community: 'large:1:2:3'}]}, " NOTHING
 		"}], prefixes: [192.0.2.1/32, 192.0.2.2/32, 192.0.2.3/32]")},
-	/* routes for one peer of two; neighbours in the order of their keys */
+	/* Routes restricted to one peer. Neighbors are sorted by key. */
 	{PEER("a", "peerASN: 65010, peerAddress: 192.0.2.1")
 		 PEER("b", "peerASN: 65002, peerAddress: '2001:db8::9'"),
 	 {{"192.0.2.128/32", 0, {0}, {"a"}},
@@ -257,7 +257,7 @@ static bool document_keep(void *user, struct json_object *json, size_t line, str
 	return true;
 }
 
-/* The expectations are written as YAML flow. */
+/* Parses an expected value in YAML flow style. */
 static json_object *yaml_json(const char *text)
 {
 	json_object *out = NULL;
@@ -341,7 +341,7 @@ static void test_nobody_and_masked(void **state)
 	json_object_put(masked);
 }
 
-/* ---- the object ---- */
+/* ---- reconciliation ---- */
 
 static void see(struct frr_sync *s, const char *text)
 {
@@ -381,7 +381,7 @@ static void test_life(void **state)
 	struct frr_sync s = {.ns = "ns", .name = "n"};
 
 	(void)state;
-	/* an object of an earlier run stays until it is known what is wanted */
+	/* An object from a previous run is left alone until the desired state is known. */
 	see(&s, OBJECT("1", "{\"old\":1}"));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
 	assert_true(want(&s, WANTED));
@@ -391,13 +391,13 @@ static void test_life(void **state)
 	done(&s, WANTED, OBJECT("3", SETTLED));
 	see(&s, OBJECT("3", SETTLED));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
-	/* another one's change, of something else and of the spec */
+	/* External edits trigger an update only if they change the spec. */
 	see(&s, OBJECT("4", SETTLED));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
 	see(&s, OBJECT("5", WANTED));
 	assert_int_equal(frr_sync_next(&s), FRR_UPDATE);
 	done(&s, WANTED, OBJECT("6", SETTLED));
-	/* removed, by others and by us */
+	/* The object is deleted externally, then by the speaker. */
 	see(&s, NULL);
 	assert_int_equal(frr_sync_next(&s), FRR_CREATE);
 	done(&s, WANTED, OBJECT("9", SETTLED));
@@ -426,7 +426,7 @@ static void test_body(void **state)
 			    "\"spec\":{\"a\":1}}");
 	assert_true(frr_object_is_ours(body));
 	json_object_put(body);
-	/* what others put into the metadata stays, and the version guards against theirs */
+	/* An update preserves foreign metadata and is conditional on the resourceVersion. */
 	see(&s, "{\"metadata\":{\"name\":\"n\",\"resourceVersion\":\"7\",\"labels\":{\"l\":\"1\"},"
 		"\"annotations\":{\"x\":\"y\"}},\"spec\":{}}");
 	assert_false(frr_object_is_ours(s.seen));
@@ -439,7 +439,7 @@ static void test_body(void **state)
 		"\"annotations\":{\"x\":\"y\",\"metallb.io/written-by\":\"metallb-c\"},"
 		"\"namespace\":\"ns\"},\"spec\":{\"a\":1}}");
 	json_object_put(body);
-	/* an object of nonsense does no harm */
+	/* A malformed object is overwritten. */
 	see(&s, "{\"metadata\":[],\"spec\":3}");
 	body = frr_sync_body(&s, frr_sync_next(&s));
 	assert_true(frr_object_is_ours(body));

@@ -1,6 +1,6 @@
 /*
- * The gossip codec against packets, streams and values recorded from Go memberlist (two releases):
- * everything captured opens, decodes and encodes back to the same bytes.
+ * Tests the gossip codec against packets, streams and values captured from two releases of Go
+ * memberlist. Every capture must decrypt, decode and re-encode to the same bytes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,7 +46,7 @@ static void unhex(const char *hex, struct buf *out)
 static void assert_bytes(const char *name, const void *got, size_t n, const void *want, size_t m)
 {
 	if (n != m || (n && memcmp(got, want, n) != 0))
-		fail_msg("%s: other bytes (%zu, wanted %zu)", name, n, m);
+		fail_msg("%s: bytes differ (length %zu, expected %zu)", name, n, m);
 }
 
 /* Decode one message and encode it again. */
@@ -114,7 +114,7 @@ static void check_packet(struct json_object *c, const struct buf *bytes)
 	buf_fini(&plain);
 }
 
-/* The nodes of a push/pull behind its type byte; everything encodes back to the same bytes. */
+/* Checks that a push/pull message and its node states re-encode to the same bytes. */
 static void check_push_pull(const char *name, const uint8_t *msg, size_t len)
 {
 	struct rd r = rd_init(msg + 1, len - 1);
@@ -299,7 +299,7 @@ static void test_encrypt(void **state)
 		assert_bytes("sealed", got.data, got.len, want.data, want.len);
 		assert_null(gsp_open(&ring, got.data, got.len, aad.data, aad.len, &opened, NULL));
 		assert_bytes("opened", opened.data, opened.len, plain.data, plain.len);
-		for (size_t j = 0; j < got.len; j++) { /* any flipped bit is noticed */
+		for (size_t j = 0; j < got.len; j++) { /* Tampering is detected. */
 			struct buf junk = {0};
 
 			got.data[j] ^= 1;
@@ -314,7 +314,7 @@ static void test_encrypt(void **state)
 	}
 }
 
-/* The plaintexts that the vectors give by rule: zeros, or the generator "lcg mod M, N bytes". */
+/* Builds a vector's plaintext: literal, zeros, or generated as "lcg mod M, N bytes". */
 static void make_plain(struct json_object *v, struct buf *out)
 {
 	struct json_object *plain;
@@ -433,7 +433,7 @@ static void test_hostile(void **state)
 			fail_msg("%s: accepted", refused[i].name);
 		buf_fini(&bytes);
 	}
-	/* compounds inside compounds, deeper than any peer nests them */
+	/* Excessively nested compound messages. */
 	for (size_t i = 0; i < sizeof(nest); i += 4) {
 		size_t left = sizeof(nest) - i - 4;
 
@@ -442,7 +442,7 @@ static void test_hostile(void **state)
 	assert_non_null(gsp_unpack(nest, sizeof(nest), count_message, &n));
 	assert_non_null(gsp_unpack((const uint8_t *)"\x0c\0\0\0\0\0", 6, count_message, &n));
 	assert_non_null(gsp_unpack(nest, 0, count_message, &n));
-	/* earlier parts count, the one past the end does not */
+	/* Parts before a truncated part are still delivered. */
 	n = 0;
 	assert_non_null(gsp_unpack((const uint8_t *)"\7\2\0\1\0\5\2x", 8, count_message, &n));
 	assert_int_equal(n, 1);

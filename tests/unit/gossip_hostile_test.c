@@ -1,6 +1,6 @@
 /*
- * What no good node sends: every truncation and every flipped bit of a sealed packet, replays,
- * packets that unpack to far more than they are, invented members without end, a clock that jumps.
+ * Hostile gossip input: truncated and corrupted packets, replays, decompression bombs, floods of
+ * forged members, and clock jumps.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -85,7 +85,7 @@ static void seal(const struct swim_config *cfg, enum gsp_type type, const struct
 	buf_fini(&plain);
 }
 
-/* "name" lives at 10.0.x.y. */
+/* Encrypts an alive message for `name`, with an IP in 10.1.0.0/16 derived from `number`. */
 static void seal_alive(const struct swim_config *cfg, const char *name, uint32_t incarnation,
 		       unsigned number, struct buf *out)
 {
@@ -161,13 +161,13 @@ static void replays(void **state)
 	hear(s, START, alive.data, alive.len);
 	hear(s, START, dead.data, dead.len);
 	assert_false(swim_member_is_usable(s, "b"));
-	for (int i = 0; i < 100; i++) /* its old life does not raise it */
+	for (int i = 0; i < 100; i++) /* A replayed alive message is ignored. */
 		hear(s, START, alive.data, alive.len);
 	assert_false(swim_member_is_usable(s, "b"));
 	hear_alive(s, &cfg, "b", 2, 2);
 	assert_true(swim_member_is_usable(s, "b"));
 	take(s);
-	for (int i = 0; i < 100; i++) /* nor does its old death kill it */
+	for (int i = 0; i < 100; i++) /* So is a replayed dead message. */
 		hear(s, START, dead.data, dead.len);
 	assert_true(swim_member_is_usable(s, "b"));
 	struct seen seen = take(s);
@@ -184,7 +184,7 @@ static void count_bytes(void *user, const uint8_t *msg, size_t len)
 	*(size_t *)user += len;
 }
 
-/* One message of the given size, packed; zeros shrink to a thousandth. */
+/* Compresses `size` zero bytes, at a ratio of about 1000:1. */
 static void bomb(size_t size, struct buf *out)
 {
 	uint8_t *zeros = xcalloc(1, size);
@@ -204,7 +204,7 @@ static void decompression_bombs(void **state)
 	bomb((size_t)GSP_PLAIN_MAX + 1, &one);
 	assert_non_null(gsp_unpack((const uint8_t *)one.data, one.len, count_bytes, &got));
 	assert_int_equal(got, 0);
-	/* twenty, each of which would pass alone */
+	/* Twenty parts that exceed the limit only in total. */
 	bomb(GSP_PLAIN_MAX / 10, &part);
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		parts[i] = (struct gsp_bytes){(const uint8_t *)part.data, part.len};
@@ -221,7 +221,7 @@ static void invented_members(void **state)
 	struct swim_config cfg = config();
 
 	(void)state;
-	cfg.keyring.n = 0; /* whoever has the key could as well do this */
+	cfg.keyring.n = 0; /* equivalent to an attacker who has the key */
 	struct swim *s = engine(&cfg);
 	struct swim_member m;
 	size_t n = 0;
@@ -252,7 +252,7 @@ static void invented_members(void **state)
 	swim_free(s);
 }
 
-/* The machine slept for an hour: nobody is dead for that alone, each is asked first. */
+/* After a one-hour suspend, no member is declared dead without being probed. */
 static void clock_jumps(void **state)
 {
 	struct swim_config cfg = config();
@@ -263,13 +263,13 @@ static void clock_jumps(void **state)
 	hear_alive(s, &cfg, "b", 1, 2);
 	hear_alive(s, &cfg, "c", 1, 3);
 	hear_alive(s, &cfg, "d", 1, 4);
-	swim_tick(s, START + USEC_PER_SEC); /* a probe is under way */
+	swim_tick(s, START + USEC_PER_SEC); /* starts a probe */
 	take(s);
 	swim_tick(s, later);
 	struct seen seen = take(s);
 
 	assert_int_equal(seen.leaves, 0);
-	assert_in_range(seen.packets, 1, 20); /* ticks that were missed are not made up for */
+	assert_in_range(seen.packets, 1, 20); /* Missed ticks are skipped. */
 	assert_true(swim_deadline(s) > later && swim_deadline(s) <= later + cfg.probe_interval);
 	assert_true(swim_member_is_usable(s, "b"));
 	assert_true(swim_member_is_usable(s, "c"));

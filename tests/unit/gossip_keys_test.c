@@ -1,7 +1,6 @@
 /*
- * Which key a message goes out under while a new one spreads: to a peer that has not been heard,
- * that knows the old one only, that has used the new one, and over TCP, where a refusal shows the
- * key.
+ * Key selection during rotation: for unknown peers, for peers with the old or the new key, and over
+ * TCP, where a rejected stream is retried with another key.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,7 +51,7 @@ static void test_peer(void **state)
 
 	(void)state;
 	assert_int_equal(gsp_peer_next_keys(&p, &none, keys), 0);
-	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 2); /* not heard: all */
+	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 2); /* unknown peer: all keys */
 	assert_int_equal(gsp_peer_key(&p, &ring), 0);
 
 	gsp_peer_used(&p, 1);
@@ -64,13 +63,13 @@ static void test_peer(void **state)
 		if (n == 2)
 			assert_ptr_equal(keys[1], &ring.keys[0]);
 		offers += n == 2;
-		if (i == 2) /* soon at first: the peer may have had the key for long */
+		if (i == 2) /* Offer the new key early, as the peer may already have it. */
 			assert_int_equal(offers, 2);
 	}
-	assert_in_range(offers, 10, 25); /* a peer that cannot read them may log each */
+	assert_in_range(offers, 10, 25); /* Offers are rare because the peer may log each one. */
 
 	gsp_peer_used(&p, 0);
-	gsp_peer_used(&p, 1); /* overtaken on the way */
+	gsp_peer_used(&p, 1); /* a reordered packet */
 	assert_int_equal(gsp_peer_next_keys(&p, &ring, keys), 1);
 	assert_ptr_equal(keys[0], &ring.keys[0]);
 }
@@ -83,13 +82,13 @@ static void test_renew(void **state)
 	(void)state;
 	assert_true(gsp_keyring_renew(&ring, &files));
 	assert_false(gsp_keyring_renew(&ring, &files));
-	assert_false(gsp_keyring_renew(&ring, &none)); /* the Secret is gone: go on */
+	assert_false(gsp_keyring_renew(&ring, &none)); /* Keys outlive a deleted Secret. */
 	files = ring_of(NEW, NULL);
 	assert_true(gsp_keyring_renew(&ring, &files));
 	assert_int_equal(ring.n, 2);
 	assert_memory_equal(ring.keys[0].bytes, NEW, 16);
 	assert_memory_equal(ring.keys[1].bytes, OLD, 16);
-	files = ring_of(OLD, NEW); /* back again */
+	files = ring_of(OLD, NEW); /* rollback */
 	assert_true(gsp_keyring_renew(&ring, &files));
 	assert_memory_equal(ring.keys[0].bytes, OLD, 16);
 	assert_int_equal(ring.n, 2);
@@ -114,7 +113,7 @@ static struct swim *engine(const char *name, uint8_t last, const struct gsp_keyr
 	return swim_new(&cfg, &source, START);
 }
 
-/* The next output of that type; the caller's. */
+/* Gets the next output of `type`, discarding others. The caller frees its data. */
 static bool take(struct swim *s, enum swim_output_type type, struct swim_output *out)
 {
 	while (swim_next_output(s, out)) {
@@ -125,7 +124,7 @@ static bool take(struct swim *s, enum swim_output_type type, struct swim_output 
 	return false;
 }
 
-/* A speaker that starts after the change meets one whose node still has the old key. */
+/* A speaker started after the rotation joins a speaker that has only the old key. */
 static void test_join(void **state)
 {
 	struct gsp_keyring both = ring_of(NEW, OLD), old = ring_of(OLD, NULL);

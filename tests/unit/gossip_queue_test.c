@@ -1,6 +1,6 @@
 /*
- * The gossip queue against a plain model of it: whose turn it is, what is skipped because it does
- * not fit, what replaces what, and when something has been told often enough.
+ * Compares the broadcast queue with a reference model: ordering, size budget, replacement and
+ * retransmit limit.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ static void fill(void *user, void *p, size_t n)
 
 static const struct random_source source = {fill, NULL};
 
-/* What the queue holds about one name. */
+/* The model's queue entry for one member. */
 struct told {
 	bool queued;
 	unsigned transmits, id;
@@ -45,7 +45,7 @@ static bool is_earlier(const struct told *a, const struct told *b)
 	return a->id > b->id;
 }
 
-/* The next of the model that fits and was not taken in this round. */
+/* Returns the model's next entry that fits `budget` and is not yet in this packet. */
 static struct told *model_next(struct told *all, const bool *taken, size_t budget)
 {
 	struct told *best = NULL;
@@ -123,7 +123,7 @@ static void like_the_model(void **state)
 	struct gsp_bytes own[4];
 
 	while (swim_take_broadcasts(s, 1400, 2, own, ARRAY_SIZE(own), &mem) > 0)
-		; /* what it says about itself */
+		; /* Discard the node's own alive message. */
 	for (unsigned id = 1; id < 3000; id++) {
 		if (random_below(&source, 3) > 0)
 			queue_one(s, all, random_below(&source, NAMES), id);

@@ -1,5 +1,6 @@
 /*
- * memberlist's settings file: what it sets, and that a bad one is refused whole, by name.
+ * Parsing of the memberlist settings file. An invalid file changes nothing, and the error names the
+ * field.
  */
 #include <setjmp.h>
 #include <stdarg.h>

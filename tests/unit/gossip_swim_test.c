@@ -1,6 +1,6 @@
 /*
- * The rules of gossip membership, one by one: every row of alive, suspect, dead and refute; the
- * formulas against values computed by memberlist; versions, leave, forged and oversized messages.
+ * SWIM membership: alive, suspect, dead and refute rules, timeout formulas checked against
+ * memberlist, protocol versions, leaving, and forged or oversized messages.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 #define MS       ((usec_t)1000)
 #define START    (1000 * USEC_PER_SEC)
-#define NO_STATE (-1) /* not known */
+#define NO_STATE (-1) /* unknown member */
 
 static void fill(void *user, void *p, size_t n)
 {
@@ -46,7 +46,7 @@ static struct swim_config config(void)
 	return cfg;
 }
 
-/* Which events and drops came out since the last call; packets are thrown away. */
+/* Counts of the engine's outputs by type. */
 struct seen {
 	unsigned joins, leaves, updates, conflicts, drops, packets, dials;
 	const char *why;
@@ -138,7 +138,7 @@ static int state_of(const struct swim *s, const char *name, uint32_t *inc)
 	return (int)m.state;
 }
 
-/* ---- the rules, by table ---- */
+/* ---- state transitions ---- */
 
 #define STEPS_MAX 6
 
@@ -146,7 +146,7 @@ struct step {
 	enum gsp_type type; /* GSP_PING: end of the steps */
 	const char *node;
 	uint32_t inc;
-	const char *from; /* alive: the address's last byte, as text */
+	const char *from; /* the accuser, or the last octet of the IP in an alive message */
 };
 
 struct row {
@@ -177,11 +177,11 @@ struct row {
 
 static const struct row rows[] = {
 	{"a new node", {ALIVE("b", 1)}, "b", GSP_ST_ALIVE, 1, 1, 0, 0},
-	{"incarnation 0 is no appearance", {ALIVE("b", 0)}, "b", GSP_ST_DEAD, 0, 0, 0, 0},
-	{"a newer life", {ALIVE("b", 1), ALIVE("b", 7)}, "b", GSP_ST_ALIVE, 7, 1, 0, 0},
-	{"an older life", {ALIVE("b", 7), ALIVE("b", 3)}, "b", GSP_ST_ALIVE, 7, 1, 0, 0},
+	{"incarnation 0 does not join", {ALIVE("b", 0)}, "b", GSP_ST_DEAD, 0, 0, 0, 0},
+	{"newer incarnation", {ALIVE("b", 1), ALIVE("b", 7)}, "b", GSP_ST_ALIVE, 7, 1, 0, 0},
+	{"older incarnation", {ALIVE("b", 7), ALIVE("b", 3)}, "b", GSP_ST_ALIVE, 7, 1, 0, 0},
 	{"another address", {ALIVE("b", 1), MOVED("b", 9)}, "b", GSP_ST_ALIVE, 1, 1, 0, 1},
-	{"the dead do not move",
+	{"dead member cannot change address",
 	 {ALIVE("b", 1), DEAD("b", 1, "c"), MOVED("b", 9)},
 	 "b",
 	 GSP_ST_DEAD,
@@ -189,7 +189,7 @@ static const struct row rows[] = {
 	 1,
 	 1,
 	 1},
-	{"who left may move, with any incarnation",
+	{"departed member can change address",
 	 {ALIVE("b", 5), DEAD("b", 5, "b"), MOVED("b", 1)},
 	 "b",
 	 GSP_ST_ALIVE,
@@ -198,7 +198,7 @@ static const struct row rows[] = {
 	 1,
 	 0},
 	{"suspected", {ALIVE("b", 1), SUSPECT("b", 1, "c")}, "b", GSP_ST_SUSPECT, 1, 1, 0, 0},
-	{"suspected in a later life",
+	{"suspect with newer incarnation",
 	 {ALIVE("b", 1), SUSPECT("b", 4, "c")},
 	 "b",
 	 GSP_ST_SUSPECT,
@@ -206,7 +206,7 @@ static const struct row rows[] = {
 	 1,
 	 0,
 	 0},
-	{"suspected in an earlier life",
+	{"suspect with older incarnation",
 	 {ALIVE("b", 4), SUSPECT("b", 3, "c")},
 	 "b",
 	 GSP_ST_ALIVE,
@@ -214,7 +214,7 @@ static const struct row rows[] = {
 	 1,
 	 0,
 	 0},
-	{"suspected by nobody, twice",
+	{"suspect without accuser, twice",
 	 {ALIVE("b", 1), SUSPECT("b", 1, NULL), SUSPECT("b", 1, NULL)},
 	 "b",
 	 GSP_ST_SUSPECT,
@@ -222,8 +222,8 @@ static const struct row rows[] = {
 	 1,
 	 0,
 	 0},
-	{"a suspect unknown", {SUSPECT("b", 1, "c")}, "b", NO_STATE, 0, 0, 0, 0},
-	{"the dead are not suspected",
+	{"unknown suspect", {SUSPECT("b", 1, "c")}, "b", NO_STATE, 0, 0, 0, 0},
+	{"dead member is not suspected",
 	 {ALIVE("b", 1), DEAD("b", 1, "c"), SUSPECT("b", 2, "c")},
 	 "b",
 	 GSP_ST_DEAD,
@@ -231,7 +231,7 @@ static const struct row rows[] = {
 	 1,
 	 1,
 	 0},
-	{"a suspect is not cleared by the same life",
+	{"same incarnation does not refute",
 	 {ALIVE("b", 1), SUSPECT("b", 1, "c"), ALIVE("b", 1)},
 	 "b",
 	 GSP_ST_SUSPECT,
@@ -248,7 +248,7 @@ static const struct row rows[] = {
 	 0,
 	 0},
 	{"dead", {ALIVE("b", 1), DEAD("b", 1, "c")}, "b", GSP_ST_DEAD, 1, 1, 1, 0},
-	{"dead in an earlier life",
+	{"dead with older incarnation",
 	 {ALIVE("b", 4), DEAD("b", 3, "c")},
 	 "b",
 	 GSP_ST_ALIVE,
@@ -257,7 +257,7 @@ static const struct row rows[] = {
 	 0,
 	 0},
 	{"dead unknown", {DEAD("b", 1, "c")}, "b", NO_STATE, 0, 0, 0, 0},
-	{"dead twice is dead once",
+	{"duplicate dead message",
 	 {ALIVE("b", 1), DEAD("b", 1, "c"), DEAD("b", 2, "d")},
 	 "b",
 	 GSP_ST_DEAD,
@@ -273,7 +273,7 @@ static const struct row rows[] = {
 	 1,
 	 1,
 	 0},
-	{"a replayed life does not raise the dead",
+	{"replayed alive after dead",
 	 {ALIVE("b", 1), DEAD("b", 1, "c"), ALIVE("b", 1)},
 	 "b",
 	 GSP_ST_DEAD,
@@ -282,7 +282,7 @@ static const struct row rows[] = {
 	 1,
 	 0},
 	{"left", {ALIVE("b", 1), DEAD("b", 1, "b")}, "b", GSP_ST_LEFT, 1, 1, 1, 0},
-	{"back from the dead",
+	{"rejoin after dead",
 	 {ALIVE("b", 1), DEAD("b", 1, "c"), ALIVE("b", 2)},
 	 "b",
 	 GSP_ST_ALIVE,
@@ -290,9 +290,9 @@ static const struct row rows[] = {
 	 2,
 	 1,
 	 0},
-	/* our own record: incarnation 1 at the start */
-	{"suspected ourselves", {SUSPECT("self", 1, "c")}, "self", GSP_ST_ALIVE, 2, 0, 0, 0},
-	{"suspected in a life to come",
+	/* Messages about the local node, whose incarnation starts at 1. */
+	{"self suspected", {SUSPECT("self", 1, "c")}, "self", GSP_ST_ALIVE, 2, 0, 0, 0},
+	{"self suspected, newer incarnation",
 	 {SUSPECT("self", 8, "c")},
 	 "self",
 	 GSP_ST_ALIVE,
@@ -300,11 +300,11 @@ static const struct row rows[] = {
 	 0,
 	 0,
 	 0},
-	{"suspected in a past life", {SUSPECT("self", 0, "c")}, "self", GSP_ST_ALIVE, 1, 0, 0, 0},
+	{"self, stale suspicion", {SUSPECT("self", 0, "c")}, "self", GSP_ST_ALIVE, 1, 0, 0, 0},
 	{"a forged death", {DEAD("self", 1, "c")}, "self", GSP_ST_ALIVE, 2, 0, 0, 0},
 	{"a forged leave", {DEAD("self", 4, "self")}, "self", GSP_ST_ALIVE, 5, 0, 0, 0},
-	{"our name from elsewhere", {ALIVE("self", 9)}, "self", GSP_ST_ALIVE, 1, 0, 0, 1},
-	{"our own word from a former life",
+	{"name conflict with self", {ALIVE("self", 9)}, "self", GSP_ST_ALIVE, 1, 0, 0, 1},
+	{"own alive from before a restart",
 	 {{GSP_ALIVE, "self", 6, "1"}},
 	 "self",
 	 GSP_ST_ALIVE,
@@ -312,7 +312,7 @@ static const struct row rows[] = {
 	 0,
 	 0,
 	 0},
-	{"our own word echoed", {{GSP_ALIVE, "self", 1, "1"}}, "self", GSP_ST_ALIVE, 1, 0, 0, 0},
+	{"own alive echoed", {{GSP_ALIVE, "self", 1, "1"}}, "self", GSP_ST_ALIVE, 1, 0, 0, 0},
 };
 
 static void test_rules(void **state)
@@ -356,7 +356,7 @@ static void test_refuting_costs_health(void **state)
 	swim_free(s);
 }
 
-/* ---- messages that no good node sends ---- */
+/* ---- invalid messages ---- */
 
 static void test_bad_alives(void **state)
 {
@@ -417,7 +417,7 @@ static void test_wrong_key(void **state)
 
 	assert_int_equal(seen.drops, 1);
 	assert_int_equal(seen.joins, 0);
-	/* the same key on both sides, through a rotation */
+	/* The packet is accepted once its key is added to the keyring. */
 	assert_null(gsp_keyring_add(&cfg.keyring, "fedcba9876543210", 16));
 	swim_set_keyring(s, &cfg.keyring);
 	swim_recv_packet(s, START, &from, 7946, sealed.data, sealed.len);
@@ -427,7 +427,7 @@ static void test_wrong_key(void **state)
 	swim_free(s);
 }
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
 static void run_until(struct swim *s, usec_t end, struct seen *sum)
 {
@@ -452,16 +452,16 @@ static void test_suspicion_ends_in_death(void **state)
 	take(s);
 	run_until(s, START + 3999 * MS, &sum);
 	assert_int_equal(sum.leaves, 0);
-	run_until(s, START + 4000 * MS, &sum); /* two members: nobody could confirm */
+	run_until(s, START + 4000 * MS, &sum); /* minimum timeout with two members */
 	assert_int_equal(sum.leaves, 1);
 	assert_int_equal(state_of(s, "b", &inc), GSP_ST_DEAD);
 	assert_false(swim_member_is_usable(s, "b"));
 	run_until(s, START + 120 * USEC_PER_SEC, &sum);
-	assert_int_equal(state_of(s, "b", &inc), NO_STATE); /* forgotten */
+	assert_int_equal(state_of(s, "b", &inc), NO_STATE); /* reaped */
 	swim_free(s);
 }
 
-/* Four members: 24 s alone, 11.381 s with one other accuser, at once past 4 s with two. */
+/* With four members, suspicion lasts 24 s, 11.381 s or 4 s for 0, 1 or 2 confirmations. */
 static void test_confirmations(void **state)
 {
 	static const struct {
@@ -488,7 +488,7 @@ static void test_confirmations(void **state)
 		for (size_t j = 0; j < 3 && cases[i].accusers[j]; j++)
 			say_verdict(s, START, GSP_SUSPECT, "v", 1, cases[i].accusers[j]);
 		take(s);
-		/* few ticks: our own failed probes would accuse too */
+		/* Tick sparingly, because failed local probes would add confirmations. */
 		swim_tick(s, START);
 		take(s);
 		assert_true(swim_member_is_usable(s, "v"));
@@ -498,7 +498,7 @@ static void test_confirmations(void **state)
 		swim_tick(s, START + cases[i].dies);
 		sum = take(s);
 		if (sum.leaves < 1 || swim_member_is_usable(s, "v"))
-			fail_msg("case %zu: still there", i);
+			fail_msg("case %zu: not declared dead", i);
 		swim_free(s);
 	}
 }
@@ -519,7 +519,7 @@ static void test_leave(void **state)
 	assert_true(swim_has_left(s));
 	assert_true(sum.packets > 0);
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
-	say_alive(s, START + 2 * USEC_PER_SEC, "self", 99, 1); /* no way back */
+	say_alive(s, START + 2 * USEC_PER_SEC, "self", 99, 1); /* Leaving is final. */
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
 	swim_free(s);
 }
@@ -592,7 +592,8 @@ static void test_merge(void **state)
 	assert_int_equal(state_of(s, "new", &inc), GSP_ST_ALIVE);
 	assert_int_equal(inc, 4);
 	assert_int_equal(state_of(s, "gone", &inc), NO_STATE);
-	assert_int_equal(state_of(s, "known", &inc), GSP_ST_SUSPECT); /* hearsay is no proof */
+	/* A remote dead state merges as suspect. */
+	assert_int_equal(state_of(s, "known", &inc), GSP_ST_SUSPECT);
 	swim_free(s);
 	s = merged(&left, 1);
 	assert_int_equal(state_of(s, "known", &inc), GSP_ST_LEFT);
@@ -609,10 +610,10 @@ static void test_versions(void **state)
 	} cases[] = {
 		{"ours", {1, 5, 2, 0, 0, 0}, GSP_ST_ALIVE, false},
 		{"older", {1, 4, 2, 0, 0, 0}, GSP_ST_ALIVE, false},
-		{"speaks what we cannot", {1, 6, 6, 0, 0, 0}, GSP_ST_ALIVE, true},
-		{"cannot what others speak", {3, 5, 3, 0, 0, 0}, GSP_ST_ALIVE, true},
+		{"current version too high", {1, 6, 6, 0, 0, 0}, GSP_ST_ALIVE, true},
+		{"minimum version too high", {3, 5, 3, 0, 0, 0}, GSP_ST_ALIVE, true},
 		{"delegate out of range", {1, 5, 2, 1, 1, 1}, GSP_ST_ALIVE, true},
-		{"a dead one without versions", {0, 0, 0, 0, 0, 0}, GSP_ST_DEAD, true},
+		{"dead member without versions", {0, 0, 0, 0, 0, 0}, GSP_ST_DEAD, true},
 	};
 
 	(void)state;
@@ -627,7 +628,7 @@ static void test_versions(void **state)
 
 		if ((state_of(s, "new", &inc) == NO_STATE) != cases[i].refused ||
 		    (seen.drops > 0) != cases[i].refused)
-			fail_msg("%s: taken or refused wrongly", cases[i].what);
+			fail_msg("%s: wrongly accepted or rejected", cases[i].what);
 		swim_free(s);
 	}
 }
@@ -652,7 +653,7 @@ static void test_push_pull_that_lies(void **state)
 	}
 }
 
-/* Complete with the last byte and not before; and a megabyte in single bytes is read in no time. */
+/* A stream completes exactly at its last byte, and bytewise parsing stays cheap at 1 MB. */
 static void test_stream_in_single_bytes(void **state)
 {
 	static const size_t counts[] = {0, 1, 15000};
@@ -762,7 +763,7 @@ static void test_formulas(void **state)
 	}
 }
 
-/* The outputs of two engines go to each other, by UDP only where that is open; what was replied. */
+/* Delivers the output of `from`, dropping UDP unless `udp`. Returns the number of acked pings. */
 static unsigned exchange(struct swim *from, struct swim *to, usec_t now, bool udp)
 {
 	unsigned replies = 0;
@@ -788,7 +789,7 @@ static unsigned exchange(struct swim *from, struct swim *to, usec_t now, bool ud
 	return replies;
 }
 
-/* Of a node that is no member; each way tells, and an answer ends it. */
+/* A nonmember can be pinged over UDP or TCP. */
 static void test_ping_on_demand(void **state)
 {
 	struct swim_config cfg = config();
@@ -807,7 +808,7 @@ static void test_ping_on_demand(void **state)
 	assert_int_equal(exchange(s, other, START, true), 1);
 	swim_ping(s, START, "other", &addr, 7946, true);
 	assert_int_equal(exchange(s, other, START, false), 1);
-	swim_ping(s, START, "another", &addr, 7946, true); /* who is there has another name */
+	swim_ping(s, START, "another", &addr, 7946, true); /* wrong node name */
 	assert_int_equal(exchange(s, other, START, true), 0);
 	swim_free(s);
 	swim_free(other);

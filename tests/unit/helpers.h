@@ -1,5 +1,5 @@
 /*
- * What several unit tests need: addresses from text, and a random source that repeats itself.
+ * Shared unit test helpers: IP parsing and a deterministic random source.
  */
 #ifndef TESTS_UNIT_HELPERS_H
 #define TESTS_UNIT_HELPERS_H
@@ -22,7 +22,7 @@ static inline struct ip ip_of(const char *text)
 	return ip;
 }
 
-/* user: the state, an uint32_t. */
+/* `user` points to the generator's uint32_t state. */
 static inline void random_fill(void *user, void *buf, size_t n)
 {
 	uint32_t *x = user;

@@ -1,7 +1,6 @@
 /*
- * operator/install/install_plan: from an empty namespace to running speakers and back, against a
- * pretended API server; and for each thing that may be other than it should, the step that is taken
- * and why.
+ * The installation planner against a fake API server: installing, uninstalling, and the corrective
+ * step for each kind of drift.
  */
 #include "operator/install/install_plan.h"
 
@@ -23,7 +22,7 @@
 	"v1beta1\",\"kind\":\"MetalLB\",\"metadata\":{\"name\":\"metallb\","                       \
 	"\"namespace\":\"ns\",\"resourceVersion\":\"1\"%s},\"spec\":" spec "}"
 
-/* What the API server has. */
+/* The planner and the fake API server's objects. */
 struct server {
 	struct install_plan p;
 	struct options options;
@@ -31,7 +30,7 @@ struct server {
 	struct metallb *metallb;
 	int version;
 	usec_t now;
-	bool announced; /* there are statuses of speakers */
+	bool announced; /* Service status objects exist. */
 	char last[200]; /* "why Kind name" of the last step */
 };
 
@@ -40,11 +39,11 @@ static struct json_object *parse(const char *text)
 	struct json_object *o = json_tokener_parse(text);
 
 	if (!o)
-		fail_msg("no JSON: %s", text);
+		fail_msg("invalid JSON: %s", text);
 	return o;
 }
 
-/* RFC 7396, but for lists of things with names, which are joined as server-side apply does. */
+/* Applies a JSON merge patch (RFC 7396). */
 static void merge(struct json_object *to, struct json_object *patch)
 {
 	json_object_object_foreach(patch, key, value)
@@ -109,7 +108,7 @@ static void metallb_spec(struct server *s, const char *meta, const char *spec)
 	set_metallb(s, text);
 }
 
-/* Carries out what the plan wants, and answers. */
+/* Executes a request on the fake server and passes the response to the planner. */
 static void carry_out(struct server *s, const struct keep_step *step)
 {
 	struct json_object **o = slot(s, step->ref.resource, step->ref.name ? step->ref.name : "");
@@ -147,7 +146,7 @@ static void carry_out(struct server *s, const struct keep_step *step)
 	json_object_put(result.body);
 }
 
-/* One step; false: there is none. */
+/* Runs one step. Returns false if the planner is idle. */
 static bool advance(struct server *s)
 {
 	struct keep_step step = {.again = USEC_NEVER};
@@ -167,14 +166,14 @@ static bool advance(struct server *s)
 	if (step.verb != KEEP_NOTHING)
 		carry_out(s, &step);
 	else if (step.again == USEC_NEVER)
-		busy = false; /* it waits for a change */
+		busy = false; /* waiting for a watch event */
 	else
 		s->now = step.again;
 	keep_step_fini(&step);
 	return busy;
 }
 
-/* The first step with a reason, "" when all is as it should be. */
+/* Runs until a step has a reason and returns its description, or "" if there is no drift. */
 static const char *first(struct server *s)
 {
 	while (advance(s))
@@ -183,7 +182,7 @@ static const char *first(struct server *s)
 	return s->last;
 }
 
-/* Every step until nothing is left to do; how many had a reason. */
+/* Runs until the planner is idle. Returns the number of steps with a reason. */
 static unsigned settle(struct server *s)
 {
 	unsigned steps = 0, told = 0;
@@ -229,7 +228,7 @@ static void start(struct server *s)
 	put(s, &kube_clusterrolebindings, INSTALL_FRR, "{}");
 }
 
-/* The DaemonSet's controller has done its work. */
+/* Marks the DaemonSet as fully rolled out. */
 static void roll_out(struct server *s)
 {
 	struct json_object *ds = *slot(s, &kube_daemonsets, RENDER_SPEAKER);
@@ -273,11 +272,11 @@ static void test_from_nothing_and_back(void **state)
 	assert_non_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
 	assert_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
 	roll_out(&s);
-	settle(&s); /* what was all ready is remembered */
+	settle(&s); /* records the completed rollout in the history */
 	assert_non_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
 	assert_int_equal(settle(&s), 0);
 
-	set_metallb(&s, NULL); /* now its absence means "remove" */
+	set_metallb(&s, NULL); /* Deleting the resource now uninstalls. */
 	settle(&s);
 	assert_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
 	assert_null(*slot(&s, &kube_configmaps, HISTORY_NAME));
@@ -288,7 +287,7 @@ static void test_from_nothing_and_back(void **state)
 	finish(&s);
 }
 
-/* Speakers go when they have taken back what they announce, or have had their time. */
+/* The speakers are deleted after they withdraw their announcements, or after a timeout. */
 static void test_withdraws_first(void **state)
 {
 	struct server s;
@@ -309,7 +308,7 @@ static void test_withdraws_first(void **state)
 	s.announced = true;
 	set_metallb(&s, NULL);
 	assert_true(advance(&s) && advance(&s));
-	metallb_spec(&s, "", "{}"); /* back before they were gone */
+	metallb_spec(&s, "", "{}"); /* recreated during withdrawal */
 	settle(&s);
 	assert_string_equal(
 		render_annotation(*slot(&s, &kube_daemonsets, RENDER_SPEAKER), INSTALL_WITHDRAW),
@@ -395,7 +394,7 @@ static void break_chart(struct server *s)
 	set_chart(s, "[");
 }
 
-/* The present speaker never becomes ready. */
+/* Starts a rollout that never becomes ready. */
 static void stall(struct server *s)
 {
 	metallb_spec(s, ",\"annotations\":{\"" HISTORY_AUTO_ROLLBACK "\":\"true\"}",

@@ -1,6 +1,5 @@
 /*
- * The keeper's machine under a pretended clock: one object that should hold a number, a server that
- * answers as the test says, a watch that is late when the test wants it.
+ * The API writer's state machine, with a fake clock, scripted responses and a lagging watch.
  */
 #include "metallb/keep.h"
 
@@ -20,9 +19,9 @@
 #define SEC USEC_PER_SEC
 #define MS  USEC_PER_MSEC
 
-/* What next() goes by. */
+/* State shared with the writer's callbacks. */
 struct world {
-	enum keep_verb verb; /* of the request that is wanted; KEEP_NOTHING: all is well */
+	enum keep_verb verb; /* the desired request, or KEEP_NOTHING if in sync */
 	usec_t again;
 	char version[8];
 	bool closed;
@@ -78,7 +77,7 @@ static struct keep *start(struct world *w, struct keep_spec spec)
 	return keep_new(&spec, NULL);
 }
 
-/* The verb of the next request; KEEP_NOTHING: there is none. *key may be NULL. */
+/* Returns the verb of the next request, or KEEP_NOTHING. `key` may be NULL. */
 static enum keep_verb take(struct keep *k, usec_t now, const char **key)
 {
 	struct keep_step step;
@@ -101,7 +100,7 @@ static bool answer(struct keep *k, const char *key, int status, usec_t now)
 	return keep_done(k, key, &result, now);
 }
 
-/* An answer with the object. */
+/* Responds with an object at resourceVersion `v`. */
 static void answer_version(struct keep *k, const char *key, const char *v, usec_t now)
 {
 	struct json_object *body = json_object_new_object(), *meta = json_object_new_object();
@@ -113,7 +112,7 @@ static void answer_version(struct keep *k, const char *key, const char *v, usec_
 	json_object_put(body);
 }
 
-/* Any request is sent once, and after its success the object is looked at again, not written. */
+/* Each request is sent once. After it succeeds, the key is reconciled again without a write. */
 static void test_each_verb(void **state)
 {
 	(void)state;
@@ -136,7 +135,7 @@ static void test_each_verb(void **state)
 	}
 }
 
-/* What comes of an answer that is no success: told or not, and tried again when. */
+/* For each error status: whether it is reported, and the retry delay. */
 static void test_failures(void **state)
 {
 	static const struct {
@@ -147,7 +146,7 @@ static void test_failures(void **state)
 		enum keep_verb verb;
 	} cases[] = {
 		{404, 0, false, KUBE_QUEUE_BASE}, {409, 0, false, KUBE_QUEUE_BASE},
-		{0, 0, true, KUBE_QUEUE_BASE}, /* the answer was lost */
+		{0, 0, true, KUBE_QUEUE_BASE}, /* no response */
 		{403, 0, true, KUBE_QUEUE_BASE},  {422, 0, true, KUBE_QUEUE_BASE},
 		{500, 0, true, KUBE_QUEUE_BASE},  {429, 7 * SEC, true, 7 * SEC},
 		{409, 2 * SEC, false, 2 * SEC},   {503, 1000000 * SEC, true, KEEP_RETRY_AFTER_MAX},
@@ -167,14 +166,14 @@ static void test_failures(void **state)
 		assert_int_equal(take(k, SEC, NULL), verb);
 		assert_true(keep_done(k, "a", &result, SEC) == cases[i].told);
 		if (cases[i].retry_after > 0)
-			keep_touch(k, "a", SEC); /* does not make it sooner */
+			keep_touch(k, "a", SEC); /* must not override Retry-After */
 		assert_int_equal(take(k, SEC + cases[i].again - 1, NULL), KEEP_NOTHING);
 		assert_int_equal(take(k, SEC + cases[i].again, NULL), verb);
 		keep_free(k);
 	}
 }
 
-/* Fails `n` times from *now on; returns how often that was told. */
+/* Fails `n` requests, advancing `*now`. Returns how many failures were reported. */
 static unsigned refuse(struct keep *k, unsigned n, int status, usec_t *now)
 {
 	unsigned told = 0;
@@ -196,13 +195,13 @@ static void test_each_failure_is_told_once(void **state)
 	(void)state;
 	keep_touch(k, "a", now);
 	assert_int_equal(refuse(k, 20, 500, &now), 1);
-	assert_true(keep_deadline(k) == now + 10 * SEC); /* the delay has grown */
-	assert_int_equal(refuse(k, 2, 0, &now), 1);      /* another one */
+	assert_true(keep_deadline(k) == now + 10 * SEC); /* maximum backoff */
+	assert_int_equal(refuse(k, 2, 0, &now), 1);      /* a different error */
 	now = keep_deadline(k);
 	assert_int_equal(take(k, now, NULL), KEEP_MERGE);
 	assert_false(answer(k, "a", 200, now));
 	w.verb = KEEP_MERGE;
-	assert_int_equal(refuse(k, 2, 500, &now), 1); /* and again after a success */
+	assert_int_equal(refuse(k, 2, 500, &now), 1); /* reported again after a success */
 	keep_free(k);
 }
 
@@ -224,7 +223,7 @@ static void test_reason_is_said_once(void **state)
 	keep_free(k);
 }
 
-/* Each attempt begins with a question that is answered well. */
+/* A successful GET before each failing write does not reset the backoff. */
 static void test_questions_end_no_delay(void **state)
 {
 	struct world w = {0};
@@ -272,7 +271,7 @@ static void test_change_under_way(void **state)
 	assert_true(keep_deadline(k) == 100 * MS);
 	assert_int_equal(take(k, 100 * MS, NULL), KEEP_APPLY);
 	keep_touch(k, "a", 110 * MS);
-	assert_int_equal(take(k, SEC, NULL), KEEP_NOTHING); /* one at a time */
+	assert_int_equal(take(k, SEC, NULL), KEEP_NOTHING); /* one request per key */
 	assert_false(answer(k, "a", 201, SEC));
 	w.verb = KEEP_DELETE;
 	assert_int_equal(take(k, SEC, NULL), KEEP_DELETE);
@@ -292,12 +291,12 @@ static void test_requests_under_way_are_limited(void **state)
 	assert_int_equal(take(k, 0, NULL), KEEP_MERGE);
 	assert_int_equal(take(k, 0, NULL), KEEP_NOTHING);
 	assert_true(keep_deadline(k) == USEC_NEVER);
-	assert_true(answer(k, "b", 500, 0)); /* keeps no other waiting */
+	assert_true(answer(k, "b", 500, 0)); /* A failure frees its slot. */
 	assert_int_equal(take(k, 0, NULL), KEEP_MERGE);
 	keep_free(k);
 }
 
-/* The Lease is lost between two requests, and held again later. */
+/* The Lease is lost between two requests and later reacquired. */
 static void test_gate_closes(void **state)
 {
 	struct world w = {.verb = KEEP_MERGE};
@@ -318,7 +317,7 @@ static void test_gate_closes(void **state)
 	keep_free(k);
 }
 
-/* No decision is made from what the object was before our write. */
+/* After a write, the key is not reconciled until the cache reflects that write. */
 static void test_own_write_is_waited_for(void **state)
 {
 	struct world w = {.verb = KEEP_MERGE, .version = "7"};
@@ -338,14 +337,14 @@ static void test_own_write_is_waited_for(void **state)
 	assert_int_equal(take(k, SEC, NULL), KEEP_MERGE);
 	assert_null(keep_take_unseen(k));
 	answer_version(k, "a", "10", SEC);
-	w.verb = KEEP_MERGE; /* the watch has lost it, or the server came back from a backup */
+	w.verb = KEEP_MERGE; /* The watch missed the write, or etcd was restored. */
 	assert_int_equal(take(k, SEC + KEEP_SEEN_MAX, NULL), KEEP_MERGE);
 	assert_ptr_equal(keep_take_unseen(k), &kube_configmaps);
 	assert_null(keep_take_unseen(k));
 	keep_free(k);
 }
 
-/* Nothing is gained by trying again with what the server has called out of date. */
+/* After a 404 or 409, the retry waits for the cache to change. */
 static void test_conflict_waits_for_the_watch(void **state)
 {
 	static const int statuses[] = {404, 409};
@@ -367,7 +366,7 @@ static void test_conflict_waits_for_the_watch(void **state)
 	}
 }
 
-/* The server drops a field, say: what next() wants never comes true. */
+/* Writes without effect back off, as when the server prunes a field. */
 static void test_write_that_changes_nothing(void **state)
 {
 	struct world w = {.version = "9"};
@@ -405,7 +404,7 @@ static void test_looks_again_when_asked(void **state)
 	keep_free(k);
 }
 
-/* ---- the end of a process ---- */
+/* ---- shutdown ---- */
 
 static void test_flush(void **state)
 {
@@ -416,26 +415,26 @@ static void test_flush(void **state)
 	assert_false(keep_is_flushing(k, 0));
 	keep_touch(k, "a", 0);
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_MERGE);
-	keep_touch(k, "a", 3 * SEC); /* the last change comes while a write without it goes on */
+	keep_touch(k, "a", 3 * SEC); /* changed while a write is in flight */
 	keep_touch(k, "b", 3 * SEC);
 	keep_flush(k);
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_MERGE);
 	assert_false(answer(k, "a", 200, 3 * SEC));
 	w.verb = KEEP_MERGE;
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_MERGE);
-	assert_false(answer(k, "a", 404, 3 * SEC)); /* at once as something else */
+	assert_false(answer(k, "a", 404, 3 * SEC)); /* retried without backoff */
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_MERGE);
 	assert_false(answer(k, "a", 200, 3 * SEC));
 	assert_true(keep_is_flushing(k, 3 * SEC));
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_NOTHING);
-	assert_true(keep_is_flushing(k, 3 * SEC)); /* "b" */
+	assert_true(keep_is_flushing(k, 3 * SEC)); /* "b" is still in flight */
 	assert_false(answer(k, "b", 200, 3 * SEC));
 	assert_int_equal(take(k, 3 * SEC, NULL), KEEP_NOTHING);
 	assert_false(keep_is_flushing(k, 3 * SEC));
 	keep_free(k);
 }
 
-/* What fails does not hold up the end. When the end is called off it is tried again. */
+/* A failed write does not delay shutdown. It is retried if the process keeps running. */
 static void test_flush_does_not_insist(void **state)
 {
 	struct world w = {.verb = KEEP_MERGE};
@@ -449,7 +448,7 @@ static void test_flush_does_not_insist(void **state)
 	assert_false(keep_is_flushing(k, 0));
 	assert_int_equal(take(k, SEC, NULL), KEEP_MERGE);
 	assert_false(answer(k, "a", 200, SEC));
-	keep_touch(k, "b", SEC); /* waits for others again */
+	keep_touch(k, "b", SEC); /* Debouncing applies again. */
 	assert_true(keep_deadline(k) == 4 * SEC);
 	keep_free(k);
 }

@@ -1,5 +1,5 @@
 /*
- * Which configuration is found, in which order; credential files that change.
+ * Precedence of client configuration sources, and reloading of credential files.
  */
 #include "metallb/kube_config.h"
 
@@ -20,7 +20,7 @@
 
 static char dir[] = "/tmp/kube_config_test.XXXXXX";
 
-/* The file's path, valid until the next call; the file is new each time. */
+/* Atomically replaces a file. The returned path is valid until the next call. */
 static const char *put(const char *name, const char *text)
 {
 	static char path[128], fresh[160];
@@ -128,7 +128,7 @@ static void test_credential_file(void **state)
 	assert_false(credfile_changed(&f, now + 10 * USEC_PER_SEC, false));
 	now += 10 * USEC_PER_SEC;
 	put("token", "two");
-	assert_false(credfile_changed(&f, now + 1, false)); /* looked at a moment ago */
+	assert_false(credfile_changed(&f, now + 1, false)); /* Checks are rate limited. */
 	assert_true(credfile_changed(&f, now + 1, true));
 	put("token", "3");
 	assert_true(credfile_changed(&f, now + CREDFILE_RECHECK + 1, false));

@@ -1,5 +1,5 @@
 /*
- * Which Events are written: the same, the similar, the flood.
+ * Event correlation: deduplication, aggregation and rate limiting.
  */
 #include "lib/kube/correlate.h"
 
@@ -61,7 +61,7 @@ static void test_similar_are_combined(void **state)
 	assert_ptr_equal(e, combined);
 	assert_int_equal(e->count, 3);
 	assert_string_equal(e->message, "(combined from similar events): try 11");
-	/* After ten quiet minutes they are told apart again. */
+	/* Aggregation stops after ten minutes without similar Events. */
 	e = say(k, 12 * SEC + KUBE_EVENT_SIMILAR_WITHIN, "a", "R", "try 99");
 	assert_string_equal(e->message, "try 99");
 	kube_correlate_free(k);
@@ -79,7 +79,7 @@ static void test_flood_is_cut(void **state)
 	assert_null(say(k, KUBE_EVENT_REFILL - 1, "a", "R", "m"));
 	assert_non_null(say(k, KUBE_EVENT_REFILL, "a", "R", "m"));
 	assert_null(say(k, KUBE_EVENT_REFILL, "a", "R", "m"));
-	/* Never more than the burst, however long it was quiet. */
+	/* The token bucket never exceeds the burst size. */
 	for (int i = 0; i < KUBE_EVENT_BURST; i++)
 		assert_non_null(say(k, 100 * KUBE_EVENT_REFILL, "a", "R", "m"));
 	assert_null(say(k, 100 * KUBE_EVENT_REFILL, "a", "R", "m"));
@@ -98,8 +98,8 @@ static void test_memory_is_bounded(void **state)
 		snprintf(name, sizeof(name), "s%d", i);
 		assert_int_equal(say(k, 0, name, "R", "m")->count, 1);
 	}
-	assert_ptr_equal(say(k, 0, "busy", "R", "m"), busy);   /* a write of it is under way */
-	assert_int_equal(say(k, 0, "s0", "R", "m")->count, 1); /* forgotten */
+	assert_ptr_equal(say(k, 0, "busy", "R", "m"), busy);   /* in flight, so not evicted */
+	assert_int_equal(say(k, 0, "s0", "R", "m")->count, 1); /* evicted */
 	assert_int_equal(say(k, 0, name, "R", "m")->count, 2);
 	kube_correlate_free(k);
 }

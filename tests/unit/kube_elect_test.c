@@ -1,5 +1,5 @@
 /*
- * Leader election: two candidates over one pretended Lease, and answers that get lost.
+ * Leader election with a fake Lease, competing candidates and lost responses.
  */
 #include "lib/kube/elect.h"
 
@@ -94,7 +94,7 @@ static struct kube_elect *candidate(const char *identity)
 	return candidate_after(identity, NULL);
 }
 
-/* Tick and answer until it waits; returns how many requests it took. */
+/* Serves the candidate's requests until it is idle. Returns their number. */
 static int settle(struct kube_elect *e, struct server *s, usec_t now)
 {
 	enum kube_elect_order order;
@@ -149,7 +149,7 @@ static void test_second_waits_for_the_duration(void **state)
 	settle(one, &s, 0);
 	settle(two, &s, SEC);
 	assert_string_equal(kube_elect_holder(two), "one");
-	settle(one, &s, 2 * SEC); /* its last renewal; seen by two at 3 s */
+	settle(one, &s, 2 * SEC); /* last renewal, observed by `two` at 3 s */
 	for (now = 3 * SEC; now < 18 * SEC; now += SEC) {
 		settle(two, &s, now);
 		assert_false(kube_elect_is_leader(two));
@@ -157,7 +157,7 @@ static void test_second_waits_for_the_duration(void **state)
 	settle(two, &s, 19 * SEC);
 	assert_true(kube_elect_is_held(two, 19 * SEC));
 	assert_string_equal(record(&s, "leaseTransitions"), "1");
-	/* The first has known for long that it holds nothing. */
+	/* The old leader stopped acting at its renew deadline. */
 	assert_false(kube_elect_is_held(one, 12 * SEC));
 	settle(one, &s, 20 * SEC);
 	assert_false(kube_elect_is_leader(one));
@@ -183,7 +183,7 @@ static void test_release_hands_over(void **state)
 	assert_string_equal(record(&s, "holderIdentity"), "");
 	settle(two, &s, 3 * SEC);
 	assert_true(kube_elect_is_held(two, 3 * SEC));
-	/* Nothing to give back: over at once. */
+	/* Releasing completes immediately for a candidate that is not the leader. */
 	kube_elect_release(two, 4 * SEC);
 	settle(two, &s, 4 * SEC);
 	kube_elect_free(one);
@@ -195,7 +195,7 @@ static void test_release_hands_over(void **state)
 	json_object_put(s.lease);
 }
 
-/* A watch sees that the lease was given back: no waiting for the next look. A hint is no proof. */
+/* A watch hint that the Lease is free skips the retry period, but is verified by the server. */
 static void test_hint(void **state)
 {
 	struct server s = {0};
@@ -204,25 +204,25 @@ static void test_hint(void **state)
 	(void)state;
 	settle(one, &s, 0);
 	settle(two, &s, SEC);
-	kube_elect_hint_free(two, SEC + SEC / 10, NULL); /* too early: it is held */
+	kube_elect_hint_free(two, SEC + SEC / 10, NULL); /* still held */
 	assert_int_equal(settle(two, &s, SEC + SEC / 10), 1);
 	assert_false(kube_elect_is_held(two, SEC + SEC / 10));
 	assert_int_equal(settle(two, &s, SEC + SEC / 5), 0);
 	kube_elect_release(one, 2 * SEC);
 	settle(one, &s, 2 * SEC);
-	kube_elect_hint_free(one, 2 * SEC, s.lease); /* it wants it no more */
+	kube_elect_hint_free(one, 2 * SEC, s.lease); /* ignored after release */
 	assert_int_equal(settle(one, &s, 2 * SEC), 0);
 	kube_elect_hint_free(two, 2 * SEC + 1, s.lease);
-	assert_int_equal(settle(two, &s, 2 * SEC + 1), 1); /* the write */
+	assert_int_equal(settle(two, &s, 2 * SEC + 1), 1); /* an update without a GET */
 	assert_true(kube_elect_is_held(two, 2 * SEC + 1));
-	kube_elect_hint_free(two, 2 * SEC + 2, s.lease); /* news of before */
+	kube_elect_hint_free(two, 2 * SEC + 2, s.lease); /* stale hint */
 	assert_int_equal(settle(two, &s, 2 * SEC + 2), 0);
 	kube_elect_free(one);
 	kube_elect_free(two);
 	json_object_put(s.lease);
 }
 
-/* The news comes while a look is under way whose answer is older. */
+/* The hint arrives while a GET with an older response is in flight. */
 static void test_hint_during_a_look(void **state)
 {
 	struct server s = {0};
@@ -247,7 +247,7 @@ static void test_hint_during_a_look(void **state)
 	json_object_put(s.lease);
 }
 
-/* The news is older than what the server has by now: the write is refused, and a look follows. */
+/* A stale hint causes an update conflict, followed by a GET. */
 static void test_hint_of_before(void **state)
 {
 	struct server s = {0};
@@ -267,7 +267,7 @@ static void test_hint_of_before(void **state)
 	assert_int_equal(settle(two, &s, SEC + 1), 2);
 	assert_false(kube_elect_is_leader(two));
 	assert_string_equal(kube_elect_holder(two), "three");
-	assert_int_equal(settle(two, &s, SEC + 2), 0); /* it waits again */
+	assert_int_equal(settle(two, &s, SEC + 2), 0); /* back to polling */
 	kube_elect_free(one);
 	kube_elect_free(two);
 	kube_elect_free(three);
@@ -323,7 +323,7 @@ static void test_no_answer_ends_it_in_time(void **state)
 	json_object_put(s.lease);
 }
 
-/* The holder crashed, and its next process is a candidate: who waits for it, and who does not. */
+/* After a crash, only a new process in the same pod may take the Lease before it expires. */
 static void test_former_process(void **state)
 {
 	static const struct {
@@ -333,7 +333,7 @@ static void test_former_process(void **state)
 		{"pod-1_uid-1_aa", "pod-1_uid-1_", true},
 		{"pod-1_uid-2_aa", "pod-1_uid-1_", false}, /* another pod of the same name */
 		{"pod-1_uid-11_aa", "pod-1_uid-1_", false},
-		{"pod-1_aabbccdd", "pod-1_uid-1_", false}, /* of the version before */
+		{"pod-1_aabbccdd", "pod-1_uid-1_", false}, /* identity without a UID */
 		{"pod-1_uid-1_aa", "", false},             /* the pod's uid is not known */
 		{"pod-1_uid-1_aa", NULL, false},
 	};
@@ -357,7 +357,7 @@ static void test_former_process(void **state)
 	}
 }
 
-/* The last renewal of the process that crashed arrives between our look and our write. */
+/* The crashed process's last renewal lands between the new process's GET and update. */
 static void test_last_write_of_a_former_process(void **state)
 {
 	struct server s = {0};
@@ -374,10 +374,10 @@ static void test_last_write_of_a_former_process(void **state)
 	assert_int_equal(json_object_deep_copy(s.lease, &seen, NULL), 0);
 	assert_int_equal(server_act(&s, KUBE_ELECT_UPDATE, late, &answer), 200);
 	kube_elect_recv(e, 2 * SEC, 200, seen);
-	/* refused, looked again, written */
+	/* Conflict, GET, update. */
 	assert_int_equal(settle(e, &s, 2 * SEC), 3);
 	assert_true(kube_elect_is_held(e, 2 * SEC));
-	/* And when it comes last, it is refused. */
+	/* A renewal that arrives after the takeover conflicts. */
 	assert_int_equal(server_act(&s, KUBE_ELECT_UPDATE, late, &answer), 409);
 	kube_elect_free(old);
 	kube_elect_free(e);
@@ -413,7 +413,7 @@ static void test_taken_away(void **state)
 
 	(void)state;
 	settle(e, &s, 0);
-	/* The candidate keeps the object it was given: change another. */
+	/* Modify a copy, because the candidate references the original. */
 	assert_int_equal(json_object_deep_copy(s.lease, &other, NULL), 0);
 	json_object_put(s.lease);
 	s.lease = other;

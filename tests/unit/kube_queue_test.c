@@ -1,5 +1,5 @@
 /*
- * The work queue: de-duplication, delays, back-off, keys that are being worked on.
+ * The work queue: deduplication, delays, backoff and keys in progress.
  */
 #include "metallb/kube_queue.h"
 
@@ -86,7 +86,7 @@ static void test_delays(void **state)
 	kube_queue_add(q, "now");
 	assert_pop(q, 201, "now");
 	kube_queue_done(q, "now");
-	assert_pop(q, 2000, NULL); /* the delay went with the add */
+	assert_pop(q, 2000, NULL); /* The immediate add canceled the delayed one. */
 	kube_queue_free(q);
 }
 
@@ -149,7 +149,7 @@ static void test_jitter_is_bounded(void **state)
 	kube_queue_free(q);
 }
 
-/* Against a plain model: a due time per key. */
+/* Compares the queue with a reference model that stores one due time per key. */
 static void test_many_keys(void **state)
 {
 	enum { N = 500 };
@@ -175,7 +175,7 @@ static void test_many_keys(void **state)
 		due[k] = at < due[k] ? at : due[k];
 	}
 	while (kube_queue_deadline(q) != USEC_NEVER) {
-		/* 0: more than one became due at the last time */
+		/* The deadline is 0 if several keys became due together. */
 		usec_t now = kube_queue_deadline(q) ? kube_queue_deadline(q) : last;
 
 		assert_true(now >= last);

@@ -1,5 +1,5 @@
 /*
- * Lines of a watch and pages of a list, in pieces of every size.
+ * Streaming parsers for watch events, list pages and exec output, fed in chunks of every size.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -159,7 +159,7 @@ static void test_pages(void **state)
 		}
 }
 
-/* Items without a mark are passed over, whatever their strings look like. */
+/* Objects without a marker string are skipped, even if their strings contain braces. */
 static void test_pages_marked(void **state)
 {
 	static const char text[] =
@@ -254,14 +254,14 @@ static void test_exec(void **state)
 {
 	static const char text[] = "\x82\x04\x01one"        /* stdout */
 				   "\x89\x01p"              /* a ping */
-				   "\x02\x03\x01, "         /* in two parts, */
-				   "\x80\x7e\x00\x03two"    /* the second with a long length */
-				   "\x82\x01\x02"           /* nothing */
+				   "\x02\x03\x01, "         /* first fragment */
+				   "\x80\x7e\x00\x03two"    /* continuation, 16-bit length */
+				   "\x82\x01\x02"           /* empty payload */
 				   "\x82\x05\x02oops"       /* stderr */
-				   "\x82\x03\x09no"         /* a channel of its own */
-				   "\x82\x03\x03{}"         /* the end */
-				   "\x88\x02\x03\xe8"       /* closed */
-				   "and what is left over"; /* not looked at */
+				   "\x82\x03\x09no"         /* unknown channel */
+				   "\x82\x03\x03{}"         /* exit status */
+				   "\x88\x02\x03\xe8"       /* close frame */
+				   "and what is left over"; /* ignored */
 	struct exec_output o;
 
 	(void)state;
@@ -282,7 +282,7 @@ static void test_exec(void **state)
 	exec_fini(&o);
 }
 
-/* Pieces that come each `every`, for a second; how many rounds of gathering that made. */
+/* Simulates one second of chunks at interval `every`. Returns the number of batches. */
 static int second_of_pieces(struct pace *p, usec_t *now, usec_t every)
 {
 	usec_t end = *now + USEC_PER_SEC, round = USEC_NEVER;
@@ -312,7 +312,7 @@ static void test_pace(void **state)
 	assert_in_range(second_of_pieces(&p, &now, 2 * USEC_PER_MSEC), 14, 16);
 	assert_true(p.gathers);
 	assert_in_range(second_of_pieces(&p, &now, 2 * USEC_PER_MSEC), 19, 20);
-	/* it does not pay any more */
+	/* Batching stops when the rate drops. */
 	assert_in_range(second_of_pieces(&p, &now, 20 * USEC_PER_MSEC), 1, 2);
 	assert_false(p.gathers);
 }

@@ -1,5 +1,5 @@
 /*
- * Paths, keys and the reading of common fields.
+ * API paths, object keys, JSON accessors and error formatting.
  */
 #include "metallb/kube.h"
 
@@ -167,7 +167,7 @@ static void test_long_message_is_cut(void **state)
 
 	(void)state;
 	memset(text, 'a', sizeof(text));
-	memcpy(text + KUBE_STATUS_TEXT_MAX - 1, "\xc3\xa9", 2); /* across the cut */
+	memcpy(text + KUBE_STATUS_TEXT_MAX - 1, "\xc3\xa9", 2); /* straddles the limit */
 	f.text_len = sizeof(text);
 	kube_failure_format(&f, &out);
 	assert_int_equal(out.len,

@@ -1,5 +1,5 @@
 /*
- * The list and watch machine: every way a request can end, on a clock of our own.
+ * The list/watch state machine: every request outcome, with a fake clock.
  */
 #include "lib/kube/watch.h"
 
@@ -17,16 +17,16 @@
 
 #define SEC USEC_PER_SEC
 
-/* A machine and everything it has told, as text. */
+/* The state machine and a text trace of its callbacks. */
 struct bench {
 	struct kube_watch *w;
 	struct buf log; /* "+key " "~key " "-key " "synced " "[state] " "!problem " */
 	usec_t now;
 	const char *path;
-	unsigned n_problems; /* lines for the log, all of them */
+	unsigned n_problems; /* log messages at any level */
 };
 
-/* random_below(n) is n / 2: a delay is exactly its middle. */
+/* Makes random_below(n) return n / 2, which centers the jitter. */
 static void fill(void *user, void *buf, size_t n)
 {
 	const uint32_t half = 0x80000000;
@@ -38,7 +38,7 @@ static void fill(void *user, void *buf, size_t n)
 
 static const struct random_source middle = {fill, NULL};
 
-/* spec.v as text; "bad" cannot be read, "skip" is of no interest. */
+/* Returns spec.v. The value "bad" fails to decode, and "skip" is filtered out. */
 static void *decode(struct json_object *object, struct err *err)
 {
 	const char *v = kube_json_str(kube_json_get(object, "spec"), "v");
@@ -99,7 +99,7 @@ static void bench_fini(struct bench *b)
 	buf_fini(&b->log);
 }
 
-/* Let the clock run to the machine's deadline. */
+/* Advances the clock to the next deadline. */
 static void wait(struct bench *b)
 {
 	usec_t due = kube_watch_deadline(b->w);
@@ -109,7 +109,7 @@ static void wait(struct bench *b)
 	kube_watch_tick(b->w, b->now);
 }
 
-/* The next request must hold this. */
+/* Asserts that the path of the next request contains `part`. */
 static void assert_request(struct bench *b, const char *part)
 {
 	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_START);
@@ -150,7 +150,7 @@ static const struct kube_source services[] = {{&kube_services, decode}};
 #define LIST(rv, items)     "{\"metadata\":{\"resourceVersion\":\"" rv "\"},\"items\":[" items "]}"
 #define EVENT(type, object) "{\"type\":\"" type "\",\"object\":" object "}\n"
 
-/* Listed a and b at version 10, watching. */
+/* Lists a and b at resourceVersion 10 and starts the watch. */
 static void bench_start(struct bench *b)
 {
 	bench_init(b, services, 1);
@@ -225,7 +225,7 @@ static void restore(struct bench *b, const char *key, const char *version)
 	kube_watch_restore(b->w, key, xstrdup("old"), kube_store_version("", version));
 }
 
-/* What was known before the start, before the first list and in its middle. */
+/* Listed objects replace those restored from a snapshot before or during the first list. */
 static void test_restored_objects_give_way(void **state)
 {
 	struct bench b;
@@ -297,7 +297,7 @@ static void test_how_a_watch_ends(void **state)
 	static const struct {
 		int status;
 		const char *error;
-		const char *next; /* of the request that follows */
+		const char *next; /* substring of the next request */
 	} cases[] = {
 		{200, NULL, "resourceVersion=10"}, {200, "reset", "resourceVersion=10"},
 		{500, NULL, "resourceVersion=10"}, {429, NULL, "resourceVersion=10"},
@@ -355,7 +355,7 @@ static void test_backoff(void **state)
 	assert_request(&b, "limit=500");
 	answer(&b, 200, LIST("1", ""));
 	assert_log(&b, "[ok] synced ");
-	/* The list is there; only an event proves that all is well. */
+	/* A watch event resets the backoff. A successful list does not. */
 	assert_request(&b, "watch=true");
 	kube_watch_recv_head(b.w, b.now, 200, 0);
 	body(&b, EVENT("ADDED", OBJ("a", "2", "x")));
@@ -377,7 +377,7 @@ static void test_cut_streams_wait_a_second_at_most(void **state)
 		assert_request(&b, "resourceVersion=10");
 		kube_watch_recv_head(b.w, b.now, 200, 0);
 	}
-	/* One that lived a while was a good one. */
+	/* A long-lived watch resets the backoff. */
 	b.now += KUBE_WATCH_SETTLED;
 	kube_watch_recv_end(b.w, b.now, "cut");
 	assert_int_equal(delay(&b) / USEC_PER_MSEC, 100);
@@ -403,7 +403,7 @@ static void test_retry_after(void **state)
 	bench_fini(&b);
 }
 
-/* Quiet for so long that the machine asks for events beside the watch. */
+/* Waits until the idle watch is probed with a second, short watch request. */
 static void assert_question(struct bench *b)
 {
 	wait(b);
@@ -422,7 +422,7 @@ static void answer_question(struct bench *b, int status, const char *text, const
 	kube_watch_recv_asked(b->w, b->now, &a);
 }
 
-/* A server that sends no bookmarks, for a day: neither a warning nor a new request. */
+/* A day without events or bookmarks causes neither a warning nor a reconnect. */
 static void test_quiet_is_not_broken(void **state)
 {
 	static const struct {
@@ -457,7 +457,7 @@ static void test_watch_that_brings_nothing(void **state)
 		const char *body, *error;
 	} answers[] = {
 		{200, EVENT("ADDED", OBJ("c", "11", "x")),
-		 NULL}, /* which the watch did not bring */
+		 NULL}, /* an event that the watch missed */
 		{200, "", "Operation timed out"},
 		{0, "", "Connection refused"},
 	};
@@ -477,7 +477,7 @@ static void test_watch_that_brings_nothing(void **state)
 	}
 }
 
-/* The server has no record of the events since then: list again, without a warning. */
+/* If the resourceVersion expires while idle, the client relists without a warning. */
 static void test_quiet_for_too_long(void **state)
 {
 	static const struct {
@@ -502,7 +502,7 @@ static void test_quiet_for_too_long(void **state)
 	}
 }
 
-/* The watch does not show a write of our own. */
+/* The writer requests a probe when the watch fails to deliver one of its writes. */
 static void test_asked_before_it_is_quiet(void **state)
 {
 	struct bench b;
@@ -516,7 +516,7 @@ static void test_asked_before_it_is_quiet(void **state)
 	}
 	answer_question(&b, 200, EVENT("DELETED", OBJ("a", "12", "x")), NULL);
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-	kube_watch_ask(b.w, b.now); /* it is being opened again already */
+	kube_watch_ask(b.w, b.now); /* ignored while reconnecting */
 	wait(&b);
 	assert_request(&b, "resourceVersion=10");
 	bench_fini(&b);
@@ -538,7 +538,7 @@ static void test_answer_that_comes_too_late(void **state)
 	bench_fini(&b);
 }
 
-/* Another informer has got through. */
+/* The backoff is shortened when another informer reaches the server. */
 static void test_hurry(void **state)
 {
 	struct bench b;
@@ -557,14 +557,14 @@ static void test_hurry(void **state)
 	kube_watch_hurry(b.w, b.now + 2 * SEC);
 	wait(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 500, ""); /* it has just begun to answer */
+	answer(&b, 500, ""); /* The server is still starting. */
 	assert_int_equal(delay(&b) / USEC_PER_MSEC, 100);
 	wait(&b);
 	assert_request(&b, "limit=500");
 	kube_watch_recv_head(b.w, b.now, 429, 7 * SEC);
 	kube_watch_recv_end(b.w, b.now, NULL);
 	kube_watch_hurry(b.w, b.now);
-	assert_true(delay(&b) >= 7 * SEC); /* the server has said when */
+	assert_true(delay(&b) >= 7 * SEC); /* Retry-After still applies. */
 	bench_fini(&b);
 }
 
@@ -587,7 +587,7 @@ static void test_silence(void **state)
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NOTHING);
 	wait(&b);
 	assert_request(&b, "resourceVersion=10");
-	wait(&b); /* not even a head this time */
+	wait(&b); /* No response headers arrive. */
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
 	assert_log(&b, "[watch services: no data for 30 s, closing the connection] ");
 	bench_fini(&b);
@@ -623,7 +623,7 @@ static void test_sources_in_turn(void **state)
 	assert_log(&b, "+d/a [ok] synced ");
 	assert_request(&b, "/v1beta1/endpointslices?watch=true");
 	assert_true(kube_watch_is_synced(b.w));
-	/* After an upgrade the better source is found by the next list; nothing is forgotten. */
+	/* After an upgrade, the next list uses the preferred API and keeps the cached objects. */
 	answer(&b, 404, "");
 	wait(&b);
 	buf_clear(&b.log);

@@ -1,5 +1,5 @@
 /*
- * kubeconfig files: contexts, merging, file and data forms, refusals.
+ * kubeconfig files: contexts, merging, file and inline credentials, and errors.
  */
 #include "lib/kube/kubeconfig.h"
 

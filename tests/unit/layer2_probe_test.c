@@ -1,6 +1,6 @@
 /*
- * Probes before an address is used for the first time, on a fake link with stations that answer for
- * one address, for all of them, or are nodes of the cluster.
+ * Address conflict detection before a VIP is first announced. The simulated link has ordinary
+ * hosts, proxy ARP routers and cluster nodes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,13 +24,13 @@ static const struct mac own_mac = {{2, 0, 0, 0, 0, 1}};
 static uint32_t random_state = 7;
 static const struct random_source source = {random_fill, &random_state};
 
-/* What a station answers for. */
+/* A simulated host and the IPs for which it replies. */
 struct host {
 	struct mac mac;
 	const char *has[3];
-	bool all;      /* everything */
-	bool all_near; /* everything in 192.0.2.0/24 and 2001:db8:1::/64 */
-	unsigned deaf; /* to so many questions */
+	bool all;      /* proxies every IP */
+	bool all_near; /* proxies 192.0.2.0/24 and 2001:db8:1::/64 */
+	unsigned deaf; /* number of initial requests to ignore */
 };
 
 struct wire {
@@ -107,7 +107,7 @@ static void ndp_answer(struct wire *w, const struct ndp_packet *q, const struct 
 	assert_int_not_equal(responder_recv_ndp(w->r, 1, frame, n, now, &reply), RESPONDER_ANSWER);
 }
 
-/* Every question as a real host would take it; the answers come at once. */
+/* Delivers an ARP request or neighbor solicitation to all hosts, which reply immediately. */
 static void ask(struct wire *w, const struct l2_frame *f, usec_t now)
 {
 	struct arp_packet arp;
@@ -132,7 +132,7 @@ static void ask(struct wire *w, const struct l2_frame *f, usec_t now)
 	}
 }
 
-/* Until the verdict; it must come within a second. */
+/* Runs until the probe has a result, for at most one second. */
 static struct responder_probe run(struct wire *w, usec_t start, usec_t *took)
 {
 	struct responder_probe result;
@@ -147,7 +147,7 @@ static struct responder_probe run(struct wire *w, usec_t start, usec_t *took)
 			return result;
 		}
 	}
-	fail_msg("no verdict within a second");
+	fail_msg("no result within a second");
 	return result;
 }
 
@@ -184,25 +184,25 @@ static void verdicts(void **state)
 	static const struct {
 		const char *what;
 		struct host hosts[2];
-		int taken_by; /* index, -1: free */
+		int taken_by; /* host index, or -1 if the IP is free */
 		usec_t at_most;
 	} cases[] = {
-		{"nobody", {{.mac = {{0}}}}, -1, 700 * MS},
+		{"no host", {{.mac = {{0}}}}, -1, 700 * MS},
 		{"a host", {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}}}, 0, 310 * MS},
-		{"a host that hears the last probe only",
+		{"a host that receives only the last probe",
 		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}, .deaf = 2}},
 		 0,
 		 710 * MS},
-		{"another address's host",
+		{"a host with another IP",
 		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.51", "2001:db8:1::51"}}},
 		 -1,
 		 700 * MS},
-		{"a router for all", {{{{2, 0, 0, 0, 0, 9}}, .all = true}}, -1, 700 * MS},
-		{"a router for the subnet",
+		{"a proxy for all IPs", {{{{2, 0, 0, 0, 0, 9}}, .all = true}}, -1, 700 * MS},
+		{"a proxy for the subnet",
 		 {{{{2, 0, 0, 0, 0, 9}}, .all_near = true}},
 		 -1,
 		 700 * MS},
-		{"a host beside a router for all",
+		{"a host and a proxy",
 		 {{{{2, 0, 0, 0, 0, 8}}, .all = true},
 		  {{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}}},
 		 1,
@@ -237,7 +237,7 @@ static void verdicts(void **state)
 	}
 }
 
-/* Ten addresses that a router answers for: it is asked who it is once. */
+/* A proxy ARP router that replies for ten VIPs is classified only once. */
 static void a_router_is_asked_once(void **state)
 {
 	struct host router = {.mac = {{2, 0, 0, 0, 0, 9}}, .all = true};
@@ -252,7 +252,7 @@ static void a_router_is_asked_once(void **state)
 
 		snprintf(ip, sizeof(ip), "192.0.2.%u", 100 + i);
 		probe(&w, ip, START);
-		probe(&w, ip, START); /* runs already */
+		probe(&w, ip, START); /* already in progress */
 	}
 	for (usec_t now = START; now < START + 2000 * MS; now += MS) {
 		while (responder_output(w.r, now, &f))
@@ -263,12 +263,12 @@ static void a_router_is_asked_once(void **state)
 		}
 	}
 	assert_int_equal(results, 10);
-	/* three probes each, and twice: four witnesses and two nodes */
+	/* Three probes per VIP, plus two rounds for four control IPs and two node IPs. */
 	assert_int_equal(w.questions, 10 * 3 + 2 * (4 + 2));
 	responder_free(w.r);
 }
 
-/* Only where the address would be announced, and only probes: three, 200 ms apart. */
+/* Three probes are sent 200 ms apart, only on interfaces that would announce the VIP. */
 static void probes_where_it_would_be(void **state)
 {
 	struct wire w = wire_make(NULL, 0, NULL, 0);
@@ -289,7 +289,7 @@ static void probes_where_it_would_be(void **state)
 	responder_free(w.r);
 }
 
-/* A flood of claims with invented senders while a probe runs: taken, and nothing grows. */
+/* A flood of replies from spoofed MAC addresses reports a conflict with bounded traffic. */
 static void a_flood_of_claims(void **state)
 {
 	struct wire w = wire_make(NULL, 0, nodes, ARRAY_SIZE(nodes));

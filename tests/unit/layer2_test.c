@@ -1,5 +1,5 @@
 /*
- * Layer 2: ARP and NDP frames, the answers of the responder, its bursts and its groups.
+ * Layer 2: ARP and NDP codecs, replies, gratuitous announcements and multicast groups.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 static uint32_t random_state = 7;
 static const struct random_source source = {random_fill, &random_state};
 
-/* arping of Debian (iputils) asking 192.0.2.9 from 192.0.2.2, as captured. */
+/* Captured from iputils arping: who has 192.0.2.9, tell 192.0.2.2. */
 static const uint8_t arping_request[] = {
 	0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02, 0x00, 0x00, 0x00, 0x00, 0x09, 0x08, 0x06,
 	0x00, 0x01, 0x08, 0x00, 0x06, 0x04, 0x00, 0x01, 0x02, 0x00, 0x00, 0x00, 0x00, 0x09,
@@ -85,7 +85,7 @@ static void test_arp_tagged(void **state)
 	assert_string_equal(arp_decode(&p, frame, 17), "short frame");
 }
 
-/* A solicitation of Linux's kernel for fd00:1c0b::4d:0, as captured. */
+/* A neighbor solicitation for fd00:1c0b::4d:0, captured from Linux. */
 static const uint8_t kernel_solicitation[] = {
 	0x33, 0x33, 0xff, 0x4d, 0x00, 0x00, 0x02, 0x4d, 0x1c, 0x0b, 0x00, 0x06, 0x86, 0xdd, 0x60,
 	0x0b, 0x9e, 0x88, 0x00, 0x20, 0x3a, 0xff, 0xfe, 0x80, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00,
@@ -274,7 +274,7 @@ static void test_claims(void **state)
 
 	(void)state;
 	announce(r, "192.0.2.9", NULL, 0);
-	/* an announcement of somebody else's: told, never answered */
+	/* Another host's gratuitous ARP is reported and gets no reply. */
 	assert_int_equal(ask(r, 2, 1, "192.0.2.9", &his_mac, "192.0.2.9", &reply), RESPONDER_CLAIM);
 	assert_true(responder_claim_next(r, &claim));
 	assert_true(ip_eq(&claim.ip, &vip) && mac_eq(&claim.mac, &his_mac));
@@ -309,10 +309,10 @@ static void test_ndp_answers(void **state)
 	assert_int_equal(a.flags, NDP_FLAG_SOLICITED);
 	assert_true(ip_eq(&a.target, &vip) && ip_eq(&a.dst, &asker) && ip_eq(&a.src, &vip));
 	assert_true(a.has_lla && mac_eq(&a.lla, &our_mac) && mac_eq(&a.eth_dst, &his_mac));
-	/* to the address itself: a neighbour that checks whether we are still there */
+	/* A unicast solicitation (neighbor unreachability detection). */
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "fd00::5", "fd00::5", &his_mac);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
-	/* somebody wants the address: all nodes are told that it is taken */
+	/* Duplicate address detection: the reply goes to the all-nodes group. */
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", NULL);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
 	assert_null(ndp_decode(&a, reply.data, reply.len));
@@ -340,7 +340,7 @@ static size_t drain(struct responder *r, usec_t now)
 	return n;
 }
 
-/* Each frame wakes all nodes: of many addresses the repeated ones go out together. */
+/* Repeated announcements of many VIPs are batched, because each broadcast wakes every node. */
 static void test_bursts_together(void **state)
 {
 	struct responder *r = responder_make(0);
@@ -386,7 +386,7 @@ static void test_burst(void **state)
 		assert_int_equal(drain(r, now), 4);
 	}
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	/* the same once more is quiet, another interface is not */
+	/* Only adding an interface triggers new announcements. */
 	announce(r, "192.0.2.9", NULL, now);
 	assert_true(responder_deadline(r) == USEC_NEVER);
 	announce(r, "192.0.2.9", "eth0", now);
@@ -466,7 +466,7 @@ static void test_proxy_replies_with_the_owners_mac(void **state)
 	responder_free(r);
 }
 
-/* A station of no node claims an address: announced once more, and not again for 10 s. */
+/* A VIP claimed by a host outside the cluster is defended at most once every 10 s. */
 static void test_defence(void **state)
 {
 	struct responder *r = responder_make(0);
@@ -478,7 +478,7 @@ static void test_defence(void **state)
 
 	(void)state;
 	responder_set_nodes(r, &node, 1);
-	responder_defend(r, &c); /* not ours */
+	responder_defend(r, &c); /* not announced yet */
 	announce(r, "192.0.2.9", NULL, now - 50 * USEC_PER_SEC);
 	announce(r, "2001:db8::9", NULL, now - 50 * USEC_PER_SEC);
 	for (usec_t t = now - 50 * USEC_PER_SEC; t < now; t += USEC_PER_SEC)
@@ -496,7 +496,7 @@ static void test_defence(void **state)
 	c.when = now + 10 * USEC_PER_SEC;
 	responder_defend(r, &c);
 	assert_int_equal(drain(r, c.when), 4);
-	/* the station turns out to be a node of the cluster */
+	/* The MAC address turns out to belong to a cluster node. */
 	ask(r, 2, 1, "192.0.2.77", &his_mac, "192.0.2.50", &reply);
 	c.when = now + 30 * USEC_PER_SEC;
 	responder_defend(r, &c);
@@ -504,7 +504,7 @@ static void test_defence(void **state)
 	responder_free(r);
 }
 
-/* Questions go out at once, by whatever link can carry them. */
+/* Requests are sent immediately if the interface exists and supports the protocol. */
 static void test_questions(void **state)
 {
 	struct responder *r = responder_make(0);
@@ -558,7 +558,7 @@ static void test_link_changes(void **state)
 	assert_true(responder_deadline(r) == USEC_NEVER); /* nothing changed */
 	eth0.mac.b[5] = 7;
 	responder_link_set(r, &eth0, now);
-	assert_int_equal(drain(r, now), 2); /* under its new hardware address */
+	assert_int_equal(drain(r, now), 2); /* announced with the new MAC address */
 	responder_link_del(r, 2);
 	assert_int_equal(drain(r, now + RESPONDER_INTERVAL), 0);
 	responder_link_set(r, &eth0, now + RESPONDER_INTERVAL);
@@ -624,7 +624,7 @@ static void test_groups(void **state)
 	assert_true(responder_group_next(r, &g));
 	assert_true(g.join && g.ifindex == 2 && ip_eq(&g.group, &want));
 	assert_false(responder_group_next(r, &g));
-	responder_link_set(r, &eth1, 0); /* an interface that can do it now */
+	responder_link_set(r, &eth1, 0); /* eth1 now supports NDP. */
 	assert_true(responder_group_next(r, &g));
 	assert_true(g.join && g.ifindex == 3);
 	withdraw(r, "fd00::5");
@@ -644,13 +644,13 @@ static void test_conflicts(void **state)
 	struct responder_claim claim = {ip_of("192.0.2.9"), his_mac, 2, 0};
 
 	(void)state;
-	assert_false(conflicts_add(c, &claim)); /* once: an address on its way */
+	assert_false(conflicts_add(c, &claim)); /* A single claim may be a failover. */
 	claim.when = CONFLICT_CONFIRM - 1;
 	assert_false(conflicts_add(c, &claim));
 	claim.when = CONFLICT_CONFIRM;
 	assert_true(conflicts_add(c, &claim));
 	claim.when += 10;
-	assert_false(conflicts_add(c, &claim)); /* told already */
+	assert_false(conflicts_add(c, &claim)); /* already reported */
 	conflicts_forget(c, &claim.ip);
 	claim.when += CONFLICT_CONFIRM;
 	assert_false(conflicts_add(c, &claim));

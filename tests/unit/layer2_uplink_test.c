@@ -1,5 +1,5 @@
 /*
- * Gateways that answer, stop to, and answer again, on fake links of one node.
+ * Gateway failure and recovery detection on the simulated links of one node.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,12 +21,12 @@
 static uint32_t random_state = 7;
 static const struct random_source source = {random_fill, &random_state};
 
-/* The gateways 192.0.2.1 on eth0, 198.51.100.1 and fe80::1 on eth1: do they answer now. */
+/* Simulates the gateways 192.0.2.1 on eth0, and 198.51.100.1 and fe80::1 on eth1. */
 struct lab {
 	struct responder *r;
 	usec_t now;
 	bool answers, answers_v4, answers_v6;
-	struct mac mac; /* of the one on eth0 */
+	struct mac mac; /* MAC address of the gateway on eth0 */
 	unsigned asked, asked_all, changes;
 };
 
@@ -109,7 +109,8 @@ static void question_take(struct lab *lab, const struct l2_frame *f)
 		struct ip own = ip_of("fe80::9");
 
 		assert_null(ndp_decode(&s, f->data, f->len));
-		assert_true(ip_eq(&s.src, &own)); /* a link-local gateway, from such an address */
+		/* A link-local target needs a link-local source. */
+		assert_true(ip_eq(&s.src, &own));
 		if (lab->answers_v6)
 			ndp_answer(lab, &s);
 		return;
@@ -125,7 +126,7 @@ static void question_take(struct lab *lab, const struct l2_frame *f)
 	}
 }
 
-/* Time passes, all that is due happens. */
+/* Advances the clock by `time`, delivering all probes. */
 static void run(struct lab *lab, usec_t time)
 {
 	usec_t end = lab->now + time;
@@ -151,7 +152,7 @@ static void test_dead_and_back(void **state)
 	(void)state;
 	gateways_set(&lab, 1);
 	run(&lab, 5 * TIMEOUT);
-	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_UNKNOWN); /* never answered */
+	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_UNKNOWN); /* no reply yet */
 	assert_int_equal(lab.changes, 0);
 	lab.answers = true;
 	run(&lab, TIMEOUT / 2);
@@ -159,7 +160,7 @@ static void test_dead_and_back(void **state)
 	assert_int_equal(lab.changes, 1);
 	lab.asked_all = lab.asked = 0;
 	run(&lab, 100 * TIMEOUT);
-	assert_int_equal(lab.asked_all, 0); /* it alone is asked, and no one else disturbed */
+	assert_int_equal(lab.asked_all, 0); /* Probes are unicast once the MAC is known. */
 	assert_in_range(lab.asked, 100 * UPLINK_MISSES, 140 * UPLINK_MISSES);
 	lab.answers = false;
 	run(&lab, TIMEOUT / 2);
@@ -170,14 +171,15 @@ static void test_dead_and_back(void **state)
 	assert_true(lab.asked_all >= 1);
 	lab.answers = true;
 	run(&lab, TIMEOUT / UPLINK_MISSES);
-	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD); /* one is not enough */
+	/* One reply is not enough. */
+	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
 	assert_int_equal(lab.changes, 5);
 	responder_free(lab.r);
 }
 
-/* Another station has the address now, as with VRRP: found before the gateway is called dead. */
+/* A new gateway MAC address, as after a VRRP failover, is learned before the timeout. */
 static void test_another_station(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
@@ -193,7 +195,7 @@ static void test_another_station(void **state)
 	responder_free(lab.r);
 }
 
-/* One lost answer in two is not four in a row; a process that did not run has missed none. */
+/* Neither 50% packet loss nor a stalled process marks the gateway as dead. */
 static void test_no_false_alarm(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
@@ -216,7 +218,7 @@ static void test_no_false_alarm(void **state)
 	responder_free(lab.r);
 }
 
-/* Of two gateways on an interface one is enough; interfaces are apart. */
+/* One live gateway per interface is enough, and interfaces are independent. */
 static void test_two_families(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
@@ -234,7 +236,7 @@ static void test_two_families(void **state)
 	assert_int_equal(responder_uplink(lab.r, 2), RESPONDER_UPLINK_DEAD);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
 	assert_int_equal(responder_uplink(lab.r, 3), RESPONDER_UPLINK_UNKNOWN);
-	/* the routes that named them are gone: nothing is known */
+	/* Removing the gateways' routes resets the state to unknown. */
 	lab.changes = 0;
 	gateways_set(&lab, 1);
 	run(&lab, 1);
@@ -244,7 +246,7 @@ static void test_two_families(void **state)
 	responder_free(lab.r);
 }
 
-/* An interface without carrier is asked nothing, and nothing is held against its gateway. */
+/* Without carrier, no probes are sent and the gateway's state is unchanged. */
 static void test_link_gone(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);

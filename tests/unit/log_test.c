@@ -1,6 +1,6 @@
 /*
- * The thread that writes log lines, in processes of its own: readers that stop reading, whatever
- * stdout is, and the last lines of a process that ends or crashes.
+ * Tests the log writer thread in child processes: stalled readers on each type of stdout, and
+ * flushing on exit or crash.
  */
 #include <fcntl.h>
 #include <json-c/json.h>
@@ -24,11 +24,11 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 
-#define LINES 5000 /* more than all buffers on the way hold */
+#define LINES 5000 /* enough to overflow all buffers */
 
 static char padding[201];
 
-/* Both ends of something that stdout can be. */
+/* Each open_*() function returns the read and write ends of one type of stdout. */
 static void open_pipe(int ends[2])
 {
 	assert_int_equal(pipe(ends), 0);
@@ -53,14 +53,16 @@ static void open_terminal(int ends[2])
 	assert_int_equal(tcsetattr(ends[1], TCSANOW, &raw), 0);
 }
 
-/* The reader made it O_NONBLOCK, as some do for both directions. */
+/* Some log collectors set O_NONBLOCK on both ends. */
 static void open_nonblocking(int ends[2])
 {
 	open_pipe(ends);
 	assert_int_equal(fcntl(ends[1], F_SETFL, O_NONBLOCK), 0);
 }
 
-/* Runs `program` with stdout at ends[1]; *told gets what it tells through its argument. */
+/*
+ * Forks `program` with ends[1] as stdout. Its argument is a pipe that the parent reads at `told`.
+ */
 static pid_t run(void (*program)(int tell), const int ends[2], int *told)
 {
 	int tells[2];
@@ -71,7 +73,7 @@ static pid_t run(void (*program)(int tell), const int ends[2], int *told)
 
 	if (pid == 0) {
 		alarm(20);
-		signal(SIGILL, SIG_DFL); /* cmocka's */
+		signal(SIGILL, SIG_DFL); /* Remove cmocka's handler. */
 		dup2(ends[1], STDOUT_FILENO);
 		close(ends[0]);
 		close(ends[1]);
@@ -95,7 +97,7 @@ static int status_of(pid_t pid)
 	return status;
 }
 
-/* Until the other end is closed (a terminal says EIO then). */
+/* Reads until EOF, or until EIO on a terminal. */
 static void read_all(int fd, struct buf *out)
 {
 	char chunk[65536];
@@ -113,7 +115,7 @@ static int64_t number(struct json_object *line, const char *key)
 	return json_object_object_get_ex(line, key, &v) ? json_object_get_int64(v) : -1;
 }
 
-/* Whole lines in their order: 0 to n - 1, the notice of what is missing up to LINES, "after". */
+/* Expects complete lines numbered from 0, then the count of dropped lines, then "after". */
 static void check_lines(const struct buf *log, uint64_t dropped)
 {
 	int64_t n = 0, missing = -1, after = 0;
@@ -154,7 +156,7 @@ static void log_much(int tell)
 	dropped = log_dropped();
 	if (write(tell, &dropped, sizeof(dropped)) != sizeof(dropped))
 		_exit(98);
-	/* The notice does not wait for another line. */
+	/* Block, so that the drop count must be logged without a further message. */
 	if (read(STDIN_FILENO, &go, 1) != 1)
 		_exit(97);
 	log_info("after", NULL);
@@ -178,7 +180,7 @@ static void test_reader_that_stops(void **state)
 		pid_t pid = run(log_much, ends, &told);
 		struct pollfd done = {.fd = told, .events = POLLIN};
 
-		/* Nothing is read, and it gets through. */
+		/* The child finishes logging although nothing reads its stdout. */
 		assert_int_equal(poll(&done, 1, 15000), 1);
 		assert_int_equal(read(told, &dropped, sizeof(dropped)), sizeof(dropped));
 		assert_true(dropped > 0);
@@ -215,7 +217,7 @@ static void log_and_abort(int tell)
 	abort();
 }
 
-/* A signal that sanitizers leave to us. */
+/* Uses SIGILL because the sanitizers do not intercept it. */
 static void log_and_crash(int tell)
 {
 	log_and_exit(tell);
@@ -247,7 +249,7 @@ static void test_last_lines(void **state)
 	}
 }
 
-/* Who reads the log can be the reason why the process has to end. */
+/* A stalled reader must not prevent the process from exiting. */
 static void test_end_without_reader(void **state)
 {
 	int ends[2], told;
@@ -289,7 +291,7 @@ static void log_limited_lines(int tell)
 		log_limited(LOG_WARN, "here", NULL);
 }
 
-/* Lines that a packet can trigger. */
+/* Rate limiting for messages that packets can trigger. */
 static void test_limited(void **state)
 {
 	struct buf log = {0};
@@ -321,7 +323,7 @@ static void test_full_disk(void **state)
 	pid_t pid = run(log_some, ends, &told);
 
 	assert_int_equal(read(told, &dropped, sizeof(dropped)), sizeof(dropped));
-	assert_int_equal(dropped, 10); /* and not one more for each time that it wanted to say so */
+	assert_int_equal(dropped, 10); /* Failed drop notices are not counted. */
 	assert_int_equal(status_of(pid), 0);
 	close(ends[0]);
 	close(told);

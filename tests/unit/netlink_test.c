@@ -1,5 +1,5 @@
 /*
- * Netlink messages as Linux 6 sent them (tests/vectors/netlink), through parser and link table.
+ * Feeds netlink messages captured on Linux 6 (tests/vectors/netlink) to the parser and link table.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -49,7 +49,7 @@ static size_t hex_decode(const char *hex, uint8_t *out)
 	return n;
 }
 
-/* Apply what is recorded under the next title, which must be this one. */
+/* Applies the next section of the capture, which must be named `title`. */
 static bool section_apply(struct recording *r, const char *title, struct links *links)
 {
 	bool changed = false;
@@ -72,7 +72,7 @@ static bool section_apply(struct recording *r, const char *title, struct links *
 	return changed;
 }
 
-/* The interface as layer 2 may use it; ifindex 0 when it may not. */
+/* Returns the named interface if layer 2 can use it, or a link with ifindex 0. */
 static struct responder_link usable(const struct links *links, const char *name)
 {
 	struct responder_link link;
@@ -133,7 +133,7 @@ static void test_events(void **state)
 	assert_true(section_apply(&r, "IPv4 address removed", links));
 	assert_true(ip_parse("192.0.2.1", &ip));
 	assert_false(links_has_address(links, usable(links, "lan0").ifindex, &ip));
-	assert_true(usable(links, "lan0").arp); /* an address it needs not */
+	assert_true(usable(links, "lan0").arp); /* ARP needs no local IP. */
 	assert_true(section_apply(&r, "pair deleted", links));
 	assert_int_equal(usable(links, "lan0").ifindex, 0);
 	links_free(links);
@@ -159,7 +159,7 @@ static void test_dump(void **state)
 	for (size_t i = 0; i < names.n; i++)
 		assert_string_not_equal(names.items[i], "eth1");
 	assert_string_equal(links_name(links, usable(links, "eth0").ifindex), "eth0");
-	/* a dump that no longer tells of anything */
+	/* An empty dump removes all links. */
 	links_dump_begin(links);
 	assert_true(links_dump_end(links));
 	assert_int_equal(usable(links, "eth0").ifindex, 0);
@@ -219,7 +219,7 @@ static struct nl_event event_next(struct recording *r)
 	return e;
 }
 
-/* What the kernel says when it is asked for the way to far away by an interface. */
+/* Kernel replies to route lookups for an off-link destination on a given interface. */
 static void test_routes(void **state)
 {
 	static const char *const v4[] = {"192.0.2.254", "192.0.2.9"};
@@ -237,7 +237,7 @@ static void test_routes(void **state)
 		assert_int_equal(e.ifindex, 3);
 		assert_true(ip_eq(&e.gateway, &gateway) && ip_eq(&e.ip, &own));
 	}
-	e = event_next(&r); /* no route: IPv4 takes the far end for a neighbour */
+	e = event_next(&r); /* Without a route, IPv4 treats the destination as on-link. */
 	assert_int_equal(e.type, NL_ROUTE);
 	assert_int_equal(e.gateway.family, IP_NONE);
 	e = event_next(&r);
@@ -283,7 +283,7 @@ static void test_uplinks(void **state)
 	links_free(links);
 }
 
-/* Every cut of every recorded datagram: read to its end, or refused, never past it. */
+/* The parser never reads past the end of a truncated datagram. */
 static void test_cut(void **state)
 {
 	struct recording r = recording_open("events.hex");
@@ -308,8 +308,7 @@ static void test_cut(void **state)
 	recording_close(&r);
 }
 
-/* ---- kinds of interfaces that the kernel of a test machine may lack, as rtnetlink(7) tells ----
- */
+/* ---- synthetic rtnetlink(7) messages for link types that the test kernel may lack ---- */
 
 struct device {
 	unsigned ifindex;
@@ -328,7 +327,7 @@ static size_t attribute(uint8_t *at, uint16_t type, const void *value, size_t n)
 	return RTA_SPACE(n);
 }
 
-/* IFLA_LINKINFO with the kinds, and data that means nothing here. */
+/* Encodes IFLA_LINKINFO with the device's kinds and dummy data. */
 static size_t link_info(uint8_t *at, const struct device *d)
 {
 	uint8_t nested[256] = {0};
@@ -390,7 +389,7 @@ static void device_forget(struct links *links, const char *name)
 #define UP      (IFF_UP | IFF_BROADCAST | IFF_MULTICAST | IFF_RUNNING)
 #define CARRIER IFF_LOWER_UP
 
-/* A VLAN stands for itself: used, and its own carrier counts. */
+/* A VLAN interface is usable and has its own carrier state. */
 static void test_vlan(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
@@ -400,7 +399,7 @@ static void test_vlan(void **state)
 	(void)state;
 	assert_true(device_tell(links, &eth));
 	assert_true(device_tell(links, &vlan));
-	assert_false(device_tell(links, &vlan)); /* nothing new */
+	assert_false(device_tell(links, &vlan)); /* unchanged */
 	assert_true(usable(links, "eth0").arp && usable(links, "eth0.100").arp);
 	assert_int_equal(usable(links, "eth0.100").mac.b[5], 5);
 	vlan.flags &= ~(unsigned)CARRIER;
@@ -417,7 +416,7 @@ static void test_vlan(void **state)
 	links_free(links);
 }
 
-/* A bond is used and its members are not, whichever of them carries. */
+/* The bond is used instead of its members, whichever member is active. */
 static void test_bond(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
@@ -426,7 +425,7 @@ static void test_bond(void **state)
 	struct device two = {3, "eth1", NULL, "bond", UP | IFF_SLAVE | CARRIER, .master = 7};
 
 	(void)state;
-	assert_true(device_tell(links, &one)); /* a member may be told of before its bond */
+	assert_true(device_tell(links, &one)); /* A member may precede its bond. */
 	assert_true(device_tell(links, &bond));
 	assert_true(device_tell(links, &two));
 	assert_true(usable(links, "bond0").arp);
@@ -440,7 +439,7 @@ static void test_bond(void **state)
 	assert_true(device_tell(links, &bond));
 	assert_int_equal(usable(links, "bond0").ifindex, 0);
 	two.flags |= CARRIER;
-	two.master = 0; /* released: an interface of its own again */
+	two.master = 0; /* released from the bond */
 	two.slave_kind = NULL;
 	assert_true(device_tell(links, &two));
 	assert_true(usable(links, "eth1").arp);
@@ -529,7 +528,7 @@ static void test_vrf(void **state)
 	links_free(links);
 }
 
-/* Tunnels and the like have no Ethernet addresses, whatever else they have. */
+/* Non-Ethernet and NOARP interfaces are not used. */
 static void test_other_hardware(void **state)
 {
 	static const struct device others[] = {
@@ -548,7 +547,7 @@ static void test_other_hardware(void **state)
 	links_free(links);
 }
 
-/* Its prefix is changed: the address is there twice for a moment. */
+/* While its prefix length is being changed, an address briefly exists twice. */
 static void test_prefix_changed(void **state)
 {
 	struct links *links = links_new(NULL, NULL);

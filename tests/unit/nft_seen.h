@@ -1,5 +1,5 @@
 /*
- * What a transaction for nf_tables holds, with every length in it checked.
+ * Summarizes an nf_tables batch and validates all of its length fields.
  */
 #ifndef TESTS_UNIT_NFT_SEEN_H
 #define TESTS_UNIT_NFT_SEEN_H
@@ -55,7 +55,7 @@ static inline struct nlattr attr_at(const uint8_t *p, size_t left)
 	return a;
 }
 
-/* Every length fits into what it is in. The number of attributes. */
+/* Validates attribute lengths recursively. Returns the number of top-level attributes. */
 static inline size_t attrs_walk(const uint8_t *p, size_t len)
 {
 	size_t n = 0;
@@ -124,7 +124,7 @@ static inline struct seen look(const struct buf *b)
 	return s;
 }
 
-/* Replaces `*current` with `next`, and returns the messages that this takes. */
+/* Replaces `*current` with `next` and summarizes the resulting messages. */
 static inline struct seen change(struct ruleset **current, struct ruleset *next)
 {
 	_cleanup_(buf_fini) struct buf b = {0};

@@ -1,5 +1,5 @@
 /*
- * The operator's environment: what it would hand on to the speakers is looked at first.
+ * The operator validates environment variables before passing them to the speakers.
  */
 #include <setjmp.h>
 #include <stdarg.h>

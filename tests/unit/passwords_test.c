@@ -1,6 +1,6 @@
 /*
- * lib/config/passwords.c: which Secrets are copied for the speakers, and that a speaker makes of
- * the copy what it would make of the Secrets themselves.
+ * BGP password copying: which Secrets are copied for the speakers, and that the copy yields the
+ * same configuration as the originals.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -31,7 +31,7 @@ static const char *const secrets[] = {
 	SECRET("opaque", "Opaque", "\"password\":\"czNjcmV0\""),
 	SECRET("other", LOGIN, "\"password\":\"b3RoZXI=\""),
 };
-/* BGPPeers name all but the last, one of them twice, and one that is not there. */
+/* The peers reference all Secrets but the last, one of them twice, and a missing Secret. */
 static const char *const peers[] = {
 	PEER("a", "tor-a"),   PEER("a2", "tor-a"), PEER("b", "tor-b"),
 	PEER("c", "no-key"),  PEER("d", "opaque"), PEER("e", "controller-token"),
@@ -89,7 +89,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* The copy as the API server has it after the patch. */
+/* Returns the copied Secret as the API server would store it. */
 static struct secret *copied(const struct objects *objs, const struct secret *before)
 {
 	_cleanup_(buf_fini) struct buf patch = {0};
@@ -98,7 +98,7 @@ static struct secret *copied(const struct objects *objs, const struct secret *be
 	return (struct secret *)(void *)decode(API_SECRET, buf_str(&patch));
 }
 
-/* What config_build() has to say of each peer. */
+/* Formats each peer's password and all findings from config_build(). */
 static void report(const struct objects *objs, struct buf *out)
 {
 	struct config_options opt = {.backend = BACKEND_FRR, .node = ""};
@@ -162,13 +162,13 @@ static void test_only_changes_are_written(void **state)
 	assert_true(passwords_are_copied(&f->objs, copy));
 	assert_false(passwords_are_copied(&f->objs, NULL));
 	buf_clear(&patch);
-	/* The last of its peers is gone: so is the entry. */
+	/* An entry is removed when no peer references it. */
 	f->objs.n_peers = 2;
 	assert_true(passwords_patch(&f->objs, copy, &patch));
 	assert_non_null(strstr(buf_str(&patch), "\"data\":{\"tor-b\":null,"));
 	assert_null(strstr(buf_str(&patch), "tor-a"));
 	buf_clear(&patch);
-	/* Without references there is nothing to make. */
+	/* Without references, the Secret is not created. */
 	f->objs.n_peers = 0;
 	assert_false(passwords_patch(&f->objs, NULL, &patch));
 	assert_true(passwords_are_copied(&f->objs, NULL));

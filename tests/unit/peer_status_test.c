@@ -1,5 +1,5 @@
 /*
- * BGPPeer.status.sessions, and sessions of nodes that are lost.
+ * BGPPeer.status.sessions, and the BGPSessions of nodes that are not Ready.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,7 +51,7 @@ static void on_listed(void *user, enum api_kind kind)
 	peer_status_listed(((struct lab *)user)->status);
 }
 
-/* ' stands for ". */
+/* Adds an object to the cache. `text` is JSON with single quotes. */
 static void put(struct lab *lab, enum api_kind kind, const char *text)
 {
 	_cleanup_free_ char *json = xstrdup(text);
@@ -111,7 +111,7 @@ static void lab_free(struct lab *lab)
 	free(lab);
 }
 
-/* What is sent within ten seconds, all of it taken by the server and shown by no watch. */
+/* Checks the requests sent within ten seconds. They succeed but do not update the cache. */
 static void expect(struct lab *lab, const char *want)
 {
 	buf_clear(&lab->sent);
@@ -129,7 +129,7 @@ static void expect(struct lab *lab, const char *want)
 			keep_step_fini(&step);
 			keep_done(lab->keep, copy, &result, lab->now);
 			if (end > lab->now)
-				end = lab->now; /* the caller shows what came of it */
+				end = lab->now; /* The caller updates the cache. */
 		}
 	}
 	assert_string_equal(buf_str(&lab->sent), want);
@@ -147,7 +147,7 @@ static void test_sessions_are_counted(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	expect(lab, ""); /* half of them may be missing */
+	expect(lab, ""); /* The cache is not synced yet. */
 	list(lab);
 	expect(lab, "tor/status {\"status\":{\"sessions\":\"1/2\"}}\n");
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'1/2'}"));
@@ -157,7 +157,7 @@ static void test_sessions_are_counted(void **ctx)
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'2/2'}"));
 	world_remove(lab->world, API_BGPSESSION, NS "/node1-tor");
 	world_remove(lab->world, API_BGPSESSION, NS "/node2-tor");
-	expect(lab, "tor/status {\"status\":{\"sessions\":null}}\n"); /* frr-k8s has them now */
+	expect(lab, "tor/status {\"status\":{\"sessions\":null}}\n"); /* as with frr-k8s */
 	lab_free(lab);
 }
 
@@ -178,7 +178,7 @@ static void test_a_lost_node(void **ctx)
 	put(lab, API_BGPSESSION, SESSION("node1", "Unknown"));
 	expect(lab, "tor/status {\"status\":{\"sessions\":\"0/2\"}}\n");
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'0/2'}"));
-	/* only the kubelet is gone: the speaker's word counts */
+	/* If only the kubelet is down, the speaker's report takes precedence. */
 	put(lab, API_BGPSESSION, SESSION("node1", "Established"));
 	expect(lab, "tor/status {\"status\":{\"sessions\":\"1/2\"}}\n");
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'1/2'}"));

@@ -1,5 +1,5 @@
 /*
- * The speaker's plan of one node: objects in; reasons, Events and requests out.
+ * The speaker's reconciler on one node: from API objects to decisions, Events and API requests.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -71,7 +71,7 @@ static void on_status(void *user, const char *key)
 	keep_touch(lab->statuses, key, lab->now);
 }
 
-/* ' stands for ". */
+/* Adds an object to the cache. `text` is JSON with single quotes. */
 static void put(struct lab *lab, enum api_kind kind, const char *text)
 {
 	_cleanup_free_ char *json = xstrdup(text);
@@ -221,7 +221,7 @@ static bool replies_to_arp(struct lab *lab)
 static void expect_event(struct lab *lab, const char *event)
 {
 	if (!strstr(buf_str(&lab->events), event))
-		fail_msg("no Event %s, but:\n%s", event, buf_str(&lab->events));
+		fail_msg("expected Event %s, got:\n%s", event, buf_str(&lab->events));
 	buf_clear(&lab->events);
 }
 
@@ -311,7 +311,7 @@ static const struct reason_case {
 	 {BGPADV("other", "'localPref':2,'serviceSelectors':[" LABELLED "]"), LABELLED_SERVICE}},
 };
 
-/* By the reason in BGP, which is the more exact one. */
+/* Reports whether any node should announce the Service, based on the more specific BGP reason. */
 static bool some_node_should(enum announce_reason bgp)
 {
 	return bgp != ANNOUNCE_OTHER_CLASS && bgp != ANNOUNCE_NOT_LOADBALANCER &&
@@ -319,9 +319,9 @@ static bool some_node_should(enum announce_reason bgp)
 	       bgp != ANNOUNCE_NO_ENDPOINTS;
 }
 
-/* What no case of the table has. */
+/* Reasons that the table does not cover. */
 static const enum announce_reason told_elsewhere[] = {
-	ANNOUNCE_NO_CONFIG,                               /* a plan has one before it decides */
+	ANNOUNCE_NO_CONFIG,                               /* never reached in a speaker */
 	ANNOUNCE_ADDRESS_PROBED,                          /* test_address_in_use() */
 	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* test_bgp_waits_for_kube_proxy() */
 };
@@ -362,7 +362,7 @@ static void test_reasons(void **ctx)
 			fail_msg("case %zu: layer 2 %s, BGP %s", i, announce_reason_text(l2),
 				 announce_reason_text(bgp));
 		assert_int_equal(record_is_due(d), some_node_should(c->bgp));
-		/* what was announced and is not any more is withdrawn */
+		/* ARP replies stop when the VIP is withdrawn. */
 		assert_int_equal(replies_to_arp(lab), l2 == ANNOUNCE_YES);
 		lab_free(lab);
 	}
@@ -370,7 +370,7 @@ static void test_reasons(void **ctx)
 
 /* ---- link bandwidth ---- */
 
-/* At once, then every five seconds at most; what waits is told in the end. */
+/* Weight changes are advertised at most every five seconds, and the latest value wins. */
 static void test_weights(void **ctx)
 {
 	struct weights *w = weights_new();
@@ -399,7 +399,7 @@ static void test_weights(void **ctx)
 	weights_free(w);
 }
 
-/* ---- the end ---- */
+/* ---- shutdown ---- */
 
 #define POD_DELETED                                                                                \
 	"{'metadata':{'namespace':'" NS "','name':'speaker-1','uid':'u1',"                         \
@@ -407,12 +407,12 @@ static void test_weights(void **ctx)
 #define NODE_READY                                                                                 \
 	"{'metadata':{'name':'node1'},'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
 
-/* A speaker is told to end; what it knows of its Pod comes before or after that. */
+/* The Pod deletion may be observed with or after SIGTERM. */
 static void test_ending(void **ctx)
 {
 	static const struct {
-		const char *pod; /* NULL: it is gone */
-		usec_t late;     /* so long after the signal */
+		const char *pod; /* NULL if the Pod is already deleted */
+		usec_t late;     /* delay after the signal */
 		enum sessions_mode mode;
 	} cases[] = {
 		{POD_DELETED, 0, SESSIONS_ANNOUNCE},
@@ -476,7 +476,7 @@ static void test_address_in_use(void **ctx)
 	run(lab, 2 * S);
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_IN_USE);
 	expect_event(lab, "AddressInUse d/web");
-	run(lab, 8 * S); /* the station has gone */
+	run(lab, 8 * S); /* The conflicting host no longer replies. */
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_YES);
 	expect_event(lab, "nodeAssigned d/web");
 	lab_free(lab);
@@ -491,7 +491,7 @@ static void test_conflict(void **ctx)
 	buf_clear(&lab->events);
 	claim_send(lab, "192.0.2.1");
 	run(lab, 4 * S);
-	assert_string_equal(buf_str(&lab->events), ""); /* one claim proves nothing */
+	assert_string_equal(buf_str(&lab->events), ""); /* One claim is not a conflict. */
 	claim_send(lab, "192.0.2.1");
 	run(lab, 10 * MS);
 	expect_event(lab, "AddressConflict d/web");
@@ -570,14 +570,14 @@ static void test_peers(void **ctx)
 	assert_non_null(strstr(plan_errors(lab->plan), "spec.holdTime"));
 	expect_event(lab, "ConfigurationError " NS "/bad");
 	assert_true(plan_take_changes(lab->plan) & PLAN_PEERS);
-	/* not Ready before the session is up, or has had its time */
+	/* The speaker is not Ready until the session is established or the wait times out. */
 	assert_false(plan_is_ready(lab->plan, lab->now));
 	plan_set_frrk8s(lab->plan, true, true);
 	assert_true(plan_is_ready(lab->plan, lab->now + 11 * S));
 	lab_free(lab);
 }
 
-/* What the speaker before this one had is waited for longer, and told. */
+/* A session that the previous speaker had established delays readiness and emits an Event. */
 static void test_session_not_back(void **ctx)
 {
 	const char *const names[] = {"good"};
@@ -668,7 +668,7 @@ static void test_statuses(void **ctx)
 	    STATUS("l2-1", "node1",
 		   ",'status':{'node':'node1','serviceName':'web','serviceNamespace':'d'}"));
 	assert_false(next_step(lab, KEEP_MERGE, ""));
-	/* a node that lost it, and ended before it could take its object away */
+	/* A previous owner exited before deleting its status object. */
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-2", "node2", ""));
 	assert_true(next_step(lab, KEEP_DELETE, ""));
 	world_remove(lab->world, API_SERVICEL2STATUS, NS "/l2-2");
@@ -677,7 +677,7 @@ static void test_statuses(void **ctx)
 	lab_free(lab);
 }
 
-/* Nodes that do not hear each other both say so, and the one that keeps it has the last word. */
+/* After a split brain, the remaining owner emits the last nodeAssigned Event. */
 static void test_rival(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -697,11 +697,11 @@ static void test_rival(void **ctx)
 	assert_string_equal(buf_str(&lab->events), "");
 	world_remove(lab->world, API_SERVICEL2STATUS, NS "/l2-2");
 	run(lab, 400 * MS);
-	assert_string_equal(buf_str(&lab->events), ""); /* the address may move once more */
+	assert_string_equal(buf_str(&lab->events), ""); /* delayed in case the VIP moves again */
 	run(lab, 200 * MS);
 	expect_event(lab, "nodeAssigned d/web");
 
-	/* it was cut off, or ended: nobody else takes its object away */
+	/* The owner deletes the status object of a speaker that no longer exists. */
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-3", "node2", ""));
 	assert_false(next_step(lab, KEEP_DELETE, ""));
 	world_remove(lab->world, API_POD, NS "/speaker-2");
@@ -710,7 +710,7 @@ static void test_rival(void **ctx)
 	lab_free(lab);
 }
 
-/* Of other nodes those labels alone are asked for that an advertisement chooses them by. */
+/* Only the Node labels that advertisements select on are watched. */
 static void test_label_keys(void **ctx)
 {
 	struct lab *lab = lab_new();
@@ -734,7 +734,7 @@ static void test_label_keys(void **ctx)
 	    "'matchLabels':{'a':'1','b':'1','c':'1','d':'1'}}]}}");
 	run(lab, S);
 	assert_int_equal(keys->n, 1);
-	assert_string_equal(keys->items[0], ""); /* more than that: of all nodes */
+	assert_string_equal(keys->items[0], ""); /* too many keys: watch all Nodes */
 	lab_free(lab);
 }
 

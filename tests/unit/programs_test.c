@@ -1,6 +1,6 @@
 /*
- * Both programs whole but for their main(): that they link into one test, and that the speaker
- * takes every argument that the operator makes of a MetalLB resource.
+ * Links the operator and the speaker into one binary, and checks that the speaker accepts every
+ * argument that the operator renders from a MetalLB resource.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -33,7 +33,7 @@ static const struct render_env env = {
 	.ml_port = 7946,
 };
 
-/* A resource that says of every setting what holds without it. */
+/* Returns a MetalLB resource with every speaker setting explicitly at its default. */
 static json_object *resource(void)
 {
 	json_object *spec = json_tokener_parse(

@@ -1,5 +1,5 @@
 /*
- * What metrics_format() writes is what Prometheus itself takes: promtool check metrics.
+ * Validates the output of metrics_format() with `promtool check metrics`.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,7 +43,7 @@ static void test_output(void **state)
 		metric_observe(histogram, METRIC_VALUES("a", "/x"), i / 50.0);
 	metrics_format(&out);
 	assert_int_equal(promtool(out.data, out.len), 0);
-	/* the check itself can fail */
+	/* Negative control: promtool rejects malformed output. */
 	buf_add_str(&out, "test_level{ 5\n");
 	assert_int_not_equal(promtool(out.data, out.len), 0);
 	metrics_reset();

@@ -1,7 +1,7 @@
 /*
- * Services, EndpointSlices and Nodes as real API servers send them in protobuf
- * (tests/vectors/protobuf, made by tests/kube/record_protobuf.py) mean what the same servers say in
- * JSON, in pieces of every size.
+ * Services, EndpointSlices and Nodes captured from real API servers must decode identically from
+ * protobuf and JSON, at any chunk size. tests/kube/record_protobuf.py records
+ * tests/vectors/protobuf.
  */
 #include "lib/kube/protobuf.h"
 
@@ -31,7 +31,7 @@ static struct buf load(const char *version, const char *name, const char *form)
 	return data;
 }
 
-/* What is told of the objects, and the objects themselves. */
+/* A watch and a text trace of its callbacks, including the encoded objects. */
 struct bench {
 	struct kube_watch *w;
 	struct buf told;
@@ -97,7 +97,7 @@ static void bench_fini(struct bench *b)
 	buf_fini(&b->told);
 }
 
-/* One request, answered in such pieces. */
+/* Responds to the next request in chunks of `piece` bytes. */
 static bool answer(struct bench *b, int status, const void *data, size_t len, size_t piece)
 {
 	const char *path;
@@ -121,7 +121,7 @@ static char *list_and_watch(const struct kube_source *source, const char *versio
 	bench_init(&b, source);
 	assert_true(answer(&b, 200, page.data, page.len, piece));
 	kube_watch_recv_end(b.w, 1, NULL);
-	if (watch) { /* the list has another page: its watch is asked for in its place */
+	if (watch) { /* Finish the list with an empty page, then replay the watch. */
 		const char *path;
 
 		assert_int_equal(kube_watch_output(b.w, 1, &path), KUBE_WATCH_START);
@@ -188,7 +188,7 @@ static void test_refusal(void **state)
 	}
 }
 
-/* kube-apiserver 1.20.2, when etcd has forgotten what there was then. */
+/* The watch error from kube-apiserver 1.20.2 for a compacted resourceVersion. */
 static const uint8_t too_old[] =
 	"\0\0\0\x65\x0a\x05"
 	"ERROR\x12\x5c\x0a\x5ak8s\0\x0a\x0c\x0a\x02v1\x12\x06Status\x12\x42\x0a\x06\x0a\0\x12\0\x1a"
@@ -214,7 +214,7 @@ static void test_too_old(void **state)
 	bench_fini(&b);
 }
 
-/* A newer server may send more, of any type. */
+/* A newer server may send unknown fields of any wire type. */
 static void test_unknown_fields(void **state)
 {
 	static const char bytes[] = "\xfd\x01"
@@ -232,9 +232,9 @@ static void test_unknown_fields(void **state)
 	json_object_put(message);
 }
 
-#define TAIL 4 /* behind the list: two empty fields that say nothing */
+#define TAIL 4 /* bytes of two empty fields that follow the list */
 
-/* Cut anywhere else it is an error. */
+/* Truncation anywhere before the trailing fields is an error. */
 static void test_cut(void **state)
 {
 	struct buf page = load("1.34", "endpointslices", "pb");
@@ -247,7 +247,7 @@ static void test_cut(void **state)
 		assert_true(answer(&b, 200, page.data, len, 4096));
 		kube_watch_recv_end(b.w, 1, NULL);
 		if (!kube_watch_error(b.w))
-			fail_msg("%zu of %zu bytes are taken for a list", len, page.len);
+			fail_msg("list accepted after %zu of %zu bytes", len, page.len);
 		bench_fini(&b);
 	}
 	buf_fini(&page);
@@ -261,10 +261,10 @@ static void test_malformed(void **state)
 		const char *why;
 	} cases[] = {
 #define CASE(b, w) {b, sizeof(b) - 1, w}
-		CASE("k8s\0\x12\x05\x12\x03\x0a\x09x", "malformed protobuf"), /* a body too long */
-		CASE("k8s\0\x12\x04\x12\x02\x0b\x01", "malformed protobuf"),  /* of another type */
+		CASE("k8s\0\x12\x05\x12\x03\x0a\x09x", "malformed protobuf"), /* field too long */
+		CASE("k8s\0\x12\x04\x12\x02\x0b\x01", "malformed protobuf"),  /* bad wire type */
 		CASE("k8s\0\x12\x04\x12\x02\x08\x01", "malformed protobuf"),  /* not a message */
-		CASE("k8s\0\x12\x02\x12\x7f", "malformed protobuf"),          /* longer than all */
+		CASE("k8s\0\x12\x02\x12\x7f", "malformed protobuf"),          /* item too long */
 		CASE("k8s\0\x12\xff\xff\xff\xff\x7f\x12\xff\xff\xff\xff\x0f",
 		     "item 0 of the list: too large"),
 		CASE("k8s\0\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff", "malformed protobuf"),
@@ -276,7 +276,7 @@ static void test_malformed(void **state)
 
 		bench_init(&b, &services);
 		if (answer(&b, 200, cases[i].bytes, cases[i].len, 4096))
-			fail_msg("case %zu is taken", i);
+			fail_msg("case %zu was accepted", i);
 		kube_watch_recv_end(b.w, 1, "the response handler aborted the request");
 		if (!strstr(kube_watch_error(b.w), cases[i].why))
 			fail_msg("case %zu: %s", i, kube_watch_error(b.w));

@@ -1,5 +1,5 @@
 /*
- * The operator's plan: objects in; addresses, conditions, Events and requests out.
+ * The operator's reconciler: from API objects to IPs, conditions, Events and API requests.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,16 +20,16 @@
 #define MS   USEC_PER_MSEC
 #define S    USEC_PER_SEC
 #define DAY  (24 * 3600 * S)
-#define MORE 3 /* objects of a case */
+#define MORE 3 /* per test case */
 
 struct lab {
 	struct reconcile *reconcile;
 	struct world *world;
 	struct keep *keeps[RECONCILE_KEPT_COUNT];
-	struct buf events; /* "reason " of each, in their order */
-	struct buf wrote;  /* "key: what the operator wanted" of each Service */
-	struct buf others; /* "key verb " of each request that is not about a Service */
-	unsigned touches;  /* of Services */
+	struct buf events; /* Event reasons, in order */
+	struct buf wrote;  /* summary of each Service patch */
+	struct buf others; /* keys of all other requests */
+	unsigned touches;  /* times that a Service was enqueued */
 	bool drops_conditions;
 	usec_t now;
 };
@@ -65,7 +65,7 @@ static struct json_object *parse(const char *text)
 	return json_tokener_parse(json);
 }
 
-/* ' stands for ". */
+/* Adds an object to the cache. `text` is JSON with single quotes. */
 static void put(struct lab *lab, enum api_kind kind, const char *text)
 {
 	struct json_object *o = parse(text);
@@ -126,9 +126,9 @@ static void listed(struct lab *lab)
 		world_set_listed(lab->world, wants[i].kind, lab->now);
 }
 
-/* ---- what comes out ---- */
+/* ---- output ---- */
 
-/* "addresses Reason" as the patch of a Service's status wants them; "-": left as it is. */
+/* Records a status patch as "name: IPs reasons; ". A "-" means that the IPs are unchanged. */
 static void note_patch(struct lab *lab, const char *key, struct json_object *patch)
 {
 	struct json_object *status = kube_json_get(patch, "status"), *ingress = NULL, *list;
@@ -157,7 +157,7 @@ static void answer(struct lab *lab, unsigned what, const char *key, struct keep_
 
 	if (what == RECONCILE_SERVICES) {
 		note_patch(lab, key, body);
-		/* the watch does not show it before the test is over */
+		/* The watch never delivers this resourceVersion. */
 		json_object_object_add(kube_json_get(body, "metadata"), "resourceVersion",
 				       json_object_new_string("written"));
 	} else {
@@ -292,7 +292,7 @@ static void test_reasons(void **ctx)
 		for (size_t k = 0; k < MORE && c->objects[k].json; k++)
 			put(lab, c->objects[k].kind, c->objects[k].json);
 		run(lab, 100 * MS);
-		expect(&lab->wrote, ""); /* not before all is known */
+		expect(&lab->wrote, ""); /* The cache is not synced yet. */
 		listed(lab);
 		run(lab, 100 * MS);
 		expect(&lab->wrote, c->wrote);
@@ -344,7 +344,7 @@ static void put_pool(struct lab *lab, int generation, const char *addresses, int
 	put(lab, API_IPADDRESSPOOL, text);
 }
 
-/* A changed Service is looked at alone, and what concerns no Service costs nothing. */
+/* Only the changed Service is reconciled, and irrelevant changes enqueue nothing. */
 static void test_cost(void **ctx)
 {
 	struct lab *lab = lab_new(false);
@@ -376,7 +376,7 @@ static void test_cost(void **ctx)
 	lab_free(lab);
 }
 
-/* Each speaker reads the pools: their counters are not written for each of many Services. */
+/* Pool status writes are rate limited because every speaker watches the pools. */
 static void test_counters(void **ctx)
 {
 	struct lab *lab = lab_new(false);
@@ -395,17 +395,17 @@ static void test_counters(void **ctx)
 
 		snprintf(name, sizeof(name), "s%d", i);
 		put_service(lab, name, "");
-		put(lab, API_IPADDRESSPOOL, shown); /* a write has been seen */
+		put(lab, API_IPADDRESSPOOL, shown); /* The watch delivers the write. */
 		buf_clear(&lab->others);
 		run(lab, 100 * MS);
 		written += strstr(buf_str(&lab->others), "pool ") != NULL;
-		assert_true(i != 2 || written == 1); /* the first one soon */
+		assert_true(i != 2 || written == 1); /* The first write is prompt. */
 	}
 	assert_in_range(written, 2, 4); /* in five seconds */
 	lab_free(lab);
 }
 
-/* A mistake in a pool that was valid changes nothing; in one that never was, nothing is taken. */
+/* An invalid pool keeps its last valid spec. If it never had one, Services keep their IPs. */
 static void test_invalid_pool(void **ctx)
 {
 	struct lab *lab = lab_new(false);
@@ -426,13 +426,13 @@ static void test_invalid_pool(void **ctx)
 	run(lab, 100 * MS);
 	expect(&lab->wrote, "b: 192.0.2.2 Allocated; ");
 	put_pool(lab, 4, "198.51.100.1/32", 0);
-	run(lab, 6 * S); /* the watch does not show that "a" was written */
+	run(lab, 6 * S); /* Time out waiting for the write of "a". */
 	assert_false(reconcile_figures(lab->reconcile).faulty);
 	assert_non_null(
 		strstr(buf_str(&lab->wrote), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
 	lab_free(lab);
 
-	/* "a" would like what "b" has, which is not known to be in a pool before that is valid */
+	/* "a" requests the IP of "b", which can be adopted only once the pool is valid. */
 	lab = lab_new(false);
 	put_pool(lab, 1, "nonsense", 0);
 	put(lab, API_SERVICE,
@@ -478,8 +478,10 @@ static void test_adoption_precedes_queued_work(void **ctx)
 	lab_free(lab);
 }
 
-/* What one leader remembers the next one knows, but it waits for it; and nobody gives out anything
- * once he leaves. */
+/*
+ * A new leader loads the allocation history before allocating. A leader that steps down saves the
+ * history and stops allocating.
+ */
 static void test_memory(void **ctx)
 {
 	struct json_object *map = parse("{'data':{'addresses':'86400 d/web 192.0.2.7\\n'}}");
@@ -567,7 +569,7 @@ static void test_external_ips_change_moves_claim(void **ctx)
 	lab_free(lab);
 }
 
-/* Some API servers keep no conditions of Services: asked for once, then never again. */
+/* If the API server drops Service conditions, the operator stops writing them. */
 static void test_dropped_conditions(void **ctx)
 {
 	struct lab *lab = lab_new(false);

@@ -1,6 +1,5 @@
 /*
- * operator/install/render: what a MetalLB resource and an environment make of the manifests, by
- * table; and what counts as a difference from what is there.
+ * Manifest rendering from the MetalLB resource and the environment, and drift detection.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -56,7 +55,9 @@ static void resource_free(struct metallb *m)
 		arena_free(m->obj.arena);
 }
 
-/* "a.b[2].c"; [name] finds an entry of a list by its name. The text of what is there, or "". */
+/*
+ * Returns the value at a path like "a.b[2].c" as text, or "". [name] selects a list item by name.
+ */
 static const char *look(json_object *o, const char *path)
 {
 	while (*path && o) {
@@ -168,7 +169,7 @@ static void test_speaker(void **state)
 	static const struct {
 		const char *spec, *path, *want;
 	} cases[] = {
-		/* without a word */
+		/* defaults */
 		{"{}", "metadata.namespace", "ns"},
 		{"{}", "metadata.annotations/metallb.io/version", "1.0"},
 		{"{}", "metadata.ownerReferences", ""},
@@ -199,7 +200,7 @@ static void test_speaker(void **state)
 		/* the last to be evicted */
 		{"{}", BOX ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
 		{"{}", "spec.template.spec.priorityClassName", "system-node-critical"},
-		/* the image is not the resource's to choose */
+		/* The resource cannot override the image. */
 		{"{\"image\":\"other\"}", BOX ".image", "reg/metallb-c:1"},
 		{"{\"nodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
 		 "{\"kubernetes.io/os\":\"linux\",\"zone\":\"a\"}"},
@@ -221,7 +222,7 @@ static void test_speaker(void **state)
 		 "spec.template.metadata.annotations.a", "b"},
 		{"{\"speakerConfig\":{\"annotations\":{\"a\":\"b\"}}}", "metadata.annotations.a",
 		 ""},
-		/* what is the controller's stays away from the speaker */
+		/* Controller settings do not affect the speaker. */
 		{"{\"controllerConfig\":{\"priorityClassName\":\"high\"}}",
 		 "spec.template.spec.priorityClassName", "system-node-critical"},
 		{"{\"controllerNodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
@@ -241,7 +242,7 @@ static void test_speaker(void **state)
 		 ""},
 		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", BOX ".args[3]",
 		 "--ignore-exclude-lb=true"},
-		/* what is said is passed on, also when it is the default of today */
+		/* Explicit settings are passed as flags, even if they equal the default. */
 		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", BOX ".args[3]",
 		 "--ml-wan-config=true"},
 		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", BOX ".args[3]",
@@ -267,7 +268,7 @@ static void test_speaker(void **state)
 	}
 }
 
-/* Another list, and other pods that read it. */
+/* Changing the excluded interfaces changes the pod template, which restarts the speakers. */
 static void test_interfaces(void **state)
 {
 	static const char *const specs[] = {
@@ -392,7 +393,7 @@ static void test_objects(void **state)
 			if (o->resource != &kube_daemonsets)
 				assert_string_equal(
 					look(o->json, "metadata.ownerReferences[0].uid"), "u1");
-			/* which YAML before 1.2 does not know */
+			/* YAML 1.1 has no escaped slash. */
 			assert_null(strstr(render_text(o->json), "\\/"));
 		}
 		assert_null(cases[i].names[r.n]);
@@ -431,7 +432,7 @@ static void test_drift(void **state)
 	} cases[] = {
 		{"metadata/uid", "\"1\"", DRIFT_NONE},
 		{"status", "{}", DRIFT_NONE},
-		{"kind", NULL, DRIFT_NONE}, /* as in lists */
+		{"kind", NULL, DRIFT_NONE}, /* List items have no kind. */
 		{"spec/template/spec/dnsPolicy", "\"ClusterFirst\"", DRIFT_NONE},
 		{"spec/template/spec/containers/0/ports/0/hostPort", "9120", DRIFT_NONE},
 		{"spec/template/metadata/annotations/kubectl.kubernetes.io", "\"x\"", DRIFT_NONE},
@@ -463,7 +464,7 @@ static void test_drift(void **state)
 			fail_msg("%s: %d", cases[i].path, (int)render_compare(ds, live));
 		json_object_put(live);
 	}
-	/* the same resource renders to the same sum, another to another */
+	/* The checksum is deterministic and depends on the resource. */
 	struct rendered again;
 	struct metallb *other = resource("{\"logLevel\":\"debug\"}");
 
@@ -503,12 +504,12 @@ static void test_controller(void **state)
 {
 	static const struct {
 		const char *spec;
-		const char *live;        /* the sum that is there */
+		const char *live;        /* checksum of the live object */
 		const char *path, *want; /* path NULL: nothing is to be applied */
 	} cases[] = {
 		{"{}", "", NULL, NULL},
 		{"{\"speakerConfig\":{\"priorityClassName\":\"x\"}}", "", NULL, NULL},
-		/* what was there before has to go */
+		/* Previous overrides are removed. */
 		{"{}", "123", "spec", ""},
 		{"{}", "123", "metadata.annotations", ""},
 		{"{\"controllerNodeSelector\":{\"a\":\"b\"}}", "", "spec.template.spec",
@@ -554,7 +555,7 @@ static void test_controller(void **state)
 	",\"resources\":{\"requests\":{}}}]" spec "}}}}"
 #define RESOURCES "{\"controllerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}"
 
-/* What an override replaces is remembered, and is there again after it. */
+/* Overridden values are saved, and restored when the override is removed. */
 static void test_overrides_are_given_back(void **state)
 {
 	static const struct {
@@ -563,7 +564,7 @@ static void test_overrides_are_given_back(void **state)
 		{RESOURCES, PODS("", ""), "{\"resources\":{\"requests\":{}}}", ""},
 		{"{\"controllerConfig\":{\"priorityClassName\":\"x\"}}", PODS("", ""),
 		 "{\"priorityClassName\":null}", ""},
-		/* of an override there is no second memory */
+		/* A saved original value is never overwritten. */
 		{RESOURCES,
 		 PODS("\"" RENDER_SUM "\":\"1\",\"" RENDER_REPLACED "\":\"{\\\"resources\\\":1}\"",
 		      ""),
@@ -606,8 +607,7 @@ static void test_overrides_are_given_back(void **state)
 	}
 }
 
-/* The webhooks' Deployment follows our image and environment, also without a word in the resource.
- */
+/* The webhook Deployment inherits the operator's environment, even without a MetalLB resource. */
 static void test_webhooks_follow_the_operator(void **state)
 {
 	struct render_deployment d = {"ns", "webhook-server", "webhook-server", "frr", ""};
@@ -621,7 +621,7 @@ static void test_webhooks_follow_the_operator(void **state)
 	json_object_put(live);
 }
 
-/* ---- the keys of gossip ---- */
+/* ---- gossip keys ---- */
 
 static void test_gossip_keys(void **state)
 {
@@ -631,12 +631,12 @@ static void test_gossip_keys(void **state)
 		const char *want; /* "": nothing to write */
 	} cases[] = {
 		{"{}", "{}", false, ""},
-		{"{}", "{'key1':'QQ=='}", true, ""}, /* deleted, and not made anew yet */
+		{"{}", "{'key1':'QQ=='}", true, ""}, /* The Secret is not recreated yet. */
 		{"{'secretkey':''}", "{'key1':'QQ=='}", false, ""},
 		{"{'secretkey':'QQ=='}", "{}", false, "{'key1':'QQ=='}"},
 		{"{'secretkey':'QQ=='}", "{'key1':'QQ=='}", false, ""},
 		{"{'secretkey':'Qg=='}", "{'key1':'QQ=='}", false, "{'key1':'Qg==','key2':'QQ=='}"},
-		/* back to the one before */
+		/* Rollback to the previous key. */
 		{"{'secretkey':'QQ=='}", "{'key1':'Qg==','key2':'QQ==','key3':'Qw=='}", false,
 		 "{'key1':'QQ==','key2':'Qg==','key3':'Qw=='}"},
 		{"{'secretkey':'Qg=='}", "{'key1':'Qg==','key2':'QQ=='}", false, ""},
@@ -647,7 +647,7 @@ static void test_gossip_keys(void **state)
 		 false,
 		 "{'key1':'eA==','key2':'1','key3':'2','key4':'3','key5':'4','key6':'5','key7':'6'"
 		 "}"},
-		/* 33 octets are more than count */
+		/* Keys are truncated to 33 bytes, because only 32 are used. */
 		{"{'secretkey':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEyMzQ1Njc4OQ=='}", "{}",
 		 false, "{'key1':'MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDEy'}"},
 	};
@@ -679,11 +679,11 @@ static void test_gossip_keys(void **state)
 	}
 }
 
-/* What a Helm chart hands over becomes the resource, owned by the chart's ConfigMap. */
+/* The Helm chart's settings become the MetalLB resource, owned by the chart's ConfigMap. */
 static void test_chart(void **state)
 {
 	static const struct {
-		const char *data, *want; /* the spec; "": refused */
+		const char *data, *want; /* the expected spec, or "" for an error */
 	} cases[] = {
 		{"{'metallb.json':'{\"bgpBackend\":\"frr\"}'}", "{'bgpBackend':'frr'}"},
 		{"{'metallb.json':'{}'}", "{}"},

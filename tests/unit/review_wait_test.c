@@ -1,6 +1,5 @@
 /*
- * operator/webhook/admission/review_wait: a review waits for what matters to it, and never for
- * long.
+ * Admission reviews wait, for a bounded time, until the cache reflects relevant writes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,8 +28,7 @@ static void test_after_a_write(void **state)
 	assert_int_equal(review_wait_next(&r, &w, &server, 1002 * MS, &delay), REVIEW_JUDGE);
 }
 
-/* Writes without end, all made up: whoever shares the address waits half a second, others not at
- * all. */
+/* A stream of forged writes delays reviews from the same IP by 500 ms, and others not at all. */
 static void test_endless_writes(void **state)
 {
 	struct review_world w = {0};
@@ -44,7 +42,7 @@ static void test_endless_writes(void **state)
 		now += 10 * MS;
 	} while (review_wait_next(&r, &w, &pod, now, &delay) == REVIEW_WAIT);
 	assert_int_equal(now - r.arrived, REVIEW_SEEN_TIME);
-	/* nor do the writes of many other addresses add up */
+	/* Writes from many other IPs cause no delay either. */
 	for (uint8_t i = 0; i < 200; i++) {
 		struct ip other = {IP_V4, {10, 2, 0, i}};
 
@@ -61,11 +59,11 @@ static void test_refused_by_others(void **state)
 
 	(void)state;
 	assert_true(review_wait_refused(&r, &w, 1000 * MS));
-	/* judged once only while nothing changes */
+	/* The review is not reevaluated while the cache is unchanged. */
 	assert_int_equal(review_wait_next(&r, &w, &server, 1100 * MS, &delay), REVIEW_WAIT);
 	assert_int_equal(delay, 150 * MS);
 	assert_int_equal(review_wait_next(&r, &w, &server, 1250 * MS, &delay), REVIEW_REFUSE);
-	/* at most every 50 ms, whatever changes */
+	/* After changes, it is reevaluated at most every 50 ms. */
 	review_world_changed(&w);
 	assert_int_equal(review_wait_next(&r, &w, &server, 1010 * MS, &delay), REVIEW_WAIT);
 	assert_int_equal(delay, 40 * MS);

@@ -1,6 +1,5 @@
 /*
- * operator/install/rollout, history, crd_plan: what is said of an installation, what it goes back
- * to, and how CRDs are upgraded. By tables.
+ * Installation status conditions, rollback history and CRD upgrades.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -84,7 +83,7 @@ static void test_pod_node(void **state)
 	json_object_put(o);
 }
 
-/* ---- the verdict ---- */
+/* ---- status ---- */
 
 static const struct rollout done = {true, true, 3, 3, 3, 3}, half = {true, true, 3, 1, 2, 2};
 
@@ -100,7 +99,7 @@ static void test_verdict(void **state)
 		struct install_facts facts;
 		enum install_state state;
 		bool upgradeable;
-		const char *reason, *part; /* of the message */
+		const char *reason, *part; /* part is a substring of the message */
 	} cases[] = {
 		{{.rollout = done}, INSTALL_AVAILABLE, true, "Available", "ready on 3 nodes"},
 		{{.rollout = {.observed = true}},
@@ -218,7 +217,7 @@ static struct metallb *resource(const char *conditions)
 
 static const struct install_notices none = {0};
 
-/* What is written once is not written again, and a time stays while its status does. */
+/* Unchanged conditions are not rewritten, and lastTransitionTime changes only with the status. */
 static void test_conditions(void **state)
 {
 	const usec_t early = 1000 * USEC_PER_SEC, late = 2000 * USEC_PER_SEC;
@@ -260,8 +259,8 @@ static void test_conditions(void **state)
 	f.rollout = half;
 	install_judge(&f, &v);
 	assert_true(install_patch(m, &v, &none, late, &second));
-	assert_non_null(strstr(buf_str(&second), "00:33:20")); /* Available ended */
-	assert_non_null(strstr(buf_str(&second), "00:16:40")); /* Degraded is false as before */
+	assert_non_null(strstr(buf_str(&second), "00:33:20")); /* Available became False. */
+	assert_non_null(strstr(buf_str(&second), "00:16:40")); /* Degraded is still False. */
 	buf_fini(&v.message);
 	buf_fini(&first);
 	buf_fini(&second);
@@ -280,7 +279,7 @@ static struct metallb *patched(struct metallb *m, const struct buf *patch)
 	return m;
 }
 
-/* A notice is there as long as its cause is, beside whatever else the status says. */
+/* An additional condition exists alongside the standard ones only while its cause persists. */
 static void test_notices(void **state)
 {
 	const struct install_notices one = {{{INSTALL_LAYER2, "R", "mend it"}}, 1};
@@ -307,7 +306,7 @@ static void test_notices(void **state)
 	arena_free(m->obj.arena);
 }
 
-/* Alone: what others say is neither changed nor lost. */
+/* Patching only the additional conditions preserves all others. */
 static void test_notices_alone(void **state)
 {
 	const struct install_notices one = {{{INSTALL_STANDING_BACK, "R", "who"}}, 1},
@@ -337,7 +336,7 @@ static void test_notices_alone(void **state)
 	arena_free(m->obj.arena);
 }
 
-/* ---- going back ---- */
+/* ---- rollback ---- */
 
 static void test_history(void **state)
 {
@@ -346,17 +345,17 @@ static void test_history(void **state)
 	static const struct {
 		const struct history *h;
 		struct history_question q;
-		const char *sum; /* NULL: the wanted one */
+		const char *sum; /* NULL for no rollback */
 	} cases[] = {
 		{&both, {"s3", "", false, false, false}, NULL},
 		{&both, {"s3", "", false, false, true}, NULL},
 		{&both, {"s3", "", false, true, false}, NULL},
 		{&both, {"s3", "", false, true, true}, "s2"},
-		/* went back already: stays so, until something else is wanted */
+		/* A rollback persists until the desired revision changes. */
 		{&both, {"s3", "s3", false, true, false}, "s2"},
 		{&both, {"s4", "s3", false, true, false}, NULL},
 		{&both, {"s3", "s3", false, false, false}, NULL},
-		/* asked for: from a new one that never got ready, or from one that did */
+		/* Manual rollback, from a revision that did or did not become ready. */
 		{&both, {"s3", "", true, false, false}, "s2"},
 		{&both, {"s2", "", true, false, false}, "s1"},
 		{&one, {"s2", "", true, false, false}, NULL},
@@ -414,7 +413,7 @@ static void test_crds(void **state)
 	static const struct {
 		const char *live;
 		enum crd_action action;
-		const char *versions; /* afterwards */
+		const char *versions; /* after the update */
 	} cases[] = {
 		{CRD(AT("2"), "{\"name\":\"v1\"}", "}"), CRD_CURRENT, NULL},
 		{CRD(AT("3"), "{\"name\":\"v1\"}", "}"), CRD_NEWER, NULL},
@@ -422,13 +421,13 @@ static void test_crds(void **state)
 		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
 		{CRD(AT("1"), "{\"name\":\"v1\",\"deprecated\":true}", "}"), CRD_WRITE,
 		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
-		/* objects are stored in a version that we do not know */
+		/* An unknown version is preserved if it is in storedVersions. */
 		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
 		     "},\"status\":{\"storedVersions\":[\"v0\",\"v1\"]}"),
 		 CRD_WRITE,
 		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1},{\"name\":\"v0\",\"storage\":"
 		 "false}]"},
-		/* one that nobody stores in goes */
+		/* Otherwise it is removed. */
 		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
 		     "},\"status\":{\"storedVersions\":[\"v1\"]}"),
 		 CRD_WRITE, "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},
@@ -461,7 +460,7 @@ static void test_crds(void **state)
 	json_object_put(ours);
 }
 
-/* The files that the program carries are CRDs with a schema version. */
+/* Every embedded CRD has a schema version. */
 static void test_carried_crds(void **state)
 {
 	(void)state;

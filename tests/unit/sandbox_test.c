@@ -1,5 +1,5 @@
 /*
- * lib/base/sandbox.c: what the filter of system calls refuses, and that the rest goes on.
+ * System calls that the seccomp filter denies and allows.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -40,7 +40,7 @@ static int refused(long result, int error)
 	return result == -1 && errno == error;
 }
 
-/* 0, or the number of the first check that failed. The filter stays for good: only in a child. */
+/* Returns 0 or the number of the failed check. Call it in a child, as the filter is permanent. */
 static int check_inside(void)
 {
 	char *const none[] = {NULL};
@@ -80,7 +80,7 @@ static void test_filter(void **state)
 	if (child == 0)
 		_exit(check_inside());
 	assert_int_equal(waitpid(child, &status, 0), child);
-	assert_true(WIFEXITED(status)); /* refused calls never kill */
+	assert_true(WIFEXITED(status)); /* Denied calls do not kill the process. */
 	assert_int_equal(WEXITSTATUS(status), 0);
 }
 

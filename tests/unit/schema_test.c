@@ -1,6 +1,6 @@
 /*
- * The verdict of an API server: types, bounds, words, patterns, metadata, rules across fields and
- * against the stored object, unknown fields.
+ * API server schema validation: types, bounds, enums, patterns, metadata, cross-field and
+ * transition rules, and unknown fields.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -18,7 +18,7 @@
 #define HEAD    "{\"metadata\":{\"name\":\"x\",\"namespace\":\"n\"},"
 #define SPEC(s) HEAD "\"spec\":{" s "}}"
 
-/* "Type field;..." of all issues, then "? field;" of what is unknown. */
+/* Formats each issue as "Type field;", then each unknown field as "? field;". */
 static void check(enum api_kind kind, const char *text, const char *old_text, char *out,
 		  size_t room)
 {
@@ -136,7 +136,7 @@ static void verdicts(void **state)
 	}
 }
 
-/* A value that is wrong a thousand times over is not told a thousand times. */
+/* The number of reported issues is capped. */
 static void issues_are_bounded(void **state)
 {
 	json_object *json = json_tokener_parse(SPEC("\"addresses\":[]"));

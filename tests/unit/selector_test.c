@@ -1,5 +1,5 @@
 /*
- * Label selectors: which labels they match, what is refused, and their text.
+ * Label selectors: matching, validation and formatting.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -106,7 +106,7 @@ static void bad_selectors_are_refused(void **state)
 		struct err err = {.msg = ""};
 
 		if (selector_check(&adv->node_selectors.items[0], &err))
-			fail_msg("%s passes", cases[i]);
+			fail_msg("%s was accepted", cases[i]);
 		assert_true(strlen(err.msg) > 5);
 		api_object_free(&adv->obj);
 	}

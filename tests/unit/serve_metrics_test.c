@@ -1,5 +1,5 @@
 /*
- * The certificate that the metrics endpoint makes for itself is made anew while the program runs.
+ * The metrics endpoint renews its self-signed certificate at runtime.
  */
 #include <arpa/inet.h>
 #include <ev.h>
@@ -28,7 +28,7 @@ struct client {
 	X509 *first, *second;
 };
 
-/* The certificate that a connection is shown, or NULL. */
+/* Connects and returns the server's certificate, or NULL. */
 static X509 *ask_certificate(uint16_t port)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port)};

@@ -1,5 +1,5 @@
 /*
- * lib/serve against a client that speaks raw bytes, in a thread of its own, plain and over TLS.
+ * Tests the HTTP server, with and without TLS, from a raw socket client in a separate thread.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -23,7 +23,7 @@
 #define BIG   ((size_t)1 << 20)
 #define SHORT (200 * USEC_PER_MSEC)
 
-/* ---- the server's side ---- */
+/* ---- server ---- */
 
 static struct ev_loop *loop;
 static struct ev_async client_done;
@@ -76,7 +76,7 @@ static void on_timer(struct ev_loop *l, struct ev_timer *t, int events)
 		serve_reply_text(waiting[--n_waiting], 200, "at last");
 }
 
-/* Answers when it is called again: after a minute, or a client at /wake. */
+/* Defers the response for a minute, or until a client requests /wake. */
 static void on_again(struct serve_request *r, void *user)
 {
 	(void)user;
@@ -170,15 +170,15 @@ static struct serve *start(const struct serve_options *extra, const char *tls_ve
 	return s;
 }
 
-/* ---- the client's side ---- */
+/* ---- client ---- */
 
 struct link {
 	int fd;
 	SSL_CTX *ctx;
-	SSL *ssl; /* NULL: plain */
+	SSL *ssl; /* NULL without TLS */
 };
 
-/* From one of the addresses 127.0.0.x. */
+/* Connects from the source address 127.0.0.`from`. */
 static void link_open_from(struct link *l, uint8_t from, uint16_t port, bool tls)
 {
 	struct sockaddr_in mine = {.sin_family = AF_INET};
@@ -216,7 +216,7 @@ static bool link_connect(struct link *l)
 	return ok;
 }
 
-/* false when the server does not take it */
+/* Returns false if the server closed the connection. */
 static bool link_send(struct link *l, const void *data, size_t n)
 {
 	const char *p = data;
@@ -235,7 +235,7 @@ static bool link_send(struct link *l, const void *data, size_t n)
 	return true;
 }
 
-/* What came until the end of one answer, or of the connection. Returns the body's length. */
+/* Reads one response into `in`. Returns the body length, or -1 if the connection closes first. */
 static ssize_t link_answer(struct link *l, struct buf *in)
 {
 	char chunk[16384];
@@ -278,7 +278,7 @@ struct client {
 	struct serve *s;
 	bool tls;
 	void (*run)(struct client *c);
-	const char *failed; /* cmocka's checks are for the main thread only */
+	const char *failed; /* cmocka assertions work only in the main thread. */
 	int got, want;
 	char text[256];
 };
@@ -353,14 +353,14 @@ static const struct {
 	 400, NULL},
 	{"POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: 999999999999\r\n\r\n", 413,
 	 NULL},
-	/* answers or a closed connection: 0 is the latter */
+	/* Status 0 means that the connection is closed without a response. */
 	{"\x16\x03\x01 garbage\r\n\r\n", 403, NULL},
 	{"FOO / HTTP/1.1\r\n\r\n", 403, NULL},
 	{"GET /who HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", 0, NULL},
 	{"CONNECT a:1 HTTP/1.1\r\n\r\n", 0, NULL},
 };
 
-/* Each on a connection of its own. */
+/* Sends each request on a new connection. */
 static void client_table(struct client *c)
 {
 	_cleanup_(buf_fini) struct buf in = {0};
@@ -384,7 +384,7 @@ static void client_table(struct client *c)
 	}
 }
 
-/* Everything that comes until the connection is closed. */
+/* Reads until the connection is closed. */
 static void link_read_all(struct link *l, char *all, size_t max)
 {
 	size_t n = 0;
@@ -401,7 +401,7 @@ static void link_read_all(struct link *l, char *all, size_t max)
 	all[n] = '\0';
 }
 
-/* Requests in one segment: the first is served, and nothing waits for the others' bodies. */
+/* With pipelined requests, the server responds to the first and closes the connection. */
 static void client_pipeline(struct client *c)
 {
 	static const size_t firsts[] = {0, 4, 5, 6}, seconds[] = {0, 4, 6, 9};
@@ -468,7 +468,7 @@ static void client_big(struct client *c)
 	link_close(&l);
 }
 
-/* Whether the server closes within two seconds. */
+/* Reports whether the server closes the connection within two seconds. */
 static bool link_is_closed(struct link *l)
 {
 	struct pollfd p = {.fd = l->fd, .events = POLLIN};
@@ -480,7 +480,7 @@ static bool link_is_closed(struct link *l)
 	return false;
 }
 
-/* Bytes that come too slowly: the header, the TLS hello, a body (which gets a 408). */
+/* Slowloris attacks on the headers, the TLS ClientHello and the body, which gets a 408. */
 static void client_slow(struct client *c)
 {
 	static const char head[] =
@@ -513,7 +513,7 @@ static void client_slow(struct client *c)
 	link_close(&l);
 }
 
-/* Takes an answer too slowly: never reads. */
+/* Never reads the response. */
 static void client_no_read(struct client *c)
 {
 	static const char get[] = "GET /big HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -552,7 +552,7 @@ static void client_ahead(struct client *c)
 	link_close(&l);
 }
 
-/* Connections that say nothing do not keep others out. */
+/* Idle connections do not lock out new clients. */
 static void client_flood(struct client *c)
 {
 	static const char get[] = "GET /who HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -572,7 +572,7 @@ static void client_flood(struct client *c)
 		link_close(&held[i]);
 }
 
-/* Noise, ever different: the connection is closed or answered, and the next good request served. */
+/* The server still serves a valid request after receiving random bytes. */
 static void client_noise(struct client *c)
 {
 	static const char get[] = "GET /who HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -585,7 +585,7 @@ static void client_noise(struct client *c)
 
 		for (size_t k = 0; k < sizeof(noise); k++)
 			noise[k] = (char)((state = state * 1664525 + 1013904223) >> 24);
-		/* every other time inside of TLS, where there is TLS */
+		/* With TLS, every other connection completes the handshake first. */
 		link_open(&l, serve_port(c->s), c->tls && i % 2);
 		CHECK(c, link_connect(&l));
 		link_send(&l, noise, sizeof(noise));
@@ -611,7 +611,7 @@ static bool link_is_silent(struct link *l)
 	return poll(&p, 1, 200) == 0;
 }
 
-/* Connections that all have a request under way do not keep out those of other addresses. */
+/* One IP with requests pending on all connections does not lock out other IPs. */
 static void client_busy(struct client *c)
 {
 	static const char again[] = "GET /again HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -638,13 +638,13 @@ static void client_busy(struct client *c)
 		link_close(&held[i]);
 	}
 	c->got = (int)answered;
-	CHECK(c, answered == 7); /* of 8, one made room */
+	CHECK(c, answered == 7); /* One of the 8 was evicted. */
 	link_close(&l);
 }
 
 #define HALF (SERVE_BODY_SMALL)
 
-/* Each address sends one large body at a time; small ones and other addresses are not concerned. */
+/* Large bodies are serialized per source IP. Small bodies and other IPs are unaffected. */
 static void client_large(struct client *c)
 {
 	_cleanup_free_ char *half = xmalloc(HALF);
@@ -681,7 +681,7 @@ static void client_large(struct client *c)
 	link_close(&other);
 	while (serve_connections(c->s) > 0)
 		usleep(1000);
-	/* one that gives up makes way, too */
+	/* An aborted upload also releases its slot. */
 	link_open(&first, serve_port(c->s), c->tls);
 	CHECK(c, link_connect(&first) && link_send(&first, head, strlen(head)));
 	while (serve_busy(c->s) == 0)
@@ -695,7 +695,7 @@ static void client_large(struct client *c)
 	link_close(&second);
 }
 
-/* Goes away while the handler is at work. */
+/* Disconnects while the response is pending. */
 static void client_impatient(struct client *c)
 {
 	static const char post[] = "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx";
@@ -709,7 +709,7 @@ static void client_impatient(struct client *c)
 		usleep(2000);
 		link_close(&l);
 	}
-	usleep(20000); /* until the last one has been accepted */
+	usleep(20000); /* Wait for the last connection to be accepted. */
 	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
 		usleep(10000);
 	CHECK(c, serve_connections(c->s) == 0);
@@ -830,7 +830,7 @@ static void test_reload(void **state)
 	run(s, true, client_before_reload);
 	set_certificate(s, "two");
 	run(s, true, client_after_reload);
-	/* a refused one changes nothing */
+	/* An invalid certificate or key leaves the current one in place. */
 	assert_false(serve_set_certificate(s, cert_pem, strlen(cert_pem), "nonsense", 8, &err));
 	assert_string_equal(err.msg, "the key is not unencrypted PEM");
 	assert_false(serve_set_certificate(s, "x", 1, key_pem, strlen(key_pem), &err));
@@ -862,8 +862,7 @@ static void test_tls_versions(void **state)
 	serve_free(s);
 }
 
-/* A client that wants HTTP/2 and nothing else gets HTTP/1.1: libwebsockets 4.1 overruns a buffer
- * there. */
+/* HTTP/2 is never negotiated, because it triggers a buffer overrun in libwebsockets 4.1. */
 static void client_http2(struct client *c)
 {
 	static const unsigned char protocols[][12] = {"\x02h2\x08http/1.1", "\x02h2"};
@@ -929,7 +928,7 @@ static bool takes_connections(const char *address, uint16_t port)
 	return ok;
 }
 
-/* Also on those that the node does not have yet, and on none that was not named. */
+/* The server listens on exactly the configured IPs, including ones not yet assigned to the node. */
 static void test_addresses(void **state)
 {
 	static const struct {

@@ -1,5 +1,5 @@
 /*
- * BGPSessions: what a speaker writes of its sessions, and how often.
+ * The content and rate of a speaker's BGPSession writes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ struct lab {
 	usec_t now;
 	struct buf sent; /* "VERB name body\n" */
 	unsigned writes, version;
-	bool accepts; /* what is written gets into the world */
+	bool accepts; /* Writes are applied to the cache. */
 };
 
 static void zeros(void *user, void *buf, size_t n)
@@ -65,7 +65,7 @@ static void put_json(struct lab *lab, enum api_kind kind, struct json_object *js
 	world_put(lab->world, obj);
 }
 
-/* ' stands for ". */
+/* Adds an object to the cache. `text` is JSON with single quotes. */
 static void put(struct lab *lab, enum api_kind kind, const char *text)
 {
 	_cleanup_free_ char *json = xstrdup(text);
@@ -123,7 +123,7 @@ static void peers_set(struct lab *lab, size_t n)
 	session_status_set_peers(lab->status, lab->now, WALL + lab->now);
 }
 
-/* What an API server makes of a request. */
+/* Returns the object that an API server would store for the request. */
 static struct json_object *serve(struct lab *lab, const struct keep_step *step)
 {
 	struct json_object *o = json_tokener_parse(buf_str(&step->body)), *meta;
@@ -141,7 +141,7 @@ static struct json_object *serve(struct lab *lab, const struct keep_step *step)
 	json_object_object_add(meta, "namespace", json_object_new_string(NS));
 	snprintf(version, sizeof(version), "%u", ++lab->version);
 	json_object_object_add(meta, "resourceVersion", json_object_new_string(version));
-	/* null takes a member away */
+	/* In a merge patch, null deletes a field. */
 	struct json_object *status = kube_json_get(o, "status");
 	static const char *const members[] = {"address", "vrf", "lastError"};
 
@@ -184,10 +184,10 @@ static void run(struct lab *lab, usec_t time)
 static void expect(struct lab *lab, const char *text)
 {
 	if (!strstr(buf_str(&lab->sent), text))
-		fail_msg("no %s, but:\n%s", text, buf_str(&lab->sent));
+		fail_msg("expected %s, got:\n%s", text, buf_str(&lab->sent));
 }
 
-/* As the engine would tell it; up and down as its connections do it is bgp_peer_test's. */
+/* Fakes a session state change. bgp_peer_test.c covers real transitions. */
 static void turn(struct lab *lab, const char *peer, bool up, const char *why)
 {
 	struct bgp_event ev = {.type = up ? BGP_EVENT_UP : BGP_EVENT_DOWN};
@@ -213,7 +213,7 @@ static void test_state_since_and_error(void **ctx)
 	(void)ctx;
 	peers_set(lab, 1);
 	run(lab, 10 * S);
-	assert_int_equal(lab->writes, 0); /* the kind is not there yet */
+	assert_int_equal(lab->writes, 0); /* The CRD is not installed yet. */
 	world_set_listed(lab->world, API_BGPSESSION, lab->now);
 	run(lab, 10 * S);
 	assert_int_equal(lab->writes, 1);
@@ -249,7 +249,7 @@ static void test_flapping_is_written_seldom(void **ctx)
 		run(lab, S);
 	}
 	assert_in_range(lab->writes, 10, 30);
-	run(lab, 40 * S); /* and what it says at last is right */
+	run(lab, 40 * S); /* The final state is eventually written. */
 	assert_string_equal(session(lab, "node1-tor-a-")->state, BGP_SESSION_ESTABLISHED);
 	lab_free(lab);
 }
@@ -260,7 +260,7 @@ static void test_a_peer_that_is_gone(void **ctx)
 
 	(void)ctx;
 	world_set_listed(lab->world, API_BGPSESSION, lab->now);
-	/* of a speaker before this one, and twice: an answer was lost */
+	/* Leftovers from a previous speaker and from a create whose response was lost. */
 	put(lab, API_BGPSESSION,
 	    "{'metadata':{'namespace':'" NS "','name':'old','uid':'o'},'status':{'peer':'old'}}");
 	put(lab, API_BGPSESSION,
@@ -279,7 +279,7 @@ static void test_a_peer_that_is_gone(void **ctx)
 	lab_free(lab);
 }
 
-/* The operator calls it Unknown while nobody hears of the node: the speaker knows better. */
+/* A running speaker overwrites the Unknown state that the operator sets for unready nodes. */
 static void test_what_others_write(void **ctx)
 {
 	struct lab *lab = lab_new();

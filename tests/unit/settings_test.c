@@ -1,6 +1,6 @@
 /*
- * Settings of the speakers: values and what is refused; and that the CRD and the documentation say
- * of each what the table says.
+ * Speaker settings: parsing, and consistency of the settings table with the CRD and the
+ * documentation.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 #include "metallb/speaker_settings.h"
 #include "metallb/xalloc.h"
 
-/* With each run of white space as one blank. */
+/* Reads a source file, collapsing whitespace. The caller frees the result. */
 static char *text_load(const char *path)
 {
 	_cleanup_free_ char *full = xasprintf("%s/%s", SOURCE_DIR, path);
@@ -57,7 +57,7 @@ static void test_described_alike(void **state)
 			xasprintf("| `%s`, `--%s` | %s | %s | %s |", s->field, s->flag, s->fallback,
 				  buf_str(&range), s->help);
 
-		want_text("the CRD", crd, help + 1); /* it begins with a capital */
+		want_text("the CRD", crd, help + 1); /* The CRD capitalizes the first letter. */
 		want_text("docs/configuration.md", docs, row);
 	}
 }
@@ -67,7 +67,7 @@ static void test_values(void **state)
 	static const struct {
 		enum speaker_setting_id id;
 		const char *json;
-		int64_t want; /* -1: refused */
+		int64_t want; /* -1 if invalid */
 	} cases[] = {
 		{SETTING_WAN, "true", 1},
 		{SETTING_WAN, "\"yes\"", -1},

@@ -1,6 +1,6 @@
 /*
- * Snapshots: what is written is read again; what is cut, damaged or of elsewhere is refused whole;
- * no password can be seen.
+ * Cache snapshots: round trips, password encryption, and rejection of truncated, corrupted or
+ * foreign files.
  */
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -51,7 +51,7 @@ static void add(struct snapshot_writer *w, struct buf *out, enum api_kind kind, 
 	json_object_put(json);
 }
 
-/* Services, and a peer with its password in each of the two places. */
+/* Writes Services and two BGPPeers, one with an inline password and one with a Secret. */
 static void write_all(const struct gsp_keyring *ring, struct buf *out)
 {
 	struct snapshot_writer w;
@@ -179,7 +179,7 @@ static void test_cut_or_damaged_anywhere(void **state)
 	buf_fini(&file);
 }
 
-/* What another version wrote into the same format: the rest is used. */
+/* Undecodable objects, such as those from another version, are skipped. */
 static void test_objects_that_cannot_be_used(void **state)
 {
 	struct gsp_keyring ring = ring_of("gossip key");

@@ -1,5 +1,5 @@
 /*
- * The speaker's small parts: flags, excluded interfaces, records of decisions.
+ * Speaker flags, excluded interfaces, decision records and readiness.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -76,7 +76,7 @@ static void test_options(void **state)
 	assert_true(o.help);
 }
 
-/* Flags of MetalLB and of later versions: a manifest with them does not stop the speaker. */
+/* MetalLB's flags and unknown flags do not prevent the speaker from starting. */
 static void test_options_of_others(void **state)
 {
 	struct options o;
@@ -163,7 +163,7 @@ static void test_exclude(void **state)
 	assert_false(exclude_matches(x, "lo0"));
 	assert_true(exclude_matches(x, "xcali1")); /* unanchored */
 	assert_false(exclude_matches(x, "eth0"));
-	assert_false(exclude_matches(x, "aaaaaaaaaaaaaab")); /* bounded, however it is written */
+	assert_false(exclude_matches(x, "aaaaaaaaaaaaaab")); /* Backtracking is bounded. */
 	exclude_free(x);
 	x = exclude_of("", &err);
 	assert_false(exclude_matches(x, "docker0"));
@@ -219,7 +219,9 @@ static void test_record(void **state)
 
 #define STOPPED ((usec_t)1767323045 * USEC_PER_SEC) /* 2026-01-02T03:04:05Z */
 
-/* What a speaker waits for in its first seconds and later, after one that had a and b up. */
+/*
+ * Which peer blocks readiness before and after the timeout, if a and b were up before the restart.
+ */
 static void test_readiness(void **state)
 {
 	static const struct {
@@ -228,12 +230,12 @@ static void test_readiness(void **state)
 	} cases[] = {
 		{{{0}}, NULL, NULL},
 		{{{"a", true, true}, {"b", true, true}, {"c", true, true}}, NULL, NULL},
-		/* it was down before: it gets its time, and no more */
+		/* A session that was already down blocks only until the timeout. */
 		{{{"a", true, true}, {"b", true, true}, {"c", false, false}}, "c", NULL},
 		{{{"a", true, true}, {"b", false, false}, {"c", false, false}}, "b", "b"},
-		/* a router that is slow to read is no reason to stop */
+		/* So does a router that is slow to read the routes. */
 		{{{"a", true, false}, {"b", true, true}, {"c", true, true}}, "a", NULL},
-		/* one that is gone from the configuration, or from this node */
+		/* A peer that is no longer configured on this node is ignored. */
 		{{{"a", true, true}, {"c", true, true}}, NULL, NULL},
 	};
 	struct arena *a = arena_new();
@@ -261,13 +263,13 @@ static void test_readiness_is_handed_on(void **state)
 	static const struct readiness_session sessions[] = {{"a", true, false}, {"b"}, {"c"}};
 	static const struct {
 		const char *text;
-		usec_t created; /* the pod that reads it, after the other was stopped */
+		usec_t created; /* seconds from the old pod's shutdown to the new pod's creation */
 		size_t n;
 	} cases[] = {
 		{"2026-01-02T03:04:05Z a,b", 2, 2},
 		{"2026-01-02T03:04:05Z a,,b,", -2, 2},
-		{"2026-01-02T03:04:05Z a,b", 301, 0},  /* left by one that is long gone */
-		{"2026-01-02T03:04:05Z a,b", -301, 0}, /* the container began anew, not the pod */
+		{"2026-01-02T03:04:05Z a,b", 301, 0},  /* expired */
+		{"2026-01-02T03:04:05Z a,b", -301, 0}, /* container restart in the same pod */
 		{"2026-01-02T03:04:05Z", 2, 0},
 		{"2026-01-02T03:04:05Z ", 2, 0},
 		{"a,b", 2, 0},
@@ -287,7 +289,7 @@ static void test_readiness_is_handed_on(void **state)
 	assert_string_equal(buf_str(&out), "");
 	readiness_format(sessions, 3, &past, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a");
-	/* stopped before it was Ready: the next one waits for the same */
+	/* A speaker that stops before it is Ready passes on the peers that it was waiting for. */
 	past = readiness_parse("2026-01-02T03:04:05Z b", STOPPED, a);
 	buf_clear(&out);
 	readiness_format(sessions, 3, &past, STOPPED + 900 * USEC_PER_SEC, &out);

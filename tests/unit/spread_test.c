@@ -1,12 +1,12 @@
 /*
- * One address on all nodes: how rows are shared out, and what the kernel is told when. That it
- * takes the rules and what they do is tried in tests/e2e/test_keep_connections.py.
+ * Connection spreading: assignment of hash buckets to nodes, and the resulting nftables updates.
+ * The end-to-end tests cover the rules' behavior in the kernel.
  */
 #include "speaker/dataplane/rows.h"
 #include "speaker/dataplane/tables.h"
 #include "tests/unit/nft_seen.h"
 
-/* ---- rows ---- */
+/* ---- buckets ---- */
 
 static void rows_count(size_t n, const size_t *rows, size_t *counts)
 {
@@ -15,7 +15,7 @@ static void rows_count(size_t n, const size_t *rows, size_t *counts)
 		counts[rows[i]]++;
 }
 
-/* Each node's part is within a tenth of all rows of what its pods are of all pods. */
+/* Each node's share of the buckets is within five percentage points of its share of the pods. */
 static void test_fair(void **state)
 {
 	static const struct {
@@ -47,7 +47,7 @@ static void test_fair(void **state)
 	}
 }
 
-/* Rows that another node has afterwards: `gone` is the only one that loses any. */
+/* Removing a node reassigns only that node's buckets. */
 static void test_least_movement(void **state)
 {
 	struct announce_share all[] = {{"node1", 1}, {"node2", 2}, {"node3", 1}, {"node4", 1}};
@@ -67,7 +67,7 @@ static void test_least_movement(void **state)
 			if (before[i] != gone)
 				assert_string_equal(left[after[i]].node, all[before[i]].node);
 	}
-	all[2].pods = 2; /* it gains, and the others only lose to it */
+	all[2].pods = 2; /* Buckets may move only to this node. */
 	spread_rows_build(all, n, after);
 	size_t gained = 0;
 
@@ -110,7 +110,7 @@ static void test_rules(void **state)
 	assert_int_equal(seen_set(&s, "services6")->added, 1);
 	assert_int_equal(seen_set(&s, "nodes")->added, 2);
 
-	/* Only the rows of on-link peers have elements. */
+	/* Only the buckets of on-link peers have elements. */
 	spread_rows_build(shares, 3, rows);
 	rows_count(3, rows, counts);
 	assert_int_equal(seen_set(&s, "rows-0")->added, counts[1] + counts[2]);

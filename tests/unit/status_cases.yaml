@@ -1,6 +1,6 @@
-# Outages, as facts about a cluster, and the beginning of `kubectl metallb status`: `names` are parts of
-# its first five lines, line breaks taken for spaces; `all` is --all. Each case changes
-# the facts of `base` (null: gone, a text: the reason why it could not be read).
+# Cluster states and the expected output of `kubectl metallb status`. `names` lists substrings of the
+# first five lines, with whitespace collapsed, and `all` sets --all. Each case overrides inputs of
+# `base`: null removes an input, and a string is the error from reading it.
 base:
   deployments:
     items:
@@ -64,7 +64,7 @@ base:
   metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
 
 cases:
-  - id: all-well
+  - id: healthy
     exit: 0
     text: |
       speakers  2 of 2 Ready
@@ -181,7 +181,7 @@ cases:
 
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
       a/web    198.51.100.1  n2 to tor     10m
-  # what the sessions' objects say counts, and not an older event; no speaker is Ready on n3
+  # BGPSessions take precedence over older Events. No speaker is Ready on n3.
   - id: sessions-have-objects
     exit: 1
     all: true
@@ -672,7 +672,7 @@ cases:
       reasons: {items: [{reason: AllocationFailed, involvedObject: {uid: u1}, message: there is no pool}]}
     names: ["a/web has no address: there is no pool", "Fix: create an IPAddressPool"]
 
-  - id: nobody-serves-its-class
+  - id: unserved-class
     exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}
     names:
@@ -700,7 +700,7 @@ cases:
       SERVICE  ADDRESS       ANNOUNCED BY  SINCE
       a/web    198.51.100.1  n1            10m
 
-  # the programs
+  # workloads
   - id: webhook-server-scaled-down
     exit: 1
     facts:
@@ -787,7 +787,7 @@ cases:
     exit: 1
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
     names: ["BAD no replica of the operator leads", "Fix: kubectl -n ns get pods"]
-  - id: metallb-in-charge
+  - id: metallb-controller-active
     exit: 1
     facts:
       deployments:
@@ -816,7 +816,7 @@ cases:
             spec: {type: LoadBalancer, loadBalancerClass: x.y/z}
             status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}
     names: [speakers 2 of 2 Ready]
-  - id: some-rights-missing
+  - id: some-permissions-missing
     exit: 0
     facts: {deployments: "deployments.apps is forbidden", events: "events is forbidden"}
     names: [speakers 2 of 2 Ready]
@@ -824,7 +824,7 @@ cases:
     exit: 1
     facts: {pods: "pods is forbidden", servicel2statuses: {items: []}, l2advertisements: {items: []}}
     names: [no L2Advertisement or BGPAdvertisement selects pool p]
-  - id: most-rights-missing
+  - id: most-permissions-missing
     exit: 2
     facts: {services: "services is forbidden", lease: "leases is forbidden"}
     names: ["? you may not read lease, services", "Fix: ask an administrator for the verbs get and list"]

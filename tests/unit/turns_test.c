@@ -1,5 +1,5 @@
 /*
- * lib/serve/turns: who goes first, and how much of the time is left to others.
+ * The HTTP server's fair scheduler: ordering between source IPs, and its CPU budget.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,8 +20,7 @@ static struct turn_source *source(struct turns *t, uint8_t last)
 	return turns_source_get(t, &ip, 0);
 }
 
-/* Clients of one address that always want something, of 30 ms each; one of another address wants a
- * millisecond every now and then. */
+/* One IP continuously submits 30 ms jobs, while another occasionally submits a 1 ms job. */
 static void test_hostile_clients(void **state)
 {
 	struct turn turns[HOSTILE] = {0}, honest = {0};
@@ -65,7 +64,7 @@ static void test_hostile_clients(void **state)
 	}
 	assert_true(busy < 11 * SECOND);
 	assert_true(served > 80);
-	/* what was being done, the rest after it, its own millisecond */
+	/* Worst-case latency is the running job, the pause after it, and the 1 ms job itself. */
 	assert_in_range(worst, 1, 62 * MS);
 	for (int i = 0; i < HOSTILE; i++)
 		turns_del(&turns[i]);
@@ -75,7 +74,7 @@ static void test_hostile_clients(void **state)
 	turns_fini(&t);
 }
 
-/* Small pieces follow each other, in the order of arrival, until a slice is used up. */
+/* Short jobs run in FIFO order until the time slice is used up. */
 static void test_slice(void **state)
 {
 	struct turn turns[100] = {0};
@@ -97,7 +96,7 @@ static void test_slice(void **state)
 	}
 	assert_in_range(n, 50, 52);
 	assert_in_range(turns_deadline(&t) - now, 1, MS);
-	/* after a while without work all of it is there again */
+	/* The budget refills while idle. */
 	now += SECOND;
 	assert_non_null(turns_next(&t, now));
 	for (int i = 0; i < 100; i++)
@@ -127,7 +126,7 @@ static void test_later(void **state)
 	turns_fini(&t);
 }
 
-/* An address is remembered as long as it owes something, and not for longer. */
+/* An unused source is tracked only until its CPU debt expires. */
 static void test_sources(void **state)
 {
 	struct turn_source *a, *b;
@@ -141,14 +140,14 @@ static void test_sources(void **state)
 	assert_ptr_equal(turns_source_greediest(&t, b), a);
 	assert_ptr_equal(turns_source_greediest(&t, a), a);
 	turns_source_put(a);
-	assert_ptr_equal(turns_source_greediest(&t, b), b); /* as many: its own */
+	assert_ptr_equal(turns_source_greediest(&t, b), b); /* A tie selects the caller. */
 	turns_charge(&t, a, 100 * MS, 100 * MS);
 	turns_source_put(a);
 	turns_source_put(b);
 	const struct ip c = {IP_V4, {10, 0, 0, 3}};
 
 	turns_source_put(turns_source_get(&t, &c, 900 * MS));
-	assert_ptr_equal(t.sources.next, &a->link); /* b owed nothing */
+	assert_ptr_equal(t.sources.next, &a->link); /* b had no debt. */
 	turns_source_put(turns_source_get(&t, &c, 1100 * MS));
 	assert_ptr_equal(t.sources.next, t.sources.prev);
 	turns_fini(&t);

@@ -1,6 +1,6 @@
 /*
- * How much of each object is read: requests and answers of the watches that a world wants. The rows
- * are a kube-apiserver's (1.20), shortened.
+ * The cache's watch requests and responses at each level of detail. The Table rows are shortened
+ * captures from kube-apiserver 1.20.
  */
 #include "metallb/world.h"
 
@@ -36,7 +36,7 @@
 #define LIST(rv, items)     "{\"metadata\":{\"resourceVersion\":\"" rv "\"},\"items\":[" items "]}"
 #define EVENT(type, object) "{\"type\":\"" type "\",\"object\":" object "}\n"
 
-/* A world and the watches that fill it, without a loop. */
+/* A cache and its watches, without an event loop. */
 struct lab {
 	struct world *world;
 	struct kube_watch *watches[3];
@@ -104,7 +104,7 @@ static void lab_fini(struct lab *lab)
 	world_free(lab->world);
 }
 
-/* The watch's next request holds this. */
+/* Asserts that the next request path of watch `i` contains `part`. */
 static void assert_request(struct lab *lab, size_t i, const char *part)
 {
 	enum kube_watch_order order;
@@ -127,7 +127,7 @@ static void answer(struct lab *lab, size_t i, int status, const char *text)
 	kube_watch_recv_end(lab->watches[i], lab->now, NULL);
 }
 
-/* The watch that follows a list is sent at once. */
+/* Expects a watch request immediately after the list, and delivers events to it. */
 static void events(struct lab *lab, size_t i, const char *text)
 {
 	assert_int_equal(kube_watch_output(lab->watches[i], lab->now, &lab->path),
@@ -142,7 +142,7 @@ static const struct node *node(const struct lab *lab, const char *name)
 	return world_find(lab->world, API_NODE, NULL, name);
 }
 
-/* The own Node in full, the others as rows of a table. */
+/* Lists the local Node in full and the other Nodes in Table format. */
 static void nodes_begin(struct lab *lab)
 {
 	assert_request(lab, 0, "fieldSelector=metadata.name%3Down&");
@@ -173,12 +173,11 @@ static void test_other_nodes_are_rows(void **state)
 	assert_string_equal(labels_get(&node(&lab, "a")->obj.meta.labels, "zone"), "y");
 	assert_false(node(&lab, "a")->ready);
 	assert_null(node(&lab, "b"));
-	assert_non_null(node(&lab, "own")); /* no list of the others takes it out */
+	assert_non_null(node(&lab, "own")); /* unaffected by the other watch */
 	lab_fini(&lab);
 }
 
-/* All of it, and back: the watch goes on, what is known is listed when wanted, and no node is gone.
- */
+/* Switching between Table format and full objects resumes the watch and loses no Node. */
 static void test_detail_can_be_changed(void **state)
 {
 	struct lab lab;
@@ -196,7 +195,7 @@ static void test_detail_can_be_changed(void **state)
 	assert_request(&lab, 1, "fieldSelector=metadata.name%21%3Down&limit");
 	assert_non_null(node(&lab, "a"));
 	answer(&lab, 1, 200, LIST("21", NODE("a", "4", "True") "," NODE("b", "5", "False")));
-	assert_true(node(&lab, "a")->network_unavailable); /* though its version is the same */
+	assert_true(node(&lab, "a")->network_unavailable); /* despite the same resourceVersion */
 	assert_false(node(&lab, "b")->network_unavailable);
 	assert_non_null(node(&lab, "own"));
 	kube_watch_prefer(lab.watches[1], world_brief_source(true));
@@ -219,7 +218,7 @@ static void test_detail_can_be_changed(void **state)
 	"\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}],\"addresses\":["    \
 	"{\"type\":\"InternalIP\",\"address\":\"10.0.0.7\"}" more "]}}"
 
-/* Rows without metadata; heartbeats change nothing, and second addresses are from a list. */
+/* With rows without metadata, heartbeats cause no change and secondary IPs need a full list. */
 static void test_bare_nodes(void **state)
 {
 	static const struct world_want want = {API_NODE, .bare = true, .listed = true};
@@ -292,7 +291,7 @@ static const char *zone(const struct lab *lab, const char *name)
 	return labels_get(&node(lab, name)->obj.meta.labels, "zone");
 }
 
-/* They come by a watch of those Nodes alone that have such a label. */
+/* Labels come from a separate watch that selects only the Nodes with that label key. */
 static void test_labels_of_bare_nodes(void **state)
 {
 	static const struct world_want want = {API_NODE, .except = "own", .bare = true};
@@ -321,7 +320,7 @@ static void test_labels_of_bare_nodes(void **state)
 	assert_null(zone(&lab, "b"));
 	assert_int_equal(node(&lab, "a")->addresses.n, 1);
 
-	/* whichever watch is the first to tell */
+	/* Either watch may deliver its event first. */
 	events(&lab, 1,
 	       EVENT("MODIFIED", TABLE("12", ROW("a", "12", "Ready", "y")))
 		       EVENT("ADDED", TABLE("13", ROW("c", "13", "Ready", "z"))));
@@ -336,14 +335,14 @@ static void test_labels_of_bare_nodes(void **state)
 	const char *text = EVENT("DELETED", TABLE("14", ROW("c", "14", "Ready", "z")));
 
 	assert_true(kube_watch_recv_body(lab.watches[1], lab.now, text, strlen(text)));
-	assert_null(zone(&lab, "c")); /* the node is there, its label is not */
+	assert_null(zone(&lab, "c")); /* Only the label was removed. */
 	lab.watches[1] = kube_watch_free(lab.watches[1]);
 	world_labels_remove(lab.world, i);
 	assert_null(zone(&lab, "a"));
 	lab_fini(&lab);
 }
 
-/* What the server says that makes no tables. */
+/* A server without Table support returns full objects. */
 static void test_server_without_tables(void **state)
 {
 	struct lab lab;
@@ -377,7 +376,7 @@ static void test_selector_that_older_servers_refuse(void **state)
 	lab_fini(&lab);
 }
 
-/* A kind that is wanted twice is there when both lists are. */
+/* A kind with two watches is synced only after both lists complete. */
 static void test_both_lists_are_waited_for(void **state)
 {
 	struct lab lab;

@@ -1,5 +1,5 @@
 /*
- * YAML as JSON values: scalars as kubectl reads them, documents, anchors, merge keys, refusals.
+ * YAML to JSON conversion: kubectl-compatible scalars, documents, anchors, merge keys and errors.
  */
 #include "metallb/yaml.h"
 
@@ -16,10 +16,10 @@
 #include "metallb/xalloc.h"
 
 static const struct {
-	const char *yaml, *json; /* json NULL: refused, then reason */
+	const char *yaml, *json; /* json is NULL if parsing must fail with `reason` */
 	const char *reason;
 } cases[] = {
-	/* words */
+	/* nulls and booleans */
 	{"a: ~", "{\"a\":null}"},
 	{"a:", "{\"a\":null}"},
 	{"a: Null", "{\"a\":null}"},
@@ -37,7 +37,7 @@ static const struct {
 	{"[1.1, 18446744073709551616]", "[1.1,1.8446744073709552e+19]"},
 	{"[1e999, 1.2.3]", "[\"1e999\",\"1.2.3\"]"},
 	{"a: .inf", NULL, "line 1: .inf cannot be represented as a JSON number"},
-	/* text */
+	/* strings */
 	{"[2001-12-14, 10.0.0.0/8, a b]", "[\"2001-12-14\",\"10.0.0.0\\/8\",\"a b\"]"},
 	{"a: |\n  x\n  y\n", "{\"a\":\"x\\ny\\n\"}"},
 	{"a: >-\n  x\n  y\n", "{\"a\":\"x y\"}"},
@@ -156,7 +156,7 @@ static void test_stream(void **state)
 	assert_string_equal(err.msg, "enough");
 }
 
-/* Text as it was written, and where things stand. */
+/* Parsing scalars as verbatim strings, and looking up line numbers by path. */
 static void test_text_and_lines(void **state)
 {
 	static const char text[] = "# head\npeers:\n- my-asn: 0123\n  up: yes\n- &x {my-asn: '7',\n"
@@ -167,7 +167,7 @@ static void test_text_and_lines(void **state)
 	} lines[] = {
 		{"peers", 2},       {"peers[0]", 3},        {"peers[0].my-asn", 3},
 		{"peers[0].up", 4}, {"peers[1].my-asn", 5}, {"peers[1].at", 6},
-		{"peers[2]", 7},    {"peers[2].at", 0}, /* came by the alias */
+		{"peers[2]", 7},    {"peers[2].at", 0}, /* reached through an alias */
 		{"b", 0},                               /* the second document */
 		{"peers[3]", 0},
 	};
@@ -186,7 +186,7 @@ static void test_text_and_lines(void **state)
 	assert_null(v);
 	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
 		assert_int_equal(yaml_line_of(text, strlen(text), lines[i].path), lines[i].line);
-	assert_int_equal(yaml_line_of("a: 1\nb: [", 9, "b"), 2); /* as far as it can be read */
+	assert_int_equal(yaml_line_of("a: 1\nb: [", 9, "b"), 2); /* works up to a syntax error */
 }
 
 int main(void)
