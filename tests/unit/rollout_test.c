@@ -279,7 +279,7 @@ static struct metallb *patched(struct metallb *m, const struct buf *patch)
 	return m;
 }
 
-/* An additional condition exists alongside the standard ones only while its cause persists. */
+/* An extra condition exists alongside the standard ones only while its cause persists. */
 static void test_notices(void **state)
 {
 	const struct install_notices one = {{{INSTALL_LAYER2, "R", "mend it"}}, 1};
@@ -306,7 +306,7 @@ static void test_notices(void **state)
 	arena_free(m->obj.arena);
 }
 
-/* Patching only the additional conditions preserves all others. */
+/* Patching only the extra conditions preserves all others. */
 static void test_notices_alone(void **state)
 {
 	const struct install_notices one = {{{INSTALL_STANDING_BACK, "R", "who"}}, 1},
