@@ -61,6 +61,8 @@ struct kube_list_options {
 	const char *label_selector, *field_selector; /* or NULL */
 	unsigned limit;                              /* 0 disables pagination */
 	const char *continue_token;                  /* or NULL */
+	/* Prefer protobuf where possible. The body is then limited to the fields in api.h. */
+	bool protobuf;
 };
 struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref *ref,
 				   const struct kube_list_options *options, kube_done_fn done,

@@ -10,6 +10,7 @@
 
 #include "lib/kube/client_impl.h"
 #include "lib/kube/parse.h"
+#include "lib/kube/protobuf.h"
 #include "lib/kube/status.h"
 #include "metallb/http.h"
 #include "metallb/list.h"
@@ -35,7 +36,8 @@ struct kube_call {
 	char *ns, *name; /* for messages; or NULL */
 	kube_done_fn done;
 	void *user;
-	bool any_body; /* accept a non-JSON body */
+	const struct pb_message *schema; /* of the items, if protobuf is accepted */
+	bool any_body;                   /* accept a non-JSON body */
 };
 
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
@@ -178,6 +180,14 @@ static void explain(const struct kube_call *call, const struct http_end *end,
 			    out);
 }
 
+static struct json_object *parse_body(const struct kube_call *call, const struct http_end *end)
+{
+	if (!call->schema || !pb_is_object(end->body, end->body_len))
+		return kube_json_parse(end->body, end->body_len);
+	return end->status == 200 ? pb_list_parse(call->schema, end->body, end->body_len)
+				  : pb_status_parse(end->body, end->body_len);
+}
+
 static void on_done(void *user, const struct http_end *end)
 {
 	struct kube_call *call = user;
@@ -186,7 +196,7 @@ static void on_done(void *user, const struct http_end *end)
 
 	kube_client_count(call->client, call->method, end->error ? 0 : end->status);
 	if (!end->error && end->body_len > 0)
-		body = kube_json_parse(end->body, end->body_len);
+		body = parse_body(call, end);
 	explain(call, end, body, &message);
 	struct kube_result result = {
 		.ok = message.len == 0,
@@ -219,6 +229,7 @@ struct request {
 	const char *body, *content_type;
 	kube_done_fn done;
 	void *user;
+	const struct pb_message *schema; /* of the items, if protobuf is accepted */
 	bool any_body;
 };
 
@@ -233,6 +244,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 	call->done = r->done;
 	call->user = r->user;
 	call->any_body = r->any_body;
+	call->schema = r->schema;
 	if (r->ref) {
 		call->resource = r->ref->resource;
 		call->ns = r->ref->ns ? xstrdup(r->ref->ns) : NULL;
@@ -243,7 +255,9 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 .method = r->method,
 						 .url = url,
 						 .content_type = r->content_type,
-						 .accept = r->any_body ? "*/*" : NULL,
+						 .accept = r->any_body ? "*/*"
+							   : r->schema ? PB_ACCEPT
+								       : NULL,
 						 .body = r->body,
 						 .body_len = r->body ? strlen(r->body) : 0,
 						 .total_timeout = KUBE_REQUEST_TIMEOUT,
@@ -290,6 +304,8 @@ struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref 
 	char limit[16];
 
 	kube_path(&collection, &path);
+	if (options && options->protobuf)
+		r.schema = pb_message_of(ref->resource);
 	if (options && options->label_selector)
 		kube_path_query(&path, "labelSelector", options->label_selector);
 	if (options && options->field_selector)
