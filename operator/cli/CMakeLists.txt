@@ -1,16 +1,20 @@
-# What MetalLB's configuration of v0.9 to v0.12 means today. Pure.
-add_library(old_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
-target_link_libraries(old_config_core PUBLIC config yaml base PkgConfig::JSONC)
+# The *_core libraries do no I/O, so unit tests and fuzz targets can link them.
+add_library(cli_json_core STATIC json.c)
+target_link_libraries(cli_json_core PUBLIC kube_core base PkgConfig::JSONC)
 
-# What facts about a cluster mean. Pure.
+# Converts the ConfigMap of MetalLB v0.9 to v0.12.
+add_library(old_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
+target_link_libraries(old_config_core PUBLIC cli_json_core config yaml base PkgConfig::JSONC)
+
+# The cluster model, the checks and the status.
 add_library(doctor_core STATIC checks/environment.c checks/installation.c checks/crds.c checks/services.c model/workloads.c
-  output/escape.c model/balance.c status/history.c model/permissions.c model/services.c model/external_ips.c
-  model/unannounced.c model/last_move.c model/routes.c model/sessions.c status/summary.c status/network.c status/text.c
+  output/escape.c rebalance/balance.c checks/checks.c model/facts.c status/history.c model/permissions.c model/cluster.c model/external_ips.c
+  model/unannounced.c model/last_move.c model/routes.c model/sessions.c status/summary.c status/text.c
   checks/nodes.c model/node_health.c model/owners.c)
-target_link_libraries(doctor_core PUBLIC operator_core coexist_core announce config api yaml kube_core base version
+target_link_libraries(doctor_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
-# The rights that the doctor asks for; the CRDs come with render_core.
+# The RBAC permissions that the doctor verifies; the CRDs come with render_core.
 file(GLOB rbac CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/config/rbac/*.yaml)
 embed(embedded_rbac ${rbac})
 
@@ -20,16 +24,15 @@ embed(embedded_page ${page})
 add_library(dashboard_access STATIC dashboard/access.c)
 target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
-# A bundle's format, and what is left out of it. Pure.
+# The format and redaction of support bundles.
 add_library(bundle_core STATIC bundle/contents.c bundle/parse.c bundle/mask.c bundle/tar.c)
 target_link_libraries(bundle_core PUBLIC doctor_core base)
 
-# kubectl-metallb: works alone and as `kubectl metallb`.
-# The command line as a table. Pure.
+# The tables of commands and flags.
 add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
-add_executable(kubectl-metallb bundle/gzip.c bundle/bundle.c client/request.c input/cluster.c completion/completion.c convert/convert.c client/credentials.c dashboard/dashboard.c doctor/doctor.c model/fetch.c rebalance/rebalance.c why/explain.c model/resources.c input/input.c client/namespace.c main.c doctor/migration.c validate/notes.c plan/plan.c
+add_executable(kubectl-metallb bundle/gzip.c bundle/bundle.c client/request.c input/cluster.c completion/completion.c convert/convert.c client/credentials.c dashboard/dashboard.c doctor/doctor.c model/fetch.c rebalance/rebalance.c why/explain.c input/input.c client/namespace.c main.c doctor/migration.c validate/notes.c plan/plan.c
   plan/announce.c plan/predict.c plan/owners.c plan/text.c output/print.c remove/remove.c status/status.c output/terminal.c validate/validate.c wait/wait.c model/watch.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
 target_link_libraries(kubectl-metallb PRIVATE bundle_core dashboard_access cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)

@@ -32,27 +32,27 @@ struct cli_options {
 	size_t n_paths;
 };
 
-int cli_validate(const struct cli_options *opt);   /* validate/validate.c */
-int cli_bundle(const struct cli_options *opt);     /* bundle/bundle.c */
-int cli_completion(const struct cli_options *opt); /* completion/completion.c */
-int cli_convert(const struct cli_options *opt);    /* convert/convert.c */
-int cli_dashboard(const struct cli_options *opt);  /* dashboard/dashboard.c */
-int cli_doctor(const struct cli_options *opt);     /* doctor/doctor.c */
-int cli_even_out(const struct cli_options *opt);   /* rebalance/rebalance.c */
-int cli_plan(const struct cli_options *opt);       /* plan/plan.c */
-int cli_remove(const struct cli_options *opt);     /* remove/remove.c */
-int cli_status(const struct cli_options *opt);     /* status/status.c */
-int cli_wait(const struct cli_options *opt);       /* wait/wait.c */
-int cli_why(const struct cli_options *opt);        /* why/why.c */
+int cli_validate(const struct cli_options *opt);
+int cli_bundle(const struct cli_options *opt);
+int cli_completion(const struct cli_options *opt);
+int cli_convert(const struct cli_options *opt);
+int cli_dashboard(const struct cli_options *opt);
+int cli_doctor(const struct cli_options *opt);
+int cli_even_out(const struct cli_options *opt);
+int cli_plan(const struct cli_options *opt);
+int cli_remove(const struct cli_options *opt);
+int cli_status(const struct cli_options *opt);
+int cli_wait(const struct cli_options *opt);
+int cli_why(const struct cli_options *opt);
 
 /*
  * Returns the namespace of the installation in the cluster; the caller frees it. Falls back to
  * opt->ns if there is none or the cluster is unreachable, which the command then reports.
  * Returns NULL and sets `err` if several namespaces qualify.
  */
-char *cli_locate(const struct cli_options *opt, struct err *err); /* client/namespace.c */
+char *cli_locate(const struct cli_options *opt, struct err *err);
 
 /* Prints a JSON value to stdout as JSON or YAML. */
-void cli_print(json_object *v, enum output output); /* output/print.c */
+void cli_print(json_object *v, enum output output);
 
 #endif

@@ -121,10 +121,8 @@ static int run_in_cluster(const struct cli_options *opt, int (*command)(const st
 		return command(opt);
 	_cleanup_free_ char *ns = cli_locate(opt, &err);
 
-	if (!ns) {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
-		return 2;
-	}
+	if (!ns)
+		return terminal_fail(err.msg);
 	located.ns = ns;
 	return command(&located);
 }

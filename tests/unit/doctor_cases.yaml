@@ -99,8 +99,8 @@ cases:
   - id: list-forbidden
     facts: {deployments: you may not list deployments}
     says:
-      - "unknown workloads: not checked: you may not list deployments"
       - "unknown metallb: not checked: you may not list deployments"
+      - "unknown workloads: not checked: you may not list deployments"
       - "unknown other-controllers: not checked: you may not list deployments"
 
   - id: rollout-stopped
@@ -233,8 +233,8 @@ cases:
                 spec:
                   containers: [{image: "registry:5000/lb:1", env: [{name: METALLB_ML_SECRET_NAME}], command: [/controller]}]
     says:
-      - "bad workloads: there is no operator of ours in namespace ns"
       - "bad metallb: MetalLB's controller runs beside us: ns/controller"
+      - "bad workloads: there is no operator of ours in namespace ns"
   - id: k3s
     facts:
       daemonsets:
@@ -341,9 +341,9 @@ cases:
       services: {items: [{metadata: {name: s, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
       reasons:
         items:
-          - {reason: AllocationFailed, involvedObject: {uid: u1}, message: no pool}
-          - {reason: Other, involvedObject: {uid: u1}, message: other}
-          - {involvedObject: {uid: u2}, message: other}
+          - {reason: AllocationFailed, involvedObject: {namespace: a, name: s, uid: u1}, message: no pool}
+          - {reason: Other, involvedObject: {namespace: a, name: s, uid: u1}, message: other}
+          - {involvedObject: {namespace: a, name: s, uid: u2}, message: other}
     says: ["warning services: a/s has no address: no pool"]
   - id: seven-pending
     facts:

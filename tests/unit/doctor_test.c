@@ -16,7 +16,8 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/checks/checks.h"
-#include "operator/cli/model/balance.h"
+#include "operator/cli/model/permissions.h"
+#include "operator/cli/rebalance/balance.h"
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
 #include "operator/coexist/kube_proxy.h"
@@ -90,27 +91,28 @@ static struct doctor_facts read_facts(json_object *base, json_object *row)
 	assert_true(clock_parse_rfc3339("2026-01-01T00:00:00Z", &at));
 	f.now = now ? json_object_get_int64(now) : at;
 	for (size_t i = 0; i < FACT_COUNT; i++)
-		set_fact(&f.known[i], base, kube_json_get(row, "facts"), doctor_fact_names[i]);
+		set_fact(&f.known[i], base, kube_json_get(row, "facts"), fact_sources[i].label);
 	return f;
 }
 
 static void run_case(json_object *base, json_object *row)
 {
 	struct doctor_facts f = read_facts(base, row);
-	json_object *findings = json_object_new_array();
 	bool bad = false;
 
 	if (!f.known[FACT_CRDS].value)
 		f.known[FACT_CRDS].value = json_object_new_object();
 	f.rights = json_object_get(kube_json_get(row, "rights"));
 	f.crds = json_object_get(kube_json_get(row, "wanted"));
-	bool well = doctor_check(&f, findings);
+	struct served *cluster = served_new(&f);
+	json_object *findings = checks_run(cluster, CHECKS_DOCTOR);
 
 	check_says(row, findings);
 	for (size_t i = 0; i < json_object_array_length(findings); i++)
 		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "result"),
 			      "bad") == 0;
-	assert_int_equal(well, !bad);
+	assert_int_equal(checks_passed(findings), !bad);
+	served_free(cluster);
 	json_object_put(findings);
 	doctor_facts_fini(&f);
 }

@@ -669,7 +669,7 @@ cases:
     facts:
       pools: {items: []}
       services: {items: [{metadata: {name: web, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
-      reasons: {items: [{reason: AllocationFailed, involvedObject: {uid: u1}, message: there is no pool}]}
+      reasons: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
     names: ["a/web has no address: there is no pool", "Fix: create an IPAddressPool"]
 
   - id: unserved-class

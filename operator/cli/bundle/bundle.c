@@ -7,7 +7,6 @@
 #include "operator/cli/bundle/bundle.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,9 +17,9 @@
 #include "operator/cli/bundle/gzip.h"
 #include "operator/cli/bundle/mask.h"
 #include "operator/cli/bundle/tar.h"
-#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/model/fetch.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/status/status.h"
 
@@ -63,7 +62,7 @@ static void add_json(struct bundle *b, const char *name, json_object *v)
 
 static void miss(struct bundle *b, const char *name, const char *why)
 {
-	json_object_object_add(b->missing, name, json_object_new_string(why));
+	json_set_str(b->missing, name, why);
 }
 
 static void add_facts(struct bundle *b)
@@ -130,13 +129,10 @@ static void on_speaker(void *user, const struct kube_result *r)
 static const char *port_argument(json_object *pod)
 {
 	static const char flag[] = "--health-probe-port=";
-	json_object *containers = kube_json_get(kube_json_get(pod, "spec"), "containers");
 
-	for (size_t i = 0; i < doctor_count(containers); i++) {
-		json_object *args = kube_json_get(doctor_item(containers, i), "args");
-
-		for (size_t k = 0; k < doctor_count(args); k++) {
-			const char *arg = json_object_get_string(doctor_item(args, k));
+	json_for_each (json_at(pod, "spec", "containers"), container) {
+		json_for_each (kube_json_get(container, "args"), entry) {
+			const char *arg = json_object_get_string(entry);
 
 			if (arg && strncmp(arg, flag, strlen(flag)) == 0)
 				return arg;
@@ -188,14 +184,9 @@ static void add_speakers(struct bundle *b)
 
 /* ---- logs ---- */
 
-struct log {
-	struct bundle *b;
-	char *name;
-};
-
 static void on_log(void *user, const struct kube_result *r)
 {
-	struct log *l = user;
+	struct asked *l = user;
 	struct bundle *b = l->b;
 
 	if (r->ok)
@@ -213,7 +204,7 @@ static void ask_log(struct bundle *b, const char *pod, const char *container, bo
 	struct kube_ref ref = {
 		.resource = &kube_pods, .ns = b->facts.ns, .name = pod, .subresource = "log"};
 	_cleanup_(buf_fini) struct buf path = {0};
-	struct log *l = xcalloc(1, sizeof(*l));
+	struct asked *l = xcalloc(1, sizeof(*l));
 	char lines[24];
 
 	l->b = b;
@@ -235,13 +226,10 @@ static void add_logs(struct bundle *b)
 	b->log_lines = LOG_LINES_ALL / (doctor_count(pods) + 1);
 	if (b->log_lines > LOG_LINES_MAX)
 		b->log_lines = LOG_LINES_MAX;
-	for (size_t i = 0; i < doctor_count(pods); i++) {
-		json_object *pod = doctor_item(pods, i);
-		json_object *list =
-			kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
+	json_for_each (pods, pod) {
+		json_object *list = json_at(pod, "status", "containerStatuses");
 
-		for (size_t k = 0; k < doctor_count(list); k++) {
-			json_object *c = doctor_item(list, k);
+		json_for_each (list, c) {
 			const char *name = kube_json_str(c, "name");
 
 			ask_log(b, kube_meta_str(pod, "name"), name, false);
@@ -260,11 +248,10 @@ static void add_about(struct bundle *b)
 	json_object *about = json_object_new_object();
 	char now[32];
 
-	json_object_object_add(about, "version", json_object_new_string(metallb_version));
-	json_object_object_add(about, "namespace", json_object_new_string(b->facts.ns));
-	json_object_object_add(about, "time",
-			       json_object_new_string(clock_format_rfc3339(b->facts.now, now)));
-	json_object_object_add(about, "masked", json_object_new_boolean(b->opt->mask));
+	json_set_str(about, "version", metallb_version);
+	json_set_str(about, "namespace", b->facts.ns);
+	json_set_str(about, "time", clock_format_rfc3339(b->facts.now, now));
+	json_set_bool(about, "masked", b->opt->mask);
 	json_object_object_add(about, "missing", json_object_get(b->missing));
 	add_json(b, "bundle.json", about);
 	json_object_put(about);
@@ -272,15 +259,10 @@ static void add_about(struct bundle *b)
 
 static bool collect(struct bundle *b, struct err *err)
 {
-	struct kube_config_options where = {.kubeconfig = b->opt->kubeconfig,
-					    .context = b->opt->context};
-	struct kube_config *config = credentials_load(&where, err);
-
-	b->client =
-		config ? kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err) : NULL;
-	kube_config_free(config);
-	b->facts.plans = true;
-	if (!b->client || !doctor_gather_served(b->client, b->opt->ns, &b->facts, err))
+	b->client = cli_connect(b->opt, err);
+	if (!b->client ||
+	    !facts_fetch(b->client, b->opt->ns, FACTS_STATUS | FACTS_PLAN | FACTS_ALL_FIELDS,
+			 &b->facts, err))
 		return false;
 	add_status(b);
 	add_facts(b);
@@ -340,7 +322,7 @@ int cli_bundle(const struct cli_options *opt)
 	if (ok)
 		report(&b, path);
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_fail(err.msg);
 	free(path);
 	buf_fini(&b.tar);
 	mask_fini(&b.mask);

@@ -3,7 +3,7 @@
  *
  *   bundle.json            time, version, namespace, whether masked, and missing files
  *   status.txt             output of `kubectl metallb status --all`
- *   resources/FACT.json    API objects, one file per fact (checks/checks.h)
+ *   resources/FACT.json    API objects, one file per fact (model/facts.h)
  *   speakers/POD.json      /status of each speaker
  *   logs/POD/CONTAINER     logs, plus CONTAINER.previous after a restart
  */
@@ -11,7 +11,7 @@
 #define CLI_BUNDLE_BUNDLE_H
 
 #include "metallb/err.h"
-#include "operator/cli/checks/checks.h"
+#include "operator/cli/model/facts.h"
 
 /*
  * Loads the facts from a bundle. Rejects a masked bundle, because its addresses are not the real

@@ -1,5 +1,5 @@
 /*
- * Converts between facts (checks/checks.h) and the files of a support bundle. Includes only objects
+ * Converts between facts (model/facts.h) and the files of a support bundle. Includes only objects
  * that affect MetalLB, and redacts passwords, keys and third-party annotations. No I/O.
  */
 #ifndef CLI_BUNDLE_CONTENTS_H
@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 #include "metallb/err.h"
-#include "operator/cli/checks/checks.h"
+#include "operator/cli/model/facts.h"
 
 /* Returns the path of the fact within a bundle. The caller frees it. */
 char *bundle_file(enum doctor_fact fact);

@@ -1,8 +1,6 @@
-#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/bundle/contents.h"
 #include "operator/cli/bundle/tar.h"
@@ -12,7 +10,7 @@ static bool parse_about(json_object *about, struct doctor_facts *f, struct err *
 	const char *ns = kube_json_str(about, "namespace");
 	usec_t now;
 
-	if (json_object_get_boolean(kube_json_get(about, "masked")))
+	if (json_flag(about, "masked"))
 		return err_set(err, "its addresses are masked, so that decisions cannot be "
 				    "replayed; status.txt in it shows how things stood");
 	if (!*ns || !clock_parse_rfc3339(kube_json_str(about, "time"), &now))

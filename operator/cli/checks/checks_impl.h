@@ -1,6 +1,5 @@
 /*
- * Internal helpers for the checks in doctor_*.c. Returned strings and JSON values are borrowed from
- * the facts unless noted otherwise.
+ * The individual checks, and the functions with which they report findings.
  */
 #ifndef CLI_CHECKS_CHECKS_IMPL_H
 #define CLI_CHECKS_CHECKS_IMPL_H
@@ -19,11 +18,10 @@
 
 enum verdict { OK, BAD, WARN, NOTE, UNKNOWN };
 
-struct served;
-
 struct doctor {
 	const struct doctor_facts *f;
-	struct served *served; /* the Services and how they are announced */
+	struct served *served;
+	enum check_set set;
 	json_object *findings;
 	const char *check; /* name of the running check */
 	size_t n_bad;
@@ -35,50 +33,13 @@ void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const c
 /* Returns the fact. If it is unavailable, adds an "unknown" finding and returns NULL. */
 json_object *doctor_need(struct doctor *d, enum doctor_fact fact);
 
-/* List accessors. `list` is a JSON array or an object with "items". */
-size_t doctor_count(json_object *list);
-json_object *doctor_item(json_object *list, size_t i);
-json_object *doctor_find(json_object *list, const char *name); /* NULL if absent */
-/* Return o.outer.inner, or "" and 0 if it is absent: doctor_text(o, "status", "phase"). */
-const char *doctor_text(json_object *o, const char *outer, const char *inner);
-int64_t doctor_int(json_object *o, const char *outer, const char *inner);
-/* Returns whether a status condition of the object, such as "Ready", is True. */
-bool doctor_is_true(json_object *o, const char *condition);
-bool doctor_node_is_ready(json_object *nodes, const char *name);
-/*
- * Returns our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) workload and sets *image.
- * Returns NULL if not found.
- */
-json_object *doctor_find_ours(const struct doctor *d, enum doctor_fact fact, const char **image);
-/* Returns whether `o` is the standalone webhook server's Deployment or one of its pods. */
-bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o);
-/* Returns the component label of a pod or of a workload's pod template, or "". */
-const char *doctor_component(json_object *o);
-bool doctor_is_speaker(json_object *pod);
-/* Returns the name of the pod that holds the operator's Lease, or "". The caller frees it. */
-char *doctor_leader(const struct doctor *d);
-/*
- * Returns a flag of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS): VALUE for
- * --NAME=VALUE, "true" for --NAME, and "" if absent. Before a migration, uses MetalLB's workload.
- */
-const char *doctor_arg(const struct doctor *d, enum doctor_fact fact, const char *name);
-/* Like doctor_arg(), for any Deployment or DaemonSet, which may be NULL. */
-const char *doctor_workload_arg(json_object *o, const char *name);
-/* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
- * NULL. */
-json_object *doctor_find_metallb(const struct doctor *d, enum doctor_fact fact);
-bool doctor_has_metallb(const struct doctor *d);
-/* Returns the loadBalancerClass that we serve; "" means Services without a class. */
-const char *doctor_class(const struct doctor *d);
-
-/*
- * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
- * Returns NULL if the workload is NULL or has no FailedCreate event since its newest pod.
- */
-const char *doctor_create_failure(const struct doctor *d, json_object *workload, struct buf *fix);
-
-/* Runs one check of doctor_check() by name. Requires d->served. */
-void doctor_run(struct doctor *d, const char *check);
+/* checks/installation.c */
+void doctor_check_programs(struct doctor *d);
+void doctor_check_rollout(struct doctor *d);
+void doctor_check_leader(struct doctor *d);
+void doctor_check_webhook(struct doctor *d);
+void doctor_check_rights(struct doctor *d);
+void doctor_check_config(struct doctor *d);
 
 /* checks/crds.c */
 void doctor_check_crds(struct doctor *d);

@@ -3,14 +3,13 @@
  */
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
 static json_object *properties(json_object *version)
 {
-	return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
+	return json_at(version, "schema", "openAPIV3Schema");
 }
 
 /*
@@ -28,7 +27,7 @@ static bool find_missing(json_object *ours, json_object *theirs, struct buf *pat
 		return false;
 	json_object_object_foreach(fields, name, field)
 	{
-		json_object *other = kube_json_get(kube_json_get(theirs, "properties"), name);
+		json_object *other = json_at(theirs, "properties", name);
 
 		buf_printf(path, "%s%s", before ? "." : "", name);
 		if (!other || find_missing(field, other, path))
@@ -40,18 +39,16 @@ static bool find_missing(json_object *ours, json_object *theirs, struct buf *pat
 
 static json_object *find_version(json_object *crd, const char *name)
 {
-	json_object *list = kube_json_get(kube_json_get(crd, "spec"), "versions");
-
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (strcmp(kube_json_str(doctor_item(list, i), "name"), name) == 0)
-			return doctor_item(list, i);
+	json_for_each (json_at(crd, "spec", "versions"), item)
+		if (json_is(item, "name", name))
+			return item;
 	return NULL;
 }
 
 /* Appends the first problem with the installed CRD (`theirs`), if any, to `why`. */
 static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 {
-	json_object *versions = kube_json_get(kube_json_get(ours, "spec"), "versions");
+	json_object *versions = json_at(ours, "spec", "versions");
 	_cleanup_(buf_fini) struct buf path = {0};
 
 	if (!theirs)
@@ -64,7 +61,7 @@ static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 		json_object *other = find_version(theirs, v);
 
 		buf_clear(&path);
-		if (!json_object_get_boolean(kube_json_get(other, "served")))
+		if (!json_flag(other, "served"))
 			buf_printf(why, "does not serve %s", v);
 		else if (find_missing(properties(version), properties(other), &path))
 			buf_printf(why,

@@ -8,7 +8,6 @@
 #include "metallb/clock.h"
 #include "metallb/config.h"
 #include "metallb/ip.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/kube_proxy.h"
@@ -22,12 +21,14 @@
 
 void doctor_check_kube_proxy(struct doctor *d)
 {
-	json_object *map = doctor_need(d, FACT_KUBE_PROXY);
+	const struct doctor_known *map = &d->f->known[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
-	if (!map)
+	/* Many CNI plugins replace kube-proxy, so only the doctor mentions its absence. */
+	if ((d->set == CHECKS_STATUS && !map->value && !map->problem) ||
+	    !doctor_need(d, FACT_KUBE_PROXY))
 		return;
-	switch (kube_proxy_check(map, &mode)) {
+	switch (kube_proxy_check(map->value, &mode)) {
 	case KUBE_PROXY_FINE:
 		doctor_say(d, OK, NULL, "mode %s does not stand in the way", buf_str(&mode));
 		break;
@@ -60,12 +61,10 @@ static enum verdict workload_severity(const struct doctor *d, json_object *workl
 
 static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
 {
-	json_object *list = d->f->known[fact].value;
 	const char *image;
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
+	json_for_each (d->f->known[fact].value, o) {
 		enum rival_kind kind = rival_of(o, &image);
 
 		if (kind != RIVAL_METALLB_CONTROLLER && kind != RIVAL_METALLB_SPEAKER)
@@ -99,23 +98,19 @@ static const char *other_product(json_object *workload)
 		{"kube-vip-cloud-provider", "kube-vip"},
 		{"kube-loxilb", "LoxiLB"},
 	};
-	json_object *template = kube_json_get(kube_json_get(workload, "spec"), "template");
-	json_object *list = kube_json_get(kube_json_get(template, "spec"), "containers");
 
-	for (size_t c = 0; c < doctor_count(list); c++)
+	json_for_each (workload_containers(workload), item)
 		for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-			if (strstr(kube_json_str(doctor_item(list, c), "image"), known[i].image))
+			if (strstr(kube_json_str(item, "image"), known[i].image))
 				return known[i].product;
 	return NULL;
 }
 
 static size_t say_products(struct doctor *d, enum doctor_fact fact)
 {
-	json_object *list = d->f->known[fact].value;
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
+	json_for_each (d->f->known[fact].value, o) {
 		const char *product = other_product(o);
 
 		if (!product)
@@ -132,55 +127,8 @@ static size_t say_products(struct doctor *d, enum doctor_fact fact)
 
 /* ---- pool ranges ---- */
 
-struct pools {
-	struct api_object **objs;
-	size_t n;
-	struct config *cfg;
-	struct config_report *report;
-};
-
-static void pools_init(struct pools *p, json_object *list)
-{
-	struct config_options opt = {.ignore_references = true};
-	struct objects objs = {0};
-
-	*p = (struct pools){.objs = xcalloc(doctor_count(list) + 1, sizeof(*p->objs))};
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		struct err err;
-
-		p->objs[p->n] = api_decode(API_IPADDRESSPOOL, doctor_item(list, i), &err);
-		p->n += p->objs[p->n] != NULL; /* the configuration check reports invalid pools */
-	}
-	objs.pools = (const void *)p->objs;
-	objs.n_pools = p->n;
-	config_build(&objs, &opt, &p->cfg, &p->report);
-}
-
-static void pools_fini(struct pools *p)
-{
-	config_report_free(p->report);
-	config_free(p->cfg);
-	for (size_t i = 0; i < p->n; i++)
-		api_object_free(p->objs[i]);
-	free(p->objs);
-}
-
-/* Returns the name of a pool that overlaps the prefix, or NULL. */
-static const char *pools_hit(const struct pools *p, const struct prefix *prefix)
-{
-	struct ip_range range = {prefix->ip, prefix_last(prefix)};
-
-	for (size_t i = 0; i < p->cfg->n_pools; i++) {
-		const struct config_pool *pool = &p->cfg->pools[i];
-
-		for (size_t k = 0; k < pool->n_ranges; k++)
-			if (ranges_overlap(&pool->ranges[k].range, &range))
-				return pool->name;
-	}
-	return NULL;
-}
-
-static const char *pools_hit_text(const struct pools *p, const char *text)
+/* Returns the name of a pool that overlaps the IP or CIDR, or NULL. */
+static const char *overlapping_pool(const struct config *config, const char *text)
 {
 	struct prefix prefix;
 	struct ip ip;
@@ -189,42 +137,39 @@ static const char *pools_hit_text(const struct pools *p, const char *text)
 		prefix = prefix_of(&ip, IP_BITS(ip.family));
 	else if (!prefix_parse(text, &prefix))
 		return NULL;
-	return pools_hit(p, &prefix);
+	struct ip_range range = {prefix.ip, prefix_last(&prefix)};
+
+	for (size_t i = 0; i < config->n_pools; i++)
+		for (size_t k = 0; k < config->pools[i].n_ranges; k++)
+			if (ranges_overlap(&config->pools[i].ranges[k].range, &range))
+				return config->pools[i].name;
+	return NULL;
 }
 
 /* Reports Services of our class whose IP is in none of our pools. Returns their number. */
-static size_t say_strangers(struct doctor *d, const struct pools *p)
+static size_t say_strangers(struct doctor *d)
 {
-	json_object *services = d->f->known[FACT_SERVICES].value;
-	const char *class = doctor_class(d);
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(services); i++) {
-		json_object *s = doctor_item(services, i), *spec = kube_json_get(s, "spec");
-		json_object *lb = kube_json_get(kube_json_get(s, "status"), "loadBalancer");
-		json_object *first = doctor_count(kube_json_get(lb, "ingress"))
-					     ? doctor_item(kube_json_get(lb, "ingress"), 0)
-					     : NULL;
-		const char *ip = kube_json_str(first, "ip");
+	for (size_t i = 0; i < d->served->n_services; i++) {
+		const struct service *svc = d->served->services[i].svc;
+		const char *ip = svc->ingress.n > 0 ? svc->ingress.items[0] : NULL;
 
-		if (!first || strcmp(kube_json_str(spec, "type"), "LoadBalancer") != 0 ||
-		    strcmp(kube_json_str(spec, "loadBalancerClass"), class) != 0 ||
-		    pools_hit_text(p, ip))
+		if (!ip || overlapping_pool(d->served->config, ip))
 			continue;
 		n++;
 		doctor_say(d, BAD, NULL,
 			   "%s/%s has %s, which is in no pool of ours: another controller "
 			   "serves it, or its pool is gone",
-			   kube_meta_str(s, "namespace"), kube_meta_str(s, "name"),
-			   *ip ? ip : kube_json_str(first, "hostname"));
+			   svc->obj.meta.namespace, svc->obj.meta.name,
+			   *ip ? ip : svc->ingress_hostnames.items[0]);
 	}
 	return n;
 }
 
 void doctor_check_others(struct doctor *d)
 {
-	const char *class = doctor_class(d);
-	struct pools p;
+	const char *class = doctor_class(d->f);
 	size_t n = 0;
 
 	if (!doctor_need(d, FACT_DEPLOYMENTS) || !doctor_need(d, FACT_DAEMONSETS) ||
@@ -232,9 +177,7 @@ void doctor_check_others(struct doctor *d)
 		return;
 	if (!*class)
 		n = say_products(d, FACT_DEPLOYMENTS) + say_products(d, FACT_DAEMONSETS);
-	pools_init(&p, d->f->known[FACT_POOLS].value);
-	n += say_strangers(d, &p);
-	pools_fini(&p);
+	n += say_strangers(d);
 	if (n == 0)
 		doctor_say(d, OK, NULL, "nobody else serves Services of %s%s",
 			   *class ? "class " : "no class", class);
@@ -253,10 +196,8 @@ static bool is_over(json_object *events, json_object *event, const char *end, co
 
 	if (!at || !clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &since))
 		return false;
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
-
-		if (strcmp(kube_json_str(e, "reason"), end) == 0 &&
+	json_for_each (events, e) {
+		if (json_is(e, "reason", end) &&
 		    strncmp(kube_json_str(e, "message"), text, (size_t)(at - text)) == 0 &&
 		    strcmp(doctor_text(e, "involvedObject", "name"),
 			   doctor_text(event, "involvedObject", "name")) == 0 &&
@@ -279,12 +220,11 @@ void doctor_check_shares(struct doctor *d)
 	json_object *events = doctor_need(d, FACT_EVENTS);
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
+	json_for_each (events, e) {
 		const char *text = kube_json_str(e, "message");
 
-		if (strcmp(kube_json_str(e, "reason"), "VIPsUnbalanced") != 0 ||
-		    !is_of_late(d, e) || is_over(events, e, "VIPsBalanced", " has "))
+		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_of_late(d, e) ||
+		    is_over(events, e, "VIPsBalanced", " has "))
 			continue;
 		n++;
 		doctor_say(d, WARN,
@@ -297,26 +237,25 @@ void doctor_check_shares(struct doctor *d)
 
 /* ---- nodes ---- */
 
-static size_t say_overlaps(struct doctor *d, const struct pools *p, json_object *node)
+static size_t say_overlaps(struct doctor *d, json_object *node)
 {
-	json_object *addresses = kube_json_get(kube_json_get(node, "status"), "addresses");
-	json_object *cidrs = kube_json_get(kube_json_get(node, "spec"), "podCIDRs");
+	json_object *addresses = json_at(node, "status", "addresses");
 	const char *name = kube_meta_str(node, "name"), *pool;
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(addresses); i++) {
-		const char *a = kube_json_str(doctor_item(addresses, i), "address");
+	json_for_each (addresses, entry) {
+		const char *a = kube_json_str(entry, "address");
 
-		if (!(pool = pools_hit_text(p, a)))
+		if (!(pool = overlapping_pool(d->served->config, a)))
 			continue;
 		n++;
 		doctor_say(d, BAD, "take it out of the pool, or name it in spec.avoidAddresses",
 			   "address %s of node %s is in pool %s", a, name, pool);
 	}
-	for (size_t i = 0; i < doctor_count(cidrs); i++) {
-		const char *c = json_object_get_string(doctor_item(cidrs, i));
+	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
+		const char *c = json_object_get_string(cidr);
 
-		if (!c || !(pool = pools_hit_text(p, c)))
+		if (!c || !(pool = overlapping_pool(d->served->config, c)))
 			continue;
 		n++;
 		doctor_say(d, BAD, "choose addresses that the cluster does not use itself",
@@ -328,39 +267,18 @@ static size_t say_overlaps(struct doctor *d, const struct pools *p, json_object 
 void doctor_check_nodes(struct doctor *d)
 {
 	json_object *nodes = doctor_need(d, FACT_NODES);
-	struct pools p;
 	size_t n = 0;
 
 	if (!nodes || !doctor_need(d, FACT_POOLS))
 		return;
-	pools_init(&p, d->f->known[FACT_POOLS].value);
-	for (size_t i = 0; i < doctor_count(nodes); i++)
-		n += say_overlaps(d, &p, doctor_item(nodes, i));
+	json_for_each (nodes, node)
+		n += say_overlaps(d, node);
 	if (n == 0)
 		doctor_say(d, OK, NULL, "no pool has addresses of the %zu nodes or of their pods",
 			   doctor_count(nodes));
-	pools_fini(&p);
 }
 
 /* ---- clocks ---- */
-
-bool doctor_node_is_ready(json_object *nodes, const char *name)
-{
-	for (size_t i = 0; i < doctor_count(nodes); i++) {
-		json_object *node = doctor_item(nodes, i);
-		json_object *list = kube_json_get(kube_json_get(node, "status"), "conditions");
-
-		if (strcmp(kube_meta_str(node, "name"), name) != 0)
-			continue;
-		for (size_t k = 0; k < doctor_count(list); k++) {
-			json_object *c = doctor_item(list, k);
-
-			if (strcmp(kube_json_str(c, "type"), "Ready") == 0)
-				return strcmp(kube_json_str(c, "status"), "True") == 0;
-		}
-	}
-	return false;
-}
 
 /* Detects clock skew from renewTime, which uses the writer's clock. Returns true if reported. */
 static bool say_clock(struct doctor *d, json_object *lease, const char *whose, bool alive)
@@ -397,13 +315,13 @@ void doctor_check_clocks(struct doctor *d)
 				   "not checked: the server does not tell its time");
 		return;
 	}
-	for (size_t i = 0; i < doctor_count(leases); i++) {
-		json_object *lease = doctor_item(leases, i);
+	json_for_each (leases, lease) {
 		const char *name = kube_meta_str(lease, "name");
 		_cleanup_free_ char *whose = xasprintf("node %s", name);
 
 		n += say_clock(d, lease, whose,
-			       doctor_node_is_ready(d->f->known[FACT_NODES].value, name));
+			       doctor_is_true(cluster_health_node(&d->served->health, name)->node,
+					      "Ready"));
 	}
 	n += own && say_clock(d, own, "the operator", false);
 	if (n == 0)

@@ -1,5 +1,5 @@
 /*
- * The list of checks, and the checks of the installation itself: workloads, leader election,
+ * Checks the installation itself: workloads, leader election,
  * webhooks, RBAC permissions and configuration. No I/O.
  */
 #include <stdarg.h>
@@ -7,107 +7,11 @@
 
 #include "metallb/buf.h"
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/rival.h"
 
 #define NAMED 5 /* maximum number of items listed by name */
-
-const char *const doctor_fact_names[FACT_COUNT] = {
-	[FACT_VERSION] = "version",
-	[FACT_CRDS] = "crds",
-	[FACT_DEPLOYMENTS] = "deployments",
-	[FACT_DAEMONSETS] = "daemonsets",
-	[FACT_PODS] = "pods",
-	[FACT_LEASE] = "lease",
-	[FACT_NODE_LEASES] = "node-leases",
-	[FACT_NODES] = "nodes",
-	[FACT_SERVICES] = "services",
-	[FACT_EVENTS] = "events",
-	[FACT_REASONS] = "reasons",
-	[FACT_POOLS] = "pools",
-	[FACT_L2ADVS] = "l2advertisements",
-	[FACT_BGPADVS] = "bgpadvertisements",
-	[FACT_PEERS] = "bgppeers",
-	[FACT_L2STATUSES] = "servicel2statuses",
-	[FACT_BGPSTATUSES] = "servicebgpstatuses",
-	[FACT_SESSIONS] = "bgpsessions",
-	[FACT_SLICES] = "endpointslices",
-	[FACT_METALLBS] = "metallbs",
-	[FACT_STATES] = "states",
-	[FACT_KUBE_PROXY] = "kube-proxy",
-	[FACT_WEBHOOK] = "webhook",
-	[FACT_PROBE] = "probe",
-	[FACT_NAMESPACES] = "namespaces",
-	[FACT_BFDS] = "bfdprofiles",
-	[FACT_COMMUNITIES] = "communities",
-	[FACT_CONFIGMAPS] = "configmaps",
-	[FACT_PASSWORDS] = "passwords",
-};
-
-/* ---- helpers ---- */
-
-static void set(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
-}
-
-void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const char *fmt, ...)
-{
-	static const char *const names[] = {[OK] = "ok",
-					    [BAD] = "bad",
-					    [WARN] = "warning",
-					    [NOTE] = "note",
-					    [UNKNOWN] = "unknown"};
-	json_object *o = json_object_new_object();
-	va_list ap;
-
-	va_start(ap, fmt);
-	_cleanup_free_ char *message = xvasprintf(fmt, ap);
-
-	va_end(ap);
-	d->n_bad += verdict == BAD;
-	set(o, "check", d->check);
-	set(o, "result", names[verdict]);
-	set(o, "message", message);
-	set(o, "fix", fix ? fix : "");
-	json_object_array_add(d->findings, o);
-}
-
-json_object *doctor_need(struct doctor *d, enum doctor_fact fact)
-{
-	const struct doctor_known *k = &d->f->known[fact];
-
-	if (!k->value)
-		doctor_say(d, UNKNOWN, NULL, "not checked: %s",
-			   k->problem ? k->problem : "the server does not have it");
-	return k->value;
-}
-
-size_t doctor_count(json_object *list)
-{
-	if (json_object_is_type(list, json_type_object))
-		list = kube_json_get(list, "items");
-	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
-json_object *doctor_item(json_object *list, size_t i)
-{
-	if (json_object_is_type(list, json_type_object))
-		list = kube_json_get(list, "items");
-	return json_object_array_get_idx(list, i);
-}
-
-const char *doctor_text(json_object *o, const char *outer, const char *inner)
-{
-	return kube_json_str(kube_json_get(o, outer), inner);
-}
-
-int64_t doctor_int(json_object *o, const char *outer, const char *inner)
-{
-	return json_object_get_int64(kube_json_get(kube_json_get(o, outer), inner));
-}
 
 /* Clamps an int32 API field to 0..INT32_MAX, because a bundle is untrusted input. */
 static int64_t small_int(json_object *o, const char *outer, const char *inner)
@@ -117,49 +21,13 @@ static int64_t small_int(json_object *o, const char *outer, const char *inner)
 	return v < 0 ? 0 : v > INT32_MAX ? INT32_MAX : v;
 }
 
-json_object *doctor_find(json_object *list, const char *name)
-{
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (strcmp(kube_meta_str(doctor_item(list, i), "name"), name) == 0)
-			return doctor_item(list, i);
-	return NULL;
-}
-
-bool doctor_is_speaker(json_object *pod)
-{
-	json_object *labels = kube_json_get(kube_json_get(pod, "metadata"), "labels");
-
-	return strcmp(kube_json_str(labels, "component"), "speaker") == 0;
-}
-
-/* Returns the condition if it is True, or NULL. */
-static json_object *true_condition(json_object *o, const char *type)
-{
-	json_object *list = kube_json_get(kube_json_get(o, "status"), "conditions");
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *c = doctor_item(list, i);
-
-		if (strcmp(kube_json_str(c, "type"), type) == 0)
-			return strcmp(kube_json_str(c, "status"), "True") == 0 ? c : NULL;
-	}
-	return NULL;
-}
-
-bool doctor_is_true(json_object *o, const char *type)
-{
-	return true_condition(o, type) != NULL;
-}
-
 /* ---- workloads ---- */
 
 /* Returns a container's waiting reason, such as "ErrImagePull", or else the pod's phase. */
 static const char *waiting_reason(json_object *pod, const char **message)
 {
-	json_object *list = kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *state = kube_json_get(doctor_item(list, i), "state");
+	json_for_each (json_at(pod, "status", "containerStatuses"), item) {
+		json_object *state = kube_json_get(item, "state");
 		const char *reason = doctor_text(state, "waiting", "reason");
 
 		*message = doctor_text(state, "waiting", "message");
@@ -186,18 +54,17 @@ static char *pod_fix(const struct doctor *d, json_object *pod, const char *reaso
 	return xasprintf("kubectl -n %s logs %s", d->f->ns, name);
 }
 
-/* Returns whether neither the pod nor its node is Ready. The phase may still be Running. */
-static bool has_no_node(const struct doctor *d, json_object *pod)
-{
-	json_object *node =
-		doctor_find(d->f->known[FACT_NODES].value, doctor_text(pod, "spec", "nodeName"));
-
-	return node && !doctor_is_true(node, "Ready") && !doctor_is_true(pod, "Ready");
-}
-
 static const struct node_health *health_of(const struct doctor *d, json_object *pod)
 {
 	return cluster_health_node(&d->served->health, doctor_text(pod, "spec", "nodeName"));
+}
+
+/* Returns whether neither the pod nor its node is Ready. The phase may still be Running. */
+static bool has_no_node(const struct doctor *d, json_object *pod)
+{
+	json_object *node = health_of(d, pod)->node;
+
+	return node && !doctor_is_true(node, "Ready") && !doctor_is_true(pod, "Ready");
 }
 
 /* Returns whether a failed node or a rolling restart explains why the pod is not Ready. */
@@ -217,17 +84,15 @@ static void say_nodes(struct doctor *d)
 	json_object *nodes = d->f->known[FACT_NODES].value, *pods = d->f->known[FACT_PODS].value;
 	const char *image;
 
-	for (size_t i = 0; i < doctor_count(nodes); i++) {
-		const char *node = kube_meta_str(doctor_item(nodes, i), "name");
+	json_for_each (nodes, entry) {
+		const char *node = kube_meta_str(entry, "name");
 		_cleanup_free_ char *fix = xasprintf("kubectl describe node %s", node);
 		_cleanup_(buf_fini) struct buf names = {0};
 
-		if (doctor_is_true(doctor_item(nodes, i), "Ready") ||
+		if (doctor_is_true(entry, "Ready") ||
 		    node_health_has_finding(cluster_health_node(&d->served->health, node)))
 			continue;
-		for (size_t k = 0; k < doctor_count(pods); k++) {
-			json_object *pod = doctor_item(pods, k);
-
+		json_for_each (pods, pod) {
 			if (strcmp(doctor_text(pod, "spec", "nodeName"), node) == 0 &&
 			    has_no_node(d, pod) && rival_of(pod, &image) != RIVAL_NONE)
 				buf_printf(&names, "%s%s", names.len ? ", " : "",
@@ -242,13 +107,10 @@ static void say_nodes(struct doctor *d)
 /* Reports the workload's pods that are not Ready, and returns their number. */
 static int64_t say_pods(struct doctor *d, json_object *workload, enum rival_kind kind)
 {
-	json_object *pods = d->f->known[FACT_PODS].value;
 	const char *image, *message;
 	int64_t n = 0, named = 0;
 
-	for (size_t i = 0; i < doctor_count(pods); i++) {
-		json_object *pod = doctor_item(pods, i);
-
+	json_for_each (d->f->known[FACT_PODS].value, pod) {
 		if (rival_of(pod, &image) != kind || doctor_is_true(pod, "Ready") ||
 		    strcmp(doctor_component(pod), doctor_component(workload)) != 0)
 			continue;
@@ -275,7 +137,7 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 	_cleanup_free_ char *scale = xasprintf("kubectl -n %s scale deployment %s --replicas=2",
 					       d->f->ns, kube_meta_str(o, "name"));
 	_cleanup_(buf_fini) struct buf fix = {0};
-	const char *failure = doctor_create_failure(d, o, &fix);
+	const char *failure = doctor_create_failure(d->f, o, &fix);
 
 	if (failure && (have < want || (want == 0 && set_of_nodes)))
 		doctor_say(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", what, failure);
@@ -296,26 +158,23 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 /* Never advises a second installation when the wrong namespace was given. */
 static char *missing_program_fix(const struct doctor *d)
 {
-	json_object *list = d->f->known[FACT_DEPLOYMENTS].value;
 	const char *image;
 
-	if (doctor_find_ours(d, FACT_DEPLOYMENTS, &image))
+	if (doctor_find_ours(d->f, FACT_DEPLOYMENTS))
 		return xasprintf("kubectl -n %s describe metallb", d->f->ns);
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (rival_of(doctor_item(list, i), &image) == RIVAL_OUR_OPERATOR)
+	json_for_each (d->f->known[FACT_DEPLOYMENTS].value, item)
+		if (rival_of(item, &image) == RIVAL_OUR_OPERATOR)
 			return xasprintf("kubectl metallb status -n %s",
-					 kube_meta_str(doctor_item(list, i), "namespace"));
+					 kube_meta_str(item, "namespace"));
 	return xstrdup(FIX_INSTALL);
 }
 
 static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_kind kind,
 			  const char *what)
 {
-	const char *image;
-
 	if (!doctor_need(d, fact))
 		return;
-	json_object *o = doctor_find_ours(d, fact, &image);
+	json_object *o = doctor_find_ours(d->f, fact);
 	_cleanup_free_ char *fix = missing_program_fix(d);
 
 	if (o)
@@ -324,23 +183,15 @@ static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_ki
 		doctor_say(d, BAD, fix, "there is no %s of ours in namespace %s", what, d->f->ns);
 }
 
-bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o)
-{
-	return strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
-	       strcmp(doctor_component(o), "webhook-server") == 0;
-}
-
 /* The Deployment is absent if the webhooks are disabled or served by the operator. */
 static void check_webhook_server(struct doctor *d)
 {
-	json_object *list = d->f->known[FACT_DEPLOYMENTS].value;
-
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (doctor_is_webhook_server(d->f, doctor_item(list, i)))
-			check_workload(d, doctor_item(list, i), RIVAL_NONE, "webhook server");
+	json_for_each (d->f->known[FACT_DEPLOYMENTS].value, item)
+		if (doctor_is_webhook_server(d->f, item))
+			check_workload(d, item, RIVAL_NONE, "webhook server");
 }
 
-static void check_programs(struct doctor *d)
+void doctor_check_programs(struct doctor *d)
 {
 	say_nodes(d);
 	check_program(d, FACT_DEPLOYMENTS, RIVAL_OUR_OPERATOR, "operator");
@@ -350,8 +201,8 @@ static void check_programs(struct doctor *d)
 
 static void check_data_plane(struct doctor *d, json_object *metallb)
 {
-	json_object *settings = kube_json_get(kube_json_get(metallb, "spec"), "dataPlane");
-	json_object *unavailable = true_condition(metallb, "DataPlaneUnavailable");
+	json_object *settings = json_at(metallb, "spec", "dataPlane");
+	json_object *unavailable = doctor_is_true(metallb, "DataPlaneUnavailable");
 	_cleanup_free_ char *fix = xasprintf("kubectl -n %s patch metallb metallb --type=merge -p "
 					     "'{\"spec\":{\"dataPlane\":{\"enabled\":true}}}' "
 					     "(Helm value: speaker.dataPlane.enabled)",
@@ -359,14 +210,14 @@ static void check_data_plane(struct doctor *d, json_object *metallb)
 
 	if (unavailable)
 		doctor_say(d, WARN, NULL, "%s", kube_json_str(unavailable, "message"));
-	else if (!json_object_get_boolean(kube_json_get(settings, "enabled")))
+	else if (!json_flag(settings, "enabled"))
 		doctor_say(d, NOTE, fix,
 			   "the data plane is disabled: requests go to the pods of a dead node for "
 			   "about 50 s, and VIPs do not reply to ping");
 }
 
 /* Checks the speaker rollout, using the conditions of the MetalLB resource. */
-static void check_rollout(struct doctor *d)
+void doctor_check_rollout(struct doctor *d)
 {
 	json_object *list = doctor_need(d, FACT_METALLBS), *c;
 
@@ -377,14 +228,13 @@ static void check_rollout(struct doctor *d)
 			   "create a MetalLB resource (metallb.io/v1beta1) named metallb in the "
 			   "operator's namespace",
 			   "there is no MetalLB resource: the operator keeps no speakers");
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
+	json_for_each (list, o) {
 		const char *name = kube_meta_str(o, "name");
 
-		if ((c = true_condition(o, "Degraded")))
+		if ((c = doctor_is_true(o, "Degraded")))
 			doctor_say(d, BAD, NULL, "MetalLB %s is Degraded: %s", name,
 				   kube_json_str(c, "message"));
-		else if ((c = true_condition(o, "Progressing")))
+		else if ((c = doctor_is_true(o, "Progressing")))
 			doctor_say(d, NOTE, NULL, "MetalLB %s is Progressing: %s", name,
 				   kube_json_str(c, "message"));
 		else
@@ -393,25 +243,18 @@ static void check_rollout(struct doctor *d)
 	}
 }
 
-char *doctor_leader(const struct doctor *d)
-{
-	const char *holder = doctor_text(d->f->known[FACT_LEASE].value, "spec", "holderIdentity");
-
-	return xstrndup(holder, strcspn(holder, "_")); /* POD_UID_RANDOM */
-}
-
 static char *operator_logs_command(const struct doctor *d)
 {
 	return xasprintf("kubectl -n %s logs -l component=controller --prefix --tail=100",
 			 d->f->ns);
 }
 
-static void check_leader(struct doctor *d)
+void doctor_check_leader(struct doctor *d)
 {
 	_cleanup_free_ char *logs = operator_logs_command(d);
 	json_object *lease = doctor_need(d, FACT_LEASE);
 	int64_t duration = small_int(lease, "spec", "leaseDurationSeconds") * USEC_PER_SEC;
-	_cleanup_free_ char *pod = doctor_leader(d);
+	_cleanup_free_ char *pod = doctor_leader(d->f);
 	usec_t renewed;
 
 	if (!lease)
@@ -439,11 +282,7 @@ static void check_leader(struct doctor *d)
 /* Returns the name of a failed node whose webhook pod still gets requests, or NULL. */
 static const char *failed_webhook_node(const struct doctor *d)
 {
-	json_object *pods = d->f->known[FACT_PODS].value;
-
-	for (size_t i = 0; i < doctor_count(pods); i++) {
-		json_object *pod = doctor_item(pods, i);
-
+	json_for_each (d->f->known[FACT_PODS].value, pod) {
 		if (doctor_is_webhook_server(d->f, pod) && doctor_is_true(pod, "Ready") &&
 		    health_of(d, pod)->failed)
 			return health_of(d, pod)->name;
@@ -451,7 +290,7 @@ static const char *failed_webhook_node(const struct doctor *d)
 	return NULL;
 }
 
-static void check_webhook(struct doctor *d)
+void doctor_check_webhook(struct doctor *d)
 {
 	_cleanup_free_ char *logs = operator_logs_command(d);
 	const struct doctor_known *config = &d->f->known[FACT_WEBHOOK];
@@ -485,14 +324,13 @@ static void check_webhook(struct doctor *d)
 
 /* ---- RBAC permissions ---- */
 
-static void check_rights(struct doctor *d)
+void doctor_check_rights(struct doctor *d)
 {
 	_cleanup_(buf_fini) struct buf missing = {0}, own = {0};
 	size_t n_missing = 0, n_own = 0, n_asked = 0;
 	const char *problem = "";
 
-	for (size_t i = 0; i < doctor_count(d->f->rights); i++) {
-		json_object *r = doctor_item(d->f->rights, i);
+	json_for_each (d->f->rights, r) {
 		const char *account = kube_json_str(r, "account");
 
 		if (*kube_json_str(r, "problem")) {
@@ -500,7 +338,7 @@ static void check_rights(struct doctor *d)
 			continue;
 		}
 		n_asked += *account != '\0';
-		if (json_object_get_boolean(kube_json_get(r, "allowed")))
+		if (json_flag(r, "allowed"))
 			continue;
 		if (!*account && n_own++ < NAMED)
 			buf_printf(&own, "%s%s", own.len ? ", " : "", kube_json_str(r, "right"));
@@ -522,14 +360,12 @@ static void check_rights(struct doctor *d)
 
 /* ---- configuration ---- */
 
-static void check_config(struct doctor *d)
+void doctor_check_config(struct doctor *d)
 {
 	json_object *states = doctor_need(d, FACT_STATES);
 	size_t bad = 0;
 
-	for (size_t i = 0; i < doctor_count(states); i++) {
-		json_object *o = doctor_item(states, i);
-
+	json_for_each (states, o) {
 		if (strcmp(doctor_text(o, "status", "result"), "Invalid") != 0)
 			continue;
 		bad++;
@@ -541,70 +377,4 @@ static void check_config(struct doctor *d)
 	if (d->f->known[FACT_POOLS].value && doctor_count(d->f->known[FACT_POOLS].value) == 0)
 		doctor_say(d, NOTE, FIX_POOL,
 			   "there is no IPAddressPool: no Service can get an address");
-}
-
-/* ---- running the checks ---- */
-
-static const struct {
-	const char *name;
-	void (*check)(struct doctor *d);
-	bool preflight; /* also applies while only MetalLB is installed */
-} checks[] = {
-	{"crds", doctor_check_crds, false},
-	{"node-health", doctor_check_node_health, false},
-	{"workloads", check_programs, false},
-	{"rollout", check_rollout, false},
-	{"leader", check_leader, false},
-	{"webhook", check_webhook, false},
-	{"rbac", check_rights, false},
-	{"kube-proxy", doctor_check_kube_proxy, true},
-	{"metallb", doctor_check_metallb, false},
-	{"other-controllers", doctor_check_others, false},
-	{"speaker-ports", doctor_check_ports, false},
-	{"rp-filter", doctor_check_rp_filter, false},
-	{"layer2-balance", doctor_check_shares, false},
-	{"node-addresses", doctor_check_nodes, true},
-	{"clocks", doctor_check_clocks, true},
-	{"configuration", check_config, false},
-	{"services", doctor_check_services, false},
-	{"announced", doctor_check_announced, false},
-	{"bgp-sessions", doctor_check_sessions, false},
-};
-
-void doctor_run(struct doctor *d, const char *check)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
-		if (strcmp(checks[i].name, check) != 0)
-			continue;
-		d->check = check;
-		checks[i].check(d);
-	}
-}
-
-bool doctor_check(const struct doctor_facts *f, struct json_object *findings)
-{
-	struct doctor d = {.f = f, .findings = findings};
-	const char *image;
-	bool only_metallb = doctor_has_metallb(&d) &&
-			    !doctor_find_ours(&d, FACT_DEPLOYMENTS, &image) &&
-			    !doctor_find_ours(&d, FACT_DAEMONSETS, &image);
-
-	d.served = served_new(&d);
-	for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
-		if (checks[i].preflight || !only_metallb)
-			doctor_run(&d, checks[i].name);
-	served_free(d.served);
-	return d.n_bad == 0;
-}
-
-void doctor_facts_fini(struct doctor_facts *f)
-{
-	for (size_t i = 0; i < FACT_COUNT; i++) {
-		json_object_put(f->known[i].value);
-		free(f->known[i].problem);
-	}
-	free(f->own_ns);
-	json_object_put(f->rights);
-	json_object_put(f->crds);
-	*f = (struct doctor_facts){0};
 }

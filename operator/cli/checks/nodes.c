@@ -4,9 +4,8 @@
  */
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/checks/checks_impl.h"
 
 #define NAMED 4 /* items that a finding lists by name */
 
@@ -67,8 +66,8 @@ static void report_node(struct doctor *d, const struct node_health *n)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	doctor_say(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
 		   kube_json_str(n->seen, "state"), buf_str(&cause));
-	json_object_object_add(doctor_item(d->findings, doctor_count(d->findings) - 1), "since",
-			       json_object_new_string(kube_json_str(n->seen, "since")));
+	json_set_str(doctor_item(d->findings, doctor_count(d->findings) - 1), "since",
+		     kube_json_str(n->seen, "since"));
 }
 
 void doctor_check_node_health(struct doctor *d)
@@ -105,12 +104,11 @@ static bool find_blocked(const struct cluster_health *h, const char *flag, struc
 		const struct node_health *n = e->value;
 		json_object *peers = is_healthy(n) ? kube_json_get(n->report, "peers") : NULL;
 
-		for (size_t i = 0; i < doctor_count(peers); i++) {
-			const char *peer = kube_json_str(doctor_item(peers, i), "node");
+		json_for_each (peers, entry) {
+			const char *peer = kube_json_str(entry, "node");
 			bool first = strcmp(n->name, peer) < 0;
 
-			if (!json_object_get_boolean(kube_json_get(doctor_item(peers, i), flag)) ||
-			    !is_healthy(cluster_health_node(h, peer)))
+			if (!json_flag(entry, flag) || !is_healthy(cluster_health_node(h, peer)))
 				continue;
 			_cleanup_free_ char *pair = xasprintf("%s and %s", first ? n->name : peer,
 							      first ? peer : n->name);
@@ -154,7 +152,7 @@ struct rp_group {
 static void report_rp_filter(struct doctor *d, const struct rp_group *g)
 {
 	const char *interface = kube_json_str(g->finding, "interface");
-	bool all = strcmp(kube_json_str(g->finding, "drops"), "AllClients") == 0;
+	bool all = json_is(g->finding, "drops", "AllClients");
 	int suggested = json_object_get_int(kube_json_get(g->finding, "suggestedValue"));
 	/* The slash syntax also works for names with dots. The higher of both values applies. */
 	_cleanup_free_ char *fix =
@@ -180,13 +178,13 @@ void doctor_check_rp_filter(struct doctor *d)
 		const struct node_health *n = e->value;
 		json_object *list = n->outdated ? NULL : kube_json_get(n->report, "rpFilter");
 
-		for (size_t i = 0; i < doctor_count(list); i++) {
-			const char *key = json_object_to_json_string(doctor_item(list, i));
+		json_for_each (list, item) {
+			const char *key = json_object_to_json_string(item);
 			struct rp_group *g = table_find(&groups, key);
 
 			if (!g) {
 				g = arena_alloc(d->served->arena, sizeof(*g));
-				g->finding = doctor_item(list, i);
+				g->finding = item;
 				table_set(&groups, key, g);
 			}
 			table_set(&g->nodes, n->name, g);

@@ -3,9 +3,8 @@
  */
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
 
 #define NAMED 3 /* items that a finding lists by name */
@@ -22,21 +21,16 @@ struct group {
 	size_t n;
 };
 
-struct groups {
-	struct table by_cause;
-	bool warnings, history;
-};
-
-static void groups_add(struct groups *g, const char *why, const char *fix, const char *name)
+static void groups_add(struct table *g, const char *why, const char *fix, const char *name)
 {
 	_cleanup_free_ char *key = xasprintf("%s\n%s", why, fix);
-	struct group *group = table_find(&g->by_cause, key);
+	struct group *group = table_find(g, key);
 
 	if (!group) {
 		group = xcalloc(1, sizeof(*group));
 		group->why = xstrdup(why);
 		group->fix = xstrdup(fix);
-		table_set(&g->by_cause, key, group);
+		table_set(g, key, group);
 	}
 	if (group->n++ < NAMED)
 		buf_printf(&group->names, "%s%s", group->names.len ? ", " : "", name);
@@ -46,21 +40,18 @@ static void groups_add(struct groups *g, const char *why, const char *fix, const
  * Adds one finding per group, such as "a, b, c and 4 more have no address: why", and frees the
  * groups. Returns the total number of members.
  */
-static size_t groups_say(struct groups *g, struct doctor *d, const char *one, const char *many)
+static size_t groups_say(struct table *g, struct doctor *d, enum verdict verdict, const char *one,
+			 const char *many)
 {
 	size_t n = 0;
 
-	table_for_each (&g->by_cause, e) {
+	table_for_each (g, e) {
 		struct group *group = e->value;
 		_cleanup_free_ char *more = group->n > NAMED
 						    ? xasprintf(" and %zu more", group->n - NAMED)
 						    : xstrdup("");
 
-		doctor_say(d,
-			   g->history    ? NOTE
-			   : g->warnings ? WARN
-					 : BAD,
-			   group->fix, "%s%s %s: %s", buf_str(&group->names), more,
+		doctor_say(d, verdict, group->fix, "%s%s %s: %s", buf_str(&group->names), more,
 			   group->n > 1 ? many : one, group->why);
 		n += group->n;
 		buf_fini(&group->names);
@@ -68,26 +59,23 @@ static size_t groups_say(struct groups *g, struct doctor *d, const char *one, co
 		free(group->fix);
 		free(group);
 	}
-	table_fini(&g->by_cause);
+	table_fini(g);
 	return n;
 }
 
 /* ---- pending Services ---- */
 
 /* Prefers the Service's condition. Before Kubernetes 1.24, only the Event is available. */
-static const char *pending_reason(const struct doctor *d, const struct service *svc)
+static const char *pending_reason(const struct served_service *service)
 {
-	json_object *events = d->f->known[FACT_REASONS].value;
+	const struct service *svc = service->svc;
 	const char *reason = "";
 
 	for (size_t i = 0; i < svc->n_conditions; i++)
-		if (strcmp(svc->conditions[i].type, "metallb.io/Allocated") == 0)
+		if (strcmp(svc->conditions[i].type, SERVICE_CONDITION_ALLOCATED) == 0)
 			return svc->conditions[i].message;
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
-
-		if (*svc->obj.meta.uid &&
-		    strcmp(kube_json_str(e, "reason"), "AllocationFailed") == 0 &&
+	json_for_each (service->events, e) {
+		if (*svc->obj.meta.uid && json_is(e, "reason", "AllocationFailed") &&
 		    strcmp(doctor_text(e, "involvedObject", "uid"), svc->obj.meta.uid) == 0)
 			reason = kube_json_str(e, "message");
 	}
@@ -143,18 +131,16 @@ static bool is_request_error(const struct served *s, const struct service *svc, 
 }
 
 /* Adds the pending Services of other load balancer classes. */
-static void foreign_add(const struct doctor *d, struct groups *g)
+static void foreign_add(const struct doctor *d, struct table *g)
 {
-	const char *class = doctor_class(d);
-	json_object *services = d->f->known[FACT_SERVICES].value;
+	const char *class = doctor_class(d->f);
 	_cleanup_free_ char *fix =
 		*class ? xasprintf("create it again with spec.loadBalancerClass: %s", class)
 		       : xstrdup("create it again without spec.loadBalancerClass, or install the "
 				 "controller of that class");
 
-	for (size_t i = 0; i < doctor_count(services); i++) {
-		json_object *o = doctor_item(services, i);
-		json_object *status = kube_json_get(kube_json_get(o, "status"), "loadBalancer");
+	json_for_each (d->f->known[FACT_SERVICES].value, o) {
+		json_object *status = json_at(o, "status", "loadBalancer");
 		const char *own = doctor_text(o, "spec", "loadBalancerClass");
 		_cleanup_free_ char *key =
 			kube_key(kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
@@ -175,47 +161,44 @@ static void foreign_add(const struct doctor *d, struct groups *g)
 /* Only a warning, because any tenant can cause it. Returns the number of affected Services. */
 static size_t report_claimants(struct doctor *d)
 {
-	struct groups g = {.warnings = true};
+	struct table g = {0};
 
 	for (size_t i = 0; i < d->served->n_services; i++) {
 		const struct served_service *service = &d->served->services[i];
-		const struct meta *meta = &service->svc->obj.meta;
 
 		if (!service->claimants)
 			continue;
-		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
 		_cleanup_free_ char *why =
 			xasprintf("the load balancer IP is also in spec.externalIPs of %s",
 				  service->claimants);
 
-		groups_add(&g, why, FIX_EXTERNAL_IPS, key);
+		groups_add(&g, why, FIX_EXTERNAL_IPS, service->key);
 	}
-	return groups_say(&g, d, "has an IP conflict", "have an IP conflict");
+	return groups_say(&g, d, WARN, "has an IP conflict", "have an IP conflict");
 }
 
 void doctor_check_services(struct doctor *d)
 {
 	const struct served *s = d->served;
 	_cleanup_free_ char *logs = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
-	struct groups g = {0}, requests = {.warnings = true};
+	struct table g = {0}, requests = {0};
 
 	if (!doctor_need(d, FACT_SERVICES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct service *svc = s->services[i].svc;
-		const char *reason = pending_reason(d, svc);
-		_cleanup_free_ char *key = kube_key(svc->obj.meta.namespace, svc->obj.meta.name);
+		const char *reason = pending_reason(&s->services[i]);
 
 		if (s->services[i].state == SERVED_PENDING)
 			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
 				   *reason ? reason : "the operator has not said why",
-				   *reason ? pending_fix(reason) : logs, key);
+				   *reason ? pending_fix(reason) : logs, s->services[i].key);
 	}
 	foreign_add(d, &requests);
-	size_t n = groups_say(&g, d, "has no address", "have no address");
+	size_t n = groups_say(&g, d, BAD, "has no address", "have no address");
 
 	n += report_claimants(d);
-	if (n + groups_say(&requests, d, "has no address", "have no address") == 0)
+	if (n + groups_say(&requests, d, WARN, "has no address", "have no address") == 0)
 		doctor_say(d, OK, NULL, "%zu of type LoadBalancer, all with an address",
 			   s->n_services);
 }
@@ -225,18 +208,17 @@ void doctor_check_services(struct doctor *d)
 #define TAKE_AWAY "take the address from that machine, or out of the pool"
 
 struct announce_findings {
-	struct groups silent, unreported, duplicates, conflicts, past_conflicts;
+	struct table silent, unreported, duplicates, conflicts, past_conflicts;
 };
 
 static void check_announcement(struct served *s, const struct served_service *service,
 			       struct announce_findings *f)
 {
-	const struct meta *meta = &service->svc->obj.meta;
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 	const char *unsent = service->state == SERVED_ANNOUNCED
 				     ? served_unsent_ip(s, service, &why, &fix)
 				     : NULL;
-	_cleanup_free_ char *name = xasprintf("%s/%s (%s)", meta->namespace, meta->name,
+	_cleanup_free_ char *name = xasprintf("%s (%s)", service->key,
 					      unsent ? unsent : service->svc->ingress.items[0]);
 
 	if (service->state == SERVED_UNANNOUNCED) {
@@ -262,7 +244,7 @@ static void check_announcement(struct served *s, const struct served_service *se
 void doctor_check_announced(struct doctor *d)
 {
 	struct served *s = d->served;
-	struct announce_findings f = {.unreported.warnings = true, .past_conflicts.history = true};
+	struct announce_findings f = {0};
 	size_t n = 0, reachable = 0, bad_before = d->n_bad;
 
 	if (!doctor_need(d, FACT_SERVICES) || !doctor_need(d, FACT_SLICES) ||
@@ -277,14 +259,15 @@ void doctor_check_announced(struct doctor *d)
 		n += service->state == SERVED_ANNOUNCED;
 		reachable += served_probe(s, service, NULL) == PROBE_REACHABLE;
 	}
-	groups_say(&f.silent, d, "is not announced", "are not announced");
-	groups_say(&f.duplicates, d, "has duplicate owners", "have duplicate owners");
-	groups_say(&f.conflicts, d, "has an address conflict", "have an address conflict");
-	groups_say(&f.unreported, d, "has no reported owner", "have no reported owner");
+	groups_say(&f.silent, d, BAD, "is not announced", "are not announced");
+	groups_say(&f.duplicates, d, BAD, "has duplicate owners", "have duplicate owners");
+	groups_say(&f.conflicts, d, BAD, "has an address conflict", "have an address conflict");
+	groups_say(&f.unreported, d, WARN, "has no reported owner", "have no reported owner");
 	if (d->n_bad == bad_before)
 		doctor_say(d, OK, NULL, "%zu Services are announced, %zu probed and reachable", n,
 			   reachable);
-	groups_say(&f.past_conflicts, d, "had an address conflict", "had an address conflict");
+	groups_say(&f.past_conflicts, d, NOTE, "had an address conflict",
+		   "had an address conflict");
 }
 
 /* ---- BGP sessions ---- */
@@ -326,14 +309,13 @@ static const char *session_fix(const char *error)
 /* Lists BGPPeers without graceful restart, because every upgrade restarts the speakers. */
 static void restarts_note(struct doctor *d)
 {
-	json_object *peers = d->f->known[FACT_PEERS].value;
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(peers); i++) {
-		json_object *peer = doctor_item(peers, i), *spec = kube_json_get(peer, "spec");
+	json_for_each (d->f->known[FACT_PEERS].value, peer) {
+		json_object *spec = kube_json_get(peer, "spec");
 
-		if (json_object_get_boolean(kube_json_get(spec, "enableGracefulRestart")))
+		if (json_flag(spec, "enableGracefulRestart"))
 			continue;
 		if (n++ < NAMED)
 			buf_printf(&names, "%s%s", n > 1 ? ", " : "", kube_meta_str(peer, "name"));

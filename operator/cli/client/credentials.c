@@ -1,12 +1,12 @@
 /*
  * An exec credential plugin (client.authentication.k8s.io) prints a token or a client certificate.
- * The plugin runs once per credentials_load(); long-running commands reload to renew credentials.
+ * The plugin runs once per cli_connect(); long-running commands reconnect to renew credentials.
  */
 #include "operator/cli/client/credentials.h"
 
 #include <errno.h>
+#include <ev.h>
 #include <fcntl.h>
-#include <json-c/json.h>
 #include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -14,7 +14,7 @@
 
 #include "metallb/base64.h"
 #include "metallb/buf.h"
-#include "metallb/kube.h"
+#include "metallb/kube_config.h"
 #include "metallb/xalloc.h"
 
 #define ANSWER_MAX ((size_t)1 << 20)
@@ -27,7 +27,7 @@ static char *request_text(const struct kube_config *c, json_object *exec)
 	buf_json(&out, "{'apiVersion':%s,'kind':'ExecCredential','spec':{'interactive':",
 		 kube_json_str(exec, "apiVersion"));
 	buf_add_str(&out, isatty(STDIN_FILENO) ? "true" : "false");
-	if (json_object_get_boolean(kube_json_get(exec, "provideClusterInfo"))) {
+	if (json_flag(exec, "provideClusterInfo")) {
 		buf_json(&out, ",'cluster':{'server':%s", c->server);
 		if (c->tls_server_name)
 			buf_json(&out, ",'tls-server-name':%s", c->tls_server_name);
@@ -47,13 +47,9 @@ static char *request_text(const struct kube_config *c, json_object *exec)
 
 static void set_environment(const struct kube_config *c, json_object *exec)
 {
-	json_object *env = kube_json_get(exec, "env");
 	_cleanup_free_ char *request = request_text(c, exec);
 
-	for (size_t i = 0;
-	     json_object_is_type(env, json_type_array) && i < json_object_array_length(env); i++) {
-		json_object *one = json_object_array_get_idx(env, i);
-
+	json_for_each (kube_json_get(exec, "env"), one) {
 		if (*kube_json_str(one, "name"))
 			setenv(kube_json_str(one, "name"), kube_json_str(one, "value"), 1);
 	}
@@ -63,7 +59,7 @@ static void set_environment(const struct kube_config *c, json_object *exec)
 /* Spawns the plugin and sets *output to a pipe from its stdout. Returns the PID or -errno. */
 static int start(const char *command, json_object *args, int *output)
 {
-	size_t n = json_object_is_type(args, json_type_array) ? json_object_array_length(args) : 0;
+	size_t n = doctor_count(args);
 	_cleanup_free_ char **argv = xcalloc(n + 2, sizeof(*argv));
 	posix_spawn_file_actions_t actions;
 	int ends[2];
@@ -71,7 +67,7 @@ static int start(const char *command, json_object *args, int *output)
 
 	argv[0] = xstrdup(command);
 	for (size_t i = 0; i < n; i++)
-		argv[i + 1] = xstrdup(json_object_get_string(json_object_array_get_idx(args, i)));
+		argv[i + 1] = xstrdup(json_object_get_string(doctor_item(args, i)));
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -errno;
 	posix_spawn_file_actions_init(&actions);
@@ -192,14 +188,32 @@ static void find_authorities(struct kube_config *c)
 			c->ca_file = xstrdup(places[i]);
 }
 
-struct kube_config *credentials_load(const struct kube_config_options *options, struct err *err)
+static struct kube_config *load_config(const struct cli_options *opt, struct err *err)
 {
-	struct kube_config *c = kube_config_load(options, err);
+	struct kube_config_options options = {.kubeconfig = opt->kubeconfig,
+					      .context = opt->context};
 
-	if (!c)
-		return NULL;
-	if (c->plugin && !run_plugin(c, err))
-		return kube_config_free(c);
-	find_authorities(c);
-	return c;
+	return kube_config_load(&options, err);
+}
+
+struct kube_client *cli_connect(const struct cli_options *opt, struct err *err)
+{
+	struct kube_config *config = load_config(opt, err);
+	struct kube_client *client = NULL;
+
+	if (config && (!config->plugin || run_plugin(config, err))) {
+		find_authorities(config);
+		client = kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err);
+	}
+	kube_config_free(config);
+	return client;
+}
+
+char *cli_context_namespace(const struct cli_options *opt, struct err *err)
+{
+	struct kube_config *config = load_config(opt, err);
+	char *ns = config ? xstrdup(config->ns) : NULL;
+
+	kube_config_free(config);
+	return ns;
 }

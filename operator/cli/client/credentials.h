@@ -1,15 +1,19 @@
 /*
- * Completes a kubeconfig with the output of its exec credential plugin and the system's CA bundle.
+ * Connects to the cluster of a kubeconfig, using its exec credential plugin and the system's CA
+ * bundle.
  */
 #ifndef CLI_CLIENT_CREDENTIALS_H
 #define CLI_CLIENT_CREDENTIALS_H
 
-#include "metallb/kube_config.h"
+#include "metallb/kube_client.h"
+#include "operator/cli/cli.h"
 
 /*
- * Loads a kubeconfig for kube_client_new(), blocking while the plugin runs. Free the result with
- * kube_config_free(). Returns NULL and sets `err` on failure.
+ * Creates a client on the default event loop, blocking while the plugin runs. Free it with
+ * kube_client_free(). Returns NULL and sets `err` on failure.
  */
-struct kube_config *credentials_load(const struct kube_config_options *options, struct err *err);
+struct kube_client *cli_connect(const struct cli_options *opt, struct err *err);
+/* Returns the context's namespace, which the caller frees, or NULL with `err` set. */
+char *cli_context_namespace(const struct cli_options *opt, struct err *err);
 
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/client/credentials.h"
 #include "operator/cli/client/request.h"
 #include "operator/coexist/rival.h"
 #include "operator/webhook/webhook_rules.h"
@@ -21,7 +21,7 @@ static size_t find_controllers(struct calls *c, const char *scope, struct buf *n
 
 	if (!calls_list(c, &kube_deployments, scope, NULL))
 		return 0;
-	for (size_t i = 0; (o = calls_item(c->body, i)); i++) {
+	for (size_t i = 0; (o = doctor_item(c->body, i)); i++) {
 		enum rival_kind kind = rival_of(o, &image);
 		const char *ns = kube_meta_str(o, "namespace");
 
@@ -41,7 +41,7 @@ static bool find_webhook(struct calls *c, struct buf *name)
 
 	if (!calls_list(c, &kube_validating_webhooks, NULL, &ours))
 		return false;
-	json_object *hooks = kube_json_get(calls_item(c->body, 0), "webhooks");
+	json_object *hooks = kube_json_get(doctor_item(c->body, 0), "webhooks");
 
 	if (doctor_count(hooks) > 0)
 		buf_add_str(name, doctor_text(kube_json_get(doctor_item(hooks, 0), "clientConfig"),
@@ -49,23 +49,25 @@ static bool find_webhook(struct calls *c, struct buf *name)
 	return name->len > 0;
 }
 
-static size_t find_candidates(struct calls *c, const char *default_ns, struct buf *names)
+static size_t find_candidates(struct calls *c, const struct cli_options *opt, struct buf *names)
 {
-	size_t n = find_controllers(c, default_ns, names);
+	size_t n = find_controllers(c, opt->ns, names);
 
 	if (n > 0 || (!c->ok && !c->forbidden))
 		return n;
 	if (find_webhook(c, names))
 		return 1;
 	n = find_controllers(c, NULL, names);
-	return c->forbidden ? find_controllers(c, c->config->ns, names) : n;
+	_cleanup_free_ char *context_ns = c->forbidden ? cli_context_namespace(opt, &c->err) : NULL;
+
+	return context_ns ? find_controllers(c, context_ns, names) : n;
 }
 
 char *cli_locate(const struct cli_options *opt, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
 	struct calls c;
-	size_t n = calls_begin(&c, opt) ? find_candidates(&c, opt->ns, &names) : 0;
+	size_t n = calls_begin(&c, opt) ? find_candidates(&c, opt, &names) : 0;
 
 	calls_end(&c);
 	if (n <= 1)

@@ -13,7 +13,7 @@ static void on_answer(void *user, const struct kube_result *r)
 	c->body = r->ok ? json_object_get(r->body) : NULL;
 	c->ok = r->ok || r->status == 404;
 	c->forbidden = r->status == 403;
-	if (!c->ok)
+	if (!r->ok)
 		err_set(&c->err, "%s", r->message);
 	ev_break(kube_client_loop(c->client), EVBREAK_ALL);
 }
@@ -31,6 +31,13 @@ bool calls_list(struct calls *c, const struct kube_resource *resource, const cha
 
 	kube_client_list(c->client, &ref, options, on_answer, c);
 	return answered(c);
+}
+
+bool calls_get(struct calls *c, const struct kube_resource *resource, const char *ns,
+	       const char *name)
+{
+	kube_client_get(c->client, &(struct kube_ref){resource, ns, name, NULL}, on_answer, c);
+	return answered(c) && c->body;
 }
 
 bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
@@ -51,23 +58,10 @@ bool calls_delete(struct calls *c, const struct kube_resource *resource, const c
 	return answered(c);
 }
 
-struct json_object *calls_item(struct json_object *list, size_t i)
-{
-	struct json_object *items = kube_json_get(list, "items");
-
-	return json_object_is_type(items, json_type_array) ? json_object_array_get_idx(items, i)
-							   : NULL;
-}
-
 bool calls_begin(struct calls *c, const struct cli_options *opt)
 {
-	struct kube_config_options where = {.kubeconfig = opt->kubeconfig, .context = opt->context};
-
 	*c = (struct calls){0};
-	c->config = credentials_load(&where, &c->err);
-	if (c->config)
-		c->client =
-			kube_client_new(ev_default_loop(0), c->config, "kubectl-metallb", &c->err);
+	c->client = cli_connect(opt, &c->err);
 	return c->client != NULL;
 }
 
@@ -75,5 +69,4 @@ void calls_end(struct calls *c)
 {
 	json_object_put(c->body);
 	kube_client_free(c->client);
-	kube_config_free(c->config);
 }

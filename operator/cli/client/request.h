@@ -9,7 +9,6 @@
 #include "operator/cli/cli.h"
 
 struct calls {
-	struct kube_config *config;
 	struct kube_client *client;
 	struct json_object *body; /* of the last response; NULL after an error or a 404 */
 	bool ok, forbidden;
@@ -26,12 +25,13 @@ void calls_end(struct calls *c);
  */
 bool calls_list(struct calls *c, const struct kube_resource *resource, const char *ns,
 		const struct kube_list_options *options);
+/* Reads one object into c->body. Unlike the other functions, fails on a 404. */
+bool calls_get(struct calls *c, const struct kube_resource *resource, const char *ns,
+	       const char *name);
 /* Applies a JSON merge patch (RFC 7386). */
 bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
 		 const char *name, const char *body);
 bool calls_delete(struct calls *c, const struct kube_resource *resource, const char *ns,
 		  const char *name);
-/* Returns item `i` of a list response (borrowed), or NULL past the end. */
-struct json_object *calls_item(struct json_object *list, size_t i);
 
 #endif

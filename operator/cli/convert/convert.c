@@ -54,16 +54,15 @@ static bool convert_doc(struct convert *c, const struct doc *doc, struct err *er
 
 static void print(const struct convert *c)
 {
-	size_t n = json_object_array_length(c->items);
+	size_t n = doctor_count(c->items);
 
-	for (size_t i = 0; i < json_object_array_length(c->notes); i++)
-		terminal_printf(stderr, "note: %s\n",
-				json_object_get_string(json_object_array_get_idx(c->notes, i)));
+	json_for_each (c->notes, item)
+		terminal_printf(stderr, "note: %s\n", json_object_get_string(item));
 	if (c->opt->output == OUTPUT_JSON) {
 		json_object *list = json_object_new_object();
 
-		json_object_object_add(list, "apiVersion", json_object_new_string("v1"));
-		json_object_object_add(list, "kind", json_object_new_string("List"));
+		json_set_str(list, "apiVersion", "v1");
+		json_set_str(list, "kind", "List");
 		json_object_object_add(list, "items", json_object_get(c->items));
 		cli_print(list, OUTPUT_JSON);
 		json_object_put(list);
@@ -72,7 +71,7 @@ static void print(const struct convert *c)
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0)
 			terminal_printf(stdout, "---\n");
-		cli_print(json_object_array_get_idx(c->items, i), OUTPUT_YAML);
+		cli_print(doctor_item(c->items, i), OUTPUT_YAML);
 	}
 }
 
@@ -94,7 +93,7 @@ int cli_convert(const struct cli_options *opt)
 	if (read && ok)
 		print(&c);
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_fail(err.msg);
 	docs_fini(&docs);
 	json_object_put(c.items);
 	json_object_put(c.notes);

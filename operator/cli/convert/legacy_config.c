@@ -7,7 +7,6 @@
  */
 #include "operator/cli/convert/legacy_config.h"
 
-#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/config.h"
@@ -16,6 +15,7 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/convert/legacy_reader.h"
+#include "operator/cli/json.h"
 
 struct conv {
 	struct old_walk walk; /* must be first: callbacks cast it to struct conv */
@@ -39,19 +39,7 @@ static void note(struct conv *c, const char *fmt, ...)
 	_cleanup_free_ char *s = xvasprintf(fmt, ap);
 
 	va_end(ap);
-	json_object_array_add(c->notes, json_object_new_string(s));
-}
-
-static const char *get_text(json_object *o, const char *key)
-{
-	json_object *v = old_get(o, key);
-
-	return json_object_is_type(v, json_type_string) ? json_object_get_string(v) : "";
-}
-
-static void set_text(json_object *o, const char *key, const char *s)
-{
-	json_object_object_add(o, key, json_object_new_string(s));
+	json_append_str(c->notes, s);
 }
 
 /* ---- names and objects ---- */
@@ -98,7 +86,7 @@ static char *new_name(struct conv *c, const char *kind, const char *wanted)
  */
 static const char *give_name(struct conv *c, const char *kind, struct table *names, json_object *in)
 {
-	const char *old = get_text(in, "name");
+	const char *old = kube_json_str(in, "name");
 
 	if (!*old) {
 		old_fail(&c->walk, "has no name");
@@ -129,10 +117,10 @@ static json_object *add_object(struct conv *c, const char *api, const char *kind
 {
 	json_object *o = json_object_new_object(), *meta = json_object_new_object();
 
-	set_text(o, "apiVersion", api);
-	set_text(o, "kind", kind);
-	set_text(meta, "name", name);
-	set_text(meta, "namespace", c->ns);
+	json_set_str(o, "apiVersion", api);
+	json_set_str(o, "kind", kind);
+	json_set_str(meta, "name", name);
+	json_set_str(meta, "namespace", c->ns);
 	json_object_object_add(o, "metadata", meta);
 	json_object_array_add(c->items, o);
 	return o;
@@ -179,7 +167,7 @@ static bool convert_communities(struct conv *c, json_object *root)
 	size_t outer = old_enter_key(&c->walk, "bgp-communities");
 	struct community_value v;
 
-	c->alias = old_get(root, "bgp-communities");
+	c->alias = kube_json_get(root, "bgp-communities");
 	if (c->alias && !json_object_is_type(c->alias, json_type_object))
 		return old_fail(&c->walk, "must be a map");
 	if (c->alias && json_object_object_length(c->alias) > 0) {
@@ -198,7 +186,7 @@ static bool convert_communities(struct conv *c, json_object *root)
 			if (!config_parse_community(json_object_get_string(value), &v))
 				return old_fail(&c->walk, "\"%.100s\" is not a community (a:b)",
 						json_object_get_string(value));
-			set_text(one, "name", name);
+			json_set_str(one, "name", name);
 			json_object_object_add(one, "value", json_object_get(value));
 			old_leave(&c->walk, before);
 		}
@@ -215,11 +203,11 @@ static bool check_communities(struct conv *c, json_object *list)
 	size_t outer = old_enter_key(&c->walk, "communities");
 	struct community_value v;
 
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
-		const char *s = json_object_get_string(json_object_array_get_idx(list, i));
+	for (size_t i = 0; list && i < doctor_count(list); i++) {
+		const char *s = json_object_get_string(doctor_item(list, i));
 		size_t before = old_enter_item(&c->walk, i);
 
-		if (!(c->alias && old_get(c->alias, s)) && !config_parse_community(s, &v))
+		if (!(c->alias && kube_json_get(c->alias, s)) && !config_parse_community(s, &v))
 			return old_fail(&c->walk,
 					"\"%.100s\" is neither in bgp-communities nor a community",
 					s);
@@ -236,7 +224,7 @@ static json_object *add_bgpadv(struct conv *c, const char *pool)
 	json_object *spec = add_spec(c, V1, "BGPAdvertisement", name);
 	json_object *pools = json_object_new_array();
 
-	json_object_array_add(pools, json_object_new_string(pool));
+	json_append_str(pools, pool);
 	json_object_object_add(spec, "ipAddressPools", pools);
 	return spec;
 }
@@ -254,13 +242,13 @@ static bool convert_bgpadv(struct old_walk *w, json_object *in, void *user)
 	json_object *spec = add_bgpadv(c, user);
 
 	return old_read_fields(&c->walk, fields, in, spec) &&
-	       check_communities(c, old_get(spec, "communities"));
+	       check_communities(c, kube_json_get(spec, "communities"));
 }
 
 static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 {
-	const char *protocol = get_text(in, "protocol");
-	json_object *adverts = old_get(in, "bgp-advertisements");
+	const char *protocol = kube_json_str(in, "protocol");
+	json_object *adverts = kube_json_get(in, "bgp-advertisements");
 
 	if (!*protocol)
 		return old_fail(&c->walk, "has no protocol");
@@ -268,7 +256,7 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 		if (!old_each(&c->walk, in, "bgp-advertisements", convert_bgpadv, pool))
 			return false;
 		/* By default, MetalLB advertised a host route for each IP. */
-		if (!adverts || json_object_array_length(adverts) == 0)
+		if (!adverts || doctor_count(adverts) == 0)
 			add_bgpadv(c, pool);
 		return true;
 	}
@@ -276,12 +264,12 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 		old_enter_key(&c->walk, "protocol");
 		return old_fail(&c->walk, "\"%.100s\" is neither layer2 nor bgp", protocol);
 	}
-	if (adverts && (!json_object_is_type(adverts, json_type_array) ||
-			json_object_array_length(adverts) > 0)) {
+	if (adverts &&
+	    (!json_object_is_type(adverts, json_type_array) || doctor_count(adverts) > 0)) {
 		old_enter_key(&c->walk, "bgp-advertisements");
 		return old_fail(&c->walk, "a layer2 pool has none");
 	}
-	json_object_array_add(c->layer2, json_object_new_string(pool));
+	json_append_str(c->layer2, pool);
 	return true;
 }
 
@@ -310,7 +298,7 @@ static bool convert_pool(struct old_walk *w, json_object *in, void *user)
 
 	if (!old_read_fields(&c->walk, pool_fields, in, spec))
 		return false;
-	return old_get(spec, "addresses") || old_fail(&c->walk, "has no addresses");
+	return kube_json_get(spec, "addresses") || old_fail(&c->walk, "has no addresses");
 }
 
 /* Creates a pool's advertisements. Runs after all pools have been converted. */
@@ -319,7 +307,7 @@ static bool convert_announcing(struct old_walk *w, json_object *in, void *user)
 	struct conv *c = (struct conv *)w;
 
 	(void)user;
-	return convert_protocol(c, in, table_find(&c->pools, get_text(in, "name")));
+	return convert_protocol(c, in, table_find(&c->pools, kube_json_str(in, "name")));
 }
 
 /* ---- peers ---- */
@@ -338,7 +326,7 @@ static bool convert_requirement(struct old_walk *w, json_object *in, void *user)
 	json_object_array_add(list, one);
 	if (!old_read_fields(&c->walk, fields, in, one))
 		return false;
-	if (!old_get(one, "key") || !old_get(one, "operator"))
+	if (!kube_json_get(one, "key") || !kube_json_get(one, "operator"))
 		return old_fail(&c->walk, "needs a key and an operator");
 	return true;
 }
@@ -346,7 +334,7 @@ static bool convert_requirement(struct old_walk *w, json_object *in, void *user)
 static bool convert_labels(struct conv *c, json_object *in, json_object *out)
 {
 	size_t outer = old_enter_key(&c->walk, "match-labels");
-	json_object *labels = old_get(in, "match-labels");
+	json_object *labels = kube_json_get(in, "match-labels");
 
 	if (labels && !json_object_is_type(labels, json_type_object))
 		return old_fail(&c->walk, "must be a map");
@@ -382,7 +370,7 @@ static bool convert_selector(struct old_walk *w, json_object *in, void *user)
 	json_object_array_add(list, one);
 	if (!old_read_fields(&c->walk, fields, in, one) || !convert_labels(c, in, one))
 		return false;
-	if (!old_get(in, "match-expressions"))
+	if (!kube_json_get(in, "match-expressions"))
 		return true;
 	json_object *reqs = json_object_new_array();
 
@@ -400,11 +388,11 @@ static void add_password(struct conv *c, const char *peer, json_object *spec)
 	json_object *o = add_object(c, "v1", "Secret", name), *data = json_object_new_object();
 	json_object *ref = json_object_new_object();
 
-	set_text(o, "type", "kubernetes.io/basic-auth");
-	set_text(data, "username", "");
-	json_object_object_add(data, "password", json_object_get(old_get(spec, "password")));
+	json_set_str(o, "type", "kubernetes.io/basic-auth");
+	json_set_str(data, "username", "");
+	json_object_object_add(data, "password", json_object_get(kube_json_get(spec, "password")));
 	json_object_object_add(o, "stringData", data);
-	set_text(ref, "name", name);
+	json_set_str(ref, "name", name);
 	json_object_object_add(spec, "passwordSecret", ref);
 	json_object_object_del(spec, "password");
 }
@@ -414,10 +402,10 @@ static bool check_peer(struct conv *c, json_object *spec)
 {
 	static const char *const needed[][2] = {
 		{"myASN", "my-asn"}, {"peerASN", "peer-asn"}, {"peerAddress", "peer-address"}};
-	const char *bfd = get_text(spec, "bfdProfile");
+	const char *bfd = kube_json_str(spec, "bfdProfile");
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		if (!old_get(spec, needed[i][0]))
+		if (!kube_json_get(spec, needed[i][0]))
 			return old_fail(&c->walk, "has no %s", needed[i][1]);
 	if (!*bfd) {
 		json_object_object_del(spec, "bfdProfile");
@@ -429,7 +417,7 @@ static bool check_peer(struct conv *c, json_object *spec)
 		old_enter_key(&c->walk, "bfd-profile");
 		return old_fail(&c->walk, "\"%.100s\" is not in bfd-profiles", bfd);
 	}
-	set_text(spec, "bfdProfile", name);
+	json_set_str(spec, "bfdProfile", name);
 	return true;
 }
 
@@ -458,7 +446,7 @@ static bool convert_peer(struct old_walk *w, json_object *in, void *user)
 	(void)user;
 	if (!old_read_fields(&c->walk, peer_fields, in, spec) || !check_peer(c, spec))
 		goto bad;
-	if (old_get(in, "node-selectors")) {
+	if (kube_json_get(in, "node-selectors")) {
 		json_object *selectors = json_object_new_array();
 
 		json_object_object_add(spec, "nodeSelectors", selectors);
@@ -466,9 +454,9 @@ static bool convert_peer(struct old_walk *w, json_object *in, void *user)
 			goto bad;
 		old_drop_duplicates(selectors);
 	}
-	if (json_object_get_int(old_get(spec, "peerPort")) == 0)
+	if (json_object_get_int(kube_json_get(spec, "peerPort")) == 0)
 		json_object_object_del(spec, "peerPort");
-	if (*get_text(spec, "password"))
+	if (*kube_json_str(spec, "password"))
 		add_password(c, name, spec);
 	else
 		json_object_object_del(spec, "password");
@@ -500,7 +488,7 @@ static bool convert_root(struct conv *c, json_object *root)
 	    !old_each(&c->walk, root, "peers", convert_peer, NULL) ||
 	    !old_each(&c->walk, root, "address-pools", convert_announcing, NULL))
 		return false;
-	if (json_object_array_length(c->layer2) > 0)
+	if (doctor_count(c->layer2) > 0)
 		json_object_object_add(add_spec(c, V1, "L2Advertisement", "layer2"),
 				       "ipAddressPools", json_object_get(c->layer2));
 	return true;

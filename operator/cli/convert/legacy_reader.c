@@ -4,7 +4,6 @@
 #include "operator/cli/convert/legacy_reader.h"
 
 #include <ctype.h>
-#include <json-c/json.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
+#include "operator/cli/json.h"
 
 bool old_fail(struct old_walk *c, const char *fmt, ...)
 {
@@ -49,14 +49,6 @@ void old_leave(struct old_walk *c, size_t before)
 	c->path.len = before;
 	if (c->path.data)
 		c->path.data[before] = '\0';
-}
-
-json_object *old_get(json_object *o, const char *key)
-{
-	json_object *v = NULL;
-
-	json_object_object_get_ex(o, key, &v);
-	return v;
 }
 
 /* ---- values ---- */
@@ -134,17 +126,14 @@ static json_object *normalize_ip(const char *s)
 
 void old_drop_duplicates(json_object *list)
 {
-	struct table seen;
+	_cleanup_(table_fini) struct table seen = {0};
 
-	table_init(&seen);
-	for (size_t i = 0; i < json_object_array_length(list);) {
-		if (table_set(&seen, json_object_to_json_string(json_object_array_get_idx(list, i)),
-			      list))
+	for (size_t i = 0; i < doctor_count(list);) {
+		if (table_set(&seen, json_object_to_json_string(doctor_item(list, i)), list))
 			json_object_array_del_idx(list, i, 1);
 		else
 			i++;
 	}
-	table_fini(&seen);
 }
 
 static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object **out)
@@ -155,8 +144,8 @@ static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object
 		return old_fail(c, "must be a list");
 	json_object *list = json_object_new_array();
 
-	for (size_t i = 0; i < json_object_array_length(v) && ok; i++) {
-		json_object *item = json_object_array_get_idx(v, i);
+	for (size_t i = 0; i < doctor_count(v) && ok; i++) {
+		json_object *item = doctor_item(v, i);
 		size_t before = old_enter_item(c, i);
 
 		ok = old_need_text(c, item);
@@ -237,15 +226,15 @@ bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_ob
 
 bool old_each(struct old_walk *c, json_object *in, const char *key, old_item_fn fn, void *user)
 {
-	json_object *list = old_get(in, key);
+	json_object *list = kube_json_get(in, key);
 	size_t outer = old_enter_key(c, key);
 
 	if (list && !json_object_is_type(list, json_type_array))
 		return old_fail(c, "must be a list");
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
+	for (size_t i = 0; list && i < doctor_count(list); i++) {
 		size_t before = old_enter_item(c, i);
 
-		if (!fn(c, json_object_array_get_idx(list, i), user))
+		if (!fn(c, doctor_item(list, i), user))
 			return false;
 		old_leave(c, before);
 	}

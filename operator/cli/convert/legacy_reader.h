@@ -48,7 +48,6 @@ size_t old_enter_key(struct old_walk *c, const char *key);
 size_t old_enter_item(struct old_walk *c, size_t i);
 void old_leave(struct old_walk *c, size_t before);
 
-struct json_object *old_get(struct json_object *o, const char *key); /* NULL when absent */
 /* Fails unless `v` is a string without NUL bytes. */
 bool old_need_text(struct old_walk *c, struct json_object *v);
 /*

@@ -6,11 +6,9 @@
  * "gone" names the removed ones.
  */
 #include <ev.h>
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/dashboard/access.h"
@@ -40,8 +38,7 @@ static char *service_key(json_object *service)
 static void index_services(json_object *list, struct table *out)
 {
 	table_init(out);
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *service = json_object_array_get_idx(list, i);
+	json_for_each (list, service) {
 		_cleanup_free_ char *key = service_key(service);
 
 		table_set(out, key, service);
@@ -54,15 +51,14 @@ static void compare_services(json_object *before, json_object *after, json_objec
 	struct table old;
 
 	index_services(before, &old);
-	for (size_t i = 0; i < json_object_array_length(after); i++) {
-		json_object *service = json_object_array_get_idx(after, i);
+	json_for_each (after, service) {
 		_cleanup_free_ char *key = service_key(service);
 
 		if (!json_object_equal(table_del(&old, key), service))
 			json_object_array_add(changed, json_object_get(service));
 	}
 	table_for_each (&old, e)
-		json_object_array_add(gone, json_object_new_string(e->key));
+		json_append_str(gone, e->key);
 	table_fini(&old);
 	json_object_object_add(out, "services", changed);
 	json_object_object_add(out, "gone", gone);
@@ -102,7 +98,7 @@ static json_object *model(struct dashboard *d)
 	const char *problem = watched_problem(d->watched);
 	json_object *out = status_model(watched_facts(d->watched), d->moves);
 
-	json_object_object_add(out, "server", json_object_new_string(watched_server(d->watched)));
+	json_set_str(out, "server", watched_server(d->watched));
 	json_object_object_add(out, "problem", problem ? json_object_new_string(problem) : NULL);
 	return out;
 }
@@ -189,8 +185,7 @@ int cli_dashboard(const struct cli_options *opt)
 		fflush(stdout);
 		ev_run(loop, 0);
 	} else {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
-		rc = 2;
+		rc = terminal_fail(err.msg);
 	}
 	watched_free(d.watched);
 	serve_free(d.server);

@@ -6,13 +6,11 @@
 
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/convert/legacy_config.h"
-#include "operator/cli/model/services.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/plan/text.h"
-#include "operator/cli/why/explain.h"
 
 struct migration {
 	struct doctor *d;
@@ -24,17 +22,11 @@ struct migration {
 
 static enum bgp_backend backend_of(json_object *speaker)
 {
-	json_object *template = kube_json_get(kube_json_get(speaker, "spec"), "template");
-	json_object *containers = kube_json_get(kube_json_get(template, "spec"), "containers");
 	enum bgp_backend backend;
 
-	for (size_t c = 0; c < doctor_count(containers); c++) {
-		json_object *env = kube_json_get(doctor_item(containers, c), "env");
-
-		for (size_t i = 0; i < doctor_count(env); i++) {
-			json_object *var = doctor_item(env, i);
-
-			if (strcmp(kube_json_str(var, "name"), "METALLB_BGP_TYPE") == 0 &&
+	json_for_each (workload_containers(speaker), container) {
+		json_for_each (kube_json_get(container, "env"), var) {
+			if (json_is(var, "name", "METALLB_BGP_TYPE") &&
 			    config_parse_backend(kube_json_str(var, "value"), &backend))
 				return backend;
 		}
@@ -53,7 +45,7 @@ static const char *configmap_value(const struct migration *m, const char *name, 
 static void load_legacy_config(struct migration *m)
 {
 	const char *arg =
-		doctor_workload_arg(doctor_find_metallb(m->d, FACT_DEPLOYMENTS), "config");
+		doctor_workload_arg(doctor_find_metallb(m->d->f, FACT_DEPLOYMENTS), "config");
 	const char *name = *arg ? arg : "config", *text = configmap_value(m, name, "config");
 	struct err err;
 
@@ -68,26 +60,26 @@ static void load_legacy_config(struct migration *m)
 			   "ConfigMap %s has not been converted to resources", name);
 	else
 		doctor_say(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name, err.msg);
-	for (size_t i = 0; i < doctor_count(notes); i++)
-		doctor_say(m->d, WARN, NULL, "%s", json_object_get_string(doctor_item(notes, i)));
-	for (size_t i = 0; i < doctor_count(items); i++)
-		docs_add(&m->docs, json_object_get(doctor_item(items, i)), "cluster", 0);
+	json_for_each (notes, note)
+		doctor_say(m->d, WARN, NULL, "%s", json_object_get_string(note));
+	json_for_each (items, item)
+		docs_add(&m->docs, json_object_get(item), "cluster", 0);
 	json_object_put(items);
 	json_object_put(notes);
 }
 
 static void check_objects(struct doctor *d, json_object *findings)
 {
-	for (size_t i = 0; i < doctor_count(findings); i++) {
-		json_object *f = doctor_item(findings, i);
-		const char *severity = plan_str(f, "severity"), *field = plan_str(f, "field");
+	json_for_each (findings, f) {
+		const char *severity = kube_json_str(f, "severity"),
+			   *field = kube_json_str(f, "field");
 		bool rejected = strcmp(severity, "error") == 0;
 
 		if (strcmp(severity, "note") != 0)
 			doctor_say(d, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
-				   plan_str(f, "kind"), plan_str(f, "name"),
+				   kube_json_str(f, "kind"), kube_json_str(f, "name"),
 				   rejected ? " would be rejected" : "", field, *field ? ": " : "",
-				   plan_str(f, "reason"));
+				   kube_json_str(f, "reason"));
 	}
 }
 
@@ -132,9 +124,8 @@ static bool same_ips(const struct strs *current, json_object *planned)
 	size_t matches = 0;
 
 	for (size_t i = 0; i < current->n; i++)
-		for (size_t k = 0; k < doctor_count(planned); k++)
-			matches += strcmp(current->items[i],
-					  json_object_get_string(doctor_item(planned, k))) == 0;
+		json_for_each (planned, item)
+			matches += strcmp(current->items[i], json_object_get_string(item)) == 0;
 	return matches == current->n && matches == doctor_count(planned);
 }
 
@@ -164,9 +155,9 @@ static void check_local_sharing(struct doctor *d, const struct service *svc, con
 static void check_service(const struct migration *m, json_object *planned)
 {
 	_cleanup_free_ char *key =
-		kube_key(plan_str(planned, "namespace"), plan_str(planned, "name"));
-	_cleanup_free_ char *ips = plan_join(plan_member(planned, "addresses"));
-	_cleanup_free_ char *silent = plan_join(plan_member(planned, "unannounced"));
+		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
+	_cleanup_free_ char *ips = plan_join(kube_json_get(planned, "addresses"));
+	_cleanup_free_ char *silent = plan_join(kube_json_get(planned, "unannounced"));
 	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s%s%s", key,
 					     *m->lb_class ? " --lb-class " : "", m->lb_class);
 	const struct served_service *now = table_find(&m->d->served->by_key, key);
@@ -180,7 +171,7 @@ static void check_service(const struct migration *m, json_object *planned)
 	if (!now)
 		return;
 	const struct strs *current = &now->svc->ingress;
-	bool same = same_ips(current, plan_member(planned, "addresses"));
+	bool same = same_ips(current, kube_json_get(planned, "addresses"));
 
 	check_local_sharing(m->d, now->svc, key);
 	if (!same && current->n == 0)
@@ -190,7 +181,7 @@ static void check_service(const struct migration *m, json_object *planned)
 			   current->items[0], ips);
 	else if (!same)
 		doctor_say(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
-			   plan_str(planned, "reason"));
+			   kube_json_str(planned, "reason"));
 	else if (*silent && now->state != SERVED_NO_ENDPOINT)
 		/* Older versions write no status objects, so the IP may be unreachable already. */
 		doctor_say(m->d,
@@ -202,14 +193,14 @@ static void compare(struct migration *m)
 {
 	const struct cli_options opt = {
 		.ns = m->docs.ns, .backend = m->new_backend, .lb_class = m->lb_class};
-	json_object *plan = plan_model(&opt, &m->docs), *services = plan_member(plan, "services");
+	json_object *plan = plan_model(&opt, &m->docs), *services = kube_json_get(plan, "services");
 
-	check_objects(m->d, plan_member(plan, "findings"));
+	check_objects(m->d, kube_json_get(plan, "findings"));
 	for (size_t i = 0; i < m->docs.n; i++)
 		if (m->docs.items[i].obj && m->docs.items[i].kind == API_BGPPEER)
 			check_peer(m, (const void *)m->docs.items[i].obj);
-	for (size_t i = 0; i < doctor_count(services); i++)
-		check_service(m, doctor_item(services, i));
+	json_for_each (services, service)
+		check_service(m, service);
 	if (strcmp(doctor_workload_arg(m->old_speaker, "ignore-exclude-lb"), "true") == 0 &&
 	    !*doctor_workload_arg(m->new_speaker, "ignore-exclude-lb"))
 		doctor_say(m->d, WARN,
@@ -235,32 +226,29 @@ static bool has_facts(struct doctor *d)
 	return true;
 }
 
-bool migration_check(const struct doctor_facts *f, json_object *findings)
+void migration_check(struct served *cluster, json_object *findings)
 {
-	struct doctor d = {.f = f, .findings = findings, .check = "migration"};
+	const struct doctor_facts *f = cluster->f;
+	struct doctor d = {.f = f, .served = cluster, .findings = findings, .check = "migration"};
 	size_t before = doctor_count(findings);
-	const char *image;
 	struct migration m = {
 		.d = &d,
-		.old_speaker = doctor_find_metallb(&d, FACT_DAEMONSETS),
-		.new_speaker = doctor_find_ours(&d, FACT_DAEMONSETS, &image),
+		.old_speaker = doctor_find_metallb(f, FACT_DAEMONSETS),
+		.new_speaker = doctor_find_ours(f, FACT_DAEMONSETS),
 		.lb_class =
-			doctor_workload_arg(doctor_find_metallb(&d, FACT_DEPLOYMENTS), "lb-class"),
+			doctor_workload_arg(doctor_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
 	};
 
-	if (!doctor_has_metallb(&d) || !has_facts(&d))
-		return true;
+	if (!doctor_has_metallb(f) || !has_facts(&d))
+		return;
 	m.old_backend = backend_of(m.old_speaker);
 	m.new_backend = backend_of(m.new_speaker);
-	d.served = served_new(&d);
 	docs_init(&m.docs, f->ns);
-	explain_add_facts(&m.docs, f);
+	docs_add_facts(&m.docs, f);
 	m.docs.knows_speakers = false; /* ours will run on every node */
 	load_legacy_config(&m);
 	compare(&m);
 	if (doctor_count(findings) == before)
 		doctor_say(&d, OK, NULL, "no Service or BGPPeer would behave differently");
 	docs_fini(&m.docs);
-	served_free(d.served);
-	return d.n_bad == 0;
 }

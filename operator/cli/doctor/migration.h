@@ -1,5 +1,6 @@
 /*
- * The doctor's check for a cluster that still runs MetalLB.
+ * The doctor's check for a cluster that still runs MetalLB. It is separate from checks/ because it
+ * needs a plan as well as the cluster model.
  */
 #ifndef CLI_DOCTOR_MIGRATION_H
 #define CLI_DOCTOR_MIGRATION_H
@@ -7,9 +8,9 @@
 #include "operator/cli/checks/checks.h"
 
 /*
- * Appends a finding (see doctor_check()) for each Service and BGPPeer that would behave differently
- * after a migration, or nothing if MetalLB is not in the namespace. Returns false if one is "bad".
+ * Appends a finding (see checks_run()) for each Service and BGPPeer that would behave differently
+ * after a migration, or nothing if MetalLB is not in the namespace.
  */
-bool migration_check(const struct doctor_facts *f, struct json_object *findings);
+void migration_check(struct served *cluster, struct json_object *findings);
 
 #endif

@@ -32,52 +32,31 @@ void docs_fini(struct docs *d)
 	*d = (struct docs){0};
 }
 
-static json_object *member(json_object *obj, const char *name)
-{
-	json_object *v = NULL;
-
-	if (json_object_is_type(obj, json_type_object))
-		json_object_object_get_ex(obj, name, &v);
-	return v;
-}
-
-static const char *text(json_object *obj, const char *name)
-{
-	json_object *v = member(obj, name);
-
-	return json_object_is_type(v, json_type_string) ? json_object_get_string(v) : "";
-}
-
 static bool is_list(json_object *json)
 {
-	const char *kind = text(json, "kind");
+	const char *kind = kube_json_str(json, "kind");
 	size_t n = strlen(kind);
 
 	return n >= 4 && strcmp(kind + n - 4, "List") == 0 &&
-	       json_object_is_type(member(json, "items"), json_type_array);
+	       json_object_is_type(kube_json_get(json, "items"), json_type_array);
 }
 
 /* Items of a typed list carry no kind of their own. */
 static void give_kind(json_object *list, json_object *item)
 {
-	const char *kind = text(list, "kind");
+	const char *kind = kube_json_str(list, "kind");
 
 	if (!json_object_is_type(item, json_type_object) || strlen(kind) == 4 ||
-	    *text(item, "kind"))
+	    *kube_json_str(item, "kind"))
 		return;
 	json_object_object_add(item, "kind",
 			       json_object_new_string_len(kind, (int)strlen(kind) - 4));
-	json_object_object_add(item, "apiVersion",
-			       json_object_new_string(text(list, "apiVersion")));
+	json_set_str(item, "apiVersion", kube_json_str(list, "apiVersion"));
 }
 
 static void add_list(struct docs *d, json_object *list, const char *file, size_t line)
 {
-	json_object *items = member(list, "items");
-
-	for (size_t i = 0; i < json_object_array_length(items); i++) {
-		json_object *item = json_object_array_get_idx(items, i);
-
+	json_for_each (kube_json_get(list, "items"), item) {
 		give_kind(list, item);
 		docs_add(d, json_object_get(item), file, line);
 	}
@@ -87,21 +66,21 @@ static void add_list(struct docs *d, json_object *list, const char *file, size_t
 /* Defaults the namespace to MetalLB's for its own resources, and to "default" for others. */
 static void give_namespace(const struct docs *d, struct doc *doc)
 {
-	json_object *meta = member(doc->json, "metadata");
+	json_object *meta = kube_json_get(doc->json, "metadata");
 
 	if (!doc->known || !api_kind_info(doc->kind)->namespaced || *doc->ns ||
 	    !json_object_is_type(meta, json_type_object))
 		return;
 	bool ours = doc->kind < API_SERVICE;
 
-	json_object_object_add(meta, "namespace", json_object_new_string(ours ? d->ns : "default"));
-	doc->ns = text(meta, "namespace");
+	json_set_str(meta, "namespace", ours ? d->ns : "default");
+	doc->ns = kube_json_str(meta, "namespace");
 	doc->ns_is_assumed = true;
 }
 
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 {
-	json_object *meta = member(json, "metadata");
+	json_object *meta = kube_json_get(json, "metadata");
 
 	if (is_list(json)) {
 		add_list(d, json, file, line);
@@ -111,10 +90,10 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 		.json = json,
 		.file = xstrdup(file),
 		.line = line,
-		.api_version = text(json, "apiVersion"),
-		.kind_name = text(json, "kind"),
-		.ns = text(meta, "namespace"),
-		.name = text(meta, "name"),
+		.api_version = kube_json_str(json, "apiVersion"),
+		.kind_name = kube_json_str(json, "kind"),
+		.ns = kube_json_str(meta, "namespace"),
+		.name = kube_json_str(meta, "name"),
 	};
 
 	doc.known = api_kind_find(doc.api_version, doc.kind_name, &doc.kind);
@@ -269,7 +248,7 @@ const char *docs_class(const struct docs *d)
 		const struct doc *doc = &d->items[i];
 
 		if (doc->known && doc->kind == API_METALLB)
-			return text(member(doc->json, "spec"), "loadBalancerClass");
+			return kube_json_str(kube_json_get(doc->json, "spec"), "loadBalancerClass");
 	}
 	return "";
 }
@@ -286,10 +265,9 @@ static bool in_scope(const struct docs *d, const struct doc *doc)
 void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
 		    bool (*use)(const struct doc *doc))
 {
-	struct table last;
+	_cleanup_(table_fini) struct table last = {0};
 
 	*l = (struct doc_lists){0};
-	table_init(&last);
 	for (size_t i = 0; i < n_docs; i++) {
 		const struct doc *doc = &d->items[i];
 		_cleanup_free_ char *key =
@@ -305,7 +283,6 @@ void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
 
 		l->items[obj->kind][l->n[obj->kind]++] = obj;
 	}
-	table_fini(&last);
 	l->objs = (struct objects){
 		.pools = (const void *)l->items[API_IPADDRESSPOOL],
 		.n_pools = l->n[API_IPADDRESSPOOL],

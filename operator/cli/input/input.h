@@ -10,6 +10,9 @@
 #include <stddef.h>
 
 #include "metallb/config.h"
+#include "operator/cli/model/facts.h"
+
+struct cli_options;
 
 struct doc {
 	json_object *json;
@@ -41,17 +44,14 @@ void docs_fini(struct docs *d);
 bool docs_load(struct docs *d, const char *path, struct err *err);
 /* Adds one object, or each item of a List. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
+/* Adds the objects that a plan needs, shared with the facts, and adopts the facts' namespace. */
+void docs_add_facts(struct docs *d, const struct doctor_facts *f);
 /*
- * Loads the objects that a plan needs from the API server. Returns false and sets `err` on failure.
+ * Like facts_load(), but also loads the input of a plan and fails if that is unreadable. In
+ * MetalLB's namespace, kinds that are forbidden or not served are skipped with a message on stderr.
  */
-bool docs_load_cluster(struct docs *d, const char *kubeconfig, const char *context,
-		       struct err *err); /* input/cluster.c */
-/*
- * Returns the namespace of the kubeconfig context; the caller frees it. Returns NULL and sets `err`
- * on failure.
- */
-char *docs_context_namespace(const char *kubeconfig, const char *context,
-			     struct err *err); /* input/cluster.c */
+bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct doctor_facts *f,
+			 struct err *err);
 
 /*
  * Appends an explanation and returns true if the document's kind or apiVersion is missing or wrong.

@@ -2,7 +2,7 @@
  * Finds load balancer IPs that other Services list in spec.externalIPs. No I/O.
  */
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 #include "operator/ipam/request.h"
 
 #define NAMED 3 /* claimants that are named per Service */

@@ -5,19 +5,16 @@
 #include "operator/cli/model/fetch.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/cli/bundle/bundle.h"
-#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/client/credentials.h"
-#include "operator/cli/model/resources.h"
-#include "operator/coexist/rival.h"
+#include "operator/cli/model/facts.h"
+#include "operator/cli/model/permissions.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/install/manifests/embed.h"
-#include "operator/install/render.h"
-#include "operator/webhook/webhook_rules.h"
 
 #define PAGE 500
 /*
@@ -44,6 +41,7 @@ struct gather {
 	struct ev_loop *loop;
 	struct doctor_facts *facts;
 	size_t n_open;
+	bool protobuf;
 };
 
 /* A request in flight, freed by finish(). */
@@ -51,7 +49,6 @@ struct question {
 	struct gather *g;
 	enum doctor_fact fact;
 	struct kube_ref ref;
-	const char *selector;     /* field selector, or NULL */
 	struct json_object *list; /* items received so far; NULL unless listing */
 	struct json_object *right;
 };
@@ -105,21 +102,14 @@ static void on_object(void *user, const struct kube_result *r)
 	finish(q);
 }
 
-static void ask_object(struct gather *g, enum doctor_fact fact,
-		       const struct kube_resource *resource, const char *ns, const char *name)
-{
-	struct question *q = begin(g, fact);
-
-	q->ref = (struct kube_ref){.resource = resource, .ns = ns, .name = name};
-	kube_client_get(g->client, &q->ref, on_object, q);
-}
-
 static void on_page(void *user, const struct kube_result *r);
 
 static void ask_page(struct question *q, const char *token)
 {
-	struct kube_list_options opt = {
-		.limit = PAGE, .continue_token = token, .field_selector = q->selector};
+	struct kube_list_options opt = {.limit = PAGE,
+					.continue_token = token,
+					.field_selector = fact_sources[q->fact].selector,
+					.protobuf = q->g->protobuf};
 
 	kube_client_list(q->g->client, &q->ref, &opt, on_page, q);
 }
@@ -139,14 +129,11 @@ static void on_page(void *user, const struct kube_result *r)
 		finish(q);
 		return;
 	}
-	struct json_object *items = kube_json_get(r->body, "items");
 	const char *token = kube_json_str(kube_json_get(r->body, "metadata"), "continue");
 
-	for (size_t i = 0; items && i < json_object_array_length(items); i++)
-		json_object_array_add(q->list,
-				      json_object_get(json_object_array_get_idx(items, i)));
-	bool enough = q->fact == FACT_BGPSTATUSES &&
-		      json_object_array_length(q->list) >= BGP_STATUSES_MAX;
+	json_for_each (kube_json_get(r->body, "items"), item)
+		json_object_array_add(q->list, json_object_get(item));
+	bool enough = q->fact == FACT_BGPSTATUSES && doctor_count(q->list) >= BGP_STATUSES_MAX;
 
 	if (*token && !enough) {
 		ask_page(q, token);
@@ -154,22 +141,11 @@ static void on_page(void *user, const struct kube_result *r)
 	}
 	struct json_object *whole = json_object_new_object();
 
-	json_object_object_add(whole, "truncated", json_object_new_boolean(*token != '\0'));
+	json_set_bool(whole, "truncated", *token != '\0');
 
 	json_object_object_add(whole, "items", json_object_get(q->list));
 	q->g->facts->known[q->fact].value = whole;
 	finish(q);
-}
-
-static void ask_list(struct gather *g, enum doctor_fact fact, const struct kube_resource *resource,
-		     const char *ns, const char *selector)
-{
-	struct question *q = begin(g, fact);
-
-	q->ref = (struct kube_ref){.resource = resource, .ns = ns};
-	q->selector = selector;
-	q->list = json_object_new_array();
-	ask_page(q, NULL);
 }
 
 /* ---- RBAC permissions ---- */
@@ -178,18 +154,18 @@ static void on_review(void *user, const struct kube_result *r)
 {
 	struct question *q = user;
 	struct json_object *status = kube_json_get(r->body, "status");
-	bool allowed = r->ok && json_object_get_boolean(kube_json_get(status, "allowed"));
+	bool allowed = r->ok && json_flag(status, "allowed");
 
-	json_object_object_add(q->right, "allowed", json_object_new_boolean(allowed));
+	json_set_bool(q->right, "allowed", allowed);
 	if (!r->ok)
-		json_object_object_add(q->right, "problem", json_object_new_string(r->message));
+		json_set_str(q->right, "problem", r->message);
 	finish(q);
 }
 
 static void copy(struct json_object *to, const char *key, const char *value)
 {
 	if (*value)
-		json_object_object_add(to, key, json_object_new_string(value));
+		json_set_str(to, key, value);
 }
 
 /* Formats a permission, such as "patch services/status in kube-system". */
@@ -232,9 +208,9 @@ static void ask_right(struct gather *g, struct json_object *r)
 		_cleanup_free_ char *of_ns = xasprintf("system:serviceaccounts:%s", g->facts->ns);
 		struct json_object *groups = json_object_new_array();
 
-		json_object_array_add(groups, json_object_new_string("system:serviceaccounts"));
-		json_object_array_add(groups, json_object_new_string(of_ns));
-		json_object_array_add(groups, json_object_new_string("system:authenticated"));
+		json_append_str(groups, "system:serviceaccounts");
+		json_append_str(groups, of_ns);
+		json_append_str(groups, "system:authenticated");
 		copy(spec, "user", user);
 		json_object_object_add(spec, "groups", groups);
 	}
@@ -266,28 +242,9 @@ static void ask_own_rights(struct gather *g)
 		}
 }
 
-/* Returns our operator's Deployment, or NULL. */
-static struct json_object *find_operator(const struct gather *g)
-{
-	struct json_object *list = kube_json_get(g->facts->known[FACT_DEPLOYMENTS].value, "items");
-	const char *image;
-
-	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
-		struct json_object *o = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_meta_str(o, "namespace"), g->facts->ns) == 0 &&
-		    strcmp(kube_json_str(kube_json_get(kube_json_get(o, "metadata"), "labels"),
-					 "component"),
-			   RENDER_CONTAINER) == 0 &&
-		    rival_of(o, &image) == RIVAL_OUR_OPERATOR)
-			return o;
-	}
-	return NULL;
-}
-
 static bool ask_rights(struct gather *g, struct err *err)
 {
-	struct json_object *names = rights_names(find_operator(g));
+	struct json_object *names = rights_names(doctor_find_ours(g->facts, FACT_DEPLOYMENTS));
 	_cleanup_(buf_fini) struct buf yaml = {0};
 
 	for (size_t i = 0; i < embedded_rbac_n; i++)
@@ -297,8 +254,8 @@ static bool ask_rights(struct gather *g, struct err *err)
 	json_object_put(names);
 	if (!rights)
 		return false;
-	for (size_t i = 0; i < json_object_array_length(rights); i++)
-		ask_right(g, json_object_array_get_idx(rights, i));
+	json_for_each (rights, right)
+		ask_right(g, right);
 	json_object_put(rights);
 	ask_own_rights(g);
 	return true;
@@ -315,8 +272,8 @@ static void on_probe(void *user, const struct kube_result *r)
 		k->problem = xstrdup(r->message);
 	} else {
 		k->value = json_object_new_object();
-		json_object_object_add(k->value, "status", json_object_new_int(r->status));
-		json_object_object_add(k->value, "message", json_object_new_string(r->message));
+		json_set_int(k->value, "status", r->status);
+		json_set_str(k->value, "message", r->message);
 	}
 	finish(q);
 }
@@ -336,32 +293,27 @@ static void ask_probe(struct gather *g)
 
 /* ---- entry points ---- */
 
-static void ask_served(struct gather *g)
+/* Fetches the facts concurrently, and waits for all requests in flight. */
+static void fetch_sets(struct gather *g, unsigned sets)
 {
-	for (size_t i = 0; i < fact_sources_n; i++) {
-		const struct fact_source *s = &fact_sources[i];
-		const char *ns = fact_source_ns(s, g->facts->ns);
+	for (enum doctor_fact fact = 0; fact < FACT_COUNT; fact++) {
+		const struct fact_source *source = &fact_sources[fact];
 
-		if (s->plans && !g->facts->plans)
+		if (!(source->sets & sets))
 			continue;
-		if (s->name)
-			ask_object(g, s->fact, s->resource, ns, s->name);
-		else
-			ask_list(g, s->fact, s->resource, ns, s->selector);
-	}
-}
+		struct question *q = begin(g, fact);
 
-static void ask_around(struct gather *g)
-{
-	ask_list(g, FACT_CRDS, &kube_crds, NULL, NULL);
-	ask_list(g, FACT_NODE_LEASES, &kube_leases, "kube-node-lease", NULL);
-	ask_object(g, FACT_WEBHOOK, &kube_validating_webhooks, NULL, WEBHOOK_CONFIGURATION);
-	ask_probe(g);
-	if (doctor_has_metallb(&(struct doctor){.f = g->facts})) {
-		ask_list(g, FACT_CONFIGMAPS, &kube_configmaps, g->facts->ns, NULL);
-		ask_list(g, FACT_PASSWORDS, &kube_secrets, g->facts->ns,
-			 "type=kubernetes.io/basic-auth");
+		q->ref = (struct kube_ref){source->resource, fact_source_ns(source, g->facts->ns),
+					   source->name, NULL};
+		if (source->name) {
+			kube_client_get(g->client, &q->ref, on_object, q);
+		} else {
+			q->list = json_object_new_array();
+			ask_page(q, NULL);
+		}
 	}
+	if (g->n_open > 0)
+		ev_run(g->loop, 0);
 }
 
 static bool parse_crds(struct json_object *list, struct err *err)
@@ -377,63 +329,42 @@ static bool parse_crds(struct json_object *list, struct err *err)
 	return true;
 }
 
-static void on_version(void *user, const struct kube_result *r)
+bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
+		 struct doctor_facts *facts, struct err *err)
 {
-	struct question *q = user;
-
-	note_date(q->g, r);
-	if (r->ok && r->body)
-		q->g->facts->known[FACT_VERSION].value = json_object_get(r->body);
-	else
-		q->g->facts->known[FACT_VERSION].problem = xstrdup(r->message);
-	finish(q);
-}
-
-bool doctor_gather_served(struct kube_client *client, const char *ns, struct doctor_facts *facts,
-			  struct err *err)
-{
-	struct gather g = {.client = client, .loop = kube_client_loop(client), .facts = facts};
+	struct gather g = {.client = client,
+			   .loop = kube_client_loop(client),
+			   .facts = facts,
+			   .protobuf = !(sets & FACTS_ALL_FIELDS)};
 	const struct doctor_known *version = &facts->known[FACT_VERSION];
 
 	facts->ns = ns;
-	kube_client_get_path(client, "/version", on_version, begin(&g, FACT_VERSION));
+	kube_client_get_path(client, "/version", on_object, begin(&g, FACT_VERSION));
 	ev_run(g.loop, 0);
 	if (!version->value)
-		return err_set(err, "%s", version->problem ? version->problem : "no answer");
-	ask_served(&g);
-	ev_run(g.loop, 0);
-	return true;
-}
-
-bool doctor_gather(struct kube_client *client, const char *ns, struct doctor_facts *facts,
-		   struct err *err)
-{
-	struct gather g = {.client = client, .loop = kube_client_loop(client), .facts = facts};
-
+		return err_set(err, "%s",
+			       version->problem ? version->problem
+						: "the server is not a Kubernetes API server");
+	fetch_sets(&g, sets);
+	if (!(sets & FACTS_DOCTOR))
+		return true;
 	facts->rights = json_object_new_array();
 	facts->crds = json_object_new_array();
-	if (!parse_crds(facts->crds, err) || !doctor_gather_served(client, ns, facts, err))
+	if (!parse_crds(facts->crds, err) || !ask_rights(&g, err))
 		return false;
-	ask_around(&g);
-	ev_run(g.loop, 0);
-	if (!ask_rights(&g, err))
-		return false;
-	ev_run(g.loop, 0);
+	ask_probe(&g);
+	fetch_sets(&g, doctor_has_metallb(facts) ? FACTS_MIGRATION : 0);
 	return true;
 }
 
-bool doctor_ask_served(const struct cli_options *opt, struct doctor_facts *facts, struct err *err)
+bool facts_load(const struct cli_options *opt, unsigned sets, struct doctor_facts *facts,
+		struct err *err)
 {
-	struct kube_config_options where = {.kubeconfig = opt->kubeconfig, .context = opt->context};
-
 	if (opt->bundle)
 		return bundle_read(opt->bundle, facts, err);
-	struct kube_config *config = credentials_load(&where, err);
-	struct kube_client *client =
-		config ? kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err) : NULL;
-	bool ok = client && doctor_gather_served(client, opt->ns, facts, err);
+	struct kube_client *client = cli_connect(opt, err);
+	bool ok = client && facts_fetch(client, opt->ns, sets, facts, err);
 
 	kube_client_free(client);
-	kube_config_free(config);
 	return ok;
 }

@@ -1,24 +1,21 @@
 /*
- * Fetches facts (checks/checks.h) from the API server. The functions block. Call
- * doctor_facts_fini() even on failure.
+ * Fetches facts (model/facts.h). The functions block. Call doctor_facts_fini() even on failure.
  */
 #ifndef CLI_MODEL_FETCH_H
 #define CLI_MODEL_FETCH_H
 
 #include "metallb/kube_client.h"
-#include "operator/cli/checks/checks.h"
 #include "operator/cli/cli.h"
+#include "operator/cli/model/facts.h"
 
 /*
- * Fetches all facts and records read errors per fact. Returns false and sets `err` if the API
- * server cannot be queried at all. `ns` must outlive the facts.
+ * Fetches the facts in `sets` (enum fact_set) and records read errors per fact. Returns false and
+ * sets `err` if the API server cannot be queried at all. `ns` must outlive the facts.
  */
-bool doctor_gather(struct kube_client *client, const char *ns, struct doctor_facts *facts,
-		   struct err *err);
-/* Like doctor_gather(), but only for the server version and the facts in model/resources.h. */
-bool doctor_gather_served(struct kube_client *client, const char *ns, struct doctor_facts *facts,
-			  struct err *err);
-/* Like doctor_gather_served(), for the cluster or bundle that the options select. */
-bool doctor_ask_served(const struct cli_options *opt, struct doctor_facts *facts, struct err *err);
+bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
+		 struct doctor_facts *facts, struct err *err);
+/* Like facts_fetch(), for the cluster or bundle that the options select. */
+bool facts_load(const struct cli_options *opt, unsigned sets, struct doctor_facts *facts,
+		struct err *err);
 
 #endif

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/rival.h"
 
@@ -12,15 +11,13 @@
 
 static bool has_state(json_object *entry, const char *state)
 {
-	return strcmp(kube_json_str(entry, "state"), state) == 0;
+	return json_is(entry, "state", state);
 }
 
 static bool has_fault(json_object *entry, const char *type)
 {
-	json_object *faults = kube_json_get(entry, "faults");
-
-	for (size_t i = 0; i < doctor_count(faults); i++)
-		if (strcmp(kube_json_str(doctor_item(faults, i), "type"), type) == 0)
+	json_for_each (kube_json_get(entry, "faults"), fault)
+		if (json_is(fault, "type", type))
 			return true;
 	return false;
 }
@@ -70,9 +67,7 @@ static void add_nodes(struct cluster_health *h, const struct doctor_facts *f)
 	for (size_t i = 0; i < doctor_count(nodes); i++)
 		get_node(h, kube_meta_str(doctor_item(nodes, i), "name"))->node =
 			doctor_item(nodes, i);
-	for (size_t i = 0; i < doctor_count(pods); i++) {
-		json_object *pod = doctor_item(pods, i);
-
+	json_for_each (pods, pod) {
 		if (rival_of(pod, &image) != RIVAL_OUR_SPEAKER)
 			continue;
 		struct node_health *n = get_node(h, doctor_text(pod, "spec", "nodeName"));
@@ -85,17 +80,16 @@ static void add_nodes(struct cluster_health *h, const struct doctor_facts *f)
 /* Returns the author of the ConfigurationState's report, or NULL if there is no usable report. */
 static struct node_health *add_report(struct cluster_health *h, json_object *state)
 {
-	json_object *report = kube_json_get(kube_json_get(state, "status"), "health");
-	json_object *peers = kube_json_get(report, "peers");
+	json_object *report = json_at(state, "status", "health");
 	struct node_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
 
 	if (!report || !n || !doctor_is_true(n->pod, "Ready"))
 		return NULL;
 	n->report = report;
 	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
-	for (size_t i = 0; i < doctor_count(peers); i++)
-		if (is_out_of_contact(doctor_item(peers, i)))
-			get_node(h, kube_json_str(doctor_item(peers, i), "node"))->n_doubts++;
+	json_for_each (kube_json_get(report, "peers"), peer)
+		if (is_out_of_contact(peer))
+			get_node(h, kube_json_str(peer, "node"))->n_doubts++;
 	return n;
 }
 
@@ -127,10 +121,8 @@ static void observe(struct node_health *n, json_object *entry)
 
 static void add_probes(struct cluster_health *h, json_object *probe, enum probe_result result)
 {
-	json_object *vips = kube_json_get(probe, probe_result_name(result));
-
-	for (size_t i = 0; i < doctor_count(vips); i++) {
-		const char *vip = json_object_get_string(doctor_item(vips, i));
+	json_for_each (kube_json_get(probe, probe_result_name(result)), entry) {
+		const char *vip = json_object_get_string(entry);
 		_cleanup_free_ char *key =
 			xasprintf("%s %s", kube_json_str(probe, "node"), vip ? vip : "");
 		enum probe_result *known = table_find(&h->probes, key);
@@ -146,18 +138,14 @@ static void add_probes(struct cluster_health *h, json_object *probe, enum probe_
 
 static void merge_report(struct cluster_health *h, struct node_health *author)
 {
-	json_object *peers = kube_json_get(author->report, "peers");
-	json_object *probes = kube_json_get(author->report, "probes");
-
 	observe(author, author->report);
 	if (is_disconnected(author->report))
 		return;
-	for (size_t i = 0; i < doctor_count(peers); i++)
-		observe(get_node(h, kube_json_str(doctor_item(peers, i), "node")),
-			doctor_item(peers, i));
-	for (size_t i = 0; i < doctor_count(probes); i++)
+	json_for_each (kube_json_get(author->report, "peers"), peer)
+		observe(get_node(h, kube_json_str(peer, "node")), peer);
+	json_for_each (kube_json_get(author->report, "probes"), probe)
 		for (enum probe_result r = PROBE_INCONCLUSIVE; r <= PROBE_UNREACHABLE; r++)
-			add_probes(h, doctor_item(probes, i), r);
+			add_probes(h, probe, r);
 	h->probes_truncated |=
 		json_object_get_int64(kube_json_get(author->report, "probesOmitted")) > 0;
 }
@@ -184,10 +172,7 @@ static bool is_partitioned(const struct cluster_health *h, const struct node_hea
 
 static bool starts_normally(json_object *pod)
 {
-	json_object *list = kube_json_get(kube_json_get(pod, "status"), "containerStatuses");
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *container = doctor_item(list, i);
+	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
 		const char *waiting =
 			doctor_text(kube_json_get(container, "state"), "waiting", "reason");
 
@@ -238,8 +223,8 @@ void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f)
 
 	*h = (struct cluster_health){0};
 	add_nodes(h, f);
-	for (size_t i = 0; i < doctor_count(states); i++)
-		if ((authors[h->n_reports] = add_report(h, doctor_item(states, i))))
+	json_for_each (states, state)
+		if ((authors[h->n_reports] = add_report(h, state)))
 			h->n_reports++;
 	qsort(authors, h->n_reports, sizeof(struct node_health *), credibility_cmp);
 	for (size_t i = 0; i < h->n_reports; i++)
@@ -315,9 +300,9 @@ void node_health_cause(const struct node_health *n, struct buf *out)
 		return;
 	}
 	buf_add_str(out, reason);
-	for (size_t i = 0; i < doctor_count(faults); i++)
+	json_for_each (faults, fault)
 		buf_printf(out, "%s%s", out->len > start ? "; " : "",
-			   kube_json_str(doctor_item(faults, i), "message"));
+			   kube_json_str(fault, "message"));
 }
 
 bool node_health_has_finding(const struct node_health *n)

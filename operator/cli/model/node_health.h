@@ -8,7 +8,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/table.h"
-#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/facts.h"
 
 /* Strings and JSON values are borrowed from the facts. */
 struct node_health {

@@ -3,9 +3,8 @@
  */
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 static bool is_layer2(const struct service_status *status)
 {
@@ -57,7 +56,7 @@ bool served_has_duplicate_owner(const struct served *s, const struct served_serv
 		const struct service_status *status = service->by[i].status;
 
 		/* Both objects exist briefly during a move. A partition has its own finding. */
-		if (is_layer2(status) && s->d->f->now - status->obj.meta.created > MOVE_SLACK &&
+		if (is_layer2(status) && s->f->now - status->obj.meta.created > MOVE_SLACK &&
 		    !cluster_health_node(&s->health, status->node)->partitioned)
 			table_set(&owners, status->node, &owners);
 	}

@@ -1,13 +1,9 @@
-/*
- * Expands the rules in config/rbac into individual permissions for SubjectAccessReviews. No I/O.
- */
-#include <json-c/json.h>
+#include "operator/cli/model/permissions.h"
+
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
-#include "operator/cli/checks/checks.h"
 
 #define WRITTEN_NS "metallb-system" /* the namespace in the manifests */
 
@@ -32,19 +28,9 @@ static bool keep(void *user, struct json_object *value, size_t line, struct err 
 	return true;
 }
 
-static size_t length(json_object *list)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
-}
-
 static const char *text_at(json_object *list, size_t i)
 {
-	return i < length(list) ? json_object_get_string(json_object_array_get_idx(list, i)) : "";
-}
-
-static void set(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
+	return i < doctor_count(list) ? json_object_get_string(doctor_item(list, i)) : "";
 }
 
 static const char *real_ns(const struct rights *r, const char *ns)
@@ -55,11 +41,8 @@ static const char *real_ns(const struct rights *r, const char *ns)
 static json_object *find_role(const struct rights *r, const char *kind, const char *ns,
 			      const char *name)
 {
-	for (size_t i = 0; i < length(r->docs); i++) {
-		json_object *o = json_object_array_get_idx(r->docs, i);
-
-		if (strcmp(kube_json_str(o, "kind"), kind) == 0 &&
-		    strcmp(kube_meta_str(o, "name"), name) == 0 &&
+	json_for_each (r->docs, o) {
+		if (json_is(o, "kind", kind) && strcmp(kube_meta_str(o, "name"), name) == 0 &&
 		    (strcmp(kind, "ClusterRole") == 0 ||
 		     strcmp(kube_meta_str(o, "namespace"), ns) == 0))
 			return o;
@@ -74,13 +57,13 @@ static void add_right(struct rights *r, const char *account, const char *ns, con
 	_cleanup_free_ char *plain = xstrndup(resource, strcspn(resource, "/"));
 	json_object *o = json_object_new_object();
 
-	set(o, "account", real_name(r, "serviceaccounts", account));
-	set(o, "verb", verb);
-	set(o, "group", group);
-	set(o, "resource", plain);
-	set(o, "subresource", slash ? slash + 1 : "");
-	set(o, "name", real_name(r, plain, name));
-	set(o, "namespace", ns);
+	json_set_str(o, "account", real_name(r, "serviceaccounts", account));
+	json_set_str(o, "verb", verb);
+	json_set_str(o, "group", group);
+	json_set_str(o, "resource", plain);
+	json_set_str(o, "subresource", slash ? slash + 1 : "");
+	json_set_str(o, "name", real_name(r, plain, name));
+	json_set_str(o, "namespace", ns);
 	json_object_array_add(r->out, o);
 }
 
@@ -90,11 +73,11 @@ static void add_rule(struct rights *r, const char *account, const char *ns, json
 	json_object *resources = kube_json_get(rule, "resources");
 	json_object *verbs = kube_json_get(rule, "verbs");
 	json_object *names = kube_json_get(rule, "resourceNames");
-	size_t n_names = length(names) ? length(names) : 1;
+	size_t n_names = doctor_count(names) ? doctor_count(names) : 1;
 
-	for (size_t g = 0; g < length(groups); g++)
-		for (size_t i = 0; i < length(resources); i++)
-			for (size_t v = 0; v < length(verbs); v++)
+	for (size_t g = 0; g < doctor_count(groups); g++)
+		for (size_t i = 0; i < doctor_count(resources); i++)
+			for (size_t v = 0; v < doctor_count(verbs); v++)
 				for (size_t n = 0; n < n_names; n++)
 					add_right(r, account, ns, text_at(groups, g),
 						  text_at(resources, i), text_at(verbs, v),
@@ -104,26 +87,19 @@ static void add_rule(struct rights *r, const char *account, const char *ns, json
 static void add_binding(struct rights *r, json_object *binding)
 {
 	json_object *ref = kube_json_get(binding, "roleRef");
-	json_object *subjects = kube_json_get(binding, "subjects");
 	const char *ns = kube_meta_str(binding, "namespace");
 	json_object *role =
 		find_role(r, kube_json_str(ref, "kind"), ns, kube_json_str(ref, "name"));
-	json_object *rules = kube_json_get(role, "rules");
 
-	for (size_t s = 0; s < length(subjects); s++)
-		for (size_t i = 0; i < length(rules); i++)
-			add_rule(r, kube_json_str(json_object_array_get_idx(subjects, s), "name"),
-				 real_ns(r, ns), json_object_array_get_idx(rules, i));
+	json_for_each (kube_json_get(binding, "subjects"), subject)
+		json_for_each (kube_json_get(role, "rules"), rule)
+			add_rule(r, kube_json_str(subject, "name"), real_ns(r, ns), rule);
 }
 
 static const char *variable(json_object *box, const char *name)
 {
-	json_object *env = kube_json_get(box, "env");
-
-	for (size_t i = 0; i < length(env); i++) {
-		json_object *item = json_object_array_get_idx(env, i);
-
-		if (strcmp(kube_json_str(item, "name"), name) == 0)
+	json_for_each (kube_json_get(box, "env"), item) {
+		if (json_is(item, "name", name))
 			return kube_json_str(item, "value");
 	}
 	return "";
@@ -131,10 +107,10 @@ static const char *variable(json_object *box, const char *name)
 
 json_object *rights_names(json_object *deployment)
 {
-	json_object *template = kube_json_get(kube_json_get(deployment, "spec"), "template");
+	json_object *template = json_at(deployment, "spec", "template");
 	json_object *pod = kube_json_get(template, "spec"),
 		    *list = kube_json_get(pod, "containers");
-	json_object *box = length(list) ? json_object_array_get_idx(list, 0) : NULL, *names;
+	json_object *box = doctor_count(list) ? doctor_item(list, 0) : NULL, *names;
 	const char *secret = variable(box, "METALLB_ML_SECRET_NAME");
 	const char *webhooks = variable(box, "METALLB_WEBHOOK_DEPLOYMENT");
 	_cleanup_free_ char *keys = *secret ? xasprintf("%s-keys", secret) : xstrdup("");
@@ -142,15 +118,15 @@ json_object *rights_names(json_object *deployment)
 	if (!box)
 		return NULL;
 	names = json_object_new_object();
-	set(names, "serviceaccounts/controller", kube_json_str(pod, "serviceAccountName"));
-	set(names, "serviceaccounts/node-speaker",
-	    variable(box, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
-	set(names, "serviceaccounts/webhook-server", webhooks);
-	set(names, "deployments/controller", kube_meta_str(deployment, "name"));
-	set(names, "deployments/webhook-server", webhooks);
-	set(names, "daemonsets/speaker", variable(box, "METALLB_DAEMONSET"));
-	set(names, "secrets/memberlist", secret);
-	set(names, "secrets/memberlist-keys", keys);
+	json_set_str(names, "serviceaccounts/controller", kube_json_str(pod, "serviceAccountName"));
+	json_set_str(names, "serviceaccounts/node-speaker",
+		     variable(box, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
+	json_set_str(names, "serviceaccounts/webhook-server", webhooks);
+	json_set_str(names, "deployments/controller", kube_meta_str(deployment, "name"));
+	json_set_str(names, "deployments/webhook-server", webhooks);
+	json_set_str(names, "daemonsets/speaker", variable(box, "METALLB_DAEMONSET"));
+	json_set_str(names, "secrets/memberlist", secret);
+	json_set_str(names, "secrets/memberlist-keys", keys);
 	return names;
 }
 
@@ -164,8 +140,7 @@ struct json_object *rights_of(const char *yaml, const char *ns, struct json_obje
 		json_object_put(r.out);
 		return NULL;
 	}
-	for (size_t i = 0; i < length(r.docs); i++) {
-		json_object *o = json_object_array_get_idx(r.docs, i);
+	json_for_each (r.docs, o) {
 		const char *kind = kube_json_str(o, "kind");
 
 		if (strcmp(kind, "RoleBinding") == 0 || strcmp(kind, "ClusterRoleBinding") == 0)

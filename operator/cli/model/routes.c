@@ -4,9 +4,8 @@
  */
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 struct obstacle {
 	const char *why; /* NULL: the route is sent */
@@ -89,10 +88,8 @@ static bool is_reported(const struct served_service *service, const char *peer, 
 	for (size_t i = 0; i < service->n_by; i++) {
 		const struct service_status *status = service->by[i].status;
 
-		for (size_t k = 0; k < status->peers.n; k++)
-			if (strcmp(status->node, node) == 0 &&
-			    strcmp(status->peers.items[k], peer) == 0)
-				return true;
+		if (strcmp(status->node, node) == 0 && strs_contains(&status->peers, peer))
+			return true;
 	}
 	return false;
 }
@@ -123,7 +120,7 @@ static bool confirm_route(const struct served *s, const struct served_service *s
 
 		if (!kube_json_get(reasons, reason))
 			json_object_object_add(reasons, reason, json_object_new_array());
-		json_object_array_add(kube_json_get(reasons, reason), json_object_new_string(node));
+		json_append_str(kube_json_get(reasons, reason), node);
 		json_object_array_del_idx(nodes, i, 1);
 	}
 	return doctor_count(nodes) > 0;

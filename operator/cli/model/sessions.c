@@ -6,9 +6,8 @@
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 /* Event timestamps have a resolution of one second, so resourceVersion breaks ties. */
 static bool is_later(json_object *a, usec_t at_a, json_object *b, usec_t at_b)
@@ -21,20 +20,13 @@ static bool is_later(json_object *a, usec_t at_a, json_object *b, usec_t at_b)
 	return strlen(x) != strlen(y) ? strlen(x) > strlen(y) : strcmp(x, y) > 0;
 }
 
-static const struct labels *labels_of_node(const struct served *s, const char *name)
-{
-	for (size_t i = 0; i < s->n_nodes; i++)
-		if (strcmp(s->nodes[i]->obj.meta.name, name) == 0)
-			return &s->nodes[i]->obj.meta.labels;
-	return NULL;
-}
-
 bool served_peer_runs(const struct served *s, const char *name, const char *node)
 {
 	const struct config_peer *peer = config_find_peer(s->config, name);
+	const struct node *found = table_find(&s->node_by_name, node);
 
 	return peer && served_has_speaker(s, node) &&
-	       announce_peer_runs(peer, labels_of_node(s, node));
+	       announce_peer_runs(peer, found ? &found->obj.meta.labels : NULL);
 }
 
 static int session_cmp(const void *pa, const void *pb)
@@ -85,10 +77,8 @@ static void objects_read(struct served *s, struct table *known)
 /* Collects the latest Event of each session that has no BGPSession. */
 static void events_read(struct served *s, const struct table *known, struct table *last)
 {
-	json_object *events = s->d->f->known[FACT_EVENTS].value;
-
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i), *other;
+	json_for_each (s->f->known[FACT_EVENTS].value, e) {
+		json_object *other;
 		const char *reason = kube_json_str(e, "reason");
 		const char *peer = doctor_text(e, "involvedObject", "name");
 		const char *node = doctor_text(e, "source", "host");
@@ -110,21 +100,29 @@ static void events_read(struct served *s, const struct table *known, struct tabl
 
 void served_find_sessions(struct served *s)
 {
-	struct table known, last;
+	_cleanup_(table_fini) struct table known = {0}, last = {0};
 
-	table_init(&known);
-	table_init(&last);
 	objects_read(s, &known);
 	events_read(s, &known, &last);
 	table_for_each (&last, entry) {
 		json_object *e = entry->value;
 
-		if (strcmp(kube_json_str(e, "reason"), "BGPSessionDown") == 0)
+		if (json_is(e, "reason", "BGPSessionDown"))
 			session_add(s, doctor_text(e, "involvedObject", "name"),
 				    doctor_text(e, "source", "host"), error_of(e));
 	}
-	table_fini(&known);
-	table_fini(&last);
 	if (s->n_sessions > 1)
 		qsort(s->sessions, s->n_sessions, sizeof(*s->sessions), session_cmp);
+	for (size_t i = 0; i < s->n_sessions; i++)
+		table_set(&s->down,
+			  arena_printf(s->arena, "%s %s", s->sessions[i].peer, s->sessions[i].node),
+			  &s->sessions[i]);
+}
+
+const struct served_session *served_find_session(const struct served *s, const char *peer,
+						 const char *node)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
+
+	return table_find(&s->down, key);
 }

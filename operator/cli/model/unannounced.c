@@ -4,9 +4,8 @@
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 #define DECISIONS_MAX 20000 /* total for all Services; takes about a second */
 #define NODES_MIN     3
@@ -36,38 +35,31 @@ static const struct reason {
 	 "add the address to an IPAddressPool, or delete the Service and create it again", NULL},
 };
 
-static void make_views(struct served *s)
+/* Returns the cluster as one speaker sees it. Each view takes time proportional to the node count.
+ */
+static const struct announce_view *speaker_view(struct served *s, size_t speaker)
 {
-	struct announce_world world = {
-		.cfg = s->config,
-		.nodes = s->nodes,
-		.n_nodes = s->n_nodes,
-		.speakers = &s->speakers,
-	};
+	if (!s->views)
+		s->views = xcalloc(s->speakers.n, sizeof(struct announce_view *));
+	if (s->views[speaker])
+		return s->views[speaker];
+	struct announce_world world = {.cfg = s->config,
+				       .nodes = s->nodes,
+				       .n_nodes = s->n_nodes,
+				       .speakers = &s->speakers};
+	const char *ignore = doctor_arg(s->f, FACT_DAEMONSETS, "ignore-exclude-lb");
+	struct announce_options opt = {.node = s->speakers.items[speaker],
+				       .ignore_exclude_lb = strcmp(ignore, "true") == 0,
+				       .lb_class = doctor_class(s->f),
+				       .several_pools = true};
 
-	bool ignores = strcmp(doctor_arg(s->d, FACT_DAEMONSETS, "ignore-exclude-lb"), "true") == 0;
-
-	if (s->views)
-		return;
-	s->views = xcalloc(s->speakers.n + 1, sizeof(struct announce_view *));
-	for (size_t i = 0; i < s->speakers.n; i++) {
-		struct announce_options opt = {.node = s->speakers.items[i],
-					       .ignore_exclude_lb = ignores,
-					       .lb_class = doctor_class(s->d),
-					       .several_pools = true};
-
-		s->views[i] = announce_view_new(&opt, &world);
-	}
+	return s->views[speaker] = announce_view_new(&opt, &world);
 }
 
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
 static size_t speakers_asked(const struct served *s)
 {
-	size_t n = 0;
-
-	for (size_t i = 0; i < s->n_services; i++)
-		n += s->services[i].state == SERVED_UNANNOUNCED;
-	size_t each = n ? DECISIONS_MAX / n : 0;
+	size_t each = s->n_unannounced ? DECISIONS_MAX / s->n_unannounced : 0;
 
 	each = each < NODES_MIN ? NODES_MIN : each;
 	return each < s->speakers.n ? each : s->speakers.n;
@@ -101,14 +93,14 @@ static bool has_peer(const struct served *s, const struct announce_bgp *bgp, con
 	return false;
 }
 
-static void ask(const struct served *s, size_t speaker, const struct announce_service *in,
+static void ask(struct served *s, size_t speaker, const struct announce_service *in,
 		struct outcome *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	const char *node = s->speakers.items[speaker];
 	struct announce_decision d;
 
-	announce_decide(s->views[speaker], in, a, &d);
+	announce_decide(speaker_view(s, speaker), in, a, &d);
 	if (d.gate != ANNOUNCE_YES) {
 		note(v, d.gate, node);
 		return;
@@ -130,19 +122,14 @@ static void ask(const struct served *s, size_t speaker, const struct announce_se
 }
 
 /* Returns the message of the Service's latest Event with `reason` at or after `since`, or NULL. */
-static const char *event_of(const struct served *s, const struct meta *meta, const char *reason,
-			    usec_t since)
+static const char *event_of(const struct served_service *service, const char *reason, usec_t since)
 {
-	json_object *events = s->d->f->known[FACT_REASONS].value;
 	const char *found = NULL;
 
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
+	json_for_each (service->events, e) {
 		usec_t at;
 
-		if (strcmp(kube_json_str(e, "reason"), reason) != 0 ||
-		    strcmp(doctor_text(e, "involvedObject", "namespace"), meta->namespace) != 0 ||
-		    strcmp(doctor_text(e, "involvedObject", "name"), meta->name) != 0 ||
+		if (!json_is(e, "reason", reason) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) || at < since)
 			continue;
 		found = kube_json_str(e, "message");
@@ -154,8 +141,7 @@ static const char *event_of(const struct served *s, const struct meta *meta, con
 enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
 				     struct buf *why)
 {
-	const struct meta *meta = &service->svc->obj.meta;
-	const char *text = event_of(s, meta, "AddressConflict", s->d->f->now - HISTORY_AGE);
+	const char *text = event_of(service, "AddressConflict", s->f->now - HISTORY_AGE);
 
 	if (!text)
 		return CONFLICT_NONE;
@@ -165,7 +151,7 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
 	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
 	if (strstr(text, "the speaker of node") ||
-	    !event_of(s, meta, "AddressConflict", s->d->f->now - CONFLICT_AGE))
+	    !event_of(service, "AddressConflict", s->f->now - CONFLICT_AGE))
 		return CONFLICT_PAST;
 	return CONFLICT_ACTIVE;
 }
@@ -174,9 +160,8 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 static bool explain_silence(const struct served *s, const struct served_service *service,
 			    const struct outcome *v, struct buf *why, struct buf *fix)
 {
-	const struct meta *meta = &service->svc->obj.meta;
-	const char *in_use = event_of(s, meta, "AddressInUse", 0);
-	const char *failed = event_of(s, meta, "announceFailed", 0);
+	const char *in_use = event_of(service, "AddressInUse", 0);
+	const char *failed = event_of(service, "announceFailed", 0);
 
 	if (in_use) {
 		buf_printf(why, "address in use: %s", in_use);
@@ -202,7 +187,7 @@ static bool explain_silence(const struct served *s, const struct served_service 
 	} else {
 		buf_add_str(why, "the speakers do not report it, though they should announce it");
 		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",
-			   s->d->f->ns);
+			   s->f->ns);
 	}
 	return true;
 }
@@ -216,18 +201,16 @@ bool served_explain(struct served *s, const struct served_service *service, stru
 	size_t n = speakers_asked(s);
 
 	if (s->knows_speakers && s->speakers.n == 0) {
-		const char *image;
-		json_object *speakers = doctor_find_ours(s->d, FACT_DAEMONSETS, &image);
-		const char *failure = doctor_create_failure(s->d, speakers, fix);
+		json_object *speakers = doctor_find_ours(s->f, FACT_DAEMONSETS);
+		const char *failure = doctor_create_failure(s->f, speakers, fix);
 
 		buf_add_str(why, "no speaker is Ready");
 		if (failure)
 			buf_printf(why, ": %s", failure);
 		else
-			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->d->f->ns);
+			buf_printf(fix, "kubectl -n %s get pods -l component=speaker", s->f->ns);
 		return true;
 	}
-	make_views(s);
 	for (size_t i = 0; i < n; i++)
 		ask(s, i, &in, &v);
 	if (v.unselected) {

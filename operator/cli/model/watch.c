@@ -1,7 +1,6 @@
 #include "operator/cli/model/watch.h"
 
 #include <ev.h>
-#include <json-c/json.h>
 #include <string.h>
 
 #include "metallb/kube_client.h"
@@ -9,18 +8,18 @@
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/credentials.h"
-#include "operator/cli/model/resources.h"
+#include "operator/cli/model/facts.h"
 
 #define SETTLE     0.03 /* debounce delay in seconds */
 #define TICK       1.
 #define FIRST_WAIT (5 * USEC_PER_SEC)  /* timeout for the initial lists */
 #define RENEW      (30 * USEC_PER_SEC) /* reload credentials after failing for this long */
-#define SOURCES    32
 /* After an update, pause for this multiple of its duration to limit CPU usage. */
 #define SHARE 4
 
 struct watched_source {
 	struct watched *w;
+	enum doctor_fact fact;
 	const struct fact_source *from;
 	char *selector; /* field selector for a single object */
 	struct kube_informer *informer;
@@ -34,7 +33,8 @@ struct watched {
 	struct ev_loop *loop;
 	struct kube_client *client;
 	struct doctor_facts facts;
-	struct watched_source sources[SOURCES];
+	struct watched_source sources[FACT_COUNT];
+	size_t n_sources;
 	ev_timer settle, tick;
 	usec_t ahead; /* API server clock minus local clock */
 	usec_t began, well, ready;
@@ -46,7 +46,7 @@ struct watched {
 static void *decode_service(struct json_object *json, struct err *err)
 {
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
-	bool external = kube_json_get(kube_json_get(json, "spec"), "externalIPs") != NULL;
+	bool external = json_at(json, "spec", "externalIPs") != NULL;
 
 	err->msg[0] = '\0';
 	return external || strcmp(type, "LoadBalancer") == 0 ? kube_decode_json(json, err) : NULL;
@@ -71,7 +71,7 @@ static void on_object(void *user, const char *key, void *before, void *after)
 	(void)before;
 	(void)after;
 	s->changed = true;
-	if (s->from->fact != FACT_LEASE) /* renewed every few seconds */
+	if (s->fact != FACT_LEASE) /* renewed every few seconds */
 		schedule(s->w);
 }
 
@@ -92,7 +92,7 @@ static void on_state(void *user, const char *error)
 static void source_start(struct watched_source *s)
 {
 	struct kube_informer_spec spec = {
-		.sources = {{s->from->resource, kube_decode_json}},
+		.sources = {{s->from->resource, kube_decode_json, .protobuf = true}},
 		.n_sources = 1,
 		.ns = fact_source_ns(s->from, s->w->facts.ns),
 		.field_selector = s->from->selector,
@@ -106,8 +106,8 @@ static void source_start(struct watched_source *s)
 	if (s->from->resource == &kube_services)
 		spec.sources[0].decode = decode_service;
 	if (s->from->resource == &kube_endpointslices) /* fallback for Kubernetes < 1.21 */
-		spec.sources[spec.n_sources++] =
-			(struct kube_source){&kube_endpointslices_v1beta1, kube_decode_json};
+		spec.sources[spec.n_sources++] = (struct kube_source){
+			&kube_endpointslices_v1beta1, kube_decode_json, .protobuf = true};
 	if (s->from->name) {
 		free(s->selector);
 		spec.field_selector = s->selector = xasprintf("metadata.name=%s", s->from->name);
@@ -129,7 +129,7 @@ static struct json_object *list_of(const struct kube_store *store)
 
 static void source_read(struct watched_source *s)
 {
-	struct doctor_known *k = &s->w->facts.known[s->from->fact];
+	struct doctor_known *k = &s->w->facts.known[s->fact];
 	const struct kube_store *store = kube_informer_store(s->informer);
 	const char *error = kube_informer_error(s->informer);
 	size_t first = 0;
@@ -165,20 +165,15 @@ static void on_version(void *user, const struct kube_result *r)
 
 static void disconnect(struct watched *w)
 {
-	for (size_t i = 0; i < fact_sources_n; i++)
+	for (size_t i = 0; i < w->n_sources; i++)
 		w->sources[i].informer = kube_informer_free(w->sources[i].informer);
 	w->client = kube_client_free(w->client);
 }
 
 static bool connect_to(struct watched *w, struct err *err)
 {
-	struct kube_config_options where = {.kubeconfig = w->opt.kubeconfig,
-					    .context = w->opt.context};
-	struct kube_config *config = credentials_load(&where, err);
-	struct kube_client *client =
-		config ? kube_client_new(w->loop, config, "kubectl-metallb", err) : NULL;
+	struct kube_client *client = cli_connect(&w->opt, err);
 
-	kube_config_free(config);
 	if (!client)
 		return false;
 	disconnect(w);
@@ -187,16 +182,17 @@ static bool connect_to(struct watched *w, struct err *err)
 	free(w->server);
 	w->server = xstrdup(kube_client_server(client));
 	kube_client_get_path(client, "/version", on_version, w);
-	for (size_t i = 0; i < fact_sources_n; i++)
+	for (size_t i = 0; i < w->n_sources; i++)
 		source_start(&w->sources[i]);
 	return true;
 }
 
 /* ---- updates ---- */
 
-bool watched_is_complete(const struct watched *w)
+/* Returns whether every informer has either synced or failed. */
+static bool watched_is_complete(const struct watched *w)
 {
-	for (size_t i = 0; i < fact_sources_n; i++)
+	for (size_t i = 0; i < w->n_sources; i++)
 		if (!kube_informer_is_synced(w->sources[i].informer) &&
 		    !kube_informer_error(w->sources[i].informer))
 			return false;
@@ -211,7 +207,7 @@ static const char *find_problem(const struct watched *w)
 {
 	const char *refusal = NULL;
 
-	for (size_t i = 0; i < fact_sources_n; i++) {
+	for (size_t i = 0; i < w->n_sources; i++) {
 		const struct kube_informer *informer = w->sources[i].informer;
 		const char *error = kube_informer_error(informer);
 
@@ -258,7 +254,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *t, int events)
 
 const struct doctor_facts *watched_facts(struct watched *w)
 {
-	for (size_t i = 0; i < fact_sources_n; i++)
+	for (size_t i = 0; i < w->n_sources; i++)
 		source_read(&w->sources[i]);
 	w->facts.now = clock_wall() + w->ahead;
 	return &w->facts;
@@ -279,7 +275,6 @@ struct watched *watched_new(const struct cli_options *opt, void (*on_change)(voi
 {
 	struct watched *w = xcalloc(1, sizeof(*w));
 
-	_Static_assert(SOURCES >= FACT_COUNT, "one for each fact");
 	log_set_level(LOG_NONE); /* errors appear in the status instead */
 	w->opt = *opt;
 	w->on_change = on_change;
@@ -287,8 +282,10 @@ struct watched *watched_new(const struct cli_options *opt, void (*on_change)(voi
 	w->loop = ev_default_loop(0);
 	w->facts.ns = opt->ns;
 	w->began = clock_now();
-	for (size_t i = 0; i < fact_sources_n; i++)
-		w->sources[i] = (struct watched_source){.w = w, .from = &fact_sources[i]};
+	for (enum doctor_fact fact = 0; fact < FACT_COUNT; fact++)
+		if (fact_sources[fact].sets & (FACTS_STATUS | FACTS_PLAN))
+			w->sources[w->n_sources++] = (struct watched_source){
+				.w = w, .fact = fact, .from = &fact_sources[fact]};
 	ev_timer_init(&w->settle, on_settled, 0., 0.);
 	ev_timer_init(&w->tick, on_tick, TICK, TICK);
 	w->settle.data = w->tick.data = w;
@@ -305,7 +302,7 @@ struct watched *watched_free(struct watched *w)
 	ev_timer_stop(w->loop, &w->settle);
 	ev_timer_stop(w->loop, &w->tick);
 	disconnect(w);
-	for (size_t i = 0; i < fact_sources_n; i++)
+	for (size_t i = 0; i < w->n_sources; i++)
 		free(w->sources[i].selector);
 	doctor_facts_fini(&w->facts);
 	free(w->problem);

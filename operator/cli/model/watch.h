@@ -1,12 +1,12 @@
 /*
- * Keeps the facts of a cluster (checks/checks.h) up to date with watches. While the API server is
+ * Keeps the facts of a cluster (model/facts.h) up to date with watches. While the API server is
  * unreachable, the last known facts remain available.
  */
 #ifndef CLI_MODEL_WATCH_H
 #define CLI_MODEL_WATCH_H
 
-#include "operator/cli/checks/checks.h"
 #include "operator/cli/cli.h"
+#include "operator/cli/model/facts.h"
 
 struct watched;
 
@@ -20,8 +20,6 @@ struct watched *watched_new(const struct cli_options *opt, void (*on_change)(voi
 struct watched *watched_free(struct watched *w); /* Accepts and returns NULL. */
 /* Returns the current facts, borrowed until control returns to the event loop. */
 const struct doctor_facts *watched_facts(struct watched *w);
-/* Returns whether every informer has either synced or failed. */
-bool watched_is_complete(const struct watched *w);
 /* Returns why the facts are stale (borrowed), or NULL if they are current. */
 const char *watched_problem(const struct watched *w);
 /* Returns the URL of the API server (borrowed). */

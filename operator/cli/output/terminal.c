@@ -2,7 +2,9 @@
 
 #include <stdarg.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/output/escape.h"
@@ -24,4 +26,17 @@ void terminal_printf(FILE *to, const char *fmt, ...)
 void terminal_write_trusted(const char *text)
 {
 	fputs(text, stdout);
+}
+
+int terminal_fail(const char *message)
+{
+	terminal_printf(stderr, "kubectl-metallb: %s\n", message);
+	return 2;
+}
+
+bool terminal_has_color(void)
+{
+	const char *no_color = getenv("NO_COLOR");
+
+	return isatty(STDOUT_FILENO) && !(no_color && *no_color);
 }

@@ -5,6 +5,7 @@
 #ifndef CLI_OUTPUT_TERMINAL_H
 #define CLI_OUTPUT_TERMINAL_H
 
+#include <stdbool.h>
 #include <stdio.h>
 
 /* Like fprintf(), but escapes every control character (output/escape.h) except a newline that ends
@@ -15,5 +16,9 @@ void terminal_printf(FILE *to, const char *fmt, ...) __attribute__((format(print
 /* Writes to stdout unchanged. Only for the program's own text and for text that is already escaped.
  */
 void terminal_write_trusted(const char *text);
+/* Prints an error to stderr. Returns 2, the exit status of a command that failed to run. */
+int terminal_fail(const char *message);
+/* Returns whether stdout is a terminal and NO_COLOR is unset or empty. */
+bool terminal_has_color(void);
 
 #endif

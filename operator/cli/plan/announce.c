@@ -9,11 +9,10 @@
 /* Manifests do not list interfaces, so assume that nodes have all that an L2Advertisement names. */
 static struct strs named_interfaces(struct model *m)
 {
-	struct table seen;
+	_cleanup_(table_fini) struct table seen = {0};
 	const char **names;
 	size_t n = 0;
 
-	table_init(&seen);
 	table_set(&seen, "(any)", m);
 	for (size_t i = 0; i < m->cfg->n_l2advs; i++)
 		for (size_t j = 0; j < m->cfg->l2advs[i]->interfaces.n; j++)
@@ -21,7 +20,6 @@ static struct strs named_interfaces(struct model *m)
 	names = arena_calloc(m->arena, table_count(&seen), sizeof(*names));
 	table_for_each (&seen, e)
 		names[n++] = arena_strdup(m->arena, e->key);
-	table_fini(&seen);
 	return (struct strs){names, n};
 }
 
@@ -66,15 +64,6 @@ void plan_start_views(struct model *m)
 	}
 }
 
-static json_object *strs_json(const struct strs *s)
-{
-	json_object *list = json_object_new_array();
-
-	for (size_t i = 0; i < s->n; i++)
-		json_object_array_add(list, text(s->items[i]));
-	return list;
-}
-
 /* `reasons` maps each message to a list of nodes. */
 static void add_reason(json_object *reasons, const char *why, const char *node)
 {
@@ -82,9 +71,9 @@ static void add_reason(json_object *reasons, const char *why, const char *node)
 
 	if (!json_object_object_get_ex(reasons, why, &list)) {
 		list = json_object_new_array();
-		set(reasons, why, list);
+		json_object_object_add(reasons, why, list);
 	}
-	json_object_array_add(list, text(node));
+	json_append_str(list, node);
 }
 
 static void add_l2(const struct announce_decision *d, const char *node, json_object *list,
@@ -100,9 +89,11 @@ static void add_l2(const struct announce_decision *d, const char *node, json_obj
 		served[i] = true;
 		json_object *o = json_object_new_object();
 
-		set(o, "address", text(ip_format(&ip->ip, buf)));
-		set(o, "node", text(node));
-		set(o, "interfaces", ip->all_interfaces ? text("all") : strs_json(&ip->interfaces));
+		json_set_str(o, "address", ip_format(&ip->ip, buf));
+		json_set_str(o, "node", node);
+		json_object_object_add(o, "interfaces",
+				       ip->all_interfaces ? json_object_new_string("all")
+							  : json_from_strs(&ip->interfaces));
 		json_object_array_add(list, o);
 	}
 }
@@ -113,12 +104,12 @@ static json_object *path_json(const struct announce_path *p, const char *peer)
 	char buf[PREFIX_STR_MAX], community[48];
 
 	for (size_t i = 0; i < p->n_communities; i++)
-		json_object_array_add(communities, text(announce_community_format(
-							   &p->communities[i], community)));
-	set(o, "prefix", text(prefix_format(&p->prefix, buf)));
-	set(o, "peer", text(peer));
-	set(o, "localPref", json_object_new_int64(p->local_pref));
-	set(o, "communities", communities);
+		json_append_str(communities,
+				announce_community_format(&p->communities[i], community));
+	json_set_str(o, "prefix", prefix_format(&p->prefix, buf));
+	json_set_str(o, "peer", peer);
+	json_set_int(o, "localPref", p->local_pref);
+	json_object_object_add(o, "communities", communities);
 	return o;
 }
 
@@ -127,19 +118,17 @@ static void add_route(json_object *list, json_object *route, const char *node)
 {
 	json_object *nodes = NULL;
 
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *known = json_object_array_get_idx(list, i);
-
+	json_for_each (list, known) {
 		json_object_object_get_ex(known, "nodes", &nodes);
 		json_object_object_add(route, "nodes", json_object_get(nodes));
 		if (json_object_equal(known, route)) {
-			json_object_array_add(nodes, text(node));
+			json_append_str(nodes, node);
 			json_object_put(route);
 			return;
 		}
 	}
 	nodes = json_object_new_array();
-	json_object_array_add(nodes, text(node));
+	json_append_str(nodes, node);
 	json_object_object_add(route, "nodes", nodes);
 	json_object_array_add(list, route);
 }
@@ -313,7 +302,7 @@ static json_object *unserved_json(const struct strs *ingress, const bool *served
 
 	for (size_t i = 0; i < ingress->n; i++)
 		if (!served[i] && *ingress->items[i])
-			json_object_array_add(list, text(ingress->items[i]));
+			json_append_str(list, ingress->items[i]);
 	return list;
 }
 
@@ -341,13 +330,13 @@ void plan_announce(struct model *m, const struct item *item)
 		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
 		add_reasons(&d, node, &no);
 	}
-	set(item->out, "layer2", l2);
-	set(item->out, "layer2Reasons", no.l2);
-	set(item->out, "bgp", bgp);
-	set(item->out, "bgpReasons", no.bgp);
-	set(item->out, "unannounced", unserved_json(ingress, served));
+	json_object_object_add(item->out, "layer2", l2);
+	json_object_object_add(item->out, "layer2Reasons", no.l2);
+	json_object_object_add(item->out, "bgp", bgp);
+	json_object_object_add(item->out, "bgpReasons", no.bgp);
+	json_object_object_add(item->out, "unannounced", unserved_json(ingress, served));
 	if (others.n == 0)
 		return;
-	set(item->out, "sharesWith", strs_json(&others));
-	set(item->out, "electedTogether", json_object_new_boolean(together));
+	json_object_object_add(item->out, "sharesWith", json_from_strs(&others));
+	json_set_bool(item->out, "electedTogether", together);
 }

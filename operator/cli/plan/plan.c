@@ -7,20 +7,18 @@
 #include "metallb/buf.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/bundle/bundle.h"
-#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/workloads.h"
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/plan/text.h"
-#include "operator/cli/why/explain.h"
 
 static char *bgp_text(json_object *svc)
 {
-	json_object *list = plan_member(svc, "bgp");
+	json_object *list = kube_json_get(svc, "bgp");
 	struct buf b = {0};
 
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		_cleanup_free_ char *route = plan_route_text(json_object_array_get_idx(list, i));
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		_cleanup_free_ char *route = plan_route_text(doctor_item(list, i));
 
 		buf_printf(&b, "%s%s", i ? "; " : "", route);
 	}
@@ -29,41 +27,39 @@ static char *bgp_text(json_object *svc)
 
 static void print_service(json_object *svc)
 {
-	_cleanup_free_ char *addresses = plan_join(plan_member(svc, "addresses"));
-	json_object *routes = plan_member(svc, "bgp"), *l2 = plan_member(svc, "layer2");
+	_cleanup_free_ char *addresses = plan_join(kube_json_get(svc, "addresses"));
+	json_object *routes = kube_json_get(svc, "bgp"), *l2 = kube_json_get(svc, "layer2");
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	_cleanup_free_ char *name =
-		xasprintf("%s/%s", plan_str(svc, "namespace"), plan_str(svc, "name"));
+		xasprintf("%s/%s", kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
 
 	terminal_printf(stdout, "%-40s %-40s %s\n", name, *addresses ? addresses : "<none>",
-			*plan_str(svc, "pool") ? plan_str(svc, "pool") : "-");
-	if (*plan_str(svc, "reason"))
-		terminal_printf(stdout, "    pending: %s\n", plan_str(svc, "reason"));
+			*kube_json_str(svc, "pool") ? kube_json_str(svc, "pool") : "-");
+	if (*kube_json_str(svc, "reason"))
+		terminal_printf(stdout, "    pending: %s\n", kube_json_str(svc, "reason"));
 	if (!*addresses)
 		return;
 	if (*layer2)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
-	for (size_t i = 0; i < json_object_array_length(routes); i++) {
-		_cleanup_free_ char *route = plan_route_text(json_object_array_get_idx(routes, i));
+	json_for_each (routes, entry) {
+		_cleanup_free_ char *route = plan_route_text(entry);
 
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	plan_print_group(svc);
 	plan_print_partial(svc);
-	if (json_object_array_length(l2) == 0 || plan_is_partial(svc))
-		plan_print_reasons("no layer 2", plan_member(svc, "layer2Reasons"));
-	if (json_object_array_length(routes) == 0 || plan_is_partial(svc))
-		plan_print_reasons("no bgp", plan_member(svc, "bgpReasons"));
+	if (doctor_count(l2) == 0 || plan_is_partial(svc))
+		plan_print_reasons("no layer 2", kube_json_get(svc, "layer2Reasons"));
+	if (doctor_count(routes) == 0 || plan_is_partial(svc))
+		plan_print_reasons("no bgp", kube_json_get(svc, "bgpReasons"));
 }
 
 static void print_plan(json_object *plan)
 {
-	json_object *services = plan_member(plan, "services");
-
-	plan_print_findings(plan_member(plan, "findings"), true);
+	plan_print_findings(kube_json_get(plan, "findings"), true);
 	terminal_printf(stdout, "%-40s %-40s %s\n", "SERVICE", "ADDRESSES", "POOL");
-	for (size_t i = 0; i < json_object_array_length(services); i++)
-		print_service(json_object_array_get_idx(services, i));
+	json_for_each (kube_json_get(plan, "services"), service)
+		print_service(service);
 }
 
 /* ---- changes ---- */
@@ -76,7 +72,7 @@ static struct side side_of(json_object *svc)
 {
 	if (!svc)
 		return (struct side){xstrdup(""), xstrdup(""), xstrdup("")};
-	return (struct side){plan_join(plan_member(svc, "addresses")), plan_layer2_text(svc),
+	return (struct side){plan_join(kube_json_get(svc, "addresses")), plan_layer2_text(svc),
 			     bgp_text(svc)};
 }
 
@@ -95,11 +91,11 @@ static void add_change(json_object *list, json_object *svc, const char *what, co
 	if (strcmp(before, after) == 0)
 		return;
 	c = json_object_new_object();
-	json_object_object_add(c, "namespace", json_object_new_string(plan_str(svc, "namespace")));
-	json_object_object_add(c, "name", json_object_new_string(plan_str(svc, "name")));
-	json_object_object_add(c, "what", json_object_new_string(what));
-	json_object_object_add(c, "before", json_object_new_string(before));
-	json_object_object_add(c, "after", json_object_new_string(after));
+	json_set_str(c, "namespace", kube_json_str(svc, "namespace"));
+	json_set_str(c, "name", kube_json_str(svc, "name"));
+	json_set_str(c, "what", what);
+	json_set_str(c, "before", before);
+	json_set_str(c, "after", after);
 	json_object_array_add(list, c);
 }
 
@@ -117,13 +113,10 @@ static void compare(json_object *list, json_object *before, json_object *after)
 
 static void index_services(json_object *plan, struct table *out)
 {
-	json_object *services = plan_member(plan, "services");
-
 	table_init(out);
-	for (size_t i = 0; i < json_object_array_length(services); i++) {
-		json_object *svc = json_object_array_get_idx(services, i);
-		_cleanup_free_ char *key =
-			xasprintf("%s/%s", plan_str(svc, "namespace"), plan_str(svc, "name"));
+	json_for_each (kube_json_get(plan, "services"), svc) {
+		_cleanup_free_ char *key = xasprintf("%s/%s", kube_json_str(svc, "namespace"),
+						     kube_json_str(svc, "name"));
 
 		table_set(out, key, svc);
 	}
@@ -148,33 +141,18 @@ static json_object *changes_of(json_object *before, json_object *after)
 
 static void print_changes(json_object *list)
 {
-	if (json_object_array_length(list) == 0)
+	if (doctor_count(list) == 0)
 		terminal_printf(stdout, "no change\n");
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *c = json_object_array_get_idx(list, i);
-		const char *before = plan_str(c, "before"), *after = plan_str(c, "after");
+	json_for_each (list, c) {
+		const char *before = kube_json_str(c, "before"), *after = kube_json_str(c, "after");
 
-		terminal_printf(stdout, "%s/%s: %s: %s -> %s\n", plan_str(c, "namespace"),
-				plan_str(c, "name"), plan_str(c, "what"), *before ? before : "none",
-				*after ? after : "none");
+		terminal_printf(stdout, "%s/%s: %s: %s -> %s\n", kube_json_str(c, "namespace"),
+				kube_json_str(c, "name"), kube_json_str(c, "what"),
+				*before ? before : "none", *after ? after : "none");
 	}
 }
 
 /* ---- the command ---- */
-
-/* Loads the objects of a bundle and adopts its namespace and load balancer class. */
-static bool load_bundle(struct cli_options *opt, struct docs *docs, struct doctor_facts *facts,
-			struct err *err)
-{
-	const struct doctor d = {.f = facts};
-
-	if (!bundle_read(opt->bundle, facts, err))
-		return false;
-	docs->ns = facts->ns;
-	opt->lb_class = doctor_class(&d);
-	explain_add_facts(docs, facts);
-	return true;
-}
 
 static json_object *load(const struct cli_options *options, char *const *paths, size_t n,
 			 bool current)
@@ -187,10 +165,12 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 	bool ok = true;
 
 	docs_init(&docs, opt->ns);
-	if (current && opt->bundle)
-		ok = load_bundle(opt, &docs, &facts, &err);
-	else if (current && opt->cluster)
-		ok = docs_load_cluster(&docs, opt->kubeconfig, opt->context, &err);
+	if (current && (opt->bundle || opt->cluster)) {
+		ok = facts_load_for_plan(opt, 0, &facts, &err);
+		docs_add_facts(&docs, &facts);
+		if (opt->bundle && ok)
+			opt->lb_class = doctor_class(&facts);
+	}
 	for (size_t i = 0; i < n && ok; i++)
 		ok = docs_load(&docs, paths[i], &err);
 	if (ok && !*opt->lb_class)
@@ -198,7 +178,7 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 	if (ok)
 		plan = plan_model(opt, &docs);
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_fail(err.msg);
 	docs_fini(&docs);
 	doctor_facts_fini(&facts);
 	return plan;
@@ -212,10 +192,10 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 	if (!before)
 		return 2;
 	json_object *changes = changes_of(before, plan);
-	bool any = json_object_array_length(changes) > 0;
+	bool any = doctor_count(changes) > 0;
 
 	if (opt->output == OUTPUT_TEXT) {
-		plan_print_findings(plan_member(plan, "findings"), false);
+		plan_print_findings(kube_json_get(plan, "findings"), false);
 		print_changes(changes);
 	} else {
 		cli_print(changes, opt->output);

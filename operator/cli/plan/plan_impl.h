@@ -51,16 +51,6 @@ struct slice_list {
 	size_t n, cap;
 };
 
-static inline json_object *text(const char *s)
-{
-	return json_object_new_string(s);
-}
-
-static inline void set(json_object *obj, const char *key, json_object *v)
-{
-	json_object_object_add(obj, key, v);
-}
-
 /* plan/announce.c; call in this order: */
 void plan_find_speakers(struct model *m);
 void plan_start_views(struct model *m);

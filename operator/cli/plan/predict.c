@@ -17,12 +17,12 @@ static void add_finding(struct model *m, const char *severity, const char *kind,
 {
 	json_object *f = json_object_new_object();
 
-	set(f, "severity", text(severity));
-	set(f, "kind", text(kind));
-	set(f, "namespace", text(ns));
-	set(f, "name", text(name));
-	set(f, "field", text(field));
-	set(f, "reason", text(reason));
+	json_set_str(f, "severity", severity);
+	json_set_str(f, "kind", kind);
+	json_set_str(f, "namespace", ns);
+	json_set_str(f, "name", name);
+	json_set_str(f, "field", field);
+	json_set_str(f, "reason", reason);
 	json_object_array_add(m->findings, f);
 }
 
@@ -43,14 +43,14 @@ static void assume_cluster_ips(json_object *service)
 	if (json_object_object_get_ex(spec, "ipFamilyPolicy", &v) && json_object_get_string(v))
 		policy = json_object_get_string(v);
 	if (json_object_object_get_ex(spec, "ipFamilies", &v) &&
-	    json_object_is_type(v, json_type_array) && json_object_array_length(v) > 0)
-		first = json_object_get_string(json_object_array_get_idx(v, 0));
+	    json_object_is_type(v, json_type_array) && doctor_count(v) > 0)
+		first = json_object_get_string(doctor_item(v, 0));
 	bool v6 = first && strcmp(first, "IPv6") == 0, dual = strstr(policy, "DualStack") != NULL;
 
 	ips = json_object_new_array();
-	json_object_array_add(ips, json_object_new_string(v6 ? "::" : "0.0.0.0"));
+	json_append_str(ips, v6 ? "::" : "0.0.0.0");
 	if (dual)
-		json_object_array_add(ips, json_object_new_string(v6 ? "0.0.0.0" : "::"));
+		json_append_str(ips, v6 ? "0.0.0.0" : "::");
 	json_object_object_add(spec, "clusterIPs", ips);
 }
 
@@ -294,7 +294,6 @@ static struct service *as_allocated(struct model *m, const struct service *svc,
 	struct service *next = arena_memdup(m->arena, svc, sizeof(*svc));
 	const char **ips = arena_calloc(m->arena, ALLOC_IPS_MAX, sizeof(*ips));
 	const char **hosts = arena_calloc(m->arena, ALLOC_IPS_MAX, sizeof(*hosts));
-	json_object *list = json_object_new_array();
 	char buf[IP_STR_MAX];
 
 	if (!r->keep) {
@@ -306,20 +305,12 @@ static struct service *as_allocated(struct model *m, const struct service *svc,
 		next->ingress_hostnames = (struct strs){hosts, r->ips.n};
 		next->ingress_json = (struct strs){0};
 	}
-	for (size_t i = 0; i < next->ingress.n; i++)
-		if (*next->ingress.items[i])
-			json_object_array_add(list, text(next->ingress.items[i]));
-	set(out, "addresses", list);
-	if (svc->external_ips.n > 0) {
-		json_object *external = json_object_new_array();
-
-		for (size_t i = 0; i < svc->external_ips.n; i++)
-			json_object_array_add(external, text(svc->external_ips.items[i]));
-		set(out, "externalIPs", external);
-	}
-	set(out, "pool", r->pool ? text(r->pool) : NULL);
+	json_object_object_add(out, "addresses", json_from_strs(&next->ingress));
+	if (svc->external_ips.n > 0)
+		json_object_object_add(out, "externalIPs", json_from_strs(&svc->external_ips));
+	json_object_object_add(out, "pool", r->pool ? json_object_new_string(r->pool) : NULL);
 	if (*failure(r))
-		set(out, "reason", text(failure(r)));
+		json_set_str(out, "reason", failure(r));
 	return next;
 }
 
@@ -335,8 +326,8 @@ static void plan_service(struct model *m, const struct service *svc)
 		item->out = json_object_new_object();
 		item->key = arena_printf(m->arena, "%s/%s", svc->obj.meta.namespace,
 					 svc->obj.meta.name);
-		set(item->out, "namespace", text(svc->obj.meta.namespace));
-		set(item->out, "name", text(svc->obj.meta.name));
+		json_set_str(item->out, "namespace", svc->obj.meta.namespace);
+		json_set_str(item->out, "name", svc->obj.meta.name);
 		slices = table_find(&m->slices, item->key);
 		item->in = (struct announce_service){
 			as_allocated(m, svc, &r, item->out),
@@ -354,12 +345,9 @@ static void plan_service(struct model *m, const struct service *svc)
 static int by_name(const void *x, const void *y)
 {
 	json_object *a = *(json_object *const *)x, *b = *(json_object *const *)y;
-	int c = strcmp(json_object_get_string(json_object_object_get(a, "namespace")),
-		       json_object_get_string(json_object_object_get(b, "namespace")));
+	int c = strcmp(kube_json_str(a, "namespace"), kube_json_str(b, "namespace"));
 
-	return c ? c
-		 : strcmp(json_object_get_string(json_object_object_get(a, "name")),
-			  json_object_get_string(json_object_object_get(b, "name")));
+	return c ? c : strcmp(kube_json_str(a, "name"), kube_json_str(b, "name"));
 }
 
 /* Allocates all IPs first, because announcements depend on which Services share an IP. */
@@ -426,8 +414,8 @@ json_object *plan_model(const struct cli_options *opt, struct docs *docs)
 	start_services(&m);
 	plan_find_speakers(&m);
 	plan_start_views(&m);
-	set(m.out, "services", plan_services(&m));
-	set(m.out, "findings", m.findings);
+	json_object_object_add(m.out, "services", plan_services(&m));
+	json_object_object_add(m.out, "findings", m.findings);
 	model_fini(&m);
 	return m.out;
 }

@@ -8,58 +8,44 @@
 
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/json.h"
 #include "operator/cli/output/terminal.h"
-
-json_object *plan_member(json_object *o, const char *name)
-{
-	json_object *v = NULL;
-
-	json_object_object_get_ex(o, name, &v);
-	return v;
-}
-
-const char *plan_str(json_object *o, const char *name)
-{
-	json_object *v = plan_member(o, name);
-
-	return v ? json_object_get_string(v) : "";
-}
 
 char *plan_join(json_object *list)
 {
 	struct buf b = {0};
 
-	for (size_t i = 0; i < json_object_array_length(list); i++)
-		buf_printf(&b, "%s%s", i ? ", " : "",
-			   json_object_get_string(json_object_array_get_idx(list, i)));
+	for (size_t i = 0; i < doctor_count(list); i++)
+		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(doctor_item(list, i)));
 	return buf_steal(&b);
 }
 
 char *plan_layer2_text(json_object *svc)
 {
-	json_object *list = plan_member(svc, "layer2");
+	json_object *list = kube_json_get(svc, "layer2");
 	struct buf b = {0};
 
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *o = json_object_array_get_idx(list, i);
-		json_object *on = plan_member(o, "interfaces");
+	for (size_t i = 0; i < doctor_count(list); i++) {
+		json_object *o = doctor_item(list, i);
+		json_object *on = kube_json_get(o, "interfaces");
 		_cleanup_free_ char *names =
 			json_object_is_type(on, json_type_array) ? plan_join(on) : xstrdup("all");
 
-		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", plan_str(o, "address"),
-			   plan_str(o, "node"), names);
+		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", kube_json_str(o, "address"),
+			   kube_json_str(o, "node"), names);
 	}
 	return buf_steal(&b);
 }
 
 char *plan_route_text(json_object *o)
 {
-	_cleanup_free_ char *nodes = plan_join(plan_member(o, "nodes"));
-	_cleanup_free_ char *communities = plan_join(plan_member(o, "communities"));
-	int64_t pref = json_object_get_int64(plan_member(o, "localPref"));
+	_cleanup_free_ char *nodes = plan_join(kube_json_get(o, "nodes"));
+	_cleanup_free_ char *communities = plan_join(kube_json_get(o, "communities"));
+	int64_t pref = json_object_get_int64(kube_json_get(o, "localPref"));
 	struct buf b = {0};
 
-	buf_printf(&b, "%s to %s from %s", plan_str(o, "prefix"), plan_str(o, "peer"), nodes);
+	buf_printf(&b, "%s to %s from %s", kube_json_str(o, "prefix"), kube_json_str(o, "peer"),
+		   nodes);
 	if (pref)
 		buf_printf(&b, ", local preference %lld", (long long)pref);
 	if (*communities)
@@ -73,13 +59,12 @@ void plan_print_reasons(const char *what, json_object *reasons)
 {
 	json_object_object_foreach(reasons, why, nodes)
 	{
-		size_t n = json_object_array_length(nodes);
+		size_t n = doctor_count(nodes);
 
 		terminal_printf(stdout, "    %s: %s (", what, why);
 		for (size_t i = 0; i < n && i < NODES_SHOWN; i++)
-			terminal_printf(
-				stdout, "%s%s", i ? ", " : "",
-				json_object_get_string(json_object_array_get_idx(nodes, i)));
+			terminal_printf(stdout, "%s%s", i ? ", " : "",
+					json_object_get_string(doctor_item(nodes, i)));
 		if (n > NODES_SHOWN)
 			terminal_printf(stdout, " and %zu more", n - NODES_SHOWN);
 		terminal_printf(stdout, ")\n");
@@ -88,14 +73,14 @@ void plan_print_reasons(const char *what, json_object *reasons)
 
 bool plan_is_partial(json_object *svc)
 {
-	size_t n = json_object_array_length(plan_member(svc, "unannounced"));
+	size_t n = doctor_count(kube_json_get(svc, "unannounced"));
 
-	return n > 0 && n < json_object_array_length(plan_member(svc, "addresses"));
+	return n > 0 && n < doctor_count(kube_json_get(svc, "addresses"));
 }
 
 void plan_print_partial(json_object *svc)
 {
-	_cleanup_free_ char *missing = plan_join(plan_member(svc, "unannounced"));
+	_cleanup_free_ char *missing = plan_join(kube_json_get(svc, "unannounced"));
 
 	if (plan_is_partial(svc))
 		terminal_printf(stdout, "    announced by no node: %s\n", missing);
@@ -103,33 +88,32 @@ void plan_print_partial(json_object *svc)
 
 void plan_print_findings(json_object *list, bool notes)
 {
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		json_object *f = json_object_array_get_idx(list, i);
-
-		if (!notes && strcmp(plan_str(f, "severity"), "note") == 0)
+	json_for_each (list, f) {
+		if (!notes && json_is(f, "severity", "note"))
 			continue;
-		if (!*plan_str(f, "kind")) {
-			terminal_printf(stdout, "%s: %s\n", plan_str(f, "severity"),
-					plan_str(f, "reason"));
+		if (!*kube_json_str(f, "kind")) {
+			terminal_printf(stdout, "%s: %s\n", kube_json_str(f, "severity"),
+					kube_json_str(f, "reason"));
 			continue;
 		}
-		const char *ns = plan_str(f, "namespace"), *field = plan_str(f, "field");
+		const char *ns = kube_json_str(f, "namespace"), *field = kube_json_str(f, "field");
 
-		terminal_printf(stdout, "%s: %s %s%s%s: %s%s%s\n", plan_str(f, "severity"),
-				plan_str(f, "kind"), ns, *ns ? "/" : "", plan_str(f, "name"), field,
-				*field ? ": " : "", plan_str(f, "reason"));
+		terminal_printf(stdout, "%s: %s %s%s%s: %s%s%s\n", kube_json_str(f, "severity"),
+				kube_json_str(f, "kind"), ns, *ns ? "/" : "",
+				kube_json_str(f, "name"), field, *field ? ": " : "",
+				kube_json_str(f, "reason"));
 	}
 }
 
 void plan_print_group(json_object *svc)
 {
-	json_object *others = plan_member(svc, "sharesWith");
+	json_object *others = kube_json_get(svc, "sharesWith");
 
 	if (!others)
 		return;
 	_cleanup_free_ char *names = plan_join(others);
 
-	if (json_object_get_boolean(plan_member(svc, "electedTogether")))
+	if (json_flag(svc, "electedTogether"))
 		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);
 	else
 		terminal_printf(

@@ -7,10 +7,6 @@
 #include <json-c/json.h>
 #include <stdbool.h>
 
-/* Returns a member of a JSON object (borrowed), or NULL. */
-json_object *plan_member(json_object *o, const char *name);
-const char *plan_str(json_object *o, const char *name); /* "" when absent */
-
 /* The caller frees the returned strings. */
 char *plan_join(json_object *list);       /* ["a", "b"] -> "a, b" */
 char *plan_layer2_text(json_object *svc); /* "10.0.0.1 by node1 on eth0; ..." */

@@ -3,7 +3,6 @@
  * own most VIPs after a rolling reboot. This command annotates the Services of overloaded nodes one
  * at a time, which makes the speakers re-elect the owner.
  */
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,8 +11,8 @@
 #include "metallb/world.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/request.h"
-#include "operator/cli/model/balance.h"
 #include "operator/cli/output/terminal.h"
+#include "operator/cli/rebalance/balance.h"
 
 #define MOVE_TIME (5 * USEC_PER_SEC)
 #define LOOK_US   200000
@@ -30,7 +29,7 @@ struct evening {
 
 static const char *label_of(struct json_object *obj, const char *label)
 {
-	return kube_json_str(kube_json_get(kube_json_get(obj, "metadata"), "labels"), label);
+	return kube_json_str(json_at(obj, "metadata", "labels"), label);
 }
 
 /* A node name that is too long for the label is in the annotation with the same key. */
@@ -46,8 +45,8 @@ static bool has_speaker(struct json_object *pods, const char *node)
 {
 	struct json_object *each;
 
-	for (size_t i = 0; (each = calls_item(pods, i)); i++)
-		if (strcmp(kube_json_str(kube_json_get(each, "spec"), "nodeName"), node) == 0)
+	for (size_t i = 0; (each = doctor_item(pods, i)); i++)
+		if (json_is(kube_json_get(each, "spec"), "nodeName", node))
 			return true;
 	return false;
 }
@@ -65,11 +64,11 @@ static bool nodes_read(struct evening *e)
 
 	pods = json_object_get(e->calls.body);
 	ok = ok && calls_list(&e->calls, &kube_nodes, NULL, &not_excluded);
-	while (ok && calls_item(e->calls.body, n))
+	while (ok && doctor_item(e->calls.body, n))
 		n++;
 	names = arena_calloc(e->arena, n, sizeof(*names));
 	for (size_t i = 0; i < n; i++) {
-		each = calls_item(e->calls.body, i);
+		each = doctor_item(e->calls.body, i);
 		if (has_speaker(pods, kube_meta_str(each, "name")))
 			names[e->nodes.n++] = arena_strdup(e->arena, kube_meta_str(each, "name"));
 	}
@@ -82,7 +81,7 @@ static struct json_object *service_find(struct json_object *services, const stru
 {
 	struct json_object *each;
 
-	for (size_t i = 0; (each = calls_item(services, i)); i++)
+	for (size_t i = 0; (each = doctor_item(services, i)); i++)
 		if (strcmp(kube_meta_str(each, "namespace"), h->ns) == 0 &&
 		    strcmp(kube_meta_str(each, "name"), h->name) == 0)
 			return each;
@@ -92,13 +91,12 @@ static struct json_object *service_find(struct json_object *services, const stru
 static void addresses_read(struct evening *e, struct json_object *service, struct held *h)
 {
 	struct json_object *status = kube_json_get(service, "status");
-	struct json_object *list = kube_json_get(kube_json_get(status, "loadBalancer"), "ingress");
-	size_t n = json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+	struct json_object *list = json_at(status, "loadBalancer", "ingress");
+	size_t n = doctor_count(list);
 	struct ip *ips = arena_calloc(e->arena, n, sizeof(*ips));
 
 	for (size_t i = 0; i < n; i++)
-		h->n += ip_parse(kube_json_str(json_object_array_get_idx(list, i), "ip"),
-				 &ips[h->n]);
+		h->n += ip_parse(kube_json_str(doctor_item(list, i), "ip"), &ips[h->n]);
 	h->ips = ips;
 }
 
@@ -114,10 +112,10 @@ static bool held_read(struct evening *e)
 		json_object_put(services);
 		return false;
 	}
-	while (calls_item(e->calls.body, n))
+	while (doctor_item(e->calls.body, n))
 		n++;
 	e->held = arena_calloc(e->arena, n, sizeof(*e->held));
-	for (size_t i = 0; (each = calls_item(e->calls.body, i)); i++) {
+	for (size_t i = 0; (each = doctor_item(e->calls.body, i)); i++) {
 		struct held h = {
 			.ns = arena_strdup(e->arena, label_of(each, WORLD_LABEL_NAMESPACE)),
 			.name = arena_strdup(e->arena, label_of(each, WORLD_LABEL_SERVICE)),
@@ -140,9 +138,9 @@ static const char *node_now(struct evening *e, const struct held *h)
 	struct kube_list_options options = {.label_selector = selector};
 
 	if (!calls_list(&e->calls, &kube_servicel2statuses, e->ns, &options) ||
-	    !calls_item(e->calls.body, 0))
+	    !doctor_item(e->calls.body, 0))
 		return "";
-	return arena_strdup(e->arena, node_of(calls_item(e->calls.body, 0)));
+	return arena_strdup(e->arena, node_of(doctor_item(e->calls.body, 0)));
 }
 
 static bool elect_again(struct evening *e, struct held *h)
@@ -180,7 +178,7 @@ int cli_even_out(const struct cli_options *opt)
 		terminal_printf(stdout, "%zu Service%s moved\n", e.n_moved,
 				e.n_moved == 1 ? "" : "s");
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", e.calls.err.msg);
+		terminal_fail(e.calls.err.msg);
 	calls_end(&e.calls);
 	arena_free(e.arena);
 	return ok ? 0 : 2;

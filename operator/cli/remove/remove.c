@@ -4,7 +4,6 @@
  * deletes the ValidatingWebhookConfiguration. After a timeout, deletes both directly. This avoids
  * orphaned speakers and writes that fail on an unreachable webhook.
  */
-#include <json-c/json.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -26,7 +25,7 @@ static bool stop_webhooks(struct calls *c, const char *ns)
 	bool ok = calls_list(c, &kube_deployments, ns, &servers);
 
 	found = json_object_get(c->body);
-	for (size_t i = 0; ok && (each = calls_item(found, i)); i++)
+	for (size_t i = 0; ok && (each = doctor_item(found, i)); i++)
 		ok = calls_patch(c, &kube_deployments, ns, kube_meta_str(each, "name"),
 				 "{\"spec\":{\"replicas\":0}}");
 	json_object_put(found);
@@ -46,12 +45,11 @@ static bool look(struct calls *c, const char *ns, struct buf *speakers, bool *we
 	if (!calls_list(c, &kube_daemonsets, ns, &daemonset))
 		return false;
 	buf_clear(speakers);
-	if (*render_annotation(calls_item(c->body, 0), RENDER_SUM))
-		buf_add_str(speakers, kube_meta_str(calls_item(c->body, 0), "name"));
+	if (*render_annotation(doctor_item(c->body, 0), RENDER_SUM))
+		buf_add_str(speakers, kube_meta_str(doctor_item(c->body, 0), "name"));
 	if (!calls_list(c, &kube_validating_webhooks, ns, &registration))
 		return false;
-	*webhooks =
-		kube_json_get(kube_json_get(calls_item(c->body, 0), "metadata"), "ownerReferences");
+	*webhooks = json_at(doctor_item(c->body, 0), "metadata", "ownerReferences");
 	return true;
 }
 
@@ -95,7 +93,7 @@ int cli_remove(const struct cli_options *opt)
 				"speakers and webhooks are removed from %s; pools and CRDs stay\n",
 				opt->ns);
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+		terminal_fail(c.err.msg);
 	calls_end(&c);
 	return ok ? 0 : 2;
 }

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
 #define GAP_MAX     (1 * USEC_PER_SEC) /* longer periods without an owner are recorded */
@@ -29,8 +28,6 @@ struct moves *moves_new(void)
 	struct moves *m = xcalloc(1, sizeof(*m));
 
 	m->list = json_object_new_array();
-	table_init(&m->holders);
-	table_init(&m->down);
 	return m;
 }
 
@@ -60,19 +57,14 @@ json_object *moves_list(const struct moves *m)
 
 /* ---- recording ---- */
 
-static void set(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
-}
-
 static json_object *note(struct moves *m, usec_t at, const char *why)
 {
 	json_object *o = json_object_new_object();
 	char text[40];
 
-	set(o, "at", clock_format_rfc3339_micro(at, text));
-	set(o, "why", why);
-	if (json_object_array_length(m->list) >= MOVES_MAX)
+	json_set_str(o, "at", clock_format_rfc3339_micro(at, text));
+	json_set_str(o, "why", why);
+	if (doctor_count(m->list) >= MOVES_MAX)
 		json_object_array_del_idx(m->list, 0, 1);
 	json_object_array_add(m->list, o);
 	return o;
@@ -83,29 +75,29 @@ static void note_service(struct moves *m, usec_t at, const struct meta *meta, co
 {
 	json_object *o = note(m, at, why);
 
-	set(o, "namespace", meta->namespace);
-	set(o, "name", meta->name);
-	set(o, "from", from);
-	set(o, "to", to);
+	json_set_str(o, "namespace", meta->namespace);
+	json_set_str(o, "name", meta->name);
+	json_set_str(o, "from", from);
+	json_set_str(o, "to", to);
 }
 
 /* Fills in the reasons for recent moves from the speakers' Events, which arrive slightly later. */
 static void take_reasons(struct moves *m, const struct served *s)
 {
-	for (size_t i = json_object_array_length(m->list); i-- > 0;) {
-		json_object *o = json_object_array_get_idx(m->list, i);
-		const struct meta about = {.namespace = kube_json_str(o, "namespace"),
-					   .name = kube_json_str(o, "name")};
+	for (size_t i = doctor_count(m->list); i-- > 0;) {
+		json_object *o = doctor_item(m->list, i);
+		const struct served_service *service = served_find_service(
+			s, kube_json_str(o, "namespace"), kube_json_str(o, "name"));
 		struct served_move move;
 		usec_t at;
 
 		if (!clock_parse_rfc3339(kube_json_str(o, "at"), &at) ||
-		    s->d->f->now - at > REASON_WAIT)
+		    s->f->now - at > REASON_WAIT)
 			return;
 		if (*kube_json_str(o, "from") &&
-		    served_last_move(s, &about, kube_json_str(o, "to"), at, &move) &&
+		    served_last_move(service, kube_json_str(o, "to"), at, &move) &&
 		    strcmp(move.from, kube_json_str(o, "from")) == 0)
-			set(o, "why", move.why);
+			json_set_str(o, "why", move.why);
 	}
 }
 
@@ -120,13 +112,10 @@ static int by_time(const void *a, const void *b)
 
 static json_object *assignments(const struct served *s)
 {
-	json_object *events = s->d->f->known[FACT_REASONS].value, *list = json_object_new_array();
+	json_object *events = s->f->known[FACT_REASONS].value, *list = json_object_new_array();
 
-	for (size_t i = 0; i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
-
-		if (strcmp(kube_json_str(e, "reason"), "nodeAssigned") == 0 &&
-		    strstr(kube_json_str(e, "message"), "\"layer2\""))
+	json_for_each (events, e) {
+		if (event_is_l2_assignment(e))
 			json_object_array_add(list, json_object_get(e));
 	}
 	json_object_array_sort(list, by_time);
@@ -136,11 +125,9 @@ static json_object *assignments(const struct served *s)
 static void recall(struct moves *m, const struct served *s)
 {
 	json_object *list = assignments(s);
-	struct table last;
+	_cleanup_(table_fini) struct table last = {0};
 
-	table_init(&last);
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *e = doctor_item(list, i);
+	json_for_each (list, e) {
 		const char *node = doctor_text(e, "source", "host");
 		struct meta about = {.namespace = doctor_text(e, "involvedObject", "namespace"),
 				     .name = doctor_text(e, "involvedObject", "name")};
@@ -160,16 +147,10 @@ static void recall(struct moves *m, const struct served *s)
 			     node, told ? move.why : "");
 		table_set(&last, key, (void *)(uintptr_t)node);
 	}
-	table_fini(&last);
 	json_object_put(list);
 }
 
 /* ---- Services ---- */
-
-static int name_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
 
 static char *nodes_of(const struct served_service *service)
 {
@@ -181,7 +162,7 @@ static char *nodes_of(const struct served_service *service)
 		if (service->by[i].status->obj.kind == API_SERVICEL2STATUS)
 			names[n++] = service->by[i].status->node;
 	if (n > 1)
-		qsort(names, n, sizeof(*names), name_cmp);
+		qsort(names, n, sizeof(*names), strs_item_cmp);
 	for (size_t i = 0; i < n; i++)
 		if (i == 0 || strcmp(names[i], names[i - 1]) != 0)
 			buf_printf(&out, "%s%s", i ? ", " : "", names[i]);
@@ -194,7 +175,7 @@ static void look_at_gap(struct moves *m, struct served *s, const struct served_s
 			struct holder *h)
 {
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
-	usec_t now = s->d->f->now;
+	usec_t now = s->f->now;
 
 	if (!h->nodes || h->told)
 		return;
@@ -213,14 +194,13 @@ static void look_at_gap(struct moves *m, struct served *s, const struct served_s
 static void look_at_service(struct moves *m, struct served *s, const struct served_service *service)
 {
 	const struct meta *meta = &service->svc->obj.meta;
-	_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
 	_cleanup_free_ char *nodes = nodes_of(service);
 	_cleanup_(buf_fini) struct buf why = {0};
-	struct holder *h = table_find(&m->holders, key);
+	struct holder *h = table_find(&m->holders, service->key);
 
 	if (!h) {
 		h = xcalloc(1, sizeof(*h));
-		table_set(&m->holders, key, h);
+		table_set(&m->holders, service->key, h);
 	}
 	h->seen = true;
 	if (!*nodes) {
@@ -233,7 +213,7 @@ static void look_at_service(struct moves *m, struct served *s, const struct serv
 	if (moved && *from)
 		served_explain_move(s, from, &why);
 	if (moved && m->begun)
-		note_service(m, s->d->f->now, meta, from, nodes, buf_str(&why));
+		note_service(m, s->f->now, meta, from, nodes, buf_str(&why));
 	free(h->nodes);
 	h->nodes = nodes;
 	nodes = NULL; /* now owned by `h` */
@@ -263,30 +243,25 @@ static void note_session(struct moves *m, usec_t at, const char *key, bool up, c
 	const char *space = strchr(key, ' ');
 	_cleanup_free_ char *peer = xstrndup(key, (size_t)(space - key));
 
-	set(o, "peer", peer);
-	set(o, "node", space + 1);
-	json_object_object_add(o, "up", json_object_new_boolean(up));
+	json_set_str(o, "peer", peer);
+	json_set_str(o, "node", space + 1);
+	json_set_bool(o, "up", up);
 }
 
 static void look_at_sessions(struct moves *m, const struct served *s)
 {
-	usec_t now = s->d->f->now;
-	struct table down;
+	table_for_each (&s->down, e) {
+		const struct served_session *session = e->value;
 
-	table_init(&down);
-	for (size_t i = 0; i < s->n_sessions; i++) {
-		const struct served_session *one = &s->sessions[i];
-		_cleanup_free_ char *key = xasprintf("%s %s", one->peer, one->node);
-
-		table_set(&down, key, m);
-		if (!table_find(&m->down, key) && m->begun)
-			note_session(m, now, key, false, one->error);
+		if (!table_set(&m->down, e->key, m) && m->begun)
+			note_session(m, s->f->now, e->key, false, session->error);
 	}
-	table_for_each (&m->down, e)
-		if (!table_find(&down, e->key))
-			note_session(m, now, e->key, true, "");
-	table_fini(&m->down);
-	m->down = down;
+	table_for_each (&m->down, e) {
+		if (table_find(&s->down, e->key))
+			continue;
+		note_session(m, s->f->now, e->key, true, "");
+		table_del(&m->down, e->key);
+	}
 }
 
 void moves_look(struct moves *m, struct served *s)

@@ -6,7 +6,7 @@
 #ifndef CLI_STATUS_HISTORY_H
 #define CLI_STATUS_HISTORY_H
 
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 #define MOVES_MAX 300 /* the oldest entries are dropped */
 

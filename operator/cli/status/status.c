@@ -18,12 +18,10 @@
 
 static struct status_look look_of(const struct cli_options *opt, const struct doctor_facts *facts)
 {
-	const char *no_colour = getenv("NO_COLOR");
-
 	return (struct status_look){
 		.now = facts->now,
 		.all = opt->all,
-		.coloured = isatty(STDOUT_FILENO) && !(no_colour && *no_colour),
+		.coloured = terminal_has_color(),
 	};
 }
 
@@ -109,10 +107,8 @@ static int watch(const struct cli_options *opt)
 	struct err err;
 
 	s.watched = watched_new(opt, screen_update, &s, &err);
-	if (!s.watched) {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
-		return 2;
-	}
+	if (!s.watched)
+		return terminal_fail(err.msg);
 	if (isatty(STDOUT_FILENO))
 		terminal_write_trusted("\033[2J");
 	ev_run(ev_default_loop(0), 0);
@@ -129,10 +125,10 @@ int cli_status(const struct cli_options *opt)
 	struct err err;
 	int rc = 2;
 
-	if (doctor_ask_served(opt, &facts, &err)) {
+	if (facts_load(opt, FACTS_STATUS, &facts, &err)) {
 		rc = show(opt, &facts);
 	} else {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_fail(err.msg);
 		terminal_printf(stderr, "Fix: check that the API server runs, or choose another "
 					"one by --kubeconfig or --context\n");
 	}

@@ -22,7 +22,7 @@
 
 #include "metallb/buf.h"
 #include "metallb/clock.h"
-#include "operator/cli/checks/checks.h"
+#include "operator/cli/model/cluster.h"
 
 struct moves;
 
@@ -32,12 +32,11 @@ struct moves;
  */
 struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
 /*
- * Returns the entry of "services" for a planned Service (plan/predict.h), or NULL; the caller owns
- * it. If an IP is not announced, "why" and "fix" explain it. "nodeProblems" lists failed nodes, and
- * "duplicateOwners" describes a split brain. Removes unsent routes and unconfirmed owners from
- * `planned`.
+ * Returns the Service's entry of "services", owned by the caller. If an IP is not announced, "why"
+ * and "fix" explain it. "nodeProblems" lists failed nodes, and "duplicateOwners" describes a split
+ * brain.
  */
-struct json_object *status_service(const struct doctor_facts *f, struct json_object *planned);
+struct json_object *status_service(struct served *s, const struct served_service *service);
 /* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */
 int status_exit(struct json_object *status);
 

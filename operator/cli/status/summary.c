@@ -3,60 +3,30 @@
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
+#include "operator/cli/checks/checks.h"
 #include "operator/cli/status/history.h"
-#include "operator/cli/status/status_impl.h"
 #include "operator/install/render.h"
 
-/* Ordered by impact, so that root causes appear before their symptoms. */
-static const char *const checks[] = {
-	"crds",         "metallb",       "node-health", "workloads",      "leader",
-	"bgp-sessions", "announced",     "services",    "kube-proxy",     "speaker-ports",
-	"rp-filter",    "configuration", "rollout",     "layer2-balance",
-};
-
-static void set(json_object *o, const char *key, json_object *value)
-{
-	json_object_object_add(o, key, value);
-}
-
-static json_object *text(const char *s)
-{
-	return json_object_new_string(s);
-}
-
 /* ---- findings ---- */
-
-static void run_checks(struct doctor *d)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(checks); i++) {
-		const struct doctor_known *proxy = &d->f->known[FACT_KUBE_PROXY];
-
-		/* Many CNI plugins replace kube-proxy, so skip its check if it is absent. */
-		if (strcmp(checks[i], "kube-proxy") != 0 || proxy->value || proxy->problem)
-			doctor_run(d, checks[i]);
-	}
-}
 
 /* `check` selects the findings of one check; NULL selects all. */
 static json_object *pick(json_object *findings, const char *verdict, const char *check)
 {
 	json_object *list = json_object_new_array();
 
-	for (size_t i = 0; i < json_object_array_length(findings); i++) {
-		json_object *from = json_object_array_get_idx(findings, i), *to;
+	json_for_each (findings, from) {
+		json_object *to;
 
-		if (strcmp(kube_json_str(from, "result"), verdict) != 0 ||
-		    (check && strcmp(kube_json_str(from, "check"), check) != 0))
+		if (!json_is(from, "result", verdict) || (check && !json_is(from, "check", check)))
 			continue;
 		to = json_object_new_object();
-		set(to, "check", text(kube_json_str(from, "check")));
-		set(to, "message", text(kube_json_str(from, "message")));
+		json_set_str(to, "check", kube_json_str(from, "check"));
+		json_set_str(to, "message", kube_json_str(from, "message"));
 		if (*kube_json_str(from, "fix"))
-			set(to, "fix", text(kube_json_str(from, "fix")));
+			json_set_str(to, "fix", kube_json_str(from, "fix"));
 		if (*kube_json_str(from, "since"))
-			set(to, "since", text(kube_json_str(from, "since")));
+			json_set_str(to, "since", kube_json_str(from, "since"));
 		json_object_array_add(list, to);
 	}
 	return list;
@@ -80,39 +50,35 @@ static json_object *forbidden_json(const struct doctor_facts *f)
 
 	for (size_t i = 0; i < FACT_COUNT; i++)
 		if (f->known[i].problem && strstr(f->known[i].problem, "orbidden"))
-			json_object_array_add(list, text(doctor_fact_names[i]));
+			json_append_str(list, fact_sources[i].label);
 	return list;
 }
 
 /* ---- workloads, pools and sessions ---- */
 
 /* Returns {ready, total}, or NULL if the DaemonSet was not found. */
-static json_object *speakers_json(const struct doctor *d)
+static json_object *speakers_json(const struct served *s)
 {
-	const char *image;
-	json_object *set_of = doctor_find_ours(d, FACT_DAEMONSETS, &image);
+	json_object *set_of = doctor_find_ours(s->f, FACT_DAEMONSETS);
 	json_object *o;
 
 	if (!set_of)
 		return NULL;
 	o = json_object_new_object();
-	set(o, "ready", json_object_new_int64(doctor_int(set_of, "status", "numberReady")));
-	set(o, "total",
-	    json_object_new_int64(doctor_int(set_of, "status", "desiredNumberScheduled")));
+	json_set_int(o, "ready", doctor_int(set_of, "status", "numberReady"));
+	json_set_int(o, "total", doctor_int(set_of, "status", "desiredNumberScheduled"));
 	return o;
 }
 
 /* The operator records its version in an annotation on the DaemonSet. */
-static const char *version_of(const struct doctor *d)
+static const char *version_of(const struct served *s)
 {
-	const char *image;
-	json_object *set_of = doctor_find_ours(d, FACT_DAEMONSETS, &image);
+	json_object *set_of = doctor_find_ours(s->f, FACT_DAEMONSETS);
 
-	return kube_json_str(kube_json_get(kube_json_get(set_of, "metadata"), "annotations"),
-			     RENDER_VERSION);
+	return kube_json_str(json_at(set_of, "metadata", "annotations"), RENDER_VERSION);
 }
 
-static json_object *pools_json(const struct doctor *d)
+static json_object *pools_json(const struct served *s)
 {
 	static const struct {
 		const char *ours, *field;
@@ -120,55 +86,124 @@ static json_object *pools_json(const struct doctor *d)
 		      {"freeIPv6", "availableIPv6"},
 		      {"usedIPv4", "assignedIPv4"},
 		      {"usedIPv6", "assignedIPv6"}};
-	json_object *from = d->f->known[FACT_POOLS].value, *list = json_object_new_array();
+	json_object *from = s->f->known[FACT_POOLS].value, *list = json_object_new_array();
 
-	for (size_t i = 0; i < doctor_count(from); i++) {
-		json_object *pool = doctor_item(from, i), *o;
+	json_for_each (from, pool) {
+		json_object *o;
 
 		if (!kube_json_get(pool, "status"))
 			continue; /* the operator has not written the status yet */
 		o = json_object_new_object();
-		set(o, "name", text(kube_meta_str(pool, "name")));
+		json_set_str(o, "name", kube_meta_str(pool, "name"));
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
-			set(o, counts[k].ours,
-			    json_object_new_int64(doctor_int(pool, "status", counts[k].field)));
+			json_set_int(o, counts[k].ours,
+				     doctor_int(pool, "status", counts[k].field));
 		json_object_array_add(list, o);
 	}
 	return list;
 }
 
 /* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
-static json_object *sessions_json(const struct doctor *d)
+static json_object *sessions_json(const struct served *s)
 {
 	static const char *const members[] = {"peer",  "node",  "address",  "vrf",
 					      "state", "since", "lastError"};
-	json_object *from = d->f->known[FACT_SESSIONS].value, *list = json_object_new_array();
+	json_object *from = s->f->known[FACT_SESSIONS].value, *list = json_object_new_array();
 
-	for (size_t i = 0; i < doctor_count(from); i++) {
-		json_object *status = kube_json_get(doctor_item(from, i), "status");
+	json_for_each (from, item) {
+		json_object *status = kube_json_get(item, "status");
 		json_object *o = json_object_new_object();
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			if (*kube_json_str(status, members[k]))
-				set(o, members[k], text(kube_json_str(status, members[k])));
-		if (!served_has_speaker(d->served, kube_json_str(status, "node")))
-			set(o, "state", text("Unknown"));
+				json_set_str(o, members[k], kube_json_str(status, members[k]));
+		if (!served_has_speaker(s, kube_json_str(status, "node")))
+			json_set_str(o, "state", "Unknown");
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
+/* ---- nodes and BGP peers ---- */
+
+static json_object *health_json(const struct node_health *n)
+{
+	json_object *o = json_object_new_object();
+	_cleanup_(buf_fini) struct buf cause = {0};
+
+	if (n->failed || !node_health_is(n, "Up"))
+		node_health_cause(n, &cause);
+	json_set_str(o, "state", kube_json_str(n->seen, "state"));
+	json_set_str(o, "since", kube_json_str(n->seen, "since"));
+	json_set_str(o, "cause", buf_str(&cause));
+	json_set_bool(o, "failed", n->failed);
+	return o;
+}
+
+static json_object *nodes_json(const struct served *s)
+{
+	json_object *from = s->f->known[FACT_NODES].value, *list = json_object_new_array();
+
+	json_for_each (from, node) {
+		json_object *o = json_object_new_object();
+		const char *name = kube_meta_str(node, "name");
+		const struct node_health *health = cluster_health_node(&s->health, name);
+
+		json_set_str(o, "name", name);
+		json_set_bool(o, "ready", doctor_is_true(node, "Ready"));
+		json_set_bool(o, "speaker", served_has_speaker(s, name));
+		if (health->seen)
+			json_object_object_add(o, "health", health_json(health));
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
+/* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
+static json_object *peer_sessions_json(const struct served *s, const struct config_peer *peer)
+{
+	json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < s->n_nodes; i++) {
+		const struct meta *node = &s->nodes[i]->obj.meta;
+		const struct served_session *down;
+
+		if (!served_has_speaker(s, node->name) || !announce_peer_runs(peer, &node->labels))
+			continue;
+		json_object *o = json_object_new_object();
+
+		down = served_find_session(s, peer->name, node->name);
+		json_set_str(o, "node", node->name);
+		json_set_bool(o, "up", !down);
+		if (down)
+			json_set_str(o, "error", down->error);
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
+static json_object *bgp_peers_json(const struct served *s)
+{
+	json_object *from = s->f->known[FACT_PEERS].value, *list = json_object_new_array();
+
+	json_for_each (from, peer) {
+		json_object *o;
+		const char *name = kube_meta_str(peer, "name");
+		const struct config_peer *valid = config_find_peer(s->config, name);
+
+		if (!valid)
+			continue; /* the configuration check reports invalid peers */
+		o = json_object_new_object();
+		json_set_str(o, "name", name);
+		json_set_str(o, "address", doctor_text(peer, "spec", "peerAddress"));
+		json_set_int(o, "asn", doctor_int(peer, "spec", "peerASN"));
+		json_object_object_add(o, "sessions", peer_sessions_json(s, valid));
 		json_object_array_add(list, o);
 	}
 	return list;
 }
 
 /* ---- Services ---- */
-
-static json_object *strs_json(const struct strs *s)
-{
-	json_object *list = json_object_new_array();
-
-	for (size_t i = 0; i < s->n; i++)
-		if (*s->items[i])
-			json_object_array_add(list, text(s->items[i]));
-	return list;
-}
 
 /* Lists the peers whose session is down, or else those that receive a route for the Service. */
 static json_object *peers_json(const struct served *s, const struct service *svc,
@@ -179,7 +214,7 @@ static json_object *peers_json(const struct served *s, const struct service *svc
 	for (size_t i = 0; i < status->peers.n; i++)
 		if (down ? served_find_session(s, status->peers.items[i], status->node) != NULL
 			 : served_peer_carries(s, svc, status->peers.items[i], status->node))
-			json_object_array_add(list, text(status->peers.items[i]));
+			json_append_str(list, status->peers.items[i]);
 	return list;
 }
 
@@ -193,19 +228,19 @@ static json_object *by_json(const struct served *s, const struct served_service 
 	json_object *o = json_object_new_object();
 	char since[32];
 
-	set(o, "node", text(status->node));
-	set(o, "protocol", text(bgp ? "bgp" : "layer2"));
-	set(o, "probe", text(probe_result_name(served_probe(s, service, status->node))));
+	json_set_str(o, "node", status->node);
+	json_set_str(o, "protocol", bgp ? "bgp" : "layer2");
+	json_set_str(o, "probe", probe_result_name(served_probe(s, service, status->node)));
 	if (created)
-		set(o, "since", text(clock_format_rfc3339(created, since)));
+		json_set_str(o, "since", clock_format_rfc3339(created, since));
 	if (bgp) {
-		set(o, "peers", peers_json(s, svc, status, false));
-		set(o, "peersDown", peers_json(s, svc, status, true));
+		json_object_object_add(o, "peers", peers_json(s, svc, status, false));
+		json_object_object_add(o, "peersDown", peers_json(s, svc, status, true));
 	} else {
-		set(o, "interfaces", strs_json(&status->interfaces));
-		if (served_last_move(s, &svc->obj.meta, status->node, created, &move)) {
-			set(o, "from", text(move.from));
-			set(o, "why", text(move.why));
+		json_object_object_add(o, "interfaces", json_from_strs(&status->interfaces));
+		if (served_last_move(service, status->node, created, &move)) {
+			json_set_str(o, "from", move.from);
+			json_set_str(o, "why", move.why);
 		}
 	}
 	return o;
@@ -220,17 +255,17 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	};
 	json_object *o = json_object_new_object(), *by = json_object_new_array();
 
-	set(o, "namespace", text(service->svc->obj.meta.namespace));
-	set(o, "name", text(service->svc->obj.meta.name));
-	set(o, "addresses", strs_json(&service->svc->ingress));
-	set(o, "state", text(states[service->state]));
+	json_set_str(o, "namespace", service->svc->obj.meta.namespace);
+	json_set_str(o, "name", service->svc->obj.meta.name);
+	json_object_object_add(o, "addresses", json_from_strs(&service->svc->ingress));
+	json_set_str(o, "state", states[service->state]);
 	if (service->claimants)
-		set(o, "externalIPConflict", text(service->claimants));
+		json_set_str(o, "externalIPConflict", service->claimants);
 	for (size_t i = 0; i < service->n_by; i++)
 		json_object_array_add(by, by_json(s, service, service->by[i].status));
-	set(o, "announcedBy", by);
+	json_object_object_add(o, "announcedBy", by);
 	if (service->state == SERVED_ANNOUNCED && s->health.n_reports > 0)
-		set(o, "probe", text(probe_result_name(served_probe(s, service, NULL))));
+		json_set_str(o, "probe", probe_result_name(served_probe(s, service, NULL)));
 	return o;
 }
 
@@ -239,70 +274,57 @@ static json_object *service_json(const struct served *s, const struct served_ser
 json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 {
 	json_object *out = json_object_new_object(), *services = json_object_new_array();
-	json_object *copy = NULL;
-	struct doctor d = {.f = f, .findings = json_object_new_array()};
-	_cleanup_free_ char *leader = doctor_leader(&d);
+	struct served *s = served_new(f);
+	json_object *findings = checks_run(s, CHECKS_STATUS), *copy = NULL;
+	_cleanup_free_ char *leader = doctor_leader(f);
 
-	d.served = served_new(&d);
-	run_checks(&d);
-	set(out, "complete", json_object_new_boolean(is_complete(f)));
-	set(out, "problems", pick(d.findings, "bad", NULL));
-	set(out, "warnings", pick(d.findings, "warning", NULL));
-	set(out, "history", pick(d.findings, "note", "announced"));
-	set(out, "notChecked", pick(d.findings, "unknown", NULL));
-	set(out, "forbidden", forbidden_json(f));
-	set(out, "speakers", speakers_json(&d));
-	set(out, "leader", f->known[FACT_LEASE].problem ? NULL : text(leader));
-	set(out, "version", text(version_of(&d)));
-	set(out, "pools", pools_json(&d));
-	set(out, "sessions", sessions_json(&d));
-	for (size_t i = 0; i < d.served->n_services; i++)
-		json_object_array_add(services, service_json(d.served, &d.served->services[i]));
-	set(out, "services", services);
-	set(out, "nodes", status_nodes(d.served));
-	set(out, "probesTruncated", json_object_new_boolean(d.served->health.probes_truncated));
-	set(out, "peers", status_peers(d.served));
+	json_set_bool(out, "complete", is_complete(f));
+	json_object_object_add(out, "problems", pick(findings, "bad", NULL));
+	json_object_object_add(out, "warnings", pick(findings, "warning", NULL));
+	json_object_object_add(out, "history", pick(findings, "note", "announced"));
+	json_object_object_add(out, "notChecked", pick(findings, "unknown", NULL));
+	json_object_object_add(out, "forbidden", forbidden_json(f));
+	json_object_object_add(out, "speakers", speakers_json(s));
+	json_object_object_add(out, "leader",
+			       f->known[FACT_LEASE].problem ? NULL
+							    : json_object_new_string(leader));
+	json_set_str(out, "version", version_of(s));
+	json_object_object_add(out, "pools", pools_json(s));
+	json_object_object_add(out, "sessions", sessions_json(s));
+	for (size_t i = 0; i < s->n_services; i++)
+		json_object_array_add(services, service_json(s, &s->services[i]));
+	json_object_object_add(out, "services", services);
+	json_object_object_add(out, "nodes", nodes_json(s));
+	json_set_bool(out, "probesTruncated", s->health.probes_truncated);
+	json_object_object_add(out, "peers", bgp_peers_json(s));
 	if (moves) {
-		moves_look(moves, d.served);
+		moves_look(moves, s);
 		/* the original changes later */
 		json_object_deep_copy(moves_list(moves), &copy, NULL);
-		set(out, "moves", copy);
+		json_object_object_add(out, "moves", copy);
 	}
-	served_free(d.served);
-	json_object_put(d.findings);
+	served_free(s);
+	json_object_put(findings);
 	return out;
 }
 
-json_object *status_service(const struct doctor_facts *f, json_object *planned)
+json_object *status_service(struct served *s, const struct served_service *service)
 {
-	_cleanup_free_ char *key =
-		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
-	struct doctor d = {.f = f, .findings = json_object_new_array()};
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
-	json_object *out = NULL;
+	json_object *out = service_json(s, service), *findings = checks_run(s, CHECKS_WHY);
 
-	d.served = served_new(&d);
-	const struct served_service *service = table_find(&d.served->by_key, key);
-
-	if (service) {
-		out = service_json(d.served, service);
-		doctor_run(&d, "node-health");
-		set(out, "nodeProblems", pick(d.findings, "bad", NULL));
-		if (served_has_duplicate_owner(d.served, service, &owners))
-			set(out, "duplicateOwners", text(buf_str(&owners)));
-		served_confirm_owners(d.served, service, planned);
-		served_confirm_routes(d.served, service, planned);
-		if (service->state == SERVED_UNANNOUNCED)
-			served_explain(d.served, service, &why, &fix);
-		else
-			served_unsent_ip(d.served, service, &why, &fix);
-	}
+	json_object_object_add(out, "nodeProblems", pick(findings, "bad", NULL));
+	json_object_put(findings);
+	if (served_has_duplicate_owner(s, service, &owners))
+		json_set_str(out, "duplicateOwners", buf_str(&owners));
+	if (service->state == SERVED_UNANNOUNCED)
+		served_explain(s, service, &why, &fix);
+	else
+		served_unsent_ip(s, service, &why, &fix);
 	if (why.len > 0) {
-		set(out, "why", text(buf_str(&why)));
-		set(out, "fix", text(buf_str(&fix)));
+		json_set_str(out, "why", buf_str(&why));
+		json_set_str(out, "fix", buf_str(&fix));
 	}
-	served_free(d.served);
-	json_object_put(d.findings);
 	return out;
 }
 
@@ -310,5 +332,5 @@ int status_exit(json_object *status)
 {
 	if (doctor_count(kube_json_get(status, "problems")) > 0)
 		return 1;
-	return json_object_get_boolean(kube_json_get(status, "complete")) ? 0 : 2;
+	return json_flag(status, "complete") ? 0 : 2;
 }

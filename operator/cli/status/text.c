@@ -4,10 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/checks/checks_impl.h"
 #include "operator/cli/output/escape.h"
 #include "operator/cli/status/status.h"
 
@@ -17,11 +15,6 @@
 #define NAMED        5
 #define PROBLEMS_MAX 20
 #define MOVE_TOLD    (3600 * USEC_PER_SEC)
-
-static const char *get(json_object *o, const char *key)
-{
-	return kube_json_str(o, key);
-}
 
 static size_t number(json_object *o, const char *key)
 {
@@ -98,13 +91,13 @@ static void add_problems(json_object *list, const char *tag, const struct status
 		json_object *p = doctor_item(list, i);
 		_cleanup_(buf_fini) struct buf line = {0}, age = {0};
 
-		add_age(get(p, "since"), look->now, &age);
-		buf_add_str(&line, get(p, "message"));
+		add_age(kube_json_str(p, "since"), look->now, &age);
+		buf_add_str(&line, kube_json_str(p, "message"));
 		if (age.len > 0)
 			buf_printf(&line, " (for %s)", buf_str(&age));
 		buf_add_str(out, tag);
 		add_wrapped(buf_str(&line), 5, out);
-		add_fix(get(p, "fix"), out);
+		add_fix(kube_json_str(p, "fix"), out);
 	}
 	if (shown < n)
 		buf_printf(out, "     and %zu more problems (--all)\n", n - shown);
@@ -130,11 +123,11 @@ static void add_forbidden(json_object *list, struct buf *out)
 
 static void add_unchecked(json_object *list, struct buf *out)
 {
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		if (strstr(get(doctor_item(list, i), "message"), "orbidden"))
+	json_for_each (list, item) {
+		if (strstr(kube_json_str(item, "message"), "orbidden"))
 			continue; /* reported by add_forbidden() */
-		_cleanup_free_ char *line = xasprintf("%s: %s", get(doctor_item(list, i), "check"),
-						      get(doctor_item(list, i), "message"));
+		_cleanup_free_ char *line = xasprintf("%s: %s", kube_json_str(item, "check"),
+						      kube_json_str(item, "message"));
 
 		buf_add_str(out, "?    ");
 		add_wrapped(line, 5, out);
@@ -174,7 +167,7 @@ static void add_pools(json_object *list, const struct status_look *look, struct 
 	for (size_t i = 0; i < shown; i++) {
 		json_object *pool = doctor_item(list, i);
 
-		buf_printf(out, "pool      %s: ", get(pool, "name"));
+		buf_printf(out, "pool      %s: ", kube_json_str(pool, "name"));
 		add_free(number(pool, "freeIPv4"), "IPv4", out);
 		buf_add_str(out, " and ");
 		add_free(number(pool, "freeIPv6"), "IPv6", out);
@@ -191,7 +184,7 @@ static void add_sessions(json_object *list, struct buf *out)
 	size_t n = doctor_count(list), up = 0;
 
 	for (size_t i = 0; i < n; i++)
-		up += strcmp(get(doctor_item(list, i), "state"), "Established") == 0;
+		up += json_is(doctor_item(list, i), "state", "Established");
 	if (n > 0)
 		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
 }
@@ -203,8 +196,8 @@ static const char *node_state(json_object *node)
 
 static const char *probe_text(json_object *service)
 {
-	return strcmp(get(service, "probe"), "notProbed") == 0 ? "not probed"
-							       : get(service, "probe");
+	return json_is(service, "probe", "notProbed") ? "not probed"
+						      : kube_json_str(service, "probe");
 }
 
 /* Appends a line such as "nodes     2 Up, 1 Down". Items with an empty label are not counted. */
@@ -234,7 +227,7 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 static void add_parts(json_object *status, const struct status_look *look, struct buf *out)
 {
 	json_object *speakers = kube_json_get(status, "speakers");
-	const char *leader = get(status, "leader");
+	const char *leader = kube_json_str(status, "leader");
 
 	if (speakers)
 		buf_printf(out, "speakers  %zu of %zu Ready\n", number(speakers, "ready"),
@@ -243,15 +236,15 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 		buf_add_str(out, "speakers  not known\n");
 	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
 	add_counts("Services", kube_json_get(status, "services"), probe_text, out);
-	if (json_object_get_boolean(kube_json_get(status, "probesTruncated")))
+	if (json_flag(status, "probesTruncated"))
 		buf_add_str(out,
 			    "          some probe results are omitted and count as not probed\n");
 	buf_printf(out, "leader    %s\n",
 		   !kube_json_get(status, "leader") ? "not known"
 		   : *leader                        ? leader
 						    : "none");
-	if (*get(status, "version"))
-		buf_printf(out, "version   %s\n", get(status, "version"));
+	if (*kube_json_str(status, "version"))
+		buf_printf(out, "version   %s\n", kube_json_str(status, "version"));
 	add_sessions(kube_json_get(status, "sessions"), out);
 	add_pools(kube_json_get(status, "pools"), look, out);
 }
@@ -265,16 +258,16 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 	json_object *to = NULL;
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i), *peers = kube_json_get(o, "peers");
+	json_for_each (list, o) {
+		json_object *peers = kube_json_get(o, "peers");
 
 		if (doctor_count(peers) == 0)
 			continue;
 		n++;
-		node = get(o, "node");
+		node = kube_json_str(o, "node");
 		to = doctor_count(peers) > doctor_count(to) ? peers : to;
-		if (!*since || strcmp(get(o, "since"), since) < 0)
-			since = get(o, "since");
+		if (!*since || strcmp(kube_json_str(o, "since"), since) < 0)
+			since = kube_json_str(o, "since");
 	}
 	if (n == 0)
 		return since;
@@ -295,15 +288,13 @@ static const char *describe_layer2(json_object *list, struct buf *out)
 {
 	const char *since = "";
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
-
+	json_for_each (list, o) {
 		if (!kube_json_get(o, "interfaces"))
 			continue;
 		add_comma(out);
-		buf_add_str(out, get(o, "node"));
-		if (strcmp(get(o, "since"), since) > 0)
-			since = get(o, "since");
+		buf_add_str(out, kube_json_str(o, "node"));
+		if (strcmp(kube_json_str(o, "since"), since) > 0)
+			since = kube_json_str(o, "since");
 	}
 	return since;
 }
@@ -321,16 +312,13 @@ static void describe_by(json_object *service, usec_t now, struct buf *by, struct
 /* Appends the previous owner and the reason if the Service moved within the last hour. */
 static void describe_move(json_object *service, usec_t now, struct buf *out)
 {
-	json_object *list = kube_json_get(service, "announcedBy");
-
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *by = doctor_item(list, i);
+	json_for_each (kube_json_get(service, "announcedBy"), by) {
 		usec_t at;
 
-		if (*get(by, "from") && clock_parse_rfc3339(get(by, "since"), &at) &&
-		    now - at < MOVE_TOLD)
-			buf_printf(out, "%sfrom %s: %s", out->len ? "; " : "", get(by, "from"),
-				   get(by, "why"));
+		if (*kube_json_str(by, "from") &&
+		    clock_parse_rfc3339(kube_json_str(by, "since"), &at) && now - at < MOVE_TOLD)
+			buf_printf(out, "%sfrom %s: %s", out->len ? "; " : "",
+				   kube_json_str(by, "from"), kube_json_str(by, "why"));
 	}
 }
 
@@ -346,9 +334,10 @@ struct widths {
 static void make_row(json_object *service, usec_t now, struct row *r)
 {
 	json_object *addresses = kube_json_get(service, "addresses");
-	const char *state = get(service, "state");
+	const char *state = kube_json_str(service, "state");
 
-	buf_printf(&r->cells[0], "%s/%s", get(service, "namespace"), get(service, "name"));
+	buf_printf(&r->cells[0], "%s/%s", kube_json_str(service, "namespace"),
+		   kube_json_str(service, "name"));
 	for (size_t i = 0; i < doctor_count(addresses); i++)
 		buf_printf(&r->cells[1], "%s%s", i ? "," : "",
 			   json_object_get_string(doctor_item(addresses, i)));
@@ -422,7 +411,7 @@ static void add_rows(struct row *rows, size_t n, struct buf *out)
 
 static bool is_in(json_object *service, const char *state)
 {
-	return strcmp(get(service, "state"), state) == 0;
+	return json_is(service, "state", state);
 }
 
 /* Lists unannounced Services first. Services without a ready pod are listed separately. */
@@ -449,8 +438,8 @@ static size_t count(json_object *services, const char *state)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < doctor_count(services); i++)
-		n += is_in(doctor_item(services, i), state);
+	json_for_each (services, service)
+		n += is_in(service, state);
 	return n;
 }
 
@@ -461,12 +450,10 @@ static void add_without_pod(json_object *services, const struct status_look *loo
 
 	if (total == 0)
 		return;
-	for (size_t i = 0; i < doctor_count(services); i++) {
-		json_object *s = doctor_item(services, i);
-
+	json_for_each (services, s) {
 		if (is_in(s, "noReadyPod") && (n++ < NAMED || look->all))
-			buf_printf(&line, "%s%s/%s", line.len ? ", " : "", get(s, "namespace"),
-				   get(s, "name"));
+			buf_printf(&line, "%s%s/%s", line.len ? ", " : "",
+				   kube_json_str(s, "namespace"), kube_json_str(s, "name"));
 	}
 	if (total > NAMED && !look->all)
 		buf_printf(&line, " and %zu more (--all)", total - NAMED);
@@ -503,8 +490,8 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 		json_object *session = doctor_item(list, i);
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
-			buf_add_str(&rows[i + 1].cells[k], get(session, members[k]));
-		add_age(get(session, "since"), now, &rows[i + 1].cells[3]);
+			buf_add_str(&rows[i + 1].cells[k], kube_json_str(session, members[k]));
+		add_age(kube_json_str(session, "since"), now, &rows[i + 1].cells[3]);
 	}
 	add_rows(rows, n + 1, out);
 }
@@ -517,12 +504,10 @@ static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 
 	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
 		buf_add_str(&rows[0].cells[i], titles[i]);
-	for (size_t i = 0; i < doctor_count(nodes); i++) {
-		json_object *node = doctor_item(nodes, i);
-
+	json_for_each (nodes, node) {
 		if (!*node_state(node))
 			continue;
-		buf_add_str(&rows[n].cells[0], get(node, "name"));
+		buf_add_str(&rows[n].cells[0], kube_json_str(node, "name"));
 		buf_add_str(&rows[n].cells[1], node_state(node));
 		add_age(doctor_text(node, "health", "since"), now, &rows[n++].cells[2]);
 	}

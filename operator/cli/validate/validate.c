@@ -42,14 +42,14 @@ static void add(struct validate *v, const struct doc *doc, enum severity severit
 
 	va_end(ap);
 	v->n_errors += severity == ERROR;
-	json_object_object_add(f, "file", json_object_new_string(doc->file));
-	json_object_object_add(f, "line", json_object_new_int64((int64_t)doc->line));
-	json_object_object_add(f, "severity", json_object_new_string(severities[severity]));
-	json_object_object_add(f, "kind", json_object_new_string(doc->kind_name));
-	json_object_object_add(f, "namespace", json_object_new_string(doc->ns));
-	json_object_object_add(f, "name", json_object_new_string(doc->name));
-	json_object_object_add(f, "field", json_object_new_string(field));
-	json_object_object_add(f, "reason", json_object_new_string(reason));
+	json_set_str(f, "file", doc->file);
+	json_set_int(f, "line", (int64_t)doc->line);
+	json_set_str(f, "severity", severities[severity]);
+	json_set_str(f, "kind", doc->kind_name);
+	json_set_str(f, "namespace", doc->ns);
+	json_set_str(f, "name", doc->name);
+	json_set_str(f, "field", field);
+	json_set_str(f, "reason", reason);
 	json_object_array_add(v->findings, f);
 }
 
@@ -207,12 +207,11 @@ static void check_doc(struct validate *v, struct doc *doc)
  */
 static bool takes_one_build(const struct validate *v)
 {
-	struct table seen;
+	_cleanup_(table_fini) struct table seen = {0};
 	bool twice = false;
 
 	if (v->docs.n <= AT_ONCE)
 		return false;
-	table_init(&seen);
 	for (size_t i = 0; i < v->docs.n && !twice; i++) {
 		const struct doc *doc = &v->docs.items[i];
 		_cleanup_free_ char *key =
@@ -220,7 +219,6 @@ static bool takes_one_build(const struct validate *v)
 
 		twice = table_set(&seen, key, (void *)(uintptr_t)doc);
 	}
-	table_fini(&seen);
 	return !twice;
 }
 
@@ -258,20 +256,16 @@ static void check_whole(struct validate *v)
 
 static void print_text(const struct validate *v)
 {
-	for (size_t i = 0; i < json_object_array_length(v->findings); i++) {
-		json_object *f = json_object_array_get_idx(v->findings, i);
-		const char *ns = json_object_get_string(json_object_object_get(f, "namespace"));
-		const char *field = json_object_get_string(json_object_object_get(f, "field"));
+	json_for_each (v->findings, f) {
+		const char *ns = kube_json_str(f, "namespace");
+		const char *field = kube_json_str(f, "field");
 
 		terminal_printf(stdout, "%s:%lld: %s: %s %s%s%s: %s%s%s\n",
-				json_object_get_string(json_object_object_get(f, "file")),
+				kube_json_str(f, "file"),
 				(long long)json_object_get_int64(json_object_object_get(f, "line")),
-				json_object_get_string(json_object_object_get(f, "severity")),
-				json_object_get_string(json_object_object_get(f, "kind")), ns,
-				*ns ? "/" : "",
-				json_object_get_string(json_object_object_get(f, "name")), field,
-				*field ? ": " : "",
-				json_object_get_string(json_object_object_get(f, "reason")));
+				kube_json_str(f, "severity"), kube_json_str(f, "kind"), ns,
+				*ns ? "/" : "", kube_json_str(f, "name"), field, *field ? ": " : "",
+				kube_json_str(f, "reason"));
 	}
 }
 
@@ -294,7 +288,7 @@ int cli_validate(const struct cli_options *opt)
 		else
 			cli_print(v.findings, opt->output);
 	} else {
-		terminal_printf(stderr, "kubectl-metallb: %s\n", err.msg);
+		terminal_fail(err.msg);
 	}
 	docs_fini(&v.docs);
 	json_object_put(v.findings);

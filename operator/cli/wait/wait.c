@@ -2,7 +2,6 @@
  * `kubectl metallb wait`: waits until every speaker is up to date and ready, and prints what the
  * rollout is waiting for. The Helm chart runs it after each install, upgrade and rollback.
  */
-#include <json-c/json.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,7 +23,7 @@ static bool add_create_failure(struct calls *c, const char *ns, const char *uid,
 	if (!calls_list(c, &kube_events, ns,
 			&(struct kube_list_options){.field_selector = selector}))
 		return false;
-	for (size_t i = 0; (event = calls_item(c->body, i)); i++)
+	for (size_t i = 0; (event = doctor_item(c->body, i)); i++)
 		latest = event;
 	if (latest)
 		buf_printf(out, "; last FailedCreate event: %s", kube_json_str(latest, "message"));
@@ -40,15 +39,13 @@ static bool add_conditions(struct calls *c, const char *ns, struct buf *out)
 
 	if (!calls_list(c, &kube_metallbs, ns, &named))
 		return false;
-	list = kube_json_get(kube_json_get(calls_item(c->body, 0), "status"), "conditions");
+	list = json_at(doctor_item(c->body, 0), "status", "conditions");
 	if (!json_object_is_type(list, json_type_array)) {
 		buf_add_str(out, "; MetalLB " RENDER_NAME " is missing or has no status");
 		return true;
 	}
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		struct json_object *condition = json_object_array_get_idx(list, i);
-
-		if (strcmp(kube_json_str(condition, "status"), "True") == 0)
+	json_for_each (list, condition) {
+		if (json_is(condition, "status", "True"))
 			buf_printf(out, "; %s", kube_json_str(condition, "message"));
 	}
 	return true;
@@ -64,11 +61,11 @@ static bool poll_rollout(struct calls *c, const char *ns, struct rollout *r, str
 	if (!calls_list(c, &kube_configmaps, ns, &chart))
 		return false;
 	_cleanup_free_ char *wanted =
-		xstrdup(render_annotation(calls_item(c->body, 0), RENDER_CHART_SUM));
+		xstrdup(render_annotation(doctor_item(c->body, 0), RENDER_CHART_SUM));
 
 	if (!calls_list(c, &kube_daemonsets, ns, &speakers))
 		return false;
-	struct json_object *live = calls_item(c->body, 0);
+	struct json_object *live = doctor_item(c->body, 0);
 	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
 
 	rollout_read(strcmp(render_annotation(live, RENDER_CHART_SUM), wanted) == 0 ? live : NULL,
@@ -115,7 +112,7 @@ int cli_wait(const struct cli_options *opt)
 	if (status == 0)
 		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	else
-		terminal_printf(stderr, "kubectl-metallb: %s\n", c.err.msg);
+		terminal_fail(c.err.msg);
 	calls_end(&c);
 	return status;
 }

@@ -2,56 +2,12 @@
 
 #include <string.h>
 
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
-#include "operator/cli/checks/checks_impl.h"
-#include "operator/cli/model/resources.h"
+#include "operator/cli/model/facts.h"
 #include "operator/cli/plan/predict.h"
 #include "operator/cli/status/status.h"
 
 #define EVENTS_MAX 8
-
-static void set(json_object *o, const char *key, const char *value)
-{
-	json_object_object_add(o, key, json_object_new_string(value));
-}
-
-/* ---- facts as documents ---- */
-
-/*
- * The items are shared with the facts, not copied. Missing fields such as "kind" are set in place.
- */
-static void add_fact(struct docs *docs, const struct fact_source *source, json_object *value)
-{
-	json_object *list = json_object_new_object(), *items = json_object_new_array();
-	_cleanup_free_ char *kind = xasprintf("%sList", source->resource->kind);
-	_cleanup_(buf_fini) struct buf version = {0};
-
-	for (size_t i = 0; i < doctor_count(value); i++)
-		if (source->fact != FACT_PODS || doctor_is_speaker(doctor_item(value, i)))
-			json_object_array_add(items, json_object_get(doctor_item(value, i)));
-	kube_api_version(source->resource, &version);
-	set(list, "kind", kind);
-	set(list, "apiVersion", buf_str(&version));
-	json_object_object_add(list, "items", items);
-	docs_add(docs, list, "cluster", 0);
-}
-
-void explain_add_facts(struct docs *docs, const struct doctor_facts *f)
-{
-	const struct fact_source passwords = {.fact = FACT_PASSWORDS, .resource = &kube_secrets};
-
-	docs->stored = true;
-	docs->lacks_secrets = !f->known[FACT_PASSWORDS].value;
-	add_fact(docs, &passwords, f->known[FACT_PASSWORDS].value);
-	docs->knows_speakers = f->known[FACT_PODS].value != NULL;
-	for (size_t i = 0; i < fact_sources_n; i++)
-		if (!fact_sources[i].name && f->known[fact_sources[i].fact].value)
-			add_fact(docs, &fact_sources[i], f->known[fact_sources[i].fact].value);
-	docs->stored = false;
-}
-
-/* ---- one Service ---- */
 
 static int latest_first(const void *a, const void *b)
 {
@@ -60,50 +16,84 @@ static int latest_first(const void *a, const void *b)
 	return strcmp(kube_json_str(y, "at"), kube_json_str(x, "at"));
 }
 
-static json_object *events_of(const struct doctor_facts *f, const char *service)
+static json_object *events_of(const struct served_service *service)
 {
-	json_object *from = f->known[FACT_REASONS].value, *list = json_object_new_array();
+	json_object *list = json_object_new_array();
 
-	for (size_t i = 0; i < doctor_count(from); i++) {
-		json_object *e = doctor_item(from, i), *o;
-		_cleanup_free_ char *about = kube_key(doctor_text(e, "involvedObject", "namespace"),
-						      doctor_text(e, "involvedObject", "name"));
+	json_for_each (service->events, e) {
+		json_object *o = json_object_new_object();
 
-		if (strcmp(about, service) != 0)
-			continue;
-		o = json_object_new_object();
-		set(o, "at", kube_json_str(e, "lastTimestamp"));
-		set(o, "type", kube_json_str(e, "type"));
-		set(o, "reason", kube_json_str(e, "reason"));
-		set(o, "message", kube_json_str(e, "message"));
+		json_set_str(o, "at", kube_json_str(e, "lastTimestamp"));
+		json_set_str(o, "type", kube_json_str(e, "type"));
+		json_set_str(o, "reason", kube_json_str(e, "reason"));
+		json_set_str(o, "message", kube_json_str(e, "message"));
 		json_object_array_add(list, o);
 	}
 	json_object_array_sort(list, latest_first);
-	if (json_object_array_length(list) > EVENTS_MAX)
-		json_object_array_del_idx(list, EVENTS_MAX,
-					  json_object_array_length(list) - EVENTS_MAX);
+	if (doctor_count(list) > EVENTS_MAX)
+		json_object_array_del_idx(list, EVENTS_MAX, doctor_count(list) - EVENTS_MAX);
 	return list;
+}
+
+/* Returns [{node, interfaces or peers}] from the Service's status objects of this kind. */
+static json_object *statuses(const struct docs *docs, json_object *planned, enum api_kind kind)
+{
+	json_object *list = json_object_new_array();
+
+	for (size_t i = 0; i < docs->n; i++) {
+		const struct service_status *s = (const void *)docs->items[i].obj;
+		bool l2 = kind == API_SERVICEL2STATUS;
+
+		if (!s || s->obj.kind != kind ||
+		    !json_is(planned, "namespace", s->service_namespace) ||
+		    !json_is(planned, "name", s->service_name))
+			continue;
+		json_object *o = json_object_new_object();
+
+		json_set_str(o, "node", s->node);
+		json_object_object_add(o, l2 ? "interfaces" : "peers",
+				       json_from_strs(l2 ? &s->interfaces : &s->peers));
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
+static void add_reported(const struct doctor_facts *f, const char *key, json_object *planned)
+{
+	struct served *cluster = served_new(f);
+	const struct served_service *service = table_find(&cluster->by_key, key);
+
+	if (service) {
+		served_confirm_owners(cluster, service, planned);
+		served_confirm_routes(cluster, service, planned);
+		json_object_object_add(planned, "reported", status_service(cluster, service));
+		json_object_object_add(planned, "events", events_of(service));
+	}
+	served_free(cluster);
 }
 
 json_object *explain_service(const struct cli_options *opt, const struct doctor_facts *f,
 			     const char *service)
 {
-	const struct doctor d = {.f = f};
+	_cleanup_(docs_fini) struct docs docs = {0};
 	struct cli_options own = *opt;
-	struct docs docs;
 
 	own.only = service;
-	own.lb_class = doctor_class(&d);
-	docs_init(&docs, f->ns);
-	explain_add_facts(&docs, f);
+	if (!*own.lb_class)
+		own.lb_class = doctor_class(f);
+	docs_add_facts(&docs, f);
 	json_object *plan = plan_model(&own, &docs);
 	json_object *out = json_object_get(doctor_item(kube_json_get(plan, "services"), 0));
 
 	if (out) {
-		json_object_object_add(out, "reported", status_service(f, out));
-		json_object_object_add(out, "events", events_of(f, service));
+		json_object_object_add(out, "layer2Status",
+				       statuses(&docs, out, API_SERVICEL2STATUS));
+		json_object_object_add(out, "bgpStatus",
+				       statuses(&docs, out, API_SERVICEBGPSTATUS));
+		json_object_object_add(out, "findings",
+				       json_object_get(kube_json_get(plan, "findings")));
+		add_reported(f, service, out);
 	}
 	json_object_put(plan);
-	docs_fini(&docs);
 	return out;
 }

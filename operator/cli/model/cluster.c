@@ -1,10 +1,9 @@
-#include "operator/cli/model/services.h"
+#include "operator/cli/model/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "metallb/clock.h"
-#include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "operator/coexist/rival.h"
 
@@ -12,14 +11,14 @@
 
 const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind kind, size_t *n)
 {
-	json_object *list = s->d->f->known[fact].value;
+	json_object *list = s->f->known[fact].value;
 	const struct api_object **items =
 		arena_calloc(s->arena, doctor_count(list) + 1, sizeof(*items));
 
 	*n = 0;
-	for (size_t i = 0; i < doctor_count(list); i++) {
+	json_for_each (list, item) {
 		struct err err;
-		struct api_object *o = api_decode(kind, doctor_item(list, i), &err);
+		struct api_object *o = api_decode(kind, item, &err);
 
 		if (!o)
 			continue;
@@ -42,15 +41,13 @@ static void build_config(struct served *s)
 	objs.nodes = served_decode(s, FACT_NODES, API_NODE, &objs.n_nodes);
 	s->nodes = objs.nodes;
 	s->n_nodes = objs.n_nodes;
+	for (size_t i = 0; i < s->n_nodes; i++)
+		table_set(&s->node_by_name, s->nodes[i]->obj.meta.name,
+			  (void *)(uintptr_t)s->nodes[i]);
 	config_build(&objs, &opt, &s->config, &s->report);
 }
 
 /* ---- speakers ---- */
-
-static int str_cmp(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
 
 static bool is_ready_speaker(json_object *pod)
 {
@@ -63,39 +60,26 @@ static bool is_ready_speaker(json_object *pod)
 
 static void find_speakers(struct served *s)
 {
-	json_object *pods = s->d->f->known[FACT_PODS].value;
+	json_object *pods = s->f->known[FACT_PODS].value;
 	const char **names =
 		arena_calloc(s->arena, doctor_count(pods) + s->n_nodes + 1, sizeof(*names));
 	size_t n = 0;
 
 	s->knows_speakers = pods != NULL;
-	for (size_t i = 0; i < doctor_count(pods); i++)
-		if (is_ready_speaker(doctor_item(pods, i)))
-			names[n++] = doctor_text(doctor_item(pods, i), "spec", "nodeName");
+	json_for_each (pods, pod)
+		if (is_ready_speaker(pod))
+			names[n++] = doctor_text(pod, "spec", "nodeName");
 	for (size_t i = 0; i < s->n_nodes && !pods; i++)
 		names[n++] = s->nodes[i]->obj.meta.name;
-	if (n > 1)
-		qsort(names, n, sizeof(*names), str_cmp);
-	s->speakers = (struct strs){names, n};
+	s->speakers = strs_sorted(s->arena, &(struct strs){names, n});
 }
 
 bool served_has_speaker(const struct served *s, const char *node)
 {
-	return !s->knows_speakers || bsearch(&node, s->speakers.items, s->speakers.n,
-					     sizeof(*s->speakers.items), str_cmp);
+	return !s->knows_speakers || strs_bsearch(&s->speakers, node);
 }
 
 /* ---- BGP sessions ---- */
-
-const struct served_session *served_find_session(const struct served *s, const char *peer,
-						 const char *node)
-{
-	for (size_t i = 0; i < s->n_sessions; i++)
-		if (strcmp(s->sessions[i].peer, peer) == 0 &&
-		    strcmp(s->sessions[i].node, node) == 0)
-			return &s->sessions[i];
-	return NULL;
-}
 
 static bool sends_nothing(const struct served *s, const struct service *svc,
 			  const struct service_status *status)
@@ -125,7 +109,7 @@ static int service_cmp(const void *pa, const void *pb)
 
 static void find_services(struct served *s)
 {
-	const char *class = doctor_class(s->d);
+	const char *class = doctor_class(s->f);
 	size_t n;
 	const struct service *const *all = served_decode(s, FACT_SERVICES, API_SERVICE, &n);
 
@@ -139,12 +123,13 @@ static void find_services(struct served *s)
 		const struct meta *meta = &s->services[i].svc->obj.meta;
 		_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
 
+		s->services[i].key = arena_strdup(s->arena, key);
 		table_set(&s->by_key, key, &s->services[i]);
 	}
 	served_find_claimants(s, all, n);
 }
 
-static struct served_service *find_service(const struct served *s, const char *ns, const char *name)
+struct served_service *served_find_service(const struct served *s, const char *ns, const char *name)
 {
 	_cleanup_free_ char *key = kube_key(ns, name);
 
@@ -159,12 +144,27 @@ static void add_slices(struct served *s)
 
 	for (size_t i = 0; i < n; i++) {
 		struct served_service *service =
-			find_service(s, all[i]->obj.meta.namespace, all[i]->service_name);
+			served_find_service(s, all[i]->obj.meta.namespace, all[i]->service_name);
 
 		if (!service)
 			continue;
 		ARRAY_GROW(service->slices, service->n_slices, service->cap_slices);
 		service->slices[service->n_slices++] = all[i];
+	}
+}
+
+static void add_events(struct served *s)
+{
+	json_for_each (s->f->known[FACT_REASONS].value, event) {
+		struct served_service *service =
+			served_find_service(s, doctor_text(event, "involvedObject", "namespace"),
+					    doctor_text(event, "involvedObject", "name"));
+
+		if (!service)
+			continue;
+		if (!service->events)
+			service->events = json_object_new_array();
+		json_object_array_add(service->events, json_object_get(event));
 	}
 }
 
@@ -176,7 +176,7 @@ static void add_statuses(struct served *s, enum doctor_fact fact, enum api_kind 
 
 	for (size_t i = 0; i < n; i++) {
 		struct served_service *service =
-			find_service(s, all[i]->service_namespace, all[i]->service_name);
+			served_find_service(s, all[i]->service_namespace, all[i]->service_name);
 
 		if (!service || !served_status_is_live(s, all[i]))
 			continue;
@@ -198,9 +198,9 @@ static bool has_endpoint(const struct served_service *service)
 
 bool served_is_known(const struct served *s, enum doctor_fact fact)
 {
-	const struct doctor_known *k = &s->d->f->known[fact];
+	const struct doctor_known *k = &s->f->known[fact];
 
-	return k->value && !json_object_get_boolean(kube_json_get(k->value, "truncated"));
+	return k->value && !json_flag(k->value, "truncated");
 }
 
 static enum served_state judge(const struct served *s, const struct served_service *service)
@@ -217,28 +217,26 @@ static enum served_state judge(const struct served *s, const struct served_servi
 		       : SERVED_UNKNOWN;
 }
 
-struct served *served_new(const struct doctor *d)
+struct served *served_new(const struct doctor_facts *f)
 {
 	struct arena *arena = arena_new();
 	struct served *s = arena_alloc(arena, sizeof(*s));
 
-	s->d = d;
+	s->f = f;
 	s->arena = arena;
-	table_init(&s->by_key);
-	table_init(&s->established);
-	table_init(&s->assigned);
 	build_config(s);
 	find_speakers(s);
-	cluster_health_init(&s->health, d->f);
+	cluster_health_init(&s->health, f);
 	served_find_sessions(s);
-	served_find_moves(s);
 	find_services(s);
 	add_slices(s);
+	add_events(s);
 	add_statuses(s, FACT_L2STATUSES, API_SERVICEL2STATUS);
 	add_statuses(s, FACT_BGPSTATUSES, API_SERVICEBGPSTATUS);
 	for (size_t i = 0; i < s->n_services; i++) {
 		served_drop_superseded(s, &s->services[i]);
 		s->services[i].state = judge(s, &s->services[i]);
+		s->n_unannounced += s->services[i].state == SERVED_UNANNOUNCED;
 	}
 	return s;
 }
@@ -251,13 +249,15 @@ struct served *served_free(struct served *s)
 		announce_view_free(s->views[i]);
 	free(s->views);
 	for (size_t i = 0; i < s->n_services; i++) {
+		json_object_put(s->services[i].events);
 		free(s->services[i].by);
 		free(s->services[i].slices);
 	}
 	cluster_health_fini(&s->health);
 	table_fini(&s->by_key);
 	table_fini(&s->established);
-	table_fini(&s->assigned);
+	table_fini(&s->down);
+	table_fini(&s->node_by_name);
 	config_report_free(s->report);
 	config_free(s->config);
 	for (size_t i = 0; i < s->n_objects; i++)

@@ -1,4 +1,4 @@
-#include "operator/cli/model/balance.h"
+#include "operator/cli/rebalance/balance.h"
 
 #include <string.h>
 

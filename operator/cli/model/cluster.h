@@ -1,14 +1,16 @@
 /*
- * Determines from the speakers' reports which nodes announce each Service, and explains why other
- * Services are not announced. No I/O.
+ * The cluster model, of which status, why, doctor, dashboard and bundle are views. It decodes and
+ * indexes the facts, determines from the speakers' reports which nodes announce each Service, and
+ * explains why other Services are not announced. No I/O.
  */
-#ifndef CLI_MODEL_SERVICES_H
-#define CLI_MODEL_SERVICES_H
+#ifndef CLI_MODEL_CLUSTER_H
+#define CLI_MODEL_CLUSTER_H
 
 #include "metallb/announce.h"
 #include "metallb/table.h"
-#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/facts.h"
 #include "operator/cli/model/node_health.h"
+#include "operator/cli/model/workloads.h"
 
 enum served_state {
 	SERVED_ANNOUNCED,
@@ -28,6 +30,8 @@ struct served_by {
 
 struct served_service {
 	const struct service *svc;
+	const char *key;     /* "namespace/name" */
+	json_object *events; /* array of the Events about the Service, or NULL */
 	enum served_state state;
 	struct served_by *by; /* excludes stale status objects of failed nodes */
 	size_t n_by, cap_by;
@@ -48,7 +52,7 @@ struct served_move {
 };
 
 struct served {
-	const struct doctor *d;
+	const struct doctor_facts *f;
 	struct arena *arena;
 	struct api_object **objects; /* owns all decoded objects */
 	size_t n_objects, cap_objects;
@@ -59,32 +63,36 @@ struct served {
 	struct cluster_health health;
 	const struct node *const *nodes;
 	size_t n_nodes;
+	struct table node_by_name;       /* name -> struct node */
 	struct served_service *services; /* our LoadBalancer Services, sorted */
 	size_t n_services;
-	struct table by_key;
+	size_t n_unannounced;
+	struct table by_key;             /* "namespace/name" -> struct served_service */
 	struct served_session *sessions; /* sorted by peer, error and node */
 	size_t n_sessions, cap_sessions;
 	size_t n_up;                  /* number of Established BGPSessions */
 	struct table established;     /* "PEER NODE" -> struct bgp_session_status */
-	struct table assigned;        /* "NS/SERVICE NODE" -> latest nodeAssigned Event */
+	struct table down;            /* "PEER NODE" -> struct served_session */
 	struct announce_view **views; /* one per entry of `speakers`; built on demand */
 };
 
-/* Builds the model from the facts of `d`, which must outlive it. */
-struct served *served_new(const struct doctor *d);
+/* Builds the model from the facts, which must outlive it. */
+struct served *served_new(const struct doctor_facts *f);
 struct served *served_free(struct served *s); /* Accepts and returns NULL. */
 
-/* ---- helpers shared by served*.c ---- */
+/* Returns one of our LoadBalancer Services, or NULL. */
+struct served_service *served_find_service(const struct served *s, const char *ns,
+					   const char *name);
+
+/* ---- helpers shared by the files in model/ ---- */
 
 /*
  * Decodes a list into an array of *n object pointers, owned by `s`. Skips invalid objects, which
  * the operator reports.
  */
 const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind kind, size_t *n);
-/* Sets `sessions`, `established` and `n_up`. */
+/* Sets `sessions`, `down`, `established` and `n_up`. */
 void served_find_sessions(struct served *s);
-/* Fills the `assigned` table. */
-void served_find_moves(struct served *s);
 /* Sets served_service.claimants. `all` holds the n Services of every type and class. */
 void served_find_claimants(struct served *s, const struct service *const *all, size_t n);
 
@@ -142,14 +150,16 @@ void served_confirm_routes(const struct served *s, const struct served_service *
 bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
 		    struct buf *fix);
 
+/* Returns whether the Event reports a new layer 2 owner. */
+bool event_is_l2_assignment(json_object *event);
 /* Extracts the previous owner and the reason from a nodeAssigned Event; false if it has none. */
 bool served_parse_move(json_object *event, struct served_move *out);
 /*
  * Parses the Event for the Service's latest move to node `to`. Returns false if there is none after
- * `since` (wall-clock time) minus MOVE_SLACK.
+ * `since` (wall-clock time) minus MOVE_SLACK, or if `service` is NULL.
  */
-bool served_last_move(const struct served *s, const struct meta *service, const char *to,
-		      usec_t since, struct served_move *out);
+bool served_last_move(const struct served_service *service, const char *to, usec_t since,
+		      struct served_move *out);
 
 /* Appends the failure of node `from`, if any. Used until the new owner's Event gives the reason. */
 void served_explain_move(const struct served *s, const char *from, struct buf *why);

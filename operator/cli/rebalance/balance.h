@@ -1,8 +1,8 @@
 /*
  * Selects the Services to re-elect in order to rebalance layer 2 VIPs across nodes. No I/O.
  */
-#ifndef CLI_MODEL_BALANCE_H
-#define CLI_MODEL_BALANCE_H
+#ifndef CLI_REBALANCE_BALANCE_H
+#define CLI_REBALANCE_BALANCE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,0 +1,95 @@
+#include "operator/cli/json.h"
+
+#include <string.h>
+
+size_t doctor_count(json_object *list)
+{
+	if (json_object_is_type(list, json_type_object))
+		list = kube_json_get(list, "items");
+	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
+}
+
+json_object *doctor_item(json_object *list, size_t i)
+{
+	if (json_object_is_type(list, json_type_object))
+		list = kube_json_get(list, "items");
+	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
+							  : NULL;
+}
+
+bool json_next(json_object *list, size_t *i, json_object **item)
+{
+	*item = doctor_item(list, (*i)++);
+	return *item || *i <= doctor_count(list); /* an item may be null */
+}
+
+json_object *json_at(json_object *o, const char *outer, const char *inner)
+{
+	return kube_json_get(kube_json_get(o, outer), inner);
+}
+
+const char *doctor_text(json_object *o, const char *outer, const char *inner)
+{
+	return kube_json_str(kube_json_get(o, outer), inner);
+}
+
+int64_t doctor_int(json_object *o, const char *outer, const char *inner)
+{
+	return json_object_get_int64(kube_json_get(kube_json_get(o, outer), inner));
+}
+
+json_object *doctor_find(json_object *list, const char *name)
+{
+	for (size_t i = 0; i < doctor_count(list); i++)
+		if (strcmp(kube_meta_str(doctor_item(list, i), "name"), name) == 0)
+			return doctor_item(list, i);
+	return NULL;
+}
+
+bool json_is(json_object *o, const char *key, const char *value)
+{
+	return strcmp(kube_json_str(o, key), value) == 0;
+}
+
+bool json_flag(json_object *o, const char *key)
+{
+	return json_object_get_boolean(kube_json_get(o, key));
+}
+
+json_object *doctor_is_true(json_object *o, const char *type)
+{
+	json_for_each (json_at(o, "status", "conditions"), condition)
+		if (json_is(condition, "type", type))
+			return json_is(condition, "status", "True") ? condition : NULL;
+	return NULL;
+}
+
+void json_set_str(json_object *o, const char *key, const char *value)
+{
+	json_object_object_add(o, key, json_object_new_string(value));
+}
+
+void json_set_int(json_object *o, const char *key, int64_t value)
+{
+	json_object_object_add(o, key, json_object_new_int64(value));
+}
+
+void json_set_bool(json_object *o, const char *key, bool value)
+{
+	json_object_object_add(o, key, json_object_new_boolean(value));
+}
+
+void json_append_str(json_object *array, const char *value)
+{
+	json_object_array_add(array, json_object_new_string(value));
+}
+
+json_object *json_from_strs(const struct strs *s)
+{
+	json_object *array = json_object_new_array();
+
+	for (size_t i = 0; i < s->n; i++)
+		if (*s->items[i])
+			json_append_str(array, s->items[i]);
+	return array;
+}

@@ -1,0 +1,62 @@
+#include "operator/cli/model/facts.h"
+
+#include "metallb/xalloc.h"
+#include "operator/coexist/kube_proxy.h"
+#include "operator/webhook/webhook_rules.h"
+
+#define OURS   ""
+#define COMMON (FACTS_STATUS | FACTS_PLAN)
+
+const struct fact_source fact_sources[FACT_COUNT] = {
+	[FACT_VERSION] = {"version"},
+	[FACT_CRDS] = {"crds", FACTS_DOCTOR, &kube_crds},
+	[FACT_DEPLOYMENTS] = {"deployments", FACTS_STATUS, &kube_deployments},
+	[FACT_DAEMONSETS] = {"daemonsets", FACTS_STATUS, &kube_daemonsets},
+	[FACT_PODS] = {"pods", COMMON, &kube_pods, OURS},
+	[FACT_LEASE] = {"lease", FACTS_STATUS, &kube_leases, OURS, "metallb-controller"},
+	[FACT_NODE_LEASES] = {"node-leases", FACTS_DOCTOR, &kube_leases, "kube-node-lease"},
+	[FACT_NODES] = {"nodes", COMMON, &kube_nodes},
+	[FACT_SERVICES] = {"services", COMMON, &kube_services},
+	[FACT_EVENTS] = {"events", FACTS_STATUS, &kube_events, OURS},
+	[FACT_REASONS] = {"reasons", FACTS_STATUS, &kube_events, NULL, NULL,
+			  "involvedObject.kind=Service"},
+	[FACT_POOLS] = {"pools", COMMON, &kube_ipaddresspools, OURS},
+	[FACT_L2ADVS] = {"l2advertisements", COMMON, &kube_l2advertisements, OURS},
+	[FACT_BGPADVS] = {"bgpadvertisements", COMMON, &kube_bgpadvertisements, OURS},
+	[FACT_PEERS] = {"bgppeers", COMMON, &kube_bgppeers, OURS},
+	[FACT_L2STATUSES] = {"servicel2statuses", COMMON, &kube_servicel2statuses, OURS},
+	[FACT_BGPSTATUSES] = {"servicebgpstatuses", COMMON, &kube_servicebgpstatuses, OURS},
+	[FACT_SESSIONS] = {"bgpsessions", FACTS_STATUS, &kube_bgpsessions, OURS},
+	[FACT_SLICES] = {"endpointslices", COMMON, &kube_endpointslices},
+	[FACT_METALLBS] = {"metallbs", COMMON, &kube_metallbs, OURS},
+	[FACT_STATES] = {"states", FACTS_STATUS, &kube_configurationstates, OURS},
+	[FACT_KUBE_PROXY] = {"kube-proxy", FACTS_STATUS, &kube_configmaps, KUBE_PROXY_NS,
+			     KUBE_PROXY_CONFIG},
+	[FACT_WEBHOOK] = {"webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
+			  WEBHOOK_CONFIGURATION},
+	[FACT_PROBE] = {"probe"},
+	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
+	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
+	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},
+	[FACT_CONFIGMAPS] = {"configmaps", FACTS_MIGRATION, &kube_configmaps, OURS},
+	[FACT_PASSWORDS] = {"passwords", FACTS_MIGRATION, &kube_secrets, OURS, NULL,
+			    "type=kubernetes.io/basic-auth"},
+	[FACT_SECRETS] = {"secrets", FACTS_SECRETS, &kube_secrets, OURS},
+};
+
+const char *fact_source_ns(const struct fact_source *source, const char *ours)
+{
+	return source->ns && !*source->ns ? ours : source->ns;
+}
+
+void doctor_facts_fini(struct doctor_facts *f)
+{
+	for (size_t i = 0; i < FACT_COUNT; i++) {
+		json_object_put(f->known[i].value);
+		free(f->known[i].problem);
+	}
+	free(f->own_ns);
+	json_object_put(f->rights);
+	json_object_put(f->crds);
+	*f = (struct doctor_facts){0};
+}

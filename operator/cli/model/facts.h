@@ -1,0 +1,89 @@
+/*
+ * Facts are the raw API responses from which the cluster model (model/cluster.h) is built. They
+ * come from one fetch (model/fetch.h), from watches (model/watch.h) or from a support bundle.
+ */
+#ifndef CLI_MODEL_FACTS_H
+#define CLI_MODEL_FACTS_H
+
+#include "operator/cli/json.h"
+
+/* Each fact is one object or a list, {"items": [...]}. */
+enum doctor_fact {
+	FACT_VERSION,     /* of the API server */
+	FACT_CRDS,        /* cluster-wide */
+	FACT_DEPLOYMENTS, /* in all namespaces */
+	FACT_DAEMONSETS,  /* in all namespaces */
+	FACT_PODS,        /* in our namespace */
+	FACT_LEASE,       /* the operator's leader election Lease */
+	FACT_NODE_LEASES,
+	FACT_NODES,
+	FACT_SERVICES, /* in all namespaces */
+	FACT_EVENTS,   /* in our namespace */
+	FACT_REASONS,  /* Events about Services, in all namespaces */
+	FACT_POOLS,
+	FACT_L2ADVS,
+	FACT_BGPADVS,
+	FACT_PEERS,
+	FACT_L2STATUSES,  /* ServiceL2Statuses */
+	FACT_BGPSTATUSES, /* ServiceBGPStatuses; {"truncated": true} when there are too many */
+	FACT_SESSIONS,    /* BGPSessions */
+	FACT_SLICES,      /* EndpointSlices in all namespaces */
+	FACT_METALLBS,
+	FACT_STATES, /* ConfigurationStates */
+	FACT_KUBE_PROXY,
+	FACT_WEBHOOK, /* the ValidatingWebhookConfiguration */
+	FACT_PROBE,   /* {status, message} from a dry run that creates an invalid pool */
+	FACT_NAMESPACES,
+	FACT_BFDS,
+	FACT_COMMUNITIES,
+	/* never part of a bundle: */
+	FACT_CONFIGMAPS,
+	FACT_PASSWORDS, /* Secrets of type basic-auth */
+	FACT_SECRETS,
+	FACT_COUNT
+};
+
+/* Selects the facts that a command needs. */
+enum fact_set {
+	FACTS_STATUS = 1 << 0,
+	FACTS_PLAN = 1 << 1,
+	FACTS_SECRETS = 1 << 2,
+	FACTS_DOCTOR = 1 << 3, /* includes FACT_PROBE, the access reviews and the embedded CRDs */
+	FACTS_MIGRATION = 1 << 4,  /* implied by FACTS_DOCTOR if MetalLB is installed */
+	FACTS_ALL_FIELDS = 1 << 5, /* also fetch the fields that no check reads, which is slower */
+};
+
+/* Where a fact comes from. */
+struct fact_source {
+	const char *label; /* names the fact in bundles and messages */
+	unsigned sets;     /* enum fact_set */
+	const struct kube_resource *resource;
+	const char *ns;       /* NULL for all namespaces, "" for MetalLB's */
+	const char *name;     /* of a single object; NULL for a list */
+	const char *selector; /* field selector, or NULL */
+};
+
+extern const struct fact_source fact_sources[FACT_COUNT];
+/* Returns the source's namespace, substituting `ours` for "". */
+const char *fact_source_ns(const struct fact_source *source, const char *ours);
+
+struct doctor_known {
+	struct json_object *value; /* NULL if unavailable */
+	char *problem;             /* the read error; NULL on success or a 404 */
+};
+
+struct doctor_facts {
+	const char *ns;
+	char *own_ns; /* storage for `ns`; NULL if `ns` is borrowed */
+	int64_t now;  /* API server time in microseconds since the epoch; 0 if unknown */
+	struct doctor_known known[FACT_COUNT];
+	/*
+	 * Access reviews: [{account, right, allowed, problem}]. No account means the current user.
+	 */
+	struct json_object *rights;
+	struct json_object *crds; /* array of the CRDs embedded in this binary */
+};
+
+void doctor_facts_fini(struct doctor_facts *f);
+
+#endif

@@ -1,0 +1,24 @@
+/*
+ * Lists the RBAC permissions that config/rbac grants, for SubjectAccessReviews. No I/O.
+ */
+#ifndef CLI_MODEL_PERMISSIONS_H
+#define CLI_MODEL_PERMISSIONS_H
+
+#include "metallb/err.h"
+#include "operator/cli/json.h"
+
+/*
+ * Maps object names in config/rbac to the installed names, which Helm may change:
+ * {"secrets/memberlist": "metallb-memberlist", ...}. Takes the operator's Deployment, and returns
+ * NULL if that is NULL. The caller owns the result.
+ */
+struct json_object *rights_names(struct json_object *deployment);
+/*
+ * Expands RBAC manifests into [{account, verb, group, resource, subresource, name, namespace}],
+ * owned by the caller. An empty namespace means cluster-wide. `names` comes from rights_names().
+ * Returns NULL and sets `err` if the YAML is invalid.
+ */
+struct json_object *rights_of(const char *yaml, const char *ns, struct json_object *names,
+			      struct err *err);
+
+#endif
