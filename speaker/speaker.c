@@ -425,6 +425,9 @@ void speaker_leave(struct speaker *s)
 	struct buf note = {0};
 
 	plan_leave(s->plan, clock_now());
+	/* A stalled watch would make an upgrade look like a node shutdown. */
+	if (plan_awaits_pod_deletion(s->plan))
+		world_watch_reconnect(s->watch, API_POD);
 	sessions_note(plan_sessions(s->plan), clock_wall(), &note);
 	handover_write(s->handover, buf_str(&note));
 	buf_fini(&note);

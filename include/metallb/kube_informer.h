@@ -109,6 +109,8 @@ void kube_informer_prefer(struct kube_informer *i, size_t source);
 void kube_informer_list_again(struct kube_informer *i);
 /* Ends the backoff if the informer is waiting to retry. */
 void kube_informer_retry(struct kube_informer *i);
+/* Resumes the watch on a new connection. Do not call it from an informer callback. */
+void kube_informer_reconnect(struct kube_informer *i);
 /* Returns the resourceVersion up to which it has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
 /* Reports whether the current list or watch request has received status 200. */

@@ -18,6 +18,8 @@ bool world_watch_is_coming(const struct world_watch *w);
 uint64_t world_watch_position(const struct world_watch *w, enum api_kind kind);
 /* Ends the backoff of all watches that are waiting to retry. */
 void world_watch_retry(struct world_watch *w);
+/* Calls kube_informer_reconnect() for the watches of one kind. */
+void world_watch_reconnect(struct world_watch *w, enum api_kind kind);
 /*
  * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
  * full objects. Affects only future updates.

@@ -253,6 +253,12 @@ void kube_informer_retry(struct kube_informer *i)
 	timer_set(i);
 }
 
+void kube_informer_reconnect(struct kube_informer *i)
+{
+	kube_watch_reconnect(i->watch, clock_now());
+	flush(i);
+}
+
 uint64_t kube_informer_position(const struct kube_informer *i)
 {
 	return kube_watch_position(i->watch);

@@ -504,6 +504,15 @@ void kube_watch_hurry(struct kube_watch *w, usec_t due)
 		w->due = due;
 }
 
+void kube_watch_reconnect(struct kube_watch *w, usec_t now)
+{
+	kube_watch_hurry(w, now);
+	if (w->state != KUBE_WATCH_STREAM)
+		return;
+	w->must_stop = w->sent;
+	enter(w, KUBE_WATCH_STREAM, now);
+}
+
 static void add_number_query(struct buf *out, const char *name, uint32_t value)
 {
 	char text[12];

@@ -75,6 +75,8 @@ void kube_watch_ask(struct kube_watch *w, usec_t now);
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
 /* Resets the backoff and retries by `due`, except after Retry-After or for an unserved kind. */
 void kube_watch_hurry(struct kube_watch *w, usec_t due);
+/* See kube_informer_reconnect(). */
+void kube_watch_reconnect(struct kube_watch *w, usec_t now);
 /* See kube_informer_restore(). */
 void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint64_t version);
 /* See kube_informer_prefer() and kube_informer_list_again(). Both make a tick due now. */

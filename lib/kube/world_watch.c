@@ -167,6 +167,13 @@ void world_watch_retry(struct world_watch *w)
 		kube_informer_retry(w->watches[i].informer);
 }
 
+void world_watch_reconnect(struct world_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind)
+			kube_informer_reconnect(w->watches[i].informer);
+}
+
 void world_watch_restore(struct world_watch *w, struct api_object *obj)
 {
 	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);

@@ -401,7 +401,7 @@ usec_t plan_deadline(const struct plan *p)
 		node_detail_deadline(&p->detail),
 		p->balance.due,
 		sessions_deadline(p->sessions),
-		p->leaves && p->ending == ENDING_UNKNOWN ? p->leave_by : USEC_NEVER,
+		plan_awaits_pod_deletion(p) ? p->leave_by : USEC_NEVER,
 		p->view ? kube_queue_deadline(p->parts.services) : USEC_NEVER,
 	};
 	usec_t first = USEC_NEVER;
@@ -635,6 +635,11 @@ void plan_leave(struct plan *p, usec_t now)
 	p->leaves = true;
 	p->leave_by = now + TOLD_WITHIN;
 	leave(p);
+}
+
+bool plan_awaits_pod_deletion(const struct plan *p)
+{
+	return p->leaves && p->ending == ENDING_UNKNOWN;
 }
 
 bool plan_has_left(const struct plan *p)

@@ -79,6 +79,8 @@ usec_t plan_deadline(const struct plan *p);
 void plan_leave(struct plan *p, usec_t now);
 /* Reports whether peers have been notified and any VIP release or BGP drain is complete. */
 bool plan_has_left(const struct plan *p);
+/* Reports whether the speaker is terminating but has not seen the deletion of its Pod yet. */
+bool plan_awaits_pod_deletion(const struct plan *p);
 
 /* ---- outputs ---- */
 

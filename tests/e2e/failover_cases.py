@@ -204,6 +204,17 @@ def speaker_restart(bed):
     wait_installed(bed.cluster)
 
 
+def speaker_restart_with_stalled_watch(bed):
+    """The owner's speaker receives SIGTERM, but no watch event for its Pod."""
+    api_port = bed.cluster.plan.api_port
+    sockets = bed.owner.ns.run(["ss", "-Htnp"]).stdout.splitlines()
+    ports = [line.split()[3].rsplit(":", 1)[1] for line in sockets if '"speaker"' in line]
+    assert ports, sockets
+    with firewall(bed.owner.ns, "input", f"tcp sport {{ 443, {api_port} }} tcp dport {{ {', '.join(ports)} }} drop"):
+        bed.cluster.kubectl("-n", SYSTEM, "delete", "pod", speakers_on(bed.cluster, bed.owner)[0]["metadata"]["name"])
+    wait_installed(bed.cluster)
+
+
 def proxy_restart(bed, down_s=2, health_port=10256):
     for node in bed.cluster.nodes:
         node.proxy.stop()
@@ -275,5 +286,5 @@ def no_health_port(bed):
 
 DISTURBANCES = [
     speaker_restart, proxy_restart, kubelet_restart, packet_loss, application_down, network_policy, source_ranges,
-    no_health_port, api_server_outage,
+    speaker_restart_with_stalled_watch, no_health_port, api_server_outage,
 ]
