@@ -52,13 +52,13 @@ static char *object_key(struct kube_watch *w, struct json_object *object)
 	else if (!json_object_is_type(kube_json_get(object, "metadata"), json_type_object))
 		why = "object has no metadata";
 	else if (!name[0])
-		why = "metadata.name is missing or not a string";
+		why = "the object's metadata.name is missing or not a string";
 	else if (strlen(name) > NAME_MAX_LEN || strlen(ns) > NAME_MAX_LEN)
-		why = "metadata.name or metadata.namespace is too long";
+		why = "the object's metadata.name or metadata.namespace is too long";
 	else if (strchr(name, '/') || strchr(ns, '/'))
-		why = "metadata.name or metadata.namespace contains a slash";
+		why = "the object's metadata.name or metadata.namespace contains a slash";
 	else if (r->namespaced && !ns[0])
-		why = "metadata.namespace is missing or not a string";
+		why = "the object's metadata.namespace is missing or not a string";
 	if (why) {
 		kube_watch_problem(w, KUBE_WATCH_WARN, name, why);
 		return NULL;

@@ -190,10 +190,11 @@ static void test_objects_that_cannot_be_used(void **state)
 	body(&b, EVENT("MODIFIED", OBJ("b", "12", "skip")) EVENT("MODIFIED", OBJ("b", "13", "x")));
 	assert_log(&b, "-d/b +d/b ");
 	body(&b, EVENT("ADDED", "{\"metadata\":{\"namespace\":\"d\"}}") EVENT("ODD", "{}"));
-	assert_log(&b, "!: metadata.name is missing or not a string !: watch event has unknown "
+	assert_log(&b, "!: the object's metadata.name is missing or not a string !: watch event "
+		       "has unknown "
 		       "type \"ODD\" ");
 	assert_true(body(&b, EVENT("ADDED", OBJ("a/b", "14", "x"))));
-	assert_log(&b, "!a/b: metadata.name or metadata.namespace contains a slash ");
+	assert_log(&b, "!a/b: the object's metadata.name or metadata.namespace contains a slash ");
 	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "x");
 	bench_fini(&b);
 }
