@@ -24,8 +24,8 @@ static int no_such_command(const char *name)
 	const char *meant = cli_command_meant(name);
 
 	if (!meant)
-		return usage_error("no such command", name);
-	terminal_printf(stderr, "kubectl-metallb: no such command: %s. Did you mean %s?\n", name,
+		return usage_error("unknown command", name);
+	terminal_printf(stderr, "kubectl-metallb: unknown command: %s. Did you mean %s?\n", name,
 			meant);
 	return 2;
 }
@@ -63,11 +63,11 @@ static int parse_option(struct cli_options *opt, int c)
 	case 'o':
 		return parse_output(optarg, &opt->output)
 			       ? -1
-			       : usage_error("no such output format", optarg);
+			       : usage_error("unknown output format", optarg);
 	case OPT_BACKEND:
 		return config_parse_backend(optarg, &opt->backend)
 			       ? -1
-			       : usage_error("no such backend", optarg);
+			       : usage_error("unknown backend", optarg);
 	case OPT_BEFORE:
 		opt->before = optarg;
 		return -1;
@@ -99,7 +99,7 @@ static int parse_option(struct cli_options *opt, int c)
 		opt->mask = true;
 		return -1;
 	case OPT_PORT:
-		return parse_port(optarg, &opt->port) ? -1 : usage_error("no such port", optarg);
+		return parse_port(optarg, &opt->port) ? -1 : usage_error("invalid port", optarg);
 	case OPT_VERSION:
 		terminal_printf(stdout, "kubectl-metallb %s, commit %s\n", metallb_version,
 				metallb_commit);
@@ -108,7 +108,7 @@ static int parse_option(struct cli_options *opt, int c)
 		opt->help = true;
 		return -1;
 	default:
-		return usage_error("bad option", NULL);
+		return usage_error("invalid option", NULL);
 	}
 }
 
@@ -148,13 +148,13 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 	if (opt->n_paths > command->max)
 		return usage_error("unexpected operand", opt->paths[command->max]);
 	if (strcmp(command->name, "validate") == 0 && (opt->cluster || opt->before))
-		return usage_error("validate takes neither --cluster nor --before", NULL);
+		return usage_error("validate does not support --cluster or --before", NULL);
 	for (size_t i = 0; i < ARRAY_SIZE(runs); i++)
 		if (strcmp(runs[i].name, command->name) == 0)
 			return runs[i].needs_cluster || opt->cluster
 				       ? run_in_cluster(opt, runs[i].run)
 				       : runs[i].run(opt);
-	return usage_error("no such command", command->name);
+	return usage_error("unknown command", command->name);
 }
 
 /* Converts cli_flags to the long and short options of getopt_long(). */
@@ -190,7 +190,7 @@ int main(int argc, char **argv)
 		return print(&text);
 	}
 	if (backend && *backend && !config_parse_backend(backend, &opt.backend))
-		return usage_error("no such backend in METALLB_BGP_TYPE", backend);
+		return usage_error("unknown backend in METALLB_BGP_TYPE", backend);
 	fill_options(longs, &letters);
 	for (int c; (c = getopt_long(argc, argv, buf_str(&letters), longs, NULL)) != -1;) {
 		int rc = parse_option(&opt, c);

@@ -10,57 +10,57 @@
 static const struct cli_command commands[] = {
 	{"status",
 	 {0},
-	 "show what is wrong in a cluster and how to fix it, the pools, and which node announces "
-	 "each "
-	 "Service; also without any command",
+	 "show problems and their fixes, pool usage, and the nodes that announce each Service "
+	 "(default command)",
 	 0,
 	 0},
 	{"dashboard",
 	 {0},
-	 "show a cluster as a picture in the browser, as it changes: who announces what, sessions, "
-	 "pools, and each move with its reason",
+	 "serve a live web dashboard of announcements, BGP sessions, pools and failovers",
 	 0,
 	 0},
-	{"validate", {"FILE"}, "check manifests as admission would, offline", 1, 1000000},
+	{"validate",
+	 {"FILE"},
+	 "validate manifests offline with the admission webhook's rules",
+	 1,
+	 1000000},
 	{"plan",
 	 {"FILE"},
-	 "show which Service gets which address, which nodes announce it, and why others do not",
+	 "predict the IPs of each Service and the nodes that would announce them",
 	 1,
 	 1000000},
 	{"why",
 	 {"SERVICE", ""},
-	 "explain one Service of a cluster: its addresses, who announces them, why others do not",
+	 "explain a Service's IPs, which nodes announce them, and why other nodes do not",
 	 1,
 	 1},
-	{"doctor", {0}, "find what stands in the way in a cluster, and what to do about it", 0, 0},
+	{"doctor", {0}, "diagnose the installation and its environment, and suggest fixes", 0, 0},
 	{"bundle",
 	 {"FILE"},
-	 "write what is known of a cluster into one file (.tar.gz) for a bug report, without "
-	 "Secrets "
-	 "and passwords",
+	 "write a support bundle (.tar.gz) for a bug report, without Secrets or passwords",
 	 0,
 	 1},
 	{"rebalance",
 	 {0},
-	 "spread layer 2 addresses over the nodes again, one after another; open connections of "
-	 "those that move end",
+	 "rebalance layer 2 VIPs across nodes, one at a time; moving a VIP drops its open "
+	 "connections",
 	 0,
 	 0},
 	{"wait", {0}, "wait until all speakers are up to date and ready", 0, 0},
 	{"remove",
 	 {0},
-	 "withdraw and remove speakers and webhooks, before an uninstallation",
+	 "withdraw all announcements and remove the speakers and webhooks before uninstalling",
 	 0,
 	 0},
 	{"convert",
 	 {"FILE"},
-	 "turn the ConfigMap of MetalLB v0.9 to v0.12 into resources",
+	 "convert the ConfigMap of MetalLB v0.9 to v0.12 to custom resources",
 	 1,
 	 1000000},
 	{"completion",
 	 {"SHELL", "bash zsh fish kubectl man"},
-	 "print a completion script: for a shell, for kubectl (kubectl_complete-metallb), or the "
-	 "manual page",
+	 "print a completion script for a shell or for kubectl (kubectl_complete-metallb), or the "
+	 "man page",
 	 1,
 	 1},
 };
@@ -70,8 +70,8 @@ const struct cli_flag cli_flags[] = {
 	 "namespace",
 	 {"NAME", ""},
 	 "",
-	 "MetalLB's namespace (detected in a cluster, else metallb-system); for why: the Service's "
-	 "(default)"},
+	 "MetalLB's namespace (default: detected, or metallb-system); for why, the Service's "
+	 "namespace"},
 	{OPT_SYSTEM_NAMESPACE,
 	 "system-namespace",
 	 {"NAME", ""},
@@ -81,20 +81,16 @@ const struct cli_flag cli_flags[] = {
 	 "backend",
 	 {"NAME", "native frr frr-k8s"},
 	 "validate plan why convert",
-	 "BGP backend whose limits hold ($METALLB_BGP_TYPE, or native)"},
+	 "BGP backend to validate against (default: $METALLB_BGP_TYPE, or native)"},
 	{'o', "output", {"FORMAT", "json yaml"}, "", "print json or yaml instead of text"},
-	{OPT_BEFORE, "before", {"DIR"}, "plan", "show what changes against the manifests in DIR"},
-	{OPT_CLASS, "lb-class", {"NAME", ""}, "plan why", "the load balancer class that is served"},
+	{OPT_BEFORE, "before", {"DIR"}, "plan", "show the differences from the manifests in DIR"},
+	{OPT_CLASS, "lb-class", {"NAME", ""}, "plan why", "the loadBalancerClass to manage"},
 	{OPT_BUNDLE,
 	 "bundle",
 	 {"FILE"},
 	 "status plan",
-	 "look at a bundle, offline, in place of a cluster"},
-	{OPT_MASK,
-	 "mask",
-	 {0},
-	 "bundle",
-	 "put other addresses in place of the real ones, the same one everywhere"},
+	 "read a support bundle instead of a cluster"},
+	{OPT_MASK, "mask", {0}, "bundle", "anonymize IP and MAC addresses consistently"},
 	{OPT_CLUSTER, "cluster", {0}, "plan", "read from the API server, not from files"},
 	{OPT_FIX,
 	 "fix",
@@ -102,29 +98,32 @@ const struct cli_flag cli_flags[] = {
 	 "doctor",
 	 "set strictARP in kube-proxy's configuration"},
 	{OPT_ALL, "all", {0}, "status", "list every Service, pool and BGP session"},
-	{'w', "watch", {0}, "status", "go on, and show each change"},
-	{OPT_PORT, "port", {"PORT", ""}, "dashboard", "on the loopback interface (any free one)"},
+	{'w', "watch", {0}, "status", "watch for changes"},
+	{OPT_PORT,
+	 "port",
+	 {"PORT", ""},
+	 "dashboard",
+	 "local port to listen on (default: any free port)"},
 	{OPT_KUBECONFIG,
 	 "kubeconfig",
 	 {"FILE"},
 	 "status dashboard plan why doctor bundle rebalance remove",
-	 "as kubectl has it"},
+	 "path to the kubeconfig file"},
 	{OPT_CONTEXT,
 	 "context",
 	 {"NAME", ""},
 	 "status dashboard plan why doctor bundle rebalance remove",
-	 "context of the kubeconfig"},
+	 "kubeconfig context to use"},
 	{OPT_VERSION, "version", {0}, "", "print version and commit"},
-	{'h', "help", {0}, "", "print this; behind a command: its own options"},
+	{'h', "help", {0}, "", "show help, in general or for one command"},
 };
 const size_t cli_n_flags = ARRAY_SIZE(cli_flags);
 _Static_assert(ARRAY_SIZE(cli_flags) <= CLI_FLAGS_MAX, "raise CLI_FLAGS_MAX");
 
 static const char exit_status[] =
-	"0: fine. 1: validate found errors, plan --before found changes, why found no node that "
-	"announces, convert met something unknown to MetalLB, status or doctor found something "
-	"bad. "
-	"2: the command could not be carried out, or status could not read enough.";
+	"0: success. 1: validate found errors, plan --before found changes, why found the Service "
+	"unannounced, convert found invalid input, or status or doctor found a problem. 2: the "
+	"command failed, or status could not read the required resources.";
 
 const struct cli_command *cli_command_find(const char *name)
 {

@@ -221,7 +221,7 @@
     IPAddressPool my-pool-2: {addresses: [10.2.0.0/24]}
     IPAddressPool unnamed: {addresses: [10.3.0.0/24]}
     L2Advertisement layer2: {ipAddressPools: [my-pool, my-pool-2, unnamed]}
-  note: 'IPAddressPool "my_pool" is called "my-pool-2" now: Services that ask for it by annotation'
+  note: 'IPAddressPool "my_pool" was renamed to "my-pool-2": Services that request it by annotation'
 
 - id: number-as-a-name
   config: |
@@ -239,7 +239,7 @@
   makes:
     BFDProfile fast-one: {}
     BGPPeer peer-1: {peerAddress: 10.0.0.1, peerASN: 1, myASN: 2, bfdProfile: fast-one}
-  note: 'BFDProfile "Fast One" is called "fast-one" now'
+  note: 'BFDProfile "Fast One" was renamed to "fast-one"'
 
 - id: anchors-and-merge-keys
   config: |
@@ -426,7 +426,7 @@
     address-pools:
     - {name: a, protocol: bgp, addresses: [10.1.0.0/24]}
     - {name: a, protocol: bgp, addresses: [10.2.0.0/24]}
-  error: 'line 3: address-pools[1].name: "a" is there already'
+  error: 'line 3: address-pools[1].name: "a" is defined twice'
 - id: pool-without-addresses
   config: "address-pools: [{name: a, protocol: bgp}]"
   error: "address-pools[0]: has no addresses"
@@ -435,7 +435,7 @@
   error: "address-pools[0].addresses: must be a list"
 - id: layer2-with-bgp-advertisements
   config: "address-pools: [{name: a, protocol: layer2, addresses: [10.1.0.0/24], bgp-advertisements: [{}]}]"
-  error: "address-pools[0].bgp-advertisements: a layer2 pool has none"
+  error: "address-pools[0].bgp-advertisements: not allowed in a layer2 pool"
 - id: community-unknown
   config: "address-pools: [{name: a, protocol: bgp, addresses: [10.1.0.0/24], bgp-advertisements: [{communities: [x]}]}]"
   error: 'bgp-advertisements[0].communities[0]: "x" is neither in bgp-communities nor a community'

@@ -54,7 +54,7 @@ def test_bundle(lab, tmp_path):
     files = contents(masked)
     assert not any(address in text or owner.mac in text for text in files.values())
     code, out, err = run("plan", "--bundle", masked)
-    assert (code, out) == (2, "") and "masked, so that decisions cannot be replayed" in err
+    assert (code, out) == (2, "") and "masked and cannot be evaluated" in err
 
 
 READ = ["services", "endpointslices", "nodes", "deployments", "daemonsets", "pods", "pods/log", "leases", "events", "configmaps", "namespaces"]
@@ -75,7 +75,7 @@ def test_read_only_user(lab, tmp_path):
         code, _, err = run("bundle", tmp_path / "bundle.tar.gz", "--kubeconfig", tmp_path / "kubeconfig")
     finally:
         cluster.kubectl("delete", "clusterrolebinding,clusterrole", "readers")
-    left_out = [line for line in err.splitlines() if line.startswith("left out: ")]
-    assert code == 0 and len(left_out) == 1, err
-    assert left_out[0].startswith("left out: speakers: exec pods") and 'User "jane" cannot' in left_out[0]
+    omitted = [line for line in err.splitlines() if line.startswith("omitted: ")]
+    assert code == 0 and len(omitted) == 1, err
+    assert omitted[0].startswith("omitted: speakers: exec pods") and 'User "jane" cannot' in omitted[0]
     assert any(name.startswith("logs/") for name in contents(tmp_path / "bundle.tar.gz"))

@@ -56,7 +56,7 @@ def test_configmap_is_found_among_other_objects(tmp_path):
     assert (status, err) == (0, "") and [o["metadata"]["namespace"] for o in yaml.safe_load_all(out)] == ["lb", "lb"]
 
 
-@pytest.mark.parametrize("text, message", [("a: 1", "no ConfigMap"), ("address-pools: []", "the configuration itself")])
+@pytest.mark.parametrize("text, message", [("a: 1", "no ConfigMap"), ("address-pools: []", "not wrapped in a ConfigMap")])
 def test_input_without_a_configmap_is_reported(text, message):
     status, out, err = run("convert", "-", stdin=text)
     assert status in (1, 2) and out == "" and message in err

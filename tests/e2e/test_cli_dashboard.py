@@ -88,7 +88,7 @@ def test_html_in_service_data_is_escaped(lab, page):
     lab.pool()
     lab.service("odd", annotations={"metallb.io/address-pool": HOSTILE})
     key = f"{lab.namespace}/odd"
-    page.wait(f"{service_text(key)}.includes('no address')")
+    page.wait(f"{service_text(key)}.includes('no external IP')")
     page.run(f"document.querySelector('.service[data-key=\"{key}\"]').click()")
     page.wait(f"document.getElementById('details').innerText.includes('{HOSTILE}')")
     assert page.run("document.querySelectorAll('img').length") == 0

@@ -83,7 +83,7 @@ def test_a_shared_ip_with_service_selectors_is_served_and_reported(lab, tmp_path
         curl = ["curl", "-sfm2", f"http://{ip}:{port}/"]
         lab.wait(lambda: lab.cluster.client().run(curl, check=False).returncode == 0, TIMEOUT, f"a response on port {port}")  # noqa: B023
     wait_output(lab, ["status"], 0, f"{SERVICE} {ip} {owner.name}", f"other {ip} {owner.name}")
-    wait_output(lab, ["why", SERVICE, "-n", lab.namespace], 0, f"node {owner.name} says that it announces")
+    wait_output(lab, ["why", SERVICE, "-n", lab.namespace], 0, f"node {owner.name} reports announcing")
     wait_output(lab, ["status", "-n", "default"], 1, f"Fix: kubectl metallb status -n {NAMESPACE}")
 
     bundle = tmp_path / "bundle.tar.gz"

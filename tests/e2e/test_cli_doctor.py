@@ -64,7 +64,7 @@ def test_healthy_cluster_passes(cluster):
     for check in ("crds", "workloads", "rollout", "leader", "rbac", "metallb", "other-controllers", "speaker-ports",
                   "node-addresses", "clocks", "configuration", "services"):
         assert found[check][0][0] == "ok", (check, found[check])
-    assert found["kube-proxy"] == [("unknown", "not checked: the server does not have it")]
+    assert found["kube-proxy"] == [("unknown", "not checked: resource not found")]
     status, text = run_doctor(cluster)
     assert status == 0 and "ok    leader             controller-" in text and "BAD" not in text
     assert "the data plane is disabled" in text and "speaker.dataPlane.enabled" in text
@@ -102,11 +102,11 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
         messages = {check: rows[0][1] for check, rows in found.items() if rows[0][0] in ("bad", "warning")}
         assert set(messages) == {"kube-proxy", "rbac", "metallb", "other-controllers", "node-addresses", "services"}, found
         assert "mode ipvs without strictARP" in messages["kube-proxy"]
-        assert "controller may not patch services/status" in messages["rbac"]
+        assert "controller cannot patch services/status" in messages["rbac"]
         assert f"{lab.namespace}/controller with image quay.io/metallb/controller:v0.14.9" in messages["metallb"]
-        assert f"ServiceLB of k3s ({lab.namespace}/svclb-web)" in messages["other-controllers"]
+        assert f"k3s ServiceLB ({lab.namespace}/svclb-web)" in messages["other-controllers"]
         assert f"address {address} of node node1 is in pool pool" in messages["node-addresses"]
-        assert f"{lab.namespace}/waits has no address: " in messages["services"]
+        assert f"{lab.namespace}/waits has no external IP: " in messages["services"]
         status, text = run_doctor(cluster)
         assert status == 1 and "-> kubectl metallb doctor --fix strict-arp\n" in text
     finally:
@@ -124,7 +124,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
     fixed = cluster.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
     assert fixed == PROXY.replace("strictARP: false", "strictARP: true")
     lab.wait(lambda: "Layer2Degraded" not in conditions(cluster), 10, "the condition to clear")
-    assert doctor_findings(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs does not stand in the way")
+    assert doctor_findings(cluster)[1]["kube-proxy"][0] == ("ok", "mode ipvs is compatible")
     status, text = run_doctor(cluster, "--fix", "strict-arp")
     assert status == 0 and "nothing to do" in text
 
@@ -140,7 +140,7 @@ def test_checks_without_permission_are_reported_as_skipped(cluster, tmp_path):
     messages = {item["check"]: item["message"] for item in found}
     assert messages["crds"].startswith("not checked: ") and "customresourcedefinitions" in messages["crds"]
     notes = [item["message"] for item in found if item["result"] == "note"]
-    assert notes[0].startswith("you yourself may not create ipaddresspools in " + SYSTEM)
+    assert notes[0].startswith("the current user cannot create ipaddresspools in " + SYSTEM)
 
 
 def test_without_a_cluster(tmp_path):

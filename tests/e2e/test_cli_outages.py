@@ -202,19 +202,19 @@ OUTAGES = {
     no_such_node: (WEB + "no advertisement selects it on a node with a Ready speaker", "Fix: check nodeSelectors"),
     no_such_interface: (WEB + "the interfaces specified by", "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
-    pool_exhausted: ("{ns}/late has no address: ", "small", "1 of 1", "Fix: add addresses to the pool"),
-    no_such_pool: ("WARN {ns}/late has no address: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
-    address_taken: ("WARN {ns}/late has no address: ", "{ns}/web", "Fix: choose another address"),
-    foreign_class: ("WARN {ns}/late has no address: only Services of loadBalancerClass example.org/metallb are served here",
-                    "Fix: create it again with spec.loadBalancerClass: example.org/metallb"),
-    address_in_use: (WEB + "address in use: ", "{found}", "Fix: take the address from that machine"),
+    pool_exhausted: ("{ns}/late has no external IP: ", "small", "1 of 1", "Fix: add addresses to the pool"),
+    no_such_pool: ("WARN {ns}/late has no external IP: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
+    address_taken: ("WARN {ns}/late has no external IP: ", "{ns}/web", "Fix: choose another IP"),
+    foreign_class: ("WARN {ns}/late has no external IP: this installation manages only loadBalancerClass example.org/metallb",
+                    "Fix: recreate the Service with spec.loadBalancerClass: example.org/metallb"),
+    address_in_use: (WEB + "address in use: ", "{found}", "Fix: remove the IP from the conflicting host"),
     closed_ports: ("blocked between node1 and ", "allow TCP and UDP port 7946"),
     refused_session: ("BGPPeer tor: session down on node1, node2, node3: connection refused", "Fix: start BGP on the router"),
     no_route: ("BGPPeer tor: session down on node1, node2, node3: no route to 203.0.113.9", "Fix: correct spec.peerAddress"),
     webhook_down: ("the webhook server has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment webhook-server"),
     operator_down: ("the operator has spec.replicas: 0", "Fix: kubectl -n metallb-system scale deployment controller"),
     dead_node: ("node node3 is Down: ", "node node3 is not Ready", "Fix: check the node's power"),
-    foreign_controller: ("WARN MetalLB's controller runs beside us: {ns}/controller", "Fix: finish the migration"),
+    foreign_controller: ("WARN MetalLB's controller is also running: {ns}/controller", "Fix: finish the migration"),
     no_strict_arp: ("mode ipvs without strictARP", "Fix: kubectl metallb doctor --fix strict-arp"),
 }  # fmt: skip
 
@@ -269,7 +269,7 @@ def test_service_without_pods_is_not_an_outage(lab):
     argv = [PROGRAM, "status", "--kubeconfig", lab.cluster.kubeconfig]
     lab.wait(lambda: status_head(lab.cluster.kubeconfig)[0] == 0, 30, "exit status 0")
     out = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
-    assert f"not announced, since no pod is ready:\n  {lab.namespace}/web" in out
+    assert f"not announced because no pod is ready:\n  {lab.namespace}/web" in out
 
 
 def test_without_permissions(cluster, tmp_path):
@@ -277,14 +277,14 @@ def test_without_permissions(cluster, tmp_path):
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, cluster.plan.api_url(), "guest")
     code, out = status_head(config)
-    assert code == 2 and out.startswith("? you may not read ") and "Fix: ask an administrator" in out, out
+    assert code == 2 and out.startswith("? no permission to read ") and "Fix: ask an administrator" in out, out
 
 
 def test_api_server_unreachable(cluster, tmp_path):
     config = tmp_path / "kubeconfig"
     cluster.pki.kubeconfig(config, "https://127.0.0.1:1", "admin")
     code, out = status_head(config)
-    assert code == 2 and "Failed to connect to 127.0.0.1 port 1 " in out and "Fix: check that the API server runs" in out, out
+    assert code == 2 and "Failed to connect to 127.0.0.1 port 1 " in out and "Fix: check that the API server is running" in out, out
 
 
 def test_without_a_crd(lab):
@@ -292,7 +292,7 @@ def test_without_a_crd(lab):
     cluster = lab.cluster
     cluster.kubectl("delete", "crd", "l2advertisements.metallb.io")
     try:
-        check(lab, ("the server has no CRD l2advertisements.metallb.io", "Fix: apply metallb-c-crds.yaml"))
+        check(lab, ("missing CRDs: l2advertisements.metallb.io", "Fix: apply metallb-c-crds.yaml"))
     finally:
         cluster.kubectl("apply", "-k", PROJECT / "crds")
         install(cluster)

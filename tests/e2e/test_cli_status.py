@@ -67,11 +67,11 @@ def test_outages_and_their_fixes(lab):
             cluster.api.patch("Node", node.name, {"metadata": {"labels": {EXCLUDE: None}}})
 
     lab.service("asks", annotations={"metallb.io/address-pool": "none"})
-    wait_status_output(lab, 0, f"WARN {lab.namespace}/asks has no address: ")
+    wait_status_output(lab, 0, f"WARN {lab.namespace}/asks has no external IP: ")
     cluster.api.delete("Service", "asks", lab.namespace)
 
     cluster.api.patch("Deployment", "web", {"spec": {"replicas": 0}}, lab.namespace)
-    wait_status_output(lab, 0, f"not announced, since no pod is ready: {lab.namespace}/web")
+    wait_status_output(lab, 0, f"not announced because no pod is ready: {lab.namespace}/web")
 
 
 def test_node_that_cannot_forward(lab):

@@ -175,8 +175,8 @@ def test_likely_mistakes_get_notes():
     inside = {**node("n1"), "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.7"}]}}
     objects = stream(pool("p", "192.0.2.0/28"), typo, inside, service("other", loadBalancerClass="example.org/lb"))
     expected = [
-        "note: IPAddressPool metallb-system/p: no L2Advertisement or BGPAdvertisement here selects it",
-        "note: Service default/web: metadata.annotations: no program reads metallb.io/loadBalancerIP: "
+        "note: IPAddressPool metallb-system/p: no L2Advertisement or BGPAdvertisement in the input selects this pool",
+        "note: Service default/web: metadata.annotations: unknown annotation metallb.io/loadBalancerIP: "
         "did you mean metallb.io/loadBalancerIPs?",
         "note: Node /n1: status.addresses: 192.0.2.7 is in IPAddressPool p",
     ]
@@ -184,14 +184,14 @@ def test_likely_mistakes_get_notes():
     assert status == 0 and all(text.replace("/n1", "n1") in out for text in expected), out
     status, out, _ = run("plan", "-", stdin=objects)
     assert status == 0 and all(text.replace("/n1", "n1") in out for text in expected), out
-    assert "Service default/other: spec.loadBalancerClass: left to another controller" in out
+    assert "Service default/other: spec.loadBalancerClass: ignored: this installation manages only" in out
 
 
 def test_plan_without_nodes_or_endpoints():
     objects = [pool("p", "192.0.2.0/28"), obj("L2Advertisement", "l", {}), service("web")]
     assert "add the output of kubectl get nodes -o yaml" in run("plan", "-", stdin=stream(*objects))[1]
     out = run("plan", "-", stdin=stream(*objects, node("n1")))[1]
-    assert "each Service is taken to have a ready pod on each node" in out and "192.0.2.0 by n1" in out
+    assert "each Service is assumed to have a ready pod on each node" in out and "192.0.2.0 by n1" in out
 
 
 def test_did_you_mean():

@@ -71,7 +71,7 @@ def test_ips_from_two_pools():
     assert planned["addresses"] == ["192.168.1.0", "2001:db8::"] and planned["unannounced"] == []
     assert len({item["node"] for item in planned["layer2"]}) == 1 and len(planned["layer2"]) == 2
     result = offline([*objects, system("L2Advertisement", "one", ipAddressPools=["four"])])
-    assert "    announced by no node: 2001:db8::\n" in result.stdout
+    assert "    not announced by any node: 2001:db8::\n" in result.stdout
     assert "2001:db8::: no advertisement selects this service on this node" in result.stdout
 
 
@@ -157,9 +157,9 @@ def test_why_for_an_announced_service(lab):
         f"{lab.namespace}/web",
         f"    address: {address} from pool pool",
         f"    layer 2: {address} by {owner} on all",
-        f"    layer 2: node {owner} says that it announces",
+        f"    layer 2: node {owner} reports announcing",
     ]
-    assert f"    not by layer 2 elsewhere: node {owner} is elected ({', '.join(others)})" in lines
+    assert f"    no layer 2 on other nodes: node {owner} is elected ({', '.join(others)})" in lines
     assert any(line.startswith("    no bgp: no advertisement for the pool") for line in lines)
     report = json.loads(why(lab, f"{lab.namespace}/web", "-o", "json").stdout)
     assert report["layer2Status"] == [{"node": owner, "interfaces": []}]
@@ -177,8 +177,8 @@ def test_a_node_without_a_speaker_is_no_candidate(lab):
     lab.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "bare"}, "spec": {"taints": taints}})
     try:
         for report in (json.loads(why(lab, "web", "-n", lab.namespace, "-o", "json").stdout), plan(lab)["web"]):
-            assert report["layer2Reasons"]["no Ready speaker runs there"] == ["bare"]
-            assert report["bgpReasons"]["no Ready speaker runs there"] == ["bare"]
+            assert report["layer2Reasons"]["the node has no Ready speaker"] == ["bare"]
+            assert report["bgpReasons"]["the node has no Ready speaker"] == ["bare"]
             assert len(report["layer2"]) == 1
     finally:
         lab.api.delete("Node", "bare")

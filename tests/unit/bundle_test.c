@@ -161,11 +161,11 @@ static void test_parse(void **state)
 		json_object_array_length(kube_json_get(f.known[FACT_NODES].value, "items")), 1);
 	assert_string_equal(f.known[FACT_PODS].problem, "forbidden");
 	doctor_facts_fini(&f);
-	expect_error("{\"masked\":true}", "{}", "its addresses are masked");
+	expect_error("{\"masked\":true}", "{}", "the bundle is masked");
 	expect_error("{}", "{}", "bundle.json has no namespace or time");
 	expect_error(good, "[]", "resources/nodes.json is not a JSON object");
 	assert_false(bundle_parse("", 0, &f, &err));
-	assert_string_equal(err.msg, "not made by kubectl metallb bundle");
+	assert_string_equal(err.msg, "not a support bundle");
 	doctor_facts_fini(&f);
 }
 

@@ -41,12 +41,12 @@ base:
   servicebgpstatuses: {items: []}
   bgppeers: {items: []}
   events: {items: []}
-  reasons: {items: []}
+  service-events: {items: []}
   pools:
     items:
       - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
          spec: {addresses: [198.51.100.0/28]}}
-  states: {items: []}
+  configurationstates: {items: []}
   metallbs: {items: [{metadata: {name: metallb}, spec: {dataPlane: {enabled: true}}, status: {conditions: [{type: Available, status: "True"}]}}]}
   kube-proxy:
     data: {config.conf: "kind: KubeProxyConfiguration\nmode: iptables\n"}
@@ -64,9 +64,9 @@ cases:
   - id: not-installed
     facts: {deployments: {items: []}, daemonsets: {items: []}, lease: null}
     says:
-      - "bad workloads: there is no operator of ours in namespace ns"
-      - "bad workloads: there is no speaker of ours in namespace ns"
-      - "unknown leader: not checked: the server does not have it"
+      - "bad workloads: the operator is not installed in namespace ns"
+      - "bad workloads: the speaker is not installed in namespace ns"
+      - "unknown leader: not checked: resource not found"
   - id: pod-pending
     facts:
       daemonsets:
@@ -87,7 +87,7 @@ cases:
             status: {conditions: [{type: Ready, status: "True"}]}
     says:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
-      - "note workloads: 2 of 3 pods of the speaker are Ready"
+      - "note workloads: 2 of 3 speaker pods are Ready"
   - id: no-node-selected
     facts:
       daemonsets:
@@ -95,7 +95,7 @@ cases:
           - metadata: {name: speaker, namespace: ns}
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
-    says: ["bad workloads: the speaker is wanted on no node"]
+    says: ["bad workloads: the speaker is not scheduled on any node"]
   - id: list-forbidden
     facts: {deployments: you may not list deployments}
     says:
@@ -124,10 +124,10 @@ cases:
   - id: lease-expired
     facts:
       lease: {spec: {holderIdentity: controller-1, leaseDurationSeconds: 15, renewTime: "2025-12-31T23:59:00.000000Z"}}
-    says: ["bad leader: the Lease of controller-1 ran out 45 s ago"]
+    says: ["bad leader: the Lease of controller-1 expired 45 s ago"]
   - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
-    says: ["bad leader: no replica of the operator leads"]
+    says: ["bad leader: the operator has no leader"]
   - id: operator-clock-ahead
     facts:
       lease: {spec: {holderIdentity: c, leaseDurationSeconds: 15, renewTime: "2026-01-01T00:01:00.000000Z"}}
@@ -145,8 +145,8 @@ cases:
   - id: server-time-unknown
     now: 0
     says:
-      - "unknown leader: not checked: the time of the renewal is not known"
-      - "unknown clocks: not checked: the server does not tell its time"
+      - "unknown leader: not checked: the age of the Lease is unknown"
+      - "unknown clocks: not checked: the API server sent no Date header"
 
   # webhook
   - id: webhook-not-registered
@@ -154,10 +154,10 @@ cases:
     says: ["bad webhook: no webhook is registered"]
   - id: webhook-not-called
     facts: {probe: {status: 201, message: ""}}
-    says: ["bad webhook: a pool that is no pool was accepted"]
+    says: ["bad webhook: an invalid test pool was accepted"]
   - id: webhook-unreachable
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
-    says: ["bad webhook: the API server cannot reach it: failed calling webhook"]
+    says: ["bad webhook: the API server cannot reach the webhook: failed calling webhook"]
   - id: webhook-test-forbidden
     facts: {probe: {status: 403, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
     says: ["unknown webhook: not checked: ipaddresspools is forbidden"]
@@ -165,23 +165,23 @@ cases:
   # RBAC permissions
   - id: permission-missing
     rights:
-      - {account: controller, right: patch services/status, allowed: false}
-      - {account: speaker, right: list nodes, allowed: true}
-    says: ["bad rbac: controller may not patch services/status"]
+      - {account: controller, permission: patch services/status, allowed: false}
+      - {account: speaker, permission: list nodes, allowed: true}
+    says: ["bad rbac: controller cannot patch services/status"]
   - id: six-permissions-missing
     rights:
-      - {account: speaker, right: a, allowed: false}
-      - {account: speaker, right: b, allowed: false}
-      - {account: speaker, right: c, allowed: false}
-      - {account: speaker, right: d, allowed: false}
-      - {account: speaker, right: e, allowed: false}
-      - {account: speaker, right: f, allowed: false}
-    says: ["bad rbac: speaker may not a, speaker may not b, speaker may not c, speaker may not d, speaker may not e and more"]
+      - {account: speaker, permission: a, allowed: false}
+      - {account: speaker, permission: b, allowed: false}
+      - {account: speaker, permission: c, allowed: false}
+      - {account: speaker, permission: d, allowed: false}
+      - {account: speaker, permission: e, allowed: false}
+      - {account: speaker, permission: f, allowed: false}
+    says: ["bad rbac: speaker cannot a, speaker cannot b, speaker cannot c, speaker cannot d, speaker cannot e and more"]
   - id: own-permission-missing
-    rights: [{account: "", right: create ipaddresspools, allowed: false}]
-    says: ["note rbac: you yourself may not create ipaddresspools"]
+    rights: [{account: "", permission: create ipaddresspools, allowed: false}]
+    says: ["note rbac: the current user cannot create ipaddresspools"]
   - id: reviews-not-allowed
-    rights: [{account: controller, right: a, allowed: false, problem: you may not ask}]
+    rights: [{account: controller, permission: a, allowed: false, problem: you may not ask}]
     says: ["unknown rbac: not checked: you may not ask"]
 
   # kube-proxy
@@ -199,7 +199,7 @@ cases:
     says: ["unknown kube-proxy: not checked"]
   - id: other-content
     facts: {kube-proxy: {data: {config.conf: "kind: Other", kubeconfig: "a: ["}}}
-    says: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy holds no configuration"]
+    says: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy contains no KubeProxyConfiguration"]
 
   # other load balancers
   - id: metallb-also-installed
@@ -221,8 +221,8 @@ cases:
           - metadata: {name: metallb-speaker, namespace: metallb-system}
             spec: {template: {spec: {containers: [{image: "docker.io/bitnami/metallb-speaker@sha256:00"}]}}}
     says:
-      - "warning metallb: MetalLB's controller runs beside us: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
-      - "bad metallb: MetalLB's speaker runs beside us: metallb-system/metallb-speaker"
+      - "warning metallb: MetalLB's controller is also running: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
+      - "bad metallb: MetalLB's speaker is also running: metallb-system/metallb-speaker"
   - id: metallb-under-another-name
     facts:
       deployments:
@@ -233,8 +233,8 @@ cases:
                 spec:
                   containers: [{image: "registry:5000/lb:1", env: [{name: METALLB_ML_SECRET_NAME}], command: [/controller]}]
     says:
-      - "bad metallb: MetalLB's controller runs beside us: ns/controller"
-      - "bad workloads: there is no operator of ours in namespace ns"
+      - "bad metallb: MetalLB's controller is also running: ns/controller"
+      - "bad workloads: the operator is not installed in namespace ns"
   - id: k3s
     facts:
       daemonsets:
@@ -246,7 +246,7 @@ cases:
             spec: {template: {spec: {containers: [{image: "rancher/klipper-lb:v0.4.9"}]}}}
           - metadata: {name: x, namespace: tenant}
             spec: {template: {spec: {containers: [{image: openelb}]}}}
-    says: ["bad other-controllers: the ServiceLB of k3s (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
+    says: ["bad other-controllers: k3s ServiceLB (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
   - id: load-balancer-class-avoids-conflicts
     facts:
       deployments:
@@ -264,7 +264,7 @@ cases:
         items:
           - {metadata: {name: theirs, namespace: a}, spec: {type: LoadBalancer}, status: {loadBalancer: {ingress: [{ip: 203.0.113.9}]}}}
           - {metadata: {name: ours, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}
-    says: ["bad services: a/ours has no address: the operator has not said why"]
+    says: ["bad services: a/ours has no external IP: the operator has reported no reason"]
   - id: foreign-ip
     facts:
       services:
@@ -276,8 +276,8 @@ cases:
             spec: {type: LoadBalancer}
             status: {loadBalancer: {ingress: [{hostname: lb.example.org}]}}
     says:
-      - "bad other-controllers: a/s has 203.0.113.9, which is in no pool of ours"
-      - "bad other-controllers: a/t has lb.example.org, which is in no pool of ours"
+      - "bad other-controllers: a/s has 203.0.113.9, which is in no IPAddressPool"
+      - "bad other-controllers: a/t has lb.example.org, which is in no IPAddressPool"
 
   # balance
   - id: unbalanced
@@ -309,8 +309,8 @@ cases:
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: six, namespace: ns},
              spec: {addresses: ["fd00:244::/48"]}}
     says:
-      - "bad node-addresses: pool p has addresses of node n1's pods (10.244.0.0/24)"
-      - "bad node-addresses: pool six has addresses of node n1's pods (fd00:244::/64)"
+      - "bad node-addresses: pool p overlaps the pod CIDR of node n1 (10.244.0.0/24)"
+      - "bad node-addresses: pool six overlaps the pod CIDR of node n1 (fd00:244::/64)"
 
   # configuration and Services
   - id: no-pools
@@ -324,9 +324,9 @@ cases:
         items:
           - {metadata: {name: tor1, namespace: ns}, spec: {enableGracefulRestart: true}}
           - {metadata: {name: tor2, namespace: ns}, spec: {}}
-    says: ["note bgp-sessions: BGPPeer tor2: open connections may end"]
+    says: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
   - id: invalid
-    facts: {states: {items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: pool p is bad}}]}}
+    facts: {configurationstates: {items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: pool p is bad}}]}}
     says: ["bad configuration: controller: pool p is bad"]
   - id: pending-by-condition
     facts:
@@ -335,16 +335,16 @@ cases:
           - metadata: {name: s, namespace: a}
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 in use"}]}
-    says: ["bad services: a/s has no address: pool p: 16 of 16 in use"]
+    says: ["bad services: a/s has no external IP: pool p: 16 of 16 in use"]
   - id: pending-by-event
     facts:
       services: {items: [{metadata: {name: s, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
-      reasons:
+      service-events:
         items:
           - {reason: AllocationFailed, involvedObject: {namespace: a, name: s, uid: u1}, message: no pool}
           - {reason: Other, involvedObject: {namespace: a, name: s, uid: u1}, message: other}
           - {involvedObject: {namespace: a, name: s, uid: u2}, message: other}
-    says: ["warning services: a/s has no address: no pool"]
+    says: ["warning services: a/s has no external IP: no pool"]
   - id: seven-pending
     facts:
       services:
@@ -357,17 +357,17 @@ cases:
           - *s
           - *s
           - {metadata: {name: c, namespace: a}, spec: {type: ClusterIP}}
-    says: ["bad services: a/s, a/s, a/s and 4 more have no address: the operator has not said why"]
+    says: ["bad services: a/s, a/s, a/s and 4 more have no external IP: the operator has reported no reason"]
 
   # CRDs: `wanted` lists the CRDs that this version expects
   - id: crd-missing
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}]}}]
     facts: {crds: {items: []}}
-    says: ["bad crds: a.metallb.io is not there"]
+    says: ["bad crds: a.metallb.io is not installed"]
   - id: crd-not-established
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}]}}]
     facts: {crds: {items: [{metadata: {name: a.metallb.io}}]}}
-    says: ["bad crds: a.metallb.io is not served yet"]
+    says: ["bad crds: a.metallb.io is not Established yet"]
   - id: crd-version-not-served
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}, {name: v2}]}}]
     facts:
@@ -394,4 +394,4 @@ cases:
                   served: true
                   schema: {openAPIV3Schema: {properties: {spec: {properties: {list: {items: {properties: {x: {}}}}}}}}}
             status: {conditions: [{type: Established, status: "True"}]}
-    says: ["bad crds: a.metallb.io does not know spec.list.z of v1: it is MetalLB's, or of an older version"]
+    says: ["bad crds: a.metallb.io lacks field spec.list.z of v1: the CRD is from MetalLB or from an older release"]

@@ -264,10 +264,8 @@ static void test_moves(void **state)
 	set_holder(&f, "");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
 	f.now = began + 2 * USEC_PER_SEC;
-	expect_move(&f, m, 3,
-		    "n1 > : the speakers do not report it, though they should announce it");
-	expect_move(&f, m, 3,
-		    "n1 > : the speakers do not report it, though they should announce it");
+	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
+	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
 	set_holder(&f, "n1");
 	expect_move(&f, m, 4, " > n1: ");
 	/* A dashboard opened later reconstructs the move from the Event. */

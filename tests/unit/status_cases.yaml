@@ -50,7 +50,7 @@ base:
         status: {node: n1, serviceName: web, serviceNamespace: a, interfaces: [{name: eth0}]}
   servicebgpstatuses: {items: []}
   events: {items: []}
-  reasons: {items: []}
+  service-events: {items: []}
   pools:
     items:
       - &pool
@@ -60,7 +60,7 @@ base:
   l2advertisements: {items: [{metadata: {name: l2, namespace: ns}, spec: {}}]}
   bgpadvertisements: {items: []}
   bgppeers: {items: []}
-  states: {items: []}
+  configurationstates: {items: []}
   metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}
 
 cases:
@@ -79,7 +79,7 @@ cases:
     exit: 0
     facts:
       servicel2statuses: {items: [{<<: *by1, metadata: {name: l2-1, namespace: ns, creationTimestamp: "2025-12-31T23:59:00Z"}}]}
-      reasons:
+      service-events:
         items:
           - {reason: nodeAssigned, source: {host: n1}, involvedObject: {kind: Service, namespace: a, name: web},
              lastTimestamp: "2025-12-31T23:59:01Z",
@@ -172,7 +172,7 @@ cases:
     text: |
       BAD  BGPPeer tor: session down on n1: wrong AS: the peer is in AS 64999,
            expected AS 64513
-           Fix: set spec.peerASN to the AS that the router has
+           Fix: set spec.peerASN to the router's AS number
 
       speakers  2 of 2 Ready
       leader    controller-1
@@ -263,23 +263,23 @@ cases:
     exit: 1
     facts:
       servicel2statuses: {items: []}
-      reasons:
+      service-events:
         items:
           - {reason: AddressInUse, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:58:00Z", message: "02:00:00:00:00:01 on interface eth0 uses the address 198.51.100.1"}
-    names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: take the address from that machine"]
+    names: ["address in use: 02:00:00:00:00:01 on interface eth0", "Fix: remove the IP from the conflicting host"]
   - id: address-conflict
     exit: 1
     facts:
-      reasons:
+      service-events:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:58:00Z", message: "another host, 02:00:00:00:00:01 on interface eth0, claims the address"}
-    names: ["a/web (198.51.100.1) has an address conflict: another host, 02:00:00:00:00:01", "Fix: take the address from"]
+    names: ["a/web (198.51.100.1) has an address conflict: another host, 02:00:00:00:00:01", "Fix: remove the IP from"]
   - id: conflict-of-an-hour-ago
     exit: 0
     facts:
-      reasons:
+      service-events:
         items:
           - {reason: AddressConflict, involvedObject: {kind: Service, namespace: a, name: web, uid: u1},
              lastTimestamp: "2025-12-31T23:05:00Z", message: another host claims the address}
@@ -287,14 +287,14 @@ cases:
   - id: not-reported
     exit: 1
     facts: {servicel2statuses: {items: []}}
-    names: [the speakers do not report it, "Fix: kubectl -n ns logs -l component=speaker"]
+    names: [eligible speakers exist, but none reports, "Fix: kubectl -n ns logs -l component=speaker"]
 
   # Node health. `problems` is the number of BAD entries; `contains` is any part of the output.
   - id: probed-and-reachable
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - &n1-healthy
             metadata: {resourceVersion: "9"}
@@ -310,7 +310,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -322,7 +322,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -338,7 +338,7 @@ cases:
           - *by1
           - metadata: {name: l2-2, namespace: ns, creationTimestamp: "2025-12-31T23:59:40Z"}
             status: {node: n2, serviceName: web, serviceNamespace: a}
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -359,7 +359,7 @@ cases:
           - <<: *speaker1
             metadata: {name: speaker-1, uid: u}
             status: {phase: Running}
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -371,7 +371,7 @@ cases:
     problems: 1
     facts:
       servicel2statuses: *both-owners
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -385,7 +385,7 @@ cases:
     problems: 1
     facts:
       servicel2statuses: *both-owners
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2026-01-01T05:00:00Z",
@@ -399,7 +399,7 @@ cases:
     problems: 1
     facts:
       servicel2statuses: *both-owners
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -420,7 +420,7 @@ cases:
     problems: 1
     facts:
       servicel2statuses: *both-owners
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -432,7 +432,7 @@ cases:
     exit: 1
     problems: 1
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -445,7 +445,7 @@ cases:
     exit: 1
     problems: 1
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -456,7 +456,7 @@ cases:
     exit: 1
     problems: 1
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -475,7 +475,7 @@ cases:
           - <<: *speaker1
             metadata: {name: speaker-1, uid: u}
             status: {phase: Running}
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
@@ -485,7 +485,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -501,7 +501,7 @@ cases:
           - *speaker2
           - <<: *speaker1
             metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:30Z"}
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - &n1-restarting
@@ -519,7 +519,7 @@ cases:
           - *speaker2
           - <<: *speaker1
             metadata: {name: speaker-1, deletionTimestamp: "2026-01-01T00:00:01Z"}
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - *n1-restarting
@@ -533,7 +533,7 @@ cases:
           - *speaker2
           - <<: *speaker1
             metadata: {name: speaker-1, deletionTimestamp: "2025-12-31T23:59:40Z"}
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - *n1-restarting
@@ -545,7 +545,7 @@ cases:
       daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
       pods: {items: [*speaker2]}
       servicel2statuses: {items: []}
-      states:
+      configurationstates:
         items:
           - *n1-restarting
     names: ["WARN a/web", "a speaker pod is being replaced"]
@@ -560,7 +560,7 @@ cases:
           - <<: *speaker1
             metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
             status: {containerStatuses: [{state: {waiting: {reason: ContainerCreating}}}]}
-      states:
+      configurationstates:
         items:
           - *n1-restarting
     names: ["1 Restarting"]
@@ -574,7 +574,7 @@ cases:
           - *speaker2
           - <<: *speaker1
             metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
-      states:
+      configurationstates:
         items:
           - *n1-restarting
     names: ["1 Restarting"]
@@ -589,7 +589,7 @@ cases:
           - <<: *speaker1
             metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:59:42Z"}
             status: {containerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}
-      states:
+      configurationstates:
         items:
           - *n1-restarting
     names: ["on node n1 is not Ready: ErrImagePull"]
@@ -597,7 +597,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -608,7 +608,7 @@ cases:
     exit: 1
     problems: 1
     facts:
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -621,7 +621,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -636,7 +636,7 @@ cases:
     exit: 1
     problems: 1
     facts:
-      states:
+      configurationstates:
         items:
           - metadata: {resourceVersion: "9"}
             status: {health: {node: n1, state: Up, since: "2025-12-31T23:00:00Z",
@@ -647,7 +647,7 @@ cases:
     exit: 0
     problems: 0
     facts:
-      reasons:
+      service-events:
         items:
           - {reason: AddressConflict, involvedObject: {namespace: a, name: web}, lastTimestamp: "2025-12-31T23:59:40Z",
              message: "another host, the speaker of node n2, claims the address"}
@@ -663,21 +663,21 @@ cases:
           - metadata: {name: web, namespace: a}
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 IPv4 in use"}]}
-    names: ["BAD a/web has no address: pool p: 16 of 16 IPv4 in use", "Fix: add addresses to the pool"]
+    names: ["BAD a/web has no external IP: pool p: 16 of 16 IPv4 in use", "Fix: add addresses to the pool"]
   - id: no-pool
     exit: 1
     facts:
       pools: {items: []}
       services: {items: [{metadata: {name: web, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
-      reasons: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
-    names: ["a/web has no address: there is no pool", "Fix: create an IPAddressPool"]
+      service-events: {items: [{reason: AllocationFailed, involvedObject: {namespace: a, name: web, uid: u1}, message: there is no pool}]}
+    names: ["a/web has no external IP: there is no pool", "Fix: create an IPAddressPool"]
 
   - id: unserved-class
     exit: 0
     facts: {services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}]}}
     names:
-      - "WARN a/web has no address: spec.loadBalancerClass is x.y/z, which is not served here"
-      - "Fix: create it again without spec.loadBalancerClass"
+      - "WARN a/web has no external IP: spec.loadBalancerClass is x.y/z, which this installation does not manage"
+      - "Fix: recreate the Service without spec.loadBalancerClass"
 
   - id: only-a-class-is-served
     exit: 0
@@ -688,9 +688,9 @@ cases:
           - {metadata: {name: waits, namespace: a}, spec: {type: LoadBalancer}}
           - {metadata: {name: web, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}, status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}}
     text: |
-      WARN a/waits has no address: only Services of loadBalancerClass x.y/z are served
-           here
-           Fix: create it again with spec.loadBalancerClass: x.y/z
+      WARN a/waits has no external IP: this installation manages only
+           loadBalancerClass x.y/z
+           Fix: recreate the Service with spec.loadBalancerClass: x.y/z
 
       speakers  2 of 2 Ready
       leader    controller-1
@@ -734,7 +734,7 @@ cases:
     exit: 1
     facts: {pools: null, l2advertisements: null}
     names:
-      - "BAD the server has no CRD ipaddresspools.metallb.io, l2advertisements.metallb.io"
+      - "BAD missing CRDs: ipaddresspools.metallb.io, l2advertisements.metallb.io"
       - "Fix: apply metallb-c-crds.yaml"
   - id: speaker-crashes
     exit: 1
@@ -747,7 +747,7 @@ cases:
             spec: {nodeName: n1, containers: *speaker-containers}
             status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff, message: back-off 5m0s}}}]}
     names:
-      - "BAD 0 of 2 pods of the speaker are Ready"
+      - "BAD 0 of 2 speaker pods are Ready"
       - "pod speaker-1 on node n1 is not Ready: CrashLoopBackOff: back-off 5m0s"
       - "Fix: kubectl -n ns logs speaker-1 --previous"
       - "a/web (198.51.100.1) is not announced: no speaker is Ready"
@@ -762,7 +762,7 @@ cases:
           - metadata: {name: speaker-2}
             spec: {nodeName: n2, containers: *speaker-containers}
             status: {phase: Running, conditions: [{type: Ready, status: "False"}]}
-    names: ["BAD node n2 is not Ready, and with it speaker-2", "Fix: kubectl describe node n2"]
+    names: ["BAD node n2 is not Ready; affected pods: speaker-2", "Fix: kubectl describe node n2"]
   - id: operator-down
     exit: 1
     facts:
@@ -782,18 +782,18 @@ cases:
       services: {items: [{metadata: {name: web, namespace: a}, spec: {type: LoadBalancer}}]}
     names:
       - "pod controller-1 on node n2 is not Ready: ImagePullBackOff: not found"
-      - "Fix: correct the image's name or its pull secret"
+      - "Fix: check the image name and the pull secret"
   - id: no-leader
     exit: 1
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
-    names: ["BAD no replica of the operator leads", "Fix: kubectl -n ns get pods"]
+    names: ["BAD the operator has no leader", "Fix: kubectl -n ns get pods"]
   - id: metallb-controller-active
     exit: 1
     facts:
       deployments:
         items:
           - {metadata: {name: controller, namespace: ns}, spec: {template: {spec: {containers: [{image: quay.io/metallb/controller:v0.14.9}]}}}}
-    names: ["MetalLB's controller runs beside us: ns/controller", "Fix: finish the migration"]
+    names: ["MetalLB's controller is also running: ns/controller", "Fix: finish the migration"]
 
   # no failures
   - id: no-ready-pod
@@ -805,7 +805,7 @@ cases:
       version   0.2.0
       pool      p: 15 IPv4 and 0 IPv6 addresses free
 
-      not announced, since no pod is ready:
+      not announced because no pod is ready:
         a/web
   - id: another-class
     exit: 0
@@ -827,7 +827,7 @@ cases:
   - id: most-permissions-missing
     exit: 2
     facts: {services: "services is forbidden", lease: "leases is forbidden"}
-    names: ["? you may not read lease, services", "Fix: ask an administrator for the verbs get and list"]
+    names: ["? no permission to read lease, services", "Fix: ask an administrator for get and list permissions"]
 
   - id: pod-security-rejects-speakers
     exit: 1
@@ -844,7 +844,7 @@ cases:
     facts:
       <<: *rejected
       pods: {items: [{<<: *speaker1, metadata: {name: speaker-1, creationTimestamp: "2025-12-31T23:55:00Z"}}]}
-    names: ["BAD 0 of 2 pods of the speaker are Ready"]
+    names: ["BAD 0 of 2 speaker pods are Ready"]
 
   - id: tenant-workloads-cannot-pose-as-an-outage
     exit: 0
@@ -853,7 +853,7 @@ cases:
         items:
           - *speakers
           - {metadata: {name: x, namespace: t}, spec: {template: {spec: {containers: [{image: metallb/speaker}, {image: openelb}]}}}}
-    names: ["WARN MetalLB's speaker runs beside us: t/x"]
+    names: ["WARN MetalLB's speaker is also running: t/x"]
   - id: external-ip-conflicts
     exit: 0
     facts:
@@ -882,7 +882,7 @@ cases:
           - metadata: {name: web, namespace: a, annotations: {metallb.io/address-pool: "\e[2J\n in use"}}
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool \e[2J\n in use does not exist"}]}
-    names: ['WARN a/web has no address: pool \u001b[2J\n in use does not exist']
+    names: ['WARN a/web has no external IP: pool \u001b[2J\n in use does not exist']
 
   - id: ipv6-service-with-only-an-ipv4-peer
     exit: 1

@@ -168,7 +168,8 @@ static void ask_speakers(struct bundle *b)
 		if (!doctor_is_speaker(pod))
 			continue;
 		if (b->speakers_len > SPEAKERS_MAX) {
-			miss(b, "speakers", "those of further nodes would make the file too large");
+			miss(b, "speakers",
+			     "size limit reached; the remaining speakers were skipped");
 			return;
 		}
 		ask_speaker(b, pod);
@@ -289,13 +290,13 @@ static void report(const struct bundle *b, const char *path)
 	terminal_printf(stdout, "%s\n", path);
 	json_object_object_foreach(b->missing, name, why)
 	{
-		terminal_printf(stderr, "left out: %s: %s\n", name, json_object_get_string(why));
+		terminal_printf(stderr, "omitted: %s: %s\n", name, json_object_get_string(why));
 	}
 	if (!b->opt->mask)
 		terminal_printf(
 			stderr,
-			"It has no passwords and no Secrets, but the addresses and names of "
-			"your cluster; --mask puts others in place of the addresses.\n");
+			"The bundle contains no passwords or Secrets, but it does contain your "
+			"cluster's names and addresses. Use --mask to anonymize the addresses.\n");
 }
 
 bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err)

@@ -11,8 +11,9 @@ static bool parse_about(json_object *about, struct doctor_facts *f, struct err *
 	usec_t now;
 
 	if (json_flag(about, "masked"))
-		return err_set(err, "its addresses are masked, so that decisions cannot be "
-				    "replayed; status.txt in it shows how things stood");
+		return err_set(
+			err,
+			"the bundle is masked and cannot be evaluated; see its status.txt instead");
 	if (!*ns || !clock_parse_rfc3339(kube_json_str(about, "time"), &now))
 		return err_set(err, "bundle.json has no namespace or time");
 	free(f->own_ns);
@@ -66,5 +67,5 @@ bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct e
 	while ((more = tar_next(data, len, &pos, &file)) > 0)
 		if (!parse_file(&file, f, err))
 			return false;
-	return (more == 0 && f->ns) || err_set(err, "not made by kubectl metallb bundle");
+	return (more == 0 && f->ns) || err_set(err, "not a support bundle");
 }

@@ -14,7 +14,7 @@ struct header {
 	char link[100], magic[6], version[2], user[32], group[32], device[16], prefix[155],
 		rest[12];
 };
-_Static_assert(sizeof(struct header) == BLOCK, "the format's");
+_Static_assert(sizeof(struct header) == BLOCK, "a ustar header is one block");
 
 /* Sums all header bytes, counting the checksum field as spaces. */
 static unsigned sum_of(const struct header *h)

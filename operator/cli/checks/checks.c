@@ -60,7 +60,7 @@ json_object *doctor_need(struct doctor *d, enum doctor_fact fact)
 
 	if (!k->value)
 		doctor_say(d, UNKNOWN, NULL, "not checked: %s",
-			   k->problem ? k->problem : "the server does not have it");
+			   k->problem ? k->problem : "resource not found");
 	return k->value;
 }
 

@@ -52,9 +52,9 @@ static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 	_cleanup_(buf_fini) struct buf path = {0};
 
 	if (!theirs)
-		buf_add_str(why, "is not there");
+		buf_add_str(why, "is not installed");
 	else if (!doctor_is_true(theirs, "Established"))
-		buf_add_str(why, "is not served yet");
+		buf_add_str(why, "is not Established yet");
 	for (size_t i = 0; i < doctor_count(versions) && why->len == 0; i++) {
 		json_object *version = doctor_item(versions, i);
 		const char *v = kube_json_str(version, "name");
@@ -65,8 +65,8 @@ static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 			buf_printf(why, "does not serve %s", v);
 		else if (find_missing(properties(version), properties(other), &path))
 			buf_printf(why,
-				   "does not know %s of %s: it is MetalLB's, or of an older "
-				   "version",
+				   "lacks field %s of %s: the CRD is from MetalLB or from an older "
+				   "release",
 				   buf_str(&path), v);
 	}
 }
@@ -88,7 +88,7 @@ static void check_kinds(struct doctor *d)
 			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
 				   kinds[i].resource->plural);
 	if (names.len > 0)
-		doctor_say(d, BAD, FIX_CRDS, "the server has no CRD %s", buf_str(&names));
+		doctor_say(d, BAD, FIX_CRDS, "missing CRDs: %s", buf_str(&names));
 }
 
 void doctor_check_crds(struct doctor *d)
@@ -116,6 +116,5 @@ void doctor_check_crds(struct doctor *d)
 		doctor_say(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
 	}
 	if (bad == 0)
-		doctor_say(d, OK, NULL, "all %zu are served as version %s needs", n,
-			   metallb_version);
+		doctor_say(d, OK, NULL, "all %zu CRDs match version %s", n, metallb_version);
 }

@@ -30,16 +30,17 @@ void doctor_check_kube_proxy(struct doctor *d)
 		return;
 	switch (kube_proxy_check(map->value, &mode)) {
 	case KUBE_PROXY_FINE:
-		doctor_say(d, OK, NULL, "mode %s does not stand in the way", buf_str(&mode));
+		doctor_say(d, OK, NULL, "mode %s is compatible", buf_str(&mode));
 		break;
 	case KUBE_PROXY_LOOSE:
 		doctor_say(d, BAD, "kubectl metallb doctor --fix strict-arp",
-			   "mode ipvs without strictARP: every node answers ARP for every address");
+			   "mode ipvs without strictARP: every node replies to ARP requests for "
+			   "every VIP");
 		break;
 	case KUBE_PROXY_UNKNOWN:
 		doctor_say(d, UNKNOWN, NULL,
 			   "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
-			   " holds no configuration");
+			   " contains no KubeProxyConfiguration");
 		break;
 	}
 }
@@ -71,7 +72,7 @@ static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
 			continue;
 		n++;
 		doctor_say(d, workload_severity(d, o), FIX_MIGRATE,
-			   "MetalLB's %s runs beside us: %s/%s with image %s",
+			   "MetalLB's %s is also running: %s/%s with image %s",
 			   kind == RIVAL_METALLB_SPEAKER ? "speaker" : "controller",
 			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
 	}
@@ -83,7 +84,7 @@ void doctor_check_metallb(struct doctor *d)
 	if (!doctor_need(d, FACT_DEPLOYMENTS) || !doctor_need(d, FACT_DAEMONSETS))
 		return;
 	if (say_metallb(d, FACT_DEPLOYMENTS) + say_metallb(d, FACT_DAEMONSETS) == 0)
-		doctor_say(d, OK, NULL, "does not run beside us");
+		doctor_say(d, OK, NULL, "MetalLB is not running");
 }
 
 /* Identifies, by image name, other load balancers that claim Services without a class. */
@@ -92,10 +93,8 @@ static const char *other_product(json_object *workload)
 	static const struct {
 		const char *image, *product;
 	} known[] = {
-		{"klipper-lb", "the ServiceLB of k3s"},
-		{"purelb/allocator", "PureLB"},
-		{"openelb", "OpenELB"},
-		{"kube-vip-cloud-provider", "kube-vip"},
+		{"klipper-lb", "k3s ServiceLB"}, {"purelb/allocator", "PureLB"},
+		{"openelb", "OpenELB"},          {"kube-vip-cloud-provider", "kube-vip"},
 		{"kube-loxilb", "LoxiLB"},
 	};
 
@@ -117,9 +116,9 @@ static size_t say_products(struct doctor *d, enum doctor_fact fact)
 			continue;
 		n++;
 		doctor_say(d, workload_severity(d, o),
-			   "remove it, or give the operator and the speakers --lb-class=NAME and "
-			   "your Services that loadBalancerClass",
-			   "%s (%s/%s) serves the same Services as we do", product,
+			   "remove the other load balancer, or set spec.loadBalancerClass in the "
+			   "MetalLB resource and in your Services",
+			   "%s (%s/%s) also manages Services without a loadBalancerClass", product,
 			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
 	}
 	return n;
@@ -159,8 +158,8 @@ static size_t say_strangers(struct doctor *d)
 			continue;
 		n++;
 		doctor_say(d, BAD, NULL,
-			   "%s/%s has %s, which is in no pool of ours: another controller "
-			   "serves it, or its pool is gone",
+			   "%s/%s has %s, which is in no IPAddressPool: another controller "
+			   "assigned it, or its pool was deleted",
 			   svc->obj.meta.namespace, svc->obj.meta.name,
 			   *ip ? ip : svc->ingress_hostnames.items[0]);
 	}
@@ -179,7 +178,7 @@ void doctor_check_others(struct doctor *d)
 		n = say_products(d, FACT_DEPLOYMENTS) + say_products(d, FACT_DAEMONSETS);
 	n += say_strangers(d);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "nobody else serves Services of %s%s",
+		doctor_say(d, OK, NULL, "no other controller manages Services with %s%s",
 			   *class ? "class " : "no class", class);
 }
 
@@ -228,11 +227,11 @@ void doctor_check_shares(struct doctor *d)
 			continue;
 		n++;
 		doctor_say(d, WARN,
-			   "kubectl metallb rebalance; open connections of addresses that move end",
+			   "kubectl metallb rebalance; moving a VIP drops its open connections",
 			   "%.*s", (int)strcspn(text, ";"), text);
 	}
 	if (events && n == 0)
-		doctor_say(d, OK, NULL, "no node has more than twice its share");
+		doctor_say(d, OK, NULL, "no node owns more than twice its share of the VIPs");
 }
 
 /* ---- nodes ---- */
@@ -249,7 +248,7 @@ static size_t say_overlaps(struct doctor *d, json_object *node)
 		if (!(pool = overlapping_pool(d->served->config, a)))
 			continue;
 		n++;
-		doctor_say(d, BAD, "take it out of the pool, or name it in spec.avoidAddresses",
+		doctor_say(d, BAD, "remove the IP from the pool, or add it to spec.avoidAddresses",
 			   "address %s of node %s is in pool %s", a, name, pool);
 	}
 	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
@@ -258,8 +257,8 @@ static size_t say_overlaps(struct doctor *d, json_object *node)
 		if (!c || !(pool = overlapping_pool(d->served->config, c)))
 			continue;
 		n++;
-		doctor_say(d, BAD, "choose addresses that the cluster does not use itself",
-			   "pool %s has addresses of node %s's pods (%s)", pool, name, c);
+		doctor_say(d, BAD, "choose a range outside the pod CIDRs",
+			   "pool %s overlaps the pod CIDR of node %s (%s)", pool, name, c);
 	}
 	return n;
 }
@@ -274,7 +273,7 @@ void doctor_check_nodes(struct doctor *d)
 	json_for_each (nodes, node)
 		n += say_overlaps(d, node);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "no pool has addresses of the %zu nodes or of their pods",
+		doctor_say(d, OK, NULL, "no pool overlaps the IPs or pod CIDRs of the %zu nodes",
 			   doctor_count(nodes));
 }
 
@@ -290,13 +289,13 @@ static bool say_clock(struct doctor *d, json_object *lease, const char *whose, b
 	int64_t ahead = renewed - d->f->now;
 
 	if (ahead > AHEAD_MAX)
-		doctor_say(d, BAD, "synchronise the clocks (NTP)",
+		doctor_say(d, BAD, "synchronize the clocks (NTP)",
 			   "the clock of %s is %lld s ahead of the API server's", whose,
 			   (long long)(ahead / USEC_PER_SEC));
 	else if (alive && -ahead > BEHIND_MAX)
-		doctor_say(d, BAD, "synchronise the clocks (NTP)",
-			   "the clock of %s seems to be %lld s behind the API server's: it is "
-			   "Ready, and its lease is that old",
+		doctor_say(d, BAD, "synchronize the clocks (NTP)",
+			   "the clock of %s seems to be %lld s behind the API server's: the node "
+			   "is Ready, but its Lease is that old",
 			   whose, (long long)(-ahead / USEC_PER_SEC));
 	else
 		return false;
@@ -312,7 +311,7 @@ void doctor_check_clocks(struct doctor *d)
 	if (!leases || d->f->now == 0) {
 		if (leases)
 			doctor_say(d, UNKNOWN, NULL,
-				   "not checked: the server does not tell its time");
+				   "not checked: the API server sent no Date header");
 		return;
 	}
 	json_for_each (leases, lease) {
@@ -325,6 +324,6 @@ void doctor_check_clocks(struct doctor *d)
 	}
 	n += own && say_clock(d, own, "the operator", false);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "those of %zu nodes agree with the API server's",
+		doctor_say(d, OK, NULL, "the clocks of %zu nodes agree with the API server's",
 			   doctor_count(leases));
 }

@@ -44,9 +44,9 @@ static char *pod_fix(const struct doctor *d, json_object *pod, const char *reaso
 	const char *name = kube_meta_str(pod, "name");
 
 	if (strstr(reason, "Image"))
-		return xasprintf("correct the image's name or its pull secret: kubectl -n %s "
-				 "describe pod %s",
-				 d->f->ns, name);
+		return xasprintf(
+			"check the image name and the pull secret: kubectl -n %s describe pod %s",
+			d->f->ns, name);
 	if (strcmp(reason, "CrashLoopBackOff") == 0)
 		return xasprintf("kubectl -n %s logs %s --previous", d->f->ns, name);
 	if (strcmp(reason, "Running") != 0)
@@ -99,7 +99,7 @@ static void say_nodes(struct doctor *d)
 					   kube_meta_str(pod, "name"));
 		}
 		if (names.len > 0)
-			doctor_say(d, BAD, fix, "node %s is not Ready, and with it %s", node,
+			doctor_say(d, BAD, fix, "node %s is not Ready; affected pods: %s", node,
 				   buf_str(&names));
 	}
 }
@@ -143,13 +143,13 @@ static void check_workload(struct doctor *d, json_object *o, enum rival_kind kin
 		doctor_say(d, BAD, buf_str(&fix), "%s pods cannot be created: %s", what, failure);
 	else if (want == 0 && set_of_nodes)
 		doctor_say(d, BAD, "correct spec.nodeSelector of the MetalLB resource",
-			   "the %s is wanted on no node", what);
+			   "the %s is not scheduled on any node", what);
 	else if (want == 0)
 		doctor_say(d, BAD, scale, "the %s has spec.replicas: 0", what);
 	else if (have < want)
 		doctor_say(d, say_pods(d, o, kind) + replacing < want - have ? BAD : NOTE, NULL,
-			   "%lld of %lld pods of the %s are Ready", (long long)have,
-			   (long long)want, what);
+			   "%lld of %lld %s pods are Ready", (long long)have, (long long)want,
+			   what);
 	else
 		doctor_say(d, OK, NULL, "%s: %lld of %lld pods are Ready", what, (long long)have,
 			   (long long)want);
@@ -180,7 +180,7 @@ static void check_program(struct doctor *d, enum doctor_fact fact, enum rival_ki
 	if (o)
 		check_workload(d, o, kind, what);
 	else
-		doctor_say(d, BAD, fix, "there is no %s of ours in namespace %s", what, d->f->ns);
+		doctor_say(d, BAD, fix, "the %s is not installed in namespace %s", what, d->f->ns);
 }
 
 /* The Deployment is absent if the webhooks are disabled or served by the operator. */
@@ -227,7 +227,7 @@ void doctor_check_rollout(struct doctor *d)
 		doctor_say(d, NOTE,
 			   "create a MetalLB resource (metallb.io/v1beta1) named metallb in the "
 			   "operator's namespace",
-			   "there is no MetalLB resource: the operator keeps no speakers");
+			   "there is no MetalLB resource: the operator does not deploy speakers");
 	json_for_each (list, o) {
 		const char *name = kube_meta_str(o, "name");
 
@@ -238,7 +238,7 @@ void doctor_check_rollout(struct doctor *d)
 			doctor_say(d, NOTE, NULL, "MetalLB %s is Progressing: %s", name,
 				   kube_json_str(c, "message"));
 		else
-			doctor_say(d, OK, NULL, "MetalLB %s is as it should be", name);
+			doctor_say(d, OK, NULL, "MetalLB %s is healthy", name);
 		check_data_plane(d, o);
 	}
 }
@@ -262,19 +262,18 @@ void doctor_check_leader(struct doctor *d)
 	if (!*pod) {
 		_cleanup_free_ char *fix = xasprintf("kubectl -n %s get pods", d->f->ns);
 
-		doctor_say(d, BAD, fix,
-			   "no replica of the operator leads: no Service gets an address");
+		doctor_say(d, BAD, fix, "the operator has no leader: IPs are not being allocated");
 		return;
 	}
 	if (!clock_parse_rfc3339(doctor_text(lease, "spec", "renewTime"), &renewed) ||
 	    d->f->now == 0)
-		doctor_say(d, UNKNOWN, NULL, "not checked: the time of the renewal is not known");
+		doctor_say(d, UNKNOWN, NULL, "not checked: the age of the Lease is unknown");
 	else if (d->f->now - renewed > duration + USEC_PER_SEC)
 		doctor_say(d, BAD, logs,
-			   "the Lease of %s ran out %lld s ago: no Service gets an address", pod,
+			   "the Lease of %s expired %lld s ago: IPs are not being allocated", pod,
 			   (long long)((d->f->now - renewed - duration) / USEC_PER_SEC));
 	else
-		doctor_say(d, OK, NULL, "%s leads", pod);
+		doctor_say(d, OK, NULL, "%s is the leader", pod);
 }
 
 /* ---- webhooks ---- */
@@ -299,17 +298,17 @@ void doctor_check_webhook(struct doctor *d)
 	int64_t status = json_object_get_int64(kube_json_get(probe, "status"));
 
 	if (!config->value && !config->problem) {
-		doctor_say(d, BAD, logs,
-			   "no webhook is registered: nothing checks what is applied");
+		doctor_say(d, BAD, logs, "no webhook is registered: resources are not validated");
 		return;
 	}
 	if (!probe)
 		(void)doctor_need(d, FACT_PROBE);
 	else if (strstr(message, "denied the request"))
-		doctor_say(d, OK, NULL, "a pool that is no pool is refused");
+		doctor_say(d, OK, NULL, "an invalid test pool is rejected");
 	else if (status >= 200 && status < 300)
 		doctor_say(d, BAD, NULL,
-			   "a pool that is no pool was accepted: the webhook is not asked");
+			   "an invalid test pool was accepted: the API server does not call the "
+			   "webhook");
 	else if (strstr(message, "failed calling webhook") && failed_webhook_node(d))
 		doctor_say(d, NOTE, NULL, "a request failed; one replica is on the failed node %s",
 			   failed_webhook_node(d));
@@ -317,7 +316,7 @@ void doctor_check_webhook(struct doctor *d)
 		doctor_say(d, BAD,
 			   "let the API server reach the webhook-server pods on TCP port 9443, or "
 			   "run the operator with --webhook-failure-policy=Ignore",
-			   "the API server cannot reach it: %s", message);
+			   "the API server cannot reach the webhook: %s", message);
 	else
 		doctor_say(d, UNKNOWN, NULL, "not checked: %s", message);
 }
@@ -341,19 +340,20 @@ void doctor_check_rights(struct doctor *d)
 		if (json_flag(r, "allowed"))
 			continue;
 		if (!*account && n_own++ < NAMED)
-			buf_printf(&own, "%s%s", own.len ? ", " : "", kube_json_str(r, "right"));
+			buf_printf(&own, "%s%s", own.len ? ", " : "",
+				   kube_json_str(r, "permission"));
 		if (*account && n_missing++ < NAMED)
-			buf_printf(&missing, "%s%s may not %s", missing.len ? ", " : "", account,
-				   kube_json_str(r, "right"));
+			buf_printf(&missing, "%s%s cannot %s", missing.len ? ", " : "", account,
+				   kube_json_str(r, "permission"));
 	}
 	if (n_missing > 0)
 		doctor_say(d, BAD, FIX_INSTALL, "%s%s", buf_str(&missing),
 			   n_missing > NAMED ? " and more" : "");
 	else if (n_asked > 0)
-		doctor_say(d, OK, NULL, "%zu rights looked at, the service accounts have theirs",
+		doctor_say(d, OK, NULL, "the service accounts have all %zu required permissions",
 			   n_asked);
 	if (n_own > 0)
-		doctor_say(d, NOTE, NULL, "you yourself may not %s", buf_str(&own));
+		doctor_say(d, NOTE, NULL, "the current user cannot %s", buf_str(&own));
 	if (*problem)
 		doctor_say(d, UNKNOWN, NULL, "not checked: %s", problem);
 }
@@ -373,8 +373,7 @@ void doctor_check_config(struct doctor *d)
 			   doctor_text(o, "status", "errorSummary"));
 	}
 	if (states && bad == 0)
-		doctor_say(d, OK, NULL, "no program reports a mistake in it");
+		doctor_say(d, OK, NULL, "no configuration errors are reported");
 	if (d->f->known[FACT_POOLS].value && doctor_count(d->f->known[FACT_POOLS].value) == 0)
-		doctor_say(d, NOTE, FIX_POOL,
-			   "there is no IPAddressPool: no Service can get an address");
+		doctor_say(d, NOTE, FIX_POOL, "there is no IPAddressPool: no IPs can be allocated");
 }

@@ -91,17 +91,17 @@ static const char *pending_fix(const char *reason)
 		{"there is no valid IPAddressPool", FIX_POOL},
 		{"there is no pool", FIX_POOL},
 		{" in spec.externalIPs of ", FIX_EXTERNAL_IPS},
-		{"already in use by", "choose another address or port, or let them share one "
-				      "(metallb.io/allow-shared-ip)"},
-		{"is in use by", "choose another address, or let them share it "
-				 "(metallb.io/allow-shared-ip)"},
+		{"already in use by",
+		 "choose another IP or port, or enable IP sharing (metallb.io/allow-shared-ip)"},
+		{"is in use by",
+		 "choose another IP, or enable IP sharing (metallb.io/allow-shared-ip)"},
 		{" in use",
 		 "add addresses to the pool (spec.addresses), or delete unused Services"},
 		{"autoAssign is false", "annotate the Service with metallb.io/address-pool: POOL"},
 		{"not selected",
 		 "correct the pool's spec.serviceAllocation, or the Service's labels"},
 		{" does not exist", "correct metallb.io/address-pool, or create that pool"},
-		{"does not contain", "ask for an address that is in an IPAddressPool"},
+		{"does not contain", "request an IP that is in an IPAddressPool"},
 		{"is not an IP address",
 		 "correct metallb.io/loadBalancerIPs or spec.loadBalancerIP"},
 		{"no IPv", "add addresses of this family to a pool"},
@@ -135,9 +135,9 @@ static void foreign_add(const struct doctor *d, struct table *g)
 {
 	const char *class = doctor_class(d->f);
 	_cleanup_free_ char *fix =
-		*class ? xasprintf("create it again with spec.loadBalancerClass: %s", class)
-		       : xstrdup("create it again without spec.loadBalancerClass, or install the "
-				 "controller of that class");
+		*class ? xasprintf("recreate the Service with spec.loadBalancerClass: %s", class)
+		       : xstrdup("recreate the Service without spec.loadBalancerClass, or install "
+				 "the controller of that class");
 
 	json_for_each (d->f->known[FACT_SERVICES].value, o) {
 		json_object *status = json_at(o, "status", "loadBalancer");
@@ -149,9 +149,10 @@ static void foreign_add(const struct doctor *d, struct table *g)
 		    strcmp(own, class) == 0 || doctor_count(kube_json_get(status, "ingress")) > 0)
 			continue;
 		_cleanup_free_ char *why =
-			*own ? xasprintf("spec.loadBalancerClass is %s, which is not served here",
+			*own ? xasprintf("spec.loadBalancerClass is %s, which this installation "
+					 "does not manage",
 					 own)
-			     : xasprintf("only Services of loadBalancerClass %s are served here",
+			     : xasprintf("this installation manages only loadBalancerClass %s",
 					 class);
 
 		groups_add(g, why, fix, key);
@@ -191,21 +192,21 @@ void doctor_check_services(struct doctor *d)
 
 		if (s->services[i].state == SERVED_PENDING)
 			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
-				   *reason ? reason : "the operator has not said why",
+				   *reason ? reason : "the operator has reported no reason",
 				   *reason ? pending_fix(reason) : logs, s->services[i].key);
 	}
 	foreign_add(d, &requests);
-	size_t n = groups_say(&g, d, BAD, "has no address", "have no address");
+	size_t n = groups_say(&g, d, BAD, "has no external IP", "have no external IP");
 
 	n += report_claimants(d);
-	if (n + groups_say(&requests, d, WARN, "has no address", "have no address") == 0)
-		doctor_say(d, OK, NULL, "%zu of type LoadBalancer, all with an address",
+	if (n + groups_say(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
+		doctor_say(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",
 			   s->n_services);
 }
 
 /* ---- announcements ---- */
 
-#define TAKE_AWAY "take the address from that machine, or out of the pool"
+#define TAKE_AWAY "remove the IP from the conflicting host or from the pool"
 
 struct announce_findings {
 	struct table silent, unreported, duplicates, conflicts, past_conflicts;
@@ -279,7 +280,7 @@ static const char *session_fix(const char *error)
 		const char *words, *fix;
 	} known[] = {
 		{"does not expect AS", "set spec.myASN to the AS that the router expects"},
-		{"wrong AS", "set spec.peerASN to the AS that the router has"},
+		{"wrong AS", "set spec.peerASN to the router's AS number"},
 		{"Bad Peer AS", "set spec.myASN to the AS that the router expects"},
 		{"refused",
 		 "start BGP on the router, allow TCP port 179 from the nodes, or correct "
@@ -289,15 +290,15 @@ static const char *session_fix(const char *error)
 		{"the TTL is 1",
 		 "set spec.ebgpMultiHop if the peer is not directly connected; otherwise check "
 		 "spec.peerAddress, the link, firewalls and the password"},
-		{"no answer", "check the link, firewalls, and that both have the same password"},
+		{"no answer",
+		 "check the link, firewalls, and that both sides use the same password"},
 		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
 		{"closed the connection",
 		 "configure the nodes as neighbors on the router, with the AS "
 		 "of spec.myASN"},
-		{"is not on this node",
-		 "correct spec.sourceAddress, spec.interface or spec.vrf, or "
-		 "leave the node out by spec.nodeSelectors"},
-		{"timer expired", "check the link and the router: nothing was heard from it"},
+		{"is not on this node", "correct spec.sourceAddress, spec.interface or spec.vrf, "
+					"or exclude the node with spec.nodeSelectors"},
+		{"timer expired", "check the link and the router, which stopped responding"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
@@ -323,12 +324,11 @@ static void restarts_note(struct doctor *d)
 	if (n > NAMED)
 		buf_printf(&names, " and %zu more", n - NAMED);
 	if (n > 0)
-		doctor_say(
-			d, NOTE,
-			"make it anew with enableGracefulRestart: true, and with a bfdProfile, by "
-			"which dead nodes are still found at once",
-			"BGPPeer %s: open connections may end when a speaker restarts",
-			buf_str(&names));
+		doctor_say(d, NOTE,
+			   "recreate the BGPPeer with enableGracefulRestart: true, and add a "
+			   "bfdProfile so that node failures are still detected quickly",
+			   "BGPPeer %s: open connections may be dropped when a speaker restarts",
+			   buf_str(&names));
 }
 
 void doctor_check_sessions(struct doctor *d)

@@ -137,7 +137,7 @@ static bool take_answer(struct kube_config *c, const char *text, struct err *err
 	free(cert);
 	free(key);
 	return token || err_set(err,
-				"credential plugin %s: its answer has neither status.token nor a "
+				"credential plugin %s: the output has neither status.token nor a "
 				"certificate",
 				c->plugin);
 }

@@ -91,7 +91,7 @@ int cli_completion(const struct cli_options *opt)
 	}
 	terminal_printf(
 		stderr,
-		"kubectl-metallb: completion: \"%s\" is none of bash, zsh, fish, kubectl, man\n",
+		"kubectl-metallb: completion: \"%s\" is not one of bash, zsh, fish, kubectl, man\n",
 		wanted);
 	return 2;
 }

@@ -39,8 +39,8 @@ static bool convert_doc(struct convert *c, const struct doc *doc, struct err *er
 		return true;
 	if (is_bare(doc))
 		return err_set(err,
-			       "%s:%zu: this is the configuration itself; put it under the key "
-			       "config of a ConfigMap",
+			       "%s:%zu: the configuration is not wrapped in a ConfigMap; put it "
+			       "under the key config of a ConfigMap",
 			       doc->file, doc->line);
 	if (strcmp(doc->kind_name, "ConfigMap") != 0 ||
 	    !json_object_object_get_ex(doc->json, "data", &data) ||
@@ -89,7 +89,7 @@ int cli_convert(const struct cli_options *opt)
 	for (size_t i = 0; read && i < docs.n && ok; i++)
 		ok = convert_doc(&c, &docs.items[i], &err);
 	if (read && ok && c.n_found == 0)
-		read = err_set(&err, "no ConfigMap with the key config in it");
+		read = err_set(&err, "no ConfigMap with the key config was found");
 	if (read && ok)
 		print(&c);
 	else

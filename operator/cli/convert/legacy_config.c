@@ -95,7 +95,7 @@ static const char *give_name(struct conv *c, const char *kind, struct table *nam
 	size_t before = old_enter_key(&c->walk, "name");
 
 	if (table_find(names, old)) {
-		old_fail(&c->walk, "\"%.100s\" is there already", old);
+		old_fail(&c->walk, "\"%.100s\" is defined twice", old);
 		return NULL;
 	}
 	_cleanup_free_ char *clean =
@@ -104,9 +104,9 @@ static const char *give_name(struct conv *c, const char *kind, struct table *nam
 
 	table_set(names, old, name);
 	if (strcmp(name, old) != 0)
-		note(c, "%s \"%s\" is called \"%s\" now%s", kind, old, name,
+		note(c, "%s \"%s\" was renamed to \"%s\"%s", kind, old, name,
 		     strcmp(kind, "IPAddressPool") == 0
-			     ? ": Services that ask for it by annotation need the new name"
+			     ? ": Services that request it by annotation need the new name"
 			     : "");
 	old_leave(&c->walk, before);
 	return name;
@@ -267,7 +267,7 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 	if (adverts &&
 	    (!json_object_is_type(adverts, json_type_array) || doctor_count(adverts) > 0)) {
 		old_enter_key(&c->walk, "bgp-advertisements");
-		return old_fail(&c->walk, "a layer2 pool has none");
+		return old_fail(&c->walk, "not allowed in a layer2 pool");
 	}
 	json_append_str(c->layer2, pool);
 	return true;

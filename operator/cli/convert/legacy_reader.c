@@ -105,8 +105,8 @@ static bool has_nul(json_object *v)
 bool old_need_text(struct old_walk *c, json_object *v)
 {
 	if (!json_object_is_type(v, json_type_string))
-		return old_fail(c, "must be a text");
-	return !has_nul(v) || old_fail(c, "holds a NUL");
+		return old_fail(c, "must be a string");
+	return !has_nul(v) || old_fail(c, "contains a NUL byte");
 }
 
 /* Go before 1.17 read IPv4 octets with leading zeros as decimal; current parsers reject them. */

@@ -3,7 +3,7 @@
  *
  * The page receives the full status (status/status.h) as JSON, followed by deltas. A delta contains
  * each changed top-level member in full, except that "services" lists only changed Services and
- * "gone" names the removed ones.
+ * "deleted" names the removed ones.
  */
 #include <ev.h>
 #include <stdio.h>
@@ -61,7 +61,7 @@ static void compare_services(json_object *before, json_object *after, json_objec
 		json_append_str(gone, e->key);
 	table_fini(&old);
 	json_object_object_add(out, "services", changed);
-	json_object_object_add(out, "gone", gone);
+	json_object_object_add(out, "deleted", gone);
 }
 
 /* Returns the delta, or NULL if nothing changed. */
@@ -181,7 +181,7 @@ int cli_dashboard(const struct cli_options *opt)
 		terminal_printf(stdout, "http://127.0.0.1:%u/%s/\n", serve_port(d.server), d.token);
 		terminal_printf(
 			stdout,
-			"Open this address in a browser on this machine. Ctrl-C ends it.\n");
+			"Open this URL in a browser on this machine. Press Ctrl-C to stop.\n");
 		fflush(stdout);
 		ev_run(loop, 0);
 	} else {

@@ -72,7 +72,7 @@ static int fix_strict_arp(struct calls *c)
 	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_LOOSE) {
 		terminal_printf(
 			stdout,
-			"nothing to do: kube-proxy is not in IPVS mode without strictARP\n");
+			"nothing to do: kube-proxy already has strictARP or is not in IPVS mode\n");
 		return 0;
 	}
 	if (!kube_proxy_set_strict_arp(c->body, &key, &text, &c->err))
@@ -83,7 +83,7 @@ static int fix_strict_arp(struct calls *c)
 	if (!calls_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG, buf_str(&patch)) ||
 	    !c->body)
 		return terminal_fail(c->err.msg);
-	terminal_write_trusted("strictARP is set. Now let kube-proxy read it:\n"
+	terminal_write_trusted("strictARP is set. Restart kube-proxy to apply it:\n"
 			       "  kubectl -n kube-system rollout restart daemonset kube-proxy\n");
 	return 0;
 }
@@ -98,7 +98,7 @@ int cli_doctor(const struct cli_options *opt)
 		return examine(opt, c.client);
 	if (strcmp(opt->fix, "strict-arp") == 0)
 		return fix_strict_arp(&c);
-	terminal_printf(stderr, "kubectl-metallb: nothing known to fix: %s (strict-arp)\n",
+	terminal_printf(stderr, "kubectl-metallb: unknown fix: %s (supported: strict-arp)\n",
 			opt->fix);
 	return 2;
 }

@@ -233,7 +233,7 @@ bool doc_explain_unknown(const struct doc *doc, struct buf *why)
 
 		if (strcmp(info->kind, doc->kind_name) == 0 &&
 		    is_in_group(doc->api_version, info->group))
-			buf_printf(why, "there is no kind %s in %s: write apiVersion: %s%s%s",
+			buf_printf(why, "there is no kind %s in %s: use apiVersion: %s%s%s",
 				   doc->kind_name, doc->api_version, info->group,
 				   *info->group ? "/" : "", info->version);
 	}

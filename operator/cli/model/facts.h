@@ -78,7 +78,8 @@ struct doctor_facts {
 	int64_t now;  /* API server time in microseconds since the epoch; 0 if unknown */
 	struct doctor_known known[FACT_COUNT];
 	/*
-	 * Access reviews: [{account, right, allowed, problem}]. No account means the current user.
+	 * Access reviews: [{account, permission, allowed, problem}]. No account means the current
+	 * user.
 	 */
 	struct json_object *rights;
 	struct json_object *crds; /* array of the CRDs embedded in this binary */

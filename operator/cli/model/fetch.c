@@ -200,7 +200,7 @@ static void ask_right(struct gather *g, struct json_object *r)
 	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
 	q->right = json_object_new_object();
 	copy(q->right, "account", account);
-	json_object_object_add(q->right, "right", describe(r));
+	json_object_object_add(q->right, "permission", describe(r));
 	json_object_array_add(g->facts->rights, q->right);
 	if (*account) {
 		_cleanup_free_ char *user =
@@ -287,7 +287,7 @@ static void ask_probe(struct gather *g)
 	buf_add_str(&body, "{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
 			   "\"metadata\":{\"name\":\"doctor-probe\",\"namespace\":");
 	buf_add_json_str(&body, g->facts->ns, strlen(g->facts->ns));
-	buf_add_str(&body, "},\"spec\":{\"addresses\":[\"no address\"]}}");
+	buf_add_str(&body, "},\"spec\":{\"addresses\":[\"invalid\"]}}");
 	kube_client_try(g->client, &q->ref, buf_str(&body), on_probe, q);
 }
 

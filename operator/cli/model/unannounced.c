@@ -20,10 +20,10 @@ static const struct reason {
 } reasons[] = {
 	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
 	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
-	{ANNOUNCE_NETWORK_UNAVAILABLE, "the network of its nodes is unavailable",
+	{ANNOUNCE_NETWORK_UNAVAILABLE, "its nodes have the NetworkUnavailable condition",
 	 "check the network plugin: kubectl describe node ", ""},
 	{ANNOUNCE_NO_LOCAL_ENDPOINTS,
-	 "externalTrafficPolicy is Local, and no node that may announce it has a ready pod",
+	 "externalTrafficPolicy is Local, and no eligible node has a ready pod",
 	 "run a pod on such a node, or set externalTrafficPolicy: Cluster", NULL},
 	{ANNOUNCE_CONFLICTING, "its BGPAdvertisements give one prefix different localPref values",
 	 "give them the same spec.localPref", NULL},
@@ -32,7 +32,7 @@ static const struct reason {
 	{ANNOUNCE_NOT_OWNER, "no advertisement selects it on a node with a Ready speaker",
 	 "check nodeSelectors and serviceSelectors of the advertisements of its pool", NULL},
 	{ANNOUNCE_IP_NOT_ALLOWED, "no IPAddressPool contains its address",
-	 "add the address to an IPAddressPool, or delete the Service and create it again", NULL},
+	 "add the address to an IPAddressPool, or recreate the Service", NULL},
 };
 
 /* Returns the cluster as one speaker sees it. Each view takes time proportional to the node count.
@@ -165,7 +165,7 @@ static bool explain_silence(const struct served *s, const struct served_service 
 
 	if (in_use) {
 		buf_printf(why, "address in use: %s", in_use);
-		buf_add_str(fix, "take the address from that machine, or out of the pool");
+		buf_add_str(fix, "remove the IP from the conflicting host or from the pool");
 	} else if (failed) {
 		buf_add_str(why, failed);
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
@@ -185,7 +185,7 @@ static bool explain_silence(const struct served *s, const struct served_service 
 		buf_add_str(why, "a speaker pod is being replaced");
 		return false;
 	} else {
-		buf_add_str(why, "the speakers do not report it, though they should announce it");
+		buf_add_str(why, "eligible speakers exist, but none reports announcing it");
 		buf_printf(fix, "kubectl -n %s logs -l component=speaker --prefix --tail=100",
 			   s->f->ns);
 	}

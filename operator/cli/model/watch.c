@@ -140,7 +140,7 @@ static void source_read(struct watched_source *s)
 		free(k->problem);
 		k->problem = kube_informer_is_not_served(s->informer)
 				     ? NULL
-				     : xstrdup(error ? error : "not read yet");
+				     : xstrdup(error ? error : "not synced yet");
 		return;
 	}
 	if (!s->changed)

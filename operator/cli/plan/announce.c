@@ -308,7 +308,7 @@ static json_object *unserved_json(const struct strs *ingress, const bool *served
 
 void plan_announce(struct model *m, const struct item *item)
 {
-	static const char no_speaker[] = "no Ready speaker runs there";
+	static const char no_speaker[] = "the node has no Ready speaker";
 	struct strs others = sharers_of(m, item);
 	json_object *l2 = json_object_new_array(), *bgp = json_object_new_array();
 	struct reasons no = {json_object_new_object(), json_object_new_object()};

@@ -129,14 +129,13 @@ static void complete(struct model *m)
 		return;
 	if (m->n_nodes == 0) {
 		add_finding(m, "note", "", "", "", "",
-			    "who announces is not shown without Nodes: add the output of kubectl "
-			    "get nodes -o yaml, or use --cluster");
+			    "announcements cannot be predicted without Nodes: add the output of "
+			    "kubectl get nodes -o yaml, or use --cluster");
 	} else if (m->lists.n[API_ENDPOINTSLICE] == 0) {
 		assume_pods(m);
-		add_finding(
-			m, "note", "", "", "", "",
-			"there are no EndpointSlices: each Service is taken to have a ready pod "
-			"on each node");
+		add_finding(m, "note", "", "", "", "",
+			    "there are no EndpointSlices: each Service is assumed to have a ready "
+			    "pod on each node");
 	}
 }
 
@@ -147,7 +146,7 @@ static void note_class(struct model *m, const struct service *svc)
 	if (strcmp(svc->type, "LoadBalancer") != 0 || is_from_cluster(m))
 		return;
 	_cleanup_free_ char *reason =
-		xasprintf("left to another controller: Services %s%s are served here",
+		xasprintf("ignored: this installation manages only Services %s%s",
 			  *ours ? "of class " : "without a class", ours);
 
 	add_finding(m, "note", "Service", svc->obj.meta.namespace, svc->obj.meta.name,

@@ -83,7 +83,7 @@ void plan_print_partial(json_object *svc)
 	_cleanup_free_ char *missing = plan_join(kube_json_get(svc, "unannounced"));
 
 	if (plan_is_partial(svc))
-		terminal_printf(stdout, "    announced by no node: %s\n", missing);
+		terminal_printf(stdout, "    not announced by any node: %s\n", missing);
 }
 
 void plan_print_findings(json_object *list, bool notes)

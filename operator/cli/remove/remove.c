@@ -89,9 +89,10 @@ int cli_remove(const struct cli_options *opt)
 	bool ok = calls_begin(&c, opt) && remove_all(&c, opt->ns);
 
 	if (ok)
-		terminal_printf(stdout,
-				"speakers and webhooks are removed from %s; pools and CRDs stay\n",
-				opt->ns);
+		terminal_printf(
+			stdout,
+			"speakers and webhooks were removed from %s; pools and CRDs were kept\n",
+			opt->ns);
 	else
 		terminal_fail(c.err.msg);
 	calls_end(&c);

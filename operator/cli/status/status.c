@@ -129,8 +129,8 @@ int cli_status(const struct cli_options *opt)
 		rc = show(opt, &facts);
 	} else {
 		terminal_fail(err.msg);
-		terminal_printf(stderr, "Fix: check that the API server runs, or choose another "
-					"one by --kubeconfig or --context\n");
+		terminal_printf(stderr, "Fix: check that the API server is running, or select "
+					"another cluster with --kubeconfig or --context\n");
 	}
 	doctor_facts_fini(&facts);
 	return rc;

@@ -112,13 +112,13 @@ static void add_forbidden(json_object *list, struct buf *out)
 	if (doctor_count(list) == 0)
 		return;
 	for (size_t i = 0; i < doctor_count(list) && i < NAMED; i++)
-		buf_printf(&line, "%s%s", i ? ", " : "you may not read ",
+		buf_printf(&line, "%s%s", i ? ", " : "no permission to read ",
 			   json_object_get_string(doctor_item(list, i)));
 	if (doctor_count(list) > NAMED)
 		buf_printf(&line, " and %zu more kinds", doctor_count(list) - NAMED);
 	buf_add_str(out, "?    ");
 	add_wrapped(buf_str(&line), 5, out);
-	add_fix("ask an administrator for the verbs get and list, or take another --context", out);
+	add_fix("ask an administrator for get and list permissions, or use another --context", out);
 }
 
 static void add_unchecked(json_object *list, struct buf *out)
@@ -233,14 +233,14 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 		buf_printf(out, "speakers  %zu of %zu Ready\n", number(speakers, "ready"),
 			   number(speakers, "total"));
 	else
-		buf_add_str(out, "speakers  not known\n");
+		buf_add_str(out, "speakers  unknown\n");
 	add_counts("nodes", kube_json_get(status, "nodes"), node_state, out);
 	add_counts("Services", kube_json_get(status, "services"), probe_text, out);
 	if (json_flag(status, "probesTruncated"))
 		buf_add_str(out,
 			    "          some probe results are omitted and count as not probed\n");
 	buf_printf(out, "leader    %s\n",
-		   !kube_json_get(status, "leader") ? "not known"
+		   !kube_json_get(status, "leader") ? "unknown"
 		   : *leader                        ? leader
 						    : "none");
 	if (*kube_json_str(status, "version"))
@@ -346,8 +346,8 @@ static void make_row(json_object *service, usec_t now, struct row *r)
 		describe_by(service, now, &r->cells[2], &r->cells[3]);
 	else
 		buf_add_str(&r->cells[2], strcmp(state, "unannounced") == 0 ? "NOT ANNOUNCED"
-					  : strcmp(state, "pending") == 0   ? "NO ADDRESS"
-									    : "not known");
+					  : strcmp(state, "pending") == 0   ? "PENDING"
+									    : "unknown");
 }
 
 static void row_fini(struct row *r)
@@ -457,7 +457,7 @@ static void add_without_pod(json_object *services, const struct status_look *loo
 	}
 	if (total > NAMED && !look->all)
 		buf_printf(&line, " and %zu more (--all)", total - NAMED);
-	buf_add_str(out, "\nnot announced, since no pod is ready:\n  ");
+	buf_add_str(out, "\nnot announced because no pod is ready:\n  ");
 	add_wrapped(buf_str(&line), 2, out);
 }
 
@@ -470,8 +470,7 @@ static void add_services(json_object *services, const struct status_look *look, 
 	else
 		buf_printf(
 			out,
-			"\n%zu Services: %zu announced, %zu not announced, %zu without an address "
-			"(--all)\n",
+			"\n%zu Services: %zu announced, %zu not announced, %zu pending (--all)\n",
 			n, count(services, "announced"), count(services, "unannounced"),
 			count(services, "pending"));
 	add_without_pod(services, look, out);

@@ -43,10 +43,10 @@ static void note_pools(const struct notes *n)
 	}
 	if (!first)
 		return;
-	buf_add_str(&text, "no L2Advertisement or BGPAdvertisement here selects it");
+	buf_add_str(&text, "no L2Advertisement or BGPAdvertisement in the input selects this pool");
 	if (more > 0)
 		buf_printf(&text, " and %zu other pool%s", more, more == 1 ? "" : "s");
-	buf_add_str(&text, ": without one nothing answers for its addresses");
+	buf_add_str(&text, ": its IPs will not be announced");
 	n->add(n->user, first, "", buf_str(&text));
 }
 
@@ -73,7 +73,7 @@ static void note_node(const struct notes *n, const struct doc *doc)
 		    !(pool = config_pool_of(n->cfg, &ip)) || is_avoided(pool, &ip))
 			continue;
 		buf_printf(&text,
-			   "%s is in IPAddressPool %s: take it out of the pool, or name it in "
+			   "%s is in IPAddressPool %s: remove the IP from the pool, or add it to "
 			   "spec.avoidAddresses",
 			   node->addresses.items[i], pool->name);
 		n->add(n->user, doc, "status.addresses", buf_str(&text));
@@ -99,7 +99,7 @@ static void note_annotation(const struct notes *n, const struct doc *doc, const 
 	}
 	if (!name)
 		return;
-	buf_printf(&text, "no program reads %s", key);
+	buf_printf(&text, "unknown annotation %s", key);
 	if (meant)
 		buf_printf(&text, ": did you mean metallb.io/%s?", meant);
 	n->add(n->user, doc, "metadata.annotations", buf_str(&text));

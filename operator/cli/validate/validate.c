@@ -182,7 +182,7 @@ static void check_doc(struct validate *v, struct doc *doc)
 
 	if (ours && doc->ns_is_assumed)
 		add(v, doc, WARNING, "metadata.namespace",
-		    "is missing: apply it with -n %s, elsewhere it is refused", v->opt->ns);
+		    "is missing: apply it with -n %s; other namespaces are rejected", v->opt->ns);
 	if (ours && !check_schema(v, doc, old))
 		return;
 	doc->obj = api_decode(doc->kind, doc->json, &err);

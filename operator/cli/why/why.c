@@ -22,7 +22,7 @@ static void print_statuses(const char *what, json_object *list, const char *of)
 			continue;
 		_cleanup_free_ char *names = plan_join(kube_json_get(o, of));
 
-		terminal_printf(stdout, "    %s: node %s says that it announces%s%s\n", what,
+		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", what,
 				kube_json_str(o, "node"),
 				*names ? (strcmp(of, "peers") == 0 ? " to " : " on ") : "", names);
 	}
@@ -97,7 +97,7 @@ static void print_answer(json_object *svc, json_object *state, const char *key)
 		terminal_printf(stdout, "    layer 2: %s\n", layer2);
 	plan_print_group(svc);
 	print_statuses("layer 2", kube_json_get(state, "announcedBy"), "interfaces");
-	plan_print_reasons(*layer2 ? "not by layer 2 elsewhere" : "no layer 2",
+	plan_print_reasons(*layer2 ? "no layer 2 on other nodes" : "no layer 2",
 			   kube_json_get(svc, "layer2Reasons"));
 	json_for_each (routes, entry) {
 		_cleanup_free_ char *route = plan_route_text(entry);
@@ -105,7 +105,7 @@ static void print_answer(json_object *svc, json_object *state, const char *key)
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	print_statuses("bgp", kube_json_get(state, "announcedBy"), "peers");
-	plan_print_reasons(doctor_count(routes) == 0 ? "no bgp" : "not by bgp elsewhere",
+	plan_print_reasons(doctor_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
 			   kube_json_get(svc, "bgpReasons"));
 	print_health(state);
 }
@@ -123,12 +123,12 @@ static int not_ours(const struct cli_options *opt, const struct doctor_facts *f,
 		if (strcmp(type, "LoadBalancer") != 0)
 			terminal_printf(stdout,
 					"%s is of type %s: only Services of type LoadBalancer get "
-					"an address\n",
+					"an external IP\n",
 					key, type);
 		else
 			terminal_printf(stdout,
-					"%s has the loadBalancerClass \"%s\", the class served "
-					"here is \"%s\" (--lb-class)\n",
+					"%s has the loadBalancerClass \"%s\", but this "
+					"installation manages \"%s\" (--lb-class)\n",
 					key, doctor_text(svc, "spec", "loadBalancerClass"),
 					*opt->lb_class ? opt->lb_class : doctor_class(f));
 		return 1;

@@ -1,20 +1,20 @@
-// One Service explained as `kubectl metallb why` does.
+// The side panel that explains one Service, like `kubectl metallb why`.
 import { byId, element, probeText } from "./dom.js";
 
-let shown = null; // its key
-let asked = ""; // its state when it was last explained
-let before = null; // what had the focus
+let selectedKey = null; // "namespace/name" of the Service in the panel
+let explainedStatus = ""; // the Service's status when the explanation was fetched
+let previousFocus = null; // restored when the panel closes
 
-export const isOpen = () => shown !== null;
+export const isOpen = () => selectedKey !== null;
 
 export function close() {
-  shown = null;
+  selectedKey = null;
   byId("details").hidden = true;
-  before?.focus();
-  for (const old of document.querySelectorAll(".chosen")) old.classList.remove("chosen");
+  previousFocus?.focus();
+  for (const old of document.querySelectorAll(".selected")) old.classList.remove("selected");
 }
 
-const part = (title, ...lines) => lines.flat().length > 0 && [element("h3", {}, title), element("ul", {}, lines.flat())];
+const section = (title, ...lines) => lines.flat().length > 0 && [element("h3", {}, title), element("ul", {}, lines.flat())];
 const line = (...text) => element("li", {}, ...text);
 const note = (text) => element("div", { class: "note" }, text);
 
@@ -23,7 +23,7 @@ function nodesText(nodes) {
 }
 
 function reasons(title, all = {}) {
-  return part(title, Object.entries(all).map(([why, nodes]) => line(why, note(nodesText(nodes)))));
+  return section(title, Object.entries(all).map(([why, nodes]) => line(why, note(nodesText(nodes)))));
 }
 
 function fixLine(reported) {
@@ -39,30 +39,30 @@ function reportedLine(by) {
 }
 
 function body(key, why) {
-  if (!why) return [element("p", {}, "This Service is not there any more, or MetalLB does not serve it.")];
+  if (!why) return [element("p", {}, "This Service was deleted or is not managed by MetalLB.")];
   const { addresses, pool, reason, reported, bgp = [], events = [] } = why;
   const announced = reported?.announcedBy ?? [];
   return [
-    element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no address"),
+    element("p", {}, addresses.length ? `${addresses.join(", ")}${pool ? ` from pool ${pool}` : ""}` : "no external IP"),
     reason && element("p", { class: "problem" }, reason),
     reported?.why && element("div", { class: "problem" }, `Not announced: ${reported.why}`, fixLine(reported)),
     reported?.duplicateOwners && element("div", { class: "problem" }, `Split brain: ${reported.duplicateOwners}`),
-    part("Announced by", announced.slice(0, 8).map(reportedLine),
+    section("Announced by", announced.slice(0, 8).map(reportedLine),
       announced.length > 8 ? [line(`and ${announced.length - 8} more nodes`)] : []),
-    part("Failed nodes", (reported?.nodeProblems ?? []).map((problem) => line(problem.message))),
-    part("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
+    section("Failed nodes", (reported?.nodeProblems ?? []).map((problem) => line(problem.message))),
+    section("Routes", bgp.map((route) => line(`${route.prefix} to ${route.peer}`,
       note([route.localPref ? `localPref ${route.localPref}` : "", ...route.communities, `from ${nodesText(route.nodes)}`].filter(Boolean).join(", "))))),
     reasons("Layer 2: why not on other nodes", why.layer2Reasons),
     reasons("BGP: why not on other nodes", why.bgpReasons),
-    part("Last events", events.map((event) => line(element("span", { class: event.type === "Warning" ? "note bad" : "note" },
+    section("Recent events", events.map((event) => line(element("span", { class: event.type === "Warning" ? "note bad" : "note" },
       `${new Date(event.at).toLocaleTimeString("en-GB")} ${event.reason}`), element("div", {}, event.message)))),
   ].flat().filter(Boolean);
 }
 
 async function explain(key) {
-  const answer = await fetch(`why?${encodeURIComponent(key)}`);
-  const why = await answer.json();
-  if (shown !== key) return;
+  const response = await fetch(`why?${encodeURIComponent(key)}`);
+  const why = await response.json();
+  if (selectedKey !== key) return;
   const [namespace, name] = key.split("/");
   byId("details").replaceChildren(
     element("h2", {}, element("span", {}, element("span", { class: "note" }, `${namespace}/`), name),
@@ -71,22 +71,22 @@ async function explain(key) {
 }
 
 export function open(key) {
-  if (!isOpen()) before = document.activeElement;
-  shown = key;
-  asked = "";
+  if (!isOpen()) previousFocus = document.activeElement;
+  selectedKey = key;
+  explainedStatus = "";
   const panel = byId("details");
   panel.replaceChildren(element("h2", {}, key));
   panel.hidden = false;
   panel.focus();
-  for (const old of document.querySelectorAll(".chosen")) old.classList.remove("chosen");
-  document.querySelector(`.service[data-key="${CSS.escape(key)}"]`)?.classList.add("chosen");
-  explain(key).catch(() => {}); // the notice tells that the command is gone
+  for (const old of document.querySelectorAll(".selected")) old.classList.remove("selected");
+  document.querySelector(`.service[data-key="${CSS.escape(key)}"]`)?.classList.add("selected");
+  explain(key).catch(() => {}); // the banner already reports a lost connection
 }
 
-// Explain it again when it has changed.
+// Reloads the explanation if the Service's status has changed.
 export function refresh(state) {
-  const now = shown && JSON.stringify(state.services.get(shown) ?? null);
-  if (!now || now === asked) return;
-  if (asked) explain(shown).catch(() => {});
-  asked = now;
+  const now = selectedKey && JSON.stringify(state.services.get(selectedKey) ?? null);
+  if (!now || now === explainedStatus) return;
+  if (explainedStatus) explain(selectedKey).catch(() => {});
+  explainedStatus = now;
 }

@@ -1,21 +1,21 @@
-// Elements from data. All text is set as text: what a Service is called never becomes HTML.
+// DOM helpers. Strings are inserted as text nodes, so cluster data is never parsed as HTML.
 
 export function element(tag, attributes = {}, ...children) {
-  const made = document.createElement(tag);
+  const created = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined || value === null || value === false) continue;
-    if (name.startsWith("on")) made.addEventListener(name.slice(2), value);
-    else made.setAttribute(name, value === true ? "" : value);
+    if (name.startsWith("on")) created.addEventListener(name.slice(2), value);
+    else created.setAttribute(name, value === true ? "" : value);
   }
-  made.append(...children.flat().filter((child) => child !== null && child !== undefined && child !== false));
-  return made;
+  created.append(...children.flat().filter((child) => child !== null && child !== undefined && child !== false));
+  return created;
 }
 
 export const byId = (id) => document.getElementById(id);
 
-// The container's children become those of `items`; an element stays the same while its key does,
-// so that focus and movement are not lost.
-export function keep(container, items, keyOf, make, update) {
+// Updates the container to have one child per item. Elements are reused by key,
+// which preserves focus and running animations.
+export function reconcile(container, items, keyOf, create, update) {
   const old = new Map([...container.children].map((child) => [child.dataset.key, child]));
   let at = container.firstElementChild;
   for (const item of items) {
@@ -24,7 +24,7 @@ export function keep(container, items, keyOf, make, update) {
     if (child) {
       old.delete(key);
     } else {
-      child = make(item);
+      child = create(item);
       child.dataset.key = key;
     }
     update(child, item);

@@ -1,28 +1,28 @@
-// What the command sends, kept as `state`, and drawn again when it changes.
+// Receives the cluster status as server-sent events and renders it on every change.
 import { age, byId, count, element } from "./dom.js";
-import { draw, drawLinks, nextService } from "./picture.js";
+import { draw, drawLinks, nextService } from "./topology.js";
 import { close, isOpen, open, refresh } from "./details.js";
 import { drawMoves } from "./moves.js";
 
 const state = { services: new Map(), query: "", known: false };
 const keyOf = (service) => `${service.namespace}/${service.name}`;
 
-// The whole at first, then only what differs.
-function take(news, whole) {
-  const { services = [], gone = [], ...rest } = news;
-  if (whole) state.services.clear();
-  for (const key of gone) state.services.delete(key);
+// The first message of a connection is the full status; later messages are deltas.
+function applyUpdate(update, isFull) {
+  const { services = [], deleted = [], ...rest } = update;
+  if (isFull) state.services.clear();
+  for (const key of deleted) state.services.delete(key);
   for (const service of services) state.services.set(keyOf(service), { ...service, key: keyOf(service) });
   Object.assign(state, rest);
-  state.known = state.known || "services" in news;
+  state.known = state.known || "services" in update;
 }
 
 function drawFacts() {
   const { speakers, leader, version, server } = state;
   const facts = [
     ["Cluster", server?.replace(/^https?:\/\//, "")],
-    ["Speakers", speakers ? `${speakers.ready} of ${speakers.total} Ready` : "not known"],
-    ["Leader", leader === null ? "not known" : leader || "none"],
+    ["Speakers", speakers ? `${speakers.ready} of ${speakers.total} Ready` : "unknown"],
+    ["Leader", leader === null ? "unknown" : leader || "none"],
     ["Version", version],
   ];
   byId("facts").replaceChildren(...facts.filter(([, value]) => value)
@@ -30,31 +30,31 @@ function drawFacts() {
 }
 
 function drawProblems() {
-  const problems = state.problems ?? [], warnings = state.warnings ?? [], unread = state.notChecked ?? [];
+  const problems = state.problems ?? [], warnings = state.warnings ?? [], notChecked = state.notChecked ?? [];
   const fix = (text) => text && element("div", {}, "Fix: ", text.startsWith("kubectl ") ? element("code", {}, text) : text);
-  const duration = (one) => (one.since ? ` (for ${age(one.since, Date.now())})` : "");
-  const rows = (list, style) => list.map((one) => element("div", { class: style }, one.message, duration(one), fix(one.fix)));
+  const duration = (finding) => (finding.since ? ` (for ${age(finding.since, Date.now())})` : "");
+  const rows = (list, style) => list.map((finding) => element("div", { class: style }, finding.message, duration(finding), fix(finding.fix)));
   const groups = [[problems, "problem", "problem"], [warnings, "warning", "problem warning"], [state.history ?? [], "past problem", "problem past"]]
     .filter(([list]) => list.length > 0);
   byId("problems").hidden = byId("problems-count").hidden = groups.length === 0;
   byId("problems-count").textContent = groups.map(([list, name]) => count(list.length, name)).join(", ");
   byId("problems").replaceChildren(...groups.flatMap(([list, , style]) => rows(list, style)));
   const lines = [
-    state.lost && "The command has ended, or its connection is lost. This is what it showed last.",
-    state.problem && `Not up to date, trying again: ${state.problem}`,
-    !state.known && !state.lost && "Reading the cluster …",
-    state.known && !state.problem && unread.length > 0 && `${unread[0].check}: ${unread[0].message}`,
+    state.disconnected && "Disconnected from kubectl metallb dashboard. Showing the last known state.",
+    state.problem && `Not up to date, retrying: ${state.problem}`,
+    !state.known && !state.disconnected && "Loading …",
+    state.known && !state.problem && notChecked.length > 0 && `${notChecked[0].check}: ${notChecked[0].message}`,
   ].filter(Boolean);
   byId("notice").hidden = lines.length === 0;
   byId("notice").textContent = lines[0] ?? "";
 }
 
-let planned = false;
-function plan() {
-  if (planned) return;
-  planned = true;
+let renderPending = false;
+function scheduleRender() {
+  if (renderPending) return;
+  renderPending = true;
   requestAnimationFrame(() => {
-    planned = false;
+    renderPending = false;
     drawFacts();
     drawProblems();
     draw(state, { onService: open, onQuery: search });
@@ -67,7 +67,7 @@ function plan() {
 function search(text) {
   byId("search").value = text;
   state.query = text;
-  plan();
+  scheduleRender();
 }
 
 function listen() {
@@ -75,16 +75,16 @@ function listen() {
   let first = true;
   events.onopen = () => {
     first = true;
-    state.lost = false;
+    state.disconnected = false;
   };
   events.onmessage = (event) => {
-    take(JSON.parse(event.data), first);
+    applyUpdate(JSON.parse(event.data), first);
     first = false;
-    plan();
+    scheduleRender();
   };
   events.onerror = () => {
-    state.lost = true;
-    plan();
+    state.disconnected = true;
+    scheduleRender();
   };
 }
 
@@ -105,13 +105,13 @@ function onKey(event) {
 
 function chooseTheme() {
   const dark = matchMedia("(prefers-color-scheme: dark)");
-  let chosen = null;
+  let selected = null;
   const apply = () => {
-    document.documentElement.dataset.theme = chosen ?? (dark.matches ? "dark" : "light");
+    document.documentElement.dataset.theme = selected ?? (dark.matches ? "dark" : "light");
   };
   dark.addEventListener("change", apply);
   byId("theme").addEventListener("click", () => {
-    chosen = document.documentElement.dataset.theme === "dark" ? "light" : "dark";
+    selected = document.documentElement.dataset.theme === "dark" ? "light" : "dark";
     apply();
   });
   apply();
@@ -120,7 +120,7 @@ function chooseTheme() {
 chooseTheme();
 document.addEventListener("keydown", onKey);
 byId("search").addEventListener("input", (event) => search(event.target.value));
-new ResizeObserver(() => drawLinks()).observe(byId("picture"));
-setInterval(plan, 10000); // ages
-plan();
+new ResizeObserver(() => drawLinks()).observe(byId("topology"));
+setInterval(scheduleRender, 10000); // refreshes the displayed ages
+scheduleRender();
 listen();

@@ -1,13 +1,13 @@
-// Routers and clients, nodes, Services, and the lines between them.
-import { age, byId, count, element, keep, probeText } from "./dom.js";
+// The topology view: routers, the local network, nodes, Services and the links between them.
+import { age, byId, count, element, reconcile, probeText } from "./dom.js";
 
 const ROWS_MAX = 14, CHIPS_MAX = 90, NODES_MAX = 14, POOLS_MAX = 6;
 const STATES = {
-  announced: "announced", unannounced: "not announced", pending: "without an address",
-  noReadyPod: "without a ready pod", unknown: "not known",
+  announced: "announced", unannounced: "not announced", pending: "pending",
+  noReadyPod: "without a ready pod", unknown: "unknown",
 };
-let shown = null; // what the lines are drawn for
-let pointed = null; // key of the Service or name of the node under the pointer
+let rendered = null; // the data of the last render, from which the links are drawn
+let hovered = null; // key of the Service or name of the node under the pointer
 
 const announcers = (service) => service.announcedBy.filter((by) => by.protocol === "layer2" || by.peers.length > 0);
 const isLayer2 = (service) => service.announcedBy.some((by) => by.protocol === "layer2");
@@ -28,7 +28,7 @@ function matches(service, query) {
 function drawNetwork(state, services) {
   const layer2 = services.filter(isLayer2).length, peers = state.peers ?? [];
   const lan = layer2 > 0 || peers.length === 0 ? [{ name: "", count: layer2 }] : [];
-  keep(byId("network"), [...lan, ...peers], (peer) => peer.name, () => element("div", { class: "card" }), (card, peer) => {
+  reconcile(byId("network"), [...lan, ...peers], (peer) => peer.name, () => element("div", { class: "card" }), (card, peer) => {
     if (!peer.name) {
       card.replaceChildren(element("div", { class: "title" }, element("b", {}, "Local network")),
         element("div", { class: "note" }, `${count(peer.count, "Service")} by ARP and NDP`));
@@ -68,7 +68,7 @@ function drawPools(state) {
 
 // ---- nodes ----
 
-// In layer 2 a node has all of a Service's traffic; BGP spreads it over the nodes.
+// Counts the Services that each node announces, per protocol.
 function loads(services) {
   const load = { layer2: new Map(), bgp: new Map() };
   for (const service of services)
@@ -89,10 +89,10 @@ function drawNodes(state, services, onQuery) {
   const most = Math.max(1, ...of.values());
   byId("nodes").classList.toggle("many", nodes.length > NODES_MAX);
   byId("nodes-count").textContent = nodes.length ? nodes.length : "";
-  const make = (node) => element("button", { type: "button", class: "card",
+  const create = (node) => element("button", { type: "button", class: "card",
     onclick: () => onQuery(state.query === `node:${node.name}` ? "" : `node:${node.name}`),
-    onpointerenter: () => point(node.name), onpointerleave: () => point(null) });
-  keep(byId("nodes"), nodes, (node) => node.name, make, (card, node) => {
+    onpointerenter: () => setHovered(node.name), onpointerleave: () => setHovered(null) });
+  reconcile(byId("nodes"), nodes, (node) => node.name, create, (card, node) => {
     const n = of.get(node.name) ?? 0, [text, kind] = nodeState(node), fill = element("i");
     const unit = !shared && load.bgp.has(node.name) ? `by layer 2, ${load.bgp.get(node.name)} by BGP` : n === 1 ? "Service" : "Services";
     const label = [node.name, text || `${n} ${unit}`, node.health?.cause].filter(Boolean).join(": ");
@@ -109,23 +109,23 @@ function drawNodes(state, services, onQuery) {
 
 // ---- Services ----
 
-function byText(service) {
-  if (service.state === "pending") return "no address";
+function announcerText(service) {
+  if (service.state === "pending") return "no external IP";
   if (service.state !== "announced") return STATES[service.state];
   const nodes = [...new Set(announcers(service).map((by) => by.node))].sort();
   return nodes.length > 2 ? `${nodes.length} nodes` : nodes.join(", ");
 }
 
 function updateService(card, service, now) {
-  const by = byText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
-  const chosen = card.classList.contains("chosen"), since = announcers(service).map((one) => one.since).sort().pop();
-  card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${chosen ? " chosen" : ""}`;
+  const by = announcerText(service), moved = card.dataset.by !== undefined && card.dataset.by !== by && service.state === "announced";
+  const selected = card.classList.contains("selected"), since = announcers(service).map((one) => one.since).sort().pop();
+  card.className = `card service ${service.state}${service.state === "unannounced" ? " bad-text" : ""}${selected ? " selected" : ""}`;
   const probe = service.probe ? ` (${probeText(service.probe)})` : "";
   if (service.state === "announced" && service.probe !== "reachable") card.classList.add(service.probe === "unreachable" ? "unreachable" : "unverified");
   if (moved || (card.dataset.moved && now - card.dataset.moved < 5000)) card.classList.add("moved");
   if (moved) card.dataset.moved = now;
   card.dataset.by = by;
-  card.title = `${service.key}\n${service.addresses.join(", ") || "no address"}\n${by}${probe}`;
+  card.title = `${service.key}\n${service.addresses.join(", ") || "no external IP"}\n${by}${probe}`;
   card.setAttribute("aria-label", card.title.replaceAll("\n", ", "));
   card.replaceChildren(element("i", { class: "mark" }),
     element("span", {}, element("span", { class: "ns more" }, `${service.namespace}/`), service.name),
@@ -141,11 +141,11 @@ function drawServices(state, all, onService) {
     if (style !== "rows" && service.namespace !== items.at(-1)?.namespace) items.push({ heading: service.namespace, key: `\n${service.namespace}` });
     items.push(service);
   }
-  if (found.length === 0 && state.known) items.push({ heading: all.length ? "No Service is like this." : "There is no Service of type LoadBalancer.", key: "\n" });
+  if (found.length === 0 && state.known) items.push({ heading: all.length ? "No Service matches the search." : "There is no Service of type LoadBalancer.", key: "\n" });
   byId("services").className = style;
-  keep(byId("services"), items, (item) => item.key,
+  reconcile(byId("services"), items, (item) => item.key,
     (item) => (item.heading !== undefined ? element("h3", {}, item.heading) : element("button", { type: "button",
-      onclick: () => onService(item.key), onpointerenter: () => point(item.key), onpointerleave: () => point(null) })),
+      onclick: () => onService(item.key), onpointerenter: () => setHovered(item.key), onpointerleave: () => setHovered(null) })),
     (card, item) => item.heading === undefined && updateService(card, item, now));
   return { found, style };
 }
@@ -164,10 +164,10 @@ export function nextService(step) {
   all[at < 0 ? (step > 0 ? 0 : all.length - 1) : (at + step + all.length) % all.length]?.focus();
 }
 
-// ---- lines ----
+// ---- links ----
 
-function point(what) {
-  pointed = what;
+function setHovered(what) {
+  hovered = what;
   drawLinks();
 }
 
@@ -187,32 +187,32 @@ function path(from, to, kind, origin) {
 const child = (id, key) => byId(id).querySelector(`[data-key="${CSS.escape(key)}"]`);
 
 function routerLinks(few, emphasis) {
-  const links = [], lan = child("network", ""), holders = new Set();
-  for (const service of shown.all)
-    for (const by of service.announcedBy) if (by.protocol === "layer2") holders.add(by.node);
-  if (lan && few) for (const node of holders) links.push([lan, child("nodes", node), `lan ${emphasis(node)}`]);
-  for (const peer of shown.peers)
+  const links = [], lan = child("network", ""), owners = new Set();
+  for (const service of rendered.all)
+    for (const by of service.announcedBy) if (by.protocol === "layer2") owners.add(by.node);
+  if (lan && few) for (const node of owners) links.push([lan, child("nodes", node), `lan ${emphasis(node)}`]);
+  for (const peer of rendered.peers)
     for (const session of peer.sessions)
       if (few || !session.up) links.push([child("network", peer.name), child("nodes", session.node), `${session.up ? "bgp" : "down"} ${emphasis(session.node)}`]);
   return links;
 }
 
-// All of them while they can be told apart, else those of what is pointed at.
+// Draws all links in a small cluster, and otherwise only those of the hovered item.
 export function drawLinks() {
-  if (!shown) return;
-  const origin = byId("links").getBoundingClientRect(), few = shown.nodes <= NODES_MAX;
-  const all = few && shown.style === "rows";
-  const emphasis = (...names) => (pointed === null ? "" : names.includes(pointed) ? "strong" : "faint");
-  const links = shown.nodes <= NODES_MAX ? routerLinks(few, emphasis) : [];
-  for (const service of shown.found) {
-    if (!all && service.key !== pointed) continue;
+  if (!rendered) return;
+  const origin = byId("links").getBoundingClientRect(), few = rendered.nodes <= NODES_MAX;
+  const all = few && rendered.style === "rows";
+  const emphasis = (...names) => (hovered === null ? "" : names.includes(hovered) ? "strong" : "faint");
+  const links = rendered.nodes <= NODES_MAX ? routerLinks(few, emphasis) : [];
+  for (const service of rendered.found) {
+    if (!all && service.key !== hovered) continue;
     for (const by of announcers(service))
       links.push([child("nodes", by.node), child("services", service.key), `${by.protocol} ${emphasis(by.node, service.key)}`]);
   }
   byId("links").replaceChildren(...links.filter(([from, to]) => from && to).map(([from, to, kind]) => path(from, to, kind, origin)));
-  const fade = !all && pointed !== null && child("nodes", pointed) !== null;
-  for (const service of shown.found)
-    child("services", service.key)?.classList.toggle("faint", fade && !announcers(service).some((by) => by.node === pointed));
+  const fade = !all && hovered !== null && child("nodes", hovered) !== null;
+  for (const service of rendered.found)
+    child("services", service.key)?.classList.toggle("faint", fade && !announcers(service).some((by) => by.node === hovered));
 }
 
 export function draw(state, { onService, onQuery }) {
@@ -221,6 +221,6 @@ export function draw(state, { onService, onQuery }) {
   drawPools(state);
   drawNodes(state, all, onQuery);
   drawLegend(state, all, onQuery);
-  shown = { ...drawServices(state, all, onService), all, peers: state.peers ?? [], nodes: (state.nodes ?? []).length };
+  rendered = { ...drawServices(state, all, onService), all, peers: state.peers ?? [], nodes: (state.nodes ?? []).length };
   drawLinks();
 }
