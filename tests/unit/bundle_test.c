@@ -14,6 +14,7 @@
 #include "operator/cli/bundle/contents.h"
 #include "operator/cli/bundle/mask.h"
 #include "operator/cli/bundle/tar.h"
+#include "operator/cli/model/cluster.h"
 
 static void test_tar(void **state)
 {
@@ -169,6 +170,41 @@ static void test_parse(void **state)
 	doctor_facts_fini(&f);
 }
 
+/* A Service that is missing from a truncated list must not be reported as unannounced. */
+static void test_truncation_survives_a_bundle(void **state)
+{
+	static const char metadata[] = "{\"namespace\":\"lb\",\"time\":\"2026-01-01T00:00:00Z\"}";
+
+	(void)state;
+	for (int truncated = 0; truncated < 2; truncated++) {
+		_cleanup_(doctor_facts_fini) struct doctor_facts live = {.ns = "lb"}, loaded = {0};
+		_cleanup_(buf_fini) struct buf tar = {0}, text = {0};
+		struct err err;
+
+		live.known[FACT_SERVICES].value = json_tokener_parse(
+			"{'items':[{'metadata':{'name':'web','namespace':'a'},"
+			"'spec':{'type':'LoadBalancer'},"
+			"'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}]}");
+		live.known[FACT_L2STATUSES].value = json_tokener_parse("{'items':[]}");
+		live.known[FACT_BGPSTATUSES].value = json_tokener_parse("{'items':[]}");
+		json_set_bool(live.known[FACT_BGPSTATUSES].value, "truncated", truncated);
+		for (enum doctor_fact fact = 0; fact < FACT_COUNT; fact++) {
+			_cleanup_free_ char *name = bundle_file(fact);
+
+			shown(&live, fact, &text);
+			if (live.known[fact].value)
+				tar_add(&tar, name, text.data, text.len, 0);
+		}
+		tar_add(&tar, "bundle.json", metadata, strlen(metadata), 0);
+		assert_true(bundle_parse(tar.data, tar.len, &loaded, &err));
+		struct served *cluster = served_new(&loaded);
+
+		assert_int_equal(cluster->services[0].state,
+				 truncated ? SERVED_UNKNOWN : SERVED_UNANNOUNCED);
+		served_free(cluster);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -176,6 +212,7 @@ int main(void)
 		cmocka_unit_test(test_mask),
 		cmocka_unit_test(test_facts),
 		cmocka_unit_test(test_parse),
+		cmocka_unit_test(test_truncation_survives_a_bundle),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
