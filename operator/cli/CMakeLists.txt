@@ -3,15 +3,17 @@ add_library(cli_json_core STATIC json.c)
 target_link_libraries(cli_json_core PUBLIC kube_core base PkgConfig::JSONC)
 
 # Converts the ConfigMap of MetalLB v0.9 to v0.12.
-add_library(old_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
-target_link_libraries(old_config_core PUBLIC cli_json_core config yaml base PkgConfig::JSONC)
+add_library(legacy_config_core STATIC convert/legacy_config.c convert/legacy_reader.c)
+target_link_libraries(legacy_config_core PUBLIC cli_json_core config yaml base PkgConfig::JSONC)
 
 # The cluster model, the checks and the status.
-add_library(doctor_core STATIC checks/environment.c checks/installation.c checks/crds.c checks/services.c model/workloads.c
-  output/escape.c rebalance/balance.c checks/checks.c model/facts.c status/history.c model/permissions.c model/cluster.c model/external_ips.c
-  model/unannounced.c model/last_move.c model/routes.c model/sessions.c status/summary.c status/text.c
-  checks/nodes.c model/node_health.c model/owners.c)
-target_link_libraries(doctor_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
+add_library(cli_model_core STATIC
+  checks/checks.c checks/crds.c checks/environment.c checks/installation.c checks/nodes.c
+  checks/services.c model/cluster.c model/external_ips.c model/facts.c model/last_move.c
+  model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
+  model/unannounced.c model/workloads.c output/escape.c rebalance/balance.c status/history.c
+  status/summary.c status/text.c)
+target_link_libraries(cli_model_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
@@ -26,15 +28,20 @@ target_link_libraries(dashboard_access PUBLIC serve PRIVATE PkgConfig::CRYPTO)
 
 # The format and redaction of support bundles.
 add_library(bundle_core STATIC bundle/contents.c bundle/parse.c bundle/mask.c bundle/tar.c)
-target_link_libraries(bundle_core PUBLIC doctor_core base)
+target_link_libraries(bundle_core PUBLIC cli_model_core base)
 
 # The tables of commands and flags.
 add_library(cli_options_core STATIC options.c)
 target_link_libraries(cli_options_core PUBLIC version base)
 
-add_executable(kubectl-metallb bundle/gzip.c bundle/bundle.c client/request.c input/cluster.c completion/completion.c convert/convert.c client/credentials.c dashboard/dashboard.c doctor/doctor.c model/fetch.c rebalance/rebalance.c why/explain.c input/input.c client/namespace.c main.c doctor/migration.c validate/notes.c plan/plan.c
-  plan/announce.c plan/predict.c plan/owners.c plan/text.c output/print.c remove/remove.c status/status.c output/terminal.c validate/validate.c wait/wait.c model/watch.c why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE bundle_core dashboard_access cli_options_core doctor_core old_config_core render_core webhook_rules admit_core operator_core
+add_executable(kubectl-metallb
+  bundle/bundle.c bundle/gzip.c client/credentials.c client/namespace.c client/request.c
+  completion/completion.c convert/convert.c dashboard/dashboard.c doctor/doctor.c doctor/migration.c
+  input/cluster.c input/input.c main.c model/fetch.c model/watch.c output/print.c output/terminal.c
+  plan/announce.c plan/owners.c plan/plan.c plan/predict.c plan/text.c rebalance/rebalance.c
+  remove/remove.c status/status.c validate/notes.c validate/validate.c wait/wait.c why/explain.c
+  why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
+target_link_libraries(kubectl-metallb PRIVATE bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
