@@ -1,4 +1,4 @@
-# Programs that hack/bench runs: each prints one JSON object per figure. bench(NAME LIB...)
+# Programs that hack/bench runs: each prints one JSON object per metric. bench(NAME LIB...)
 function(bench name)
   add_executable(${name} ${name}.c)
   target_link_libraries(${name} PRIVATE ${ARGN} warnings)

@@ -1,8 +1,7 @@
 /*
- * CPU time of judging the most expensive review of each kind that is let in
- * (tests/probe/worst_reviews.h), in a cluster of 1,000 pools, and of the longest step in converting
- * as many BGPPeers as fit into a review. One JSON object per figure on stdout. An argument chooses
- * the reviews whose names have it.
+ * Measures the CPU time of the worst-case admission reviews (tests/probe/worst_reviews.h) with
+ * 1,000 pools, and of the longest step of a maximum-size BGPPeer conversion. Prints one JSON object
+ * per metric. An optional argument selects reviews by a substring of their name.
  */
 #include <time.h>
 
@@ -104,7 +103,7 @@ int main(int argc, char **argv)
 			measure(&world, w->kind, w->name, update ? ", updated" : "", &body);
 		}
 	worst_format(&worst_reviews[0], 180000, true, &body);
-	measure(&world, API_IPADDRESSPOOL, "IPAddressPool", ", refused before it is parsed", &body);
+	measure(&world, API_IPADDRESSPOOL, "IPAddressPool", ", rejected before parsing", &body);
 	worst_format_delete(&body);
 	measure(&world, API_IPADDRESSPOOL, "IPAddressPool deleted", ", 2,000 Services use it",
 		&body);

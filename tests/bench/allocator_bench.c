@@ -1,11 +1,9 @@
 /*
- * What an allocation and a release cost when the pool is nearly empty and when it is nearly full,
- * in a /16 and a /8, and 10^6 allocations in a row. Prints one JSON object per figure:
- * {"bench", "metric", "unit", "value", "runs", "min", "max"}.
+ * Measures allocation and release in a /16 and a /8 at several utilization levels, and 10^6
+ * consecutive allocations. Prints one JSON object per metric.
  *
- * "ordered": the pool was filled from its start. "scattered": at random, so that the taken
- * addresses make as many runs as they can; in the /8 the filling is done in the pool itself,
- * without a Service for each of millions of addresses.
+ * "ordered" fills the pool from the start; "scattered" fills it randomly to fragment it. Pools are
+ * filled directly, to avoid creating millions of Services.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,9 +15,9 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-#define OPS  20000u /* of one measurement */
+#define OPS  20000u /* per measurement */
 #define RUNS 5u
-#define LIVE 4096u /* Services that are released and given an address again */
+#define LIVE 4096u /* Services whose IPs are released and reallocated */
 
 static uint64_t random_state;
 
@@ -122,7 +120,7 @@ static void print_figure(const char *metric, const char *unit, const double *v, 
 	fflush(stdout);
 }
 
-/* Take n addresses: the first ones, or n at random (the fewer of taken and free are drawn). */
+/* Marks the first n IPs, or n random ones, as allocated. Above 50%, draws the free IPs instead. */
 static void fill(struct fixture *f, uint64_t n, bool scattered)
 {
 	struct pool *p = &f->a->pools[0];
@@ -147,7 +145,7 @@ static void fill(struct fixture *f, uint64_t n, bool scattered)
 	}
 }
 
-/* Seconds of one release and one allocation at this level. */
+/* Returns the mean time in seconds of a release followed by an allocation. */
 static double churn(struct fixture *f)
 {
 	double start = now_s();
@@ -187,7 +185,7 @@ static double measure_level(const char *prefix, unsigned percent, bool scattered
 	return sum / RUNS;
 }
 
-/* 10^6 Services get an address each and give it back. */
+/* Allocates n IPs and then releases them. */
 static void measure_million(const char *prefix, unsigned n)
 {
 	struct fixture f;

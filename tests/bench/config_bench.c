@@ -1,6 +1,6 @@
 /*
- * How long config_build() takes for 1,000 pools, 1,000 advertisements of each kind and 5,000 nodes,
- * and how much memory the configuration holds. One JSON object per figure on stdout.
+ * Measures the time and memory of config_build() for 1,000 pools, 1,000 advertisements of each kind
+ * and 5,000 nodes. Prints one JSON object per metric.
  */
 #include <inttypes.h>
 #include <json-c/json.h>

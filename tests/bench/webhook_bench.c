@@ -1,8 +1,8 @@
 /*
- * Latency and throughput of judging an IPAddressPool against 1,000 others, over HTTPS on kept-alive
- * connections: 1, 32 and 256 at a time; and what a million reviews leave behind in memory (with
- * --million; 20,000 otherwise). The server is lib/serve with operator/webhook/admission/admit in a
- * process of its own, the clients are threads of this one. One JSON object per figure on stdout.
+ * Measures the latency and throughput of validating an IPAddressPool against 1,000 others over 1,
+ * 32 and 256 persistent HTTPS connections, and memory growth after 20,000 reviews (10^6 with
+ * --million). The server is a child process; the clients are threads. Prints one JSON object per
+ * metric.
  */
 #include <arpa/inet.h>
 #include <ev.h>
@@ -141,7 +141,7 @@ static SSL *dial(void)
 	return ssl;
 }
 
-/* One review: must be allowed. */
+/* Sends a review and exits unless it is allowed. */
 static void ask(SSL *ssl)
 {
 	char answer[4096];
@@ -197,7 +197,7 @@ static double run(size_t clients)
 	return (double)(clock_now() - since) / (double)USEC_PER_SEC;
 }
 
-/* ---- figures ---- */
+/* ---- results ---- */
 
 static void print_figure(const char *metric, const char *unit, double value)
 {

@@ -1,10 +1,10 @@
 /*
- * The BFD engine as a program of its own, for tests against real routers: one JSON object per line
- * on stdin is a command, each gets one line of reply on stdout; events come as lines in between,
- * with the time of the monotonic clock.
+ * A standalone BFD engine for tests against real routers. Reads one JSON command per line from
+ * stdin and writes one reply line to stdout, interleaved with events that carry monotonic
+ * timestamps.
  *
  *   {"cmd": "sessions", "sessions": [{"remote": "192.0.2.1", "tx_ms": 100, ...}]}
- *   status, quit
+ *   {"cmd": "status"}
  */
 #include <ev.h>
 #include <net/if.h>

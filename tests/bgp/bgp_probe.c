@@ -1,6 +1,6 @@
 /*
- * The BGP engine as a program of its own, for tests against real routers: one JSON object per line
- * on stdin is a command, each gets one line of reply on stdout; events come as lines in between.
+ * A standalone BGP engine for tests against real routers. Reads one JSON command per line
+ * from stdin and writes one reply line to stdout, interleaved with events.
  *
  *   bgp_probe [--node NAME] [--listen PORT] [--restarted]
  *   {"cmd": "peers", "backend": "frr", "peers": [{"name": "r1", "address": "192.0.2.1", ...}]}
@@ -109,7 +109,7 @@ static void cmd_peers(struct probe *p, struct json_object *o)
 struct routes {
 	struct bgp_route *items;
 	size_t n;
-	struct community_value **communities; /* of each */
+	struct community_value **communities; /* per route */
 };
 
 static void routes_free(struct routes *r)
@@ -246,7 +246,7 @@ static void cmd_status(struct probe *p)
 	say(o);
 }
 
-/* ---- the rest ---- */
+/* ---- other commands ---- */
 
 static void cmd_bfd(struct bgp_router *r, struct json_object *o)
 {

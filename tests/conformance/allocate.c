@@ -1,8 +1,7 @@
 /*
- * The part "allocate": which address each Service gets. Drives the operator's own core
- * (balancers.h) through the operations of a case with the additions to MetalLB switched off, until
- * nothing changes any more after each, and compares addresses, pool annotation, counters and the
- * reasons of events.
+ * The "allocate" part. Runs a case's operations through the operator's allocation logic with our
+ * extensions disabled. After each converges, compares IPs, pool annotations, counters and Event
+ * reasons.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,18 +12,18 @@
 #include "operator/services/balancers.h"
 #include "tests/conformance/conformance.h"
 
-#define ROUNDS_MAX 1000u /* looks at one Service within a step */
+#define ROUNDS_MAX 1000u /* reconciliations per step */
 
 struct run {
 	json_object *test;
 	struct conf_result *result;
 	struct conf_store *store;
 	struct balancers *services;
-	struct config *config; /* in force, or NULL */
-	struct table dirty;    /* keys still to be looked at, in order */
+	struct config *config; /* the applied configuration, or NULL */
+	struct table dirty;    /* work queue of Service keys */
 	struct table events;   /* "service type reason" */
 	const char *step;
-	json_object *before;  /* what was expected after the previous step, or NULL */
+	json_object *before;  /* the previous step's expectation, or NULL */
 	const char *diverged; /* the known reason why results differ from here on, or NULL */
 };
 
@@ -53,7 +52,7 @@ static void note_events(struct run *r, const char *key, const struct balancers_r
 	}
 }
 
-/* What the API server does with our patch. */
+/* Applies the patch as the API server would. */
 static void apply_patch(struct run *r, const struct service *svc, const char *patch)
 {
 	json_object *json = json_tokener_parse(patch);
@@ -91,7 +90,7 @@ static void look_at(struct run *r, const char *key)
 	api_object_free(&svc->obj);
 }
 
-/* ---- until nothing changes ---- */
+/* ---- convergence ---- */
 
 struct turn {
 	struct service *svc;
@@ -107,7 +106,7 @@ static int turn_cmp(const void *a, const void *b)
 	return strcmp(x->key, y->key);
 }
 
-/* Every Service, those with addresses first. adopt: book what they have before anything. */
+/* Enqueues all Services, those with IPs first. If adopt is set, reserves their existing IPs. */
 static void dirty_all(struct run *r, bool adopt)
 {
 	size_t n;
@@ -150,14 +149,14 @@ static void settle(struct run *r)
 		while ((waiting = balancers_next_waiting(r->services, &pos)) != NULL)
 			table_set(&r->dirty, waiting, r);
 	}
-	conf_mismatch(r->result, "rest", NULL, "%s: does not come to rest", r->step);
+	conf_mismatch(r->result, "rest", NULL, "%s: does not converge", r->step);
 }
 
 /* ---- configuration ---- */
 
 /*
- * The verdict; a configuration that is refused leaves the previous one in force. So does one that
- * MetalLB alone refuses: the verdicts differ, and what follows is still compared.
+ * Returns "accept" or "reject". If either we or MetalLB reject the configuration, the previous one
+ * stays in effect, so that later steps remain comparable.
  */
 static const char *load_config(struct run *r, bool refused)
 {
@@ -168,7 +167,7 @@ static const char *load_config(struct run *r, bool refused)
 	struct strs none = {0};
 
 	conf_objects_load(r->store, &objs);
-	/* the allocating part of the system sees pools, communities and namespaces */
+	/* The allocator sees only pools, communities and namespaces. */
 	struct objects seen = {
 		.pools = objs.list.pools,
 		.n_pools = objs.list.n_pools,
@@ -193,7 +192,7 @@ static const char *load_config(struct run *r, bool refused)
 	} else if (ok) {
 		config_free(config);
 	} else if (r->result->verbose) {
-		printf("    configuration refused: %s\n", why.msg);
+		printf("    configuration rejected: %s\n", why.msg);
 	}
 	conf_objects_free(&objs);
 	return ok ? "accept" : "reject";
@@ -228,7 +227,7 @@ static void service_text(json_object *ingress, const char *pool, struct buf *out
 	buf_printf(out, " (%s)", pool);
 }
 
-/* Did this expectation drop an address that the previous one had, for another one? */
+/* Returns whether this step expects a Service to move from the address to another. */
 static bool was_moved_from(const struct run *r, json_object *want, const char *address)
 {
 	json_object *before = r->before ? conf_get(r->before, "services") : NULL;
@@ -261,7 +260,7 @@ static bool is_unselected(const struct run *r, const char *address)
 	       pool->service_selectors.n == 0;
 }
 
-/* Differences that are known and meant; exceptions.json says why. NULL: it is none of these. */
+/* Returns the name of a deliberate difference (see exceptions.json), or NULL. */
 static const char *known_divergence(const struct run *r, json_object *want, const char *expected,
 				    const char *actual)
 {
@@ -311,7 +310,7 @@ static int64_t member_int(json_object *o, const char *name)
 	return v ? json_object_get_int64(v) : 0;
 }
 
-/* MetalLB takes two off for a single address that ends in .0 or .255, and adds up beyond 2^63. */
+/* MetalLB subtracts two for a /32 that ends in .0 or .255, and its sum overflows at 2^63. */
 static const char *counters_aspect(const struct run *r, const char *name, int64_t want)
 {
 	const struct config_pool *pool = r->config ? config_find_pool(r->config, name) : NULL;
@@ -414,7 +413,7 @@ static void forget_service(struct run *r, json_object *op)
 	balancers_forget(r->services, key, 0);
 }
 
-/* Carry out one operation (NULL: the start) and note which Services it concerns. */
+/* Applies an operation (NULL: startup) and enqueues the affected Service. */
 static void carry_out(struct run *r, json_object *op)
 {
 	const char *what = op ? conf_text(op, "op") : "restart";
@@ -452,7 +451,7 @@ static void take_step(struct run *r, json_object *op, json_object *want)
 	const char *verdict =
 		load_config(r, strcmp(conf_text(want, "config.verdict"), "reject") == 0);
 
-	/* without any configuration nothing is done */
+	/* Nothing is reconciled without a configuration. */
 	if (r->config)
 		settle(r);
 	compare(r, want, verdict);

@@ -1,11 +1,10 @@
 /*
- * The part "announce": what each node of a cluster announces, after every operation. For each node
- * the configuration is built and every service decided as a speaker does it; compared are the
- * verdict on the configuration, layer 2 with its interfaces, BGP with its peers, every session's
- * parameters, and per peer and prefix the union of the attributes.
+ * The "announce" part. After each operation, builds every node's configuration and evaluates every
+ * Service as a speaker would. Compares configuration validity, L2 interfaces, BGP peers, session
+ * parameters, and the merged attributes per peer and prefix.
  *
- * MetalLB takes a configuration whole or not at all, and not while it still announces an address
- * that the new one no longer has; the previous one then stays in force. That is imitated here.
+ * MetalLB keeps its previous configuration if the new one has any error or lacks an IP that is
+ * still announced. This file emulates that.
  */
 #include <string.h>
 
@@ -16,10 +15,10 @@
 #include "speaker/frrk8s/configuration.h"
 #include "tests/conformance/conformance.h"
 
-/* One node's speaker over time. */
+/* A speaker's state across steps. */
 struct speaker {
 	const char *node;
-	struct config *cfg;     /* in force; NULL: none yet */
+	struct config *cfg;     /* the applied configuration, or NULL */
 	struct table announced; /* service -> its addresses as text, while it is announced */
 };
 
@@ -38,7 +37,7 @@ struct run {
 	struct conf_objects objects;
 };
 
-/* MetalLB does not look at a Service again when one of its EndpointSlices is deleted. */
+/* MetalLB does not reconcile a Service when one of its EndpointSlices is deleted. */
 static const char *aspect_of(const struct run *run, const char *aspect)
 {
 	if (!run->slice_deleted)
@@ -55,9 +54,9 @@ static char *service_key(const struct service *svc)
 	return xasprintf("%s/%s", svc->obj.meta.namespace, svc->obj.meta.name);
 }
 
-/* ---- the configuration in force ---- */
+/* ---- the applied configuration ---- */
 
-/* Every address that is announced now lies, with the others of its service, in one pool. */
+/* Returns whether each announced Service has all its IPs in one pool. */
 static bool announced_covered(const struct speaker *sp, const struct config *cfg)
 {
 	table_for_each (&sp->announced, e) {
@@ -100,7 +99,7 @@ static void config_step(struct run *run, struct speaker *sp, json_object *want)
 		conf_mismatch(run->r, "config", error,
 			      "step %zu node %s: want %s (%s), got %s (%s)", run->number, sp->node,
 			      verdict, error, ok ? "accept" : "reject", err.msg);
-	/* Where MetalLB alone refuses, what follows is still compared: from the one in force. */
+	/* If only MetalLB rejects it, keep the old one too, so that later steps are comparable. */
 	if (!ok || strcmp(verdict, "accept") != 0) {
 		config_free(cfg);
 		return;
@@ -109,7 +108,7 @@ static void config_step(struct run *run, struct speaker *sp, json_object *want)
 	sp->cfg = cfg;
 }
 
-/* ---- JSON of what we decided ---- */
+/* ---- our decisions as JSON ---- */
 
 static json_object *names_json(const struct strs *list)
 {
@@ -147,7 +146,7 @@ static json_object *l2_json(const struct announce_l2 *l2, json_object *want)
 	return out;
 }
 
-/* Copies of the decision's routes go to every peer that they are for. */
+/* Lists the peers that receive at least one of the routes. */
 static json_object *bgp_json(const struct announce_bgp *bgp, const struct config *cfg,
 			     const struct labels *labels, json_object *want)
 {
@@ -171,7 +170,7 @@ static json_object *bgp_json(const struct announce_bgp *bgp, const struct config
 	return out;
 }
 
-/* What is wanted of a service, without the reason, which is informative. */
+/* Copies the expectation without the reason, which is only informational. */
 static json_object *without_reason(json_object *want)
 {
 	json_object *copy = NULL;
@@ -197,7 +196,7 @@ static void compare_service(struct run *run, const char *protocol, const struct 
 
 enum { SESSION_NAMES_MAX = 3 };
 
-/* A parameter of a session: the names it goes by in records, its value (NULL: unset). */
+/* A session parameter: its names in the recorded cases and its value (NULL: unset). */
 struct parameter {
 	const char *names[SESSION_NAMES_MAX];
 	json_object *value;
@@ -225,7 +224,7 @@ static json_object *ip_or_null(const struct ip *ip)
 	return text_or_null(ip_format(ip, text));
 }
 
-/* Go leaves a duration of zero out only where it is a pointer to nothing. */
+/* Go omits a nil duration, but not a zero one. */
 static json_object *duration_or_null(int64_t ns)
 {
 	char text[40];
@@ -389,7 +388,7 @@ static void compare_sessions(struct run *run, const struct speaker *sp, const st
 
 /* ---- FRRConfiguration ---- */
 
-/* MetalLB forgets these two fields of a BGPPeer. */
+/* Removes the two BGPPeer fields that MetalLB does not pass to frr-k8s. */
 static bool forgotten_drop(json_object *spec)
 {
 	json_object *routers = conf_get(spec, "bgp.routers");
@@ -410,7 +409,7 @@ static bool forgotten_drop(json_object *spec)
 	return any;
 }
 
-/* Here the order of lists counts. */
+/* List order is significant here. */
 static void compare_frr_configuration(struct run *run, const struct speaker *sp,
 				      const struct labels *labels,
 				      const struct announce_route *const *routes, size_t n_routes,
@@ -476,7 +475,7 @@ static size_t slices_of(const struct run *run, const struct service *svc,
 	return n;
 }
 
-/* Services that were announced and are gone. */
+/* Removes deleted Services from the announced set. */
 static void forget_deleted(const struct run *run, struct speaker *sp)
 {
 	table_for_each (&sp->announced, e) {

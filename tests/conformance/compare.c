@@ -1,6 +1,5 @@
 /*
- * What the parts share: reading members, noting differences, comparing values where the order of a
- * list does not count.
+ * Shared helpers for reading JSON, recording mismatches and order-insensitive comparison.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -77,7 +76,7 @@ static int by_text(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* Text that is equal for values that are equal as sets: members and elements sorted. */
+/* Serializes a value with its members and elements sorted. */
 static char *canonical(json_object *v)
 {
 	bool object = json_object_is_type(v, json_type_object);

@@ -1,9 +1,9 @@
 /*
- * The config part: the objects of a case are applied one after the other, each checked by schema
- * and admission, then all are built at once.
+ * The "config" part. Applies a case's objects one by one through schema validation and admission,
+ * then builds the whole configuration.
  *
- * Where MetalLB and we both refuse, at whatever stage, the case agrees; so it does where MetalLB
- * refuses the whole set that contains an object which we refuse on its own already.
+ * A case passes if both MetalLB and we reject it, at any stage. That includes MetalLB rejecting the
+ * whole set when we have already rejected one of its objects.
  */
 #include <stdarg.h>
 #include <string.h>
@@ -17,11 +17,11 @@
 struct run {
 	json_object *test;
 	struct conf_result *r;
-	struct conf_store *applied; /* what admission let pass */
-	struct conf_store *all;     /* every object in its last form */
+	struct conf_store *applied; /* admitted objects */
+	struct conf_store *all;     /* the latest version of every object */
 	const char *ns, *reason;    /* of the record */
-	struct buf why;             /* our first refusal */
-	bool diverged;              /* we refused an object that MetalLB took */
+	struct buf why;             /* our first rejection */
+	bool diverged;              /* We rejected an object that MetalLB accepted. */
 };
 
 static void note(struct run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -37,7 +37,7 @@ static void note(struct run *run, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Is the object fine by its schema? Notes the unknown fields, too. */
+/* Validates the object against its schema and collects unknown fields. */
 static bool schema_ok(struct run *run, enum api_kind kind, json_object *obj, json_object *unknown)
 {
 	json_object *old = conf_store_find(run->applied, conf_text(obj, "kind"),
@@ -74,7 +74,7 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 	conf_objects_load(run->applied, &objs);
 	s.objs = objs.list;
 	admit_snapshot_build(&s);
-	/* the old object is only looked at for warnings about Services, of which there are none */
+	/* The old object only matters for warnings about Services, and there are none. */
 	admit_object(&s, update ? ADMIT_UPDATE : ADMIT_CREATE, decoded, update ? decoded : NULL,
 		     &v);
 	bool ok = v.allowed;
@@ -93,7 +93,7 @@ static bool has_webhook(enum api_kind kind)
 	return kind <= API_COMMUNITY;
 }
 
-/* One custom resource: ours against the record's entry. */
+/* Applies a custom resource and compares the result with the recorded one. */
 static void apply(struct run *run, enum api_kind kind, json_object *obj, json_object *want)
 {
 	json_object *unknown = json_object_new_array();
@@ -103,7 +103,7 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 	bool want_ok = want_schema && strcmp(conf_text(want, "admission"), "denied") != 0;
 	bool schema = schema_ok(run, kind, obj, unknown);
 	bool ok = schema && (!has_webhook(kind) || admitted(run, kind, obj));
-	/* MetalLB refuses, but later: the whole set does not parse */
+	/* MetalLB rejects it later, when parsing the whole set. */
 	bool later = want_ok && strcmp(conf_text(run->test, "expected.stage"), "parse") == 0;
 
 	if (ok && !want_schema)
@@ -125,15 +125,12 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 		json_object_put(none);
 	}
 	json_object_put(unknown);
-	/* what MetalLB alone denies is not there when it judges the next ones */
+	/* MetalLB validated later objects without the ones that it denied. */
 	if (ok && want_ok)
 		conf_store_put(run->applied, obj);
 }
 
-/*
- * A kind or version that is not served. The record has an entry when it takes it for a custom
- * resource; true then.
- */
+/* Rejects a kind or version that is not served. Returns true if `want` is the entry for it. */
 static bool refuse_unserved(struct run *run, json_object *obj, json_object *want)
 {
 	_cleanup_free_ char *ref =
@@ -169,7 +166,7 @@ static bool apply_all(struct run *run)
 		}
 		conf_store_put(run->all, obj);
 		if (!api_kind_find(conf_text(obj, "apiVersion"), conf_text(obj, "kind"), &kind))
-			continue; /* of no concern to a load balancer */
+			continue; /* irrelevant to a load balancer */
 		if (kind >= API_SERVICE) {
 			conf_store_put(run->applied, obj);
 			continue;
@@ -180,7 +177,7 @@ static bool apply_all(struct run *run)
 	return next == json_object_array_length(expected);
 }
 
-/* The component that gives out addresses sees these only. */
+/* Returns the objects that MetalLB's controller sees. */
 static struct objects controller_view(const struct objects *all)
 {
 	return (struct objects){
@@ -193,7 +190,7 @@ static struct objects controller_view(const struct objects *all)
 	};
 }
 
-/* The whole set at once, or the controller's part of it; notes its first error. */
+/* Builds the whole configuration or the controller's subset, and records the first error. */
 static struct config *build(struct run *run, const char *node, bool controller, bool *errors)
 {
 	struct config_options opt = {.backend = conf_backend(run->test), .node = node};
@@ -222,7 +219,7 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 			    json_object *want, bool rejected)
 {
 	const char *verdict = conf_text(want, "verdict");
-	json_object *parse = conf_get(want, "parse"); /* where the verdict is that on the whole */
+	json_object *parse = conf_get(want, "parse"); /* the result for the whole set */
 	_cleanup_free_ char *reason =
 		xasprintf("%s: %s", run->reason, conf_said(parse ? parse : want, "error"));
 
@@ -232,7 +229,7 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 			      rejected ? buf_str(&run->why) : "");
 }
 
-/* What the controller and each node's speaker make of it. */
+/* Compares the results of the controller and each speaker. */
 static void compare_programs(struct run *run)
 {
 	json_object *speakers = conf_get(run->test, "expected.speakers");

@@ -1,5 +1,5 @@
 /*
- * A built configuration as the records show one.
+ * Serializes a configuration in the format of the recorded cases.
  */
 #include <stdio.h>
 #include <string.h>
@@ -151,7 +151,7 @@ static json_object *bgpadv_json(const struct config_bgpadv *a)
 	return o;
 }
 
-/* The records hold each only once. */
+/* The recorded cases contain no duplicates. */
 static void add_once(json_object *list, json_object *v)
 {
 	for (size_t i = 0; i < json_object_array_length(list); i++)

@@ -1,5 +1,5 @@
 /*
- * A built configuration in the form of the records.
+ * Serializes a configuration in the format of the recorded cases.
  */
 #ifndef METALLB_CONFIG_JSON_H
 #define METALLB_CONFIG_JSON_H

@@ -1,9 +1,8 @@
 /*
  * conformance {config|allocate|announce} FILE.jsonl [--verbose] [--id ID] [--exceptions FILE]
  *
- * Runs every case of the file through one part and prints each difference. A case that differs
- * only in ways that exceptions.json explains is counted apart. Exit status: 0 when none failed, 1
- * when some did, 2 when the run itself is impossible.
+ * Runs every case in the file and prints the mismatches. Cases fully covered by exceptions.json are
+ * counted separately. Exits with 0 on success, 1 if a case failed, and 2 on a usage or input error.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -38,7 +37,7 @@ static const struct part {
 #endif
 };
 
-/* Does the pattern, when the class has one under this name, match the text? */
+/* Matches the text against the class's named pattern. A missing pattern matches anything. */
 static bool class_matches(json_object *class, const char *name, const char *text)
 {
 	const char *pattern = conf_text(class, name);
@@ -56,7 +55,7 @@ static bool class_matches(json_object *class, const char *name, const char *text
 	return ok;
 }
 
-/* The exception class that this difference falls under, or NULL. */
+/* Returns the exception class that covers the mismatch, or NULL. */
 static json_object *class_find(json_object *classes, const char *part, json_object *test,
 			       const struct conf_mismatch *m)
 {
@@ -73,7 +72,7 @@ static json_object *class_find(json_object *classes, const char *part, json_obje
 	return NULL;
 }
 
-/* A case counts for the class of its first difference. */
+/* A case is counted under the class of its first mismatch. */
 static void class_count(json_object *class)
 {
 	json_object *n = conf_get(class, "count");
@@ -139,7 +138,7 @@ static void run_case(const struct options *opt, const struct part *part, json_ob
 	struct conf_result r = {.verbose = opt->verbose};
 
 	if (part->run(test, &r) < 0)
-		conf_mismatch(&r, "case", NULL, "the case cannot be read");
+		conf_mismatch(&r, "case", NULL, "malformed case");
 	judge(opt, classes, test, &r, counts);
 	for (size_t i = 0; i < r.n; i++) {
 		free(r.mismatches[i].aspect);
@@ -205,7 +204,7 @@ static const struct part *part_find(const char *name)
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		if (strcmp(parts[i].name, name) == 0)
 			return &parts[i];
-	fprintf(stderr, "conformance: there is no part \"%s\"\n", name);
+	fprintf(stderr, "conformance: unknown part \"%s\"\n", name);
 	return NULL;
 }
 

@@ -1,6 +1,5 @@
 /*
- * The objects of a case as an API server would hold them, and the operations of the records on
- * them.
+ * An in-memory object store that stands in for the API server.
  */
 #include <stdio.h>
 #include <string.h>
@@ -52,7 +51,7 @@ bool conf_served(json_object *obj)
 	for (unsigned k = 0; k < API_KIND_COUNT; k++) {
 		const struct api_kind_info *info = api_kind_info((enum api_kind)k);
 
-		/* of MetalLB's group we know every kind, of others some */
+		/* We know all kinds in MetalLB's group, but only some in other groups. */
 		if (strlen(info->group) == group && strncmp(info->group, version, group) == 0 &&
 		    (strcmp(info->kind, name) == 0 || k <= API_METALLB))
 			return false;
@@ -69,7 +68,7 @@ bool conf_store_put(struct conf_store *s, json_object *obj)
 		return false;
 	_cleanup_free_ char *key = store_key(kind, conf_text(obj, "metadata.namespace"), name);
 
-	/* refused by the server, which keeps what it has */
+	/* The API server would reject the update. */
 	if (!conf_served(obj) && table_find(&s->objects, key)) {
 		json_object_put(copy);
 		return true;
@@ -189,7 +188,7 @@ struct api_object **conf_store_decode(const struct conf_store *s, enum api_kind 
 	return list;
 }
 
-/* The object's place among the lists of config_build(); NULL for a kind that it does not take. */
+/* Adds the object to the input of config_build(). Returns false for an irrelevant kind. */
 static bool list_add(struct objects *l, struct api_object *obj)
 {
 	static const struct {

@@ -1,6 +1,6 @@
 /*
- * Promise: any bytes as a review of any kind, held against a few objects that are there, get an
- * answer; a 200 is a JSON response with a verdict, and a refusal has a reason.
+ * Fuzzes admission reviews against a few existing objects. Status 200 must come with a valid JSON
+ * response, and a denial with a message.
  */
 #include <stdint.h>
 

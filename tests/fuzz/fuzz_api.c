@@ -1,7 +1,7 @@
 /*
- * Promise: whatever the JSON of an object, its kind's decoder either refuses it with a reason that
- * names the kind, or yields an object with a name, whose own text is decoded to an equal one; the
- * schema check and the selector text cope with the same bytes. The first byte picks the kind.
+ * Fuzzes object decoding, schema validation and selector formatting. A decoder must return either
+ * an error that names the kind or a named object that survives a round trip. The first byte selects
+ * the kind.
  */
 #include <json-c/json.h>
 #include <stdint.h>
@@ -42,7 +42,7 @@ static void check_encoded(const struct api_object *obj)
 	if (!again)
 		__builtin_trap();
 	api_encode(again, &second);
-	/* Keys that are not UTF-8 may become equal ones. */
+	/* Keys with invalid UTF-8 may collide after replacement. */
 	if (strcmp(buf_str(&first), buf_str(&second)) != 0 && !strstr(buf_str(&first), "ufffd"))
 		__builtin_trap();
 	api_object_free(again);
@@ -69,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		check_decoded(obj);
 	else if (strncmp(err.msg, api_kind_info(kind)->kind, strlen(api_kind_info(kind)->kind)))
 		__builtin_trap();
-	/* stringData hides data: no server gives out both */
+	/* stringData overrides data, and the API server never returns both. */
 	if (obj && !(kind == API_SECRET && json_object_object_get(json, "stringData")))
 		check_encoded(obj);
 	api_object_free(obj);

@@ -1,6 +1,6 @@
 /*
- * Any bytes as an ARP frame to a node that announces 192.0.2.9: an answer is only ever about that
- * address, with the node's own hardware address, to one station.
+ * Fuzzes the ARP responder. A reply must be unicast and map the announced IP to the node's MAC
+ * address.
  */
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
- * The set of BFD sessions fed with any datagrams from any end: records of one octet that says where
- * it comes from, when, and whether our discriminator is put in, and 24 of packet. It never floods,
- * events alternate, and a stranger changes nothing.
+ * Fuzzes the BFD engine. Each record is a flags byte (source, delay, whether to insert our
+ * discriminator) and a 24-byte packet. Output must be bounded, up and down events must alternate,
+ * and packets from unknown peers must be dropped.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ static void check(const struct bfd_engine *e, bool up[N_SESSIONS])
 	}
 }
 
-/* With a header before it, as it may be an echo of ours. Only what was sent is taken for one. */
+/* Wraps the packet in IP and UDP headers as an echo. Unsolicited echoes must be dropped. */
 static void echo_recv(struct bfd_engine *e, const uint8_t *pkt, usec_t now)
 {
 	uint8_t v4[52] = {0x45, [3] = sizeof(v4), [8] = 254, [9] = 17, [22] = 0x0e, 0xc9, 0, 32};
@@ -59,7 +59,7 @@ static void echo_recv(struct bfd_engine *e, const uint8_t *pkt, usec_t now)
 		abort();
 	memcpy(v6 + 48, pkt, BFD_PACKET_LEN);
 	if (!bfd_engine_recv_echo(e, v6, sizeof(v6), now))
-		abort(); /* none is sent in IPv6 */
+		abort(); /* No IPv6 echoes were sent. */
 	(void)bfd_engine_recv_echo(e, pkt, BFD_PACKET_LEN, now);
 }
 

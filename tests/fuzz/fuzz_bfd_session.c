@@ -1,6 +1,6 @@
 /*
- * A BFD session fed with any datagrams at any times: records of one octet of delay (in 10 ms) and
- * 24 of packet. It never asks for the past, never floods, and is Up only while the peer is heard.
+ * Fuzzes a BFD session. Each record is a delay byte (in 10 ms) and a 24-byte packet. Output must be
+ * bounded, and the session may be Up only while it receives packets.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * BGP messages as bytes: decoders stay inside their input and keep their promises, NOTIFICATIONs
- * that they ask for can be written, and an OPEN that was read survives being written again.
+ * Fuzzes the BGP decoders. Framing errors must be encodable as NOTIFICATIONs, and a decoded OPEN
+ * must survive a round trip.
  */
 #include "speaker/bgp/message.h"
 

@@ -1,6 +1,6 @@
 /*
- * A whole peer under a sequence of inputs: bytes from two connections, connects, losses, time,
- * configuration from above. It stays within its bounds and its assertions.
+ * Fuzzes a BGP peer with a sequence of messages, connects, disconnects, timer ticks and route
+ * changes. Its buffers must stay bounded.
  */
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /*
- * Promise: of a bundle that a stranger sent, each file lies inside of it, and the status that
- * follows from its facts can be shown. And a text without addresses is not changed by masking them.
- * Inputs that begin with '{' are facts by their names; others are archives and texts.
+ * Fuzzes support bundles. Each file must lie within the archive, the status must be printable, and
+ * masking must not change text without IPs. Input that starts with '{' is packed into an archive
+ * first.
  */
 #include <json-c/json.h>
 #include <stdint.h>
@@ -25,7 +25,7 @@ static void check_files(const char *data, size_t len)
 			__builtin_trap();
 }
 
-/* Of {"bundle": {...}, "nodes": {...}, ...}: mutations of an archive rarely keep its checksums. */
+/* Archives {"bundle": {...}, "nodes": {...}, ...}. Mutated archives rarely have valid checksums. */
 static void pack(const char *text, size_t len, struct buf *out)
 {
 	struct buf copy = {0};

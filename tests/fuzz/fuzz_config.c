@@ -1,7 +1,6 @@
 /*
- * Promise: whatever the texts in a pool, an advertisement, a peer and a community, the build ends,
- * every object is either in the configuration or has a finding, and no two ranges overlap. The
- * input is a JSON list of objects with apiVersion and kind.
+ * Fuzzes config_build() with a JSON list of objects. Every object must be accepted or have a
+ * finding, and no two ranges may overlap.
  */
 #include <json-c/json.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /*
- * Promise: any bytes get an answer; a 200 is JSON with all parts of a response.
+ * Fuzzes the conversion webhook. Status 200 must come with a complete JSON response.
  */
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /*
- * What a container's program writes, as frames. Promise: no more comes out than went in.
+ * Fuzzes the parser for Pod exec frames. The output must not be larger than the input.
  */
 #include <stdint.h>
 

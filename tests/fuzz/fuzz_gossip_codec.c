@@ -1,8 +1,6 @@
 /*
- * The gossip codec's promises on any bytes: no read out of bounds, bounded memory, and a message
- * that decodes also encodes to something that decodes to the same.
- *
- * The first byte picks what the rest is: a packet, a push/pull body, LZW data, a sealed blob.
+ * Fuzzes the gossip codec. Memory must be bounded, and decoded messages must survive a round trip.
+ * The first byte selects a packet, a push/pull body, LZW data or ciphertext.
  */
 #include <stdint.h>
 #include <stdlib.h>

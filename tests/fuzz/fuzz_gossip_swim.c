@@ -1,8 +1,8 @@
 /*
- * The membership engine under any sequence of packets, streams, answers and time: it lives, never
- * forgets or buries itself while it has not left, keeps its bounds, and its deadline moves on.
+ * Fuzzes the SWIM engine with packets, streams and timer ticks. The local member must stay alive
+ * until it leaves, state must be bounded, and the deadline must not move backward.
  *
- * Input: steps of one byte (what), one byte (size or time), and the bytes of a message.
+ * Each step is an opcode byte, a size or time byte, and a message.
  */
 #include <stdint.h>
 #include <stdlib.h>

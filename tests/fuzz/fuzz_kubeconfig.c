@@ -1,7 +1,6 @@
 /*
- * YAML text, and kubeconfig made of it. Promises: a value that was read can be written and is no
- * larger than the bounds allow; a configuration that was accepted has a server and a namespace, and
- * at most one form of each certificate.
+ * Fuzzes the YAML and kubeconfig parsers. Parsed values must be serializable. An accepted
+ * kubeconfig must have a server, a namespace and at most one source for each certificate.
  */
 #include <json-c/json.h>
 #include <stdint.h>

@@ -1,7 +1,6 @@
 /*
- * The configuration of MetalLB v0.9 to v0.12. Promises: it is refused with a reason, or every
- * resource has a kind, a name that a resource may have and no other resource of its kind has, and
- * the namespace that was asked for.
+ * Fuzzes the converter for the configuration of MetalLB v0.9 to v0.12. It must return an error, or
+ * resources with a kind, a valid unique name and the requested namespace.
  */
 #include <json-c/json.h>
 #include <stdint.h>

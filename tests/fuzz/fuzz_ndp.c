@@ -1,6 +1,6 @@
 /*
- * Any bytes as a frame of neighbour discovery, as they are and with their checksum made right: an
- * answer is only ever about the announced address, with the node's own hardware address.
+ * Fuzzes the NDP responder, with and without a corrected checksum. A reply must map the announced
+ * IP to the node's MAC address.
  */
 #include <stdlib.h>
 #include <string.h>

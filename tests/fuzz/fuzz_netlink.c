@@ -1,5 +1,5 @@
 /*
- * Any bytes as a netlink datagram: the walk ends, and the table of links stays within its bounds.
+ * Fuzzes the netlink parser. Parsing must terminate, and all usable links must be valid.
  */
 #include <stdlib.h>
 #include <string.h>

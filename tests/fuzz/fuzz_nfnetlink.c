@@ -1,5 +1,5 @@
 /*
- * Any bytes as the kernel's dump of counters or of conntrack entries.
+ * Fuzzes the parsers for nftables counter dumps and conntrack dumps.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /*
- * Any text as what a former speaker left: the peers read from it come back when they are handed on.
+ * Fuzzes the readiness state saved by a previous speaker. Its peers must survive a round trip.
  */
 #include <stdlib.h>
 #include <string.h>

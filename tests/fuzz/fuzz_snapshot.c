@@ -1,7 +1,6 @@
 /*
- * Promise: whatever a snapshot file holds, it is refused with a reason, or it yields objects that
- * have names and can be written again. Inputs that begin with 'F' are files; of others the rest is
- * the text of a block, under a good seal.
+ * Fuzzes the snapshot reader. It must return an error or named, serializable objects. After a
+ * leading 'F' the input is a whole file; otherwise it is the plaintext of a correctly sealed block.
  */
 #include <stdint.h>
 #include <string.h>

@@ -1,9 +1,10 @@
 /*
- * The list and watch machine against a server that sends anything, at any time. The input is a row
- * of steps, split at 0xff: 'H' a head (its next byte picks the status), 'B' a piece of a body, 'E'
- * a planned end, 'C' a cut, 'A' the answer to a question, 'R' another watch has got through, 'T'
- * time passes. Promises: the callbacks and the store always agree, synced is told once, there is
- * always a next deadline, at most one request is under way, and only a watch under way asks.
+ * Fuzzes the list/watch state machine. Steps are separated by 0xff: 'H' response headers (the next
+ * byte selects the status), 'B' body chunk, 'E' clean end, 'C' connection loss, 'A' probe response,
+ * 'R' another watch reconnected, 'T' timer tick.
+ *
+ * Invariants: the callbacks agree with the store, on_synced fires once, a deadline is always set,
+ * at most one request is in flight, and only an open watch sends probes.
  */
 #include <json-c/json.h>
 #include <stdint.h>
@@ -23,7 +24,7 @@ struct world {
 	struct kube_watch *w;
 	size_t n_known, n_synced;
 	usec_t now;
-	bool open; /* a request is under way */
+	bool open; /* a request is in flight */
 	bool head;
 };
 
@@ -101,7 +102,7 @@ static void step(struct world *x, const uint8_t *p, size_t len)
 		break;
 	case 'B':
 		if (x->head && x->open && !kube_watch_recv_body(x->w, x->now, p + 1, len - 1))
-			end(x, "refused by the reader");
+			end(x, "rejected by the parser");
 		break;
 	case 'E':
 		if (x->head && x->open)

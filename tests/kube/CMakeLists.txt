@@ -4,7 +4,7 @@ if(METALLB_TESTS)
   target_link_libraries(kube_probe PRIVATE kube PkgConfig::JSONC)
   add_test(NAME kube_faults
     COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR})
-  # It waits for most of its time: first.
+  # Start it first, because it mostly waits.
   set_tests_properties(kube_faults PROPERTIES
     LABELS kube TIMEOUT 300 COST 2000 ENVIRONMENT "KUBE_PROBE=$<TARGET_FILE:kube_probe>")
 endif()

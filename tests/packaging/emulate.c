@@ -1,5 +1,6 @@
-/* Stands for a program of an arm64 image on a machine of another kind: /operator runs
- * /arm64/operator. */
+/*
+ * Runs an arm64 binary under QEMU: invoked as /operator, it executes /arm64/operator.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

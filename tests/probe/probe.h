@@ -1,6 +1,6 @@
 /*
- * What the programs that host one engine for tests have in common: commands are JSON objects, one a
- * line on stdin, each answered by a line on stdout. In a header, since each has one source file.
+ * Helpers for the standalone engine programs, which read one JSON command per line from stdin and
+ * write one reply line to stdout.
  */
 #ifndef TESTS_PROBE_H
 #define TESTS_PROBE_H
@@ -67,7 +67,7 @@ static inline void put_num(struct json_object *o, const char *key, uint64_t v)
 	json_object_object_add(o, key, json_object_new_int64((int64_t)v));
 }
 
-/* What the program has cost so far. */
+/* Adds the process's peak RSS and CPU time. */
 static inline void put_usage(struct json_object *o)
 {
 	struct rusage ru;
@@ -79,7 +79,7 @@ static inline void put_usage(struct json_object *o)
 			(uint64_t)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec));
 }
 
-/* false: the end of stdin. */
+/* Returns false at the end of stdin. */
 static inline bool lines_read(struct buf *in)
 {
 	char chunk[65536];
@@ -91,7 +91,9 @@ static inline bool lines_read(struct buf *in)
 	return true;
 }
 
-/* The next complete line as an object; one that is none is answered and comes as NULL. */
+/*
+ * Parses the next complete line, if any. For invalid JSON, replies with an error and sets *o NULL.
+ */
 static inline bool lines_next(struct buf *in, struct json_object **o)
 {
 	char *nl = in->len ? memchr(in->data, '\n', in->len) : NULL;
@@ -101,7 +103,7 @@ static inline bool lines_next(struct buf *in, struct json_object **o)
 	*nl = '\0';
 	*o = json_tokener_parse(in->data);
 	if (!*o)
-		reply("", false, "no JSON");
+		reply("", false, "invalid JSON");
 	buf_consume(in, (size_t)(nl - in->data) + 1);
 	return true;
 }

@@ -1,7 +1,6 @@
 /*
- * The most expensive reviews that are let in: of each kind that is judged, an object whose lists go
- * on until the review is as heavy as it may be; and a cluster to hold them against. For the test
- * that counts operations and for the benchmark that takes the time.
+ * Worst-case admission reviews, whose lists grow up to the review weight limit, and a cluster to
+ * validate them against. Shared by the operation-count test and the benchmark.
  */
 #ifndef TESTS_WORST_REVIEWS_H
 #define TESTS_WORST_REVIEWS_H
@@ -46,7 +45,7 @@ static inline const void *world_add(struct world *w, enum api_kind kind, const c
 	"\"metadata\":{\"name\":\"%s%zu\",\"namespace\":\"n\",\"labels\":{\"zone\":\"z%zu\","      \
 	"\"name\":\"%s%zu\",\"all\":\"a\"}}"
 
-/* n objects of a kind; every spec has the number. */
+/* Creates n objects. In spec, '#' expands to the index and '@' to two octets derived from it. */
 static inline void *world_make(struct world *w, enum api_kind kind, const char *name, size_t n,
 			       const char *spec)
 {
@@ -71,7 +70,7 @@ static inline void *world_make(struct world *w, enum api_kind kind, const char *
 	return list;
 }
 
-/* All have addresses of the first pool. */
+/* All Services have IPs from the first pool. */
 static inline void world_make_services(struct world *w, size_t n)
 {
 	const struct admit_service **list = xcalloc(n, sizeof(*list));
@@ -136,16 +135,18 @@ static inline void world_fini(struct world *w)
 struct worst {
 	const char *name;
 	enum api_kind kind;
-	/* of the spec; in an item '#' is its number, '@' and '$' are three bytes of an IPv4 and
-	 * two groups of an IPv6 address made of it */
+	/*
+	 * Parts of the spec. In item, '#' expands to the index, '@' to three IPv4 octets and '$' to
+	 * two IPv6 groups derived from it.
+	 */
 	const char *head, *item, *tail;
-	size_t max; /* items; 0: until the review is too heavy */
+	size_t max; /* items; 0: up to the weight limit */
 };
 
 #define SELECT_LABEL "{\"matchLabels\":{\"name\":\"x#\"}}"
 #define SELECT_EXPR(op)                                                                            \
 	"{\"matchExpressions\":[{\"key\":\"zone\",\"operator\":\"" op "\",\"values\":[\"x#\"]}]}"
-/* matches nothing, but only the last requirement says so */
+/* Matches nothing, but fails only at the last requirement. */
 #define SELECT_LATE                                                                                \
 	"{\"matchExpressions\":[{\"key\":\"zone\",\"operator\":\"NotIn\",\"values\":[\"x#\"]},{"   \
 	"\"key\":\"all\",\"operator\":\"Exists\"},{\"key\":\"none\",\"operator\":\"Exists\"}]}"
@@ -277,7 +278,7 @@ static inline void worst_format(const struct worst *w, size_t n, bool update, st
 	buf_add_str(out, "}}");
 }
 
-/* The first pool goes, and with it the addresses of all Services. */
+/* Deletes the first pool, which all Services use. */
 static inline void worst_format_delete(struct buf *out)
 {
 	buf_add_str(out, "{\"apiVersion\":\"admission.k8s.io/v1\",\"kind\":\"AdmissionReview\","
@@ -287,7 +288,7 @@ static inline void worst_format_delete(struct buf *out)
 			 "\"spec\":{\"addresses\":[\"10.0.0.0/24\"]}}}}");
 }
 
-/* As many BGPPeers as a body can hold. */
+/* Converts as many BGPPeers as fit in `size` bytes. */
 static inline void worst_format_conversion(size_t size, struct buf *out)
 {
 	buf_add_str(out,
@@ -315,7 +316,7 @@ static inline size_t worst_weight(const struct worst *w, size_t n, bool update)
 	return weight;
 }
 
-/* About how many items the largest one has that is let in. */
+/* Estimates the maximum number of items within the weight limit. */
 static inline size_t worst_count(const struct worst *w, bool update)
 {
 	size_t n = 990 * REVIEW_WEIGHT_MAX / worst_weight(w, 1000, update);

@@ -1,14 +1,12 @@
 /*
- * Properties of address allocation under random operations: Services come, change and go, their
- * statuses are edited by hand, pools and node addresses change, the operator restarts. After each
- * operation the system is run until nothing changes, and must then satisfy what check_all() lists.
+ * Property test of IP allocation. Random operations create, update and delete Services, edit their
+ * status, change pools and node IPs, and restart the operator. After each operation the system must
+ * converge and satisfy check_all().
  *
- *	allocator_sim [--steps N] [--seed N]
+ * Usage: allocator_sim [--steps N] [--seed N]
  *
- * Without arguments 8 seeds of 400 steps each; 250,000 steps each of 4 seeds with METALLB_SOAK in
- * the environment.
- *
- * Every step is determined by the seed; a failure prints both.
+ * The default is 8 seeds of 400 steps, or 4 seeds of 250,000 steps if METALLB_SOAK is set. Runs are
+ * deterministic; a failure prints the seed and the step.
  */
 #include <inttypes.h>
 #include <json-c/json.h>
@@ -28,10 +26,10 @@
 #define SETTLE_MAX     2000u
 #define SEEDS_PER_RUN  8u
 #define STEPS_PER_SEED 400u
-#define SOAK_SEEDS     4u /* one of them plain MetalLB */
+#define SOAK_SEEDS     4u /* one runs without our extensions */
 #define SOAK_STEPS     250000u
 
-/* A Service as the API server has it. */
+/* A Service as stored in the API server. */
 struct slot {
 	bool exists, local, v6_first, load_balancer;
 	unsigned ns, sharing, port, label, families; /* families: 1 = IPv4, 2 = IPv6, 3 = both */
@@ -52,7 +50,7 @@ struct world {
 	uint64_t random, seed, step;
 	usec_t wall;
 	const char *op;
-	bool touched[N_SLOTS]; /* its own inputs changed in this step */
+	bool touched[N_SLOTS]; /* in the current step */
 	bool pools_changed;
 };
 
@@ -163,14 +161,14 @@ static struct service *build_service(const struct world *w, unsigned i, struct a
 	return svc;
 }
 
-/* ---- running until nothing changes ---- */
+/* ---- convergence ---- */
 
 static bool ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
 {
 	return a->n == b->n && memcmp(a->ip, b->ip, a->n * sizeof(a->ip[0])) == 0;
 }
 
-/* Store what was decided; true when that changed the Service. */
+/* Applies the result. Returns true if the Service changed. */
 static bool apply(struct slot *s, const struct balancers_result *r)
 {
 	struct slot old = *s;
@@ -222,7 +220,7 @@ static void settle(struct world *w, bool dirty[N_SLOTS])
 		for (const char *key; (key = balancers_next_waiting(w->services, &pos)) != NULL;)
 			dirty[atoi(strchr(key, '/') + 2)] = true;
 	}
-	fail(w, "does not come to rest");
+	fail(w, "does not converge");
 }
 
 static void settle_one(struct world *w, unsigned i)
@@ -442,7 +440,7 @@ static void adopt(struct world *w, unsigned i)
 	arena_free(a);
 }
 
-/* Start anew from the statuses alone: nothing may change. */
+/* Rebuilds the state from Service statuses. No allocation may change. */
 static void op_restart(struct world *w)
 {
 	struct strs none = {0};
@@ -459,11 +457,11 @@ static void op_restart(struct world *w)
 	settle_all(w);
 }
 
-/* ---- what must hold ---- */
+/* ---- invariants ---- */
 
 static bool may_share(const struct slot *a, const struct slot *b)
 {
-	/* under Local the pods must be the same, and the selector is the label here */
+	/* Policy Local requires identical selectors. The label doubles as the selector. */
 	bool backends = a->local == b->local && (!a->local || a->label == b->label);
 
 	return sharing_keys[a->sharing][0] &&
@@ -508,7 +506,7 @@ static bool ip_is_allowed(const struct world *w, const struct slot *s, const str
 	       (!s->pool[0] || strcmp(s->pool, p->name) == 0);
 }
 
-/* All of a Service's addresses are ones that it may keep under the pools of now. */
+/* Returns whether the current pools allow all of the Service's IPs. */
 static bool may_keep(const struct world *w, const struct slot *s)
 {
 	for (size_t i = 0; i < s->ips.n; i++)
@@ -539,7 +537,7 @@ static void check_counters(const struct world *w)
 			counted += first;
 		}
 	if (booked != counted)
-		fail(w, "%zu addresses booked, %zu in statuses", booked, counted);
+		fail(w, "%zu addresses allocated, %zu in statuses", booked, counted);
 }
 
 static void check_kept(const struct world *w, unsigned i, const struct slot *before)
@@ -564,19 +562,19 @@ static void check_all(const struct world *w, const struct slot before[N_SLOTS])
 			continue;
 		check_unique(w, i);
 		if (s->ips.n > 0 && (!s->load_balancer || !may_keep(w, s)))
-			fail(w, "s%u has an address that it may not have", i);
+			fail(w, "s%u has an IP that is not allowed", i);
 		if (w->opt.explain && s->load_balancer && s->condition != (s->ips.n > 0))
 			fail(w, "s%u has the condition %d and %zu addresses", i, s->condition,
 			     s->ips.n);
 		if (!s->load_balancer && s->condition != -1)
-			fail(w, "s%u has a condition though it is no load balancer", i);
+			fail(w, "s%u has a condition but is not a LoadBalancer", i);
 		check_kept(w, i, &before[i]);
 	}
 	check_counters(w);
 	if (strcmp(w->op, "restart") == 0)
 		for (unsigned i = 0; i < N_SLOTS; i++)
 			if (!ips_equal(&w->slots[i].ips, &before[i].ips))
-				fail(w, "s%u changed by a restart", i);
+				fail(w, "a restart changed the IPs of s%u", i);
 }
 
 /* ---- runs ---- */
@@ -618,7 +616,7 @@ static void take_step(struct world *w)
 static void run_seed(uint64_t seed, uint64_t steps)
 {
 	struct world w = {.seed = seed, .random = seed, .op = "start"};
-	bool extras = seed % 4 != 0; /* every fourth run is plain MetalLB */
+	bool extras = seed % 4 != 0; /* Every fourth run disables our extensions. */
 
 	w.wall = (usec_t)1700000000 * USEC_PER_SEC;
 	w.opt = (struct balancers_options){
@@ -649,7 +647,7 @@ int main(int argc, char **argv)
 	}
 	if (argc > 1) {
 		run_seed(seed, steps ? steps : STEPS_PER_SEED);
-		printf("seed %" PRIu64 ": all steps hold\n", seed);
+		printf("seed %" PRIu64 ": all steps passed\n", seed);
 		return 0;
 	}
 	bool soak = getenv("METALLB_SOAK") != NULL;

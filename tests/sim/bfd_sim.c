@@ -1,14 +1,14 @@
 /*
- * Two BFD engines with two sessions (one hop, several hops) on a fake wire and a fake clock: loss,
- * delay, reordering, copies, cuts of one or both directions, crashes, profiles that change,
- * sessions removed and made again, forged packets; with the echo function or not; all from a seed.
+ * Deterministic simulation of two BFD engines with a single-hop and a multihop session, with and
+ * without echo. Faults: loss, delay, reordering, duplication, one-way and two-way link failures,
+ * crashes, profile changes, recreated sessions and forged packets.
  *
- * What must hold all the time: a session is up only while its peer was heard within the detection
- * time, events alternate, nobody sends faster than agreed. And at the end of each seed: with a
- * quiet wire both are up and stay so with what their profiles say; with a cut wire both are down
- * when the detection time is over. Over all seeds each state meets each event.
+ * Invariants: a session is up only if it received a packet within the detection time, up and down
+ * events alternate, and the transmit rate is bounded. At the end of each run, the sessions must
+ * stay up with their configured parameters on a healthy link and time out on a failed one. The
+ * seeds together must cover every event in every state.
  *
- *   bfd_sim [--seeds N] [--first N]
+ * Usage: bfd_sim [--seeds N] [--first N]
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,7 +52,7 @@ struct side {
 	struct bfd_engine engine;
 	struct bfd_session_config cfg[PATHS];
 	bool wanted[PATHS], up[PATHS];
-	usec_t second; /* that is being counted */
+	usec_t second; /* start of the rate measurement window */
 	unsigned sent[PATHS];
 };
 
@@ -64,7 +64,7 @@ struct sim {
 	uint32_t loss;      /* percent */
 	struct random_source random;
 	struct side side[2];
-	struct flying flying[FLYING]; /* in no order */
+	struct flying flying[FLYING]; /* unordered */
 	size_t n_flying;
 	size_t downs, ups, echoes;
 	uint64_t seen[BFD_STATE_COUNT][EV_COUNT]; /* over all seeds */
@@ -84,7 +84,7 @@ static void fill_random(void *user, void *buf, size_t n)
 		p[i] = (uint8_t)rnd(user, 256);
 }
 
-/* Of every second seed in IPv6. */
+/* Even seeds use IPv6. */
 static struct ip addr_of(const struct sim *sim, int s)
 {
 	return sim->seed % 2 ? (struct ip){.family = IP_V4, .b = {192, 0, 2, (uint8_t)(s + 1)}}
@@ -113,7 +113,7 @@ static void note(struct sim *sim, int s, size_t path, int event)
 		sim->seen[e->session.state][event]++;
 }
 
-/* ---- the wire ---- */
+/* ---- the link ---- */
 
 static void wire_put(struct sim *sim, int to, enum kind kind, const uint8_t *data, size_t len)
 {
@@ -129,7 +129,7 @@ static void wire_put(struct sim *sim, int to, enum kind kind, const uint8_t *dat
 				     .due = sim->now + 50 + rnd(sim, DELAY_MAX),
 				     .len = len};
 		memcpy(f->data, data, len);
-	} while (!sim->quiet && rnd(sim, 20) == 0); /* now and then once more */
+	} while (!sim->quiet && rnd(sim, 20) == 0); /* occasional duplicates */
 }
 
 static void wire_deliver(struct sim *sim, size_t i)
@@ -145,7 +145,7 @@ static void wire_deliver(struct sim *sim, size_t i)
 				 .vrf = ""};
 
 	sim->flying[i] = sim->flying[--sim->n_flying];
-	if (f.kind == ECHO) { /* sent back by what is not BFD */
+	if (f.kind == ECHO) { /* looped back by the peer's forwarding plane */
 		wire_put(sim, 1 - f.to, ECHO_BACK, f.data, f.len);
 	} else if (f.kind == ECHO_BACK) {
 		sim->echoes += !bfd_engine_recv_echo(e, f.data, f.len, sim->now);
@@ -155,7 +155,7 @@ static void wire_deliver(struct sim *sim, size_t i)
 	}
 }
 
-/* ---- what must hold ---- */
+/* ---- invariants ---- */
 
 static void check_events(struct sim *sim, int s)
 {
@@ -165,12 +165,11 @@ static void check_events(struct sim *sim, int s)
 		const struct bfd_event *ev = &me->engine.events[i];
 		bool *up = &me->up[ev->path.multihop];
 
-		CHECK(ev->up != *up, "side %d was told twice that a session is %s", s,
-		      *up ? "up" : "down");
+		CHECK(ev->up != *up, "side %d got a duplicate %s event", s, *up ? "up" : "down");
 		*up = ev->up;
 		sim->ups += ev->up;
 		sim->downs += !ev->up;
-		CHECK(!sim->quiet || ev->up, "side %d: down on a quiet wire: %s", s,
+		CHECK(!sim->quiet || ev->up, "side %d: down on a healthy link: %s", s,
 		      bfd_reason_format(ev->reason));
 	}
 	me->engine.n_events = 0;
@@ -191,7 +190,7 @@ static void check_state(struct sim *sim, int s)
 	}
 }
 
-/* No more in a second than the fastest profile allows, with jitter, urgent packets and answers. */
+/* The limit is the fastest profile's rate plus jitter, urgent packets and Final replies. */
 static void check_pace(struct sim *sim, int s, bool multihop)
 {
 	struct side *me = &sim->side[s];
@@ -244,7 +243,7 @@ static void apply(struct sim *sim, int s)
 		if (me->wanted[p])
 			cfgs[n++] = me->cfg[p];
 		else
-			me->up[p] = false; /* its end is told to nobody */
+			me->up[p] = false; /* Removal emits no event. */
 	}
 	bfd_engine_set(&me->engine, cfgs, n, sim->now);
 }
@@ -260,8 +259,8 @@ static void crash(struct sim *sim, int s)
 }
 
 /*
- * Something that no engine sent, from the right address. Its intervals are below 2 s: believed by a
- * session, longer ones would hold it for as long as they say.
+ * Injects a random packet with the peer's source address. Its intervals stay below 2 s, because a
+ * session that accepted longer ones would stall for that long.
  */
 static void forge(struct sim *sim, int s)
 {
@@ -342,7 +341,7 @@ static void expiries_note(struct sim *sim)
 		}
 }
 
-/* On to the next thing that happens, `end` at the latest. */
+/* Advances to the next event, but not beyond `end`. */
 static void step(struct sim *sim, usec_t end)
 {
 	usec_t next = end;
@@ -400,13 +399,13 @@ static void setup(struct sim *sim, unsigned seed)
 			me->cfg[p].min_ttl = 250;
 			profile_new(sim, &me->cfg[p].params);
 		}
-		/* one end at most: two passive ones never begin */
+		/* Only one end is passive, or the session would never start. */
 		me->cfg[rnd(sim, PATHS)].params.passive = s == 1;
 		apply(sim, s);
 	}
 }
 
-/* The network is mended: both come up, with what their profiles say. */
+/* After the network recovers, the sessions must come up with their configured parameters. */
 static void check_mended(struct sim *sim)
 {
 	sim->loss = 0;
@@ -418,7 +417,7 @@ static void check_mended(struct sim *sim)
 	}
 	sim->next_fault = USEC_NEVER;
 	run_until(sim, sim->now + SETTLE_TIME);
-	sim->quiet = true; /* from here on nothing may go down */
+	sim->quiet = true; /* No session may go down from now on. */
 	run_until(sim, sim->now + QUIET_TIME);
 	for (int s = 0; s < 2; s++)
 		for (size_t p = 0; p < PATHS; p++) {
@@ -426,7 +425,7 @@ static void check_mended(struct sim *sim)
 			const struct bfd_params *theirs = &sim->side[1 - s].cfg[p].params;
 
 			CHECK(ss->state == BFD_UP && ss->remote_state == BFD_UP && !ss->polling,
-			      "side %d is %s after all is mended, its peer %s%s", s,
+			      "side %d is %s after recovery, its peer %s%s", s,
 			      bfd_state_format(ss->state), bfd_state_format(ss->remote_state),
 			      ss->polling ? ", polling" : "");
 			CHECK(ss->used_tx == ss->params.min_tx && ss->used_rx == ss->params.min_rx,
@@ -434,11 +433,11 @@ static void check_mended(struct sim *sim)
 			CHECK(ss->remote_min_tx == theirs->min_tx &&
 				      ss->remote_min_rx == theirs->min_rx &&
 				      ss->remote_mult == theirs->mult,
-			      "side %d does not know the other's profile", s);
+			      "side %d has not learned the peer's parameters", s);
 		}
 }
 
-/* The wire is cut: down when the detection time is over, neither before nor long after. */
+/* After a link failure, the sessions must go down within the detection time. */
 static void check_cut(struct sim *sim)
 {
 	usec_t longest = 0;
@@ -458,7 +457,7 @@ static void check_cut(struct sim *sim)
 
 			CHECK(ss->state == BFD_DOWN && (ss->reason == BFD_REASON_EXPIRED ||
 							ss->reason == BFD_REASON_ECHO_FAILED),
-			      "side %d is %s on a cut wire", s, bfd_state_format(ss->state));
+			      "side %d is %s after a link failure", s, bfd_state_format(ss->state));
 		}
 }
 
@@ -479,7 +478,7 @@ static bool is_covered(const struct sim *sim)
 	for (int st = 0; st < BFD_STATE_COUNT; st++)
 		for (int ev = 0; ev < EV_COUNT; ev++)
 			if (sim->seen[st][ev] == 0) {
-				fprintf(stderr, "state %d never met event %d\n", st, ev);
+				fprintf(stderr, "not covered: state %d, event %d\n", st, ev);
 				all = false;
 			}
 	return all;

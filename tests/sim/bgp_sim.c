@@ -1,11 +1,12 @@
 /*
- * Two BGP routers on a fake TCP and a fake clock: every split of the stream, delays, refused and
- * reset connections, collisions, restarts, drains, routes that come and go; all from a seed.
+ * Deterministic simulation of two BGP routers over fake TCP, with random segmentation, delays,
+ * refused and reset connections, collisions, drains and route changes.
  *
- * What must hold at the end of each seed, some quiet minutes after the last fault: one established
- * connection, no other open, and each side was told exactly what the other wants to announce.
+ * Five minutes after the last fault, exactly one connection must be open and established, and each
+ * side must have received exactly the routes that the other advertises.
  *
- *   bgp_sim [--seeds N] [--first N]     150 seeds, 1500 with METALLB_SOAK in the environment
+ * Usage: bgp_sim [--seeds N] [--first N]
+ * The default is 150 seeds, or 1500 if METALLB_SOAK is set.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,17 +35,17 @@
 /* One connection; end 0 opened it. */
 struct link {
 	bool used, connecting;
-	usec_t due; /* of the answer to the SYN */
+	usec_t due; /* when the handshake completes */
 	int side[2], conn[2];
-	bool gone[2];           /* that end has closed */
-	struct buf flow[2];     /* on the way to end i */
-	struct buf heard[2];    /* by end i, not yet parsed */
-	bool told[2][PREFIXES]; /* what end i has been told */
+	bool gone[2];           /* by end i */
+	struct buf flow[2];     /* toward end i */
+	struct buf heard[2];    /* received by end i, not yet parsed */
+	bool told[2][PREFIXES]; /* prefixes that end i has learned */
 };
 
 struct side {
 	struct bgp_router router;
-	bool routes[PREFIXES]; /* wanted to be announced */
+	bool routes[PREFIXES]; /* prefixes to advertise */
 	struct link *of[BGP_CONNS];
 };
 
@@ -82,7 +83,7 @@ static struct ip addr_of(int s)
 	return (struct ip){.family = IP_V4, .b = {192, 0, 2, (uint8_t)(s + 1)}};
 }
 
-/* ---- what the other side hears: a mirror ---- */
+/* ---- received routes ---- */
 
 static void hear_update(bool *told, const uint8_t *m, size_t n)
 {
@@ -140,7 +141,7 @@ static void end_close(struct sim *sim, struct link *l, int e)
 		link_free(sim, l);
 }
 
-/* The far end is gone or the connection was reset. */
+/* Handles a remote close or a reset. */
 static void end_lost(struct sim *sim, struct link *l, int e, int error)
 {
 	if (l->gone[e])
@@ -254,7 +255,7 @@ static void deliver(struct sim *sim, struct link *l, int e)
 	buf_consume(flow, n);
 }
 
-/* ---- the script ---- */
+/* ---- the scenario ---- */
 
 static void set_routes(struct sim *sim, struct side *s)
 {
@@ -292,7 +293,7 @@ static bool is_due(const struct sim *sim, const struct link *l)
 	return l->used && l->connecting && l->due <= sim->now;
 }
 
-/* One thing that can happen in the network; false: nothing to do. */
+/* Processes one network event. Returns false if there is none. */
 static bool network_step(struct sim *sim)
 {
 	uint32_t start = rnd(sim, LINKS);
@@ -414,7 +415,7 @@ static void setup(struct sim *sim, unsigned seed)
 
 		bgp_router_init(&sim->side[s].router, source, "node", false);
 		bgp_router_set_peers(&sim->side[s].router, &cfg, 1, sim->now);
-		CHECK(sim->side[s].router.n_peers == 1, "the peer was refused");
+		CHECK(sim->side[s].router.n_peers == 1, "the peer was rejected");
 	}
 }
 
@@ -433,9 +434,9 @@ static void check_end(struct sim *sim)
 		struct bgp_peer *p = peer_of(sim, s);
 
 		CHECK(p->up, "side %d is not established: %s", s, p->last_error);
-		CHECK(bgp_rib_is_settled(&p->rib), "side %d still has to send", s);
+		CHECK(bgp_rib_is_settled(&p->rib), "side %d has pending updates", s);
 		CHECK(memcmp(sim->side[s].routes, l->told[l->side[0] == s ? 1 : 0], PREFIXES) == 0,
-		      "the peer of side %d has other routes than it shall", s);
+		      "the peer of side %d has the wrong routes", s);
 	}
 }
 
@@ -463,7 +464,7 @@ static void run(struct sim *sim, unsigned seed)
 	usec_t end = sim->now + QUIET;
 
 	for (int i = 0; sim->now < end; i++) {
-		CHECK(i < STEPS_MAX, "no end of work");
+		CHECK(i < STEPS_MAX, "step limit exceeded");
 		step(sim);
 	}
 	check_end(sim);

@@ -1,13 +1,12 @@
 /*
- * Many membership engines on a fake wire under a fake clock: partitions, loss, crashes, leaves and
- * returns, all from one seed. Checked: everybody learns of everybody; no dead member is kept and no
- * live one is lost for longer than the protocol's bound; whoever leaves is gone at once.
+ * Deterministic simulation of SWIM membership with partitions, packet loss, crashes, leaves and
+ * rejoins. Every view must converge within the protocol's bounds.
  *
- * And a gossip key that changes: the nodes get it up to two minutes apart, some restart or join
- * meanwhile, some are MetalLB's speakers, which know the key that they started with. Checked: no
- * member that runs is ever called dead, and in the end the new key is in use.
+ * A second scenario rotates the gossip key. Nodes receive it up to two minutes apart, some restart
+ * or join meanwhile, and some are MetalLB speakers, which read the key only at startup. No running
+ * member may be declared dead, and the new key must end up in use.
  *
- * gossip_sim [--nodes N] [--seeds N] [--first SEED] [--loss PERCENT]
+ * Usage: gossip_sim [--nodes N] [--seeds N] [--first SEED] [--loss PERCENT]
  */
 #include <assert.h>
 #include <math.h>
@@ -40,7 +39,7 @@ static void rng_fill(void *user, void *buf, size_t n)
 
 enum what { PACKET, REQUEST, ANSWER };
 
-/* Something on its way: a datagram, a request over TCP, its answer. */
+/* A datagram, TCP request or TCP response in flight. */
 struct flight {
 	usec_t at;
 	uint64_t order;
@@ -53,9 +52,9 @@ struct flight {
 struct node {
 	struct swim *swim;
 	bool up;
-	unsigned side;  /* of a partition */
+	unsigned side;
 	bool metallb;   /* reads its key once */
-	usec_t new_key; /* when its kubelet delivers the new one */
+	usec_t new_key; /* when the kubelet mounts the new key */
 	bool has_new_key;
 };
 
@@ -67,10 +66,10 @@ struct sim {
 	struct flight *heap;
 	size_t n_heap, cap_heap;
 	uint64_t order, packets, events;
-	usec_t now, slowest; /* partition that was noticed */
+	usec_t now, slowest; /* slowest: time to detect a partition */
 	bool sealed, key_changed;
 	uint64_t n_old_key, n_false_deaths;
-	/* a tournament of the nodes' deadlines: winner[1] is due first; leaves start at `leaves` */
+	/* Tournament tree of deadlines: winner[1] is due first; leaves start at `leaves`. */
 	unsigned *winner, leaves;
 	usec_t *due;
 };
@@ -139,7 +138,7 @@ static usec_t latency(struct sim *s)
 	return 200 + (usec_t)(rng_next(&s->rng) % 3000);
 }
 
-/* Node i's deadline may have changed: play its matches again. */
+/* Updates node i's deadline in the tournament tree. */
 static void replay_deadline(struct sim *s, unsigned i)
 {
 	s->due[i] = s->nodes[i].up ? swim_deadline(s->nodes[i].swim) : USEC_NEVER;
@@ -162,7 +161,7 @@ static void make_tournament(struct sim *s)
 	}
 }
 
-/* The key files of a node: a speaker of ours finds the key before this one beside it. */
+/* Returns a node's mounted keys. Our speakers also get the previous key. */
 static struct gsp_keyring keys_of(const struct sim *s, unsigned i, bool changed)
 {
 	struct gsp_keyring ring = {0};
@@ -194,7 +193,7 @@ static void on_event(struct sim *s, unsigned i, const struct swim_output *o)
 	if (!s->sealed || o->type != SWIM_OUT_LEAVE || !s->nodes[who].up)
 		return;
 	if (s->n_false_deaths++ == 0)
-		printf("at %.1f s node-%u calls %s dead, which runs\n", (double)s->now / 1e6, i,
+		printf("at %.1f s node-%u falsely declared %s dead\n", (double)s->now / 1e6, i,
 		       o->name);
 }
 
@@ -260,7 +259,7 @@ static void deliver(struct sim *s, struct flight *f)
 	buf_fini(&f->data);
 }
 
-/* Run until `end`, always jumping to whatever comes next. */
+/* Processes events until `end`. */
 static void run(struct sim *s, usec_t end)
 {
 	while (s->now < end) {
@@ -290,7 +289,7 @@ static void start(struct sim *s, unsigned i)
 
 	snprintf(cfg.name, sizeof(cfg.name), "node-%u", i);
 	cfg.addr = addr_of(i);
-	cfg.compression = false; /* the same decisions, a tenth of the time */
+	cfg.compression = false; /* ten times faster, same behavior */
 	cfg.keyring = keys_of(s, i, s->key_changed);
 	s->nodes[i].has_new_key = s->key_changed;
 	s->nodes[i].swim = swim_new(&cfg, &s->random, s->now);
@@ -307,8 +306,8 @@ static void stop(struct sim *s, unsigned i)
 }
 
 /*
- * Everybody that is up and on a side knows just those as usable. Returns how many views are wrong;
- * the first is printed unless `when` is NULL.
+ * Each running node must consider exactly the reachable nodes usable. Returns the number of wrong
+ * entries and prints the first unless `when` is NULL.
  */
 static unsigned wrong_views(struct sim *s, const char *when)
 {
@@ -327,13 +326,13 @@ static unsigned wrong_views(struct sim *s, const char *when)
 				continue;
 			if (wrong++ == 0 && when)
 				printf("%s: node-%u %s node-%u\n", when, i,
-				       is ? "still keeps" : "has lost", j);
+				       is ? "still lists" : "has lost", j);
 		}
 	}
 	return wrong;
 }
 
-/* The bound for a crash: a round of probing, then the longest suspicion, then spreading. */
+/* Time to detect a crash: a probe round, the maximum suspicion timeout, and dissemination. */
 static usec_t bound(const struct sim *s)
 {
 	usec_t min = swim_suspicion_min(4, s->n, USEC_PER_SEC);
@@ -342,10 +341,10 @@ static usec_t bound(const struct sim *s)
 }
 
 /*
- * The bound for losing half of the members at once. Probes that fail make a node doubt itself and
- * probe more slowly, once in 8 s at worst. With each of n/2 nodes picking one of n members so
- * often, all have been picked after 16 ln(n 10^6) seconds but for one time in a million; and
- * certainly when a node has been through its whole list.
+ * Time to detect the loss of half the members. Failed probes worsen a node's health score and slow
+ * it to one probe in 8 s. If n/2 nodes pick one of n members at that rate, all have been probed
+ * after 16 ln(n 10^6) seconds with probability 1 - 10^-6, and with certainty after one full pass
+ * through a member list.
  */
 static usec_t partition_bound(const struct sim *s)
 {
@@ -355,15 +354,15 @@ static usec_t partition_bound(const struct sim *s)
 }
 
 /*
- * Gossip alone leaves somebody out now and then: each item is told to about 4 log10(n) members at
- * random by each. Who missed it hears it in the next exchange of all that is known.
+ * Each node gossips an update to about 4 log10(n) random members, so a member may miss it. The next
+ * push/pull exchange repairs that.
  */
 static usec_t repair(const struct sim *s)
 {
 	return 30 * USEC_PER_SEC * (usec_t)swim_push_pull_scale(s->n) + 10 * USEC_PER_SEC;
 }
 
-/* Run until all views are right, at most so long. Returns how many are wrong then. */
+/* Runs until all views converge or the timeout expires. Returns the number of wrong entries. */
 static unsigned settle(struct sim *s, usec_t most, const char *when)
 {
 	usec_t start = s->now;
@@ -390,10 +389,10 @@ static unsigned scenario(struct sim *s)
 			stop(s, 1 + i * 7 % (s->n - 1));
 	wrong += settle(s, bound(s) + repair(s), "after crashes");
 
-	for (unsigned i = 0; i < s->n; i++) /* the crashed come back, at the same address */
+	for (unsigned i = 0; i < s->n; i++) /* restarts with the same IP */
 		if (!s->nodes[i].up)
 			start(s, i);
-	wrong += settle(s, 60 * USEC_PER_SEC + repair(s), "after returns");
+	wrong += settle(s, 60 * USEC_PER_SEC + repair(s), "after restarts");
 
 	unsigned leaver = 2 % s->n;
 	swim_leave(s->nodes[leaver].swim, s->now);
@@ -424,7 +423,7 @@ static unsigned scenario(struct sim *s)
 	return wrong;
 }
 
-/* One second in which kubelets deliver, and every speaker joins those that are no members. */
+/* Runs for one second, in which kubelets mount keys and speakers join missing members. */
 static void key_second(struct sim *s)
 {
 	char name[32];
@@ -482,7 +481,10 @@ static unsigned key_scenario(struct sim *s)
 		key_second(s);
 		if (i == 40)
 			start(s, late);
-		/* MetalLB's come back with the new key alone: once somebody can read it */
+		/*
+		 * A restarted MetalLB speaker has only the new key, so wait until its peers have
+		 * it.
+		 */
 		else if (i % 10 == 5 && (i > 120 || !s->nodes[i % s->n].metallb))
 			restart(s, i % s->n);
 	}
@@ -550,11 +552,11 @@ int main(int argc, char **argv)
 	for (unsigned i = 0; i < seeds; i++) {
 		bool good = run_seed(nodes, first + i, loss, scenario, &slowest) == 0;
 
-		for (unsigned n = 3; n <= 12; n += 3) /* small ones: few can help */
+		for (unsigned n = 3; n <= 12; n += 3) /* few nodes for indirect probes */
 			good &= run_seed(n, first + i, loss, key_scenario, &slowest) == 0;
 		bad += !good;
 	}
-	printf("%u nodes, %u %% loss: %u seeds good, %u bad; a partition was seen by all within "
+	printf("%u nodes, %u %% loss: %u seeds passed, %u failed; partition detected within "
 	       "%lld s\n",
 	       nodes, loss, seeds - bad, bad, (long long)(slowest / USEC_PER_SEC));
 	return bad != 0;

@@ -1,5 +1,5 @@
 /*
- * Time, chance, and the log.
+ * The event loop, random numbers and logging.
  */
 #include "tests/sim/system.h"
 
@@ -77,7 +77,7 @@ void fail(struct sim *s, const char *fmt, ...)
 	va_start(ap, fmt);
 	vprintf(fmt, ap);
 	va_end(ap);
-	printf("\nAll of it: system_sim%s --seed %u --trace\n", s->arguments, s->seed);
+	printf("\nFull trace: system_sim%s --seed %u --trace\n", s->arguments, s->seed);
 	fflush(stdout);
 	exit(1);
 }
@@ -150,7 +150,7 @@ static void event_free(struct event *e)
 	free(e);
 }
 
-/* A process that does not run gets its share when it does; one that is no more, nothing. */
+/* Events are deferred for a stalled process and dropped for one that has exited. */
 static void event_take(struct sim *s, struct event *e)
 {
 	const struct station *n = &s->nodes[e->to];
@@ -235,7 +235,7 @@ void expect_idle(struct sim *s)
 	     busy, w->plans, w->requests, w->packets, w->wakeups, IDLE_SECONDS);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 void sim_init(struct sim *s, unsigned seed, unsigned n)
 {

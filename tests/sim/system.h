@@ -1,8 +1,7 @@
 /*
- * A whole cluster in one process, under one fake clock and from one seed: speakers with their real
- * plans and engines; an API server reduced to objects, late watches and merge patches; kubelets
- * that deliver Secrets and see readiness in their own time; a wire on which each port and direction
- * can fail alone.
+ * A deterministic simulation of a cluster in one process. The speakers and operators run their real
+ * logic. The API server is reduced to objects, delayed watches and merge patches. Kubelets mount
+ * Secrets and report readiness with a delay. Each network port can fail in either direction.
  */
 #ifndef SIM_SYSTEM_H
 #define SIM_SYSTEM_H
@@ -16,35 +15,35 @@
 #include "speaker/plan/record.h"
 #include "tests/sim/system_network.h"
 
-#define OPERATORS 2 /* they are the stations behind the nodes */
+#define OPERATORS 2 /* Their hosts follow the nodes in sim.nodes. */
 #define STATIONS  (NODES_MAX + OPERATORS)
 #define NS        "metallb-system"
-#define LINES_MAX 80 /* of the log that a failure prints */
+#define LINES_MAX 80 /* Log lines printed on failure. */
 
 #define MS (USEC_PER_MSEC)
 #define S  (USEC_PER_SEC)
 
 #define NODE_GRACE_PERIOD (50 * S) /* The default of kube-controller-manager. */
 
-/* What a firewall can close by itself. */
+/* Ports that a firewall can block independently. */
 enum port { BEATS, GOSSIP, GOSSIP_TCP, PORTS };
 
 struct sim;
 
-/* Something on its way. Of events of one time the older comes first. */
+/* A scheduled event. Simultaneous events run in the order of creation. */
 struct event {
 	usec_t at;
 	uint64_t order;
 	void (*happen)(struct sim *s, struct event *e);
 	unsigned from, to; /* nodes */
-	unsigned life;     /* of the process that it is for; 0: any */
+	unsigned life;     /* of the target process; 0: any */
 	enum port port;
 	uint32_t id;
 	bool taken;
 	struct buf data;
 	unsigned ifindex, ethertype; /* of a frame in `data` */
 	/* from the API server */
-	unsigned term; /* of the world that it is for */
+	unsigned term; /* of the target operator */
 	enum api_kind kind;
 	unsigned version; /* The cache is complete up to this resourceVersion; 0: a list item. */
 	char *key;
@@ -64,10 +63,10 @@ struct speaker_sim {
 	usec_t kube_proxy_at; /* the next health check */
 	struct plan *plan;
 	struct keep *statuses;
-	usec_t keys_at;  /* looks at the mounted keys then */
-	usec_t leave_by; /* 0: it stays */
+	usec_t keys_at;  /* the next poll of the mounted keys */
+	usec_t leave_by; /* 0: not terminating */
 	usec_t due;
-	bool full_nodes; /* reads all of each Node */
+	bool full_nodes; /* watches full Nodes instead of table rows */
 	struct {
 		struct kube_store *store;
 		bool listed;
@@ -85,27 +84,27 @@ struct station {
 	char name[16];
 	struct options opt;
 	char *args[2];
-	struct speaker_sim *p;   /* NULL: it does not run */
-	struct operator_sim *op; /* ... instead of a speaker */
-	unsigned life;           /* counts the processes */
-	unsigned term;  /* counts the worlds of an operator, which has one while it leads */
-	unsigned watch; /* ... and the watches */
-	bool off;       /* no power */
+	struct speaker_sim *p;   /* NULL: not running */
+	struct operator_sim *op; /* on operator hosts only */
+	unsigned life;           /* incremented for each new process */
+	unsigned term;           /* incremented when an operator gains or loses leadership */
+	unsigned watch;          /* incremented when the watches restart */
+	bool off;                /* no power */
 	usec_t off_since;
-	unsigned side; /* nodes of another side are not reached */
-	bool cut;      /* the API server is not reached */
+	unsigned side; /* Nodes in other partitions are unreachable. */
+	bool cut;
 	usec_t started;
-	usec_t runs_again; /* stalled until then */
+	usec_t runs_again;
 	bool leaving, deleted;
-	bool swaps;      /* its next speaker is of the other version */
-	struct buf kept; /* the file in which the speaker keeps what it knows */
-	usec_t start_at; /* its kubelet starts the speaker again; USEC_NEVER: it runs */
+	bool swaps;      /* The next speaker toggles heartbeat support. */
+	struct buf kept; /* the speaker's snapshot file */
+	usec_t start_at; /* the next restart; USEC_NEVER: running */
 	/* its kubelet */
 	struct gsp_keyring mounted;
 	usec_t mount_at;
 	bool ready;
-	usec_t ready_at; /* when the kubelet sees that it has changed; 0: it has not */
-	usec_t listed[API_KIND_COUNT]; /* when the last news of a kind arrives there */
+	usec_t ready_at; /* when the kubelet detects a readiness change; 0: none pending */
+	usec_t listed[API_KIND_COUNT]; /* arrival of the last watch event */
 	/* The resourceVersion of the last watch event or complete list; 0: none yet. */
 	unsigned delivered[API_KIND_COUNT];
 	bool kubelet_dead;
@@ -125,7 +124,7 @@ struct sim {
 	unsigned seed, loss;
 	bool trace;
 	bool drops_heartbeat_frames; /* The network passes only IP and ARP. */
-	bool prompt;                 /* no request is late, no answer lost */
+	bool prompt;                 /* no delayed requests or lost responses */
 	usec_t now;
 	uint64_t n_events, order;
 	struct event **heap;
@@ -133,7 +132,7 @@ struct sim {
 	unsigned n;
 	struct station nodes[STATIONS];
 	bool closed[PORTS][NODES_MAX][NODES_MAX]; /* from, to */
-	struct gsp_keyring secret;                /* as it should be mounted */
+	struct gsp_keyring secret;                /* the current gossip Secret */
 	struct table objects;                     /* "kind key" -> struct json_object */
 	struct json_object *lease;
 	unsigned version;
@@ -152,9 +151,9 @@ struct sim {
 	char *lines[LINES_MAX];
 	size_t n_lines;
 	void (*check)(struct sim *s); /* after every event */
-	/* a speaker sends an Event */
+	/* Called when a speaker emits an Event. */
 	void (*told)(struct sim *s, unsigned node, const struct news_item *item);
-	/* before an object changes; now NULL: it goes */
+	/* Called before an object changes. `now` is NULL for a deletion. */
 	void (*look)(struct sim *s, enum api_kind kind, struct json_object *was,
 		     struct json_object *now);
 };
@@ -171,11 +170,11 @@ unsigned one_of(struct sim *s, unsigned set);
  * wakeup budgets for 5 s. Fails if that takes more than 20 s.
  */
 void expect_idle(struct sim *s);
-/* A line of the log that a failure prints. */
+/* Appends a line to the log that is printed on failure. */
 void say(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void fail(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3), noreturn));
 
-/* The caller fills it in; its memory is the simulation's. */
+/* Schedules an event for the caller to fill in. The simulation owns it. */
 struct event *event_add(struct sim *s, usec_t at, void (*happen)(struct sim *, struct event *));
 /* Adds an event for the current speaker of node `to`. Returns NULL if there is none. */
 struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
@@ -183,24 +182,24 @@ struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after
 
 /* ---- the API server (system_api.c) ---- */
 
-/* Create or replace; json is taken. */
+/* Creates or replaces an object. Takes ownership of json. */
 void api_put(struct sim *s, enum api_kind kind, struct json_object *json);
 void api_putf(struct sim *s, enum api_kind kind, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4))); /* as buf_json() */
 void api_del(struct sim *s, enum api_kind kind, const char *key);
 struct json_object *api_get(const struct sim *s, enum api_kind kind, const char *key);
-/* A new process wants to know everything. */
+/* Sends the initial list of every kind to a new process. */
 void api_list(struct sim *s, unsigned node);
-void api_relist(struct sim *s, unsigned node); /* after a cut */
+void api_relist(struct sim *s, unsigned node); /* after reconnecting */
 void api_relist_nodes(struct sim *s, unsigned node);
 /* Disconnects a node from the API server, or reconnects it. */
 void api_set_cut(struct sim *s, unsigned node, bool cut);
 /* Returns a random latency for a watch event. */
 usec_t watch_delay(struct sim *s);
-/* Change some of it, as a person does. */
+/* Applies a merge patch on behalf of a user. */
 void api_mergef(struct sim *s, enum api_kind kind, const char *key, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* etcd as it was: objects have the versions of then, and new ones count on. */
+/* An etcd backup. Restored objects keep their resourceVersions; the counter is not reset. */
 struct backup {
 	struct table objects;
 	struct json_object *lease;
@@ -208,7 +207,7 @@ struct backup {
 void api_backup(struct sim *s, struct backup *b);
 void api_restore(struct sim *s, struct backup *b); /* empties b */
 void backup_fini(struct backup *b);
-/* A request of one of a process's keepers; the answer comes to it later. */
+/* Sends a request from one of a process's writers and schedules the response. */
 void api_call(struct sim *s, unsigned station, unsigned keeper, const char *key,
 	      const struct keep_step *step);
 void call_free(struct call *c);
@@ -227,7 +226,7 @@ void node_put(struct sim *s, unsigned i, const char *labels, bool has_network);
 void node_power(struct sim *s, unsigned i, bool on);
 void nodes_tick(struct sim *s); /* kubelets */
 usec_t nodes_deadline(const struct sim *s);
-/* The gossip Secret changes: kubelets mount it in their own time, within `spread`. */
+/* Makes each kubelet mount the changed gossip Secret at a random time within `spread`. */
 void secret_change(struct sim *s, usec_t spread);
 void speaker_pod_put(struct sim *s, unsigned i);
 /* Writes the slice of Service "s<k>", with a pod on each given node. generation selects pod IPs. */
@@ -243,9 +242,10 @@ void node_init(struct sim *s, unsigned i, bool heartbeats);
 void node_start(struct sim *s, unsigned i); /* its speaker */
 void node_crash(struct sim *s, unsigned i);
 void station_hang(struct sim *s, unsigned i, usec_t at_most);
-void node_leave(struct sim *s, unsigned i, bool deleted); /* SIGTERM; deleted: its Pod is */
+/* Sends SIGTERM. If `deleted` is set, also deletes the Pod. */
+void node_leave(struct sim *s, unsigned i, bool deleted);
 bool node_runs(const struct sim *s, unsigned i);
-void node_wake(struct sim *s, unsigned i); /* what is due, and all that follows from it */
+void node_wake(struct sim *s, unsigned i); /* Runs the speaker's event loop until idle. */
 struct ip node_ip(unsigned i);
 /* Event handlers: a frame has arrived; netlink reports a change. */
 void node_frame_arrives(struct sim *s, struct event *e);
@@ -258,23 +258,23 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip);
 /* Returns whether the speaker runs, is not terminating, and has planned every Service once. */
 bool node_has_planned(const struct sim *s, unsigned i);
 
-/* Nodes that clients on that side of the network are led to for 192.0.2.(k+1), as a set of bits. */
+/* Returns the set of nodes that 192.0.2.(k+1) resolves to on one side of a partition. */
 unsigned answers(const struct sim *s, unsigned side, unsigned k);
 
-/* ---- operators (system_operator.c); i: the station's number ---- */
+/* ---- operators (system_operator.c); i is the host index ---- */
 
 void operator_start(struct sim *s, unsigned i);
-void operator_crash(struct sim *s, unsigned i); /* its kubelet starts it again */
+void operator_crash(struct sim *s, unsigned i); /* The kubelet restarts it. */
 void operator_leave(struct sim *s, unsigned i); /* SIGTERM */
 bool operator_leads(const struct sim *s, unsigned i);
 void operator_wake(struct sim *s, unsigned i);
 void operators_tick(struct sim *s);
 usec_t operators_deadline(const struct sim *s);
-/* For system_api.c; NULL: it does not lead. */
+/* Both return NULL unless the operator is the leader. */
 struct world *operator_world(struct operator_sim *op);
 struct keep *operator_keeper(struct operator_sim *op, unsigned keeper);
 
-/* Addresses that two operators in turn give to Services (system_addresses.c). */
+/* Simulates IP allocation across leader changes (system_addresses.c). */
 void addresses_run(unsigned seed, bool trace);
 /* Runs hostile Services and random pool edits against the operators (system_tenants.c). */
 void tenants_run(unsigned seed, bool trace);

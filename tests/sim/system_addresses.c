@@ -1,13 +1,12 @@
 /*
- * Addresses while operators crash, hang, hand over, lose the API server and have writes that arrive
- * late or not at all; people create, change and delete Services and pools meanwhile, and restore
- * etcd from a backup. Promises, at the API server:
- * 1. no address is given twice;
- * 2. none changes without a reason: the Service asks for another, the pool has it no more, or
- * the Service returns to an IP that a pool edit took away;
- * 3. once it is quiet, each Service that can have an address has one, soon, the pool's status is
- * right, and speakers announce what was given;
- * 4. a Service that is made again gets its address back, also from the next leader.
+ * IP allocation while operators crash, stall, hand over and lose the API server, and their writes
+ * are delayed or lost. Meanwhile users edit Services and pools and restore etcd. Invariants:
+ * 1. No IP is assigned twice.
+ * 2. An IP changes only if the Service requests another, the IP leaves the pool, or the Service
+ * returns to an IP that it lost to a pool edit.
+ * 3. Soon after the last fault, every Service that can get an IP has one, the pool status is
+ * correct, and the speakers announce the assigned IPs.
+ * 4. A recreated Service gets its previous IP, even from the next leader.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,17 +18,17 @@
 #define SERVICES   8
 #define POOL_MAX   9
 #define FAULTS     12
-#define SOON       (25 * S) /* the Lease, and then some */
-#define POOL_KNOWN (5 * S)  /* for a change of the pool to be heard of, and a late write to end */
-#define LIST_KNOWN (10 * S) /* for all that a restored etcd has */
+#define SOON       (25 * S) /* the Lease duration plus a margin */
+#define POOL_KNOWN (5 * S)  /* watch latency plus a delayed write */
+#define LIST_KNOWN (10 * S) /* after an etcd restore */
 
 struct story {
 	struct sim s;
-	unsigned pool;                /* it has 192.0.2.1 to this one */
-	bool nonsense;                /* nobody can read it at the moment */
-	usec_t in_pool[POOL_MAX + 1]; /* since when; 0: not */
+	unsigned pool; /* The pool starts at 192.0.2.1. */
+	bool nonsense;
+	usec_t in_pool[POOL_MAX + 1]; /* when each IP was added; 0: absent */
 	struct backup backup;
-	unsigned pool_then; /* when it was made; 0: there is none */
+	unsigned pool_then; /* 0: no backup */
 	usec_t restored;
 	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to pool edits */
 };
@@ -39,7 +38,7 @@ static void service_key(unsigned k, char out[16])
 	snprintf(out, 16, "default/s%u", k);
 }
 
-/* Its last number; 0: none. */
+/* Returns the last octet of the assigned IP, or 0. */
 static unsigned address_of(struct json_object *service)
 {
 	struct json_object *status =
@@ -50,7 +49,7 @@ static unsigned address_of(struct json_object *service)
 	return *ip ? (unsigned)atoi(strrchr(ip, '.') + 1) : 0;
 }
 
-/* That it asks for; 0: any. */
+/* Returns the last octet of the requested IP, or 0. */
 static unsigned wish_of(struct json_object *service)
 {
 	struct json_object *notes =
@@ -68,7 +67,7 @@ static struct json_object *service_find(const struct sim *s, unsigned k)
 	return api_get(s, API_SERVICE, key);
 }
 
-/* ---- promises ---- */
+/* ---- invariants ---- */
 
 static bool may_lose(const struct story *t, struct json_object *service, unsigned address)
 {
@@ -92,7 +91,7 @@ static void look(struct sim *s, enum api_kind kind, struct json_object *was,
 	if (before && may_lose(t, NULL, before))
 		*displaced |= 1u << before;
 	if (t->restored && s->now - t->restored < LIST_KNOWN)
-		return; /* what was given since the backup is only learnt to be gone */
+		return; /* The operator may not have seen the restore yet. */
 	if (before && !may_lose(t, now, before) && !(*displaced >> after & 1))
 		fail(s, "%s had 192.0.2.%u and lost it", kube_meta_str(now, "name"), before);
 	for (unsigned k = 0; k < SERVICES && after; k++) {
@@ -104,7 +103,7 @@ static void look(struct sim *s, enum api_kind kind, struct json_object *was,
 	}
 }
 
-/* The address is in the pool, and nobody has it. */
+/* Returns whether the IP is in the pool and unassigned. */
 static bool is_free(const struct story *t, unsigned address)
 {
 	for (unsigned k = 0; k < SERVICES; k++)
@@ -113,7 +112,7 @@ static bool is_free(const struct story *t, unsigned address)
 	return address <= t->pool;
 }
 
-/* A Service that lacks what it could have; SERVICES: none does. */
+/* Returns a pending Service for which an IP is available, or SERVICES. */
 static unsigned poor_find(const struct story *t)
 {
 	for (unsigned k = 0; k < SERVICES; k++) {
@@ -138,7 +137,7 @@ static int used(const struct story *t)
 	return n;
 }
 
-/* What is not yet as promised, in *why; false: nothing. */
+/* Returns true and fills in *why if the cluster has not converged. */
 static bool is_wrong(const struct story *t, struct buf *why)
 {
 	struct json_object *pool = api_get(&t->s, API_IPADDRESSPOOL, NS "/pool");
@@ -150,25 +149,26 @@ static bool is_wrong(const struct story *t, struct buf *why)
 	if (poor < SERVICES)
 		buf_printf(why, "s%u has no address", poor);
 	else if (said != used(t))
-		buf_printf(why, "the pool's status says %d, but %d are used", said, used(t));
-	/* one node answers for each address that a Service has, none for the others */
+		buf_printf(why, "the pool status reports %d assigned IPs, expected %d", said,
+			   used(t));
+	/* Assigned IPs have exactly one owner, and free IPs have none. */
 	for (unsigned a = 1; a <= POOL_MAX && t->s.n > 0 && !why->len; a++) {
 		unsigned set = answers(&t->s, 0, a - 1);
 		bool given = a <= t->pool && !is_free(t, a);
 
 		if (given ? set == 0 || set & (set - 1) : set != 0)
-			buf_printf(why, "192.0.2.%u is %s, but nodes %#x answer", a,
-				   given ? "given" : "free", set);
+			buf_printf(why, "192.0.2.%u is %s, but its owner set is %#x", a,
+				   given ? "assigned" : "free", set);
 	}
 	return why->len > 0;
 }
 
-/* ---- what people do ---- */
+/* ---- user actions ---- */
 
-/* With nonsense in it the pool of before stays in force: nothing is added. */
+/* An invalid pool adds no IPs, because its last valid version stays in effect. */
 static void pool_note(struct story *t, unsigned size, bool nonsense)
 {
-	say(&t->s, "the pool has %u addresses%s", size, nonsense ? " and nonsense" : "");
+	say(&t->s, "the pool has %u addresses%s", size, nonsense ? " and an invalid entry" : "");
 	t->pool = size;
 	t->nonsense = nonsense;
 	for (unsigned a = 1; a <= POOL_MAX; a++) {
@@ -211,7 +211,7 @@ static void service_delete(struct sim *s, unsigned k)
 	api_del(s, API_SERVICE, key);
 }
 
-/* A backup, or back to the last one. */
+/* Takes a backup, or restores the existing one. */
 static void etcd_fault(struct story *t)
 {
 	struct sim *s = &t->s;
@@ -242,18 +242,18 @@ static void service_fault(struct story *t, unsigned k)
 	} else if (below(s, 2)) {
 		unsigned wish = 1 + below(s, POOL_MAX);
 
-		say(s, "s%u asks for 192.0.2.%u", k, wish);
+		say(s, "s%u requests 192.0.2.%u", k, wish);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':'192.0.2.%u'}}}",
 			   wish);
 	} else {
-		say(s, "s%u takes any address", k);
+		say(s, "s%u requests no specific IP", k);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':null}}}");
 	}
 }
 
-/* ---- what befalls the operators ---- */
+/* ---- operator faults ---- */
 
 static void cut(struct sim *s, unsigned i, bool away)
 {
@@ -262,7 +262,7 @@ static void cut(struct sim *s, unsigned i, bool away)
 	if (n->cut == away)
 		return;
 	n->cut = away;
-	say(s, "%s: the API server is %s", n->name, away ? "away" : "back");
+	say(s, "%s: the API server is %s", n->name, away ? "unreachable" : "reachable");
 	if (!away)
 		api_relist(s, i);
 }
@@ -272,7 +272,7 @@ static void operator_fault(struct sim *s)
 	unsigned i = NODES_MAX + below(s, OPERATORS);
 	struct station *n = &s->nodes[i];
 
-	/* mostly the one that has something to lose */
+	/* Prefer the leader. */
 	if (!operator_leads(s, i) && below(s, 3))
 		i = i == NODES_MAX ? NODES_MAX + 1 : NODES_MAX;
 	n = &s->nodes[i];
@@ -331,7 +331,7 @@ static void begin(struct story *t)
 		operator_start(s, i);
 }
 
-/* Until all is as promised. */
+/* Runs until the cluster has converged. */
 static void settle(struct story *t, usec_t since)
 {
 	struct buf why = {0};
@@ -344,7 +344,7 @@ static void settle(struct story *t, usec_t since)
 	buf_fini(&why);
 }
 
-/* A Service that takes any address and has one; SERVICES: none. */
+/* Returns a Service with an automatically assigned IP, or SERVICES. */
 static unsigned easy_find(const struct story *t, unsigned but)
 {
 	for (unsigned k = 0; k < SERVICES; k++)
@@ -354,31 +354,31 @@ static unsigned easy_find(const struct story *t, unsigned but)
 	return SERVICES;
 }
 
-/* A leader that does not hang, soon. */
+/* Waits for a leader that is not stalled. */
 static unsigned leader_find(struct sim *s)
 {
 	for (usec_t end = s->now + SOON; s->now < end; run(s, 100 * MS))
 		for (unsigned i = NODES_MAX; i < STATIONS; i++)
 			if (operator_leads(s, i) && s->nodes[i].runs_again <= s->now)
 				return i;
-	fail(s, "no operator leads");
+	fail(s, "no operator became leader");
 }
 
-/* Two Services are deleted, and the leader ends before all that it remembers is written. */
+/* Deletes two Services and terminates the leader before it has persisted their previous IPs. */
 static void memory_check(struct story *t)
 {
 	struct sim *s = &t->s;
 
-	s->prompt = true; /* the leader waits for what it remembers, but not for long */
+	s->prompt = true; /* The flush at shutdown has a short timeout. */
 	leader_find(s);
-	run(s, 5 * S); /* for what it has to read first, and for requests that were late before */
+	run(s, 5 * S); /* Let the cache sync and delayed requests finish. */
 	unsigned leader = leader_find(s);
 	unsigned first = easy_find(t, SERVICES), k = easy_find(t, first);
 	unsigned had = address_of(service_find(s, k));
 
 	for (unsigned i = 0; i < SERVICES; i++)
 		if (service_find(s, i) && !address_of(service_find(s, i)))
-			return; /* it waits for what they leave */
+			return; /* A pending Service would take the released IP. */
 	if (k == SERVICES)
 		return;
 
@@ -391,7 +391,7 @@ static void memory_check(struct story *t)
 	service_create(s, k);
 	settle(t, s->now);
 	if (address_of(service_find(s, k)) != had)
-		fail(s, "s%u had 192.0.2.%u before it was made again", k, had);
+		fail(s, "s%u had 192.0.2.%u before it was recreated", k, had);
 }
 
 static void end(struct story *t)
@@ -406,11 +406,11 @@ static void end(struct story *t)
 	}
 	if (t->nonsense)
 		pool_put(t, t->pool, false);
-	say(s, "all is well");
+	say(s, "all faults are repaired");
 	settle(t, since);
 	run(s, 10 * S);
 	if (is_wrong(t, &why))
-		fail(s, "after a while: %s", buf_str(&why));
+		fail(s, "after convergence: %s", buf_str(&why));
 	buf_fini(&why);
 	memory_check(t);
 }

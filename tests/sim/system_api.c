@@ -1,5 +1,5 @@
 /*
- * Objects with versions, a watch for each kind and node that is late in its own way, and requests.
+ * The API server: versioned objects, requests, and watches with a latency per kind and node.
  */
 #include <assert.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 
 #define TIMEOUT (5 * S) /* of a request that does not reach the server */
 
-/* A request of a keeper, and its answer. */
+/* A writer's request and its response. */
 struct call {
 	char *key;
 	enum keep_verb verb;
@@ -37,14 +37,13 @@ struct json_object *api_get(const struct sim *s, enum api_kind kind, const char 
 
 /* ---- watches ---- */
 
-/* NULL: none is kept there. */
+/* Returns NULL if the host runs neither a speaker nor the leading operator. */
 static struct world *world_of(const struct station *n)
 {
 	return n->p ? n->p->world : n->op ? operator_world(n->op) : NULL;
 }
 
-/* A speaker reads other Nodes as table rows, which have no metadata and only the Ready condition.
- */
+/* Speakers read other Nodes as table rows: no metadata, and only the Ready condition. */
 static void reduce_to_row(const struct station *n, const struct event *e, struct api_object *obj)
 {
 	if (e->kind != API_NODE || !n->p || n->p->full_nodes ||
@@ -75,7 +74,7 @@ static void change_arrives(struct sim *s, struct event *e)
 			reduce_to_row(&s->nodes[e->to], e, obj);
 			world_put(w, obj);
 		} else
-			say(s, "node%u cannot read %s: %s", e->to, e->key, err.msg);
+			say(s, "node%u failed to decode %s: %s", e->to, e->key, err.msg);
 	}
 }
 
@@ -84,7 +83,7 @@ usec_t watch_delay(struct sim *s)
 	return between(s, MS, below(s, 20) ? 30 * MS : 400 * MS);
 }
 
-/* News of one kind keep their order; those of different kinds do not. */
+/* Watch events are ordered within a kind, but not across kinds. */
 static struct event *change_send(struct sim *s, unsigned i, enum api_kind kind, const char *key,
 				 struct json_object *json)
 {
@@ -144,7 +143,7 @@ void api_relist_nodes(struct sim *s, unsigned i)
 		kind_list(s, i, API_NODE);
 }
 
-/* The server is reached again: what the watches missed, in place of what they had yet to tell. */
+/* Discards undelivered watch events and resyncs the cache. */
 void api_relist(struct sim *s, unsigned i)
 {
 	const struct world *w = world_of(&s->nodes[i]);
@@ -185,7 +184,7 @@ static int64_t generation(struct json_object *o)
 	return json_object_get_int64(kube_json_get(kube_json_get(o, "metadata"), "generation"));
 }
 
-/* It counts what people change; a status is not that. */
+/* Only spec changes increment the generation. */
 static int64_t next_generation(struct json_object *was, struct json_object *now)
 {
 	return generation(was) +
@@ -212,7 +211,7 @@ void api_put(struct sim *s, enum api_kind kind, struct json_object *json)
 	change_tell(s, kind, key, json);
 }
 
-/* ' stands for ". */
+/* Parses JSON written with single quotes. */
 static struct json_object *parse(struct sim *s, const char *fmt, va_list ap)
 {
 	struct buf text = {0};
@@ -254,7 +253,7 @@ void api_del(struct sim *s, enum api_kind kind, const char *key)
 	change_tell(s, kind, key, NULL);
 }
 
-/* RFC 7386; both stay the caller's. */
+/* JSON merge patch (RFC 7386). Borrows both arguments. */
 static void merge(struct json_object *to, struct json_object *patch)
 {
 	json_object_object_foreach(patch, name, value)
@@ -300,7 +299,7 @@ void api_mergef(struct sim *s, enum api_kind kind, const char *key, const char *
 
 /* ---- etcd ---- */
 
-/* Objects are never changed, but replaced. */
+/* Stored objects are immutable, so the backup can share them. */
 void api_backup(struct sim *s, struct backup *b)
 {
 	table_init(&b->objects);
@@ -378,7 +377,7 @@ static void create(struct sim *s, struct call *c)
 	accept_(c, copy);
 }
 
-/* The patch was made from another state of the object. */
+/* Returns whether the patch has a stale resourceVersion. */
 static bool is_outdated(const struct call *c, struct json_object *old)
 {
 	const char *from = kube_meta_str(c->body, "resourceVersion");
@@ -394,7 +393,7 @@ static void carry_out(struct sim *s, struct call *c)
 	if (c->verb == KEEP_CREATE || c->verb == KEEP_CREATE_NAMED ||
 	    (c->verb == KEEP_APPLY && !old)) {
 		if (old)
-			refuse(c, 409, "there is one");
+			refuse(c, 409, "already exists");
 		else
 			create(s, c);
 	} else if (!old) {
@@ -405,7 +404,7 @@ static void carry_out(struct sim *s, struct call *c)
 		accept_(c, old);
 		api_del(s, c->kind, key);
 	} else if (is_outdated(c, old)) {
-		refuse(c, 409, "it has changed");
+		refuse(c, 409, "conflict");
 	} else {
 		assert(c->verb == KEEP_MERGE || c->verb == KEEP_APPLY);
 		put_merged(s, c->kind, old, c->body);
@@ -432,14 +431,14 @@ static void request_arrives(struct sim *s, struct event *e)
 	struct station *n = &s->nodes[e->to];
 	struct event *back;
 
-	/* one that takes long ends with its connection */
+	/* A delayed request is canceled when its connection closes. */
 	if (e->taken && (n->life != e->id || n->term != e->call->term))
 		return;
 	carry_out(s, e->call);
 	if ((!n->p && !n->op) || n->life != e->id)
-		return; /* no process waits for the answer */
+		return; /* The sender has exited. */
 	if (n->op && !s->prompt && below(s, 20) == 0) {
-		refuse(e->call, 0, "the answer is lost");
+		refuse(e->call, 0, "response lost");
 		back = event_add(s, s->now + TIMEOUT, answer_arrives);
 	} else {
 		back = event_add(s, s->now + between(s, MS, 20 * MS), answer_arrives);
@@ -455,7 +454,7 @@ static enum api_kind kind_of(const struct kube_resource *r)
 	for (int k = 0; k < API_KIND_COUNT; k++)
 		if (world_resource((enum api_kind)k) == r)
 			return (enum api_kind)k;
-	assert(0 && "a resource that has a kind");
+	assert(0 && "unknown resource");
 	return API_KIND_COUNT;
 }
 
@@ -475,11 +474,11 @@ void api_call(struct sim *s, unsigned i, unsigned keeper, const char *key,
 	c->name = step->ref.name ? xstrdup(step->ref.name) : NULL;
 	c->body = json_tokener_parse(buf_str(&step->body));
 	if (n->cut) {
-		refuse(c, 0, "no answer");
+		refuse(c, 0, "timeout");
 		e = event_add(s, s->now + TIMEOUT, answer_arrives);
 		e->life = n->life;
 	} else {
-		/* an operator's may take long, but not longer than the Lease allows for */
+		/* Operator requests may be delayed, within the Lease's safety margin. */
 		bool late = n->op && !s->prompt && below(s, 30) == 0;
 
 		e = event_add(s, s->now + between(s, MS, late ? 4 * S : 20 * MS), request_arrives);

@@ -21,8 +21,8 @@ void speaker_pod_put(struct sim *s, unsigned i)
 }
 
 /*
- * A speaker that decides is Ready at the next probe; one that ended is not within a moment, one
- * that hangs after three probes. Of a node without power nothing is heard for 50 s.
+ * A ready speaker passes the next probe. The Pod becomes unready about 1 s after an exit, three
+ * probes after a stall, and 50 s after a power loss.
  */
 static void readiness_look(struct sim *s, unsigned i)
 {
@@ -133,7 +133,7 @@ usec_t nodes_deadline(const struct sim *s)
 	return first > s->now ? first : s->now;
 }
 
-/* The kubelet is there some seconds after the kernel, and the speaker's pod Ready until then. */
+/* The kubelet starts a few seconds after the kernel. Until then the Pod keeps its status. */
 void node_power(struct sim *s, unsigned i, bool on)
 {
 	struct station *n = &s->nodes[i];

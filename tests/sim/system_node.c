@@ -1,6 +1,6 @@
 /*
- * One speaker with its engines, fed and emptied as speaker/speaker.c and members_io.c do it with
- * sockets. No other file of the simulation calls the engines.
+ * Connects one speaker's engines to the simulated network in place of sockets. No other file of the
+ * simulation drives the engines.
  */
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +48,7 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip)
 	return false;
 }
 
-/* ---- the wire ---- */
+/* ---- the network ---- */
 
 static usec_t delay(struct sim *s)
 {
@@ -84,7 +84,7 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 	*data = (struct buf){0};
 }
 
-/* The connection came to nothing, or took too long. */
+/* Completes a connection. The data is empty after a failure or timeout. */
 static void stream_ends(struct sim *s, struct event *e)
 {
 	struct swim *swim = s->nodes[e->to].p->swim;
@@ -108,7 +108,7 @@ static void request_arrives(struct sim *s, struct event *e)
 	back->data = reply;
 }
 
-/* The kernel over there takes the connection for the speaker, or refuses it when none runs. */
+/* The remote kernel accepts the connection, or refuses it if no speaker is running. */
 static void dial(struct sim *s, unsigned from, struct swim_output *o)
 {
 	unsigned to = node_of(&o->addr);
@@ -164,7 +164,7 @@ void node_frame_arrives(struct sim *s, struct event *e)
 		plan_claimed(p->plan, &claim, s->now);
 }
 
-/* ---- what the engines put out ---- */
+/* ---- engine output ---- */
 
 static bool gossip_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 {
@@ -484,7 +484,7 @@ static void gossip_begin(struct sim *s, unsigned i, struct speaker_sim *p)
 		members_enable_heartbeats(m, s->now);
 }
 
-/* ---- what outlives a container: as speaker/snapshot_file.c does it, but at once ---- */
+/* ---- snapshots: like speaker/snapshot_file.c, but synchronous ---- */
 
 #define RESTORE_AFTER S /* without a list from the API server */
 
@@ -522,8 +522,8 @@ static void knowledge_restore(struct sim *s, struct event *e)
 		return;
 	if (!snapshot_read(n->kept.data, n->kept.len, &id,
 			   members_keyring(plan_members(n->p->plan)), &file, &err))
-		fail(s, "node%u does not know what it knew: %s", e->to, err.msg);
-	say(s, "node%u: goes on from what it knew", e->to);
+		fail(s, "node%u failed to read its snapshot: %s", e->to, err.msg);
+	say(s, "node%u: restoring from the snapshot", e->to);
 	for (size_t i = 0; i < file.n; i++) {
 		world_put(world, file.objects[i]);
 		file.objects[i] = NULL;
@@ -532,7 +532,7 @@ static void knowledge_restore(struct sim *s, struct event *e)
 	snapshot_fini(&file);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void version_swap(struct station *n)
 {
@@ -551,7 +551,7 @@ void node_start(struct sim *s, unsigned i)
 	if (n->swaps)
 		version_swap(n);
 	if (n->deleted) {
-		n->deleted = false; /* another Pod */
+		n->deleted = false; /* a replacement Pod */
 		speaker_pod_put(s, i);
 	}
 	n->start_at = USEC_NEVER;
@@ -584,12 +584,11 @@ void station_hang(struct sim *s, unsigned i, usec_t at_most)
 	struct station *n = &s->nodes[i];
 	usec_t until = s->now + between(s, 50 * MS, at_most);
 
-	/* What came meanwhile waits until then: a second, shorter time would let later news
-	 * overtake. */
+	/* Shortening a stall would let new events overtake the deferred ones. */
 	if (until < n->runs_again)
 		return;
 	n->runs_again = until;
-	say(s, "%s: the program hangs for %.2f s", n->name, (double)(until - s->now) / 1e6);
+	say(s, "%s: the process stalls for %.2f s", n->name, (double)(until - s->now) / 1e6);
 }
 
 void node_crash(struct sim *s, unsigned i)
@@ -598,7 +597,7 @@ void node_crash(struct sim *s, unsigned i)
 
 	if (!p)
 		return;
-	say(s, "node%u: the speaker ends", i);
+	say(s, "node%u: the speaker exits", i);
 	knowledge_keep(s, &s->nodes[i]);
 	s->nodes[i].p = NULL;
 	s->nodes[i].start_at = s->now + between(s, 300 * MS, 5 * S);
@@ -612,7 +611,7 @@ void node_crash(struct sim *s, unsigned i)
 	free(p);
 }
 
-/* The API server tells the kubelet and the speaker of it at about the same time. */
+/* The kubelet and the speaker see a Pod deletion at about the same time. */
 static void sigterm_arrives(struct sim *s, struct event *e)
 {
 	unsigned i = e->to;
@@ -663,7 +662,7 @@ void node_init(struct sim *s, unsigned i, bool heartbeats)
 	snprintf(n->name, sizeof(n->name), "node%u", i);
 	if (!speaker_options_parse(&n->opt, ARRAY_SIZE(args), args, no_environment, &err))
 		fail(s, "%s", err.msg);
-	n->args[0] = args[1]; /* the options refer to them */
+	n->args[0] = args[1]; /* borrowed by the options */
 	n->args[1] = args[2];
 	n->mount_at = USEC_NEVER;
 	n->mounted = s->secret;

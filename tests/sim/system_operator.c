@@ -1,6 +1,5 @@
 /*
- * Two operators of which one leads: the real election and the real reconciler, fed and emptied as
- * lib/kube/lease.c, operator/lead.c and operator/addresses.c do it with sockets.
+ * Two operators that run the real leader election and reconciler against the simulated API server.
  */
 #include <stdio.h>
 
@@ -10,7 +9,7 @@
 #include "operator/services/reconcile.h"
 #include "tests/sim/system.h"
 
-#define DAY       (24 * 3600 * S) /* the time of day at the start */
+#define DAY       (24 * 3600 * S) /* initial wall clock time */
 #define FLUSH_MAX (250 * MS)      /* as in operator/lead.c */
 #define STOP_MAX  (4 * S)         /* as in operator/main.c */
 
@@ -18,10 +17,10 @@ struct operator_sim {
 	struct sim *sim;
 	unsigned i;
 	struct kube_elect *elect;
-	uint32_t asked;  /* number of the last request for the Lease */
-	usec_t leave_at; /* SIGTERM came then; 0: it did not */
+	uint32_t asked;  /* of the last Lease request */
+	usec_t leave_at; /* 0: not terminating */
 	usec_t due;
-	/* while it leads */
+	/* leader only */
 	struct reconcile *reconcile;
 	struct world *world;
 	struct keep *keeps[RECONCILE_KEPT_COUNT];
@@ -54,7 +53,7 @@ static void lease_answered(struct sim *s, struct event *e)
 		kube_elect_recv(op->elect, s->now, (int)e->from, e->json);
 }
 
-/* That it is free is seen at once by a watch. */
+/* A watch reports that the Lease was released. */
 static void lease_is_free(struct sim *s, struct event *e)
 {
 	kube_elect_hint_free(s->nodes[e->to].op->elect, s->now, e->json);
@@ -93,7 +92,7 @@ static unsigned lease_write(struct sim *s, struct json_object *wanted)
 	return 200;
 }
 
-/* Carried out, whether or not the process that sent it still runs. */
+/* The request takes effect even if its sender has exited. */
 static void lease_arrives(struct sim *s, struct event *e)
 {
 	const struct station *n = &s->nodes[e->to];
@@ -116,7 +115,7 @@ static void lease_ask(struct sim *s, const struct operator_sim *op, const char *
 	struct event *e;
 
 	if (n->cut)
-		return; /* the machine gives up by itself */
+		return; /* The elector times out. */
 	e = event_add(s, s->now + between(s, MS, 20 * MS), lease_arrives);
 	e->to = op->i;
 	e->from = n->life;
@@ -124,7 +123,7 @@ static void lease_ask(struct sim *s, const struct operator_sim *op, const char *
 	e->json = body ? json_tokener_parse(body) : NULL;
 }
 
-/* ---- leading ---- */
+/* ---- leadership ---- */
 
 static void on_touch(void *user, enum reconcile_kept what, const char *key)
 {
@@ -155,7 +154,7 @@ static bool may_write(void *user)
 	return kube_elect_is_held(op->elect, op->sim->now);
 }
 
-/* The ConfigMap with what former leaders remembered. */
+/* Loads the ConfigMap with the IPs of deleted Services. */
 static void memory_read(struct sim *s, struct operator_sim *op)
 {
 	struct json_object *map = api_get(s, API_CONFIGMAP, NS "/" RECONCILE_MEMORY_NAME);
@@ -176,7 +175,7 @@ static void term_begin(struct sim *s, struct operator_sim *op)
 	};
 	struct world_want wants[RECONCILE_WANTS_MAX];
 
-	say(s, "%s leads", s->nodes[op->i].name);
+	say(s, "%s started leading", s->nodes[op->i].name);
 	s->nodes[op->i].term++;
 	op->reconcile = reconcile_new(&spec);
 	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
@@ -199,7 +198,7 @@ static void term_end(struct sim *s, struct operator_sim *op)
 {
 	if (!op->world)
 		return;
-	say(s, "%s does not lead any more", s->nodes[op->i].name);
+	say(s, "%s stopped leading", s->nodes[op->i].name);
 	s->nodes[op->i].term++;
 	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)
 		op->keeps[i] = keep_free(op->keeps[i]);
@@ -253,7 +252,7 @@ static void elect_empty(struct sim *s, struct operator_sim *op)
 		term_end(s, op);
 }
 
-/* Nobody else leads before all that this one gave out is known; what it remembers may get lost. */
+/* Releases the Lease only after all allocations are written. The history is best effort. */
 static void leave(struct sim *s, struct operator_sim *op)
 {
 	usec_t since = s->now - op->leave_at;
@@ -327,7 +326,7 @@ usec_t operators_deadline(const struct sim *s)
 	return first > s->now ? first : s->now;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 void operator_start(struct sim *s, unsigned i)
 {
@@ -366,7 +365,7 @@ void operator_crash(struct sim *s, unsigned i)
 
 	if (!op)
 		return;
-	say(s, "%s ends", s->nodes[i].name);
+	say(s, "%s exits", s->nodes[i].name);
 	s->nodes[i].op = NULL;
 	s->nodes[i].start_at = s->now + between(s, 300 * MS, 5 * S);
 	term_end(s, op);

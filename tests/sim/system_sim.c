@@ -1,23 +1,17 @@
 /*
- * What befalls a cluster, often several things at once: speakers that crash, hang, restart or are
- * told to stop; nodes without power; partitions; firewalls that close a port on one node or on all,
- * in one direction or both; an API server that is away; a gossip key that is changed while kubelets
- * are late; labels, endpoints and Services that change; objects that are wrong.
+ * Injects random, overlapping faults into a cluster: speaker crashes, stalls and restarts, power
+ * loss, partitions, blocked ports, API server outages, gossip key rotation, invalid objects, and
+ * changes to labels, endpoints and Services. Invariants:
+ * 1. Every servable VIP has exactly one owner, except for a bounded time after a fault.
+ * 2. An invalid object does not affect other objects.
+ * 3. After convergence, status objects, Events and plans agree with the ARP replies.
+ * 4. A speaker starts announcing promptly, even during an API server outage.
  *
- * After every event these promises are checked:
- * 1. one node answers for each address that a node can serve, but for a bounded time after a fault;
- * 2. a wrong object changes nothing for the others;
- * 3. what status objects, Events and the plan's reasons say is what the wire shows, once it is
- * quiet;
- * 4. a speaker soon announces what it knows, also one that starts while the API server is away.
+ * Isolated faults have tighter bounds; see `single_faults`.
  *
- * One fault alone has narrower bounds: see `singles`.
- *
- * system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [--speakers-only] [--scenario
- * NAME]
- *
+ * Usage: system_sim [--seeds N] [--first SEED] [--seed SEED] [--trace] [MODE]
  * --speakers-only skips the simulations of the operator.
- * --scenario runs a scenario of system_scenarios.c instead; NAME can also be "all" or "list".
+ * --scenario NAME runs a scenario of system_scenarios.c instead; NAME can be "all" or "list".
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,39 +21,41 @@
 #include "tests/sim/system.h"
 
 #define SERVICES  5
-#define ADDRESSES (SERVICES + 1) /* one each, and one more of s0, from another pool */
-#define OTHER     256            /* the number of that one: 192.0.3.1 */
+#define ADDRESSES (SERVICES + 1) /* s0 has a second IP from another pool. */
+#define OTHER     256            /* index of 192.0.3.1 */
 #define FAULTS    7
-#define START     (10 * S) /* until the first pass of all is over */
+#define START     (10 * S) /* time for all speakers to start */
 #define LOOK_EACH (20 * MS)
 #define QUIET     (20 * S)
-/* So long at most an address has no answer, or two, since the last thing that happened. */
+/* Maximum time after the last fault during which a VIP may have no owner or several. */
 #define WRONG_MAX (4 * S)
-/* One fault alone: what is promised, and what is on its way. */
+/* Bounds for a single fault, including network latency. */
 #define DEAD_MAX     (650 * MS)
 #define HANDOVER_MAX (120 * MS)
-#define START_MAX    (8 * S) /* until a speaker has decided about everything once */
+#define START_MAX    (8 * S) /* until a speaker has planned every Service */
 
-/* What the user wants, and what is wrong at the moment. */
+/* The desired state and the active faults. */
 struct story {
 	struct sim s;
-	bool mixed;      /* with speakers that send no heartbeats, as MetalLB's */
-	usec_t away_max; /* of the speakers; 0: the default */
-	bool calm; /* speakers come, go and hang, and nothing else happens: no address moves */
-	unsigned holders[ADDRESSES]; /* in a calm story: those that answered, as a set of bits */
+	bool mixed;                  /* Some speakers send no heartbeats, like MetalLB's. */
+	usec_t away_max;             /* of the speakers; 0: the default */
+	bool calm;                   /* Speakers only restart or stall, so no VIP may move. */
+	unsigned holders[ADDRESSES]; /* with restarts_only: all owners seen, as a bit set */
 	bool partial;                /* with partial node failures */
 	bool excluded[NODES_MAX];
 	bool wanted[SERVICES];
-	/* 1 + the node of the last Event nodeAssigned; 0: none. One that has not written its status
-	 * object yet counts for `says`. */
+	/*
+	 * 1 + the node of the last nodeAssigned Event; 0: none. An Event is confirmed once the node
+	 * has written its status object.
+	 */
 	unsigned told[SERVICES], says[SERVICES];
-	unsigned local; /* this Service is served by the nodes of `pods` alone */
+	unsigned local; /* the Service with policy Local; see `pods` */
 	bool pods[NODES_MAX];
 	unsigned n_cut, n_peers, n_wrong;
 	bool filtered, parted, was_cut;
-	usec_t look_each, look_at;     /* when it is next looked at who answers */
-	usec_t last;                   /* when anything happened */
-	usec_t wrong_since[ADDRESSES]; /* 0: one node answers */
+	usec_t look_each, look_at;
+	usec_t last;
+	usec_t wrong_since[ADDRESSES]; /* 0: exactly one owner */
 	usec_t longest;
 };
 
@@ -80,7 +76,7 @@ static unsigned number_of(unsigned a)
 	return a < SERVICES ? a : OTHER;
 }
 
-/* ---- promises ---- */
+/* ---- invariants ---- */
 
 static bool can_serve(const struct story *t, unsigned i, unsigned k)
 {
@@ -109,7 +105,7 @@ static void nodes_list(const struct sim *s, unsigned set, struct buf *out)
 			buf_printf(out, " node%u", i);
 }
 
-/* Who answers for the address, what each node last decided about it, and why. */
+/* Logs the VIP's owners and each node's last decision. */
 static void answers_say(struct sim *s, unsigned a)
 {
 	struct buf who = {0};
@@ -120,7 +116,7 @@ static void answers_say(struct sim *s, unsigned a)
 
 	nodes_list(s, answers_all(s, a), &who);
 	snprintf(key, sizeof(key), "default/s%u", service_of(a));
-	say(s, "address %u of %s is at:%s", a / SERVICES, key,
+	say(s, "address %u of %s is owned by:%s", a / SERVICES, key,
 	    who.len ? buf_str(&who) : " no node");
 	buf_fini(&who);
 	for (unsigned i = 0; i < s->n; i++) {
@@ -134,13 +130,13 @@ static void answers_say(struct sim *s, unsigned a)
 		const struct announce_l2_ip *d = &r->d.l2.ips[j];
 
 		say(s, "  node%u: %s, elected %s, best %s%s", i,
-		    d->reason == ANNOUNCE_YES ? "answers" : announce_reason_text(d->reason),
+		    d->reason == ANNOUNCE_YES ? "announces" : announce_reason_text(d->reason),
 		    d->winner ? d->winner : "none", d->best ? d->best : "none",
 		    d->proxied ? ", proxy" : "");
 	}
 }
 
-/* Each side of a partition is a cluster of its own. */
+/* Each side of a partition is checked separately. */
 static bool is_right(const struct story *t, unsigned a)
 {
 	unsigned n_able[2] = {0};
@@ -150,7 +146,7 @@ static bool is_right(const struct story *t, unsigned a)
 	for (unsigned side = 0; side < 2; side++) {
 		unsigned set = n_able[side] > 0 ? answers(&t->s, side, number_of(a)) : 1;
 
-		/* one, and it has the power to forward */
+		/* Require exactly one owner, which must be powered on. */
 		if (set == 0 || set & (set - 1) ||
 		    (n_able[side] > 0 && t->s.nodes[__builtin_ctz(set)].off))
 			return false;
@@ -158,7 +154,7 @@ static bool is_right(const struct story *t, unsigned a)
 	return true;
 }
 
-/* Open connections end when an address moves. */
+/* Moving a VIP drops its open connections. */
 static void moves_check(struct story *t, unsigned a)
 {
 	t->holders[a] |= answers(&t->s, 0, number_of(a));
@@ -181,7 +177,7 @@ static void starts_check(struct sim *s)
 
 		if (node_runs(s, i) && !n->leaving && s->now - since > START_MAX &&
 		    !plan_figures(n->p->plan).passed)
-			fail(s, "node%u has decided nothing for %.1f s", i,
+			fail(s, "node%u has no initial plan after %.1f s", i,
 			     (double)(s->now - since) / 1e6);
 	}
 }
@@ -210,12 +206,12 @@ static void check(struct sim *s)
 		if (s->now - since <= (t->mixed ? 8 : 1) * WRONG_MAX)
 			continue;
 		answers_say(s, a);
-		fail(s, "for %.1f s not one answer for address %u of s%u",
+		fail(s, "%.1f s without exactly one owner for address %u of s%u",
 		     (double)(s->now - since) / 1e6, a / SERVICES, service_of(a));
 	}
 }
 
-/* Nodes that answer for an address of the Service. */
+/* Returns the owners of all of the Service's VIPs. */
 static unsigned answers_for(const struct sim *s, unsigned k)
 {
 	return answers_all(s, k) | (k == 0 ? answers_all(s, SERVICES) : 0);
@@ -229,7 +225,7 @@ static bool is_status_of(struct json_object *status, unsigned k, unsigned i)
 	       (unsigned)atoi(kube_json_str(labels, WORLD_LABEL_NODE) + 4) == i;
 }
 
-/* How many the node has of the Service. */
+/* Counts the ServiceL2Status objects for Service k and node i. */
 static unsigned status_find(const struct sim *s, unsigned k, unsigned i)
 {
 	unsigned n = 0;
@@ -239,7 +235,7 @@ static unsigned status_find(const struct sim *s, unsigned k, unsigned i)
 	return n;
 }
 
-/* The status objects of the Service name the nodes that answer, and no others. */
+/* The Service's status objects must name exactly its owners. */
 static void status_check(struct sim *s, unsigned k)
 {
 	struct buf said = {0}, shown = {0};
@@ -249,13 +245,13 @@ static void status_check(struct sim *s, unsigned k)
 		for (unsigned n = status_find(s, k, i); n > 0; n--)
 			buf_printf(&said, " node%u", i);
 	if (strcmp(buf_str(&said), buf_str(&shown)) != 0)
-		fail(s, "ServiceL2Status of s%u:%s, but the wire:%s", k, buf_str(&said),
+		fail(s, "ServiceL2Status of s%u:%s, actual owners:%s", k, buf_str(&said),
 		     buf_str(&shown));
 	buf_fini(&said);
 	buf_fini(&shown);
 }
 
-/* The plan of each node names the node that answers. */
+/* Every node's plan must name the actual owner. */
 static void reason_check(struct sim *s, unsigned k)
 {
 	char key[24];
@@ -269,15 +265,16 @@ static void reason_check(struct sim *s, unsigned k)
 			const char *winner = r->d.l2.ips[j].winner;
 
 			if (winner && answers(s, 0, j ? OTHER : k) != 1u << atoi(winner + 4))
-				fail(s, "node%u says that %s has address %u of %s; it does not", i,
-				     winner, j, key);
+				fail(s,
+				     "node%u wrongly reports %s as the owner of address %u of %s",
+				     i, winner, j, key);
 		}
 	}
 }
 
 /*
- * So does the last Event of the Service. By the status objects a node learns that another one had
- * its address meanwhile; one that gave it back before it could write any leaves no trace.
+ * Tracks the last nodeAssigned Event. Nodes learn about interim owners from status objects, so an
+ * owner that released the VIP before writing one is ignored.
  */
 static void on_event(struct sim *s, unsigned i, const struct news_item *item)
 {
@@ -306,7 +303,7 @@ static void on_object(struct sim *s, enum api_kind kind, struct json_object *was
 
 	if (kind != API_SERVICEL2STATUS || (was && now))
 		return;
-	status_say(s, was ? was : now, was ? "is gone" : "has come");
+	status_say(s, was ? was : now, was ? "deleted" : "created");
 	if (was)
 		return;
 	for (unsigned k = 0; k < SERVICES; k++)
@@ -316,13 +313,13 @@ static void on_object(struct sim *s, enum api_kind kind, struct json_object *was
 
 static void event_check(struct story *t, unsigned k)
 {
-	/* who does not reach the API server can neither tell nor learn of the others */
+	/* A node without API access can neither emit Events nor see other owners. */
 	if (!t->was_cut && t->told[k] > 0 && !(answers_for(&t->s, k) >> (t->told[k] - 1) & 1))
-		fail(&t->s, "the last Event says that node%u has s%u; it does not", t->told[k] - 1,
-		     k);
+		fail(&t->s, "the last Event wrongly names node%u as the owner of s%u",
+		     t->told[k] - 1, k);
 }
 
-/* Peers that are right have their sessions, whatever stands beside them. */
+/* Valid BGPPeers must have sessions regardless of invalid ones. */
 static void peers_check(struct story *t)
 {
 	for (unsigned i = 0; i < t->s.n; i++) {
@@ -338,7 +335,7 @@ static void peers_check(struct story *t)
 	}
 }
 
-/* ---- what users do ---- */
+/* ---- user actions ---- */
 
 static void service_put(struct story *t, unsigned k)
 {
@@ -404,7 +401,7 @@ static void objects_make(struct story *t)
 	}
 }
 
-/* ---- what befalls them ---- */
+/* ---- faults ---- */
 
 static bool somebody_else_serves(const struct story *t, unsigned but)
 {
@@ -433,7 +430,7 @@ static void power_fault(struct story *t, unsigned i)
 {
 	struct station *n = &t->s.nodes[i];
 
-	/* no machine is back at once */
+	/* A reboot takes at least 5 s. */
 	if (n->off ? t->s.now - n->off_since > 5 * S : somebody_else_serves(t, i) && !n->cut)
 		node_power(&t->s, i, n->off);
 }
@@ -441,23 +438,21 @@ static void power_fault(struct story *t, unsigned i)
 static void partition_fault(struct story *t)
 {
 	if (t->filtered)
-		return; /* one fault of the network at a time */
+		return; /* one network fault at a time */
 	t->parted = !t->parted;
-	say(&t->s, "%s", t->parted ? "the network is parted" : "the network is whole");
+	say(&t->s, "%s", t->parted ? "the network is partitioned" : "the partition heals");
 	for (unsigned i = 0; i < t->s.n; i++)
 		t->s.nodes[i].side = t->parted ? below(&t->s, 2) : 0;
 }
 
-/* Some ports, on one node or all, in one direction or both. */
+/* Toggles a block of random ports, on one node or all, in one direction or both. */
 static void filter_fault(struct story *t)
 {
 	struct sim *s = &t->s;
 	unsigned ports = 1 + below(s, (1 << PORTS) - 1), who = below(s, s->n + 1);
 	unsigned ways = 1 + below(s, 3);
 
-	/*
-	 * Readiness, which then counts, must be known, and not wait for routers that never answer.
-	 */
+	/* With blocked ports, Pod readiness must be visible and must not wait for BGP sessions. */
 	if (t->parted || t->n_cut > 0 || t->n_peers + t->n_wrong > 0)
 		return;
 	t->filtered = !t->filtered;
@@ -482,7 +477,7 @@ static void api_fault(struct story *t, unsigned i)
 {
 	const struct station *n = &t->s.nodes[i];
 
-	/* one that knew nothing before could not begin */
+	/* Without a snapshot, the speaker could not start during the outage. */
 	if (n->off || !n->p || n->leaving || n->deleted || !plan_figures(n->p->plan).passed ||
 	    t->filtered)
 		return;
@@ -499,20 +494,20 @@ static void key_fault(struct story *t)
 	struct gsp_keyring ring = {.n = 1, .keys = {{.len = sizeof(key)}}};
 
 	memcpy(ring.keys[0].bytes, key, sizeof(key));
-	/* the operator keeps the keys before it */
+	/* The operator retains the previous keys. */
 	for (size_t i = 0; i < t->s.secret.n && ring.n < GSP_KEYS_MAX; i++)
 		ring.keys[ring.n++] = t->s.secret.keys[i];
 	t->s.secret = ring;
-	say(&t->s, "the gossip key is changed");
+	say(&t->s, "the gossip key is rotated");
 	secret_change(&t->s, below(&t->s, 2) ? 20 * S : 120 * S);
 }
 
-/* Its speaker is one with heartbeats in place of one without, or the other way round. */
+/* Replaces the speaker with one that has the opposite heartbeat setting. */
 static void version_fault(struct story *t, unsigned i)
 {
 	if (!node_runs(&t->s, i) || t->s.nodes[i].leaving)
 		return;
-	say(&t->s, "node%u: gets the other version", i);
+	say(&t->s, "node%u: switching the speaker version", i);
 	t->s.nodes[i].swaps = true;
 	node_leave(&t->s, i, true);
 }
@@ -527,7 +522,7 @@ static void label_fault(struct story *t, unsigned i)
 	say(&t->s, "node%u: %s", i,
 	    !t->excluded[i] ? "may announce again"
 	    : labelled      ? "excluded by its label"
-			    : "has no network");
+			    : "NetworkUnavailable");
 	node_put(&t->s, i, t->excluded[i] && labelled ? ",'" ANNOUNCE_EXCLUDE_LABEL "':''" : "",
 		 !t->excluded[i] || labelled);
 }
@@ -557,14 +552,14 @@ static void pods_fault(struct story *t, unsigned i)
 	endpoints_put(t, t->local);
 }
 
-/* Each of these is refused by somebody, and must harm nobody else. */
+/* Creates an invalid object, which must not affect any other. */
 static void object_fault(struct story *t)
 {
 	static const char *const peers[] = {
 		"'peerAddress':'fe80::1'",
 		"'peerAddress':'10.1.0.77','sourceAddress':'2001:db8::1'",
 		"'peerAddress':'10.1.0.78','holdTime':'1s'",
-		"'peerAddress':'10.1.0.1'", /* good0's */
+		"'peerAddress':'10.1.0.1'", /* duplicates good0 */
 		"'peerAddress':'10.1.0.79','passwordSecret':{'name':'none'}",
 		"'peerAddress':'10.1.0.80','bfdProfile':'none'",
 		"'peerAddress':'nonsense'",
@@ -574,10 +569,10 @@ static void object_fault(struct story *t)
 	unsigned k = below(s, ARRAY_SIZE(peers) + ARRAY_SIZE(pools) + 1);
 
 	if (k < ARRAY_SIZE(peers) && t->filtered)
-		return; /* some have a session that never comes up: see filter_fault() */
+		return; /* Some of these sessions never come up; see filter_fault(). */
 	t->n_wrong += k < ARRAY_SIZE(peers);
 
-	say(s, "a wrong object, number %u", k);
+	say(s, "creating invalid object %u", k);
 	if (k < ARRAY_SIZE(peers))
 		peer_put(t, "wrong", peers[k]);
 	else if (k < ARRAY_SIZE(peers) + ARRAY_SIZE(pools))
@@ -749,7 +744,7 @@ static void story_free(struct story *t)
 	free(t);
 }
 
-/* Until all speakers have decided about everything. */
+/* Starts the cluster and waits for the initial plans. */
 static void story_begin(struct story *t)
 {
 	struct sim *s = &t->s;
@@ -816,7 +811,7 @@ static usec_t story_run(unsigned seed, bool trace)
 	return longest;
 }
 
-/* ---- one fault alone, and what it may cost ---- */
+/* ---- single faults and their outage bounds ---- */
 
 static void fails(struct story *t, unsigned i)
 {
@@ -838,7 +833,7 @@ static void loses_power(struct story *t, unsigned i)
 	node_power(&t->s, i, false);
 }
 
-/* By then nothing but an echo tells that the node and its speaker live. */
+/* Blocks the heartbeat and gossip ports. ICMP and Ethernet frames still pass. */
 static void hears_nobody(struct story *t, unsigned i)
 {
 	for (int p = 0; p < PORTS; p++)
@@ -849,14 +844,14 @@ static void hears_nobody(struct story *t, unsigned i)
 static const struct single {
 	const char *what;
 	void (*happen)(struct story *t, unsigned i);
-	usec_t most;     /* without exactly one answer */
+	usec_t most;     /* time without exactly one owner */
 	usec_t away_max; /* 0: the default */
 } singles[] = {
 	{"speaker killed", fails, DEAD_MAX, 0},
 	{"speaker replaced", upgrades, HANDOVER_MAX, 0},
 	{"node shut down", shuts_down, HANDOVER_MAX, 0},
 	{"node without power", loses_power, DEAD_MAX, 0},
-	/* also after the time that a node without a speaker keeps its addresses */
+	/* The run outlasts the restart grace period. */
 	{"all ports closed", hears_nobody, S, 5 * S},
 };
 static usec_t single_worst[ARRAY_SIZE(singles)];
@@ -882,7 +877,7 @@ static void single_run(unsigned seed, bool trace)
 	f->happen(t, i);
 	run(s, 15 * S);
 	if (t->longest > f->most)
-		fail(s, "%s: %.3f s without exactly one answer", f->what, (double)t->longest / 1e6);
+		fail(s, "%s: %.3f s without exactly one owner", f->what, (double)t->longest / 1e6);
 	if (t->longest > single_worst[what])
 		single_worst[what] = t->longest;
 	story_free(t);
@@ -925,7 +920,7 @@ int main(int argc, char **argv)
 		addresses_run(first + i, trace);
 		tenants_run(first + i, trace);
 	}
-	printf("%u seeds, %u faults each: never more than %.2f s without exactly one answer\n",
+	printf("%u seeds, %u faults each: never more than %.2f s without exactly one owner\n",
 	       seeds, FAULTS, (double)longest / 1e6);
 	for (unsigned i = 0; i < ARRAY_SIZE(singles); i++)
 		printf("%s: at most %.3f s\n", singles[i].what, (double)single_worst[i] / 1e6);
