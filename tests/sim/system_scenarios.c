@@ -3,6 +3,7 @@
  * with the fault and after its repair.
  */
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/members.h"
 #include "tests/sim/system_failover.h"
 
 #define POWER_GOAL     (650 * MS)
@@ -135,6 +136,13 @@ static void api_cut(struct trial *t)
 	api_set_cut(&t->s, t->victim, true);
 	pods_replace(t);
 	expect_served(t, 40 * S);
+
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+
+	for (unsigned i = 0; i < t->s.n; i++)
+		if (member_list_read(t->s.nodes[i].p->plan, a, t->s.now).isolated !=
+		    (i == t->victim))
+			fail(&t->s, "node%u: only a stale cache must disable the bypass", i);
 }
 
 static void reboot(struct trial *t)

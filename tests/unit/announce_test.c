@@ -360,6 +360,15 @@ static void test_shared_ip(void **state)
 	assert_true(announce_precedes(1, "z/z", 2, "a/a"));
 	assert_true(announce_precedes(1, "a/a", 1, "a/b"));
 	assert_false(announce_precedes(2, "a/a", 1, "z/z"));
+
+	/* An old Service that joins a shared IP must not take precedence. */
+	struct api_condition allocated = {.type = SERVICE_CONDITION_ALLOCATED,
+					  .last_transition = 9};
+	struct service svc = {.obj.meta.created = 1, .conditions = &allocated};
+
+	assert_int_equal(announce_assigned_at(&svc), 1);
+	svc.n_conditions = 1;
+	assert_int_equal(announce_assigned_at(&svc), 9);
 }
 
 static void test_routes(void **state)

@@ -15,6 +15,7 @@ struct lab {
 	unsigned loss[3]; /* percent of the probes through each node */
 	unsigned broken;  /* Node 1 drops the VIPs below this number. */
 	bool rerouted;    /* Node 1 routes probes to node 2, which replies. */
+	bool closed_port; /* The Service lists port 79 first, which never replies. */
 	uint32_t ack_offset;
 	size_t peak; /* SYNs per round */
 };
@@ -50,8 +51,8 @@ static void path_set(struct lab *lab, uint8_t via, const char *tenant, unsigned 
 	struct path_spec spec = {
 		.vip = vip_of(lab, vip),
 		.source = {lab->family, {32, 2}},
-		.ports = {80},
-		.n_ports = 1,
+		.ports = {lab->closed_port ? 79 : 80, 80},
+		.n_ports = lab->closed_port ? 2 : 1,
 		.node_mac = {{2, via}},
 		.controls = {{{2, 2}}},
 		.n_controls = lab->mesh->n - 2,
@@ -73,7 +74,7 @@ static bool reply(struct lab *lab, struct prober *p, const struct tcp_segment *s
 	unsigned via = syn->eth_dst.b[1], vip = syn->dst.b[2] * 256u + syn->dst.b[3];
 	struct l2_frame f;
 
-	if ((via == 1 && vip < lab->broken) ||
+	if (syn->dst_port != 80 || (via == 1 && vip < lab->broken) ||
 	    random_below(&lab->mesh->random, 100) < lab->loss[via])
 		return false;
 	if (lab->rerouted)
@@ -93,7 +94,8 @@ static void round_run(struct lab *lab, struct prober *p)
 	prober_round(p, lab->mesh->now);
 	while (prober_next_frame(p, &f)) {
 		assert_true(tcp_decode(f.data, f.len, &s));
-		assert_true(s.src_port >= PROBER_PORT_MIN && s.dst_port == 80);
+		assert_true(s.src_port >= PROBER_PORT_MIN);
+		assert_in_range(s.dst_port, 80 - lab->closed_port, 80);
 		if (s.flags == SEGMENT_RST) {
 			half_open--;
 		} else {
@@ -279,6 +281,21 @@ static void test_forged_reply_is_ignored(void **state)
 	lab_fini(&lab);
 }
 
+static void test_closed_port_is_skipped(void **state)
+{
+	struct lab lab = lab_new(3);
+
+	(void)state;
+	lab.closed_port = true;
+	path_set(&lab, 1, "a", 0);
+	run(&lab, 10 * SEC);
+	assert_false(has_failed(&lab, "a", 0));
+	lab.broken = 1;
+	run(&lab, 10 * SEC);
+	assert_true(has_failed(&lab, "a", 0));
+	lab_fini(&lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +306,7 @@ int main(void)
 		cmocka_unit_test(test_working_vip_ends_the_failure_of_its_tenant),
 		cmocka_unit_test(test_traffic_is_bounded_with_10000_vips),
 		cmocka_unit_test(test_reply_from_another_node_counts_only_without_kube_proxy),
+		cmocka_unit_test(test_closed_port_is_skipped),
 		cmocka_unit_test(test_forged_reply_is_ignored),
 	};
 
