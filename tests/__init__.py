@@ -1,1 +1,1 @@
-"""Tests that are written in Python, and the cluster they run on."""
+"""Python tests and the test clusters."""

@@ -1,12 +1,12 @@
 #!/usr/bin/python3
-"""How soon BFD finds a dead path, and what many sessions cost.
+"""Measures BFD detection time and the cost of many sessions.
 
 usage: tests/bench/bfd.py [--cuts N] [--sessions N] [--seconds S]
 
-Detection: three sessions with FRR at 3x50, 3x100 and 3x300 ms; the wire is cut N times by a packet filter.
-The figures are from the cut to the engine's word that the session is down; the last packet came up to one
-interval before the cut. Flood: well-formed packets with a wrong discriminator, as fast as one process can
-send them. Cost: N sessions at 3x100 ms, with as many of FRR's, for S seconds.
+Detection: three sessions with FRR at 3x50, 3x100 and 3x300 ms. A packet filter cuts the link N times. The result is the
+time from the cut to the engine's Down event; the last packet arrives up to one interval before the cut.
+Flood: one process sends well-formed packets with a wrong discriminator as fast as it can.
+Cost: N sessions with FRR at 3x100 ms for S seconds.
 """
 
 import argparse
@@ -37,7 +37,7 @@ def ends(number):
 
 
 def setup(intervals):
-    """A session for each interval, all up at the agreed pace."""
+    """Returns a lab with one established session per interval."""
     lab = BfdLab()
     text, wanted = "", []
     for number, ms in enumerate(intervals):
@@ -55,7 +55,7 @@ def setup(intervals):
 
 
 def settle(lab, intervals):
-    """Waits until all are up at the agreed pace."""
+    """Waits until all sessions are up at the negotiated intervals."""
 
     def settled():
         got = lab.probe.status()["peers"]
@@ -82,7 +82,7 @@ def detection(cuts):
     finally:
         lab.close()
     for ms, values in zip(INTERVALS_MS, found.values()):
-        figure(f"cut to down, 3x{ms} ms ({3 * ms} ms from the last packet)", "ms", [round(v, 1) for v in values])
+        figure(f"detection time, 3x{ms} ms ({3 * ms} ms from the last packet)", "ms", [round(v, 1) for v in values])
 
 
 def cost(sessions, seconds):
@@ -101,7 +101,7 @@ def cost(sessions, seconds):
     figure(f"{sessions} sessions, packets in and out", "1/s", [round(packets / took)])
     figure(f"{sessions} sessions, RSS", "MB", [round(memory, 1)])
     downs = [p["down"] for p in after["peers"]]
-    figure(f"{sessions} sessions, times one went down in {seconds} s", "", downs, sum(downs))
+    figure(f"{sessions} sessions, flaps in {seconds} s", "", downs, sum(downs))
 
 
 FLOOD = """
@@ -127,8 +127,8 @@ def flood(seconds):
         got = lab.probe.status()
     finally:
         lab.close()
-    figure("packets of strangers at one session at 3x100 ms", "1/s", [round(sent / seconds)])
-    figure(f"the same, times the session went down in {seconds} s", "", [got["peers"][0]["down"]])
+    figure("flood against one session at 3x100 ms, packet rate", "1/s", [round(sent / seconds)])
+    figure(f"flood, session flaps in {seconds} s", "", [got["peers"][0]["down"]])
 
 
 def main():

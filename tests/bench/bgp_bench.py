@@ -1,11 +1,10 @@
-"""BGP: how fast routes reach a router, after a Service is made, a speaker restarted, a session come up.
+"""Measures BGP convergence after Service creation, a speaker restart and session establishment.
 
     python3 -m tests.bench.bgp_bench [--services N] [--singles N] [--routes N] [--runs N]
 
-The first two run on a control plane (KUBEBUILDER_ASSETS) without nodes: operator and speaker are processes
-outside of any Pod, and the router is FRR. The third needs none:
-the engine alone, and FRR in its place, announce to four peers that only listen. Prints one JSON object per
-figure: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
+The first two use a control plane without nodes (KUBEBUILDER_ASSETS), a standalone operator and speaker, and an FRR
+router. The third compares the BGP engine with FRR, each advertising to four passive peers. Prints one JSON object per
+result: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
 """
 
 import argparse
@@ -67,7 +66,7 @@ class Usage:
 
 
 class KernelRoutes:
-    """When each host route last came into a namespace's kernel, as `ip monitor` tells it."""
+    """Records when each host route was installed in a namespace, using `ip monitor`."""
 
     def __init__(self, ns):
         self._process = subprocess.Popen(ns.prefix() + ["ip", "monitor", "route"], stdout=subprocess.PIPE, text=True)
@@ -89,7 +88,7 @@ class KernelRoutes:
                 self._changed.notify()
 
     def wait_count(self, count, timeout=120):
-        """Waits until exactly so many are there; returns when the last came."""
+        """Waits for exactly `count` routes and returns when the last one was installed."""
         with self._changed:
             if not self._changed.wait_for(lambda: len(self._added) == count, timeout):
                 raise TimeoutError(f"{len(self._added)} of {count} routes")
@@ -101,7 +100,7 @@ class KernelRoutes:
 
 
 class Speaker:
-    """The program itself as the speaker of node1, in a client's namespace."""
+    """A standalone speaker for node1, in a client's namespace."""
 
     def __init__(self, cluster, machine):
         self.log = tempfile.TemporaryFile()
@@ -129,7 +128,7 @@ def custom(cluster, kind, name, spec, version="v1beta1"):
 
 
 def make_endpoint(cluster, name):
-    """An endpoint for a Service that need not be there yet."""
+    """Creates an EndpointSlice for a Service, which need not exist yet."""
     piece = {
         "kind": "EndpointSlice",
         "metadata": {"name": f"{name}-1", "labels": {"kubernetes.io/service-name": name}},
@@ -141,7 +140,7 @@ def make_endpoint(cluster, name):
 
 
 def bare(name, **spec):
-    """As a selector would make the control plane add slices of its own, there is none."""
+    """Returns a Service without a selector, so that Kubernetes creates no EndpointSlices for it."""
     made = service(name)
     del made["spec"]["selector"]
     made["spec"].update(spec)
@@ -156,15 +155,15 @@ def percentiles(what, took):
 
 
 def update_after(sniffer, address, began):
-    """When the first packet came that names the address as a host route."""
+    """Returns the arrival time of the first packet with a host route for the address."""
     prefix = b"\x20" + ipaddress.IPv4Address(address).packed
     return next(at for at, frame in sniffer.frames if at > began and prefix in frame)
 
 
 def bench_single(cluster, machine, routes, count):
-    """From just before the request that creates a Service to the router: its wire, and its kernel.
+    """Measures the time from Service creation to the UPDATE on the wire, and to the route in the router's kernel.
 
-    FRR waits for 50 ms before it looks at what has come.
+    FRR delays processing of received UPDATEs by 50 ms.
     """
     told, took, again = [], [], []
     with Sniffer(machine.ns) as sniffer:
@@ -188,20 +187,20 @@ def bench_single(cluster, machine, routes, count):
     drop_services(cluster)
     routes.wait_count(0)
     percentiles("Service created to its UPDATE at the router", told[1:])
-    percentiles("the same, its address used a moment ago", again[1:])
+    percentiles("Service created to its UPDATE, reused IP", again[1:])
     percentiles("Service created to its route in the router", took[1:])
 
 
 def bench_restart(cluster, machine, speaker, routes, count, runs):
-    """From the start of another speaker to all routes back, without graceful restart."""
+    """Measures the time from speaker start until all routes are restored, without graceful restart."""
     names = [f"s{number}" for number in range(count)]
     for name in names:
         make_endpoint(cluster, name)
     usage = Usage(speaker.process.pid)
     make_services(cluster, names, bare)
     routes.wait_count(count)
-    figure(f"{count} Services created, CPU of the speaker", "s", [usage.cpu_s()])
-    figure(f"{count} Services created, peak RSS of the speaker", "MiB", [usage.peak_mib()])
+    figure(f"{count} Services created, speaker CPU", "s", [usage.cpu_s()])
+    figure(f"{count} Services created, speaker peak RSS", "MiB", [usage.peak_mib()])
     seconds, cpu, rss = [], [], []
     for _ in range(runs):
         speaker.stop()
@@ -212,9 +211,9 @@ def bench_restart(cluster, machine, speaker, routes, count, runs):
         seconds.append(routes.wait_count(count) - began)
         cpu.append(usage.cpu_s())
         rss.append(usage.peak_mib())
-    figure(f"speaker started to {count} routes back", "s", seconds)
-    figure(f"speaker started to {count} routes back, CPU", "s", cpu)
-    figure(f"speaker started to {count} routes back, peak RSS", "MiB", rss)
+    figure(f"speaker started to {count} routes restored", "s", seconds)
+    figure(f"speaker started to {count} routes restored, CPU", "s", cpu)
+    figure(f"speaker started to {count} routes restored, peak RSS", "MiB", rss)
     return speaker
 
 
@@ -222,7 +221,7 @@ def bench_cluster(chosen):
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
-        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the kinds")
+        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         cluster.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "node1"}})
         here, there = cluster.client("speaker"), cluster.client("router")
         neighbor = {"address": here.ip4, "local": there.ip4, "asn": MY_ASN, "families": "4", "hold": 90}
@@ -251,7 +250,7 @@ def bench_cluster(chosen):
 
 
 class Listener(wire.Rogue):
-    """A peer that takes routes: when the session was up, when the last of `wanted` came, in how many UPDATEs."""
+    """A passive peer that times the arrival of `expected` routes and counts the UPDATEs."""
 
     def __init__(self, ns, address, wanted):
         super().__init__(ns, address, self._serve_session)
@@ -289,7 +288,7 @@ class Listener(wire.Rogue):
 
 
 class Wires:
-    """One namespace that announces, and four with a listener each."""
+    """One advertising namespace, linked to four namespaces with a listener each."""
 
     def __init__(self, wanted):
         self.here = Netns.create("announcer")
@@ -304,7 +303,7 @@ class Wires:
         self.here.ip("link set lo up")
 
     def measure(self, what, usage):
-        """Lets the peers listen, and waits until each has everything."""
+        """Starts the listeners and waits until each has all routes."""
         for listener in self.listeners:
             listener.__enter__()
         for listener in self.listeners:
@@ -363,8 +362,8 @@ def run_frr(count):
     try:
         frr.start()
         pid = next(p.pid for p in frr.processes if "bgpd" in str(p.args))
-        wait_for("its own table", lambda: frr.route(str(ipaddress.IPv4Address("10.100.0.0")) + "/32"), 60)
-        time.sleep(2)  # so that it has nothing else to do when the peers come
+        wait_for("FRR's local routes", lambda: frr.route(str(ipaddress.IPv4Address("10.100.0.0")) + "/32"), 60)
+        time.sleep(2)  # let FRR become idle before the sessions start
         return wires.measure("FRR", Usage(pid))
     finally:
         frr.kill(signal.SIGTERM)
@@ -373,10 +372,10 @@ def run_frr(count):
 
 
 def bench_many(chosen):
-    for name, run in (("engine", run_engine), ("FRR as announcer", run_frr)):
+    for name, run in (("engine", run_engine), ("FRR", run_frr)):
         results = [run(chosen.routes) for _ in range(chosen.runs)]
         what = f"{chosen.routes} routes to {PEERS} peers, {name}"
-        figure(f"{what}: session up to the last", "s", [r["s"] for r in results])
+        figure(f"{what}: convergence time", "s", [r["s"] for r in results])
         figure(f"{what}: UPDATEs", "", [r["UPDATEs"] for r in results])
         figure(f"{what}: CPU", "s", [r["CPU s"] for r in results])
         figure(f"{what}: peak RSS", "MiB", [r["MiB"] for r in results])
@@ -386,7 +385,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--singles", type=int, default=200)
-    parser.add_argument("--routes", type=int, default=10000, help="of the engine alone; 0: without it")
+    parser.add_argument("--routes", type=int, default=10000, help="routes for the engine benchmark; 0 skips it")
     parser.add_argument("--runs", type=int, default=3)
     chosen = parser.parse_args()
     if chosen.routes:

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""What the data plane costs each packet to a Service.
+"""Measures the per-packet cost of the data plane.
 
 usage: tests/bench/connections.py [--seconds S] [--runs N]
 
-A cluster of three nodes with the real kube-proxy, and one Service with a pod on each node. A client sends small
-datagrams from 256 ports as fast as it can, and those are counted that reach a pod: without the rules, with the data
-plane, with keepConnections, and with spreadConnections. All runs on one machine, sender and kernels alike.
+Uses three nodes with kube-proxy and one Service with a pod on each node. A client floods small datagrams from 256
+ports. The result is the rate delivered to the pods: without rules, with the data plane, with keepConnections, and with
+spreadConnections. The sender and all nodes share one machine.
 """
 
 import argparse
@@ -33,19 +33,19 @@ def datagram(source, target, port):
 
 
 def delivered(cluster):
-    """Packets to all pods so far."""
+    """Returns the total number of packets delivered to pods."""
     links = [json.loads(node.ns.run(["ip", "-json", "-s", "link"]).stdout) for node in cluster.nodes]
     return sum(link["stats64"]["tx"]["packets"] for found in links for link in found if link["ifname"].startswith("pod"))
 
 
 def rates(lab, address, seconds, runs):
-    """Packets per second, a figure for each run."""
+    """Returns packets per second for each run."""
     client, node = lab.cluster.client(), lab.wait_answering(address)
     data = [datagram(client.ip4, address, port) for port in range(256)]
     frames = "\n".join(frame(node, mac_bytes(client), item).hex() for item in data)
     found = []
     for _ in range(runs):
-        client.ns.run(["/usr/bin/python3", "-c", SEND_IP], input="\n".join(item.hex() for item in data))  # all are known
+        client.ns.run(["/usr/bin/python3", "-c", SEND_IP], input="\n".join(item.hex() for item in data))  # create the flows
         before = delivered(lab.cluster)
         client.ns.run(["/usr/bin/python3", "-c", FLOOD, str(seconds)], input=frames)
         found.append((delivered(lab.cluster) - before) / seconds)
@@ -67,10 +67,10 @@ def measure(cluster, seconds, runs):
     show("data plane enabled", rates(lab, address, seconds, runs))
     set_keep_connections(cluster, True)
     wait_rules(cluster)
-    show("connections kept", rates(lab, address, seconds, runs))
+    show("keepConnections", rates(lab, address, seconds, runs))
     cluster.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": True}}, SYSTEM)
     wait_spread(lab)
-    show("kept and spread", rates(lab, address, seconds, runs))
+    show("keepConnections and spreadConnections", rates(lab, address, seconds, runs))
 
 
 def main():

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""What a speaker costs that announces many Services in layer 2 and has nothing to do otherwise.
+"""Measures the resource usage of an idle speaker that announces many Services in layer 2 mode.
 
 usage: tests/bench/layer2_idle.py [--services N] [--seconds S] [--json FILE]
 
-A cluster of three nodes; N Services with addresses and endpoints. Once every one is announced: CPU time and
-resident memory of each speaker over S seconds; the figures are those of the speaker that announces most.
+Uses three nodes and N Services with endpoints. Once all are announced, reports the CPU usage over S seconds and the
+resident memory of the speaker with the most VIPs.
 """
 
 import argparse
@@ -23,7 +23,7 @@ NAMESPACE = "bench"
 
 
 def cpu_seconds(pid):
-    """Of all its threads, to the nanosecond: there is not much of it."""
+    """Returns the CPU time of all threads, with nanosecond resolution."""
     return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
 
 
@@ -33,7 +33,7 @@ def rss_mb(pid):
 
 
 def anonymous_mb(pid):
-    """What is not a page of a file, as program and libraries are."""
+    """Returns the resident memory that is not file-backed."""
     for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
         if line.startswith("RssAnon:"):
             return int(line.split()[1]) * 1024 / 1e6
@@ -74,7 +74,7 @@ def make_services(cluster, count):
 
 
 def owners(cluster):
-    """How many Services each node announces, by the status objects."""
+    """Returns the number of ServiceL2Status objects per node."""
     counts = {}
     for item in cluster.api.list("ServiceL2Status", SYSTEM):
         node = item.get("status", {}).get("node")
@@ -85,7 +85,7 @@ def owners(cluster):
 def measure(cluster, count, seconds):
     make_services(cluster, count)
     cluster.wait_for(lambda: sum(owners(cluster).values()) >= count, 180, f"{count} Services announced")
-    time.sleep(10)  # the bursts of announcements are over
+    time.sleep(10)  # wait for the gratuitous ARP bursts to end
     pids = {item["node"]: item["pid"] for item in cluster.containers(SYSTEM, "speaker-")}
     before = {node: cpu_seconds(pid) for node, pid in pids.items()}
     time.sleep(seconds)

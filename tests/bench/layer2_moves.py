@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""How long addresses of many Services are answered by nobody, or by two nodes, while a node goes and comes.
+"""Measures ARP outages and duplicate replies during failover with many Services.
 
 usage: tests/bench/layer2_moves.py [--services N] [--watched N]
 
-A cluster of three nodes and N Services. Of those that one node announces some are asked for every 10 ms while
-its speaker is replaced, the node loses power, and it comes back. The figures are the longest of any address.
+Uses three nodes and N Services. Some of one node's VIPs are probed every 10 ms while its speaker is replaced, it loses
+power, and it recovers. Each result is the maximum over those VIPs.
 """
 
 import argparse
@@ -21,7 +21,7 @@ from tests.e2e.test_bgp_speaker import replace_speaker
 
 
 def addresses_of(cluster, node, count):
-    """Addresses that the node answers for."""
+    """Returns `count` VIPs that the node owns."""
     found = []
     for service in cluster.api.list("Service", NAMESPACE):
         (address,) = ingress_of(service)
@@ -29,7 +29,7 @@ def addresses_of(cluster, node, count):
             found.append(address)
         if len(found) == count:
             return found
-    raise ValueError(f"{node.name} answers for {len(found)} addresses only")
+    raise ValueError(f"{node.name} owns only {len(found)} VIPs")
 
 
 def watch(cluster, what, addresses, change, done):
@@ -40,8 +40,8 @@ def watch(cluster, what, addresses, change, done):
         cluster.wait_for(lambda: all(done(probe, address, began) for address in addresses), 60, what)
         time.sleep(2)
     for metric, values in (
-        ("longest time without an answer", [probe.longest_gap(address) for address in addresses]),
-        ("two nodes answering", [probe.together(address) for address in addresses]),
+        ("longest ARP outage", [probe.longest_gap(address) for address in addresses]),
+        ("duplicate ARP replies", [probe.together(address) for address in addresses]),
     ):
         entry = {"bench": "layer2_moves", "metric": f"{what}: {metric}", "unit": "s", "value": round(max(values), 3)}
         print(json.dumps({**entry, "runs": len(values), "min": round(min(values), 3), "max": round(max(values), 3)}))
@@ -50,7 +50,7 @@ def watch(cluster, what, addresses, change, done):
 def measure(cluster, count, watched):
     make_services(cluster, count)
     cluster.wait_for(lambda: sum(owners(cluster).values()) >= count, 180, f"{count} Services announced")
-    time.sleep(10)  # the bursts of announcements are over
+    time.sleep(10)  # wait for the gratuitous ARP bursts to end
     node = cluster.nodes[-1]
     addresses = addresses_of(cluster, node, watched)
 
@@ -66,7 +66,7 @@ def measure(cluster, count, watched):
 
     watch(cluster, "speaker replaced", addresses, lambda: replace_speaker(cluster, node), answered)
     watch(cluster, "power off", addresses, node.kill, elsewhere)
-    watch(cluster, "node back", addresses, power_on, answered)
+    watch(cluster, "node recovery", addresses, power_on, answered)
 
 
 def main():

@@ -1,9 +1,9 @@
-"""The operator on a control plane without nodes: how fast Services get their addresses, and what it costs.
+"""Measures the operator's IP allocation latency and resource usage on a control plane without nodes.
 
     python3 -m tests.bench.operator_bench [--services N] [--singles N] [--runs N]
 
-KUBEBUILDER_ASSETS chooses the control plane, METALLB_BUILD the program (build/release by default). Prints one
-JSON object per figure: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
+KUBEBUILDER_ASSETS selects the control plane and METALLB_BUILD the build (default: build/release). Prints one JSON
+object per result: {"bench", "metric", "unit", "value", "runs", "min", "max"}.
 """
 
 import argparse
@@ -35,10 +35,10 @@ def figure(metric, unit, values):
 
 
 class Watcher:
-    """Knows when each Service got its first address, by a watch of its own that begins now.
+    """Watches Services and records when each gets its first IP.
 
-    Under load kube-apiserver 1.20.2 stops sending events of Services on an open watch: after some silence it is opened
-    again from the same point. What came meanwhile is seen late, which shows in a figure's maximum.
+    Under load, kube-apiserver 1.20.2 stops sending events on an open watch, so a silent watch is reopened at the same
+    resourceVersion. The delayed events inflate a result's maximum.
     """
 
     SILENCE_S = 5
@@ -80,7 +80,7 @@ class Watcher:
             self._seen.clear()
 
     def wait(self, names, timeout=120):
-        """The times at which the first address of each of `names` was seen, in their order."""
+        """Waits until all named Services have an IP and returns the allocation times in order."""
         with self._changed:
             if not self._changed.wait_for(lambda: self._seen.keys() >= set(names), timeout):
                 ended = f", and the watch has ended: {self._ended!r}" if self._ended else ""
@@ -89,7 +89,7 @@ class Watcher:
 
 
 class Operator:
-    """The program itself, outside of any Pod, with the administrator's kubeconfig or the given one."""
+    """A standalone operator process. The default kubeconfig is the administrator's."""
 
     def __init__(self, cluster, kubeconfig=None, flags=(), env=()):
         build = os.environ.get("METALLB_BUILD", pathlib.Path(PROJECT, "build", "release"))
@@ -158,9 +158,9 @@ def bench_waiting(cluster, watcher, count, runs):
             cpu.append(operator.cpu_s())
             rss.append(operator.peak_mib())
         drop_services(cluster)
-    figure(f"{count} waiting Services, start to all assigned", "s", seconds)
-    figure(f"{count} waiting Services, CPU", "s", cpu)
-    figure(f"{count} waiting Services, peak RSS", "MiB", rss)
+    figure(f"{count} pending Services, start to all assigned", "s", seconds)
+    figure(f"{count} pending Services, CPU", "s", cpu)
+    figure(f"{count} pending Services, peak RSS", "MiB", rss)
 
 
 def percentiles(what, took):
@@ -171,7 +171,7 @@ def percentiles(what, took):
 
 
 def bench_single(cluster, watcher, count):
-    """From just before the request that creates a Service to a watch telling its address."""
+    """Measures the time from the create request to the watch event with the Service's IP."""
     took = []
     with Operator(cluster):
         make_services(cluster, ["warm"])
@@ -181,12 +181,12 @@ def bench_single(cluster, watcher, count):
             began = time.monotonic()
             cluster.api.create(service(f"one{number}"))
             took.append(watcher.wait([f"one{number}"])[0] - began)
-    percentiles("one Service created to its address", took)
+    percentiles("allocation latency", took)
     drop_services(cluster)
 
 
 def bench_killed(cluster, watcher, runs):
-    """From the start of its next process in the same Pod to the address of a Service made meanwhile."""
+    """Measures the time from a restart after SIGKILL, in the same pod, to the allocation for a pending Service."""
     pod = {"METALLB_POD_NAME": "controller-0", "METALLB_POD_UID": "11111111-2222-3333-4444-555555555555"}
     took = []
     for number in range(runs):
@@ -200,12 +200,12 @@ def bench_killed(cluster, watcher, runs):
         began = time.monotonic()
         with Operator(cluster, env=pod):
             took.append(watcher.wait([f"after{number}"])[0] - began)
-    figure("killed and started again, to the next Service's address", "s", took)
+    figure("restart after SIGKILL to first allocation", "s", took)
     drop_services(cluster)
 
 
 def bench_floor(cluster, watcher, count):
-    """The same without an operator: the creator itself writes an address into the status."""
+    """Measures the baseline without an operator: the client writes the status itself."""
     took = []
     for number in range(count):
         watcher.reset()
@@ -215,7 +215,7 @@ def bench_floor(cluster, watcher, count):
         status = {"status": {"loadBalancer": {"ingress": [{"ip": "10.200.0.1"}]}}}
         cluster.api.patch("Service", name, status, "default", "status")
         took.append(watcher.wait([name])[0] - began)
-    percentiles("the same, the address written by the creator", took)
+    percentiles("baseline (client writes the status)", took)
     drop_services(cluster)
 
 
@@ -228,7 +228,7 @@ def main():
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
-        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the kinds")
+        cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         pool(cluster)
         watcher = Watcher(cluster)
         if chosen.singles:

@@ -1,13 +1,12 @@
-"""A large cluster: what one operator and three speakers read, need and take in it.
+"""Measures API traffic, resource usage and latency of one operator and three speakers in a large cluster.
 
     python3 -m tests.bench.scale [--nodes N] [--services N] [--balancers N] [--endpoints N] [--rolled N]
                                  [--heartbeats N] [--burst N]
 
-A real API server and etcd (KUBEBUILDER_ASSETS) hold N Nodes as kubeadm, a CNI and the kubelet leave them, and
-Services with endpoints, of which some are of type LoadBalancer. No controller runs but ours, as it is in the image
-(or in METALLB_BUILD): operator and speakers are processes in namespaces of their own, whose interfaces count the
-bytes. Heartbeats are written as kubelets write them, and a rolling update as the EndpointSlices show it. The
-objects are kept as a copy of etcd's data in the user's cache. Prints one JSON object per figure.
+A real API server and etcd (KUBEBUILDER_ASSETS) hold realistic Nodes and Services with endpoints, some of type
+LoadBalancer. Kubernetes' controllers are stopped. The programs come from the image (or METALLB_BUILD) and run in
+separate namespaces, whose interfaces count the bytes. Kubelet heartbeats and a rolling update are simulated by API
+writes. The populated etcd data is stored in the user's cache directory. Prints one JSON object per result.
 """
 
 import argparse
@@ -31,7 +30,7 @@ from tests.cluster.traffic import ArpProbe
 from tests.e2e.lab import SYSTEM, ingress_of
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "metallb-c")
-RECIPE = 2  # counts the changes that make copies of the objects useless
+RECIPE = 2  # increment to invalidate the cached etcd data
 SPACE = "crowd"
 SPEAKERS = 3
 CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure")
@@ -50,7 +49,7 @@ def in_parallel(function, items):
         return list(threads.map(function, items))
 
 
-# ---- Nodes, written by those who write them ----
+# ---- Nodes, with realistic field managers ----
 
 
 def now():
@@ -66,7 +65,7 @@ def conditions():
 
 
 def images(number):
-    """Fifty, as many as a kubelet reports."""
+    """Returns 50 images, the kubelet's reporting limit."""
     made = []
     for index in range(50):
         digest = f"{number % 7:02x}{index:02x}" * 16
@@ -138,7 +137,7 @@ def heartbeat(api, name):
 
 
 def endpoint(name, index, nodes):
-    """Of one Pod. Its node is named as v1beta1 does it, and as v1 does; servers drop what they do not know."""
+    """Returns a pod's endpoint with both the v1beta1 and the v1 node field. Servers drop unknown fields."""
     node = f"w{(zlib.crc32(name.encode()) + index) % nodes:04d}"
     pod = {"kind": "Pod", "namespace": SPACE, "name": f"{name}-{index:05x}"}
     where = {"nodeName": node, "topology": {"kubernetes.io/hostname": node}}
@@ -146,7 +145,7 @@ def endpoint(name, index, nodes):
 
 
 def piece(name, endpoints, nodes, shift=0):
-    """An EndpointSlice; `shift` of its Pods are newer ones."""
+    """Returns an EndpointSlice in which `shift` pods have been replaced."""
     listed = [endpoint(name, index + shift, nodes) for index in range(endpoints)]
     meta = {"name": f"{name}-1", "namespace": SPACE, "labels": {"kubernetes.io/service-name": name}}
     ports = [{"name": "http", "port": 8080, "protocol": "TCP"}]
@@ -179,13 +178,13 @@ def make_service(api, name, kind, endpoints, path, nodes=1, **more):
 
 
 def fill(cluster, size):
-    """All that is there before any of our programs runs."""
+    """Creates the objects that exist before the operator and speakers start."""
     api = cluster.api
     cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
-    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the kinds")
+    cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served")
     for name in (SYSTEM, SPACE):
         api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
-    account = {"metadata": {"name": "default", "namespace": SYSTEM}}  # without which the server takes no Pod
+    account = {"metadata": {"name": "default", "namespace": SYSTEM}}  # required to create pods
     api.create({"apiVersion": "v1", "kind": "ServiceAccount", **account})
     path = slices_path(api)
     in_parallel(lambda n: make_node(api, f"w{n:04d}", n, f"10.60.{n >> 8}.{n & 255}"), range(size.nodes))
@@ -195,7 +194,7 @@ def fill(cluster, size):
 
 
 def prepare(cluster, size):
-    """The objects, from the cache if they are there."""
+    """Populates etcd, from the cache if possible."""
     plane = cluster.control_plane
     copy = CACHE / f"crowd-{RECIPE}-{'.'.join(map(str, plane.version))}-{size.nodes}-{size.services}-{size.balancers}-{size.endpoints}"
     plane.stop_controllers()
@@ -204,17 +203,17 @@ def prepare(cluster, size):
         return
     began = time.monotonic()
     fill(cluster, size)
-    print(f"objects made in {time.monotonic() - began:.0f} s", flush=True)
+    print(f"objects created in {time.monotonic() - began:.0f} s", flush=True)
     with tempfile.TemporaryDirectory(dir=CACHE) as made:
         plane.back_up(pathlib.Path(made, "data"))
         pathlib.Path(made, "data").rename(copy)
 
 
-# ---- our programs ----
+# ---- operator and speakers ----
 
 
 class Program:
-    """A process in a machine of its own: what it reads, its CPU time and its memory."""
+    """A process in its own network namespace, with counters for received bytes, CPU time and memory."""
 
     def __init__(self, machine, argv, ready_port):
         self.machine = machine
@@ -227,7 +226,7 @@ class Program:
         self.process = subprocess.Popen(self.machine.ns.prefix() + self.argv, stdout=self.log, stderr=subprocess.STDOUT, env=procs.environment())
 
     def start(self):
-        """Returns how long it took until the program said that it is ready."""
+        """Starts the program and returns the seconds until it is ready."""
         began = time.monotonic()
         self.launch()
         probe = f"until curl -sfo /dev/null -m 1 http://127.0.0.1:{self.ready_port}/readyz; do sleep 0.02; done"
@@ -253,14 +252,14 @@ class Program:
         return (int(fields[11]) + int(fields[12])) / HZ
 
     def memory_mb(self, what):
-        """Rss, or Pss: its own pages and its share of those that others use, too."""
+        """Returns a field of smaps_rollup, "Rss" or "Pss", in MB."""
         text = pathlib.Path(f"/proc/{self.process.pid}/smaps_rollup").read_text()
         return int(text.split(f"\n{what}:", 1)[1].split()[0]) * 1024 / 1e6
 
 
 @functools.cache
 def program_path(name):
-    """With the image's libcurl; the other libraries are this machine's, of the same versions."""
+    """Returns a program's path. The image's programs include libcurl and use the host's other libraries."""
     if "METALLB_BUILD" in os.environ:
         return find_program(os.environ["METALLB_BUILD"], name)
     return find_program(built_image()["rootfs"], name)
@@ -273,7 +272,7 @@ def make_operator(cluster):
 
 
 def make_speaker_pod(api, name, node, address):
-    """As the DaemonSet's; the others find the speaker by it."""
+    """Creates the Pod object through which peers discover the speaker."""
     meta = {"name": name, "namespace": SYSTEM, "labels": {"app": "metallb", "component": "speaker"}}
     port = {"name": "heartbeat", "containerPort": 7947, "protocol": "UDP"}
     container = {"name": "speaker", "image": "speaker", "ports": [port]}
@@ -293,29 +292,29 @@ def make_speaker(cluster, number, keys):
     return Program(machine, argv, 17472)
 
 
-# ---- figures ----
+# ---- measurements ----
 
 
 def observe(what, programs, work):
-    """Does `work` and prints what it cost each kind of program."""
+    """Runs `work` and reports its cost for the operator and the speakers."""
     before = [(program.bytes_read(), program.cpu_s()) for program in programs.all]
     began = time.monotonic()
     work()
-    time.sleep(1)  # the last events are read by then
+    time.sleep(1)  # let the last events arrive
     seconds = time.monotonic() - began
     spent = [
         ((program.bytes_read() - read) / 1e6, program.cpu_s() - cpu)
         for program, (read, cpu) in zip(programs.all, before)
     ]
     for name, part in split(spent):
-        figure(f"{what}: read by the {name}", "MB", [read for read, _ in part])
-        figure(f"{what}: CPU of the {name}", "s", [cpu for _, cpu in part])
-    figure(f"{what}: took", "s", [seconds])
+        figure(f"{what}: {name} API traffic", "MB", [read for read, _ in part])
+        figure(f"{what}: {name} CPU", "s", [cpu for _, cpu in part])
+    figure(f"{what}: duration", "s", [seconds])
     return [read for read, _ in spent]
 
 
 def split(values):
-    """Of the operator and of the speakers."""
+    """Splits per-program values into the operator's and the speakers'."""
     return ("operator", values[:1]), ("speaker", values[1:])
 
 
@@ -337,11 +336,11 @@ def assigned(api):
 
 
 def bench_start(cluster, programs, size):
-    """All addresses have to be given, then announced."""
+    """Measures a cold start, in which all IPs must be allocated and announced."""
     began = time.monotonic()
     figure("operator started to ready", "s", [programs.operator.start()])
     cluster.wait_for(lambda: assigned(cluster.api) >= size.balancers, 300, "addresses", 0.2)
-    figure(f"operator started to {size.balancers} addresses given", "s", [time.monotonic() - began])
+    figure(f"operator started to {size.balancers} IPs allocated", "s", [time.monotonic() - began])
     read = [speaker.bytes_read() for speaker in programs.speakers]
     took = []
     for number, speaker in enumerate(programs.speakers, 1):
@@ -353,9 +352,9 @@ def bench_start(cluster, programs, size):
     cluster.wait_for(
         lambda: len(cluster.api.list("ServiceL2Status", SYSTEM)) >= size.balancers, 120, "the status of each Service", 1
     )
-    time.sleep(5)  # announcements are repeated, and the last statuses written
+    time.sleep(5)  # wait for repeated announcements and the last status writes
     spent = [(speaker.bytes_read() - before) / 1e6 for speaker, before in zip(programs.speakers, read)]
-    figure("speaker's start: read", "MB", spent)
+    figure("speaker start: API traffic", "MB", spent)
 
 
 def bench_memory(programs):
@@ -368,13 +367,13 @@ def bench_memory(programs):
 def bench_heartbeats(cluster, programs, size):
     names = [f"w{number % size.nodes:04d}" for number in range(size.heartbeats)]
     read = observe(f"{size.heartbeats} heartbeats", programs, lambda: in_parallel(lambda name: heartbeat(cluster.api, name), names))
-    each_second = size.nodes / 300  # kubelets to which nothing happens report every five minutes
+    each_second = size.nodes / 300  # an idle kubelet updates its status every five minutes
     for name, part in split(read):
-        figure(f"{size.nodes} idle nodes: read by the {name}", "kB/s", [1000 * mb / size.heartbeats * each_second for mb in part])
+        figure(f"{size.nodes} idle nodes: {name} API traffic", "kB/s", [1000 * mb / size.heartbeats * each_second for mb in part])
 
 
 def bench_rollout(cluster, programs, size):
-    """Each new Pod takes the place of an old one in its Service's slice."""
+    """Simulates a rolling update by replacing endpoints one at a time."""
     path, each = slices_path(cluster.api), max(1, size.endpoints // size.services)
 
     def replace(step):
@@ -386,7 +385,7 @@ def bench_rollout(cluster, programs, size):
 
 
 def bench_burst(cluster, programs, size):
-    """Services that come, are announced by one speaker each, and go."""
+    """Creates and deletes a burst of Services."""
     path, names = slices_path(cluster.api), [f"burst{number}" for number in range(size.burst)]
 
     def come():
@@ -402,32 +401,32 @@ def bench_burst(cluster, programs, size):
 
 
 def one_service(cluster, watcher, client, number, path):
-    """From the request to the address in the status, and to the first ARP answer."""
+    """Creates a Service and returns the seconds until IP allocation and until the first ARP reply."""
     name, address = f"one{number}", cluster.plan.pool4(8000 + number, 1).partition("-")[0]
     with ArpProbe(client, [address]) as probe:
         began = time.monotonic()
         make_service(cluster.api, name, "LoadBalancer", 1, path, loadBalancerIP=address)
         given = watcher.wait([name])[0] - began
-        cluster.wait_for(lambda: probe.first_answer_after(address, began), 20, f"an answer for {address}", 0.01)
+        cluster.wait_for(lambda: probe.first_answer_after(address, began), 20, f"an ARP reply for {address}", 0.01)
         return given, probe.first_answer_after(address, began) - began
 
 
 def bench_singles(cluster, programs, watcher):
     path, client = slices_path(cluster.api), cluster.client()
     took = [one_service(cluster, watcher, client, number, path) for number in range(20)]
-    figure("one Service created to its address", "ms", [1000 * given for given, _ in took])
-    figure("one Service created to the first ARP answer", "ms", [1000 * answered for _, answered in took])
+    figure("allocation latency", "ms", [1000 * given for given, _ in took])
+    figure("one Service created to the first ARP reply", "ms", [1000 * answered for _, answered in took])
     waits = []
     for number in range(20, 25):
-        time.sleep(3)  # what the start before it has asked the API server for is done
+        time.sleep(3)  # let the previous start's API requests finish
         programs.operator.stop()
         programs.operator.launch()
         waits.append(one_service(cluster, watcher, client, number, path)[0])
-    figure("the same while the operator starts again: to its address", "ms", [1000 * given for given in waits])
+    figure("allocation latency during an operator restart", "ms", [1000 * given for given in waits])
 
 
 def bench_death(cluster, programs):
-    """The node that answers for an address loses its power."""
+    """Measures failover after the owner of a VIP becomes unreachable."""
     address = cluster.plan.pool4(8000, 1).partition("-")[0]
     with ArpProbe(cluster.client(), [address]) as probe:
         time.sleep(0.5)
@@ -435,13 +434,13 @@ def bench_death(cluster, programs):
         owner = next(item for item in programs.speakers if mac in item.machine.run(["ip", "link", "show", "eth0"]).stdout)
         began = time.monotonic()
         cluster.lan.port_block(owner.machine.port, True)
-        cluster.wait_for(lambda: probe.first_answer_after(address, began, mac), 30, "another node's answer", 0.01)
-        figure("node death to the new owner's answer", "s", [probe.first_answer_after(address, began, mac) - began])
+        cluster.wait_for(lambda: probe.first_answer_after(address, began, mac), 30, "an ARP reply from another node", 0.01)
+        figure("node failure to the new owner's ARP reply", "s", [probe.first_answer_after(address, began, mac) - began])
         cluster.lan.port_block(owner.machine.port, False)
 
 
 def bench_status(cluster):
-    """What an on-call engineer types first."""
+    """Measures the run time of `kubectl metallb status`."""
     tool, took = program_path("kubectl-metallb"), []
     for _ in range(3):
         began = time.monotonic()

@@ -1,9 +1,9 @@
-"""What the webhooks cost a client: creating an IPAddressPool with dryRun=All, with and without them.
+"""Measures webhook latency: a dry-run create of an IPAddressPool with and without the webhooks.
 
     python3 -m tests.bench.webhook_bench [--creates N] [--runs N]
 
-KUBEBUILDER_ASSETS chooses the control plane. The operator runs in two Pods from config/default; without webhooks means
-scaled to none, which takes the registration away. Prints one JSON object per figure.
+KUBEBUILDER_ASSETS selects the control plane. The operator runs with two replicas from config/default. Scaling it to
+zero unregisters the webhooks. Prints one JSON object per result.
 """
 
 import argparse
@@ -19,7 +19,7 @@ from tests.e2e.test_webhook_lifecycle import DEFAULT
 
 
 def create_dry(cluster, number):
-    """Seconds that one create takes, on a connection that is kept."""
+    """Returns the duration of one create request on a keep-alive connection, in seconds."""
     meta = {"name": f"dry{number}", "namespace": SYSTEM}
     spec = {"addresses": [f"10.{number % 250}.0.0/24"]}
     obj = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": meta, "spec": spec}
@@ -29,7 +29,7 @@ def create_dry(cluster, number):
 
 
 def measure(cluster, count):
-    """Milliseconds: (p50, p99)"""
+    """Returns (p50, p99) in milliseconds."""
     for number in range(20):
         create_dry(cluster, number)
     took = sorted(1000 * create_dry(cluster, number) for number in range(count))
@@ -39,7 +39,7 @@ def measure(cluster, count):
 def scale(cluster, replicas):
     cluster.kubectl("scale", "deployment", "controller", "-n", SYSTEM, f"--replicas={replicas}")
     if replicas == 0:
-        cluster.wait_for(lambda: not policies(cluster), 60, "the registration taken away")
+        cluster.wait_for(lambda: not policies(cluster), 60, "the webhooks to be unregistered")
         return
     cluster.wait_for(lambda: component_ready(cluster, "controller", replicas), 60, "the operator")
     wait_registered(cluster)
@@ -65,8 +65,8 @@ def main():
             for replicas, pairs in results.items():
                 scale(cluster, replicas)
                 pairs.append(measure(cluster, chosen.creates))
-    figures("with the webhooks", results[2])
-    figures("without", results[0])
+    figures("with webhooks", results[2])
+    figures("without webhooks", results[0])
 
 
 if __name__ == "__main__":

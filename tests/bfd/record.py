@@ -1,9 +1,8 @@
-"""Records what FRR's bfdd and BIRD send in the life of a session: tests/vectors/bfd/*.hex.
+"""Records the BFD packets of FRR and BIRD over a session's lifecycle into tests/vectors/bfd/*.hex.
 
 usage: python3 -m tests.bfd.record [DIRECTORY]
 
-Each packet stands behind a comment that says what it means, as tshark reads it. Packets that differ in
-nothing but the moment are kept once.
+Each packet follows a comment with its fields as decoded by tshark. Duplicates are dropped.
 """
 
 import json
@@ -36,7 +35,7 @@ CONFIG = {
 
 
 def life(lab, kind):
-    """Up, a poll of ours answered, our silence noticed, up again, and an end in order where there is one."""
+    """Drives a session through Up, a poll sequence, a detection timeout, Up again and, for FRR, AdminDown."""
     lab.probe.sessions(OURS)
     lab.probe.wait_state(THEIRS["4"])
     time.sleep(1)

@@ -1,4 +1,4 @@
-"""bfd_probe on one side, a router on the other, and what can happen to the wire between them."""
+"""A test bed that links bfd_probe to a router and injects faults on the link."""
 
 import json
 import socket
@@ -26,14 +26,14 @@ class BfdProbe(Probe):
 
 
 class _Ends:
-    """The addresses of a wire as tests.bgp.matrix.wire() wants them."""
+    """Link addresses in the form that tests.bgp.matrix.add_link() expects."""
 
     family = "both"
     mine4, mine6, theirs4, theirs6 = MINE["4"], MINE["6"], THEIRS["4"], THEIRS["6"]
 
 
 class BfdLab:
-    """Two namespaces on a wire `w`, and a third between two others for sessions over two hops."""
+    """Two namespaces on the link `w`, and a transit namespace for multihop sessions."""
 
     def __init__(self):
         self.here, self.middle, self.there = (Netns.create(f"bfd-{n}") for n in ("probe", "middle", "router"))
@@ -44,7 +44,7 @@ class BfdLab:
         self.router = None
 
     def far(self):
-        """Addresses on both sides that are two hops away from each other."""
+        """Adds an address on each side, two hops apart."""
         self.middle.sysctls({"net.ipv4.ip_forward": 1, "net.ipv6.conf.all.forwarding": 1})
         for ns, name, four, six in (
             (self.here, "left", FAR_MINE["4"], FAR_MINE["6"]),
@@ -57,9 +57,9 @@ class BfdLab:
             ns.ip(f"route add default via {gateway4}", f"-6 route add default via {gateway6}")
 
     def impostor(self):
-        """Another machine at another interface of ours, as a pod is, that has the router's addresses.
+        """Attaches a host with the router's addresses to another interface, like a malicious pod.
 
-        Returns a function that sends us a BFD packet from there that says Down.
+        Returns a function that sends a spoofed BFD Down packet from it.
         """
         ns, name = self.middle, "pod"
         self.here.ip(f"link add {name} type veth peer name {name} netns {ns.path}", f"link set {name} up")
@@ -82,7 +82,7 @@ class BfdLab:
         return lambda family="4": ns.call(lambda: send(family))
 
     def frr(self, text):
-        """bfdd with these lines of its configuration."""
+        """Starts FRR with this bfdd configuration."""
         self.router = Frr(self.there, [], bfd=text)
         self.router.start()
         return self.router
@@ -96,7 +96,7 @@ class BfdLab:
         wait_for(f"{who} {status}", lambda: self.router.bfd_session(who).get("status") == status)
 
     def drop(self, ns, rule):
-        """Packets that come in and match are lost; the return value ends that."""
+        """Drops matching inbound packets. Returns a function that removes the rule."""
         table = "table inet lossy { chain in { type filter hook prerouting priority 0; %s drop; }; }"
         ns.run(["nft", "-f", "-"], input=table % rule)
         return lambda: ns.run(["nft", "delete", "table", "inet", "lossy"])

@@ -1,8 +1,8 @@
-"""One router of a kind with one session of every sort at once, on wires of their own.
+"""One router with a session of every type, each on its own link.
 
-A cell is (session, family, auth): session ibgp, ebgp or multihop (through a router in between);
-family v4, v6, dual (both over an IPv4 session), v4-over-v6 (both over an IPv6 session, IPv6 next hops
-for IPv4), unnumbered (over link-local addresses found by router advertisements).
+A cell is (session, family, auth). session is ibgp, ebgp or multihop. family is v4, v6, dual (both families over an IPv4
+session), v4-over-v6 (both over an IPv6 session, with IPv6 next hops) or unnumbered (link-local addresses learned from
+router advertisements).
 """
 
 import itertools
@@ -44,7 +44,7 @@ class Cell:
         self.communities = [f"65000:{number}", f"large:65000:1:{number}"]
 
     def peer(self):
-        """For the probe."""
+        """Returns the probe's side of the session configuration."""
         got = {
             "name": self.name,
             "my_asn": self.my_asn,
@@ -63,7 +63,7 @@ class Cell:
         return {**got, **source, "address": self.theirs, "peer_asn": ASN}
 
     def neighbor(self):
-        """For the router."""
+        """Returns the router's side of the session configuration."""
         return {
             "address": "" if self.family == "unnumbered" else self.mine,
             "interface": self.interface,
@@ -82,7 +82,7 @@ class Cell:
 
 
 def wire(here, there, name, cell=None):
-    """A veth pair of that name on both sides, with the cell's addresses."""
+    """Creates a veth pair with the same name at both ends and the cell's addresses."""
     here.ip(f"link add {name} type veth peer name {name} netns {there.path}")
     for ns, ends in ((here, ("mine4", "mine6")), (there, ("theirs4", "theirs6"))):
         if cell and cell.family != "unnumbered":
@@ -99,7 +99,7 @@ class Matrix:
         self.cells = [Cell(i + 1, *c) for i, c in enumerate(cells or cells_of(kind))]
         self.here, self.middle, self.there = (Netns.create(f"{kind}-{n}") for n in ("probe", "middle", "router"))
         for ns in (self.here, self.middle, self.there):
-            # at once usable link-local addresses
+            # Disable DAD so that link-local addresses are usable immediately.
             ns.sysctls({"net.ipv6.conf.default.accept_dad": 0, "net.ipv6.conf.all.forwarding": 1 if ns is not self.here else 0})
         self._wires()
         self.router = ROUTERS[kind](self.there, [c.neighbor() for c in self.cells])
@@ -131,7 +131,7 @@ class Matrix:
                 self.middle.ip(f"route add {ip4}/32 via 10.{78 + host}.0.1", f"-6 route add {ip6}/128 via fd78:{host}::1")
         for ns, host in ((self.here, 1), (self.there, 2)):
             ns.ip(f"route add 11.66.0.0/16 via 10.{78 + host}.0.254", f"-6 route add fd77::/16 via fd78:{host}::fe")
-        # what the routes' next hops of both families resolve by
+        # These routes resolve the BGP next hops.
         self.there.ip("route add 10.79.0.0/24 via 10.80.0.254", "-6 route add fd78:1::/64 via fd78:2::fe")
 
     def start(self):

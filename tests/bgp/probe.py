@@ -1,4 +1,4 @@
-"""bgp_probe as an object: commands, replies, events."""
+"""A wrapper around the bgp_probe process: commands, replies and events."""
 
 import json
 import os
@@ -18,7 +18,7 @@ def probe_path(program):
 
 
 def wait_for(what, check, timeout=15, every=0.05):
-    """check() until it is true."""
+    """Polls check() until it returns a true value. Raises AssertionError on timeout."""
     try:
         return procs.wait_until(check, timeout, what, every)
     except TimeoutError as error:
@@ -93,14 +93,14 @@ class Probe:
             raise AssertionError(f"no event {kind} of {name} with {contains!r}: {self.events}") from None
 
     def kill(self):
-        """As a crash: no good-bye."""
+        """Simulates a crash with SIGKILL."""
         self.process.kill()
         self.process.wait()
 
     def close(self):
-        """Ends it in order; a sanitizer's finding or a leak fails here."""
+        """Shuts down cleanly. Fails on sanitizer errors and leaks."""
         if self.process.poll() is None:
             self.process.stdin.close()
             self.process.wait(timeout=20)
         self._reader.join(timeout=5)
-        assert self.process.returncode in (0, -9), f"{self.program} ended with {self.process.returncode}"
+        assert self.process.returncode in (0, -9), f"{self.program} exited with {self.process.returncode}"

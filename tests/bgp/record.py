@@ -1,9 +1,8 @@
-"""Records what routers say, as tests/vectors/bgp/*.hex: python3 -m tests.bgp.record [DIRECTORY]
+"""Records routers' BGP messages into tests/vectors/bgp/*.hex: python3 -m tests.bgp.record [DIRECTORY]
 
-Each router is started in a namespace with one neighbour, which is this program: it opens a session,
-takes down every message, breaks the session with a message of an unknown type, and comes to a
-fresh one with a wrong AS number. The router announces one prefix of each family. A line is one message; a comment
-before it says which.
+Each router runs in a namespace, peers with this program and advertises one prefix per family. The first session ends
+with a message of an unknown type; the second uses a wrong ASN. Each output line is one message, preceded by a comment
+with its type.
 """
 
 import pathlib
@@ -93,7 +92,7 @@ def read_exactly(sock, n):
 
 
 def read_messages(sock, seconds):
-    """Whole messages until the time is over or the connection ends."""
+    """Reads complete messages until the timeout or EOF."""
     found, end = [], time.monotonic() + seconds
     try:
         while (left := end - time.monotonic()) > 0:
@@ -101,12 +100,12 @@ def read_messages(sock, seconds):
             head = read_exactly(sock, 19)
             found.append(head + read_exactly(sock, struct.unpack("!H", head[16:18])[0] - 19))
     except (OSError, EOFError):
-        pass  # the peer has said all that it will
+        pass  # timeout or connection closed
     return found
 
 
 def session(asn, seconds):
-    """What the router says to us; ends with its answer to a message of type 9."""
+    """Returns the router's messages, including its response to the invalid message type 9."""
     with connect() as sock:
         sock.sendall(open_message(asn) + message(4))
         found = read_messages(sock, seconds)
@@ -114,12 +113,12 @@ def session(asn, seconds):
             sock.sendall(message(9))
             found += read_messages(sock, 2)
         except OSError:
-            pass  # it had closed
+            pass  # already closed
     return found
 
 
 def started(kind, here, there, neighbor, function):
-    """Calls function against a fresh router: some do not listen for a while after an error."""
+    """Calls `function` against a new router, because some reject connections for a while after an error."""
     router = SOURCES[kind](there, [neighbor])
     try:
         router.start()

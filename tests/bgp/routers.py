@@ -1,11 +1,9 @@
-"""FRR, BIRD, GoBGP and ExaBGP as routers in a namespace, each told and asked in its own language.
+"""FRR, BIRD, GoBGP and ExaBGP as routers in a namespace, behind a common interface.
 
-A neighbour is a dict: name, address (of the speaker; "" on an unnumbered interface), interface,
-asn (the speaker's), local (the router's address), families ("4", "6", "46"), password, multihop,
-enh (IPv4 routes with IPv6 next hops), old (AS numbers of two octets), gr, bfd (watch it;
-FRR: the name of a profile, or ""), bfd_restarts (BFD of a restarting speaker may go down). A route comes
-back as a dict: next_hops, as_path, local_pref,
-communities, large.
+A neighbor is a dict: name, address (the speaker's; "" if unnumbered), interface, asn (the speaker's), local (the
+router's address), families ("4", "6", "46"), password, multihop, enh (extended next hop), old (two-octet ASNs), gr
+(graceful restart), bfd (enables BFD; for FRR a profile name or ""), bfd_restarts (tolerate BFD Down during a graceful
+restart). A route is a dict: next_hops, as_path, local_pref, communities, large.
 """
 
 import ipaddress
@@ -26,7 +24,7 @@ class Router:
     def __init__(self, ns, neighbors, asn=ASN, bfd=""):
         self.ns = ns
         self.neighbors = neighbors
-        self.bfd = bfd  # of the configuration: what it says of BFD; "" = no BFD
+        self.bfd = bfd  # BFD configuration text; "" disables BFD
         self.asn = asn
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="bgp-router-"))
         self.processes = []
@@ -62,14 +60,14 @@ class Router:
             raise AssertionError(f"{type(self).__name__} has no {prefix}; {self.logs()}") from None
 
     def wait_no_route(self, prefix, timeout=15):
-        wait_for(f"{prefix} still there", lambda: not self.route(prefix), timeout)
+        wait_for(f"withdrawal of {prefix}", lambda: not self.route(prefix), timeout)
 
     def logs(self):
         return "".join(p.read_text(errors="replace")[-1500:] for p in self.dir.glob("*.log"))
 
 
 def _documents(text):
-    """The JSON documents that stand one after another in text."""
+    """Parses concatenated JSON documents."""
     decoder, at, found = json.JSONDecoder(), 0, []
     while True:
         while at < len(text) and text[at].isspace():
@@ -170,7 +168,7 @@ class Frr(Router):
         return docs[0].get(who, {}) if docs else {}
 
     def bfd_session(self, who):
-        """What bfdd knows of the session with that address, its counters, too; {} without one."""
+        """Returns the state and counters of the BFD session with a peer, or {}."""
         found = {}
         for what in ("show bfd peers json", "show bfd peers counters json"):
             for doc in _documents(self.vtysh(what)):
@@ -225,7 +223,7 @@ class Bird(Router):
         return self.ns.run(["birdc", "-s", str(self.dir / "bird.ctl"), *words], check=False).stdout
 
     def bfd_session(self, who):
-        """State, interval and timeout (in s) of the session with that address; {} without one."""
+        """Returns the state, interval and timeout (seconds) of the BFD session with a peer, or {}."""
         for line in self.birdc("show", "bfd", "sessions").splitlines():
             fields = line.split()
             if fields and fields[0] == who:
@@ -312,7 +310,7 @@ class Gobgp(Router):
 
 
 class Exabgp(Router):
-    """Keeps no table: its JSON stream of UPDATEs is one."""
+    """ExaBGP has no RIB, so the table is rebuilt from its JSON log of UPDATEs."""
 
     def start(self):
         receive = self.dir / "receive"
@@ -350,7 +348,7 @@ class Exabgp(Router):
                 neighbor = json.loads(line)["neighbor"]
                 update = neighbor["message"]["update"]
             except (ValueError, KeyError):
-                continue  # a line half written, or another kind of message
+                continue  # partial line or another message type
             peer = neighbor["address"]["peer"]
             attrs = update.get("attribute", {})
             for hops in update.get("announce", {}).values():
@@ -386,10 +384,10 @@ UNROUTED_MAX = 4
 
 
 def beyond_routing(failed):
-    """Of failed requests all but up to UNROUTED_MAX that were told of no route.
+    """Returns the failed requests, ignoring up to UNROUTED_MAX that failed with ENETUNREACH.
 
-    With FRR 8.4 as the router, on whose machine some of them start, this was seen now and then for some
-    milliseconds while routes changed. Why is not proven.
+    Requests from an FRR 8.4 router occasionally fail this way for a few milliseconds while routes change. The cause is
+    unconfirmed.
     """
     unrouted = [request for request in failed if "OSError(101," in request.error]
     return [request for request in failed if request not in unrouted] + unrouted[UNROUTED_MAX:]

@@ -1,7 +1,7 @@
-"""A BGP speaker in a few lines that does what real routers do not: floods, dribbles, breaks off, stays mute.
+"""A minimal, scriptable BGP peer for fault injection: floods, slow writes, disconnects and silence.
 
-It listens in its namespace (or connects, if told to) and hands every connection to a behaviour, a function
-that gets the socket and the Rogue; `good` is the well-behaved one and notes when it heard of each prefix.
+It listens or connects in its namespace and passes each connection to handler(socket, rogue). `well_behaved` is the
+handler of a correct peer.
 """
 
 import ipaddress
@@ -37,7 +37,7 @@ def greeting(**fields):
 
 
 def update(prefixes, asn=ASN, hop="10.66.0.2"):
-    """Announces IPv4 host routes with a four-octet path."""
+    """Returns an UPDATE with IPv4 host routes and a four-octet AS_PATH."""
     attributes = b"\x40\x01\x01\x00" + b"\x40\x02\x06\x02\x01" + struct.pack("!I", asn) + b"\x40\x03\x04" + socket.inet_aton(hop)
     routes = b"".join(b"\x20" + prefix for prefix in prefixes)
     return message(UPDATE, struct.pack("!HH", 0, len(attributes)) + attributes + routes)
@@ -53,7 +53,7 @@ def table(count, first="20.0.0.0", per_message=800):
 
 
 def messages(data):
-    """(kind, body) of the whole messages at the front of data, and the rest."""
+    """Returns the complete messages in `data` as (type, body), and the remaining bytes."""
     found = []
     while len(data) >= 19 and len(data) >= struct.unpack("!H", data[16:18])[0]:
         length = struct.unpack("!H", data[16:18])[0]
@@ -63,7 +63,7 @@ def messages(data):
 
 
 def announced(body):
-    """The IPv4 prefixes of an UPDATE's classic field, as text."""
+    """Yields the IPv4 prefixes in an UPDATE's NLRI field."""
     at = 2 + struct.unpack("!H", body[:2])[0]
     at += 2 + struct.unpack("!H", body[at : at + 2])[0]
     while at < len(body):
@@ -78,9 +78,9 @@ class Rogue(Worker):
         self.address, self.port = address, port
         self.behave, self.connect = behave, connect
         self.connections = 0
-        self.heard = {}  # prefix -> when
-        self.got = []  # (kind, body) of everything
-        self.rest = b""  # of the stream, not a whole message yet
+        self.heard = {}  # prefix -> arrival time
+        self.got = []  # (type, body) of every message
+        self.rest = b""  # incomplete message
 
     def body(self):
         if self.connect:
@@ -118,10 +118,10 @@ class Rogue(Worker):
             try:
                 self.behave(sock, self)
             except OSError:
-                pass  # the other side ended it, as it may
+                pass  # the peer may close the connection
 
     def take(self, sock, seconds=0.05):
-        """Notes what comes within this time; False at the end of the stream."""
+        """Records the messages of one read, waiting up to `seconds`. Returns False at EOF."""
         if not select.select([sock], [], [], seconds)[0]:
             return True
         data = sock.recv(65536)
@@ -134,13 +134,13 @@ class Rogue(Worker):
 
 
 def good(sock, rogue):
-    """A router as it should be."""
+    """Establishes and maintains a session."""
     sock.sendall(greeting())
     carry_on(sock, rogue)
 
 
 def carry_on(sock, rogue):
-    """Keeps a session that is up."""
+    """Maintains an established session with KEEPALIVEs."""
     last = time.monotonic()
     while not rogue.stopping.is_set() and rogue.take(sock):
         if time.monotonic() > last + 1:
@@ -166,7 +166,7 @@ def checksum(data):
 
 
 class SynFlood(Worker):
-    """SYNs from addresses of a network where nobody answers; seeded, as fast as one thread can."""
+    """Floods SYNs with spoofed, unreachable source addresses from one thread, using a fixed seed."""
 
     def __init__(self, ns, network, target, port=179):
         super().__init__(ns)

@@ -13,7 +13,7 @@ import time
 
 
 class Chromium:
-    """One page. What it complains about on its console is in `errors`."""
+    """A browser with one page. `errors` collects its console errors and warnings."""
 
     def __init__(self, width=1440, height=900, dark=False):
         self.profile = tempfile.mkdtemp(prefix="metallb-chromium-")
@@ -26,7 +26,7 @@ class Chromium:
             "--no-proxy-server", f"--user-data-dir={self.profile}", "--remote-debugging-pipe", "about:blank",
         ]
 
-        # Chromium reads its orders from descriptor 3 and answers on 4.
+        # Chromium reads commands from descriptor 3 and replies on 4.
         shell = f'exec 3<&{to_read} 4>&{to_write}; exec "$@"'
         self.process = subprocess.Popen(["bash", "-c", shell, "chromium", *words], pass_fds=(to_read, to_write),
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -56,10 +56,10 @@ class Chromium:
     def _message(self, timeout):
         while b"\0" not in self.pending:
             if not select.select([self.read_end], [], [], timeout)[0]:
-                raise TimeoutError("chromium does not answer")
+                raise TimeoutError("chromium is not responding")
             part = os.read(self.read_end, 1 << 20)
             if not part:
-                raise ConnectionError("chromium has ended")
+                raise ConnectionError("chromium has exited")
             self.pending += part
         text, self.pending = self.pending.split(b"\0", 1)
         return json.loads(text)
@@ -93,14 +93,14 @@ class Chromium:
         self.call("Page.navigate", url=url)
 
     def run(self, script):
-        """The value of a JavaScript expression; promises are awaited."""
+        """Evaluates a JavaScript expression, awaiting promises."""
         result = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
         if "exceptionDetails" in result:
             raise RuntimeError(result["exceptionDetails"])
         return result["result"].get("value")
 
     def wait(self, script, timeout=30):
-        """Until the expression is true; its value."""
+        """Waits until the expression is truthy and returns its value."""
         deadline = time.monotonic() + timeout
         while not (found := self.run(f"document.readyState === 'complete' && ({script})")):
             if time.monotonic() > deadline:
@@ -121,7 +121,7 @@ class Chromium:
         self.process.wait()
         os.close(self.write_end)
         os.close(self.read_end)
-        for _ in range(100):  # its helpers write to the end, which comes a moment later
+        for _ in range(100):  # child processes keep writing briefly after the exit
             shutil.rmtree(self.profile, ignore_errors=True)
             if not os.path.exists(self.profile):
                 return

@@ -1,4 +1,4 @@
-"""The dashboard's page with a made-up cluster of any size: python3 -m tests.browser.made_up [NODES SERVICES]."""
+"""Serves the dashboard with synthetic data: python3 -m tests.browser.fake_cluster [NODES SERVICES]."""
 
 import http.server
 import json
@@ -89,7 +89,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 def serve(made):
-    """A running server of the page; its address is server.url."""
+    """Starts and returns a dashboard server, reachable at server.url."""
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     server.daemon_threads = True
     server.model, server.ending = made, threading.Event()

@@ -1,4 +1,4 @@
-"""The pictures of the documentation: python3 -m tests.browser.screenshots. See hack/screenshots."""
+"""Generates the documentation's screenshots. Run by hack/screenshots."""
 
 import html
 import os
@@ -23,7 +23,7 @@ b {{ color: #ff7468; }} i {{ color: #2fc4b2; font-style: normal; }}</style><body
 
 
 class Corner(Lab):
-    """A namespace with a name that one likes to read."""
+    """A Lab with a fixed, readable namespace name."""
 
     def __init__(self, cluster, name):
         self.cluster, self.api, self.namespace = cluster, cluster.api, name
@@ -31,7 +31,7 @@ class Corner(Lab):
 
 
 def furnish(cluster):
-    """Services in layer 2 and by BGP, and one that waits; the corner of the first of them."""
+    """Creates layer 2, BGP and pending Services. Returns the first namespace's Lab."""
     corners = [Corner(cluster, name) for name in SERVICES]
     lab = corners[0]
     lab.pool("campus", [str(cluster.plan.pool4())])
@@ -73,7 +73,7 @@ def shoot_status(cluster, path):
         browser.open(f"file://{page.name}")
         browser.wait("document.body?.innerText.includes('kubectl')")
         width, height = browser.run("[document.body.offsetWidth, document.body.offsetHeight]")
-        browser.look(width, height)
+        browser.set_viewport(width, height)
         browser.screenshot(path)
 
 

@@ -1,4 +1,4 @@
-"""A whole Kubernetes cluster on one machine, for tests, benchmarks and the demo.
+"""A lightweight Kubernetes cluster on one machine, for tests, benchmarks and the demo.
 
     from tests.cluster import Cluster
 
@@ -10,21 +10,21 @@
 
 Needs root (or a user namespace with network and mount namespaces of its own) and leaves nothing behind.
 
-Cluster(nodes, images, faults, node_labels, imitation, proxy_mode)
+Cluster(nodes, images, faults, node_labels, fake_api, proxy_mode)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
-  imitation    True: instead of Kubernetes' own servers and kube-proxy the small ones that hack/demo gets on with
+  fake_api      True: use hack/demo's in-memory API server and service proxy instead of Kubernetes
   proxy_mode   kube-proxy's mode: iptables (default) or nftables
 
-The servers are those of $KUBEBUILDER_ASSETS, or of hack/kube-assets (real.py).
+The binaries come from $KUBEBUILDER_ASSETS or hack/kube-assets (real.py).
 
 Methods: kubectl apply get wait_for · api (api.py: request get list create patch delete) · node client ·
   pods containers signal_container log save_logs · restart_api · faults.set/clear/cut/state
 Addresses: cluster.plan.pool4(first, count) and pool6 give ranges of the LAN for Services (plan.py).
 Nodes (node.py): kill start set_not_ready partition heal freeze thaw containers mac ns; ns.run(argv) runs in its namespace.
-Clients (client.py): run curl arping ndisc neighbour forget_neighbours; make as many as wanted by name.
-Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (who answers, every 10 ms), Sniffer (frames).
+Clients (client.py): run curl arping ndisc neighbour forget_neighbours; created on demand by name.
+Traffic (traffic.py): Load (HTTP requests at a rate), ArpProbe and NdpProbe (a request every 10 ms), Sniffer (frames).
 """
 
 from .cluster import Cluster

@@ -1,4 +1,4 @@
-"""python3 -m tests.cluster [--nodes N]: a cluster to play with until Ctrl-C."""
+"""python3 -m tests.cluster [--nodes N]: runs a cluster for manual testing until Ctrl-C."""
 
 import argparse
 import signal
@@ -9,7 +9,7 @@ from . import Cluster
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="tests.cluster", description="raises a cluster until Ctrl-C")
+    parser = argparse.ArgumentParser(prog="tests.cluster", description="runs a cluster until Ctrl-C")
     parser.add_argument("--nodes", type=int, default=3)
     arguments = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
@@ -22,7 +22,7 @@ def main():
         try:
             signal.pause()
         except KeyboardInterrupt:
-            print("taking it down")
+            print("shutting down")
 
 
 if __name__ == "__main__":

@@ -1,11 +1,9 @@
-"""The node agent: what a kubelet is to a real node. Runs inside the node's network namespace.
+"""The node agent, a substitute for the kubelet. Runs in the node's network namespace.
 
     python3 -m tests.cluster.agent CONFIG.json
 
-Runs the Pods bound to its node, renews the node's Lease, keeps the Node's status, serves container logs
-on the kubelet's port, and leads the addresses of Services where no kube-proxy does. It ends its containers
-when it ends; when it is killed, they die with it. A unix socket in its directory tells the cluster which
-process is which container.
+It runs the node's pods, renews the Lease, updates the Node status, serves container logs on the kubelet port, and
+proxies Services if there is no kube-proxy. Its containers exit with it. A Unix socket lists them with their PIDs.
 """
 
 import asyncio
@@ -38,7 +36,7 @@ class Agent:
         self.config = config
         self.node = config["node"]
         self.state = pathlib.Path(config["state"])
-        # A node has been booted when its agent starts; its containers see that.
+        # Each agent start counts as a boot, so containers see a new boot ID.
         self.boot_id_file = self.state / "boot_id"
         self.boot_id_file.write_text(config["boot_id"] + "\n", encoding="utf-8")
         self.client = None
@@ -50,10 +48,10 @@ class Agent:
         self._informers = []
         self._renewed = time.monotonic()
 
-    # What Pods ask of their agent.
+    # Interface for pods.
 
     def image(self, reference):
-        """The image's description: the last part of its name without tag or digest counts."""
+        """Looks up an image by the last component of its name, ignoring the tag and digest."""
         name = reference.split("@")[0].rsplit("/", 1)[-1].split(":")[0]
         if name not in self.config["images"]:
             raise LookupError(f'Failed to pull image "{reference}": it is not in the table of images')
@@ -143,7 +141,7 @@ class Agent:
                     "type": kind,
                     "status": status,
                     "reason": "NodeAgent",
-                    "message": "the node agent says so",
+                    "message": "reported by the node agent",
                     "lastHeartbeatTime": now,
                     "lastTransitionTime": now,
                 }
@@ -182,10 +180,10 @@ class Agent:
         node = await self.client.get(path)
         before = {c["type"]: c for c in (node.get("status") or {}).get("conditions") or []}
         if before.get("Ready", {}).get("status") != "True":
-            LOG.info("the Node becomes Ready")
+            LOG.info("marking the Node Ready")
         status = self._node_status()
         own = {c["type"] for c in status["conditions"]}
-        status["conditions"] += [c for kind, c in before.items() if kind not in own]  # a network's, say
+        status["conditions"] += [c for kind, c in before.items() if kind not in own]  # e.g. NetworkUnavailable
         await self.client.merge(path + "/status", {"status": status})
 
     def _lease(self):
@@ -208,13 +206,15 @@ class Agent:
             await self.client.request("POST", path, self._lease())
 
     async def _heartbeat(self):
-        """Lease every second; Node status at times, at once when somebody says that it is not Ready."""
+        """Renews the Lease every second. Updates the Node status periodically, and immediately if it is marked
+        NotReady.
+        """
         pushed = 0
         while True:
             try:
                 await asyncio.wait_for(self._renew_lease(), 2)
                 if time.monotonic() - self._renewed > LEASE_SECONDS:
-                    # The way to the API server was gone; watches may hang on it, and the Node is not Ready.
+                    # The API server was unreachable: watches may be stuck and the Node may be NotReady.
                     pushed = 0
                     self._start_informers()
                 self._renewed = time.monotonic()
@@ -265,7 +265,7 @@ class Agent:
             and container.pid
         ]
         if not found:
-            raise web.HTTPNotFound(text=f"container {info['container']} does not run")
+            raise web.HTTPNotFound(text=f"container {info['container']} is not running")
         answer = web.WebSocketResponse(protocols=["v4.channel.k8s.io"], timeout=0.1)
         await answer.prepare(request)
         code, out, err = await found[0].execute(request.query.getall("command"))
@@ -298,7 +298,7 @@ class Agent:
         return web.json_response(found)
 
     async def _delay_secrets(self, request):
-        """POST /secret-delay SECONDS: changed Secrets reach running Pods that late from now on."""
+        """POST /secret-delay SECONDS: delays the propagation of Secret updates to running pods."""
         self._secret_delay_s = await request.json()
         return web.json_response(None)
 
@@ -316,7 +316,7 @@ class Agent:
         await web.TCPSite(runner, self.node["ip4"], port, ssl_context=context).start()
         await web.UnixSite(runner, self.config["socket"]).start()
 
-    # Life.
+    # Lifecycle.
 
     def _start_informers(self):
         for task in self._informers:

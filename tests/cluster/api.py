@@ -1,4 +1,4 @@
-"""Requests to the API server from the runner: much quicker than kubectl, for what tests ask often."""
+"""A synchronous API client for tests, much faster than kubectl."""
 
 import http.client
 import json
@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 
 from .kube import ApiError
 
-# Where the kinds that tests use live: kind -> (group and version, plural, namespaced).
+# kind -> (group and version, plural, namespaced)
 KINDS = {
     "Namespace": ("v1", "namespaces", False),
     "Node": ("v1", "nodes", False),
@@ -50,7 +50,7 @@ KINDS = {
 
 
 def path_of(kind, name=None, namespace=None):
-    """The path of an object or of a collection; without a namespace, that of all namespaces."""
+    """Returns the path of an object or collection. No namespace means all namespaces."""
     version, plural, namespaced = KINDS[kind]
     path = f"/api/{version}" if "/" not in version else f"/apis/{version}"
     if namespaced and namespace:
@@ -75,7 +75,7 @@ class Api:
         return self._local.connection
 
     def request(self, method, path, body=None, params=None, content_type="application/json"):
-        """The decoded answer; raises ApiError. A connection found closed is opened again, once."""
+        """Returns the decoded response or raises ApiError. Reconnects once if the connection was closed."""
         target = path + ("?" + urlencode(params) if params else "")
         data = None if body is None else json.dumps(body)
         headers = {"Content-Type": content_type} if data is not None else {}
@@ -96,7 +96,7 @@ class Api:
         return json.loads(text) if text else {}
 
     def get(self, kind, name, namespace=None):
-        """The object; None if there is none."""
+        """Returns the object, or None if it does not exist."""
         try:
             return self.request("GET", path_of(kind, name, namespace))
         except ApiError as error:
@@ -117,7 +117,7 @@ class Api:
         return self.request("PATCH", path, patch, content_type="application/merge-patch+json")
 
     def delete(self, kind, name, namespace=None, grace_s=None):
-        """Deletes it; quietly if it is not there."""
+        """Deletes the object, ignoring NotFound."""
         body = None if grace_s is None else {"gracePeriodSeconds": grace_s}
         try:
             return self.request("DELETE", path_of(kind, name, namespace), body)

@@ -1,4 +1,4 @@
-"""The control plane of hack/demo: the in-memory imitation of tests/cluster/apiserver, in one process."""
+"""The control plane of hack/demo: runs the in-memory API server of tests/cluster/apiserver."""
 
 import pathlib
 import sys
@@ -8,10 +8,10 @@ from .images import PROJECT
 
 
 class BuiltinControlPlane:
-    """What a Cluster needs of RealControlPlane's interface."""
+    """Implements the part of RealControlPlane's interface that Cluster uses."""
 
     version = (1, 32)
-    assets = pathlib.Path("/usr/bin")  # kubectl's
+    assets = pathlib.Path("/usr/bin")  # for kubectl
 
     def __init__(self, plan, state, pki):
         self.plan = plan
@@ -46,7 +46,7 @@ class BuiltinControlPlane:
 
     @staticmethod
     def node_proxy(_node):
-        """None: the node's agent leads the Services' addresses (proxy.py)."""
+        """Returns None, because the node agent proxies Services (proxy.py)."""
 
     def check(self):
         self._server.check()

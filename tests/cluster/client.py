@@ -1,4 +1,4 @@
-"""A machine on the LAN that is no node: a client, a router."""
+"""A host on the LAN that is not a node, such as a client or router."""
 
 import re
 
@@ -6,7 +6,7 @@ from . import netns
 
 
 class Client:
-    """A namespace with one leg on the LAN. `run` runs any command in it."""
+    """A namespace with one interface on the LAN. run() executes a command in it."""
 
     def __init__(self, cluster, name):
         self.name = name
@@ -19,7 +19,7 @@ class Client:
                 "net.ipv6.conf.all.accept_redirects": 0,
                 "net.ipv6.conf.default.accept_redirects": 0,
                 "net.ipv6.conf.default.accept_ra": 0,
-                # Take an unasked-for ARP reply for what it says, as hosts do.
+                # Accept gratuitous ARP.
                 "net.ipv4.conf.default.arp_accept": 1,
             }
         )
@@ -42,19 +42,19 @@ class Client:
         return re.findall(r"from ([0-9a-f:]{17})", done.stdout)
 
     def ndisc(self, address, timeout_ms=1000):
-        """The MAC addresses that answered a neighbour solicitation."""
+        """Returns the MAC addresses that replied to a neighbor solicitation."""
         argv = ["ndisc6", "-m", "-q", "-r", "1", "-w", str(timeout_ms), address, "eth0"]
         done = self.run(argv, check=False)
         return [match.lower() for match in re.findall(r"([0-9A-Fa-f]{2}(?::[0-9A-Fa-f]{2}){5})", done.stdout)]
 
     def forget_neighbours(self):
-        """What it knows now; a client with open connections has asked again before this returns."""
+        """Flushes the neighbor cache. Open connections may repopulate it before this returns."""
         for family in ("-4", "-6"):
             done = self.run(["ip", family, "neigh", "flush", "dev", "eth0"], check=False)
             assert done.returncode == 0 or "Flush not complete" in done.stdout + done.stderr, done
 
     def neighbour(self, address):
-        """The MAC address its neighbour table holds; None if none."""
+        """Returns the MAC address in the neighbor cache, or None."""
         text = self.run(["ip", "neigh", "show", "to", address, "dev", "eth0"]).stdout
         match = re.search(r"lladdr ([0-9a-f:]{17})", text)
         return match.group(1) if match else None

@@ -1,4 +1,4 @@
-"""The cluster as tests see it: a context manager with everything in it."""
+"""The test cluster as a context manager."""
 
 import contextlib
 import json
@@ -22,19 +22,19 @@ def is_stopped(pid):
 
 
 def remove_stale_states():
-    """Directories of clusters whose process was killed before it could remove them."""
+    """Removes the state directories of clusters whose process was killed."""
     for path in pathlib.Path(tempfile.gettempdir()).glob(STATE_PREFIX + "*"):
         pid = path.name[len(STATE_PREFIX) :].split("-")[0]
         if pid.isdigit() and not pathlib.Path("/proc", pid).exists():
             shutil.rmtree(path, ignore_errors=True)
 
 
-# kubectl apply without the API server's description of all kinds, which takes two thirds of its time to read.
+# Skips the OpenAPI schema, which takes two thirds of kubectl apply's run time.
 APPLY = ("apply", "--validate=false", "--openapi-patch=false", "-f", "-")
 
 
 class Faults:
-    """The fault proxy's rules; see faults.py for what a rule may say."""
+    """Controls the fault proxy. faults.py describes the rules."""
 
     def __init__(self, socket):
         self._socket = socket
@@ -51,12 +51,12 @@ class Faults:
         node.unix_request(self._socket, "POST", "/cut", {})
 
     def state(self):
-        """{"requests", "applied": how often each rule was, "connections"}."""
+        """Returns {"requests", "applied" (count per rule), "connections"}."""
         return node.unix_request(self._socket, "GET", "/state")
 
 
 class Cluster:
-    """See the package's docstring for the parameters and a tour."""
+    """See the package docstring for the parameters and an overview."""
 
     def __init__(self, nodes=3, images=None, faults=True, node_labels=None, imitation=False, proxy_mode="iptables"):
         self.proxy_mode = proxy_mode
@@ -73,7 +73,7 @@ class Cluster:
         self.state = None
         self._undo = []
 
-    # Up and down.
+    # Setup and teardown.
 
     def __enter__(self):
         try:
@@ -116,7 +116,7 @@ class Cluster:
         self.route_pods(self.control, None)
 
     def route_pods(self, ns, own, gateway=None):
-        """Routes to the Pods of all nodes but `own`, by their nodes or by one machine."""
+        """Adds routes to the pod CIDRs of all nodes except `own`, directly or via `gateway`."""
         others = [plan for plan in self.node_plans if plan is not own]
         ns.ip(
             *(f"route replace {plan.pod_cidr4} via {(gateway or plan).ip4}" for plan in others),
@@ -158,7 +158,7 @@ class Cluster:
 
     @property
     def pod_api_port(self):
-        """The port of the API server that Pods are told: the fault proxy's, when there is one."""
+        """The API server port that pods use: the fault proxy's, if enabled."""
         return self.plan.proxy_port if self.with_faults else self.plan.api_port
 
     def _start_nodes(self):
@@ -168,16 +168,16 @@ class Cluster:
             self.nodes.append(made)
         for made in self.nodes:
             self.route_pods(made.ns, made.plan)
-            # Where to does not matter, kube-proxy translates first; but without a route nothing is sent.
+            # ClusterIPs need some route. The next hop is irrelevant because kube-proxy applies DNAT.
             made.ns.ip(*(f"route add {cidr} dev eth0" for cidr in (self.plan.service_cidr4, self.plan.service_cidr6)))
             made.start()
         self.wait_for(lambda: all(map(self.node_ready, self.nodes)), 60, "all nodes Ready")
         self.wait_for(self._default_account_ready, 30, "the default service account")
 
     def close(self):
-        """Ends and removes everything, in reverse order; a failing step does not keep the others from it."""
+        """Tears everything down in reverse order, continuing after errors."""
         failures = []
-        # Whoever is impatient meanwhile would leave half of it behind.
+        # A signal during teardown would leak resources.
         before = {number: signal.signal(number, signal.SIG_IGN) for number in (signal.SIGINT, signal.SIGTERM)}
         while self._undo:
             try:
@@ -192,17 +192,17 @@ class Cluster:
         if failures:
             raise failures[0]
 
-    # What is in it.
+    # Nodes and clients.
 
     def node(self, which):
-        """A node by its name or its number from 1."""
+        """Returns a node by name or 1-based index."""
         for made in self.nodes:
             if which in (made.name, made.plan.index):
                 return made
         raise KeyError(f"no node {which}")
 
     def client(self, name="client"):
-        """A client on the LAN, made when first asked for."""
+        """Returns a client on the LAN, created on first use."""
         if name not in self.clients:
             self.clients[name] = client.Client(self, name)
         return self.clients[name]
@@ -213,18 +213,18 @@ class Cluster:
         return any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
 
     def node_of_mac(self, mac):
-        """The node whose interface on the LAN has this address; None if none has."""
+        """Returns the node with this MAC address, or None."""
         return next((made for made in self.nodes if made.mac == mac), None)
 
     def _default_account_ready(self):
-        """Before that, servers refuse Pods; up to 1.23 the account's token has to be there, too."""
+        """Pods are rejected until the default ServiceAccount exists and, up to 1.23, has a token."""
         account = self.get("ServiceAccount", "default", "default")
         return account and (account.get("secrets") or self.control_plane.version >= (1, 24))
 
     def restart_api(self, down_s=0.0, crash=False):
         self.control_plane.restart_api(down_s, crash)
 
-    # kubectl and its shorter ways.
+    # kubectl and shortcuts.
 
     @property
     def kubectl_path(self):
@@ -248,7 +248,7 @@ class Cluster:
     def apply(self, *objects):
         """kubectl apply of YAML text or of objects."""
         texts = [obj if isinstance(obj, str) else json.dumps(obj) for obj in objects]
-        # The first line says that all of it is YAML, even where a document is JSON.
+        # The leading --- makes kubectl parse the stream as YAML, even if a document is JSON.
         return self.kubectl(*APPLY, stdin="".join(f"---\n{text}\n" for text in texts))
 
     def get(self, kind, name, namespace=None):
@@ -270,7 +270,7 @@ class Cluster:
         return self.api.list("Pod", namespace, **({"labelSelector": selector} if selector else {}))
 
     def containers(self, namespace=None, pod_prefix=""):
-        """The containers that run on all nodes that are up, with their node's name."""
+        """Returns the containers of all running nodes, each with its node's name."""
         found = []
         for made in self.nodes:
             if made.agent.alive():
@@ -282,18 +282,18 @@ class Cluster:
         ]
 
     def signal_container(self, item, number=signal.SIGKILL):
-        """Sends a signal to a container's main process, by the entry that containers() gave."""
+        """Signals a container's main process. `item` is an entry of containers()."""
         os.kill(item["pid"], number)
 
     @contextlib.contextmanager
     def logs_unread(self, items):
-        """As when the container runtime hangs: nothing reads what these containers write, and their pipes are full."""
+        """Simulates a hung container runtime: stops the containers' log readers and fills their pipes."""
         readers = [item["log_reader"] for item in items]
         try:
             for pid in readers:
                 os.kill(pid, signal.SIGSTOP)
-            # One that is still on its way to a stop would empty the pipe once more.
-            self.wait_for(lambda: all(map(is_stopped, readers)), 5, "the readers stopped")
+            # A reader that has not stopped yet would drain the pipe again.
+            self.wait_for(lambda: all(map(is_stopped, readers)), 5, "the log readers to stop")
             for item in items:
                 pipe = os.open(f"/proc/{item['pid']}/fd/1", os.O_WRONLY | os.O_NONBLOCK)
                 with contextlib.suppress(BlockingIOError):
@@ -306,7 +306,7 @@ class Cluster:
                 os.kill(pid, signal.SIGCONT)
 
     def _inside(self, item):
-        """What to put before a command so that it runs in a container's namespaces."""
+        """Returns the command prefix that enters a container's namespaces."""
         return ["nsenter", "-t", str(item["pid"]), "-m", "-n", "--root", "--wd", "--"]
 
     def _environment(self, item):
@@ -314,7 +314,7 @@ class Cluster:
         return dict(entry.decode().split("=", 1) for entry in entries if b"=" in entry)
 
     def run_inside(self, item, argv, timeout=30):
-        """What kubectl exec would do, by the entry that containers() gave; a CompletedProcess."""
+        """Runs a command like kubectl exec and returns a CompletedProcess. `item` is an entry of containers()."""
         return subprocess.run(
             self._inside(item) + argv,
             env=self._environment(item),
@@ -326,7 +326,7 @@ class Cluster:
 
     @contextlib.contextmanager
     def background(self, item, argv):
-        """The same as a running Popen, killed at the end of the block if it still runs."""
+        """Like run_inside(), but yields a Popen that is killed when the block ends."""
         process = subprocess.Popen(
             self._inside(item) + argv, env=self._environment(item), text=True, stdout=subprocess.PIPE
         )
@@ -337,7 +337,7 @@ class Cluster:
             process.wait()
 
     def log(self, namespace, pod_prefix):
-        """The logs of the Pods whose names begin so, those of ended ones too: {node/pod/container: text}."""
+        """Returns {node/pod/container: log} for pods with this name prefix, including terminated ones."""
         logs = {}
         for made in self.nodes:
             for path in sorted((made.state / "logs").glob(f"{namespace}_{pod_prefix}*/*.log")):

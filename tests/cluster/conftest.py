@@ -1,4 +1,4 @@
-"""The cluster without the product: what its own tests run on."""
+"""A cluster without MetalLB, for the test harness's own tests."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""One container of a Pod: its process, its restarts, its probes, its part of the Pod's status."""
+"""One container of a pod: process, restarts, probes and status."""
 
 import asyncio
 import datetime
@@ -14,7 +14,7 @@ from . import fields, probes, procs
 
 LOG = logging.getLogger("container")
 LAUNCHER = pathlib.Path(__file__).with_name("launch.py")
-# What container runtimes leave a root user by default.
+# The default capabilities of container runtimes.
 DEFAULT_CAPABILITIES = (
     "CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT "
     "MKNOD AUDIT_WRITE SETFCAP"
@@ -41,7 +41,7 @@ def capabilities(context):
 
 
 class Container:
-    """Runs until stop(). The owner is told of every change by on_change()."""
+    """Runs until stop(). Calls the owner's on_change() after every state change."""
 
     def __init__(self, owner, spec, is_init):
         self.owner = owner
@@ -65,7 +65,7 @@ class Container:
         self._task = asyncio.create_task(self._run())
 
     async def wait(self):
-        """Until it has ended for good: stopped, or not to be restarted."""
+        """Waits until the container has terminated and will not be restarted."""
         await self._task
 
     @property
@@ -169,7 +169,7 @@ class Container:
         try:
             with open(reading, "rb") as pipe:
                 trouble = await asyncio.to_thread(pipe.read)
-        except asyncio.CancelledError:  # the Pod is going: stop() knows of no process yet
+        except asyncio.CancelledError:  # the pod is terminating, and stop() does not know the PID yet
             self.pid = self._process.pid
             self._signal_group(signal.SIGKILL)
             raise
@@ -180,7 +180,7 @@ class Container:
         self._set_state("running", startedAt=timestamp())
 
     async def _start_log(self):
-        """A pipe for what the container writes, read by a process of its own, as container runtimes do it."""
+        """Returns a pipe for the container's output. As in a container runtime, a separate process reads it."""
         reading, writing = os.pipe()
         try:
             with open(self.log_path(), "ab") as log:
@@ -195,17 +195,17 @@ class Container:
         return writing
 
     async def _end_log(self):
-        """All that was written is in the file, unless the reader has been stopped or somebody else still writes."""
+        """Waits for the log to be flushed. Times out if the reader is stopped or the pipe has another writer."""
         try:
             await asyncio.wait_for(self.log_reader.wait(), LOG_END_S)
         except asyncio.TimeoutError:
-            LOG.info("%s/%s: the log is not at its end", self.owner.name, self.name)
+            LOG.info("%s/%s: timed out flushing the log", self.owner.name, self.name)
 
     def log_path(self):
         return self.owner.log_directory / f"{self.name}.log"
 
     async def _attend(self):
-        """Probes the running process until it ends; returns its exit code as a container runtime tells it."""
+        """Runs the probes until the process exits, and returns the container's exit code."""
         began = timestamp()
         self._ended.clear()
         self._start_probes()
@@ -295,10 +295,10 @@ class Container:
             try:
                 os.killpg(self.pid, number)
             except ProcessLookupError:
-                pass  # all of them have ended already, which is what was wanted
+                pass  # already exited
 
     async def _terminate(self, grace):
-        """SIGTERM to the main process, SIGKILL to all when the grace period is over."""
+        """Sends SIGTERM to the main process, and SIGKILL to the process group after the grace period."""
         if self.pid is None or self._process.returncode is not None:
             return
         self._process.send_signal(signal.SIGTERM)

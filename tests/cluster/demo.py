@@ -1,6 +1,6 @@
-"""The demonstration behind hack/demo: python3 -m tests.cluster.demo [--check]
+"""The implementation of hack/demo: python3 -m tests.cluster.demo [--check]
 
-Every step says what it does and how long it took; kubectl and the client's commands are shown as typed.
+Prints each step with its commands and duration.
 """
 
 import argparse
@@ -56,11 +56,11 @@ spec:
 
 
 class StepFailed(Exception):
-    """A step of the demonstration did not show what it should."""
+    """A demo step had an unexpected result."""
 
 
 class Show:
-    """Prints steps with the time since the start and how long each took."""
+    """Prints steps, commands and durations."""
 
     def __init__(self):
         self._began = self._last = time.monotonic()
@@ -89,7 +89,7 @@ class Show:
 
 
 class Demo:
-    """The steps, in order; each raises StepFailed or TimeoutError when it does not work."""
+    """The demo steps in order. Each raises StepFailed or TimeoutError on failure."""
 
     def __init__(self, cluster, show):
         self.cluster = cluster
@@ -110,10 +110,10 @@ class Demo:
         self.fail_over(owner)
 
     def install(self):
-        self.show.step("Install the product from config/default")
+        self.show.step("Install metallb-c from config/default")
         output = self.cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "config", "default"))
         self.show.command("kubectl apply -k config/default", f"{len(output.splitlines())} objects")
-        self.cluster.wait_for(lambda: self.cluster.get("DaemonSet", "speaker", "metallb-system"), 60, "the speakers made")
+        self.cluster.wait_for(lambda: self.cluster.get("DaemonSet", "speaker", "metallb-system"), 60, "the speaker DaemonSet")
         for workload in ("deployment/controller", "daemonset/speaker"):
             self.cluster.kubectl("-n", "metallb-system", "rollout", "status", workload, "--timeout=60s", timeout=70)
         self.kubectl("-n", "metallb-system", "get", "pods", "-o", "wide")
@@ -132,18 +132,18 @@ class Demo:
 
     def configure(self):
         addresses = self.cluster.plan.pool4()
-        self.show.step(f"Give it the addresses {addresses} to hand out, announced in layer 2")
+        self.show.step(f"Create the address pool {addresses} and advertise it in layer 2 mode")
         manifest = POOL.format(addresses=addresses)
         self.show.command("kubectl apply -f -", manifest)
         self.cluster.kubectl("apply", "-f", "-", stdin=manifest)
 
     def serve(self):
-        self.show.step("Three web servers behind a Service of type LoadBalancer")
+        self.show.step("Deploy three web servers behind a Service of type LoadBalancer")
         self.show.command("kubectl apply -f -", WEB)
         self.cluster.kubectl("apply", "-f", "-", stdin=WEB)
         began = time.monotonic()
-        self.address = self.cluster.wait_for(self._external_ip, 10, "an address for Service web")
-        self.show.done(f"the Service has its address, {time.monotonic() - began:.3f} s after it was created")
+        self.address = self.cluster.wait_for(self._external_ip, 10, "an external IP for Service web")
+        self.show.done(f"the Service got its external IP {time.monotonic() - began:.3f} s after it was created")
         self.cluster.kubectl("rollout", "status", "deployment/web", "--timeout=60s", timeout=70)
         self.kubectl("get", "service", "web")
 
@@ -153,25 +153,25 @@ class Demo:
         return ingress[0].get("ip")
 
     def answer(self):
-        self.show.step(f"From the client, a machine on the same network: who has {self.address}?")
+        self.show.step(f"Reach {self.address} from a client on the same network")
         client = self.cluster.client()
-        self.cluster.wait_for(lambda: client.curl(self.address, timeout=1), 15, "an answer over HTTP")
+        self.cluster.wait_for(lambda: client.curl(self.address, timeout=1), 15, "an HTTP response")
         arping = client.run(["arping", "-c", "2", "-W", "0.2", "-I", "eth0", self.address], check=False).stdout
         self.show.command(f"arping -c 2 {self.address}", arping)
         macs = set(client.arping(self.address))
         owner = self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
         if owner is None:
-            raise StepFailed(f"not exactly one node answers for {self.address}")
+            raise StepFailed(f"expected exactly one node to answer ARP for {self.address}")
         for _ in range(3):
             text = client.curl(self.address)
             if not text:
-                raise StepFailed(f"no HTTP answer from {self.address}")
+                raise StepFailed(f"no HTTP response from {self.address}")
             self.show.command(f"curl http://{self.address}/", text)
-        self.show.done(f"{owner.name} answers for the address")
+        self.show.done(f"{owner.name} announces the IP")
         return owner
 
     def fail_over(self, owner):
-        self.show.step(f"Pull the plug of {owner.name}")
+        self.show.step(f"Power off {owner.name}")
         client, mac = self.cluster.client(), owner.mac
         load = traffic.Load(client, [(self.address, 80)], rate=20, patience=5)
         with load, traffic.ArpProbe(client, [self.address]) as probe:
@@ -179,13 +179,13 @@ class Demo:
             died = time.monotonic()
             owner.kill()
             taken = self.cluster.wait_for(
-                lambda: probe.first_answer_after(self.address, died, other_than=mac), 30, "another node answering"
+                lambda: probe.first_answer_after(self.address, died, other_than=mac), 30, "an ARP reply from another node"
             )
             time.sleep(3)
         successor = self.cluster.node_of_mac(probe.answers[self.address][-1][1])
-        print(f"   another node answers ARP {taken - died:.2f} s after the plug was pulled", flush=True)
+        print(f"   another node answers ARP {taken - died:.2f} s after the power-off", flush=True)
         self.report(load, died, owner)
-        self.show.done(f"{successor.name} answers for {self.address} now")
+        self.show.done(f"{successor.name} now announces {self.address}")
 
     def report(self, load, died, node):
         """Prints the requests around the power-off, by the second in which they started."""
@@ -203,23 +203,23 @@ class Demo:
 
 def leave_up(cluster):
     prefix = " ".join(cluster.client().prefix)
-    print("\nThe cluster stays up until Ctrl-C. To play with it, in another terminal:")
+    print("\nThe cluster stays up until Ctrl-C. To use it from another terminal:")
     print(f"   export KUBECONFIG={cluster.kubeconfig}")
     print(f"   kubectl get pods -A; {prefix} curl http://{{ADDRESS}}/", flush=True)
     try:
         signal.pause()
     except KeyboardInterrupt:
-        print("\ntaking it down")
+        print("\nShutting down.")
 
 
 def leftovers(state):
-    """What a cluster that has ended must not have left: its directory, or a process that works in it."""
+    """Returns the state directory and processes that a stopped cluster has leaked."""
     found = [str(state)] if state.exists() else []
     for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
         try:
             words = path.read_bytes().decode(errors="replace").split("\0")
         except OSError:
-            continue  # it has ended meanwhile
+            continue  # already exited
         if any(str(state) in word for word in words):
             found.append(f"process {path.parent.name}: {' '.join(words)}")
     return found
@@ -231,7 +231,7 @@ def main():
     check = parser.parse_args().check
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     show = Show()
-    show.step("Raise a cluster: three nodes and a client, each a network namespace")
+    show.step("Start a cluster: three nodes and a client, each a network namespace")
     cluster = Cluster(nodes=3, faults=False, imitation=not os.environ.get("KUBEBUILDER_ASSETS"))
     try:
         with cluster:
@@ -240,9 +240,9 @@ def main():
                 Demo(cluster, show).run()
             except (StepFailed, TimeoutError, RuntimeError):
                 for name, text in cluster.log("metallb-system", "").items():
-                    print(f"--- the end of the log of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
+                    print(f"--- last log lines of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
                 raise
-            print(f"\nAll of it in {show.total():.1f} s.", flush=True)
+            print(f"\nFinished in {show.total():.1f} s.", flush=True)
             if not check:
                 leave_up(cluster)
     except (StepFailed, TimeoutError, RuntimeError) as error:

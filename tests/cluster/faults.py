@@ -1,21 +1,21 @@
-"""The fault proxy: stands between the Pods and the API server, and misbehaves on demand.
+"""A fault injection proxy between the pods and the API server.
 
     python3 -m tests.cluster.faults CONFIG.json
 
-Without rules it hands bytes on as they come, TLS and HTTP/2 untouched. With rules it ends TLS itself,
+Without rules it is a transparent TCP proxy. With rules it terminates TLS,
 speaks HTTP/1.1, and applies to each request the first rule that matches. A change of the rules cuts all
-connections. Clients must identify themselves by token: a client certificate is not handed on.
+connections. Clients must authenticate with a token: client certificates are not forwarded.
 
 A rule: {"match": {"method", "path", "user_agent": regular expressions, "watch": bool}, "count": how often it
 applies (absent: always), "skip": let that many pass first} and one action:
-  "answer": {"status", "retry_after", "reason"}  answers so instead of asking the server
-  "hang_up": true                                closes the connection without an answer
-  "delay": seconds                               waits before it asks
-  "without": field                               takes this field out of the request's status, as old servers do
-  "cut_after": seconds                           ends the answer in its middle, that long after its start
+  "answer": {"status", "retry_after", "reason"}  returns this error instead of forwarding
+  "hang_up": true                                closes the connection without a response
+  "delay": seconds                               delays the request
+  "without": field                               removes this field from the request's status, as old servers do
+  "cut_after": seconds                           aborts the response after this time
   "gone_after": seconds                          ends a watch with an ERROR event of code 410
-  "stall_after": seconds                         hands nothing on any more, but keeps the connection
-  "slow": bytes per second                       hands the answer on that slowly
+  "stall_after": seconds                         stops forwarding but keeps the connection open
+  "slow": bytes per second                       throttles the response
   "garbage": text                                200 with this as the body
 """
 
@@ -35,21 +35,21 @@ REASONS = {401: "Unauthorized", 403: "Forbidden", 404: "NotFound", 409: "Conflic
 
 
 def status_object(code, reason=None):
-    """The Status object an API server answers an error with."""
+    """Returns the Status object of an API error."""
     reason = reason or REASONS.get(code, "Unknown")
     return {
         "kind": "Status",
         "apiVersion": "v1",
         "metadata": {},
         "status": "Failure",
-        "message": f"{reason} (made by the fault proxy)",
+        "message": f"{reason} (injected by the fault proxy)",
         "reason": reason,
         "code": code,
     }
 
 
 class Rule:
-    """One rule of the list, and how often it may still apply."""
+    """A rule and its remaining count."""
 
     def __init__(self, spec):
         self.spec = spec
@@ -90,7 +90,7 @@ class FaultProxy:
         self._writers = set()
         self._session = None
 
-    # The front: bytes.
+    # TCP layer.
 
     async def _accept(self, reader, writer):
         try:
@@ -120,7 +120,7 @@ class FaultProxy:
         for writer in self._writers:
             writer.transport.abort()
 
-    # The inside: requests.
+    # HTTP layer.
 
     async def _handle(self, request):
         self.requests += 1
@@ -167,7 +167,7 @@ class FaultProxy:
         return answer
 
     async def _pump(self, request, upstream, answer, action):
-        """Hands the body on, until the action says otherwise."""
+        """Forwards the response body until the action interrupts it."""
         limits = [action[key] for key in ("cut_after", "gone_after", "stall_after") if key in action]
         ends = time.monotonic() + limits[0] if limits else None
         chunks = upstream.content.iter_any().__aiter__()
@@ -210,7 +210,7 @@ class FaultProxy:
     # Control.
 
     async def _set_rules(self, request):
-        """PUT /rules: a list of rules; the empty list makes it a mere wire again."""
+        """PUT /rules: replaces the rules. An empty list restores transparent forwarding."""
         before, self.rules = self.rules, [Rule(spec) for spec in await request.json()]
         if before or self.rules:
             self._cut_all()

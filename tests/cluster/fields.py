@@ -1,4 +1,4 @@
-"""What a container's environment and arguments become: fieldRef, references to keys, $(NAME)."""
+"""Resolves a container's environment and arguments: fieldRef, key references and $(NAME)."""
 
 import re
 
@@ -6,7 +6,7 @@ DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class FieldError(Exception):
-    """Something the Pod refers to is not there; the text is for the container's status."""
+    """A reference cannot be resolved. The message goes into the container status."""
 
 
 def field_value(pod, path, status):
@@ -34,7 +34,7 @@ def field_value(pod, path, status):
 
 
 def expand(text, env):
-    """$(NAME) becomes the variable's value; unknown names stay, and $$ is a dollar."""
+    """Expands $(NAME). Unknown names are left as they are, and $$ is a literal dollar sign."""
 
     def replace(match):
         if match.group(0) == "$$":
@@ -94,4 +94,4 @@ class Environment:
             if ref.get("optional"):
                 return None
             raise FieldError(f"couldn't find key {ref['key']} in {kind} {ref['name']}")
-        raise FieldError(f"env {variable['name']}: this node agent has no {', '.join(source)}")
+        raise FieldError(f"env {variable['name']}: this node agent does not support {', '.join(source)}")

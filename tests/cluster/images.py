@@ -1,7 +1,8 @@
-"""The table of images: what stands for a container image is a handful of files of this machine.
+"""The test cluster's container images, which are sets of host files.
 
-An image is {"files": {path in the container: path here}, "entrypoint", "cmd", "env", "user"}; every container
-sees the machine's /usr besides (launch.py), unless the image is a whole root file system: {"rootfs": directory}. The name is the image reference's last part without tag.
+An image is {"files": {container path: host path}, "entrypoint", "cmd", "env", "user"}. Containers also see the host's
+/usr (launch.py), unless the image is a complete root file system: {"rootfs": directory}. Images are keyed by the last
+component of the reference, without the tag.
 """
 
 import os
@@ -25,7 +26,7 @@ def build_directory():
 
 
 def find_program(directory, name):
-    """The executable `name` of a build directory, at its top, in bin/ or in the folder of its sources."""
+    """Returns the path of the executable `name` in a build directory, or None."""
     for place in ("", "bin", name, "operator/cli"):
         path = pathlib.Path(directory, place, name)
         if path.is_file() and os.access(path, os.X_OK):
@@ -34,7 +35,7 @@ def find_program(directory, name):
 
 
 def product_image(directory=None):
-    """The project's own image, with the programs where the container image has them."""
+    """Returns an image with the built programs at their paths in the release image."""
     directory = directory or build_directory()
     files = {}
     for name in PROGRAMS:
@@ -46,9 +47,9 @@ def product_image(directory=None):
 
 
 def built_image():
-    """What hack/image builds, as it is: nothing of this machine is in its containers.
+    """Returns the image of hack/image, which uses no host files.
 
-    $METALLB_IMAGE_BUILT says that it is there, and other tests may run it.
+    $METALLB_IMAGE_BUILT skips the build, because other tests may be running the image.
     """
     if not os.environ.get("METALLB_IMAGE_BUILT"):
         subprocess.run([PROJECT / "hack/image"], check=True, stdout=subprocess.DEVNULL)

@@ -1,7 +1,4 @@
-"""A small client of the Kubernetes API for the node agent: requests and informers, on asyncio.
-
-It exists for the test cluster's own parts and knows nothing of the programs under test.
-"""
+"""A minimal asyncio Kubernetes client for the node agent: requests and informers."""
 
 import asyncio
 import json
@@ -12,12 +9,12 @@ import aiohttp
 
 LOG = logging.getLogger("kube")
 MERGE_PATCH = "application/merge-patch+json"
-# The server ends a watch after this long; we start the next one.
+# Server-side timeout, after which the watch is restarted.
 WATCH_SECONDS = 300
 
 
 class ApiError(Exception):
-    """An answer of the API server that is not a success."""
+    """An error response from the API server."""
 
     def __init__(self, status, text):
         super().__init__(f"{status}: {text[:300]}")
@@ -81,9 +78,9 @@ class Client:
 
 
 class Informer:
-    """Keeps `objects` ({(namespace, name): object}) equal to a list of the server's.
+    """Keeps `objects`, {(namespace, name): object}, in sync with the server.
 
-    on_change(event, obj) is called for each difference, event being "set" or "delete".
+    Calls on_change(event, obj) for each change; event is "set" or "delete".
     """
 
     def __init__(self, client, path, on_change, params=None):
@@ -95,7 +92,7 @@ class Informer:
         self._params = params or {}
 
     async def run(self):
-        """Runs until cancelled; lists anew whenever the watch cannot be resumed."""
+        """Runs until canceled. Relists whenever the watch cannot be resumed."""
         version = None
         while True:
             try:

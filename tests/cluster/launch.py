@@ -1,11 +1,11 @@
-"""Becomes the program of a container: python3 -I -S launch.py SPEC.json FD
+"""Sets up a container and executes its program: python3 -I -S launch.py SPEC.json FD
 
-FD is the writing end of a pipe: closed without a word once the program runs, or told why it cannot.
+FD is the write end of a pipe. It is closed on exec, or receives the error message.
 Builds a root file system of its own in a private mount namespace, takes on the container's user and
 capabilities, and executes the program. The root is a tmpfs with the machine's /usr, a fresh /tmp and
 /run, the image's files and the volumes; it vanishes with the last process in it.
 
-An image that is a directory ("rootfs") is taken instead of the machine's /usr and /etc, and nothing else.
+An image that is a directory ("rootfs") replaces the host's /usr and /etc.
 
 SPEC: {"rootfs": directory or null, "files": {target: source}, "volumes": [{"source", "target", "readOnly"}],
 "bootId", "argv", "env", "cwd", "uid", "gid", "groups", "capabilities": [names], "noNewPrivileges", "readOnlyRoot", "netns", "hostname"}
@@ -53,7 +53,7 @@ def mount(source, target, fstype=None, flags=0, data=None):
 
 
 def bind(source, target, read_only=False):
-    """Binds a file or a directory; the target is made if it is not there."""
+    """Bind-mounts a file or directory, creating the target if necessary."""
     if os.path.isdir(source):
         os.makedirs(target, exist_ok=True)
     elif not os.path.exists(target):
@@ -66,7 +66,7 @@ def bind(source, target, read_only=False):
 
 
 def build_etc(root):
-    """An /etc with what programs look for, into which volumes can be mounted."""
+    """Creates a minimal /etc in which volumes can be mounted."""
     for name in ETC_FILES:
         source, target = f"/etc/{name}", f"{root}/etc/{name}"
         if os.path.isdir(source):
@@ -78,7 +78,7 @@ def build_etc(root):
 
 
 def build_from_image(root, image):
-    """What the image holds: directories read-only in place, but copies of those that get volumes and links."""
+    """Mounts the image read-only, except /etc and /var, which are copied because they receive mount points."""
     for name in os.listdir(image):
         source, target = f"{image}/{name}", f"{root}/{name}"
         if os.path.islink(source):
@@ -120,7 +120,7 @@ def build_root(root, image):
 
 
 def place(root, target):
-    """Where an absolute path of the container lies while its root is built: /var/run means /run."""
+    """Maps a container path to its location below `root`, resolving /var/run to /run."""
     target = os.path.normpath(target)
     if target == "/var/run" or target.startswith("/var/run/"):
         target = target[len("/var") :]
@@ -131,7 +131,7 @@ def fill_root(spec, root):
     for target, source in sorted(spec["files"].items()):
         bind(source, place(root, target), read_only=True)
     bind(spec["bootId"], f"{root}/proc/sys/kernel/random/boot_id", read_only=True)
-    # A volume may lie inside another one: the outer first, and not read-only before the place of the inner is made.
+    # Volumes can be nested: mount the outer one first, and remount read-only once all mount points exist.
     volumes = sorted(spec["volumes"], key=lambda volume: volume["target"])
     for volume in volumes:
         bind(volume["source"], place(root, volume["target"]))
@@ -161,7 +161,7 @@ class CapData(ctypes.Structure):
 
 
 def set_capabilities(numbers):
-    """The three sets of the thread become exactly `numbers`."""
+    """Sets the effective, permitted and inheritable sets to `numbers`."""
     data = (CapData * 2)()
     for number in numbers:
         word, bit = data[number // 32], 1 << (number % 32)
@@ -173,18 +173,18 @@ def set_capabilities(numbers):
 
 
 def last_capability():
-    with open("/proc/sys/kernel/cap_last_cap", "rb") as file:  # no codec can be loaded any more
+    with open("/proc/sys/kernel/cap_last_cap", "rb") as file:  # codecs cannot be loaded after pivot_root
         return int(file.read())
 
 
 def may_set_groups():
-    """A user namespace made without privileges keeps the groups of who made it."""
+    """Returns whether setgroups is allowed. An unprivileged user namespace denies it."""
     with open("/proc/self/setgroups", "rb") as file:
         return file.read().strip() != b"deny"
 
 
 def mapped(path, number):
-    """Whether this user namespace knows the id; an unprivileged one knows only its own."""
+    """Returns whether the ID is mapped in this user namespace."""
     with open(path, "rb") as file:
         for line in file:
             first, _, count = (int(word) for word in line.split())
@@ -194,7 +194,7 @@ def mapped(path, number):
 
 
 def take_identity(spec):
-    """User, groups and capabilities, the bounding set included."""
+    """Sets the user, groups and capabilities, including the bounding set."""
     keep = [CAPABILITIES.index(name) for name in spec["capabilities"]]
     keep = [number for number in keep if number <= last_capability()]
     for number in range(last_capability() + 1):
@@ -231,7 +231,7 @@ def main():
     enter_root(root, spec["readOnlyRoot"])
     os.chdir(spec["cwd"])
     take_identity(spec)
-    # Changing the user cleared it, hence here: the container goes when its node agent goes.
+    # Exit with the node agent. This comes last because changing the UID clears the setting.
     check(libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "pdeathsig")
     if os.getppid() != parent:
         sys.exit("launch: the node agent is gone")

@@ -1,10 +1,7 @@
-"""Network namespaces, the links between them, and commands inside them.
+"""Network namespaces, links between them, and commands inside them.
 
-A namespace here has no name in the file system: it is held by an open file descriptor, so that it
-vanishes with the last process that uses it, however that process ended. Links vanish with their
-namespaces, hence nothing needs undoing by hand. Commands enter by `nsenter --net=/proc/PID/fd/N`.
-
-Needs CAP_SYS_ADMIN and CAP_NET_ADMIN in the user namespace it runs in.
+Namespaces are anonymous and held by a file descriptor, so the kernel removes them and their links when the last user
+exits. Commands enter with `nsenter --net=/proc/PID/fd/N`. Requires CAP_SYS_ADMIN and CAP_NET_ADMIN.
 """
 
 import ctypes
@@ -20,7 +17,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class NetnsError(RuntimeError):
-    """A namespace or link could not be made; the text says which command failed and how."""
+    """A namespace operation failed. The message has the command and its error."""
 
 
 def _check(result, what):
@@ -30,7 +27,7 @@ def _check(result, what):
 
 
 def _in_thread(function):
-    """Runs function in a thread of its own, whose namespace it may change; hands on what it returns."""
+    """Runs `function` in a new thread, whose namespace it may change, and returns its result."""
     outcome = {}
 
     def body():
@@ -48,7 +45,7 @@ def _in_thread(function):
 
 
 class Netns:
-    """One network namespace. `name` is for people only."""
+    """A network namespace. `name` is only used in messages."""
 
     def __init__(self, name, fd):
         self.name = name
@@ -70,11 +67,11 @@ class Netns:
 
     @property
     def path(self):
-        """A path by which any process of the same user can enter while this one lives."""
+        """A path through which other processes can enter the namespace while this process lives."""
         return f"/proc/{os.getpid()}/fd/{self._fd}"
 
     def enter(self):
-        """Moves the calling thread into this namespace, for good."""
+        """Moves the calling thread into this namespace permanently."""
         _check(_libc.setns(self._fd, CLONE_NEWNET), f"setns to {self.name}")
 
     def call(self, function):
@@ -87,11 +84,11 @@ class Netns:
         return _in_thread(body)
 
     def prefix(self):
-        """What to put before a command so that it runs in here."""
+        """Returns the command prefix that enters this namespace."""
         return ["nsenter", f"--net={self.path}", "--"]
 
     def run(self, argv, check=True, timeout=60, **kwargs):
-        """subprocess.run() in here, with text and captured output by default."""
+        """Calls subprocess.run() in this namespace, capturing text output by default."""
         kwargs.setdefault("capture_output", True)
         kwargs.setdefault("text", True)
         kwargs["env"] = procs.environment(kwargs.get("env"))
@@ -135,7 +132,7 @@ class Netns:
 
 
 class Bridge:
-    """A switch in a namespace of its own, to which other namespaces are plugged."""
+    """A switch in its own namespace, to which other namespaces connect."""
 
     def __init__(self, name, mac_prefix):
         self.ns = Netns.create(name)
@@ -153,7 +150,7 @@ class Bridge:
         mac = f"{self._mac_prefix}:{self._ports >> 8:02x}:{self._ports & 255:02x}"
         self.ns.ip(f"link add {port} type veth peer name {ifname} address {mac} netns {ns.path}")
         self.ns.ip(f"link set {port} master br0", f"link set {port} up")
-        # Settle at once: no duplicate address detection on links that are ours alone.
+        # Skip DAD so that the addresses are usable immediately.
         ns.ip(
             *(f"address add {address} dev {ifname} nodad" for address in addresses if ":" in address),
             *(f"address add {address} dev {ifname}" for address in addresses if ":" not in address),
@@ -162,15 +159,15 @@ class Bridge:
         return port
 
     def port_set(self, port, up):
-        """Pulls the plug of a port, or puts it back."""
+        """Sets a port up or down. The attached host sees the carrier change."""
         self.ns.ip(f"link set {port} {'up' if up else 'down'}")
 
     def port_block(self, port, blocked):
-        """Lets nothing through a port; its carrier stays, so that nobody notices."""
+        """Blocks all traffic on a port without dropping the carrier."""
         self.ns.run(["bridge", "link", "set", "dev", port, "state", "0" if blocked else "3"])
 
     def port_isolate(self, port, isolated):
-        """Ports that are isolated hear nothing of each other."""
+        """Sets port isolation. Isolated ports cannot reach each other."""
         self.ns.run(["bridge", "link", "set", "dev", port, "isolated", "on" if isolated else "off"])
 
     def unplug(self, port):

@@ -1,4 +1,4 @@
-"""A node of the cluster: its namespace, its place on the LAN, its agent, and what can befall it."""
+"""A cluster node: its namespace, LAN port, agent and fault injection."""
 
 import dataclasses
 import http.client
@@ -28,7 +28,7 @@ class UnixConnection(http.client.HTTPConnection):
 
 
 def unix_request(path, method, target, body=None):
-    """One request over a unix socket; the JSON answer."""
+    """Sends a request over a Unix socket and returns the decoded JSON response."""
     connection = UnixConnection(path)
     try:
         data = None if body is None else json.dumps(body)
@@ -43,7 +43,7 @@ def unix_request(path, method, target, body=None):
 
 
 class Node:
-    """Made by Cluster; `plan` is a NodePlan."""
+    """Created by Cluster. `plan` is a NodePlan."""
 
     def __init__(self, cluster, plan, labels=None):
         self.cluster = cluster
@@ -64,12 +64,12 @@ class Node:
             log=self.state / "agent.log",
             cwd=PROJECT,
         )
-        # None where the agent does its work.
+        # None if the agent proxies Services itself.
         self.proxy = cluster.control_plane.node_proxy(self)
         self._processes = [process for process in (self.agent, self.proxy) if process]
 
     def _set_kernel_up(self):
-        """Before any interface exists, so that all inherit it."""
+        """Must run before interfaces are created, so that they inherit the defaults."""
         self.ns.sysctls(
             {
                 "net.ipv4.ip_forward": 1,
@@ -81,7 +81,7 @@ class Node:
                 "net.ipv6.conf.default.accept_ra": 0,
             }
         )
-        # There once something has loaded connection tracking, and 1 is its default.
+        # This sysctl exists only once conntrack is loaded, and defaults to 1.
         if os.path.exists("/proc/sys/net/netfilter/nf_conntrack_tcp_loose"):
             self.ns.sysctls({"net.netfilter.nf_conntrack_tcp_loose": 1})
 
@@ -118,7 +118,7 @@ class Node:
         }
 
     def start(self, proxy=True):
-        """Switches the node on, optionally without kube-proxy."""
+        """Powers the node on, optionally without kube-proxy."""
         (self.state / "agent.json").write_text(json.dumps(self.agent_config()), encoding="utf-8")
         self._socket.unlink(missing_ok=True)
         self.cluster.lan.port_set(self.port, True)
@@ -126,7 +126,7 @@ class Node:
             process.start()
 
     def kill(self):
-        """Pulls the power: everything on it is gone at once, nobody says good-bye."""
+        """Simulates a power loss: drops the link, kills all processes and clears kernel state."""
         self.cluster.lan.port_set(self.port, False)
         for container in self.containers():
             self._signal(container["pid"], signal.SIGKILL)
@@ -150,13 +150,13 @@ class Node:
             set_ready("namespaces/{namespace}/pods/{name}".format(**pod["metadata"]), "False")
 
     def forget_connections(self):
-        """What connection tracking knows; else a client's port that comes again leads to a Pod that is gone."""
+        """Flushes conntrack, so that a reused client port is not translated to a deleted pod."""
         self.ns.run(["conntrack", "-F"])
 
     def forget_clients(self):
-        """Only connections by Service addresses, and of clients: the end of one that is forgotten does not reach its Pod.
+        """Deletes only the conntrack entries of Service and client connections, so that other connections can close.
 
-        One that came before kube-proxy's rules has no Pod, and would be in the way of the next from the same port.
+        An entry that predates kube-proxy's rules has no DNAT and would break the next connection from the same port.
         """
         source4, source6 = self.cluster.plan.clients4, self.cluster.plan.clients6
         ways = ["--dst-nat"], ["-s", source4, "--mask-src", "255.255.254.0"], ["-f", "ipv6", "-s", source6, "--mask-src", f"{'ffff:' * 7}0"]
@@ -164,31 +164,31 @@ class Node:
             self.ns.run(["conntrack", "-D", *way], check=False)  # fails when there are none
 
     def _flush_pod_links(self):
-        # They end with their Pods' namespaces, too, at a time that the kernel chooses: whichever is first.
+        # This races with the kernel, which removes the links asynchronously with the pods' namespaces.
         for name in self._pod_links():
             self.ns.run(["ip", "link", "delete", name], check=False)
-        procs.wait_until(lambda: not self._pod_links(), 10, f"the Pods' links of {self.name} gone")
+        procs.wait_until(lambda: not self._pod_links(), 10, f"removal of the pod links on {self.name}")
 
     def _pod_links(self):
         links = json.loads(self.ns.run(["ip", "-json", "link", "show", "type", "veth"]).stdout or "[]")
         return [link["ifname"] for link in links if link["ifname"].startswith("pod")]
 
     def partition(self):
-        """Cuts it off the LAN; its processes go on."""
+        """Takes the node's link down. Its processes keep running."""
         self.cluster.lan.port_set(self.port, False)
 
     def heal(self):
         self.cluster.lan.port_set(self.port, True)
 
     def isolate(self):
-        """The same, but its interface keeps the carrier."""
+        """Like partition(), but without carrier loss."""
         self.cluster.lan.port_block(self.port, True)
 
     def rejoin(self):
         self.cluster.lan.port_block(self.port, False)
 
     def leave_subnet(self, gateway):
-        """A subnet of its own: the switch keeps nodes apart, and the way to another node and its Pods is that client."""
+        """Moves the node to its own subnet. Other nodes and their pods are reachable only through `gateway`."""
         plan, lan = self.cluster.plan, self.cluster.lan
         lan.port_isolate(self.port, True)
         self._set_addresses(32, 128)
@@ -239,14 +239,14 @@ class Node:
             try:
                 os.kill(pid, number)
             except ProcessLookupError:
-                pass  # it has ended since we asked
+                pass  # already exited
 
     def containers(self):
         """All containers of the node: namespace, pod, container, pid, restarts, log, netns."""
         return unix_request(self._socket, "GET", "/containers")
 
     def delay_secrets(self, seconds):
-        """From now on changed Secrets reach the Pods that run here that late, as a kubelet's may; new Pods get them."""
+        """Delays Secret updates to this node's running pods, as a kubelet can. New pods get the current data."""
         unix_request(self._socket, "POST", "/secret-delay", seconds)
 
     def stop(self):

@@ -1,6 +1,6 @@
-"""The run's certificate authority and the kubeconfig files made with it.
+"""A certificate authority and kubeconfig files, generated per cluster.
 
-Keys are ECDSA P-256, certificates live for a week, and everything is made anew for each cluster.
+Keys are ECDSA P-256, and certificates are valid for a week.
 """
 
 import base64
@@ -44,7 +44,7 @@ def _alternative_names(hosts):
 
 
 class Pki:
-    """A directory with ca.crt, ca.key and one NAME.crt and NAME.key for each certificate asked for."""
+    """A directory with ca.crt and ca.key, and NAME.crt and NAME.key for each issued certificate."""
 
     def __init__(self, directory):
         self.directory = pathlib.Path(directory)
@@ -87,7 +87,7 @@ class Pki:
         public = key.public_key().public_bytes(
             serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo
         )
-        # The servers want the traditional form of an EC key.
+        # Kubernetes requires the traditional OpenSSL format for EC keys.
         private = key.private_bytes(
             serialization.Encoding.PEM,
             serialization.PrivateFormat.TraditionalOpenSSL,

@@ -1,8 +1,7 @@
-"""Addresses and ports of one cluster, all in one place.
+"""The address and port plan of a cluster.
 
-The LAN is an IPv4 /16 and an IPv6 /64 drawn at random, since the runner's own namespace has a leg in it
-and other clusters may run on the same machine. Pod and Service ranges exist only inside the cluster's
-namespaces and are always the same.
+The LAN is a random IPv4 /16 and IPv6 /64, because the host namespace is attached to it and several clusters may run at
+once. The pod and Service CIDRs are fixed; they exist only inside the cluster's namespaces.
 """
 
 import dataclasses
@@ -26,7 +25,7 @@ class NodePlan:
 
 
 class Plan:
-    """tag: the two random bytes that make this cluster's addresses its own."""
+    """`tag` is a random 16-bit value that makes the cluster's addresses unique."""
 
     api_port = 6443
     proxy_port = 6444
@@ -45,7 +44,7 @@ class Plan:
         self.lan4 = f"10.{self.second_byte}.0.0/16"
         self.lan6 = f"fd00:{self.tag:x}::/64"
         self.nodes4, self.nodes6 = f"10.{self.second_byte}.1.0/24", f"fd00:{self.tag:x}::1:0/112"
-        self.clients4, self.clients6 = self._lan(2, 0)  # the first of them
+        self.clients4, self.clients6 = self._lan(2, 0)  # start of the client range
         self.host4, self.host6 = self._lan(0, 1)
         self.control4, self.control6 = self._lan(0, 2)
         self.mac_prefix = f"02:4d:{self.tag >> 8:02x}:{self.tag & 255:02x}"
@@ -59,12 +58,12 @@ class Plan:
         return NodePlan(f"node{index}", index, ip4, ip6, f"10.244.{index}.0/24", f"fd00:244:0:{index:x}::/64")
 
     def next_client(self):
-        """The addresses of one more client or router on the LAN."""
+        """Allocates the addresses of a client or router."""
         self._clients += 1
         return self._lan(2 + self._clients // 250, 1 + self._clients % 250)
 
     def pool4(self, first=0, count=64):
-        """A range of `count` LAN addresses for Services, `first` places into the part kept for them."""
+        """Returns a range of `count` addresses at offset `first` in the LAN's VIP block."""
         start = ipaddress.ip_address(f"10.{self.second_byte}.64.0") + first
         return f"{start}-{start + count - 1}"
 
@@ -84,7 +83,7 @@ class Plan:
 
 
 def _claim(second_byte):
-    """A name that only one process has, for as long as the socket lives; None: another one has it."""
+    """Locks a network by binding an abstract socket. Returns the socket, or None if another process holds the lock."""
     claim = socket.socket(socket.AF_UNIX)
     try:
         claim.bind(f"\0metallb-c test cluster 10.{second_byte}")
@@ -95,9 +94,9 @@ def _claim(second_byte):
 
 
 def _free_tag():
-    """A tag whose IPv4 network no route of the runner's namespace touches, and the claim to it.
+    """Returns a tag whose IPv4 network overlaps no host route, and its lock.
 
-    The routes come later: clusters that begin at the same moment would not see each other's.
+    The lock covers clusters that start concurrently and have no routes yet.
     """
     routes = subprocess.run(["ip", "-json", "-4", "route"], capture_output=True, text=True, check=True).stdout
     taken = []

@@ -1,4 +1,4 @@
-"""One Pod on a node: network, volumes, init containers, containers, status, end."""
+"""One pod on a node: network, volumes, containers, status and termination."""
 
 import asyncio
 import logging
@@ -12,13 +12,13 @@ from .container import Container, timestamp
 from .kube import ApiError
 
 LOG = logging.getLogger("pod")
-# A kubelet leaves a container this long even if the Pod asks for less.
+# The kubelet's minimum grace period.
 GRACE_MIN_S = 2
 VOLUME_RETRY_S = 0.5
 
 
 def subset(wanted, actual):
-    """Whether `actual` says all that `wanted` says."""
+    """Returns whether `desired` is recursively contained in `actual`."""
     if isinstance(wanted, dict):
         return isinstance(actual, dict) and all(subset(value, actual.get(key)) for key, value in wanted.items())
     if isinstance(wanted, list):
@@ -51,7 +51,7 @@ class Pod:
         self._tasks = []
         self._ending = False
 
-    # What containers ask of their Pod.
+    # Interface for containers.
 
     def on_change(self):
         self._dirty.set()
@@ -80,7 +80,7 @@ class Pod:
         base = {**base, **self.agent.service_environment()}
         return fields.Environment(self.pod, self._addresses_status(), self.agent.sources, base)
 
-    # Life.
+    # Lifecycle.
 
     def start(self):
         self._tasks = [asyncio.create_task(self._write_status()), asyncio.create_task(self._run())]
@@ -122,14 +122,14 @@ class Pod:
                 await asyncio.sleep(VOLUME_RETRY_S)
 
     async def refresh_volumes(self):
-        """After a Secret or ConfigMap changed, or a token is due."""
+        """Called when a Secret or ConfigMap changes or a token needs renewal."""
         try:
             await self.volumes.update()
         except (volumes.VolumeError, ApiError, aiohttp.ClientError, asyncio.TimeoutError) as error:
-            LOG.warning("%s: volumes stay as they were: %s", self.name, error)
+            LOG.warning("%s: failed to update volumes: %s", self.name, error)
 
     def update(self, pod):
-        """The object has changed at the server; spec changes of a running Pod do not matter here."""
+        """Handles an update of the Pod object. Spec changes are ignored."""
         self.pod = self.volumes.pod = pod
         self._dirty.set()
         if pod["metadata"].get("deletionTimestamp"):
@@ -162,9 +162,9 @@ class Pod:
             except ApiError as error:
                 if error.status in (404, 409):
                     return
-                LOG.info("%s: deleting it: %s", self.name, error)
+                LOG.info("%s: failed to delete: %s", self.name, error)
             except (aiohttp.ClientError, asyncio.TimeoutError) as error:
-                LOG.info("%s: deleting it: %r", self.name, error)
+                LOG.info("%s: failed to delete: %r", self.name, error)
             await asyncio.sleep(0.5)
 
     # Status.
@@ -237,7 +237,7 @@ class Pod:
         return status
 
     def _conditions(self, initialized, ready):
-        """Ours, and after them those that others have set, such as PodScheduled."""
+        """Returns the agent's conditions, followed by those of other components, such as PodScheduled."""
         ours = {"Initialized": initialized, "Ready": ready, "ContainersReady": ready}
         conditions = []
         for kind, value in ours.items():

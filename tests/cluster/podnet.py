@@ -1,7 +1,6 @@
-"""The network of Pods that have one of their own: a namespace, a routed point-to-point link, addresses.
+"""Pod networking: a namespace, a routed point-to-point link and addresses per pod.
 
-No bridge: everything between Pods passes the node's IP layer, hence its connection tracking and the
-service proxy, on the way there and back.
+There is no bridge, so pod traffic passes the node's conntrack and service proxy in both directions.
 """
 
 import ipaddress
@@ -14,18 +13,18 @@ GATEWAY6 = "fe80::1"
 
 
 class PodNetwork:
-    """The addresses one node gives to its Pods, in turn."""
+    """Allocates one node's pod IPs and links."""
 
     def __init__(self, pod_cidr4, pod_cidr6):
         self._net4 = ipaddress.ip_network(pod_cidr4)
         self._net6 = ipaddress.ip_network(pod_cidr6)
         self._used = set()
-        # In turn rather than the lowest free one: a dead Pod's address is not soon somebody else's.
+        # Round-robin allocation delays the reuse of a deleted pod's IP.
         self._turn = itertools.cycle(range(2, 254))
         self._home = netns.Netns.current("node")
 
     def attach(self, name):
-        """Makes the namespace of a Pod; blocking. Returns (namespace, number, [addresses])."""
+        """Creates a pod's namespace (blocking). Returns (namespace, number, [addresses])."""
         number = next(number for number in itertools.islice(self._turn, 252) if number not in self._used)
         self._used.add(number)
         address4, address6 = str(self._net4[number]), str(self._net6[number])

@@ -4,7 +4,7 @@ import asyncio
 
 import aiohttp
 
-# A program that has just been started listens in a moment: it is not to wait a whole period for its next probe.
+# The first probes are fast, so that a new container need not wait a full period to become ready.
 SOON_S, SOON_TIMES = 0.1, 30
 
 
@@ -19,7 +19,7 @@ def resolve_port(container, port):
 
 
 class Prober:
-    """Asks one container; `run` enters its namespaces for exec probes: argv -> exit code."""
+    """Probes one container. run(argv) executes an exec probe and returns its exit code."""
 
     def __init__(self, container, pod_ip, session, run):
         self._container = container
@@ -28,12 +28,12 @@ class Prober:
         self._run = run
 
     async def ask(self, probe):
-        """None when the probe succeeds, else the reason of its failure."""
+        """Returns None on success, or the reason for the failure."""
         timeout = probe.get("timeoutSeconds") or 1
         try:
             return await asyncio.wait_for(self._ask(probe), timeout)
         except asyncio.TimeoutError:
-            return f"no answer within {timeout} s"
+            return f"no response within {timeout} s"
         except (aiohttp.ClientError, OSError) as error:
             return str(error)
 
@@ -49,7 +49,7 @@ class Prober:
         if "exec" in probe:
             code = await self._run(probe["exec"]["command"])
             return None if code == 0 else f"command exited with {code}"
-        return f"this node agent has no probes of the kind {', '.join(probe)}"
+        return f"this node agent does not support the probe {', '.join(probe)}"
 
     async def _http(self, target):
         host = target.get("host") or self._pod_ip
@@ -63,9 +63,9 @@ class Prober:
 
 
 async def watch(prober, probe, on_verdict, initial, soon=0):
-    """Probes for ever; on_verdict(ok, reason) is called each time the verdict changes from `initial`.
+    """Probes forever and calls on_result(ok, reason) when the result changes, starting from `initial`.
 
-    Up to the first success the first `soon` probes follow one another quickly.
+    Until the first success, up to `fast_probes` probes use a short period.
     """
     verdict, successes, failures = initial, 0, 0
     await asyncio.sleep(probe.get("initialDelaySeconds") or 0)

@@ -12,11 +12,11 @@ import time
 
 
 class ProcessError(RuntimeError):
-    """A process could not be started or ended when it should not have."""
+    """A process failed to start or exited unexpectedly."""
 
 
 def environment(env=None):
-    """What a cluster's programs find around them: how this machine prefers to speak TLS is none of theirs."""
+    """Returns the environment for cluster processes, without the host's OpenSSL configuration."""
     return {**(os.environ if env is None else env), "OPENSSL_CONF": "/dev/null"}
 
 
@@ -41,7 +41,7 @@ class Process:
         return self._popen.pid
 
     def start(self, *extra_args):
-        # nsenter and setpriv replace themselves, so the pid is the program's own.
+        # nsenter and setpriv call exec, so the PID is the program's.
         argv = (self.ns.prefix() if self.ns else []) + setpriv_prefix() + self.argv + list(extra_args)
         output = open(self.log, "ab") if self.log else subprocess.DEVNULL
         try:
@@ -63,7 +63,7 @@ class Process:
         return self._popen is not None and self._popen.poll() is None
 
     def check(self):
-        """Raises with the end of the log when the process has ended."""
+        """Raises ProcessError with the log tail if the process has exited."""
         if not self.alive():
             code = self._popen.returncode if self._popen else "never started"
             raise ProcessError(f"{self.name} is not running (exit {code})\n{self.tail()}")
@@ -76,12 +76,12 @@ class Process:
             return "\n".join(file.read().decode(errors="replace").splitlines()[-lines:])
 
     def signal(self, number):
-        """Sends a signal to the process and all it started in its session's group."""
+        """Signals the process group."""
         if self.alive():
             os.killpg(self.pid, number)
 
     def stop(self, grace=5.0):
-        """SIGTERM, and SIGKILL when that was not heard within `grace` seconds."""
+        """Sends SIGTERM, then SIGKILL after `grace` seconds."""
         if not self.alive():
             return
         self.signal(signal.SIGCONT)
@@ -107,6 +107,6 @@ def wait_until(condition, timeout, what, interval=0.05):
         if value:
             return value
         if now >= deadline:
-            raise TimeoutError(f"{what}: not within {timeout:g} s")
-        # A question that is dear (a program, a large list) is asked less often: what is waited for needs the machine.
+            raise TimeoutError(f"{what}: timed out after {timeout:g} s")
+        # Poll expensive conditions less often, to leave CPU time for the system under test.
         time.sleep(max(interval, min(2 * (now - began), 10 * interval)))

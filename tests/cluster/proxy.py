@@ -1,7 +1,7 @@
-"""What leads Service addresses to ready endpoints where no kube-proxy is: in hack/demo.
+"""A minimal substitute for kube-proxy, used by hack/demo.
 
-A connection goes to any of the ready endpoints, and its source becomes the node's, so that the reply comes back
-this way. No policies, no affinity, no NodePorts: those are kube-proxy's, which runs on a real control plane.
+It DNATs each connection to a random ready endpoint and masquerades it. Traffic policies, session affinity and NodePorts
+are not supported.
 """
 
 import asyncio
@@ -12,7 +12,7 @@ from . import kube
 LOG = logging.getLogger("proxy")
 COALESCE_S = 0.02
 SERVICE_LABEL = "kubernetes.io/service-name"
-# Replaced as a whole, in one transaction; the kernel knows the open connections without it.
+# The table is replaced atomically; conntrack preserves open connections.
 # The speaker recognizes a supported proxy by the names of this table and its first chain.
 TABLE = """
 table {family} kube-proxy
@@ -38,7 +38,7 @@ table {family} kube-proxy {{
 
 
 def addresses_of(service):
-    """Its cluster addresses and those of its load balancer."""
+    """Returns a Service's cluster IPs and load balancer IPs."""
     spec = service["spec"]
     ingress = ((service.get("status") or {}).get("loadBalancer") or {}).get("ingress") or []
     cluster = spec.get("clusterIPs") or [spec.get("clusterIP") or "None"]
@@ -54,7 +54,7 @@ def rule(address, port, targets):
 
 
 class ServiceProxy:
-    """Follows Services and EndpointSlices; keeps the node's rules equal to them."""
+    """Syncs the node's rules with Services and EndpointSlices."""
 
     def __init__(self, client):
         self._dirty = asyncio.Event()

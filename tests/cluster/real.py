@@ -15,16 +15,16 @@ from . import procs
 from .images import PROJECT
 
 CONTROLLER_TUNING = ["--kube-api-qps=500", "--kube-api-burst=1000"]
-# client-go's informers share one HTTP/2 connection; against a 1.20 server some of its watches fall
-# silent after a burst of some thousand events and stay so. Without HTTP/2 each has its own.
+# client-go's informers share one HTTP/2 connection. On 1.20, some of its watches stall permanently after a burst of a
+# few thousand events. Without HTTP/2, each watch has its own connection.
 CLIENT_ENV = {"DISABLE_HTTP2": "true"}
-# Feature gates that 1.20 has to be asked for and that later versions have for good.
+# Feature gates that are off by default in 1.20.
 OLD_GATES = "--feature-gates=IPv6DualStack=true,MixedProtocolLBService=true"
 OLD_GATES_UNTIL = (1, 22)
 
 
 def assets_directory():
-    """The directory with the programs; made when there is none."""
+    """Returns the directory of the Kubernetes binaries, fetching them if necessary."""
     given = os.environ.get("KUBEBUILDER_ASSETS")
     if not given:
         given = subprocess.run([PROJECT / "hack/kube-assets"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
@@ -43,7 +43,7 @@ def server_version(assets):
 
 
 class RealControlPlane:
-    """Started and stopped as a whole; the API server also alone."""
+    """The control plane processes. The API server can be restarted separately."""
 
     def __init__(self, plan, state, pki):
         self.assets = assets_directory()
@@ -51,7 +51,7 @@ class RealControlPlane:
         self.state = pathlib.Path(state)
         self.pki = pki
         self.version = server_version(self.assets)
-        # etcd syncs each write; in memory that costs nothing, and no test outlives the machine.
+        # tmpfs makes etcd's fsync calls free.
         shm = "/dev/shm" if pathlib.Path("/dev/shm").is_dir() else None
         self._data = tempfile.mkdtemp(prefix="metallb-c-etcd-", dir=shm)
         self._processes = {}
@@ -91,10 +91,10 @@ class RealControlPlane:
             f"--hostname-override={node_plan.name}",
             f"--bind-address={node_plan.ip4}",
             f"--proxy-mode={mode}",
-            # A second, as is usual, would make every test wait.
+            # The default of 1 s would slow down every test.
             "--iptables-min-sync-period=250ms",
             f"--cluster-cidr={self.plan.pod_cidr4},{self.plan.pod_cidr6}",
-            # These are the machine's, not a namespace's.
+            # Leave the host's conntrack sysctls alone.
             "--conntrack-max-per-core=0",
             "--conntrack-tcp-timeout-established=0",
             "--conntrack-tcp-timeout-close-wait=0",
@@ -142,7 +142,7 @@ class RealControlPlane:
             "--service-account-issuer=https://kubernetes.default.svc",
             "--authorization-mode=RBAC",
             "--allow-privileged=true",
-            # Webhooks are called at their pods, since no service proxy runs next to the server.
+            # Call webhooks at their pod IPs, because the API server's host has no kube-proxy.
             "--enable-aggregator-routing=true",
         ]
 
@@ -166,7 +166,7 @@ class RealControlPlane:
         ]
 
     def wait_ready(self, timeout=60):
-        """Until the API server says it is ready to an administrator."""
+        """Waits until the API server's /readyz succeeds."""
         pki = self.pki.path
         probe = ["curl", "-sf", "-m", "2", "-o", "/dev/null", "--cacert", str(pki("ca.crt"))]
         probe += ["--cert", str(pki("admin.crt")), "--key", str(pki("admin.key"))]
@@ -191,16 +191,16 @@ class RealControlPlane:
         self.wait_ready()
 
     def stop_controllers(self):
-        """For good: Nodes without kubelets then stay as they were written."""
+        """Stops the scheduler and controller manager permanently, so that Nodes without a kubelet stay Ready."""
         for name in ("kube-scheduler", "kube-controller-manager"):
             self._processes.pop(name).kill()
 
     def back_up(self, directory):
-        """A copy of etcd's data; everything is away meanwhile."""
+        """Copies etcd's data. The control plane is down meanwhile."""
         self._exchange(self._data, directory)
 
     def restore(self, directory):
-        """Back to a copy, as administrators do after a disaster: versions that were given out since come again."""
+        """Restores an etcd backup, which rewinds the resourceVersion."""
         self._exchange(directory, self._data)
 
     def _exchange(self, source, target):
@@ -224,6 +224,6 @@ class RealControlPlane:
     def stop(self):
         for name in ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd"):
             if name in self._processes:
-                # Nothing of theirs is kept, so there is no reason to let them finish.
+                # The state is discarded, so no graceful shutdown is needed.
                 self._processes[name].kill()
         shutil.rmtree(self._data, ignore_errors=True)

@@ -1,4 +1,4 @@
-"""The fault proxy does what it is told, and nothing when it is told nothing."""
+"""Tests of the fault injection proxy."""
 
 import json
 import time
@@ -13,9 +13,9 @@ API = "https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT"
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 
 
-@pytest.fixture(scope="module", name="ask", autouse=True)
+@pytest.fixture(scope="module", name="curl", autouse=True)
 def _ask(cluster):
-    """A Pod that may read ConfigMaps and runs what it is given: ask(options, path) -> what curl printed."""
+    """Yields curl(options, path), which calls the API from a pod that may read ConfigMaps."""
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role"}
     meta = {"name": "reader", "namespace": "default"}
     rules = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "list", "watch"]}]

@@ -13,18 +13,18 @@ def addresses(cluster):
 
 @pytest.fixture(scope="module", name="web")
 def _web(cluster):
-    """Three backends, one on each node or so, behind a dual-stack Service that node 1 answers for."""
+    """Three backends behind a dual-stack Service whose VIPs resolve to node1."""
     cluster.apply(workloads.deployment("web"), workloads.service("web", ipFamilyPolicy="PreferDualStack"))
     workloads.wait_ready(cluster, "web", 3)
     workloads.publish(cluster, "web", addresses(cluster), cluster.node(1))
     for address in addresses(cluster):
-        cluster.wait_for(lambda a=address: cluster.client().curl(a), 10, f"an answer of {address}")
+        cluster.wait_for(lambda a=address: cluster.client().curl(a), 10, f"a response from {address}")
     yield "web"
     workloads.remove(cluster, "web")
 
 
 def answers(cluster, address, count=24):
-    """The names of the backends that answered."""
+    """Returns the names of the backends that responded."""
     got = [cluster.client().curl(address) for _ in range(count)]
     assert None not in got
     return {text.split()[0] for text in got}
@@ -55,16 +55,16 @@ def test_local_policy_keeps_to_the_node_and_the_client(cluster, web):
         seen = [text.split() for text in (client.curl(address, timeout=1) for _ in range(8)) if text]
         return {(pods[name], source) for name, source, _port in seen} == {(node.name, f"::ffff:{client.ip4}")}
 
-    cluster.wait_for(only_local, 10, "answers of local backends alone, to the client itself")
+    cluster.wait_for(only_local, 10, "only local backends, with the client's source IP")
     cluster.api.patch("Service", web, {"spec": {"externalTrafficPolicy": "Cluster"}}, "default")
     workloads.point(cluster, [address], cluster.node(1))
     # Until kube-proxy has seen the change, a node without a local backend drops the requests.
     cluster.wait_for(lambda: client.curl(address, timeout=1), 10, "a reply through node1")
-    cluster.wait_for(lambda: len(answers(cluster, address)) == 3, 10, "answers of all backends")
+    cluster.wait_for(lambda: len(answers(cluster, address)) == 3, 10, "responses from all backends")
 
 
 def test_load_and_probe_see_an_outage(cluster, web):
-    """The instruments themselves: failures are counted, and the gap has the outage's length."""
+    """Load counts the failures, and its longest gap matches the outage."""
     address = addresses(cluster)[0]
     node = cluster.node(1)
     with traffic.Load(cluster.client(), [(address, 80)], rate=40, patience=0.5) as load:
@@ -72,7 +72,7 @@ def test_load_and_probe_see_an_outage(cluster, web):
         node.partition()
         time.sleep(1.5)
         node.heal()
-        cluster.wait_for(lambda: load.requests and load.requests[-1].ok, 10, f"{web} answering again")
+        cluster.wait_for(lambda: load.requests and load.requests[-1].ok, 10, f"{web} to recover")
     assert load.failed()
     assert 1.2 < load.longest_gap() < 4
 

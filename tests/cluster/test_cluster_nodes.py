@@ -1,4 +1,4 @@
-"""What befalls nodes and the API server is seen by the cluster as it would be by a real one."""
+"""Node and API server faults have the same effects as in a real cluster."""
 
 import time
 

@@ -1,4 +1,4 @@
-"""The node agent runs Pods as their manifests say."""
+"""The node agent runs pods according to their specs."""
 
 import json
 import time
@@ -68,7 +68,7 @@ def test_volumes_follow_their_objects(cluster):
         "while [ $(cat conf/a) = 1 ]; do sleep 0.05; done; cat conf/a"
     )
     cluster.api.create(workloads.pod("vol", script, container={"volumeMounts": mounts}, volumes=volumes))
-    cluster.wait_for(lambda: "made" in "".join(cluster.log("default", "vol").values()), 20, "the first reading")
+    cluster.wait_for(lambda: "made" in "".join(cluster.log("default", "vol").values()), 20, "the initial volume contents")
     cluster.api.patch("ConfigMap", "conf", {"data": {"a": "2"}}, "default")
     workloads.wait_phase(cluster, "vol", "Succeeded")
     text = next(iter(cluster.log("default", "vol").values()))
@@ -153,7 +153,7 @@ def test_crashed_container_is_restarted_with_back_off(cluster):
 
 
 def test_empty_directories_outlive_containers(cluster):
-    """And the boot id is the node's own."""
+    """Also checks that containers see the node's boot ID."""
     mounts = [{"name": "kept", "mountPath": "/kept"}]
     script = "echo x >>/kept/x; wc -l </kept/x; cat /proc/sys/kernel/random/boot_id; exit 1"
     spec = {"volumes": [{"name": "kept", "emptyDir": {"medium": "Memory"}}], "restartPolicy": "OnFailure"}
@@ -179,9 +179,9 @@ def test_failing_liveness_restarts_and_failing_readiness_does_not(cluster):
     def counts(name):
         return cluster.pods("default", app=name)[0]["status"]["containerStatuses"][0]
 
-    cluster.wait_for(lambda: counts("alive")["restartCount"] == 1, 20, "liveness restarted it")
+    cluster.wait_for(lambda: counts("alive")["restartCount"] == 1, 20, "a restart by the liveness probe")
     workloads.wait_ready(cluster, "alive", 1)
-    cluster.wait_for(lambda: counts("steady")["ready"] is False, 10, "the other one not Ready")
+    cluster.wait_for(lambda: counts("steady")["ready"] is False, 10, "the pod without a liveness probe to become unready")
     assert counts("steady")["restartCount"] == 0
     workloads.remove(cluster, "alive", "steady")
 
@@ -191,10 +191,10 @@ def test_termination_grace(cluster):
     obj = workloads.pod("stubborn", stubborn, terminationGracePeriodSeconds=3)
     cluster.api.create(obj)
     workloads.wait_phase(cluster, "stubborn", "Running")
-    cluster.wait_for(lambda: "up" in "".join(cluster.log("default", "stubborn").values()), 5, "it runs")
+    cluster.wait_for(lambda: "up" in "".join(cluster.log("default", "stubborn").values()), 5, "the container to start")
     began = time.monotonic()
     cluster.api.delete("Pod", "stubborn", "default")
-    cluster.wait_for(lambda: cluster.get("Pod", "stubborn", "default") is None, 10, "the Pod gone")
+    cluster.wait_for(lambda: cluster.get("Pod", "stubborn", "default") is None, 10, "deletion of the pod")
     assert 2.5 < time.monotonic() - began < 6
     assert "asked" in "".join(cluster.log("default", "stubborn").values())
 
@@ -215,6 +215,6 @@ def test_unknown_image_and_unbound_names_are_told(cluster):
 def test_logs_by_kubectl(cluster):
     cluster.api.create(workloads.pod("talk", "for i in 1 2 3; do echo line $i; done; sleep 60"))
     workloads.wait_phase(cluster, "talk", "Running")
-    cluster.wait_for(lambda: "line 3" in "".join(cluster.log("default", "talk").values()), 5, "its words")
+    cluster.wait_for(lambda: "line 3" in "".join(cluster.log("default", "talk").values()), 5, "the log output")
     assert cluster.kubectl("logs", "talk", "--tail=2") == "line 2\nline 3\n"
     workloads.remove(cluster, "talk")

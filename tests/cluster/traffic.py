@@ -1,6 +1,6 @@
-"""Traffic and probes for tests: threads that enter a namespace, work there, and keep what they saw.
+"""Traffic generators and probes: threads that run in a network namespace and record results.
 
-Times are time.monotonic() seconds. Each is a context manager; what it saw is read afterwards or meanwhile.
+Each is a context manager whose results can be read during or after the block. Times are time.monotonic() seconds.
 """
 
 import asyncio
@@ -15,7 +15,7 @@ import time
 
 ETH_P_ALL, ETH_P_ARP, ETH_P_IPV6 = 0x0003, 0x0806, 0x86DD
 ICMP6, SOLICIT, ADVERTISE = 58, 135, 136
-TARGET_MAC = 2  # the option of an advertisement
+TARGET_MAC = 2  # the Target Link-Layer Address option
 BROADCAST = b"\xff" * 6
 
 
@@ -24,14 +24,14 @@ def mac_text(raw):
 
 
 def readable(sock, seconds):
-    """Within so long; select() knows the first 1,024 descriptors only."""
+    """Waits up to `seconds` for input. Uses poll() because select() is limited to 1,024 descriptors."""
     poll = select.poll()
     poll.register(sock, select.POLLIN)
     return bool(poll.poll(seconds * 1000))
 
 
 class Worker:
-    """A thread inside a namespace; subclasses give body(), which returns when self.stopping is set."""
+    """A thread in a namespace. Subclasses implement body(), which returns when self.stopping is set."""
 
     def __init__(self, ns):
         self._ns = ns
@@ -44,13 +44,13 @@ class Worker:
         try:
             self._ns.enter()
             self.body()
-        except BaseException as error:  # handed on by __exit__
+        except BaseException as error:  # re-raised by __exit__
             self._error = error
         finally:
             self._ready.set()
 
     def ready(self):
-        """Called by body() once it sees everything that happens from now on."""
+        """Called by body() when its setup is complete."""
         self._ready.set()
 
     def __enter__(self):
@@ -67,7 +67,7 @@ class Worker:
 
 @dataclasses.dataclass
 class Request:
-    """One new connection and its request: when it began, how long it took, who answered or why not."""
+    """One request on a new connection: start time, duration, and the backend or error."""
 
     at: float
     seconds: float
@@ -80,10 +80,10 @@ class Request:
 
 
 def unserved(requests):
-    """Those that failed, but for the few connections that were open when the way to the address changed.
+    """Returns the failed requests, ignoring a few resets of connections that were open during a path change.
 
-    kube-proxy knows a connection on one node alone, and on another one its next packet is reset. A request takes
-    milliseconds, so that befalls one in a hundred at most: more of them are a failure, too.
+    Conntrack state is per node, so a connection that moves to another node is reset. Requests take milliseconds, so at
+    most 1% should be affected; further resets count as failures.
     """
     failed = [request for request in requests if not request.ok]
     cut = [request for request in failed if request.error.startswith("ConnectionResetError")]
@@ -91,11 +91,11 @@ def unserved(requests):
 
 
 class Load(Worker):
-    """HTTP requests, each on a new connection, at `rate` a second in turn to the given (address, port).
+    """Sends `rate` HTTP requests per second, each on a new connection, round-robin to the (address, port) targets.
 
-    A request fails when it gets no 200 within `patience` seconds; what a machine with too much to do delays
-    is not lost, and how long nobody answered is told by longest_gap. With again=True one whose connection is reset
-    is sent once more, as browsers do: packets of a few milliseconds may go two ways while an address moves.
+    A request fails unless it gets a 200 within `timeout` seconds; longest_gap() measures shorter outages. With
+    retry_reset=True, a request is retried once after a reset, as in browsers, because packets can briefly take two
+    paths while a VIP moves.
     """
 
     def __init__(self, client, targets, rate=50, patience=10.0, again=False):
@@ -104,7 +104,7 @@ class Load(Worker):
         self._rate = rate
         self._patience = patience
         self._again = again
-        self.resets = 0  # that were made good by asking again
+        self.resets = 0  # resets that were retried
         self.requests = []
 
     def body(self):
@@ -168,7 +168,7 @@ class Load(Worker):
 class Streams(Worker):
     """Long-lived connections to the backend image, distributed over the given (address, port) pairs.
 
-    Every `each` seconds a connection sends a numbered line of at least `size` bytes and waits for its echo. It is
+    Every `interval` seconds a connection sends a numbered line of at least `size` bytes and waits for its echo. It is
     broken if it is reset or closed, or if the echo is wrong or takes more than `patience` seconds. `broken` is
     conclusive only after verify(), which runs when the `with` block ends.
     """
@@ -291,7 +291,7 @@ def parse_arp(frame, at):
 
 
 class Sniffer(Worker):
-    """Everything that an interface of a namespace receives: frames as (time, bytes)."""
+    """Captures an interface's frames as (time, bytes)."""
 
     def __init__(self, ns, ifname="eth0", protocol=ETH_P_ALL):
         super().__init__(ns)
@@ -316,9 +316,9 @@ class Sniffer(Worker):
 
 
 class AnswerProbe(Worker):
-    """Asks for addresses every `interval` seconds and notes who answers: answers[address] = [(time, mac)].
+    """Resolves addresses every `interval` seconds and records the replies: answers[address] = [(time, mac)].
 
-    Subclasses give the protocol, question() and answer().
+    Subclasses define protocol, build_request() and parse_reply().
     """
 
     protocol = None
@@ -334,7 +334,7 @@ class AnswerProbe(Worker):
         raise NotImplementedError
 
     def answer(self, frame, at):
-        """The address and the MAC that a frame tells; None when it is no answer."""
+        """Returns (address, MAC address) of a reply, or None for other frames."""
         raise NotImplementedError
 
     def body(self):
@@ -360,12 +360,12 @@ class AnswerProbe(Worker):
                 self.answers[seen[0]].append((at, seen[1]))
 
     def owner(self, address, within=0.2):
-        """The MACs that answered within the last moments, without duplicates."""
+        """Returns the set of MAC addresses that replied in the last `within` seconds."""
         since = time.monotonic() - within
         return {mac for at, mac in list(self.answers[address]) if at >= since}
 
     def first_answer_after(self, address, moment, other_than=None):
-        """When somebody (other than one MAC) first answered after a moment; None if nobody has."""
+        """Returns the time of the first reply after `since`, ignoring the MAC address `other_than`, or None."""
         times = [at for at, mac in list(self.answers[address]) if at > moment and mac != other_than]
         return min(times, default=None)
 
@@ -374,7 +374,7 @@ class AnswerProbe(Worker):
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
 
     def together(self, address, since=0.0):
-        """The longest time after a moment during which one node's answers came between another's, in seconds."""
+        """Returns the longest period after `since` with interleaved replies from different nodes, in seconds."""
         longest, began, last, before = 0.0, None, None, None
         for at, mac in self.answers[address]:
             if at <= since:
@@ -389,7 +389,7 @@ class AnswerProbe(Worker):
 
 
 class ArpProbe(AnswerProbe):
-    """By ARP requests."""
+    """Probes with ARP requests."""
 
     protocol = ETH_P_ARP
 
@@ -404,7 +404,7 @@ class ArpProbe(AnswerProbe):
 
 
 def _discovery(source_mac, source_ip, group, head, body):
-    """A neighbour discovery message to a multicast group: head is type, code, checksum 0 and flags."""
+    """Returns a multicast NDP frame. `head` holds the type, code, zero checksum and flags."""
     source = socket.inet_pton(socket.AF_INET6, source_ip)
     pseudo = source + group + struct.pack("!II", len(head) + len(body), ICMP6)
     total = sum(struct.unpack(f"!{(len(pseudo) + len(head) + len(body)) // 2}H", pseudo + head + body))
@@ -424,7 +424,7 @@ def solicitation(source_mac, source_ip, target_ip):
 
 
 def unsolicited(source_mac, source_ip, target_ip):
-    """A neighbour advertisement to all nodes that overrides what they know."""
+    """Returns an unsolicited neighbor advertisement with the Override flag."""
     target = socket.inet_pton(socket.AF_INET6, target_ip)
     group = bytes.fromhex("ff020000000000000000000000000001")
     head = struct.pack("!BBHI", ADVERTISE, 0, 0, 0x20000000)
@@ -432,7 +432,7 @@ def unsolicited(source_mac, source_ip, target_ip):
 
 
 def advertisement(frame):
-    """The destination, target and the target's MAC of a neighbour advertisement; None when it is none."""
+    """Returns (destination, target, target MAC address) of a neighbor advertisement, or None for other frames."""
     if len(frame) < 78 or frame[12:14] != b"\x86\xdd" or frame[20] != ICMP6 or frame[54] != ADVERTISE:
         return None
     mac = frame[80:86] if len(frame) >= 86 and frame[78] == TARGET_MAC else frame[6:12]
@@ -440,7 +440,7 @@ def advertisement(frame):
 
 
 class NdpProbe(AnswerProbe):
-    """By neighbour solicitations."""
+    """Probes with neighbor solicitations."""
 
     protocol = ETH_P_IPV6
 

@@ -18,7 +18,7 @@ TOKEN_SECONDS = 3607
 
 
 class VolumeError(Exception):
-    """A volume cannot be made now; the text is for the Pod's status, and it is tried again."""
+    """A volume cannot be set up yet. The message goes into the pod status, and setup is retried."""
 
 
 class Sources:
@@ -30,7 +30,7 @@ class Sources:
         self.configmaps = configmaps
 
     def secret(self, namespace, name):
-        """Content by key in bytes; None when there is no such Secret."""
+        """Returns {key: bytes}, or None if the Secret does not exist."""
         obj = self.secrets.objects.get((namespace, name))
         if obj is None:
             return None
@@ -65,7 +65,7 @@ class Sources:
 
 
 def select_items(content, source, mode):
-    """What of `content` becomes which file: {path: (bytes, mode)}."""
+    """Maps the keys of `content` to files: {path: (bytes, mode)}."""
     items = source.get("items")
     if not items:
         return {key: (value, mode) for key, value in content.items()}
@@ -79,7 +79,7 @@ def select_items(content, source, mode):
 
 
 def write_atomically(directory, files):
-    """Makes `directory` show exactly `files`; readers see either all old or all new ones."""
+    """Replaces the contents of `directory` with `files` atomically."""
     directory.mkdir(parents=True, exist_ok=True)
     old = os.readlink(directory / "..data") if os.path.lexists(directory / "..data") else None
     fresh = f"..{time.time_ns()}"
@@ -93,7 +93,7 @@ def write_atomically(directory, files):
     os.rename(directory / "..data_tmp", directory / "..data")
     wanted = {pathlib.PurePath(path).parts[0] for path in files}
     for entry in os.listdir(directory):
-        # A directory is the place of another volume's mount inside this one.
+        # Real directories are mount points of nested volumes.
         if (directory / entry).is_symlink() and not entry.startswith("..") and entry not in wanted:
             (directory / entry).unlink()
     for name in wanted:
@@ -161,7 +161,7 @@ class Volumes:
     async def _update_one(self, volume):
         directory = self.root / volume["name"]
         if "emptyDir" in volume:
-            # It lives as long as the Pod. One of medium Memory is on disk, too, and so survives a reboot here.
+            # Medium Memory is also stored on disk, so unlike a real one it survives a reboot.
             directory.mkdir(parents=True, exist_ok=True)
             directory.chmod(0o777)
         elif "hostPath" not in volume:
@@ -181,7 +181,7 @@ class Volumes:
         if "projected" in volume:
             return await self._projected(volume["name"], volume["projected"])
         kinds = ", ".join(key for key in volume if key != "name")
-        raise VolumeError(f"this node agent has no volumes of the kind {kinds}")
+        raise VolumeError(f"this node agent does not support the volume type {kinds}")
 
     def _secret(self, source, name, mode):
         content = self._sources.secret(self.pod["metadata"]["namespace"], name)

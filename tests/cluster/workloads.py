@@ -1,4 +1,4 @@
-"""Objects that the cluster's own tests make, and short ways to wait for them."""
+"""Object builders and wait helpers for the test harness's own tests."""
 
 
 def ready(pod):
@@ -76,14 +76,14 @@ def run_script(cluster, name, script, **spec):
 
 
 def publish(cluster, name, addresses, node):
-    """Does the product's work by hand: status, and the client's neighbour table."""
+    """Publishes VIPs without MetalLB: sets the Service status and the client's neighbor entries."""
     ingress = [{"ip": address} for address in addresses]
     cluster.api.patch("Service", name, {"status": {"loadBalancer": {"ingress": ingress}}}, "default", "status")
     point(cluster, addresses, node)
 
 
 def point(cluster, addresses, node):
-    """The client sends what is for the addresses to this node."""
+    """Adds static neighbor entries on the client that map the addresses to a node."""
     mac = node.mac
     prefix = {address: "-6 " if ":" in address else "" for address in addresses}
     cluster.client().ns.ip(*(f"{six}neigh replace {a} lladdr {mac} dev eth0" for a, six in prefix.items()))
@@ -95,5 +95,5 @@ def remove(cluster, *names):
         cluster.api.delete("Deployment", name, "default")
         cluster.api.delete("Pod", name, "default")
     cluster.wait_for(
-        lambda: not any(cluster.pods("default", app=name) for name in names), 30, f"Pods of {names} gone"
+        lambda: not any(cluster.pods("default", app=name) for name in names), 30, f"deletion of the pods of {names}"
     )

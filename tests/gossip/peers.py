@@ -1,6 +1,6 @@
-"""Gossip nodes of three makes in one network namespace: ours, Go memberlist's (mlpeer) and serf.
+"""Gossip peers in one network namespace: this project's implementation, Go memberlist (mlpeer) and Serf.
 
-Each is a process that reports JSON lines; all addresses are loopback ones of the namespace.
+Each is a process that prints JSON lines and binds a loopback address.
 """
 
 import collections
@@ -24,7 +24,7 @@ def cache_dir():
 
 
 def build_mlpeer():
-    """The Go peer from Debian's packages; built again only when its source is newer."""
+    """Builds the Go peer from Debian's packages if it is out of date, and returns its path."""
     out = cache_dir() / "mlpeer"
     source = HERE / "mlpeer" / "main.go"
     if not out.exists() or out.stat().st_mtime < source.stat().st_mtime:
@@ -120,7 +120,7 @@ class Peer:
                 self.new.wait(left)
 
     def members(self):
-        """name -> state; Go's library reports only those that it does not hold dead or left."""
+        """Returns {name: state}. Go memberlist omits members that are dead or have left."""
         before = self.count("members")
         self.say("members")
         self.wait(lambda p: p.count("members") > before, 10, "members")
@@ -134,7 +134,7 @@ class Peer:
         end = time.monotonic() + seconds
         while (got := self.alive()) != set(names):
             if time.monotonic() > end:
-                raise AssertionError(f"{self}: has {sorted(got)}, wanted {sorted(names)}")
+                raise AssertionError(f"{self}: has {sorted(got)}, expected {sorted(names)}")
             time.sleep(0.1)
 
     def kill(self):

@@ -83,7 +83,7 @@ def crds(ns):
     for path in sorted((ROOT / "crds").glob("metallb.io_*.yaml")):
         found = yaml.safe_load(path.read_text())
         if "metallbs" in path.name:
-            continue  # the operator's, which MetalLB's chart does not have
+            continue  # the operator's CRD is not in MetalLB's chart
         if "bgppeers" in path.name:
             service = {"name": "metallb-webhook-service", "namespace": ns, "path": "/convert"}
             webhook = {"conversionReviewVersions": ["v1", "v1beta1"], "clientConfig": {"service": service}}
@@ -92,7 +92,7 @@ def crds(ns):
 
 
 def frr_k8s():
-    """The subchart's CRD that a person may have resources of."""
+    """Returns the frr-k8s subchart's CRD, of which users may have their own resources."""
     names = {"kind": "FRRConfiguration", "plural": "frrconfigurations", "singular": "frrconfiguration"}
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     version = {"name": "v1beta1", "served": True, "storage": True, "schema": schema}
@@ -101,7 +101,7 @@ def frr_k8s():
 
 
 def write(directory, ns, peers, held):
-    """The chart as files; returns the directory."""
+    """Writes the chart and returns its directory."""
     service = {"ports": [{"port": 443, "targetPort": 9443, "protocol": "TCP"}], "selector": labels("controller")}
     objects = [
         *crds(ns),

@@ -1,4 +1,4 @@
-"""What the chart has taken from elsewhere is still the same there."""
+"""The chart's generated files match their sources."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""The Helm chart without a cluster: the same objects as config/default, and what values make of them."""
+"""Renders the chart without a cluster: parity with config/default, and the effects of values."""
 
 import fnmatch
 import shutil
@@ -9,7 +9,7 @@ from tests.helm.chart import CHART, ChartError, container, kustomized, pod, rend
 
 pytestmark = requires_helm()
 
-# What an object of config/default is called in the release "metallb".
+# Names in config/default -> names in the release "metallb".
 NAMES = {
     ("Deployment", "controller"): "metallb-controller",
     ("Deployment", "webhook-server"): "metallb-webhook-server",
@@ -24,7 +24,7 @@ NAMES = {
     ("ClusterRole", "metallb-system:webhook-server"): "metallb:webhook-server",
 }
 
-# Where the two differ on purpose: object, path, why.
+# Intended differences: (object, path, reason).
 DIFFERENCES = [
     ("*", "metadata.labels.app.kubernetes.io/*", "Helm's labels"),
     ("*", "metadata.labels.helm.sh/chart", "Helm's labels"),
@@ -77,15 +77,15 @@ def test_default_values_render_config_default():
     chart, used = render(), set()
     for obj in kustomized("default"):
         if obj["kind"] == "Namespace":
-            continue  # a chart can't make that into which it is installed
+            continue  # a chart cannot create its release namespace
         title = f"{obj['kind']} {obj['metadata']['name']}"
         own = chart.pop((obj["kind"], renamed(obj)["metadata"]["name"]))
         for path in differences(obj, own):
             meant = [d for d in DIFFERENCES if fnmatch.fnmatch(title, d[0]) and fnmatch.fnmatch(path, d[1])]
-            assert meant, f"{title}: {path} is another in the chart"
+            assert meant, f"{title}: {path} differs in the chart"
             used.update(meant)
     assert set(chart) == ADDED
-    assert used == set(DIFFERENCES), "listed, but no difference any more"
+    assert used == set(DIFFERENCES), "DIFFERENCES has obsolete entries"
 
 
 def environment(chart, component="controller"):
@@ -131,7 +131,7 @@ def test_released_digest_applies_only_to_the_released_image(tmp_path, image, exp
         (None, None, "frr"),
         (True, None, "frr"),
         (False, True, "frr"),  # all defaults of MetalLB 0.16, written out
-        (True, False, "frr"),  # of 0.15
+        (True, False, "frr"),  # defaults of 0.15
         (False, None, "native"),
         (None, False, "native"),
         (False, False, "native"),

@@ -1,4 +1,4 @@
-"""One node on Debian's kernel and one on the host's, judged by client traffic. All tests share one boot."""
+"""One node on Debian's kernel and one on the host's, tested with client traffic. All tests share one boot."""
 
 import contextlib
 import subprocess

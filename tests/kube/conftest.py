@@ -1,4 +1,4 @@
-"""Fixtures: the fake API server, and kube_probe as a process whose lines a test waits for."""
+"""Fixtures: the fake API server and the kube_probe process."""
 import os
 import queue
 import signal
@@ -40,7 +40,7 @@ class Probe:
 			self.lines.put(line.rstrip("\n"))
 
 	def wait(self, text, timeout=10):
-		"""The next line that contains text; those before it are passed over (and kept in `seen`)."""
+		"""Returns the next line that contains `text`. All consumed lines are appended to `seen`."""
 		end = time.monotonic() + timeout
 		while True:
 			try:
@@ -61,12 +61,12 @@ class Probe:
 		self.process.wait()
 
 	def stop(self):
-		"""Tell it to end; its lines."""
+		"""Stops the process by closing its stdin and returns its output lines."""
 		self.process.stdin.close()
 		return self.end()
 
 	def end(self, code=0):
-		"""Wait until it ends by itself; its lines."""
+		"""Waits for the process to exit with `code` and returns its output lines."""
 		assert self.process.wait(20) == code, self.drain()
 		self.reader.join()
 		return self.drain()
@@ -89,7 +89,7 @@ def api():
 
 @pytest.fixture(scope="session", autouse=True)
 def quiet(tmp_path_factory):
-	"""A watch of a kind that does not change while all other tests run: (server, probe, when it began)."""
+	"""Yields (server, probe, start time) of a watch that stays idle during all other tests."""
 	server = FakeApi()
 	server.put("a")
 	path = tmp_path_factory.mktemp("quiet") / "kubeconfig"

@@ -1,7 +1,7 @@
-"""An API server that does what a test tells it to, for one kind: lists, watches without bookmarks, and every way to fail.
+"""A scriptable API server for one kind: lists, watches without bookmarks, and fault injection.
 
-Its objects live in `objects`. Each request first asks `script`: a list of functions, the first of which that takes the
-request is used up. A function gets the Request and returns True when it has answered it.
+`objects` holds the objects. `script` is a list of Steps: the first one that matches a request handles it and is
+removed.
 """
 import contextlib
 import http.server
@@ -15,7 +15,7 @@ import urllib.parse
 
 
 def make_pki(folder, name="ca"):
-	"""A CA and a server certificate of it for 127.0.0.1 and the name kubernetes.default."""
+	"""Creates a CA and a server certificate for 127.0.0.1 and kubernetes.default."""
 	def run(*args):
 		subprocess.run(["openssl", *args], cwd=folder, check=True, capture_output=True)
 
@@ -63,7 +63,7 @@ class Request(http.server.BaseHTTPRequestHandler):
 		self.chunk(json.dumps({"type": kind, "object": item}).encode() + b"\n")
 
 	def cut(self):
-		"""End the connection without ending the answer."""
+		"""Closes the connection in the middle of the response."""
 		self.close_connection = True
 		self.connection.close()
 
@@ -88,7 +88,7 @@ class Quiet(http.server.ThreadingHTTPServer):
 		super().process_request(request, client_address)
 
 	def handle_error(self, request, client_address):
-		pass  # clients that go away, and connections that tests cut, are what this server is for
+		pass  # broken connections are expected
 
 
 class FakeApi:
@@ -100,7 +100,7 @@ class FakeApi:
 		self.connections = []
 		self.closing = False
 		self.changed = threading.Condition()
-		self.log = []  # (version, type, object): what watches send
+		self.log = []  # watch events: (version, type, object)
 		self.server = Quiet(("127.0.0.1", port), Request)
 		self.server.api = self
 		self.port = self.server.server_address[1]
@@ -124,7 +124,7 @@ class FakeApi:
 				connection.shutdown(socket.SHUT_RDWR)
 
 	def put(self, name, **fields):
-		"""Create or change an object; watches tell of it."""
+		"""Creates or updates an object and emits a watch event."""
 		with self.changed:
 			self.version += 1
 			old = self.objects.get(name)
@@ -168,7 +168,7 @@ class FakeApi:
 		request.answer(200, {"kind": "List", "apiVersion": "v1", "metadata": meta, "items": page})
 
 	def watch(self, request):
-		"""Ends when the client asked for it, as real ones do."""
+		"""Streams events until timeoutSeconds has elapsed."""
 		at = int(request.query["resourceVersion"])
 		end = time.monotonic() + int(request.query["timeoutSeconds"])
 		request.begin_stream()
@@ -190,7 +190,7 @@ class FakeApi:
 
 
 class Step:
-	"""One planned misbehaviour: of the next list, or of the next watch."""
+	"""A one-shot handler for the next list, watch or matching request."""
 
 	def __init__(self, act, watch=False, matching=None):
 		self.act = act

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Records how a real API server writes the same objects as JSON and as protobuf.
+"""Records a real API server's JSON and protobuf encodings of the same objects.
 
-usage: tests/kube/record_protobuf.py    (KUBEBUILDER_ASSETS: of which version)
+usage: tests/kube/record_protobuf.py    (KUBEBUILDER_ASSETS selects the version)
 
-Writes tests/vectors/protobuf/: lists of Services, EndpointSlices and Nodes in both forms, what a watch brings when they
-change, and a refusal. The file names begin with the server's version.
+Writes lists of Services, EndpointSlices and Nodes, watch events and an error response to tests/vectors/protobuf/. File
+names start with the server version.
 """
 
 import pathlib
@@ -22,7 +22,7 @@ TIME = "2026-12-24T10:00:00Z"
 
 
 def make_objects(api):
-    """Every field that this project reads is set somewhere, and some that it does not read."""
+    """Creates objects that cover every field that this project reads, and some that it ignores."""
     meta = {"name": "full", "namespace": "default", "labels": {"app": "full", "empty": ""}, "annotations": {"metallb.io/address-pool": "ä\nb"}}
     ports = [{"name": "http", "port": 80}, {"name": "dns", "port": 53, "protocol": "UDP", "targetPort": "dns"}]
     spec = {"type": "LoadBalancer", "selector": {"app": "full"}, "ports": ports, "sessionAffinity": "ClientIP"}
@@ -53,7 +53,7 @@ def make_objects(api):
 
 
 def fetch(cluster, path, form, params, out):
-    """The answer as it comes; of a watch, until the server ends it."""
+    """Saves a raw response. A watch is read until the server closes it."""
     keys = ["--cacert", cluster.pki.path("ca.crt"), "--cert", cluster.pki.path("admin.crt"), "--key", cluster.pki.path("admin.key")]
     url = f"{cluster.plan.api_url()}{path}?{urllib.parse.urlencode(params)}"
     subprocess.run(["curl", "-s", *keys, "-H", f"Accept: {FORMS[form]}", "-o", out, url], check=True)

@@ -128,7 +128,7 @@ def test_the_same_event_many_times(api, probe):
 	event = bodies[0][1]
 	assert event["involvedObject"] == {"kind": "Service", "apiVersion": "v1", "namespace": "ns", "name": "web", "uid": "0-1"}
 	assert event["source"] == {"component": "kube-probe"} and event["metadata"]["name"].startswith("web.")
-	assert bodies[1][1]["count"] == 25  # what one object may say at once
+	assert bodies[1][1]["count"] == 25  # the per-object burst limit
 
 
 def test_event_that_the_server_forgot_is_made_again(api, probe):
@@ -240,7 +240,7 @@ def test_lease_does_not_queue_behind_other_requests(api, probe):
 	time.sleep(4)  # past the renew deadline
 	paths = [path for _, _, path, _ in api.requests]
 	assert sum("/services" in path for path in paths) == 31
-	# The Event that came when nothing else was to be sent is on its way; the other lets all the rest go first.
+	# The first Event was sent while the queue was empty. The second waits behind all other writes.
 	assert sum("/events" in path for path in paths) == 1
 	gate.set()
 	assert "stopped" not in p.drain()

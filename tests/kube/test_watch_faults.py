@@ -1,4 +1,4 @@
-"""List and watch against a server that fails in every way: nothing that is known is lost, and it comes right again."""
+"""List and watch under API server faults: cached objects are preserved, and the watch recovers."""
 import pathlib
 import threading
 import time
@@ -46,7 +46,7 @@ def test_410_in_the_middle_of_a_list(api, probe):
 
 
 def relist_after(api, probe, act):
-	"""A watch that must not go on: the new list finds what is gone and what is new, and says nothing of the rest."""
+	"""Breaks a watch with `act` and asserts that the relist reports only the differences."""
 	gate = threading.Event()
 
 	def when_told(request):
@@ -160,13 +160,13 @@ def test_watch_cut_again_and_again(api, probe):
 
 
 def sleeps(process):
-	"""How often it went to sleep, and so was woken."""
+	"""Returns the number of voluntary context switches."""
 	status = pathlib.Path(f"/proc/{process.process.pid}/status").read_text()
 	return int(status.split("\nvoluntary_ctxt_switches:", 1)[1].split()[0])
 
 
 def test_many_events_are_read_together(api, probe):
-	"""And when their connection is cut meanwhile, the next one goes on behind them."""
+	"""After a disconnect, the watch resumes after the last event."""
 	def act(request):
 		request.begin_stream()
 		start = time.monotonic()
@@ -286,7 +286,7 @@ def test_first_that_gets_through_fetches_the_others(api, probe):
 	for _ in kinds:
 		p.wait("synced 0")
 	api.close()
-	time.sleep(12)  # by now each of them waits for up to ten seconds between two tries
+	time.sleep(12)  # let each watch's backoff grow to up to 10 s
 	again = FakeApi(port=api.port)
 	try:
 		began = time.monotonic()

@@ -1,4 +1,4 @@
-"""A server without bookmarks, and a kind that does not change. Comes last: the watch has been quiet since the first test."""
+"""An idle watch on a server without bookmarks. Runs last, because the watch idles during the other tests."""
 import time
 
 QUIET_S = 75  # KUBE_WATCH_QUIET
@@ -9,7 +9,7 @@ def test_quiet_is_not_broken(quiet):
 	time.sleep(max(0, began + QUIET_S + 5 - time.monotonic()))
 	assert api.count(watch=False) == 1
 	first, *questions = [query["timeoutSeconds"] for _, _, _, query in api.requests if "watch" in query]
-	assert int(first) > 1 and set(questions) == {"1"}, "a question now and then, and the watch of old"
+	assert int(first) > 1 and set(questions) == {"1"}, "expected the original watch and periodic short probes"
 	api.put("b")
 	probe.wait("add ns/b")
 	assert probe.seen == ["add ns/a", "synced 1", "add ns/b"]

@@ -93,7 +93,7 @@ def unpack(release, arch, root):
 
 
 def emulate(root, arch):
-    """Let the programs be run by QEMU, which Kubernetes would not do by itself."""
+    """Wraps the image's programs so that they run under QEMU."""
     machine = {"arm64": "aarch64", "amd64": "x86_64"}[arch]
     (root / "arm64").mkdir()
     shutil.copy(f"/usr/bin/qemu-{machine}-static", root / "qemu")
@@ -119,8 +119,8 @@ def test_the_other_architecture_serves(tmp_path):
         custom(cluster, "L2Advertisement", "a", {})
         workload(cluster, "web")
         service(cluster, "web")
-        address, = cluster.wait_for(lambda: addresses(cluster, "web"), 60, "an address")
+        address, = cluster.wait_for(lambda: addresses(cluster, "web"), 60, "an external IP")
         client = cluster.client()
-        cluster.wait_for(lambda: client.curl(address), 60, "HTTP through the address, which ARP has to find")
+        cluster.wait_for(lambda: client.curl(address), 60, "an HTTP response from the VIP")
         log = cluster.kubectl("-n", SYSTEM, "logs", "-l", "component=speaker", "--tail=-1")
         assert f'"version":"{VERSION}"' in log

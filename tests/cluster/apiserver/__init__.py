@@ -1,1 +1,1 @@
-"""A small imitation of the Kubernetes API server and its controllers, for hack/demo: see __main__.py."""
+"""A fake Kubernetes API server with controllers, for hack/demo. See __main__.py."""

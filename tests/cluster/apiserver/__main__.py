@@ -1,11 +1,11 @@
-"""The imitation of a control plane on which hack/demo runs, so that it needs no Kubernetes to be built first.
+"""A fake control plane that lets hack/demo run without Kubernetes binaries.
 
-    python3 -m tests.cluster.apiserver --listen 10.0.0.1:6443 --tls-cert FILE --tls-key FILE --root-ca FILE --ready-file FILE
+    python3 -m tests.cluster.apiserver --listen 10.0.0.1:6443 --tls-cert FILE --tls-key FILE --root-ca FILE
+                                       --ready-file FILE
 
-Objects live in memory. Served are the verbs, watches, tables and discovery that kubectl, the node agents and the
-product's programs use; controllers make Pods, endpoints and the like. Everybody may do everything, objects are taken
-as they come (no schemas, no webhooks, no conversion), and `kubectl apply --server-side` adds but takes nothing away.
-What depends on more than that is tested on the real servers (real.py).
+Objects are stored in memory. It serves the verbs, watches, tables and discovery that kubectl, the node agents and
+MetalLB use, and its controllers create pods and endpoints. There is no authorization, validation, admission or
+conversion, and server-side apply never removes fields. Tests use the real control plane (real.py).
 """
 
 import argparse
@@ -47,7 +47,7 @@ async def serve(args):
         os.rename(args.ready_file + ".new", args.ready_file)
     await asyncio.wait([running, asyncio.create_task(stopped.wait())], return_when=asyncio.FIRST_COMPLETED)
     if running.done():
-        running.result()  # they end only by an error of ours
+        running.result()  # raises the exception that stopped the controllers
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
-"""The controllers: after each change they look at everything, and make, change and delete what is missing or too much.
+"""Controllers that reconcile all objects after every change.
 
-A Deployment has its Pods without ReplicaSets between them; taints, affinities and resources do not matter.
+Deployments own their pods directly, without ReplicaSets. Taints, affinities and resources are ignored.
 """
 
 import asyncio
@@ -57,10 +57,10 @@ class Controllers:
             try:
                 await asyncio.wait_for(self.store.changed.wait(), TICK_S)
             except asyncio.TimeoutError:
-                continue  # time to look at the nodes' leases
+                continue  # check the node Leases periodically
             await asyncio.sleep(COALESCE_S)
 
-    # Short ways to the store.
+    # Store helpers.
 
     def _all(self, plural, namespace=None):
         return self.store.list(self.store.builtin(plural), namespace)
@@ -69,7 +69,7 @@ class Controllers:
         return self.store.create(self.store.builtin(plural), namespace, obj)
 
     def _ensure(self, plural, namespace, name, content):
-        """An object that has at least this content."""
+        """Creates or updates an object so that it has these fields."""
         resource = self.store.builtin(plural)
         if self.store.find(resource, namespace, name) is None:
             self._make(plural, namespace, {"metadata": {"name": name}})
@@ -87,7 +87,7 @@ class Controllers:
 
         self.store.change(self.store.builtin(plural), meta.get("namespace", ""), meta["name"], change, status=True)
 
-    # What comes with a cluster.
+    # Cluster controllers.
 
     def _definitions(self):
         for obj in self._all("customresourcedefinitions"):
@@ -114,7 +114,7 @@ class Controllers:
                 self.store.end_namespace(obj)
 
     def _garbage(self):
-        """What none of its owners is there for any more."""
+        """Deletes objects whose owners no longer exist."""
         objects = self.store.everything()
         alive = {obj["metadata"]["uid"] for _, obj in objects}
         for resource, obj in objects:
@@ -159,7 +159,7 @@ class Controllers:
         self._make("pods", workload["metadata"]["namespace"], {"metadata": meta, "spec": spec})
 
     def _split(self, workload):
-        """The Pods of the present template, and the others."""
+        """Returns (pods of the current template, older pods)."""
         pods, digest = self._pods_of(workload), self._digest(workload)
         new = [pod for pod in pods if pod["metadata"]["labels"][HASH_LABEL] == digest]
         return new, [pod for pod in pods if pod not in new]
@@ -172,7 +172,7 @@ class Controllers:
                 self._start(obj)
             for pod in new[wanted:]:
                 self._remove(pod)
-            # As many old ones stay as new ones are not Ready yet.
+            # Keep one old pod for each new pod that is not Ready.
             for pod in old[max(0, wanted - sum(map(is_ready, new))) :]:
                 self._remove(pod)
             new, old = self._split(obj)
@@ -197,7 +197,7 @@ class Controllers:
             for node in nodes:
                 if node not in served:
                     self._start(obj, node)
-            # One after another.
+            # Replace one pod at a time.
             if old and len(served) == len(nodes) and all(map(is_ready, new)):
                 self._remove(old[0])
             new, old = self._split(obj)
@@ -215,7 +215,7 @@ class Controllers:
             )
 
     def _schedule(self):
-        """To the node with the fewest Pods of the same owner, and then with the fewest."""
+        """Binds each pod to the node with the fewest pods of the same owner, then the fewest pods overall."""
         pods = self._all("pods")
         nodes = [node["metadata"]["name"] for node in self._all("nodes") if is_ready(node)]
         for pod in pods:
@@ -253,7 +253,7 @@ class Controllers:
 
     @staticmethod
     def _ports(service, pods):
-        """With the numbers that names of the Pods' ports stand for."""
+        """Returns the endpoint ports, with named target ports resolved."""
         boxes = [box for pod in pods[:1] for box in pod["spec"]["containers"]]
         named = {port.get("name"): port["containerPort"] for box in boxes for port in box.get("ports") or []}
         return [

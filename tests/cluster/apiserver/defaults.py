@@ -1,4 +1,4 @@
-"""What a server fills in when an object is made, as far as somebody here reads it."""
+"""Server-side defaulting, limited to the fields that the demo uses."""
 
 import base64
 import ipaddress
@@ -24,7 +24,7 @@ def _service(spec):
 
 
 def fill(resource, obj):
-    """A new object with the defaults."""
+    """Returns the object with defaults applied."""
     if resource.plural == "services":
         return {**obj, "spec": _service(obj["spec"])}
     if resource.plural == "deployments":

@@ -1,12 +1,12 @@
-"""The kinds of PATCH: each makes a new object of an old one and a body."""
+"""The PATCH types. Each takes an object and a patch and returns a new object."""
 
 import copy
 
 from .store import Refusal
 
-# By what elements of a list are known, in the order of trying: for strategic merges and for server-side apply.
+# List merge keys in order of preference, for strategic merge and server-side apply.
 MERGE_KEYS = ("name", "mountPath", "containerPort", "port", "type", "topologyKey", "ip", "uid", "key")
-# Lists that are replaced as a whole although their elements look as if they could be told apart.
+# Lists that are replaced atomically even if their elements have a merge key.
 ATOMIC = ("rules", "subjects", "args", "command", "versions", "tolerations", "subsets", "endpoints", "additionalPrinterColumns")
 
 
@@ -48,7 +48,7 @@ def strategic(old, patch, field=""):
 
 
 def _step(document, part):
-    """Where one part of a JSON pointer leads."""
+    """Resolves one token of a JSON pointer."""
     try:
         return document[int(part)] if isinstance(document, list) else document[part]
     except (KeyError, IndexError, ValueError, TypeError):

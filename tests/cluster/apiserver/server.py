@@ -1,4 +1,4 @@
-"""The HTTP face: discovery, and the verbs on resources."""
+"""The HTTP API: discovery and resource verbs."""
 
 import asyncio
 import json
@@ -19,7 +19,7 @@ PATH = re.compile(
 VERSION = {"major": "1", "minor": "32", "gitVersion": "v1.32.0", "platform": "linux/amd64"}
 VERBS = ["create", "delete", "get", "list", "patch", "update", "watch"]
 TOKEN_SECONDS = 3600
-# What kubectl up to 1.26 checks manifests against: a document of OpenAPI 2 that knows no kinds, as protobuf.
+# An empty OpenAPI 2 document in protobuf, which kubectl up to 1.26 needs for validation.
 OPENAPI_2 = b"\x0a\x032.0\x12\x0e\x0a\x04Kube\x12\x06v1.32."
 
 
@@ -50,7 +50,7 @@ class Selection:
 
 
 class Server:
-    """Every request is one call of handle(); what is refused raises Refusal on its way."""
+    """handle() serves every request and converts StatusError to an error response."""
 
     def __init__(self, store):
         self.store = store
@@ -126,7 +126,7 @@ class Server:
 
     @staticmethod
     def _openapi(resources):
-        """What kubectl from 1.27 on looks for: that the server, not kubectl, checks the fields of each kind."""
+        """Advertises server-side field validation, so that kubectl 1.27 and later skip client-side validation."""
         paths = {
             f"/{resource.plural}": {
                 "patch": {
@@ -187,18 +187,18 @@ class Server:
 
     @staticmethod
     def _token(namespace, name):
-        """Any will do: nobody checks them."""
+        """Returns a dummy token. Tokens are never verified."""
         expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + TOKEN_SECONDS))
         status = {"token": f"{namespace}.{name}.{expires}", "expirationTimestamp": expires}
         return {"kind": "TokenRequest", "apiVersion": "authentication.k8s.io/v1", "metadata": {}, "status": status}
 
     @staticmethod
     def _as(resource, obj):
-        """The object in the version that was asked for."""
+        """Returns the object with the requested apiVersion."""
         return {**obj, "apiVersion": resource.api_version}
 
     def _shown(self, request, resource, objects):
-        """A table, when the client wants one."""
+        """Returns a Table if the client requested one, else None."""
         wanted = "as=Table" in request.headers.get("Accept", "")
         return tables.table(resource, objects, self.store.version) if wanted else None
 
@@ -228,14 +228,14 @@ class Server:
                     shown = self._shown(request, resource, [event.obj]) or self._as(resource, event.obj)
                     await answer.write(json.dumps({"type": kind, "object": shown}).encode() + b"\n")
         except asyncio.TimeoutError:
-            pass  # the client wanted it to end now
+            pass  # timeoutSeconds has elapsed
         finally:
             self.store.unwatch(resource, queue)
         return answer
 
     @staticmethod
     def _kind_for(chosen, event):
-        """What an event is to somebody who sees only a part of the objects; None when it is nothing."""
+        """Returns the event type as seen through a selector, or None if the event is filtered out."""
         before, now = bool(event.old and chosen(event.old)), event.type != "DELETED" and chosen(event.obj)
         if before and now:
             return "MODIFIED"

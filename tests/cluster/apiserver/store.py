@@ -1,4 +1,4 @@
-"""The objects in memory, the resources that there are, and the events that watches follow."""
+"""The in-memory object store, resource registry and watch history."""
 
 import asyncio
 import collections
@@ -38,7 +38,7 @@ WITH_STATUS = "namespaces nodes pods services deployments daemonsets poddisrupti
 
 
 class Refusal(Exception):
-    """A request that cannot be fulfilled: what the client is answered."""
+    """A request error, returned to the client as a Status."""
 
     def __init__(self, code, reason, message):
         super().__init__(message)
@@ -76,7 +76,7 @@ def builtin_resources():
 
 
 def custom_resources(crd):
-    """What a CustomResourceDefinition adds."""
+    """Yields the resources that a CRD defines."""
     spec, names = crd["spec"], crd["spec"]["names"]
     for version in spec["versions"]:
         if version["served"]:
@@ -104,11 +104,11 @@ Event = collections.namedtuple("Event", "version type obj old")
 
 
 class Store:
-    """Objects are replaced, never changed in place: whoever holds one may read on."""
+    """Stored objects are immutable: updates replace them, so references stay valid."""
 
     def __init__(self):
         self.version = 1
-        self.changed = asyncio.Event()  # for the controllers, who clear it
+        self.changed = asyncio.Event()  # cleared by the controllers
         self.resources = {(r.group, r.version, r.plural): r for r in builtin_resources()}
         self._objects = collections.defaultdict(dict)
         self._history = collections.defaultdict(lambda: collections.deque(maxlen=HISTORY))
@@ -128,7 +128,7 @@ class Store:
         return found
 
     def find(self, resource, namespace, name):
-        """The same; None if there is none."""
+        """Like get(), but returns None if the object does not exist."""
         return self._objects[resource.key].get((namespace, name))
 
     def list(self, resource, namespace=None):
@@ -136,12 +136,12 @@ class Store:
         return [obj for (space, _), obj in found if namespace in (None, space)]
 
     def everything(self):
-        """(resource, object) of all; each once, whatever versions there are."""
+        """Returns (resource, object) for every object, once regardless of versions."""
         kinds = {resource.key: resource for resource in self.resources.values()}
         return [(kinds[key], obj) for key in kinds for obj in list(self._objects[key].values())]
 
     def watch(self, resource, since):
-        """A queue with the events since a version and all that come; to be handed to unwatch()."""
+        """Returns a queue of all events after the version `since`. Release it with unwatch()."""
         history = self._history[resource.key]
         if len(history) == HISTORY and since < history[0].version:
             raise Refusal(410, "Expired", f"too old resource version: {since}")
@@ -194,7 +194,7 @@ class Store:
         return self._put(resource, obj, None)
 
     def change(self, resource, namespace, name, function, status=False):
-        """Lets function make a new object of a copy: of its status, or of everything else."""
+        """Updates an object to function(copy): only the status if `status` is set, else everything but the status."""
         old = self.get(resource, namespace, name)
         new = function(copy.deepcopy(old))
         for key in ("resourceVersion", "uid"):
@@ -234,12 +234,12 @@ class Store:
         return last
 
     def delete(self, resource, namespace, name, options=None):
-        """At once; or marked, where a finalizer, a node's agent or what is in a namespace comes first."""
+        """Deletes an object. Only sets deletionTimestamp on namespaces, scheduled pods and objects with finalizers."""
         options = options or {}
         obj = self.get(resource, namespace, name)
         meta = obj["metadata"]
         if (options.get("preconditions") or {}).get("uid") not in (None, meta["uid"]):
-            raise Refusal(409, "Conflict", f'{resource.plural} "{name}" is another one')
+            raise Refusal(409, "Conflict", f'{resource.plural} "{name}" has a different UID')
         grace = options.get("gracePeriodSeconds")
         on_node = resource.plural == "pods" and obj["spec"].get("nodeName") and grace != 0
         if not on_node and not meta.get("finalizers") and resource.plural != "namespaces":
@@ -253,5 +253,5 @@ class Store:
         return self._put(resource, {**obj, "metadata": {**meta, **marks}}, obj)
 
     def end_namespace(self, obj):
-        """The last step of its deletion: nothing is in it any more."""
+        """Removes a terminating namespace once it is empty."""
         self._remove(self.builtin("namespaces"), obj)

@@ -93,7 +93,7 @@ WIDE = ("IP", "Node")
 
 
 def _at(obj, path):
-    """The value at a CRD's jsonPath: fields, and `[?(@.type=='X')]`, which chooses one of a list."""
+    """Evaluates a CRD's jsonPath. Supports fields and the filter `[?(@.type=='X')]`."""
     for field, kind in re.findall(r"\.(\w+)(?:\[\?\(@\.type=='(\w+)'\)\])?", path):
         obj = (obj or {}).get(field)
         if kind:

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""A small HTTP backend: says who it is and who asked. Also echoes UDP on the same port.
+"""A small HTTP backend that reports its hostname and the client's address. Also echoes UDP on the same port.
 
 GET /          "HOSTNAME CLIENT-ADDRESS CLIENT-PORT"
 GET /echo      a line with HOSTNAME, then everything that the client sends (no HTTP header)
-GET /fill      as much as the client takes
-GET /unready   from now on /healthz answers 503; GET /ready ends that
+GET /fill      an endless stream of data
+GET /unready   makes /healthz return 503 until GET /ready
 """
 
 import asyncio

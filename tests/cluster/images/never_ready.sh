@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stands for a speaker that starts and never gets ready.
+# Simulates a speaker that starts but never becomes ready.
 trap 'exit 0' TERM INT
 echo "never ready"
 while :; do

@@ -1,2 +1,2 @@
-# Expected: renders with a note, or the refusal names the values to use instead.
+# Expected: renders with a note, or the error names the values to use instead.
 speaker: {metrics: {enabled: true}}

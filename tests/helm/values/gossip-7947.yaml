@@ -1,2 +1,2 @@
-# Expected: speakers run; the heartbeats take another port.
+# Expected: speakers run; the heartbeats use another port.
 speaker: {memberlist: {mlBindPort: 7947}}
