@@ -26,82 +26,82 @@ from tests.bgp.probe import ROOT, wait_for
 INTERVALS_MS = (50, 100, 300)
 
 
-def figure(metric, unit, values, shown=None):
-    value = statistics.median(values) if shown is None else shown
+def report(metric, unit, values, total=None):
+    value = statistics.median(values) if total is None else total
     print(json.dumps({"bench": "bfd", "metric": metric, "unit": unit, "value": value, "runs": len(values),
                       "min": min(values), "max": max(values)}), flush=True)
 
 
-def ends(number):
+def endpoints(number):
     return f"10.88.{2 + number // 200}.{1 + number % 200}", f"10.89.{2 + number // 200}.{1 + number % 200}"
 
 
 def setup(intervals):
     """Returns a lab with one established session per interval."""
     lab = BfdLab()
-    text, wanted = "", []
+    text, sessions = "", []
     for number, ms in enumerate(intervals):
-        mine, theirs = ends(number)
-        lab.here.ip(f"address add {mine}/32 dev w", f"route add {theirs}/32 dev w src {mine}")
-        lab.there.ip(f"address add {theirs}/32 dev w", f"route add {mine}/32 dev w src {theirs}")
-        text += f" peer {mine} local-address {theirs} interface w\n"
+        local, remote = endpoints(number)
+        lab.local_ns.ip(f"address add {local}/32 dev w", f"route add {remote}/32 dev w src {local}")
+        lab.remote_ns.ip(f"address add {remote}/32 dev w", f"route add {local}/32 dev w src {remote}")
+        text += f" peer {local} local-address {remote} interface w\n"
         text += f"  receive-interval {ms}\n  transmit-interval {ms}\n !\n"
-        wanted.append({"remote": theirs, "local": mine, "tx_ms": ms, "rx_ms": ms})
+        sessions.append({"remote": remote, "local": local, "tx_ms": ms, "rx_ms": ms})
     lab.frr(text)
-    lab.probe.sessions(*wanted)
+    lab.probe.sessions(*sessions)
 
-    settle(lab, intervals)
+    wait_up(lab, intervals)
     return lab
 
 
-def settle(lab, intervals):
+def wait_up(lab, intervals):
     """Waits until all sessions are up at the negotiated intervals."""
 
-    def settled():
+    def all_up():
         got = lab.probe.status()["peers"]
         return all(p["state"] == "up" and p["detection_us"] == 3000 * ms for p, ms in zip(got, intervals))
 
-    wait_for("all sessions up", settled, 60, every=0.2)
+    wait_for("all sessions up", all_up, 60, every=0.2)
 
 
 def detection(cuts):
     lab = setup(INTERVALS_MS)
-    found = {ends(number)[1]: [] for number in range(len(INTERVALS_MS))}
+    found = {endpoints(number)[1]: [] for number in range(len(INTERVALS_MS))}
     try:
         for _ in range(cuts):
             time.sleep(0.5 + random.random() / 3)
             seen = len(lab.probe.events)
-            heal = lab.drop(lab.here, "udp dport 3784")
-            began = time.monotonic()
+            restore = lab.drop(lab.local_ns, "udp dport 3784")
+            start = time.monotonic()
             wait_for("down", lambda: len(lab.probe.events) >= seen + len(found), every=0.2)
             for event in lab.probe.events[seen:]:
                 assert event["event"] == "down", event
-                found[event["peer"]].append(event["at_us"] / 1000 - began * 1000)
-            heal()
-            settle(lab, INTERVALS_MS)
+                found[event["peer"]].append(event["at_us"] / 1000 - start * 1000)
+            restore()
+            wait_up(lab, INTERVALS_MS)
     finally:
         lab.close()
     for ms, values in zip(INTERVALS_MS, found.values()):
-        figure(f"detection time, 3x{ms} ms ({3 * ms} ms from the last packet)", "ms", [round(v, 1) for v in values])
+        report(f"detection time, 3x{ms} ms ({3 * ms} ms from the last packet)", "ms", [round(v, 1) for v in values])
 
 
 def cost(sessions, seconds):
     lab = setup([100] * sessions)
     try:
-        before, began = lab.probe.status(), time.monotonic()
+        before, start = lab.probe.status(), time.monotonic()
         time.sleep(seconds)
-        after, took = lab.probe.status(), time.monotonic() - began
+        after, elapsed = lab.probe.status(), time.monotonic() - start
         memory = rss_mb(lab.probe.process.pid)
     finally:
         lab.close()
-    cpu = (after["cpu_us"] - before["cpu_us"]) / took / 1e4
+    cpu = (after["cpu_us"] - before["cpu_us"]) / elapsed / 1e4
     packets = sum(p["sent"] + p["received"] for p in after["peers"]) - sum(
         p["sent"] + p["received"] for p in before["peers"])
-    figure(f"{sessions} sessions at 3x100 ms, CPU", "%", [round(cpu, 2)])
-    figure(f"{sessions} sessions, packets in and out", "1/s", [round(packets / took)])
-    figure(f"{sessions} sessions, RSS", "MB", [round(memory, 1)])
+    report(f"{sessions} sessions at 3x100 ms, CPU", "%", [round(cpu, 2)])
+    report(f"{sessions} sessions, packets in and out", "1/s", [round(packets / elapsed)])
+    report(f"{sessions} sessions, RSS", "MB", [round(memory, 1)])
     downs = [p["down"] for p in after["peers"]]
-    figure(f"{sessions} sessions, flaps in {seconds} s", "", downs, sum(downs))
+    report(f"{sessions} sessions, flaps in {seconds} s", "", downs, sum(downs))
 
 
 FLOOD = """
@@ -120,15 +120,15 @@ print(sent)
 
 def flood(seconds):
     lab = setup([100])
-    mine, _ = ends(0)
+    local, _ = endpoints(0)
     try:
-        sent = int(lab.there.run(["/usr/bin/python3", "-c", FLOOD, mine, str(seconds)]).stdout)
+        sent = int(lab.remote_ns.run(["/usr/bin/python3", "-c", FLOOD, local, str(seconds)]).stdout)
         time.sleep(0.5)
         got = lab.probe.status()
     finally:
         lab.close()
-    figure("flood against one session at 3x100 ms, packet rate", "1/s", [round(sent / seconds)])
-    figure(f"flood, session flaps in {seconds} s", "", [got["peers"][0]["down"]])
+    report("flood against one session at 3x100 ms, packet rate", "1/s", [round(sent / seconds)])
+    report(f"flood, session flaps in {seconds} s", "", [got["peers"][0]["down"]])
 
 
 def main():

@@ -20,7 +20,7 @@ import tempfile
 import threading
 import time
 
-from tests.bench.operator_bench import HZ, Operator, drop_services, make_services, service
+from tests.bench.operator_bench import HZ, Operator, delete_services, make_services, service
 from tests.bench.scale import post_slice, slices_path
 from tests.bgp import wire
 from tests.bgp.probe import Probe, wait_for
@@ -37,7 +37,7 @@ POOL = "10.200.0.0/16"
 PEERS = 4
 
 
-def figure(metric, unit, values):
+def report(metric, unit, values):
     value = statistics.median(values)
     line = {"bench": "bgp", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
     print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
@@ -122,42 +122,42 @@ class Speaker:
         self.stop()
 
 
-def custom(cluster, kind, name, spec, version="v1beta1"):
+def create_resource(cluster, kind, name, spec, version="v1beta1"):
     meta = {"name": name, "namespace": SYSTEM}
     cluster.api.create({"apiVersion": f"metallb.io/{version}", "kind": kind, "metadata": meta, "spec": spec})
 
 
 def make_endpoint(cluster, name):
     """Creates an EndpointSlice for a Service, which need not exist yet."""
-    piece = {
+    endpoint_slice = {
         "kind": "EndpointSlice",
         "metadata": {"name": f"{name}-1", "labels": {"kubernetes.io/service-name": name}},
         "addressType": "IPv4",
         "endpoints": [{"addresses": ["10.244.1.9"], "conditions": {"ready": True}}],
         "ports": [{"port": 80, "protocol": "TCP"}],
     }
-    post_slice(cluster.api, slices_path(cluster.api, "default"), piece)
+    post_slice(cluster.api, slices_path(cluster.api, "default"), endpoint_slice)
 
 
-def bare(name, **spec):
+def selectorless_service(name, **spec):
     """Returns a Service without a selector, so that Kubernetes creates no EndpointSlices for it."""
-    made = service(name)
-    del made["spec"]["selector"]
-    made["spec"].update(spec)
-    return made
+    obj = service(name)
+    del obj["spec"]["selector"]
+    obj["spec"].update(spec)
+    return obj
 
 
-def percentiles(what, took):
-    took = sorted(value * 1000 for value in took)
-    count = len(took)
-    figure(f"{what}, p50 of {count}", "ms", [took[count // 2]])
-    figure(f"{what}, p99 of {count}", "ms", [took[count * 99 // 100]])
+def percentiles(what, durations):
+    durations = sorted(value * 1000 for value in durations)
+    count = len(durations)
+    report(f"{what}, p50 of {count}", "ms", [durations[count // 2]])
+    report(f"{what}, p99 of {count}", "ms", [durations[count * 99 // 100]])
 
 
-def update_after(sniffer, address, began):
+def update_after(sniffer, address, start):
     """Returns the arrival time of the first packet with a host route for the address."""
     prefix = b"\x20" + ipaddress.IPv4Address(address).packed
-    return next(at for at, frame in sniffer.frames if at > began and prefix in frame)
+    return next(at for at, frame in sniffer.frames if at > start and prefix in frame)
 
 
 def bench_single(cluster, machine, routes, count):
@@ -165,30 +165,30 @@ def bench_single(cluster, machine, routes, count):
 
     FRR delays processing of received UPDATEs by 50 ms.
     """
-    told, took, again = [], [], []
+    update_times, durations, reuse_times = [], [], []
     with Sniffer(machine.ns) as sniffer:
         for number in range(count + 1):
             name = f"one{number}"
             make_endpoint(cluster, name)
-            began = time.monotonic()
-            cluster.api.create(bare(name))
-            took.append(routes.wait_count(number + 1) - began)
+            start = time.monotonic()
+            cluster.api.create(selectorless_service(name))
+            durations.append(routes.wait_count(number + 1) - start)
             (address,) = ingress_of(cluster.api.get("Service", name, "default"))
-            told.append(update_after(sniffer, address, began) - began)
+            update_times.append(update_after(sniffer, address, start) - start)
 
             cluster.api.delete("Service", name, "default")
             routes.wait_count(number)
             make_endpoint(cluster, f"{name}-again")
-            began = time.monotonic()
-            cluster.api.create(bare(f"{name}-again", loadBalancerIP=address))
+            start = time.monotonic()
+            cluster.api.create(selectorless_service(f"{name}-again", loadBalancerIP=address))
             routes.wait_count(number + 1)
-            again.append(update_after(sniffer, address, began) - began)
+            reuse_times.append(update_after(sniffer, address, start) - start)
             sniffer.frames.clear()
-    drop_services(cluster)
+    delete_services(cluster)
     routes.wait_count(0)
-    percentiles("Service created to its UPDATE at the router", told[1:])
-    percentiles("Service created to its UPDATE, reused IP", again[1:])
-    percentiles("Service created to its route in the router", took[1:])
+    percentiles("Service created to its UPDATE at the router", update_times[1:])
+    percentiles("Service created to its UPDATE, reused IP", reuse_times[1:])
+    percentiles("Service created to its route in the router", durations[1:])
 
 
 def bench_restart(cluster, machine, speaker, routes, count, runs):
@@ -197,50 +197,50 @@ def bench_restart(cluster, machine, speaker, routes, count, runs):
     for name in names:
         make_endpoint(cluster, name)
     usage = Usage(speaker.process.pid)
-    make_services(cluster, names, bare)
+    make_services(cluster, names, selectorless_service)
     routes.wait_count(count)
-    figure(f"{count} Services created, speaker CPU", "s", [usage.cpu_s()])
-    figure(f"{count} Services created, speaker peak RSS", "MiB", [usage.peak_mib()])
+    report(f"{count} Services created, speaker CPU", "s", [usage.cpu_s()])
+    report(f"{count} Services created, speaker peak RSS", "MiB", [usage.peak_mib()])
     seconds, cpu, rss = [], [], []
     for _ in range(runs):
         speaker.stop()
         routes.wait_count(0)
-        began = time.monotonic()
+        start = time.monotonic()
         speaker = Speaker(cluster, machine)
         usage = Usage(speaker.process.pid)
-        seconds.append(routes.wait_count(count) - began)
+        seconds.append(routes.wait_count(count) - start)
         cpu.append(usage.cpu_s())
         rss.append(usage.peak_mib())
-    figure(f"speaker started to {count} routes restored", "s", seconds)
-    figure(f"speaker started to {count} routes restored, CPU", "s", cpu)
-    figure(f"speaker started to {count} routes restored, peak RSS", "MiB", rss)
+    report(f"speaker started to {count} routes restored", "s", seconds)
+    report(f"speaker started to {count} routes restored, CPU", "s", cpu)
+    report(f"speaker started to {count} routes restored, peak RSS", "MiB", rss)
     return speaker
 
 
-def bench_cluster(chosen):
+def bench_cluster(args):
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
         cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         cluster.api.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "node1"}})
-        here, there = cluster.client("speaker"), cluster.client("router")
-        neighbor = {"address": here.ip4, "local": there.ip4, "asn": MY_ASN, "families": "4", "hold": 90}
-        frr = Frr(there.ns, [neighbor])
-        routes = KernelRoutes(there.ns)
-        custom(cluster, "IPAddressPool", "bench", {"addresses": [POOL]})
-        custom(cluster, "BGPAdvertisement", "bench", {})
-        custom(cluster, "BGPPeer", "bench", {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": there.ip4}, "v1beta2")
+        speaker_host, router_host = cluster.client("speaker"), cluster.client("router")
+        neighbor = {"address": speaker_host.ip4, "local": router_host.ip4, "asn": MY_ASN, "families": "4", "hold": 90}
+        frr = Frr(router_host.ns, [neighbor])
+        routes = KernelRoutes(router_host.ns)
+        create_resource(cluster, "IPAddressPool", "bench", {"addresses": [POOL]})
+        create_resource(cluster, "BGPAdvertisement", "bench", {})
+        create_resource(cluster, "BGPPeer", "bench", {"myASN": MY_ASN, "peerASN": ASN, "peerAddress": router_host.ip4}, "v1beta2")
         try:
             frr.start()
             with Operator(cluster):
-                speaker = Speaker(cluster, here)
+                speaker = Speaker(cluster, speaker_host)
                 try:
-                    wait_for("session", lambda: frr.neighbor(here.ip4).get("bgpState") == "Established", 30)
-                    bench_single(cluster, there, routes, chosen.singles)
-                    speaker = bench_restart(cluster, here, speaker, routes, chosen.services, chosen.runs)
+                    wait_for("session", lambda: frr.neighbor(speaker_host.ip4).get("bgpState") == "Established", 30)
+                    bench_single(cluster, router_host, routes, args.singles)
+                    speaker = bench_restart(cluster, speaker_host, speaker, routes, args.services, args.runs)
                 finally:
                     speaker.stop()
-            drop_services(cluster)
+            delete_services(cluster)
         finally:
             routes.close()
             frr.close()
@@ -252,15 +252,15 @@ def bench_cluster(chosen):
 class Listener(wire.Rogue):
     """A passive peer that times the arrival of `expected` routes and counts the UPDATEs."""
 
-    def __init__(self, ns, address, wanted):
+    def __init__(self, ns, address, expected):
         super().__init__(ns, address, self._serve_session)
-        self.wanted = wanted
+        self.expected = expected
         self.done = threading.Event()
         self.up_at = self.full_at = None
         self.updates = self.prefixes = 0
 
     def _serve_session(self, sock, _):
-        sock.sendall(wire.greeting(hold=90))
+        sock.sendall(wire.handshake(hold=90))
         rest = b""
         while not self.stopping.is_set():
             try:
@@ -272,9 +272,9 @@ class Listener(wire.Rogue):
             found, rest = wire.messages(rest + data)
             now = time.monotonic()
             for kind, body in found:
-                self._note(kind, body, now)
+                self._record(kind, body, now)
 
-    def _note(self, kind, body, now):
+    def _record(self, kind, body, now):
         if kind == wire.KEEPALIVE and self.up_at is None:
             self.up_at = now
         if kind != wire.UPDATE:
@@ -282,25 +282,25 @@ class Listener(wire.Rogue):
         routes = list(wire.announced(body))
         self.updates += bool(routes)
         self.prefixes += len(routes)
-        if self.prefixes >= self.wanted and self.full_at is None:
+        if self.prefixes >= self.expected and self.full_at is None:
             self.full_at = now
             self.done.set()
 
 
-class Wires:
+class Topology:
     """One advertising namespace, linked to four namespaces with a listener each."""
 
-    def __init__(self, wanted):
-        self.here = Netns.create("announcer")
+    def __init__(self, expected):
+        self.local_ns = Netns.create("announcer")
         self.peers, self.listeners = [], []
         for number in range(PEERS):
             ns = Netns.create(f"peer{number}")
-            self.here.ip(f"link add p{number} type veth peer name eth0 netns {ns.path}")
-            self.here.ip(f"address add 10.70.{number}.1/24 dev p{number}", f"link set p{number} up")
+            self.local_ns.ip(f"link add p{number} type veth peer name eth0 netns {ns.path}")
+            self.local_ns.ip(f"address add 10.70.{number}.1/24 dev p{number}", f"link set p{number} up")
             ns.ip(f"address add 10.70.{number}.2/24 dev eth0", "link set eth0 up")
             self.peers.append(ns)
-            self.listeners.append(Listener(ns, f"10.70.{number}.2", wanted))
-        self.here.ip("link set lo up")
+            self.listeners.append(Listener(ns, f"10.70.{number}.2", expected))
+        self.local_ns.ip("link set lo up")
 
     def measure(self, what, usage):
         """Starts the listeners and waits until each has all routes."""
@@ -308,7 +308,7 @@ class Wires:
             listener.__enter__()
         for listener in self.listeners:
             if not listener.done.wait(120):
-                raise TimeoutError(f"{what}: {listener.prefixes} of {listener.wanted} routes")
+                raise TimeoutError(f"{what}: {listener.prefixes} of {listener.expected} routes")
         seconds = max(item.full_at - item.up_at for item in self.listeners)
         return {
             "s": seconds,
@@ -320,24 +320,24 @@ class Wires:
     def close(self):
         for listener in self.listeners:
             listener.__exit__(None, None, None)
-        for ns in [self.here, *self.peers]:
+        for ns in [self.local_ns, *self.peers]:
             ns.close()
 
 
 def run_engine(count):
-    wires = Wires(count)
+    topology = Topology(count)
     os.environ["METALLB_PROBE_BUILD"] = str(BUILD)
-    probe = Probe(wires.here)
+    probe = Probe(topology.local_ns)
     try:
         peer = {"my_asn": MY_ASN, "peer_asn": ASN, "connect": "1s", "hold": "90s", "keepalive": "30s"}
         probe.peers(*({"name": f"p{n}", "address": f"10.70.{n}.2", **peer} for n in range(PEERS)))
         for number in range(PEERS):
-            probe.ask("routes", peer=f"p{number}", count=count, first="10.100.0.0")
+            probe.request("routes", peer=f"p{number}", count=count, first="10.100.0.0")
         pid = probe.process.pid
-        return wires.measure("engine", Usage(pid))
+        return topology.measure("engine", Usage(pid))
     finally:
         probe.close()
-        wires.close()
+        topology.close()
 
 
 class FrrAnnouncer(Frr):
@@ -357,28 +357,28 @@ class FrrAnnouncer(Frr):
 
 
 def run_frr(count):
-    wires = Wires(count)
-    frr = FrrAnnouncer(wires.here, count)
+    topology = Topology(count)
+    frr = FrrAnnouncer(topology.local_ns, count)
     try:
         frr.start()
         pid = next(p.pid for p in frr.processes if "bgpd" in str(p.args))
         wait_for("FRR's local routes", lambda: frr.route(str(ipaddress.IPv4Address("10.100.0.0")) + "/32"), 60)
         time.sleep(2)  # let FRR become idle before the sessions start
-        return wires.measure("FRR", Usage(pid))
+        return topology.measure("FRR", Usage(pid))
     finally:
         frr.kill(signal.SIGTERM)
         frr.close()
-        wires.close()
+        topology.close()
 
 
-def bench_many(chosen):
+def bench_many(args):
     for name, run in (("engine", run_engine), ("FRR", run_frr)):
-        results = [run(chosen.routes) for _ in range(chosen.runs)]
-        what = f"{chosen.routes} routes to {PEERS} peers, {name}"
-        figure(f"{what}: convergence time", "s", [r["s"] for r in results])
-        figure(f"{what}: UPDATEs", "", [r["UPDATEs"] for r in results])
-        figure(f"{what}: CPU", "s", [r["CPU s"] for r in results])
-        figure(f"{what}: peak RSS", "MiB", [r["MiB"] for r in results])
+        results = [run(args.routes) for _ in range(args.runs)]
+        what = f"{args.routes} routes to {PEERS} peers, {name}"
+        report(f"{what}: convergence time", "s", [r["s"] for r in results])
+        report(f"{what}: UPDATEs", "", [r["UPDATEs"] for r in results])
+        report(f"{what}: CPU", "s", [r["CPU s"] for r in results])
+        report(f"{what}: peak RSS", "MiB", [r["MiB"] for r in results])
 
 
 def main():
@@ -387,10 +387,10 @@ def main():
     parser.add_argument("--singles", type=int, default=200)
     parser.add_argument("--routes", type=int, default=10000, help="routes for the engine benchmark; 0 skips it")
     parser.add_argument("--runs", type=int, default=3)
-    chosen = parser.parse_args()
-    if chosen.routes:
-        bench_many(chosen)
-    bench_cluster(chosen)
+    args = parser.parse_args()
+    if args.routes:
+        bench_many(args)
+    bench_cluster(args)
 
 
 if __name__ == "__main__":

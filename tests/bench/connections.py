@@ -52,7 +52,7 @@ def rates(lab, address, seconds, runs):
     return found
 
 
-def show(what, found):
+def report(what, found):
     entry = {"bench": "connections", "metric": f"packets to a Service, {what}", "unit": "packets/s"}
     numbers = {"value": round(statistics.median(found)), "runs": len(found), "min": round(min(found)), "max": round(max(found))}
     print(json.dumps({**entry, **numbers}), flush=True)
@@ -61,16 +61,16 @@ def show(what, found):
 def measure(cluster, seconds, runs):
     lab = Lab(cluster)
     address = next(found for found in serve_spread(lab, spread=False) if ":" not in found)
-    show("without rules", rates(lab, address, seconds, runs))
+    report("without rules", rates(lab, address, seconds, runs))
     set_data_plane(cluster, True)
     lab.wait(lambda: pings(cluster.client(), address), 30, "the data plane")
-    show("data plane enabled", rates(lab, address, seconds, runs))
+    report("data plane enabled", rates(lab, address, seconds, runs))
     set_keep_connections(cluster, True)
     wait_rules(cluster)
-    show("keepConnections", rates(lab, address, seconds, runs))
+    report("keepConnections", rates(lab, address, seconds, runs))
     cluster.api.patch("L2Advertisement", "l2", {"spec": {"spreadConnections": True}}, SYSTEM)
     wait_spread(lab)
-    show("keepConnections and spreadConnections", rates(lab, address, seconds, runs))
+    report("keepConnections and spreadConnections", rates(lab, address, seconds, runs))
 
 
 def main():

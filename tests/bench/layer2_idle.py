@@ -63,14 +63,14 @@ def make_services(cluster, count):
         api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
         endpoint = {"addresses": [backend], "conditions": {"ready": True}, "nodeName": "node1"}
         labels = {"kubernetes.io/service-name": name}
-        piece = {
+        endpoint_slice = {
             "kind": "EndpointSlice",
             "metadata": {"name": f"{name}-1", "namespace": NAMESPACE, "labels": labels},
             "addressType": "IPv4",
             "endpoints": [endpoint],
             "ports": [{"port": 8080, "protocol": "TCP"}],
         }
-        post_slice(api, path, piece)
+        post_slice(api, path, endpoint_slice)
 
 
 def owners(cluster):
@@ -104,12 +104,12 @@ def main():
     args = parser.parse_args()
     with Cluster(nodes=3) as cluster:
         install(cluster)
-        figures = measure(cluster, args.services, args.seconds)
-    for metric, unit, value in figures:
+        results = measure(cluster, args.services, args.seconds)
+    for metric, unit, value in results:
         print(f"layer2_idle {args.services} services: {metric} {value:.2f} {unit}")
     if args.json:
         with open(args.json, "a", encoding="utf-8") as out:
-            for metric, unit, value in figures:
+            for metric, unit, value in results:
                 entry = {"bench": "layer2_idle", "metric": metric, "unit": unit, "value": value}
                 out.write(json.dumps({**entry, "runs": 1, "min": value, "max": value}) + "\n")
 

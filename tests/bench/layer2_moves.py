@@ -32,16 +32,16 @@ def addresses_of(cluster, node, count):
     raise ValueError(f"{node.name} owns only {len(found)} VIPs")
 
 
-def watch(cluster, what, addresses, change, done):
+def watch(cluster, what, addresses, change, converged):
     with traffic.ArpProbe(cluster.client(), addresses) as probe:
         time.sleep(0.5)
-        began = time.monotonic()
+        start = time.monotonic()
         change()
-        cluster.wait_for(lambda: all(done(probe, address, began) for address in addresses), 60, what)
+        cluster.wait_for(lambda: all(converged(probe, address, start) for address in addresses), 60, what)
         time.sleep(2)
     for metric, values in (
         ("longest ARP outage", [probe.longest_gap(address) for address in addresses]),
-        ("duplicate ARP replies", [probe.together(address) for address in addresses]),
+        ("duplicate ARP replies", [probe.longest_overlap(address) for address in addresses]),
     ):
         entry = {"bench": "layer2_moves", "metric": f"{what}: {metric}", "unit": "s", "value": round(max(values), 3)}
         print(json.dumps({**entry, "runs": len(values), "min": round(min(values), 3), "max": round(max(values), 3)}))
@@ -54,19 +54,19 @@ def measure(cluster, count, watched):
     node = cluster.nodes[-1]
     addresses = addresses_of(cluster, node, watched)
 
-    def answered(probe, address, _began):
+    def has_one_owner(probe, address, _start):
         return len(probe.owner(address)) == 1
 
     def power_on():
         node.start()
         wait_installed(cluster)
 
-    def elsewhere(probe, address, began):
-        return probe.first_answer_after(address, began, other_than=node.mac)
+    def moved(probe, address, start):
+        return probe.first_reply_after(address, start, other_than=node.mac)
 
-    watch(cluster, "speaker replaced", addresses, lambda: replace_speaker(cluster, node), answered)
-    watch(cluster, "power off", addresses, node.kill, elsewhere)
-    watch(cluster, "node recovery", addresses, power_on, answered)
+    watch(cluster, "speaker replaced", addresses, lambda: replace_speaker(cluster, node), has_one_owner)
+    watch(cluster, "power off", addresses, node.kill, moved)
+    watch(cluster, "node recovery", addresses, power_on, has_one_owner)
 
 
 def main():

@@ -28,7 +28,7 @@ from tests.e2e.lab import SYSTEM, ingress_of
 HZ = os.sysconf("SC_CLK_TCK")
 
 
-def figure(metric, unit, values):
+def report(metric, unit, values):
     value = statistics.median(values)
     line = {"bench": "operator", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
     print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
@@ -139,17 +139,17 @@ def make_services(cluster, names, make=service):
         list(threads.map(lambda name: cluster.api.create(make(name)), names))
 
 
-def drop_services(cluster):
+def delete_services(cluster):
     names = [item["metadata"]["name"] for item in cluster.api.list("Service", "default")]
     with concurrent.futures.ThreadPoolExecutor(8) as threads:
         list(threads.map(lambda n: n == "kubernetes" or cluster.api.delete("Service", n, "default"), names))
 
 
-def bench_waiting(cluster, watcher, count, runs):
+def bench_pending(cluster, watcher, count, runs):
     seconds, cpu, rss = [], [], []
     names = [f"s{number}" for number in range(count)]
     for _ in range(runs):
-        drop_services(cluster)
+        delete_services(cluster)
         make_services(cluster, names)
         watcher.reset()
         started = time.monotonic()
@@ -157,38 +157,38 @@ def bench_waiting(cluster, watcher, count, runs):
             seconds.append(max(watcher.wait(names)) - started)
             cpu.append(operator.cpu_s())
             rss.append(operator.peak_mib())
-        drop_services(cluster)
-    figure(f"{count} pending Services, start to all assigned", "s", seconds)
-    figure(f"{count} pending Services, CPU", "s", cpu)
-    figure(f"{count} pending Services, peak RSS", "MiB", rss)
+        delete_services(cluster)
+    report(f"{count} pending Services, start to all assigned", "s", seconds)
+    report(f"{count} pending Services, CPU", "s", cpu)
+    report(f"{count} pending Services, peak RSS", "MiB", rss)
 
 
-def percentiles(what, took):
-    took = sorted(value * 1000 for value in took)
-    count = len(took)
-    figure(f"{what}, p50 of {count}", "ms", [took[count // 2]])
-    figure(f"{what}, p99 of {count}", "ms", [took[count * 99 // 100]])
+def percentiles(what, durations):
+    durations = sorted(value * 1000 for value in durations)
+    count = len(durations)
+    report(f"{what}, p50 of {count}", "ms", [durations[count // 2]])
+    report(f"{what}, p99 of {count}", "ms", [durations[count * 99 // 100]])
 
 
 def bench_single(cluster, watcher, count):
     """Measures the time from the create request to the watch event with the Service's IP."""
-    took = []
+    durations = []
     with Operator(cluster):
         make_services(cluster, ["warm"])
         watcher.wait(["warm"])
         for number in range(count):
             watcher.reset()
-            began = time.monotonic()
+            start = time.monotonic()
             cluster.api.create(service(f"one{number}"))
-            took.append(watcher.wait([f"one{number}"])[0] - began)
-    percentiles("allocation latency", took)
-    drop_services(cluster)
+            durations.append(watcher.wait([f"one{number}"])[0] - start)
+    percentiles("allocation latency", durations)
+    delete_services(cluster)
 
 
 def bench_killed(cluster, watcher, runs):
     """Measures the time from a restart after SIGKILL, in the same pod, to the allocation for a pending Service."""
     pod = {"METALLB_POD_NAME": "controller-0", "METALLB_POD_UID": "11111111-2222-3333-4444-555555555555"}
-    took = []
+    durations = []
     for number in range(runs):
         watcher.reset()
         with Operator(cluster, env=pod) as operator:
@@ -197,26 +197,26 @@ def bench_killed(cluster, watcher, runs):
             operator.process.kill()
             operator.process.wait()
         make_services(cluster, [f"after{number}"])
-        began = time.monotonic()
+        start = time.monotonic()
         with Operator(cluster, env=pod):
-            took.append(watcher.wait([f"after{number}"])[0] - began)
-    figure("restart after SIGKILL to first allocation", "s", took)
-    drop_services(cluster)
+            durations.append(watcher.wait([f"after{number}"])[0] - start)
+    report("restart after SIGKILL to first allocation", "s", durations)
+    delete_services(cluster)
 
 
-def bench_floor(cluster, watcher, count):
+def bench_baseline(cluster, watcher, count):
     """Measures the baseline without an operator: the client writes the status itself."""
-    took = []
+    durations = []
     for number in range(count):
         watcher.reset()
         name = f"floor{number}"
-        began = time.monotonic()
+        start = time.monotonic()
         cluster.api.create(service(name))
         status = {"status": {"loadBalancer": {"ingress": [{"ip": "10.200.0.1"}]}}}
         cluster.api.patch("Service", name, status, "default", "status")
-        took.append(watcher.wait([name])[0] - began)
-    percentiles("baseline (client writes the status)", took)
-    drop_services(cluster)
+        durations.append(watcher.wait([name])[0] - start)
+    percentiles("baseline (client writes the status)", durations)
+    delete_services(cluster)
 
 
 def main():
@@ -224,18 +224,18 @@ def main():
     parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--singles", type=int, default=200)
     parser.add_argument("--runs", type=int, default=3)
-    chosen = parser.parse_args()
+    args = parser.parse_args()
     with Cluster(nodes=0, faults=False, images={}) as cluster:
         cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
         cluster.kubectl("create", "namespace", SYSTEM)
         cluster.wait_for(lambda: cluster.api.list("IPAddressPool") is not None, 10, "the CRDs to be served")
         pool(cluster)
         watcher = Watcher(cluster)
-        if chosen.singles:
-            bench_floor(cluster, watcher, chosen.singles)
-            bench_single(cluster, watcher, chosen.singles)
-            bench_killed(cluster, watcher, chosen.runs)
-        bench_waiting(cluster, watcher, chosen.services, chosen.runs)
+        if args.singles:
+            bench_baseline(cluster, watcher, args.singles)
+            bench_single(cluster, watcher, args.singles)
+            bench_killed(cluster, watcher, args.runs)
+        bench_pending(cluster, watcher, args.services, args.runs)
 
 
 if __name__ == "__main__":

@@ -30,15 +30,15 @@ from tests.cluster.traffic import ArpProbe
 from tests.e2e.lab import SYSTEM, ingress_of
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"), "metallb-c")
-RECIPE = 2  # increment to invalidate the cached etcd data
-SPACE = "crowd"
+CACHE_VERSION = 2  # increment to invalidate the cached etcd data
+NAMESPACE = "crowd"
 SPEAKERS = 3
 CONDITIONS = ("MemoryPressure", "DiskPressure", "PIDPressure")
 THREADS = 8
 TRIMMED_S = 25
 
 
-def figure(metric, unit, values):
+def report(metric, unit, values):
     value = statistics.median(values)
     line = {"bench": "scale", "metric": metric, "unit": unit, "value": round(value, 4), "runs": len(values)}
     print(json.dumps({**line, "min": round(min(values), 4), "max": round(max(values), 4)}), flush=True)
@@ -60,18 +60,18 @@ def conditions():
     at = now()
     times = {"lastHeartbeatTime": at, "lastTransitionTime": "2026-01-01T00:00:00Z"}
     text = {"reason": "KubeletHasSufficient", "message": "kubelet has sufficient of it available"}
-    fine = [{"type": name, "status": "False", **times, **text} for name in CONDITIONS]
-    return [*fine, {"type": "Ready", "status": "True", **times, "reason": "KubeletReady", "message": "kubelet is posting ready status"}]
+    healthy = [{"type": name, "status": "False", **times, **text} for name in CONDITIONS]
+    return [*healthy, {"type": "Ready", "status": "True", **times, "reason": "KubeletReady", "message": "kubelet is posting ready status"}]
 
 
 def images(number):
     """Returns 50 images, the kubelet's reporting limit."""
-    made = []
+    entries = []
     for index in range(50):
         digest = f"{number % 7:02x}{index:02x}" * 16
         name = f"registry.example.com/production/component-{index:02d}"
-        made.append({"names": [f"{name}@sha256:{digest}", f"{name}:v1.{index}.{number % 7}"], "sizeBytes": 10**8 + index})
-    return made
+        entries.append({"names": [f"{name}@sha256:{digest}", f"{name}:v1.{index}.{number % 7}"], "sizeBytes": 10**8 + index})
+    return entries
 
 
 def machine_labels(name):
@@ -102,8 +102,8 @@ def node_object(name, number, address):
         "nodeInfo": system,
         "images": images(number),
     }
-    marks = {"volumes.kubernetes.io/controller-managed-attach-detach": "true"}
-    meta = {"name": name, "labels": machine_labels(name), "annotations": marks}
+    annotations = {"volumes.kubernetes.io/controller-managed-attach-detach": "true"}
+    meta = {"name": name, "labels": machine_labels(name), "annotations": annotations}
     return {"apiVersion": "v1", "kind": "Node", "metadata": meta, "status": status}
 
 
@@ -139,21 +139,21 @@ def heartbeat(api, name):
 def endpoint(name, index, nodes):
     """Returns a pod's endpoint with both the v1beta1 and the v1 node field. Servers drop unknown fields."""
     node = f"w{(zlib.crc32(name.encode()) + index) % nodes:04d}"
-    pod = {"kind": "Pod", "namespace": SPACE, "name": f"{name}-{index:05x}"}
+    pod = {"kind": "Pod", "namespace": NAMESPACE, "name": f"{name}-{index:05x}"}
     where = {"nodeName": node, "topology": {"kubernetes.io/hostname": node}}
     return {"addresses": [f"10.200.{index >> 8 & 255}.{index & 255}"], "conditions": {"ready": True}, "targetRef": pod, **where}
 
 
-def piece(name, endpoints, nodes, shift=0):
+def endpoint_slice(name, endpoints, nodes, shift=0):
     """Returns an EndpointSlice in which `shift` pods have been replaced."""
     listed = [endpoint(name, index + shift, nodes) for index in range(endpoints)]
-    meta = {"name": f"{name}-1", "namespace": SPACE, "labels": {"kubernetes.io/service-name": name}}
+    meta = {"name": f"{name}-1", "namespace": NAMESPACE, "labels": {"kubernetes.io/service-name": name}}
     ports = [{"name": "http", "port": 8080, "protocol": "TCP"}]
     return {"kind": "EndpointSlice", "metadata": meta, "addressType": "IPv4", "endpoints": listed, "ports": ports}
 
 
 @functools.cache
-def slices_path(api, namespace=SPACE):
+def slices_path(api, namespace=NAMESPACE):
     for version in ("v1", "v1beta1"):
         try:
             api.request("GET", f"/apis/discovery.k8s.io/{version}")
@@ -172,41 +172,41 @@ def make_service(api, name, kind, endpoints, path, nodes=1, **more):
     spec = {"type": kind, "ports": [{"name": "http", "port": 80, "targetPort": 8080}], "selector": {"app": name}, **more}
     if kind == "LoadBalancer":
         spec["allocateLoadBalancerNodePorts"] = False
-    meta = {"name": name, "namespace": SPACE, "labels": {"app": name}}
-    post_slice(api, path, piece(name, endpoints, nodes))
+    meta = {"name": name, "namespace": NAMESPACE, "labels": {"app": name}}
+    post_slice(api, path, endpoint_slice(name, endpoints, nodes))
     api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})
 
 
-def fill(cluster, size):
+def populate(cluster, size):
     """Creates the objects that exist before the operator and speakers start."""
     api = cluster.api
     cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "crds"))
     cluster.wait_for(lambda: "IPAddressPool" in cluster.kubectl("api-resources"), 20, "the CRDs to be served")
-    for name in (SYSTEM, SPACE):
+    for name in (SYSTEM, NAMESPACE):
         api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
     account = {"metadata": {"name": "default", "namespace": SYSTEM}}  # required to create pods
     api.create({"apiVersion": "v1", "kind": "ServiceAccount", **account})
     path = slices_path(api)
     in_parallel(lambda n: make_node(api, f"w{n:04d}", n, f"10.60.{n >> 8}.{n & 255}"), range(size.nodes))
     kinds = ["LoadBalancer"] * size.balancers + ["ClusterIP"] * (size.services - size.balancers)
-    each = max(1, size.endpoints // size.services)
-    in_parallel(lambda n: make_service(api, f"s{n}", kinds[n], each, path, size.nodes), range(size.services))
+    per_service = max(1, size.endpoints // size.services)
+    in_parallel(lambda n: make_service(api, f"s{n}", kinds[n], per_service, path, size.nodes), range(size.services))
 
 
 def prepare(cluster, size):
     """Populates etcd, from the cache if possible."""
     plane = cluster.control_plane
-    copy = CACHE / f"crowd-{RECIPE}-{'.'.join(map(str, plane.version))}-{size.nodes}-{size.services}-{size.balancers}-{size.endpoints}"
+    copy = CACHE / f"crowd-{CACHE_VERSION}-{'.'.join(map(str, plane.version))}-{size.nodes}-{size.services}-{size.balancers}-{size.endpoints}"
     plane.stop_controllers()
     if copy.exists():
         plane.restore(copy)
         return
-    began = time.monotonic()
-    fill(cluster, size)
-    print(f"objects created in {time.monotonic() - began:.0f} s", flush=True)
-    with tempfile.TemporaryDirectory(dir=CACHE) as made:
-        plane.back_up(pathlib.Path(made, "data"))
-        pathlib.Path(made, "data").rename(copy)
+    start = time.monotonic()
+    populate(cluster, size)
+    print(f"objects created in {time.monotonic() - start:.0f} s", flush=True)
+    with tempfile.TemporaryDirectory(dir=CACHE) as staging:
+        plane.back_up(pathlib.Path(staging, "data"))
+        pathlib.Path(staging, "data").rename(copy)
 
 
 # ---- operator and speakers ----
@@ -227,11 +227,11 @@ class Program:
 
     def start(self):
         """Starts the program and returns the seconds until it is ready."""
-        began = time.monotonic()
+        start = time.monotonic()
         self.launch()
         probe = f"until curl -sfo /dev/null -m 1 http://127.0.0.1:{self.ready_port}/readyz; do sleep 0.02; done"
         self.machine.run(["sh", "-c", probe], timeout=300)
-        return time.monotonic() - began
+        return time.monotonic() - start
 
     def stop(self, kill=False):
         if self.process:
@@ -298,18 +298,18 @@ def make_speaker(cluster, number, keys):
 def observe(what, programs, work):
     """Runs `work` and reports its cost for the operator and the speakers."""
     before = [(program.bytes_read(), program.cpu_s()) for program in programs.all]
-    began = time.monotonic()
+    start = time.monotonic()
     work()
     time.sleep(1)  # let the last events arrive
-    seconds = time.monotonic() - began
+    seconds = time.monotonic() - start
     spent = [
         ((program.bytes_read() - read) / 1e6, program.cpu_s() - cpu)
         for program, (read, cpu) in zip(programs.all, before)
     ]
     for name, part in split(spent):
-        figure(f"{what}: {name} API traffic", "MB", [read for read, _ in part])
-        figure(f"{what}: {name} CPU", "s", [cpu for _, cpu in part])
-    figure(f"{what}: duration", "s", [seconds])
+        report(f"{what}: {name} API traffic", "MB", [read for read, _ in part])
+        report(f"{what}: {name} CPU", "s", [cpu for _, cpu in part])
+    report(f"{what}: duration", "s", [seconds])
     return [read for read, _ in spent]
 
 
@@ -331,54 +331,54 @@ class Programs:
 
 
 def assigned(api):
-    found = api.request("GET", f"/api/v1/namespaces/{SPACE}/services", params={"resourceVersion": "0"})["items"]
+    found = api.request("GET", f"/api/v1/namespaces/{NAMESPACE}/services", params={"resourceVersion": "0"})["items"]
     return sum(bool(ingress_of(item)) for item in found)
 
 
 def bench_start(cluster, programs, size):
     """Measures a cold start, in which all IPs must be allocated and announced."""
-    began = time.monotonic()
-    figure("operator started to ready", "s", [programs.operator.start()])
+    start = time.monotonic()
+    report("operator started to ready", "s", [programs.operator.start()])
     cluster.wait_for(lambda: assigned(cluster.api) >= size.balancers, 300, "addresses", 0.2)
-    figure(f"operator started to {size.balancers} IPs allocated", "s", [time.monotonic() - began])
+    report(f"operator started to {size.balancers} IPs allocated", "s", [time.monotonic() - start])
     read = [speaker.bytes_read() for speaker in programs.speakers]
-    took = []
+    durations = []
     for number, speaker in enumerate(programs.speakers, 1):
-        took.append(speaker.start())
+        durations.append(speaker.start())
         ready = {"conditions": [{"type": "Ready", "status": "True"}]}
         cluster.api.patch("Pod", f"speaker{number}", {"status": ready}, SYSTEM, "status")
     programs.started = time.monotonic()
-    figure("speaker started to ready", "s", took)
+    report("speaker started to ready", "s", durations)
     cluster.wait_for(
         lambda: len(cluster.api.list("ServiceL2Status", SYSTEM)) >= size.balancers, 120, "the status of each Service", 1
     )
     time.sleep(5)  # wait for repeated announcements and the last status writes
     spent = [(speaker.bytes_read() - before) / 1e6 for speaker, before in zip(programs.speakers, read)]
-    figure("speaker start: API traffic", "MB", spent)
+    report("speaker start: API traffic", "MB", spent)
 
 
 def bench_memory(programs):
     time.sleep(max(0, programs.started + TRIMMED_S - time.monotonic()))
     for name, part in split(programs.all):
         for what in ("Rss", "Pss"):
-            figure(f"{name}: {what}", "MB", [program.memory_mb(what) for program in part])
+            report(f"{name}: {what}", "MB", [program.memory_mb(what) for program in part])
 
 
 def bench_heartbeats(cluster, programs, size):
     names = [f"w{number % size.nodes:04d}" for number in range(size.heartbeats)]
     read = observe(f"{size.heartbeats} heartbeats", programs, lambda: in_parallel(lambda name: heartbeat(cluster.api, name), names))
-    each_second = size.nodes / 300  # an idle kubelet updates its status every five minutes
+    per_second = size.nodes / 300  # an idle kubelet updates its status every five minutes
     for name, part in split(read):
-        figure(f"{size.nodes} idle nodes: {name} API traffic", "kB/s", [1000 * mb / size.heartbeats * each_second for mb in part])
+        report(f"{size.nodes} idle nodes: {name} API traffic", "kB/s", [1000 * mb / size.heartbeats * per_second for mb in part])
 
 
 def bench_rollout(cluster, programs, size):
     """Simulates a rolling update by replacing endpoints one at a time."""
-    path, each = slices_path(cluster.api), max(1, size.endpoints // size.services)
+    path, per_service = slices_path(cluster.api), max(1, size.endpoints // size.services)
 
     def replace(step):
-        name = f"s{step // each}"
-        newer = {"endpoints": piece(name, each, size.nodes, 1 + step % each)["endpoints"]}
+        name = f"s{step // per_service}"
+        newer = {"endpoints": endpoint_slice(name, per_service, size.nodes, 1 + step % per_service)["endpoints"]}
         cluster.api.request("PATCH", f"{path}/{name}-1", newer, content_type="application/merge-patch+json")
 
     observe(f"{size.rolled} Pods replaced", programs, lambda: in_parallel(replace, range(size.rolled)))
@@ -388,67 +388,67 @@ def bench_burst(cluster, programs, size):
     """Creates and deletes a burst of Services."""
     path, names = slices_path(cluster.api), [f"burst{number}" for number in range(size.burst)]
 
-    def come():
+    def create():
         in_parallel(lambda name: make_service(cluster.api, name, "LoadBalancer", 2, path, size.nodes), names)
         time.sleep(6)  # announcements are repeated for five seconds
 
-    def leave(name):
-        cluster.api.delete("Service", name, SPACE)
+    def delete(name):
+        cluster.api.delete("Service", name, NAMESPACE)
         cluster.api.request("DELETE", f"{path}/{name}-1")
 
-    observe(f"{size.burst} Services created", programs, come)
-    observe(f"{size.burst} Services deleted", programs, lambda: in_parallel(leave, names))
+    observe(f"{size.burst} Services created", programs, create)
+    observe(f"{size.burst} Services deleted", programs, lambda: in_parallel(delete, names))
 
 
 def one_service(cluster, watcher, client, number, path):
     """Creates a Service and returns the seconds until IP allocation and until the first ARP reply."""
     name, address = f"one{number}", cluster.plan.pool4(8000 + number, 1).partition("-")[0]
     with ArpProbe(client, [address]) as probe:
-        began = time.monotonic()
+        start = time.monotonic()
         make_service(cluster.api, name, "LoadBalancer", 1, path, loadBalancerIP=address)
-        given = watcher.wait([name])[0] - began
-        cluster.wait_for(lambda: probe.first_answer_after(address, began), 20, f"an ARP reply for {address}", 0.01)
-        return given, probe.first_answer_after(address, began) - began
+        allocated = watcher.wait([name])[0] - start
+        cluster.wait_for(lambda: probe.first_reply_after(address, start), 20, f"an ARP reply for {address}", 0.01)
+        return allocated, probe.first_reply_after(address, start) - start
 
 
 def bench_singles(cluster, programs, watcher):
     path, client = slices_path(cluster.api), cluster.client()
-    took = [one_service(cluster, watcher, client, number, path) for number in range(20)]
-    figure("allocation latency", "ms", [1000 * given for given, _ in took])
-    figure("one Service created to the first ARP reply", "ms", [1000 * answered for _, answered in took])
+    durations = [one_service(cluster, watcher, client, number, path) for number in range(20)]
+    report("allocation latency", "ms", [1000 * allocated for allocated, _ in durations])
+    report("one Service created to the first ARP reply", "ms", [1000 * answered for _, answered in durations])
     waits = []
     for number in range(20, 25):
         time.sleep(3)  # let the previous start's API requests finish
         programs.operator.stop()
         programs.operator.launch()
         waits.append(one_service(cluster, watcher, client, number, path)[0])
-    figure("allocation latency during an operator restart", "ms", [1000 * given for given in waits])
+    report("allocation latency during an operator restart", "ms", [1000 * allocated for allocated in waits])
 
 
-def bench_death(cluster, programs):
+def bench_failover(cluster, programs):
     """Measures failover after the owner of a VIP becomes unreachable."""
     address = cluster.plan.pool4(8000, 1).partition("-")[0]
     with ArpProbe(cluster.client(), [address]) as probe:
         time.sleep(0.5)
         (mac,) = probe.owner(address)
         owner = next(item for item in programs.speakers if mac in item.machine.run(["ip", "link", "show", "eth0"]).stdout)
-        began = time.monotonic()
+        start = time.monotonic()
         cluster.lan.port_block(owner.machine.port, True)
-        cluster.wait_for(lambda: probe.first_answer_after(address, began, mac), 30, "an ARP reply from another node", 0.01)
-        figure("node failure to the new owner's ARP reply", "s", [probe.first_answer_after(address, began, mac) - began])
+        cluster.wait_for(lambda: probe.first_reply_after(address, start, mac), 30, "an ARP reply from another node", 0.01)
+        report("node failure to the new owner's ARP reply", "s", [probe.first_reply_after(address, start, mac) - start])
         cluster.lan.port_block(owner.machine.port, False)
 
 
 def bench_status(cluster):
     """Measures the run time of `kubectl metallb status`."""
-    tool, took = program_path("kubectl-metallb"), []
+    tool, durations = program_path("kubectl-metallb"), []
     for _ in range(3):
-        began = time.monotonic()
+        start = time.monotonic()
         command = [tool, "status", f"--kubeconfig={cluster.kubeconfig}"]
         text = subprocess.run(command, capture_output=True, text=True, check=False).stdout
-        took.append(time.monotonic() - began)
+        durations.append(time.monotonic() - start)
         assert "peakers" in text, text
-    figure("kubectl metallb status", "s", took)
+    report("kubectl metallb status", "s", durations)
 
 
 def measure(cluster, size):
@@ -466,9 +466,9 @@ def measure(cluster, size):
             bench_rollout(cluster, programs, size)
             bench_memory(programs)
             bench_burst(cluster, programs, size)
-            bench_singles(cluster, programs, Watcher(cluster, SPACE))
+            bench_singles(cluster, programs, Watcher(cluster, NAMESPACE))
             bench_status(cluster)
-            bench_death(cluster, programs)
+            bench_failover(cluster, programs)
         finally:
             programs.stop()
 

@@ -23,17 +23,17 @@ def create_dry(cluster, number):
     meta = {"name": f"dry{number}", "namespace": SYSTEM}
     spec = {"addresses": [f"10.{number % 250}.0.0/24"]}
     obj = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": meta, "spec": spec}
-    began = time.monotonic()
+    start = time.monotonic()
     cluster.api.request("POST", path_of("IPAddressPool", None, SYSTEM), obj, params={"dryRun": "All"})
-    return time.monotonic() - began
+    return time.monotonic() - start
 
 
 def measure(cluster, count):
     """Returns (p50, p99) in milliseconds."""
     for number in range(20):
         create_dry(cluster, number)
-    took = sorted(1000 * create_dry(cluster, number) for number in range(count))
-    return took[count // 2], took[count * 99 // 100]
+    durations = sorted(1000 * create_dry(cluster, number) for number in range(count))
+    return durations[count // 2], durations[count * 99 // 100]
 
 
 def scale(cluster, replicas):
@@ -45,28 +45,28 @@ def scale(cluster, replicas):
     wait_registered(cluster)
 
 
-def figures(what, pairs):
+def report(what, pairs):
     for index, name in enumerate(("p50", "p99")):
         values = [pair[index] for pair in pairs]
         line = {"bench": "webhook", "metric": f"dry-run create, {what}: {name}", "unit": "ms", "runs": len(values)}
-        spread = {"value": statistics.median(values), "min": min(values), "max": max(values)}
-        print(json.dumps({**line, **{key: round(value, 3) for key, value in spread.items()}}), flush=True)
+        stats = {"value": statistics.median(values), "min": min(values), "max": max(values)}
+        print(json.dumps({**line, **{key: round(value, 3) for key, value in stats.items()}}), flush=True)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--creates", type=int, default=500)
     parser.add_argument("--runs", type=int, default=3)
-    chosen = parser.parse_args()
+    args = parser.parse_args()
     results = {2: [], 0: []}
     with Cluster(nodes=1, faults=False) as cluster:
         cluster.kubectl("apply", "-k", DEFAULT)
-        for _ in range(chosen.runs):
+        for _ in range(args.runs):
             for replicas, pairs in results.items():
                 scale(cluster, replicas)
-                pairs.append(measure(cluster, chosen.creates))
-    figures("with webhooks", results[2])
-    figures("without webhooks", results[0])
+                pairs.append(measure(cluster, args.creates))
+    report("with webhooks", results[2])
+    report("without webhooks", results[0])
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 
-from tests.bfd.wire import MINE, THEIRS, BfdLab
+from tests.bfd.wire import LOCAL, REMOTE, BfdLab
 from tests.bgp.probe import ROOT, wait_for
 
 STATES = {0: "admin-down", 1: "down", 2: "init", 3: "up"}
@@ -27,32 +27,32 @@ FIELDS = [
     "bfd.required_min_rx_interval",
     "bfd.required_min_echo_interval",
 ]
-OURS = {"remote": THEIRS["4"], "tx_ms": 100, "rx_ms": 100}
+SESSION = {"remote": REMOTE["4"], "tx_ms": 100, "rx_ms": 100}
 CONFIG = {
-    "frr": f" peer {MINE['4']} interface w\n  receive-interval 100\n  transmit-interval 100\n !\n",
-    "bird": f'interface "w" {{ interval 100 ms; multiplier 3; }}; neighbor {MINE["4"]} dev "w" local {THEIRS["4"]};',
+    "frr": f" peer {LOCAL['4']} interface w\n  receive-interval 100\n  transmit-interval 100\n !\n",
+    "bird": f'interface "w" {{ interval 100 ms; multiplier 3; }}; neighbor {LOCAL["4"]} dev "w" local {REMOTE["4"]};',
 }
 
 
-def life(lab, kind):
+def run_lifecycle(lab, kind):
     """Drives a session through Up, a poll sequence, a detection timeout, Up again and, for FRR, AdminDown."""
-    lab.probe.sessions(OURS)
-    lab.probe.wait_state(THEIRS["4"])
+    lab.probe.sessions(SESSION)
+    lab.probe.wait_state(REMOTE["4"])
     time.sleep(1)
-    lab.probe.sessions({**OURS, "tx_ms": 200})
+    lab.probe.sessions({**SESSION, "tx_ms": 200})
     time.sleep(1)
-    heal = lab.drop(lab.there, "udp dport 3784")
+    restore = lab.drop(lab.remote_ns, "udp dport 3784")
     wait_for("down", lambda: any(e["event"] == "down" for e in lab.probe.events))
     time.sleep(1)
-    heal()
-    lab.probe.wait_state(THEIRS["4"])
+    restore()
+    lab.probe.wait_state(REMOTE["4"])
     if kind == "frr":
-        lab.router.vtysh("configure terminal", "bfd", f"peer {MINE['4']} interface w", "shutdown")
+        lab.router.vtysh("configure terminal", "bfd", f"peer {LOCAL['4']} interface w", "shutdown")
         time.sleep(2)
 
 
 def read(pcap):
-    argv = ["tshark", "-r", pcap, "-Y", f"bfd && ip.src == {THEIRS['4']}", "-T", "json"]
+    argv = ["tshark", "-r", pcap, "-Y", f"bfd && ip.src == {REMOTE['4']}", "-T", "json"]
     for packet in json.loads(subprocess.run(argv + [x for f in FIELDS for x in ("-e", f)],
                                             capture_output=True, text=True, check=True).stdout):
         got = {name: values[0] for name, values in packet["_source"]["layers"].items()}
@@ -68,13 +68,13 @@ def record(kind, directory):
     pcap = str(directory / f"{kind}.pcapng")
     try:
         tshark = subprocess.Popen(
-            lab.here.prefix() + ["tshark", "-q", "-i", "w", "-w", pcap, "udp port 3784"],
+            lab.local_ns.prefix() + ["tshark", "-q", "-i", "w", "-w", pcap, "udp port 3784"],
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
         )
         wait_for("tshark", lambda: "Capturing on" in tshark.stderr.readline())
         time.sleep(1)
         (lab.frr if kind == "frr" else lab.bird)(CONFIG[kind])
-        life(lab, kind)
+        run_lifecycle(lab, kind)
         tshark.terminate()
         tshark.wait(timeout=20)
     finally:

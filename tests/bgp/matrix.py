@@ -33,9 +33,9 @@ class Cell:
         self.over_v6 = family in ("v6", "v4-over-v6", "unnumbered")
         self.my_asn = ASN if session == "ibgp" else 4200000000 + number
         net4, net6 = (10, f"fd66:0:0:{number}") if session != "multihop" else (11, f"fd77:0:0:{number}")
-        self.mine4, self.theirs4 = f"{net4}.66.{number}.1", f"{net4}.66.{number}.2"
-        self.mine6, self.theirs6 = f"{net6}::1", f"{net6}::2"
-        self.mine, self.theirs = (self.mine6, self.theirs6) if self.over_v6 else (self.mine4, self.theirs4)
+        self.local4, self.remote4 = f"{net4}.66.{number}.1", f"{net4}.66.{number}.2"
+        self.local6, self.remote6 = f"{net6}::1", f"{net6}::2"
+        self.local, self.remote = (self.local6, self.remote6) if self.over_v6 else (self.local4, self.remote4)
         self.prefixes = []
         if "4" in self.families:
             self.prefixes.append(f"198.18.{number}.1/32")
@@ -45,7 +45,7 @@ class Cell:
 
     def peer(self):
         """Returns the probe's side of the session configuration."""
-        got = {
+        config = {
             "name": self.name,
             "my_asn": self.my_asn,
             "port": 179,
@@ -58,16 +58,16 @@ class Cell:
             "ebgp_multihop": self.session == "multihop",
         }
         if self.family == "unnumbered":
-            return {**got, "interface": self.interface, "dynamic_asn": "external"}
-        source = {"source": self.mine} if self.session == "multihop" else {}
-        return {**got, **source, "address": self.theirs, "peer_asn": ASN}
+            return {**config, "interface": self.interface, "dynamic_asn": "external"}
+        source = {"source": self.local} if self.session == "multihop" else {}
+        return {**config, **source, "address": self.remote, "peer_asn": ASN}
 
     def neighbor(self):
         """Returns the router's side of the session configuration."""
         return {
-            "address": "" if self.family == "unnumbered" else self.mine,
+            "address": "" if self.family == "unnumbered" else self.local,
             "interface": self.interface,
-            "local": self.theirs,
+            "local": self.remote,
             "asn": self.my_asn,
             "families": self.families,
             "password": PASSWORD if self.auth == "md5" else "",
@@ -81,10 +81,10 @@ class Cell:
         ]
 
 
-def wire(here, there, name, cell=None):
+def add_link(local_ns, remote_ns, name, cell=None):
     """Creates a veth pair with the same name at both ends and the cell's addresses."""
-    here.ip(f"link add {name} type veth peer name {name} netns {there.path}")
-    for ns, ends in ((here, ("mine4", "mine6")), (there, ("theirs4", "theirs6"))):
+    local_ns.ip(f"link add {name} type veth peer name {name} netns {remote_ns.path}")
+    for ns, ends in ((local_ns, ("local4", "local6")), (remote_ns, ("remote4", "remote6"))):
         if cell and cell.family != "unnumbered":
             ns.ip(
                 f"address add {getattr(cell, ends[0])}/24 dev {name}",
@@ -97,42 +97,42 @@ class Matrix:
     def __init__(self, kind, cells=None, listen=None):
         self.kind = kind
         self.cells = [Cell(i + 1, *c) for i, c in enumerate(cells or cells_of(kind))]
-        self.here, self.middle, self.there = (Netns.create(f"{kind}-{n}") for n in ("probe", "middle", "router"))
-        for ns in (self.here, self.middle, self.there):
+        self.local_ns, self.transit_ns, self.remote_ns = (Netns.create(f"{kind}-{n}") for n in ("probe", "middle", "router"))
+        for ns in (self.local_ns, self.transit_ns, self.remote_ns):
             # Disable DAD so that link-local addresses are usable immediately.
-            ns.sysctls({"net.ipv6.conf.default.accept_dad": 0, "net.ipv6.conf.all.forwarding": 1 if ns is not self.here else 0})
-        self._wires()
-        self.router = ROUTERS[kind](self.there, [c.neighbor() for c in self.cells])
-        self.probe = Probe(self.here, *(["--listen", str(listen)] if listen else []))
+            ns.sysctls({"net.ipv6.conf.default.accept_dad": 0, "net.ipv6.conf.all.forwarding": 1 if ns is not self.local_ns else 0})
+        self._add_links()
+        self.router = ROUTERS[kind](self.remote_ns, [c.neighbor() for c in self.cells])
+        self.probe = Probe(self.local_ns, *(["--listen", str(listen)] if listen else []))
 
-    def _wires(self):
+    def _add_links(self):
         for cell in self.cells:
             if cell.session != "multihop":
-                wire(self.here, self.there, cell.interface, cell)
+                add_link(self.local_ns, self.remote_ns, cell.interface, cell)
         if any(c.session == "multihop" for c in self.cells):
             self._multihop()
 
     def _multihop(self):
-        far = [c for c in self.cells if c.session == "multihop"]
-        self.middle.sysctls({"net.ipv4.ip_forward": 1})
-        for ns, name, host in ((self.here, "left", 1), (self.there, "right", 2)):
-            wire(ns, self.middle, name)
+        multihop = [c for c in self.cells if c.session == "multihop"]
+        self.transit_ns.sysctls({"net.ipv4.ip_forward": 1})
+        for ns, name, host in ((self.local_ns, "left", 1), (self.remote_ns, "right", 2)):
+            add_link(ns, self.transit_ns, name)
             ns.ip(f"address add 10.{78 + host}.0.1/24 dev {name}", f"address add fd78:{host}::1/64 dev {name} nodad")
-            self.middle.ip(
+            self.transit_ns.ip(
                 f"address add 10.{78 + host}.0.254/24 dev {name}",
                 f"address add fd78:{host}::fe/64 dev {name} nodad",
             )
-        for cell in far:
+        for cell in multihop:
             for ns, name, host, ip4, ip6 in (
-                (self.here, "left", 1, cell.mine4, cell.mine6),
-                (self.there, "right", 2, cell.theirs4, cell.theirs6),
+                (self.local_ns, "left", 1, cell.local4, cell.local6),
+                (self.remote_ns, "right", 2, cell.remote4, cell.remote6),
             ):
                 ns.ip(f"address add {ip4}/32 dev {name}", f"address add {ip6}/128 dev {name} nodad")
-                self.middle.ip(f"route add {ip4}/32 via 10.{78 + host}.0.1", f"-6 route add {ip6}/128 via fd78:{host}::1")
-        for ns, host in ((self.here, 1), (self.there, 2)):
+                self.transit_ns.ip(f"route add {ip4}/32 via 10.{78 + host}.0.1", f"-6 route add {ip6}/128 via fd78:{host}::1")
+        for ns, host in ((self.local_ns, 1), (self.remote_ns, 2)):
             ns.ip(f"route add 11.66.0.0/16 via 10.{78 + host}.0.254", f"-6 route add fd77::/16 via fd78:{host}::fe")
         # These routes resolve the BGP next hops.
-        self.there.ip("route add 10.79.0.0/24 via 10.80.0.254", "-6 route add fd78:1::/64 via fd78:2::fe")
+        self.remote_ns.ip("route add 10.79.0.0/24 via 10.80.0.254", "-6 route add fd78:1::/64 via fd78:2::fe")
 
     def start(self):
         self.router.start()
@@ -148,5 +148,5 @@ class Matrix:
             self.probe.close()
         finally:
             self.router.close()
-            for ns in (self.here, self.middle, self.there):
+            for ns in (self.local_ns, self.transit_ns, self.remote_ns):
                 ns.close()

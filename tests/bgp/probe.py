@@ -42,33 +42,33 @@ class Probe:
 
     def _read(self):
         for line in self.process.stdout:
-            got = json.loads(line)
-            if "event" in got:
-                self.events.append(got)
-            elif "reply" in got:
-                self._replies.put(got)
+            reply = json.loads(line)
+            if "event" in reply:
+                self.events.append(reply)
+            elif "reply" in reply:
+                self._replies.put(reply)
 
     def command(self, cmd, **fields):
         self.process.stdin.write(json.dumps({"cmd": cmd, **fields}) + "\n")
         self.process.stdin.flush()
         return self._replies.get(timeout=20)
 
-    def ask(self, cmd, **fields):
-        got = self.command(cmd, **fields)
-        assert got.get("ok"), got
-        return got
+    def request(self, cmd, **fields):
+        reply = self.command(cmd, **fields)
+        assert reply.get("ok"), reply
+        return reply
 
     def peers(self, *peers, backend="frr"):
-        return self.ask("peers", backend=backend, peers=list(peers))
+        return self.request("peers", backend=backend, peers=list(peers))
 
     def routes(self, peer, *routes):
-        return self.ask("routes", peer=peer, routes=list(routes))
+        return self.request("routes", peer=peer, routes=list(routes))
 
     def status(self, name=None):
-        got = self.command("status")
+        reply = self.command("status")
         if name is None:
-            return got
-        return next(peer for peer in got["peers"] if peer["name"] == name)
+            return reply
+        return next(peer for peer in reply["peers"] if peer["name"] == name)
 
     def wait_state(self, name, state="Established", timeout=15):
         try:

@@ -16,7 +16,7 @@ from tests.bgp.routers import Bird, Exabgp, Frr, Gobgp
 from tests.cluster.netns import Netns
 
 MY_ASN, WRONG_ASN = 64512, 64999
-OURS, THEIRS = "192.0.2.1", "192.0.2.2"
+LOCAL, REMOTE = "192.0.2.1", "192.0.2.2"
 PREFIX4, PREFIX6 = "203.0.113.0/24", "2001:db8:cafe::/48"
 NAMES = {1: "OPEN", 2: "UPDATE", 3: "NOTIFICATION", 4: "KEEPALIVE", 5: "ROUTE-REFRESH"}
 LISTEN_S = 6
@@ -44,15 +44,15 @@ class GobgpSource(Gobgp):
     def start(self):
         super().start()
         for family, prefix in (("ipv4", PREFIX4), ("ipv6", PREFIX6)):
-            done = self.gobgp("global", "rib", "add", prefix, "-a", family)
-            if done.returncode != 0:
-                raise RuntimeError(f"gobgp: {done.stdout}{done.stderr}")
+            result = self.gobgp("global", "rib", "add", prefix, "-a", family)
+            if result.returncode != 0:
+                raise RuntimeError(f"gobgp: {result.stdout}{result.stderr}")
 
 
 class ExabgpSource(Exabgp):
     def spawn(self, argv, log, **kwargs):
         config = self.dir / "exabgp.conf"
-        statics = f"  static {{ route {PREFIX4} next-hop {THEIRS}; route {PREFIX6} next-hop 2001:db8::2; }}\n"
+        statics = f"  static {{ route {PREFIX4} next-hop {REMOTE}; route {PREFIX6} next-hop 2001:db8::2; }}\n"
         config.write_text(config.read_text().replace("  api {", statics + "  api {"))
         return super().spawn(argv, log, **kwargs)
 
@@ -74,7 +74,7 @@ def connect(timeout=20):
     end = time.monotonic() + timeout
     while True:
         try:
-            return socket.create_connection((THEIRS, 179), timeout=2, source_address=(OURS, 0))
+            return socket.create_connection((REMOTE, 179), timeout=2, source_address=(LOCAL, 0))
         except OSError:
             if time.monotonic() > end:
                 raise
@@ -117,25 +117,25 @@ def session(asn, seconds):
     return found
 
 
-def started(kind, here, there, neighbor, function):
+def with_router(kind, local_ns, remote_ns, neighbor, function):
     """Calls `function` against a new router, because some reject connections for a while after an error."""
-    router = SOURCES[kind](there, [neighbor])
+    router = SOURCES[kind](remote_ns, [neighbor])
     try:
         router.start()
-        return here.call(function)
+        return local_ns.call(function)
     finally:
         router.close()
 
 
 def record(kind, directory):
-    here, there = Netns.create("recorder"), Netns.create(kind)
-    here.ip(f"link add wire type veth peer name wire netns {there.path}")
-    for ns, address, last in ((here, OURS, 1), (there, THEIRS, 2)):
+    local_ns, remote_ns = Netns.create("recorder"), Netns.create(kind)
+    local_ns.ip(f"link add wire type veth peer name wire netns {remote_ns.path}")
+    for ns, address, last in ((local_ns, LOCAL, 1), (remote_ns, REMOTE, 2)):
         ns.ip(f"address add {address}/24 dev wire", f"address add 2001:db8::{last}/64 dev wire nodad", "link set wire up")
     neighbor = {
-        "address": OURS,
+        "address": LOCAL,
         "interface": "wire",
-        "local": THEIRS,
+        "local": REMOTE,
         "asn": MY_ASN,
         "families": "46",
         "gr": True,
@@ -144,10 +144,10 @@ def record(kind, directory):
     found = []
     try:
         for asn, seconds in ((MY_ASN, LISTEN_S), (WRONG_ASN, 2)):
-            found += started(kind, here, there, neighbor, lambda: session(asn, seconds))
+            found += with_router(kind, local_ns, remote_ns, neighbor, lambda: session(asn, seconds))
     finally:
-        here.close()
-        there.close()
+        local_ns.close()
+        remote_ns.close()
     lines = []
     for data in dict.fromkeys(found):
         lines += [f"# {NAMES.get(data[18], data[18])}", data.hex()]

@@ -91,27 +91,27 @@ class Frr(Router):
             " bgp graceful-restart notification",
         ]
         for n in self.neighbors:
-            who = n["address"] or n["interface"]
+            address = n["address"] or n["interface"]
             peer_as = "remote-as external" if not n["address"] else f"remote-as {n['asn']}"
-            lines.append(f" neighbor {who} " + (peer_as if n["address"] else f"interface {peer_as}"))
+            lines.append(f" neighbor {address} " + (peer_as if n["address"] else f"interface {peer_as}"))
             if n["address"] and not n.get("active"):
-                lines.append(f" neighbor {who} passive")
+                lines.append(f" neighbor {address} passive")
             if n.get("password"):
-                lines.append(f" neighbor {who} password {n['password']}")
+                lines.append(f" neighbor {address} password {n['password']}")
             if n.get("multihop") and n["asn"] != self.asn:
-                lines.append(f" neighbor {who} ebgp-multihop 5")
+                lines.append(f" neighbor {address} ebgp-multihop 5")
             if n.get("multihop"):
-                lines.append(f" neighbor {who} update-source {n['local']}")
+                lines.append(f" neighbor {address} update-source {n['local']}")
             if n.get("old"):
-                lines.append(f" neighbor {who} dont-capability-negotiate")
+                lines.append(f" neighbor {address} dont-capability-negotiate")
             if n.get("enh") and n["address"]:
-                lines.append(f" neighbor {who} capability extended-nexthop")
+                lines.append(f" neighbor {address} capability extended-nexthop")
             if "bfd" in n:
-                lines.append(f" neighbor {who} bfd" + (f" profile {n['bfd']}" if n["bfd"] else ""))
+                lines.append(f" neighbor {address} bfd" + (f" profile {n['bfd']}" if n["bfd"] else ""))
             if n.get("bfd_restarts"):
-                lines.append(f" neighbor {who} bfd check-control-plane-failure")
-            lines.append(f" neighbor {who} timers 3 {n.get('hold', 9)}")
-            lines.append(f" neighbor {who} timers connect 1")
+                lines.append(f" neighbor {address} bfd check-control-plane-failure")
+            lines.append(f" neighbor {address} timers 3 {n.get('hold', 9)}")
+            lines.append(f" neighbor {address} timers connect 1")
         for family, word in (("4", "ipv4"), ("6", "ipv6")):
             lines.append(f" address-family {word} unicast")
             for n in self.neighbors:
@@ -163,17 +163,17 @@ class Frr(Router):
             "valid": bool(path.get("valid")),
         }
 
-    def neighbor(self, who):
-        docs = _documents(self.vtysh(f"show bgp neighbors {who} json"))
-        return docs[0].get(who, {}) if docs else {}
+    def neighbor(self, address):
+        docs = _documents(self.vtysh(f"show bgp neighbors {address} json"))
+        return docs[0].get(address, {}) if docs else {}
 
-    def bfd_session(self, who):
+    def bfd_session(self, address):
         """Returns the state and counters of the BFD session with a peer, or {}."""
         found = {}
         for what in ("show bfd peers json", "show bfd peers counters json"):
             for doc in _documents(self.vtysh(what)):
                 for session in doc:
-                    if session.get("peer") == who:
+                    if session.get("peer") == address:
                         found.update(session)
         return found
 
@@ -222,11 +222,11 @@ class Bird(Router):
     def birdc(self, *words):
         return self.ns.run(["birdc", "-s", str(self.dir / "bird.ctl"), *words], check=False).stdout
 
-    def bfd_session(self, who):
+    def bfd_session(self, address):
         """Returns the state, interval and timeout (seconds) of the BFD session with a peer, or {}."""
         for line in self.birdc("show", "bfd", "sessions").splitlines():
             fields = line.split()
-            if fields and fields[0] == who:
+            if fields and fields[0] == address:
                 return {"status": fields[2].lower(), "interval": float(fields[-2]), "timeout": float(fields[-1])}
         return {}
 
@@ -234,23 +234,23 @@ class Bird(Router):
         text = self.birdc("show", "route", prefix, "all")
         if "BGP.origin" not in text:
             return None
-        got = {"next_hops": set(), "as_path": "", "local_pref": None, "communities": set(), "large": set()}
+        route = {"next_hops": set(), "as_path": "", "local_pref": None, "communities": set(), "large": set()}
         for line in text.splitlines():
             key, _, value = line.strip().partition(":")
             value = value.strip()
             if key == "BGP.as_path":
-                got["as_path"] = value
+                route["as_path"] = value
             elif key == "BGP.next_hop":
-                got["next_hops"] = set(value.split())
+                route["next_hops"] = set(value.split())
             elif key == "BGP.local_pref":
-                got["local_pref"] = int(value)
+                route["local_pref"] = int(value)
             elif key == "BGP.community":
-                got["communities"] = {c.strip("()").replace(",", ":") for c in value.split()}
+                route["communities"] = {c.strip("()").replace(",", ":") for c in value.split()}
             elif key == "BGP.large_community":
-                got["large"] = {
+                route["large"] = {
                     c.strip("() ").replace(", ", ":") for c in value.replace(") (", ")|(").split("|")
                 }
-        return got
+        return route
 
 
 class Gobgp(Router):
@@ -290,23 +290,23 @@ class Gobgp(Router):
         paths = next(iter(table.values()), []) if isinstance(table, dict) else []
         if not paths:
             return None
-        got = {"next_hops": set(), "as_path": "", "local_pref": None, "communities": set(), "large": set()}
+        route = {"next_hops": set(), "as_path": "", "local_pref": None, "communities": set(), "large": set()}
         for attr in paths[0]["attrs"]:
             kind = attr["type"]
             if kind == 2:
-                got["as_path"] = " ".join(str(a) for p in attr["as_paths"] for a in p["asns"])
+                route["as_path"] = " ".join(str(a) for p in attr["as_paths"] for a in p["asns"])
             elif kind in (3, 14):
-                got["next_hops"].add(attr["nexthop"])
+                route["next_hops"].add(attr["nexthop"])
             elif kind == 5:
-                got["local_pref"] = attr["value"]
+                route["local_pref"] = attr["value"]
             elif kind == 8:
-                got["communities"] = {f"{c >> 16}:{c & 65535}" for c in attr["communities"]}
+                route["communities"] = {f"{c >> 16}:{c & 65535}" for c in attr["communities"]}
             elif kind == 32:
-                got["large"] = {
+                route["large"] = {
                     f"{v['ASN']}:{v['LocalData1']}:{v['LocalData2']}" for v in attr["value"]
                 }
-        got["stale"] = bool(paths[0].get("stale"))
-        return got
+        route["stale"] = bool(paths[0].get("stale"))
+        return route
 
 
 class Exabgp(Router):
@@ -383,7 +383,7 @@ ROUTERS = {"frr": Frr, "bird": Bird, "gobgp": Gobgp, "exabgp": Exabgp}
 UNROUTED_MAX = 4
 
 
-def beyond_routing(failed):
+def ignore_transient_unreachable(failed):
     """Returns the failed requests, ignoring up to UNROUTED_MAX that failed with ENETUNREACH.
 
     Requests from an FRR 8.4 router occasionally fail this way for a few milliseconds while routes change. The cause is

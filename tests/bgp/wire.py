@@ -28,11 +28,11 @@ def open_message(asn=ASN, hold=9, identifier="10.0.0.200", as4=True):
     if as4:
         capabilities += struct.pack("!BBI", 65, 4, asn)
     options = struct.pack("!BB", 2, len(capabilities)) + capabilities
-    two = asn if asn < 65536 else 23456
-    return message(OPEN, struct.pack("!BHH4sB", 4, two, hold, socket.inet_aton(identifier), len(options)) + options)
+    asn16 = asn if asn < 65536 else 23456
+    return message(OPEN, struct.pack("!BHH4sB", 4, asn16, hold, socket.inet_aton(identifier), len(options)) + options)
 
 
-def greeting(**fields):
+def handshake(**fields):
     return open_message(**fields) + message(KEEPALIVE)
 
 
@@ -73,13 +73,13 @@ def announced(body):
 
 
 class Rogue(Worker):
-    def __init__(self, ns, address, behave, connect=None, port=179):
+    def __init__(self, ns, address, handler, connect=None, port=179):
         super().__init__(ns)
         self.address, self.port = address, port
-        self.behave, self.connect = behave, connect
+        self.handler, self.connect = handler, connect
         self.connections = 0
-        self.heard = {}  # prefix -> arrival time
-        self.got = []  # (type, body) of every message
+        self.learned = {}  # prefix -> arrival time
+        self.received = []  # (type, body) of every message
         self.rest = b""  # incomplete message
 
     def body(self):
@@ -116,33 +116,33 @@ class Rogue(Worker):
             sock.settimeout(5)
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             try:
-                self.behave(sock, self)
+                self.handler(sock, self)
             except OSError:
                 pass  # the peer may close the connection
 
-    def take(self, sock, seconds=0.05):
+    def receive(self, sock, seconds=0.05):
         """Records the messages of one read, waiting up to `seconds`. Returns False at EOF."""
         if not select.select([sock], [], [], seconds)[0]:
             return True
         data = sock.recv(65536)
         found, self.rest = messages(self.rest + data)
         for kind, body in found:
-            self.got.append((kind, body))
+            self.received.append((kind, body))
             if kind == UPDATE:
-                self.heard.update((prefix, time.monotonic()) for prefix in announced(body))
+                self.learned.update((prefix, time.monotonic()) for prefix in announced(body))
         return bool(data)
 
 
-def good(sock, rogue):
+def well_behaved(sock, rogue):
     """Establishes and maintains a session."""
-    sock.sendall(greeting())
-    carry_on(sock, rogue)
+    sock.sendall(handshake())
+    keep_alive(sock, rogue)
 
 
-def carry_on(sock, rogue):
+def keep_alive(sock, rogue):
     """Maintains an established session with KEEPALIVEs."""
     last = time.monotonic()
-    while not rogue.stopping.is_set() and rogue.take(sock):
+    while not rogue.stopping.is_set() and rogue.receive(sock):
         if time.monotonic() > last + 1:
             sock.sendall(message(KEEPALIVE))
             last = time.monotonic()
@@ -175,17 +175,17 @@ class SynFlood(Worker):
         self.sent = 0
 
     def body(self):
-        dice = random.Random(1)
+        rng = random.Random(1)
         with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW) as raw:
             self.ready()
             while not self.stopping.is_set():
-                raw.sendto(self._syn(dice), (self._target, 0))
+                raw.sendto(self._syn(rng), (self._target, 0))
                 self.sent += 1
 
-    def _syn(self, dice):
-        source = (self._hosts[dice.randrange(10, 200)]).packed
+    def _syn(self, rng):
+        source = (self._hosts[rng.randrange(10, 200)]).packed
         target = socket.inet_aton(self._target)
-        tcp = struct.pack("!HHIIBBHHH", dice.randrange(1024, 65536), self._port, dice.getrandbits(32), 0, 0x50, 2, 64240, 0, 0)
+        tcp = struct.pack("!HHIIBBHHH", rng.randrange(1024, 65536), self._port, rng.getrandbits(32), 0, 0x50, 2, 64240, 0, 0)
         pseudo = source + target + struct.pack("!BBH", 0, socket.IPPROTO_TCP, len(tcp))
         tcp = tcp[:16] + struct.pack("!H", checksum(pseudo + tcp)) + tcp[18:]
         return struct.pack("!BBHHHBBH4s4s", 0x45, 0, 20 + len(tcp), 0, 0, 64, socket.IPPROTO_TCP, 0, source, target) + tcp

@@ -19,7 +19,7 @@ class Chromium:
         self.profile = tempfile.mkdtemp(prefix="metallb-chromium-")
         to_read, self.write_end = os.pipe()
         self.read_end, to_write = os.pipe()
-        words = [
+        argv = [
             "chromium", "--headless=new", *(["--no-sandbox"] if os.geteuid() == 0 else []),
             "--disable-gpu", "--hide-scrollbars", "--no-first-run",
             "--disable-background-networking", "--disable-component-update", "--disable-dev-shm-usage",
@@ -28,16 +28,16 @@ class Chromium:
 
         # Chromium reads commands from descriptor 3 and replies on 4.
         shell = f'exec 3<&{to_read} 4>&{to_write}; exec "$@"'
-        self.process = subprocess.Popen(["bash", "-c", shell, "chromium", *words], pass_fds=(to_read, to_write),
+        self.process = subprocess.Popen(["bash", "-c", shell, "chromium", *argv], pass_fds=(to_read, to_write),
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(to_read)
         os.close(to_write)
-        self.numbers, self.pending, self.errors, self.session = itertools.count(1), b"", [], None
+        self.ids, self.pending, self.errors, self.session = itertools.count(1), b"", [], None
         target = self.wait_page()
         self.session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
         for domain in ("Page", "Runtime", "Log"):
             self.call(f"{domain}.enable")
-        self.look(width, height, dark)
+        self.set_viewport(width, height, dark)
 
     def wait_page(self):
         deadline = time.monotonic() + 60
@@ -48,7 +48,7 @@ class Chromium:
             time.sleep(0.1)
         raise TimeoutError("chromium has no page")
 
-    def look(self, width, height, dark=False):
+    def set_viewport(self, width, height, dark=False):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.call("Emulation.setEmulatedMedia", features=[scheme])
@@ -64,7 +64,7 @@ class Chromium:
         text, self.pending = self.pending.split(b"\0", 1)
         return json.loads(text)
 
-    def _note(self, message):
+    def _record_error(self, message):
         method, params = message.get("method"), message.get("params", {})
         if method == "Runtime.exceptionThrown":
             details = params["exceptionDetails"]
@@ -75,15 +75,15 @@ class Chromium:
             self.errors.append(f"{params['entry']['text']} {params['entry'].get('url', '')}")
 
     def call(self, method, **params):
-        number = next(self.numbers)
-        order = {"id": number, "method": method, "params": params}
+        number = next(self.ids)
+        command = {"id": number, "method": method, "params": params}
         if self.session:
-            order["sessionId"] = self.session
-        os.write(self.write_end, json.dumps(order).encode() + b"\0")
+            command["sessionId"] = self.session
+        os.write(self.write_end, json.dumps(command).encode() + b"\0")
         while True:
             message = self._message(60)
             if message.get("id") != number:
-                self._note(message)
+                self._record_error(message)
             elif "error" in message:
                 raise RuntimeError(f"{method}: {message['error']}")
             else:

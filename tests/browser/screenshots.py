@@ -22,7 +22,7 @@ body {{ margin: 0; padding: 18px 22px; background: #0e131a; color: #dfe5ee; widt
 b {{ color: #ff7468; }} i {{ color: #2fc4b2; font-style: normal; }}</style><body>{}"""
 
 
-class Corner(Lab):
+class NamedLab(Lab):
     """A Lab with a fixed, readable namespace name."""
 
     def __init__(self, cluster, name):
@@ -30,27 +30,27 @@ class Corner(Lab):
         self.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 
 
-def furnish(cluster):
+def populate(cluster):
     """Creates layer 2, BGP and pending Services. Returns the first namespace's Lab."""
-    corners = [Corner(cluster, name) for name in SERVICES]
-    lab = corners[0]
+    tenants = [NamedLab(cluster, name) for name in SERVICES]
+    lab = tenants[0]
     lab.pool("campus", [str(cluster.plan.pool4())])
     lab.pool("public", ["198.51.100.0/29"], autoAssign=False)
     lab.l2("campus", ipAddressPools=["campus"])
     lab.custom("BGPAdvertisement", "public", {"ipAddressPools": ["public"]})
-    for corner in corners:
-        for name in SERVICES[corner.namespace]:
-            corner.backend(name, replicas=3, wait=False)
+    for tenant in tenants:
+        for name in SERVICES[tenant.namespace]:
+            tenant.backend(name, replicas=3, wait=False)
             public = {"metallb.io/address-pool": "public"} if name in ("web", "streams") else {}
-            corner.service(name, annotations=public)
+            tenant.service(name, annotations=public)
     lab.service("checkout", annotations={"metallb.io/address-pool": "publik"})
-    for corner in corners:
-        for name in SERVICES[corner.namespace]:
-            corner.wait_addresses(name)
+    for tenant in tenants:
+        for name in SERVICES[tenant.namespace]:
+            tenant.wait_addresses(name)
     return lab
 
 
-def shoot_dashboard(cluster, lab, path):
+def capture_dashboard(cluster, lab, path):
     cards = "document.querySelectorAll('.service.announced').length"
     with dashboard(cluster.kubeconfig) as url, Chromium(width=1280, height=800) as browser:
         browser.open(url)
@@ -63,9 +63,9 @@ def shoot_dashboard(cluster, lab, path):
         browser.screenshot(path)
 
 
-def shoot_status(cluster, path):
-    words = [PROGRAM, "status", "--kubeconfig", cluster.kubeconfig]
-    text = html.escape(subprocess.run(words, capture_output=True, text=True, check=False).stdout, quote=False)
+def capture_status(cluster, path):
+    argv = [PROGRAM, "status", "--kubeconfig", cluster.kubeconfig]
+    text = html.escape(subprocess.run(argv, capture_output=True, text=True, check=False).stdout, quote=False)
     text = "<i>$</i> kubectl metallb status\n" + text.replace("BAD ", "<b>BAD</b> ")
     with tempfile.NamedTemporaryFile("w", suffix=".html") as page, Chromium() as browser:
         page.write(TERMINAL.format(text))
@@ -79,15 +79,15 @@ def shoot_status(cluster, path):
 
 def main():
     images = {"metallb-c": product_image(), **helper_images()}
-    with Cluster(nodes=3, images=images, faults=False, imitation=not os.environ.get("KUBEBUILDER_ASSETS")) as cluster:
+    with Cluster(nodes=3, images=images, faults=False, fake_api=not os.environ.get("KUBEBUILDER_ASSETS")) as cluster:
         install(cluster)
-        lab = furnish(cluster)
+        lab = populate(cluster)
         start = router.__wrapped__(lab)
         frr = next(start)(families="4")
         peer(lab, frr.machine.ip4)
         wait_sessions(lab, frr)
-        shoot_dashboard(cluster, lab, DOCS / "dashboard.png")
-        shoot_status(cluster, DOCS / "status.png")
+        capture_dashboard(cluster, lab, DOCS / "dashboard.png")
+        capture_status(cluster, DOCS / "status.png")
         next(start, None)
     for name in ("dashboard.png", "status.png"):
         print(f"docs/{name}: {pathlib.Path(DOCS, name).stat().st_size // 1024} KiB")

@@ -13,9 +13,9 @@ def main():
     parser.add_argument("--nodes", type=int, default=3)
     arguments = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
-    began = time.monotonic()
+    start = time.monotonic()
     with Cluster(nodes=arguments.nodes) as cluster:
-        print(f"Kubernetes {cluster.control_plane.version}, {arguments.nodes} nodes, {time.monotonic() - began:.1f} s")
+        print(f"Kubernetes {cluster.control_plane.version}, {arguments.nodes} nodes, {time.monotonic() - start:.1f} s")
         print(f"export KUBECONFIG={cluster.kubeconfig}")
         print(f"client: {' '.join(cluster.client().prefix)} COMMAND")
         print(f"addresses for Services: {cluster.plan.pool4()} {cluster.plan.pool6()}", flush=True)

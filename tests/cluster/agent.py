@@ -238,20 +238,20 @@ class Agent:
         path = self.state / "logs" / f"{info['namespace']}_{info['pod']}" / f"{info['container']}.log"
         if not path.exists():
             raise web.HTTPNotFound(text=f"no log of container {info['container']}")
-        answer = web.StreamResponse(headers={"Content-Type": "text/plain"})
-        await answer.prepare(request)
+        response = web.StreamResponse(headers={"Content-Type": "text/plain"})
+        await response.prepare(request)
         with open(path, "rb") as file:
             data = file.read()
             if "tailLines" in request.query:
                 lines = data.splitlines(keepends=True)
                 data = b"".join(lines[max(0, len(lines) - int(request.query["tailLines"])) :])
-            await answer.write(data)
+            await response.write(data)
             while request.query.get("follow") == "true":
                 data = file.read(65536)
-                await answer.write(data)
+                await response.write(data)
                 if not data:
                     await asyncio.sleep(0.2)
-        return answer
+        return response
 
     async def _serve_exec(self, request):
         """GET /exec/NAMESPACE/POD/CONTAINER?command&command, as a WebSocket of v4.channel.k8s.io, without input."""
@@ -266,18 +266,18 @@ class Agent:
         ]
         if not found:
             raise web.HTTPNotFound(text=f"container {info['container']} is not running")
-        answer = web.WebSocketResponse(protocols=["v4.channel.k8s.io"], timeout=0.1)
-        await answer.prepare(request)
+        response = web.WebSocketResponse(protocols=["v4.channel.k8s.io"], timeout=0.1)
+        await response.prepare(request)
         code, out, err = await found[0].execute(request.query.getall("command"))
         for channel, data in ((b"\x01", out), (b"\x02", err)):
             for at in range(0, len(data), 4096):
-                await answer.send_bytes(channel + data[at : at + 4096])
+                await response.send_bytes(channel + data[at : at + 4096])
         status = {"metadata": {}, "status": "Success"}
         if code:
             status = {"metadata": {}, "status": "Failure", "message": f"command terminated with non-zero exit code: {code}"}
-        await answer.send_bytes(b"\x03" + json.dumps(status).encode())
-        await answer.close()
-        return answer
+        await response.send_bytes(b"\x03" + json.dumps(status).encode())
+        await response.close()
+        return response
 
     async def _serve_containers(self, _request):
         """GET /containers: every container with its process id and log."""
@@ -324,13 +324,13 @@ class Agent:
         self._informers = [asyncio.create_task(informer.run()) for informer in self._all_informers]
 
     def _make_informers(self):
-        mine = {"fieldSelector": f"spec.nodeName={self.node['name']}"}
+        on_this_node = {"fieldSelector": f"spec.nodeName={self.node['name']}"}
         secrets = kube.Informer(self.client, "/api/v1/secrets", self._on_content("Secret"))
         configmaps = kube.Informer(self.client, "/api/v1/configmaps", self._on_content("ConfigMap"))
         self.sources = volumes.Sources(self.client, secrets, configmaps)
         own_name = {"fieldSelector": f"metadata.name={self.node['name']}"}
         self._own_node = kube.Informer(self.client, "/api/v1/nodes", lambda *_: None, own_name)
-        pods = kube.Informer(self.client, "/api/v1/pods", self._on_pod, mine)
+        pods = kube.Informer(self.client, "/api/v1/pods", self._on_pod, on_this_node)
         self._all_informers = [secrets, configmaps, self._own_node, pods]
 
     async def run(self):

@@ -83,16 +83,16 @@ class Api:
             connection = self._connection()
             try:
                 connection.request(method, target, data, headers)
-                answer = connection.getresponse()
-                text = answer.read().decode()
+                response = connection.getresponse()
+                text = response.read().decode()
                 break
             except (http.client.HTTPException, OSError):
                 connection.close()
                 self._local.connection = None
                 if attempt == 2:
                     raise
-        if answer.status >= 300:
-            raise ApiError(answer.status, text)
+        if response.status >= 300:
+            raise ApiError(response.status, text)
         return json.loads(text) if text else {}
 
     def get(self, kind, name, namespace=None):

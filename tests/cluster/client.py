@@ -33,27 +33,27 @@ class Client:
         """The body of a GET, None if there was no 200 within `timeout` seconds."""
         host = f"[{address}]" if ":" in address else address
         url = f"http://{host}:{port}{path}"
-        done = self.run(["curl", "-gsf", "-m", str(timeout), url], check=False)
-        return done.stdout if done.returncode == 0 else None
+        result = self.run(["curl", "-gsf", "-m", str(timeout), url], check=False)
+        return result.stdout if result.returncode == 0 else None
 
     def arping(self, address, timeout=1.0):
         """The MAC addresses that answered one ARP request within `timeout` seconds, duplicates kept."""
-        done = self.run(["arping", "-c", "1", "-w", str(timeout), "-I", "eth0", address], check=False)
-        return re.findall(r"from ([0-9a-f:]{17})", done.stdout)
+        result = self.run(["arping", "-c", "1", "-w", str(timeout), "-I", "eth0", address], check=False)
+        return re.findall(r"from ([0-9a-f:]{17})", result.stdout)
 
     def ndisc(self, address, timeout_ms=1000):
         """Returns the MAC addresses that replied to a neighbor solicitation."""
         argv = ["ndisc6", "-m", "-q", "-r", "1", "-w", str(timeout_ms), address, "eth0"]
-        done = self.run(argv, check=False)
-        return [match.lower() for match in re.findall(r"([0-9A-Fa-f]{2}(?::[0-9A-Fa-f]{2}){5})", done.stdout)]
+        result = self.run(argv, check=False)
+        return [match.lower() for match in re.findall(r"([0-9A-Fa-f]{2}(?::[0-9A-Fa-f]{2}){5})", result.stdout)]
 
-    def forget_neighbours(self):
+    def flush_neighbors(self):
         """Flushes the neighbor cache. Open connections may repopulate it before this returns."""
         for family in ("-4", "-6"):
-            done = self.run(["ip", family, "neigh", "flush", "dev", "eth0"], check=False)
-            assert done.returncode == 0 or "Flush not complete" in done.stdout + done.stderr, done
+            result = self.run(["ip", family, "neigh", "flush", "dev", "eth0"], check=False)
+            assert result.returncode == 0 or "Flush not complete" in result.stdout + result.stderr, result
 
-    def neighbour(self, address):
+    def neighbor(self, address):
         """Returns the MAC address in the neighbor cache, or None."""
         text = self.run(["ip", "neigh", "show", "to", address, "dev", "eth0"]).stdout
         match = re.search(r"lladdr ([0-9a-f:]{17})", text)

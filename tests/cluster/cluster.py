@@ -58,9 +58,9 @@ class Faults:
 class Cluster:
     """See the package docstring for the parameters and an overview."""
 
-    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, imitation=False, proxy_mode="iptables"):
+    def __init__(self, nodes=3, images=None, faults=True, node_labels=None, fake_api=False, proxy_mode="iptables"):
         self.proxy_mode = proxy_mode
-        self.imitation = imitation
+        self.fake_api = fake_api
         self.node_count = nodes
         self.images = images if images is not None else {"metallb-c": product_image(), **helper_images()}
         self.with_faults = faults
@@ -124,7 +124,7 @@ class Cluster:
         )
 
     def _start_control_plane(self):
-        kind = builtin.BuiltinControlPlane if self.imitation else real.RealControlPlane
+        kind = builtin.BuiltinControlPlane if self.fake_api else real.RealControlPlane
         self.control_plane = kind(self.plan, self.state, self.pki)
         self._undo.append(self.control_plane.stop)
         self.kubeconfig = self.state / "kubeconfig"
@@ -163,14 +163,14 @@ class Cluster:
 
     def _start_nodes(self):
         for plan in self.node_plans:
-            made = node.Node(self, plan, self.node_labels.get(plan.name))
-            self._undo.append(made.stop)
-            self.nodes.append(made)
-        for made in self.nodes:
-            self.route_pods(made.ns, made.plan)
+            machine = node.Node(self, plan, self.node_labels.get(plan.name))
+            self._undo.append(machine.stop)
+            self.nodes.append(machine)
+        for machine in self.nodes:
+            self.route_pods(machine.ns, machine.plan)
             # ClusterIPs need some route. The next hop is irrelevant because kube-proxy applies DNAT.
-            made.ns.ip(*(f"route add {cidr} dev eth0" for cidr in (self.plan.service_cidr4, self.plan.service_cidr6)))
-            made.start()
+            machine.ns.ip(*(f"route add {cidr} dev eth0" for cidr in (self.plan.service_cidr4, self.plan.service_cidr6)))
+            machine.start()
         self.wait_for(lambda: all(map(self.node_ready, self.nodes)), 60, "all nodes Ready")
         self.wait_for(self._default_account_ready, 30, "the default service account")
 
@@ -184,8 +184,8 @@ class Cluster:
                 self._undo.pop()()
             except (OSError, RuntimeError, subprocess.SubprocessError) as error:
                 failures.append(error)
-        for made in self.clients.values():
-            made.stop()
+        for machine in self.clients.values():
+            machine.stop()
         self.clients = {}
         for number, handler in before.items():
             signal.signal(number, handler)
@@ -196,9 +196,9 @@ class Cluster:
 
     def node(self, which):
         """Returns a node by name or 1-based index."""
-        for made in self.nodes:
-            if which in (made.name, made.plan.index):
-                return made
+        for machine in self.nodes:
+            if which in (machine.name, machine.plan.index):
+                return machine
         raise KeyError(f"no node {which}")
 
     def client(self, name="client"):
@@ -214,7 +214,7 @@ class Cluster:
 
     def node_of_mac(self, mac):
         """Returns the node with this MAC address, or None."""
-        return next((made for made in self.nodes if made.mac == mac), None)
+        return next((machine for machine in self.nodes if machine.mac == mac), None)
 
     def _default_account_ready(self):
         """Pods are rejected until the default ServiceAccount exists and, up to 1.23, has a token."""
@@ -229,21 +229,21 @@ class Cluster:
     @property
     def kubectl_path(self):
         """$KUBECTL, else the kubectl that matches the control plane. The demo's control plane has none and uses PATH."""
-        return os.environ.get("KUBECTL") or (shutil.which("kubectl") if self.imitation else str(self.control_plane.assets / "kubectl"))
+        return os.environ.get("KUBECTL") or (shutil.which("kubectl") if self.fake_api else str(self.control_plane.assets / "kubectl"))
 
     def kubectl_env(self):
         cache = {"KUBECACHEDIR": str(self.state / "kubectl-cache"), "HOME": str(self.state)}
         return {**os.environ, "KUBECONFIG": str(self.kubeconfig), **cache}
 
-    def kubectl(self, *words, stdin=None, check=True, timeout=60):
+    def kubectl(self, *args, stdin=None, check=True, timeout=60):
         """Runs real kubectl as administrator; returns its standard output."""
-        argv = [self.kubectl_path, *map(str, words)]
-        done = subprocess.run(
+        argv = [self.kubectl_path, *map(str, args)]
+        result = subprocess.run(
             argv, input=stdin, text=True, capture_output=True, timeout=timeout, env=self.kubectl_env(), check=False
         )
-        if check and done.returncode != 0:
-            raise RuntimeError(f"kubectl {' '.join(map(str, words))}: exit {done.returncode}: {done.stderr.strip()}")
-        return done.stdout
+        if check and result.returncode != 0:
+            raise RuntimeError(f"kubectl {' '.join(map(str, args))}: exit {result.returncode}: {result.stderr.strip()}")
+        return result.stdout
 
     def apply(self, *objects):
         """kubectl apply of YAML text or of objects."""
@@ -272,9 +272,9 @@ class Cluster:
     def containers(self, namespace=None, pod_prefix=""):
         """Returns the containers of all running nodes, each with its node's name."""
         found = []
-        for made in self.nodes:
-            if made.agent.alive():
-                found += [dict(item, node=made.name) for item in made.containers()]
+        for machine in self.nodes:
+            if machine.agent.alive():
+                found += [dict(item, node=machine.name) for item in machine.containers()]
         return [
             item
             for item in found
@@ -286,7 +286,7 @@ class Cluster:
         os.kill(item["pid"], number)
 
     @contextlib.contextmanager
-    def logs_unread(self, items):
+    def blocked_logs(self, items):
         """Simulates a hung container runtime: stops the containers' log readers and fills their pipes."""
         readers = [item["log_reader"] for item in items]
         try:
@@ -305,7 +305,7 @@ class Cluster:
             for pid in readers:
                 os.kill(pid, signal.SIGCONT)
 
-    def _inside(self, item):
+    def _nsenter(self, item):
         """Returns the command prefix that enters a container's namespaces."""
         return ["nsenter", "-t", str(item["pid"]), "-m", "-n", "--root", "--wd", "--"]
 
@@ -316,7 +316,7 @@ class Cluster:
     def run_inside(self, item, argv, timeout=30):
         """Runs a command like kubectl exec and returns a CompletedProcess. `item` is an entry of containers()."""
         return subprocess.run(
-            self._inside(item) + argv,
+            self._nsenter(item) + argv,
             env=self._environment(item),
             text=True,
             capture_output=True,
@@ -328,7 +328,7 @@ class Cluster:
     def background(self, item, argv):
         """Like run_inside(), but yields a Popen that is killed when the block ends."""
         process = subprocess.Popen(
-            self._inside(item) + argv, env=self._environment(item), text=True, stdout=subprocess.PIPE
+            self._nsenter(item) + argv, env=self._environment(item), text=True, stdout=subprocess.PIPE
         )
         try:
             yield process
@@ -339,10 +339,10 @@ class Cluster:
     def log(self, namespace, pod_prefix):
         """Returns {node/pod/container: log} for pods with this name prefix, including terminated ones."""
         logs = {}
-        for made in self.nodes:
-            for path in sorted((made.state / "logs").glob(f"{namespace}_{pod_prefix}*/*.log")):
+        for machine in self.nodes:
+            for path in sorted((machine.state / "logs").glob(f"{namespace}_{pod_prefix}*/*.log")):
                 pod = path.parent.name.split("_", 1)[1]
-                logs[f"{made.name}/{pod}/{path.stem}"] = path.read_text(errors="replace")
+                logs[f"{machine.name}/{pod}/{path.stem}"] = path.read_text(errors="replace")
         return logs
 
     def save_logs(self, directory):

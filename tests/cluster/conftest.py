@@ -10,9 +10,9 @@ from tests.cluster.images import helper_images
 
 @pytest.fixture(scope="package")
 def cluster():
-    with Cluster(nodes=3, images=helper_images()) as made:
+    with Cluster(nodes=3, images=helper_images()) as instance:
         try:
-            yield made
+            yield instance
         finally:
             if os.environ.get("METALLB_CLUSTER_LOGS"):
-                made.save_logs(os.environ["METALLB_CLUSTER_LOGS"])
+                instance.save_logs(os.environ["METALLB_CLUSTER_LOGS"])

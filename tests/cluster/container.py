@@ -31,9 +31,9 @@ def capabilities(context):
     """The container's capability set after add and drop."""
     from .launch import CAPABILITIES
 
-    asked = context.get("capabilities") or {}
-    add = {name.upper().removeprefix("CAP_") for name in asked.get("add") or []}
-    drop = {name.upper().removeprefix("CAP_") for name in asked.get("drop") or []}
+    requested = context.get("capabilities") or {}
+    add = {name.upper().removeprefix("CAP_") for name in requested.get("add") or []}
+    drop = {name.upper().removeprefix("CAP_") for name in requested.get("drop") or []}
     if context.get("privileged") or "ALL" in add:
         return list(CAPABILITIES)
     base = set() if "ALL" in drop else set(DEFAULT_CAPABILITIES) - drop
@@ -81,7 +81,7 @@ class Container:
     async def _run(self):
         backoff = BACKOFF_FIRST_S
         while not self._stopping:
-            began = time.monotonic()
+            start = time.monotonic()
             try:
                 spec = self._launch_spec()
                 await self._spawn(spec)
@@ -93,10 +93,10 @@ class Container:
                 self._set_state("waiting", reason="ErrImagePull", message=str(error))
                 await asyncio.sleep(2)
                 continue
-            code = await self._attend()
-            if self._stopping or not self._restart_wanted(code):
+            code = await self._supervise()
+            if self._stopping or not self._should_restart(code):
                 return
-            if time.monotonic() - began > BACKOFF_RESET_S:
+            if time.monotonic() - start > BACKOFF_RESET_S:
                 backoff = BACKOFF_FIRST_S
             terminated = self.state
             await asyncio.sleep(0.05)
@@ -106,7 +106,7 @@ class Container:
             backoff = min(backoff * 2, BACKOFF_MAX_S)
             self.restarts += 1
 
-    def _restart_wanted(self, code):
+    def _should_restart(self, code):
         policy = self.owner.pod["spec"].get("restartPolicy", "Always")
         if self.is_init:
             return code != 0 and policy != "Never"
@@ -152,49 +152,49 @@ class Container:
     async def _spawn(self, spec):
         path = self.owner.directory / f"{self.name}.json"
         path.write_text(json.dumps(spec), encoding="utf-8")
-        reading, writing = os.pipe()
+        read_fd, write_fd = os.pipe()
         log = await self._start_log()
         try:
             self._process = await asyncio.create_subprocess_exec(
-                *[sys.executable, "-I", "-S", str(LAUNCHER), str(path), str(writing)],
+                *[sys.executable, "-I", "-S", str(LAUNCHER), str(path), str(write_fd)],
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
-                pass_fds=[writing],
+                pass_fds=[write_fd],
             )
         finally:
-            os.close(writing)
+            os.close(write_fd)
             os.close(log)
         try:
-            with open(reading, "rb") as pipe:
-                trouble = await asyncio.to_thread(pipe.read)
+            with open(read_fd, "rb") as pipe:
+                launch_error = await asyncio.to_thread(pipe.read)
         except asyncio.CancelledError:  # the pod is terminating, and stop() does not know the PID yet
             self.pid = self._process.pid
             self._signal_group(signal.SIGKILL)
             raise
-        if trouble:
+        if launch_error:
             await self._process.wait()
-            raise fields.FieldError(f"cannot start {spec['argv'][0]}: {trouble.decode()}")
+            raise fields.FieldError(f"cannot start {spec['argv'][0]}: {launch_error.decode()}")
         self.pid = self._process.pid
         self._set_state("running", startedAt=timestamp())
 
     async def _start_log(self):
         """Returns a pipe for the container's output. As in a container runtime, a separate process reads it."""
-        reading, writing = os.pipe()
+        read_fd, write_fd = os.pipe()
         try:
             with open(self.log_path(), "ab") as log:
                 self.log_reader = await asyncio.create_subprocess_exec(
-                    "cat", stdin=reading, stdout=log, start_new_session=True
+                    "cat", stdin=read_fd, stdout=log, start_new_session=True
                 )
         except OSError:
-            os.close(writing)
+            os.close(write_fd)
             raise
         finally:
-            os.close(reading)
-        return writing
+            os.close(read_fd)
+        return write_fd
 
-    async def _end_log(self):
+    async def _flush_log(self):
         """Waits for the log to be flushed. Times out if the reader is stopped or the pipe has another writer."""
         try:
             await asyncio.wait_for(self.log_reader.wait(), LOG_END_S)
@@ -204,9 +204,9 @@ class Container:
     def log_path(self):
         return self.owner.log_directory / f"{self.name}.log"
 
-    async def _attend(self):
+    async def _supervise(self):
         """Runs the probes until the process exits, and returns the container's exit code."""
-        began = timestamp()
+        start = timestamp()
         self._ended.clear()
         self._start_probes()
         code = await self._process.wait()
@@ -215,8 +215,8 @@ class Container:
         self._signal_group(signal.SIGKILL)
         self.pid = None
         self.ready = self.started = False
-        await self._end_log()
-        details = {"exitCode": code if code >= 0 else 128 - code, "startedAt": began, "finishedAt": timestamp()}
+        await self._flush_log()
+        details = {"exitCode": code if code >= 0 else 128 - code, "startedAt": start, "finishedAt": timestamp()}
         details["reason"] = "Completed" if code == 0 else "Error"
         if code < 0:
             details["signal"] = -code
@@ -229,39 +229,39 @@ class Container:
         self._probe_tasks = []
         startup = self.spec.get("startupProbe")
         if startup:
-            self._probe(prober, startup, lambda ok, why: self._on_startup(prober, ok, why), False)
+            self._probe(prober, startup, lambda ok, reason: self._on_startup(prober, ok, reason), False)
         else:
             self._on_startup(prober, True, "")
 
-    def _probe(self, prober, probe, on_verdict, initial, soon=0):
-        task = asyncio.create_task(probes.watch(prober, probe, on_verdict, initial, soon))
+    def _probe(self, prober, probe, on_result, initial, fast_probes=0):
+        task = asyncio.create_task(probes.watch(prober, probe, on_result, initial, fast_probes))
         self._probe_tasks.append(task)
 
-    def _on_startup(self, prober, ok, why):
+    def _on_startup(self, prober, ok, reason):
         if not ok:
-            self._unhealthy("Startup", why)
+            self._unhealthy("Startup", reason)
             return
         self.started = True
         if self.spec.get("readinessProbe"):
-            self._probe(prober, self.spec["readinessProbe"], self._on_ready, False, probes.SOON_TIMES)
+            self._probe(prober, self.spec["readinessProbe"], self._on_ready, False, probes.FAST_PROBES)
         else:
             self.ready = True
         if self.spec.get("livenessProbe"):
             self._probe(prober, self.spec["livenessProbe"], self._on_live, True)
         self.owner.on_change()
 
-    def _on_ready(self, ok, why):
+    def _on_ready(self, ok, reason):
         if ok != self.ready:
-            LOG.info("%s/%s ready=%s %s", self.owner.name, self.name, ok, why)
+            LOG.info("%s/%s ready=%s %s", self.owner.name, self.name, ok, reason)
         self.ready = ok
         self.owner.on_change()
 
-    def _on_live(self, ok, why):
+    def _on_live(self, ok, reason):
         if not ok:
-            self._unhealthy("Liveness", why)
+            self._unhealthy("Liveness", reason)
 
-    def _unhealthy(self, kind, why):
-        LOG.warning("%s/%s: %s probe failed: %s; restarting it", self.owner.name, self.name, kind, why)
+    def _unhealthy(self, kind, reason):
+        LOG.warning("%s/%s: %s probe failed: %s; restarting it", self.owner.name, self.name, kind, reason)
         asyncio.create_task(self._terminate(self.owner.grace()))
 
     async def run_inside(self, argv):

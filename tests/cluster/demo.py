@@ -59,7 +59,7 @@ class StepFailed(Exception):
     """A demo step had an unexpected result."""
 
 
-class Show:
+class Console:
     """Prints steps, commands and durations."""
 
     def __init__(self):
@@ -91,14 +91,14 @@ class Show:
 class Demo:
     """The demo steps in order. Each raises StepFailed or TimeoutError on failure."""
 
-    def __init__(self, cluster, show):
+    def __init__(self, cluster, console):
         self.cluster = cluster
-        self.show = show
+        self.console = console
         self.address = None
 
-    def kubectl(self, *words, stdin=None):
-        output = self.cluster.kubectl(*words, stdin=stdin)
-        self.show.command("kubectl " + shlex.join(map(str, words)), output)
+    def kubectl(self, *args, stdin=None):
+        output = self.cluster.kubectl(*args, stdin=stdin)
+        self.console.command("kubectl " + shlex.join(map(str, args)), output)
         return output
 
     def run(self):
@@ -106,21 +106,21 @@ class Demo:
         self.enable_data_plane()
         self.configure()
         self.serve()
-        owner = self.answer()
+        owner = self.send_requests()
         self.fail_over(owner)
 
     def install(self):
-        self.show.step("Install metallb-c from config/default")
+        self.console.step("Install metallb-c from config/default")
         output = self.cluster.kubectl("apply", "-k", pathlib.Path(PROJECT, "config", "default"))
-        self.show.command("kubectl apply -k config/default", f"{len(output.splitlines())} objects")
+        self.console.command("kubectl apply -k config/default", f"{len(output.splitlines())} objects")
         self.cluster.wait_for(lambda: self.cluster.get("DaemonSet", "speaker", "metallb-system"), 60, "the speaker DaemonSet")
         for workload in ("deployment/controller", "daemonset/speaker"):
             self.cluster.kubectl("-n", "metallb-system", "rollout", "status", workload, "--timeout=60s", timeout=70)
         self.kubectl("-n", "metallb-system", "get", "pods", "-o", "wide")
-        self.show.done("operator and speakers are ready")
+        self.console.done("operator and speakers are ready")
 
     def enable_data_plane(self):
-        self.show.step("Enable the data plane, which bypasses the pods on dead nodes")
+        self.console.step("Enable the data plane, which bypasses the pods on dead nodes")
         self.kubectl("-n", "metallb-system", "patch", "metallb", "metallb", "--type=merge", "-p", DATA_PLANE)
 
         def updated():
@@ -128,22 +128,22 @@ class Demo:
             return sum("--data-plane=true" in pod["spec"]["containers"][0]["args"] for pod in pods) == len(self.cluster.nodes)
 
         self.cluster.wait_for(updated, 90, "the updated speakers")
-        self.show.done("the operator has replaced the speakers")
+        self.console.done("the operator has replaced the speakers")
 
     def configure(self):
         addresses = self.cluster.plan.pool4()
-        self.show.step(f"Create the address pool {addresses} and advertise it in layer 2 mode")
+        self.console.step(f"Create the address pool {addresses} and advertise it in layer 2 mode")
         manifest = POOL.format(addresses=addresses)
-        self.show.command("kubectl apply -f -", manifest)
+        self.console.command("kubectl apply -f -", manifest)
         self.cluster.kubectl("apply", "-f", "-", stdin=manifest)
 
     def serve(self):
-        self.show.step("Deploy three web servers behind a Service of type LoadBalancer")
-        self.show.command("kubectl apply -f -", WEB)
+        self.console.step("Deploy three web servers behind a Service of type LoadBalancer")
+        self.console.command("kubectl apply -f -", WEB)
         self.cluster.kubectl("apply", "-f", "-", stdin=WEB)
-        began = time.monotonic()
+        start = time.monotonic()
         self.address = self.cluster.wait_for(self._external_ip, 10, "an external IP for Service web")
-        self.show.done(f"the Service got its external IP {time.monotonic() - began:.3f} s after it was created")
+        self.console.done(f"the Service got its external IP {time.monotonic() - start:.3f} s after it was created")
         self.cluster.kubectl("rollout", "status", "deployment/web", "--timeout=60s", timeout=70)
         self.kubectl("get", "service", "web")
 
@@ -152,12 +152,12 @@ class Demo:
         ingress = (service["status"].get("loadBalancer") or {}).get("ingress") or [{}]
         return ingress[0].get("ip")
 
-    def answer(self):
-        self.show.step(f"Reach {self.address} from a client on the same network")
+    def send_requests(self):
+        self.console.step(f"Reach {self.address} from a client on the same network")
         client = self.cluster.client()
         self.cluster.wait_for(lambda: client.curl(self.address, timeout=1), 15, "an HTTP response")
         arping = client.run(["arping", "-c", "2", "-W", "0.2", "-I", "eth0", self.address], check=False).stdout
-        self.show.command(f"arping -c 2 {self.address}", arping)
+        self.console.command(f"arping -c 2 {self.address}", arping)
         macs = set(client.arping(self.address))
         owner = self.cluster.node_of_mac(macs.pop()) if len(macs) == 1 else None
         if owner is None:
@@ -166,26 +166,26 @@ class Demo:
             text = client.curl(self.address)
             if not text:
                 raise StepFailed(f"no HTTP response from {self.address}")
-            self.show.command(f"curl http://{self.address}/", text)
-        self.show.done(f"{owner.name} announces the IP")
+            self.console.command(f"curl http://{self.address}/", text)
+        self.console.done(f"{owner.name} announces the IP")
         return owner
 
     def fail_over(self, owner):
-        self.show.step(f"Power off {owner.name}")
+        self.console.step(f"Power off {owner.name}")
         client, mac = self.cluster.client(), owner.mac
-        load = traffic.Load(client, [(self.address, 80)], rate=20, patience=5)
+        load = traffic.Load(client, [(self.address, 80)], rate=20, timeout=5)
         with load, traffic.ArpProbe(client, [self.address]) as probe:
             time.sleep(1)
             died = time.monotonic()
             owner.kill()
-            taken = self.cluster.wait_for(
-                lambda: probe.first_answer_after(self.address, died, other_than=mac), 30, "an ARP reply from another node"
+            failed_over = self.cluster.wait_for(
+                lambda: probe.first_reply_after(self.address, died, other_than=mac), 30, "an ARP reply from another node"
             )
             time.sleep(3)
         successor = self.cluster.node_of_mac(probe.answers[self.address][-1][1])
-        print(f"   another node answers ARP {taken - died:.2f} s after the power-off", flush=True)
+        print(f"   another node answers ARP {failed_over - died:.2f} s after the power-off", flush=True)
         self.report(load, died, owner)
-        self.show.done(f"{successor.name} now announces {self.address}")
+        self.console.done(f"{successor.name} now announces {self.address}")
 
     def report(self, load, died, node):
         """Prints the requests around the power-off, by the second in which they started."""
@@ -201,7 +201,7 @@ class Demo:
         print("   Without the data plane, their share of the requests would fail for that long.")
 
 
-def leave_up(cluster):
+def wait_for_interrupt(cluster):
     prefix = " ".join(cluster.client().prefix)
     print("\nThe cluster stays up until Ctrl-C. To use it from another terminal:")
     print(f"   export KUBECONFIG={cluster.kubeconfig}")
@@ -217,11 +217,11 @@ def leftovers(state):
     found = [str(state)] if state.exists() else []
     for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
         try:
-            words = path.read_bytes().decode(errors="replace").split("\0")
+            args = path.read_bytes().decode(errors="replace").split("\0")
         except OSError:
             continue  # already exited
-        if any(str(state) in word for word in words):
-            found.append(f"process {path.parent.name}: {' '.join(words)}")
+        if any(str(state) in word for word in args):
+            found.append(f"process {path.parent.name}: {' '.join(args)}")
     return found
 
 
@@ -230,21 +230,21 @@ def main():
     parser.add_argument("--check", action="store_true", help="do not wait at the end")
     check = parser.parse_args().check
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    show = Show()
-    show.step("Start a cluster: three nodes and a client, each a network namespace")
-    cluster = Cluster(nodes=3, faults=False, imitation=not os.environ.get("KUBEBUILDER_ASSETS"))
+    console = Console()
+    console.step("Start a cluster: three nodes and a client, each a network namespace")
+    cluster = Cluster(nodes=3, faults=False, fake_api=not os.environ.get("KUBEBUILDER_ASSETS"))
     try:
         with cluster:
-            show.done("the nodes are Ready")
+            console.done("the nodes are Ready")
             try:
-                Demo(cluster, show).run()
+                Demo(cluster, console).run()
             except (StepFailed, TimeoutError, RuntimeError):
                 for name, text in cluster.log("metallb-system", "").items():
                     print(f"--- last log lines of {name}", *text.splitlines()[-15:], sep="\n", file=sys.stderr)
                 raise
-            print(f"\nFinished in {show.total():.1f} s.", flush=True)
+            print(f"\nFinished in {console.total():.1f} s.", flush=True)
             if not check:
-                leave_up(cluster)
+                wait_for_interrupt(cluster)
     except (StepFailed, TimeoutError, RuntimeError) as error:
         sys.exit(f"hack/demo: FAILED: {error}")
     except KeyboardInterrupt:

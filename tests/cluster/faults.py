@@ -54,7 +54,7 @@ class Rule:
     def __init__(self, spec):
         self.spec = spec
         self.skip = spec.get("skip", 0)
-        self.left = spec.get("count")
+        self.remaining = spec.get("count")
         self.applied = 0
 
     def applies(self, request):
@@ -72,10 +72,10 @@ class Rule:
         if self.skip > 0:
             self.skip -= 1
             return False
-        if self.left == 0:
+        if self.remaining == 0:
             return False
-        if self.left is not None:
-            self.left -= 1
+        if self.remaining is not None:
+            self.remaining -= 1
         self.applied += 1
         return True
 
@@ -95,15 +95,15 @@ class FaultProxy:
     async def _accept(self, reader, writer):
         try:
             if self.rules:
-                there = await asyncio.open_unix_connection(self.config["inner"])
+                upstream = await asyncio.open_unix_connection(self.config["inner"])
             else:
-                there = await asyncio.open_connection(*self.config["upstream"])
+                upstream = await asyncio.open_connection(*self.config["upstream"])
         except OSError:
             writer.transport.abort()
             return
-        pair = {writer, there[1]}
+        pair = {writer, upstream[1]}
         self._writers |= pair
-        await asyncio.gather(self._splice(reader, there[1]), self._splice(there[0], writer))
+        await asyncio.gather(self._splice(reader, upstream[1]), self._splice(upstream[0], writer))
         self._writers -= pair
 
     @staticmethod
@@ -130,22 +130,22 @@ class FaultProxy:
             request.transport.abort()
             return web.Response()
         if "answer" in action:
-            return self._answer(action["answer"])
+            return self._error_response(action["answer"])
         if "garbage" in action:
             return web.Response(text=action["garbage"], content_type="application/json")
         await asyncio.sleep(action.get("delay", 0))
         return await self._forward(request, action)
 
     @staticmethod
-    def _answer(answer):
+    def _error_response(response):
         headers = {}
-        if "retry_after" in answer:
-            headers["Retry-After"] = str(answer["retry_after"])
-        body = status_object(answer["status"], answer.get("reason"))
-        return web.json_response(body, status=answer["status"], headers=headers)
+        if "retry_after" in response:
+            headers["Retry-After"] = str(response["retry_after"])
+        body = status_object(response["status"], response.get("reason"))
+        return web.json_response(body, status=response["status"], headers=headers)
 
     @staticmethod
-    def _lessened(body, field):
+    def _strip_status_field(body, field):
         if not field:
             return body
         sent = json.loads(body)
@@ -156,51 +156,51 @@ class FaultProxy:
         headers = {k: v for k, v in request.headers.items() if k.lower() not in HOP_HEADERS | {"accept-encoding"}}
         host, port = self.config["upstream"]
         url = f"https://{host}:{port}{request.raw_path}"
-        body = self._lessened(await request.read(), action.get("without"))
+        body = self._strip_status_field(await request.read(), action.get("without"))
         async with self._session.request(
             request.method, url, data=body, headers=headers, allow_redirects=False
         ) as upstream:
-            kept = {k: v for k, v in upstream.headers.items() if k.lower() not in HOP_HEADERS}
-            answer = web.StreamResponse(status=upstream.status, reason=upstream.reason, headers=kept)
-            await answer.prepare(request)
-            await self._pump(request, upstream, answer, action)
-        return answer
+            response_headers = {k: v for k, v in upstream.headers.items() if k.lower() not in HOP_HEADERS}
+            response = web.StreamResponse(status=upstream.status, reason=upstream.reason, headers=response_headers)
+            await response.prepare(request)
+            await self._pump(request, upstream, response, action)
+        return response
 
-    async def _pump(self, request, upstream, answer, action):
+    async def _pump(self, request, upstream, response, action):
         """Forwards the response body until the action interrupts it."""
         limits = [action[key] for key in ("cut_after", "gone_after", "stall_after") if key in action]
-        ends = time.monotonic() + limits[0] if limits else None
+        deadline = time.monotonic() + limits[0] if limits else None
         chunks = upstream.content.iter_any().__aiter__()
         while True:
-            left = None if ends is None else ends - time.monotonic()
+            left = None if deadline is None else deadline - time.monotonic()
             try:
                 if left is not None and left <= 0:
                     raise asyncio.TimeoutError
                 chunk = await asyncio.wait_for(chunks.__anext__(), left)
             except StopAsyncIteration:
-                await answer.write_eof()
+                await response.write_eof()
                 return
             except asyncio.TimeoutError:
-                await self._end(request, answer, action)
+                await self._end(request, response, action)
                 return
-            await self._write(answer, chunk, action.get("slow"))
+            await self._write(response, chunk, action.get("slow"))
 
     @staticmethod
-    async def _write(answer, chunk, slow):
+    async def _write(response, chunk, slow):
         if not slow:
-            await answer.write(chunk)
+            await response.write(chunk)
             return
         step = max(1, slow // 10)
         for start in range(0, len(chunk), step):
-            await answer.write(chunk[start : start + step])
+            await response.write(chunk[start : start + step])
             await asyncio.sleep(0.1)
 
     @staticmethod
-    async def _end(request, answer, action):
+    async def _end(request, response, action):
         if "gone_after" in action:
             event = {"type": "ERROR", "object": status_object(410)}
-            await answer.write(json.dumps(event).encode() + b"\n")
-            await answer.write_eof()
+            await response.write(json.dumps(event).encode() + b"\n")
+            await response.write_eof()
         elif "stall_after" in action:
             while request.transport is not None:
                 await asyncio.sleep(0.2)

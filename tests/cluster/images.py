@@ -16,9 +16,9 @@ PROGRAMS = ("operator", "speaker", "kubectl-metallb")
 
 def build_directory():
     """Where the programs were built: $METALLB_BUILD, or the newest of the presets' directories."""
-    named = os.environ.get("METALLB_BUILD")
-    if named:
-        return pathlib.Path(named).resolve()
+    configured = os.environ.get("METALLB_BUILD")
+    if configured:
+        return pathlib.Path(configured).resolve()
     candidates = [path for path in (PROJECT / "build").glob("*") if find_program(path, "speaker")]
     if not candidates:
         raise FileNotFoundError("no built programs: set METALLB_BUILD or build a preset first")
@@ -27,8 +27,8 @@ def build_directory():
 
 def find_program(directory, name):
     """Returns the path of the executable `name` in a build directory, or None."""
-    for place in ("", "bin", name, "operator/cli"):
-        path = pathlib.Path(directory, place, name)
+    for subdirectory in ("", "bin", name, "operator/cli"):
+        path = pathlib.Path(directory, subdirectory, name)
         if path.is_file() and os.access(path, os.X_OK):
             return path
     return None
@@ -54,8 +54,8 @@ def built_image():
     if not os.environ.get("METALLB_IMAGE_BUILT"):
         subprocess.run([PROJECT / "hack/image"], check=True, stdout=subprocess.DEVNULL)
         os.environ["METALLB_IMAGE_BUILT"] = "1"
-    own = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
-    return {"rootfs": str(PROJECT / "build/image" / own), "entrypoint": ["/operator"], "user": 65534}
+    arch = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+    return {"rootfs": str(PROJECT / "build/image" / arch), "entrypoint": ["/operator"], "user": 65534}
 
 
 def helper_images():

@@ -50,10 +50,10 @@ class Client:
         timeout = aiohttp.ClientTimeout(total=10)
         async with self._session.request(
             method, self.server + path, data=data, headers=headers, params=params, timeout=timeout
-        ) as answer:
-            text = await answer.text()
-            if answer.status >= 300:
-                raise ApiError(answer.status, text)
+        ) as response:
+            text = await response.text()
+            if response.status >= 300:
+                raise ApiError(response.status, text)
             return json.loads(text) if text else {}
 
     async def get(self, path, params=None):
@@ -66,11 +66,11 @@ class Client:
         """Yields the events of one watch request, until the server ends it."""
         params = dict(params, watch="true", allowWatchBookmarks="true", timeoutSeconds=str(WATCH_SECONDS))
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=5, sock_read=WATCH_SECONDS + 30)
-        async with self._session.get(self.server + path, params=params, timeout=timeout) as answer:
-            if answer.status >= 300:
-                raise ApiError(answer.status, await answer.text())
+        async with self._session.get(self.server + path, params=params, timeout=timeout) as response:
+            if response.status >= 300:
+                raise ApiError(response.status, await response.text())
             pending = b""
-            async for chunk in answer.content.iter_any():
+            async for chunk in response.content.iter_any():
                 *lines, pending = (pending + chunk).split(b"\n")
                 for line in lines:
                     if line:

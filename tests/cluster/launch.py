@@ -89,7 +89,7 @@ def build_from_image(root, image):
             bind(source, target, read_only=True)
 
 
-def build_from_machine(root):
+def build_from_host(root):
     for name in ("usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32"):
         source, target = f"/{name}", f"{root}/{name}"
         if os.path.islink(source):
@@ -104,7 +104,7 @@ def build_root(root, image):
     if image:
         build_from_image(root, image)
     else:
-        build_from_machine(root)
+        build_from_host(root)
     for name in ("null", "zero", "full", "random", "urandom", "tty"):
         bind(f"/dev/{name}", f"{root}/dev/{name}")
     os.symlink("/proc/self/fd", f"{root}/dev/fd")
@@ -119,7 +119,7 @@ def build_root(root, image):
     os.symlink("/run", f"{root}/var/run")
 
 
-def place(root, target):
+def host_path(root, target):
     """Maps a container path to its location below `root`, resolving /var/run to /run."""
     target = os.path.normpath(target)
     if target == "/var/run" or target.startswith("/var/run/"):
@@ -129,15 +129,15 @@ def place(root, target):
 
 def fill_root(spec, root):
     for target, source in sorted(spec["files"].items()):
-        bind(source, place(root, target), read_only=True)
+        bind(source, host_path(root, target), read_only=True)
     bind(spec["bootId"], f"{root}/proc/sys/kernel/random/boot_id", read_only=True)
     # Volumes can be nested: mount the outer one first, and remount read-only once all mount points exist.
     volumes = sorted(spec["volumes"], key=lambda volume: volume["target"])
     for volume in volumes:
-        bind(volume["source"], place(root, volume["target"]))
+        bind(volume["source"], host_path(root, volume["target"]))
     for volume in volumes:
         if volume["readOnly"]:
-            mount(None, place(root, volume["target"]), flags=MS_BIND | MS_REMOUNT | MS_RDONLY)
+            mount(None, host_path(root, volume["target"]), flags=MS_BIND | MS_REMOUNT | MS_RDONLY)
 
 
 def enter_root(root, read_only):
@@ -193,7 +193,7 @@ def mapped(path, number):
     return False
 
 
-def take_identity(spec):
+def drop_privileges(spec):
     """Sets the user, groups and capabilities, including the bounding set."""
     keep = [CAPABILITIES.index(name) for name in spec["capabilities"]]
     keep = [number for number in keep if number <= last_capability()]
@@ -230,7 +230,7 @@ def main():
     fill_root(spec, root)
     enter_root(root, spec["readOnlyRoot"])
     os.chdir(spec["cwd"])
-    take_identity(spec)
+    drop_privileges(spec)
     # Exit with the node agent. This comes last because changing the UID clears the setting.
     check(libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "pdeathsig")
     if os.getppid() != parent:

@@ -92,19 +92,19 @@ class Netns:
         kwargs.setdefault("capture_output", True)
         kwargs.setdefault("text", True)
         kwargs["env"] = procs.environment(kwargs.get("env"))
-        done = subprocess.run(self.prefix() + list(argv), timeout=timeout, check=False, **kwargs)
-        if check and done.returncode != 0:
+        result = subprocess.run(self.prefix() + list(argv), timeout=timeout, check=False, **kwargs)
+        if check and result.returncode != 0:
             raise NetnsError(
-                f"{self.name}: {' '.join(argv)}: exit {done.returncode}: "
-                f"{(done.stderr or '').strip() or (done.stdout or '').strip()}"
+                f"{self.name}: {' '.join(argv)}: exit {result.returncode}: "
+                f"{(result.stderr or '').strip() or (result.stdout or '').strip()}"
             )
-        return done
+        return result
 
     def ip(self, *commands):
         """Runs ip(8) commands, one string each, as one batch; then those that begin with -6 as another."""
         plain = [command for command in commands if not command.startswith("-6 ")]
-        six = [command[3:] for command in commands if command.startswith("-6 ")]
-        for options, lines in ([], plain), (["-6"], six):
+        ipv6 = [command[3:] for command in commands if command.startswith("-6 ")]
+        for options, lines in ([], plain), (["-6"], ipv6):
             if lines:
                 self.run(["ip", *options, "-batch", "-"], input="\n".join(lines) + "\n")
 

@@ -33,10 +33,10 @@ def unix_request(path, method, target, body=None):
     try:
         data = None if body is None else json.dumps(body)
         connection.request(method, target, data, {"Content-Type": "application/json"})
-        answer = connection.getresponse()
-        text = answer.read().decode()
-        if answer.status >= 300:
-            raise RuntimeError(f"{method} {target} on {path}: {answer.status} {text}")
+        response = connection.getresponse()
+        text = response.read().decode()
+        if response.status >= 300:
+            raise RuntimeError(f"{method} {target} on {path}: {response.status} {text}")
         return json.loads(text) if text else None
     finally:
         connection.close()
@@ -53,7 +53,7 @@ class Node:
         self.state = pathlib.Path(cluster.state, "nodes", plan.name)
         self.state.mkdir(parents=True)
         self.ns = netns.Netns.create(plan.name)
-        self._set_kernel_up()
+        self._set_sysctls()
         addresses = [f"{plan.ip4}/16", f"{plan.ip6}/64"]
         self.port = cluster.lan.plug(self.ns, addresses=addresses)
         self._frozen = []
@@ -68,7 +68,7 @@ class Node:
         self.proxy = cluster.control_plane.node_proxy(self)
         self._processes = [process for process in (self.agent, self.proxy) if process]
 
-    def _set_kernel_up(self):
+    def _set_sysctls(self):
         """Must run before interfaces are created, so that they inherit the defaults."""
         self.ns.sysctls(
             {
@@ -133,7 +133,7 @@ class Node:
         for process in self._processes:
             process.kill()
         self.ns.run(["nft", "flush", "ruleset"])
-        self.forget_connections()
+        self.flush_conntrack()
         self._flush_pod_links()
 
     def set_not_ready(self):
@@ -149,19 +149,19 @@ class Node:
         for pod in self.cluster.api.list("Pod", fieldSelector=f"spec.nodeName={self.name}"):
             set_ready("namespaces/{namespace}/pods/{name}".format(**pod["metadata"]), "False")
 
-    def forget_connections(self):
+    def flush_conntrack(self):
         """Flushes conntrack, so that a reused client port is not translated to a deleted pod."""
         self.ns.run(["conntrack", "-F"])
 
-    def forget_clients(self):
+    def flush_client_conntrack(self):
         """Deletes only the conntrack entries of Service and client connections, so that other connections can close.
 
         An entry that predates kube-proxy's rules has no DNAT and would break the next connection from the same port.
         """
         source4, source6 = self.cluster.plan.clients4, self.cluster.plan.clients6
-        ways = ["--dst-nat"], ["-s", source4, "--mask-src", "255.255.254.0"], ["-f", "ipv6", "-s", source6, "--mask-src", f"{'ffff:' * 7}0"]
-        for way in ways:
-            self.ns.run(["conntrack", "-D", *way], check=False)  # fails when there are none
+        filters = ["--dst-nat"], ["-s", source4, "--mask-src", "255.255.254.0"], ["-f", "ipv6", "-s", source6, "--mask-src", f"{'ffff:' * 7}0"]
+        for options in filters:
+            self.ns.run(["conntrack", "-D", *options], check=False)  # fails when there are none
 
     def _flush_pod_links(self):
         # This races with the kernel, which removes the links asynchronously with the pods' namespaces.
@@ -219,7 +219,7 @@ class Node:
     def freeze(self):
         """Stops all its processes as a hung machine would; the network stays up."""
         self._frozen = [container["pid"] for container in self.containers() if container["pid"]]
-        self._signal_own(signal.SIGSTOP)
+        self._signal_daemons(signal.SIGSTOP)
         for pid in self._frozen:
             self._signal(pid, signal.SIGSTOP)
 
@@ -227,9 +227,9 @@ class Node:
         for pid in self._frozen:
             self._signal(pid, signal.SIGCONT)
         self._frozen = []
-        self._signal_own(signal.SIGCONT)
+        self._signal_daemons(signal.SIGCONT)
 
-    def _signal_own(self, number):
+    def _signal_daemons(self, number):
         for process in self._processes:
             process.signal(number)
 

@@ -103,9 +103,9 @@ def _free_tag():
     for route in json.loads(routes or "[]"):
         if route["dst"] != "default":
             taken.append(ipaddress.ip_network(route["dst"], strict=False))
-    chooser = random.SystemRandom()
+    rng = random.SystemRandom()
     for _ in range(1000):
-        tag = chooser.randrange(1, 0x10000)
+        tag = rng.randrange(1, 0x10000)
         second_byte = 100 + tag % 100
         lan = ipaddress.ip_network(f"10.{second_byte}.0.0/16")
         if any(lan.overlaps(net) for net in taken):

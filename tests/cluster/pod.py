@@ -17,13 +17,13 @@ GRACE_MIN_S = 2
 VOLUME_RETRY_S = 0.5
 
 
-def subset(wanted, actual):
+def subset(desired, actual):
     """Returns whether `desired` is recursively contained in `actual`."""
-    if isinstance(wanted, dict):
-        return isinstance(actual, dict) and all(subset(value, actual.get(key)) for key, value in wanted.items())
-    if isinstance(wanted, list):
-        return isinstance(actual, list) and len(wanted) == len(actual) and all(map(subset, wanted, actual))
-    return wanted == actual
+    if isinstance(desired, dict):
+        return isinstance(actual, dict) and all(subset(value, actual.get(key)) for key, value in desired.items())
+    if isinstance(desired, list):
+        return isinstance(actual, list) and len(desired) == len(actual) and all(map(subset, desired, actual))
+    return desired == actual
 
 
 class Pod:
@@ -49,7 +49,7 @@ class Pod:
         self._dirty = asyncio.Event()
         self._started_at = timestamp()
         self._tasks = []
-        self._ending = False
+        self._terminating = False
 
     # Interface for containers.
 
@@ -136,8 +136,8 @@ class Pod:
             self.end(pod["metadata"].get("deletionGracePeriodSeconds"))
 
     def end(self, grace):
-        if not self._ending:
-            self._ending = True
+        if not self._terminating:
+            self._terminating = True
             asyncio.create_task(self._end(grace))
 
     async def _end(self, grace):
@@ -208,15 +208,15 @@ class Pod:
         codes = [container.exit_code for container in self.containers]
         if any(container.exit_code for container in self.init) and self.pod["spec"].get("restartPolicy") == "Never":
             return "Failed"
-        if all(code is not None for code in codes) and self._settled():
+        if all(code is not None for code in codes) and self._finished():
             return "Failed" if any(codes) else "Succeeded"
         started = any("waiting" not in container.state or container.restarts for container in self.containers)
         return "Running" if started else "Pending"
 
-    def _settled(self):
+    def _finished(self):
         """Whether no container will be started again."""
         policy = self.pod["spec"].get("restartPolicy", "Always")
-        if self._ending:
+        if self._terminating:
             return True
         failed = any(container.exit_code for container in self.containers)
         return policy == "Never" or (policy == "OnFailure" and not failed)
@@ -238,9 +238,9 @@ class Pod:
 
     def _conditions(self, initialized, ready):
         """Returns the agent's conditions, followed by those of other components, such as PodScheduled."""
-        ours = {"Initialized": initialized, "Ready": ready, "ContainersReady": ready}
+        managed = {"Initialized": initialized, "Ready": ready, "ContainersReady": ready}
         conditions = []
-        for kind, value in ours.items():
+        for kind, value in managed.items():
             value = str(value)
             before, since = self._condition_times.get(kind, (None, None))
             if before != value:
@@ -250,5 +250,5 @@ class Pod:
             if value == "False" and kind != "Initialized":
                 condition["reason"] = "ContainersNotReady"
             conditions.append(condition)
-        theirs = (self.pod.get("status") or {}).get("conditions") or []
-        return conditions + [condition for condition in theirs if condition["type"] not in ours]
+        existing = (self.pod.get("status") or {}).get("conditions") or []
+        return conditions + [condition for condition in existing if condition["type"] not in managed]

@@ -20,17 +20,17 @@ class PodNetwork:
         self._net6 = ipaddress.ip_network(pod_cidr6)
         self._used = set()
         # Round-robin allocation delays the reuse of a deleted pod's IP.
-        self._turn = itertools.cycle(range(2, 254))
-        self._home = netns.Netns.current("node")
+        self._candidates = itertools.cycle(range(2, 254))
+        self._node_ns = netns.Netns.current("node")
 
     def attach(self, name):
         """Creates a pod's namespace (blocking). Returns (namespace, number, [addresses])."""
-        number = next(number for number in itertools.islice(self._turn, 252) if number not in self._used)
+        number = next(number for number in itertools.islice(self._candidates, 252) if number not in self._used)
         self._used.add(number)
         address4, address6 = str(self._net4[number]), str(self._net6[number])
         ns = netns.Netns.create(name)
         link = f"pod{number}"
-        self._home.ip(
+        self._node_ns.ip(
             f"link add {link} type veth peer name eth0 netns {ns.path}",
             f"address add {GATEWAY4}/32 dev {link}",
             f"address add {GATEWAY6}/64 dev {link} nodad",
@@ -43,10 +43,10 @@ class PodNetwork:
             f"route add default via {GATEWAY4} dev eth0 onlink",
             f"-6 route add default via {GATEWAY6} dev eth0",
         )
-        self._home.ip(f"route add {address4}/32 dev {link}", f"-6 route add {address6}/128 dev {link}")
+        self._node_ns.ip(f"route add {address4}/32 dev {link}", f"-6 route add {address6}/128 dev {link}")
         return ns, number, [address4, address6]
 
     def detach(self, ns, number):
-        self._home.ip(f"link delete pod{number}")
+        self._node_ns.ip(f"link delete pod{number}")
         ns.close()
         self._used.discard(number)

@@ -5,7 +5,7 @@ import asyncio
 import aiohttp
 
 # The first probes are fast, so that a new container need not wait a full period to become ready.
-SOON_S, SOON_TIMES = 0.1, 30
+FAST_PERIOD_S, FAST_PROBES = 0.1, 30
 
 
 def resolve_port(container, port):
@@ -27,17 +27,17 @@ class Prober:
         self._session = session
         self._run = run
 
-    async def ask(self, probe):
+    async def check(self, probe):
         """Returns None on success, or the reason for the failure."""
         timeout = probe.get("timeoutSeconds") or 1
         try:
-            return await asyncio.wait_for(self._ask(probe), timeout)
+            return await asyncio.wait_for(self._check(probe), timeout)
         except asyncio.TimeoutError:
             return f"no response within {timeout} s"
         except (aiohttp.ClientError, OSError) as error:
             return str(error)
 
-    async def _ask(self, probe):
+    async def _check(self, probe):
         if "httpGet" in probe:
             return await self._http(probe["httpGet"])
         if "tcpSocket" in probe:
@@ -58,26 +58,26 @@ class Prober:
         scheme = (target.get("scheme") or "HTTP").lower()
         headers = {item["name"]: item["value"] for item in target.get("httpHeaders") or []}
         url = f"{scheme}://{host}:{port}{target.get('path') or '/'}"
-        async with self._session.get(url, headers=headers, ssl=False, allow_redirects=False) as answer:
-            return None if 200 <= answer.status < 400 else f"HTTP status {answer.status}"
+        async with self._session.get(url, headers=headers, ssl=False, allow_redirects=False) as response:
+            return None if 200 <= response.status < 400 else f"HTTP status {response.status}"
 
 
-async def watch(prober, probe, on_verdict, initial, soon=0):
+async def watch(prober, probe, on_result, initial, fast_probes=0):
     """Probes forever and calls on_result(ok, reason) when the result changes, starting from `initial`.
 
     Until the first success, up to `fast_probes` probes use a short period.
     """
-    verdict, successes, failures = initial, 0, 0
+    healthy, successes, failures = initial, 0, 0
     await asyncio.sleep(probe.get("initialDelaySeconds") or 0)
     while True:
-        reason = await prober.ask(probe)
+        reason = await prober.check(probe)
         successes, failures = (successes + 1, 0) if reason is None else (0, failures + 1)
-        if reason is None and not verdict and successes >= (probe.get("successThreshold") or 1):
-            verdict = True
-            on_verdict(True, "")
+        if reason is None and not healthy and successes >= (probe.get("successThreshold") or 1):
+            healthy = True
+            on_result(True, "")
         if reason is not None and failures >= (probe.get("failureThreshold") or 3):
             # Reported again on each further failure: a liveness probe's container may have been restarted.
-            verdict, failures = False, 0
-            on_verdict(False, reason)
-        soon = 0 if verdict else max(0, soon - 1)
-        await asyncio.sleep(SOON_S if soon else probe.get("periodSeconds") or 10)
+            healthy, failures = False, 0
+            on_result(False, reason)
+        fast_probes = 0 if healthy else max(0, fast_probes - 1)
+        await asyncio.sleep(FAST_PERIOD_S if fast_probes else probe.get("periodSeconds") or 10)

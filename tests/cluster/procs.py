@@ -101,7 +101,7 @@ def wait_until(condition, timeout, what, interval=0.05):
     """Polls condition() until it is true; its value is returned. Raises TimeoutError naming `what`."""
     deadline = time.monotonic() + timeout
     while True:
-        began = time.monotonic()
+        start = time.monotonic()
         value = condition()
         now = time.monotonic()
         if value:
@@ -109,4 +109,4 @@ def wait_until(condition, timeout, what, interval=0.05):
         if now >= deadline:
             raise TimeoutError(f"{what}: timed out after {timeout:g} s")
         # Poll expensive conditions less often, to leave CPU time for the system under test.
-        time.sleep(max(interval, min(2 * (now - began), 10 * interval)))
+        time.sleep(max(interval, min(2 * (now - start), 10 * interval)))

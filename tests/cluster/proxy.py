@@ -49,8 +49,8 @@ def rule(address, port, targets):
     family = "ip6" if ":" in address else "ip"
     protocol = (port.get("protocol") or "TCP").lower()
     choices = ", ".join(f"{number} : {ip} . {at}" for number, (ip, at) in enumerate(targets))
-    where = f"{family} daddr {address} {protocol} dport {port['port']}"
-    return f"\t\t{where} dnat {family} to numgen random mod {len(targets)} map {{ {choices} }}"
+    match = f"{family} daddr {address} {protocol} dport {port['port']}"
+    return f"\t\t{match} dnat {family} to numgen random mod {len(targets)} map {{ {choices} }}"
 
 
 class ServiceProxy:
@@ -91,7 +91,7 @@ class ServiceProxy:
                     if targets := self._targets(key, port, "IPv6" if ":" in address else "IPv4"):
                         yield rule(address, port, targets)
 
-    def _targets(self, key, wanted, address_type):
+    def _targets(self, key, service_port, address_type):
         """(address, port) of the ready endpoints of a Service's port."""
         return [
             (address, port["port"])
@@ -99,7 +99,7 @@ class ServiceProxy:
             if (namespace, (item["metadata"].get("labels") or {}).get(SERVICE_LABEL)) == key
             and item["addressType"] == address_type
             for port in item.get("ports") or []
-            if (port.get("name") or "") == (wanted.get("name") or "")
+            if (port.get("name") or "") == (service_port.get("name") or "")
             for endpoint in item.get("endpoints") or []
             if (endpoint.get("conditions") or {}).get("ready") is not False
             for address in endpoint["addresses"]

@@ -197,13 +197,13 @@ class RealControlPlane:
 
     def back_up(self, directory):
         """Copies etcd's data. The control plane is down meanwhile."""
-        self._exchange(self._data, directory)
+        self._copy_offline(self._data, directory)
 
     def restore(self, directory):
         """Restores an etcd backup, which rewinds the resourceVersion."""
-        self._exchange(directory, self._data)
+        self._copy_offline(directory, self._data)
 
-    def _exchange(self, source, target):
+    def _copy_offline(self, source, target):
         order = list(self._processes)
         for name in reversed(order):
             self._processes[name].stop(grace=3)

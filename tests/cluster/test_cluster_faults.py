@@ -14,7 +14,7 @@ CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 
 
 @pytest.fixture(scope="module", name="curl", autouse=True)
-def _ask(cluster):
+def _curl(cluster):
     """Yields curl(options, path), which calls the API from a pod that may read ConfigMaps."""
     role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role"}
     meta = {"name": "reader", "namespace": "default"}
@@ -27,79 +27,79 @@ def _ask(cluster):
     cluster.api.create(workloads.pod("asker", "while :; do sleep 1; done"))
     workloads.wait_phase(cluster, "asker", "Running")
 
-    def ask(options, path=CONFIGMAPS):
+    def curl(options, path=CONFIGMAPS):
         item = cluster.containers("default", "asker")[0]
         return cluster.run_inside(item, ["/bin/sh", "-c", f'{CURL} {options} "{API}{path}"'])
 
-    yield ask
+    yield curl
     workloads.remove(cluster, "asker")
     cluster.api.delete("RoleBinding", "reader", "default")
     cluster.api.delete("Role", "reader", "default")
 
 
 @pytest.fixture(autouse=True)
-def _no_faults_left(cluster):
+def _clear_faults(cluster):
     yield
     cluster.faults.clear()
 
 
-def test_mere_wire(cluster, ask):
-    assert json.loads(ask("").stdout)["kind"] == "ConfigMapList"
+def test_transparent_without_rules(cluster, curl):
+    assert json.loads(curl("").stdout)["kind"] == "ConfigMapList"
     assert cluster.faults.state()["applied"] == []
 
 
 @pytest.mark.parametrize("status", [410, 429, 500])
-def test_answers(cluster, ask, status):
+def test_error_responses(cluster, curl, status):
     cluster.faults.set({"match": {"path": "configmaps"}, "answer": {"status": status, "retry_after": 7}})
-    done = ask("-i").stdout
-    head, _, body = done.replace("\r\n", "\n").partition("\n\n")
+    result = curl("-i").stdout
+    head, _, body = result.replace("\r\n", "\n").partition("\n\n")
     assert f" {status} " in head.splitlines()[0]
     assert "Retry-After: 7" in head
     assert json.loads(body)["code"] == status
 
 
-def test_only_what_matches_and_only_so_often(cluster, ask):
+def test_match_skip_and_count(cluster, curl):
     cluster.faults.set(
         {"match": {"path": "configmaps", "method": "GET"}, "skip": 1, "count": 1, "answer": {"status": 500}}
     )
-    codes = [ask("-o /dev/null -w '%{http_code}'").stdout for _ in range(3)]
+    codes = [curl("-o /dev/null -w '%{http_code}'").stdout for _ in range(3)]
     assert codes == ["200", "500", "200"]
     assert cluster.faults.state()["applied"] == [1]
 
 
-def timed(ask, options, path):
-    began = time.monotonic()
-    done = ask(options, path)
-    return done, time.monotonic() - began
+def timed(curl, options, path):
+    start = time.monotonic()
+    result = curl(options, path)
+    return result, time.monotonic() - start
 
 
-def test_watch_cut_stalled_and_gone(cluster, ask):
+def test_watch_cut_stalled_and_gone(cluster, curl):
     path = CONFIGMAPS + "?watch=true&resourceVersion=0&timeoutSeconds=20"
     cluster.faults.set({"match": {"watch": True}, "cut_after": 1})
-    done, seconds = timed(ask, "-N -m 10", path)
-    assert done.returncode in (18, 56) and 0.8 < seconds < 4, done.returncode
+    result, seconds = timed(curl, "-N -m 10", path)
+    assert result.returncode in (18, 56) and 0.8 < seconds < 4, result.returncode
     cluster.faults.set({"match": {"watch": True}, "gone_after": 1})
-    done, seconds = timed(ask, "-N -m 10", path)
-    assert done.returncode == 0 and seconds < 4
-    assert json.loads(done.stdout.splitlines()[-1])["object"]["code"] == 410
+    result, seconds = timed(curl, "-N -m 10", path)
+    assert result.returncode == 0 and seconds < 4
+    assert json.loads(result.stdout.splitlines()[-1])["object"]["code"] == 410
     cluster.faults.set({"match": {"watch": True}, "stall_after": 0.5})
-    done, seconds = timed(ask, "-N -m 3", path)
-    assert done.returncode == 28 and seconds >= 3
+    result, seconds = timed(curl, "-N -m 3", path)
+    assert result.returncode == 28 and seconds >= 3
 
 
-def test_slow_delayed_garbage_and_hang_up(cluster, ask):
-    whole = len(ask("").stdout)
-    cluster.faults.set({"slow": whole})
-    assert timed(ask, "", CONFIGMAPS)[1] > 0.7
+def test_slow_delayed_garbage_and_hang_up(cluster, curl):
+    size = len(curl("").stdout)
+    cluster.faults.set({"slow": size})
+    assert timed(curl, "", CONFIGMAPS)[1] > 0.7
     cluster.faults.set({"delay": 1})
-    assert timed(ask, "", CONFIGMAPS)[1] > 1
+    assert timed(curl, "", CONFIGMAPS)[1] > 1
     cluster.faults.set({"garbage": "{nonsense"})
-    assert ask("").stdout == "{nonsense"
+    assert curl("").stdout == "{nonsense"
     cluster.faults.set({"hang_up": True})
-    assert ask("").returncode == 52
+    assert curl("").returncode == 52
 
 
-def test_cut_ends_open_connections(cluster, ask):
+def test_cut_closes_open_connections(cluster, curl):
     item = cluster.containers("default", "asker")[0]
     watch = f'{CURL} -N -m 8 "{API}{CONFIGMAPS}?watch=true&resourceVersion=0"; echo code $?'
     with cluster.background(item, ["/bin/sh", "-c", watch]) as process:

@@ -23,20 +23,20 @@ def _web(cluster):
     workloads.remove(cluster, "web")
 
 
-def answers(cluster, address, count=24):
+def responding_backends(cluster, address, count=24):
     """Returns the names of the backends that responded."""
-    got = [cluster.client().curl(address) for _ in range(count)]
-    assert None not in got
-    return {text.split()[0] for text in got}
+    responses = [cluster.client().curl(address) for _ in range(count)]
+    assert None not in responses
+    return {text.split()[0] for text in responses}
 
 
-def test_all_backends_answer(cluster, web):
+def test_all_backends_respond(cluster, web):
     for address in addresses(cluster):
-        seen = answers(cluster, address)
+        seen = responding_backends(cluster, address)
         assert len(seen) == 3, f"{web} behind {address}: {seen}"
 
 
-def test_cluster_address_works_from_nodes_and_pods(cluster, web):
+def test_cluster_ip_works_from_nodes_and_pods(cluster, web):
     address = cluster.get("Service", web, "default")["spec"]["clusterIP"]
     for node in cluster.nodes:
         assert web in node.ns.run(["curl", "-sf", "-m", "3", f"http://{address}/"]).stdout
@@ -44,12 +44,12 @@ def test_cluster_address_works_from_nodes_and_pods(cluster, web):
     assert len([line for line in text.splitlines() if line.startswith(web)]) == 6, text
 
 
-def test_local_policy_keeps_to_the_node_and_the_client(cluster, web):
+def test_local_policy_uses_local_backends_and_preserves_source_ip(cluster, web):
     pods = {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in cluster.pods("default", app=web)}
     node, client = cluster.node(next(iter(pods.values()))), cluster.client()
     address = addresses(cluster)[0]
     cluster.api.patch("Service", web, {"spec": {"externalTrafficPolicy": "Local"}}, "default")
-    workloads.point(cluster, [address], node)
+    workloads.set_neighbors(cluster, [address], node)
 
     def only_local():
         seen = [text.split() for text in (client.curl(address, timeout=1) for _ in range(8)) if text]
@@ -57,17 +57,17 @@ def test_local_policy_keeps_to_the_node_and_the_client(cluster, web):
 
     cluster.wait_for(only_local, 10, "only local backends, with the client's source IP")
     cluster.api.patch("Service", web, {"spec": {"externalTrafficPolicy": "Cluster"}}, "default")
-    workloads.point(cluster, [address], cluster.node(1))
+    workloads.set_neighbors(cluster, [address], cluster.node(1))
     # Until kube-proxy has seen the change, a node without a local backend drops the requests.
     cluster.wait_for(lambda: client.curl(address, timeout=1), 10, "a reply through node1")
-    cluster.wait_for(lambda: len(answers(cluster, address)) == 3, 10, "responses from all backends")
+    cluster.wait_for(lambda: len(responding_backends(cluster, address)) == 3, 10, "responses from all backends")
 
 
-def test_load_and_probe_see_an_outage(cluster, web):
+def test_load_measures_an_outage(cluster, web):
     """Load counts the failures, and its longest gap matches the outage."""
     address = addresses(cluster)[0]
     node = cluster.node(1)
-    with traffic.Load(cluster.client(), [(address, 80)], rate=40, patience=0.5) as load:
+    with traffic.Load(cluster.client(), [(address, 80)], rate=40, timeout=0.5) as load:
         time.sleep(0.5)
         node.partition()
         time.sleep(1.5)
@@ -87,5 +87,5 @@ def test_probes_and_sniffer(cluster):
             time.sleep(0.4)
             assert probe.owner(node.plan.ip4) == {node.mac}
     assert probe.longest_gap(node.plan.ip4) < 2
-    asked = [frame for frame in sniffer.arp(cluster.client().ip4) if frame.target_ip == node.plan.ip4]
-    assert len(asked) > 20
+    requests = [frame for frame in sniffer.arp(cluster.client().ip4) if frame.target_ip == node.plan.ip4]
+    assert len(requests) > 20

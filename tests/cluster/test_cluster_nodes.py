@@ -9,7 +9,7 @@ def wait_state(cluster, node, is_ready, timeout=15):
     cluster.wait_for(lambda: cluster.node_ready(node) is is_ready, timeout, f"{node.name} Ready={is_ready}")
 
 
-def settle(cluster, name, node):
+def deploy_backends(cluster, name, node):
     """Deploys three backends of which at least one runs on `node`; returns how many do."""
     cluster.apply(workloads.deployment(name))
     pods = workloads.wait_ready(cluster, name, 3)
@@ -20,7 +20,7 @@ def settle(cluster, name, node):
 
 def outage(cluster, name, node, down, up):
     """A node that is down stays NotReady. After up(), the node and its Pods become Ready again."""
-    on_node = settle(cluster, name, node)
+    on_node = deploy_backends(cluster, name, node)
     down()
     node.set_not_ready()
     workloads.wait_ready(cluster, name, 3 - on_node)
@@ -47,7 +47,7 @@ def test_frozen_node(cluster):
     outage(cluster, "frozen", node, node.freeze, node.thaw)
 
 
-def test_api_server_restart_keeps_everything(cluster):
+def test_pods_survive_api_server_restart(cluster):
     cluster.apply(workloads.deployment("kept"))
     before = {pod["metadata"]["uid"] for pod in workloads.wait_ready(cluster, "kept", 3)}
     cluster.restart_api(down_s=1)

@@ -44,7 +44,7 @@ def test_user_capabilities_and_read_only_root(cluster):
     assert "Read-only file system" in lines[3]
 
 
-def test_root_keeps_only_what_is_added(cluster):
+def test_root_has_only_added_capabilities(cluster):
     context = {"capabilities": {"drop": ["ALL"], "add": ["NET_RAW"]}}
     script = "grep ^CapEff /proc/self/status; ip link add x type veth 2>&1; true"
     text = workloads.run_script(cluster, "raw", script, container={"securityContext": context})
@@ -52,7 +52,7 @@ def test_root_keeps_only_what_is_added(cluster):
     assert "Operation not permitted" in text
 
 
-def test_volumes_follow_their_objects(cluster):
+def test_volumes_are_mounted_and_updated(cluster):
     meta = {"namespace": "default"}
     cluster.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "conf", **meta}, "data": {"a": "1"}})
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "sec", **meta}, "stringData": {"k": "s"}})
@@ -83,10 +83,10 @@ def test_waits_for_a_missing_secret(cluster):
     mounts = [{"name": "s", "mountPath": "/s"}]
     cluster.api.create(workloads.pod("late", "cat /s/k", container={"volumeMounts": mounts}, volumes=volumes))
 
-    def said():
+    def reported():
         return 'secret "late" not found' in (cluster.get("Pod", "late", "default")["status"].get("message") or "")
 
-    cluster.wait_for(said, 10, "the reason in the Pod's status")
+    cluster.wait_for(reported, 10, "the reason in the Pod's status")
     meta = {"name": "late", "namespace": "default"}
     cluster.api.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": {"k": "now"}})
     workloads.wait_phase(cluster, "late", "Succeeded")
@@ -95,17 +95,17 @@ def test_waits_for_a_missing_secret(cluster):
     cluster.api.delete("Secret", "late", "default")
 
 
-def test_service_account_reaches_the_api_with_its_own_rights(cluster):
+def test_service_account_token_is_subject_to_rbac(cluster):
     script = (
         "cd /var/run/secrets/kubernetes.io/serviceaccount; cat namespace; echo; "
         "curl -s --cacert ca.crt -H \"Authorization: Bearer $(cat token)\" "
         "https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT/api/v1/namespaces/default/secrets"
     )
     text = workloads.run_script(cluster, "account", script)
-    namespace, answer = text.split("\n", 1)
+    namespace, response = text.split("\n", 1)
     assert namespace == "default"
-    assert json.loads(answer)["reason"] == "Forbidden"
-    assert "system:serviceaccount:default:default" in json.loads(answer)["message"]
+    assert json.loads(response)["reason"] == "Forbidden"
+    assert "system:serviceaccount:default:default" in json.loads(response)["message"]
 
 
 def test_host_network_sees_the_node(cluster):
@@ -143,16 +143,16 @@ def test_crashed_container_is_restarted_with_back_off(cluster):
     for restarts in (1, 2):
         cluster.signal_container(cluster.containers("default", "crash-")[0])
 
-        def back():
+        def restarted():
             status = workloads.wait_ready(cluster, "crash", 1)[0]["status"]["containerStatuses"][0]
             return status if status["restartCount"] == restarts else None
 
-        status = cluster.wait_for(back, 20, f"restart {restarts}")
+        status = cluster.wait_for(restarted, 20, f"restart {restarts}")
         assert status["lastState"]["terminated"]["exitCode"] == 137
     workloads.remove(cluster, "crash")
 
 
-def test_empty_directories_outlive_containers(cluster):
+def test_empty_dir_survives_container_restart(cluster):
     """Also checks that containers see the node's boot ID."""
     mounts = [{"name": "kept", "mountPath": "/kept"}]
     script = "echo x >>/kept/x; wc -l </kept/x; cat /proc/sys/kernel/random/boot_id; exit 1"
@@ -176,13 +176,13 @@ def test_failing_liveness_restarts_and_failing_readiness_does_not(cluster):
         address = workloads.wait_ready(cluster, name, 1)[0]["status"]["podIP"]
         cluster.node(1).ns.run(["curl", "-s", "-m", "3", f"http://{address}:8080/unready"])
 
-    def counts(name):
+    def container_status(name):
         return cluster.pods("default", app=name)[0]["status"]["containerStatuses"][0]
 
-    cluster.wait_for(lambda: counts("alive")["restartCount"] == 1, 20, "a restart by the liveness probe")
+    cluster.wait_for(lambda: container_status("alive")["restartCount"] == 1, 20, "a restart by the liveness probe")
     workloads.wait_ready(cluster, "alive", 1)
-    cluster.wait_for(lambda: counts("steady")["ready"] is False, 10, "the pod without a liveness probe to become unready")
-    assert counts("steady")["restartCount"] == 0
+    cluster.wait_for(lambda: container_status("steady")["ready"] is False, 10, "the pod without a liveness probe to become unready")
+    assert container_status("steady")["restartCount"] == 0
     workloads.remove(cluster, "alive", "steady")
 
 
@@ -192,14 +192,14 @@ def test_termination_grace(cluster):
     cluster.api.create(obj)
     workloads.wait_phase(cluster, "stubborn", "Running")
     cluster.wait_for(lambda: "up" in "".join(cluster.log("default", "stubborn").values()), 5, "the container to start")
-    began = time.monotonic()
+    start = time.monotonic()
     cluster.api.delete("Pod", "stubborn", "default")
     cluster.wait_for(lambda: cluster.get("Pod", "stubborn", "default") is None, 10, "deletion of the pod")
-    assert 2.5 < time.monotonic() - began < 6
+    assert 2.5 < time.monotonic() - start < 6
     assert "asked" in "".join(cluster.log("default", "stubborn").values())
 
 
-def test_unknown_image_and_unbound_names_are_told(cluster):
+def test_unknown_image_and_invalid_name_are_reported(cluster):
     cluster.api.create(workloads.pod("noimage", "true", container={"image": "example.org/nothing:1"}))
 
     def reason():
@@ -212,7 +212,7 @@ def test_unknown_image_and_unbound_names_are_told(cluster):
         cluster.api.create(workloads.pod("Not-A-Name", "true"))
 
 
-def test_logs_by_kubectl(cluster):
+def test_kubectl_logs(cluster):
     cluster.api.create(workloads.pod("talk", "for i in 1 2 3; do echo line $i; done; sleep 60"))
     workloads.wait_phase(cluster, "talk", "Running")
     cluster.wait_for(lambda: "line 3" in "".join(cluster.log("default", "talk").values()), 5, "the log output")

@@ -86,8 +86,8 @@ def unserved(requests):
     most 1% should be affected; further resets count as failures.
     """
     failed = [request for request in requests if not request.ok]
-    cut = [request for request in failed if request.error.startswith("ConnectionResetError")]
-    return [request for request in failed if request not in cut] + cut[1 + len(requests) // 100 :]
+    resets = [request for request in failed if request.error.startswith("ConnectionResetError")]
+    return [request for request in failed if request not in resets] + resets[1 + len(requests) // 100 :]
 
 
 class Load(Worker):
@@ -98,12 +98,12 @@ class Load(Worker):
     paths while a VIP moves.
     """
 
-    def __init__(self, client, targets, rate=50, patience=10.0, again=False):
+    def __init__(self, client, targets, rate=50, timeout=10.0, retry_reset=False):
         super().__init__(client.ns)
         self._targets = list(targets)
         self._rate = rate
-        self._patience = patience
-        self._again = again
+        self._timeout = timeout
+        self._retry_reset = retry_reset
         self.resets = 0  # resets that were retried
         self.requests = []
 
@@ -115,7 +115,7 @@ class Load(Worker):
         running = set()
         due, number = time.monotonic(), 0
         while not self.stopping.is_set():
-            task = asyncio.create_task(self._one(self._targets[number % len(self._targets)]))
+            task = asyncio.create_task(self._connect(self._targets[number % len(self._targets)]))
             running.add(task)
             task.add_done_callback(running.discard)
             number += 1
@@ -123,22 +123,22 @@ class Load(Worker):
             await asyncio.sleep(max(0, due - time.monotonic()))
         await asyncio.gather(*running)
 
-    async def _one(self, target):
-        began = time.monotonic()
+    async def _connect(self, target):
+        start = time.monotonic()
         backend, error = "", ""
         try:
-            backend = await asyncio.wait_for(self._get_once_or_twice(target), self._patience)
+            backend = await asyncio.wait_for(self._get_with_retry(target), self._timeout)
         except asyncio.TimeoutError:
             error = "timeout"
         except (OSError, ValueError) as caught:
             error = repr(caught)
-        self.requests.append(Request(began, time.monotonic() - began, backend, error))
+        self.requests.append(Request(start, time.monotonic() - start, backend, error))
 
-    async def _get_once_or_twice(self, target):
+    async def _get_with_retry(self, target):
         try:
             return await self._get(target)
         except ConnectionResetError:
-            if not self._again:
+            if not self._retry_reset:
                 raise
         self.resets += 1
         return await self._get(target)
@@ -148,10 +148,10 @@ class Load(Worker):
         reader, writer = await asyncio.open_connection(*target)
         try:
             writer.write(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
-            answer = await reader.read()
+            response = await reader.read()
         finally:
             writer.close()
-        head, _, text = answer.partition(b"\r\n\r\n")
+        head, _, text = response.partition(b"\r\n\r\n")
         if not head.startswith(b"HTTP/1.1 200 "):
             raise ValueError(f"no 200: {head[:60]!r}")
         return text.decode().split(" ")[0]
@@ -169,19 +169,19 @@ class Streams(Worker):
     """Long-lived connections to the backend image, distributed over the given (address, port) pairs.
 
     Every `interval` seconds a connection sends a numbered line of at least `size` bytes and waits for its echo. It is
-    broken if it is reset or closed, or if the echo is wrong or takes more than `patience` seconds. `broken` is
+    broken if it is reset or closed, or if the echo is wrong or takes more than `timeout` seconds. `broken` is
     conclusive only after verify(), which runs when the `with` block ends.
     """
 
     # Flow forwarding resets an unclaimed connection only after a retransmission, so one round trip proves too little.
     VERIFY_S = 2.0
 
-    def __init__(self, client, targets, count=60, patience=10.0, each=0.1, size=0):
+    def __init__(self, client, targets, count=60, timeout=10.0, interval=0.1, size=0):
         super().__init__(client.ns)
         self._targets = list(targets)
         self._count = count
-        self._patience = patience
-        self._each = each
+        self._timeout = timeout
+        self._interval = interval
         self._size = size
         self._echoed = [0.0] * count  # per connection: when the last echoed line was sent
         self.backends = {}  # connection number -> Pod name
@@ -219,22 +219,22 @@ class Streams(Worker):
         asyncio.run(self._run())
 
     async def _run(self):
-        await asyncio.gather(*map(self._one, range(self._count)))
+        await asyncio.gather(*map(self._connect, range(self._count)))
 
-    async def _one(self, number):
+    async def _connect(self, number):
         try:
             connecting = asyncio.open_connection(*self._targets[number % len(self._targets)])
-            reader, writer = await asyncio.wait_for(connecting, self._patience)
+            reader, writer = await asyncio.wait_for(connecting, self._timeout)
             with contextlib.closing(writer):
                 await self._exchange(number, reader, writer)
         except asyncio.TimeoutError:
-            self.broken[number] = (time.monotonic(), f"no reply for {self._patience} s")
+            self.broken[number] = (time.monotonic(), f"no reply for {self._timeout} s")
         except (OSError, asyncio.IncompleteReadError) as caught:
             self.broken[number] = (time.monotonic(), repr(caught))
 
     async def _exchange(self, number, reader, writer):
         def read_line():
-            return asyncio.wait_for(reader.readuntil(b"\n"), self._patience)
+            return asyncio.wait_for(reader.readuntil(b"\n"), self._timeout)
 
         writer.write(b"GET /echo HTTP/1.1\r\nHost: test\r\n\r\n")
         self.backends[number] = (await read_line()).decode().strip()
@@ -244,7 +244,7 @@ class Streams(Worker):
             if await read_line() != line:
                 raise ConnectionError(f"wrong echo of line {sequence}")
             self._echoed[number] = sent
-            await asyncio.sleep(self._each)
+            await asyncio.sleep(self._interval)
             if self.stopping.is_set():
                 return
 
@@ -315,7 +315,7 @@ class Sniffer(Worker):
         return [item for item in parsed if item and (address is None or item.sender_ip == address)]
 
 
-class AnswerProbe(Worker):
+class NeighborProbe(Worker):
     """Resolves addresses every `interval` seconds and records the replies: answers[address] = [(time, mac)].
 
     Subclasses define protocol, build_request() and parse_reply().
@@ -330,10 +330,10 @@ class AnswerProbe(Worker):
         self._ifname = ifname
         self.answers = {address: [] for address in addresses}
 
-    def question(self, own_mac, address):
+    def build_request(self, own_mac, address):
         raise NotImplementedError
 
-    def answer(self, frame, at):
+    def parse_reply(self, frame, at):
         """Returns (address, MAC address) of a reply, or None for other frames."""
         raise NotImplementedError
 
@@ -341,7 +341,7 @@ class AnswerProbe(Worker):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(self.protocol)) as sock:
             sock.bind((self._ifname, self.protocol))
             own = sock.getsockname()[4]
-            frames = [self.question(own, address) for address in self.answers]
+            frames = [self.build_request(own, address) for address in self.answers]
             self.ready()
             due = time.monotonic()
             while not self.stopping.is_set():
@@ -355,7 +355,7 @@ class AnswerProbe(Worker):
             if not readable(sock, left):
                 return
             at = time.monotonic()
-            seen = self.answer(sock.recv(2048), at)
+            seen = self.parse_reply(sock.recv(2048), at)
             if seen and seen[0] in self.answers:
                 self.answers[seen[0]].append((at, seen[1]))
 
@@ -364,46 +364,46 @@ class AnswerProbe(Worker):
         since = time.monotonic() - within
         return {mac for at, mac in list(self.answers[address]) if at >= since}
 
-    def first_answer_after(self, address, moment, other_than=None):
+    def first_reply_after(self, address, since, other_than=None):
         """Returns the time of the first reply after `since`, ignoring the MAC address `other_than`, or None."""
-        times = [at for at, mac in list(self.answers[address]) if at > moment and mac != other_than]
+        times = [at for at, mac in list(self.answers[address]) if at > since and mac != other_than]
         return min(times, default=None)
 
     def longest_gap(self, address):
         times = [at for at, _ in self.answers[address]]
         return max((later - earlier for earlier, later in zip(times, times[1:])), default=float("inf"))
 
-    def together(self, address, since=0.0):
+    def longest_overlap(self, address, since=0.0):
         """Returns the longest period after `since` with interleaved replies from different nodes, in seconds."""
-        longest, began, last, before = 0.0, None, None, None
+        longest, start, last, before = 0.0, None, None, None
         for at, mac in self.answers[address]:
             if at <= since:
                 continue
             if before not in (None, mac):
                 if last is None or at - last > 10 * self._interval:
-                    began = at
+                    start = at
                 last = at
-                longest = max(longest, last - began)
+                longest = max(longest, last - start)
             before = mac
         return longest
 
 
-class ArpProbe(AnswerProbe):
+class ArpProbe(NeighborProbe):
     """Probes with ARP requests."""
 
     protocol = ETH_P_ARP
 
-    def question(self, own_mac, address):
+    def build_request(self, own_mac, address):
         return arp_frame(own_mac, self.client.ip4, address)
 
-    def answer(self, frame, at):
+    def parse_reply(self, frame, at):
         seen = parse_arp(frame, at)
         if not seen or seen.operation != 2 or seen.gratuitous:
             return None
         return seen.sender_ip, seen.sender_mac
 
 
-def _discovery(source_mac, source_ip, group, head, body):
+def _ndp_frame(source_mac, source_ip, group, head, body):
     """Returns a multicast NDP frame. `head` holds the type, code, zero checksum and flags."""
     source = socket.inet_pton(socket.AF_INET6, source_ip)
     pseudo = source + group + struct.pack("!II", len(head) + len(body), ICMP6)
@@ -416,11 +416,11 @@ def _discovery(source_mac, source_ip, group, head, body):
 
 
 def solicitation(source_mac, source_ip, target_ip):
-    """A neighbour solicitation to the target's solicited-node group."""
+    """A neighbor solicitation to the target's solicited-node group."""
     target = socket.inet_pton(socket.AF_INET6, target_ip)
     group = bytes.fromhex("ff0200000000000000000001ff") + target[13:]
     head = struct.pack("!BBHI", SOLICIT, 0, 0, 0)
-    return _discovery(source_mac, source_ip, group, head, target + b"\x01\x01" + source_mac)
+    return _ndp_frame(source_mac, source_ip, group, head, target + b"\x01\x01" + source_mac)
 
 
 def unsolicited(source_mac, source_ip, target_ip):
@@ -428,7 +428,7 @@ def unsolicited(source_mac, source_ip, target_ip):
     target = socket.inet_pton(socket.AF_INET6, target_ip)
     group = bytes.fromhex("ff020000000000000000000000000001")
     head = struct.pack("!BBHI", ADVERTISE, 0, 0, 0x20000000)
-    return _discovery(source_mac, source_ip, group, head, target + b"\x02\x01" + source_mac)
+    return _ndp_frame(source_mac, source_ip, group, head, target + b"\x02\x01" + source_mac)
 
 
 def advertisement(frame):
@@ -439,15 +439,15 @@ def advertisement(frame):
     return frame[38:54], socket.inet_ntop(socket.AF_INET6, frame[62:78]), mac_text(mac)
 
 
-class NdpProbe(AnswerProbe):
+class NdpProbe(NeighborProbe):
     """Probes with neighbor solicitations."""
 
     protocol = ETH_P_IPV6
 
-    def question(self, own_mac, address):
+    def build_request(self, own_mac, address):
         return solicitation(own_mac, self.client.ip6, address)
 
-    def answer(self, frame, at):
+    def parse_reply(self, frame, at):
         seen = advertisement(frame)
         if not seen or seen[0] != socket.inet_pton(socket.AF_INET6, self.client.ip6):
             return None

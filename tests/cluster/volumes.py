@@ -60,8 +60,8 @@ class Sources:
         }
         body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
         path = f"/api/v1/namespaces/{namespace}/serviceaccounts/{account}/token"
-        answer = await self.client.request("POST", path, body)
-        return answer["status"]["token"].encode(), time.monotonic() + 0.8 * seconds
+        response = await self.client.request("POST", path, body)
+        return response["status"]["token"].encode(), time.monotonic() + 0.8 * seconds
 
 
 def select_items(content, source, mode):
@@ -91,12 +91,12 @@ def write_atomically(directory, files):
     (directory / fresh).mkdir(exist_ok=True)
     os.symlink(fresh, directory / "..data_tmp")
     os.rename(directory / "..data_tmp", directory / "..data")
-    wanted = {pathlib.PurePath(path).parts[0] for path in files}
+    desired = {pathlib.PurePath(path).parts[0] for path in files}
     for entry in os.listdir(directory):
         # Real directories are mount points of nested volumes.
-        if (directory / entry).is_symlink() and not entry.startswith("..") and entry not in wanted:
+        if (directory / entry).is_symlink() and not entry.startswith("..") and entry not in desired:
             (directory / entry).unlink()
-    for name in wanted:
+    for name in desired:
         if not os.path.lexists(directory / name):
             os.symlink(f"..data/{name}", directory / name)
     if old:
@@ -233,11 +233,11 @@ class Volumes:
     def mounts(self, container):
         """The volumes of one container, for launch.py."""
         by_name = {volume["name"]: volume for volume in self.definitions()}
-        wanted = list(container.get("volumeMounts") or [])
-        if TOKEN_VOLUME in by_name and not any(mount["name"] == TOKEN_VOLUME for mount in wanted):
-            wanted.append({"name": TOKEN_VOLUME, "mountPath": TOKEN_DIRECTORY, "readOnly": True})
+        desired = list(container.get("volumeMounts") or [])
+        if TOKEN_VOLUME in by_name and not any(mount["name"] == TOKEN_VOLUME for mount in desired):
+            desired.append({"name": TOKEN_VOLUME, "mountPath": TOKEN_DIRECTORY, "readOnly": True})
         mounts = []
-        for mount in wanted:
+        for mount in desired:
             volume = by_name[mount["name"]]
             source = pathlib.Path((volume.get("hostPath") or {}).get("path") or self.root / volume["name"])
             if mount.get("subPath"):

@@ -26,23 +26,23 @@ def deployment(name, replicas=3, **container):
 
 
 def service(name, **spec):
-    wanted = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}
+    desired = {"type": "LoadBalancer", "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}
     meta = {"name": name, "namespace": "default"}
-    return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": {**wanted, **spec}}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": {**desired, **spec}}
 
 
 def pod(name, script, node=None, **spec):
     """A Pod that runs a shell script on this machine's programs."""
     container = {"name": "main", "image": "machine", "command": ["/bin/sh", "-c", script]}
     container.update(spec.pop("container", {}))
-    wanted = {"containers": [container], "terminationGracePeriodSeconds": 1, "restartPolicy": "Never", **spec}
+    desired = {"containers": [container], "terminationGracePeriodSeconds": 1, "restartPolicy": "Never", **spec}
     if node:
-        wanted["nodeName"] = node
+        desired["nodeName"] = node
     return {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"name": name, "namespace": "default", "labels": {"app": name}},
-        "spec": wanted,
+        "spec": desired,
     }
 
 
@@ -79,14 +79,14 @@ def publish(cluster, name, addresses, node):
     """Publishes VIPs without MetalLB: sets the Service status and the client's neighbor entries."""
     ingress = [{"ip": address} for address in addresses]
     cluster.api.patch("Service", name, {"status": {"loadBalancer": {"ingress": ingress}}}, "default", "status")
-    point(cluster, addresses, node)
+    set_neighbors(cluster, addresses, node)
 
 
-def point(cluster, addresses, node):
+def set_neighbors(cluster, addresses, node):
     """Adds static neighbor entries on the client that map the addresses to a node."""
     mac = node.mac
     prefix = {address: "-6 " if ":" in address else "" for address in addresses}
-    cluster.client().ns.ip(*(f"{six}neigh replace {a} lladdr {mac} dev eth0" for a, six in prefix.items()))
+    cluster.client().ns.ip(*(f"{flag}neigh replace {a} lladdr {mac} dev eth0" for a, flag in prefix.items()))
 
 
 def remove(cluster, *names):

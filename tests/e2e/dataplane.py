@@ -98,7 +98,7 @@ def wait_vip_in_rules(lab, address):
 
 
 def streams(client, addresses):
-    return traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=SEND_INTERVAL_S)
+    return traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, interval=SEND_INTERVAL_S)
 
 
 def wait_owner(lab, address, other_than=None):
@@ -118,5 +118,5 @@ def move(lab, address):
     node = wait_owner(lab, address)
     set_label(lab, node, "")
     wait_owner(lab, address, other_than=node)
-    lab.wait(lambda: lab.cluster.client().neighbour(address) != node.mac, 30, "the client sending to the new node")
+    lab.wait(lambda: lab.cluster.client().neighbor(address) != node.mac, 30, "the client sending to the new node")
     return node

@@ -129,7 +129,7 @@ class Bed:
         """Makes the clients resolve the VIPs again, once per second."""
         for _ in range(seconds):
             for client in {path.client for path in self.layer2}:
-                client.forget_neighbours()
+                client.flush_neighbors()
             time.sleep(1)
 
     def status(self):
@@ -191,7 +191,7 @@ class Bed:
     def undisturbed(self, paths):
         """Asserts that no layer 2 VIP leaves node1 and that open connections on these paths survive."""
         with self._watch_owners() as owners, contextlib.ExitStack() as stack:
-            streams = {path: traffic.Streams(path.client, [(path.vip, 80)], 10, patience=30, each=0.3) for path in paths}
+            streams = {path: traffic.Streams(path.client, [(path.vip, 80)], 10, timeout=30, interval=0.3) for path in paths}
             # Closing verifies the connections for two seconds, so all paths close in parallel.
             pool, closed = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(paths))), []
             for item in streams.values():
@@ -206,7 +206,7 @@ class Bed:
     @contextlib.contextmanager
     def suffer(self, fault):
         """Injects a Fault and waits until HTTP works on all paths. Yields {path: outage in seconds} while the fault persists."""
-        loads = {path: traffic.Load(path.client, [(path.vip, 80)], RATE, patience=0.5) for path in (*self.layer2, self.bfd)}
+        loads = {path: traffic.Load(path.client, [(path.vip, 80)], RATE, timeout=0.5) for path in (*self.layer2, self.bfd)}
         self.reset()
         with fault.setup(self), contextlib.ExitStack() as repair:
             with contextlib.ExitStack() as stack:

@@ -83,7 +83,7 @@ def clean_up(cluster, lab):
             cluster.wait_for(lambda: _delete(cluster, kind, obj["metadata"]["name"]), 10, f"{kind} deleted")
     cluster.wait_for(lambda: not cluster.api.list("Service", lab.namespace), 20, "deletion of the test's Services")
     for node in cluster.nodes:
-        node.forget_clients()  # the next test reuses the IPs and ports
+        node.flush_client_conntrack()  # the next test reuses the IPs and ports
     wait_installed(cluster)
 
 

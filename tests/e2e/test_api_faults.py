@@ -151,7 +151,7 @@ def test_blocked_log_pipe(lab):
     address, _ = allocate(lab, "web", 10)
     lab.wait_answering(address)
     containers = lab.cluster.containers(SYSTEM)
-    with lab.cluster.logs_unread(containers):
+    with lab.cluster.blocked_logs(containers):
         new, _ = allocate(lab, "unread", 10)
         lab.backend("unread")
         lab.wait_answering(new, 10)

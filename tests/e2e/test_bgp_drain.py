@@ -63,7 +63,7 @@ def test_exclude_label_drains_the_node(lab, router):  # noqa: F811
     remote = client_behind(lab, frr)
     lab.wait(lambda: leaving.name in statuses(lab), 10, "the node's ServiceBGPStatus")
     try:
-        with Load(remote, [(address, 80)], again=True) as load:
+        with Load(remote, [(address, 80)], retry_reset=True) as load:
             set_label(lab, leaving, "")
             lab.wait(lambda: hops(frr, prefix, True) == {leaving.plan.ip4}, 4, "GRACEFUL_SHUTDOWN")
             start = time.monotonic()
@@ -107,7 +107,7 @@ def test_node_shuts_down(lab, router):  # noqa: F811
     frr, address, prefix = advertise_service(lab, router, enableGracefulRestart=True)
     node = lab.cluster.nodes[0]
     remote = client_behind(lab, frr)
-    with Load(remote, [(address, 80)], again=True) as load:
+    with Load(remote, [(address, 80)], retry_reset=True) as load:
         lab.cluster.signal_container(lab.speaker(node.name), signal.SIGTERM)
         lab.wait(lambda: node.plan.ip4 not in hops(frr, prefix), 3, "withdrawn")
         # Check immediately: the router reports only the last reset reason, and the speaker restarts soon.

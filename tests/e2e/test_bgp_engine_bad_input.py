@@ -29,12 +29,12 @@ class Lab:
     """The engine in one namespace, a good and a bad router in two others."""
 
     def __init__(self):
-        self.here, self.good_ns, self.bad_ns = (Netns.create(name) for name in ("probe", "good", "bad"))
+        self.local_ns, self.good_ns, self.bad_ns = (Netns.create(name) for name in ("probe", "good", "bad"))
         for ns, name, address in ((self.good_ns, "good0", GOOD), (self.bad_ns, "bad0", BAD)):
-            self.here.ip(f"link add {name} type veth peer name eth0 netns {ns.path}")
-            self.here.ip(f"address add {LOCAL[address]}/24 dev {name}", f"link set {name} up")
+            self.local_ns.ip(f"link add {name} type veth peer name eth0 netns {ns.path}")
+            self.local_ns.ip(f"address add {LOCAL[address]}/24 dev {name}", f"link set {name} up")
             ns.ip(f"address add {address}/24 dev eth0", "link set eth0 up")
-        self.probe = Probe(self.here, "--listen", "179")
+        self.probe = Probe(self.local_ns, "--listen", "179")
         self.routes = 0
 
     def check_good(self, good, count=5):
@@ -42,15 +42,15 @@ class Lab:
         for _ in range(count):
             self.routes += 1
             prefix = f"198.18.{self.routes >> 8}.{self.routes & 255}/32"
-            self.probe.ask("routes", peer="good", first="198.18.0.1", count=self.routes)
-            wait_for(prefix, lambda: prefix in good.heard, ROUTE_TIMEOUT_S, every=0.01)
+            self.probe.request("routes", peer="good", first="198.18.0.1", count=self.routes)
+            wait_for(prefix, lambda: prefix in good.learned, ROUTE_TIMEOUT_S, every=0.01)
         assert self.probe.status("good")["established"] == 1
 
     def close(self):
         try:
             self.probe.close()
         finally:
-            for ns in (self.here, self.good_ns, self.bad_ns):
+            for ns in (self.local_ns, self.good_ns, self.bad_ns):
                 ns.close()
 
 
@@ -63,7 +63,7 @@ def lab():
 
 @pytest.fixture
 def good(lab):
-    with wire.Rogue(lab.good_ns, GOOD, wire.good) as instance:
+    with wire.Rogue(lab.good_ns, GOOD, wire.well_behaved) as instance:
         lab.probe.peers(peer("good", GOOD))
         lab.probe.wait_state("good")
         lab.probe.routes("good")
@@ -86,11 +86,11 @@ def test_a_million_routes(lab, good):
     routes = wire.table(ROUTES)
 
     def handler(sock, rogue):
-        sock.sendall(wire.greeting())
-        rogue.take(sock, 1)
+        sock.sendall(wire.handshake())
+        rogue.receive(sock, 1)
         sock.settimeout(60)
         sock.sendall(routes)
-        wire.carry_on(sock, rogue)
+        wire.keep_alive(sock, rogue)
 
     add_bad_peer(lab)
     before = lab.probe.status()["max_rss_kb"]
@@ -109,7 +109,7 @@ def test_notification_flood(lab, good):
 
     def handler(sock, rogue):
         sock.sendall(flood)
-        rogue.take(sock, 1)
+        rogue.receive(sock, 1)
 
     with wire.Rogue(lab.bad_ns, BAD, handler) as bad:
         add_bad_peer(lab)
@@ -127,7 +127,7 @@ def test_notification_flood_on_inbound_connections(lab, good):
 
     def handler(sock, rogue):
         sock.sendall(wire.message(wire.NOTIFICATION, b"\x06\x05") * 100)
-        rogue.take(sock, 1)
+        rogue.receive(sock, 1)
 
     add_bad_peer(lab)
     with wire.Rogue(lab.bad_ns, BAD, handler, connect=(LOCAL[BAD], 179)) as bad:
@@ -143,7 +143,7 @@ def test_syn_flood(lab):
     add_bad_peer(lab)
     with wire.SynFlood(lab.bad_ns, "10.67.0.0/24", LOCAL[BAD]) as flood:
         wait_for("a flood", lambda: flood.sent > 1000)
-        with wire.Rogue(lab.good_ns, GOOD, wire.good, connect=(LOCAL[GOOD], 179)) as good:
+        with wire.Rogue(lab.good_ns, GOOD, wire.well_behaved, connect=(LOCAL[GOOD], 179)) as good:
             lab.probe.wait_state("good")
             for _ in during(FLOOD_S):
                 lab.check_good(good)
@@ -214,7 +214,7 @@ def test_inbound_connection_with_wrong_password(lab, good):
         lab.bad_ns.call(lambda: socket.create_connection((LOCAL[BAD], 179), source_address=(BAD, 0), timeout=1.5))
     lab.check_good(good)
     with lab.bad_ns.call(lambda: connect("right")) as sock:
-        sock.sendall(wire.greeting())
+        sock.sendall(wire.handshake())
         lab.probe.wait_state("bad")
     lab.check_good(good)
 
@@ -236,7 +236,7 @@ def test_file_descriptor_exhaustion(lab, good):
     pid = lab.probe.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (len(os.listdir(f"/proc/{pid}/fd")), limits[1]))
-    with wire.Rogue(lab.bad_ns, BAD, wire.good, connect=(LOCAL[BAD], 179)) as bad:
+    with wire.Rogue(lab.bad_ns, BAD, wire.well_behaved, connect=(LOCAL[BAD], 179)) as bad:
         wait_for("a connection", lambda: bad.connections)
         before = lab.probe.status()["cpu_us"]
         time.sleep(2)
@@ -252,13 +252,13 @@ def test_octet_by_octet(lab, good, as4):
     path = struct.pack("!BBI", 2, 1, wire.ASN) if as4 else struct.pack("!BBH", 2, 1, wire.ASN)
     attributes = b"\x40\x01\x01\x00\x40\x02" + bytes([len(path)]) + path + b"\x40\x03\x04" + socket.inet_aton(BAD)
     body = struct.pack("!HH", 0, len(attributes)) + attributes + b"\x20\x14\x00\x00\x01"
-    stream = wire.greeting(as4=as4) + wire.message(wire.UPDATE, body) * 3 + wire.message(wire.KEEPALIVE)
+    stream = wire.handshake(as4=as4) + wire.message(wire.UPDATE, body) * 3 + wire.message(wire.KEEPALIVE)
 
     def handler(sock, rogue):
         for at in range(len(stream)):
             sock.sendall(stream[at : at + 1])
             time.sleep(0.001)
-        wire.carry_on(sock, rogue)
+        wire.keep_alive(sock, rogue)
 
     with wire.Rogue(lab.bad_ns, BAD, handler):
         add_bad_peer(lab)

@@ -65,7 +65,7 @@ def check_next_hop(cell, prefix, hops):
         assert all(hop.startswith(("fd77:", "fd78:")) for hop in hops), hops
     else:
         over_v6 = cell.over_v6 or ":" in prefix
-        assert hops == {cell.mine6 if over_v6 else cell.mine4}
+        assert hops == {cell.local6 if over_v6 else cell.local4}
 
 
 @pytest.mark.parametrize("kind", ROUTERS)

@@ -46,7 +46,7 @@ def test_graceful_restart_keeps_the_routes(lab, kind):
     matrix.probe.kill()
     time.sleep(1)
     assert_retained(matrix, prefix, stale=True)
-    matrix.probe = Probe(matrix.here, "--restarted")
+    matrix.probe = Probe(matrix.local_ns, "--restarted")
     matrix.probe.peers({**cell.peer(), "graceful_restart": True})
     matrix.probe.wait_state(cell.name)
     # No End-of-RIB is sent until the routes are set, so the route stays stale.
@@ -69,7 +69,7 @@ def test_shutdown_with_graceful_restart_is_silent(lab):
     matrix, cell = lab()
     establish(matrix, cell, graceful_restart=True)
     matrix.router.wait_route(cell.prefixes[0])
-    matrix.probe.ask("shutdown", reason="restart")
+    matrix.probe.request("shutdown", reason="restart")
     wait_for("stale", lambda: (matrix.router.route(cell.prefixes[0]) or {}).get("stale"))
     assert matrix.probe.status(cell.name)["notifications_sent"] == 0
 
@@ -78,10 +78,10 @@ def test_shutdown_without_graceful_restart_sends_cease(lab):
     matrix, cell = lab()
     establish(matrix, cell)
     matrix.router.wait_route(cell.prefixes[0])
-    matrix.probe.ask("shutdown", reason="upgrade of the speaker")
+    matrix.probe.request("shutdown", reason="upgrade of the speaker")
     matrix.router.wait_no_route(cell.prefixes[0])
     assert "Administrative Reset" in matrix.probe.status(cell.name)["last_notification"]
-    neighbor = matrix.router.neighbor(cell.mine)
+    neighbor = matrix.router.neighbor(cell.local)
     assert "Administrative Reset" in json.dumps(neighbor), neighbor
 
 
@@ -114,11 +114,11 @@ def test_drain_in_order(lab, tmp_path):
     """A packet capture shows GRACEFUL_SHUTDOWN, then the withdrawal, then Cease."""
     matrix, cell = lab()
     pcap = str(tmp_path / "drain.pcapng")
-    tshark = capture(matrix.here, cell.interface, pcap)
+    tshark = capture(matrix.local_ns, cell.interface, pcap)
     try:
         establish(matrix, cell)
         matrix.router.wait_route(cell.prefixes[0])
-        matrix.probe.ask("drain", wait_ms=1500, reason="node drain")
+        matrix.probe.request("drain", wait_ms=1500, reason="node drain")
         wait_for(
             "GSHUT",
             lambda: {"gracefulShutdown", "graceful-shutdown", "65535:0"}
@@ -137,7 +137,7 @@ def test_drain_in_order(lab, tmp_path):
             ("withdraw", "bgp.update.withdrawn_routes.length > 0"),
             ("cease", "bgp.notify.major_error == 6"),
         )
-        for at in frames(pcap, f"ip.src == {cell.mine4} && {match}")
+        for at in frames(pcap, f"ip.src == {cell.local4} && {match}")
     )
     assert [name for _, name in order] == ["gshut", "withdraw", "cease"], order
     assert order[1][0] - order[0][0] >= 1.4
@@ -166,7 +166,7 @@ def test_connection_refused_and_no_route(lab):
     matrix, cell = lab(start=False)
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, "refused")
-    matrix.here.ip(f"address flush dev {cell.interface}")
+    matrix.local_ns.ip(f"address flush dev {cell.interface}")
     matrix.probe.wait_event("failed", cell.name, "no route")
 
 
@@ -213,7 +213,7 @@ def test_advertisement_changes_reset_nothing(lab):
 def test_ten_thousand_routes(lab):
     matrix, cell = lab()
     matrix.probe.peers(cell.peer())
-    matrix.probe.ask("routes", peer=cell.name, count=10000, first="10.100.0.0")
+    matrix.probe.request("routes", peer=cell.name, count=10000, first="10.100.0.0")
     matrix.probe.wait_state(cell.name)
     matrix.router.wait_route("10.100.39.15/32", timeout=30)
     status = matrix.probe.status(cell.name)
@@ -240,13 +240,13 @@ def test_session_in_a_vrf(lab, vrf):
     """
     matrix, cell = lab()
     if vrf:
-        matrix.here.ip(f"link add {vrf} type vrf table 10", f"link set {vrf} up", f"link set {cell.interface} master {vrf}")
-    matrix.here.ip(
+        matrix.local_ns.ip(f"link add {vrf} type vrf table 10", f"link set {vrf} up", f"link set {cell.interface} master {vrf}")
+    matrix.local_ns.ip(
         "link add astray type veth peer name away",
         "link set astray up",
         "link set away up",
         "address add 10.99.99.1/24 dev astray",
-        f"route add {cell.theirs4}/32 dev astray",
+        f"route add {cell.remote4}/32 dev astray",
     )
     matrix.probe.peers(cell.peer())
     matrix.probe.wait_event("failed", cell.name, timeout=20)

@@ -8,7 +8,7 @@ each speaker.
 import os
 import time
 
-from tests.bgp.routers import beyond_routing
+from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster.traffic import Load, unserved
 from tests.e2e.lab import SYSTEM
 from tests.e2e.test_bgp_drain import advertise_service, client_behind
@@ -103,7 +103,7 @@ def check(load, phase, since):
     until = time.monotonic()
     seen = [r for r in list(load.requests) if since <= r.at + r.seconds < until]
     assert len(seen) > 20, f"too few requests: {phase}"
-    assert beyond_routing(unserved(seen)) == [], phase
+    assert ignore_transient_unreachable(unserved(seen)) == [], phase
     return until
 
 
@@ -130,5 +130,5 @@ def test_changes_are_hitless(lab, router):  # noqa: F811
         toggle_aggregation(lab, frr, prefix)
         time.sleep(0.5)
     assert len(resets(frr)) == 3  # proves that the log records resets
-    assert beyond_routing(unserved([r for r in load.requests if r.at + r.seconds >= at])) == []
+    assert ignore_transient_unreachable(unserved([r for r in load.requests if r.at + r.seconds >= at])) == []
     assert len(load.requests) > 1000

@@ -248,7 +248,7 @@ def test_migrate_from_metallb_chart_and_roll_back(cluster, tmp_path, helm):
     before, client = preserved_state(cluster), cluster.client()
     cluster.wait_for(lambda: all(client.curl(address, timeout=1) for address in assigned), 60, "responses from all VIPs")
     targets = [(address, 80) for address in assigned]
-    with traffic.ArpProbe(client, assigned[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, again=True) as load:
+    with traffic.ArpProbe(client, assigned[:4], 0.05) as probe, traffic.Load(client, targets, 25, 3, retry_reset=True) as load:
         assert_unsafe_upgrades_fail(cluster, before)
         for section, complete in (("Migrate from MetalLB's chart", all_speakers_metallb_c), ("Roll back to MetalLB's chart", all_speakers_upstream)):
             for line in documented(section):

@@ -45,7 +45,7 @@ def service_text(key):
 def wait_neighbor(client, address, old):
     """Waits until the client's neighbor entry has a new MAC address. Returns the wall-clock time."""
     deadline = time.monotonic() + 30
-    while client.neighbour(address) in (old, None):
+    while client.neighbor(address) in (old, None):
         assert time.monotonic() < deadline, "no other node took over"
         time.sleep(0.002)
     return time.time()
@@ -65,7 +65,7 @@ def test_node_failure(lab, page):
     client.curl(address)
     page.run("""new MutationObserver(() => { window.moved ??= document.getElementById('moves').innerText.includes(' → node') && Date.now() })
              .observe(document.getElementById('moves'), {childList: true}), 0""")
-    before = client.neighbour(address)
+    before = client.neighbor(address)
     owner.kill()
     answered = wait_neighbor(client, address, before)
     seen = page.wait("window.moved")

@@ -117,10 +117,10 @@ def test_node_wrongly_declared_dead(lab):
     assert not any(map(bypasses, lab.cluster.nodes))
     with contextlib.ExitStack() as stack:
         load = stack.enter_context(traffic.Load(client, targets(lab)))
-        before = stack.enter_context(traffic.Streams(client, targets(lab), each=0.5))
+        before = stack.enter_context(traffic.Streams(client, targets(lab), interval=0.5))
         with frozen_speaker(lab, victim), rules(victim, "netdev", "ingress device eth0", drop_peers):
             lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
-            during = stack.enter_context(traffic.Streams(client, targets(lab), each=0.5))
+            during = stack.enter_context(traffic.Streams(client, targets(lab), interval=0.5))
             before.verify()
         lab.wait(lambda: not any(map(bypasses, lab.cluster.nodes)), TIMEOUT, "removal of the bypass")
     assert set(before.backends.values()) == set(lab.pods) and set(during.backends.values()) == lab.survivors
@@ -180,12 +180,12 @@ def test_power_off(lab):
     """Must be last: the node stays off."""
     (owner, _, victim), client = lab.cluster.nodes, lab.cluster.client()
     with contextlib.ExitStack() as stack:
-        blocked = stack.enter_context(traffic.Load(lab.cluster.client("outsider"), targets(lab, RESTRICTED), rate=10, patience=1))
+        blocked = stack.enter_context(traffic.Load(lab.cluster.client("outsider"), targets(lab, RESTRICTED), rate=10, timeout=1))
         flows = [stack.enter_context(contextlib.closing(UdpFlows(client, vip, 40))) for vip in lab.vips]
         before = [udp_flows.pods() for udp_flows in flows]
         # The SYNs that precede the bypass succeed when they are retransmitted.
         victim.isolate()
-        with traffic.Load(client, targets(lab), patience=20) as first:
+        with traffic.Load(client, targets(lab), timeout=20) as first:
             victim.kill()
             lab.wait(lambda: bypasses(owner), TIMEOUT, "the bypass")
         assert first.requests and not first.failed()
@@ -193,7 +193,7 @@ def test_power_off(lab):
         for udp_flows, old in zip(flows, before):
             new = lab.wait(lambda udp_flows=udp_flows: udp_pods(udp_flows), TIMEOUT, "replies on all UDP sockets")
             assert {was for was, now in zip(old, new) if was != now} == set(lab.pods) - lab.survivors
-        streams = stack.enter_context(traffic.Streams(client, targets(lab), count=20, each=0.5, patience=30))
+        streams = stack.enter_context(traffic.Streams(client, targets(lab), count=20, interval=0.5, timeout=30))
         assert "metallb-bypass" in owner.ns.run(["nft", "list", "ruleset"]).stdout
         assert_expires_without_speaker(lab)
         last = stack.enter_context(traffic.Load(client, targets(lab), rate=20))

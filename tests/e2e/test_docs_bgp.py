@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from tests.bfd.wire import BfdProbe
-from tests.bgp.matrix import wire
+from tests.bgp.matrix import add_link
 from tests.bgp.probe import Probe, wait_for
 from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
@@ -21,7 +21,7 @@ class Addresses:
     """The page's IP addresses, in the form that wire() expects."""
 
     family = "both"
-    mine4, mine6, theirs4, theirs6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
+    local4, local6, remote4, remote6 = NODE, "fd88::1", "192.0.2.1", "fd88::2"
 
 
 class DocumentedFrr(Frr):
@@ -48,7 +48,7 @@ def daemons():
     node_ns, router_ns = Netns.create("docs-node"), Netns.create("docs-router")
     for ns in (node_ns, router_ns):
         ns.sysctls({"net.ipv6.conf.default.accept_dad": 0})
-    wire(node_ns, router_ns, "w", Addresses)
+    add_link(node_ns, router_ns, "w", Addresses)
     router, bgp, bfd = DocumentedFrr(router_ns, [{}], bfd=" "), Probe(node_ns), BfdProbe(node_ns)
     try:
         router.start()

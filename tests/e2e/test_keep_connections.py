@@ -115,7 +115,7 @@ def test_route_withdrawal_drops_connections_by_default(lab, router):  # noqa: F8
 
 def bulk_streams(client, addresses):
     """Connections that carry full-size packets in both directions."""
-    return traffic.Streams(client, [(address, 80) for address in addresses], 12, each=0.5, size=40000)
+    return traffic.Streams(client, [(address, 80) for address in addresses], 12, interval=0.5, size=40000)
 
 
 def test_connections_survive_moves(lab, addresses):
@@ -208,7 +208,7 @@ def test_unknown_flows_are_reset(lab, addresses):
     for address in addresses:
         with Senders(lab.cluster.client(), address) as senders:
             for node in lab.cluster.nodes:
-                node.forget_connections()
+                node.flush_conntrack()
             senders.start_time = time.monotonic()
         print(f"{address}, unknown flow: reset after {max(after for after, _ in senders.outcomes):.2f} s at most")
         assert {outcome for _, outcome in senders.outcomes} <= set(RESETS), senders.outcomes
@@ -271,7 +271,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
-WHOSE, YOURS, MINE = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
+WHOSE, YOURS, LOCAL = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
 
 
 def ip_packet(source, target, protocol, data):
@@ -354,7 +354,7 @@ def test_forged_marks_cause_no_loops(lab, addresses):
     client, node = lab.cluster.client(), wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
     pod = next(item for item in lab.cluster.containers(lab.namespace, "web-") if item["node"] == others[0].name)
-    marks = WHOSE, YOURS, MINE
+    marks = WHOSE, YOURS, LOCAL
     before = totals(lab)
 
     data = [packet(address, port, marks[port % 3]) for port in range(60)]

@@ -70,9 +70,9 @@ def test_speaker_killed(lab, web):
             time.sleep(0.3)
             killed = time.monotonic()
             lab.cluster.signal_container(item)
-            lab.wait(lambda: probe.first_answer_after(web, killed + 0.05), 15, "an ARP reply after the kill")
+            lab.wait(lambda: probe.first_reply_after(web, killed + 0.05), 15, "an ARP reply after the kill")
             time.sleep(1)
-    assert probe.first_answer_after(web, killed + 0.05) - killed < 10
+    assert probe.first_reply_after(web, killed + 0.05) - killed < 10
     # The client has the MAC address cached, and the node keeps forwarding.
     assert load.failed() == []
 
@@ -91,7 +91,7 @@ def test_node_killed_moves_the_address_with_gratuitous_arp(lab, web):
     assert {frame.sender_mac for frame in announced} == {successor.mac}
     assert {frame.destination for frame in announced} == {"ff:ff:ff:ff:ff:ff"}
     assert {frame.operation for frame in announced} == {1, 2}
-    assert client.neighbour(web) == successor.mac
+    assert client.neighbor(web) == successor.mac
 
 
 def test_gratuitous_arp_updates_the_client_cache(lab, web):
@@ -99,9 +99,9 @@ def test_gratuitous_arp_updates_the_client_cache(lab, web):
     owner = lab.owner(web)
     client = lab.cluster.client()
     client.curl(web)
-    assert client.neighbour(web) == owner.mac
+    assert client.neighbor(web) == owner.mac
     owner.kill()
-    lab.wait(lambda: client.neighbour(web) not in (owner.mac, None), 15, "an updated ARP cache")
+    lab.wait(lambda: client.neighbor(web) not in (owner.mac, None), 15, "an updated ARP cache")
 
 
 def raw_arp(operation=1, hardware=1, protocol=0x0800, lengths=(6, 4), target=None, destination=None, truncate=None):

@@ -152,7 +152,7 @@ def test_probed_once_and_never_when_taking_over(lab):
             moved = time.monotonic()
             label_node(lab, owner.name, "")
             try:
-                lab.wait(lambda: probe.first_answer_after(address, moved, other_than=owner.mac), 20, "another node")
+                lab.wait(lambda: probe.first_reply_after(address, moved, other_than=owner.mac), 20, "another node")
             finally:
                 label_node(lab, owner.name, None)
             lab.reelect("web")
@@ -192,7 +192,7 @@ def test_claimed_addresses_are_defended(lab):
                 claim(other_host, address)
             time.sleep(0.5)
             if time.monotonic() < start + 1:  # only the first claim is answered
-                assert {a: client.neighbour(a) for a in addresses} == owners
+                assert {a: client.neighbor(a) for a in addresses} == owners
     for address in addresses:
         by_mac = announcements(sniffer, address)
         assert foreign in by_mac  # proves that the claims were captured

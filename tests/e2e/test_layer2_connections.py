@@ -37,7 +37,7 @@ class Monitor:
         client = lab.cluster.client()
         v4 = [address for address in addresses if ":" not in address]
         v6 = [address for address in addresses if ":" in address]
-        self.streams = traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, each=SEND_INTERVAL_S)
+        self.streams = traffic.Streams(client, [(address, 80) for address in addresses], CONNECTIONS, interval=SEND_INTERVAL_S)
         self.probes = [traffic.ArpProbe(client, v4, interval=0.05), traffic.NdpProbe(client, v6, interval=0.05)]
 
     def __enter__(self):
@@ -72,7 +72,7 @@ def test_rolling_restart(lab, addresses):
     annotations = {"kubectl.kubernetes.io/restartedAt": str(time.time())}
 
     def replaced():
-        lab.cluster.client().forget_neighbours()
+        lab.cluster.client().flush_neighbors()
         return not old & {pod["metadata"]["name"] for pod in speakers(lab)}
 
     with Monitor(lab, addresses) as monitor:

@@ -127,7 +127,7 @@ def measure(lab, addresses, what, fault, restore, bound):
         for address, at in zip(addresses, takeover):
             durations[address].append(at - start)
             gaps[address].append(monitor.longest_gap(address))
-            overlaps[address].append(monitor.probes[address].together(address, restored))
+            overlaps[address].append(monitor.probes[address].longest_overlap(address, restored))
         settle(lab, addresses)
     for family, address in zip(("IPv4", "IPv6"), addresses):
         print_percentiles(f"{what}, {family}", durations[address])
@@ -230,7 +230,7 @@ def test_speaker_killed(lab, addresses):
             lab.cluster.signal_container(lab.speaker(owner.name))
             killed = time.monotonic()
             lab.wait(
-                lambda: monitor.probes[addresses[0]].first_answer_after(addresses[0], killed + 0.1),
+                lambda: monitor.probes[addresses[0]].first_reply_after(addresses[0], killed + 0.1),
                 CRASH_S,
                 "an ARP reply",
             )

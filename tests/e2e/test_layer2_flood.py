@@ -97,7 +97,7 @@ def test_flood(accounts, target):
         text = "".join(frame.hex() + "\n" for frame in frames)
         result = flooder.ns.run(["/usr/bin/python3", "-c", FLOOD, str(SECONDS)], input=text)
         flooded = time.monotonic()
-        lab.wait(lambda: probe.first_answer_after(v4, flooded + 0.1), 10, "an ARP reply after the flood")
+        lab.wait(lambda: probe.first_reply_after(v4, flooded + 0.1), 10, "an ARP reply after the flood")
     sent = sum(map(int, result.stdout.split()))
     print(f"{target}: {sent / SECONDS:.0f} frames/s, {len(probe.answers[v4])} answers to another client")
     assert lab.speaker(owner.name)["pid"] == pid

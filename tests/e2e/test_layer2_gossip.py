@@ -38,11 +38,11 @@ def wait_members(a, b, names, seconds=15):
 @pytest.mark.parametrize("initiator", ["own", "go"])
 def test_join_both_ways(net, initiator, compress):
     go = net.go("go1", "127.0.0.2", f"-compress={'true' if compress else 'false'}")
-    engine = net.own("own1", "127.0.0.1", *([] if compress else ["-nocompress"]))
+    engine = net.native("own1", "127.0.0.1", *([] if compress else ["-nocompress"]))
     if initiator == "own":
-        engine.say("join 127.0.0.2:7946")
+        engine.send("join 127.0.0.2:7946")
     else:
-        go.say("join 127.0.0.1:7946")
+        go.send("join 127.0.0.1:7946")
     wait_members(engine, go, {"go1", "own1"})
     assert engine.count("drop") == 0, engine.events
 
@@ -52,20 +52,20 @@ def test_wildcard_bind_address(net):
     net.run("ip", "link", "add", "a0", "type", "veth", "peer", "name", "a1")
     for args in ("addr add 10.9.8.7/24 dev a0", "link set a0 up", "link set a1 up", "route add default dev a0"):
         net.run("ip", *args.split())
-    engine = net.own("own1", "0.0.0.0")
+    engine = net.native("own1", "0.0.0.0")
     go = net.go("go1", "127.0.0.2", "-port", "7950", "-join", "10.9.8.7:7946")
     wait_members(engine, go, {"go1", "own1"})
     before = go.count("members")
-    go.say("members")
+    go.send("members")
     go.wait(lambda p: p.count("members") > before, 10, "members")
     assert "10.9.8.7" in json.dumps([e for e in go.events if e["event"] == "members"][-1])
 
 
 def test_encrypted_and_wrong_key(net, tmp_path):
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY))
-    engine = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
+    engine = net.native("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
     wait_members(engine, go, {"go1", "own1"})
-    wrong_key = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.2:7946")
+    wrong_key = net.native("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.2:7946")
     wrong_key.wait(lambda p: p.count("joined") == 1, 15, "the result of the join")
     assert wrong_key.count("joined", error="") == 0
     time.sleep(1)
@@ -88,7 +88,7 @@ for _ in range((12 << 20) >> 16):
 
 def test_incomplete_streams_are_bounded(net, tmp_path):
     """Four clients start 20 MB messages and never finish them. Buffering is bounded and gossip continues."""
-    engine = net.own("own1", "127.0.0.1", "-key", KEY)
+    engine = net.native("own1", "127.0.0.1", "-key", KEY)
     net.run("/usr/bin/python3", "-c", INCOMPLETE_STREAMS)
     engine.wait(lambda p: p.count("drop", why="stream buffer limit exceeded"), 10, "drop")
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY), "-join", "127.0.0.1:7946")
@@ -123,18 +123,18 @@ def stalled_connections(net, *args):
 @pytest.mark.parametrize("args", [["200"], ["2", "large"]], ids=["idle", "large"])
 def test_stalled_connections_do_not_block_joins(net, tmp_path, args):
     """Joins succeed in both directions although the connection limit or the buffer limit is exhausted."""
-    engine = net.own("own1", "127.0.0.1", "-key", KEY)
+    engine = net.native("own1", "127.0.0.1", "-key", KEY)
     go = [net.go(f"go{i}", f"127.0.0.1{i}", "-keyfile", keyfile(tmp_path, KEY)) for i in (1, 2)]
     with stalled_connections(net, *args):
-        engine.say("join 127.0.0.11:7946")
+        engine.send("join 127.0.0.11:7946")
         wait_members(engine, go[0], {"go1", "own1"}, 5)
-        go[1].say("join 127.0.0.1:7946")
+        go[1].send("join 127.0.0.1:7946")
         wait_members(engine, go[1], {"go1", "go2", "own1"}, 5)
 
 
 def test_file_descriptor_exhaustion(net):
     """Without free descriptors, the engine does not spin on accept()."""
-    engine = net.own("own1", "127.0.0.1")
+    engine = net.native("own1", "127.0.0.1")
     pid = engine.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (12, limits[1]))
@@ -154,15 +154,15 @@ def cpu_seconds(pid):
 
 def test_key_rotation_in_flight(net, tmp_path):
     go = net.go("go1", "127.0.0.2", "-keyfile", keyfile(tmp_path, KEY))
-    engine = net.own("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
+    engine = net.native("own1", "127.0.0.1", "-key", KEY, "-join", "127.0.0.2:7946")
     wait_members(engine, go, {"go1", "own1"})
     for step in ("addkey", "usekey"):
         for peer in (engine, go):
-            peer.say(f"{step} {KEY2 if peer is engine else 'hex:' + KEY2}")
+            peer.send(f"{step} {KEY2 if peer is engine else 'hex:' + KEY2}")
             time.sleep(0.5)
     for peer in (engine, go):
-        peer.say(f"rmkey {KEY if peer is engine else 'hex:' + KEY}")
-    late = net.own("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.1:7946")
+        peer.send(f"rmkey {KEY if peer is engine else 'hex:' + KEY}")
+    late = net.native("own2", "127.0.0.3", "-key", KEY2, "-join", "127.0.0.1:7946")
     for peer in (engine, go, late):
         peer.wait_alive({"go1", "own1", "own2"}, 15)
     assert go.count("leave") == 0 and engine.count("leave") == 0
@@ -170,10 +170,10 @@ def test_key_rotation_in_flight(net, tmp_path):
 
 def test_crash_and_leave_seen_both_ways(net):
     go = net.go("go1", "127.0.0.2")
-    engine = [net.own(f"own{i}", f"127.0.0.{10 + i}", "-join", "127.0.0.2:7946") for i in (1, 2, 3)]
+    engine = [net.native(f"own{i}", f"127.0.0.{10 + i}", "-join", "127.0.0.2:7946") for i in (1, 2, 3)]
     for peer in (go, *engine):
         peer.wait_alive({"go1", "own1", "own2", "own3"}, 15)
-    engine[0].say("leave")
+    engine[0].send("leave")
     go.wait(lambda p: p.count("leave") == 1, 3, "leave of own1")
     engine[1].wait(lambda p: p.count("leave", name="own1") == 1, 3, "leave of own1")
     engine[2].kill()
@@ -186,10 +186,10 @@ def test_crash_and_leave_seen_both_ways(net):
 
 def test_restart_with_the_same_address(net):
     go = net.go("go1", "127.0.0.2")
-    engine = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
+    engine = net.native("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
     wait_members(engine, go, {"go1", "own1"})
     engine.kill()
-    restarted = net.own("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
+    restarted = net.native("own1", "127.0.0.1", "-join", "127.0.0.2:7946")
     wait_members(restarted, go, {"go1", "own1"})
     time.sleep(8)  # longer than the suspicion timeout of the previous incarnation
     wait_members(restarted, go, {"go1", "own1"}, 1)
@@ -199,7 +199,7 @@ def replies(engine, name, to, expected):
     """Sends one ping. Collects its results until all expected ones have arrived, and briefly afterward."""
     before = len(engine.events)
     deadline = time.monotonic() + 10
-    engine.say(f"ping {name} {to}:7946")
+    engine.send(f"ping {name} {to}:7946")
 
     def received():
         return {event[name] for event in engine.events[before:] if event["event"] == "pinged"}
@@ -212,7 +212,7 @@ def replies(engine, name, to, expected):
 
 def test_ping_on_demand(net):
     """memberlist acknowledges a non-member over UDP or TCP; a hung or absent speaker does not."""
-    go, engine = net.go("go1", "127.0.0.2"), net.own("own1", "127.0.0.1")
+    go, engine = net.go("go1", "127.0.0.2"), net.native("own1", "127.0.0.1")
     assert "ack" in replies(engine, "go1", "127.0.0.2", {"ack"})
     assert replies(engine, "go1", "127.0.0.3", set()) == set()
     net.run("nft", "-f", "-", input="table inet t { chain c { type filter hook input priority 0; udp dport 7946 drop; }\n }\n", text=True)
@@ -224,7 +224,7 @@ def test_ping_on_demand(net):
 
 def test_frozen_process_refutes(net):
     go = [net.go(f"go{i}", f"127.0.0.{20 + i}", "-join", "127.0.0.21:7946") for i in (1, 2)]
-    engine = net.own("own1", "127.0.0.1", "-join", "127.0.0.21:7946")
+    engine = net.native("own1", "127.0.0.1", "-join", "127.0.0.21:7946")
     for peer in (*go, engine):
         peer.wait_alive({"go1", "go2", "own1"}, 15)
     pid = engine.process.pid
@@ -253,7 +253,7 @@ def test_loss_without_false_death(net):
     for i in range(2, n_go + 1):
         peers.append(net.go(f"go{i}", f"127.0.1.{i}", "-join", "127.0.1.1:7946"))
     for i in range(1, n_own + 1):
-        peers.append(net.own(f"own{i}", f"127.0.2.{i}", "-join", "127.0.1.1:7946"))
+        peers.append(net.native(f"own{i}", f"127.0.2.{i}", "-join", "127.0.1.1:7946"))
     names = {f"go{i}" for i in range(1, n_go + 1)} | {f"own{i}" for i in range(1, n_own + 1)}
     # Gossip occasionally misses a member; the push/pull sync every 30 s repairs that.
     for peer in peers:
@@ -282,7 +282,7 @@ def test_serf(net):
     )
     try:
         time.sleep(1.5)
-        engine = net.own("own1", "127.0.0.1", "-dvsn", "2,5,4", "-join", "127.0.0.2:7946")
+        engine = net.native("own1", "127.0.0.1", "-dvsn", "2,5,4", "-join", "127.0.0.2:7946")
         engine.wait_alive({"own1", "serf1"}, 15)
         end = time.monotonic() + 10
         while serf_members(net, rpc).get("own1") != "alive":

@@ -61,7 +61,7 @@ def assert_stable_owners(lab, addresses, change, restarting=None):
     for address, owner in owners.items():
         macs = {mac for _, mac in probe.answers[address]}
         if restarting == owner:
-            assert probe.together(address) < MAX_OVERLAP_S, (address, macs)
+            assert probe.longest_overlap(address) < MAX_OVERLAP_S, (address, macs)
         else:
             assert macs == {owner.mac}, (address, macs)
         assert probe.longest_gap(address) < MAX_GAP_S, address

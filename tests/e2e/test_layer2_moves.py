@@ -43,14 +43,14 @@ def test_drain_by_label_has_no_gap(lab):
         label_node(lab, owner.name, "")
         try:
             lab.wait(
-                lambda: probe.first_answer_after(address, moved, other_than=owner.mac), 5, "a reply from another node"
+                lambda: probe.first_reply_after(address, moved, other_than=owner.mac), 5, "a reply from another node"
             )
             time.sleep(0.5)
             assert owner.mac not in probe.owner(address)
         finally:
             label_node(lab, owner.name, None)
     assert probe.longest_gap(address) < HANDOVER_S
-    assert probe.together(address) < HANDOVER_S
+    assert probe.longest_overlap(address) < HANDOVER_S
 
 
 def test_no_preemption(lab):
@@ -147,7 +147,7 @@ def test_carrier_loss_on_the_announcing_interface(lab, second):
         cut = time.monotonic()
         lab.cluster.lan.port_set(port, False)
         try:
-            at = lab.wait(lambda: probe.first_answer_after(address, cut, other_than=mac), 10, "a reply from another node")
+            at = lab.wait(lambda: probe.first_reply_after(address, cut, other_than=mac), 10, "a reply from another node")
             assert probe.owner(address) < {item[2] for item in second}  # the new owner also replies on eth1
         finally:
             lab.cluster.lan.port_set(port, True)
@@ -157,7 +157,7 @@ def test_carrier_loss_on_the_announcing_interface(lab, second):
         lab.wait(lambda: probe.owner(address) == {mac}, 10, f"{owner.name} replying again")
     print(f"failover after carrier loss: {at - cut:.2f} s, at most {probe.longest_gap(address):.2f} s without a reply")
     assert at - cut < HANDOVER_S
-    assert probe.together(address) < HANDOVER_S
+    assert probe.longest_overlap(address) < HANDOVER_S
 
 
 def test_policy_local_follows_the_backend(lab):

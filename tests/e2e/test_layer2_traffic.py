@@ -62,8 +62,8 @@ class Traffic:
     def gaps(self):
         return [probe.longest_gap(address) for probe, address in self._addresses]
 
-    def together(self, since):
-        return [probe.together(address, since) for probe, address in self._addresses]
+    def longest_overlap(self, since):
+        return [probe.longest_overlap(address, since) for probe, address in self._addresses]
 
     def moved_from(self, old):
         """Waits until only other nodes reply."""
@@ -82,7 +82,7 @@ def all_served(lab, addresses):
     same dead pod.
     """
     targets = [(address, 80) for address in addresses]
-    with traffic.Load(lab.cluster.client("asker"), targets, rate=RATE, patience=1) as load:
+    with traffic.Load(lab.cluster.client("asker"), targets, rate=RATE, timeout=1) as load:
         time.sleep(1)
     return not load.failed()
 
@@ -99,7 +99,7 @@ def measure(lab, addresses, what, moves, before=None):
                 start = time.monotonic()
                 move(owner, monitor)
                 time.sleep(0.3)
-                overlaps += monitor.together(start)
+                overlaps += monitor.longest_overlap(start)
         requests += len(monitor.load.requests)
         gaps += monitor.gaps()
         settle(lab, addresses)

@@ -105,7 +105,7 @@ def test_uplink_failure_moves_the_vip(lab, gateway, address, uplink):
         cut = time.monotonic()
         restore = block_gateway(gateway, owner)
         try:
-            at = lab.wait(lambda: probe.first_answer_after(address, cut, owner.mac), 10, "another node")
+            at = lab.wait(lambda: probe.first_reply_after(address, cut, owner.mac), 10, "another node")
             lab.wait(lambda: probe.owner(address) and owner.mac not in probe.owner(address), 5, "the old owner to stop replying")
             other = lab.wait_answering(address)
             status = lab.speaker_status(owner)

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from tests.bgp.routers import beyond_routing
+from tests.bgp.routers import ignore_transient_unreachable
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, pod_ready, wait_installed
 from tests.e2e.test_bgp_speaker import kernel_hops, peer, router, wait_sessions  # noqa: F401
@@ -132,7 +132,7 @@ def loads(lab, router):  # noqa: F811
             yield generators
         for load in generators:
             assert len(load.requests) > RATE, "too few requests"
-            failed = beyond_routing(traffic.unserved(load.requests))
+            failed = ignore_transient_unreachable(traffic.unserved(load.requests))
             print(f"{len(load.requests)} requests, longest gap {load.longest_gap():.3f} s")
             assert not failed, f"{len(failed)} of {len(load.requests)} failed, first: {failed[:3]}"
 

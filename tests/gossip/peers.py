@@ -34,7 +34,7 @@ def build_mlpeer():
     return str(out)
 
 
-def own_node():
+def native_node():
     build = pathlib.Path(os.environ.get("METALLB_DEV_BUILD", ROOT / "build" / "dev"))
     path = build / "tests" / "gossip" / "gossip_node"
     assert path.exists(), f"{path} is missing: build the dev preset first"
@@ -61,8 +61,8 @@ class Net:
     def run(self, *args, **kw):
         return subprocess.run(["ip", "netns", "exec", self.name, *args], check=True, **kw)
 
-    def own(self, name, addr, *args):
-        return self._start(own_node(), "-name", name, "-bind", addr, *args)
+    def native(self, name, addr, *args):
+        return self._start(native_node(), "-name", name, "-bind", addr, *args)
 
     def go(self, name, addr, *args):
         return self._start(build_mlpeer(), "-name", name, "-bind", addr, *args)
@@ -79,7 +79,7 @@ class Peer:
         self.args = args
         self.events = []
         self.errors = collections.deque(maxlen=200)
-        self.new = threading.Condition()
+        self.changed = threading.Condition()
         self.process = subprocess.Popen(
             args, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
         )
@@ -92,14 +92,14 @@ class Peer:
                 event = json.loads(line)
             except ValueError:
                 event = {"event": "noise", "text": line}
-            with self.new:
+            with self.changed:
                 self.events.append(event)
-                self.new.notify_all()
+                self.changed.notify_all()
 
     def _read_errors(self):
         self.errors.extend(self.process.stderr)
 
-    def say(self, line):
+    def send(self, line):
         self.process.stdin.write(line + "\n")
         self.process.stdin.flush()
 
@@ -111,18 +111,18 @@ class Peer:
 
     def wait(self, ok, seconds, what):
         end = time.monotonic() + seconds
-        with self.new:
+        with self.changed:
             while not ok(self):
                 left = end - time.monotonic()
                 assert self.process.poll() is None or left > 0 and ok(self) or self.events, self
                 if left <= 0:
                     raise AssertionError(f"{self}: no {what} in {seconds} s: {self.events[-5:]}")
-                self.new.wait(left)
+                self.changed.wait(left)
 
     def members(self):
         """Returns {name: state}. Go memberlist omits members that are dead or have left."""
         before = self.count("members")
-        self.say("members")
+        self.send("members")
         self.wait(lambda p: p.count("members") > before, 10, "members")
         last = [e for e in self.events if e.get("event") == "members"][-1]
         return {m["name"]: m.get("state", "alive") for m in last["members"]}

@@ -47,7 +47,7 @@ def workload(kind, program, ns, pod, **spec):
     return obj("apps/v1", kind, f"metallb-{program}", ns, program, spec=spec)
 
 
-def programs(ns, peers, held):
+def programs(ns, peers, vips):
     field = lambda path: {"fieldRef": {"fieldPath": path}}  # noqa: E731
     controller = {
         "name": "controller",
@@ -63,7 +63,7 @@ def programs(ns, peers, held):
         "env": [
             {"name": "METALLB_NODE_NAME", "valueFrom": field("spec.nodeName")},
             {"name": "METALLB_HOST", "valueFrom": field("status.hostIP")},
-            {"name": "ADDRESSES", "value": ",".join(held)},
+            {"name": "ADDRESSES", "value": ",".join(vips)},
             {"name": "PEERS", "value": ",".join(peers)},
         ],
         "ports": [{"name": "memberlist-tcp", "containerPort": 7946}, {"name": "metricshttps", "containerPort": 9120}],
@@ -100,14 +100,14 @@ def frr_k8s():
     return obj("apiextensions.k8s.io/v1", "CustomResourceDefinition", "frrconfigurations.frrk8s.metallb.io", None, spec=spec)
 
 
-def write(directory, ns, peers, held):
+def write(directory, ns, peers, vips):
     """Writes the chart and returns its directory."""
     service = {"ports": [{"port": 443, "targetPort": 9443, "protocol": "TCP"}], "selector": labels("controller")}
     objects = [
         *crds(ns),
         frr_k8s(),
         *accounts(ns),
-        *programs(ns, peers, held),
+        *programs(ns, peers, vips),
         obj("v1", "Service", "metallb-webhook-service", ns, spec=service),
         obj("v1", "Secret", "metallb-webhook-cert", ns),
         obj("v1", "ConfigMap", "metallb-excludel2", ns, data={"excludel2.yaml": "announcedInterfacesToExclude: []\n"}),

@@ -79,11 +79,11 @@ def test_default_values_render_config_default():
         if obj["kind"] == "Namespace":
             continue  # a chart cannot create its release namespace
         title = f"{obj['kind']} {obj['metadata']['name']}"
-        own = chart.pop((obj["kind"], renamed(obj)["metadata"]["name"]))
-        for path in differences(obj, own):
-            meant = [d for d in DIFFERENCES if fnmatch.fnmatch(title, d[0]) and fnmatch.fnmatch(path, d[1])]
-            assert meant, f"{title}: {path} differs in the chart"
-            used.update(meant)
+        rendered = chart.pop((obj["kind"], renamed(obj)["metadata"]["name"]))
+        for path in differences(obj, rendered):
+            intended = [d for d in DIFFERENCES if fnmatch.fnmatch(title, d[0]) and fnmatch.fnmatch(path, d[1])]
+            assert intended, f"{title}: {path} differs in the chart"
+            used.update(intended)
     assert set(chart) == ADDED
     assert used == set(DIFFERENCES), "DIFFERENCES has obsolete entries"
 
@@ -105,12 +105,12 @@ def test_speaker_values():
         "settings": {"memberlistWAN": False, "heartbeatPort": 0},
     }
     chart = render({"speaker": speaker, "loadBalancerClass": "lan"})
-    spec, box = pod(chart, "speaker"), container(chart, "speaker")
+    spec, main = pod(chart, "speaker"), container(chart, "speaker")
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "edge": "true"}
     assert spec["tolerations"][2:] == speaker["tolerations"]
-    assert {"--lb-class=lan", "--ml-wan-config=false", "--heartbeat-port=0"} <= set(box["args"])
+    assert {"--lb-class=lan", "--ml-wan-config=false", "--heartbeat-port=0"} <= set(main["args"])
     assert settings(chart) == {"bgpBackend": "frr", "dataPlane": {"enabled": True, "keepConnections": True}, "loadBalancerClass": "lan"}
-    assert "heartbeat" not in [port["name"] for port in box["ports"]]
+    assert "heartbeat" not in [port["name"] for port in main["ports"]]
 
 
 @pytest.mark.parametrize("image, expected", [
@@ -167,20 +167,20 @@ def test_controller_values():
         "speaker": {"secretName": "key", "memberlist": {"mlBindPort": 7000}, "serviceAccount": {"name": "me"}},
     }
     chart = render(values)
-    box, spec = container(chart), pod(chart)
-    assert (box["image"], box["imagePullPolicy"]) == ("mirror/metallb-c@sha256:1", "Always")
+    main, spec = container(chart), pod(chart)
+    assert (main["image"], main["imagePullPolicy"]) == ("mirror/metallb-c@sha256:1", "Always")
     assert {"--port=7472", "--log-level=debug", "--health-probe-port=1234",
-            "--tls-min-version=VersionTLS12", "--metrics-cert-dir=/etc/metrics"} <= set(box["args"])
-    assert box["livenessProbe"]["httpGet"]["port"] == 1234 and "initialDelaySeconds" not in box["livenessProbe"]
+            "--tls-min-version=VersionTLS12", "--metrics-cert-dir=/etc/metrics"} <= set(main["args"])
+    assert main["livenessProbe"]["httpGet"]["port"] == 1234 and "initialDelaySeconds" not in main["livenessProbe"]
     assert spec["securityContext"]["runAsUser"] == 0 and spec["securityContext"]["runAsNonRoot"] is True
-    assert "readinessProbe" not in box and box["resources"] == {"limits": {"cpu": "1"}}
+    assert "readinessProbe" not in main and main["resources"] == {"limits": {"cpu": "1"}}
     assert spec["nodeSelector"] == {"kubernetes.io/os": "linux", "a": "b"} and spec["containers"][1]["name"] == "more"
     assert (environment(chart)["METALLB_ML_SECRET_NAME"], pod(chart, "speaker")["serviceAccountName"]) == ("key", "me")
     names = [name for rule in chart["Role", "metallb-controller"]["rules"] for name in rule.get("resourceNames", [])]
     assert {"key", "key-keys"} <= set(names)
 
 
-def test_values_of_older_files():
+def test_legacy_values():
     chart = render({"controller": {"tlsMinVersion": "VersionTLS12"}, "prometheus": {"controllerMetricsTLSSecret": "old"}})
     assert {"--tls-min-version=VersionTLS12", "--metrics-cert-dir=/etc/metrics"} <= set(container(chart)["args"])
     assert chart["Deployment", "metallb-controller"]["spec"]["template"]["spec"]["volumes"][0]["secret"] == {"secretName": "old"}
@@ -190,9 +190,9 @@ def test_webhook_modes():
     off = render({"controller": {"webhookMode": "disabled"}})
     assert ("Deployment", "metallb-webhook-server") not in off and ("Service", "metallb-webhook-service") not in off
     assert "--webhook-mode=disabled" in container(off)["args"]
-    own = render({"controller": {"webhookMode": "onlywebhook"}})
-    assert ("Deployment", "metallb-webhook-server") not in own and ("Service", "metallb-webhook-service") in own
-    assert [port["containerPort"] for port in container(own)["ports"]] == [9120, 9443]
+    rendered = render({"controller": {"webhookMode": "onlywebhook"}})
+    assert ("Deployment", "metallb-webhook-server") not in rendered and ("Service", "metallb-webhook-service") in rendered
+    assert [port["containerPort"] for port in container(rendered)["ports"]] == [9120, 9443]
 
 
 def test_monitors_and_alerts():
@@ -213,7 +213,7 @@ def test_monitors_and_alerts():
     assert '{pool!~"lab.*"}' in alerts["MetalLBAddressPoolExhausted"]["expr"]
 
 
-def test_names_are_those_of_metallbs_chart():
+def test_names_match_metallb_chart():
     assert ("Deployment", "lb-metallb-controller") in render(release="lb")
     assert ("Deployment", "x-controller") in render({"fullnameOverride": "x"})
     chart = render({}, "--namespace=lb", release="metallb-system")
@@ -221,7 +221,7 @@ def test_names_are_those_of_metallbs_chart():
 
 
 @pytest.mark.parametrize(
-    "values, words",
+    "values, message",
     [
         ({"speaker": {"settings": {"heartbeatPort": 7946}}}, "use different ports"),
         ({"prometheus": {"metricsPort": "many"}}, "prometheus.metricsPort"),
@@ -231,6 +231,6 @@ def test_names_are_those_of_metallbs_chart():
         ({"configInline": {"address-pools": []}}, "kubectl metallb convert"),
     ],
 )
-def test_refused(values, words):
-    with pytest.raises(ChartError, match=words):
+def test_invalid_values_are_rejected(values, message):
+    with pytest.raises(ChartError, match=message):
         render(values)

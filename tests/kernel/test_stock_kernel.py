@@ -76,7 +76,7 @@ def responders(client, address):
 def wait_served(guest, client, address, node):
     """Waits until `node` is the only responder for the VIP and an HTTP request through that node succeeds."""
     guest.wait(lambda: responders(client, address) == {node.mac}, f"only {node.name} replying for {address}")
-    guest.wait(lambda: client.curl(address) and client.neighbour(address) == node.mac, f"an HTTP reply from {address}")
+    guest.wait(lambda: client.curl(address) and client.neighbor(address) == node.mac, f"an HTTP reply from {address}")
 
 
 def announce_from(lab, guest, node):
@@ -88,7 +88,7 @@ def announce_from(lab, guest, node):
 
 def streams(lab, count=8):
     targets = [(address, 80) for address in lab.addresses("lan")]
-    return traffic.Streams(lab.cluster.client(), targets, count=count, patience=60, each=0.3, size=4000)
+    return traffic.Streams(lab.cluster.client(), targets, count=count, timeout=60, interval=0.3, size=4000)
 
 
 def assert_keeps_connections(lab, guest):
@@ -113,7 +113,7 @@ def test_bond(lab, guest):
     active = guest.run("cat /sys/class/net/bond0/bonding/active_slave").strip()
     with streams(lab) as connections:
         guest.run(f"ip link set {active} down")
-        lab.cluster.client().forget_neighbours()
+        lab.cluster.client().flush_neighbors()
         for address in lab.addresses("lan"):
             wait_served(guest, lab.cluster.client(), address, guest)
     guest.run(f"ip link set {active} up")
@@ -281,8 +281,8 @@ def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
     guest.wait(lambda: all(pings(client, address) for address in addresses), "echo replies")
     with contextlib.ExitStack() as stack:
         flows = [stack.enter_context(contextlib.closing(UdpFlows(client, address, 6))) for address in addresses]
-        assert all(len(set(talks.pods())) == 2 for talks in flows)
+        assert all(len(set(udp_flows.pods())) == 2 for udp_flows in flows)
         lab.cluster.nodes[0].kill()
         guest.wait(lambda: "deleted conntrack entries" in (guest.state / "speaker.log").read_text(), "the bypass")
         assert all(backends(client, address) == {guest_pod} for address in addresses)
-        assert all(set(talks.pods()) == {guest_pod} for talks in flows)
+        assert all(set(udp_flows.pods()) == {guest_pod} for udp_flows in flows)

@@ -74,10 +74,10 @@ class Probe:
 
 @pytest.fixture(scope="session")
 def pki(tmp_path_factory):
-	folder = tmp_path_factory.mktemp("pki")
-	make_pki(folder)
-	make_pki(folder, "other")
-	return folder
+	directory = tmp_path_factory.mktemp("pki")
+	make_pki(directory)
+	make_pki(directory, "other")
+	return directory
 
 
 @pytest.fixture

@@ -14,12 +14,12 @@ import time
 import urllib.parse
 
 
-def make_pki(folder, name="ca"):
+def make_pki(directory, name="ca"):
 	"""Creates a CA and a server certificate for 127.0.0.1 and kubernetes.default."""
 	def run(*args):
-		subprocess.run(["openssl", *args], cwd=folder, check=True, capture_output=True)
+		subprocess.run(["openssl", *args], cwd=directory, check=True, capture_output=True)
 
-	(folder / "ext").write_text("subjectAltName=IP:127.0.0.1,DNS:kubernetes.default\n")
+	(directory / "ext").write_text("subjectAltName=IP:127.0.0.1,DNS:kubernetes.default\n")
 	curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 	run("req", "-x509", *curve, "-keyout", f"{name}.key", "-out", f"{name}.crt", "-subj", f"/CN={name}", "-days", "2")
 	run("req", *curve, "-keyout", f"{name}-server.key", "-out", f"{name}-server.csr", "-subj", "/CN=server")
@@ -41,7 +41,7 @@ class Request(http.server.BaseHTTPRequestHandler):
 	def api(self):
 		return self.server.api
 
-	def answer(self, code, body, **headers):
+	def respond(self, code, body, **headers):
 		data = body if isinstance(body, bytes) else json.dumps(body).encode()
 		self.send_response(code)
 		for name, value in headers.items():
@@ -74,12 +74,12 @@ class Request(http.server.BaseHTTPRequestHandler):
 		self.is_watch = "watch" in self.query
 		length = int(self.headers.get("Content-Length", 0))
 		self.body = self.rfile.read(length)
-		self.api.take(self)
+		self.api.dispatch(self)
 
 	do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = handle_any
 
 
-class Quiet(http.server.ThreadingHTTPServer):
+class QuietServer(http.server.ThreadingHTTPServer):
 	daemon_threads = True
 	request_queue_size = 64
 
@@ -101,7 +101,7 @@ class FakeApi:
 		self.closing = False
 		self.changed = threading.Condition()
 		self.log = []  # watch events: (version, type, object)
-		self.server = Quiet(("127.0.0.1", port), Request)
+		self.server = QuietServer(("127.0.0.1", port), Request)
 		self.server.api = self
 		self.port = self.server.server_address[1]
 		self.url = f"http://127.0.0.1:{self.port}"
@@ -142,10 +142,10 @@ class FakeApi:
 				self.log.append((self.version, "DELETED", item))
 			self.changed.notify_all()
 
-	def take(self, request):
+	def dispatch(self, request):
 		with self.changed:
 			self.requests.append((time.monotonic(), request.command, request.url_path, request.query))
-			step = next((s for s in self.script if s.wants(request)), None)
+			step = next((s for s in self.script if s.matches(request)), None)
 			if step:
 				self.script.remove(step)
 		if step:
@@ -165,7 +165,7 @@ class FakeApi:
 		page = items[start:start + limit]
 		more = str(start + limit) if start + limit < len(items) else ""
 		meta = {"resourceVersion": version, "continue": more}
-		request.answer(200, {"kind": "List", "apiVersion": "v1", "metadata": meta, "items": page})
+		request.respond(200, {"kind": "List", "apiVersion": "v1", "metadata": meta, "items": page})
 
 	def watch(self, request):
 		"""Streams events until timeoutSeconds has elapsed."""
@@ -176,11 +176,11 @@ class FakeApi:
 			if time.monotonic() >= end:
 				return request.chunk(b"")
 			with self.changed:
-				news = [entry for entry in self.log if entry[0] > at]
-				if not news:
+				events = [entry for entry in self.log if entry[0] > at]
+				if not events:
 					self.changed.wait(0.5)
 					continue
-			for version, kind, item in news:
+			for version, kind, item in events:
 				request.event(kind, item)
 				at = version
 		request.cut()
@@ -197,7 +197,7 @@ class Step:
 		self.watch = watch
 		self.matching = matching
 
-	def wants(self, request):
+	def matches(self, request):
 		if self.matching:
 			return self.matching(request)
 		return request.command == "GET" and request.is_watch == self.watch

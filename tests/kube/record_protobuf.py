@@ -17,7 +17,7 @@ from tests.bench.scale import post_slice, slices_path
 from tests.cluster import Cluster
 from tests.cluster.images import PROJECT
 
-FORMS = {"json": "application/json", "pb": "application/vnd.kubernetes.protobuf"}
+ENCODINGS = {"json": "application/json", "pb": "application/vnd.kubernetes.protobuf"}
 TIME = "2026-12-24T10:00:00Z"
 
 
@@ -52,11 +52,11 @@ def make_objects(api):
     return path
 
 
-def fetch(cluster, path, form, params, out):
+def fetch(cluster, path, encoding, params, out):
     """Saves a raw response. A watch is read until the server closes it."""
     keys = ["--cacert", cluster.pki.path("ca.crt"), "--cert", cluster.pki.path("admin.crt"), "--key", cluster.pki.path("admin.key")]
     url = f"{cluster.plan.api_url()}{path}?{urllib.parse.urlencode(params)}"
-    subprocess.run(["curl", "-s", *keys, "-H", f"Accept: {FORMS[form]}", "-o", out, url], check=True)
+    subprocess.run(["curl", "-s", *keys, "-H", f"Accept: {ENCODINGS[encoding]}", "-o", out, url], check=True)
 
 
 def main():
@@ -72,7 +72,7 @@ def main():
         api.delete("Service", "bare", "default")
         watch = {"watch": "true", "resourceVersion": before, "timeoutSeconds": "1"}
         services = "/api/v1/namespaces/default/services"
-        for form in FORMS:
+        for encoding in ENCODINGS:
             for name, path, params in (
                 ("services", services, {"limit": "1"}),
                 ("endpointslices", slices, {}),
@@ -80,7 +80,7 @@ def main():
                 ("watch", services, watch),
                 ("refusal", services, {"fieldSelector": "spec.ports=1"}),
             ):
-                fetch(cluster, path, form, params, out / f"{version}-{name}.{form}")
+                fetch(cluster, path, encoding, params, out / f"{version}-{name}.{encoding}")
 
 
 if __name__ == "__main__":

@@ -12,8 +12,8 @@ def test_get(api, probe):
 	assert p.end() == ["ok 200"]
 
 
-def test_get_of_nothing(api, probe):
-	api.script.append(Step(lambda r: r.answer(404, status(404, "NotFound", "no such thing"))))
+def test_get_not_found(api, probe):
+	api.script.append(Step(lambda r: r.respond(404, status(404, "NotFound", "no such thing"))))
 	assert probe(api.url, "get", "/x").end(1) == ["failed 404 get: 404 Not Found: no such thing"]
 
 
@@ -22,7 +22,7 @@ def test_no_server(probe):
 	assert lines[0].startswith("failed 0 get: ") and "onnect" in lines[0]
 
 
-def test_answer_that_is_not_http(api, probe):
+def test_non_http_response(api, probe):
 	def act(request):
 		request.wfile.write(b"hello hello hello\r\n\r\n")
 		request.cut()
@@ -49,7 +49,7 @@ def test_tls_with_the_wrong_ca_sends_nothing(pki, probe):
 	api.close()
 
 
-def test_tls_insecure_only_when_told(pki, probe):
+def test_tls_insecure_skip_verify(pki, probe):
 	api = FakeApi(pki / "ca")
 	assert probe(api.url, "get", "/x", cluster="insecure-skip-tls-verify: true").end() == ["ok 200"]
 	api.close()
@@ -65,7 +65,7 @@ def test_tls_server_name(pki, probe):
 	api.close()
 
 
-def test_proxy_of_the_kubeconfig(api, probe):
+def test_kubeconfig_proxy_url(api, probe):
 	assert probe("http://kube.invalid:1", "get", "/x", cluster=f'proxy-url: "{api.url}"').end() == ["ok 200"]
 	assert [path for _, _, path, _ in api.requests] == ["/x"]
 
@@ -75,7 +75,7 @@ def test_missing_ca_file_is_named(api, probe):
 	assert "nothing.crt: No such file" in lines[0]
 
 
-def test_token_file_is_read_again(api, probe, tmp_path):
+def test_token_file_is_reloaded(api, probe, tmp_path):
 	token = tmp_path / "token"
 	token.write_text("first\n")
 	seen = []
@@ -85,7 +85,7 @@ def test_token_file_is_read_again(api, probe, tmp_path):
 		if seen[-1] == "Bearer second":
 			return api.list(request)
 		token.write_text("second\n")
-		return request.answer(401, status(401, "Unauthorized", "Unauthorized"))
+		return request.respond(401, status(401, "Unauthorized", "Unauthorized"))
 	api.script.extend(Step(check) for _ in range(2))
 	p = probe(api.url, "watch", "services", user=f"tokenFile: {token}")
 	p.wait("state list services: 401 Unauthorized")
@@ -95,7 +95,7 @@ def test_token_file_is_read_again(api, probe, tmp_path):
 
 def test_basic_auth(api, probe):
 	seen = []
-	api.script.append(Step(lambda r: seen.append(r.headers["Authorization"]) or r.answer(200, {})))
+	api.script.append(Step(lambda r: seen.append(r.headers["Authorization"]) or r.respond(200, {})))
 	probe(api.url, "get", "/x", user="username: joe, password: secret").end()
 	assert seen == ["Basic " + base64.b64encode(b"joe:secret").decode()]
 
@@ -114,13 +114,13 @@ def is_write(request):
 	return is_event(request) or "/services" in request.url_path
 
 
-def test_the_same_event_many_times(api, probe):
+def test_repeated_events_are_aggregated(api, probe):
 	bodies = []
 
-	def keep(request):
+	def record(request):
 		bodies.append((request.command, json.loads(request.body)))
-		return request.answer(201 if request.command == "POST" else 200, bodies[-1][1])
-	api.script.extend(Step(keep, matching=is_event) for _ in range(30))
+		return request.respond(201 if request.command == "POST" else 200, bodies[-1][1])
+	api.script.extend(Step(record, matching=is_event) for _ in range(30))
 	p = probe(api.url, "event", "ns/web", "100")
 	wait_until(lambda: bodies and bodies[-1][1].get("count") == 25)
 	p.stop()
@@ -131,27 +131,27 @@ def test_the_same_event_many_times(api, probe):
 	assert bodies[1][1]["count"] == 25  # the per-object burst limit
 
 
-def test_event_that_the_server_forgot_is_made_again(api, probe):
+def test_expired_event_is_recreated(api, probe):
 	commands = []
 
-	def keep(request):
+	def record(request):
 		commands.append(request.command)
 		if request.command == "PATCH":
-			return request.answer(404, status(404, "NotFound", "events not found"))
-		return request.answer(201, json.loads(request.body))
-	api.script.extend(Step(keep, matching=is_event) for _ in range(3))
+			return request.respond(404, status(404, "NotFound", "events not found"))
+		return request.respond(201, json.loads(request.body))
+	api.script.extend(Step(record, matching=is_event) for _ in range(3))
 	p = probe(api.url, "event", "ns/web", "2")
 	wait_until(lambda: len(commands) == 3)
 	p.stop()
 	assert commands == ["POST", "PATCH", "POST"]
 
 
-def test_event_that_is_refused_is_logged_unless_its_namespace_goes(api, probe, monkeypatch):
+def test_rejected_event_is_logged_unless_namespace_is_terminating(api, probe, monkeypatch):
 	monkeypatch.setenv("KUBE_PROBE_LOG", "1")
 	causes = [{"reason": "NamespaceTerminating", "field": "metadata.namespace"}]
 	for details, logged in (({}, True), ({"causes": causes}, False)):
-		answer = {**status(403, "Forbidden", "no"), "details": details}
-		step = Step(lambda request, answer=answer: request.answer(403, answer), matching=is_event)
+		response = {**status(403, "Forbidden", "no"), "details": details}
+		step = Step(lambda request, response=response: request.respond(403, response), matching=is_event)
 		api.script.append(step)
 		p = probe(api.url, "event", "ns/web", "1")
 		wait_until(lambda: step not in api.script)  # noqa: B023
@@ -175,56 +175,56 @@ class Leases:
 	def act(self, request):
 		if request.command == "GET":
 			if not self.lease:
-				return request.answer(404, status(404, "NotFound", "no lease"))
-			return request.answer(200, self.lease)
+				return request.respond(404, status(404, "NotFound", "no lease"))
+			return request.respond(200, self.lease)
 		body = json.loads(request.body)
 		if request.command == "POST" and self.lease:
-			return request.answer(409, status(409, "AlreadyExists", "exists"))
+			return request.respond(409, status(409, "AlreadyExists", "exists"))
 		if request.command == "PUT" and body["metadata"]["resourceVersion"] != str(self.version):
-			return request.answer(409, status(409, "Conflict", "changed"))
+			return request.respond(409, status(409, "Conflict", "changed"))
 		self.version += 1
 		body["metadata"]["resourceVersion"] = str(self.version)
 		self.lease = body
-		return request.answer(200, body)
+		return request.respond(200, body)
 
 
-def test_lease_goes_over_when_it_is_released(api, probe):
+def test_lease_handover_on_release(api, probe):
 	leases = Leases(api)
 	one = probe(api.url, "lease", "ns/lead", "one")
 	one.wait("started")
 	two = probe(api.url, "lease", "ns/lead", "two")
 	two.wait("leader one")
-	began = time.monotonic()
+	start = time.monotonic()
 	lines = one.stop()
 	assert lines[-1] == "released" and "stopped" in lines
 	two.wait("started")
-	assert time.monotonic() - began < 2
+	assert time.monotonic() - start < 2
 	spec = leases.lease["spec"]
 	assert spec["holderIdentity"] == "two" and spec["leaseDurationSeconds"] == 4 and spec["leaseTransitions"] == 1
 	two.stop()
 	assert leases.lease["spec"]["holderIdentity"] == ""
 
 
-def test_lease_goes_over_when_the_holder_dies(api, probe):
+def test_lease_takeover_when_holder_dies(api, probe):
 	Leases(api)
 	one = probe(api.url, "lease", "ns/lead", "one")
 	one.wait("started")
 	two = probe(api.url, "lease", "ns/lead", "two")
 	two.wait("leader one")
-	began = time.monotonic()
+	start = time.monotonic()
 	one.kill()
 	two.wait("started")
-	assert 2.5 < time.monotonic() - began < 6
+	assert 2.5 < time.monotonic() - start < 6
 
 
-def test_lease_is_lost_when_the_server_is_away(api, probe):
+def test_lease_is_lost_when_server_is_down(api, probe):
 	Leases(api)
 	one = probe(api.url, "lease", "ns/lead", "one")
 	one.wait("started")
 	api.close()
-	began = time.monotonic()
+	start = time.monotonic()
 	one.wait("stopped")
-	assert time.monotonic() - began < 4
+	assert time.monotonic() - start < 4
 
 
 def test_lease_does_not_queue_behind_other_requests(api, probe):
@@ -233,7 +233,7 @@ def test_lease_does_not_queue_behind_other_requests(api, probe):
 
 	def hang(request):
 		gate.wait(10)
-		request.answer(201, {})
+		request.respond(201, {})
 	api.script.extend(Step(hang, matching=is_write) for _ in range(102))
 	p = probe(api.url, "crowd", "ns/lead", "one")
 	p.wait("started")

@@ -25,7 +25,7 @@ def test_changes_arrive(api, probe):
 	assert "state" not in " ".join(p.stop())
 
 
-def test_pages(api, probe):
+def test_pagination(api, probe):
 	for i in range(1203):
 		api.put(f"s{i:04}")
 	p = probe(api.url, "watch", "services")
@@ -39,7 +39,7 @@ def test_410_in_the_middle_of_a_list(api, probe):
 	for i in range(700):
 		api.put(f"s{i:04}")
 	gone = status(410, "Expired", "The provided continue parameter is too old")
-	api.script.append(Step(lambda r: r.answer(410, gone), matching=lambda r: "continue" in r.query))
+	api.script.append(Step(lambda r: r.respond(410, gone), matching=lambda r: "continue" in r.query))
 	p = probe(api.url, "watch", "services")
 	p.wait("synced 700")
 	assert sum(line.startswith("add") for line in p.stop()) == 700
@@ -49,10 +49,10 @@ def relist_after(api, probe, act):
 	"""Breaks a watch with `act` and asserts that the relist reports only the differences."""
 	gate = threading.Event()
 
-	def when_told(request):
+	def after_gate(request):
 		gate.wait(10)
 		act(request)
-	api.script.append(Step(when_told, watch=True))
+	api.script.append(Step(after_gate, watch=True))
 	p = start(api, probe, "stays", "goes", "changes")
 	api.remove("goes", quietly=True)
 	api.put("changes")
@@ -65,8 +65,8 @@ def relist_after(api, probe, act):
 	assert api.count(watch=False) == 2
 
 
-def test_410_as_the_answer_to_a_watch(api, probe):
-	relist_after(api, probe, lambda r: r.answer(410, status(410, "Expired", "too old resource version")))
+def test_410_as_watch_response(api, probe):
+	relist_after(api, probe, lambda r: r.respond(410, status(410, "Expired", "too old resource version")))
 
 
 def test_410_as_an_event(api, probe):
@@ -77,7 +77,7 @@ def test_410_as_an_event(api, probe):
 	relist_after(api, probe, act)
 
 
-def test_nonsense_in_a_watch(api, probe):
+def test_invalid_json_in_a_watch(api, probe):
 	def act(request):
 		request.begin_stream()
 		request.chunk(b"<html>not json at all\n")
@@ -85,18 +85,18 @@ def test_nonsense_in_a_watch(api, probe):
 	relist_after(api, probe, act)
 
 
-def test_retry_after_is_honoured(api, probe):
+def test_retry_after_is_honored(api, probe):
 	busy = status(429, "TooManyRequests", "slow down")
-	api.script.append(Step(lambda r: r.answer(429, busy, Retry_After="2")))
+	api.script.append(Step(lambda r: r.respond(429, busy, Retry_After="2")))
 	p = probe(api.url, "watch", "services")
 	p.wait("state list services: 429 Too Many Requests: slow down")
 	p.wait("state ok")
 	assert api.requests[1][0] - api.requests[0][0] >= 2
 
 
-def test_errors_of_the_server_back_off(api, probe):
+def test_server_errors_back_off(api, probe):
 	for _ in range(4):
-		api.script.append(Step(lambda r: r.answer(500, status(500, "InternalError", "etcd is away"))))
+		api.script.append(Step(lambda r: r.respond(500, status(500, "InternalError", "etcd is away"))))
 	p = probe(api.url, "watch", "services")
 	p.wait("state list services: 500 Internal Error: etcd is away")
 	p.wait("synced 0")
@@ -135,9 +135,9 @@ def test_list_cut_in_the_middle(api, probe):
 	p.wait("synced 0")
 
 
-def test_answers_that_are_no_list(api, probe):
+def test_invalid_list_responses(api, probe):
 	for body in (b"<html>hello</html>", b'{"kind":"List","items":[{},', b'{"kind":"Status"}', b"[]", b""):
-		api.script.append(Step(lambda r, body=body: r.answer(200, body)))
+		api.script.append(Step(lambda r, body=body: r.respond(200, body)))
 	p = probe(api.url, "watch", "services")
 	p.wait("invalid JSON syntax")
 	p.wait("is truncated")
@@ -145,7 +145,7 @@ def test_answers_that_are_no_list(api, probe):
 	p.wait("synced 0", timeout=20)
 
 
-def test_watch_cut_again_and_again(api, probe):
+def test_repeated_watch_disconnects(api, probe):
 	def act(request):
 		request.begin_stream()
 		time.sleep(0.1)
@@ -159,13 +159,13 @@ def test_watch_cut_again_and_again(api, probe):
 	assert api.count(watch=False) == 1
 
 
-def sleeps(process):
+def wakeups(process):
 	"""Returns the number of voluntary context switches."""
 	status = pathlib.Path(f"/proc/{process.process.pid}/status").read_text()
 	return int(status.split("\nvoluntary_ctxt_switches:", 1)[1].split()[0])
 
 
-def test_many_events_are_read_together(api, probe):
+def test_event_reads_are_batched(api, probe):
 	"""After a disconnect, the watch resumes after the last event."""
 	def act(request):
 		request.begin_stream()
@@ -180,9 +180,9 @@ def test_many_events_are_read_together(api, probe):
 	api.version = 1300
 	p = probe(api.url, "watch", "services")
 	p.wait("synced 1")
-	before = sleeps(p)
+	before = wakeups(p)
 	p.wait("add ns/m0999", timeout=30)
-	assert sleeps(p) - before < 500
+	assert wakeups(p) - before < 500
 	api.put("after")
 	p.wait("add ns/after")
 	assert [line for line in p.stop() if "ns/m" in line] == [f"add ns/m{i:04}" for i in range(1000)]
@@ -218,13 +218,13 @@ def test_slow_body(api, probe):
 	assert "add ns/slow" in p.seen
 
 
-def test_malformed_objects_do_not_touch_the_others(api, probe):
+def test_malformed_objects_are_skipped(api, probe):
 	bad = [None, 5, [], {}, {"metadata": None}, {"metadata": {"namespace": "ns"}}, {"metadata": {"name": 7, "namespace": "ns"}},
 		{"metadata": {"name": "none"}}, {"metadata": {"namespace": "ns", "name": "x" * 300}},
 		{"metadata": {"namespace": "ns", "name": "spec"}, "spec": "text"}]
 	good = {"metadata": {"namespace": "ns", "name": "good"}}
 	body = {"metadata": {"resourceVersion": "100"}, "items": [*bad, good]}
-	api.script.append(Step(lambda r: r.answer(200, body)))
+	api.script.append(Step(lambda r: r.respond(200, body)))
 	p = probe(api.url, "watch", "services")
 	p.wait("synced 1")
 	assert p.seen == ["add ns/good", "synced 1"]
@@ -232,7 +232,7 @@ def test_malformed_objects_do_not_touch_the_others(api, probe):
 	p.wait("add ns/later")
 
 
-def test_what_cannot_be_read_any_more_stays_known(api, probe):
+def test_malformed_update_keeps_cached_object(api, probe):
 	p = start(api, probe, "a")
 	api.put("a", spec="text")
 	api.put("b")
@@ -242,7 +242,7 @@ def test_what_cannot_be_read_any_more_stays_known(api, probe):
 
 def test_forbidden_names_verb_and_resource(api, probe):
 	text = 'services is forbidden: User "x" cannot list resource "services" in API group "" at the cluster scope'
-	api.script.append(Step(lambda r: r.answer(403, status(403, "Forbidden", text))))
+	api.script.append(Step(lambda r: r.respond(403, status(403, "Forbidden", text))))
 	p = probe(api.url, "watch", "services")
 	assert p.wait("state") == "state list services: 403 Forbidden: " + text
 	p.wait("state ok")
@@ -250,7 +250,7 @@ def test_forbidden_names_verb_and_resource(api, probe):
 
 def test_kind_that_is_not_served_falls_back(api, probe):
 	def missing(request):
-		return request.answer(404, b"404 page not found\n")
+		return request.respond(404, b"404 page not found\n")
 	api.script.extend(Step(missing) for _ in range(2))
 	p = probe(api.url, "watch", "endpointslices")
 	p.wait("synced 0")
@@ -259,41 +259,41 @@ def test_kind_that_is_not_served_falls_back(api, probe):
 		"/api/v1/endpoints"]
 
 
-def test_kind_that_nobody_serves_is_told(api, probe):
-	api.script.append(Step(lambda r: r.answer(404, b"404 page not found\n")))
+def test_unserved_kind_is_reported(api, probe):
+	api.script.append(Step(lambda r: r.respond(404, b"404 page not found\n")))
 	p = probe(api.url, "watch", "ipaddresspools")
 	assert p.wait("state") == "state kind not served: IPAddressPool of metallb.io/v1beta1"
 
 
-def test_server_goes_away_and_comes_back(api, probe):
+def test_watch_recovers_after_server_restart(api, probe):
 	p = start(api, probe, "a")
 	api.close()
 	p.wait("state watch services:")
-	again = FakeApi(port=api.port)
+	restarted = FakeApi(port=api.port)
 	try:
-		again.version = api.version
-		again.put("b")
+		restarted.version = api.version
+		restarted.put("b")
 		p.wait("add ns/b", timeout=20)
 		assert "state ok" in p.seen or p.wait("state ok")
 		assert not any(line.startswith("delete") for line in p.stop())
 	finally:
-		again.close()
+		restarted.close()
 
 
-def test_first_that_gets_through_fetches_the_others(api, probe):
+def test_first_reconnect_resets_backoff_of_other_watches(api, probe):
 	kinds = ["services", "nodes", "pods", "namespaces", "endpoints", "endpointslices", "ipaddresspools"]
 	p = probe(api.url, "watch", *kinds)
 	for _ in kinds:
 		p.wait("synced 0")
 	api.close()
 	time.sleep(12)  # let each watch's backoff grow to up to 10 s
-	again = FakeApi(port=api.port)
+	restarted = FakeApi(port=api.port)
 	try:
-		began = time.monotonic()
+		start = time.monotonic()
 		for _ in kinds:
 			p.wait("state ok", timeout=20)
-		first = again.requests[0][0]
-		assert first - began < 6
+		first = restarted.requests[0][0]
+		assert first - start < 6
 		assert time.monotonic() - first < 1
 	finally:
-		again.close()
+		restarted.close()

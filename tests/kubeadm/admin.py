@@ -62,7 +62,7 @@ class Admin:
 
     def http(self, vip):
         """Returns the body of an HTTP reply after a fresh ARP resolution, or None."""
-        self.cluster.client().forget_neighbours()
+        self.cluster.client().flush_neighbors()
         return self.cluster.client().curl(vip)
 
     def wait_for_http(self, vip):

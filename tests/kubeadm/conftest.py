@@ -17,9 +17,9 @@ def kubeadm():
 
 @pytest.fixture
 def admin(kubeadm, tmp_path):
-    made = Admin(kubeadm, tmp_path)
-    made.reset()
-    return made
+    instance = Admin(kubeadm, tmp_path)
+    instance.reset()
+    return instance
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -92,7 +92,7 @@ def wait_healthy(admin):
     cluster = admin.cluster
 
     def all_pods_reply(client, vip):
-        with traffic.Load(client, [(vip, 80)], rate=30, patience=1) as load:
+        with traffic.Load(client, [(vip, 80)], rate=30, timeout=1) as load:
             time.sleep(1.5)
         return not load.failed() and len({request.backend for request in load.requests}) == len(cluster.nodes)
 
@@ -107,10 +107,10 @@ def power_off(admin, router, role, until_caught_up=False, seconds=5):
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes
     admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")
-    owner = cluster.node_of_mac(cluster.client().neighbour(L2_VIP))
+    owner = cluster.node_of_mac(cluster.client().neighbor(L2_VIP))
     victim = (owner, next(node for node in workers if node is not owner), control_plane)[ROLES.index(role)]
     with contextlib.ExitStack() as stack:
-        loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, patience=5))
+        loads = {name: stack.enter_context(traffic.Load(client, [(vip, 80)], rate=20, timeout=5))
                  for name, (client, vip) in paths(cluster).items()}
         lost = time.monotonic()
         victim.power_off()

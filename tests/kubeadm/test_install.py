@@ -54,7 +54,7 @@ def uninterrupted_traffic(admin, bgp_vip):
     """Asserts that, over layer 2 and BGP, every new request succeeds and open connections keep exchanging data."""
     paths = [(admin.cluster.client(), [(L2_VIP, 80)]), (admin.cluster.router, [(bgp_vip, 80)])]
     with contextlib.ExitStack() as stack:
-        streams = [stack.enter_context(traffic.Streams(*path, count=15, each=0.5)) for path in paths]
+        streams = [stack.enter_context(traffic.Streams(*path, count=15, interval=0.5)) for path in paths]
         loads = [stack.enter_context(traffic.Load(*path, rate=10)) for path in paths]
         yield
     assert [(len(each.backends), each.broken) for each in streams] == [(15, {})] * 2
@@ -244,7 +244,7 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
             node.power_off()
         admin.follow("getting-started", "Speed up failover without the data plane")
         admin.wait(lambda: cluster.client().ip4 in (admin.http(L2_VIP) or ""), "a reply with the client's source IP")
-        assert cluster.node_of_mac(cluster.client().neighbour(L2_VIP)) is control_plane
+        assert cluster.node_of_mac(cluster.client().neighbor(L2_VIP)) is control_plane
     finally:
         for node in workers:
             node.power_on()
@@ -258,7 +258,7 @@ def test_node_loss(admin):
     """Must be last: the control plane node stays off. Only the first loss lasts until Kubernetes catches up."""
     with node_loss.prepared(admin, data_plane=True) as router:
         for role in node_loss.ROLES:
-            with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, patience=1) as blocked:
+            with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, timeout=1) as blocked:
                 results = node_loss.power_off(admin, router, role, until_caught_up=role == node_loss.ROLES[0])
             print(role, results)
             assert all(result.requests and result.last_failure <= 1 for result in results.values())

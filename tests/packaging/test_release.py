@@ -85,7 +85,7 @@ def unpack(release, arch, root):
             return archive.extractfile(descriptor["digest"].replace("sha256:", "blobs/sha256/"))
 
         top = json.load(archive.extractfile("index.json"))["manifests"][0]
-        top, = [one for one in json.load(read(top))["manifests"] if one["platform"]["architecture"] == arch]
+        top, = [entry for entry in json.load(read(top))["manifests"] if entry["platform"]["architecture"] == arch]
         for layer in json.load(read(top))["layers"]:
             with tarfile.open(fileobj=read(layer), mode="r:gz") as files:
                 files.extractall(root)
@@ -104,7 +104,7 @@ def emulate(root, arch):
 
 @pytest.mark.full
 @requires(lambda: None if SOAK else "cross-compiles the tree; runs in `hack/test soak`")
-def test_the_other_architecture_serves(tmp_path):
+def test_foreign_architecture_serves_traffic(tmp_path):
     (arch,) = {"amd64", "arm64"} - {ARCH}
     release = release_from_clone(tmp_path / "clone")
     root = unpack(release, arch, tmp_path / "root")

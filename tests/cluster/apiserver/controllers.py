@@ -36,7 +36,7 @@ def owner_reference(obj):
     return {**found, "name": obj["metadata"]["name"], "uid": obj["metadata"]["uid"], "controller": True}
 
 
-def leaving(obj):
+def terminating(obj):
     return bool(obj["metadata"].get("deletionTimestamp"))
 
 
@@ -47,7 +47,7 @@ class Controllers:
 
     async def run(self):
         steps = (
-            self._definitions, self._namespaces, self._garbage, self._nodes,
+            self._crds, self._namespaces, self._collect_garbage, self._nodes,
             self._deployments, self._daemonsets, self._schedule, self._endpoints,
         )  # fmt: skip
         while True:
@@ -65,14 +65,14 @@ class Controllers:
     def _all(self, plural, namespace=None):
         return self.store.list(self.store.builtin(plural), namespace)
 
-    def _make(self, plural, namespace, obj):
+    def _create(self, plural, namespace, obj):
         return self.store.create(self.store.builtin(plural), namespace, obj)
 
     def _ensure(self, plural, namespace, name, content):
         """Creates or updates an object so that it has these fields."""
         resource = self.store.builtin(plural)
         if self.store.find(resource, namespace, name) is None:
-            self._make(plural, namespace, {"metadata": {"name": name}})
+            self._create(plural, namespace, {"metadata": {"name": name}})
         self.store.change(resource, namespace, name, lambda old: {**old, **content})
 
     def _remove(self, obj, plural="pods"):
@@ -89,7 +89,7 @@ class Controllers:
 
     # Cluster controllers.
 
-    def _definitions(self):
+    def _crds(self):
         for obj in self._all("customresourcedefinitions"):
             if condition(obj, "Established") is None:
                 conditions = [{"type": kind, "status": "True"} for kind in ("NamesAccepted", "Established")]
@@ -102,23 +102,23 @@ class Controllers:
     def _namespaces(self):
         for obj in self._all("namespaces"):
             name = obj["metadata"]["name"]
-            if not leaving(obj):
+            if not terminating(obj):
                 self._ensure("serviceaccounts", name, "default", {})
                 self._ensure("configmaps", name, "kube-root-ca.crt", {"data": {"ca.crt": self._root_ca}})
                 continue
             inside = [(r, o) for r, o in self.store.everything() if o["metadata"].get("namespace") == name]
             for resource, content in inside:
-                if not leaving(content):
+                if not terminating(content):
                     self.store.delete(resource, name, content["metadata"]["name"])
             if not inside:
                 self.store.end_namespace(obj)
 
-    def _garbage(self):
+    def _collect_garbage(self):
         """Deletes objects whose owners no longer exist."""
         objects = self.store.everything()
         alive = {obj["metadata"]["uid"] for _, obj in objects}
         for resource, obj in objects:
-            if owners(obj) and not owners(obj) & alive and not leaving(obj):
+            if owners(obj) and not owners(obj) & alive and not terminating(obj):
                 self.store.delete(resource, obj["metadata"].get("namespace", ""), obj["metadata"]["name"])
 
     def _nodes(self):
@@ -129,8 +129,8 @@ class Controllers:
             if node is None or time.time() - renewed.timestamp() < NODE_GRACE_S:
                 continue
             lost = [node] if is_ready(node) else []
-            on_it = [pod for pod in self._all("pods") if pod["spec"].get("nodeName") == node["metadata"]["name"]]
-            for obj in lost + [pod for pod in on_it if is_ready(pod)]:
+            node_pods = [pod for pod in self._all("pods") if pod["spec"].get("nodeName") == node["metadata"]["name"]]
+            for obj in lost + [pod for pod in node_pods if is_ready(pod)]:
                 others = [item for item in obj["status"]["conditions"] if item["type"] != "Ready"]
                 ready = {"type": "Ready", "status": "Unknown" if obj in lost else "False", "reason": "NodeStatusUnknown"}
                 self._status("nodes" if obj in lost else "pods", obj, conditions=[*others, ready])
@@ -139,7 +139,7 @@ class Controllers:
 
     def _pods_of(self, owner):
         pods = self._all("pods", owner["metadata"]["namespace"])
-        return [pod for pod in pods if owner["metadata"]["uid"] in owners(pod) and not leaving(pod)]
+        return [pod for pod in pods if owner["metadata"]["uid"] in owners(pod) and not terminating(pod)]
 
     @staticmethod
     def _digest(workload):
@@ -148,15 +148,15 @@ class Controllers:
 
     def _start(self, workload, node=None):
         template, digest = workload["spec"]["template"], self._digest(workload)
-        given = template.get("metadata") or {}
+        template_meta = template.get("metadata") or {}
         meta = {
-            **given,
+            **template_meta,
             "name": f"{workload['metadata']['name']}-{random_suffix()}",
-            "labels": {**(given.get("labels") or {}), HASH_LABEL: digest},
+            "labels": {**(template_meta.get("labels") or {}), HASH_LABEL: digest},
             "ownerReferences": [owner_reference(workload)],
         }
         spec = {**template["spec"], **({"nodeName": node} if node else {})}
-        self._make("pods", workload["metadata"]["namespace"], {"metadata": meta, "spec": spec})
+        self._create("pods", workload["metadata"]["namespace"], {"metadata": meta, "spec": spec})
 
     def _split(self, workload):
         """Returns (pods of the current template, older pods)."""
@@ -166,18 +166,18 @@ class Controllers:
 
     def _deployments(self):
         for obj in self._all("deployments"):
-            wanted = obj["spec"]["replicas"]
+            desired = obj["spec"]["replicas"]
             new, old = self._split(obj)
-            for _ in range(wanted - len(new)):
+            for _ in range(desired - len(new)):
                 self._start(obj)
-            for pod in new[wanted:]:
+            for pod in new[desired:]:
                 self._remove(pod)
             # Keep one old pod for each new pod that is not Ready.
-            for pod in old[max(0, wanted - sum(map(is_ready, new))) :]:
+            for pod in old[max(0, desired - sum(map(is_ready, new))) :]:
                 self._remove(pod)
             new, old = self._split(obj)
             ready = sum(map(is_ready, new + old))
-            available = {"type": "Available", "status": str(ready >= wanted)}
+            available = {"type": "Available", "status": str(ready >= desired)}
             self._status(
                 "deployments",
                 obj,
@@ -223,8 +223,8 @@ class Controllers:
                 continue
 
             def load(name, pod=pod):
-                there = [other for other in self._all("pods") if other["spec"].get("nodeName") == name]
-                return sum(owners(other) == owners(pod) for other in there), len(there)
+                node_pods = [other for other in self._all("pods") if other["spec"].get("nodeName") == name]
+                return sum(owners(other) == owners(pod) for other in node_pods), len(node_pods)
 
             chosen = min(nodes, key=load)
             meta = pod["metadata"]
@@ -254,8 +254,8 @@ class Controllers:
     @staticmethod
     def _ports(service, pods):
         """Returns the endpoint ports, with named target ports resolved."""
-        boxes = [box for pod in pods[:1] for box in pod["spec"]["containers"]]
-        named = {port.get("name"): port["containerPort"] for box in boxes for port in box.get("ports") or []}
+        containers = [container for pod in pods[:1] for container in pod["spec"]["containers"]]
+        named = {port.get("name"): port["containerPort"] for container in containers for port in container.get("ports") or []}
         return [
             {"name": port.get("name", ""), "protocol": port["protocol"], "port": named.get(target, target)}
             for port in service["spec"]["ports"]
@@ -268,7 +268,7 @@ class Controllers:
         for pod in pods:
             addresses = [item["ip"] for item in pod["status"]["podIPs"] if (":" in item["ip"]) == (family == "IPv6")]
             ready = is_ready(pod)
-            conditions = {"ready": ready and not leaving(pod), "serving": ready, "terminating": leaving(pod)}
+            conditions = {"ready": ready and not terminating(pod), "serving": ready, "terminating": terminating(pod)}
             reference = {"kind": "Pod", **{key: pod["metadata"][key] for key in ("name", "namespace", "uid")}}
             endpoint = {"addresses": addresses, "conditions": conditions, "targetRef": reference}
             endpoints.append({**endpoint, "nodeName": pod["spec"]["nodeName"]})
@@ -277,7 +277,7 @@ class Controllers:
         self._ensure_owned("endpointslices", service, name, content, {SERVICE_LABEL: meta["name"]})
 
     def _legacy(self, service, pods):
-        ready = [pod for pod in pods if is_ready(pod) and not leaving(pod)]
+        ready = [pod for pod in pods if is_ready(pod) and not terminating(pod)]
         addresses = [{"ip": pod["status"]["podIP"], "nodeName": pod["spec"]["nodeName"]} for pod in ready]
         subsets = [{"addresses": addresses, "ports": self._ports(service, pods)}] if addresses else []
         self._ensure_owned("endpoints", service, service["metadata"]["name"], {"subsets": subsets}, {})
@@ -286,6 +286,6 @@ class Controllers:
         namespace, resource = owner["metadata"]["namespace"], self.store.builtin(plural)
         if self.store.find(resource, namespace, name) is None:
             meta = {"name": name, "labels": labels, "ownerReferences": [owner_reference(owner)]}
-            self._make(plural, namespace, {"metadata": meta, **content})
+            self._create(plural, namespace, {"metadata": meta, **content})
         else:
             self._ensure(plural, namespace, name, content)

@@ -15,12 +15,12 @@ def _service(spec):
         families = [*families, "IPv6" if families == ["IPv4"] else "IPv4"]
     cluster = ["None"] if spec.get("clusterIP") == "None" else [str(CLUSTER_IPS[f][number]) for f in families]
     policy = "SingleStack" if len(families) == 1 else "PreferDualStack"
-    given = {"type": "ClusterIP", "sessionAffinity": "None", "ipFamilyPolicy": policy, **spec}
+    defaulted = {"type": "ClusterIP", "sessionAffinity": "None", "ipFamilyPolicy": policy, **spec}
     ports = [{"protocol": "TCP", "targetPort": port["port"], **port} for port in spec.get("ports") or []]
-    if given["type"] == "LoadBalancer":
-        given = {"externalTrafficPolicy": "Cluster", "allocateLoadBalancerNodePorts": True, **given}
-        ports = [{"nodePort": 30000 + 16 * number + place, **port} for place, port in enumerate(ports)]
-    return {**given, "ipFamilies": families, "clusterIP": cluster[0], "clusterIPs": cluster, "ports": ports}
+    if defaulted["type"] == "LoadBalancer":
+        defaulted = {"externalTrafficPolicy": "Cluster", "allocateLoadBalancerNodePorts": True, **defaulted}
+        ports = [{"nodePort": 30000 + 16 * number + index, **port} for index, port in enumerate(ports)]
+    return {**defaulted, "ipFamilies": families, "clusterIP": cluster[0], "clusterIPs": cluster, "ports": ports}
 
 
 def fill(resource, obj):

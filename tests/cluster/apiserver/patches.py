@@ -2,7 +2,7 @@
 
 import copy
 
-from .store import Refusal
+from .store import StatusError
 
 # List merge keys in order of preference, for strategic merge and server-side apply.
 MERGE_KEYS = ("name", "mountPath", "containerPort", "port", "type", "topologyKey", "ip", "uid", "key")
@@ -52,28 +52,28 @@ def _step(document, part):
     try:
         return document[int(part)] if isinstance(document, list) else document[part]
     except (KeyError, IndexError, ValueError, TypeError):
-        raise Refusal(422, "Invalid", f"the server rejected our request: nothing at {part!r}") from None
+        raise StatusError(422, "Invalid", f"the server rejected our request: nothing at {part!r}") from None
 
 
 def json_patch(old, operations):
     """RFC 6902: add, remove, replace and test."""
     new = {"": copy.deepcopy(old)}
     for operation in operations:
-        *way, last = [part.replace("~1", "/").replace("~0", "~") for part in operation["path"].split("/")]
-        place = new
-        for part in way:
-            place = _step(place, part)
+        *parents, last = [part.replace("~1", "/").replace("~0", "~") for part in operation["path"].split("/")]
+        target = new
+        for part in parents:
+            target = _step(target, part)
         kind, value = operation["op"], operation.get("value")
-        if kind == "test" and _step(place, last) != value:
-            raise Refusal(422, "Invalid", f"testing value {operation['path']} failed")
+        if kind == "test" and _step(target, last) != value:
+            raise StatusError(422, "Invalid", f"testing value {operation['path']} failed")
         if kind in ("remove", "replace"):
-            _step(place, last)
-            del place[int(last) if isinstance(place, list) else last]
+            _step(target, last)
+            del target[int(last) if isinstance(target, list) else last]
         if kind in ("add", "replace"):
-            if isinstance(place, list):
-                place.insert(len(place) if last == "-" else int(last), value)
+            if isinstance(target, list):
+                target.insert(len(target) if last == "-" else int(last), value)
             else:
-                place[last] = value
+                target[last] = value
     return new[""]
 
 

@@ -10,7 +10,7 @@ from aiohttp import web
 
 from . import patches, tables
 from .defaults import fill
-from .store import Refusal
+from .store import StatusError
 
 PATH = re.compile(
     r"/(?:api|apis/(?P<group>[^/]+))/(?P<version>[^/]+)(?:/namespaces/(?P<namespace>[^/]+))?"
@@ -23,7 +23,7 @@ TOKEN_SECONDS = 3600
 OPENAPI_2 = b"\x0a\x032.0\x12\x0e\x0a\x04Kube\x12\x06v1.32."
 
 
-class Selection:
+class Selector:
     """The label and field selectors of a request: equality, presence and "in"."""
 
     def __init__(self, query):
@@ -32,10 +32,10 @@ class Selection:
         self._terms = [(where, *re.fullmatch(r"(!?[^=! ]+)(==|=|!=| in )?(.*)", term).groups()) for where, term in terms]
 
     def __call__(self, obj):
-        return all(self._holds(obj, *term) for term in self._terms)
+        return all(self._matches(obj, *term) for term in self._terms)
 
     @staticmethod
-    def _holds(obj, where, key, operator, wanted):
+    def _matches(obj, where, key, operator, desired):
         if where == "fields":
             value = obj
             for part in key.split("."):
@@ -43,10 +43,10 @@ class Selection:
         else:
             value = (obj["metadata"].get("labels") or {}).get(key.lstrip("!"))
         if operator == " in ":
-            return value in wanted.strip("()").split(",")
+            return value in desired.strip("()").split(",")
         if operator is None:
             return (value is None) == key.startswith("!")
-        return ((value or "") == wanted) == (operator != "!=")
+        return ((value or "") == desired) == (operator != "!=")
 
 
 class Server:
@@ -67,12 +67,12 @@ class Server:
                 return self._document(request)
             resource = self.store.resources.get((match["group"] or "", match["version"], match["plural"]))
             if resource is None:
-                raise Refusal(404, "NotFound", "the server could not find the requested resource")
+                raise StatusError(404, "NotFound", "the server could not find the requested resource")
             return await self._verb(request, resource, match["namespace"] or "", match["name"], match["sub"])
-        except Refusal as refusal:
+        except StatusError as error:
             status = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure"}
-            status.update(code=refusal.code, reason=refusal.reason, message=str(refusal))
-            return web.json_response(status, status=refusal.code)
+            status.update(code=error.code, reason=error.reason, message=str(error))
+            return web.json_response(status, status=error.code)
 
     # Discovery.
 
@@ -93,7 +93,7 @@ class Server:
         if path == "openapi/v3":
             return web.json_response({"paths": {key: {"serverRelativeURL": f"/openapi/v3/{key}"} for key in versions}})
         if path.removeprefix("openapi/v3/") not in versions:
-            raise Refusal(404, "NotFound", "the server could not find the requested resource")
+            raise StatusError(404, "NotFound", "the server could not find the requested resource")
         version = versions[path.removeprefix("openapi/v3/")]
         resources = [r for r in self.store.resources.values() if r.api_version == version]
         return web.json_response(self._openapi(resources) if path.startswith("openapi") else self._listing(version, resources))
@@ -154,7 +154,7 @@ class Server:
         if sub == "token" and request.method == "POST":
             return web.json_response(self._token(namespace, name), status=201)
         if sub not in (None, "status"):
-            raise Refusal(404, "NotFound", f"the demonstration's API server has no {resource.plural}/{sub}")
+            raise StatusError(404, "NotFound", f"the demonstration's API server has no {resource.plural}/{sub}")
         code = 200
         if request.method == "GET":
             found = self.store.get(resource, namespace, name)
@@ -167,8 +167,8 @@ class Server:
         elif request.method == "DELETE" and name:
             found = self.store.delete(resource, namespace, name, body)
         else:
-            raise Refusal(405, "MethodNotAllowed", "the server does not allow this method on the requested resource")
-        return web.json_response(self._shown(request, resource, [found]) or self._as(resource, found), status=code)
+            raise StatusError(405, "MethodNotAllowed", "the server does not allow this method on the requested resource")
+        return web.json_response(self._table(request, resource, [found]) or self._with_version(resource, found), status=code)
 
     @staticmethod
     def _body(data):
@@ -193,50 +193,50 @@ class Server:
         return {"kind": "TokenRequest", "apiVersion": "authentication.k8s.io/v1", "metadata": {}, "status": status}
 
     @staticmethod
-    def _as(resource, obj):
+    def _with_version(resource, obj):
         """Returns the object with the requested apiVersion."""
         return {**obj, "apiVersion": resource.api_version}
 
-    def _shown(self, request, resource, objects):
+    def _table(self, request, resource, objects):
         """Returns a Table if the client requested one, else None."""
-        wanted = "as=Table" in request.headers.get("Accept", "")
-        return tables.table(resource, objects, self.store.version) if wanted else None
+        desired = "as=Table" in request.headers.get("Accept", "")
+        return tables.table(resource, objects, self.store.version) if desired else None
 
     def _list(self, request, resource, namespace):
-        chosen = Selection(request.query)
-        found = [self._as(resource, obj) for obj in self.store.list(resource, namespace or None) if chosen(obj)]
+        selector = Selector(request.query)
+        found = [self._with_version(resource, obj) for obj in self.store.list(resource, namespace or None) if selector(obj)]
         listed = {
             "kind": resource.kind + "List",
             "apiVersion": resource.api_version,
             "metadata": {"resourceVersion": str(self.store.version)},
             "items": found,
         }
-        return web.json_response(self._shown(request, resource, found) or listed)
+        return web.json_response(self._table(request, resource, found) or listed)
 
     async def _watch(self, request, resource, namespace):
-        chosen = Selection(request.query)
+        selector = Selector(request.query)
         queue = self.store.watch(resource, int(request.query.get("resourceVersion") or self.store.version))
-        answer = web.StreamResponse(headers={"Content-Type": "application/json"})
-        ends = time.monotonic() + int(request.query.get("timeoutSeconds", 1800))
+        response = web.StreamResponse(headers={"Content-Type": "application/json"})
+        deadline = time.monotonic() + int(request.query.get("timeoutSeconds", 1800))
         try:
-            await answer.prepare(request)
-            while (left := ends - time.monotonic()) > 0:
+            await response.prepare(request)
+            while (left := deadline - time.monotonic()) > 0:
                 event = await asyncio.wait_for(queue.get(), left)
                 if namespace not in ("", event.obj["metadata"].get("namespace")):
                     continue
-                if kind := self._kind_for(chosen, event):
-                    shown = self._shown(request, resource, [event.obj]) or self._as(resource, event.obj)
-                    await answer.write(json.dumps({"type": kind, "object": shown}).encode() + b"\n")
+                if kind := self._event_type(selector, event):
+                    body = self._table(request, resource, [event.obj]) or self._with_version(resource, event.obj)
+                    await response.write(json.dumps({"type": kind, "object": body}).encode() + b"\n")
         except asyncio.TimeoutError:
             pass  # timeoutSeconds has elapsed
         finally:
             self.store.unwatch(resource, queue)
-        return answer
+        return response
 
     @staticmethod
-    def _kind_for(chosen, event):
+    def _event_type(selector, event):
         """Returns the event type as seen through a selector, or None if the event is filtered out."""
-        before, now = bool(event.old and chosen(event.old)), event.type != "DELETED" and chosen(event.obj)
+        before, now = bool(event.old and selector(event.old)), event.type != "DELETED" and selector(event.obj)
         if before and now:
             return "MODIFIED"
         return "ADDED" if now else "DELETED" if before else None

@@ -37,7 +37,7 @@ apiextensions.k8s.io customresourcedefinitions CustomResourceDefinition cluster 
 WITH_STATUS = "namespaces nodes pods services deployments daemonsets poddisruptionbudgets customresourcedefinitions".split()
 
 
-class Refusal(Exception):
+class StatusError(Exception):
     """A request error, returned to the client as a Status."""
 
     def __init__(self, code, reason, message):
@@ -124,7 +124,7 @@ class Store:
     def get(self, resource, namespace, name):
         found = self._objects[resource.key].get((namespace if resource.namespaced else "", name))
         if found is None:
-            raise Refusal(404, "NotFound", f'{resource.plural} "{name}" not found')
+            raise StatusError(404, "NotFound", f'{resource.plural} "{name}" not found')
         return found
 
     def find(self, resource, namespace, name):
@@ -133,7 +133,7 @@ class Store:
 
     def list(self, resource, namespace=None):
         found = sorted(self._objects[resource.key].items())
-        return [obj for (space, _), obj in found if namespace in (None, space)]
+        return [obj for (ns, _), obj in found if namespace in (None, ns)]
 
     def everything(self):
         """Returns (resource, object) for every object, once regardless of versions."""
@@ -144,7 +144,7 @@ class Store:
         """Returns a queue of all events after the version `since`. Release it with unwatch()."""
         history = self._history[resource.key]
         if len(history) == HISTORY and since < history[0].version:
-            raise Refusal(410, "Expired", f"too old resource version: {since}")
+            raise StatusError(410, "Expired", f"too old resource version: {since}")
         queue = asyncio.Queue()
         for event in history:
             if event.version > since:
@@ -157,7 +157,7 @@ class Store:
 
     # Writing.
 
-    def _tell(self, resource, kind, obj, old):
+    def _notify(self, resource, kind, obj, old):
         event = Event(self.version, kind, obj, old)
         self._history[resource.key].append(event)
         for queue in self._watches[resource.key]:
@@ -171,7 +171,7 @@ class Store:
         self._objects[resource.key][meta.get("namespace", ""), meta["name"]] = obj
         if resource.plural == "customresourcedefinitions":
             self.resources.update({(r.group, r.version, r.plural): r for r in custom_resources(obj)})
-        self._tell(resource, "MODIFIED" if old else "ADDED", obj, old)
+        self._notify(resource, "MODIFIED" if old else "ADDED", obj, old)
         return obj
 
     def create(self, resource, namespace, obj):
@@ -181,11 +181,11 @@ class Store:
         if resource.namespaced:
             meta["namespace"] = namespace
             if self.get(self.builtin("namespaces"), "", namespace)["metadata"].get("deletionTimestamp"):
-                raise Refusal(403, "Forbidden", f"namespace {namespace} is being terminated")
+                raise StatusError(403, "Forbidden", f"namespace {namespace} is being terminated")
         if not meta.get("name"):
             meta["name"] = meta["generateName"] + random_suffix()
         if self.find(resource, meta.get("namespace", ""), meta["name"]):
-            raise Refusal(409, "AlreadyExists", f'{resource.plural} "{meta["name"]}" already exists')
+            raise StatusError(409, "AlreadyExists", f'{resource.plural} "{meta["name"]}" already exists')
         meta.update(uid=str(uuid.uuid4()), creationTimestamp=timestamp(), generation=1)
         if resource.has_status:
             obj.pop("status", None)
@@ -199,7 +199,7 @@ class Store:
         new = function(copy.deepcopy(old))
         for key in ("resourceVersion", "uid"):
             if new["metadata"].get(key) not in (None, "", old["metadata"][key]):
-                raise Refusal(409, "Conflict", f'{resource.plural} "{name}": the object has been modified')
+                raise StatusError(409, "Conflict", f'{resource.plural} "{name}": the object has been modified')
         if status:
             new = {**old, "metadata": dict(old["metadata"]), "status": new.get("status")}
         else:
@@ -230,7 +230,7 @@ class Store:
         meta = obj["metadata"]
         del self._objects[resource.key][meta.get("namespace", ""), meta["name"]]
         last = {**obj, "metadata": {**meta, "resourceVersion": str(self.version)}}
-        self._tell(resource, "DELETED", last, obj)
+        self._notify(resource, "DELETED", last, obj)
         return last
 
     def delete(self, resource, namespace, name, options=None):
@@ -239,18 +239,18 @@ class Store:
         obj = self.get(resource, namespace, name)
         meta = obj["metadata"]
         if (options.get("preconditions") or {}).get("uid") not in (None, meta["uid"]):
-            raise Refusal(409, "Conflict", f'{resource.plural} "{name}" has a different UID')
+            raise StatusError(409, "Conflict", f'{resource.plural} "{name}" has a different UID')
         grace = options.get("gracePeriodSeconds")
         on_node = resource.plural == "pods" and obj["spec"].get("nodeName") and grace != 0
         if not on_node and not meta.get("finalizers") and resource.plural != "namespaces":
             return self._remove(resource, obj)
         if meta.get("deletionTimestamp"):
             return obj
-        marks = {"deletionTimestamp": timestamp()}
+        deletion = {"deletionTimestamp": timestamp()}
         if on_node:
-            given = obj["spec"].get("terminationGracePeriodSeconds", 30)
-            marks["deletionGracePeriodSeconds"] = given if grace is None else grace
-        return self._put(resource, {**obj, "metadata": {**meta, **marks}}, obj)
+            default_grace = obj["spec"].get("terminationGracePeriodSeconds", 30)
+            deletion["deletionGracePeriodSeconds"] = default_grace if grace is None else grace
+        return self._put(resource, {**obj, "metadata": {**meta, **deletion}}, obj)
 
     def end_namespace(self, obj):
         """Removes a terminating namespace once it is empty."""

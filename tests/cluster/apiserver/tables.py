@@ -5,8 +5,8 @@ import re
 
 
 def age(obj):
-    made = datetime.datetime.fromisoformat(obj["metadata"]["creationTimestamp"].replace("Z", "+00:00"))
-    seconds = int((datetime.datetime.now(datetime.timezone.utc) - made).total_seconds())
+    created = datetime.datetime.fromisoformat(obj["metadata"]["creationTimestamp"].replace("Z", "+00:00"))
+    seconds = int((datetime.datetime.now(datetime.timezone.utc) - created).total_seconds())
     for unit, size in ("d", 86400), ("h", 3600), ("m", 60):
         if seconds >= 2 * size:
             return f"{seconds // size}{unit}"
@@ -15,12 +15,12 @@ def age(obj):
 
 def _pod(obj):
     containers = obj["status"].get("containerStatuses") or []
-    waiting = [box["state"]["waiting"].get("reason") for box in containers if "waiting" in box.get("state", {})]
+    waiting = [container["state"]["waiting"].get("reason") for container in containers if "waiting" in container.get("state", {})]
     state = "Terminating" if obj["metadata"].get("deletionTimestamp") else next(filter(None, waiting), None)
     return {
-        "Ready": f"{sum(box['ready'] for box in containers)}/{len(obj['spec']['containers'])}",
+        "Ready": f"{sum(container['ready'] for container in containers)}/{len(obj['spec']['containers'])}",
         "Status": state or obj["status"].get("phase", "Pending"),
-        "Restarts": sum(box["restartCount"] for box in containers),
+        "Restarts": sum(container["restartCount"] for container in containers),
         "Age": age(obj),
         "IP": obj["status"].get("podIP", "<none>"),
         "Node": obj["spec"].get("nodeName", "<none>"),
@@ -29,12 +29,12 @@ def _pod(obj):
 
 def _service(obj):
     spec, ingress = obj["spec"], (obj["status"].get("loadBalancer") or {}).get("ingress") or []
-    nothing = "<pending>" if spec["type"] == "LoadBalancer" else "<none>"
+    placeholder = "<pending>" if spec["type"] == "LoadBalancer" else "<none>"
     node_ports = {port["port"]: f":{port['nodePort']}" for port in spec.get("ports") or [] if "nodePort" in port}
     return {
         "Type": spec["type"],
         "Cluster-IP": spec.get("clusterIP", "<none>"),
-        "External-IP": ",".join(item["ip"] for item in ingress) or nothing,
+        "External-IP": ",".join(item["ip"] for item in ingress) or placeholder,
         "Port(s)": ",".join(f"{p['port']}{node_ports.get(p['port'], '')}/{p['protocol']}" for p in spec.get("ports") or []),
         "Age": age(obj),
     }
@@ -72,11 +72,11 @@ def _daemonset(obj):
 
 
 def _event(obj):
-    about = obj.get("involvedObject") or {}
+    involved = obj.get("involvedObject") or {}
     return {
         "Type": obj.get("type", ""),
         "Reason": obj.get("reason", ""),
-        "Object": f"{about.get('kind', '').lower()}/{about.get('name', '')}",
+        "Object": f"{involved.get('kind', '').lower()}/{involved.get('name', '')}",
         "Message": obj.get("message", ""),
     }
 
@@ -92,7 +92,7 @@ CELLS = {
 WIDE = ("IP", "Node")
 
 
-def _at(obj, path):
+def _json_path(obj, path):
     """Evaluates a CRD's jsonPath. Supports fields and the filter `[?(@.type=='X')]`."""
     for field, kind in re.findall(r"\.(\w+)(?:\[\?\(@\.type=='(\w+)'\)\])?", path):
         obj = (obj or {}).get(field)
@@ -103,7 +103,7 @@ def _at(obj, path):
 
 def _custom(resource):
     def cells(obj):
-        found = {name: _at(obj, path) for name, path in resource.columns if path != ".metadata.creationTimestamp"}
+        found = {name: _json_path(obj, path) for name, path in resource.columns if path != ".metadata.creationTimestamp"}
         return {**found, "Age": age(obj)}
 
     return cells

@@ -15,7 +15,7 @@ import sys
 healthy = True
 
 
-def answer(status, text):
+def response(status, text):
     body = text.encode()
     head = f"HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {len(body)}\r\n"
     return head.encode() + b"Connection: close\r\n\r\n" + body
@@ -24,10 +24,10 @@ def answer(status, text):
 def respond(path, peer):
     global healthy
     if path == "/healthz":
-        return answer("200 OK", "ok\n") if healthy else answer("503 Service Unavailable", "not now\n")
+        return response("200 OK", "ok\n") if healthy else response("503 Service Unavailable", "not now\n")
     if path in ("/ready", "/unready"):
         healthy = path == "/ready"
-    return answer("200 OK", f"{socket.gethostname()} {peer[0]} {peer[1]}\n")
+    return response("200 OK", f"{socket.gethostname()} {peer[0]} {peer[1]}\n")
 
 
 async def echo(reader, writer):

@@ -14,7 +14,7 @@ NAMESPACES = ("default", "shop", "payments", "identity", "media", "analytics", "
 WORDS = ("api", "web", "cart", "search", "queue", "cache", "login", "images", "mail", "proxy", "metrics", "ledger")
 
 
-def moment(ago):
+def timestamp(ago):
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - ago))
 
 
@@ -26,14 +26,14 @@ def service(rng, number, nodes, peers):
         state = "noReadyPod"
     elif number % 211 == 9:
         state = "pending"
-    by = [{"node": node, "protocol": "layer2", "since": moment(rng.randrange(9, 900000)), "interfaces": ["eth0"]}]
+    announcers = [{"node": node, "protocol": "layer2", "since": timestamp(rng.randrange(9, 900000)), "interfaces": ["eth0"]}]
     if peers and number % 4 == 0:
-        by = [{"node": one["name"], "protocol": "bgp", "since": moment(70000), "peers": ["tor-a", "tor-b"], "peersDown": []}
-              for one in nodes]
+        announcers = [{"node": item["name"], "protocol": "bgp", "since": timestamp(70000), "peers": ["tor-a", "tor-b"], "peersDown": []}
+              for item in nodes]
     return {
         "namespace": NAMESPACES[number * number % len(NAMESPACES)], "name": f"{WORDS[number % len(WORDS)]}-{number}",
         "addresses": [] if state == "pending" else [f"198.51.{100 + number // 250}.{number % 250 + 1}"],
-        "state": state, "announcedBy": by if state == "announced" else [],
+        "state": state, "announcedBy": announcers if state == "announced" else [],
     }
 
 
@@ -42,13 +42,13 @@ def model(n_nodes=50, n_services=1000, seed=1, peers=True):
     nodes = [{"name": f"node-{i + 1}", "ready": i != 16, "speaker": i != 16} for i in range(n_nodes)]
     alive = [node for node in nodes if node["ready"]]
     sessions = [{"node": node["name"], "up": True} for node in alive]
-    broken = [{**one, "up": False, "error": "connection refused by 192.0.2.2 port 179"} if i == 3 else one
-              for i, one in enumerate(sessions)]
+    broken = [{**item, "up": False, "error": "connection refused by 192.0.2.2 port 179"} if i == 3 else item
+              for i, item in enumerate(sessions)]
     services = [service(rng, i, alive, peers) for i in range(n_services)]
-    held = [one for one in services if one["announcedBy"] and one["announcedBy"][0]["protocol"] == "layer2"]
-    moves = [{"at": moment(4000 - i * 90), "namespace": one["namespace"], "name": one["name"], "from": "node-17",
-              "to": one["announcedBy"][0]["node"], "why": "node-17 stopped answering"} for i, one in enumerate(held[:14])]
-    moves.append({"at": moment(30), "peer": "tor-b", "node": "node-4", "up": False, "why": "connection refused by 192.0.2.2 port 179"})
+    layer2 = [item for item in services if item["announcedBy"] and item["announcedBy"][0]["protocol"] == "layer2"]
+    moves = [{"at": timestamp(4000 - i * 90), "namespace": item["namespace"], "name": item["name"], "from": "node-17",
+              "to": item["announcedBy"][0]["node"], "why": "node-17 stopped answering"} for i, item in enumerate(layer2[:14])]
+    moves.append({"at": timestamp(30), "peer": "tor-b", "node": "node-4", "up": False, "why": "connection refused by 192.0.2.2 port 179"})
     return {
         "complete": True, "notChecked": [], "speakers": {"ready": len(alive), "total": n_nodes},
         "problems": [
@@ -88,11 +88,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-def serve(made):
+def serve(data):
     """Starts and returns a dashboard server, reachable at server.url."""
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     server.daemon_threads = True
-    server.model, server.ending = made, threading.Event()
+    server.model, server.ending = data, threading.Event()
     server.url = f"http://127.0.0.1:{server.server_port}/"
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server
