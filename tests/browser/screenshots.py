@@ -57,7 +57,7 @@ def capture_dashboard(cluster, lab, path):
         browser.wait(f"{cards} === 7")
         owner = lab.wait_answering(lab.wait_addresses("cart")[0])
         owner.kill()
-        browser.wait("document.getElementById('moves').innerText.includes('did not answer for')")
+        browser.wait("document.getElementById('moves').innerText.includes('no reply to heartbeats')")
         browser.wait(f"{cards} === 7")
         browser.wait("document.getAnimations().length === 0")
         browser.screenshot(path)
