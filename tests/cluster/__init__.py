@@ -14,7 +14,7 @@ Cluster(nodes, images, faults, node_labels, fake_api, proxy_mode)
   images       image name -> files (images.py); default: metallb-c from $METALLB_BUILD or build/*,
                backend (an HTTP server), machine (this machine's /usr; the Pod names the command)
   faults       Pods reach the API server through the fault proxy: cluster.faults (faults.py)
-  fake_api      True: use hack/demo's in-memory API server and service proxy instead of Kubernetes
+  fake_api     True: use hack/demo's in-memory API server and service proxy instead of Kubernetes
   proxy_mode   kube-proxy's mode: iptables (default) or nftables
 
 The binaries come from $KUBEBUILDER_ASSETS or hack/kube-assets (real.py).
