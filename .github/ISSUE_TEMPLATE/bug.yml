@@ -5,7 +5,7 @@ body:
     attributes:
       value: |
         Do not report vulnerabilities here. Use "Report a vulnerability" on the Security tab.
-        If a Service stays pending or its IP is unreachable, see docs/troubleshooting.md first.
+        If a Service stays pending or its IP is unreachable, see docs/how-to/troubleshooting.md first.
   - type: textarea
     id: what
     attributes:

@@ -1,4 +1,4 @@
-# Installs metallb-c alongside MetalLB for a node-by-node migration; see docs/migration.md.
+# Installs metallb-c alongside MetalLB for a node-by-node migration; see docs/how-to/migration.md.
 #
 # Names and labels differ from MetalLB's. Speakers run on nodes labeled metallb.io/migrated=true and join MetalLB's
 # gossip cluster. The operator stays on standby while MetalLB's controller exists. MetalLB's CRDs, webhooks and gossip

@@ -1,4 +1,4 @@
-"""Installation on the lightweight cluster: the commands of docs/helm.md, migration from MetalLB's chart under load, and
+"""Installation on the lightweight cluster: the commands of docs/how-to/helm.md, migration from MetalLB's chart under load, and
 repeated `kubectl apply`. tests/kubeadm covers upgrades and rollbacks under a real kubelet.
 """
 
@@ -45,8 +45,8 @@ def cluster(bare):  # noqa: F811
 
 
 def documented(section):
-    """Returns the commands in a section of docs/helm.md."""
-    text = (ROOT / "docs/helm.md").read_text()
+    """Returns the commands in a section of docs/how-to/helm.md."""
+    text = (ROOT / "docs/how-to/helm.md").read_text()
     part = re.search(rf"^## {section}\n(.*?)(?=^## |\Z)", text, re.MULTILINE | re.DOTALL)
     assert part, section
     return re.findall(r"^    ((?:kubectl|helm) .*)$", part[1], re.MULTILINE)

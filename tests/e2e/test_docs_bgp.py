@@ -1,4 +1,4 @@
-"""The router configuration in docs/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
+"""The router configuration in docs/how-to/bgp.md, loaded verbatim into FRR, works with the BGP and BFD engines."""
 
 import re
 import time
@@ -13,7 +13,7 @@ from tests.bgp.routers import Frr
 from tests.cluster.images import PROJECT
 from tests.cluster.netns import Netns
 
-PAGE = (PROJECT / "docs/bgp.md").read_text()
+PAGE = (PROJECT / "docs/how-to/bgp.md").read_text()
 NODE = "192.0.2.11"
 
 

@@ -15,7 +15,10 @@ from tests.cluster.images import build_directory
 from tests.e2e.test_docs_pages import ROOT, read
 from tests.e2e.test_cli_doctor import proxy_config  # noqa: F401
 
-PAGES = ("bgp", "configuration", "connections", "troubleshooting")
+PAGES = (
+    "how-to/bgp", "how-to/data-plane", "how-to/inspect", "how-to/maintenance", "how-to/troubleshooting",
+    "reference/cli", "reference/settings",
+)
 WRITES = r"kubectl (?:-n \S+ )?(?:apply|annotate|create|delete|expose|label|patch|set) "
 TESTED_ELSEWHERE = (
     "kubectl metallb dashboard",  # does not exit; see test_cli_dashboard.py

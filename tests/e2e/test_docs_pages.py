@@ -15,7 +15,7 @@ import yaml
 from tests.cluster.images import PROJECT, build_directory, find_program
 
 ROOT = pathlib.Path(PROJECT)
-PAGES = sorted([ROOT / "README.md", *ROOT.glob("docs/*.md"), *ROOT.glob(".github/**/*.md")])
+PAGES = sorted([ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob(".github/**/*.md")])
 SOURCES = ("speaker", "operator", "lib", "include", "crds", "config", "hack")
 PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
@@ -232,7 +232,7 @@ def fields(page):
             yield f"there is no field {kind} {path}"
     # Field tables are under a heading that names their kind.
     for kind, part in re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", page.text, re.MULTILINE | re.DOTALL):
-        for table in re.findall(r"^\| field of `spec` .*?(?=^$|\Z)", part, re.MULTILINE | re.DOTALL):
+        for table in re.findall(r"^\| Field of `spec` .*?(?=^$|\Z)", part, re.MULTILINE | re.DOTALL):
             for name in re.findall(r"`(\w+)`", " ".join(re.findall(r"^\| (`.*?) \|", table, re.MULTILINE))):
                 if not any(has_field(schema, f"spec.{name}") for schema in definitions()[kind]):
                     yield f"{kind} has no field spec.{name}"
@@ -252,7 +252,7 @@ def test_page(path):
 
 @pytest.mark.parametrize("check, text", [
     (links, "see [usage](no_such_page.md)"),
-    (links, "see [usage](usage.md#no-such-heading)"),
+    (links, "see [usage](getting-started.md#no-such-heading)"),
     (links, "see [below](#no-such-heading)"),
     (manifests, "```yaml\na: [\n```"),
     (manifests, "```yaml\napiVersion: metallb.io/v1beta1\nkind: IPAddressPool\nmetadata: {name: a}\nspec: {adresses: [192.0.2.0/24]}\n```"),
@@ -269,12 +269,12 @@ def test_page(path):
     (names, "the event `nodeAsigned`"),
     (fields, "the field `spec.peerAdress`"),
     (fields, "the field `IPAddressPool.spec.peerAddress`"),
-    (fields, "## BGPPeer\n\n| field of `spec` | type |\n|---|---|\n| `myAsn` | integer |\n"),
+    (fields, "## BGPPeer\n\n| Field of `spec` | type |\n|---|---|\n| `myAsn` | integer |\n"),
 ])
 def test_checks_detect_mistakes(check, text):
     assert len(list(check(Page(ROOT / "docs/page.md", f"# Page\n\n{text}\n")))) == 1
 
 
 def test_every_metric_is_listed():
-    listed = read(ROOT / "docs/metrics.md").text
+    listed = read(ROOT / "docs/reference/metrics.md").text
     assert not [name for name in sorted(metrics()) if f"`{name}`" not in listed]

@@ -1,4 +1,4 @@
-"""The node-by-node migration from MetalLB in docs/migration.md: each VIP has one owner at every step.
+"""The node-by-node migration from MetalLB in docs/how-to/migration.md: each VIP has one owner at every step.
 
 MetalLB's speakers are replaced by fake_metallb_speaker.py, in a DaemonSet with MetalLB's name and labels. Its controller
 is an idle Deployment, and the test writes the Service status. METALLB_SOAK also runs the second half of the procedure,
@@ -163,8 +163,8 @@ def change_key(cluster, monitor, node):
 
 
 def documented(number):
-    """Returns the commands of step `number` in docs/migration.md."""
-    text = (ROOT / "docs/migration.md").read_text()
+    """Returns the commands of step `number` in docs/how-to/migration.md."""
+    text = (ROOT / "docs/how-to/migration.md").read_text()
     part = re.search(rf"^{number}\. (.*?)(?=^\d\. |^## |\Z)", text, re.MULTILINE | re.DOTALL)[1]
     return re.findall(r"^ {7}(kubectl .*)$", part, re.MULTILINE)
 

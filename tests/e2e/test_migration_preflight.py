@@ -62,7 +62,7 @@ def test_migration_from_a_configmap_keeps_every_ip(old):
     add_endpoint(old, "web")
     expect(old, 1, "bad ConfigMap config has not been converted")
 
-    section = (ROOT / "docs/migration.md").read_text().split("## From the ConfigMap")[1]
+    section = (ROOT / "docs/how-to/migration.md").read_text().split("## Migrate from the ConfigMap")[1]
     run_with_release_files(old, re.findall(r"^    (kubectl .*)$", section, re.MULTILINE))
     wait_installed(old, 120)
     service(old, "new")

@@ -37,7 +37,7 @@ class Admin:
     def run(self, line):
         """Runs a command line and returns its output. Raises CommandError."""
         if (self.bin / "helm").exists():
-            line = line.replace("--rollback-on-failure", "--atomic")  # as docs/installation.md says for Helm 3
+            line = line.replace("--rollback-on-failure", "--atomic")  # as docs/how-to/upgrade.md says for Helm 3
         print(f"{time.strftime('%T')} $ {line}")
         env = {"VERSION": self.release.version, "PATH": f"{self.bin}:{self.cluster.environment()['PATH']}"}
         return self.cluster.shell(line, env, cwd=self.directory)

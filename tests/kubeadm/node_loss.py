@@ -45,7 +45,7 @@ spec:
 
 
 class Router(DocumentedFrr):
-    """As in docs/bgp.md, but BFD removes the routes of a dead node: no graceful restart."""
+    """As in docs/how-to/bgp.md, but BFD removes the routes of a dead node: no graceful restart."""
 
     page = DocumentedFrr.page.replace(" neighbor KUBERNETES bfd check-control-plane-failure\n", "")
 
@@ -78,7 +78,7 @@ def install(admin, data_plane):
         admin.wait(lambda: sum("--data-plane=true" in pod["spec"]["containers"][0]["args"]
                                for pod in admin.ready_speakers()) == len(cluster.nodes), "the updated speakers")
     cluster.apply(WEB, docs.yaml_example("getting-started", "Create an address pool"),
-                  docs.yaml_example("bgp", "Two sides of one session").replace("  enableGracefulRestart: true\n", ""))
+                  docs.yaml_example("how-to/bgp", "Peer with a router").replace("  enableGracefulRestart: true\n", ""))
     for name, vip, ranges in ("web", L2_VIP, [f"{cluster.client().ip4}/32"]), ("routed", BGP_VIP, []):
         spec = {"type": "LoadBalancer", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}],
                 "loadBalancerIP": vip, "loadBalancerSourceRanges": ranges}

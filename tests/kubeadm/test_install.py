@@ -27,7 +27,7 @@ def helm3_missing():
 
 @pytest.fixture
 def frr(kubeadm):
-    """FRR on the router, configured as in docs/bgp.md."""
+    """FRR on the router, configured as in docs/how-to/bgp.md."""
     with contextlib.closing(DocumentedFrr(kubeadm.router.ns, [{}], bfd=" ")) as router:
         router.start()
         yield router
@@ -41,8 +41,8 @@ def wait_for_bgp(admin, vip):
 
 
 def publish_over_bgp(admin):
-    """Applies the example of docs/bgp.md, exposes the web pods through its pool, and returns the VIP."""
-    admin.cluster.apply(docs.yaml_example("bgp", "Two sides of one session"))
+    """Applies the example of docs/how-to/bgp.md, exposes the web pods through its pool, and returns the VIP."""
+    admin.cluster.apply(docs.yaml_example("how-to/bgp", "Peer with a router"))
     vip = "203.0.113.1"
     admin.run(f"kubectl expose deployment web --name=routed --port=80 --type=LoadBalancer --load-balancer-ip={vip}")
     wait_for_bgp(admin, vip)
@@ -92,10 +92,10 @@ def test_getting_started_with_helm(admin):
     assert admin.speakers_run(admin.release), "helm --wait returned before the speakers were ready"
     admin.publish_web()
     assert_confined(admin.cluster)
-    output = admin.follow("installation", "Check")
+    output = admin.follow("how-to/installation", "Verify the installation")
     assert all(word in output for word in (L2_VIP, "nodeAssigned", "local", "controller")), output
 
-    extract, version = docs.commands("installation", "kubectl metallb")
+    extract, version = docs.commands("how-to/installation", "Install the kubectl plugin")
     (admin.bin / "kubectl-metallb").unlink()
     admin.run(extract.replace("/usr/local/bin", str(admin.bin)).replace("amd64", images.ARCH))
     assert release.FIRST in admin.run(version)
@@ -107,8 +107,8 @@ def assert_install_fails_under_pod_security(admin):
     with pytest.raises(CommandError, match="post-install"):
         admin.follow("getting-started", "Install with Helm", "--timeout 30s")
     assert "violates PodSecurity" in admin.run(f"kubectl events -n {SYSTEM}")
-    admin.follow("installation", "Remove with Helm")
-    admin.follow("installation", "Pod Security")
+    admin.follow("how-to/upgrade", "Uninstall with Helm")
+    admin.follow("how-to/installation", "Configure Pod Security")
 
 
 @pytest.mark.full
@@ -125,21 +125,21 @@ def test_helm_lifecycle(admin, frr, helm):
 
     admin.use_release(release.SECOND)
     with uninterrupted_traffic(admin, bgp_vip):
-        admin.follow("installation", "Upgrade with Helm")
+        admin.follow("how-to/upgrade", "Upgrade with Helm")
         assert admin.speakers_run(admin.release)
-        admin.follow("installation", "Roll back with Helm")
+        admin.follow("how-to/upgrade", "Roll back with Helm")
         assert admin.speakers_run(first)
 
     # runc cannot start a speaker within this limit. Nothing else changes, because --timeout also bounds the rollback.
     admin.use_release(release.FIRST)
     broken = "--set speaker.resources.limits.memory=1Mi,speaker.resources.requests.memory=1Mi"
     with pytest.raises(CommandError, match="has been rolled back.*post-upgrade"):
-        admin.follow("installation", "Upgrade with Helm", f"{broken} --timeout 60s")
+        admin.follow("how-to/upgrade", "Upgrade with Helm", f"{broken} --timeout 60s")
     assert admin.speakers_run(first)
     admin.wait_for_http(L2_VIP)
     wait_for_bgp(admin, bgp_vip)
 
-    admin.follow("installation", "Remove with Helm")
+    admin.follow("how-to/upgrade", "Uninstall with Helm")
     assert_withdrawn(admin, bgp_vip)
     assert {re.split("[./]", name)[0] for name in admin.cluster_scoped_objects()} == {"customresourcedefinition", "namespace"}
 
@@ -182,24 +182,24 @@ def test_manifest_lifecycle(admin, frr):
 
     admin.use_release(release.SECOND)
     with uninterrupted_traffic(admin, bgp_vip):
-        admin.follow("installation", "Upgrade with the manifest")
+        admin.follow("how-to/upgrade", "Upgrade with the manifest")
         admin.wait(lambda: admin.release.digest in json.dumps(admin.cluster.pods(SYSTEM, component="speaker")),
                    "the first new speaker")
         kill_leader(admin)
         wait_for_rollout(admin, admin.release)
 
-        admin.follow("installation", "Roll back only the speakers")
+        admin.follow("how-to/upgrade", "Roll back only the speakers")
         wait_for_rollout(admin, first)
         admin.wait(lambda: condition(admin, "Available")["reason"] == "RolledBackOnRequest", "the rollback in the status")
         assert (condition(admin, "Available")["status"], condition(admin, "Upgradeable")["status"]) == ("True", "False")
 
         admin.use_release(release.FIRST)
-        admin.follow("installation", "Upgrade with the manifest")
+        admin.follow("how-to/upgrade", "Upgrade with the manifest")
         admin.run(f"kubectl -n {SYSTEM} annotate metallb metallb metallb.io/rollback-")
         admin.wait(lambda: condition(admin, "Upgradeable")["status"] == "True", "the end of the rollback")
         wait_for_rollout(admin, first)
 
-    *withdraw, delete = docs.commands("installation", "Remove with the manifest")
+    *withdraw, delete = docs.commands("how-to/upgrade", "Uninstall with the manifest")
     for line in withdraw:
         admin.run(line)
     assert_withdrawn(admin, bgp_vip)
@@ -218,7 +218,7 @@ def assert_reinstall_adopts_existing_objects(admin):
     admin.cluster.api.patch("Service", "web", {"status": {"loadBalancer": {"ingress": [{"ip": vip}]}}}, "default", "status")
     before = admin.cluster.get("Secret", "memberlist", SYSTEM)
 
-    admin.follow("installation", "Install")
+    admin.follow("how-to/installation", "Install")
     admin.wait_for_http(vip)
     admin.wait(lambda: admin.cluster.get("IPAddressPool", "local", SYSTEM).get("status", {}).get("assignedIPv4") == 1,
                "the VIP in the pool's status")

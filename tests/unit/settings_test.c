@@ -44,7 +44,7 @@ static void want_text(const char *where, const char *text, const char *want)
 static void test_described_alike(void **state)
 {
 	_cleanup_free_ char *crd = text_load("crds/metallb.io_metallbs.yaml");
-	_cleanup_free_ char *docs = text_load("docs/configuration.md");
+	_cleanup_free_ char *docs = text_load("docs/reference/settings.md");
 
 	(void)state;
 	for (size_t i = 0; i < SPEAKER_SETTINGS_N; i++) {
@@ -58,7 +58,7 @@ static void test_described_alike(void **state)
 				  buf_str(&range), s->help);
 
 		want_text("the CRD", crd, help + 1); /* The CRD capitalizes the first letter. */
-		want_text("docs/configuration.md", docs, row);
+		want_text("docs/reference/settings.md", docs, row);
 	}
 }
 
