@@ -3,3 +3,7 @@ add_library(config STATIC backend.c bfds.c bgpadvs.c build.c communities.c copy.
   l2advs.c localpref.c lookup.c nodes.c overlap.c passwords.c peer_check.c peer_pairs.c peers.c pools.c ranges.c
   report.c selectors.c speaker_settings.c)
 target_link_libraries(config PUBLIC api base)
+
+# The configuration file of the speaker's static mode. No I/O.
+add_library(static_config STATIC static_config.c)
+target_link_libraries(static_config PUBLIC config PRIVATE yaml)
