@@ -190,7 +190,8 @@ static void ring_update(struct health *h, usec_t now)
 		if (p->node.watched || was)
 			vote_update(h, p);
 	}
-	h->cfg.observer.on_connectivity(h->cfg.observer.user);
+	if (h->cfg.observer.on_connectivity)
+		h->cfg.observer.on_connectivity(h->cfg.observer.user);
 }
 
 /* ---- periodic work ---- */
@@ -200,7 +201,8 @@ static void flag_set(struct health *h, bool *flag, bool value)
 	if (*flag == value)
 		return;
 	*flag = value;
-	h->cfg.observer.on_connectivity(h->cfg.observer.user);
+	if (h->cfg.observer.on_connectivity)
+		h->cfg.observer.on_connectivity(h->cfg.observer.user);
 }
 
 static void ports_check(struct health *h, struct peer *p, usec_t now)

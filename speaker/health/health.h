@@ -63,7 +63,7 @@ struct health_node {
 	bool ip_unreachable; /* It replies over Ethernet only. */
 };
 
-/* Callbacks may query the engine but must not pass input to it. */
+/* Callbacks may query the engine but must not pass input to it. The last three are optional. */
 struct health_observer {
 	void (*on_transition)(void *user, const struct health_node *node, enum node_state from,
 			      usec_t now);
@@ -114,8 +114,11 @@ struct health_member {
 void health_set_members(struct health *h, const struct health_member *members, size_t n,
 			usec_t now);
 
-/* Handles a message. `link` is the source of an Ethernet frame, or NULL for UDP. */
-void health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+/*
+ * Handles a message. `link` is the source of an Ethernet frame, or NULL for UDP. Returns false if
+ * the message could not be authenticated.
+ */
+bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
 		 usec_t now);
 void health_echo_reply(struct health *h, const struct ip *from, usec_t now);
 void health_gossip_ack(struct health *h, const char *name, usec_t now);

@@ -71,22 +71,31 @@ static struct sockaddr_ll packet_address(unsigned ifindex, uint16_t ethertype)
 
 /* ---- heartbeats ---- */
 
+static void datagram_recv(struct health_io *io, const void *data, size_t len, struct ip from)
+{
+	if (!health_recv(io->cfg.health, data, len, NULL, clock_now()) && io->cfg.on_bad_key)
+		io->cfg.on_bad_key(io->cfg.user, &from);
+}
+
 static void heartbeats_read(struct health_io *io, const ev_io *w)
 {
 	uint8_t data[HEARTBEAT_MAX + 1];
 
 	for (int i = 0; ev_is_active(w) && i < PACKETS_PER_WAKE; i++) {
-		struct sockaddr_ll from = {0};
+		union {
+			struct sockaddr_storage ip;
+			struct sockaddr_ll link;
+		} from = {0};
 		socklen_t len = sizeof(from);
 		ssize_t n = recvfrom(w->fd, data, sizeof(data), 0, (struct sockaddr *)&from, &len);
-		struct link_peer link = {.ifindex = (unsigned)from.sll_ifindex};
+		struct link_peer link = {.ifindex = (unsigned)from.link.sll_ifindex};
 
 		if (n < 0)
 			return;
-		memcpy(link.mac.b, from.sll_addr, MAC_LEN);
+		memcpy(link.mac.b, from.link.sll_addr, MAC_LEN);
 		if (w == &io->udp)
-			health_recv(io->cfg.health, data, (size_t)n, NULL, clock_now());
-		else if (from.sll_pkttype < PACKET_OTHERHOST)
+			datagram_recv(io, data, (size_t)n, sockaddr_to_ip(&from.ip, NULL));
+		else if (from.link.sll_pkttype < PACKET_OTHERHOST)
 			health_recv(io->cfg.health, data, (size_t)n, &link, clock_now());
 	}
 }
@@ -142,7 +151,7 @@ static int heartbeat_socket_open(struct health_io *io, ev_io *w, int family, con
 
 bool health_io_listen(struct health_io *io, uint16_t port, struct err *err)
 {
-	struct sockaddr_ll all_links = packet_address(0, HEARTBEAT_ETHERTYPE);
+	struct sockaddr_ll all_links = packet_address(0, io->cfg.ethertype);
 	struct sockaddr_storage ss;
 	socklen_t len = sockaddr_from_ip(&io->cfg.addr, port, &ss);
 	char text[IP_STR_MAX];
@@ -172,7 +181,7 @@ static void heartbeat_send(struct health_io *io, const ev_io *w, const struct bu
 
 static void frame_send(struct health_io *io, const struct health_output *o)
 {
-	struct sockaddr_ll to = packet_address(o->link.ifindex, HEARTBEAT_ETHERTYPE);
+	struct sockaddr_ll to = packet_address(o->link.ifindex, io->cfg.ethertype);
 	struct responder_link link;
 
 	if (o->link.ifindex) {
@@ -277,7 +286,8 @@ void health_io_flush(struct health_io *io)
 			echo_send(io->echo, &o.addr);
 		buf_fini(&o.data);
 	}
-	for (; n < PROBES_PER_FLUSH && prober_next_frame(io->cfg.prober, &frame); n++)
+	for (; n < PROBES_PER_FLUSH && io->cfg.prober && prober_next_frame(io->cfg.prober, &frame);
+	     n++)
 		probe_send(io, &frame);
 	loop_timer_at(io->loop, &io->timer,
 		      n == PROBES_PER_FLUSH ? 0 : health_deadline(io->cfg.health));
@@ -290,6 +300,7 @@ struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_con
 
 	io->loop = loop;
 	io->cfg = *cfg;
+	io->cfg.ethertype = cfg->ethertype ? cfg->ethertype : HEARTBEAT_ETHERTYPE;
 	table_init(&io->probe_sockets);
 	if (echo_new(loop, &cfg->addr, on_echo, io, &io->echo, &err) < 0)
 		log_error("a restarting speaker will look like a dead node", "error", err.msg,

@@ -14,13 +14,16 @@ struct health_io;
 /* All pointers are borrowed for the life of the result. */
 struct health_io_config {
 	struct health *health;
-	struct prober *prober;
+	struct prober *prober; /* may be NULL */
 	const struct links *links;
-	struct ip addr; /* this node's IP */
+	struct ip addr;     /* this node's IP */
+	uint16_t ethertype; /* 0: HEARTBEAT_ETHERTYPE */
 	/* Receives HEALTH_OUT_PING and HEALTH_OUT_DROP. */
 	void (*on_output)(void *user, const struct health_output *o);
 	/* Called after an engine has received input. It must lead to health_io_flush(). */
 	void (*on_input)(void *user);
+	/* Receives the source of each UDP message that fails authentication. May be NULL. */
+	void (*on_bad_key)(void *user, const struct ip *from);
 	void *user;
 };
 

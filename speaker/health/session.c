@@ -30,7 +30,8 @@ static struct heartbeat message_for(struct health *h, const struct peer *p, unsi
 
 	memcpy(m.from, h->self.node.name, strlen(h->self.node.name));
 	memcpy(m.to, p->node.name, strlen(p->node.name));
-	h->cfg.observer.get_cache(h->cfg.observer.user, m.cache);
+	if (h->cfg.observer.get_cache)
+		h->cfg.observer.get_cache(h->cfg.observer.user, m.cache);
 	return m;
 }
 
@@ -136,7 +137,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 	p->gossip_acks = 0;
 	h->peer_has_ip |= (m->flags & HEARTBEAT_HAS_IP) != 0;
 	records_apply(h, p, m, now);
-	if (node_is_active(p->node.state))
+	if (node_is_active(p->node.state) && h->cfg.observer.on_peer_cache)
 		h->cfg.observer.on_peer_cache(h->cfg.observer.user, m->cache, now);
 	peer_replied(h, p, now);
 	if (s->acked < h->head)
@@ -177,7 +178,7 @@ static void session_recv(struct health *h, struct peer *p, struct heartbeat *m,
 	message_accept(h, p, m, now);
 }
 
-void health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
+bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
 		 usec_t now)
 {
 	_cleanup_(buf_fini) struct buf plain = {0};
@@ -187,7 +188,7 @@ void health_recv(struct health *h, const void *data, size_t len, const struct li
 
 	if (error || !heartbeat_decode(buf_str(&plain), plain.len, &m)) {
 		drop(h, error ? error : "malformed");
-		return;
+		return !error;
 	}
 	bool for_us = strcmp(m.to, h->self.node.name) == 0 && ip_eq(&m.to_ip, &h->self.node.addr);
 	struct peer *p =
@@ -201,10 +202,11 @@ void health_recv(struct health *h, const void *data, size_t len, const struct li
 	if (!p || !for_us) {
 		if (!link)
 			drop(h, "wrong sender or recipient");
-		return;
+		return true;
 	}
 	if (m.session != p->session.id)
 		p->session.keys = (struct gsp_peer_keys){0};
 	gsp_peer_used(&p->session.keys, key);
 	session_recv(h, p, &m, link, now);
+	return true;
 }

@@ -76,6 +76,9 @@ static void on_record(void *user, const struct health_node *node, enum record_ty
 		n->replan = n->report_changed = n->status_dirty = true;
 		return;
 	case RECORD_VOTE:
+	case RECORD_MEMBER:
+	case RECORD_CANDIDATE:
+	case RECORD_CONNECTION:
 		return;
 	}
 }
