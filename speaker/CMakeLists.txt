@@ -1,4 +1,4 @@
-foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane)
+foreach(dir bgp bfd frrk8s layer2 gossip health owner net plan status dataplane static)
   add_subdirectory(${dir})
 endforeach()
 
@@ -16,4 +16,4 @@ target_link_libraries(speaker_program PUBLIC bfd bgp exclude frrk8s_core gossip_
   netlink_request plan_core serve serve_metrics snapshot_core speaker_options dataplane version cache
   health_status_core PkgConfig::MNL ev)
 add_executable(speaker main.c)
-target_link_libraries(speaker PRIVATE speaker_program warnings)
+target_link_libraries(speaker PRIVATE speaker_program static_io warnings)

@@ -19,6 +19,7 @@
 #include "speaker/print_status.h"
 #include "speaker/servers.h"
 #include "speaker/speaker.h"
+#include "speaker/static/static.h"
 
 #define LEAVE_MAX_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
 #define DRAIN_MAX_S 25. /* Our manifests set 30 s. */
@@ -149,6 +150,8 @@ int main(int argc, char **argv)
 	process_prepare(&p.opt);
 	log_info("speaker starting", "version", metallb_version, "commit", metallb_commit, "node",
 		 p.opt.node_name, NULL);
+	if (*p.opt.static_config)
+		return static_main(p.opt.static_config, p.opt.node_name);
 	p.loop = ev_default_loop(EVFLAG_AUTO);
 	ev_timer_init(&p.leaving, on_leaving, .02, .02);
 	ev_signal_init(&p.term, on_signal, SIGTERM);

@@ -78,6 +78,8 @@ static const struct flag table[] = {
 	{"state-dir", "METALLB_STATE_DIR", "/run/metallb", FLAG_TEXT, AT(state_dir),
 	 "directory for the cache snapshot, which must survive container restarts; ignored if "
 	 "missing"},
+	{"static-config", NULL, "", FLAG_TEXT, AT(static_config),
+	 "serve a VIP for the API server from this file, instead of announcing Services"},
 	{"tls-cipher-suites", NULL, "", FLAG_TEXT, AT(tls_cipher_suites),
 	 "comma-separated TLS cipher suites for /metrics; only with VersionTLS12"},
 	{"tls-curve-preferences", NULL, "", FLAG_TEXT, AT(tls_curves),
@@ -187,7 +189,7 @@ static bool values_check(struct options *o, struct err *err)
 		return err_set(err, "--log-level: unknown level \"%s\"", o->log_level_text);
 	if (strcmp(o->log_format, "json") != 0 && strcmp(o->log_format, "text") != 0)
 		return err_set(err, "--log-format: \"%s\" is neither json nor text", o->log_format);
-	if (!o->node_name[0])
+	if (!o->node_name[0] && !o->static_config[0])
 		return err_set(err, "--node-name or METALLB_NODE_NAME must be set");
 	if (strlen(o->node_name) > SUBDOMAIN_MAX)
 		return err_set(err, "--node-name is longer than %d bytes", SUBDOMAIN_MAX);

@@ -34,6 +34,7 @@ struct options {
 	enum bgp_backend backend;
 	const char *exclude_file;
 	const char *state_dir;
+	const char *static_config; /* If not "", run in static mode with this file. */
 	const char *garp_text;
 	usec_t refresh;    /* interval of periodic layer 2 announcements; 0 = off */
 	usec_t uplink;     /* gateway check timeout; 0 = off */

@@ -104,6 +104,13 @@ int rtnetlink_send(const struct buf *requests)
 	return exchange(&nl, NETLINK_ROUTE, requests->data, requests->len, NULL, NULL);
 }
 
+int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each, void *user)
+{
+	_cleanup_(nfnetlink_close) struct nfnetlink nl = {0};
+
+	return exchange(&nl, bus, request, request->nlmsg_len, each, user);
+}
+
 /* ---- counters ---- */
 
 static int on_figure(const struct nlattr *a, void *user)

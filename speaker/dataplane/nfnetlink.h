@@ -51,4 +51,7 @@ int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user);
 int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user);
 int nfnetlink_count(const void *data, size_t len, struct nfnetlink_totals *totals);
 
+/* Sends one request on a temporary socket of any netlink bus, and passes the replies to `each`. */
+int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each, void *user);
+
 #endif

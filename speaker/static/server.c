@@ -1,0 +1,122 @@
+#include "speaker/static/server.h"
+
+#include "metallb/metrics.h"
+#include "metallb/serve.h"
+#include "metallb/xalloc.h"
+#include "speaker/speaker_metrics.h"
+
+enum { OWNER, TAKEOVERS, MEMBER_STATE, API_SERVER_STATE, PROBLEMS, FAMILIES };
+
+static const struct {
+	enum metric_type type;
+	const char *name, *help, *labels[3];
+} families[FAMILIES] = {
+	{METRIC_GAUGE, "metallb_static_vip_owner", "The member that owns the VIP", {"ip", "node"}},
+	{METRIC_COUNTER,
+	 "metallb_static_vip_takeovers_total",
+	 "Times that this member took the VIP over from another",
+	 {"ip"}},
+	{METRIC_GAUGE,
+	 "metallb_static_member_state",
+	 "The state of each member",
+	 {"node", "state"}},
+	{METRIC_GAUGE,
+	 "metallb_static_api_server_state",
+	 "The state of each member's API server",
+	 {"node", "state"}},
+	{METRIC_GAUGE, "metallb_static_problems", "Problems that /status lists", {"type"}},
+};
+
+struct static_server {
+	const struct static_plan *plan;
+	const struct table *problems;
+	struct serve *serve;
+	struct serve_route routes[4];
+	struct metric *metrics[FAMILIES];
+};
+
+static void on_healthz(struct serve_request *r, void *user)
+{
+	(void)user;
+	serve_reply_text(r, 200, "ok");
+}
+
+static void on_readyz(struct serve_request *r, void *user)
+{
+	const struct static_server *s = user;
+
+	serve_reply_text(r, s->plan->ready ? 200 : 503, s->plan->ready ? "ok" : "not ready");
+}
+
+static void on_status(struct serve_request *r, void *user)
+{
+	const struct static_server *s = user;
+	struct buf body = {0};
+
+	static_status_format(s->plan, s->problems, &body);
+	serve_reply(r, 200, "application/json", &body);
+}
+
+static void on_metrics(struct serve_request *r, void *user)
+{
+	const struct static_server *s = user;
+	const struct static_plan *p = s->plan;
+	const struct health_node *node = health_self(p->health);
+	struct buf body = {0};
+
+	for (size_t i = 0; i < FAMILIES; i++)
+		metric_clear(s->metrics[i]);
+	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++) {
+		if (*static_owner(v))
+			metric_set(s->metrics[OWNER], METRIC_VALUES(v->text, static_owner(v)), 1);
+		metric_add(s->metrics[TAKEOVERS], METRIC_VALUES(v->text), v->takeovers);
+	}
+	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
+		const char *api = api_state_name(static_report_of(node).api);
+
+		metric_set(s->metrics[MEMBER_STATE],
+			   METRIC_VALUES(node->name, node_state_name(node->state)), 1);
+		metric_set(s->metrics[API_SERVER_STATE], METRIC_VALUES(node->name, api), 1);
+	}
+	table_for_each (s->problems, e)
+		metric_add(s->metrics[PROBLEMS], METRIC_VALUES(e->value), 1);
+	bgp_metrics_sync(p->engines.router);
+	metrics_format(&body);
+	serve_reply(r, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
+}
+
+struct static_server *static_server_new(struct ev_loop *loop, const struct static_plan *plan,
+					const struct table *problems, struct err *err)
+{
+	struct static_server *s = xcalloc(1, sizeof(*s));
+	struct serve_options options = {.name = "status",
+					.port = plan->cfg->port,
+					.routes = s->routes,
+					.n_routes = ARRAY_SIZE(s->routes),
+					.max_connections = 16,
+					.max_body = 1024};
+
+	s->plan = plan;
+	s->problems = problems;
+	s->routes[0] = (struct serve_route){SERVE_GET, "/healthz", NULL, on_healthz, s};
+	s->routes[1] = (struct serve_route){SERVE_GET, "/readyz", NULL, on_readyz, s};
+	s->routes[2] = (struct serve_route){SERVE_GET, "/status", NULL, on_status, s};
+	s->routes[3] = (struct serve_route){SERVE_GET, "/metrics", NULL, on_metrics, s};
+	for (size_t i = 0; i < FAMILIES; i++)
+		s->metrics[i] = metric_new(families[i].type, families[i].name, families[i].help,
+					   families[i].labels, NULL, 0);
+	int r = serve_new(loop, &options, &s->serve);
+
+	if (r == 0)
+		return s;
+	err_set(err, "port: failed to listen on TCP port %u: %s", options.port, strerror(-r));
+	return static_server_free(s);
+}
+
+struct static_server *static_server_free(struct static_server *s)
+{
+	if (s)
+		serve_free(s->serve);
+	free(s);
+	return NULL;
+}

@@ -1,0 +1,434 @@
+/*
+ * Owns the sockets, timers and files of the static mode. All decisions are made in the plan.
+ */
+#include "speaker/static/static.h"
+
+#include "metallb/file.h"
+#include "metallb/loop.h"
+#include "metallb/xalloc.h"
+#include "speaker/health/io.h"
+#include "speaker/layer2/io.h"
+#include "speaker/net/netlink.h"
+#include "speaker/static/forward.h"
+#include "speaker/static/kernel.h"
+#include "speaker/static/readyz.h"
+#include "speaker/static/server.h"
+
+/* IEEE 802 local experimental EtherType 2. The regular speaker uses the first. */
+#define STATIC_ETHERTYPE 0x88b6
+#define RELOAD_INTERVAL  (1 * USEC_PER_SEC)
+#define STOP_TIMEOUT     (500 * USEC_PER_MSEC)
+
+struct files {
+	struct buf text; /* of the configuration */
+	struct static_keys keys;
+};
+
+struct daemon {
+	struct ev_loop *loop;
+	const char *path;
+	struct files applied, pending;
+	struct err config_error;
+	struct table problems;
+
+	struct static_plan *plan;
+	struct links *links;
+	struct netlink *netlink;
+	struct responder *responder;
+	struct l2_io *l2;
+	struct health_io *health;
+	struct bgp *bgp;
+	struct http *http;
+	struct readyz api, etcd, owner;
+	struct nfnetlink nftables;
+	struct static_server *server;
+
+	ev_prepare prepare;
+	ev_timer timer;
+	ev_signal signals[3];
+	bool dirty; /* The plan has unprocessed input. */
+	usec_t reload_at, forward_until, stop_at;
+};
+
+/* ---- the kernel ---- */
+
+static void warn_on_error(int result, const char *message)
+{
+	if (result < 0)
+		log_limited(LOG_WARN, message, "error", strerror(-result), NULL);
+}
+
+static bool host_is_local(void *user, const struct ip *vip)
+{
+	(void)user;
+	return kernel_is_local(vip);
+}
+
+static int host_lease(void *user, const struct ip *vip, usec_t lifetime)
+{
+	(void)user;
+	return kernel_lease(vip, lifetime);
+}
+
+/* A RST needs the route, but local clients must not reconnect until the route is gone. */
+static void host_release(void *user, const struct ip *vip)
+{
+	(void)user;
+	warn_on_error(kernel_reset_connections(vip, false), "failed to reset remote clients");
+	warn_on_error(kernel_release(vip), "failed to remove the VIP's local route");
+	warn_on_error(kernel_reset_connections(vip, true), "failed to reset local clients");
+}
+
+static void host_forward(void *user, const struct ip *vip, const struct ip *to, usec_t duration)
+{
+	struct daemon *d = user;
+
+	warn_on_error(forward_start(&d->nftables, vip, to, duration),
+		      "failed to forward connections to the previous owner");
+	d->forward_until = clock_now() + duration;
+}
+
+static size_t host_list_clients(void *user, const struct ip *vip, struct static_client *out)
+{
+	const struct daemon *d = user;
+	size_t n;
+
+	warn_on_error(kernel_list_clients(vip, d->plan->cfg->api_port, out, &n),
+		      "failed to list connections");
+	return n;
+}
+
+static void host_tickle(void *user, const struct ip *vip, const struct static_client *client)
+{
+	const struct daemon *d = user;
+
+	warn_on_error(kernel_tickle(vip, d->plan->cfg->api_port, client),
+		      "failed to send tickle ACK");
+}
+
+/* ---- files ---- */
+
+static bool text_read(const char *path, struct buf *out, struct err *err)
+{
+	int r = file_read(path, STATIC_FILE_MAX, out);
+
+	return r == 0 || err_set(err, "%s", strerror(-r));
+}
+
+static struct static_config *files_read(const char *path, struct files *out, struct err *err)
+{
+	_cleanup_(buf_fini) struct buf keys = {0};
+	struct static_config *cfg = NULL;
+
+	if (text_read(path, &out->text, err))
+		cfg = static_config_parse(buf_str(&out->text), out->text.len, err);
+	if (!cfg)
+		err_wrap(err, "%s", path);
+	else if (!text_read(cfg->key_file, &keys, err) ||
+		 !static_keys_parse(buf_str(&keys), keys.len, &out->keys, err))
+		err_wrap(err, "keyFile %s", cfg->key_file);
+	else
+		return cfg;
+	return static_config_free(cfg);
+}
+
+static bool files_equal(const struct files *a, const struct files *b)
+{
+	return strcmp(buf_str(&a->text), buf_str(&b->text)) == 0 &&
+	       memcmp(a->keys.keys, b->keys.keys, sizeof(a->keys.keys)) == 0;
+}
+
+/* Applies a change after two identical reads, because a partly written file can be valid. */
+static void reload(struct daemon *d, usec_t now)
+{
+	struct files files = {0}, *slot = &d->pending;
+
+	d->config_error = (struct err){0};
+	struct static_config *cfg = files_read(d->path, &files, &d->config_error);
+
+	if (!cfg || files_equal(&files, &d->applied) || !files_equal(&files, &d->pending)) {
+		static_config_free(cfg);
+	} else if (static_plan_reload(d->plan, cfg, &files.keys, now, &d->config_error)) {
+		log_info("configuration reloaded", "file", d->path, NULL);
+		slot = &d->applied;
+	} else {
+		err_wrap(&d->config_error, "%s", d->path);
+	}
+	buf_fini(&slot->text);
+	*slot = files;
+}
+
+/* ---- the event loop ---- */
+
+static void problems_update(struct daemon *d, usec_t now)
+{
+	struct table old = d->problems;
+
+	table_init(&d->problems);
+	static_problems(d->plan, d->config_error.msg, now, &d->problems);
+	table_for_each (&d->problems, e)
+		if (!table_del(&old, e->key))
+			log_error("problem detected", "type", e->value, "error", e->key, NULL);
+	table_for_each (&old, e)
+		log_info("problem resolved", "type", e->value, "error", e->key, NULL);
+	table_fini(&old);
+}
+
+static void run(struct daemon *d, usec_t now)
+{
+	static const struct ip localhost = {IP_V4, {127, 0, 0, 1}};
+	struct static_plan *p = d->plan;
+
+	if (now >= d->reload_at && !p->stopping) {
+		d->reload_at = now + RELOAD_INTERVAL;
+		reload(d, now);
+	}
+	usec_t deadline = static_plan_run(p, now);
+
+	l2_io_flush(d->l2);
+	health_io_flush(d->health);
+	bgp_flush(d->bgp);
+	readyz_set_target(&d->api, &localhost, p->cfg->api_port);
+	readyz_set_target(&d->etcd, &localhost, p->cfg->api_port);
+	readyz_set_target(&d->owner, &p->watched, p->cfg->api_port);
+	if (now >= d->forward_until) {
+		d->forward_until = USEC_NEVER;
+		warn_on_error(forward_clear(&d->nftables), "failed to delete forwarding rules");
+	}
+	news_tell(&p->log, &(struct news_teller){0});
+	loop_timer_at(d->loop, &d->timer, p->stopping ? d->stop_at : deadline);
+	if (!p->stopping)
+		problems_update(d, now);
+	else if (health_is_flushed(p->health) || now >= d->stop_at)
+		ev_break(d->loop, EVBREAK_ALL);
+}
+
+static void on_prepare(struct ev_loop *loop, ev_prepare *w, int revents)
+{
+	struct daemon *d = w->data;
+
+	(void)loop;
+	(void)revents;
+	while (d->dirty) {
+		d->dirty = false;
+		run(d, clock_now());
+	}
+}
+
+static void on_input(void *user)
+{
+	((struct daemon *)user)->dirty = true;
+}
+
+/* Returns the plan, and schedules it to process the input that the caller passes to it. */
+static struct static_plan *plan_for_input(void *user)
+{
+	on_input(user);
+	return ((struct daemon *)user)->plan;
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	(void)loop;
+	(void)revents;
+	on_input(w->data);
+}
+
+static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
+{
+	struct daemon *d = w->data;
+
+	(void)loop;
+	(void)revents;
+	on_input(d);
+	if (w->signum == SIGHUP) {
+		d->reload_at = 0;
+	} else if (!d->plan->stopping) {
+		log_info("stopping", "signal", strsignal(w->signum), NULL);
+		d->stop_at = clock_now() + STOP_TIMEOUT;
+		static_plan_stop(d->plan, clock_now());
+	}
+}
+
+static void on_links(void *user)
+{
+	struct daemon *d = user;
+
+	l2_io_set_links(d->l2, d->links);
+	static_plan_links_changed(plan_for_input(d), clock_now());
+}
+
+static void on_announcement(void *user, const struct responder_claim *claim)
+{
+	static_plan_announcement(plan_for_input(user), claim, clock_now());
+}
+
+static void on_probe(void *user, const struct responder_probe *result)
+{
+	static_plan_probed(plan_for_input(user), result, clock_now());
+}
+
+static void on_bad_key(void *user, const struct ip *from)
+{
+	static_plan_bad_key(plan_for_input(user), from, clock_now());
+}
+
+static void on_api_result(void *user, enum readyz_result result)
+{
+	api_health_add(&plan_for_input(user)->api, result, clock_now());
+}
+
+static void on_etcd_result(void *user, enum readyz_result result)
+{
+	api_health_add_etcd(&plan_for_input(user)->api, result, clock_now());
+}
+
+static void on_owner_result(void *user, enum readyz_result result)
+{
+	static_plan_owner_checked(plan_for_input(user), result);
+}
+
+/* The other output is a gossip ping, and the static mode has no gossip. */
+static void on_health_output(void *user, const struct health_output *o)
+{
+	(void)user;
+	if (o->type == HEALTH_OUT_DROP)
+		log_limited(LOG_DEBUG, "heartbeat dropped", "reason", o->reason, NULL);
+}
+
+static void on_bgp(void *user, const struct bgp_event *ev)
+{
+	if (ev->type == BGP_EVENT_UP)
+		log_info("BGP session established", "peer", ev->peer, NULL);
+	else
+		log_warn("BGP session error", "peer", ev->peer, "error", ev->text, NULL);
+	on_input(user);
+}
+
+/* ---- lifecycle ---- */
+
+static const char *self_find(const struct static_config *cfg, const char *name, struct err *err)
+{
+	for (const struct static_member *m = cfg->members; m < cfg->members + cfg->n_members; m++)
+		if (*name ? strcmp(name, m->name) == 0 : kernel_is_local(&m->address))
+			return m->name;
+	if (*name)
+		err_set(err, "members: no member is named \"%s\" (--node-name)", name);
+	else
+		err_set(err, "members: none of the addresses belongs to this host");
+	return NULL;
+}
+
+static bool engines_start(struct daemon *d, const char *name, struct err *err)
+{
+	int r = bgp_new(&d->bgp, d->loop,
+			&(struct bgp_options){.node_name = name, .restarted = true}, on_bgp, d);
+
+	if (r < 0)
+		return err_set(err, "failed to start BGP: %s", strerror(-r));
+	d->responder =
+		responder_new(&(struct responder_options){RESPONDER_REFRESH, 0, &random_system});
+	d->l2 = l2_io_new(d->loop, d->responder,
+			  &(struct l2_callbacks){on_announcement, on_probe, on_input, d});
+	d->links = links_new(NULL, NULL);
+	r = netlink_new(d->loop, d->links, on_links, d, &d->netlink);
+	if (r < 0)
+		return err_set(err, "failed to watch network interfaces: %s", strerror(-r));
+	l2_io_set_links(d->l2, d->links);
+	/* The cluster CA does not exist before kubeadm init, and the requests carry no secret. */
+	struct http_options http = {
+		.user_agent = "metallb-speaker", .proxy_url = "", .insecure = true};
+
+	d->http = http_new(d->loop, &http, err);
+	d->api = (struct readyz){d->loop, d->http, false, on_api_result, d};
+	d->etcd = (struct readyz){d->loop, d->http, true, on_etcd_result, d};
+	d->owner = (struct readyz){d->loop, d->http, false, on_owner_result, d};
+	return d->http != NULL;
+}
+
+static bool daemon_start(struct daemon *d, const char *node_name, struct err *err)
+{
+	struct static_config *cfg = files_read(d->path, &d->applied, err);
+	const char *name = cfg ? self_find(cfg, node_name, err) : NULL;
+
+	if (!name || !engines_start(d, name, err)) {
+		static_config_free(cfg);
+		return false;
+	}
+	struct static_engines engines = {
+		.links = d->links,
+		.responder = d->responder,
+		.router = bgp_router(d->bgp),
+		.random = &random_system,
+		.host = {host_is_local, host_lease, host_release, host_forward, host_list_clients,
+			 host_tickle, d},
+	};
+
+	d->plan = static_plan_new(&engines, name, cfg, &d->applied.keys, clock_now());
+	struct health_io_config health = {
+		.health = d->plan->health,
+		.links = d->links,
+		.addr = health_self(d->plan->health)->addr,
+		.ethertype = STATIC_ETHERTYPE,
+		.on_output = on_health_output,
+		.on_input = on_input,
+		.on_bad_key = on_bad_key,
+		.user = d,
+	};
+
+	d->health = health_io_new(d->loop, &health);
+	if (health_io_listen(d->health, cfg->port, err))
+		d->server = static_server_new(d->loop, d->plan, &d->problems, err);
+	return d->server != NULL;
+}
+
+static void daemon_fini(struct daemon *d)
+{
+	static_server_free(d->server);
+	http_free(d->http);
+	health_io_free(d->health);
+	netlink_free(d->netlink);
+	l2_io_free(d->l2);
+	bgp_free(d->bgp);
+	static_plan_free(d->plan);
+	responder_free(d->responder);
+	links_free(d->links);
+	nfnetlink_close(&d->nftables);
+	table_fini(&d->problems);
+	buf_fini(&d->applied.text);
+	buf_fini(&d->pending.text);
+	for (size_t i = 0; i < ARRAY_SIZE(d->signals); i++)
+		ev_signal_stop(d->loop, &d->signals[i]);
+	ev_loop_destroy(d->loop);
+}
+
+int static_main(const char *config_path, const char *node_name)
+{
+	static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
+	struct daemon d = {.loop = ev_default_loop(EVFLAG_AUTO),
+			   .path = config_path,
+			   .dirty = true,
+			   .forward_until = USEC_NEVER};
+	struct err err = {0};
+
+	table_init(&d.problems);
+	for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
+		ev_signal_init(&d.signals[i], on_signal, signals[i]);
+		d.signals[i].data = &d;
+		ev_signal_start(d.loop, &d.signals[i]);
+	}
+	ev_init(&d.timer, on_timer);
+	ev_prepare_init(&d.prepare, on_prepare);
+	d.timer.data = d.prepare.data = &d;
+	bool ok = daemon_start(&d, node_name, &err);
+
+	if (ok) {
+		ev_prepare_start(d.loop, &d.prepare);
+		ev_run(d.loop, 0);
+		ev_prepare_stop(d.loop, &d.prepare);
+	} else {
+		log_error("failed to start", "error", err.msg, NULL);
+	}
+	daemon_fini(&d);
+	return ok ? 0 : 1;
+}

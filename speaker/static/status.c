@@ -1,0 +1,127 @@
+#include "speaker/static/status.h"
+
+#include "metallb/xalloc.h"
+
+static void __attribute__((format(printf, 3, 4)))
+problem_add(struct table *out, const char *type, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	_cleanup_free_ char *message = xvasprintf(fmt, ap);
+
+	va_end(ap);
+	table_set(out, message, (void *)type);
+}
+
+static void peer_problems(const struct static_plan *p, const struct health_node *peer, usec_t now,
+			  struct table *out)
+{
+	static const char *const fields[SHARED_COUNT] = {"vips", "members", "apiServerPort",
+							 "restartGracePeriod"};
+	const struct static_member *member = static_config_member(p->cfg, peer->name);
+	struct static_report report = static_report_of(peer);
+	bool active = node_is_active(peer->state);
+
+	if (!active && member && now < p->bad_key_until[member - p->cfg->members])
+		problem_add(
+			out, "KeyMismatch",
+			"heartbeats from %s fail authentication; copy the same %s to all members",
+			peer->name, p->cfg->key_file);
+	for (size_t i = 0; active && i < SHARED_COUNT; i++)
+		if (report.digests[i] != p->report.digests[i])
+			problem_add(out, "ConfigMismatch",
+				    "%s has a different value for %s; use the same value on all "
+				    "members",
+				    peer->name, fields[i]);
+	if (peer->udp_blocked)
+		problem_add(out, "HeartbeatPortBlocked",
+			    "heartbeats from %s do not arrive on UDP port %u; check the firewall "
+			    "and that member's port setting",
+			    peer->name, p->cfg->port);
+}
+
+static void vip_problems(const struct static_vip *v, usec_t now, struct table *out)
+{
+	const uint8_t *m = v->conflict_mac.b;
+
+	if (v->vip.state == VIP_CONFLICT || now < v->conflict_until)
+		problem_add(out, "AddressConflict",
+			    "VIP %s is in use by %02x:%02x:%02x:%02x:%02x:%02x on interface %s",
+			    v->text, m[0], m[1], m[2], m[3], m[4], m[5], v->link);
+	if (v->link_down)
+		problem_add(out, "LinkDown", "interface \"%s\" for VIP %s is missing or down",
+			    v->link, v->text);
+	if (v->lease_error)
+		problem_add(out, "KernelError",
+			    "failed to add the local route for VIP %s (requires NET_ADMIN): %s",
+			    v->text, strerror(-v->lease_error));
+}
+
+void static_problems(const struct static_plan *p, const char *config_error, usec_t now,
+		     struct table *out)
+{
+	const struct health_node *peer;
+	struct bgp_peer_status bgp;
+
+	if (*config_error)
+		problem_add(out, "InvalidConfig", "%s (keeping the last valid configuration)",
+			    config_error);
+	for (size_t pos = 0; (peer = health_next_peer(p->health, &pos));)
+		peer_problems(p, peer, now, out);
+	for (size_t i = 0; i < p->cfg->n_vips; i++)
+		vip_problems(&p->vips[i], now, out);
+	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
+		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
+		if (bgp.state != BGP_ST_ESTABLISHED && *bgp.last_error)
+			problem_add(out, "BGPSessionDown", "BGP session to %s is down: %s",
+				    bgp.name, bgp.last_error);
+	}
+}
+
+const char *static_owner(const struct static_vip *v)
+{
+	bool served = v->advertised || v->vip.state == VIP_PROXY || v->vip.n_claims > 0;
+
+	return served && v->vip.owner ? v->vip.owner : "";
+}
+
+static void item_begin(struct buf *out)
+{
+	if (out->data[out->len - 1] != '[')
+		buf_add_char(out, ',');
+}
+
+void static_status_format(const struct static_plan *p, const struct table *problems,
+			  struct buf *out)
+{
+	const struct health_node *node = health_self(p->health);
+	struct bgp_peer_status bgp;
+	char text[IP_STR_MAX];
+
+	buf_json(out, "{'node':%s,'vips':[", node->name);
+	for (const struct static_vip *v = p->vips; v < p->vips + p->cfg->n_vips; v++) {
+		item_begin(out);
+		buf_json(out, "{'ip':%s,'state':%s,'owner':%s}", v->text,
+			 vip_state_name(v->vip.state), static_owner(v));
+	}
+	buf_json(out, "],'members':[");
+	for (size_t pos = 0; node; node = health_next_peer(p->health, &pos)) {
+		item_begin(out);
+		buf_json(out, "{'name':%s,'address':%s,'state':%s,'apiServer':%s}", node->name,
+			 ip_format(&node->addr, text), node_state_name(node->state),
+			 api_state_name(static_report_of(node).api));
+	}
+	buf_json(out, "],'bgpPeers':[");
+	for (size_t i = 0; i < p->engines.router->n_peers; i++) {
+		bgp_peer_get_status(p->engines.router->peers[i], &bgp);
+		item_begin(out);
+		buf_json(out, "{'address':%s,'state':%s}", bgp.name, bgp_state_format(bgp.state));
+	}
+	buf_json(out, "],'problems':[");
+	table_for_each (problems, e) {
+		item_begin(out);
+		buf_json(out, "{'type':%s,'message':%s}", (const char *)e->value, e->key);
+	}
+	buf_add_str(out, "]}\n");
+}
