@@ -196,8 +196,8 @@ bool health_recv(struct health *h, const void *data, size_t len, const struct li
 
 	/* A broadcast to another node still shows how to reach the sender without broadcasting. */
 	if (p && link &&
-	    (m.session != p->session.id ? !p->session.link.ifindex
-					: m.counter > p->session.counter))
+	    (!p->session.link.ifindex ||
+	     (m.session == p->session.id && m.counter > p->session.counter)))
 		p->session.link = *link;
 	if (!p || !for_us) {
 		if (!link)
