@@ -66,6 +66,9 @@ struct bgp_peer_config {
 	uint16_t restart_s;          /* RFC 4724 restart time, at most 4095 */
 	uint32_t llgr_s;             /* RFC 9494 stale time; 0: off */
 	uint32_t default_local_pref; /* iBGP, for routes that set none */
+	/* Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
+	 */
+	bool no_graceful_notification;
 };
 
 /*

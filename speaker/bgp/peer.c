@@ -64,7 +64,7 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 	       a->router_id == b->router_id && a->families == b->families &&
 	       a->hold_s == b->hold_s && a->keepalive_s == b->keepalive_s && a->ttl == b->ttl &&
 	       a->graceful_restart == b->graceful_restart && a->restart_s == b->restart_s &&
-	       a->llgr_s == b->llgr_s;
+	       a->no_graceful_notification == b->no_graceful_notification && a->llgr_s == b->llgr_s;
 }
 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now)
