@@ -204,7 +204,6 @@ static void parse_bgp_peer(struct field f)
 	struct config_peer peer = {.dynamic_asn = "",
 				   .interface = "",
 				   .vrf = "",
-				   .keepalive_ns = DURATION_UNSET,
 				   .connect_ns = 2 * NSEC_PER_SEC,
 				   .graceful_restart = true};
 	char text[IP_STR_MAX];
@@ -217,6 +216,7 @@ static void parse_bgp_peer(struct field f)
 	peer.my_asn = get_number(required(f, "myASN"), 0, UINT32_MAX);
 	peer.port = (uint16_t)get_number(optional(f, "peerPort"), 179, UINT16_MAX);
 	peer.hold_ns = get_seconds(optional(f, "holdTime"), "3s", 3, UINT16_MAX) * NSEC_PER_SEC;
+	peer.keepalive_ns = peer.hold_ns / 3;
 	peer.password = get_string(optional(f, "password"), "");
 	if (strlen(peer.password) > CONFIG_PASSWORD_MAX)
 		reject(optional(f, "password"), "must be at most %d bytes", CONFIG_PASSWORD_MAX);

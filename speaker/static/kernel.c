@@ -60,13 +60,13 @@ static void address_put(struct nlmsghdr *head, const struct ip *vip, uint32_t se
 		mnl_attr_put(head, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
 }
 
-static void route_put(struct nlmsghdr *head, const struct ip *vip, uint32_t seconds)
+static void route_put(struct nlmsghdr *head, const struct ip *vip, uint8_t table, uint32_t seconds)
 {
 	struct rtmsg *msg = mnl_nlmsg_put_extra_header(head, sizeof(*msg));
 
 	*msg = (struct rtmsg){.rtm_family = AF_INET6,
 			      .rtm_dst_len = 128,
-			      .rtm_table = RT_TABLE_LOCAL,
+			      .rtm_table = table,
 			      .rtm_protocol = RTPROT_STATIC,
 			      .rtm_type = RTN_LOCAL};
 	mnl_attr_put(head, RTA_DST, sizeof(vip->b), vip->b);
@@ -75,8 +75,8 @@ static void route_put(struct nlmsghdr *head, const struct ip *vip, uint32_t seco
 		mnl_attr_put_u32(head, RTA_EXPIRES, seconds);
 }
 
-/* A lifetime of 0 deletes the lease. */
-static int lease_send(const struct ip *vip, uint32_t seconds)
+/* A lifetime of 0 deletes the lease. `table` applies only to IPv6. */
+static int lease_send(const struct ip *vip, uint8_t table, uint32_t seconds)
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX] = {0};
 	uint16_t flags = seconds ? NLM_F_CREATE | NLM_F_REPLACE : 0;
@@ -86,18 +86,26 @@ static int lease_send(const struct ip *vip, uint32_t seconds)
 			    seconds);
 	else
 		route_put(request_begin(buf, seconds ? RTM_NEWROUTE : RTM_DELROUTE, flags), vip,
-			  seconds);
+			  table, seconds);
 	return netlink_exchange(NETLINK_ROUTE, (const void *)buf, NULL, NULL);
 }
 
 int kernel_lease(const struct ip *vip, usec_t lifetime)
 {
-	return lease_send(vip, (uint32_t)(lifetime / USEC_PER_SEC));
+	uint32_t seconds = (uint32_t)(lifetime / USEC_PER_SEC);
+	bool invalidate = vip->family == IP_V6 && !kernel_is_local(vip);
+	int r = lease_send(vip, RT_TABLE_LOCAL, seconds);
+
+	if (r < 0 || !invalidate)
+		return r;
+	/* IPv6 sockets keep their cached route to the previous owner until its table changes. */
+	r = lease_send(vip, RT_TABLE_MAIN, seconds);
+	return r < 0 ? r : lease_send(vip, RT_TABLE_MAIN, 0);
 }
 
 int kernel_release(const struct ip *vip)
 {
-	int r = lease_send(vip, 0);
+	int r = lease_send(vip, RT_TABLE_LOCAL, 0);
 
 	return r == -EADDRNOTAVAIL || r == -ESRCH ? 0 : r;
 }

@@ -14,7 +14,7 @@
 struct context {
 	struct static_plan *p;
 	struct static_vip *v;
-	bool offline; /* This node has lost the VIP's link and its peers. */
+	bool offline; /* This node has lost the VIP's link and at least one peer. */
 };
 
 static const struct health_node *node_find(const struct static_plan *p, const char *name)
@@ -116,23 +116,28 @@ static struct fitness assess(void *user, const char *name)
 	return f;
 }
 
-static int candidate_cmp(const void *a, const void *b)
+static bool ranks_before(struct context *c, const char *a, const char *b)
 {
-	return strcmp(((const struct candidate *)a)->node, ((const struct candidate *)b)->node);
+	enum impairment x = assess(c, a).impairment, y = assess(c, b).impairment;
+
+	return x != y ? x < y : strcmp(a, b) < 0;
 }
 
-static size_t candidates_list(const struct context *c, struct candidate *out)
+/* A new ranking ends the hold-down, so ranking by health keeps repeated failovers fast. */
+static size_t candidates_list(struct context *c, struct candidate *out)
 {
 	const struct health_node *node = health_self(c->p->health);
-	size_t n = 0;
+	size_t n = 0, i;
 
 	for (size_t pos = 0; node; node = health_next_peer(c->p->health, &pos)) {
 		struct rd record = health_record(node, RECORD_CANDIDATE, c->v->text);
 
-		if (rd_left(&record) || node->state == NODE_RESTARTING)
-			out[n++].node = node->name;
+		if (!rd_left(&record) && node->state != NODE_RESTARTING)
+			continue;
+		for (i = n++; i > 0 && ranks_before(c, node->name, out[i - 1].node); i--)
+			out[i] = out[i - 1];
+		out[i].node = node->name;
 	}
-	qsort(out, n, sizeof(*out), candidate_cmp);
 	return n;
 }
 
@@ -358,9 +363,9 @@ usec_t static_vip_run(struct static_plan *p, struct static_vip *v, bool renew, u
 	candidacy_publish(p, v, link, now);
 	if (!p->ready)
 		return USEC_NEVER;
+	bool unplugged = v->link_down || (recovering && !v->advertised);
 	/* An unplugged node must not elect itself, or it would attract clients when it returns. */
-	struct context c = {
-		p, v, (v->link_down || recovering) && health_quorum(p->health) != QUORUM_MAJORITY};
+	struct context c = {p, v, unplugged && health_state_count(p->health, NODE_DOWN) > 0};
 
 	election_run(&c, now);
 	if (v->vip.state != from)
