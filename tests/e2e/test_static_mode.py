@@ -1,0 +1,195 @@
+"""The static mode on a real kernel. tests/sim/static_sim.c checks the elections and their timing."""
+
+import contextlib
+import json
+import time
+
+import pytest
+
+from tests.bgp.routers import ASN, Frr
+from tests.cluster.procs import wait_until
+from tests.e2e.static_lab import TIMEOUT, VIPS, StaticLab, connect, get, new_key, served_by
+
+
+@pytest.fixture
+def net(tmp_path):
+    with contextlib.closing(StaticLab(tmp_path)) as lab:
+        yield lab
+
+
+def open_idle_connections(namespaces, owner):
+    connections = [connect(ns, vip) for ns in namespaces for vip in VIPS]
+    assert {get(connection) for connection in connections} == {owner.name}
+    return connections
+
+
+def assert_reset(connections):
+    """The clients only read, as a watch does, so a missing reset is a timeout."""
+    for connection in connections:
+        with contextlib.closing(connection), contextlib.suppress(ConnectionError):
+            assert connection.sock.recv(1) == b""
+
+
+def test_vip_is_not_a_node_address(net):
+    cp1, cp2, _ = net.start()
+    for ns in net.client, cp1.ns, cp2.ns:
+        net.wait_served(cp1, ns)
+    links = json.loads(cp1.ns.run(["ip", "-j", "address"]).stdout)
+    assert not {address["local"] for link in links for address in link["addr_info"]} & set(VIPS)
+    for destination in cp2.addresses + VIPS:
+        with contextlib.closing(connect(cp1.ns, destination)) as connection:
+            assert connection.sock.getsockname()[0] in cp1.addresses + ["127.0.0.1"]
+    metrics = cp2.fetch("/metrics")
+    assert 'metallb_static_vip_owner{ip="192.0.2.10",node="cp1"} 1' in metrics
+    assert 'metallb_static_api_server_state{node="cp3",state="Ready"} 1' in metrics
+
+
+def test_clients_are_reset_after_a_move(net):
+    cp1, cp2, cp3 = net.start()
+    connections = open_idle_connections([net.client, cp1.ns, cp2.ns], cp1)
+    cp1.failed_check = "ping"
+    assert_reset(connections)
+    net.wait_served(cp2)
+    net.wait_served(cp2, cp1.ns)
+
+    connections = open_idle_connections([net.client, cp1.ns, cp3.ns], cp2)
+    time.sleep(3)  # The owner publishes its connections once per second.
+    net.bridge.port_block(cp2.port, True)
+    assert_reset(connections)
+    net.wait_served(cp3)
+
+
+@pytest.mark.full
+def test_shutdown_lets_open_connections_finish(net):
+    cp1, cp2, _ = net.start()
+    connections = open_idle_connections([net.client], cp1)
+    cp1.failed_check = "shutdown"
+    cp2.wait_status("vips", "state", ["Owner", "Owner"])
+    assert [get(connection) for connection in connections] == ["cp1", "cp1"]
+    net.wait_served(cp2)
+    assert_reset(connections)
+    wait_until(lambda: not cp2.ns.run(["nft", "list", "tables"]).stdout, TIMEOUT, "rules deleted")
+
+
+@pytest.mark.full
+def test_restart_moves_nothing(net):
+    cp1, cp2, _ = net.start(members=[{"name": m.name, "address": m.addresses[1]} for m in net.members])
+    connections = open_idle_connections([net.client, cp1.ns], cp1)
+    for stop in cp1.speaker.stop, cp1.speaker.kill:
+        stop()
+        cp2.wait_status("vips", "state", ["Proxy", "Proxy"])
+        net.client.ip("neigh flush all")
+        assert [served_by(net.client, vip) for vip in VIPS] == ["cp1", "cp1"]
+        cp1.speaker.start()
+        cp2.wait_status("vips", "state", ["Backup", "Backup"])
+        assert {get(connection) for connection in connections} == {"cp1"}
+    cp1.speaker.kill()
+    cp1.stop_api()
+    net.wait_served(cp2)
+    assert "Restarting" in cp2.status("members", "state"), "the grace period must not delay this takeover"
+
+
+@pytest.mark.full
+def test_vip_expires_after_kill(net):
+    cp1, cp2, _ = net.start(restartGracePeriod="2s")
+    connections = open_idle_connections([net.client], cp1)
+    time.sleep(5)  # Outlast the first lease.
+    assert all(map(cp1.is_local, VIPS))
+    cp1.speaker.kill()
+    wait_until(lambda: not any(map(cp1.is_local, VIPS)), TIMEOUT, "lease expiry")
+    assert_reset(connections)
+    net.wait_served(cp2)
+    net.wait_served(cp2, cp1.ns)
+
+
+@pytest.mark.full
+def test_conflict_and_wrong_key(net):
+    cp1, cp2, _ = net.members
+    net.client.ip(f"address add {VIPS[0]}/32 dev eth0", f"address add {VIPS[1]}/128 dev eth0 nodad")
+    net.configure()
+    cp2.speaker.start()
+    for vip in VIPS:
+        cp2.wait_problem(f"VIP {vip} is in use by 02:00:00:00:00:01 on interface eth0")
+        assert not cp2.is_local(vip)
+    net.client.ip(f"address del {VIPS[0]}/32 dev eth0", f"address del {VIPS[1]}/128 dev eth0")
+    net.wait_served(cp2)
+
+    cp1.key_file.write_text(new_key())
+    cp1.speaker.start()
+    cp1.wait_problem("heartbeats from cp2 fail authentication")
+    cp2.wait_problem("heartbeats from cp1 fail authentication")
+    cp1.wait_status("vips", "state", ["Conflict", "Conflict"])
+    cp1.key_file.write_text(net.key)
+    cp1.wait_status("vips", "owner", ["cp2", "cp2"])
+    cp1.wait_status("problems", "type", [])
+
+
+@pytest.mark.full
+def test_member_that_has_the_address_becomes_the_owner(net):
+    """This is the state during a migration from keepalived or kube-vip."""
+    cp1, cp2, _ = net.members
+    cp2.ns.ip(f"address add {VIPS[0]}/32 dev eth0", f"address add {VIPS[1]}/128 dev eth0 nodad")
+    connections = open_idle_connections([net.client], cp2)
+    net.configure()
+    cp1.speaker.start()
+    cp1.wait_status("vips", "state", ["Conflict", "Conflict"])
+    cp2.speaker.start()
+    cp1.wait_status("vips", "owner", ["cp2", "cp2"])
+    cp2.ns.ip(f"address del {VIPS[0]}/32 dev eth0", f"address del {VIPS[1]}/128 dev eth0")
+    assert [get(connection) for connection in connections] == ["cp2", "cp2"]
+
+
+@pytest.mark.full
+def test_reload(net):
+    cp1, cp2, _ = net.start()
+    cp1.configure({**net.config, "vips": ["192.0.2.300"]})
+    error = 'cp1.yaml: line 2: vips[0]: "192.0.2.300" is not an IP address'
+    cp1.wait_problem(error)
+    assert served_by(net.client, VIPS[0]) == "cp1"
+    rejected = cp1.ns.run([*cp1.speaker.argv, "--log-format=json"], check=False)
+    assert rejected.returncode == 1 and error in json.loads(rejected.stdout.splitlines()[-1])["error"]
+    cp1.configure({**net.config, "port": 7000})
+    cp1.wait_problem("port: restart the speaker")
+    cp1.configure({**net.config, "vips": [*VIPS, "192.0.2.11"]})
+    cp2.wait_problem("cp1 has a different value for vips")
+    net.configure(vips=["192.0.2.11"])
+    net.wait_served(cp1)
+    wait_until(lambda: not any(m.is_local(vip) for m in net.members for vip in VIPS), TIMEOUT, "old VIPs removed")
+    cp2.wait_status("problems", "type", [])
+
+
+@pytest.mark.full
+def test_blocked_port_falls_back_to_ethernet(net):
+    rules = "table inet f { chain c { type filter hook input priority 0; udp dport 7950 drop; }; }\n"
+    net.members[0].ns.run(["nft", "-f", "-"], input=rules)
+    cp1, cp2, _ = net.start()
+    cp1.wait_problem("heartbeats from cp2 do not arrive on UDP port 7950")
+    assert cp2.status("vips", "owner") == ["cp1", "cp1"]
+
+
+@pytest.mark.full
+def test_bgp(net):
+    neighbors = []
+    for member, entry in zip(net.members, net.config["members"]):
+        entry["bgpSourceAddress"] = member.addresses[0] + "5"
+        member.ns.ip(f"address add {entry['bgpSourceAddress']}/24 dev eth0")
+        neighbors.append({"address": entry["bgpSourceAddress"], "asn": 65001, "families": "4"})
+        neighbors.append({"address": member.addresses[1], "asn": 65001, "families": "6"})
+    peers = [{"peerAddress": ip, "peerASN": ASN, "myASN": 65001} for ip in ("192.0.2.100", "2001:db8::100")]
+    with contextlib.closing(Frr(net.client, neighbors)) as router:
+        router.start()
+        cp1, cp2, cp3 = net.start(vips=["198.51.100.1", "2001:db8:1::1"], bgpPeers=peers, restartGracePeriod="60s")
+        net.wait_served(cp1)
+        cp1.speaker.stop()
+        wait_until(lambda: router.route("198.51.100.1/32")["stale"], TIMEOUT, "graceful restart")
+        assert served_by(net.client, "198.51.100.1") == "cp1"
+        cp1.speaker.start()
+        wait_until(lambda: not router.route("198.51.100.1/32")["stale"], TIMEOUT, "route refresh")
+        cp3.failed_check = "shutdown"
+        cp1.wait_status("bgpPeers", "state", ["Established", "Established"])
+        wait_until(lambda: "ShuttingDown" in cp1.status("members", "apiServer"), TIMEOUT, "cp3 shutting down")
+        cp1.failed_check = "shutdown"
+        net.wait_served(cp2)
+        cp3.failed_check = None
+        net.bridge.port_block(cp2.port, True)
+        net.wait_served(cp3)
