@@ -27,6 +27,10 @@ rules:
     resources: [configmaps]
     resourceNames: [kube-proxy]
     verbs: [list, watch]
+  # The control plane VIP's mirror Pods, also in kube-system, list IPs that must not be allocated.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
   # Inject the CA bundle into the admission and conversion webhooks, and create or upgrade the CRDs.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]

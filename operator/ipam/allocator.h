@@ -81,6 +81,8 @@ enum alloc_claim {
 	CLAIM_EXTERNAL,    /* in spec.externalIPs */
 	CLAIM_RESERVED,    /* a previous IP that is to be restored */
 	CLAIM_FORMER,      /* any other previous IP: still available, but allocated last */
+	/* a VIP of the API server; see control_plane.h */
+	CLAIM_CONTROL_PLANE,
 	CLAIM_KIND_COUNT
 };
 

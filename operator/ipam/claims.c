@@ -225,7 +225,8 @@ static bool blocks(const struct allocator *a, const struct claim *claim,
 		return false;
 	if (set->kind == CLAIM_RESERVED && why == ALLOC_RESTORED)
 		return outranks(a, claim, svc);
-	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED)
+	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED ||
+	    set->kind == CLAIM_CONTROL_PLANE)
 		return true;
 	/* Any tenant can set spec.externalIPs, so that field cannot prevent a restoration. */
 	if (set->kind == CLAIM_FORMER || why == ALLOC_RESTORED)
@@ -241,6 +242,7 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 		[CLAIM_UNCONFIRMED] = "being assigned to",
 		[CLAIM_EXTERNAL] = "in spec.externalIPs of",
 		[CLAIM_RESERVED] = "reserved for its previous owner",
+		[CLAIM_CONTROL_PLANE] = "a VIP of",
 	};
 	const struct claimed_ip *c = claimed_find(a, ip);
 	char text[IP_STR_MAX];

@@ -9,6 +9,7 @@
 
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "operator/ipam/control_plane.h"
 #include "operator/ipam/memory.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
@@ -66,6 +67,11 @@ void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *
 {
 	allocator_set_nodes(s->alloc, ips, names, n);
 	s->recheck = true;
+}
+
+void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n)
+{
+	s->recheck |= control_plane_reserve(s->alloc, pods, n);
 }
 
 bool balancers_take_recheck(struct balancers *s)

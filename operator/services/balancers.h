@@ -122,6 +122,8 @@ void balancers_observe(struct balancers *s, const struct service *svc, usec_t wa
 /* Sets the node IPs; see allocator_set_nodes(). */
 void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *const *names,
 			 size_t n);
+/* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
+void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n);
 /* Reconciles one Service and updates its allocation. Free *out with balancers_result_fini(). */
 void balancers_converge(struct balancers *s, const struct service *svc, usec_t wall,
 			struct balancers_result *out);

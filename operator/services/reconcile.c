@@ -11,6 +11,7 @@
 
 #include "metallb/config_state.h"
 #include "metallb/xalloc.h"
+#include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
 #include "operator/services/gather.h"
 #include "operator/services/pool_status.h"
@@ -74,6 +75,7 @@ size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCIL
 		{API_IPADDRESSPOOL, r->spec.ns},
 		{API_COMMUNITY, r->spec.ns},
 		{API_NAMESPACE},
+		{API_POD, CONTROL_PLANE_NAMESPACE, CONTROL_PLANE_SELECTOR},
 		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true,
 		 .may_lack = true},
 		/*
@@ -115,6 +117,20 @@ static bool node_changed(const struct node *before, const struct node *after)
 	return !before || !after || !strs_equal(&before->addresses, &after->addresses);
 }
 
+static void vip_pods_changed(struct reconcile *r)
+{
+	const struct kube_store *store = world_store(r->parts.world, API_POD);
+	_cleanup_free_ const struct pod **pods =
+		xcalloc(kube_store_count(store) + 1, sizeof(*pods));
+	size_t n = 0, pos = 0;
+
+	while ((pods[n] = kube_store_next(store, &pos, NULL)))
+		n++;
+	balancers_set_vip_pods(r->parts.balancers, pods, n);
+	pool_status_touch(&r->parts);
+	touch(r, WAITING);
+}
+
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall)
 {
@@ -126,6 +142,8 @@ void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key,
 			return;
 		config_state_deleted(r->state);
 		parts_touch(&r->parts, RECONCILE_STATE, "controller");
+	} else if (kind == API_POD) {
+		vip_pods_changed(r);
 	} else if (kind == API_NODE) {
 		if (!node_changed(before, after))
 			return;

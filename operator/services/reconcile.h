@@ -16,7 +16,7 @@
 struct reconcile;
 
 #define RECONCILE_MEMORY_NAME "metallb-allocation-history"
-#define RECONCILE_WANTS_MAX   6
+#define RECONCILE_WANTS_MAX   7
 
 /* The objects that the reconciler writes. Each kind has its own API writer (keep.h). */
 enum reconcile_kept {

@@ -587,6 +587,45 @@ static void test_dropped_conditions(void **ctx)
 	lab_free(lab);
 }
 
+static void put_vip_pod(struct lab *lab, const char *ns, const char *vips)
+{
+	_cleanup_free_ char *text =
+		xasprintf("{'metadata':{'namespace':'%s','name':'vip',"
+			  "'annotations':{'metallb.io/control-plane-vips':'%s'}}}",
+			  ns, vips);
+
+	put(lab, API_POD, text);
+}
+
+static void test_control_plane_vip_is_reserved(void **ctx)
+{
+	struct lab *lab = lab_new(false);
+
+	(void)ctx;
+	put_pool(lab, 1, "192.0.2.1-192.0.2.2", 0);
+	put_vip_pod(lab, "kube-system", ",fd00::1,invalid, 192.0.2.1");
+	put_vip_pod(lab, "tenant", "192.0.2.2");
+	put_service(lab, "a", "");
+	listed(lab);
+	run(lab, 100 * MS);
+	expect(&lab->wrote, "a: 192.0.2.2 Allocated; ");
+
+	/* The kubelet replaces the mirror Pod. */
+	world_remove(lab->world, API_POD, "kube-system/vip");
+	put(lab, API_SERVICE,
+	    "{'metadata':{'namespace':'d','name':'b'},"
+	    "'spec':{" LB ",'loadBalancerIP':'192.0.2.1'}}");
+	run(lab, 100 * MS);
+	expect(&lab->wrote, "b: - AllocationFailed; ");
+
+	world_remove(lab->world, API_SERVICE, "d/b");
+	put_vip_pod(lab, "kube-system", "192.0.2.9");
+	put_service(lab, "c", "");
+	run(lab, 100 * MS);
+	expect(&lab->wrote, "c: 192.0.2.1 Allocated; ");
+	lab_free(lab);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -600,6 +639,7 @@ int main(void)
 		cmocka_unit_test(test_failed_read_preserves_records),
 		cmocka_unit_test(test_external_ips_change_moves_claim),
 		cmocka_unit_test(test_dropped_conditions),
+		cmocka_unit_test(test_control_plane_vip_is_reserved),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
