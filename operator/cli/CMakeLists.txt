@@ -13,7 +13,7 @@ add_library(cli_model_core STATIC
   model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
   model/unannounced.c model/workloads.c output/escape.c rebalance/balance.c status/history.c
   status/summary.c status/text.c)
-target_link_libraries(cli_model_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
+target_link_libraries(cli_model_core PUBLIC cli_vip_core cli_json_core operator_core coexist_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
@@ -47,3 +47,4 @@ if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)
   target_link_options(kubectl-metallb PRIVATE -static-pie -Wl,-Map=${PROJECT_BINARY_DIR}/kubectl-metallb.map)
 endif()
+add_subdirectory(vip)

@@ -22,11 +22,12 @@ struct cli_options {
 	bool mask;          /* bundle: anonymize IP and MAC addresses */
 	const char *kubeconfig, *context;
 	const char *lb_class;
-	const char *only; /* plan only this Service ("namespace/name"); NULL for all */
-	const char *fix;  /* doctor: the fix to apply; NULL to run the checks */
-	bool all;         /* status: list everything */
-	bool watch;       /* status: refresh on every change */
-	uint16_t port;    /* dashboard: 0 selects a free port */
+	const char *only;  /* plan only this Service ("namespace/name"); NULL for all */
+	const char *fix;   /* doctor: the fix to apply; NULL to run the checks */
+	bool all;          /* status: list everything */
+	bool watch;        /* status: refresh on every change */
+	uint16_t port;     /* dashboard: 0 selects a free port */
+	const char *image; /* vip pod: the container image, or NULL */
 	bool help;
 	char **paths;
 	size_t n_paths;
@@ -42,6 +43,7 @@ int cli_even_out(const struct cli_options *opt);
 int cli_plan(const struct cli_options *opt);
 int cli_remove(const struct cli_options *opt);
 int cli_status(const struct cli_options *opt);
+int cli_vip(const struct cli_options *opt);        /* vip/vip.c */
 int cli_wait(const struct cli_options *opt);
 int cli_why(const struct cli_options *opt);
 

@@ -98,6 +98,9 @@ static int parse_option(struct cli_options *opt, int c)
 	case OPT_MASK:
 		opt->mask = true;
 		return -1;
+	case OPT_IMAGE:
+		opt->image = optarg;
+		return -1;
 	case OPT_PORT:
 		return parse_port(optarg, &opt->port) ? -1 : usage_error("invalid port", optarg);
 	case OPT_VERSION:
@@ -140,6 +143,7 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 		{"plan", cli_plan, false},       {"remove", cli_remove, true},
 		{"status", cli_status, true},    {"validate", cli_validate, false},
 		{"wait", cli_wait, true},        {"why", cli_why, true},
+		{"vip", cli_vip, false},
 	};
 
 	if (opt->n_paths < command->min &&

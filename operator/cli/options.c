@@ -57,6 +57,12 @@ static const struct cli_command commands[] = {
 	 "convert the ConfigMap of MetalLB v0.9 to v0.12 to custom resources",
 	 1,
 	 1000000},
+	{"vip",
+	 {"ARG", "key pod systemd"},
+	 "generate the files for a control plane VIP, offline: vip key, vip pod FILE or vip "
+	 "systemd FILE",
+	 1,
+	 2},
 	{"completion",
 	 {"SHELL", "bash zsh fish kubectl man"},
 	 "print a completion script for a shell or for kubectl (kubectl_complete-metallb), or the "
@@ -104,6 +110,7 @@ const struct cli_flag cli_flags[] = {
 	 {"PORT", ""},
 	 "dashboard",
 	 "local port to listen on (default: any free port)"},
+	{OPT_IMAGE, "image", {"IMAGE", ""}, "vip", "container image of the static Pod"},
 	{OPT_KUBECONFIG,
 	 "kubeconfig",
 	 {"FILE"},

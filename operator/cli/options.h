@@ -43,6 +43,7 @@ enum {
 	OPT_PORT,
 	OPT_BUNDLE,
 	OPT_MASK,
+	OPT_IMAGE,
 	OPT_VERSION
 };
 

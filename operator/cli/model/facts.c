@@ -35,6 +35,7 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_WEBHOOK] = {"webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
 			  WEBHOOK_CONFIGURATION},
 	[FACT_PROBE] = {"probe"},
+	[FACT_VIP] = {"control-plane-vip"},
 	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
 	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
 	[FACT_COMMUNITIES] = {"communities", FACTS_PLAN, &kube_communities, OURS},

@@ -33,6 +33,7 @@ enum doctor_fact {
 	FACT_KUBE_PROXY,
 	FACT_WEBHOOK, /* the ValidatingWebhookConfiguration */
 	FACT_PROBE,   /* {status, message} from a dry run that creates an invalid pool */
+	FACT_VIP,     /* the control plane VIP; see vip/vip_poller.h */
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,

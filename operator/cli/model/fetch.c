@@ -14,6 +14,7 @@
 #include "operator/cli/model/facts.h"
 #include "operator/cli/model/permissions.h"
 #include "operator/cli/model/workloads.h"
+#include "operator/cli/vip/vip_poller.h"
 #include "operator/install/manifests/embed.h"
 
 #define PAGE 500
@@ -346,6 +347,8 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
 			       version->problem ? version->problem
 						: "the server is not a Kubernetes API server");
 	fetch_sets(&g, sets);
+	if (sets & FACTS_STATUS)
+		facts->known[FACT_VIP].value = vip_poll_once(client);
 	if (!(sets & FACTS_DOCTOR))
 		return true;
 	facts->rights = json_object_new_array();

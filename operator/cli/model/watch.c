@@ -9,6 +9,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/model/facts.h"
+#include "operator/cli/vip/vip_poller.h"
 
 #define SETTLE     0.03 /* debounce delay in seconds */
 #define TICK       1.
@@ -32,6 +33,7 @@ struct watched {
 	void *user;
 	struct ev_loop *loop;
 	struct kube_client *client;
+	struct vip_poller *vip_poller;
 	struct doctor_facts facts;
 	struct watched_source sources[FACT_COUNT];
 	size_t n_sources;
@@ -167,6 +169,7 @@ static void disconnect(struct watched *w)
 {
 	for (size_t i = 0; i < w->n_sources; i++)
 		w->sources[i].informer = kube_informer_free(w->sources[i].informer);
+	w->vip_poller = vip_poller_free(w->vip_poller);
 	w->client = kube_client_free(w->client);
 }
 
@@ -182,6 +185,7 @@ static bool connect_to(struct watched *w, struct err *err)
 	free(w->server);
 	w->server = xstrdup(kube_client_server(client));
 	kube_client_get_path(client, "/version", on_version, w);
+	w->vip_poller = vip_poller_new(client, &w->facts.known[FACT_VIP].value);
 	for (size_t i = 0; i < w->n_sources; i++)
 		source_start(&w->sources[i]);
 	return true;

@@ -1,3 +1,4 @@
+#include "operator/cli/vip/vip_status.h"
 #include "operator/cli/status/status.h"
 
 #include <string.h>
@@ -297,6 +298,7 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	json_object_object_add(out, "nodes", nodes_json(s));
 	json_set_bool(out, "probesTruncated", s->health.probes_truncated);
 	json_object_object_add(out, "peers", bgp_peers_json(s));
+	vip_status_add(out, s->f->known[FACT_VIP].value);
 	if (moves) {
 		moves_look(moves, s);
 		/* the original changes later */

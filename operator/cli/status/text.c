@@ -8,6 +8,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/output/escape.h"
 #include "operator/cli/status/status.h"
+#include "operator/cli/vip/vip_status.h"
 
 #define WIDTH        80
 #define SERVICES_MAX 20 /* above this, only totals are shown */
@@ -523,6 +524,7 @@ void status_format(json_object *model, const struct status_look *look, struct bu
 		     look->coloured ? "\033[33mWARN\033[0m " : "WARN ", look, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
 	add_parts(status, look, out);
+	vip_status_format(status, out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);
 	add_services(kube_json_get(status, "services"), look, out);
 	if (look->all) {
