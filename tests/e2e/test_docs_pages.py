@@ -21,7 +21,7 @@ PROGRAMS = ("speaker", "operator", "kubectl-metallb")
 UNTESTED = "not tested here"  # required in sections about other projects that the tests do not run
 FOREIGN_COMMANDS = ("k3s", "calicoctl", "cilium")
 HELM_FLAGS = {"atomic", "force-conflicts", "no-hooks", "values", "wait"}
-KUBERNETES_GROUPS = ("", "apps", "batch", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
+KUBERNETES_GROUPS = ("", "apps", "batch", "kubeadm.k8s.io", "kustomize.config.k8s.io", "rbac.authorization.k8s.io")
 # Service and Node fields that the pages mention.
 KUBERNETES_FIELDS = {
     "ipMode", "spec.loadBalancerClass", "spec.loadBalancerIP", "spec.ipFamilyPolicy", "spec.externalTrafficPolicy", "spec.type",
