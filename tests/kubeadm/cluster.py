@@ -75,6 +75,8 @@ class KubeadmCluster:
     api, get, pods, node, client, kubectl, apply and wait_for work as in tests.cluster.Cluster.
     """
 
+    local_etcd = True  # node1 runs etcd
+
     def __init__(self, nodes=3, proxy_mode="iptables"):
         self.assets = real.assets_directory().resolve()
         self.plan = ClientAddresses()

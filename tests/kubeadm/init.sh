@@ -102,7 +102,7 @@ mask_global_sysctls
 mount --make-rshared /
 configure
 supervise containerd &
-if [ "$index" = 1 ]; then supervise etcd --data-dir /var/lib/etcd & fi
+if [ -n "${RUN_ETCD-}" ]; then supervise etcd --data-dir /var/lib/etcd & fi
 until [ -S /run/containerd/containerd.sock ]; do sleep 0.2; done
 touch /var/booted
 until [ -s /var/lib/kubelet/config.yaml ]; do sleep 0.5; done

@@ -41,6 +41,8 @@ class Node:
         self.ns = self.port = self._init = None
         self._groups = [group / self.name for group in cluster.cgroups.values()]
         self._env = {"PATH": f"/var/bin:{os.environ['PATH']}"}
+        if index == 1 and cluster.local_etcd:
+            self._env["RUN_ETCD"] = "yes"
 
     def power_on(self):
         """Boots the node and waits for containerd. The node dies with the calling thread (see procs.py)."""
