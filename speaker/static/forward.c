@@ -4,7 +4,7 @@
 #include "speaker/dataplane/nft.h"
 #include "speaker/health/tcp.h"
 
-#define TABLE       "metallb_static"
+#define TABLE       "metallb-static"
 #define CHAIN       "prerouting"
 #define SET_OWNERS  "previous_owners"
 #define SET_CLIENTS "new_clients"
