@@ -43,7 +43,7 @@ int cli_even_out(const struct cli_options *opt);
 int cli_plan(const struct cli_options *opt);
 int cli_remove(const struct cli_options *opt);
 int cli_status(const struct cli_options *opt);
-int cli_vip(const struct cli_options *opt);        /* vip/vip.c */
+int cli_vip(const struct cli_options *opt); /* vip/vip.c */
 int cli_wait(const struct cli_options *opt);
 int cli_why(const struct cli_options *opt);
 

@@ -103,7 +103,7 @@ class HaCluster(KubeadmCluster):
 
     def owner(self, vip=VIP):
         """Returns the node through which the client reaches a ready API server at `vip`, or None."""
-        return self.node_of_mac(self.client().neighbour(vip)) if self.api_ready(vip) else None
+        return self.node_of_mac(self.client().neighbor(vip)) if self.api_ready(vip) else None
 
     def member_status(self, node):
         """Returns the status document of the node's static speaker, or None."""

@@ -1,5 +1,5 @@
-#include "operator/cli/vip/vip_status.h"
 #include "operator/cli/status/status.h"
+#include "operator/cli/vip/vip_status.h"
 
 #include <string.h>
 
