@@ -9,60 +9,61 @@
 #include "operator/metrics.h"
 #include "operator/peers/peer_status.h"
 
-#define WANTS_MAX (RECONCILE_WANTS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
+#define WATCHED_KINDS_MAX (RECONCILE_KINDS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
 /* Relist delay in seconds per Node, so that API server load does not grow with cluster size. */
-#define NODE_LIST_EACH 0.1
+#define RELIST_DELAY_PER_NODE 0.1
 
-struct addresses {
-	struct addresses_spec spec;
+struct ipam_controller {
+	struct ipam_controller_spec spec;
 	struct reconcile *reconcile;
-	struct world *world;
-	struct world_watch *watch;
+	struct cache *cache;
+	struct cache_watch *watch;
 	struct peer_status *peers;
-	struct keeper *peer_writer;
-	ev_timer nodes; /* relists Nodes, because the table-format watch omits secondary IPs */
-	struct keeper *keepers[RECONCILE_KEPT_COUNT];
-	struct kube_call *memory;        /* in-flight GET of RECONCILE_MEMORY_NAME */
-	struct reconcile_figures shown;  /* the values last exported as metrics */
-	ev_prepare tell;                 /* emits Events and logs before the loop blocks */
-	bool services_left, memory_left; /* The respective writer has been flushed. */
-	void (*left)(void *user);
+	struct writer *peer_writer;
+	ev_timer relist_timer; /* relists Nodes, because the table-format watch omits secondary IPs
+				*/
+	struct writer *writers[RECONCILE_TARGET_COUNT];
+	struct kube_call *history_request;      /* in-flight GET of RECONCILE_HISTORY_NAME */
+	struct reconcile_metrics exported;      /* the values last exported as metrics */
+	ev_prepare flush_outbox;                /* emits Events and logs before the loop blocks */
+	bool services_flushed, history_flushed; /* The respective writer has been flushed. */
+	void (*on_drained)(void *user);
 	void *user;
 };
 
-static void on_tell(struct ev_loop *loop, ev_prepare *w, int revents)
+static void on_flush_outbox(struct ev_loop *loop, ev_prepare *w, int revents)
 {
-	struct addresses *a = w->data;
-	struct news_teller teller = {a->world, a->spec.recorder, a->spec.pod_name, NULL};
-	struct news news = reconcile_take_news(a->reconcile);
+	struct ipam_controller *a = w->data;
+	struct outbox_sink sink = {a->cache, a->spec.recorder, a->spec.pod_name, NULL};
+	struct outbox outbox = reconcile_take_outbox(a->reconcile);
 
 	(void)loop;
 	(void)revents;
-	news_tell(&news, &teller);
+	outbox_flush(&outbox, &sink);
 }
 
 /* ---- inputs ---- */
 
-static void on_nodes(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_relist_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	const struct addresses *a = w->data;
+	const struct ipam_controller *a = w->data;
 
 	(void)revents;
 	ev_timer_stop(loop, w);
-	world_watch_set_brief(a->watch, API_NODE, false);
-	world_watch_list_again(a->watch, API_NODE);
+	cache_watch_set_table(a->watch, API_NODE, false);
+	cache_watch_relist(a->watch, API_NODE);
 }
 
-static void nodes_list_in(struct addresses *a, double seconds)
+static void schedule_node_relist(struct ipam_controller *a, double seconds)
 {
-	if (!a->spec.services.alloc.avoid_nodes || ev_is_active(&a->nodes))
+	if (!a->spec.services.alloc.avoid_nodes || ev_is_active(&a->relist_timer))
 		return;
-	ev_timer_set(&a->nodes, seconds, 0.);
-	ev_timer_start(kube_client_loop(a->spec.client), &a->nodes);
+	ev_timer_set(&a->relist_timer, seconds, 0.);
+	ev_timer_start(kube_client_loop(a->spec.client), &a->relist_timer);
 }
 
 /* A Node that is new or whose first IP changed may have further IPs that the watch omits. */
-static bool addresses_are_partial(const struct node *before, const struct node *after)
+static bool node_ips_may_be_incomplete(const struct node *before, const struct node *after)
 {
 	return after &&
 	       (!before || (after->addresses.n > 0 && before->addresses.n > 0 &&
@@ -71,97 +72,99 @@ static bool addresses_are_partial(const struct node *before, const struct node *
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
-	if (kind == API_NODE && world_is_synced(a->world) && addresses_are_partial(before, after))
-		nodes_list_in(a, NODE_LIST_EACH *
-					 (double)kube_store_count(world_store(a->world, API_NODE)));
+	if (kind == API_NODE && cache_is_synced(a->cache) &&
+	    node_ips_may_be_incomplete(before, after))
+		schedule_node_relist(
+			a, RELIST_DELAY_PER_NODE *
+				   (double)kube_store_count(cache_store(a->cache, API_NODE)));
 	peer_status_changed(a->peers, kind, key, before, after);
 	reconcile_changed(a->reconcile, kind, key, before, after, clock_now(), clock_wall());
 }
 
 static void on_synced(void *user)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
 	reconcile_synced(a->reconcile, clock_now(), clock_wall());
-	nodes_list_in(a, 0.);
+	schedule_node_relist(a, 0.);
 }
 
 static void on_listed(void *user, enum api_kind kind)
 {
-	const struct addresses *a = user;
+	const struct ipam_controller *a = user;
 
 	(void)kind;
 	peer_status_listed(a->peers);
 }
 
-static void on_memory(void *user, const struct kube_result *answer)
+static void on_history_loaded(void *user, const struct kube_result *response)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
-	a->memory = NULL;
-	reconcile_remembered(a->reconcile, answer, clock_now(), clock_wall());
+	a->history_request = NULL;
+	reconcile_history_loaded(a->reconcile, response, clock_now(), clock_wall());
 }
 
-static void on_touch(void *user, enum reconcile_kept what, const char *key)
+static void on_enqueue(void *user, enum reconcile_target target, const char *key)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
-	keeper_touch(a->keepers[what], key);
+	writer_enqueue(a->writers[target], key);
 }
 
 /* ---- shutdown ---- */
 
-static void left_tell(struct addresses *a)
+static void check_drained(struct ipam_controller *a)
 {
-	if (a->services_left && a->memory_left)
-		a->left(a->user);
+	if (a->services_flushed && a->history_flushed)
+		a->on_drained(a->user);
 }
 
-static void on_services_left(void *user)
+static void on_services_flushed(void *user)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
-	a->services_left = true;
-	left_tell(a);
+	a->services_flushed = true;
+	check_drained(a);
 }
 
-static void on_memory_left(void *user)
+static void on_history_flushed(void *user)
 {
-	struct addresses *a = user;
+	struct ipam_controller *a = user;
 
-	a->memory_left = true;
-	left_tell(a);
+	a->history_flushed = true;
+	check_drained(a);
 }
 
-void addresses_leave(struct addresses *a, void (*done)(void *user), void *user)
+void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user)
 {
-	a->left = done;
+	a->on_drained = done;
 	a->user = user;
-	a->services_left = a->memory_left = false;
-	reconcile_leave(a->reconcile);
-	keeper_flush(a->keepers[RECONCILE_SERVICES], on_services_left, a);
-	keeper_flush(a->keepers[RECONCILE_MEMORY], on_memory_left, a);
+	a->services_flushed = a->history_flushed = false;
+	reconcile_drain(a->reconcile);
+	writer_flush(a->writers[RECONCILE_SERVICES], on_services_flushed, a);
+	writer_flush(a->writers[RECONCILE_HISTORY], on_history_flushed, a);
 }
 
-bool addresses_have_left(const struct addresses *a)
+bool ipam_controller_is_drained(const struct ipam_controller *a)
 {
-	return a->services_left;
+	return a->services_flushed;
 }
 
 /* ---- metrics ---- */
 
-void addresses_sync_metrics(struct addresses *a)
+void ipam_controller_sync_metrics(struct ipam_controller *a)
 {
 	const struct allocator *allocator = reconcile_allocator(a->reconcile);
-	struct reconcile_figures f = reconcile_figures(a->reconcile);
+	struct reconcile_metrics f = reconcile_metrics(a->reconcile);
 
-	metric_add(operator_metrics.updates, NULL, (double)(f.updates - a->shown.updates));
-	metric_add(operator_metrics.update_errors, NULL, (double)(f.errors - a->shown.errors));
+	metric_add(operator_metrics.updates, NULL, (double)(f.updates - a->exported.updates));
+	metric_add(operator_metrics.update_errors, NULL, (double)(f.errors - a->exported.errors));
 	metric_set(operator_metrics.config_loaded, NULL, f.loaded);
-	metric_set(operator_metrics.config_stale, NULL, f.loaded && f.faulty);
-	a->shown = f;
+	metric_set(operator_metrics.config_stale, NULL, f.loaded && f.has_errors);
+	a->exported = f;
 	operator_metrics_clear_pools();
 	for (size_t i = 0; i < allocator_n_pools(allocator); i++) {
 		struct alloc_counters c;
@@ -174,117 +177,119 @@ void addresses_sync_metrics(struct addresses *a)
 /* ---- lifecycle ---- */
 
 /* Collects the kinds to cache, without duplicates, and returns their number. */
-static size_t wants_gather(const struct addresses *a, struct world_want *out)
+static size_t collect_watched_kinds(const struct ipam_controller *a, struct cache_subscription *out)
 {
 	size_t n = 0;
 
 	/* BGPPeer status must not delay IP allocation. */
-	out[n++] = (struct world_want){API_BGPPEER, a->spec.ns, .optional = true};
-	out[n++] =
-		(struct world_want){API_BGPSESSION, a->spec.ns, .optional = true, .may_lack = true};
+	out[n++] = (struct cache_subscription){API_BGPPEER, a->spec.ns, .optional = true};
+	out[n++] = (struct cache_subscription){API_BGPSESSION, a->spec.ns, .optional = true,
+					       .allow_missing = true};
 	if (!a->spec.services.alloc.avoid_nodes)
-		out[n++] = (struct world_want){API_NODE, .bare = true, .optional = true};
-	return n + reconcile_wants(a->reconcile, &out[n]);
+		out[n++] = (struct cache_subscription){API_NODE, .no_metadata = true,
+						       .optional = true};
+	return n + reconcile_watched_kinds(a->reconcile, &out[n]);
 }
 
-static void world_begin(struct addresses *a)
+static void start_cache(struct ipam_controller *a)
 {
-	struct world_want wants[WANTS_MAX];
-	struct world_spec spec = {
-		.wants = wants,
-		.n_wants = wants_gather(a, wants),
+	struct cache_subscription wants[WATCHED_KINDS_MAX];
+	struct cache_spec spec = {
+		.subscriptions = wants,
+		.n_subscriptions = collect_watched_kinds(a, wants),
 		.on_change = on_change,
 		.on_synced = on_synced,
 		.user = a,
 		.on_listed = on_listed,
 	};
 
-	a->world = world_new(&spec);
-	reconcile_set_world(a->reconcile, a->world);
-	peer_status_set_world(a->peers, a->world);
-	a->watch = world_watch_new(a->spec.client, a->world);
+	a->cache = cache_new(&spec);
+	reconcile_set_cache(a->reconcile, a->cache);
+	peer_status_set_cache(a->peers, a->cache);
+	a->watch = cache_watch_new(a->spec.client, a->cache);
 }
 
-static void memory_read(struct addresses *a)
+static void load_history(struct ipam_controller *a)
 {
-	struct kube_ref ref = {&kube_configmaps, a->spec.ns, RECONCILE_MEMORY_NAME, NULL};
+	struct kube_ref ref = {&kube_configmaps, a->spec.ns, RECONCILE_HISTORY_NAME, NULL};
 
-	if (a->spec.services.remember)
-		a->memory = kube_client_get(a->spec.client, &ref, on_memory, a);
+	if (a->spec.services.reuse_released_ips)
+		a->history_request = kube_client_get(a->spec.client, &ref, on_history_loaded, a);
 }
 
 static void enqueue_peer(void *user, const char *key)
 {
-	const struct addresses *a = user;
+	const struct ipam_controller *a = user;
 
-	keeper_touch(a->peer_writer, key);
+	writer_enqueue(a->peer_writer, key);
 }
 
-static void start_peer_status(struct addresses *a)
+static void start_peer_status(struct ipam_controller *a)
 {
 	a->peers = peer_status_new(
 		&(struct peer_status_spec){a->spec.ns, clock_wall, enqueue_peer, a});
-	struct keep_spec spec = peer_status_keep_spec(a->peers);
+	struct writer_spec spec = peer_status_writer_spec(a->peers);
 
 	spec.may_write = a->spec.may_write;
 	spec.may_write_user = a->spec.user;
-	a->peer_writer = keeper_new(a->spec.client, &spec);
+	a->peer_writer = writer_new(a->spec.client, &spec);
 }
 
-struct addresses *addresses_new(const struct addresses_spec *spec)
+struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec)
 {
-	struct addresses *a = xcalloc(1, sizeof(*a));
+	struct ipam_controller *a = xcalloc(1, sizeof(*a));
 	struct reconcile_spec reconcile = {
 		.ns = spec->ns,
 		.backend = spec->backend,
 		.pod_name = spec->pod_name,
 		.services = spec->services,
-		.touch = on_touch,
+		.enqueue = on_enqueue,
 		.user = a,
 	};
 
 	a->spec = *spec;
 	a->reconcile = reconcile_new(&reconcile);
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
-		struct keep_spec keep = reconcile_keep_spec(a->reconcile, (enum reconcile_kept)i);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
+		struct writer_spec writer_spec =
+			reconcile_writer_spec(a->reconcile, (enum reconcile_target)i);
 
-		keep.may_write = spec->may_write;
-		keep.may_write_user = spec->user;
-		a->keepers[i] = keeper_new(spec->client, &keep);
+		writer_spec.may_write = spec->may_write;
+		writer_spec.may_write_user = spec->user;
+		a->writers[i] = writer_new(spec->client, &writer_spec);
 	}
 	start_peer_status(a);
-	ev_timer_init(&a->nodes, on_nodes, 0., 0.);
-	a->nodes.data = a;
-	world_begin(a);
-	memory_read(a);
-	ev_prepare_init(&a->tell, on_tell);
-	a->tell.data = a;
-	ev_prepare_start(kube_client_loop(spec->client), &a->tell);
+	ev_timer_init(&a->relist_timer, on_relist_timer, 0., 0.);
+	a->relist_timer.data = a;
+	start_cache(a);
+	load_history(a);
+	ev_prepare_init(&a->flush_outbox, on_flush_outbox);
+	a->flush_outbox.data = a;
+	ev_prepare_start(kube_client_loop(spec->client), &a->flush_outbox);
 	return a;
 }
 
-struct addresses *addresses_free(struct addresses *a)
+struct ipam_controller *ipam_controller_free(struct ipam_controller *a)
 {
 	struct ev_loop *loop;
 
 	if (!a)
 		return NULL;
 	loop = kube_client_loop(a->spec.client);
-	on_tell(loop, &a->tell, 0);
-	ev_prepare_stop(loop, &a->tell);
-	ev_timer_stop(loop, &a->nodes);
-	addresses_sync_metrics(a);
+	on_flush_outbox(loop, &a->flush_outbox, 0);
+	ev_prepare_stop(loop, &a->flush_outbox);
+	ev_timer_stop(loop, &a->relist_timer);
+	ipam_controller_sync_metrics(a);
 	operator_metrics_clear_pools();
 	metric_clear(operator_metrics.config_loaded);
 	metric_clear(operator_metrics.config_stale);
-	kube_client_cancel(a->memory);
-	world_watch_free(a->watch);
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)
-		keeper_free(a->keepers[i]);
-	keeper_free(a->peer_writer);
+	kube_client_cancel(a->history_request);
+	cache_watch_free(a->watch);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
+		writer_free(a->writers[i]);
+	writer_free(a->peer_writer);
 	peer_status_free(a->peers);
 	reconcile_free(a->reconcile);
-	world_free(a->world);
+	cache_free(a->cache);
 	free(a);
 	return NULL;
 }

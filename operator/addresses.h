@@ -8,11 +8,11 @@
 
 #include "operator/services/reconcile.h"
 
-struct addresses;
+struct ipam_controller;
 struct kube_recorder;
 
 /* Strings are borrowed. */
-struct addresses_spec {
+struct ipam_controller_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
 	const char *ns;
@@ -24,20 +24,21 @@ struct addresses_spec {
 };
 
 /* Starts the watches. Allocation begins once they have synced. */
-struct addresses *addresses_new(const struct addresses_spec *spec);
+struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec);
 /* Cancels in-flight requests; the API server may still apply them. */
-struct addresses *addresses_free(struct addresses *a); /* Accepts and returns NULL. */
+struct ipam_controller *
+ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
 /*
  * Stops allocating and flushes Service status and the IPs of deleted Services. Calls done() once,
  * possibly synchronously, when those writes have completed.
  */
-void addresses_leave(struct addresses *a, void (*done)(void *user), void *user);
+void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user);
 /*
- * After addresses_leave(), reports whether all Service writes have completed. Hold the Lease until
- * then, or the next leader could allocate an IP that an in-flight write assigns.
+ * After ipam_controller_drain(), reports whether all Service writes have completed. Hold the Lease
+ * until then, or the next leader could allocate an IP that an in-flight write assigns.
  */
-bool addresses_have_left(const struct addresses *a);
+bool ipam_controller_is_drained(const struct ipam_controller *a);
 /* Updates the reconciler and pool metrics. */
-void addresses_sync_metrics(struct addresses *a);
+void ipam_controller_sync_metrics(struct ipam_controller *a);
 
 #endif

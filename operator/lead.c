@@ -30,26 +30,26 @@
 #define FLUSH_S            0.25 /* handover waits this long for writes other than Service status */
 #define WEBHOOK_LEASE_NAME "metallb-webhook" /* with --webhook-mode=onlywebhook */
 
-struct lead {
+struct leader {
 	struct kube_client *client;
 	const struct options *options;
 	const char *ns;
 	struct kube_recorder *recorder;
 	struct kube_lease *lease; /* NULL if leader election is disabled */
-	struct addresses *addresses;
+	struct ipam_controller *ipam_controller;
 	char *lb_class; /* the class that `ipam_controller` was created with */
 	enum bgp_backend backend;
-	ev_timer restart;            /* restarts the reconciler with new settings */
-	struct secret_maker *secret; /* also runs on standby */
+	ev_timer restart;             /* restarts the reconciler with new settings */
+	struct gossip_secret *secret; /* also runs on standby */
 	struct speakers *speakers;
-	struct stand_back *stand_back;
+	struct standby *standby;
 	struct proxy_watch *proxy;
-	struct keep_watch *keep;           /* only with `speakers` and a MetalLB resource */
-	struct password_keeper *passwords; /* also runs on standby */
-	struct notice *notice;             /* only while `speakers` is NULL */
-	bool works;                        /* leader, and not on standby for MetalLB */
-	void (*on_works)(void *user, bool works);
-	void *works_user;
+	struct dataplane_watch *dataplane;         /* only with `speakers` and a MetalLB resource */
+	struct password_sync *passwords;           /* also runs on standby */
+	struct condition_writer *condition_writer; /* only while `speakers` is NULL */
+	bool active;                               /* leader, and not on standby for MetalLB */
+	void (*on_active)(void *user, bool active);
+	void *active_user;
 	const struct settings *settings;
 	ev_timer flush;
 	bool releasing;
@@ -59,122 +59,123 @@ struct lead {
 
 static bool may_write(void *user)
 {
-	const struct lead *l = user;
+	const struct leader *l = user;
 
 	return !l->lease || kube_lease_is_held(l->lease, clock_now());
 }
 
-bool lead_may_write(const struct lead *l)
+bool leader_may_write(const struct leader *l)
 {
-	return l->works && (!l->lease || kube_lease_is_held(l->lease, clock_now()));
+	return l->active && (!l->lease || kube_lease_is_held(l->lease, clock_now()));
 }
 
-static void add_notice(struct install_notices *out, const char *type, const char *reason,
-		       const char *message)
+static void add_extra_condition(struct install_extra_conditions *out, const char *type,
+				const char *reason, const char *message)
 {
-	out->items[out->n++] = (struct install_notice){type, reason, message};
+	out->items[out->n++] = (struct install_extra_condition){type, reason, message};
 }
 
-static void gather_notices(void *user, struct install_notices *out)
+static void collect_conditions(void *user, struct install_extra_conditions *out)
 {
-	static const char *const types[KEEP_WATCH_COUNT] = {
-		[KEEP_WATCH_DATA_PLANE] = INSTALL_NO_DATA_PLANE,
-		[KEEP_WATCH_KEPT] = INSTALL_NOT_KEPT,
-		[KEEP_WATCH_SPREAD] = INSTALL_NOT_SPREAD,
+	static const char *const types[DATAPLANE_FEATURE_COUNT] = {
+		[DATAPLANE_FEATURE_BASE] = INSTALL_NO_DATA_PLANE,
+		[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = INSTALL_KEEP_UNAVAILABLE,
+		[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] = INSTALL_SPREAD_UNAVAILABLE,
 	};
-	const struct lead *l = user;
+	const struct leader *l = user;
 
-	if (l->stand_back && *stand_back_message(l->stand_back))
-		add_notice(out, INSTALL_STANDING_BACK, STAND_BACK_REASON,
-			   stand_back_message(l->stand_back));
-	if (l->proxy && proxy_watch_is_loose(l->proxy))
-		add_notice(out, INSTALL_LAYER2, PROXY_WATCH_REASON, proxy_watch_loose);
-	for (enum keep_watch_what i = 0; l->keep && i < KEEP_WATCH_COUNT; i++)
-		if (*keep_watch_message(l->keep, i))
-			add_notice(out, types[i], KEEP_WATCH_REASON,
-				   keep_watch_message(l->keep, i));
+	if (l->standby && *standby_message(l->standby))
+		add_extra_condition(out, INSTALL_STANDBY, STANDBY_REASON,
+				    standby_message(l->standby));
+	if (l->proxy && proxy_watch_has_conflict(l->proxy))
+		add_extra_condition(out, INSTALL_LAYER2_DEGRADED, PROXY_WATCH_REASON,
+				    proxy_watch_warning);
+	for (enum dataplane_feature i = 0; l->dataplane && i < DATAPLANE_FEATURE_COUNT; i++)
+		if (*dataplane_watch_message(l->dataplane, i))
+			add_extra_condition(out, types[i], DATAPLANE_WATCH_REASON,
+					    dataplane_watch_message(l->dataplane, i));
 }
 
-static void on_notice(void *user)
+static void on_condition_change(void *user)
 {
-	struct lead *l = user;
+	struct leader *l = user;
 
 	if (l->speakers)
-		speakers_touch(l->speakers);
-	else if (l->notice)
-		notice_touch(l->notice);
+		speakers_enqueue(l->speakers);
+	else if (l->condition_writer)
+		condition_writer_enqueue(l->condition_writer);
 }
 
-static void start_notice(struct lead *l)
+static void start_condition_writer(struct leader *l)
 {
-	struct notice_spec spec = {
+	struct condition_writer_spec spec = {
 		.client = l->client,
 		.ns = l->ns,
 		.settings = l->settings,
 		.may_write = may_write,
-		.gather = gather_notices,
+		.collect = collect_conditions,
 		.user = l,
 	};
 
-	l->notice = notice_new(&spec);
+	l->condition_writer = condition_writer_new(&spec);
 }
 
-static void start_passwords(struct lead *l)
+static void start_passwords(struct leader *l)
 {
-	struct password_keeper_spec spec = {
+	struct password_sync_spec spec = {
 		.client = l->client,
 		.ns = l->ns,
 		.may_write = may_write,
-		.on_change = on_notice,
+		.on_change = on_condition_change,
 		.user = l,
 	};
 
-	l->passwords = password_keeper_new(&spec);
+	l->passwords = password_sync_new(&spec);
 }
 
-static void start_proxy(struct lead *l)
+static void start_proxy(struct leader *l)
 {
 	struct proxy_watch_spec spec = {
 		.client = l->client,
 		.recorder = l->recorder,
 		.ns = l->ns,
 		.pod_name = l->options->pod_name,
-		.on_change = on_notice,
+		.on_change = on_condition_change,
 		.user = l,
 	};
 
 	l->proxy = proxy_watch_new(&spec);
 }
 
-static void keep_update(struct lead *l)
+static void update_dataplane_watch(struct leader *l)
 {
 	bool wanted = l->speakers && settings_metallb(l->settings);
 
 	if (!wanted)
-		l->keep = keep_watch_free(l->keep);
-	else if (!l->keep)
-		l->keep = keep_watch_new(l->client, l->ns, on_notice, l);
+		l->dataplane = dataplane_watch_free(l->dataplane);
+	else if (!l->dataplane)
+		l->dataplane = dataplane_watch_new(l->client, l->ns, on_condition_change, l);
 }
 
-static enum bgp_backend wanted_backend(const struct lead *l)
+static enum bgp_backend desired_backend(const struct leader *l)
 {
 	return settings_backend(
 		render_backend(settings_metallb(l->settings), l->options->bgp_type));
 }
 
-static const char *wanted_class(const struct lead *l)
+static const char *desired_class(const struct leader *l)
 {
 	return render_lb_class(settings_metallb(l->settings), l->options->lb_class);
 }
 
-static void start_addresses(struct lead *l)
+static void start_ipam_controller(struct leader *l)
 {
 	const struct options *o = l->options;
 
 	free(l->lb_class);
-	l->lb_class = xstrdup(wanted_class(l));
-	l->backend = wanted_backend(l);
-	struct addresses_spec spec = {
+	l->lb_class = xstrdup(desired_class(l));
+	l->backend = desired_backend(l);
+	struct ipam_controller_spec spec = {
 		.client = l->client,
 		.recorder = l->recorder,
 		.ns = l->ns,
@@ -185,7 +186,7 @@ static void start_addresses(struct lead *l)
 				.alloc = {.two_pools = true,
 					  .avoid_addresses = true,
 					  .avoid_nodes = o->avoid_node_addresses},
-				.remember = true,
+				.reuse_released_ips = true,
 				.explain = true,
 				.lb_class = l->lb_class,
 			},
@@ -193,10 +194,10 @@ static void start_addresses(struct lead *l)
 		.user = l,
 	};
 
-	l->addresses = addresses_new(&spec);
+	l->ipam_controller = ipam_controller_new(&spec);
 }
 
-static void start_speakers(struct lead *l)
+static void start_speakers(struct leader *l)
 {
 	struct speakers_spec spec = {
 		.client = l->client,
@@ -206,163 +207,164 @@ static void start_speakers(struct lead *l)
 		.settings = l->settings,
 		.passwords = l->passwords,
 		.may_write = may_write,
-		.notices = gather_notices,
+		.extra_conditions = collect_conditions,
 		.user = l,
 	};
 
-	l->notice = notice_free(l->notice); /* speakers.c writes the entire status. */
+	l->condition_writer = condition_writer_free(
+		l->condition_writer); /* speakers.c writes the entire status. */
 	l->speakers = speakers_new(&spec);
-	keep_update(l);
+	update_dataplane_watch(l);
 }
 
-static bool works(void *user)
+static bool active(void *user)
 {
-	const struct lead *l = user;
+	const struct leader *l = user;
 
-	return l->works;
+	return l->active;
 }
 
-static void start_secret(struct lead *l)
+static void start_secret(struct leader *l)
 {
 	const struct options *o = l->options;
-	struct secret_maker_spec spec = {
+	struct gossip_secret_spec spec = {
 		.client = l->client,
 		.ns = l->ns,
 		.name = o->ml_secret_name,
 		.deployment = o->deployment,
 		.may_write = may_write,
-		.may_create = works,
+		.may_create = active,
 		.user = l,
 	};
 
 	if (o->ml_secret_name[0])
-		l->secret = secret_maker_new(&spec);
+		l->secret = gossip_secret_new(&spec);
 }
 
-static void begin(struct lead *l)
+static void activate(struct leader *l)
 {
 	const struct options *o = l->options;
 
-	l->works = true;
-	l->on_works(l->works_user, true);
+	l->active = true;
+	l->on_active(l->active_user, true);
 	if (o->webhook_mode == WEBHOOK_ONLY)
 		return;
-	start_addresses(l);
+	start_ipam_controller(l);
 	start_proxy(l);
 	if (l->secret)
-		secret_maker_look(l->secret);
+		gossip_secret_enqueue(l->secret);
 	if (o->manage_speakers && *o->deployment && (*o->pod_name || *o->speaker_image))
 		start_speakers(l);
 }
 
-static void end(struct lead *l)
+static void deactivate(struct leader *l)
 {
-	l->works = false;
-	l->on_works(l->works_user, false);
+	l->active = false;
+	l->on_active(l->active_user, false);
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
-	l->addresses = addresses_free(l->addresses);
+	l->ipam_controller = ipam_controller_free(l->ipam_controller);
 	l->speakers = speakers_free(l->speakers);
-	keep_update(l);
+	update_dataplane_watch(l);
 	l->proxy = proxy_watch_free(l->proxy);
 }
 
-static void on_in_charge(void *user)
+static void on_standby_change(void *user)
 {
-	struct lead *l = user;
-	bool may = stand_back_may_work(l->stand_back);
+	struct leader *l = user;
+	bool allowed = standby_may_reconcile(l->standby);
 
 	if (l->done)
 		return; /* stepping down */
-	if (may && !l->works)
-		begin(l);
-	else if (!may && l->works)
-		end(l);
-	if (!l->speakers && !l->notice)
-		start_notice(l);
-	on_notice(l);
+	if (allowed && !l->active)
+		activate(l);
+	else if (!allowed && l->active)
+		deactivate(l);
+	if (!l->speakers && !l->condition_writer)
+		start_condition_writer(l);
+	on_condition_change(l);
 }
 
-static void start(void *user)
+static void on_started_leading(void *user)
 {
-	struct lead *l = user;
-	struct stand_back_spec spec = {
+	struct leader *l = user;
+	struct standby_spec spec = {
 		.client = l->client,
 		.recorder = l->recorder,
 		.ns = l->ns,
 		.pod_name = l->options->pod_name,
-		.on_change = on_in_charge,
+		.on_change = on_standby_change,
 		.user = l,
 	};
 
 	log_info("started leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 1);
 	if (l->options->webhook_mode == WEBHOOK_ONLY) {
-		begin(l);
+		activate(l);
 		return;
 	}
 	start_passwords(l);
 	start_secret(l);
-	l->stand_back = stand_back_new(&spec);
+	l->standby = standby_new(&spec);
 }
 
-static void stop(void *user)
+static void on_stopped_leading(void *user)
 {
-	struct lead *l = user;
+	struct leader *l = user;
 
 	log_info("stopped leading", NULL);
 	metric_set(operator_metrics.leader, NULL, 0);
-	l->stand_back = stand_back_free(l->stand_back);
-	l->notice = notice_free(l->notice);
-	end(l);
-	l->passwords = password_keeper_free(l->passwords);
-	l->secret = secret_maker_free(l->secret);
+	l->standby = standby_free(l->standby);
+	l->condition_writer = condition_writer_free(l->condition_writer);
+	deactivate(l);
+	l->passwords = password_sync_free(l->passwords);
+	l->secret = gossip_secret_free(l->secret);
 }
 
 /* ---- settings changes ---- */
 
-static bool is_outdated(const struct lead *l)
+static bool is_outdated(const struct leader *l)
 {
-	return l->addresses &&
-	       (l->backend != wanted_backend(l) || strcmp(l->lb_class, wanted_class(l)) != 0);
+	return l->ipam_controller &&
+	       (l->backend != desired_backend(l) || strcmp(l->lb_class, desired_class(l)) != 0);
 }
 
 static void on_restart(struct ev_loop *loop, ev_timer *w, int events)
 {
-	struct lead *l = w->data;
+	struct leader *l = w->data;
 
 	(void)loop;
 	(void)events;
-	if (!l->addresses || l->done)
+	if (!l->ipam_controller || l->done)
 		return;
 	log_info("settings changed, restarting Service reconciler", "loadBalancerClass",
-		 wanted_class(l), NULL);
-	l->addresses = addresses_free(l->addresses);
-	start_addresses(l);
+		 desired_class(l), NULL);
+	l->ipam_controller = ipam_controller_free(l->ipam_controller);
+	start_ipam_controller(l);
 }
 
 /* Defers the restart to the event loop, because the flushed writer is still on the stack. */
 static void on_flushed_for_restart(void *user)
 {
-	struct lead *l = user;
+	struct leader *l = user;
 
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
 	ev_timer_set(&l->restart, 0., 0.);
 	ev_timer_start(kube_client_loop(l->client), &l->restart);
 }
 
-void lead_touch(struct lead *l)
+void leader_settings_changed(struct leader *l)
 {
-	keep_update(l);
-	on_notice(l);
+	update_dataplane_watch(l);
+	on_condition_change(l);
 	if (is_outdated(l) && !l->done)
-		addresses_leave(l->addresses, on_flushed_for_restart, l);
+		ipam_controller_drain(l->ipam_controller, on_flushed_for_restart, l);
 }
 
 /* ---- shutdown ---- */
 
 static void on_flushed(void *user)
 {
-	struct lead *l = user;
+	struct leader *l = user;
 
 	if (l->releasing)
 		return;
@@ -376,11 +378,11 @@ static void on_flushed(void *user)
 
 static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int events)
 {
-	const struct lead *l = w->data;
+	const struct leader *l = w->data;
 
 	(void)loop;
 	(void)events;
-	if (!l->addresses || addresses_have_left(l->addresses))
+	if (!l->ipam_controller || ipam_controller_is_drained(l->ipam_controller))
 		on_flushed(w->data);
 }
 
@@ -416,56 +418,56 @@ static char *make_identity(const struct options *o, const char *pod)
 	return xasprintf("%s_%08x%08x", o->pod_name[0] ? o->pod_name : host, a, b);
 }
 
-struct lead *lead_new(const struct lead_spec *lead, struct err *err)
+struct leader *leader_new(const struct leader_spec *leader, struct err *err)
 {
-	struct lead *l = xcalloc(1, sizeof(*l));
-	const struct options *options = lead->options;
+	struct leader *l = xcalloc(1, sizeof(*l));
+	const struct options *options = leader->options;
 	_cleanup_free_ char *pod = make_pod_identity(options);
 	_cleanup_free_ char *identity = make_identity(options, pod);
 	struct kube_lease_spec spec = {
-		.ns = lead->ns,
+		.ns = leader->ns,
 		.name = options->webhook_mode == WEBHOOK_ONLY ? WEBHOOK_LEASE_NAME : LEASE_NAME,
 		.identity = identity,
-		.former = pod,
+		.predecessor_prefix = pod,
 		.watch = true,
-		.on_started = start,
-		.on_stopped = stop,
+		.on_started = on_started_leading,
+		.on_stopped = on_stopped_leading,
 		.on_leader = on_leader,
 		.user = l,
 	};
 
-	l->client = lead->client;
+	l->client = leader->client;
 	l->options = options;
-	l->ns = lead->ns;
-	l->on_works = lead->on_works;
-	l->works_user = lead->user;
-	l->settings = lead->settings;
+	l->ns = leader->ns;
+	l->on_active = leader->on_active;
+	l->active_user = leader->user;
+	l->settings = leader->settings;
 	ev_init(&l->restart, on_restart);
 	ev_timer_init(&l->flush, on_flush_timer, FLUSH_S, FLUSH_S);
 	l->restart.data = l->flush.data = l;
 	l->recorder = kube_recorder_new(l->client, "metallb-controller", NULL);
 	if (!options->leader_elect) {
-		start(l);
+		on_started_leading(l);
 		return l;
 	}
 	l->lease = kube_lease_new(l->client, &spec, err);
-	return l->lease ? l : lead_free(l);
+	return l->lease ? l : leader_free(l);
 }
 
-struct lead *lead_free(struct lead *l)
+struct leader *leader_free(struct leader *l)
 {
 	if (!l)
 		return NULL;
 	ev_timer_stop(kube_client_loop(l->client), &l->restart);
 	ev_timer_stop(kube_client_loop(l->client), &l->flush);
-	stand_back_free(l->stand_back);
-	addresses_free(l->addresses);
-	secret_maker_free(l->secret);
+	standby_free(l->standby);
+	ipam_controller_free(l->ipam_controller);
+	gossip_secret_free(l->secret);
 	speakers_free(l->speakers);
-	password_keeper_free(l->passwords);
+	password_sync_free(l->passwords);
 	proxy_watch_free(l->proxy);
-	keep_watch_free(l->keep);
-	notice_free(l->notice);
+	dataplane_watch_free(l->dataplane);
+	condition_writer_free(l->condition_writer);
 	free(l->lb_class);
 	kube_lease_free(l->lease);
 	kube_recorder_free(l->recorder);
@@ -473,19 +475,19 @@ struct lead *lead_free(struct lead *l)
 	return NULL;
 }
 
-void lead_stop(struct lead *l, void (*done)(void *user), void *user)
+void leader_stop(struct leader *l, void (*done)(void *user), void *user)
 {
 	l->done = done;
 	l->user = user;
 	ev_timer_start(kube_client_loop(l->client), &l->flush);
-	if (l->addresses)
-		addresses_leave(l->addresses, on_flushed, l);
+	if (l->ipam_controller)
+		ipam_controller_drain(l->ipam_controller, on_flushed, l);
 	else
 		on_flushed(l);
 }
 
-void lead_sync_metrics(const struct lead *l)
+void leader_sync_metrics(const struct leader *l)
 {
-	if (l->addresses)
-		addresses_sync_metrics(l->addresses);
+	if (l->ipam_controller)
+		ipam_controller_sync_metrics(l->ipam_controller);
 }

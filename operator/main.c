@@ -38,10 +38,10 @@ struct program {
 	struct serve_tls tls;
 	struct webhook *webhook;
 	/* replaces `webhook` if another Deployment serves the webhooks */
-	struct webhook_keeper *keeper;
+	struct webhook_manager *webhook_manager;
 	struct webhook_options webhook_options;
 	struct settings *settings;
-	struct lead *lead;
+	struct leader *leader;
 	unsigned n_stopping; /* components that are still shutting down */
 	struct serve_route health_routes[2];
 	ev_signal term, interrupt;
@@ -62,7 +62,7 @@ static void on_readyz(struct serve_request *r, void *user)
 		serve_reply_text(r, 503, "stopping\n");
 	else if (p->webhook && !webhook_is_ready(p->webhook))
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
-	else if (p->keeper && !webhook_keeper_is_relieved(p->keeper))
+	else if (p->webhook_manager && !webhook_manager_server_was_ready(p->webhook_manager))
 		/* Scripts for MetalLB create pools as soon as the controller is ready. */
 		serve_reply_text(r, 503, "the webhook Deployment has no ready pod yet\n");
 	else
@@ -94,13 +94,13 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int events)
 		return;
 	log_info("shutdown", "signal", strsignal(w->signum), NULL);
 	ev_timer_start(loop, &p->deadline);
-	p->n_stopping = 1u + (p->lead != NULL) + (p->webhook || p->keeper);
+	p->n_stopping = 1u + (p->leader != NULL) + (p->webhook || p->webhook_manager);
 	if (p->webhook)
 		webhook_stop(p->webhook, on_stopped, p);
-	if (p->keeper)
-		webhook_keeper_stop(p->keeper, on_stopped, p);
-	if (p->lead)
-		lead_stop(p->lead, on_stopped, p);
+	if (p->webhook_manager)
+		webhook_manager_stop(p->webhook_manager, on_stopped, p);
+	if (p->leader)
+		leader_stop(p->leader, on_stopped, p);
 	on_stopped(p);
 }
 
@@ -138,8 +138,8 @@ static void on_metrics(void *user)
 {
 	const struct program *p = user;
 
-	if (p->lead)
-		lead_sync_metrics(p->lead);
+	if (p->leader)
+		leader_sync_metrics(p->leader);
 }
 
 static bool start_metrics(struct program *p, struct err *err)
@@ -164,7 +164,7 @@ static bool may_write(void *user)
 {
 	const struct program *p = user;
 
-	return p->lead && lead_may_write(p->lead);
+	return p->leader && leader_may_write(p->leader);
 }
 
 /* A follower only serves webhooks. The operator's leader manages its certificate. */
@@ -183,7 +183,7 @@ static bool start_webhook(struct program *p, struct err *err)
 		.service_name = o->cert_service_name,
 		.deployment = o->deployment,
 		.server = o->webhook_mode == WEBHOOK_ONLY ? "" : o->webhook_deployment,
-		.follows = is_follower(o),
+		.serve_only = is_follower(o),
 		.fail_open = o->webhook_fail_open,
 		.port = (uint16_t)o->webhook_port,
 		.tls = &p->tls,
@@ -199,8 +199,8 @@ static bool start_webhook(struct program *p, struct err *err)
 		return true;
 	if (*opt.server) {
 		p->webhook_options = opt;
-		p->keeper = webhook_keeper_new(
-			p->loop, &(struct webhook_keeper_spec){.options = &p->webhook_options});
+		p->webhook_manager = webhook_manager_new(
+			p->loop, &(struct webhook_manager_spec){.options = &p->webhook_options});
 		return true;
 	}
 	p->webhook = webhook_new(p->loop, &opt, err);
@@ -209,8 +209,8 @@ static bool start_webhook(struct program *p, struct err *err)
 
 static bool connect_kube(struct program *p, struct err *err)
 {
-	struct kube_config_options where = {p->options.kubeconfig, p->options.context};
-	struct kube_config *config = kube_config_load(&where, err);
+	struct kube_config_options config_options = {p->options.kubeconfig, p->options.context};
+	struct kube_config *config = kube_config_load(&config_options, err);
 
 	if (!config)
 		return false;
@@ -234,27 +234,27 @@ static void on_settings(void *user)
 	if (p->webhook)
 		webhook_set_backend(p->webhook,
 				    settings_backend(render_backend(m, p->options.bgp_type)));
-	if (p->lead)
-		lead_touch(p->lead);
+	if (p->leader)
+		leader_settings_changed(p->leader);
 }
 
-static void on_works(void *user, bool works)
+static void on_active(void *user, bool active)
 {
 	const struct program *p = user;
 
 	if (p->webhook)
-		webhook_set_leader(p->webhook, works);
-	if (p->keeper)
-		webhook_keeper_set_leader(p->keeper, works);
+		webhook_set_leader(p->webhook, active);
+	if (p->webhook_manager)
+		webhook_manager_set_leader(p->webhook_manager, active);
 }
 
-static bool start_lead(struct program *p, struct err *err)
+static bool start_leader_election(struct program *p, struct err *err)
 {
-	struct lead_spec spec = {
+	struct leader_spec spec = {
 		.client = p->client,
 		.options = &p->options,
 		.ns = p->ns,
-		.on_works = on_works,
+		.on_active = on_active,
 		.user = p,
 	};
 
@@ -262,8 +262,8 @@ static bool start_lead(struct program *p, struct err *err)
 	spec.settings = p->settings;
 	if (is_follower(&p->options))
 		return true;
-	p->lead = lead_new(&spec, err);
-	return p->lead != NULL;
+	p->leader = leader_new(&spec, err);
+	return p->leader != NULL;
 }
 
 static bool start(struct program *p, struct err *err)
@@ -274,15 +274,15 @@ static bool start(struct program *p, struct err *err)
 	if (!connect_kube(p, err) || !start_metrics(p, err) || !start_webhook(p, err) ||
 	    !start_health(p, err))
 		return false;
-	return start_lead(p, err);
+	return start_leader_election(p, err);
 }
 
 static void program_fini(struct program *p)
 {
-	lead_free(p->lead);
+	leader_free(p->leader);
 	settings_free(p->settings);
 	webhook_free(p->webhook);
-	webhook_keeper_free(p->keeper);
+	webhook_manager_free(p->webhook_manager);
 	serve_metrics_free(p->metrics);
 	serve_free(p->health);
 	serve_tls_fini(&p->tls);

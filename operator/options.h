@@ -35,7 +35,7 @@ struct options {
 	bool leader_elect;
 	/* speaker management; see render.h */
 	bool manage_speakers, deploy_podmonitors, deploy_servicemonitors, disable_network_policies;
-	const char *speaker_image, *speaker_account, *daemonset, *frrk8s_namespace;
+	const char *speaker_image, *speaker_service_account, *daemonset, *frrk8s_namespace;
 	int speaker_metrics_port, speaker_health_port, ml_bind_port;
 	int rollout_deadline_s;
 	bool avoid_node_addresses;

@@ -16,7 +16,7 @@ struct settings {
 };
 
 /* Decodes the resource without its spec, so that its status can still be written. */
-static struct api_object *decode_rest(struct json_object *o, struct err *err)
+static struct api_object *decode_without_spec(struct json_object *o, struct err *err)
 {
 	static const char *const members[] = {"apiVersion", "kind", "metadata", "status"};
 	struct json_object *rest = json_object_new_object();
@@ -35,14 +35,14 @@ static void *decode(struct json_object *o, struct err *err)
 	struct api_object *whole = api_decode(API_METALLB, o, err), *rest = NULL;
 	struct err ignored;
 
-	if (!whole && !(rest = decode_rest(o, &ignored)))
+	if (!whole && !(rest = decode_without_spec(o, &ignored)))
 		return NULL;
 	struct setting *s = xcalloc(1, sizeof(*s));
 
 	s->metallb = (struct metallb *)(void *)(whole ? whole : rest);
 	s->name = xstrdup(kube_meta_str(o, "name"));
 	s->has_image = *kube_json_str(kube_json_get(o, "spec"), "image");
-	s->problem = xstrdup(whole ? "" : err->msg);
+	s->decode_error = xstrdup(whole ? "" : err->msg);
 	return s;
 }
 
@@ -52,7 +52,7 @@ static void free_value(void *value)
 
 	arena_free(s->metallb->obj.arena);
 	free(s->name);
-	free(s->problem);
+	free(s->decode_error);
 	free(s);
 }
 
@@ -83,7 +83,7 @@ struct settings *settings_free(struct settings *s)
 	return NULL;
 }
 
-bool settings_are_known(const struct settings *s)
+bool settings_are_synced(const struct settings *s)
 {
 	return kube_informer_is_synced(s->informer);
 }
@@ -102,7 +102,7 @@ const struct metallb *settings_metallb(const struct settings *s)
 {
 	const struct setting *found = settings_find(s);
 
-	return found && !*found->problem ? found->metallb : NULL;
+	return found && !*found->decode_error ? found->metallb : NULL;
 }
 
 enum bgp_backend settings_backend(const char *text)

@@ -17,8 +17,8 @@ struct settings;
 struct setting {
 	struct metallb *metallb; /* with an empty spec if the spec cannot be decoded */
 	char *name;
-	char *problem;  /* the decoding error, or "" */
-	bool has_image; /* The ignored field spec.image is set. */
+	char *decode_error; /* the decoding error, or "" */
+	bool has_image;     /* The ignored field spec.image is set. */
 };
 
 /* Starts the watch. client and ns are borrowed. */
@@ -26,7 +26,7 @@ struct settings *settings_new(struct kube_client *client, const char *ns,
 			      void (*on_change)(void *user), void *user);
 struct settings *settings_free(struct settings *s);
 /* Reports whether the initial list has completed. */
-bool settings_are_known(const struct settings *s);
+bool settings_are_synced(const struct settings *s);
 /* Returns the informer's store, whose values are struct setting. */
 const struct kube_store *settings_store(const struct settings *s);
 /* Returns the active resource, which is named "metallb", or NULL if it does not exist. */

@@ -60,7 +60,7 @@ static void families_init(void)
 			     "BFD packets dropped, by reason", reason, NULL, 0);
 }
 
-static void session_show(const struct bfd_session_status *st)
+static void session_export(const struct bfd_session_status *st)
 {
 	const struct bfd_counters *c = &st->counters;
 	const double values[N_FAMILIES] = {
@@ -93,7 +93,7 @@ void bfd_metrics_sync(const struct bfd *bfd)
 		struct bfd_session_status st;
 
 		bfd_session_status_at(bfd, i, &st);
-		session_show(&st);
+		session_export(&st);
 	}
 	for (size_t i = 0; (reason = bfd_drops_at(bfd, i, &n)); i++)
 		metric_set(dropped, METRIC_VALUES(reason), (double)n);

@@ -48,12 +48,12 @@ static void families_init(void)
 					 NULL, 0);
 }
 
-static void peer_show(const struct bgp_peer_status *st)
+static void peer_export(const struct bgp_peer_status *st)
 {
 	char address[IP_STR_MAX];
-	const char *where =
+	const char *host =
 		st->address.family != IP_NONE ? ip_format(&st->address, address) : st->interface;
-	_cleanup_free_ char *peer = xasprintf("%s:%u", where ? where : "", st->port);
+	_cleanup_free_ char *peer = xasprintf("%s:%u", host ? host : "", st->port);
 	const char *vrf = st->vrf && st->vrf[0] ? st->vrf : "default";
 	const char *const labels[] = {peer, vrf, NULL};
 
@@ -86,6 +86,6 @@ void bgp_metrics_sync(const struct bgp_router *router)
 		struct bgp_peer_status st;
 
 		bgp_peer_get_status(router->peers[i], &st);
-		peer_show(&st);
+		peer_export(&st);
 	}
 }

@@ -12,10 +12,10 @@
 #include "metallb/xalloc.h"
 #include "speaker/frrk8s/sync.h"
 
-#define SETTLE    (100 * USEC_PER_MSEC) /* debounces writes */
-#define OBJECT    "object"
-#define LEFTOVERS "leftovers"
-#define MISSING                                                                                    \
+#define DEBOUNCE     (100 * USEC_PER_MSEC) /* debounces writes */
+#define KEY_OBJECT   "object"
+#define KEY_OBSOLETE "leftovers"
+#define CRD_MISSING_MESSAGE                                                                        \
 	"no BGP session: the API server has no FRRConfiguration (frrk8s.metallb.io/v1beta1); "     \
 	"install frr-k8s, or use the native or frr backend"
 
@@ -34,9 +34,9 @@ struct frrk8s {
 	char *name, *selector;
 	struct frr_sync sync;
 	struct kube_informer *informer; /* NULL when not active */
-	struct keeper *keeper; /* API writer for the FRRConfiguration and for obsolete ones */
-	json_object *sending;  /* the spec of the request in flight */
-	json_object *leftover; /* the next obsolete object to delete, or NULL */
+	struct writer *writer;  /* API writer for the FRRConfiguration and for obsolete ones */
+	json_object *in_flight; /* the spec of the request in flight */
+	json_object *obsolete;  /* the next obsolete object to delete, or NULL */
 	const char *problem_reason;
 	char *problem; /* the current write error, or NULL */
 	bool clean;    /* No objects remain from a previous backend or namespace. */
@@ -64,28 +64,28 @@ static void on_state(void *user, const char *error)
 
 	/* The informer logs all other errors, which are not specific to this resource. */
 	if (error && kube_informer_is_not_served(f->informer))
-		problem_set(f, "FRRConfigurationMissing", MISSING);
+		problem_set(f, "FRRConfigurationMissing", CRD_MISSING_MESSAGE);
 	else if (!error)
 		problem_set(f, NULL, NULL);
 }
 
 /* ---- the FRRConfiguration ---- */
 
-static void on_written(struct frrk8s *f, enum keep_verb verb, const struct kube_result *result)
+static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube_result *result)
 {
-	bool gone = verb == KEEP_DELETE && result->status == 404;
-	json_object *sending = f->sending;
+	bool deleted = verb == WRITER_DELETE && result->status == 404;
+	json_object *in_flight = f->in_flight;
 
-	f->sending = NULL;
-	if (result->ok || gone) {
-		frr_sync_done(&f->sync, sending, verb == KEEP_DELETE ? NULL : result->body);
+	f->in_flight = NULL;
+	if (result->ok || deleted) {
+		frr_sync_done(&f->sync, in_flight, verb == WRITER_DELETE ? NULL : result->body);
 		log_info("FRRConfiguration written", "step",
-			 verb == KEEP_CREATE   ? "create"
-			 : verb == KEEP_UPDATE ? "update"
-					       : "delete",
+			 verb == WRITER_CREATE   ? "create"
+			 : verb == WRITER_UPDATE ? "update"
+						 : "delete",
 			 "name", f->name, "namespace", f->ns, NULL);
 		problem_set(f, NULL, NULL);
-	} else if (result->status == 409 || (verb == KEEP_UPDATE && result->status == 404)) {
+	} else if (result->status == 409 || (verb == WRITER_UPDATE && result->status == 404)) {
 		log_debug("FRRConfiguration was modified concurrently", "name", f->name, NULL);
 	} else if (result->status >= 400 && result->status < 429) {
 		problem_set(f, "FRRConfigurationRejected", result->message);
@@ -93,12 +93,12 @@ static void on_written(struct frrk8s *f, enum keep_verb verb, const struct kube_
 		log_warn("failed to write FRRConfiguration, retrying", "name", f->name, "error",
 			 result->message, NULL);
 	}
-	json_object_put(sending);
+	json_object_put(in_flight);
 }
 
-static void dump(json_object *spec)
+static void spec_log(json_object *spec)
 {
-	json_object *masked = spec ? frr_configuration_masked(spec) : NULL;
+	json_object *masked = spec ? frr_configuration_redacted(spec) : NULL;
 
 	log_debug("FRRConfiguration", "spec",
 		  masked ? json_object_to_json_string_ext(masked, JSON_C_TO_STRING_PLAIN) : "",
@@ -106,25 +106,25 @@ static void dump(json_object *spec)
 	json_object_put(masked);
 }
 
-static void next_object(struct frrk8s *f, struct keep_step *step)
+static void next_object(struct frrk8s *f, struct write_request *step)
 {
-	enum frr_step wanted = frr_sync_next(&f->sync);
+	enum frr_step desired = frr_sync_next(&f->sync);
 	json_object *body;
 
-	if (!f->informer || !kube_informer_is_synced(f->informer) || wanted == FRR_NOTHING)
+	if (!f->informer || !kube_informer_is_synced(f->informer) || desired == FRR_NOTHING)
 		return;
 	step->ref = (struct kube_ref){&resource, f->ns, f->name, NULL};
-	if (wanted == FRR_DELETE) {
-		step->verb = KEEP_DELETE;
-		step->uid = kube_meta_str(f->sync.seen, "uid");
+	if (desired == FRR_DELETE) {
+		step->verb = WRITER_DELETE;
+		step->uid = kube_meta_str(f->sync.observed, "uid");
 		return;
 	}
-	dump(f->sync.wanted);
-	step->verb = wanted == FRR_CREATE ? KEEP_CREATE : KEEP_UPDATE;
-	body = frr_sync_body(&f->sync, wanted);
+	spec_log(f->sync.desired);
+	step->verb = desired == FRR_CREATE ? WRITER_CREATE : WRITER_UPDATE;
+	body = frr_sync_body(&f->sync, desired);
 	buf_add_str(&step->body, json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN));
 	json_object_put(body);
-	f->sending = json_object_get(f->sync.wanted);
+	f->in_flight = json_object_get(f->sync.desired);
 }
 
 void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
@@ -145,14 +145,14 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 
 	if (f->problem && n_peers > 0)
 		f->o.on_problem(f->o.user, f->problem_reason, f->problem);
-	if (frr_sync_want(&f->sync, spec))
-		keeper_touch(f->keeper, OBJECT);
+	if (frr_sync_set_desired(&f->sync, spec))
+		writer_enqueue(f->writer, KEY_OBJECT);
 	json_object_put(spec);
 }
 
-bool frrk8s_is_gone(const struct frrk8s *f)
+bool frrk8s_is_deleted(const struct frrk8s *f)
 {
-	return !f->sync.seen;
+	return !f->sync.observed;
 }
 
 bool frrk8s_is_clean(const struct frrk8s *f)
@@ -165,7 +165,7 @@ bool frrk8s_is_clean(const struct frrk8s *f)
 /*
  * Returns an FRRConfiguration that an earlier speaker created and this one does not use, or NULL.
  */
-static json_object *leftover_find(const struct frrk8s *f, json_object *list)
+static json_object *obsolete_find(const struct frrk8s *f, json_object *list)
 {
 	json_object *items = kube_json_get(list, "items");
 
@@ -179,63 +179,66 @@ static json_object *leftover_find(const struct frrk8s *f, json_object *list)
 	return NULL;
 }
 
-static void next_leftover(const struct frrk8s *f, struct keep_step *step)
+static void next_obsolete(const struct frrk8s *f, struct write_request *step)
 {
 	if (f->clean)
 		return;
-	step->verb = KEEP_LIST;
+	step->verb = WRITER_LIST;
 	step->ref = (struct kube_ref){&resource, NULL, f->name, NULL};
-	if (!f->leftover)
+	if (!f->obsolete)
 		return;
-	step->verb = KEEP_DELETE;
-	step->ref.ns = kube_meta_str(f->leftover, "namespace");
-	step->uid = kube_meta_str(f->leftover, "uid");
-	step->why = "deleting obsolete FRRConfiguration";
+	step->verb = WRITER_DELETE;
+	step->ref.ns = kube_meta_str(f->obsolete, "namespace");
+	step->uid = kube_meta_str(f->obsolete, "uid");
+	step->log_message = "deleting obsolete FRRConfiguration";
 }
 
-static void on_leftovers(struct frrk8s *f, enum keep_verb verb, const struct kube_result *result)
+static void on_obsolete_done(struct frrk8s *f, enum write_verb verb,
+			     const struct kube_result *result)
 {
 	/* 404: frr-k8s is not installed. 403: RBAC grants access only with the frr-k8s backend. */
-	bool settled = result->ok || result->status == 404 || result->status == 403;
+	bool finished = result->ok || result->status == 404 || result->status == 403;
 
-	json_object_put(f->leftover);
-	f->leftover = NULL;
-	if (!settled || (f->active && result->status == 403))
+	json_object_put(f->obsolete);
+	f->obsolete = NULL;
+	if (!finished || (f->active && result->status == 403))
 		log_warn("failed to delete obsolete FRRConfigurations", "error", result->message,
 			 NULL);
-	if (verb != KEEP_LIST)
+	if (verb != WRITER_LIST)
 		return; /* The next step lists the objects again. */
 	if (result->ok)
-		f->leftover = json_object_get(leftover_find(f, result->body));
-	f->clean = settled && !f->leftover;
+		f->obsolete = json_object_get(obsolete_find(f, result->body));
+	f->clean = finished && !f->obsolete;
 }
 
 /* ---- lifecycle ---- */
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct frrk8s *f = user;
 
 	(void)now;
-	if (strcmp(key, LEFTOVERS) == 0)
-		next_leftover(f, step);
+	if (strcmp(key, KEY_OBSOLETE) == 0)
+		next_obsolete(f, step);
 	else
 		next_object(f, step);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void on_response(void *user, const char *key, enum write_verb verb,
+			const struct kube_result *result)
 {
-	if (strcmp(key, LEFTOVERS) == 0)
-		on_leftovers(user, verb, result);
+	if (strcmp(key, KEY_OBSOLETE) == 0)
+		on_obsolete_done(user, verb, result);
 	else
 		on_written(user, verb, result);
 }
 
-static const char *version(void *user, const char *key)
+static const char *observed_version(void *user, const char *key)
 {
 	const struct frrk8s *f = user;
 
-	return strcmp(key, OBJECT) == 0 ? kube_meta_str(f->sync.seen, "resourceVersion") : NULL;
+	return strcmp(key, KEY_OBJECT) == 0 ? kube_meta_str(f->sync.observed, "resourceVersion")
+					    : NULL;
 }
 
 static void on_change(void *user, const char *key, void *before, void *after)
@@ -244,16 +247,16 @@ static void on_change(void *user, const char *key, void *before, void *after)
 
 	(void)key;
 	(void)before;
-	frr_sync_see(&f->sync, after);
+	frr_sync_set_observed(&f->sync, after);
 	if (!after)
-		f->o.on_gone(f->o.user);
+		f->o.on_deleted(f->o.user);
 }
 
 static void on_any(void *user)
 {
 	struct frrk8s *f = user;
 
-	keeper_touch(f->keeper, OBJECT);
+	writer_enqueue(f->writer, KEY_OBJECT);
 }
 
 static void informer_start(struct frrk8s *f)
@@ -277,12 +280,12 @@ struct frrk8s *frrk8s_new(const struct frrk8s_options *options)
 {
 	const struct options *opt = options->opt;
 	struct frrk8s *f = xcalloc(1, sizeof(*f));
-	struct keep_spec keep = {
-		.next = next,
-		.done = done,
-		.version = version,
+	struct writer_spec writer_spec = {
+		.next = next_request,
+		.done = on_response,
+		.version = observed_version,
 		.user = f,
-		.settle = SETTLE,
+		.debounce = DEBOUNCE,
 	};
 
 	f->o = *options;
@@ -292,10 +295,10 @@ struct frrk8s *frrk8s_new(const struct frrk8s_options *options)
 	f->selector = xasprintf("metadata.name=%s", f->name);
 	f->sync.ns = f->ns;
 	f->sync.name = f->name;
-	f->keeper = keeper_new(options->client, &keep);
+	f->writer = writer_new(options->client, &writer_spec);
 	if (f->active)
 		informer_start(f);
-	keeper_touch(f->keeper, LEFTOVERS);
+	writer_enqueue(f->writer, KEY_OBSOLETE);
 	return f;
 }
 
@@ -303,11 +306,11 @@ struct frrk8s *frrk8s_free(struct frrk8s *f)
 {
 	if (!f)
 		return NULL;
-	keeper_free(f->keeper);
+	writer_free(f->writer);
 	kube_informer_free(f->informer);
 	frr_sync_fini(&f->sync);
-	json_object_put(f->sending);
-	json_object_put(f->leftover);
+	json_object_put(f->in_flight);
+	json_object_put(f->obsolete);
 	free(f->problem);
 	free(f->name);
 	free(f->selector);

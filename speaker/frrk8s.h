@@ -21,7 +21,7 @@ struct frrk8s_options {
 	 * persists.
 	 */
 	void (*on_problem)(void *user, const char *reason, const char *text);
-	void (*on_gone)(void *user); /* The FRRConfiguration was deleted. */
+	void (*on_deleted)(void *user); /* The FRRConfiguration was deleted. */
 	void *user;
 };
 
@@ -37,7 +37,7 @@ void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *
 		const struct config_peer *const *peers, size_t n_peers,
 		const struct announce_route *const *routes, size_t n_routes);
 /* Reports whether the cache has no FRRConfiguration for this node. */
-bool frrk8s_is_gone(const struct frrk8s *f);
+bool frrk8s_is_deleted(const struct frrk8s *f);
 /* Reports whether the objects of a previous backend or namespace have been deleted. */
 bool frrk8s_is_clean(const struct frrk8s *f);
 

@@ -11,15 +11,15 @@
 #include "metallb/keep.h"
 #include "metallb/xalloc.h"
 
-#define NOTE      "metallb.io/bgp-sessions-up"
-#define RETRY_MAX (60 * USEC_PER_SEC)
+#define NOTE_ANNOTATION "metallb.io/bgp-sessions-up"
+#define RETRY_MAX       (60 * USEC_PER_SEC)
 
 enum step { STEP_NONE, STEP_READ, STEP_CLEAR, STEP_WRITE };
 
 struct handover {
 	struct handover_options o;
-	struct keeper *keeper;
-	bool asked, found, ready;
+	struct writer *writer;
+	bool read_requested, found, ready;
 	enum step step; /* the next request */
 	enum step sent; /* the request in flight */
 	char *note;     /* the annotation value to write */
@@ -33,7 +33,7 @@ static void owner_format(struct buf *out, const char *kind, const struct meta *o
 
 static const struct pod *own_pod(const struct handover *h)
 {
-	return world_find(h->o.world, API_POD, h->o.opt->ns, h->o.opt->pod_name);
+	return cache_find(h->o.cache, API_POD, h->o.opt->ns, h->o.opt->pod_name);
 }
 
 /*
@@ -41,17 +41,17 @@ static const struct pod *own_pod(const struct handover *h)
  * owner is not in the cache, the owner reference is left unchanged so that the object is still
  * garbage-collected.
  */
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct handover *h = user;
 	const struct pod *pod = own_pod(h);
-	const struct node *node = world_find(h->o.world, API_NODE, NULL, h->o.opt->node_name);
+	const struct node *node = cache_find(h->o.cache, API_NODE, NULL, h->o.opt->node_name);
 
 	(void)now;
 	if (h->step == STEP_NONE)
 		return;
 	h->sent = h->step;
-	step->verb = KEEP_MERGE;
+	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_configurationstates, h->o.opt->ns, key, NULL};
 	buf_json(&step->body, "{'metadata':{");
 	if (h->step == STEP_CLEAR && pod)
@@ -61,26 +61,27 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 	if (h->step == STEP_READ)
 		buf_json(&step->body, "'annotations':{}}}");
 	else
-		buf_json(&step->body, "'annotations':{'" NOTE "':%s}}}",
+		buf_json(&step->body, "'annotations':{'" NOTE_ANNOTATION "':%s}}}",
 			 h->step == STEP_WRITE ? h->note : NULL);
 }
 
-static void past_read(struct handover *h, struct json_object *state)
+static void note_read(struct handover *h, struct json_object *state)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct json_object *meta = kube_json_get(state, "metadata");
-	const char *note = kube_json_str(kube_json_get(meta, "annotations"), NOTE);
+	const char *note = kube_json_str(kube_json_get(meta, "annotations"), NOTE_ANNOTATION);
 	const struct pod *pod = own_pod(h);
-	struct readiness_past past = readiness_parse(note, pod ? pod->obj.meta.created : 0, a);
+	struct handover_note previous = readiness_parse(note, pod ? pod->obj.meta.created : 0, a);
 
 	h->found = *note;
 	if (!h->ready)
-		h->o.on_past(h->o.user, &past);
+		h->o.on_note(h->o.user, &previous);
 	else if (h->found && h->step == STEP_NONE)
 		h->step = STEP_CLEAR;
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void on_response(void *user, const char *key, enum write_verb verb,
+			const struct kube_result *result)
 {
 	struct handover *h = user;
 
@@ -92,20 +93,20 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 	if (h->step == h->sent)
 		h->step = STEP_NONE;
 	if (h->sent == STEP_READ && result->ok)
-		past_read(h, result->body);
+		note_read(h, result->body);
 }
 
 static void step_begin(struct handover *h, enum step step)
 {
 	h->step = step;
-	keeper_touch(h->keeper, h->o.state_name);
+	writer_enqueue(h->writer, h->o.state_name);
 }
 
 void handover_read(struct handover *h)
 {
-	if (h->asked)
+	if (h->read_requested)
 		return;
-	h->asked = true;
+	h->read_requested = true;
 	step_begin(h, STEP_READ);
 }
 
@@ -123,7 +124,7 @@ void handover_write(struct handover *h, const char *note)
 	/*
 	 * If this speaker did not need a note (without gossip, for example), neither will the next.
 	 */
-	if (!*note || !h->asked)
+	if (!*note || !h->read_requested)
 		return;
 	free(h->note);
 	h->note = xstrdup(note);
@@ -138,16 +139,16 @@ bool handover_is_writing(const struct handover *h)
 struct handover *handover_new(const struct handover_options *options)
 {
 	struct handover *h = xcalloc(1, sizeof(*h));
-	struct keep_spec keep = {
-		.problem = "failed to sync the BGP session handover annotation",
-		.next = next,
-		.done = done,
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to sync the BGP session handover annotation",
+		.next = next_request,
+		.done = on_response,
 		.retry_max = RETRY_MAX,
 		.user = h,
 	};
 
 	h->o = *options;
-	h->keeper = keeper_new(options->client, &keep);
+	h->writer = writer_new(options->client, &writer_spec);
 	return h;
 }
 
@@ -155,7 +156,7 @@ struct handover *handover_free(struct handover *h)
 {
 	if (!h)
 		return NULL;
-	keeper_free(h->keeper);
+	writer_free(h->writer);
 	free(h->note);
 	free(h);
 	return NULL;

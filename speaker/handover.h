@@ -17,14 +17,14 @@ struct handover_options {
 	struct kube_client *client;
 	const struct options *opt;
 	const char *state_name; /* the name of the node's ConfigurationState */
-	void (*on_past)(void *user, const struct readiness_past *past);
+	void (*on_note)(void *user, const struct handover_note *previous);
 	void *user;
-	const struct world *world;
+	const struct cache *cache;
 };
 
 struct handover *handover_new(const struct handover_options *options);
 struct handover *handover_free(struct handover *h); /* Accepts and returns NULL. */
-/* Requests the previous speaker's note, which is passed to on_past. Later calls do nothing. */
+/* Requests the previous speaker's note, which is passed to on_note. Later calls do nothing. */
 void handover_read(struct handover *h);
 /* Deletes the previous speaker's note once this speaker is Ready. Later calls do nothing. */
 void handover_ready(struct handover *h);

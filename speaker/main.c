@@ -21,8 +21,8 @@
 #include "speaker/speaker.h"
 #include "speaker/static/static.h"
 
-#define LEAVE_MAX_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
-#define DRAIN_MAX_S 25. /* Our manifests set 30 s. */
+#define SHUTDOWN_TIMEOUT_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
+#define DRAIN_TIMEOUT_S    25. /* Our manifests set 30 s. */
 
 struct process {
 	struct ev_loop *loop;
@@ -33,8 +33,8 @@ struct process {
 	struct speaker *speaker;
 	struct servers *servers;
 	ev_signal term, interrupt;
-	ev_timer leaving;
-	ev_tstamp leave_began;
+	ev_timer shutdown_poll;
+	ev_tstamp shutdown_started;
 };
 
 static bool client_start(struct process *p, struct err *err)
@@ -50,7 +50,7 @@ static bool client_start(struct process *p, struct err *err)
 	return p->client != NULL;
 }
 
-static bool parts_start(struct process *p, struct err *err)
+static bool components_start(struct process *p, struct err *err)
 {
 	p->exclude = exclude_load(p->opt.exclude_file, err);
 	return p->exclude && client_start(p, err) &&
@@ -58,7 +58,7 @@ static bool parts_start(struct process *p, struct err *err)
 	       servers_new(p->loop, p->client, &p->opt, p->speaker, &p->servers, err);
 }
 
-static void parts_stop(struct process *p)
+static void components_stop(struct process *p)
 {
 	servers_free(p->servers);
 	speaker_free(p->speaker);
@@ -68,14 +68,14 @@ static void parts_stop(struct process *p)
 }
 
 /* Exits when the handover to peers completes or times out. A BGP drain has a longer timeout. */
-static void on_leaving(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_shutdown_poll(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct process *p = w->data;
 
-	double max = speaker_is_draining(p->speaker) ? DRAIN_MAX_S : LEAVE_MAX_S;
+	double max = speaker_is_draining(p->speaker) ? DRAIN_TIMEOUT_S : SHUTDOWN_TIMEOUT_S;
 
 	(void)revents;
-	if (speaker_has_left(p->speaker) || ev_now(loop) - p->leave_began > max)
+	if (speaker_can_exit(p->speaker) || ev_now(loop) - p->shutdown_started > max)
 		ev_break(loop, EVBREAK_ALL);
 }
 
@@ -85,13 +85,13 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 
 	(void)revents;
 	log_info("stopping", "op", "shutdown", "signal", strsignal(w->signum), NULL);
-	if (ev_is_active(&p->leaving)) { /* A second signal exits immediately. */
+	if (ev_is_active(&p->shutdown_poll)) { /* A second signal exits immediately. */
 		ev_break(loop, EVBREAK_ALL);
 		return;
 	}
-	speaker_leave(p->speaker);
-	p->leave_began = ev_now(loop);
-	ev_timer_start(loop, &p->leaving);
+	speaker_shutdown(p->speaker);
+	p->shutdown_started = ev_now(loop);
+	ev_timer_start(loop, &p->shutdown_poll);
 }
 
 static const char *env_get(const char *name)
@@ -153,20 +153,20 @@ int main(int argc, char **argv)
 	if (*p.opt.static_config)
 		return static_main(p.opt.static_config, p.opt.node_name);
 	p.loop = ev_default_loop(EVFLAG_AUTO);
-	ev_timer_init(&p.leaving, on_leaving, .02, .02);
+	ev_timer_init(&p.shutdown_poll, on_shutdown_poll, .02, .02);
 	ev_signal_init(&p.term, on_signal, SIGTERM);
 	ev_signal_init(&p.interrupt, on_signal, SIGINT);
-	p.term.data = p.interrupt.data = p.leaving.data = &p;
+	p.term.data = p.interrupt.data = p.shutdown_poll.data = &p;
 	ev_signal_start(p.loop, &p.term);
 	ev_signal_start(p.loop, &p.interrupt);
-	bool ok = parts_start(&p, &err);
+	bool ok = components_start(&p, &err);
 
 	if (ok)
 		ev_run(p.loop, 0);
 	else
 		log_error("failed to start", "error", err.msg, NULL);
-	parts_stop(&p);
-	ev_timer_stop(p.loop, &p.leaving);
+	components_stop(&p);
+	ev_timer_stop(p.loop, &p.shutdown_poll);
 	ev_signal_stop(p.loop, &p.term);
 	ev_signal_stop(p.loop, &p.interrupt);
 	ev_loop_destroy(p.loop);

@@ -13,10 +13,10 @@
 #include "speaker/gossip/settings.h"
 #include "speaker/health/io.h"
 
-#define SETTINGS_FILE "/etc/metallb/memberlist/config.json"
-#define FILE_MAX      ((size_t)1 << 20)
-#define KEYS_EACH     15. /* seconds between reads of the mounted Secret */
-#define KEY_WAIT      1.  /* seconds between reads while the key is missing */
+#define SETTINGS_FILE         "/etc/metallb/memberlist/config.json"
+#define FILE_MAX              ((size_t)1 << 20)
+#define KEY_RELOAD_INTERVAL_S 15. /* seconds between reads of the mounted Secret */
+#define KEY_RETRY_INTERVAL_S  1.  /* seconds between reads while the key is missing */
 
 struct members_io {
 	struct ev_loop *loop;
@@ -73,7 +73,7 @@ static bool key_is_missing(const struct options *opt)
 	return opt->ml_secret_key_path[0] && keys_read(opt, &keys, &found, &err) && !found;
 }
 
-bool members_io_can_begin(const struct options *opt)
+bool members_io_can_start(const struct options *opt)
 {
 	return is_configured(opt) && !key_is_missing(opt);
 }
@@ -109,7 +109,7 @@ static bool keys_load(const struct members_io *io, struct err *err)
 	return true;
 }
 
-static bool config_make(struct members_io *io, struct swim_config *cfg, struct err *err)
+static bool gossip_config_build(struct members_io *io, struct swim_config *cfg, struct err *err)
 {
 	const struct options *o = io->o.opt;
 
@@ -146,21 +146,21 @@ static void on_gossip(void *user, const struct swim_output *o)
 	struct members_io *io = user;
 
 	if (o->type == SWIM_OUT_DROP) {
-		metric_add(io->gossip_dropped, METRIC_VALUES(o->why), 1);
+		metric_add(io->gossip_dropped, METRIC_VALUES(o->reason), 1);
 		return;
 	}
 	members_gossip_output(plan_members(io->o.plan), o, clock_now());
 	io->o.on_output(io->o.user);
 }
 
-static void drop_count(struct members_io *io, const char *why)
+static void drop_count(struct members_io *io, const char *reason)
 {
-	unsigned held;
+	unsigned suppressed;
 
-	metric_add(io->dropped, METRIC_VALUES(why), 1);
-	if (log_limit_ok(&io->drops, clock_now(), 60 * USEC_PER_SEC, 5, &held))
-		log_debug("heartbeat: packet dropped", "reason", why, "suppressed", log_int(held),
-			  NULL);
+	metric_add(io->dropped, METRIC_VALUES(reason), 1);
+	if (log_limit_ok(&io->drops, clock_now(), 60 * USEC_PER_SEC, 5, &suppressed))
+		log_debug("heartbeat: packet dropped", "reason", reason, "suppressed",
+			  log_int(suppressed), NULL);
 }
 
 static void on_health_output(void *user, const struct health_output *o)
@@ -191,27 +191,27 @@ void members_io_flush(struct members_io *io)
 /* ---- startup ---- */
 
 /* Heartbeats require a key, because anyone could forge an unauthenticated datagram. */
-static void heartbeats_begin(struct members_io *io, uint16_t gossip_port)
+static void heartbeats_start(struct members_io *io, uint16_t gossip_port)
 {
 	const struct options *opt = io->o.opt;
 	struct err err;
 
-	if (opt->liveness_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
+	if (opt->heartbeat_port == 0 || members_keyring(plan_members(io->o.plan))->n == 0)
 		return;
-	if (opt->liveness_port == gossip_port)
+	if (opt->heartbeat_port == gossip_port)
 		log_error("heartbeat: --heartbeat-port must differ from the gossip port", NULL);
-	else if (!health_io_listen(io->health, (uint16_t)opt->liveness_port, &err))
+	else if (!health_io_listen(io->health, (uint16_t)opt->heartbeat_port, &err))
 		log_error("heartbeat: failed to start, retrying", "error", err.msg, NULL);
 	else
 		members_enable_heartbeats(plan_members(io->o.plan), clock_now());
 }
 
-static bool gossip_begin(struct members_io *io, struct err *err)
+static bool gossip_start(struct members_io *io, struct err *err)
 {
 	struct swim_config cfg;
 	struct swim_member self;
 
-	if (!config_make(io, &cfg, err) ||
+	if (!gossip_config_build(io, &cfg, err) ||
 	    gossip_new(io->loop, &cfg, on_gossip, io, &io->gossip, err) < 0)
 		return false;
 	/* When bound to the wildcard address, gossip chooses the IP to advertise. */
@@ -226,13 +226,13 @@ static bool gossip_begin(struct members_io *io, struct err *err)
 						     .on_input = on_health_input,
 						     .user = io,
 					     });
-	members_begin(plan_members(io->o.plan), gossip_swim(io->gossip), &cfg.addr, cfg.port,
+	members_start(plan_members(io->o.plan), gossip_swim(io->gossip), &cfg.addr, cfg.port,
 		      clock_now());
-	heartbeats_begin(io, cfg.port);
+	heartbeats_start(io, cfg.port);
 	return true;
 }
 
-static void keys_each(struct members_io *io, double seconds)
+static void key_reload_schedule(struct members_io *io, double seconds)
 {
 	io->keys.repeat = seconds;
 	ev_timer_again(io->loop, &io->keys);
@@ -244,7 +244,7 @@ static void keys_refresh(struct members_io *io)
 
 	if (!keys_load(io, &err))
 		log_error("gossip: failed to read the key", "error", err.msg, NULL);
-	heartbeats_begin(io, members_port(plan_members(io->o.plan)));
+	heartbeats_start(io, members_port(plan_members(io->o.plan)));
 }
 
 static void on_keys(struct ev_loop *loop, ev_timer *w, int revents)
@@ -257,9 +257,9 @@ static void on_keys(struct ev_loop *loop, ev_timer *w, int revents)
 	if (io->gossip) {
 		keys_refresh(io);
 	} else if (!key_is_missing(io->o.opt)) {
-		if (gossip_begin(io, &err)) {
+		if (gossip_start(io, &err)) {
 			log_info("gossip: started", NULL);
-			keys_each(io, KEYS_EACH);
+			key_reload_schedule(io, KEY_RELOAD_INTERVAL_S);
 		} else {
 			log_error("gossip: failed to start", "error", err.msg, NULL);
 		}
@@ -325,7 +325,7 @@ bool members_io_new(struct ev_loop *loop, const struct members_io_options *optio
 
 	io->loop = loop;
 	io->o = *options;
-	ev_timer_init(&io->keys, on_keys, KEYS_EACH, KEYS_EACH);
+	ev_timer_init(&io->keys, on_keys, KEY_RELOAD_INTERVAL_S, KEY_RELOAD_INTERVAL_S);
 	io->keys.data = io;
 	*out = io;
 	if (!is_configured(options->opt))
@@ -333,11 +333,11 @@ bool members_io_new(struct ev_loop *loop, const struct members_io_options *optio
 	metrics_init(io);
 	if (key_is_missing(options->opt)) {
 		log_warn("gossip: no key yet, falling back to speaker pod readiness", NULL);
-		keys_each(io, KEY_WAIT);
+		key_reload_schedule(io, KEY_RETRY_INTERVAL_S);
 		return true;
 	}
-	keys_each(io, KEYS_EACH);
-	return gossip_begin(io, err);
+	key_reload_schedule(io, KEY_RELOAD_INTERVAL_S);
+	return gossip_start(io, err);
 }
 
 struct members_io *members_io_free(struct members_io *io)

@@ -12,7 +12,7 @@ struct ev_loop;
 struct members_io;
 
 /* Reports whether gossip is configured and its key, if one is required, is available. */
-bool members_io_can_begin(const struct options *opt);
+bool members_io_can_start(const struct options *opt);
 
 struct members_io_options {
 	const struct options *opt;

@@ -16,75 +16,75 @@
 #define AT(field) offsetof(struct options, field)
 
 /* Settings use the same parser as the fields of the MetalLB resource. */
-#define FLAG_OF_BOOL         FLAG_OWN_BOOL
-#define FLAG_OF_PORT         FLAG_OWN
-#define FLAG_OF_TIME         FLAG_OWN
-#define FLAG_OF_NONZERO_TIME FLAG_OWN
+#define FLAG_OF_BOOL         FLAG_CUSTOM_BOOL
+#define FLAG_OF_PORT         FLAG_CUSTOM
+#define FLAG_OF_TIME         FLAG_CUSTOM
+#define FLAG_OF_NONZERO_TIME FLAG_CUSTOM
 
 static const struct flag table[] = {
-	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_TEXT, AT(bgp_debounce),
+	{"bgp-debounce-timeout", "METALLB_BGP_DEBOUNCE_TIMEOUT", "", FLAG_STRING, AT(bgp_debounce),
 	 "ignored; accepted for compatibility with MetalLB"},
-	{"context", NULL, "", FLAG_TEXT, AT(context), "kubeconfig context to use"},
-	{"daemonset", "METALLB_DAEMONSET", "speaker", FLAG_TEXT, AT(daemonset),
+	{"context", NULL, "", FLAG_STRING, AT(context), "kubeconfig context to use"},
+	{"daemonset", "METALLB_DAEMONSET", "speaker", FLAG_STRING, AT(daemonset),
 	 "name of the speaker DaemonSet; its annotation metallb.io/withdraw withdraws all VIPs"},
 	{"data-plane", "METALLB_DATA_PLANE", "false", FLAG_BOOL, AT(data_plane),
 	 "bypass endpoints on dead nodes and reply to ping on VIPs; needs the capability "
 	 "NET_ADMIN"},
-	{"exclude-l2-file", NULL, "/etc/metallb/excludel2.yaml", FLAG_TEXT, AT(exclude_file),
+	{"exclude-l2-file", NULL, "/etc/metallb/excludel2.yaml", FLAG_STRING, AT(exclude_file),
 	 "file that lists the interfaces to exclude from layer 2"},
-	{"frrk8s-namespace", "FRRK8S_NAMESPACE", "", FLAG_TEXT, AT(frrk8s_namespace),
+	{"frrk8s-namespace", "FRRK8S_NAMESPACE", "", FLAG_STRING, AT(frrk8s_namespace),
 	 "namespace for FRRConfigurations; default: the speaker's namespace"},
 	{"frrk8s-secret-passthrough", NULL, "false", FLAG_BOOL, AT(frrk8s_passthrough),
 	 "reference password Secrets in FRRConfigurations instead of inlining the passwords"},
-	{"gratuitous-arp-interval", NULL, "0", FLAG_TEXT, AT(garp_text),
+	{"gratuitous-arp-interval", NULL, "0", FLAG_STRING, AT(garp_text),
 	 "seconds between gratuitous ARPs; overrides --l2-refresh-interval unless 0"},
 	{"health-probe-port", NULL, "17472", FLAG_NUMBER, AT(health_port),
 	 "port for /healthz and /readyz on 127.0.0.1; 0 disables them"},
-	{"host", "METALLB_HOST", "", FLAG_TEXT, AT(host),
+	{"host", "METALLB_HOST", "", FLAG_STRING, AT(host),
 	 "comma-separated IP addresses to serve /metrics on; default: all"},
 	{"keep-connections", "METALLB_KEEP_CONNECTIONS", "false", FLAG_BOOL, AT(keep_connections),
 	 "preserve TCP connections when a VIP moves by forwarding their packets to the previous "
 	 "node; needs --data-plane"},
-	{"kubeconfig", NULL, "", FLAG_TEXT, AT(kubeconfig),
+	{"kubeconfig", NULL, "", FLAG_STRING, AT(kubeconfig),
 	 "path to a kubeconfig file; default: the pod's service account"},
-	{"lb-class", NULL, "", FLAG_TEXT, AT(lb_class),
+	{"lb-class", NULL, "", FLAG_STRING, AT(lb_class),
 	 "announce Services of this spec.loadBalancerClass; default: those without one"},
-	{"log-format", NULL, "json", FLAG_TEXT, AT(log_format), "log format: json or text"},
-	{"log-level", NULL, "info", FLAG_TEXT, AT(log_level_text),
+	{"log-format", NULL, "json", FLAG_STRING, AT(log_format), "log format: json or text"},
+	{"log-level", NULL, "info", FLAG_STRING, AT(log_level_text),
 	 "log level: all, debug, info, warn, error or none"},
-	{"metrics-cert-dir", NULL, "", FLAG_TEXT, AT(metrics_cert_dir),
+	{"metrics-cert-dir", NULL, "", FLAG_STRING, AT(metrics_cert_dir),
 	 "directory with tls.crt and tls.key for /metrics; default: self-signed"},
-	{"ml-bindaddr", "METALLB_ML_BIND_ADDR", "", FLAG_TEXT, AT(ml_bind_address),
+	{"ml-bindaddr", "METALLB_ML_BIND_ADDR", "", FLAG_STRING, AT(ml_bind_address),
 	 "bind address for gossip (memberlist); default: gossip is disabled"},
-	{"ml-bindport", "METALLB_ML_BIND_PORT", "", FLAG_TEXT, AT(ml_bind_port),
+	{"ml-bindport", "METALLB_ML_BIND_PORT", "", FLAG_STRING, AT(ml_bind_port),
 	 "bind port for gossip; default: 7946"},
-	{"ml-labels", "METALLB_ML_LABELS", "", FLAG_TEXT, AT(ml_labels),
+	{"ml-labels", "METALLB_ML_LABELS", "", FLAG_STRING, AT(ml_labels),
 	 "label selector for the speaker pods; default: gossip is disabled"},
-	{"ml-secret-key-path", "METALLB_ML_SECRET_KEY_PATH", "", FLAG_TEXT, AT(ml_secret_key_path),
-	 "directory that contains the gossip key in the file secretkey"},
-	{"namespace", "METALLB_NAMESPACE", "", FLAG_TEXT, AT(ns),
+	{"ml-secret-key-path", "METALLB_ML_SECRET_KEY_PATH", "", FLAG_STRING,
+	 AT(ml_secret_key_path), "directory that contains the gossip key in the file secretkey"},
+	{"namespace", "METALLB_NAMESPACE", "", FLAG_STRING, AT(ns),
 	 "namespace of the speaker; default: the service account's namespace"},
-	{"node-name", "METALLB_NODE_NAME", "", FLAG_TEXT, AT(node_name),
+	{"node-name", "METALLB_NODE_NAME", "", FLAG_STRING, AT(node_name),
 	 "name of this node; required"},
-	{"passwords-secret", "METALLB_PASSWORDS_SECRET", "", FLAG_TEXT, AT(passwords_secret),
+	{"passwords-secret", "METALLB_PASSWORDS_SECRET", "", FLAG_STRING, AT(passwords_secret),
 	 "Secret into which the operator copies BGPPeer passwords; default: watch all Secrets in "
 	 "the namespace"},
-	{"pod-name", "METALLB_POD_NAME", "", FLAG_TEXT, AT(pod_name), "name of this pod"},
+	{"pod-name", "METALLB_POD_NAME", "", FLAG_STRING, AT(pod_name), "name of this pod"},
 	{"port", NULL, "9120", FLAG_NUMBER, AT(port), "HTTPS port for /metrics; 0 disables it"},
-	{"pprof-bind-address", NULL, "", FLAG_TEXT, AT(pprof_address),
+	{"pprof-bind-address", NULL, "", FLAG_STRING, AT(pprof_address),
 	 "ignored; accepted for compatibility with MetalLB"},
 	{"print-status", NULL, "false", FLAG_BOOL, AT(print_status),
 	 "print /status of the speaker that runs on this node, and exit"},
-	{"state-dir", "METALLB_STATE_DIR", "/run/metallb", FLAG_TEXT, AT(state_dir),
+	{"state-dir", "METALLB_STATE_DIR", "/run/metallb", FLAG_STRING, AT(state_dir),
 	 "directory for the cache snapshot, which must survive container restarts; ignored if "
 	 "missing"},
-	{"static-config", NULL, "", FLAG_TEXT, AT(static_config),
+	{"static-config", NULL, "", FLAG_STRING, AT(static_config),
 	 "serve a VIP for the API server from this file, instead of announcing Services"},
-	{"tls-cipher-suites", NULL, "", FLAG_TEXT, AT(tls_cipher_suites),
+	{"tls-cipher-suites", NULL, "", FLAG_STRING, AT(tls_cipher_suites),
 	 "comma-separated TLS cipher suites for /metrics; only with VersionTLS12"},
-	{"tls-curve-preferences", NULL, "", FLAG_TEXT, AT(tls_curves),
+	{"tls-curve-preferences", NULL, "", FLAG_STRING, AT(tls_curves),
 	 "comma-separated numeric TLS curve IDs for /metrics"},
-	{"tls-min-version", NULL, "", FLAG_TEXT, AT(tls_min_version),
+	{"tls-min-version", NULL, "", FLAG_STRING, AT(tls_min_version),
 	 "minimum TLS version for /metrics: VersionTLS12 or VersionTLS13 (default)"},
 #define X(id, field, flag, env, fallback, type, least, most, member, help)                         \
 	{flag, env, fallback, FLAG_OF_##type, AT(member), help, SETTING_##id},
@@ -96,14 +96,14 @@ static const struct flag table[] = {
 
 static bool setting_set(void *out, const struct flag *f, const char *value, struct err *err)
 {
-	const struct speaker_setting *s = &speaker_settings[f->own];
+	const struct speaker_setting *s = &speaker_settings[f->tag];
 	struct options *o = out;
 	char *field = (char *)o + f->offset;
 	int64_t v;
 
 	if (!speaker_setting_parse(s, value, &v, err))
 		return err_wrap(err, "--%s", f->name);
-	o->settings[f->own] = v;
+	o->settings[f->tag] = v;
 	if (s->type == SETTING_BOOL)
 		*(bool *)field = v != 0;
 	else if (s->type == SETTING_PORT)
@@ -118,7 +118,8 @@ static bool setting_set(void *out, const struct flag *f, const char *value, stru
  * controller's Services. Other unknown flags probably come from a manifest for MetalLB or a later
  * version, and are ignored so that the node keeps announcing.
  */
-static bool unknown_take(void *out, const char *arg, const char *name, size_t len, struct err *err)
+static bool on_unknown_flag(void *out, const char *arg, const char *name, size_t len,
+			    struct err *err)
 {
 	struct options *o = out;
 
@@ -131,7 +132,7 @@ static bool unknown_take(void *out, const char *arg, const char *name, size_t le
 	return true;
 }
 
-static const struct flags flags = {table, ARRAY_SIZE(table), setting_set, unknown_take};
+static const struct flags flags = {table, ARRAY_SIZE(table), setting_set, on_unknown_flag};
 
 static bool backend_check(struct options *o, struct err *err)
 {
@@ -156,7 +157,7 @@ static bool garp_check(struct options *o, struct err *err)
 		return err_set(err, "--gratuitous-arp-interval: \"%s\" is not a number of seconds",
 			       o->garp_text);
 	if (s > 0)
-		o->refresh = (s > 86400 ? 86400 : s) * USEC_PER_SEC;
+		o->refresh_interval = (s > 86400 ? 86400 : s) * USEC_PER_SEC;
 	return true;
 }
 

@@ -6,15 +6,15 @@
 #include "metallb/http.h"
 #include "metallb/xalloc.h"
 
-struct answer {
+struct fetch {
 	struct ev_loop *loop;
 	bool ok;
 	struct err err;
 };
 
-static void on_done(void *user, const struct http_end *end)
+static void on_done(void *user, const struct http_result *end)
 {
-	struct answer *a = user;
+	struct fetch *a = user;
 
 	if (end->error)
 		a->ok = err_set(&a->err, "%s", end->error);
@@ -29,7 +29,7 @@ static void on_done(void *user, const struct http_end *end)
 
 bool print_status(int health_port, struct err *err)
 {
-	struct answer a = {.loop = ev_default_loop(0)};
+	struct fetch a = {.loop = ev_default_loop(0)};
 	_cleanup_free_ char *url = xasprintf("http://127.0.0.1:%d/status", health_port);
 	struct http *http = http_new(a.loop, &(struct http_options){.proxy_url = ""}, err);
 

@@ -13,28 +13,28 @@
 #define MAGIC        "metallb-c snapshot 1"
 #define SEAL_VERSION 1 /* without padding */
 
-/* Formats the file header. head_reasons has the error for a mismatch in each line. */
-static void head_format(const struct snapshot_id *id, struct buf *out)
+/* Formats the file header. header_errors has the error for a mismatch in each line. */
+static void header_format(const struct snapshot_id *id, struct buf *out)
 {
 	buf_printf(out, MAGIC "\nboot %s\nnode %s\n", id->boot, id->node);
 }
 
-static const char *const head_reasons[] = {
+static const char *const header_errors[] = {
 	"unsupported format version",
 	"written before the last boot",
 	"written on another node",
 };
 
 /* Used without a gossip key. This key is public, so it only detects corruption. */
-static const struct gsp_key open_key = {.len = GSP_KEY_MAX};
+static const struct gsp_key fallback_key = {.len = GSP_KEY_MAX};
 
-static void bind_block(struct buf *bound, size_t n_head, uint32_t n)
+static void aad_set_block(struct buf *aad, size_t header_len, uint32_t n)
 {
 	const uint8_t number[4] = {(uint8_t)(n >> 24), (uint8_t)(n >> 16), (uint8_t)(n >> 8),
 				   (uint8_t)n};
 
-	bound->len = n_head;
-	buf_add(bound, number, sizeof(number));
+	aad->len = header_len;
+	buf_add(aad, number, sizeof(number));
 }
 
 /* ---- writing ---- */
@@ -44,10 +44,10 @@ void snapshot_begin(struct snapshot_writer *w, const struct snapshot_id *id,
 		    struct buf *out)
 {
 	*w = (struct snapshot_writer){.random = random, .has_key = ring->n > 0};
-	w->key = w->has_key ? ring->keys[0] : open_key;
-	head_format(id, &w->bound);
-	w->n_head = w->bound.len;
-	buf_add(out, w->bound.data, w->n_head);
+	w->key = w->has_key ? ring->keys[0] : fallback_key;
+	header_format(id, &w->aad);
+	w->header_len = w->aad.len;
+	buf_add(out, w->aad.data, w->header_len);
 }
 
 static void block_flush(struct snapshot_writer *w, struct buf *out)
@@ -56,17 +56,17 @@ static void block_flush(struct snapshot_writer *w, struct buf *out)
 	const uint8_t len[4] = {(uint8_t)(n >> 24), (uint8_t)(n >> 16), (uint8_t)(n >> 8),
 				(uint8_t)n};
 
-	bind_block(&w->bound, w->n_head, w->n_blocks++);
+	aad_set_block(&w->aad, w->header_len, w->n_blocks++);
 	buf_add(out, len, sizeof(len));
 	/* Fails only if memory runs out. The file is then incomplete, and the reader rejects it. */
 	(void)gsp_seal(&w->key, SEAL_VERSION, w->random, buf_str(&w->block), w->block.len,
-		       w->bound.data, w->bound.len, out);
+		       w->aad.data, w->aad.len, out);
 	if (w->block.data)
 		explicit_bzero(w->block.data, w->block.len);
 	buf_clear(&w->block);
 }
 
-static bool holds_password(const struct api_object *obj)
+static bool has_password(const struct api_object *obj)
 {
 	return obj->kind == API_SECRET ||
 	       (obj->kind == API_BGPPEER &&
@@ -75,7 +75,7 @@ static bool holds_password(const struct api_object *obj)
 
 void snapshot_add(struct snapshot_writer *w, const struct api_object *obj, struct buf *out)
 {
-	if (!w->has_key && holds_password(obj))
+	if (!w->has_key && has_password(obj))
 		return;
 	api_encode(obj, &w->block);
 	buf_add_char(&w->block, '\n');
@@ -95,7 +95,7 @@ void snapshot_writer_fini(struct snapshot_writer *w)
 	if (w->block.data)
 		explicit_bzero(w->block.data, w->block.len);
 	buf_fini(&w->block);
-	buf_fini(&w->bound);
+	buf_fini(&w->aad);
 	explicit_bzero(&w->key, sizeof(w->key));
 }
 
@@ -138,8 +138,8 @@ static void lines_read(const char *text, size_t len, struct snapshot *out)
 		if (obj) {
 			ARRAY_GROW(out->objects, out->n, out->cap);
 			out->objects[out->n++] = obj;
-		} else if (out->n_unread++ == 0) {
-			out->unread = err;
+		} else if (out->n_undecodable++ == 0) {
+			out->decode_error = err;
 		}
 		n += end != NULL;
 		text += n;
@@ -147,52 +147,52 @@ static void lines_read(const char *text, size_t len, struct snapshot *out)
 	}
 }
 
-/* Checks the header against `head` and reports the first line that differs. */
-static bool head_read(struct rd *r, const struct buf *head, struct err *err)
+/* Checks the header against `header` and reports the first line that differs. */
+static bool header_read(struct rd *r, const struct buf *header, struct err *err)
 {
-	const char *line = buf_str(head);
+	const char *line = buf_str(header);
 
-	for (size_t i = 0; i < ARRAY_SIZE(head_reasons); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(header_errors); i++) {
 		size_t n = strcspn(line, "\n") + 1;
 		const uint8_t *got = rd_take(r, n);
 
 		if (!got || memcmp(got, line, n) != 0)
-			return err_set(err, "%s", head_reasons[i]);
+			return err_set(err, "%s", header_errors[i]);
 		line += n;
 	}
 	return true;
 }
 
 /* Decrypts the next block into `plain`. Returns NULL or an error message. */
-static const char *block_open(struct rd *r, const struct gsp_keyring *ring, const struct buf *bound,
-			      struct buf *plain)
+static const char *block_decrypt(struct rd *r, const struct gsp_keyring *ring,
+				 const struct buf *aad, struct buf *plain)
 {
 	struct rd block = rd_sub(r, rd_u32(r));
 
 	/* The version byte is not authenticated. */
 	if (rd_left(&block) == 0 || *block.p != SEAL_VERSION)
 		return "truncated block";
-	return gsp_open(ring, block.p, rd_left(&block), bound->data, bound->len, plain, NULL);
+	return gsp_open(ring, block.p, rd_left(&block), aad->data, aad->len, plain, NULL);
 }
 
-static bool blocks_read(struct rd *r, const struct gsp_keyring *ring, struct buf *bound,
+static bool blocks_read(struct rd *r, const struct gsp_keyring *ring, struct buf *aad,
 			struct snapshot *out, struct err *err)
 {
-	size_t n_head = bound->len;
+	size_t header_len = aad->len;
 	struct buf plain = {0};
-	const char *why;
+	const char *reason;
 	uint32_t n = 0;
 
 	do {
 		buf_clear(&plain);
-		bind_block(bound, n_head, n++);
-		why = block_open(r, ring, bound, &plain);
+		aad_set_block(aad, header_len, n++);
+		reason = block_decrypt(r, ring, aad, &plain);
 		lines_read(buf_str(&plain), plain.len, out);
 		if (plain.data)
 			explicit_bzero(plain.data, plain.len);
-	} while (!why && plain.len > 0);
+	} while (!reason && plain.len > 0);
 	buf_fini(&plain);
-	return !why || err_set(err, "corrupt, or encrypted with another gossip key: %s", why);
+	return !reason || err_set(err, "corrupt, or encrypted with another gossip key: %s", reason);
 }
 
 bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,
@@ -200,16 +200,16 @@ bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,
 {
 	struct gsp_keyring keys = *ring;
 	struct rd r = rd_init(data, len);
-	struct buf head = {0};
+	struct buf header = {0};
 	bool ok;
 
 	*out = (struct snapshot){0};
 	/* The snapshot may predate the gossip key. */
 	if (keys.n < GSP_KEYS_MAX)
-		keys.keys[keys.n++] = open_key;
-	head_format(id, &head);
-	ok = head_read(&r, &head, err) && blocks_read(&r, &keys, &head, out, err);
-	buf_fini(&head);
+		keys.keys[keys.n++] = fallback_key;
+	header_format(id, &header);
+	ok = header_read(&r, &header, err) && blocks_read(&r, &keys, &header, out, err);
+	buf_fini(&header);
 	explicit_bzero(&keys, sizeof(keys));
 	return ok;
 }

@@ -24,8 +24,8 @@ struct snapshot_id {
 struct snapshot_writer {
 	struct gsp_key key;
 	const struct random_source *random;
-	struct buf bound; /* associated data: the header, then the block number */
-	size_t n_head;    /* header length in bytes */
+	struct buf aad;    /* associated data: the header, then the block number */
+	size_t header_len; /* header length in bytes */
 	uint32_t n_blocks;
 	struct buf block; /* plaintext of the current block */
 	bool has_key;
@@ -42,8 +42,8 @@ void snapshot_writer_fini(struct snapshot_writer *w);
 struct snapshot {
 	struct api_object **objects; /* To take ownership, set the element to NULL. */
 	size_t n, cap;
-	size_t n_unread;   /* objects that could not be decoded */
-	struct err unread; /* the first decoding error */
+	size_t n_undecodable;    /* objects that could not be decoded */
+	struct err decode_error; /* the first decoding error */
 };
 
 /*

@@ -23,10 +23,10 @@
 #define FIRST_LIST_S 1.
 #define ALL_LISTS_S  10.
 
-#define WRITE_PAUSE_S 2.   /* delay between the first change and the write */
-#define WRITE_SHARE   500. /* extra delay, as a multiple of the last write's duration */
-#define TURN_TIME_MAX (2 * USEC_PER_MSEC)
-#define TURN_OBJECTS  16 /* objects written between clock reads */
+#define WRITE_DELAY_S      2.   /* delay between the first change and the write */
+#define WRITE_DELAY_FACTOR 500. /* extra delay, as a multiple of the last write's duration */
+#define SLICE_TIME_MAX     (2 * USEC_PER_MSEC)
+#define SLICE_OBJECTS      16 /* objects written between clock reads */
 
 struct item {
 	enum api_kind kind;
@@ -35,12 +35,12 @@ struct item {
 
 struct snapshot_file {
 	struct ev_loop *loop;
-	struct world *world;
-	struct world_watch *watch;
+	struct cache *cache;
+	struct cache_watch *watch;
 	const struct members *members;
 	char *path, *temporary, *boot;
 	struct snapshot_id id;
-	ev_tstamp began;
+	ev_tstamp started;
 	ev_timer restore, write;
 	bool dirty;
 
@@ -59,28 +59,28 @@ struct snapshot_file {
 /*
  * Selects the objects to save. Of a namespace's Secrets, only basic-auth ones hold BGP passwords.
  */
-static bool is_wanted(const struct world *w, const struct api_object *obj)
+static bool should_save(const struct cache *w, const struct api_object *obj)
 {
 	if (obj->kind == API_SECRET)
-		return world_has_password_copies(w) ||
+		return cache_has_password_copies(w) ||
 		       strcmp(((const struct secret *)obj)->type, "kubernetes.io/basic-auth") == 0;
 	if (obj->kind != API_ENDPOINTSLICE)
 		return obj->kind != API_SERVICEBGPSTATUS && obj->kind != API_BGPSESSION &&
 		       obj->kind != API_CONFIGURATIONSTATE;
-	_cleanup_free_ char *service = world_service_of(obj);
+	_cleanup_free_ char *service = cache_service_key(obj);
 
-	return kube_store_find(world_store(w, API_SERVICE), service) != NULL;
+	return kube_store_find(cache_store(w, API_SERVICE), service) != NULL;
 }
 
 static void kind_collect(struct snapshot_file *f, enum api_kind kind)
 {
-	const struct kube_store *store = world_store(f->world, kind);
+	const struct kube_store *store = cache_store(f->cache, kind);
 	const char *key;
 	const void *obj;
 	size_t pos = 0;
 
 	while ((obj = kube_store_next(store, &pos, &key)))
-		if (is_wanted(f->world, obj))
+		if (should_save(f->cache, obj))
 			f->items[f->n_items++] = (struct item){kind, arena_strdup(f->arena, key)};
 }
 
@@ -89,7 +89,7 @@ static void items_collect(struct snapshot_file *f)
 	size_t max = 0;
 
 	for (int k = 0; k < API_KIND_COUNT; k++)
-		max += kube_store_count(world_store(f->world, (enum api_kind)k));
+		max += kube_store_count(cache_store(f->cache, (enum api_kind)k));
 	f->arena = arena_new();
 	f->items = arena_calloc(f->arena, max, sizeof(*f->items));
 	f->n_items = f->next = 0;
@@ -106,10 +106,10 @@ static void write_stop(struct snapshot_file *f)
 }
 
 /* Also deletes the old snapshot, which would otherwise grow increasingly stale. */
-static void write_fail(struct snapshot_file *f, const char *why)
+static void write_fail(struct snapshot_file *f, const char *reason)
 {
 	if (!f->failed)
-		log_warn("snapshot: write failed", "file", f->path, "error", why, NULL);
+		log_warn("snapshot: write failed", "file", f->path, "error", reason, NULL);
 	f->failed = true;
 	unlink(f->temporary);
 	unlink(f->path);
@@ -156,18 +156,18 @@ static bool write_begin(struct snapshot_file *f)
 }
 
 /* Writes objects until the deadline, and the end marker after the last. Returns false on error. */
-static bool write_on(struct snapshot_file *f, usec_t until)
+static bool write_objects(struct snapshot_file *f, usec_t until)
 {
 	struct buf out = {0};
 	bool ok;
 
 	for (size_t i = 1; f->next < f->n_items; i++) {
 		const struct item *item = &f->items[f->next++];
-		const void *obj = kube_store_find(world_store(f->world, item->kind), item->key);
+		const void *obj = kube_store_find(cache_store(f->cache, item->kind), item->key);
 
 		if (obj)
 			snapshot_add(&f->writer, obj, &out);
-		if (i % TURN_OBJECTS == 0 && clock_now() >= until)
+		if (i % SLICE_OBJECTS == 0 && clock_now() >= until)
 			break;
 	}
 	if (f->next == f->n_items)
@@ -189,13 +189,13 @@ static void write_end(struct snapshot_file *f)
 }
 
 /* Writes for one time slice. Returns true if the write has completed or failed. */
-static bool write_turn(struct snapshot_file *f, usec_t time_max)
+static bool write_slice(struct snapshot_file *f, usec_t time_max)
 {
-	usec_t began = clock_now();
+	usec_t started = clock_now();
 	bool ok = f->fd >= 0 || write_begin(f);
 
-	ok = ok && write_on(f, began + time_max);
-	f->spent += clock_now() - began;
+	ok = ok && write_objects(f, started + time_max);
+	f->spent += clock_now() - started;
 	if (ok && f->next < f->n_items)
 		return false;
 	if (ok)
@@ -214,7 +214,7 @@ static void schedule(struct snapshot_file *f, double seconds)
 
 static void schedule_next(struct snapshot_file *f)
 {
-	schedule(f, WRITE_PAUSE_S + WRITE_SHARE * (double)f->spent / 1e6);
+	schedule(f, WRITE_DELAY_S + WRITE_DELAY_FACTOR * (double)f->spent / 1e6);
 }
 
 static void on_write(struct ev_loop *loop, ev_timer *t, int revents)
@@ -223,7 +223,7 @@ static void on_write(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)loop;
 	(void)revents;
-	bool done = !world_is_synced(f->world) || write_turn(f, TURN_TIME_MAX);
+	bool done = !cache_is_synced(f->cache) || write_slice(f, SLICE_TIME_MAX);
 
 	if (!done)
 		schedule(f, 0.);
@@ -231,7 +231,7 @@ static void on_write(struct ev_loop *loop, ev_timer *t, int revents)
 		schedule_next(f);
 }
 
-void snapshot_file_touch(struct snapshot_file *f)
+void snapshot_file_mark_dirty(struct snapshot_file *f)
 {
 	if (!f || f->dirty)
 		return;
@@ -244,16 +244,16 @@ void snapshot_file_touch(struct snapshot_file *f)
 
 static void objects_restore(struct snapshot_file *f, struct snapshot *s)
 {
-	if (s->n_unread > 0)
+	if (s->n_undecodable > 0)
 		log_warn("snapshot: skipping objects that cannot be decoded", "objects",
-			 log_int((long long)s->n_unread), "first", s->unread.msg, NULL);
+			 log_int((long long)s->n_undecodable), "first", s->decode_error.msg, NULL);
 	log_warn("timed out syncing with the API server, restoring the cache from the snapshot",
 		 "objects", log_int((long long)s->n), NULL);
 	for (size_t i = 0; i < s->n; i++) {
-		world_watch_restore(f->watch, s->objects[i]);
+		cache_watch_restore(f->watch, s->objects[i]);
 		s->objects[i] = NULL;
 	}
-	world_set_restored(f->world);
+	cache_set_restored(f->cache);
 }
 
 static void restore(struct snapshot_file *f)
@@ -283,13 +283,14 @@ static void restore(struct snapshot_file *f)
 static void on_restore(struct ev_loop *loop, ev_timer *t, int revents)
 {
 	struct snapshot_file *f = t->data;
-	bool known = world_is_synced(f->world);
+	bool synced = cache_is_synced(f->cache);
 
 	(void)revents;
-	if (!known && world_watch_is_coming(f->watch) && ev_now(loop) - f->began < ALL_LISTS_S)
+	if (!synced && cache_watch_has_connected(f->watch) &&
+	    ev_now(loop) - f->started < ALL_LISTS_S)
 		return;
 	ev_timer_stop(loop, t);
-	if (!known)
+	if (!synced)
 		restore(f);
 }
 
@@ -310,7 +311,7 @@ static char *boot_id_read(void)
 }
 
 struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct options *opt,
-					struct world *world, struct world_watch *watch,
+					struct cache *cache, struct cache_watch *watch,
 					const struct members *members)
 {
 	struct snapshot_file *f;
@@ -320,7 +321,7 @@ struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct optio
 		return NULL;
 	f = xcalloc(1, sizeof(*f));
 	f->loop = loop;
-	f->world = world;
+	f->cache = cache;
 	f->watch = watch;
 	f->members = members;
 	f->path = xasprintf("%s/snapshot", opt->state_dir);
@@ -328,7 +329,7 @@ struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct optio
 	f->boot = boot;
 	f->id = (struct snapshot_id){boot, opt->node_name};
 	f->fd = -1;
-	f->began = ev_now(loop);
+	f->started = ev_now(loop);
 	ev_timer_init(&f->write, on_write, 0., 0.);
 	ev_timer_init(&f->restore, on_restore, FIRST_LIST_S, FIRST_LIST_S);
 	f->write.data = f->restore.data = f;
@@ -342,8 +343,8 @@ struct snapshot_file *snapshot_file_free(struct snapshot_file *f)
 		return NULL;
 	ev_timer_stop(f->loop, &f->restore);
 	ev_timer_stop(f->loop, &f->write);
-	while ((f->dirty || f->fd >= 0) && world_is_synced(f->world))
-		write_turn(f, USEC_PER_SEC);
+	while ((f->dirty || f->fd >= 0) && cache_is_synced(f->cache))
+		write_slice(f, USEC_PER_SEC);
 	free(f->path);
 	free(f->temporary);
 	free(f->boot);

@@ -17,10 +17,10 @@ struct snapshot_file;
  * other functions accept NULL and do nothing.
  */
 struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct options *opt,
-					struct world *world, struct world_watch *watch,
+					struct cache *cache, struct cache_watch *watch,
 					const struct members *members);
 /* Schedules a write after a change to the cache or the gossip key. */
-void snapshot_file_touch(struct snapshot_file *f);
+void snapshot_file_mark_dirty(struct snapshot_file *f);
 /* Writes any pending changes, frees `f` and returns NULL. */
 struct snapshot_file *snapshot_file_free(struct snapshot_file *f);
 

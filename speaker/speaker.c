@@ -33,7 +33,7 @@
 #include "speaker/speaker_metrics.h"
 #include "speaker/status/publisher.h"
 
-#define GATEWAYS_EACH 5. /* seconds between default gateway lookups */
+#define GATEWAY_POLL_INTERVAL_S 5. /* seconds between default gateway lookups */
 
 struct speaker {
 	struct ev_loop *loop;
@@ -41,13 +41,13 @@ struct speaker {
 	const struct options *opt;
 	char *own_selector, *state_name;
 
-	struct world *world;
-	struct world_watch *watch;
+	struct cache *cache;
+	struct cache_watch *watch;
 	struct snapshot_file *snapshot; /* NULL if snapshots are disabled */
 	struct kube_recorder *recorder;
 	struct config_state *state;
 	struct session_status *session_status; /* NULL without `bgp` or --pod-name */
-	struct keeper *state_keeper, *statuses, *session_keeper;
+	struct writer *state_writer, *status_writer, *session_writer;
 	struct handover *handover;
 	struct publisher *publisher;
 
@@ -63,30 +63,30 @@ struct speaker {
 	struct dataplane *dataplane;
 
 	struct plan *plan;
-	ev_timer turn, gateways, trim;
-	bool flushing, again;
+	ev_timer plan_timer, gateways, trim;
+	bool flushing, flush_again;
 };
 
 /* ---- logs, Events and metrics ---- */
 
-static void news_write(struct speaker *s)
+static void flush_outbox(struct speaker *s)
 {
-	struct news_teller teller = {s->world, s->recorder, s->opt->pod_name, speaker_metrics_add};
-	struct news news = plan_take_news(s->plan);
+	struct outbox_sink sinks = {s->cache, s->recorder, s->opt->pod_name, speaker_metrics_add};
+	struct outbox outbox = plan_take_outbox(s->plan);
 
-	news_tell(&news, &teller);
+	outbox_flush(&outbox, &sinks);
 }
 
 /* ---- applying the plan ---- */
 
-/* Looks up the path to a BFD peer in the kernel. See bfd_where_fn. */
-static bool way_find(void *user, const struct config_peer *peer, struct bfd_where *where)
+/* Looks up the path to a BFD peer in the kernel. See bfd_route_fn. */
+static bool bfd_route_find(void *user, const struct config_peer *peer, struct bfd_route *route)
 {
 	(void)user;
-	where->ifindex = *peer->interface ? if_nametoindex(peer->interface) : 0;
-	where->connected = bfd_is_connected(&where->remote);
-	where->forwards = bfd_is_forwarding(where->remote.family);
-	return !*peer->interface || where->ifindex != 0;
+	route->ifindex = *peer->interface ? if_nametoindex(peer->interface) : 0;
+	route->connected = bfd_is_connected(&route->remote);
+	route->forwarding = bfd_is_forwarding(route->remote.family);
+	return !*peer->interface || route->ifindex != 0;
 }
 
 static void bfd_update(struct speaker *s)
@@ -96,7 +96,7 @@ static void bfd_update(struct speaker *s)
 
 	if (!s->bfd || !plan_config(s->plan))
 		return;
-	list = plan_bfd_sessions(s->plan, way_find, s, &n);
+	list = plan_bfd_sessions(s->plan, bfd_route_find, s, &n);
 	bfd_set_sessions(s->bfd, list, n);
 	free(list);
 }
@@ -109,9 +109,9 @@ static void frrk8s_update(struct speaker *s)
 	const struct config_peer *const *peers = sessions_peers(sessions, &n_peers);
 	const struct announce_route **routes = sessions_routes(sessions, a, &n_routes);
 
-	if (sessions_get_mode(sessions) == SESSIONS_END)
+	if (sessions_get_mode(sessions) == SESSIONS_CLOSE)
 		n_peers = 0;
-	frrk8s_set(s->frrk8s, world_find(s->world, API_NODE, NULL, s->opt->node_name),
+	frrk8s_set(s->frrk8s, cache_find(s->cache, API_NODE, NULL, s->opt->node_name),
 		   plan_config(s->plan), peers, n_peers, routes, n_routes);
 }
 
@@ -123,10 +123,10 @@ static void state_write(struct speaker *s)
 	buf_add_str(&text, plan_errors(s->plan));
 	dataplane_append_problems(s->dataplane, &text);
 	if (config_state_set(s->state, buf_str(&text), clock_wall()))
-		keeper_touch(s->state_keeper, s->state_name);
+		writer_enqueue(s->state_writer, s->state_name);
 }
 
-static void changes_carry_out(struct speaker *s)
+static void changes_apply(struct speaker *s)
 {
 	unsigned changes = plan_take_changes(s->plan);
 
@@ -147,12 +147,12 @@ static void changes_carry_out(struct speaker *s)
 	if (changes & PLAN_RECORDS)
 		dataplane_changed(s->dataplane, DATAPLANE_RECORDS);
 	if (changes & PLAN_NODES)
-		world_watch_list_again(s->watch, API_NODE);
+		cache_watch_relist(s->watch, API_NODE);
 	if (changes & PLAN_RECONNECT)
-		world_watch_retry(s->watch);
+		cache_watch_retry(s->watch);
 	if (changes & PLAN_LABELS)
-		world_watch_read_labels(s->watch, plan_label_keys(s->plan));
-	if (plan_wants_past(s->plan))
+		cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
+	if (plan_needs_handover_note(s->plan))
 		handover_read(s->handover);
 }
 
@@ -166,24 +166,24 @@ static void engines_flush(struct speaker *s)
 
 static void schedule(struct speaker *s)
 {
-	loop_timer_at(s->loop, &s->turn, plan_deadline(s->plan));
+	loop_timer_at(s->loop, &s->plan_timer, plan_deadline(s->plan));
 }
 
 /* Runs after each input. Engine output can feed the plan, so a nested call repeats the loop. */
 static void flush(struct speaker *s)
 {
 	if (s->flushing) {
-		s->again = true;
+		s->flush_again = true;
 		return;
 	}
 	s->flushing = true;
 	do {
-		s->again = false;
-		changes_carry_out(s);
+		s->flush_again = false;
+		changes_apply(s);
 		engines_flush(s);
-		plan_set_frrk8s(s->plan, frrk8s_is_gone(s->frrk8s), frrk8s_is_clean(s->frrk8s));
-		news_write(s);
-	} while (s->again);
+		plan_set_frrk8s(s->plan, frrk8s_is_deleted(s->frrk8s), frrk8s_is_clean(s->frrk8s));
+		flush_outbox(s);
+	} while (s->flush_again);
 	s->flushing = false;
 	schedule(s);
 }
@@ -191,29 +191,29 @@ static void flush(struct speaker *s)
 /* The table format lists only one IP per Node, but flow forwarding needs one of each family. */
 static void nodes_detail_set(struct speaker *s)
 {
-	world_watch_set_brief(s->watch, API_NODE,
+	cache_watch_set_table(s->watch, API_NODE,
 			      !s->opt->keep_connections && !plan_wants_full_nodes(s->plan));
 }
 
 /* Runs the plan and records the failover latency: detection to election to first announcement. */
-static void on_turn(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct speaker *s = w->data;
-	usec_t lost, decided;
+	usec_t failed_at, decided;
 
 	(void)loop;
 	(void)revents;
-	plan_turn(s->plan, clock_now());
+	plan_tick(s->plan, clock_now());
 	nodes_detail_set(s);
-	lost = plan_take_failover(s->plan);
+	failed_at = plan_take_failover(s->plan);
 	decided = clock_now();
 	flush(s);
-	if (lost > 0) {
-		speaker_metrics_add(NEWS_FAILOVER, "decide", (double)(decided - lost) / 1e6);
-		speaker_metrics_add(NEWS_FAILOVER, "announce",
+	if (failed_at > 0) {
+		speaker_metrics_add(OUTBOX_FAILOVER, "decide", (double)(decided - failed_at) / 1e6);
+		speaker_metrics_add(OUTBOX_FAILOVER, "announce",
 				    (double)(clock_now() - decided) / 1e6);
 	}
-	kube_client_set_crowd(s->client, plan_node_count(s->plan));
+	kube_client_set_replicas(s->client, plan_node_count(s->plan));
 }
 
 /* ---- inputs ---- */
@@ -225,7 +225,7 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 	if (kind == API_CONFIGURATIONSTATE) {
 		if (!after) {
 			config_state_deleted(s->state);
-			keeper_touch(s->state_keeper, s->state_name);
+			writer_enqueue(s->state_writer, s->state_name);
 		}
 		return;
 	}
@@ -234,7 +234,7 @@ static void on_change(void *user, enum api_kind kind, const char *key, void *bef
 		return;
 	}
 	if (plan_changed(s->plan, kind, key, before, after, clock_now())) {
-		snapshot_file_touch(s->snapshot);
+		snapshot_file_mark_dirty(s->snapshot);
 		dataplane_object_changed(s->dataplane, kind);
 	}
 	schedule(s);
@@ -254,7 +254,7 @@ static void gateways_find(struct speaker *s)
 	struct responder_link link;
 	size_t n = 0;
 
-	if (s->opt->uplink == 0)
+	if (s->opt->uplink_timeout == 0)
 		return;
 	for (size_t pos = 0; links_usable_next(s->links, &pos, &link);) {
 		for (int v6 = 0; v6 < 2 && n < ARRAY_SIZE(list); v6++) {
@@ -294,7 +294,7 @@ static void on_claim(void *user, const struct responder_claim *claim)
 {
 	struct speaker *s = user;
 
-	plan_claimed(s->plan, claim, clock_now());
+	plan_handle_claim(s->plan, claim, clock_now());
 	flush(s);
 }
 
@@ -302,7 +302,7 @@ static void on_probe(void *user, const struct responder_probe *result)
 {
 	struct speaker *s = user;
 
-	plan_probed(s->plan, result, clock_now());
+	plan_handle_probe(s->plan, result, clock_now());
 	flush(s);
 }
 
@@ -331,14 +331,14 @@ static uint64_t cache_position(void *user, enum api_kind kind)
 {
 	const struct speaker *s = user;
 
-	return world_watch_position(s->watch, kind);
+	return cache_watch_position(s->watch, kind);
 }
 
 static void on_keys(void *user)
 {
 	const struct speaker *s = user;
 
-	snapshot_file_touch(s->snapshot); /* The snapshot is encrypted with the primary key. */
+	snapshot_file_mark_dirty(s->snapshot); /* The snapshot is encrypted with the primary key. */
 }
 
 static void on_bgp(void *user, const struct bgp_event *ev)
@@ -367,7 +367,7 @@ static void on_frrk8s_problem(void *user, const char *reason, const char *text)
 	flush(s);
 }
 
-static void on_frrk8s_gone(void *user)
+static void on_frrk8s_deleted(void *user)
 {
 	flush(user);
 }
@@ -377,25 +377,25 @@ static void on_dataplane_problem(void *user)
 	state_write(user);
 }
 
-static void on_past(void *user, const struct readiness_past *past)
+static void on_handover_note(void *user, const struct handover_note *note)
 {
 	struct speaker *s = user;
 
-	plan_set_past(s->plan, past);
+	plan_set_handover_note(s->plan, note);
 }
 
 static void on_status(void *user, const char *key)
 {
 	struct speaker *s = user;
 
-	keeper_touch(s->statuses, key);
+	writer_enqueue(s->status_writer, key);
 }
 
 static void on_session(void *user, const char *key)
 {
 	struct speaker *s = user;
 
-	keeper_touch(s->session_keeper, key);
+	writer_enqueue(s->session_writer, key);
 }
 
 static bool link_excluded(void *user, const char *name)
@@ -411,7 +411,7 @@ bool speaker_is_ready(struct speaker *s)
 
 	if (ready)
 		handover_ready(s->handover);
-	news_write(s);
+	flush_outbox(s);
 	return ready;
 }
 
@@ -420,23 +420,23 @@ bool speaker_is_draining(const struct speaker *s)
 	return plan_is_draining(s->plan);
 }
 
-void speaker_leave(struct speaker *s)
+void speaker_shutdown(struct speaker *s)
 {
 	struct buf note = {0};
 
-	plan_leave(s->plan, clock_now());
+	plan_shutdown(s->plan, clock_now());
 	/* A stalled watch would make an upgrade look like a node shutdown. */
 	if (plan_awaits_pod_deletion(s->plan))
-		world_watch_reconnect(s->watch, API_POD);
-	sessions_note(plan_sessions(s->plan), clock_wall(), &note);
+		cache_watch_reconnect(s->watch, API_POD);
+	sessions_format_handover_note(plan_sessions(s->plan), clock_wall(), &note);
 	handover_write(s->handover, buf_str(&note));
 	buf_fini(&note);
 	flush(s);
 }
 
-bool speaker_has_left(const struct speaker *s)
+bool speaker_can_exit(const struct speaker *s)
 {
-	return plan_has_left(s->plan) && !handover_is_writing(s->handover);
+	return plan_can_exit(s->plan) && !handover_is_writing(s->handover);
 }
 
 void speaker_report(const struct speaker *s, struct buf *out)
@@ -448,7 +448,7 @@ void speaker_report(const struct speaker *s, struct buf *out)
 		.responder = s->responder,
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
 		.bfd = s->bfd,
-		.stale = world_is_stale(s->world),
+		.stale = cache_is_stale(s->cache),
 	};
 
 	report_format(&r, clock_now(), out);
@@ -456,7 +456,7 @@ void speaker_report(const struct speaker *s, struct buf *out)
 
 void speaker_sync_metrics(const struct speaker *s)
 {
-	speaker_metrics_sync(s->plan, s->opt->node_name, world_is_stale(s->world));
+	speaker_metrics_sync(s->plan, s->opt->node_name, cache_is_stale(s->cache));
 	layer2_metrics_sync(s->responder, l2_io_overruns(s->l2), s->links);
 	members_io_sync_metrics(s->members);
 	publisher_sync_metrics(s->publisher);
@@ -473,33 +473,33 @@ static bool has_session_status(const struct speaker *s)
 	return s->bgp && s->opt->pod_name[0];
 }
 
-static void session_status_begin(struct speaker *s)
+static void setup_session_status(struct speaker *s)
 {
 	struct session_status_spec spec = {.opt = s->opt,
-					   .world = s->world,
+					   .cache = s->cache,
 					   .random = &random_system,
-					   .touch = on_session,
+					   .enqueue = on_session,
 					   .user = s};
 
 	if (!has_session_status(s))
 		return;
 	spec.router = bgp_router(s->bgp);
 	s->session_status = session_status_new(&spec);
-	struct keep_spec keep = session_status_keep_spec(s->session_status);
+	struct writer_spec writer_spec = session_status_writer_spec(s->session_status);
 
-	s->session_keeper = keeper_new(s->client, &keep);
+	s->session_writer = writer_new(s->client, &writer_spec);
 }
 
-static void world_begin(struct speaker *s)
+static void setup_cache(struct speaker *s)
 {
 	const struct options *o = s->opt;
 	const char *ns = o->ns;
-	const struct world_want wants[] = {
-		{API_SERVICE, .narrow = "spec.type=LoadBalancer", .decode = world_decode_balancer,
-		 .marks = world_balancer_marks},
+	const struct cache_subscription watches[] = {
+		{API_SERVICE, .field_selector = "spec.type=LoadBalancer",
+		 .decode = cache_decode_load_balancer, .prefilter = cache_load_balancer_prefilter},
 		{API_ENDPOINTSLICE, .label_selector = "!service.kubernetes.io/headless"},
 		{API_NODE, .only = o->node_name},
-		{API_NODE, .except = o->node_name, .bare = true},
+		{API_NODE, .except = o->node_name, .no_metadata = true},
 		{API_POD, ns, o->ml_labels[0] ? o->ml_labels : "app=metallb,component=speaker"},
 		{API_IPADDRESSPOOL, ns},
 		{API_L2ADVERTISEMENT, ns},
@@ -514,23 +514,23 @@ static void world_begin(struct speaker *s)
 		{API_SERVICEL2STATUS, ns, .optional = true},
 		{API_SERVICEBGPSTATUS, ns, s->own_selector, .optional = true},
 		{API_CONFIGURATIONSTATE, ns, .only = s->state_name, .optional = true,
-		 .may_lack = true},
-		/* Must be last, because n_wants may omit it. */
-		{API_BGPSESSION, ns, s->own_selector, .optional = true, .may_lack = true},
+		 .allow_missing = true},
+		/* Must be last, because n_subscriptions may omit it. */
+		{API_BGPSESSION, ns, s->own_selector, .optional = true, .allow_missing = true},
 	};
 
-	s->world = world_new(&(struct world_spec){
-		.wants = wants,
-		.n_wants = ARRAY_SIZE(wants) - !has_session_status(s),
+	s->cache = cache_new(&(struct cache_spec){
+		.subscriptions = watches,
+		.n_subscriptions = ARRAY_SIZE(watches) - !has_session_status(s),
 		.has_password_copies = *o->passwords_secret != '\0',
 		.on_change = on_change,
 		.on_synced = on_synced,
 		.user = s,
 	});
-	plan_set_world(s->plan, s->world);
+	plan_set_cache(s->plan, s->cache);
 }
 
-static void state_begin(struct speaker *s)
+static void setup_config_state(struct speaker *s)
 {
 	struct config_state_spec spec = {
 		.ns = s->opt->ns,
@@ -544,12 +544,12 @@ static void state_begin(struct speaker *s)
 	};
 
 	s->state = config_state_new(&spec);
-	struct keep_spec keep = config_state_keep_spec(s->state);
+	struct writer_spec writer_spec = config_state_writer_spec(s->state);
 
-	s->state_keeper = keeper_new(s->client, &keep);
+	s->state_writer = writer_new(s->client, &writer_spec);
 }
 
-static void bgp_begin(struct speaker *s)
+static void setup_bgp(struct speaker *s)
 {
 	struct bgp_options opt = {
 		.node_name = s->opt->node_name,
@@ -567,46 +567,47 @@ static void bgp_begin(struct speaker *s)
 		s->bfd = bfd_new(s->loop, on_bfd, s);
 }
 
-static void engines_begin(struct speaker *s, const struct exclude *exclude)
+static void setup_engines(struct speaker *s, const struct exclude *exclude)
 {
-	struct responder_options responder = {s->opt->refresh, s->opt->uplink, &random_system};
+	struct responder_options responder = {s->opt->refresh_interval, s->opt->uplink_timeout,
+					      &random_system};
 	struct l2_callbacks l2 = {on_claim, on_probe, on_uplink, s};
 
 	s->responder = responder_new(&responder);
 	s->l2 = l2_io_new(s->loop, s->responder, &l2);
 	s->links = links_new(link_excluded, (void *)exclude);
-	bgp_begin(s);
+	setup_bgp(s);
 }
 
-static void plan_begin(struct speaker *s)
+static void setup_plan(struct speaker *s)
 {
 	struct plan_spec plan = {
 		.opt = s->opt,
 		.links = s->links,
 		.responder = s->responder,
 		.router = s->bgp ? bgp_router(s->bgp) : NULL,
-		.gossips = members_io_can_begin(s->opt),
+		.await_gossip = members_io_can_start(s->opt),
 		.random = &random_system,
-		.touch_status = on_status,
+		.enqueue_status = on_status,
 		.cache_position = cache_position,
 		.user = s,
 	};
-	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_gone, s};
-	struct handover_options handover = {s->client, s->opt, s->state_name, on_past, s};
+	struct frrk8s_options frrk8s = {s->client, s->opt, on_frrk8s_problem, on_frrk8s_deleted, s};
+	struct handover_options handover = {s->client, s->opt, s->state_name, on_handover_note, s};
 
 	s->plan = plan_new(&plan);
-	world_begin(s);
-	struct keep_spec statuses = plan_status_spec(s->plan);
+	setup_cache(s);
+	struct writer_spec statuses = plan_status_spec(s->plan);
 
-	s->statuses = keeper_new(s->client, &statuses);
-	session_status_begin(s);
+	s->status_writer = writer_new(s->client, &statuses);
+	setup_session_status(s);
 	s->frrk8s = frrk8s_new(&frrk8s);
-	handover.world = s->world;
+	handover.cache = s->cache;
 	s->handover = handover_new(&handover);
 }
 
 /* Reads the interfaces before gossip makes this speaker visible to its peers. */
-static bool network_begin(struct speaker *s, struct err *err)
+static bool setup_network(struct speaker *s, struct err *err)
 {
 	struct members_io_options members = {s->opt, s->plan, s->links, on_members, on_keys, s};
 	int r = netlink_new(s->loop, s->links, on_links, s, &s->netlink);
@@ -630,31 +631,31 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 	s->client = client;
 	s->opt = opt;
 	s->flushing = true; /* Suppress flush() until all components exist. */
-	s->own_selector = xasprintf(WORLD_LABEL_NODE "=%s", node_label);
+	s->own_selector = xasprintf(CACHE_LABEL_NODE "=%s", node_label);
 	s->state_name = name_format(SUBDOMAIN_MAX, "speaker-%s", opt->node_name);
-	ev_timer_init(&s->turn, on_turn, 0., 0.);
-	ev_timer_init(&s->gateways, on_gateways, GATEWAYS_EACH, GATEWAYS_EACH);
-	s->turn.data = s->gateways.data = s;
+	ev_timer_init(&s->plan_timer, on_plan_timer, 0., 0.);
+	ev_timer_init(&s->gateways, on_gateways, GATEWAY_POLL_INTERVAL_S, GATEWAY_POLL_INTERVAL_S);
+	s->plan_timer.data = s->gateways.data = s;
 	speaker_metrics_init();
 	s->recorder = kube_recorder_new(client, "metallb-speaker", opt->node_name);
-	state_begin(s);
-	engines_begin(s, exclude);
-	plan_begin(s);
+	setup_config_state(s);
+	setup_engines(s, exclude);
+	setup_plan(s);
 	s->dataplane = dataplane_new(
 		loop, &(struct dataplane_options){opt, s->plan, s->links, on_dataplane_problem, s});
-	if (!network_begin(s, err)) {
+	if (!setup_network(s, err)) {
 		speaker_free(s);
 		return false;
 	}
 	s->publisher = publisher_new(
 		loop, &(struct publisher_options){opt->node_name, s->plan, s->links, s->state,
-						  s->state_keeper, s->state_name});
-	s->watch = world_watch_new(client, s->world);
+						  s->state_writer, s->state_name});
+	s->watch = cache_watch_new(client, s->cache);
 	nodes_detail_set(s);
-	world_watch_read_labels(s->watch, plan_label_keys(s->plan));
-	s->snapshot = snapshot_file_new(loop, opt, s->world, s->watch, plan_members(s->plan));
+	cache_watch_set_label_keys(s->watch, plan_label_keys(s->plan));
+	s->snapshot = snapshot_file_new(loop, opt, s->cache, s->watch, plan_members(s->plan));
 	trim_start(loop, &s->trim);
-	if (opt->uplink > 0)
+	if (opt->uplink_timeout > 0)
 		ev_timer_start(loop, &s->gateways);
 	gateways_find(s);
 	s->flushing = false;
@@ -668,13 +669,13 @@ struct speaker *speaker_free(struct speaker *s)
 	if (!s)
 		return NULL;
 	s->flushing = true; /* Suppress flush(): engines invoke callbacks as they shut down. */
-	ev_timer_stop(s->loop, &s->turn);
+	ev_timer_stop(s->loop, &s->plan_timer);
 	ev_timer_stop(s->loop, &s->gateways);
 	ev_timer_stop(s->loop, &s->trim);
 	publisher_free(s->publisher);
 	snapshot_file_free(s->snapshot);
 	dataplane_free(s->dataplane);
-	world_watch_free(s->watch);
+	cache_watch_free(s->watch);
 	kube_proxy_check_free(s->kube_proxy);
 	members_io_free(s->members);
 	if (s->bgp) {
@@ -683,17 +684,17 @@ struct speaker *speaker_free(struct speaker *s)
 	}
 	/* Stop BFD after BGP, so that routers are already in graceful restart helper mode. */
 	bfd_free(s->bfd);
-	news_write(s);
+	flush_outbox(s);
 	netlink_free(s->netlink);
 	frrk8s_free(s->frrk8s);
 	handover_free(s->handover);
-	keeper_free(s->statuses);
-	keeper_free(s->session_keeper);
+	writer_free(s->status_writer);
+	writer_free(s->session_writer);
 	session_status_free(s->session_status);
 	plan_free(s->plan);
 	bgp_free(s->bgp);
-	world_free(s->world);
-	keeper_free(s->state_keeper);
+	cache_free(s->cache);
+	writer_free(s->state_writer);
 	config_state_free(s->state);
 	links_free(s->links);
 	l2_io_free(s->l2);

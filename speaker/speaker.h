@@ -19,9 +19,9 @@ bool speaker_new(struct ev_loop *loop, struct kube_client *client, const struct 
 		 const struct exclude *exclude, struct speaker **out, struct err *err);
 struct speaker *speaker_free(struct speaker *s);
 /* Starts a graceful shutdown. The node keeps announcing during the handover. */
-void speaker_leave(struct speaker *s);
+void speaker_shutdown(struct speaker *s);
 /* Reports whether the handover is complete, so that the process can exit. */
-bool speaker_has_left(const struct speaker *s);
+bool speaker_can_exit(const struct speaker *s);
 /* Reports whether a graceful withdrawal of BGP routes is in progress. */
 bool speaker_is_draining(const struct speaker *s);
 /* Reports whether the initial announcements have been applied. Once true, it stays true. */

@@ -5,10 +5,12 @@
 #include "speaker/plan/balance.h"
 #include "speaker/plan/record.h"
 
-static struct metric *announced, *due, *updates, *update_errors, *loaded, *config_stale, *stale;
-static struct metric *failover, *deaths;
-static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts, *refused;
-static struct metric *uplink, *held, *fair;
+static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale,
+	*stale;
+static struct metric *failover, *peers_down;
+static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
+	*suppressed;
+static struct metric *uplink, *owned, *fair_share;
 
 void speaker_metrics_init(void)
 {
@@ -22,9 +24,9 @@ void speaker_metrics_init(void)
 
 	announced = metric_new(METRIC_GAUGE, "metallb_speaker_announced",
 			       "Services announced from this node", service_labels, NULL, 0);
-	due = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
-			 "Services that have a load balancer IP and a serving endpoint", NULL, NULL,
-			 0);
+	announceable = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
+				  "Services that have a load balancer IP and a serving endpoint",
+				  NULL, NULL, 0);
 	updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
 			     "Kubernetes object updates processed", NULL, NULL, 0);
 	update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",
@@ -56,23 +58,24 @@ void speaker_metrics_init(void)
 	conflicts =
 		metric_new(METRIC_COUNTER, "metallb_layer2_conflicts_total",
 			   "Address conflicts detected for an announced VIP", ip_labels, NULL, 0);
-	refused = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
-			     "1 if the VIP is not announced because another host uses it",
-			     ip_labels, NULL, 0);
+	suppressed = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
+				"1 if the VIP is not announced because another host uses it",
+				ip_labels, NULL, 0);
 	uplink = metric_new(METRIC_GAUGE, "metallb_layer2_uplink_up",
 			    "1 if a default gateway on the interface replies to ARP or NDP",
 			    (const char *const[]){"interface", NULL}, NULL, 0);
-	held = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
-			  "Layer 2 VIPs that this node owns", NULL, NULL, 0);
-	fair = metric_new(METRIC_GAUGE, "metallb_layer2_fair_share",
-			  "Layer 2 VIPs that this node would own if they were evenly distributed",
-			  NULL, NULL, 0);
+	owned = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
+			   "Layer 2 VIPs that this node owns", NULL, NULL, 0);
+	fair_share =
+		metric_new(METRIC_GAUGE, "metallb_layer2_fair_share",
+			   "Layer 2 VIPs that this node would own if they were evenly distributed",
+			   NULL, NULL, 0);
 	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_seconds",
 			      "Failover duration, by stage", stage_labels, failover_buckets,
 			      ARRAY_SIZE(failover_buckets));
-	deaths = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",
-			    "Peers declared down after missed heartbeats", NULL, NULL, 0);
-	metric_add(deaths, NULL, 0);
+	peers_down = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",
+				"Peers declared down after missed heartbeats", NULL, NULL, 0);
+	metric_add(peers_down, NULL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(stages);
 	     i++) /* PromQL's increase() needs an initial zero sample. */
 		metric_add(failover, METRIC_VALUES(stages[i]), 0);
@@ -83,16 +86,16 @@ void speaker_metrics_init(void)
 	metric_add(update_errors, NULL, 0);
 }
 
-void speaker_metrics_add(enum news_figure figure, const char *label, double value)
+void speaker_metrics_add(enum outbox_metric metric, const char *label, double value)
 {
-	switch (figure) {
-	case NEWS_DEATHS:
-		metric_add(deaths, NULL, value);
+	switch (metric) {
+	case OUTBOX_PEERS_DOWN:
+		metric_add(peers_down, NULL, value);
 		return;
-	case NEWS_CONFLICTS:
+	case OUTBOX_CONFLICTS:
 		metric_add(conflicts, METRIC_VALUES(label), value);
 		return;
-	case NEWS_FAILOVER:
+	case OUTBOX_FAILOVER:
 		metric_observe(failover, METRIC_VALUES(label), value);
 		return;
 	}
@@ -100,15 +103,15 @@ void speaker_metrics_add(enum news_figure figure, const char *label, double valu
 
 /* ---- from the plan ---- */
 
-static void refused_show(void *user, const struct ip *ip)
+static void suppressed_export(void *user, const struct ip *ip)
 {
 	char text[IP_STR_MAX];
 
 	(void)user;
-	metric_set(refused, METRIC_VALUES(ip_format(ip, text)), 1);
+	metric_set(suppressed, METRIC_VALUES(ip_format(ip, text)), 1);
 }
 
-static void record_show(const char *service, const struct record *r, const char *node)
+static void record_export(const char *service, const struct record *r, const char *node)
 {
 	static const char *const protocols[] = {"layer2", "bgp"};
 	char text[IP_STR_MAX];
@@ -124,7 +127,7 @@ static void record_show(const char *service, const struct record *r, const char 
 
 void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_stale)
 {
-	struct plan_figures f = plan_figures(plan);
+	struct plan_stats f = plan_stats(plan);
 	struct balance b = balance_of(plan_records(plan), node);
 	size_t n = 0;
 
@@ -132,17 +135,17 @@ void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_sta
 	table_for_each (plan_records(plan), e) {
 		const struct record *r = e->value;
 
-		record_show(e->key, r, node);
-		n += record_is_due(&r->d);
+		record_export(e->key, r, node);
+		n += record_is_announceable(&r->d);
 	}
-	metric_set(due, NULL, (double)n);
-	metric_clear(refused);
-	plan_refused(plan, refused_show, NULL);
-	metric_set(held, NULL, (double)b.held);
-	metric_set(fair, NULL, b.fair);
+	metric_set(announceable, NULL, (double)n);
+	metric_clear(suppressed);
+	plan_for_each_conflict(plan, suppressed_export, NULL);
+	metric_set(owned, NULL, (double)b.owned);
+	metric_set(fair_share, NULL, b.fair_share);
 	metric_set(updates, NULL, (double)f.updates);
 	metric_set(loaded, NULL, f.loaded);
-	metric_set(config_stale, NULL, f.faulty);
+	metric_set(config_stale, NULL, f.config_stale);
 	metric_set(stale, NULL, is_stale);
 }
 
@@ -175,10 +178,10 @@ void layer2_metrics_sync(const struct responder *r, uint64_t lost, const struct 
 		metric_set(responses, ip, (double)c->responses);
 		metric_set(gratuitous, ip, (double)c->gratuitous);
 	}
-	for (unsigned v = 0; v < RESPONDER_VERDICT_COUNT; v++)
-		if (v != RESPONDER_ANSWER)
-			metric_set(dropped, METRIC_VALUES(responder_verdict_text(v)),
-				   (double)responder_verdict_count(r, v));
+	for (unsigned v = 0; v < RESPONDER_RESULT_COUNT; v++)
+		if (v != RESPONDER_REPLY)
+			metric_set(dropped, METRIC_VALUES(responder_result_text(v)),
+				   (double)responder_result_count(r, v));
 	metric_set(overruns, NULL, (double)lost);
 	uplinks_sync(r, links);
 }

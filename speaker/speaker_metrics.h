@@ -11,8 +11,8 @@
 
 /* Registers the metrics. Call it once, before the other functions. */
 void speaker_metrics_init(void);
-/* Increments a counter or, for NEWS_FAILOVER, observes a duration in seconds. */
-void speaker_metrics_add(enum news_figure figure, const char *label, double value);
+/* Increments a counter or, for OUTBOX_FAILOVER, observes a duration in seconds. */
+void speaker_metrics_add(enum outbox_metric metric, const char *label, double value);
 /* `stale` means that the cache contains objects restored from the snapshot. */
 void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
 void layer2_metrics_sync(const struct responder *r, uint64_t overruns, const struct links *links);

@@ -42,7 +42,7 @@ enum announce_reason {
 	ANNOUNCE_NO_LOCAL_ENDPOINTS,
 	ANNOUNCE_NO_ENDPOINTS,
 	/* Set by the speaker for conflictPolicy: Yield. */
-	ANNOUNCE_ADDRESS_PROBED,
+	ANNOUNCE_PROBING_ADDRESS,
 	ANNOUNCE_ADDRESS_IN_USE,
 	ANNOUNCE_NODE_UNHEALTHY, /* BGP, decided by the speaker */
 	ANNOUNCE_REASON_COUNT
@@ -55,14 +55,15 @@ struct announce_options {
 	const char *node;       /* this node */
 	const char *lb_class;   /* "" selects Services without a class */
 	bool ignore_exclude_lb; /* Ignore ANNOUNCE_EXCLUDE_LABEL. */
-	bool several_pools; /* Unlike in MetalLB, a Service's VIPs may come from different pools. */
+	bool multiple_pools; /* Unlike in MetalLB, a Service's VIPs may come from different pools.
+			      */
 };
 
 /*
  * The inputs of a view. The configuration and the strings in the options must outlive the view.
  * Everything else is borrowed only during announce_view_new().
  */
-struct announce_world {
+struct announce_inputs {
 	const struct config *cfg; /* NULL if not loaded yet */
 	const struct node *const *nodes;
 	size_t n_nodes;
@@ -73,10 +74,10 @@ struct announce_world {
 
 struct announce_view;
 struct announce_view *announce_view_new(const struct announce_options *opt,
-					const struct announce_world *world);
+					const struct announce_inputs *inputs);
 struct announce_view *announce_view_free(struct announce_view *view); /* returns NULL */
 /* Reports whether two views produce the same decisions. */
-bool announce_view_same(const struct announce_view *a, const struct announce_view *b);
+bool announce_view_equal(const struct announce_view *a, const struct announce_view *b);
 /* Reports whether two views have the same candidate nodes. */
 bool announce_view_same_nodes(const struct announce_view *a, const struct announce_view *b);
 /* Reports whether ANNOUNCE_EXCLUDE_LABEL prevents this node from announcing. */
@@ -114,9 +115,9 @@ struct announce_l2_ip {
 	struct strs interfaces; /* from the advertisements; sorted, unique; may not exist */
 	enum announce_reason reason;
 	enum announce_detail detail;
-	enum announce_reason objection; /* why this node is ineligible, or ANNOUNCE_YES */
-	const char *winner;             /* the elected node; NULL without an election */
-	const char *best;               /* the top-ranked candidate */
+	enum announce_reason ineligible_reason; /* why this node is ineligible, or ANNOUNCE_YES */
+	const char *winner;                     /* the elected node; NULL without an election */
+	const char *best;                       /* the top-ranked candidate */
 	bool proxied;          /* This node replies for the winner, whose speaker is restarting. */
 	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
 	/* The advertisements that apply and the ranked candidates. Copies do not keep them. */
@@ -124,8 +125,8 @@ struct announce_l2_ip {
 	size_t n_advs;
 	const struct announce_candidate *candidates;
 	size_t n_candidates;
-	bool is_candidate;    /* This node is a candidate. */
-	bool refuse_conflict; /* an advertisement has conflictPolicy: Yield */
+	bool is_candidate;      /* This node is a candidate. */
+	bool yield_on_conflict; /* an advertisement has conflictPolicy: Yield */
 	/*
 	 * The serving nodes, sorted by name. Set with spreadConnections and traffic policy Local.
 	 */
@@ -140,7 +141,7 @@ bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, s
 			    struct strs *out);
 
 /* Reports whether this node answers ARP or NDP requests for the VIP. */
-static inline bool announce_l2_answers(const struct announce_l2_ip *ip)
+static inline bool announce_l2_responds(const struct announce_l2_ip *ip)
 {
 	return ip->reason == ANNOUNCE_YES && ip->detail == ANNOUNCE_DETAIL_NONE;
 }
@@ -152,7 +153,7 @@ struct announce_l2 {
 	size_t n_ips;
 };
 /* Combines the per-VIP reasons into one reason for the Service. */
-enum announce_reason announce_l2_sum(const struct announce_l2 *l2);
+enum announce_reason announce_l2_combined_reason(const struct announce_l2 *l2);
 
 /* The route that one BGPAdvertisement produces for one VIP. */
 struct announce_route {
@@ -236,9 +237,9 @@ struct announce_candidate {
 void announce_elect_rank(struct announce_candidate *candidates, size_t n, const struct ip *ip);
 
 /* Reports whether the Service has a serving endpoint on the node. */
-bool announce_node_serves(const struct announce_service *in, const char *node);
+bool announce_node_has_endpoint(const struct announce_service *in, const char *node);
 /* Reports whether the endpoint can take traffic: ready is unset or true, or serving is true. */
-bool announce_endpoint_serves(const struct endpoint *ep);
+bool announce_endpoint_is_serving(const struct endpoint *ep);
 
 /* ---- routes of one peer ---- */
 
@@ -264,7 +265,7 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
  * Reports whether the peer's nodeSelectors match a node. A peer without selectors matches all
  * nodes. Pass NULL if the Node is not known yet; only such peers match then.
  */
-bool announce_peer_runs(const struct config_peer *peer, const struct labels *labels);
+bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels);
 /* Formats a community as "65000:1" or "large:1:2:3". Returns buf. */
 char *announce_community_format(const struct community_value *c, char buf[48]);
 int announce_community_cmp(const struct community_value *a, const struct community_value *b);

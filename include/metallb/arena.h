@@ -11,11 +11,11 @@ struct arena;
 
 struct arena *arena_new(void);
 /* Creates an arena whose first block is sized for `expected` bytes. */
-struct arena *arena_new_for(size_t expected);
+struct arena *arena_new_sized(size_t expected);
 struct arena *arena_free(struct arena *a); /* Accepts and returns NULL. */
 void arena_freep(struct arena **a);
 /* Takes a reference. arena_free() drops one and frees the arena with the last. */
-void arena_hold(struct arena *a);
+void arena_ref(struct arena *a);
 void *arena_alloc(struct arena *a, size_t size);
 void *arena_calloc(struct arena *a, size_t n, size_t size); /* aborts on overflow */
 char *arena_alloc_text(struct arena *a, size_t size);       /* without alignment */

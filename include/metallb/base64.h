@@ -10,12 +10,12 @@
 #include "metallb/buf.h"
 
 /* The buffer size needed to decode n characters, including the terminating NUL. */
-#define BASE64_ROOM(n) ((n) / 4 * 3 + 4)
+#define BASE64_DECODED_SIZE(n) ((n) / 4 * 3 + 4)
 
 void base64_encode(struct buf *out, const void *data, size_t n);
 /*
  * Decodes `text`, ignoring the characters in `skip`, and NUL-terminates the result. `out` must hold
- * BASE64_ROOM(strlen(text)) bytes. Returns false on invalid input.
+ * BASE64_DECODED_SIZE(strlen(text)) bytes. Returns false on invalid input.
  */
 bool base64_decode(const char *text, const char *skip, void *out, size_t *len)
 	__attribute__((warn_unused_result));

@@ -34,15 +34,15 @@ struct config_l2adv {
 	/* preference scores per node, only those > 0; parallel arrays */
 	struct strs scored_nodes;
 	const int64_t *scores;
-	bool refuse_conflict; /* conflictPolicy: Yield */
-	bool spreads;         /* spreadConnections */
+	bool yield_on_conflict;  /* conflictPolicy: Yield */
+	bool spread_connections; /* spreadConnections */
 };
 
 struct config_bgpadv {
 	const char *name;
 	unsigned aggregation_length, aggregation_length_v6;
 	uint32_t local_pref;
-	bool weigh_pods;                           /* linkBandwidth: ReadyPods */
+	bool link_bandwidth;                       /* linkBandwidth: ReadyPods */
 	const struct community_value *communities; /* sorted, unique */
 	size_t n_communities;
 	struct strs nodes; /* sorted */
@@ -107,18 +107,18 @@ struct config_peer {
 #define CONFIG_PASSWORD_MAX 80 /* TCP_MD5SIG_MAXKEYLEN */
 
 /* A configuration error that prevents a BGP session. */
-struct config_fault {
+struct config_peer_error {
 	const char *field; /* the BGPPeer field, such as "spec.holdTime" */
 	char message[256];
 	bool metallb; /* as in struct config_finding */
 };
 
 /* Validates a peer's session parameters. Returns false with the first error in *fault. */
-bool config_peer_check(const struct config_peer *p, struct config_fault *fault)
+bool config_peer_check(const struct config_peer *p, struct config_peer_error *fault)
 	__attribute__((warn_unused_result));
 
 /* Returns whether the peer is configured to receive routes of the address family of `ip`. */
-bool config_peer_carries(const struct config_peer *p, const struct ip *ip);
+bool config_peer_has_family(const struct config_peer *p, const struct ip *ip);
 
 struct config {
 	struct arena *arena;

@@ -17,9 +17,9 @@ struct config_state;
 /* Starts a line of a speaker's ConfigurationState that explains why it installs no rules. */
 #define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
 /* Starts the line that explains why keepConnections is enabled but not in effect. */
-#define CONFIG_STATE_NOT_KEPT "connections are not preserved when a VIP moves: "
+#define CONFIG_STATE_NO_KEEP_CONNECTIONS "connections are not preserved when a VIP moves: "
 /* Starts the line that explains why spreadConnections is enabled but not in effect. */
-#define CONFIG_STATE_NOT_SPREAD "connections are not spread over nodes: "
+#define CONFIG_STATE_NO_SPREAD_CONNECTIONS "connections are not spread over nodes: "
 
 /* The strings are borrowed and must outlive the config_state. */
 struct config_state_spec {
@@ -47,6 +47,6 @@ void config_state_set_health(struct config_state *s, const char *json);
  */
 void config_state_deleted(struct config_state *s);
 /* Returns the spec for the API writer, which borrows `s`. */
-struct keep_spec config_state_keep_spec(struct config_state *s);
+struct writer_spec config_state_writer_spec(struct config_state *s);
 
 #endif

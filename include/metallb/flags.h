@@ -12,24 +12,26 @@
 #include "metallb/err.h"
 
 /*
- * FLAG_TEXT stores a const char * borrowed from argv, the environment or the table. FLAG_NUMBER
- * stores an int from 0 to 65535, and FLAG_BOOL a bool. The `set` callback parses FLAG_OWN and
- * FLAG_OWN_BOOL.
+ * FLAG_STRING stores a const char * borrowed from argv, the environment or the table. FLAG_NUMBER
+ * stores an int from 0 to 65535, and FLAG_BOOL a bool. The `set` callback parses FLAG_CUSTOM and
+ * FLAG_CUSTOM_BOOL.
  */
-enum flag_type { FLAG_TEXT, FLAG_NUMBER, FLAG_BOOL, FLAG_OWN, FLAG_OWN_BOOL };
+enum flag_type { FLAG_STRING, FLAG_NUMBER, FLAG_BOOL, FLAG_CUSTOM, FLAG_CUSTOM_BOOL };
 
 struct flag {
-	const char *name, *env, *initial; /* `env` may be NULL; `default_value` is the default */
+	const char *name, *env,
+		*default_value; /* `env` may be NULL; `default_value` is the default */
 	enum flag_type type;
 	size_t offset; /* of the value in the caller's struct */
 	const char *help;
-	int own; /* an opaque tag for the `set` callback */
+	int tag; /* an opaque tag for the `set` callback */
 };
 
 struct flags {
 	const struct flag *items;
 	size_t n;
-	/* Parses FLAG_OWN and FLAG_OWN_BOOL values; NULL if unused. Errors must name the flag. */
+	/* Parses FLAG_CUSTOM and FLAG_CUSTOM_BOOL values; NULL if unused. Errors must name the
+	 * flag. */
 	bool (*set)(void *out, const struct flag *f, const char *value, struct err *err);
 	/*
 	 * Handles an unknown flag. Returns true to skip the flag and its apparent value. If NULL,

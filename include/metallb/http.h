@@ -19,10 +19,10 @@ struct ev_loop;
 struct http;
 struct http_call;
 
-#define HTTP_BODY_MAX        ((size_t)64 << 20) /* limit for a buffered response */
-#define HTTP_BUSY_MAX        32 /* concurrent non-streaming requests; the rest queue */
-#define HTTP_PATIENT_MAX     8  /* Low-priority requests wait at this concurrency. */
-#define HTTP_CONNECT_TIMEOUT (10 * USEC_PER_SEC)
+#define HTTP_BODY_MAX         ((size_t)64 << 20) /* limit for a buffered response */
+#define HTTP_IN_FLIGHT_MAX    32 /* concurrent non-streaming requests; the rest queue */
+#define HTTP_LOW_PRIORITY_MAX 8  /* Low-priority requests wait at this concurrency. */
+#define HTTP_CONNECT_TIMEOUT  (10 * USEC_PER_SEC)
 
 /* Strings are copied, and NULL means unset. Files are reloaded when they change. */
 struct http_options {
@@ -44,7 +44,7 @@ struct http_head {
 	const char *warning; /* text of the first Warning header, or NULL */
 };
 
-struct http_end {
+struct http_result {
 	int status;          /* 0 if there was no response */
 	const char *error;   /* NULL if the response is complete */
 	usec_t retry_after;  /* 0 when absent */
@@ -63,12 +63,12 @@ struct http_request {
 	size_t body_len;
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* bypasses the queue (Lease renewals) */
-	bool patient;         /* low priority (Events) */
+	bool low_priority;    /* low priority (Events) */
 	/* Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
 	 * never complete. */
 	bool large_reply;
 	/* Batch socket reads under high load (see lib/kube/pace.h). Requires on_data. */
-	bool unhurried;
+	bool batch_reads;
 	/*
 	 * The subprotocol for a WebSocket upgrade, or NULL. On success, the status is 101 and
 	 * on_data, which is required, receives the raw frames.
@@ -81,7 +81,7 @@ struct http_request {
 	bool (*on_data)(void *user, const void *data, size_t len);
 	/* Called once before the first on_data. May be NULL. */
 	void (*on_head)(void *user, const struct http_head *head);
-	void (*on_done)(void *user, const struct http_end *end);
+	void (*on_done)(void *user, const struct http_result *end);
 	void *user;
 };
 

@@ -74,7 +74,7 @@ uint64_t prefix_size(const struct prefix *p);
 #define PREFIXES_PER_RANGE 256
 size_t prefix_summarize(const struct ip_range *range, struct prefix *out);
 /* Returns the shortest prefix length that prefix_summarize() would produce. */
-unsigned range_widest(const struct ip_range *range);
+unsigned range_min_prefix_len(const struct ip_range *range);
 bool ranges_overlap(const struct ip_range *a, const struct ip_range *b);
 
 #endif

@@ -52,7 +52,7 @@ const char *kube_client_server(const struct kube_client *c); /* base URL */
  * Sets the number of replicas that share the API server. Informer backoff scales with this number
  * to avoid a thundering herd after an outage.
  */
-void kube_client_set_crowd(struct kube_client *c, size_t n);
+void kube_client_set_replicas(struct kube_client *c, size_t n);
 
 /* For the requests below, a NULL `done` only logs failures. Bodies are JSON and are copied. */
 struct kube_call *kube_client_get(struct kube_client *c, const struct kube_ref *ref,
@@ -70,8 +70,8 @@ struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref 
 struct kube_call *kube_client_create(struct kube_client *c, const struct kube_ref *ref,
 				     const char *body, kube_done_fn done, void *user);
 /* Like kube_client_create(), with dryRun=All: runs admission but persists nothing. */
-struct kube_call *kube_client_try(struct kube_client *c, const struct kube_ref *ref,
-				  const char *body, kube_done_fn done, void *user);
+struct kube_call *kube_client_create_dry_run(struct kube_client *c, const struct kube_ref *ref,
+					     const char *body, kube_done_fn done, void *user);
 /* PUT; body carries metadata.resourceVersion for optimistic concurrency (409 on a conflict). */
 struct kube_call *kube_client_update(struct kube_client *c, const struct kube_ref *ref,
 				     const char *body, kube_done_fn done, void *user);
@@ -113,7 +113,7 @@ struct kube_exec {
  * Runs a command in a container and calls done when it exits. result->text is its stdout, and
  * result->ok means exit status 0. The call cannot be canceled, so the client must outlive it.
  */
-void kube_client_exec(struct kube_client *c, const struct kube_exec *what, kube_done_fn done,
+void kube_client_exec(struct kube_client *c, const struct kube_exec *exec, kube_done_fn done,
 		      void *user);
 /* Cancels a call without its callback; the server may still execute it. Returns NULL. */
 struct kube_call *kube_client_cancel(struct kube_call *call);

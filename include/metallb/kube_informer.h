@@ -32,26 +32,26 @@ struct kube_source {
 	kube_decode_fn decode;
 	/*
 	 * Prefer protobuf for Services, EndpointSlices and Nodes. decode() still receives JSON,
-	 * limited to the fields that the kind's struct holds.
+	 * limited to the fields that the kind's struct condition.
 	 */
 	bool protobuf;
 	/* Added to the spec's field selector. If the server rejects it, the next source is used. */
 	const char *field_selector;
 	/*
-	 * as_row requests Table format, as kubectl get does. Rows include the object's metadata
-	 * unless `no_metadata` is set. object_of() converts a row to an object and returns a new
+	 * as_table requests Table format, as kubectl get does. Rows include the object's metadata
+	 * unless `no_metadata` is set. to_object() converts a row to an object and returns a new
 	 * reference. It must also accept full objects, which servers without Table support send.
 	 */
-	bool as_row, bare;
-	struct json_object *(*object_of)(struct json_object *item);
+	bool as_table, no_metadata;
+	struct json_object *(*to_object)(struct json_object *item);
 	/* Copies fields that this source omits from the previous value. May be NULL. */
-	void (*complete)(void *after, const void *before);
+	void (*merge_cached)(void *after, const void *before);
 	/*
 	 * A prefilter: JSON list items that contain none of these substrings are skipped unparsed.
 	 */
-	const char *const *marks; /* NULL-terminated, or NULL */
+	const char *const *prefilter; /* NULL-terminated, or NULL */
 	/* List with resourceVersion=0, which is served from the watch cache and may be stale. */
-	bool any_age;
+	bool allow_stale;
 	/* Use this source for lists only, and watch source 0, which must be the same resource. */
 	bool list_only;
 };
@@ -67,11 +67,11 @@ struct kube_informer_spec {
 	size_t n_sources;
 	const char *ns;                              /* NULL = all */
 	const char *label_selector, *field_selector; /* or NULL */
-	bool may_lack;                               /* do not warn about 403 or 404 */
-	uint32_t page;                               /* list page size; 0 means 500 */
+	bool allow_missing;                          /* do not warn about 403 or 404 */
+	uint32_t page_size;                          /* list page size; 0 means 500 */
 	void (*free_value)(void *value);
 	struct kube_store *store; /* a borrowed store to fill; NULL creates one */
-	unsigned part;            /* partition, 0 or 1, if two informers share the store */
+	unsigned partition;       /* partition, 0 or 1, if two informers share the store */
 	/*
 	 * Called after each store update. `before` is NULL for an add and `after` is NULL for a
 	 * delete. `before` is freed afterward. An object that was recreated between two lists
@@ -106,7 +106,7 @@ void kube_informer_restore(struct kube_informer *i, const char *key, void *value
  */
 void kube_informer_prefer(struct kube_informer *i, size_t source);
 /* Relists and decodes every object again. Cached values remain until they are replaced. */
-void kube_informer_list_again(struct kube_informer *i);
+void kube_informer_relist(struct kube_informer *i);
 /* Ends the backoff if the informer is waiting to retry. */
 void kube_informer_retry(struct kube_informer *i);
 /* Resumes the watch on a new connection. Do not call it from an informer callback. */
@@ -114,7 +114,7 @@ void kube_informer_reconnect(struct kube_informer *i);
 /* Returns the resourceVersion up to which it has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
 /* Reports whether the current list or watch request has received status 200. */
-bool kube_informer_is_reached(const struct kube_informer *i);
+bool kube_informer_is_connected(const struct kube_informer *i);
 const struct kube_store *kube_informer_store(const struct kube_informer *i);
 /* Reports whether the first list has completed. */
 bool kube_informer_is_synced(const struct kube_informer *i);

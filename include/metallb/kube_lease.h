@@ -22,7 +22,7 @@ struct kube_lease_spec {
 	 * The identity prefix of this process's predecessors. They have exited, so their Lease is
 	 * taken over without waiting for expiry. NULL or "" if unknown.
 	 */
-	const char *former;
+	const char *predecessor_prefix;
 	/*
 	 * 0 selects the default. Requires duration > renew > 1.2 * retry, with duration in whole
 	 * seconds.

@@ -33,7 +33,7 @@ void kube_queue_add(struct kube_queue *q, const char *key);
 /* Enqueues the key for time `due`, unless it is already due earlier. */
 void kube_queue_add_after(struct kube_queue *q, const char *key, usec_t due);
 /* Makes all delayed keys due immediately. */
-void kube_queue_hurry(struct kube_queue *q);
+void kube_queue_expedite(struct kube_queue *q);
 /* Requeues a failed key with exponential backoff. Returns the delay. */
 usec_t kube_queue_retry(struct kube_queue *q, const char *key, usec_t now);
 /* Resets the key's backoff. */

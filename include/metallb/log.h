@@ -19,12 +19,12 @@ void log_set_level(enum log_level level);
 void log_set_text(bool text);
 
 /*
- * Starts a writer thread so that a blocked stdout cannot stall the caller. Once LOG_WAITING_MAX
+ * Starts a writer thread so that a blocked stdout cannot stall the caller. Once LOG_QUEUE_MAX
  * bytes are queued, lines are dropped, and their count is logged when output resumes. On exit or a
  * crash, the process waits briefly for queued lines. If the thread cannot start, logs a warning and
  * keeps writing synchronously.
  */
-#define LOG_WAITING_MAX ((size_t)256 << 10)
+#define LOG_QUEUE_MAX ((size_t)256 << 10)
 void log_writer_start(void);
 uint64_t log_dropped(void); /* total number of dropped lines */
 

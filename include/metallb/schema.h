@@ -32,8 +32,8 @@ struct schema_report {
 	struct arena *arena;
 	const struct schema_issue *issues;
 	size_t n_issues;
-	struct strs unknown; /* paths of unknown fields, which the server prunes */
-	struct strs meant;   /* a spelling suggestion for each unknown field, or "" */
+	struct strs unknown;     /* paths of unknown fields, which the server prunes */
+	struct strs suggestions; /* a spelling suggestion for each unknown field, or "" */
 };
 
 /*

@@ -39,9 +39,9 @@ struct serve_request;
 #define SERVE_CERT_MAX        ((size_t)256 << 10)
 #define SERVE_ADDRESSES_MAX   4
 
-#define SERVE_HEAD_TIMEOUT  (10 * USEC_PER_SEC) /* from accept to complete headers, with TLS */
-#define SERVE_BODY_TIMEOUT  (20 * USEC_PER_SEC) /* from the headers to the end of the body */
-#define SERVE_REPLY_TIMEOUT (40 * USEC_PER_SEC) /* for the handler, and again for sending */
+#define SERVE_HEADER_TIMEOUT (10 * USEC_PER_SEC) /* from accept to complete headers, with TLS */
+#define SERVE_BODY_TIMEOUT   (20 * USEC_PER_SEC) /* from the headers to the end of the body */
+#define SERVE_REPLY_TIMEOUT  (40 * USEC_PER_SEC) /* for the handler, and again for sending */
 
 enum serve_method { SERVE_GET, SERVE_POST };
 
@@ -91,7 +91,7 @@ struct serve_options {
 	/* 0 selects the SERVE_* default. */
 	uint16_t max_header;
 	size_t max_body;
-	usec_t head_timeout, body_timeout, reply_timeout;
+	usec_t header_timeout, body_timeout, reply_timeout;
 };
 
 /* Starts listening. Returns 0 or -errno, with -EIO for a libwebsockets failure. */
@@ -109,7 +109,7 @@ uint16_t serve_port(const struct serve *s);
 bool serve_set_certificate(struct serve *s, const char *cert_pem, size_t cert_len,
 			   const char *key_pem, size_t key_len, struct err *err);
 bool serve_has_certificate(const struct serve *s);
-size_t serve_busy(const struct serve *s); /* number of requests in progress */
+size_t serve_active_requests(const struct serve *s); /* number of requests in progress */
 size_t serve_connections(const struct serve *s);
 
 /* Returns the path without the query string. */
@@ -126,15 +126,15 @@ const char *serve_request_authorization(const struct serve_request *r);
 char *serve_request_header(const struct serve_request *r, const char *name);
 /* Returns the client IP. */
 const struct ip *serve_request_source(const struct serve_request *r);
-/* Attaches handler state that survives serve_later() and is freed with the request. */
-void serve_request_keep(struct serve_request *r, void *state, void (*free_state)(void *state));
+/* Attaches handler state that survives serve_defer() and is freed with the request. */
+void serve_request_set_state(struct serve_request *r, void *state, void (*free_state)(void *state));
 void *serve_request_state(const struct serve_request *r); /* NULL: none yet */
 /*
  * Returns the request to the server, which calls the handler again after `delay` or serve_wake().
  * If the client has disconnected, the request is freed instead.
  */
-void serve_later(struct serve_request *r, usec_t delay);
-/* Ends the delay of all requests deferred with serve_later(). */
+void serve_defer(struct serve_request *r, usec_t delay);
+/* Ends the delay of all requests deferred with serve_defer(). */
 void serve_wake(struct serve *s);
 /*
  * Sends the response and releases the request. Takes the content of `body`, which may be NULL.

@@ -26,23 +26,23 @@ enum setting_type {
 /* clang-format off */
 #define SPEAKER_SETTINGS_OF_SPEC(X)                                                                \
 	X(REFRESH, "speakerGratuitousARPInterval", "l2-refresh-interval", NULL, "180s", TIME, 1000, 86400000, \
-	  refresh, "approximate interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves")
+	  refresh_interval, "approximate interval between periodic gratuitous ARP and NDP announcements; 0 announces a VIP only when it moves")
 
 #define SPEAKER_SETTINGS_OF_CONFIG(X)                                                              \
 	X(GRACEFUL_SHUTDOWN, "bgpGracefulShutdownTime", "bgp-graceful-shutdown-time", "METALLB_BGP_GRACEFUL_SHUTDOWN_TIME", "5s", TIME, 1, 20000, \
-	  drain_wait, "how long routes are advertised with the GRACEFUL_SHUTDOWN community (RFC 8326) before a node withdraws them") \
+	  graceful_shutdown_time, "how long routes are advertised with the GRACEFUL_SHUTDOWN community (RFC 8326) before a node withdraws them") \
 	X(BGP_PORT, "bgpListenPort", "bgp-listen-port", NULL, "0", PORT, 0, 0,                         \
 	  bgp_listen_port, "TCP port for incoming BGP connections; 0 disables listening")                     \
 	X(IGNORE_EXCLUDE, "ignoreExcludeLB", "ignore-exclude-lb", NULL, "false", BOOL, 0, 0,           \
 	  ignore_exclude_lb, "announce even from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers") \
 	X(GRACEFUL_RESTART, "l2GracefulRestartTime", "l2-graceful-restart-time", "METALLB_L2_GRACEFUL_RESTART_TIME", "120s", TIME, 1000, 600000,                    \
-	  away_max, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
+	  graceful_restart_time, "maximum time that a node retains its layer 2 VIPs, by proxy ARP from a peer, while its speaker restarts; 0 fails over immediately") \
 	X(UPLINK, "l2UplinkTimeout", "l2-uplink-timeout", "METALLB_L2_UPLINK_TIMEOUT", "0", TIME, 200, 60000, \
-	  uplink, "time without a reply from the default gateway before layer 2 VIPs fail over; 0 disables the uplink check") \
+	  uplink_timeout, "time without a reply from the default gateway before layer 2 VIPs fail over; 0 disables the uplink check") \
 	X(HEARTBEAT_PORT, "heartbeatPort", "heartbeat-port", "METALLB_HEARTBEAT_PORT", "7947", PORT, 0, 0,     \
-	  liveness_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
+	  heartbeat_port, "UDP port for heartbeats, which must be the same on all nodes; 0 leaves failure detection to gossip") \
 	X(HEARTBEAT_TIMEOUT, "heartbeatTimeout", "heartbeat-timeout", "METALLB_HEARTBEAT_TIMEOUT", "600ms", NONZERO_TIME, 60, 100000, \
-	  liveness_timeout, "time without a heartbeat before a speaker is declared dead")     \
+	  heartbeat_timeout, "time without a heartbeat before a speaker is declared dead")     \
 	X(WAN, "memberlistWAN", "ml-wan-config", NULL, "false", BOOL, 0, 0,                            \
 	  ml_wan_config, "use gossip timers suited to high-latency networks")
 /* clang-format on */
@@ -58,9 +58,9 @@ enum speaker_setting_id {
 
 struct speaker_setting {
 	const char *field; /* path under spec, such as "speakerConfig.heartbeatPort" */
-	const char *flag, *env, *fallback, *help;
+	const char *flag, *env, *default_value, *help;
 	enum setting_type type;
-	int64_t least, most; /* ms */
+	int64_t min_ms, max_ms; /* ms */
 };
 extern const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N];
 

@@ -8,7 +8,7 @@
 #include <ev.h>
 #include <malloc.h>
 
-#define TRIM_EACH 10. /* seconds; a trim takes less than 1 ms */
+#define TRIM_INTERVAL 10. /* seconds; a trim takes less than 1 ms */
 
 static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -25,7 +25,7 @@ static inline void trim_start(struct ev_loop *loop, ev_timer *w)
 	 * consolidates them, and OpenSSL makes one per TLS record.
 	 */
 	mallopt(M_MXFAST, 0);
-	ev_timer_init(w, trim_on_timer, TRIM_EACH, TRIM_EACH);
+	ev_timer_init(w, trim_on_timer, TRIM_INTERVAL, TRIM_INTERVAL);
 	ev_timer_start(loop, w);
 }
 

@@ -29,7 +29,7 @@ const char *announce_reason_text(enum announce_reason reason)
 		[ANNOUNCE_NODE_EXCLUDED] = "nodeLabeledExcludeBalancers",
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] = "noLocalEndpoints",
 		[ANNOUNCE_NO_ENDPOINTS] = "noEndpoints",
-		[ANNOUNCE_ADDRESS_PROBED] = "probingAddress",
+		[ANNOUNCE_PROBING_ADDRESS] = "probingAddress",
 		[ANNOUNCE_ADDRESS_IN_USE] = "addressInUse",
 		[ANNOUNCE_NODE_UNHEALTHY] = "nodeUnhealthy",
 	};
@@ -70,8 +70,8 @@ static const struct node *node_find(const struct node_index *nodes, const char *
 }
 
 /* Returns why a node must not announce, or ANNOUNCE_YES. An unknown Node (NULL) is eligible. */
-static enum announce_reason node_objection(const struct announce_view *view,
-					   const struct node *node)
+static enum announce_reason node_ineligible_reason(const struct announce_view *view,
+						   const struct node *node)
 {
 	if (!node)
 		return ANNOUNCE_YES;
@@ -83,8 +83,8 @@ static enum announce_reason node_objection(const struct announce_view *view,
 	return ANNOUNCE_YES;
 }
 
-static void usable_collect(struct announce_view *view, const struct node_index *nodes,
-			   const struct strs *speakers)
+static void collect_eligible_nodes(struct announce_view *view, const struct node_index *nodes,
+				   const struct strs *speakers)
 {
 	struct arena *a = view->arena;
 	size_t max = speakers ? speakers->n : nodes->n, n = 0;
@@ -93,34 +93,34 @@ static void usable_collect(struct announce_view *view, const struct node_index *
 	for (size_t i = 0; i < max; i++) {
 		const char *name = speakers ? speakers->items[i] : nodes->items[i]->obj.meta.name;
 
-		if (node_objection(view, node_find(nodes, name)) == ANNOUNCE_YES)
+		if (node_ineligible_reason(view, node_find(nodes, name)) == ANNOUNCE_YES)
 			names[n++] = arena_strdup(a, name);
 	}
-	view->usable = strs_sorted(a, &(struct strs){names, n});
+	view->eligible = strs_sorted(a, &(struct strs){names, n});
 }
 
 struct announce_view *announce_view_new(const struct announce_options *opt,
-					const struct announce_world *world)
+					const struct announce_inputs *inputs)
 {
 	struct arena *a = arena_new();
 	struct announce_view *view = arena_alloc(a, sizeof(*view));
-	struct node_index nodes = {arena_calloc(a, world->n_nodes, sizeof(*nodes.items)),
-				   world->n_nodes};
-	const char **names = arena_calloc(a, world->interfaces.n, sizeof(*names));
+	struct node_index nodes = {arena_calloc(a, inputs->n_nodes, sizeof(*nodes.items)),
+				   inputs->n_nodes};
+	const char **names = arena_calloc(a, inputs->interfaces.n, sizeof(*names));
 
 	view->arena = a;
 	view->opt = *opt;
-	view->cfg = world->cfg;
-	view->withdraw = world->withdraw;
-	for (size_t i = 0; i < world->n_nodes; i++)
-		nodes.items[i] = world->nodes[i];
+	view->cfg = inputs->cfg;
+	view->withdraw = inputs->withdraw;
+	for (size_t i = 0; i < inputs->n_nodes; i++)
+		nodes.items[i] = inputs->nodes[i];
 	if (nodes.n > 1)
 		qsort(nodes.items, nodes.n, sizeof(*nodes.items), node_cmp);
-	view->node_says = node_objection(view, node_find(&nodes, opt->node));
-	for (size_t i = 0; i < world->interfaces.n; i++)
-		names[i] = arena_strdup(a, world->interfaces.items[i]);
-	view->interfaces = strs_sorted(a, &(struct strs){names, world->interfaces.n});
-	usable_collect(view, &nodes, world->speakers);
+	view->node_reason = node_ineligible_reason(view, node_find(&nodes, opt->node));
+	for (size_t i = 0; i < inputs->interfaces.n; i++)
+		names[i] = arena_strdup(a, inputs->interfaces.items[i]);
+	view->interfaces = strs_sorted(a, &(struct strs){names, inputs->interfaces.n});
+	collect_eligible_nodes(view, &nodes, inputs->speakers);
 	return view;
 }
 
@@ -131,20 +131,20 @@ struct announce_view *announce_view_free(struct announce_view *view)
 	return NULL;
 }
 
-bool announce_view_same(const struct announce_view *a, const struct announce_view *b)
+bool announce_view_equal(const struct announce_view *a, const struct announce_view *b)
 {
-	return a->cfg == b->cfg && a->withdraw == b->withdraw && a->node_says == b->node_says &&
-	       strs_equal(&a->usable, &b->usable) && strs_equal(&a->interfaces, &b->interfaces);
+	return a->cfg == b->cfg && a->withdraw == b->withdraw && a->node_reason == b->node_reason &&
+	       strs_equal(&a->eligible, &b->eligible) && strs_equal(&a->interfaces, &b->interfaces);
 }
 
 bool announce_view_same_nodes(const struct announce_view *a, const struct announce_view *b)
 {
-	return strs_equal(&a->usable, &b->usable);
+	return strs_equal(&a->eligible, &b->eligible);
 }
 
 bool announce_view_is_excluded(const struct announce_view *view)
 {
-	return view->node_says == ANNOUNCE_NODE_EXCLUDED;
+	return view->node_reason == ANNOUNCE_NODE_EXCLUDED;
 }
 
 /* ---- endpoints ---- */
@@ -182,26 +182,27 @@ static bool class_matches(const struct service *svc, const char *wanted)
 }
 
 /*
- * Finds the pool of each IP. Returns false if no IP is in a pool or, without several_pools, if the
+ * Finds the pool of each IP. Returns false if no IP is in a pool or, without multiple_pools, if the
  * IPs are not all in the same pool.
  */
 static bool pools_find(const struct announce_view *view, struct arena *a,
 		       struct announce_decision *d)
 {
 	const struct config_pool **pools = arena_calloc(a, d->n_ips, sizeof(*pools));
-	bool any = false, one = true;
+	bool any = false, same_pool = true;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		pools[i] = config_pool_of(view->cfg, &d->ips[i]);
 		any |= pools[i] != NULL;
-		one &= pools[i] == pools[0];
+		same_pool &= pools[i] == pools[0];
 	}
 	d->pools = pools;
-	return any && (one || view->opt.several_pools);
+	return any && (same_pool || view->opt.multiple_pools);
 }
 
-static enum announce_reason gate_decide(const struct announce_view *view, const struct service *svc,
-					struct arena *a, struct announce_decision *d)
+static enum announce_reason check_service(const struct announce_view *view,
+					  const struct service *svc, struct arena *a,
+					  struct announce_decision *d)
 {
 	size_t n = svc->ingress.n;
 
@@ -229,7 +230,7 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 		     struct arena *a, struct announce_decision *out)
 {
 	*out = (struct announce_decision){0};
-	out->gate = gate_decide(view, in->svc, a, out);
+	out->gate = check_service(view, in->svc, a, out);
 	if (out->gate != ANNOUNCE_YES) {
 		out->l2.reason = out->bgp.reason = out->gate;
 		return;

@@ -62,7 +62,7 @@ void announce_elect_rank(struct announce_candidate *candidates, size_t n, const 
 		qsort(candidates, n, sizeof(*candidates), candidate_cmp);
 }
 
-bool announce_endpoint_serves(const struct endpoint *ep)
+bool announce_endpoint_is_serving(const struct endpoint *ep)
 {
 	return ep->ready != TRI_FALSE || ep->serving == TRI_TRUE;
 }

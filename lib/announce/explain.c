@@ -8,7 +8,7 @@
 
 #include "metallb/xalloc.h"
 
-static const char *reason_sentence(enum announce_reason reason)
+static const char *reason_message(enum announce_reason reason)
 {
 	static const char *const text[ANNOUNCE_REASON_COUNT] = {
 		[ANNOUNCE_YES] = "announced",
@@ -29,7 +29,7 @@ static const char *reason_sentence(enum announce_reason reason)
 		[ANNOUNCE_NO_LOCAL_ENDPOINTS] =
 			"externalTrafficPolicy is Local and this node has no ready endpoints",
 		[ANNOUNCE_NO_ENDPOINTS] = "the Service has no ready endpoints",
-		[ANNOUNCE_ADDRESS_PROBED] =
+		[ANNOUNCE_PROBING_ADDRESS] =
 			"the VIP is being probed for address conflicts before first use",
 		[ANNOUNCE_ADDRESS_IN_USE] = "the VIP is in use by another host",
 		[ANNOUNCE_NODE_UNHEALTHY] =
@@ -40,23 +40,23 @@ static const char *reason_sentence(enum announce_reason reason)
 	return text[reason];
 }
 
-static void l2_sentence(const struct announce_l2_ip *ip, struct buf *out)
+static void format_l2_reason(const struct announce_l2_ip *ip, struct buf *out)
 {
 	switch (ip->detail) {
 	case ANNOUNCE_DETAIL_NONE:
-		buf_add_str(out, reason_sentence(ip->reason));
+		buf_add_str(out, reason_message(ip->reason));
 		return;
 	case ANNOUNCE_DETAIL_NO_INTERFACE:
 		buf_add_str(out,
 			    "elected, but none of the advertised interfaces exists on this node");
 		return;
 	case ANNOUNCE_DETAIL_NO_ENDPOINTS:
-		buf_add_str(out, reason_sentence(ANNOUNCE_NO_ENDPOINTS));
+		buf_add_str(out, reason_message(ANNOUNCE_NO_ENDPOINTS));
 		return;
 	case ANNOUNCE_DETAIL_NO_CANDIDATES:
-		buf_add_str(out, ip->objection == ANNOUNCE_YES
+		buf_add_str(out, ip->ineligible_reason == ANNOUNCE_YES
 					 ? "no node with a live speaker is eligible"
-					 : reason_sentence(ip->objection));
+					 : reason_message(ip->ineligible_reason));
 		return;
 	case ANNOUNCE_DETAIL_LOST:
 		if (ip->proxied) {
@@ -69,7 +69,7 @@ static void l2_sentence(const struct announce_l2_ip *ip, struct buf *out)
 		if (ip->reason == ANNOUNCE_NOT_OWNER)
 			buf_printf(out, "node %s is elected", ip->winner);
 		else
-			buf_add_str(out, reason_sentence(ip->reason));
+			buf_add_str(out, reason_message(ip->reason));
 		return;
 	}
 }
@@ -78,29 +78,29 @@ static bool is_announced(const struct announce_decision *d, enum announce_protoc
 			 size_t i)
 {
 	if (protocol == ANNOUNCE_LAYER2)
-		return announce_l2_answers(&d->l2.ips[i]);
+		return announce_l2_responds(&d->l2.ips[i]);
 	return d->bgp.reasons[i] == ANNOUNCE_YES;
 }
 
-static void sentence(const struct announce_decision *d, enum announce_protocol protocol, size_t i,
-		     struct buf *out)
+static void format_reason(const struct announce_decision *d, enum announce_protocol protocol,
+			  size_t i, struct buf *out)
 {
 	if (protocol == ANNOUNCE_LAYER2)
-		l2_sentence(&d->l2.ips[i], out);
+		format_l2_reason(&d->l2.ips[i], out);
 	else
-		buf_add_str(out, reason_sentence(d->bgp.reasons[i]));
+		buf_add_str(out, reason_message(d->bgp.reasons[i]));
 }
 
 /* Reports whether the Service's IPs need different explanations. */
-static bool addresses_differ(const struct announce_decision *d, enum announce_protocol protocol)
+static bool reasons_differ(const struct announce_decision *d, enum announce_protocol protocol)
 {
 	_cleanup_(buf_fini) struct buf first = {0}, other = {0};
 
 	for (size_t i = 1; i < d->n_ips; i++) {
 		buf_clear(&first);
 		buf_clear(&other);
-		sentence(d, protocol, 0, &first);
-		sentence(d, protocol, i, &other);
+		format_reason(d, protocol, 0, &first);
+		format_reason(d, protocol, i, &other);
 		if (strcmp(buf_str(&first), buf_str(&other)) != 0)
 			return true;
 	}
@@ -110,24 +110,24 @@ static bool addresses_differ(const struct announce_decision *d, enum announce_pr
 static void explain(const struct announce_decision *d, enum announce_protocol protocol,
 		    bool missing_only, struct buf *out)
 {
-	const char *between = "";
+	const char *separator = "";
 
 	if (d->gate != ANNOUNCE_YES) {
-		buf_add_str(out, reason_sentence(d->gate));
+		buf_add_str(out, reason_message(d->gate));
 		return;
 	}
-	bool each = addresses_differ(d, protocol);
+	bool per_ip = reasons_differ(d, protocol);
 
-	for (size_t i = 0; i < (each ? d->n_ips : 1); i++) {
+	for (size_t i = 0; i < (per_ip ? d->n_ips : 1); i++) {
 		char ip[IP_STR_MAX];
 
 		if (missing_only && is_announced(d, protocol, i))
 			continue;
-		buf_add_str(out, between);
-		if (each)
+		buf_add_str(out, separator);
+		if (per_ip)
 			buf_printf(out, "%s: ", ip_format(&d->ips[i], ip));
-		sentence(d, protocol, i, out);
-		between = "; ";
+		format_reason(d, protocol, i, out);
+		separator = "; ";
 	}
 }
 

@@ -10,15 +10,15 @@
 #include "metallb/xalloc.h"
 
 /* The advertisements that apply to a service. */
-struct matching {
+struct matched_advs {
 	const struct config_l2adv **advs;
 	size_t n;
 };
 
-static struct matching matching_collect(const struct config_pool *pool, const struct service *svc,
-					struct arena *a)
+static struct matched_advs matching_collect(const struct config_pool *pool,
+					    const struct service *svc, struct arena *a)
 {
-	struct matching m = {
+	struct matched_advs m = {
 		.advs = arena_calloc(a, pool->n_l2advs, sizeof(struct config_l2adv *))};
 
 	for (size_t i = 0; i < pool->n_l2advs; i++) {
@@ -32,11 +32,11 @@ static struct matching matching_collect(const struct config_pool *pool, const st
 	return m;
 }
 
-bool announce_node_serves(const struct announce_service *in, const char *node)
+bool announce_node_has_endpoint(const struct announce_service *in, const char *node)
 {
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (strcmp(ep.node_name, node) == 0 && announce_endpoint_serves(&ep))
+			if (strcmp(ep.node_name, node) == 0 && announce_endpoint_is_serving(&ep))
 				return true;
 	return false;
 }
@@ -45,12 +45,12 @@ static bool any_endpoint_serves(const struct announce_service *in)
 {
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (announce_endpoint_serves(&ep))
+			if (announce_endpoint_is_serving(&ep))
 				return true;
 	return false;
 }
 
-static bool matching_has_node(const struct matching *m, const char *node)
+static bool matching_has_node(const struct matched_advs *m, const char *node)
 {
 	for (size_t i = 0; i < m->n; i++)
 		if (strs_bsearch(&m->advs[i]->nodes, node))
@@ -58,7 +58,7 @@ static bool matching_has_node(const struct matching *m, const char *node)
 	return false;
 }
 
-static int64_t matching_score(const struct matching *m, const char *node)
+static int64_t matching_score(const struct matched_advs *m, const char *node)
 {
 	int64_t sum = 0;
 
@@ -80,23 +80,23 @@ static struct strs serving_nodes(const struct announce_service *in, struct arena
 	names = arena_calloc(a, max, sizeof(*names));
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (ep.node_name[0] && announce_endpoint_serves(&ep))
+			if (ep.node_name[0] && announce_endpoint_is_serving(&ep))
 				names[n++] = ep.node_name;
 	return strs_sorted(a, &(struct strs){names, n});
 }
 
 static struct announce_candidate *candidates_collect(const struct announce_view *view,
 						     const struct announce_service *in,
-						     const struct matching *m, struct arena *a,
+						     const struct matched_advs *m, struct arena *a,
 						     size_t *n)
 {
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
 	struct strs serving = local ? serving_nodes(in, a) : (struct strs){0};
-	struct announce_candidate *out = arena_calloc(a, view->usable.n, sizeof(*out));
+	struct announce_candidate *out = arena_calloc(a, view->eligible.n, sizeof(*out));
 
 	*n = 0;
-	for (size_t i = 0; i < view->usable.n; i++) {
-		const char *node = view->usable.items[i];
+	for (size_t i = 0; i < view->eligible.n; i++) {
+		const char *node = view->eligible.items[i];
 
 		if (!matching_has_node(m, node) || (local && !strs_bsearch(&serving, node)))
 			continue;
@@ -109,20 +109,21 @@ static struct announce_candidate *candidates_collect(const struct announce_view 
 /* ---- elections ---- */
 
 /* A Service's VIPs from one pool, which share advertisements and candidates. */
-struct part {
+struct pool_group {
 	const struct config_pool *pool;
 	const struct ip *first;
-	struct matching m;
+	struct matched_advs m;
 	struct announce_candidate *candidates;
 	size_t n;
 };
 
-struct parts {
-	struct part *items; /* in the order of the Service's VIPs */
+struct pool_groups {
+	struct pool_group *items; /* in the order of the Service's VIPs */
 	size_t n;
 };
 
-static struct part *part_find(const struct parts *p, const struct config_pool *pool)
+static struct pool_group *pool_group_find(const struct pool_groups *p,
+					  const struct config_pool *pool)
 {
 	for (size_t i = 0; i < p->n; i++)
 		if (p->items[i].pool == pool)
@@ -130,52 +131,53 @@ static struct part *part_find(const struct parts *p, const struct config_pool *p
 	return NULL;
 }
 
-static struct parts parts_collect(const struct announce_view *view,
-				  const struct announce_service *in, struct arena *a,
-				  const struct announce_decision *d)
+static struct pool_groups pool_groups_collect(const struct announce_view *view,
+					      const struct announce_service *in, struct arena *a,
+					      const struct announce_decision *d)
 {
-	struct parts parts = {.items = arena_calloc(a, d->n_ips, sizeof(*parts.items))};
+	struct pool_groups pool_groups = {
+		.items = arena_calloc(a, d->n_ips, sizeof(*pool_groups.items))};
 
 	for (size_t i = 0; i < d->n_ips; i++) {
-		if (!d->pools[i] || part_find(&parts, d->pools[i]))
+		if (!d->pools[i] || pool_group_find(&pool_groups, d->pools[i]))
 			continue;
-		struct part *p = &parts.items[parts.n++];
+		struct pool_group *p = &pool_groups.items[pool_groups.n++];
 
 		p->pool = d->pools[i];
 		p->first = &d->ips[i];
 		p->m = matching_collect(p->pool, in->svc, a);
 		p->candidates = candidates_collect(view, in, &p->m, a, &p->n);
 	}
-	return parts;
+	return pool_groups;
 }
 
 /* Reduces `all` to the candidates also in `other` and sums their scores. Returns the new count. */
 static size_t candidates_intersect(struct announce_candidate *all, size_t n,
 				   const struct announce_candidate *other, size_t n_other)
 {
-	size_t kept = 0;
+	size_t n_out = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		for (size_t j = 0; j < n_other; j++) {
 			if (strcmp(all[i].node, other[j].node) == 0) {
-				all[kept] = all[i];
-				all[kept++].score += other[j].score;
+				all[n_out] = all[i];
+				all[n_out++].score += other[j].score;
 				break;
 			}
 		}
 	}
-	return kept;
+	return n_out;
 }
 
 /* Ranks the nodes that are candidates for all pools or, if there are none, each pool's own. */
-static void parts_rank(const struct parts *parts, struct arena *a)
+static void pool_groups_rank(const struct pool_groups *pool_groups, struct arena *a)
 {
 	struct announce_candidate *common = NULL;
 	const struct ip *key = NULL;
 	size_t n = 0;
 
-	for (size_t i = 0; i < parts->n; i++) {
-		const struct part *p = &parts->items[i];
+	for (size_t i = 0; i < pool_groups->n; i++) {
+		const struct pool_group *p = &pool_groups->items[i];
 
 		if (p->n == 0)
 			continue;
@@ -185,8 +187,8 @@ static void parts_rank(const struct parts *parts, struct arena *a)
 	}
 	if (n > 0)
 		announce_elect_rank(common, n, key);
-	for (size_t i = 0; i < parts->n; i++) {
-		struct part *p = &parts->items[i];
+	for (size_t i = 0; i < pool_groups->n; i++) {
+		struct pool_group *p = &pool_groups->items[i];
 
 		if (n > 0 && p->n > 0) {
 			p->candidates = common;
@@ -252,10 +254,10 @@ static void candidates_set(struct announce_l2_ip *ip, const struct announce_cand
 	announce_l2_set_winner(ip, ip->best, self);
 }
 
-static bool any_refuses(const struct matching *m)
+static bool any_yields(const struct matched_advs *m)
 {
 	for (size_t i = 0; i < m->n; i++)
-		if (m->advs[i]->refuse_conflict)
+		if (m->advs[i]->yield_on_conflict)
 			return true;
 	return false;
 }
@@ -266,19 +268,19 @@ static struct announce_l2_ip not_owner(enum announce_detail detail)
 }
 
 /* Returns why this node is not a candidate although an advertisement selects it. */
-static enum announce_reason objection_find(const struct announce_view *view,
-					   const struct announce_service *in)
+static enum announce_reason local_ineligible_reason(const struct announce_view *view,
+						    const struct announce_service *in)
 {
-	if (view->node_says != ANNOUNCE_YES)
-		return view->node_says;
+	if (view->node_reason != ANNOUNCE_YES)
+		return view->node_reason;
 	return strcmp(in->svc->external_traffic_policy, "Local") == 0 ? ANNOUNCE_NO_LOCAL_ENDPOINTS
 								      : ANNOUNCE_YES;
 }
 
 /* Returns this node's result for the VIPs of one pool. The caller sets .ip. */
-static struct announce_l2_ip part_judge(const struct announce_view *view,
-					const struct announce_service *in, const struct part *p,
-					struct arena *a)
+static struct announce_l2_ip pool_group_evaluate(const struct announce_view *view,
+						 const struct announce_service *in,
+						 const struct pool_group *p, struct arena *a)
 {
 	struct announce_l2_ip out = {0};
 
@@ -288,7 +290,7 @@ static struct announce_l2_ip part_judge(const struct announce_view *view,
 		out.reason = ANNOUNCE_NO_ADVERTISEMENT;
 	} else if (p->n == 0) {
 		out = not_owner(ANNOUNCE_DETAIL_NO_CANDIDATES);
-		out.objection = objection_find(view, in);
+		out.ineligible_reason = local_ineligible_reason(view, in);
 	}
 	out.advs = p->m.advs;
 	out.n_advs = p->m.n;
@@ -297,26 +299,28 @@ static struct announce_l2_ip part_judge(const struct announce_view *view,
 	for (size_t i = 0; i < out.interfaces.n; i++)
 		out.lacks_interfaces &= !strs_bsearch(&view->interfaces, out.interfaces.items[i]);
 	candidates_set(&out, p->candidates, p->n, view->opt.node);
-	out.refuse_conflict = any_refuses(&p->m);
+	out.yield_on_conflict = any_yields(&p->m);
 	return out;
 }
 
-static bool any_spreads(const struct matching *m)
+static bool any_spreads(const struct matched_advs *m)
 {
 	for (size_t i = 0; i < m->n; i++)
-		if (m->advs[i]->spreads)
+		if (m->advs[i]->spread_connections)
 			return true;
 	return false;
 }
 
-static bool may_serve(const struct announce_view *view, const struct matching *m, const char *node)
+static bool is_eligible(const struct announce_view *view, const struct matched_advs *m,
+			const char *node)
 {
-	return strs_bsearch(&view->usable, node) && matching_has_node(m, node);
+	return strs_bsearch(&view->eligible, node) && matching_has_node(m, node);
 }
 
 /* Counts the ready pods on each eligible node, regardless of which node owns the VIP. */
 static void shares_collect(const struct announce_view *view, const struct announce_service *in,
-			   const struct matching *m, struct arena *a, struct announce_l2_ip *out)
+			   const struct matched_advs *m, struct arena *a,
+			   struct announce_l2_ip *out)
 {
 	size_t n;
 	const char **nodes = announce_ready_nodes(in, &out->ip, a, &n);
@@ -329,25 +333,27 @@ static void shares_collect(const struct announce_view *view, const struct announ
 
 		if (last && strcmp(last->node, nodes[i]) == 0)
 			last->pods++;
-		else if (may_serve(view, m, nodes[i]))
+		else if (is_eligible(view, m, nodes[i]))
 			shares[out->n_shares++] = (struct announce_share){nodes[i], 1};
 	}
 	out->shares = shares;
 }
 
-static void parts_judge(const struct announce_view *view, const struct announce_service *in,
-			const struct parts *parts, struct arena *a, struct announce_decision *d)
+static void pool_groups_evaluate(const struct announce_view *view,
+				 const struct announce_service *in,
+				 const struct pool_groups *pool_groups, struct arena *a,
+				 struct announce_decision *d)
 {
 	struct announce_l2_ip *ips = arena_calloc(a, d->n_ips, sizeof(*ips));
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
-		const struct part *p = part_find(parts, d->pools[i]);
+		const struct pool_group *p = pool_group_find(pool_groups, d->pools[i]);
 
 		if (i > 0 && d->pools[i] == d->pools[i - 1])
 			ips[i] = ips[i - 1];
 		else
-			ips[i] = part_judge(view, in, p, a);
+			ips[i] = pool_group_evaluate(view, in, p, a);
 		ips[i].ip = d->ips[i];
 		ips[i].n_shares = 0;
 		if (p && local && any_spreads(&p->m))
@@ -355,10 +361,10 @@ static void parts_judge(const struct announce_view *view, const struct announce_
 	}
 	d->l2.ips = ips;
 	d->l2.n_ips = d->n_ips;
-	d->l2.reason = announce_l2_sum(&d->l2);
+	d->l2.reason = announce_l2_combined_reason(&d->l2);
 }
 
-enum announce_reason announce_l2_sum(const struct announce_l2 *l2)
+enum announce_reason announce_l2_combined_reason(const struct announce_l2 *l2)
 {
 	for (size_t i = 0; i < l2->n_ips; i++)
 		if (l2->ips[i].reason == ANNOUNCE_YES)
@@ -367,7 +373,7 @@ enum announce_reason announce_l2_sum(const struct announce_l2 *l2)
 }
 
 /* Sets the result for a Service without serving endpoints: no owner is elected. */
-static void nobody_serves(struct arena *a, struct announce_decision *d)
+static void set_no_endpoints(struct arena *a, struct announce_decision *d)
 {
 	struct announce_l2_ip *ips = arena_calloc(a, d->n_ips, sizeof(*ips));
 
@@ -382,13 +388,13 @@ void l2_decide(const struct announce_view *view, const struct announce_service *
 	       struct announce_decision *d)
 {
 	if (!any_endpoint_serves(in)) {
-		nobody_serves(a, d);
+		set_no_endpoints(a, d);
 		return;
 	}
-	struct parts parts = parts_collect(view, in, a, d);
+	struct pool_groups pool_groups = pool_groups_collect(view, in, a, d);
 
-	parts_rank(&parts, a);
-	parts_judge(view, in, &parts, a, d);
+	pool_groups_rank(&pool_groups, a);
+	pool_groups_evaluate(view, in, &pool_groups, a, d);
 }
 
 /* ---- shared IPs ---- */
@@ -441,10 +447,10 @@ bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *o
 
 	for (size_t i = 0; i < other->n_candidates; i++)
 		names[i] = other->candidates[i].node;
-	struct strs theirs = strs_sorted(a, &(struct strs){names, other->n_candidates});
+	struct strs other_nodes = strs_sorted(a, &(struct strs){names, other->n_candidates});
 
 	for (size_t i = 0; i < ip->n_candidates; i++)
-		if (strs_bsearch(&theirs, ip->candidates[i].node))
+		if (strs_bsearch(&other_nodes, ip->candidates[i].node))
 			common[n++] = ip->candidates[i];
 	advertisements_add(ip, other, a);
 	ip->all_interfaces = announce_l2_interfaces(ip, self, a, &ip->interfaces);

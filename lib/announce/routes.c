@@ -75,31 +75,31 @@ static bool any_conflict(const struct config_bgpadv *const *advs, size_t n, stru
 	return false;
 }
 
-static enum announce_reason endpoints_verdict(const struct announce_view *view,
-					      const struct announce_service *in)
+static enum announce_reason check_endpoints(const struct announce_view *view,
+					    const struct announce_service *in)
 {
 	bool local = strcmp(in->svc->external_traffic_policy, "Local") == 0;
 
 	for (size_t i = 0; i < in->n_slices; i++)
 		slice_for_each (in->slices[i], ep)
-			if (ep.has_address && announce_endpoint_serves(&ep) &&
+			if (ep.has_address && announce_endpoint_is_serving(&ep) &&
 			    (!local || strcmp(ep.node_name, view->opt.node) == 0))
 				return ANNOUNCE_YES;
 	return local ? ANNOUNCE_NO_LOCAL_ENDPOINTS : ANNOUNCE_NO_ENDPOINTS;
 }
 
 /* The result of matching one pool's advertisements against a Service. */
-struct verdict {
+struct pool_result {
 	enum announce_reason reason;
 	const struct config_bgpadv **advs; /* valid with ANNOUNCE_YES */
 	size_t n;
 };
 
-static struct verdict pool_judge(const struct announce_view *view,
-				 const struct announce_service *in, const struct config_pool *pool,
-				 struct arena *a)
+static struct pool_result pool_evaluate(const struct announce_view *view,
+					const struct announce_service *in,
+					const struct config_pool *pool, struct arena *a)
 {
-	struct verdict v = {ANNOUNCE_IP_NOT_ALLOWED};
+	struct pool_result v = {ANNOUNCE_IP_NOT_ALLOWED};
 	size_t n_node = 0;
 
 	if (!pool)
@@ -122,9 +122,9 @@ static struct verdict pool_judge(const struct announce_view *view,
 	else if (any_conflict(v.advs, v.n, pool_families(pool)))
 		v.reason = ANNOUNCE_CONFLICTING;
 	else
-		v.reason = view->node_says;
+		v.reason = view->node_reason;
 	if (v.reason == ANNOUNCE_YES)
-		v.reason = endpoints_verdict(view, in);
+		v.reason = check_endpoints(view, in);
 	return v;
 }
 
@@ -145,9 +145,9 @@ static uint32_t pods_count(const struct announce_view *view, const struct announ
  * Sets the pod counts for linkBandwidth. Applies only to externalTrafficPolicy Local, where a node
  * sends traffic to its own pods.
  */
-static void weigh(const struct announce_view *view, const struct announce_service *in,
-		  const struct verdict *v, const struct ip *ip, struct arena *a,
-		  struct announce_route *out)
+static void set_pod_counts(const struct announce_view *view, const struct announce_service *in,
+			   const struct pool_result *v, const struct ip *ip, struct arena *a,
+			   struct announce_route *out)
 {
 	const struct meta *meta = &in->svc->obj.meta;
 	const char *service = NULL;
@@ -156,7 +156,7 @@ static void weigh(const struct announce_view *view, const struct announce_servic
 	if (v->reason != ANNOUNCE_YES || strcmp(in->svc->external_traffic_policy, "Local") != 0)
 		return;
 	for (size_t i = 0; i < v->n; i++) {
-		if (!v->advs[i]->weigh_pods)
+		if (!v->advs[i]->link_bandwidth)
 			continue;
 		if (!service) {
 			service = arena_printf(a, "%s/%s", meta->namespace, meta->name);
@@ -167,7 +167,8 @@ static void weigh(const struct announce_view *view, const struct announce_servic
 	}
 }
 
-static size_t routes_add(const struct verdict *v, const struct ip *ip, struct announce_route *out)
+static size_t routes_add(const struct pool_result *v, const struct ip *ip,
+			 struct announce_route *out)
 {
 	if (v->reason != ANNOUNCE_YES)
 		return 0;
@@ -192,24 +193,24 @@ static size_t routes_add(const struct verdict *v, const struct ip *ip, struct an
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d)
 {
-	struct verdict *of = arena_calloc(a, d->n_ips, sizeof(*of));
+	struct pool_result *results = arena_calloc(a, d->n_ips, sizeof(*results));
 	enum announce_reason *reasons = arena_calloc(a, d->n_ips, sizeof(*reasons));
 	size_t max = 0;
 
 	for (size_t i = 0; i < d->n_ips; i++) {
-		of[i] = i > 0 && d->pools[i] == d->pools[i - 1]
-				? of[i - 1]
-				: pool_judge(view, in, d->pools[i], a);
-		reasons[i] = of[i].reason;
-		max += of[i].n;
+		results[i] = i > 0 && d->pools[i] == d->pools[i - 1]
+				     ? results[i - 1]
+				     : pool_evaluate(view, in, d->pools[i], a);
+		reasons[i] = results[i].reason;
+		max += results[i].n;
 	}
 	struct announce_route *routes = arena_calloc(a, max, sizeof(*routes));
 
 	for (size_t i = 0; i < d->n_ips; i++) {
 		struct announce_route *out = &routes[d->bgp.n_routes];
 
-		d->bgp.n_routes += routes_add(&of[i], &d->ips[i], out);
-		weigh(view, in, &of[i], &d->ips[i], a, out);
+		d->bgp.n_routes += routes_add(&results[i], &d->ips[i], out);
+		set_pod_counts(view, in, &results[i], &d->ips[i], a, out);
 	}
 	d->bgp.routes = routes;
 	d->bgp.reasons = reasons;
@@ -218,7 +219,7 @@ void bgp_decide(const struct announce_view *view, const struct announce_service 
 
 /* ---- one peer ---- */
 
-bool announce_peer_runs(const struct config_peer *peer, const struct labels *labels)
+bool announce_peer_selects_node(const struct config_peer *peer, const struct labels *labels)
 {
 	if (peer->node_selectors.n == 0)
 		return true;
@@ -268,7 +269,7 @@ static struct announce_path path_merge(const struct announce_route *const *route
 		.n_communities = routes[0]->n_communities,
 		.pods = pods_sum(routes, n),
 	};
-	size_t max = 0, kept = 0;
+	size_t max = 0, n_out = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		max += routes[i]->n_communities;
@@ -285,10 +286,10 @@ static struct announce_path path_merge(const struct announce_route *const *route
 			all[max++] = routes[i]->communities[j];
 	qsort(all, max, sizeof(*all), community_qsort_cmp);
 	for (size_t i = 0; i < max; i++)
-		if (kept == 0 || announce_community_cmp(&all[kept - 1], &all[i]) != 0)
-			all[kept++] = all[i];
+		if (n_out == 0 || announce_community_cmp(&all[n_out - 1], &all[i]) != 0)
+			all[n_out++] = all[i];
 	path.communities = all;
-	path.n_communities = kept;
+	path.n_communities = n_out;
 	return path;
 }
 
@@ -296,23 +297,24 @@ const struct announce_path *announce_paths_build(const struct announce_route *co
 						 size_t n_routes, const char *peer, struct arena *a,
 						 size_t *n)
 {
-	const struct announce_route **mine = arena_calloc(a, n_routes, sizeof(*mine));
+	const struct announce_route **selected = arena_calloc(a, n_routes, sizeof(*selected));
 	struct announce_path *paths;
-	size_t n_mine = 0;
+	size_t n_selected = 0;
 
 	for (size_t i = 0; i < n_routes; i++)
 		if (announce_route_is_for(routes[i], peer))
-			mine[n_mine++] = routes[i];
-	if (n_mine > 1)
-		qsort(mine, n_mine, sizeof(*mine), route_cmp);
-	paths = arena_calloc(a, n_mine, sizeof(*paths));
+			selected[n_selected++] = routes[i];
+	if (n_selected > 1)
+		qsort(selected, n_selected, sizeof(*selected), route_cmp);
+	paths = arena_calloc(a, n_selected, sizeof(*paths));
 	*n = 0;
-	for (size_t i = 0; i < n_mine;) {
+	for (size_t i = 0; i < n_selected;) {
 		size_t end = i + 1;
 
-		while (end < n_mine && prefix_cmp(&mine[i]->prefix, &mine[end]->prefix) == 0)
+		while (end < n_selected &&
+		       prefix_cmp(&selected[i]->prefix, &selected[end]->prefix) == 0)
 			end++;
-		paths[(*n)++] = path_merge(&mine[i], end - i, a);
+		paths[(*n)++] = path_merge(&selected[i], end - i, a);
 		i = end;
 	}
 	return paths;

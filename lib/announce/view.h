@@ -11,10 +11,10 @@ struct announce_view {
 	struct arena *arena;
 	struct announce_options opt;
 	const struct config *cfg;
-	struct strs usable;     /* eligible nodes with a live speaker, sorted */
+	struct strs eligible;   /* eligible nodes with a live speaker, sorted */
 	struct strs interfaces; /* sorted */
 	bool withdraw;
-	enum announce_reason node_says; /* why this node is ineligible, or ANNOUNCE_YES */
+	enum announce_reason node_reason; /* why this node is ineligible, or ANNOUNCE_YES */
 };
 
 /*

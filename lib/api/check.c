@@ -48,13 +48,13 @@ void check_add_at(struct check *c, const char *member, enum schema_issue_type ty
 	decode_leave(&c->path, mark);
 }
 
-static void add_type(struct check *c, json_object *v, const char *wanted)
+static void add_type_error(struct check *c, json_object *v, const char *expected)
 {
-	check_add(c, SCHEMA_TYPE, "must be %s, not %s", wanted,
+	check_add(c, SCHEMA_TYPE, "must be %s, not %s", expected,
 		  json_type_to_name(json_object_get_type(v)));
 }
 
-static const char *find_meant(const struct shape *shape, const char *name)
+static const char *suggest_field(const struct shape *shape, const char *name)
 {
 	for (size_t i = 0; i < shape->n_fields; i++)
 		if (typo_of(name, strlen(name), shape->fields[i].name))
@@ -69,8 +69,8 @@ static void add_unknown(struct check *c, const struct shape *shape, const char *
 	if (c->n_unknown < SCHEMA_ISSUES_MAX) {
 		ARRAY_GROW(c->unknown, c->n_unknown, c->cap_unknown);
 		c->unknown[c->n_unknown++] = arena_strdup(c->report->arena, buf_str(&c->path.path));
-		ARRAY_GROW(c->meant, c->n_meant, c->cap_meant);
-		c->meant[c->n_meant++] = find_meant(shape, name);
+		ARRAY_GROW(c->suggestions, c->n_suggestions, c->cap_suggestions);
+		c->suggestions[c->n_suggestions++] = suggest_field(shape, name);
 	}
 	decode_leave(&c->path, mark);
 }
@@ -87,7 +87,7 @@ static const struct field *shape_find(const struct shape *shape, const char *nam
 static void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top)
 {
 	if (!json_object_is_type(json, json_type_object)) {
-		add_type(c, json, "an object");
+		add_type_error(c, json, "an object");
 		return;
 	}
 	for (size_t i = 0; i < shape->n_fields; i++) {
@@ -120,7 +120,7 @@ static void check_number(struct check *c, const struct field *f, json_object *v)
 	int64_t n;
 
 	if (!json_integer(v, &n)) {
-		add_type(c, v, "a 64-bit integer");
+		add_type_error(c, v, "a 64-bit integer");
 		return;
 	}
 	if ((f->flags & FF_MIN) && n < f->min)
@@ -168,7 +168,7 @@ static void check_strings(struct check *c, json_object *v)
 		size_t mark = decode_enter_index(&c->path, i);
 
 		if (!json_object_is_type(item, json_type_string))
-			add_type(c, item, "a string");
+			add_type_error(c, item, "a string");
 		decode_leave(&c->path, mark);
 	}
 }
@@ -211,7 +211,7 @@ static void check_map(struct check *c, json_object *v, bool numbers)
 		bool number = numbers && json_object_is_type(item, json_type_int);
 
 		if (item && !number && !json_object_is_type(item, json_type_string))
-			add_type(c, item, numbers ? "an integer or a string" : "a string");
+			add_type_error(c, item, numbers ? "an integer or a string" : "a string");
 		decode_leave(&c->path, mark);
 	}
 }
@@ -239,7 +239,7 @@ static void check_value(struct check *c, const struct field *f, json_object *v)
 		return;
 	}
 	if (!json_object_is_type(v, wire[f->type].type)) {
-		add_type(c, v, wire[f->type].name);
+		add_type_error(c, v, wire[f->type].name);
 		return;
 	}
 	if ((f->flags & FF_MIN_ONE) && json_object_array_length(v) == 0)
@@ -285,18 +285,19 @@ void api_schema_check(enum api_kind kind, json_object *json, json_object *old,
 		if (report->n_issues == 0)
 			check_rules(&c, kind, version, json, old);
 	} else {
-		add_type(&c, json, "an object");
+		add_type_error(&c, json, "an object");
 	}
 	report->issues =
 		arena_memdup(report->arena, c.issues, report->n_issues * sizeof(*c.issues));
 	report->unknown.items =
 		arena_memdup(report->arena, c.unknown, c.n_unknown * sizeof(*c.unknown));
 	report->unknown.n = c.n_unknown;
-	report->meant.items = arena_memdup(report->arena, c.meant, c.n_meant * sizeof(*c.meant));
-	report->meant.n = c.n_meant;
+	report->suggestions.items = arena_memdup(report->arena, c.suggestions,
+						 c.n_suggestions * sizeof(*c.suggestions));
+	report->suggestions.n = c.n_suggestions;
 	free(c.issues);
 	free(c.unknown);
-	free(c.meant);
+	free(c.suggestions);
 	buf_fini(&c.path.path);
 }
 

@@ -11,8 +11,8 @@ struct check {
 	struct decoder path; /* only its path is used */
 	struct schema_report *report;
 	struct schema_issue *issues;
-	const char **unknown, **meant;
-	size_t n_unknown, n_meant, cap_issues, cap_unknown, cap_meant;
+	const char **unknown, **suggestions;
+	size_t n_unknown, n_suggestions, cap_issues, cap_unknown, cap_suggestions;
 };
 
 /* Records a validation error at the current path. Errors beyond SCHEMA_ISSUES_MAX are dropped. */

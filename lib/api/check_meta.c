@@ -9,7 +9,7 @@
 
 #define ANNOTATIONS_MAX ((size_t)256 << 10) /* bytes of all keys and values */
 
-static bool is_text(json_object *v)
+static bool is_string(json_object *v)
 {
 	return json_object_is_type(v, json_type_string);
 }
@@ -18,12 +18,12 @@ static void check_name(struct check *c, json_object *meta)
 {
 	json_object *name = decode_member(meta, "name");
 
-	if (!name || (is_text(name) && !*json_object_get_string(name))) {
+	if (!name || (is_string(name) && !*json_object_get_string(name))) {
 		if (!decode_member(meta, "generateName"))
 			check_add_at(c, "name", SCHEMA_REQUIRED, "is required");
 		return;
 	}
-	if (!is_text(name)) {
+	if (!is_string(name)) {
 		check_add_at(c, "name", SCHEMA_TYPE, "must be a string");
 		return;
 	}
@@ -49,7 +49,7 @@ static void check_namespace(struct check *c, json_object *meta, bool namespaced)
 
 	if (!namespaced || !ns)
 		return;
-	if (!is_text(ns))
+	if (!is_string(ns))
 		check_add_at(c, "namespace", SCHEMA_TYPE, "must be a string");
 	else if (*json_object_get_string(ns) && !is_dns_label(json_object_get_string(ns)))
 		check_add_at(c, "namespace", SCHEMA_INVALID,
@@ -63,7 +63,7 @@ static void check_labels(struct check *c, json_object *labels)
 
 	json_object_object_foreach(labels, key, value)
 	{
-		if (value && !is_text(value))
+		if (value && !is_string(value))
 			check_add(c, SCHEMA_TYPE, "the value of %.100s must be a string", key);
 		else if (!label_check_key(key, &err) ||
 			 !label_check_value(value ? json_object_get_string(value) : "", &err))
@@ -81,7 +81,7 @@ static void check_annotations(struct check *c, json_object *annotations)
 		char lower[SUBDOMAIN_MAX + LABEL_NAME_MAX + 2] = "";
 		size_t n = strlen(key);
 
-		if (value && !is_text(value)) {
+		if (value && !is_string(value)) {
 			check_add(c, SCHEMA_TYPE, "the value of %.100s must be a string", key);
 			continue;
 		}

@@ -49,13 +49,13 @@ static void check_connect_time(struct check *c, json_object *json)
 }
 
 /* Like a CEL transition rule, applies only if both the old and the new object have the field. */
-static void check_unchanged(struct check *c, json_object *json, json_object *old, const char *outer,
+static void check_immutable(struct check *c, json_object *json, json_object *old, const char *outer,
 			    const char *name)
 {
-	json_object *now = member(json, outer, name), *before = member(old, outer, name);
+	json_object *after = member(json, outer, name), *before = member(old, outer, name);
 	char path[64];
 
-	if (!now || !before || json_object_equal(now, before))
+	if (!after || !before || json_object_equal(after, before))
 		return;
 	snprintf(path, sizeof(path), "%s.%s", outer, name);
 	check_add_at(c, path, SCHEMA_INVALID, "cannot be changed");
@@ -72,13 +72,13 @@ void check_rules(struct check *c, enum api_kind kind, const char *api_version, j
 		if (strcmp(api_version, "metallb.io/v1beta1") == 0)
 			break;
 		check_connect_time(c, json);
-		check_unchanged(c, json, old, "spec", "enableGracefulRestart");
+		check_immutable(c, json, old, "spec", "enableGracefulRestart");
 		break;
 	case API_SERVICEL2STATUS:
 	case API_SERVICEBGPSTATUS:
-		check_unchanged(c, json, old, "status", "node");
-		check_unchanged(c, json, old, "status", "serviceName");
-		check_unchanged(c, json, old, "status", "serviceNamespace");
+		check_immutable(c, json, old, "status", "node");
+		check_immutable(c, json, old, "status", "serviceName");
+		check_immutable(c, json, old, "status", "serviceNamespace");
 		break;
 	default:
 		break;

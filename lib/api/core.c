@@ -52,7 +52,7 @@ static bool service_port_number(struct decoder *d, json_object *value, void *bas
 	if (!decode_int(d, value, &v))
 		return false;
 	if (v < 0 || v > UINT16_MAX)
-		return decode_refuse(d, "%lld is not a valid port", (long long)v);
+		return decode_fail(d, "%lld is not a valid port", (long long)v);
 	((struct service_port *)base)->port = (uint16_t)v;
 	return true;
 }
@@ -83,7 +83,7 @@ static bool service_port_protocol(struct decoder *d, json_object *value, void *b
 			((struct service_port *)base)->protocol = (enum svc_protocol)i;
 			return true;
 		}
-	return decode_refuse(d, "unknown protocol \"%.32s\"", s);
+	return decode_fail(d, "unknown protocol \"%.32s\"", s);
 }
 
 static const struct field port_fields[] = {
@@ -404,21 +404,21 @@ static bool secret_value(struct decoder *d, json_object *value, bool plain,
 		item->len = strlen(text);
 		return true;
 	}
-	uint8_t *bytes = arena_alloc(d->arena, BASE64_ROOM(strlen(text)));
+	uint8_t *bytes = arena_alloc(d->arena, BASE64_DECODED_SIZE(strlen(text)));
 
 	item->value = bytes;
-	return base64_decode(text, "\r\n", bytes, &item->len) || decode_refuse(d, "not base64");
+	return base64_decode(text, "\r\n", bytes, &item->len) || decode_fail(d, "not base64");
 }
 
 /* Prepends the entries, so that stringData takes precedence over data. */
 static bool secret_entries(struct decoder *d, json_object *value, bool plain, struct secret *secret)
 {
 	if (!json_object_is_type(value, json_type_object))
-		return decode_refuse_type(d, value, "an object");
+		return decode_fail_type(d, value, "an object");
 	size_t n = (size_t)json_object_object_length(value), i = 0;
 
 	if (n > API_LIST_MAX)
-		return decode_refuse(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
+		return decode_fail(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
 	struct secret_item *items = arena_calloc(d->arena, n + secret->n_items, sizeof(*items));
 
 	json_object_object_foreach(value, key, v)

@@ -13,7 +13,7 @@
 
 static bool decode_field(struct decoder *d, const struct field *f, json_object *value, void *base);
 
-bool decode_refuse(struct decoder *d, const char *fmt, ...)
+bool decode_fail(struct decoder *d, const char *fmt, ...)
 {
 	_cleanup_free_ char *reason = NULL;
 	va_list ap;
@@ -24,10 +24,10 @@ bool decode_refuse(struct decoder *d, const char *fmt, ...)
 	return err_set(d->err, "%s%s%s", buf_str(&d->path), d->path.len ? ": " : "", reason);
 }
 
-bool decode_refuse_type(struct decoder *d, json_object *value, const char *wanted)
+bool decode_fail_type(struct decoder *d, json_object *value, const char *expected)
 {
-	return decode_refuse(d, "must be %s, not %s", wanted,
-			     json_type_to_name(json_object_get_type(value)));
+	return decode_fail(d, "must be %s, not %s", expected,
+			   json_type_to_name(json_object_get_type(value)));
 }
 
 size_t decode_enter(struct decoder *d, const char *name)
@@ -83,37 +83,37 @@ bool json_integer(json_object *value, int64_t *out)
 }
 
 /* Strings that occur in thousands of objects are interned to save memory. */
-#define WORD(text)                                                                                 \
+#define INTERNED(text)                                                                             \
 	{                                                                                          \
 		text, sizeof(text) - 1                                                             \
 	}
 static const struct {
 	const char *text;
 	size_t len;
-} words[] = {
-	WORD("v1"),
-	WORD("discovery.k8s.io/v1"),
-	WORD("discovery.k8s.io/v1beta1"),
-	WORD("metallb.io/v1beta1"),
-	WORD("metallb.io/node"),
-	WORD("metallb.io/service-name"),
-	WORD("metallb.io/service-namespace"),
-	WORD("metallb-system"),
-	WORD("LoadBalancer"),
-	WORD("Cluster"),
-	WORD("Local"),
-	WORD("None"),
-	WORD("SingleStack"),
-	WORD("IPv4"),
-	WORD("IPv6"),
-	WORD("http"),
+} interned[] = {
+	INTERNED("v1"),
+	INTERNED("discovery.k8s.io/v1"),
+	INTERNED("discovery.k8s.io/v1beta1"),
+	INTERNED("metallb.io/v1beta1"),
+	INTERNED("metallb.io/node"),
+	INTERNED("metallb.io/service-name"),
+	INTERNED("metallb.io/service-namespace"),
+	INTERNED("metallb-system"),
+	INTERNED("LoadBalancer"),
+	INTERNED("Cluster"),
+	INTERNED("Local"),
+	INTERNED("None"),
+	INTERNED("SingleStack"),
+	INTERNED("IPv4"),
+	INTERNED("IPv6"),
+	INTERNED("http"),
 };
 
-static const char *keep(const struct decoder *d, const char *s, size_t len)
+static const char *intern(const struct decoder *d, const char *s, size_t len)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		if (words[i].len == len && memcmp(words[i].text, s, len) == 0)
-			return words[i].text;
+	for (size_t i = 0; i < ARRAY_SIZE(interned); i++)
+		if (interned[i].len == len && memcmp(interned[i].text, s, len) == 0)
+			return interned[i].text;
 	return arena_strndup(d->arena, s, len);
 }
 
@@ -134,20 +134,19 @@ static const char *replace_nul(const struct decoder *d, const char *s, size_t *l
 const char *decode_borrow(struct decoder *d, json_object *value, size_t *length)
 {
 	if (!json_object_is_type(value, json_type_string)) {
-		decode_refuse_type(d, value, "a string");
+		decode_fail_type(d, value, "a string");
 		return NULL;
 	}
 	size_t len = (size_t)json_object_get_string_len(value);
 	const char *s = json_object_get_string(value);
 
-	if (len > API_STRING_MAX && !d->any_content) {
-		decode_refuse(d, "string of %zu bytes exceeds the limit of %u", len,
-			      API_STRING_MAX);
+	if (len > API_STRING_MAX && !d->lenient) {
+		decode_fail(d, "string of %zu bytes exceeds the limit of %u", len, API_STRING_MAX);
 		return NULL;
 	}
 	if (memchr(s, '\0', len)) {
-		if (!d->any_content) {
-			decode_refuse(d, "string contains a NUL character");
+		if (!d->lenient) {
+			decode_fail(d, "string contains a NUL character");
 			return NULL;
 		}
 		s = replace_nul(d, s, &len);
@@ -162,20 +161,20 @@ const char *decode_string(struct decoder *d, json_object *value)
 	size_t len = 0;
 	const char *s = decode_borrow(d, value, &len);
 
-	return s ? keep(d, s, len) : NULL;
+	return s ? intern(d, s, len) : NULL;
 }
 
 bool decode_int(struct decoder *d, json_object *value, int64_t *out)
 {
 	if (!json_integer(value, out))
-		return decode_refuse_type(d, value, "a 64-bit integer");
+		return decode_fail_type(d, value, "a 64-bit integer");
 	return true;
 }
 
 bool decode_bool(struct decoder *d, json_object *value, bool *out)
 {
 	if (!json_object_is_type(value, json_type_boolean))
-		return decode_refuse_type(d, value, "a boolean");
+		return decode_fail_type(d, value, "a boolean");
 	*out = json_object_get_boolean(value);
 	return true;
 }
@@ -183,10 +182,10 @@ bool decode_bool(struct decoder *d, json_object *value, bool *out)
 bool decode_list_size(struct decoder *d, json_object *value, size_t *n)
 {
 	if (!json_object_is_type(value, json_type_array))
-		return decode_refuse_type(d, value, "a list");
+		return decode_fail_type(d, value, "a list");
 	*n = json_object_array_length(value);
-	if (*n > API_LIST_MAX && !d->any_content)
-		return decode_refuse(d, "%zu elements exceed the limit of %u", *n, API_LIST_MAX);
+	if (*n > API_LIST_MAX && !d->lenient)
+		return decode_fail(d, "%zu elements exceed the limit of %u", *n, API_LIST_MAX);
 	return true;
 }
 
@@ -201,11 +200,11 @@ static int kv_cmp(const void *a, const void *b)
 bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 {
 	if (!json_object_is_type(value, json_type_object))
-		return decode_refuse_type(d, value, "an object");
+		return decode_fail_type(d, value, "an object");
 	size_t n = (size_t)json_object_object_length(value), i = 0;
 
-	if (n > API_LIST_MAX && !d->any_content)
-		return decode_refuse(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
+	if (n > API_LIST_MAX && !d->lenient)
+		return decode_fail(d, "%zu entries exceed the limit of %u", n, API_LIST_MAX);
 	struct kv *items = arena_calloc(d->arena, n, sizeof(*items));
 
 	json_object_object_foreach(value, key, v)
@@ -216,7 +215,7 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 			decode_leave(d, mark);
 			continue;
 		}
-		items[i].key = keep(d, key, strlen(key));
+		items[i].key = intern(d, key, strlen(key));
 		/* As in Go's encoding/json, null decodes to an empty string. */
 		items[i].value = v ? decode_string(d, v) : "";
 		if (!items[i++].value)
@@ -232,13 +231,13 @@ bool decode_map(struct decoder *d, json_object *value, struct labels *out)
 bool decode_time(struct decoder *d, json_object *value, usec_t *out)
 {
 	if (!json_object_is_type(value, json_type_string))
-		return decode_refuse_type(d, value, "a string");
+		return decode_fail_type(d, value, "a string");
 	if (clock_parse_rfc3339(json_object_get_string(value), out))
 		return true;
 	*out = 0; /* The API server also emits years outside 0000-9999. */
-	if (!d->any_content)
-		return decode_refuse(d, "invalid RFC 3339 timestamp: \"%.40s\"",
-				     json_object_get_string(value));
+	if (!d->lenient)
+		return decode_fail(d, "invalid RFC 3339 timestamp: \"%.40s\"",
+				   json_object_get_string(value));
 	return true;
 }
 
@@ -275,7 +274,7 @@ static bool decode_text(struct decoder *d, const struct field *f, json_object *v
 		while (*e && strcmp(*e, s) != 0)
 			e++;
 		if (!*e)
-			return decode_refuse(d, "unknown value \"%.100s\"", s);
+			return decode_fail(d, "unknown value \"%.100s\"", s);
 	}
 	*out = s;
 	return true;
@@ -289,13 +288,13 @@ static bool decode_number(struct decoder *d, const struct field *f, json_object 
 	if (!decode_int(d, value, &v))
 		return false;
 	if ((f->flags & FF_MIN) && v < f->min)
-		return decode_refuse(d, "%" PRId64 " is less than %" PRId64, v, f->min);
+		return decode_fail(d, "%" PRId64 " is less than %" PRId64, v, f->min);
 	if ((f->flags & FF_MAX) && v > f->max)
-		return decode_refuse(d, "%" PRId64 " is greater than %" PRId64, v, f->max);
+		return decode_fail(d, "%" PRId64 " is greater than %" PRId64, v, f->max);
 	if ((f->flags & FF_INT32) && (v < INT32_MIN || v > INT32_MAX))
-		return decode_refuse(d, "%" PRId64 " does not fit in 32 bits", v);
+		return decode_fail(d, "%" PRId64 " does not fit in 32 bits", v);
 	if ((f->flags & FF_UINT32) && (v < 0 || v > UINT32_MAX))
-		return decode_refuse(d, "%" PRId64 " must be between 0 and 4294967295", v);
+		return decode_fail(d, "%" PRId64 " must be between 0 and 4294967295", v);
 	*out = v;
 	return true;
 }
@@ -307,7 +306,7 @@ static bool decode_duration(struct decoder *d, json_object *value, int64_t *out)
 	if (!s)
 		return false;
 	if (!duration_parse(s, out))
-		return decode_refuse(d, "\"%.100s\" is not a duration", s);
+		return decode_fail(d, "\"%.100s\" is not a duration", s);
 	return true;
 }
 
@@ -329,7 +328,7 @@ static bool decode_list(struct decoder *d, const struct field *f, json_object *v
 		json_object *item = json_object_array_get_idx(value, i);
 
 		if (!json_object_is_type(item, json_type_object))
-			return decode_refuse_type(d, item, "an object");
+			return decode_fail_type(d, item, "an object");
 		if (!decode_shape(d, f->shape, item, (char *)head.items + i * f->shape->size))
 			return false;
 		decode_leave(d, mark);
@@ -338,7 +337,7 @@ static bool decode_list(struct decoder *d, const struct field *f, json_object *v
 	return true;
 }
 
-static void fill_absent(const struct field *f, void *at)
+static void apply_default(const struct field *f, void *at)
 {
 	switch (f->type) {
 	case FT_STRING:
@@ -361,7 +360,7 @@ static void fill_absent(const struct field *f, void *at)
 static bool decode_object(struct decoder *d, const struct field *f, json_object *value, void *at)
 {
 	if (value && !json_object_is_type(value, json_type_object))
-		return decode_refuse_type(d, value, "an object");
+		return decode_fail_type(d, value, "an object");
 	return decode_shape(d, f->shape, value, at);
 }
 
@@ -375,8 +374,8 @@ static bool decode_raw(struct decoder *d, json_object *value, const char **out)
 	size_t len = strlen(text);
 
 	if (len > API_STRING_MAX)
-		return decode_refuse(d, "value of %zu bytes exceeds the limit of %u", len,
-				     API_STRING_MAX);
+		return decode_fail(d, "value of %zu bytes exceeds the limit of %u", len,
+				   API_STRING_MAX);
 	*out = arena_strndup(d->arena, text, len);
 	return true;
 }
@@ -423,7 +422,7 @@ static bool decode_absent(struct decoder *d, const struct field *f, bool parent,
 	void *at = (char *)base + f->offset;
 
 	if (parent && (f->flags & FF_REQUIRED))
-		return decode_refuse(d, "%s is required", f->name);
+		return decode_fail(d, "%s is required", f->name);
 	if (f->flags & FF_SKIP)
 		return true;
 	if (f->flags & FF_RAW)
@@ -431,7 +430,7 @@ static bool decode_absent(struct decoder *d, const struct field *f, bool parent,
 	else if (f->type == FT_OBJECT)
 		return decode_shape(d, f->shape, NULL, at);
 	else
-		fill_absent(f, at);
+		apply_default(f, at);
 	return true;
 }
 

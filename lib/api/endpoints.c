@@ -69,8 +69,8 @@ static const char *node_name_of(struct decoder *d, json_object *value)
 	return value ? decode_borrow(d, value, NULL) : "";
 }
 
-static bool keep_packed(const struct decoder *d, struct endpointslice *slice, struct buf *packed,
-			size_t n)
+static bool store_packed(const struct decoder *d, struct endpointslice *slice, struct buf *packed,
+			 size_t n)
 {
 	slice_pack_end(packed);
 	slice->endpoints =
@@ -111,7 +111,7 @@ static bool slice_endpoint(struct decoder *d, json_object *json, struct buf *pac
 	json_object *node = decode_member(json, "nodeName");
 
 	if (!json_object_is_type(json, json_type_object))
-		return decode_refuse_type(d, json, "an object");
+		return decode_fail_type(d, json, "an object");
 	if (!node)
 		node = decode_member(decode_member(json, "topology"), HOSTNAME_LABEL);
 	ep.node_name = node_name_of(d, node);
@@ -141,7 +141,7 @@ static bool slice_endpoints(struct decoder *d, json_object *value, void *base)
 			return false;
 		decode_leave(d, mark);
 	}
-	return keep_packed(d, base, &packed, n);
+	return store_packed(d, base, &packed, n);
 }
 
 static void condition_encode(struct buf *out, const char *name, uint8_t value)
@@ -217,7 +217,7 @@ static bool endpoints_subsets(struct decoder *d, json_object *value, void *base)
 			return false;
 	}
 	slice->service_name = slice->obj.meta.name;
-	return keep_packed(d, slice, &packed, total);
+	return store_packed(d, slice, &packed, total);
 }
 
 static bool is_endpoints(struct decoder *d, json_object *value, void *base)
@@ -248,7 +248,7 @@ static bool slice_labels(struct decoder *d, json_object *value, void *base)
 	struct kv *label;
 
 	if (!json_object_is_type(value, json_type_object))
-		return decode_refuse_type(d, value, "an object");
+		return decode_fail_type(d, value, "an object");
 	if (!name)
 		return true;
 	label = arena_alloc(d->arena, sizeof(*label));

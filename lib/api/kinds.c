@@ -42,7 +42,7 @@ static const struct api_kind_info kinds[API_KIND_COUNT] = {
 static const struct {
 	const char *api_version, *kind;
 	enum api_kind is;
-} others[] = {
+} alternate_kinds[] = {
 	{METALLB_GROUP "/v1beta1", "BGPPeer", API_BGPPEER},
 	{"discovery.k8s.io/v1beta1", "EndpointSlice", API_ENDPOINTSLICE},
 	{"v1", "Endpoints", API_ENDPOINTSLICE},
@@ -97,10 +97,10 @@ bool api_kind_find(const char *api_version, const char *kind, enum api_kind *out
 			return true;
 		}
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-		if (strcmp(others[i].kind, kind) == 0 &&
-		    strcmp(others[i].api_version, api_version) == 0) {
-			*out = others[i].is;
+	for (size_t i = 0; i < ARRAY_SIZE(alternate_kinds); i++)
+		if (strcmp(alternate_kinds[i].kind, kind) == 0 &&
+		    strcmp(alternate_kinds[i].api_version, api_version) == 0) {
+			*out = alternate_kinds[i].is;
 			return true;
 		}
 	return false;
@@ -118,11 +118,11 @@ static bool decode_head(struct decoder *d, json_object *json, struct api_object 
 {
 	json_object *version = decode_member(json, "apiVersion");
 	json_object *meta = decode_member(json, "metadata");
-	const struct shape *kept = schema_shape(obj->kind, "")->metadata;
+	const struct shape *meta_shape = schema_shape(obj->kind, "")->metadata;
 
 	obj->meta.name = obj->meta.namespace = "";
 	if (!json_object_is_type(json, json_type_object))
-		return decode_refuse_type(d, json, "an object");
+		return decode_fail_type(d, json, "an object");
 	obj->api_version = version ? decode_string(d, version) : "";
 	if (!obj->api_version)
 		return false;
@@ -130,11 +130,11 @@ static bool decode_head(struct decoder *d, json_object *json, struct api_object 
 	size_t mark = decode_enter(d, "metadata");
 
 	if (meta && !json_object_is_type(meta, json_type_object))
-		return decode_refuse_type(d, meta, "an object");
-	if (!decode_shape(d, kept ? kept : &schema_metadata, meta, &obj->meta))
+		return decode_fail_type(d, meta, "an object");
+	if (!decode_shape(d, meta_shape ? meta_shape : &schema_metadata, meta, &obj->meta))
 		return false;
 	if (!*obj->meta.name)
-		return decode_refuse(d, "name is required");
+		return decode_fail(d, "name is required");
 	decode_leave(d, mark);
 	return true;
 }
@@ -149,7 +149,7 @@ static bool decode_all(struct decoder *d, enum api_kind kind, json_object *json,
 
 	*obj = head;
 	*out = obj;
-	d->any_content = kind >= API_SERVICE && kind != API_SECRET;
+	d->lenient = kind >= API_SERVICE && kind != API_SECRET;
 	return ok && decode_shape(d, shape, json, obj);
 }
 
@@ -159,7 +159,7 @@ static bool decode_all(struct decoder *d, enum api_kind kind, json_object *json,
  */
 static size_t expected_size[API_KIND_COUNT];
 
-static void expect_size(enum api_kind kind, size_t used)
+static void update_size_estimate(enum api_kind kind, size_t used)
 {
 	size_t before = expected_size[kind];
 
@@ -168,12 +168,12 @@ static void expect_size(enum api_kind kind, size_t used)
 
 struct api_object *api_decode(enum api_kind kind, struct json_object *json, struct err *err)
 {
-	struct arena *arena = arena_new_for(expected_size[kind]);
-	struct decoder d = {.arena = arena, .err = err, .any_content = true};
+	struct arena *arena = arena_new_sized(expected_size[kind]);
+	struct decoder d = {.arena = arena, .err = err, .lenient = true};
 	struct api_object *obj = NULL;
 	bool ok = decode_all(&d, kind, json, &obj);
 
-	expect_size(kind, ok ? arena_used(arena) : 0);
+	update_size_estimate(kind, ok ? arena_used(arena) : 0);
 	if (!ok) {
 		err_wrap(err, "%s %s%s%s", kinds[kind].kind, obj->meta.namespace ?: "",
 			 obj->meta.namespace && *obj->meta.namespace ? "/" : "",

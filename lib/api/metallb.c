@@ -35,19 +35,19 @@ static const struct field selector_fields[] = {
 const struct shape schema_selector = SHAPE(selector_fields, struct selector);
 
 /* The v1beta1 BGPPeer has its own selector types, in which `values` is required. */
-static const struct field old_expr_fields[] = {
+static const struct field v1beta1_expr_fields[] = {
 	{"key", FT_STRING, FF_REQUIRED, offsetof(struct selector_expr, key)},
 	{"operator", FT_STRING, FF_REQUIRED, offsetof(struct selector_expr, op_text)},
 	{"values", FT_STRINGS, FF_REQUIRED | FF_MIN_ONE, offsetof(struct selector_expr, values)},
 };
-static const struct shape old_expr_shape =
-	SHAPE(old_expr_fields, struct selector_expr, .finish = expr_finish);
-static const struct field old_selector_fields[] = {
+static const struct shape v1beta1_expr_shape =
+	SHAPE(v1beta1_expr_fields, struct selector_expr, .finish = expr_finish);
+static const struct field v1beta1_selector_fields[] = {
 	{"matchLabels", FT_MAP, 0, offsetof(struct selector, match_labels)},
 	{"matchExpressions", FT_LIST, 0, offsetof(struct selector, exprs),
-	 .shape = &old_expr_shape},
+	 .shape = &v1beta1_expr_shape},
 };
-static const struct shape old_selector = SHAPE(old_selector_fields, struct selector);
+static const struct shape v1beta1_selector = SHAPE(v1beta1_selector_fields, struct selector);
 
 #define SELECTORS(name_, type_, member_)                                                           \
 	{                                                                                          \
@@ -204,7 +204,7 @@ static const struct field peer_fields[] = {
 static const struct shape peer_shape = SHAPE(peer_fields, struct bgppeer);
 
 /* In v1beta1, absent timers decode to zero, matching the conversion to v1beta2. */
-static const struct field old_peer_spec_fields[] = {
+static const struct field v1beta1_peer_spec_fields[] = {
 	{"myASN", FT_INT, FF_REQUIRED | FF_INT64 | FF_MIN | FF_MAX, PEER(my_asn), .min = 0,
 	 .max = UINT32_MAX},
 	{"peerASN", FT_INT, FF_REQUIRED | FF_INT64 | FF_MIN | FF_MAX, PEER(peer_asn), .min = 0,
@@ -215,14 +215,14 @@ static const struct field old_peer_spec_fields[] = {
 	{"holdTime", FT_DURATION, 0, PEER(hold_ns)},
 	{"keepaliveTime", FT_DURATION, 0, PEER(keepalive_ns)},
 	{"routerID", FT_STRING, 0, PEER(router_id)},
-	{"nodeSelectors", FT_LIST, 0, PEER(node_selectors), .shape = &old_selector},
+	{"nodeSelectors", FT_LIST, 0, PEER(node_selectors), .shape = &v1beta1_selector},
 	{"password", FT_STRING, 0, PEER(password)},
 	{"bfdProfile", FT_STRING, 0, PEER(bfd_profile)},
 	{"ebgpMultiHop", FT_BOOL, 0, PEER(ebgp_multihop)},
 };
 
 /* Sets defaults for the fields that v1beta1 lacks. */
-static bool old_peer_finish(struct decoder *d, void *base)
+static bool v1beta1_peer_finish(struct decoder *d, void *base)
 {
 	struct bgppeer *peer = base;
 
@@ -236,13 +236,13 @@ static bool old_peer_finish(struct decoder *d, void *base)
 	return true;
 }
 
-static const struct shape old_peer_spec = SHAPE(old_peer_spec_fields, struct bgppeer);
-static const struct field old_peer_fields[] = {
-	{"spec", FT_OBJECT, .shape = &old_peer_spec},
+static const struct shape v1beta1_peer_spec = SHAPE(v1beta1_peer_spec_fields, struct bgppeer);
+static const struct field v1beta1_peer_fields[] = {
+	{"spec", FT_OBJECT, .shape = &v1beta1_peer_spec},
 	{"status", FT_OBJECT, .shape = &peer_status},
 };
-static const struct shape old_peer_shape =
-	SHAPE(old_peer_fields, struct bgppeer, .finish = old_peer_finish);
+static const struct shape v1beta1_peer_shape =
+	SHAPE(v1beta1_peer_fields, struct bgppeer, .finish = v1beta1_peer_finish);
 
 /* ---- BFDProfile ---- */
 
@@ -292,7 +292,7 @@ const struct shape *schema_metallb_shape(enum api_kind kind, const char *api_ver
 	case API_BGPADVERTISEMENT:
 		return &adv_shape;
 	case API_BGPPEER:
-		return strcmp(api_version, "metallb.io/v1beta1") == 0 ? &old_peer_shape
+		return strcmp(api_version, "metallb.io/v1beta1") == 0 ? &v1beta1_peer_shape
 								      : &peer_shape;
 	case API_BFDPROFILE:
 		return &bfd_shape;

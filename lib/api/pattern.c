@@ -14,13 +14,14 @@ bool api_pattern_check(const char *pattern, struct err *err)
 	int code;
 	pcre2_code *p = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED, PCRE2_UTF, &code,
 				      &at, NULL);
-	char why[128] = "";
+	char reason[128] = "";
 
 	pcre2_code_free(p);
 	if (p)
 		return true;
-	pcre2_get_error_message(code, (PCRE2_UCHAR *)why, sizeof(why));
-	return err_set(err, "\"%.100s\" is not a regular expression: %s at %zu", pattern, why, at);
+	pcre2_get_error_message(code, (PCRE2_UCHAR *)reason, sizeof(reason));
+	return err_set(err, "\"%.100s\" is not a regular expression: %s at %zu", pattern, reason,
+		       at);
 }
 
 bool pattern_matches(const char *pattern, const char *text)

@@ -88,13 +88,13 @@ struct decoder {
 	struct arena *arena;
 	struct buf path;
 	struct err *err;
-	bool any_content; /* no size limits, NUL is replaced: see API_STRING_MAX */
+	bool lenient; /* no size limits, NUL is replaced: see API_STRING_MAX */
 };
 
 /* Sets d->err to "path: reason" and returns false. */
-bool decode_refuse(struct decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Like decode_refuse(), for a value that is not of the `expected` type. */
-bool decode_refuse_type(struct decoder *d, json_object *value, const char *wanted);
+bool decode_fail(struct decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Like decode_fail(), for a value that is not of the `expected` type. */
+bool decode_fail_type(struct decoder *d, json_object *value, const char *expected);
 /* Extend the error path by a member or an index. Pass the result to decode_leave() to undo. */
 size_t decode_enter(struct decoder *d, const char *name);
 size_t decode_enter_index(struct decoder *d, size_t i);

@@ -42,9 +42,9 @@ struct reader {
 
 static bool read_node(struct reader *r, unsigned depth, struct json_object **out);
 
-static bool refuse(struct reader *r, const char *why)
+static bool reject(struct reader *r, const char *reason)
 {
-	return err_set(r->err, "line %zu: %s", r->event.start_mark.line + 1, why);
+	return err_set(r->err, "line %zu: %s", r->event.start_mark.line + 1, reason);
 }
 
 /* Move to the next event. */
@@ -89,7 +89,7 @@ static bool count_nodes(struct reader *r, size_t n)
 {
 	r->n_nodes += n;
 	if (r->n_nodes > YAML_NODES_MAX)
-		return refuse(r, "too many values in one document");
+		return reject(r, "too many values in one document");
 	return true;
 }
 
@@ -98,14 +98,14 @@ static bool read_alias(struct reader *r, struct json_object **out)
 	struct anchor *a = table_find(&r->anchors, (const char *)r->event.data.alias.anchor);
 
 	if (!a)
-		return refuse(r, "alias of an unknown anchor");
+		return reject(r, "alias of an unknown anchor");
 	if (a->open)
-		return refuse(r, "anchored value contains itself");
+		return reject(r, "anchored value contains itself");
 	if (!count_nodes(r, a->n_nodes))
 		return false;
 	*out = NULL;
 	if (a->value && json_object_deep_copy(a->value, out, NULL) != 0)
-		return refuse(r, "cannot copy an anchored value");
+		return reject(r, "cannot copy an anchored value");
 	return true;
 }
 
@@ -122,10 +122,10 @@ static struct yaml_scalar event_scalar(const yaml_event_t *e)
 static bool read_scalar(struct reader *r, struct json_object **out)
 {
 	struct yaml_scalar s = event_scalar(&r->event);
-	struct err why = {0};
+	struct err reason = {0};
 
-	if (!yaml_scalar_decode(&s, out, &why))
-		return refuse(r, why.msg);
+	if (!yaml_scalar_decode(&s, out, &reason))
+		return reject(r, reason.msg);
 	if (r->text_only && *out && !json_object_is_type(*out, json_type_string)) {
 		json_object_put(*out);
 		*out = json_object_new_string_len(s.text, (int)s.len);
@@ -191,14 +191,14 @@ static bool read_key(struct reader *r, char **key, bool *merge)
 		s = event_scalar(&r->event);
 		*merge = yaml_scalar_is_merge(&s);
 	} else if (r->event.type != YAML_ALIAS_EVENT) {
-		return refuse(r, "a key must be a scalar");
+		return reject(r, "a key must be a scalar");
 	}
 	if (!read_node(r, 0, &value))
 		return false;
 	if (!value || json_object_is_type(value, json_type_object) ||
 	    json_object_is_type(value, json_type_array)) {
 		json_object_put(value);
-		return refuse(r, "a key must be a scalar other than null");
+		return reject(r, "a key must be a scalar other than null");
 	}
 	const char *text = json_object_get_string(value);
 	bool has_nul = json_object_is_type(value, json_type_string) &&
@@ -206,7 +206,7 @@ static bool read_key(struct reader *r, char **key, bool *merge)
 
 	*key = has_nul ? NULL : xstrdup(text);
 	json_object_put(value);
-	return *key || refuse(r, "a key contains a NUL character");
+	return *key || reject(r, "a key contains a NUL character");
 }
 
 /* Adds the entries of `from` that `map` lacks. */
@@ -226,12 +226,12 @@ static bool merge_value(struct reader *r, struct json_object *map, struct json_o
 		return true;
 	}
 	if (!json_object_is_type(from, json_type_array))
-		return refuse(r, "a merge key needs a map or a list of maps");
+		return reject(r, "a merge key needs a map or a list of maps");
 	for (size_t i = 0; i < json_object_array_length(from); i++) {
 		struct json_object *item = json_object_array_get_idx(from, i);
 
 		if (!json_object_is_type(item, json_type_object))
-			return refuse(r, "a merge key needs a map or a list of maps");
+			return reject(r, "a merge key needs a map or a list of maps");
 		merge_map(map, item);
 	}
 	return true;
@@ -310,7 +310,7 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 	bool ok;
 
 	if (depth > YAML_DEPTH_MAX)
-		return refuse(r, "nested too deeply");
+		return reject(r, "nested too deeply");
 	if (r->event.type == YAML_ALIAS_EVENT)
 		return read_alias(r, out);
 	if (!count_nodes(r, 1))
@@ -324,7 +324,7 @@ static bool read_node(struct reader *r, unsigned depth, struct json_object **out
 	else if (r->event.type == YAML_MAPPING_START_EVENT)
 		ok = read_mapping(r, depth, out);
 	else
-		ok = refuse(r, "a value is missing");
+		ok = reject(r, "a value is missing");
 	if (!ok || !anchor)
 		return ok;
 	anchor->value = json_object_get(*out);
@@ -403,7 +403,8 @@ bool yaml_parse_manifests(const char *text, size_t len, yaml_document_fn fn,
 	return read_text(&r, text, len, fn, user);
 }
 
-static bool keep_one(void *user, struct json_object *value, size_t line, struct err *err)
+static bool store_single_document(void *user, struct json_object *value, size_t line,
+				  struct err *err)
 {
 	struct json_object **only = user;
 
@@ -417,7 +418,7 @@ struct json_object *yaml_parse_one(const char *text, size_t len, struct err *err
 {
 	struct json_object *value = NULL;
 
-	if (!yaml_parse_stream(text, len, keep_one, &value, err)) {
+	if (!yaml_parse_stream(text, len, store_single_document, &value, err)) {
 		json_object_put(value);
 		return NULL;
 	}
@@ -431,7 +432,7 @@ bool yaml_parse_text(const char *text, size_t len, struct json_object **value, s
 	struct reader r = {.err = err, .text_only = true};
 	struct json_object *only = NULL;
 
-	if (!read_text(&r, text, len, keep_one, &only)) {
+	if (!read_text(&r, text, len, store_single_document, &only)) {
 		json_object_put(only);
 		return false;
 	}

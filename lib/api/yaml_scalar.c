@@ -32,10 +32,10 @@ struct number {
 	bool b;
 };
 
-static bool is_one_of(const char *s, const char *const *words)
+static bool is_one_of(const char *s, const char *const *interned)
 {
-	for (; *words; words++)
-		if (strcmp(s, *words) == 0)
+	for (; *interned; interned++)
+		if (strcmp(s, *interned) == 0)
 			return true;
 	return false;
 }
@@ -198,7 +198,7 @@ static bool number_json(const struct number *n, const struct yaml_scalar *s,
 
 static bool decode_binary(const struct yaml_scalar *s, struct json_object **out, struct err *err)
 {
-	_cleanup_free_ char *data = xmalloc(BASE64_ROOM(s->len));
+	_cleanup_free_ char *data = xmalloc(BASE64_DECODED_SIZE(s->len));
 	size_t len;
 
 	if (strlen(s->text) != s->len || !base64_decode(s->text, " \t\r\n", data, &len))

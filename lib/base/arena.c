@@ -27,11 +27,11 @@ struct block {
 struct arena {
 	struct block *head; /* the current block */
 	uint32_t used;
-	uint32_t doublings : 4; /* The next block has BLOCK_MIN << doublings bytes. */
-	uint32_t extra : 28;    /* reference count minus one */
+	uint32_t doublings : 4;   /* The next block has BLOCK_MIN << doublings bytes. */
+	uint32_t extra_refs : 28; /* reference count minus one */
 };
 
-/* arena_new_for() places its first block in the same allocation as the arena. */
+/* arena_new_sized() places its first block in the same allocation as the arena. */
 static struct block *first_block(struct arena *a)
 {
 	_Static_assert(sizeof(struct arena) % ALIGN == 0, "the first block must be aligned");
@@ -52,7 +52,7 @@ struct arena *arena_new(void)
 	return xcalloc(1, sizeof(struct arena));
 }
 
-struct arena *arena_new_for(size_t expected)
+struct arena *arena_new_sized(size_t expected)
 {
 	size_t size = (expected + ALIGN - 1) & ~(ALIGN - 1);
 	struct arena *a;
@@ -69,8 +69,8 @@ struct arena *arena_free(struct arena *a)
 {
 	if (!a)
 		return NULL;
-	if (a->extra > 0) {
-		a->extra--;
+	if (a->extra_refs > 0) {
+		a->extra_refs--;
 		return NULL;
 	}
 	for (struct block *b = a->head, *next; b; b = next) {
@@ -82,9 +82,9 @@ struct arena *arena_free(struct arena *a)
 	return NULL;
 }
 
-void arena_hold(struct arena *a)
+void arena_ref(struct arena *a)
 {
-	a->extra++;
+	a->extra_refs++;
 }
 
 void arena_freep(struct arena **a)

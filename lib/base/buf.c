@@ -10,7 +10,7 @@
 #include "metallb/utf8.h"
 #include "metallb/xalloc.h"
 
-static void buf_room(struct buf *b, size_t n)
+static void buf_reserve(struct buf *b, size_t n)
 {
 	assert(n < SIZE_MAX / 4 && b->len < SIZE_MAX / 4);
 	size_t want = b->len + n + 1;
@@ -39,7 +39,7 @@ void buf_clear(struct buf *b)
 
 void buf_add(struct buf *b, const void *data, size_t n)
 {
-	buf_room(b, n);
+	buf_reserve(b, n);
 	if (n)
 		memcpy(b->data + b->len, data, n);
 	b->len += n;
@@ -58,20 +58,20 @@ void buf_add_char(struct buf *b, char c)
 
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap)
 {
-	va_list again;
+	va_list ap_copy;
 	char small[256];
 
-	va_copy(again, ap);
+	va_copy(ap_copy, ap);
 	int n = vsnprintf(small, sizeof(small), fmt, ap);
 	assert(n >= 0);
 	if ((size_t)n < sizeof(small)) {
 		buf_add(b, small, (size_t)n);
 	} else {
-		buf_room(b, (size_t)n);
-		vsnprintf(b->data + b->len, (size_t)n + 1, fmt, again);
+		buf_reserve(b, (size_t)n);
+		vsnprintf(b->data + b->len, (size_t)n + 1, fmt, ap_copy);
 		b->len += (size_t)n;
 	}
-	va_end(again);
+	va_end(ap_copy);
 }
 
 void buf_printf(struct buf *b, const char *fmt, ...)

@@ -12,7 +12,7 @@
 #define YEAR_10000 ((usec_t)253402300800)
 
 /* Formats whole seconds. Returns the remaining microseconds, nonnegative even before 1970. */
-static int format_date(usec_t wall, char *buf, size_t room)
+static int format_date(usec_t wall, char *buf, size_t capacity)
 {
 	int micro = (int)(((wall % USEC_PER_SEC) + USEC_PER_SEC) % USEC_PER_SEC);
 	time_t t = (time_t)((wall - micro) / USEC_PER_SEC);
@@ -20,9 +20,10 @@ static int format_date(usec_t wall, char *buf, size_t room)
 
 	gmtime_r(&t, &tm);
 	/* The modulo operations let the compiler bound the output length. */
-	snprintf(buf, room, "%04u-%02u-%02uT%02u:%02u:%02u", (unsigned)(tm.tm_year + 1900) % 10000,
-		 (unsigned)(tm.tm_mon + 1) % 100, (unsigned)tm.tm_mday % 100,
-		 (unsigned)tm.tm_hour % 100, (unsigned)tm.tm_min % 100, (unsigned)tm.tm_sec % 100);
+	snprintf(buf, capacity, "%04u-%02u-%02uT%02u:%02u:%02u",
+		 (unsigned)(tm.tm_year + 1900) % 10000, (unsigned)(tm.tm_mon + 1) % 100,
+		 (unsigned)tm.tm_mday % 100, (unsigned)tm.tm_hour % 100, (unsigned)tm.tm_min % 100,
+		 (unsigned)tm.tm_sec % 100);
 	return micro;
 }
 

@@ -45,7 +45,7 @@ static void sift_down(struct deadlines *h, size_t i, struct deadline *d)
 	place(h, i, d);
 }
 
-static void take_out(struct deadlines *h, struct deadline *d)
+static void heap_remove(struct deadlines *h, struct deadline *d)
 {
 	size_t i = d->pos - 1;
 	struct deadline *last = h->items[--h->n];
@@ -62,7 +62,7 @@ static void take_out(struct deadlines *h, struct deadline *d)
 void deadlines_set(struct deadlines *h, struct deadline *d, usec_t due)
 {
 	if (d->pos)
-		take_out(h, d);
+		heap_remove(h, d);
 	d->due = due;
 	if (due == USEC_NEVER)
 		return;

@@ -70,7 +70,8 @@ bool duration_parse(const char *s, int64_t *ns)
 }
 
 /* Formats value / one without trailing zeros. `one` is a power of ten. */
-static int format_fraction(char *out, size_t room, uint64_t value, uint64_t one, const char *unit)
+static int format_fraction(char *out, size_t capacity, uint64_t value, uint64_t one,
+			   const char *unit)
 {
 	char frac[24] = "";
 	int n = 0;
@@ -78,38 +79,38 @@ static int format_fraction(char *out, size_t room, uint64_t value, uint64_t one,
 	for (uint64_t rest = value % one, d = one / 10; rest; rest %= d, d /= 10)
 		frac[n++] = (char)('0' + rest / d);
 	frac[n] = '\0';
-	return snprintf(out, room, "%llu%s%s%s", (unsigned long long)(value / one), n ? "." : "",
-			frac, unit);
+	return snprintf(out, capacity, "%llu%s%s%s", (unsigned long long)(value / one),
+			n ? "." : "", frac, unit);
 }
 
 char *duration_format(int64_t ns, char buf[40])
 {
 	uint64_t u = ns < 0 ? 0 - (uint64_t)ns : (uint64_t)ns;
 	char *p = buf;
-	size_t room = 40;
+	size_t capacity = 40;
 
 	if (ns == 0)
 		return strcpy(buf, "0s");
 	if (ns < 0) {
 		*p++ = '-';
-		room--;
+		capacity--;
 	}
 	if (u < 1000) {
-		snprintf(p, room, "%lluns", (unsigned long long)u);
+		snprintf(p, capacity, "%lluns", (unsigned long long)u);
 	} else if (u < 1000000) {
-		format_fraction(p, room, u, 1000, "\xc2\xb5s");
+		format_fraction(p, capacity, u, 1000, "\xc2\xb5s");
 	} else if (u < 1000000000) {
-		format_fraction(p, room, u, 1000000, "ms");
+		format_fraction(p, capacity, u, 1000000, "ms");
 	} else {
 		uint64_t h = u / 3600000000000u, m = u / 60000000000u % 60, s = u % 60000000000u;
 		int n = 0;
 
 		if (h)
-			n = snprintf(p, room, "%lluh%llum", (unsigned long long)h,
+			n = snprintf(p, capacity, "%lluh%llum", (unsigned long long)h,
 				     (unsigned long long)m);
 		else if (m)
-			n = snprintf(p, room, "%llum", (unsigned long long)m);
-		format_fraction(p + n, room - (size_t)n, s, 1000000000, "s");
+			n = snprintf(p, capacity, "%llum", (unsigned long long)m);
+		format_fraction(p + n, capacity - (size_t)n, s, 1000000000, "s");
 	}
 	return buf;
 }

@@ -8,20 +8,20 @@
 int file_read(const char *path, size_t max, struct buf *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), result = 0;
-	char piece[16384];
+	char chunk[16384];
 	ssize_t n;
 
 	buf_clear(out);
 	if (fd < 0)
 		return -errno;
-	while ((n = read(fd, piece, sizeof(piece))) > 0 && result == 0) {
-		buf_add(out, piece, (size_t)n);
+	while ((n = read(fd, chunk, sizeof(chunk))) > 0 && result == 0) {
+		buf_add(out, chunk, (size_t)n);
 		if (out->len > max)
 			result = -EFBIG;
 	}
 	if (n < 0)
 		result = -errno;
-	explicit_bzero(piece, sizeof(piece)); /* may contain private keys */
+	explicit_bzero(chunk, sizeof(chunk)); /* may contain private keys */
 	close(fd);
 	return result;
 }

@@ -38,7 +38,7 @@ static bool bool_parse(const char *text, bool *out)
 
 bool flag_is_bool(const struct flag *f)
 {
-	return f->type == FLAG_BOOL || f->type == FLAG_OWN_BOOL;
+	return f->type == FLAG_BOOL || f->type == FLAG_CUSTOM_BOOL;
 }
 
 static bool flag_set(const struct flags *flags, const struct flag *f, void *out, const char *value,
@@ -47,7 +47,7 @@ static bool flag_set(const struct flags *flags, const struct flag *f, void *out,
 	void *at = (char *)out + f->offset;
 
 	switch (f->type) {
-	case FLAG_TEXT:
+	case FLAG_STRING:
 		*(const char **)at = value;
 		return true;
 	case FLAG_BOOL:
@@ -57,8 +57,8 @@ static bool flag_set(const struct flags *flags, const struct flag *f, void *out,
 		return number_parse(value, at) ||
 		       err_set(err, "--%s: \"%s\" must be an integer from 0 to 65535", f->name,
 			       value);
-	case FLAG_OWN:
-	case FLAG_OWN_BOOL:
+	case FLAG_CUSTOM:
+	case FLAG_CUSTOM_BOOL:
 		return flags->set(out, f, value, err);
 	}
 	return err_set(err, "--%s: unknown type", f->name);
@@ -74,8 +74,8 @@ static const struct flag *flag_find(const struct flags *f, const char *name, siz
 	return NULL;
 }
 
-static bool unknown_take(const struct flags *f, void *out, const char *arg, const char *name,
-			 size_t len, struct err *err)
+static bool handle_unknown(const struct flags *f, void *out, const char *arg, const char *name,
+			   size_t len, struct err *err)
 {
 	return f->unknown ? f->unknown(out, arg, name, len, err)
 			  : err_set(err, "unknown flag --%.*s", (int)len, name);
@@ -93,7 +93,7 @@ static bool argv_parse(const struct flags *f, void *out, int argc, char **argv, 
 		const char *value = name[len] ? name + len + 1 : NULL;
 
 		if (!flag) {
-			if (!unknown_take(f, out, arg, name, len, err))
+			if (!handle_unknown(f, out, arg, name, len, err))
 				return false;
 			i += !value && i + 1 < argc && argv[i + 1][0] != '-';
 			continue;
@@ -116,7 +116,7 @@ bool flags_parse(const struct flags *f, void *out, int argc, char **argv, flags_
 	for (size_t i = 0; i < f->n; i++) {
 		const char *v = f->items[i].env ? env(f->items[i].env) : NULL;
 
-		if (!flag_set(f, &f->items[i], out, v && *v ? v : f->items[i].initial, err))
+		if (!flag_set(f, &f->items[i], out, v && *v ? v : f->items[i].default_value, err))
 			return false;
 	}
 	return argv_parse(f, out, argc, argv, err);
@@ -128,8 +128,9 @@ void flags_help(const struct flags *flags, struct buf *out)
 		const struct flag *f = &flags->items[i];
 
 		buf_printf(out, "  --%s\n        %s", f->name, f->help);
-		if (f->initial[0] && (!flag_is_bool(f) || strcmp(f->initial, "true") == 0))
-			buf_printf(out, " (default %s)", f->initial);
+		if (f->default_value[0] &&
+		    (!flag_is_bool(f) || strcmp(f->default_value, "true") == 0))
+			buf_printf(out, " (default %s)", f->default_value);
 		if (f->env)
 			buf_printf(out, " [$%s]", f->env);
 		buf_add_char(out, '\n');

@@ -9,7 +9,7 @@
 
 typedef unsigned __int128 u128;
 
-static const uint8_t mapped_head[12] = {[10] = 0xff, [11] = 0xff};
+static const uint8_t v4_mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
 
 static u128 to_num(const struct ip *ip)
 {
@@ -55,7 +55,7 @@ struct ip ip_from_v6(const void *sixteen)
 {
 	struct ip ip = {.family = IP_V6};
 
-	if (memcmp(sixteen, mapped_head, sizeof(mapped_head)) == 0)
+	if (memcmp(sixteen, v4_mapped_prefix, sizeof(v4_mapped_prefix)) == 0)
 		return ip_from_v4((const uint8_t *)sixteen + 12);
 	memcpy(ip.b, sixteen, 16);
 	return ip;
@@ -347,7 +347,7 @@ uint64_t prefix_size(const struct prefix *p)
 }
 
 /* Counts trailing zero bits. Requires v != 0. */
-static unsigned low_zeros(u128 v)
+static unsigned trailing_zeros(u128 v)
 {
 	uint64_t low = (uint64_t)v;
 
@@ -378,8 +378,8 @@ size_t prefix_summarize(const struct ip_range *range, struct prefix *out)
 		/* the largest block that starts at `first`, is aligned and does not pass `last` */
 		unsigned bits = highest_bit(last - first + 1);
 
-		if (first != 0 && low_zeros(first) < bits)
-			bits = low_zeros(first);
+		if (first != 0 && trailing_zeros(first) < bits)
+			bits = trailing_zeros(first);
 		assert(n < PREFIXES_PER_RANGE);
 		out[n++] = (struct prefix){from_num(family, first), (uint8_t)(max - bits)};
 		u128 size = (u128)1 << bits;
@@ -390,7 +390,7 @@ size_t prefix_summarize(const struct ip_range *range, struct prefix *out)
 	}
 }
 
-unsigned range_widest(const struct ip_range *range)
+unsigned range_min_prefix_len(const struct ip_range *range)
 {
 	u128 first = to_num(&range->first), last = to_num(&range->last), start;
 	unsigned max = IP_BITS(range->first.family), bits;

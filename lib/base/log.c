@@ -122,9 +122,9 @@ static void end_line(struct buf *b)
 static struct {
 	pthread_mutex_t lock;
 	pthread_cond_t filled;
-	struct buf waiting; /* lines that the thread has not taken yet */
-	bool full;          /* drop new lines until the queue has drained */
-	uint64_t dropped, told;
+	struct buf queue; /* lines that the thread has not taken yet */
+	bool full;        /* drop new lines until the queue has drained */
+	uint64_t dropped, reported;
 } writer = {.lock = PTHREAD_MUTEX_INITIALIZER, .filled = PTHREAD_COND_INITIALIZER};
 
 static bool has_writer;
@@ -133,11 +133,11 @@ static atomic_size_t unwritten; /* bytes queued or being written */
 static void put_line(const char *line, size_t n)
 {
 	pthread_mutex_lock(&writer.lock);
-	if (writer.full || writer.waiting.len + n > LOG_WAITING_MAX) {
+	if (writer.full || writer.queue.len + n > LOG_QUEUE_MAX) {
 		writer.full = true;
 		writer.dropped++;
 	} else {
-		buf_add(&writer.waiting, line, n);
+		buf_add(&writer.queue, line, n);
 		atomic_fetch_add(&unwritten, n);
 		pthread_cond_signal(&writer.filled);
 	}
@@ -145,20 +145,21 @@ static void put_line(const char *line, size_t n)
 }
 
 /* Logs the number of dropped lines after output resumes. Requires the lock. */
-static void tell_dropped(void)
+static void report_dropped(void)
 {
-	size_t before = writer.waiting.len;
+	size_t before = writer.queue.len;
 	char lines[24];
 
-	if (writer.dropped == writer.told)
+	if (writer.dropped == writer.reported)
 		return;
-	snprintf(lines, sizeof(lines), "%llu", (unsigned long long)(writer.dropped - writer.told));
-	writer.told = writer.dropped;
-	begin_line(&writer.waiting, LOG_WARN, __FILE__, __LINE__,
+	snprintf(lines, sizeof(lines), "%llu",
+		 (unsigned long long)(writer.dropped - writer.reported));
+	writer.reported = writer.dropped;
+	begin_line(&writer.queue, LOG_WARN, __FILE__, __LINE__,
 		   "dropped log lines because stdout was blocked");
-	add_pair(&writer.waiting, "lines", lines);
-	end_line(&writer.waiting);
-	atomic_fetch_add(&unwritten, writer.waiting.len - before);
+	add_pair(&writer.queue, "lines", lines);
+	end_line(&writer.queue);
+	atomic_fetch_add(&unwritten, writer.queue.len - before);
 }
 
 /* Returns the number of lines that failed. *ok reports whether the last line was written. */
@@ -177,30 +178,30 @@ static unsigned write_lines(const struct buf *lines, bool *ok)
 
 static void *writer_main(void *unused)
 {
-	struct buf taken = {0};
+	struct buf batch = {0};
 
 	(void)unused;
 	pthread_mutex_lock(&writer.lock);
 	for (;;) {
-		struct buf empty = taken;
+		struct buf empty = batch;
 		size_t done;
 		unsigned lost;
 		bool ok = false;
 
-		while (writer.waiting.len == 0)
+		while (writer.queue.len == 0)
 			pthread_cond_wait(&writer.filled, &writer.lock);
-		taken = writer.waiting;
-		writer.waiting = empty;
+		batch = writer.queue;
+		writer.queue = empty;
 		pthread_mutex_unlock(&writer.lock);
-		lost = write_lines(&taken, &ok);
-		done = taken.len;
-		buf_clear(&taken);
+		lost = write_lines(&batch, &ok);
+		done = batch.len;
+		buf_clear(&batch);
 		pthread_mutex_lock(&writer.lock);
 		writer.dropped += lost;
-		if (writer.waiting.len == 0)
+		if (writer.queue.len == 0)
 			writer.full = false;
 		if (ok && !writer.full)
-			tell_dropped();
+			report_dropped();
 		atomic_fetch_sub(&unwritten, done);
 	}
 	return NULL;
@@ -264,44 +265,44 @@ uint64_t log_dropped(void)
 
 /* ---- lines ---- */
 
-static bool is_wanted(enum log_level level)
+static bool is_enabled(enum log_level level)
 {
 	return level >= min_level && min_level != LOG_NONE;
 }
 
-static struct buf present; /* the current line; the buffer is reused */
+static struct buf line_buf; /* the current line; the buffer is reused */
 
 static void finish_line(void)
 {
-	end_line(&present);
+	end_line(&line_buf);
 	if (has_writer)
-		put_line(present.data, present.len);
+		put_line(line_buf.data, line_buf.len);
 	else
-		(void)write_line(present.data, present.len);
+		(void)write_line(line_buf.data, line_buf.len);
 }
 
 static void write_pairs(enum log_level level, const char *file, int line, const char *msg,
 			va_list pairs, unsigned suppressed)
 {
-	buf_clear(&present);
-	begin_line(&present, level, file, line, msg);
+	buf_clear(&line_buf);
+	begin_line(&line_buf, level, file, line, msg);
 	for (const char *key, *value;
 	     (key = va_arg(pairs, const char *)) && (value = va_arg(pairs, const char *));)
-		add_pair(&present, key, value);
+		add_pair(&line_buf, key, value);
 	if (suppressed > 0)
-		add_pair(&present, "suppressed", log_int(suppressed));
+		add_pair(&line_buf, "suppressed", log_int(suppressed));
 	finish_line();
 }
 
 void log_write_list(enum log_level level, const char *file, int line, const char *msg,
 		    const char *const *pairs)
 {
-	if (!is_wanted(level))
+	if (!is_enabled(level))
 		return;
-	buf_clear(&present);
-	begin_line(&present, level, file, line, msg);
+	buf_clear(&line_buf);
+	begin_line(&line_buf, level, file, line, msg);
 	for (size_t i = 0; pairs[i] && pairs[i + 1]; i += 2)
-		add_pair(&present, pairs[i], pairs[i + 1]);
+		add_pair(&line_buf, pairs[i], pairs[i + 1]);
 	finish_line();
 }
 
@@ -309,7 +310,7 @@ void log_write(enum log_level level, const char *file, int line, const char *msg
 {
 	va_list pairs;
 
-	if (!is_wanted(level))
+	if (!is_enabled(level))
 		return;
 	va_start(pairs, msg);
 	write_pairs(level, file, line, msg, pairs, 0);
@@ -322,7 +323,7 @@ void log_write_limited(struct log_limit *l, enum log_level level, const char *fi
 	unsigned suppressed;
 	va_list pairs;
 
-	if (!is_wanted(level) ||
+	if (!is_enabled(level) ||
 	    !log_limit_ok(l, clock_now(), LIMIT_INTERVAL, LIMIT_BURST, &suppressed))
 		return;
 	va_start(pairs, msg);

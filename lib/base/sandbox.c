@@ -56,7 +56,7 @@
 #define IF(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 0, 1)
 
 /* System calls that old kernel headers do not define are left to the runtime's profile. */
-static const unsigned refused[] = {
+static const unsigned denied_syscalls[] = {
 	/* process creation */
 	__NR_execve,
 	__NR_execveat,
@@ -126,7 +126,7 @@ static const unsigned refused[] = {
 	__NR_setdomainname,
 };
 
-static const struct sock_filter before[] = {
+static const struct sock_filter prologue[] = {
 	LOAD(arch),
 	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0),
 	FAIL(ENOSYS),
@@ -137,7 +137,7 @@ static const struct sock_filter before[] = {
 #endif
 };
 
-static const struct sock_filter after[] = {
+static const struct sock_filter epilogue[] = {
 #ifdef __NR_clone3
 	/* seccomp cannot inspect clone3's flags. ENOSYS makes libc fall back to clone. */
 	IF(__NR_clone3),
@@ -170,16 +170,17 @@ static const struct sock_filter after[] = {
 
 int sandbox_filter(void)
 {
-	struct sock_filter items[ARRAY_SIZE(before) + 2 * ARRAY_SIZE(refused) + ARRAY_SIZE(after)];
+	struct sock_filter items[ARRAY_SIZE(prologue) + 2 * ARRAY_SIZE(denied_syscalls) +
+				 ARRAY_SIZE(epilogue)];
 	struct sock_fprog program = {ARRAY_SIZE(items), items};
-	size_t n = ARRAY_SIZE(before);
+	size_t n = ARRAY_SIZE(prologue);
 
-	memcpy(items, before, sizeof(before));
-	for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
-		items[n++] = (struct sock_filter)IF(refused[i]);
+	memcpy(items, prologue, sizeof(prologue));
+	for (size_t i = 0; i < ARRAY_SIZE(denied_syscalls); i++) {
+		items[n++] = (struct sock_filter)IF(denied_syscalls[i]);
 		items[n++] = (struct sock_filter)FAIL(EPERM);
 	}
-	memcpy(items + n, after, sizeof(after));
+	memcpy(items + n, epilogue, sizeof(epilogue));
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
 	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0)
 		return -errno;

@@ -124,7 +124,7 @@ static struct table_entry *lookup(const struct table *t, const void *key, size_t
 
 /* Adds an entry, allocating `capacity` bytes for the key and an optional record after it. */
 static struct table_entry *add(struct table *t, const void *key, size_t len, uint32_t hash,
-			       size_t room)
+			       size_t capacity)
 {
 	struct table_entry *e;
 	char *copy;
@@ -133,7 +133,7 @@ static struct table_entry *add(struct table *t, const void *key, size_t len, uin
 	if (!t->n_index || (t->n_entries + 1) * 2 > t->n_index)
 		rebuild(t);
 	ARRAY_GROW(t->entries, t->n_entries, t->cap_entries);
-	copy = xcalloc(1, room);
+	copy = xcalloc(1, capacity);
 	if (len)
 		memcpy(copy, key, len);
 	index_put(t, hash, t->n_entries);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define LETTERS_MAX 2
+#define DISTANCE_MAX 2
 
 bool typo_of(const char *word, size_t n, const char *name)
 {
@@ -24,5 +24,5 @@ bool typo_of(const char *word, size_t n, const char *name)
 			row[k] = best < row[k - 1] + 1 ? best : row[k - 1] + 1;
 		}
 	}
-	return row[m] <= LETTERS_MAX;
+	return row[m] <= DISTANCE_MAX;
 }

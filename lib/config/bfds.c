@@ -12,7 +12,7 @@ static bool in_range(struct build *b, const struct bfdprofile *p, const char *fi
 {
 	if (value == BFD_UNSET || (value >= min && value <= max))
 		return true;
-	return build_refuse(b, &p->obj, field,
+	return build_reject(b, &p->obj, field,
 			    "%" PRId64 " must be between %" PRId64 " and %" PRId64, value, min,
 			    max);
 }
@@ -20,7 +20,7 @@ static bool in_range(struct build *b, const struct bfdprofile *p, const char *fi
 static bool check_profile(struct build *b, const struct bfdprofile *p)
 {
 	if (table_find(&b->bfd_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name", "duplicate BFDProfile %s",
+		return build_reject(b, &p->obj, "metadata.name", "duplicate BFDProfile %s",
 				    p->obj.meta.name);
 	return in_range(b, p, "spec.detectMultiplier", p->detect_multiplier, 2, 255) &&
 	       in_range(b, p, "spec.receiveInterval", p->receive_interval, 10, 60000) &&
@@ -36,7 +36,7 @@ static int by_name(const void *a, const void *b)
 
 void build_bfds(struct build *b)
 {
-	const struct api_object **order = build_order(b, b->objs->bfds, b->objs->n_bfds);
+	const struct api_object **order = build_sort_by_age(b, b->objs->bfds, b->objs->n_bfds);
 	struct config_bfd *out = arena_calloc(b->arena, b->objs->n_bfds, sizeof(*out));
 	size_t n = 0;
 
@@ -73,7 +73,8 @@ static const struct pool_work *v6_pool_of(const struct build *b, const char *pee
 		for (size_t j = 0; p->has_v6 && j < p->n_bgpadvs; j++) {
 			const struct adv_work *adv = p->bgpadvs[j];
 
-			if (!adv->bad && (adv->peers.n == 0 || strs_bsearch(&adv->peers, peer)))
+			if (!adv->rejected &&
+			    (adv->peers.n == 0 || strs_bsearch(&adv->peers, peer)))
 				return p;
 		}
 	}
@@ -86,14 +87,14 @@ void check_echo_mode(struct build *b)
 		struct peer_work *p = &b->peers[i];
 		const struct bfdprofile *bfd = table_find(&b->bfd_names, p->in->bfd_profile);
 
-		if (p->bad || !bfd || !bfd->echo_mode)
+		if (p->rejected || !bfd || !bfd->echo_mode)
 			continue;
 		const struct pool_work *pool = v6_pool_of(b, p->in->obj.meta.name);
 
 		if (!pool)
 			continue;
-		p->bad = true;
-		build_refuse(b, &p->in->obj, "spec.bfdProfile",
+		p->rejected = true;
+		build_reject(b, &p->in->obj, "spec.bfdProfile",
 			     "BFDProfile %s has echoMode, which cannot be used with the IPv6 "
 			     "addresses of IPAddressPool %s that are advertised to this peer",
 			     p->in->bfd_profile, pool->in->obj.meta.name);

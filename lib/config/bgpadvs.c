@@ -16,21 +16,21 @@ static bool check_lengths(struct build *b, const struct bgpadvertisement *in)
 
 	if (in->service_selectors.n > 0 &&
 	    (in->aggregation_length != 32 || in->aggregation_length_v6 != 128))
-		return build_refuse(b, o, "spec.serviceSelectors",
+		return build_reject(b, o, "spec.serviceSelectors",
 				    "cannot be used with an aggregationLength other than 32 or an "
 				    "aggregationLengthV6 other than 128");
 	if (in->aggregation_length > 32)
-		return build_refuse(b, o, "spec.aggregationLength",
+		return build_reject(b, o, "spec.aggregationLength",
 				    "%" PRId64 " is greater than 32", in->aggregation_length);
 	if (in->aggregation_length_v6 > 128)
-		return build_refuse(b, o, "spec.aggregationLengthV6",
+		return build_reject(b, o, "spec.aggregationLengthV6",
 				    "%" PRId64 " is greater than 128", in->aggregation_length_v6);
 	if (in->aggregation_length < 0)
-		return build_refuse_ours(b, o, "spec.aggregationLength",
-					 "%" PRId64 " is less than 1", in->aggregation_length);
+		return build_reject_strict(b, o, "spec.aggregationLength",
+					   "%" PRId64 " is less than 1", in->aggregation_length);
 	if (in->aggregation_length_v6 < 0)
-		return build_refuse_ours(b, o, "spec.aggregationLengthV6",
-					 "%" PRId64 " is less than 1", in->aggregation_length_v6);
+		return build_reject_strict(b, o, "spec.aggregationLengthV6",
+					   "%" PRId64 " is less than 1", in->aggregation_length_v6);
 	return true;
 }
 
@@ -38,9 +38,9 @@ static bool check_adv(struct build *b, const struct bgpadvertisement *in)
 {
 	const struct api_object *o = &in->obj;
 
-	return check_repeats(b, o, "spec.ipAddressPools", &in->pools) &&
-	       check_repeats(b, o, "spec.communities", &in->communities) &&
-	       check_repeats(b, o, "spec.peers", &in->peers) &&
+	return check_duplicates(b, o, "spec.ipAddressPools", &in->pools) &&
+	       check_duplicates(b, o, "spec.communities", &in->communities) &&
+	       check_duplicates(b, o, "spec.peers", &in->peers) &&
 	       check_selectors(b, o, "spec.ipAddressPoolSelectors", &in->pool_selectors) &&
 	       check_selectors(b, o, "spec.nodeSelectors", &in->node_selectors) &&
 	       check_selectors(b, o, "spec.serviceSelectors", &in->service_selectors) &&
@@ -78,14 +78,14 @@ static void add_pool(struct build *b, struct pool_work *p, void *user)
 static bool check_pool(struct build *b, const struct bgpadvertisement *in,
 		       const struct pool_work *p)
 {
-	if (p->has_v4 && (unsigned)in->aggregation_length < p->least_v4)
-		return build_refuse(b, &in->obj, "spec.aggregationLength",
+	if (p->has_v4 && (unsigned)in->aggregation_length < p->min_len_v4)
+		return build_reject(b, &in->obj, "spec.aggregationLength",
 				    "%" PRId64 " is wider than \"%s\" of IPAddressPool %s",
-				    in->aggregation_length, p->least_v4_text, p->out->name);
-	if (p->has_v6 && (unsigned)in->aggregation_length_v6 < p->least_v6)
-		return build_refuse(b, &in->obj, "spec.aggregationLengthV6",
+				    in->aggregation_length, p->min_len_v4_entry, p->out->name);
+	if (p->has_v6 && (unsigned)in->aggregation_length_v6 < p->min_len_v6)
+		return build_reject(b, &in->obj, "spec.aggregationLengthV6",
 				    "%" PRId64 " is wider than \"%s\" of IPAddressPool %s",
-				    in->aggregation_length_v6, p->least_v6_text, p->out->name);
+				    in->aggregation_length_v6, p->min_len_v6_entry, p->out->name);
 	return true;
 }
 
@@ -113,7 +113,7 @@ static bool build_adv(struct build *b, struct adv_work *w)
 		.aggregation_length = (unsigned)in->aggregation_length,
 		.aggregation_length_v6 = (unsigned)in->aggregation_length_v6,
 		.local_pref = (uint32_t)in->local_pref,
-		.weigh_pods = in->link_bandwidth[0] != '\0',
+		.link_bandwidth = in->link_bandwidth[0] != '\0',
 		.nodes = w->nodes->names,
 		.peers = strs_copy(b->arena, &w->peers),
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
@@ -135,7 +135,7 @@ static bool build_adv(struct build *b, struct adv_work *w)
 	return ok;
 }
 
-static bool is_wanted(struct build *b, const struct bgpadvertisement *in)
+static bool selects_local_node(struct build *b, const struct bgpadvertisement *in)
 {
 	struct err err;
 
@@ -150,7 +150,7 @@ static bool is_wanted(struct build *b, const struct bgpadvertisement *in)
 void build_bgpadvs(struct build *b)
 {
 	size_t n = b->objs->n_bgpadvs;
-	const struct api_object **order = build_order(b, b->objs->bgpadvs, n);
+	const struct api_object **order = build_sort_by_age(b, b->objs->bgpadvs, n);
 	struct table classes;
 
 	table_init(&classes);
@@ -159,7 +159,7 @@ void build_bgpadvs(struct build *b)
 		struct adv_work *w = &b->advs[b->n_advs];
 
 		*w = (struct adv_work){.in = (const void *)order[i]};
-		if (!is_wanted(b, w->in) || !check_adv(b, w->in) || !build_adv(b, w))
+		if (!selects_local_node(b, w->in) || !check_adv(b, w->in) || !build_adv(b, w))
 			continue;
 		w->class = class_of(&classes, w);
 		b->n_advs++;

@@ -25,7 +25,7 @@ static void emit_peers(struct build *b)
 	size_t n = 0;
 
 	for (size_t i = 0; i < b->n_peers; i++)
-		if (!b->peers[i].bad)
+		if (!b->peers[i].rejected)
 			out[n++] = *b->peers[i].out;
 	if (n > 1)
 		qsort(out, n, sizeof(*out), peer_cmp);
@@ -41,7 +41,7 @@ static const struct config_bgpadv **emit_advs(struct build *b, struct adv_work *
 	size_t m = 0;
 
 	for (size_t i = 0; i < n; i++)
-		if (!list[i]->bad)
+		if (!list[i]->rejected)
 			out[m++] = list[i]->out;
 	if (m > 1)
 		qsort(out, m, sizeof(*out), adv_cmp);
@@ -79,7 +79,7 @@ static void emit(struct build *b)
 	build_spans(b);
 }
 
-static void learn_names(struct build *b)
+static void index_names(struct build *b)
 {
 	for (size_t i = 0; i < b->objs->n_pools; i++)
 		table_set(&b->known_pools, b->objs->pools[i]->obj.meta.name, b);
@@ -123,7 +123,7 @@ void config_build(const struct objects *objs, const struct config_options *opt, 
 	b.cfg->backend = options.backend;
 	b.cfg->bgp_extras = objs->bgp_extras ? copy_str(b.arena, objs->bgp_extras) : "";
 	if (!options.ignore_references)
-		learn_names(&b);
+		index_names(&b);
 	nodes_init(&b);
 	build_bfds(&b);
 	build_communities(&b);

@@ -38,7 +38,7 @@ struct adv_work {
 	const struct node_set *nodes;
 	struct strs peers; /* sorted, unique; empty: all */
 	size_t class;      /* equivalence class for the localPref check; starts at 1 */
-	bool bad;
+	bool rejected;
 };
 
 struct pool_work {
@@ -49,8 +49,8 @@ struct pool_work {
 	 * The minimum aggregation length per IP family, and the spec.addresses entry that imposes
 	 * it. Each entry requires at least the length of its widest prefix.
 	 */
-	unsigned least_v4, least_v6;
-	const char *least_v4_text, *least_v6_text;
+	unsigned min_len_v4, min_len_v6;
+	const char *min_len_v4_entry, *min_len_v6_entry;
 	const struct config_l2adv **l2advs;
 	size_t n_l2advs, cap_l2advs;
 	struct adv_work **bgpadvs;
@@ -61,7 +61,7 @@ struct peer_work {
 	const struct bgppeer *in;
 	const struct node_set *nodes;
 	struct config_peer *out;
-	bool bad;
+	bool rejected;
 };
 
 struct build {
@@ -92,13 +92,13 @@ struct build {
 /* ---- findings (report.c) ---- */
 
 /* Records an error that MetalLB's validation also reports. Returns false. */
-bool build_refuse(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
+bool build_reject(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
 		  ...) __attribute__((format(printf, 4, 5)));
 /* Records an error from a check that MetalLB does not have. Returns false. */
-bool build_refuse_ours(struct build *b, const struct api_object *obj, const char *field,
-		       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+bool build_reject_strict(struct build *b, const struct api_object *obj, const char *field,
+			 const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Records a reference to a missing object that may be created later. Returns false. */
-bool build_refuse_transient(struct build *b, const struct api_object *obj, const char *field,
+bool build_reject_transient(struct build *b, const struct api_object *obj, const char *field,
 			    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* Records a warning. The object remains in the configuration. */
 void build_warn(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
@@ -110,7 +110,7 @@ void build_warn(struct build *b, const struct api_object *obj, const char *field
  * Sorts n object pointers by creation time, then name, with opt->newest last. Returns a new array
  * in the scratch arena.
  */
-const struct api_object **build_order(struct build *b, const void *list, size_t n);
+const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n);
 
 /* The copy_*() functions return deep copies allocated in `a`. */
 const char *copy_str(struct arena *a, const char *s);
@@ -126,8 +126,8 @@ struct selectors copy_selectors(struct arena *a, const struct selectors *s);
 bool check_selectors(struct build *b, const struct api_object *obj, const char *field,
 		     const struct selectors *s);
 /* Records an error and returns false if the list contains a duplicate. */
-bool check_repeats(struct build *b, const struct api_object *obj, const char *field,
-		   const struct strs *s);
+bool check_duplicates(struct build *b, const struct api_object *obj, const char *field,
+		      const struct strs *s);
 /* Returns a lookup key for a selector list, allocated in `a`. Equal lists have equal keys. */
 const char *selectors_key(const struct selectors *s, struct arena *a);
 
@@ -157,7 +157,7 @@ void nodes_fini(struct build *b);
  */
 const struct node_set *nodes_select(struct build *b, const struct selectors *s);
 /* Reports whether two node sets intersect. */
-bool node_sets_meet(const struct build *b, const struct node_set *x, const struct node_set *y);
+bool node_sets_intersect(const struct build *b, const struct node_set *x, const struct node_set *y);
 
 /* ---- steps: each records its errors and omits the rejected objects ---- */
 

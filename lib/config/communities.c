@@ -61,31 +61,31 @@ bool config_parse_community(const char *s, struct community_value *out)
 /* Runs before any alias is registered, so that one invalid alias rejects the whole object. */
 static bool check_aliases(struct build *b, const struct community *c)
 {
-	struct table own;
+	struct table seen;
 	bool ok = true;
 
-	table_init(&own);
+	table_init(&seen);
 	for (size_t i = 0; i < c->n_aliases && ok; i++) {
 		const struct community_alias *a = &c->aliases[i];
 		const char *field = arena_printf(b->scratch, "spec.communities[%zu]", i);
 		struct community_value v;
 
-		if (table_find(&b->aliases, a->name) || table_set(&own, a->name, b))
-			ok = build_refuse(b, &c->obj, field, "the name \"%s\" is already defined",
+		if (table_find(&b->aliases, a->name) || table_set(&seen, a->name, b))
+			ok = build_reject(b, &c->obj, field, "the name \"%s\" is already defined",
 					  a->name);
 		else if (!config_parse_community(a->value, &v))
-			ok = build_refuse(b, &c->obj, field,
+			ok = build_reject(b, &c->obj, field,
 					  "\"%s\" is not a community (a:b or large:a:b:c)",
 					  a->value);
 	}
-	table_fini(&own);
+	table_fini(&seen);
 	return ok;
 }
 
 void build_communities(struct build *b)
 {
 	size_t n = b->objs->n_communities;
-	const struct api_object **order = build_order(b, b->objs->communities, n);
+	const struct api_object **order = build_sort_by_age(b, b->objs->communities, n);
 
 	for (size_t i = 0; i < n; i++) {
 		const struct community *c = (const void *)order[i];
@@ -118,7 +118,7 @@ static int value_cmp(const void *x, const void *y)
  * A malformed community value is an error. Any other string is a transient error, because it could
  * be an alias that is not defined yet.
  */
-static bool refuse_community(struct build *b, const struct bgpadvertisement *in, size_t i)
+static bool reject_community(struct build *b, const struct bgpadvertisement *in, size_t i)
 {
 	const char *text = in->communities.items[i];
 	const char *field = arena_printf(b->scratch, "spec.communities[%zu]", i);
@@ -126,9 +126,9 @@ static bool refuse_community(struct build *b, const struct bgpadvertisement *in,
 
 	/* MetalLB's webhook accepts an undefined alias only if it contains no ':'. */
 	if (parts == 2 || parts == 4 || b->opt->ignore_references)
-		return build_refuse(b, &in->obj, field,
+		return build_reject(b, &in->obj, field,
 				    "\"%s\" is not a community (a:b or large:a:b:c)", text);
-	return build_refuse_transient(
+	return build_reject_transient(
 		b, &in->obj, field,
 		"\"%s\" is neither a community nor an alias defined in a Community resource", text);
 }
@@ -150,7 +150,7 @@ bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 		else if (b->opt->ignore_references && !strchr(text, ':'))
 			continue;
 		else
-			return refuse_community(b, in, i);
+			return reject_community(b, in, i);
 	}
 	if (n > 1)
 		qsort(values, n, sizeof(*values), value_cmp);

@@ -64,7 +64,7 @@ static int older_first(const void *x, const void *y)
 	return c ? c : strcmp(a->namespace, b->namespace);
 }
 
-const struct api_object **build_order(struct build *b, const void *list, size_t n)
+const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n)
 {
 	const struct api_object *const *in = list;
 	struct ordered *order = arena_calloc(b->scratch, n, sizeof(*order));

@@ -32,7 +32,8 @@ static bool selectors_eq(const struct selectors *a, const struct selectors *b)
 static bool l2adv_eq(const struct config_l2adv *a, const struct config_l2adv *b)
 {
 	return str_eq(a->name, b->name) && a->all_interfaces == b->all_interfaces &&
-	       a->refuse_conflict == b->refuse_conflict && a->spreads == b->spreads &&
+	       a->yield_on_conflict == b->yield_on_conflict &&
+	       a->spread_connections == b->spread_connections &&
 	       strs_equal(&a->interfaces, &b->interfaces) && strs_equal(&a->nodes, &b->nodes) &&
 	       strs_equal(&a->scored_nodes, &b->scored_nodes) &&
 	       memcmp(a->scores, b->scores, a->scored_nodes.n * sizeof(*a->scores)) == 0 &&
@@ -49,7 +50,7 @@ static bool bgpadv_eq(const struct config_bgpadv *a, const struct config_bgpadv 
 {
 	if (!str_eq(a->name, b->name) || a->aggregation_length != b->aggregation_length ||
 	    a->aggregation_length_v6 != b->aggregation_length_v6 ||
-	    a->local_pref != b->local_pref || a->weigh_pods != b->weigh_pods ||
+	    a->local_pref != b->local_pref || a->link_bandwidth != b->link_bandwidth ||
 	    a->n_communities != b->n_communities)
 		return false;
 	for (size_t i = 0; i < a->n_communities; i++)

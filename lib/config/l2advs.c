@@ -22,9 +22,9 @@ static bool check_preferred(struct build *b, const struct l2advertisement *in)
 		const char *field = arena_printf(b->scratch, "spec.preferredNodeSelectors[%zu]", i);
 
 		if (in->preferred[i].weight < 1 || in->preferred[i].weight > 100)
-			return build_refuse(b, &in->obj, field, "weight must be between 1 and 100");
+			return build_reject(b, &in->obj, field, "weight must be between 1 and 100");
 		if (!selector_check(&in->preferred[i].preference, &err))
-			return build_refuse(b, &in->obj, field, "%s", err.msg);
+			return build_reject(b, &in->obj, field, "%s", err.msg);
 	}
 	return true;
 }
@@ -33,7 +33,7 @@ static bool check_l2adv(struct build *b, const struct l2advertisement *in)
 {
 	const struct api_object *o = &in->obj;
 
-	return check_repeats(b, o, "spec.ipAddressPools", &in->pools) &&
+	return check_duplicates(b, o, "spec.ipAddressPools", &in->pools) &&
 	       check_selectors(b, o, "spec.ipAddressPoolSelectors", &in->pool_selectors) &&
 	       check_selectors(b, o, "spec.nodeSelectors", &in->node_selectors) &&
 	       check_selectors(b, o, "spec.serviceSelectors", &in->service_selectors) &&
@@ -117,8 +117,8 @@ static struct l2_work build_l2adv(struct build *b, struct table *classes,
 		.interfaces = strs_copy(b->arena, &in->interfaces),
 		.nodes = nodes->names,
 		.service_selectors = copy_selectors(b->arena, &in->service_selectors),
-		.refuse_conflict = strcmp(in->conflict_policy, "Yield") == 0,
-		.spreads = in->spread_connections,
+		.yield_on_conflict = strcmp(in->conflict_policy, "Yield") == 0,
+		.spread_connections = in->spread_connections,
 	};
 	score_nodes(b, in, nodes, out);
 	return (struct l2_work){out, class_of(b, classes, in, nodes)};

@@ -9,14 +9,14 @@
 #include "metallb/xalloc.h"
 
 /* The objects that have a label key or key-value pair: a list while small, then a bitmap. */
-struct holders {
+struct object_set {
 	uint32_t *items;
 	size_t n, cap;
 	uint64_t *bits;
 };
 
 struct label_key {
-	struct holders all;
+	struct object_set all;
 	struct table values; /* label value -> struct object_set */
 };
 
@@ -26,7 +26,7 @@ void label_index_init(struct label_index *x, const struct labels *const *labels,
 	table_init(&x->keys);
 }
 
-static void holders_fini(struct holders *h)
+static void object_set_fini(struct object_set *h)
 {
 	free(h->items);
 	free(h->bits);
@@ -38,11 +38,11 @@ void label_index_fini(struct label_index *x)
 		struct label_key *key = k->value;
 
 		table_for_each (&key->values, v) {
-			holders_fini(v->value);
+			object_set_fini(v->value);
 			free(v->value);
 		}
 		table_fini(&key->values);
-		holders_fini(&key->all);
+		object_set_fini(&key->all);
 		free(key);
 	}
 	table_fini(&x->keys);
@@ -53,7 +53,7 @@ static void set_bit(uint64_t *bits, size_t i)
 	bits[i / 64] |= UINT64_C(1) << (i % 64);
 }
 
-static void holders_add(const struct label_index *x, struct holders *h, size_t i)
+static void object_set_add(const struct label_index *x, struct object_set *h, size_t i)
 {
 	if (h->bits) {
 		set_bit(h->bits, i);
@@ -68,7 +68,8 @@ static void holders_add(const struct label_index *x, struct holders *h, size_t i
 		set_bit(h->bits, h->items[j]);
 }
 
-static void holders_collect(const struct label_index *x, const struct holders *h, uint64_t *bits)
+static void object_set_collect(const struct label_index *x, const struct object_set *h,
+			       uint64_t *bits)
 {
 	for (size_t i = 0; h->bits && i < x->n_words; i++)
 		bits[i] |= h->bits[i];
@@ -82,7 +83,7 @@ static void fill(struct label_index *x)
 		for (size_t j = 0; j < x->labels[i]->n; j++) {
 			const struct kv *kv = &x->labels[i]->items[j];
 			struct label_key *key = table_find(&x->keys, kv->key);
-			struct holders *value;
+			struct object_set *value;
 
 			if (!key) {
 				key = xcalloc(1, sizeof(*key));
@@ -93,8 +94,8 @@ static void fill(struct label_index *x)
 				value = xcalloc(1, sizeof(*value));
 				table_set(&key->values, kv->value, value);
 			}
-			holders_add(x, value, i);
-			holders_add(x, &key->all, i);
+			object_set_add(x, value, i);
+			object_set_add(x, &key->all, i);
 		}
 	x->filled = true;
 }
@@ -111,12 +112,12 @@ static bool require(const struct label_index *x, const char *name, const struct 
 
 	memset(scratch, 0, x->n_words * sizeof(*scratch));
 	if (key && !values)
-		holders_collect(x, &key->all, scratch);
+		object_set_collect(x, &key->all, scratch);
 	for (size_t i = 0; key && values && i < values->n; i++) {
-		const struct holders *h = table_find(&key->values, values->items[i]);
+		const struct object_set *h = table_find(&key->values, values->items[i]);
 
 		if (h)
-			holders_collect(x, h, scratch);
+			object_set_collect(x, h, scratch);
 	}
 	for (size_t i = 0; i < x->n_words; i++) {
 		left[i] &= keep ? scratch[i] : ~scratch[i];

@@ -13,19 +13,19 @@
 /* A pool's IP families, which determine the aggregation lengths to compare. */
 enum families { ONLY_V4, ONLY_V6, BOTH, FAMILIES_COUNT };
 
-enum known { UNKNOWN, FINE, CONFLICT };
+enum cached_result { UNKNOWN, NO_CONFLICT, CONFLICT };
 
 #define CLASSES_MAX 2048 /* with more classes, results are not cached */
 
-struct memory {
+struct conflict_cache {
 	uint8_t *pairs[FAMILIES_COUNT]; /* n x n matrices of cached_result; NULL if too large */
 	size_t n;
 };
 
-static bool peers_meet(const struct adv_work *x, const struct adv_work *y)
+static bool peers_intersect(const struct adv_work *x, const struct adv_work *y)
 {
 	if (x->peers.n > y->peers.n)
-		return peers_meet(y, x);
+		return peers_intersect(y, x);
 	if (x->peers.n == 0)
 		return true;
 	for (size_t i = 0; i < x->peers.n; i++)
@@ -35,11 +35,12 @@ static bool peers_meet(const struct adv_work *x, const struct adv_work *y)
 }
 
 /* Local manifests may lack Nodes. An advertisement for all nodes then overlaps every other. */
-static bool nodes_meet(const struct build *b, const struct adv_work *x, const struct adv_work *y)
+static bool nodes_intersect(const struct build *b, const struct adv_work *x,
+			    const struct adv_work *y)
 {
 	if (b->nodes.n_nodes == 0)
 		return x->in->node_selectors.n == 0 || y->in->node_selectors.n == 0;
-	return node_sets_meet(b, x->nodes, y->nodes);
+	return node_sets_intersect(b, x->nodes, y->nodes);
 }
 
 static bool same_route(const struct adv_work *x, const struct adv_work *y, enum families f)
@@ -56,33 +57,33 @@ static bool conflict(const struct build *b, const struct adv_work *x, const stru
 		     enum families f)
 {
 	return x->out->local_pref != y->out->local_pref && x->in->service_selectors.n == 0 &&
-	       y->in->service_selectors.n == 0 && same_route(x, y, f) && peers_meet(x, y) &&
-	       nodes_meet(b, x, y);
+	       y->in->service_selectors.n == 0 && same_route(x, y, f) && peers_intersect(x, y) &&
+	       nodes_intersect(b, x, y);
 }
 
-static bool conflict_known(const struct build *b, struct memory *m, const struct adv_work *x,
-			   const struct adv_work *y, enum families f)
+static bool conflict_cached(const struct build *b, struct conflict_cache *m,
+			    const struct adv_work *x, const struct adv_work *y, enum families f)
 {
 	if (x->class == y->class)
 		return false;
 	if (!m->pairs[f])
 		return conflict(b, x, y, f);
-	uint8_t *known = &m->pairs[f][(x->class - 1) * m->n + y->class - 1];
+	uint8_t *cached_result = &m->pairs[f][(x->class - 1) * m->n + y->class - 1];
 
-	if (*known == UNKNOWN)
-		*known = conflict(b, x, y, f) ? CONFLICT : FINE;
-	return *known == CONFLICT;
+	if (*cached_result == UNKNOWN)
+		*cached_result = conflict(b, x, y, f) ? CONFLICT : NO_CONFLICT;
+	return *cached_result == CONFLICT;
 }
 
 /* Collects the oldest valid advertisement of each class as its representative. */
-static size_t pick_classes(const struct pool_work *p, uint8_t *seen, size_t n_classes,
-			   struct adv_work **out)
+static size_t pick_representatives(const struct pool_work *p, uint8_t *seen, size_t n_classes,
+				   struct adv_work **out)
 {
 	size_t n = 0;
 
 	memset(seen, 0, n_classes + 1);
 	for (size_t i = 0; i < p->n_bgpadvs; i++)
-		if (!p->bgpadvs[i]->bad && !seen[p->bgpadvs[i]->class]) {
+		if (!p->bgpadvs[i]->rejected && !seen[p->bgpadvs[i]->class]) {
 			seen[p->bgpadvs[i]->class] = 1;
 			out[n++] = p->bgpadvs[i];
 		}
@@ -90,54 +91,55 @@ static size_t pick_classes(const struct pool_work *p, uint8_t *seen, size_t n_cl
 }
 
 /* Returns an older representative that conflicts with `adv`, or NULL. b->advs is sorted by age. */
-static const struct adv_work *find_conflict(const struct build *b, struct memory *m,
+static const struct adv_work *find_conflict(const struct build *b, struct conflict_cache *m,
 					    struct adv_work *const *older, size_t n,
 					    const struct adv_work *adv, enum families f)
 {
 	for (size_t i = 0; i < n && older[i] < adv; i++)
-		if (!older[i]->bad && conflict_known(b, m, older[i], adv, f))
+		if (!older[i]->rejected && conflict_cached(b, m, older[i], adv, f))
 			return older[i];
 	return NULL;
 }
 
-static void check_pool(struct build *b, struct memory *m, struct pool_work *p, uint8_t *seen,
-		       struct adv_work **firsts)
+static void check_pool(struct build *b, struct conflict_cache *m, struct pool_work *p,
+		       uint8_t *seen, struct adv_work **representatives)
 {
 	enum families f = p->has_v4 && p->has_v6 ? BOTH : p->has_v6 ? ONLY_V6 : ONLY_V4;
-	size_t n = pick_classes(p, seen, b->n_classes, firsts);
+	size_t n = pick_representatives(p, seen, b->n_classes, representatives);
 
 	if (n < 2)
 		return;
 	for (size_t i = 0; i < p->n_bgpadvs; i++) {
 		struct adv_work *adv = p->bgpadvs[i];
 		const struct adv_work *other =
-			adv->bad ? NULL : find_conflict(b, m, firsts, n, adv, f);
+			adv->rejected ? NULL : find_conflict(b, m, representatives, n, adv, f);
 
 		if (!other)
 			continue;
-		adv->bad = true;
-		build_refuse(b, &adv->in->obj, "spec.localPref",
+		adv->rejected = true;
+		build_reject(b, &adv->in->obj, "spec.localPref",
 			     "%u conflicts with %u in BGPAdvertisement %s for the same routes of "
 			     "IPAddressPool %s",
 			     adv->out->local_pref, other->out->local_pref, other->out->name,
 			     p->out->name);
 		/* The rejected advertisement may have represented its class. */
-		n = pick_classes(p, seen, b->n_classes, firsts);
+		n = pick_representatives(p, seen, b->n_classes, representatives);
 	}
 }
 
 void check_local_prefs(struct build *b)
 {
-	struct memory m = {.n = b->n_classes};
+	struct conflict_cache m = {.n = b->n_classes};
 	uint8_t *seen = arena_alloc(b->scratch, b->n_classes + 1);
-	struct adv_work **firsts = arena_calloc(b->scratch, b->n_advs, sizeof(*firsts));
+	struct adv_work **representatives =
+		arena_calloc(b->scratch, b->n_advs, sizeof(*representatives));
 
 	if (b->n_classes < 2)
 		return;
 	for (int f = 0; f < FAMILIES_COUNT && m.n <= CLASSES_MAX; f++)
 		m.pairs[f] = xcalloc(m.n * m.n, 1);
 	for (size_t i = 0; i < b->n_pools; i++)
-		check_pool(b, &m, &b->pools[i], seen, firsts);
+		check_pool(b, &m, &b->pools[i], seen, representatives);
 	for (int f = 0; f < FAMILIES_COUNT; f++)
 		free(m.pairs[f]);
 }

@@ -129,7 +129,7 @@ bool config_ip_is_buggy(const struct ip *ip)
 	return ip->family == IP_V4 && (ip->b[3] == 0 || ip->b[3] == 255);
 }
 
-bool config_peer_carries(const struct config_peer *p, const struct ip *ip)
+bool config_peer_has_family(const struct config_peer *p, const struct ip *ip)
 {
 	return p->dual_stack || p->address.family == IP_NONE || p->address.family == ip->family;
 }

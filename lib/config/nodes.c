@@ -93,7 +93,7 @@ const struct node_set *nodes_select(struct build *b, const struct selectors *s)
 	return set;
 }
 
-bool node_sets_meet(const struct build *b, const struct node_set *x, const struct node_set *y)
+bool node_sets_intersect(const struct build *b, const struct node_set *x, const struct node_set *y)
 {
 	for (size_t i = 0; i < b->nodes.labels.n_words; i++)
 		if (x->bits[i] & y->bits[i])

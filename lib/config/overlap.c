@@ -17,11 +17,11 @@ struct span {
 	const struct config_range *range;
 };
 
-struct kept {
+struct accepted {
 	uint64_t *level[LEVELS];
 };
 
-static void kept_add(struct kept *k, size_t i)
+static void accepted_add(struct accepted *k, size_t i)
 {
 	for (int l = 0; l < LEVELS; l++, i /= 64)
 		k->level[l][i / 64] |= UINT64_C(1) << (i % 64);
@@ -33,7 +33,7 @@ static size_t highest(uint64_t word)
 }
 
 /* The highest member below i, or SIZE_MAX. */
-static size_t kept_below(const struct kept *k, size_t i)
+static size_t accepted_below(const struct accepted *k, size_t i)
 {
 	for (int l = 0; l < LEVELS; l++, i /= 64) {
 		uint64_t below = i % 64 ? k->level[l][i / 64] << (64 - i % 64) >> (64 - i % 64) : 0;
@@ -71,10 +71,10 @@ static size_t count_upto(const struct span *spans, size_t n, const struct ip *ip
 	return low;
 }
 
-static const struct span *find_overlap(const struct span *spans, size_t n, const struct kept *kept,
-				       const struct ip_range *r)
+static const struct span *find_overlap(const struct span *spans, size_t n,
+				       const struct accepted *accepted, const struct ip_range *r)
 {
-	size_t i = kept_below(kept, count_upto(spans, n, &r->last));
+	size_t i = accepted_below(accepted, count_upto(spans, n, &r->last));
 
 	return i != SIZE_MAX && ip_cmp(&spans[i].last, &r->first) >= 0 ? &spans[i] : NULL;
 }
@@ -82,8 +82,8 @@ static const struct span *find_overlap(const struct span *spans, size_t n, const
 struct work {
 	struct span *spans;
 	size_t n;
-	size_t *place; /* each range's index in `spans`, in pool order */
-	struct kept kept;
+	size_t *span_index; /* each range's index in `spans`, in pool order */
+	struct accepted accepted;
 };
 
 /* Collects and sorts the ranges of all pools, and allocates the bitmaps. */
@@ -94,7 +94,7 @@ static void work_init(struct build *b, struct work *w)
 	for (size_t i = 0; i < b->n_pools; i++)
 		n += b->pools[i].out->n_ranges;
 	w->spans = arena_calloc(b->scratch, n, sizeof(*w->spans));
-	w->place = arena_calloc(b->scratch, n, sizeof(*w->place));
+	w->span_index = arena_calloc(b->scratch, n, sizeof(*w->span_index));
 	for (size_t i = 0; i < b->n_pools; i++)
 		for (size_t j = 0; j < b->pools[i].out->n_ranges; j++) {
 			const struct config_range *r = &b->pools[i].out->ranges[j];
@@ -107,11 +107,11 @@ static void work_init(struct build *b, struct work *w)
 	size = n + 1;
 	for (int l = 0; l < LEVELS; l++) {
 		size = size / 64 + 1;
-		w->kept.level[l] = arena_calloc(b->scratch, size, sizeof(uint64_t));
+		w->accepted.level[l] = arena_calloc(b->scratch, size, sizeof(uint64_t));
 	}
 }
 
-static void span_places(struct build *b, struct work *w)
+static void index_spans(struct build *b, struct work *w)
 {
 	size_t *start = arena_calloc(b->scratch, b->n_pools, sizeof(*start)), n = 0;
 
@@ -123,45 +123,45 @@ static void span_places(struct build *b, struct work *w)
 		const struct span *s = &w->spans[i];
 		size_t pool = (size_t)(s->pool - b->pools);
 
-		w->place[start[pool] + (size_t)(s->range - s->pool->out->ranges)] = i;
+		w->span_index[start[pool] + (size_t)(s->range - s->pool->out->ranges)] = i;
 	}
 }
 
-static bool refuse(struct build *b, const struct pool_work *p, size_t i, const struct span *other)
+static bool reject(struct build *b, const struct pool_work *p, size_t i, const struct span *other)
 {
 	const char *field = arena_printf(b->scratch, "spec.addresses[%zu]", i);
 
 	if (other->pool == p)
-		return build_refuse(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of this pool",
+		return build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of this pool",
 				    p->out->ranges[i].text, other->range->text);
-	return build_refuse(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of IPAddressPool %s",
+	return build_reject(b, &p->in->obj, field, "\"%s\" overlaps \"%s\" of IPAddressPool %s",
 			    p->out->ranges[i].text, other->range->text,
 			    other->pool->in->obj.meta.name);
 }
 
 /* Checks a pool's ranges against the older pools, then against each other. */
 static bool check_pool(struct build *b, const struct work *w, const struct pool_work *p,
-		       const size_t *place)
+		       const size_t *span_index)
 {
 	size_t n = p->out->n_ranges;
 
 	assert(w->spans && n > 0);
 	for (size_t i = 0; i < n; i++) {
 		const struct span *other =
-			find_overlap(w->spans, w->n, &w->kept, &p->out->ranges[i].range);
+			find_overlap(w->spans, w->n, &w->accepted, &p->out->ranges[i].range);
 
 		if (other)
-			return refuse(b, p, i, other);
+			return reject(b, p, i, other);
 	}
 	struct span *own = arena_calloc(b->scratch, n, sizeof(*own));
 
 	for (size_t i = 0; i < n; i++)
-		own[i] = w->spans[place[i]];
+		own[i] = w->spans[span_index[i]];
 	if (n > 1)
 		qsort(own, n, sizeof(*own), span_cmp);
 	for (size_t i = 1; i < n; i++)
 		if (ip_cmp(&own[i - 1].last, &own[i].first) >= 0)
-			return refuse(b, p, (size_t)(own[i].range - p->out->ranges), &own[i - 1]);
+			return reject(b, p, (size_t)(own[i].range - p->out->ranges), &own[i - 1]);
 	return true;
 }
 
@@ -171,7 +171,7 @@ void check_overlaps(struct build *b)
 	size_t n = 0, start = 0;
 
 	work_init(b, &w);
-	span_places(b, &w);
+	index_spans(b, &w);
 	/* b->pools is compacted below, so point the spans at a stable copy. */
 	struct pool_work *old = arena_memdup(b->scratch, b->pools, b->n_pools * sizeof(*old));
 
@@ -180,9 +180,9 @@ void check_overlaps(struct build *b)
 	for (size_t i = 0; i < b->n_pools; i++) {
 		size_t n_ranges = old[i].out->n_ranges;
 
-		if (check_pool(b, &w, &old[i], &w.place[start])) {
+		if (check_pool(b, &w, &old[i], &w.span_index[start])) {
 			for (size_t j = 0; j < n_ranges; j++)
-				kept_add(&w.kept, w.place[start + j]);
+				accepted_add(&w.accepted, w.span_index[start + j]);
 			b->pools[n++] = old[i];
 		}
 		start += n_ranges;

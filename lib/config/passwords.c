@@ -31,7 +31,7 @@ static const struct secret *find_secret(const struct objects *objs, const char *
 }
 
 /* Reports whether any of the first n peers references the Secret. */
-static bool is_named(const struct objects *objs, size_t n, const char *secret)
+static bool is_referenced(const struct objects *objs, size_t n, const char *secret)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(objs->peers[i]->password_secret_name, secret) == 0)
@@ -74,19 +74,19 @@ bool passwords_patch(const struct objects *objs, const struct secret *copy, stru
 			 "\"" PASSWORDS_SECRET "\",\"labels\":{\"app\":\"metallb\"}},\"data\":{");
 	for (size_t i = 0; i < objs->n_peers; i++) {
 		const char *name = objs->peers[i]->password_secret_name;
-		const struct secret_item *have = find_item(copy, name);
+		const struct secret_item *existing = find_item(copy, name);
 
-		if (!*name || is_named(objs, i, name))
+		if (!*name || is_referenced(objs, i, name))
 			continue;
 		pack(find_secret(objs, name), &value);
-		if (have && have->len == value.len &&
-		    (value.len == 0 || memcmp(have->value, value.data, value.len) == 0))
+		if (existing && existing->len == value.len &&
+		    (value.len == 0 || memcmp(existing->value, value.data, value.len) == 0))
 			continue;
 		add_entry(out, name, &value);
 		n++;
 	}
 	for (size_t i = 0; copy && i < copy->n_items; i++) {
-		if (is_named(objs, objs->n_peers, copy->items[i].key))
+		if (is_referenced(objs, objs->n_peers, copy->items[i].key))
 			continue;
 		add_entry(out, copy->items[i].key, NULL);
 		n++;

@@ -9,7 +9,7 @@ static bool parse_address(struct build *b, const struct bgppeer *p, const char *
 			  const char *text, struct ip *out)
 {
 	if (*text && !ip_parse(text, out))
-		return build_refuse(b, &p->obj, field, "\"%s\" is not an IP address", text);
+		return build_reject(b, &p->obj, field, "\"%s\" is not an IP address", text);
 	return true;
 }
 
@@ -35,12 +35,12 @@ static void derive_timers(const struct bgppeer *p, struct config_peer *out)
 
 static bool check_values(struct build *b, const struct bgppeer *p, const struct config_peer *out)
 {
-	struct config_fault fault;
+	struct config_peer_error fault;
 
 	if (config_peer_check(out, &fault))
 		return true;
-	return fault.metallb ? build_refuse(b, &p->obj, fault.field, "%s", fault.message)
-			     : build_refuse_ours(b, &p->obj, fault.field, "%s", fault.message);
+	return fault.metallb ? build_reject(b, &p->obj, fault.field, "%s", fault.message)
+			     : build_reject_strict(b, &p->obj, fault.field, "%s", fault.message);
 }
 
 /* MetalLB's FRR mode writes the password to frr.conf, whose parser drops surrounding whitespace. */
@@ -77,9 +77,9 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 	const struct secret *secret = find_secret(b, name);
 
 	if (!secret)
-		return build_refuse_transient(b, &p->obj, field, "Secret %s not found", name);
+		return build_reject_transient(b, &p->obj, field, "Secret %s not found", name);
 	if (strcmp(secret->type, "kubernetes.io/basic-auth") != 0)
-		return build_refuse(b, &p->obj, field,
+		return build_reject(b, &p->obj, field,
 				    "Secret %s is of type %s, not kubernetes.io/basic-auth", name,
 				    secret->type);
 	for (size_t i = 0; i < secret->n_items; i++) {
@@ -88,14 +88,14 @@ static bool check_secret(struct build *b, const struct bgppeer *p, struct config
 		if (strcmp(item->key, "password") != 0)
 			continue;
 		if (memchr(item->value, '\0', item->len))
-			return build_refuse_ours(b, &p->obj, field,
-						 "the password in Secret %s contains a NUL byte",
-						 name);
+			return build_reject_strict(b, &p->obj, field,
+						   "the password in Secret %s contains a NUL byte",
+						   name);
 		out->password = copy_password(b, p, field, (const char *)item->value);
 		out->password_from_secret = true;
 		return check_values(b, p, out);
 	}
-	return build_refuse(b, &p->obj, field, "Secret %s has no key \"password\"", name);
+	return build_reject(b, &p->obj, field, "Secret %s has no key \"password\"", name);
 }
 
 static bool check_references(struct build *b, const struct bgppeer *p, struct config_peer *out)
@@ -105,12 +105,12 @@ static bool check_references(struct build *b, const struct bgppeer *p, struct co
 	if (b->opt->ignore_references)
 		return true;
 	if (*p->password && *p->password_secret_name)
-		return build_refuse(b, &p->obj, "spec.passwordSecret",
+		return build_reject(b, &p->obj, "spec.passwordSecret",
 				    "password and passwordSecret are mutually exclusive");
 	if (*p->password_secret_name && !b->opt->secret_passthrough && !check_secret(b, p, out))
 		return false;
 	if (*p->bfd_profile && !table_find(&b->bfd_names, p->bfd_profile))
-		return build_refuse_transient(b, &p->obj, "spec.bfdProfile",
+		return build_reject_transient(b, &p->obj, "spec.bfdProfile",
 					      "BFDProfile %s not found", p->bfd_profile);
 	return true;
 }
@@ -134,7 +134,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 		.dual_stack = p->dual_stack,
 	};
 	if (table_find(&b->peer_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name", "duplicate BGPPeer %s",
+		return build_reject(b, &p->obj, "metadata.name", "duplicate BGPPeer %s",
 				    p->obj.meta.name);
 	derive_timers(p, out);
 	if (!parse_addresses(b, p, out) || !check_values(b, p, out) ||
@@ -148,7 +148,7 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 }
 
 /* Reports whether the peer applies to opt->node. Invalid selectors pass and are rejected later. */
-static bool is_wanted(struct build *b, const struct bgppeer *p)
+static bool selects_local_node(struct build *b, const struct bgppeer *p)
 {
 	struct err err;
 
@@ -163,14 +163,14 @@ static bool is_wanted(struct build *b, const struct bgppeer *p)
 void build_peers(struct build *b)
 {
 	size_t n = b->objs->n_peers;
-	const struct api_object **order = build_order(b, b->objs->peers, n);
+	const struct api_object **order = build_sort_by_age(b, b->objs->peers, n);
 	struct config_peer *out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	b->peers = arena_calloc(b->scratch, n, sizeof(*b->peers));
 	for (size_t i = 0; i < n; i++) {
 		const struct bgppeer *p = (const void *)order[i];
 
-		if (!is_wanted(b, p) || !build_peer(b, p, &out[i]))
+		if (!selects_local_node(b, p) || !build_peer(b, p, &out[i]))
 			continue;
 		table_set(&b->peer_names, p->obj.meta.name, &out[i]);
 		b->peers[b->n_peers++] = (struct peer_work){

@@ -31,7 +31,7 @@ static bool build_allocation(struct build *b, const struct ipaddresspool *p,
 {
 	if (!p->has_allocation)
 		return true;
-	if (!check_repeats(b, &p->obj, "spec.serviceAllocation.namespaces", &p->namespaces) ||
+	if (!check_duplicates(b, &p->obj, "spec.serviceAllocation.namespaces", &p->namespaces) ||
 	    !check_selectors(b, &p->obj, "spec.serviceAllocation.namespaceSelectors",
 			     &p->namespace_selectors) ||
 	    !check_selectors(b, &p->obj, "spec.serviceAllocation.serviceSelectors",
@@ -60,9 +60,9 @@ static bool build_pool(struct build *b, struct pool_work *w)
 		.avoid_buggy_ips = p->avoid_buggy_ips,
 	};
 	if (!*p->obj.meta.name)
-		return build_refuse(b, &p->obj, "metadata.name", "is required");
+		return build_reject(b, &p->obj, "metadata.name", "is required");
 	if (table_find(&b->pool_names, p->obj.meta.name))
-		return build_refuse(b, &p->obj, "metadata.name", "duplicate IPAddressPool %s",
+		return build_reject(b, &p->obj, "metadata.name", "duplicate IPAddressPool %s",
 				    p->obj.meta.name);
 	return build_ranges(b, w) && build_allocation(b, p, w->out);
 }
@@ -87,7 +87,7 @@ static void index_namespaces(struct build *b)
 void build_pools(struct build *b)
 {
 	size_t n = b->objs->n_pools;
-	const struct api_object **order = build_order(b, b->objs->pools, n);
+	const struct api_object **order = build_sort_by_age(b, b->objs->pools, n);
 	struct config_pool *out = arena_calloc(b->scratch, n, sizeof(*out));
 
 	b->pools = arena_calloc(b->scratch, n, sizeof(*b->pools));

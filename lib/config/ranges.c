@@ -7,7 +7,7 @@
 #include "lib/config/build.h"
 
 /* Maximum number of input bytes quoted in an error message. */
-#define SHOWN 100
+#define QUOTE_MAX 100
 
 static bool is_space(char c)
 {
@@ -31,13 +31,14 @@ static bool parse_range(const char *text, struct ip_range *r, struct err *err)
 	const char *dash = strchr(text, '-');
 
 	if (!parse_bound(text, (size_t)(dash - text), &r->first))
-		return err_set(err, "\"%.*s\" has an invalid start IP", SHOWN, text);
+		return err_set(err, "\"%.*s\" has an invalid start IP", QUOTE_MAX, text);
 	if (!parse_bound(dash + 1, strlen(dash + 1), &r->last))
-		return err_set(err, "\"%.*s\" has an invalid end IP", SHOWN, text);
+		return err_set(err, "\"%.*s\" has an invalid end IP", QUOTE_MAX, text);
 	if (r->first.family != r->last.family)
-		return err_set(err, "\"%.*s\" mixes IPv4 and IPv6", SHOWN, text);
+		return err_set(err, "\"%.*s\" mixes IPv4 and IPv6", QUOTE_MAX, text);
 	if (ip_cmp(&r->first, &r->last) > 0)
-		return err_set(err, "\"%.*s\" has a start IP greater than its end IP", SHOWN, text);
+		return err_set(err, "\"%.*s\" has a start IP greater than its end IP", QUOTE_MAX,
+			       text);
 	return true;
 }
 
@@ -65,9 +66,9 @@ static bool parse_cidr(const char *text, struct ip_range *r, struct err *err)
 		if (ip_parse_n(text, (size_t)(slash - text), &r->first) &&
 		    r->first.family == IP_V4 && strchr(text, ':'))
 			return err_set(err, "\"%.*s\" is an IPv4-mapped prefix; write it as IPv4",
-				       SHOWN, text);
+				       QUOTE_MAX, text);
 	}
-	return err_set(err, "\"%.*s\" is neither a CIDR nor an IP range", SHOWN, text);
+	return err_set(err, "\"%.*s\" is neither a CIDR nor an IP range", QUOTE_MAX, text);
 }
 
 static bool parse_entry(const char *text, struct ip_range *r, struct err *err)
@@ -88,7 +89,7 @@ static bool build_avoid(struct build *b, struct pool_work *p)
 		if (ip_parse(in->items[i], &out[i].first))
 			out[i].last = out[i].first;
 		else if (!parse_entry(in->items[i], &out[i], &err))
-			return build_refuse_ours(b, &p->in->obj, field, "%s", err.msg);
+			return build_reject_strict(b, &p->in->obj, field, "%s", err.msg);
 	}
 	p->out->avoid = out;
 	p->out->n_avoid = in->n;
@@ -115,7 +116,7 @@ static int mapped_cmp(const struct ip *a, const struct ip *b)
 }
 
 /* Detects the invalid entries that MetalLB accepts: mixed-family ranges and IPv4-mapped CIDRs. */
-static bool is_tolerated(const char *text)
+static bool is_accepted_by_metallb(const char *text)
 {
 	struct ip first, last;
 	const char *dash = strchr(text, '-');
@@ -135,14 +136,14 @@ static bool build_range(struct build *b, struct pool_work *p, const char *text,
 		return false;
 	out->text = copy_str(b->arena, text);
 
-	unsigned least = range_widest(&out->range);
+	unsigned min_len = range_min_prefix_len(&out->range);
 	bool v4 = out->range.first.family == IP_V4;
-	unsigned *worst = v4 ? &p->least_v4 : &p->least_v6;
+	unsigned *pool_min_len = v4 ? &p->min_len_v4 : &p->min_len_v6;
 
 	*(v4 ? &p->has_v4 : &p->has_v6) = true;
-	if (least >= *worst) {
-		*worst = least;
-		*(v4 ? &p->least_v4_text : &p->least_v6_text) = out->text;
+	if (min_len >= *pool_min_len) {
+		*pool_min_len = min_len;
+		*(v4 ? &p->min_len_v4_entry : &p->min_len_v6_entry) = out->text;
 	}
 	return true;
 }
@@ -152,7 +153,7 @@ static void warn_range(struct build *b, const struct pool_work *p, const char *f
 		       const struct config_range *r)
 {
 	const char *slash = strchr(r->text, '/');
-	struct prefix widest = {r->range.first, (uint8_t)range_widest(&r->range)};
+	struct prefix widest = {r->range.first, (uint8_t)range_min_prefix_len(&r->range)};
 	char buf[PREFIX_STR_MAX];
 	struct ip ip;
 
@@ -172,7 +173,7 @@ bool build_ranges(struct build *b, struct pool_work *p)
 	struct err err;
 
 	if (in->n == 0)
-		return build_refuse(b, &p->in->obj, "spec.addresses", "the pool has no addresses");
+		return build_reject(b, &p->in->obj, "spec.addresses", "the pool has no addresses");
 	for (size_t i = 0; i < in->n; i++) {
 		const char *field = arena_printf(b->scratch, "spec.addresses[%zu]", i);
 
@@ -180,9 +181,9 @@ bool build_ranges(struct build *b, struct pool_work *p)
 			warn_range(b, p, field, &out[i]);
 			continue;
 		}
-		if (is_tolerated(in->items[i]))
-			return build_refuse_ours(b, &p->in->obj, field, "%s", err.msg);
-		return build_refuse(b, &p->in->obj, field, "%s", err.msg);
+		if (is_accepted_by_metallb(in->items[i]))
+			return build_reject_strict(b, &p->in->obj, field, "%s", err.msg);
+		return build_reject(b, &p->in->obj, field, "%s", err.msg);
 	}
 	p->out->ranges = out;
 	p->out->n_ranges = in->n;

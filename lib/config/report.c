@@ -26,7 +26,7 @@ static void add(struct build *b, const struct api_object *obj, const char *field
 	b->report->n_transient += severity == FINDING_TRANSIENT;
 }
 
-bool build_refuse(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
+bool build_reject(struct build *b, const struct api_object *obj, const char *field, const char *fmt,
 		  ...)
 {
 	va_list ap;
@@ -37,8 +37,8 @@ bool build_refuse(struct build *b, const struct api_object *obj, const char *fie
 	return false;
 }
 
-bool build_refuse_ours(struct build *b, const struct api_object *obj, const char *field,
-		       const char *fmt, ...)
+bool build_reject_strict(struct build *b, const struct api_object *obj, const char *field,
+			 const char *fmt, ...)
 {
 	va_list ap;
 
@@ -48,7 +48,7 @@ bool build_refuse_ours(struct build *b, const struct api_object *obj, const char
 	return false;
 }
 
-bool build_refuse_transient(struct build *b, const struct api_object *obj, const char *field,
+bool build_reject_transient(struct build *b, const struct api_object *obj, const char *field,
 			    const char *fmt, ...)
 {
 	va_list ap;

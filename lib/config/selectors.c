@@ -51,7 +51,7 @@ const char *selectors_key(const struct selectors *s, struct arena *a)
 	return key;
 }
 
-static const char *find_repeat(struct build *b, const struct strs *s)
+static const char *find_duplicate(struct build *b, const struct strs *s)
 {
 	if (s->n < 2)
 		return NULL;
@@ -70,13 +70,13 @@ static const char *find_repeat(struct build *b, const struct strs *s)
 	return found;
 }
 
-bool check_repeats(struct build *b, const struct api_object *obj, const char *field,
-		   const struct strs *s)
+bool check_duplicates(struct build *b, const struct api_object *obj, const char *field,
+		      const struct strs *s)
 {
-	const char *twice = find_repeat(b, s);
+	const char *duplicate = find_duplicate(b, s);
 
-	if (twice)
-		return build_refuse(b, obj, field, "\"%s\" is listed twice", twice);
+	if (duplicate)
+		return build_reject(b, obj, field, "\"%s\" is listed twice", duplicate);
 	return true;
 }
 
@@ -88,17 +88,17 @@ static bool check_exprs(struct build *b, const struct api_object *obj, const cha
 
 	for (size_t i = 0; i < s->n_exprs; i++) {
 		const struct selector_expr *e = &s->exprs[i];
-		const char *twice = find_repeat(b, &e->values);
+		const char *duplicate = find_duplicate(b, &e->values);
 		struct selector one = {.exprs = e, .n_exprs = 1};
 
-		if (twice)
-			return build_refuse(b, obj, field,
+		if (duplicate)
+			return build_reject(b, obj, field,
 					    "value \"%s\" occurs twice in the expression on \"%s\"",
-					    twice, e->key);
+					    duplicate, e->key);
 		texts[i] = compares ? selector_key(&one, b->scratch) : "";
 	}
-	if (find_repeat(b, &(struct strs){texts, s->n_exprs}))
-		return build_refuse(b, obj, field, "the selector has the same expression twice");
+	if (find_duplicate(b, &(struct strs){texts, s->n_exprs}))
+		return build_reject(b, obj, field, "the selector has the same expression twice");
 	return true;
 }
 
@@ -114,11 +114,11 @@ bool check_selectors(struct build *b, const struct api_object *obj, const char *
 		if (!check_exprs(b, obj, at, &s->items[i]))
 			return false;
 		if (!selector_check(&s->items[i], &err))
-			return build_refuse(b, obj, at, "%s", err.msg);
+			return build_reject(b, obj, at, "%s", err.msg);
 		texts[i] = selector_key(&s->items[i], b->scratch);
 	}
-	if (find_repeat(b, &(struct strs){texts, s->n}))
-		return build_refuse(b, obj, field, "the same selector is listed twice");
+	if (find_duplicate(b, &(struct strs){texts, s->n}))
+		return build_reject(b, obj, field, "the same selector is listed twice");
 	return true;
 }
 

@@ -23,7 +23,7 @@ const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N] = {
 
 void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 {
-	char least[40], most[40];
+	char min[40], max[40];
 
 	switch (s->type) {
 	case SETTING_BOOL:
@@ -38,8 +38,8 @@ void speaker_setting_range(const struct speaker_setting *s, struct buf *out)
 	case SETTING_NONZERO_TIME:
 		break;
 	}
-	buf_printf(out, "%s to %s", duration_format(s->least * NS_PER_MS, least),
-		   duration_format(s->most * NS_PER_MS, most));
+	buf_printf(out, "%s to %s", duration_format(s->min_ms * NS_PER_MS, min),
+		   duration_format(s->max_ms * NS_PER_MS, max));
 }
 
 /* Accepts the same strings as Go's strconv.ParseBool. */
@@ -75,7 +75,7 @@ static bool time_parse(const struct speaker_setting *s, const char *text, int64_
 	if (!duration_parse(text, &ns))
 		return false;
 	if (!(ns == 0 && s->type == SETTING_TIME) &&
-	    (ns < s->least * NS_PER_MS || ns > s->most * NS_PER_MS))
+	    (ns < s->min_ms * NS_PER_MS || ns > s->max_ms * NS_PER_MS))
 		return false;
 	*value = ns / 1000;
 	return true;

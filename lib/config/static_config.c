@@ -62,8 +62,8 @@ static struct field required(struct field f, const char *key)
 	return child;
 }
 
-/* `known` is NULL-terminated. */
-static void check_mapping(struct field f, const char *const *known)
+/* `cached_result` is NULL-terminated. */
+static void check_mapping(struct field f, const char *const *cached_result)
 {
 	if (!json_object_is_type(f.value, json_type_object)) {
 		reject(f, "must be a mapping");
@@ -71,7 +71,7 @@ static void check_mapping(struct field f, const char *const *known)
 	}
 	json_object_object_foreach(f.value, key, value)
 	{
-		const char *const *name = known, *similar = NULL;
+		const char *const *name = cached_result, *similar = NULL;
 
 		(void)value;
 		for (; *name && strcmp(*name, key) != 0; name++)
@@ -283,7 +283,7 @@ const struct static_member *static_config_member(const struct static_config *cfg
 bool static_keys_parse(const char *text, size_t len, struct static_keys *out, struct err *err)
 {
 	_cleanup_free_ char *copy = xstrndup(text, len);
-	_cleanup_free_ uint8_t *key = xmalloc(BASE64_ROOM(len));
+	_cleanup_free_ uint8_t *key = xmalloc(BASE64_DECODED_SIZE(len));
 	char *rest = copy;
 
 	*out = (struct static_keys){0};

@@ -23,14 +23,14 @@ void kube_free_json(void *value)
 	json_object_put(value);
 }
 
-void kube_watch_problem(struct kube_watch *w, enum kube_watch_level level, const char *key,
-			const char *what)
+void kube_watch_log(struct kube_watch *w, enum kube_watch_level level, const char *key,
+		    const char *message)
 {
-	if (w->hooks.on_problem)
-		w->hooks.on_problem(w->hooks.user, level, key, what);
+	if (w->hooks.on_log)
+		w->hooks.on_log(w->hooks.user, level, key, message);
 }
 
-static void tell(struct kube_watch *w, const char *key, void *before, void *after)
+static void notify(struct kube_watch *w, const char *key, void *before, void *after)
 {
 	if ((before || after) && w->spec.on_change)
 		w->spec.on_change(w->spec.user, key, before, after);
@@ -45,22 +45,22 @@ static char *object_key(struct kube_watch *w, struct json_object *object)
 	const struct kube_resource *r = w->spec.sources[w->source].resource;
 	const char *ns = kube_meta_str(object, "namespace");
 	const char *name = kube_meta_str(object, "name");
-	const char *why = NULL;
+	const char *reason = NULL;
 
 	if (!json_object_is_type(object, json_type_object))
-		why = "item is not an object";
+		reason = "item is not an object";
 	else if (!json_object_is_type(kube_json_get(object, "metadata"), json_type_object))
-		why = "object has no metadata";
+		reason = "object has no metadata";
 	else if (!name[0])
-		why = "the object's metadata.name is missing or not a string";
+		reason = "the object's metadata.name is missing or not a string";
 	else if (strlen(name) > NAME_MAX_LEN || strlen(ns) > NAME_MAX_LEN)
-		why = "the object's metadata.name or metadata.namespace is too long";
+		reason = "the object's metadata.name or metadata.namespace is too long";
 	else if (strchr(name, '/') || strchr(ns, '/'))
-		why = "the object's metadata.name or metadata.namespace contains a slash";
+		reason = "the object's metadata.name or metadata.namespace contains a slash";
 	else if (r->namespaced && !ns[0])
-		why = "the object's metadata.namespace is missing or not a string";
-	if (why) {
-		kube_watch_problem(w, KUBE_WATCH_WARN, name, why);
+		reason = "the object's metadata.namespace is missing or not a string";
+	if (reason) {
+		kube_watch_log(w, KUBE_WATCH_WARN, name, reason);
 		return NULL;
 	}
 	return kube_key(r->namespaced ? ns : NULL, name);
@@ -78,24 +78,25 @@ static void put_object(struct kube_watch *w, struct json_object *object)
 		return;
 	version = kube_store_version(kube_meta_str(object, "uid"),
 				     kube_meta_str(object, "resourceVersion"));
-	if (kube_store_touch(w->store, key, version))
+	if (kube_store_mark_if_unchanged(w->store, key, version))
 		return;
 	err.msg[0] = '\0';
 	value = source->decode(object, &err);
-	if (value && source->complete && kube_store_find(w->store, key))
-		source->complete(value, kube_store_find(w->store, key));
+	if (value && source->merge_cached && kube_store_find(w->store, key))
+		source->merge_cached(value, kube_store_find(w->store, key));
 	if (value) {
-		tell(w, key, kube_store_put(w->store, w->spec.part, key, value, version), value);
+		notify(w, key, kube_store_put(w->store, w->spec.partition, key, value, version),
+		       value);
 	} else if (err.msg[0]) {
-		kube_watch_problem(w, KUBE_WATCH_WARN, key, err.msg);
-		kube_store_keep(w->store, key);
+		kube_watch_log(w, KUBE_WATCH_WARN, key, err.msg);
+		kube_store_mark(w->store, key);
 	} else {
-		tell(w, key, kube_store_take(w->store, key), NULL);
+		notify(w, key, kube_store_take(w->store, key), NULL);
 	}
 }
 
 /* Replaces the "cells" array of a Table row with an object keyed by column name. */
-static void cells_name(struct json_object *row, struct json_object *columns)
+static void name_cells(struct json_object *row, struct json_object *columns)
 {
 	struct json_object *cells = kube_json_get(row, "cells"), *named;
 
@@ -110,17 +111,17 @@ static void cells_name(struct json_object *row, struct json_object *columns)
 }
 
 /* Returns a new reference to the object that an item or Table row represents. */
-static struct json_object *object_of(const struct kube_watch *w, struct json_object *item)
+static struct json_object *to_object(const struct kube_watch *w, struct json_object *item)
 {
 	const struct kube_source *source = &w->spec.sources[w->source];
 
-	cells_name(item, w->page.columns);
-	return source->object_of ? source->object_of(item) : json_object_get(item);
+	name_cells(item, w->page.columns);
+	return source->to_object ? source->to_object(item) : json_object_get(item);
 }
 
 void kube_watch_apply_item(struct kube_watch *w, struct json_object *item)
 {
-	struct json_object *object = object_of(w, item);
+	struct json_object *object = to_object(w, item);
 
 	put_object(w, object);
 	json_object_put(object);
@@ -132,17 +133,17 @@ void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint
 		kube_store_free_value(w->store, value);
 		return;
 	}
-	kube_store_restore(w->store, w->spec.part, key, value, version);
-	tell(w, key, NULL, value);
+	kube_store_restore(w->store, w->spec.partition, key, value, version);
+	notify(w, key, NULL, value);
 }
 
 static void del(struct kube_watch *w, struct json_object *item)
 {
-	struct json_object *object = object_of(w, item);
+	struct json_object *object = to_object(w, item);
 	_cleanup_free_ char *key = object_key(w, object);
 
 	if (key)
-		tell(w, key, kube_store_take(w->store, key), NULL);
+		notify(w, key, kube_store_take(w->store, key), NULL);
 	json_object_put(object);
 }
 
@@ -152,8 +153,8 @@ void kube_watch_apply_list_end(struct kube_watch *w)
 	char *key;
 	void *value;
 
-	while ((value = kube_store_take_unseen(w->store, w->spec.part, &pos, &key))) {
-		tell(w, key, value, NULL);
+	while ((value = kube_store_take_unseen(w->store, w->spec.partition, &pos, &key))) {
+		notify(w, key, value, NULL);
 		free(key);
 	}
 	if (w->synced)
@@ -166,7 +167,7 @@ void kube_watch_apply_list_end(struct kube_watch *w)
 }
 
 /* Advances the resume point. Call it only after the event has been applied. */
-static void resume_behind(struct kube_watch *w, struct json_object *object)
+static void set_resume_point(struct kube_watch *w, struct json_object *object)
 {
 	const char *version = kube_meta_str(object, "resourceVersion");
 
@@ -182,7 +183,7 @@ uint64_t kube_watch_position(const struct kube_watch *w)
 	return w->resource_version ? strtoull(w->resource_version, NULL, 10) : 0;
 }
 
-bool kube_watch_is_too_old(struct json_object *status)
+bool kube_watch_is_expired(struct json_object *status)
 {
 	const char *reason = kube_json_str(status, "reason");
 
@@ -195,7 +196,7 @@ static bool apply_error(struct kube_watch *w, struct json_object *status, struct
 	struct json_object *code = kube_json_get(status, "code");
 	struct buf text = {0};
 
-	w->resumable = !kube_watch_is_too_old(status);
+	w->resumable = !kube_watch_is_expired(status);
 	kube_failure_format(&(struct kube_failure){.verb = "error event",
 						   .status = json_object_get_int(code),
 						   .body = status},
@@ -219,7 +220,7 @@ static bool apply_event(struct kube_watch *w, struct json_object *event, struct 
 {
 	const char *type = kube_json_str(event, "type");
 	struct json_object *object = kube_json_get(event, "object");
-	_cleanup_free_ char *what = NULL;
+	_cleanup_free_ char *message = NULL;
 
 	if (strcmp(type, "ERROR") == 0)
 		return apply_error(w, object, err);
@@ -230,11 +231,11 @@ static bool apply_event(struct kube_watch *w, struct json_object *event, struct 
 	} else if (strcmp(type, "DELETED") == 0) {
 		del(w, item_of(object));
 	} else if (strcmp(type, "BOOKMARK") != 0) {
-		what = xasprintf("watch event has unknown type \"%.40s\"", type);
-		kube_watch_problem(w, KUBE_WATCH_WARN, kube_meta_str(object, "name"), what);
+		message = xasprintf("watch event has unknown type \"%.40s\"", type);
+		kube_watch_log(w, KUBE_WATCH_WARN, kube_meta_str(object, "name"), message);
 		return true;
 	}
-	resume_behind(w, object);
+	set_resume_point(w, object);
 	return true;
 }
 
@@ -246,7 +247,7 @@ const struct pb_message *kube_watch_message(const struct kube_watch *w)
 }
 
 /* Each event has a 4-byte big-endian length prefix. */
-size_t kube_watch_take_event(void *user, const uint8_t *data, size_t len, struct err *err)
+size_t kube_watch_consume_event(void *user, const uint8_t *data, size_t len, struct err *err)
 {
 	struct kube_watch *w = user;
 	struct json_object *event;

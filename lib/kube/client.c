@@ -24,7 +24,7 @@ struct kube_client {
 	struct http *http;
 	char *server, *host;
 	struct list calls, informers;
-	size_t crowd;
+	size_t replicas;
 };
 
 struct kube_call {
@@ -66,7 +66,7 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 
 	list_init(&c->calls);
 	list_init(&c->informers);
-	c->crowd = 1;
+	c->replicas = 1;
 	c->loop = loop;
 	c->server = xstrdup(config->server);
 	c->host = xstrdup(host ? host + 3 : config->server);
@@ -126,14 +126,14 @@ struct list *kube_client_informers(struct kube_client *c)
 	return &c->informers;
 }
 
-void kube_client_set_crowd(struct kube_client *c, size_t n)
+void kube_client_set_replicas(struct kube_client *c, size_t n)
 {
-	c->crowd = n;
+	c->replicas = n;
 }
 
-size_t kube_client_crowd(const struct kube_client *c)
+size_t kube_client_replicas(const struct kube_client *c)
 {
-	return c->crowd;
+	return c->replicas;
 }
 
 char *kube_client_url(const struct kube_client *c, const char *path)
@@ -142,7 +142,7 @@ char *kube_client_url(const struct kube_client *c, const char *path)
 }
 
 /* The metric and label names match client-go's. */
-void kube_client_count(const struct kube_client *c, const char *method, int status)
+void kube_client_count_request(const struct kube_client *c, const char *method, int status)
 {
 	static const char *const labels[] = {"code", "host", "method", NULL};
 	static struct metric *requests;
@@ -158,8 +158,8 @@ void kube_client_count(const struct kube_client *c, const char *method, int stat
 }
 
 /* Appends the error message, or nothing if the call succeeded. */
-static void explain(const struct kube_call *call, const struct http_end *end,
-		    struct json_object *body, struct buf *out)
+static void format_error(const struct kube_call *call, const struct http_result *end,
+			 struct json_object *body, struct buf *out)
 {
 	bool success = end->status >= 200 && end->status < 300;
 	const char *error = end->error;
@@ -180,7 +180,7 @@ static void explain(const struct kube_call *call, const struct http_end *end,
 			    out);
 }
 
-static struct json_object *parse_body(const struct kube_call *call, const struct http_end *end)
+static struct json_object *parse_body(const struct kube_call *call, const struct http_result *end)
 {
 	if (!call->schema || !pb_is_object(end->body, end->body_len))
 		return kube_json_parse(end->body, end->body_len);
@@ -188,16 +188,16 @@ static struct json_object *parse_body(const struct kube_call *call, const struct
 				  : pb_status_parse(end->body, end->body_len);
 }
 
-static void on_done(void *user, const struct http_end *end)
+static void on_done(void *user, const struct http_result *end)
 {
 	struct kube_call *call = user;
 	struct json_object *body = NULL;
 	struct buf message = {0};
 
-	kube_client_count(call->client, call->method, end->error ? 0 : end->status);
+	kube_client_count_request(call->client, call->method, end->error ? 0 : end->status);
 	if (!end->error && end->body_len > 0)
 		body = parse_body(call, end);
-	explain(call, end, body, &message);
+	format_error(call, end, body, &message);
 	struct kube_result result = {
 		.ok = message.len == 0,
 		.status = end->error ? 0 : end->status,
@@ -265,7 +265,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 /* A write backlog must not delay Lease renewal. */
 						 .urgent = call->resource == &kube_leases,
 						 /* Events are not time-critical. */
-						 .patient = call->resource == &kube_events,
+						 .low_priority = call->resource == &kube_events,
 						 .on_done = on_done,
 						 .user = call,
 					 });
@@ -343,8 +343,8 @@ struct kube_call *kube_client_create(struct kube_client *c, const struct kube_re
 	return create(c, ref, false, body, done, user);
 }
 
-struct kube_call *kube_client_try(struct kube_client *c, const struct kube_ref *ref,
-				  const char *body, kube_done_fn done, void *user)
+struct kube_call *kube_client_create_dry_run(struct kube_client *c, const struct kube_ref *ref,
+					     const char *body, kube_done_fn done, void *user)
 {
 	return create(c, ref, true, body, done, user);
 }

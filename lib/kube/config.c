@@ -30,8 +30,9 @@ static void files_fini(struct files *f)
 	}
 }
 
-/* Reads and parses one file. With may_miss, a missing file is skipped. */
-static bool files_add(struct files *f, const char *path, size_t len, bool may_miss, struct err *err)
+/* Reads and parses one file. With allow_missing, a missing file is skipped. */
+static bool files_add(struct files *f, const char *path, size_t len, bool allow_missing,
+		      struct err *err)
 {
 	_cleanup_free_ char *name = xstrndup(path, len);
 	struct json_object *object;
@@ -43,7 +44,7 @@ static bool files_add(struct files *f, const char *path, size_t len, bool may_mi
 	e = file_read(name, CREDFILE_MAX, &text);
 	if (e < 0) {
 		buf_fini(&text);
-		if (e == -ENOENT && may_miss)
+		if (e == -ENOENT && allow_missing)
 			return true;
 		return err_set(err, "%s: %s", name, strerror(-e));
 	}

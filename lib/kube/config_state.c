@@ -23,77 +23,78 @@ struct config_state {
 };
 
 /* Server-side apply creates the object or takes it over from the previous pod. */
-static void create(const struct config_state *s, struct keep_step *step)
+static void create(const struct config_state *s, struct write_request *request)
 {
-	step->verb = KEEP_APPLY;
-	step->manager = s->spec.field_manager;
-	step->force = true;
-	buf_json(&step->body,
+	request->verb = WRITER_APPLY;
+	request->manager = s->spec.field_manager;
+	request->force = true;
+	buf_json(&request->body,
 		 "{'apiVersion':'metallb.io/v1beta1','kind':'ConfigurationState',"
 		 "'metadata':{'name':%s,'labels':{'metallb.io/component-type':%s",
 		 s->spec.name, s->spec.component);
 	if (s->spec.node) {
 		_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", s->spec.node);
 
-		buf_json(&step->body, ",'" CONFIG_STATE_NODE "':%s", label);
+		buf_json(&request->body, ",'" CONFIG_STATE_NODE "':%s", label);
 	}
-	buf_json(&step->body, "}");
+	buf_json(&request->body, "}");
 	if (s->pod_uid[0])
-		buf_json(&step->body,
+		buf_json(&request->body,
 			 ",'ownerReferences':"
 			 "[{'apiVersion':'v1','kind':'Pod','name':%s,'uid':%s}]",
 			 s->spec.pod_name, s->pod_uid);
-	buf_json(&step->body, "}}");
+	buf_json(&request->body, "}}");
 }
 
-static void write_status(struct config_state *s, struct keep_step *step)
+static void write_status(struct config_state *s, struct write_request *request)
 {
 	bool valid = !s->errors[0];
-	_cleanup_free_ char *problem =
+	_cleanup_free_ char *summary =
 		xasprintf("configuration error: %.*s", (int)STATE_ERRORS_MAX, s->errors);
 	char since[32];
 
 	/* Avoid empty strings: before 1.21, API servers treat them as null in custom resources. */
-	step->verb = KEEP_MERGE;
-	step->ref.subresource = "status";
-	buf_json(&step->body,
+	request->verb = WRITER_MERGE_PATCH;
+	request->ref.subresource = "status";
+	buf_json(&request->body,
 		 "{'status':{'result':%s,'errorSummary':%s,'conditions':[{'type':%s,'status':%s,"
 		 "'reason':%s,'lastTransitionTime':%s,'message':%s}]",
-		 valid ? "Valid" : "Invalid", valid ? NULL : problem, s->spec.condition,
+		 valid ? "Valid" : "Invalid", valid ? NULL : summary, s->spec.condition,
 		 valid ? "True" : "False", valid ? "Reconciled" : "ConfigurationError",
-		 clock_format_rfc3339(s->since, since), valid ? s->spec.valid_text : problem);
+		 clock_format_rfc3339(s->since, since), valid ? s->spec.valid_text : summary);
 	if (s->health)
-		buf_printf(&step->body, ",\"health\":%s", s->health);
-	buf_json(&step->body, "}}");
+		buf_printf(&request->body, ",\"health\":%s", s->health);
+	buf_json(&request->body, "}}");
 	s->dirty = false;
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next(void *user, const char *key, usec_t now, struct write_request *request)
 {
 	struct config_state *s = user;
 
 	(void)now;
 	if (!s->dirty)
 		return;
-	step->ref = (struct kube_ref){&kube_configurationstates, s->spec.ns, key, NULL};
+	request->ref = (struct kube_ref){&kube_configurationstates, s->spec.ns, key, NULL};
 	if (!s->pod_uid && !s->spec.pod_name[0])
 		s->pod_uid = xstrdup("");
 	if (!s->pod_uid) {
-		step->verb = KEEP_GET;
-		step->ref = (struct kube_ref){&kube_pods, s->spec.ns, s->spec.pod_name, NULL};
+		request->verb = WRITER_GET;
+		request->ref = (struct kube_ref){&kube_pods, s->spec.ns, s->spec.pod_name, NULL};
 	} else if (!s->created) {
-		create(s, step);
+		create(s, request);
 	} else {
-		write_status(s, step);
+		write_status(s, request);
 	}
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct config_state *s = user;
 
 	(void)key;
-	if (verb == KEEP_GET) {
+	if (verb == WRITER_GET) {
 		bool terminating =
 			result->status == 404 ||
 			(result->ok && *kube_meta_str(result->body, "deletionTimestamp"));
@@ -102,7 +103,7 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 			s->dirty = false; /* do not fight the garbage collector */
 		else if (result->ok || result->status == 404)
 			s->pod_uid = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
-	} else if (verb == KEEP_APPLY) {
+	} else if (verb == WRITER_APPLY) {
 		s->created = result->ok;
 	} else {
 		s->created = result->status != 404; /* deleted meanwhile */
@@ -137,10 +138,10 @@ void config_state_deleted(struct config_state *s)
 	s->dirty = s->errors != NULL;
 }
 
-struct keep_spec config_state_keep_spec(struct config_state *s)
+struct writer_spec config_state_writer_spec(struct config_state *s)
 {
-	return (struct keep_spec){
-		.problem = "failed to write ConfigurationState",
+	return (struct writer_spec){
+		.failure_message = "failed to write ConfigurationState",
 		.next = next,
 		.done = done,
 		.user = s,

@@ -23,13 +23,13 @@
 
 /* The first member of every cache entry. */
 struct node {
-	struct list by_use; /* least recently used first */
+	struct list lru_link; /* least recently used first */
 	uint64_t key;
 };
 
-struct cache {
+struct lru {
 	struct table by_key;
-	struct list by_use;
+	struct list lru_link;
 };
 
 struct bucket { /* rate limiting */
@@ -45,56 +45,56 @@ struct group { /* aggregation */
 	size_t n_messages;
 };
 
-struct said { /* deduplication */
+struct recorded { /* deduplication */
 	struct node node;
 	struct kube_event event;
 };
 
 struct kube_correlate {
-	struct cache buckets, groups, said;
+	struct lru buckets, groups, recorded;
 	unsigned serial;
 };
 
-static void cache_init(struct cache *c)
+static void lru_init(struct lru *c)
 {
 	table_init(&c->by_key);
-	list_init(&c->by_use);
+	list_init(&c->lru_link);
 }
 
-static void node_free(struct cache *c, struct node *n)
+static void node_free(struct lru *c, struct node *n)
 {
 	table_del_n(&c->by_key, &n->key, sizeof(n->key));
-	list_del(&n->by_use);
+	list_del(&n->lru_link);
 	free(n);
 }
 
 /* Find and mark as used. */
-static void *cache_find(struct cache *c, uint64_t key)
+static void *lru_find(struct lru *c, uint64_t key)
 {
 	struct node *n = table_find_n(&c->by_key, &key, sizeof(key));
 
 	if (!n)
 		return NULL;
-	list_del(&n->by_use);
-	list_add_tail(&c->by_use, &n->by_use);
+	list_del(&n->lru_link);
+	list_add_tail(&c->lru_link, &n->lru_link);
 	return n;
 }
 
-static void cache_add(struct cache *c, struct node *n, uint64_t key)
+static void lru_add(struct lru *c, struct node *n, uint64_t key)
 {
 	n->key = key;
 	table_set_n(&c->by_key, &key, sizeof(key), n);
-	list_add_tail(&c->by_use, &n->by_use);
+	list_add_tail(&c->lru_link, &n->lru_link);
 }
 
 /* Evicts entries down to `max`. Only for entries that own no other memory. */
-static void cache_trim(struct cache *c, size_t max)
+static void lru_trim(struct lru *c, size_t max)
 {
 	while (table_count(&c->by_key) > max)
-		node_free(c, container_of(c->by_use.next, struct node, by_use));
+		node_free(c, container_of(c->lru_link.next, struct node, lru_link));
 }
 
-static void texts_free(struct kube_event *e)
+static void free_strings(struct kube_event *e)
 {
 	free(e->ns);
 	free(e->name);
@@ -105,37 +105,37 @@ static void texts_free(struct kube_event *e)
 	e->ns = e->name = e->uid = e->resource_version = e->reason = e->message = NULL;
 }
 
-void kube_event_settle(struct kube_event *e)
+void kube_event_release(struct kube_event *e)
 {
 	e->busy = false;
-	texts_free(e);
+	free_strings(e);
 }
 
-static void said_free(struct kube_correlate *k, struct said *s)
+static void recorded_free(struct kube_correlate *k, struct recorded *s)
 {
-	texts_free(&s->event);
+	free_strings(&s->event);
 	free(s->event.event_name);
-	node_free(&k->said, &s->node);
+	node_free(&k->recorded, &s->node);
 }
 
-static struct said *said_of(struct list *by_use)
+static struct recorded *recorded_of(struct list *lru_link)
 {
-	return container_of(container_of(by_use, struct node, by_use), struct said, node);
+	return container_of(container_of(lru_link, struct node, lru_link), struct recorded, node);
 }
 
 /* If the cache is full, evicts the least recently used Event without a pending write. */
-static void said_trim(struct kube_correlate *k)
+static void recorded_trim(struct kube_correlate *k)
 {
 	struct list *pos, *tmp;
 
-	if (table_count(&k->said.by_key) < KUBE_EVENT_CACHE_MAX)
+	if (table_count(&k->recorded.by_key) < KUBE_EVENT_CACHE_MAX)
 		return;
-	list_for_each_safe (pos, tmp, &k->said.by_use) {
-		struct said *s = said_of(pos);
+	list_for_each_safe (pos, tmp, &k->recorded.lru_link) {
+		struct recorded *s = recorded_of(pos);
 
 		if (s->event.busy)
 			continue;
-		said_free(k, s);
+		recorded_free(k, s);
 		return;
 	}
 }
@@ -144,9 +144,9 @@ struct kube_correlate *kube_correlate_new(void)
 {
 	struct kube_correlate *k = xcalloc(1, sizeof(*k));
 
-	cache_init(&k->buckets);
-	cache_init(&k->groups);
-	cache_init(&k->said);
+	lru_init(&k->buckets);
+	lru_init(&k->groups);
+	lru_init(&k->recorded);
 	return k;
 }
 
@@ -154,11 +154,11 @@ struct kube_correlate *kube_correlate_free(struct kube_correlate *k)
 {
 	if (!k)
 		return NULL;
-	while (!list_is_empty(&k->said.by_use))
-		said_free(k, said_of(k->said.by_use.next));
-	cache_trim(&k->buckets, 0);
-	cache_trim(&k->groups, 0);
-	table_fini(&k->said.by_key);
+	while (!list_is_empty(&k->recorded.lru_link))
+		recorded_free(k, recorded_of(k->recorded.lru_link.next));
+	lru_trim(&k->buckets, 0);
+	lru_trim(&k->groups, 0);
+	table_fini(&k->recorded.by_key);
 	table_fini(&k->buckets.by_key);
 	table_fini(&k->groups.by_key);
 	free(k);
@@ -167,15 +167,15 @@ struct kube_correlate *kube_correlate_free(struct kube_correlate *k)
 
 static bool take_token(struct kube_correlate *k, usec_t now, uint64_t key)
 {
-	struct bucket *b = cache_find(&k->buckets, key);
+	struct bucket *b = lru_find(&k->buckets, key);
 	usec_t refills;
 
 	if (!b) {
 		b = xcalloc(1, sizeof(*b));
 		b->filled = now;
 		b->tokens = KUBE_EVENT_BURST;
-		cache_add(&k->buckets, &b->node, key);
-		cache_trim(&k->buckets, KUBE_EVENT_CACHE_MAX);
+		lru_add(&k->buckets, &b->node, key);
+		lru_trim(&k->buckets, KUBE_EVENT_CACHE_MAX);
 	}
 	refills = (now - b->filled) / KUBE_EVENT_REFILL;
 	if (refills > 0) {
@@ -193,14 +193,14 @@ static bool take_token(struct kube_correlate *k, usec_t now, uint64_t key)
 /* Records the message and reports whether its group has reached the aggregation threshold. */
 static bool is_combined(struct kube_correlate *k, usec_t now, uint64_t key, const char *message)
 {
-	struct group *g = cache_find(&k->groups, key);
+	struct group *g = lru_find(&k->groups, key);
 	uint64_t hash = hash_text(HASH_START, message);
 	size_t i = 0;
 
 	if (!g) {
 		g = xcalloc(1, sizeof(*g));
-		cache_add(&k->groups, &g->node, key);
-		cache_trim(&k->groups, KUBE_EVENT_CACHE_MAX);
+		lru_add(&k->groups, &g->node, key);
+		lru_trim(&k->groups, KUBE_EVENT_CACHE_MAX);
 	} else if (now - g->last > KUBE_EVENT_SIMILAR_WITHIN) {
 		g->n_messages = 0;
 	}
@@ -218,7 +218,7 @@ static char *copy(const char *s)
 }
 
 /* Truncates to KUBE_EVENT_MESSAGE_MAX at a UTF-8 character boundary. */
-static char *cut_message(const char *prefix, const char *message)
+static char *truncate_message(const char *prefix, const char *message)
 {
 	char *text = xasprintf("%s%s", prefix, message);
 	size_t len = strlen(text);
@@ -232,15 +232,15 @@ static char *cut_message(const char *prefix, const char *message)
 	return text;
 }
 
-static struct said *say_first(struct kube_correlate *k, usec_t wall, uint64_t key,
-			      const struct kube_event_object *object)
+static struct recorded *record_new(struct kube_correlate *k, usec_t wall, uint64_t key,
+				   const struct kube_event_object *object)
 {
-	struct said *s = xcalloc(1, sizeof(*s));
+	struct recorded *s = xcalloc(1, sizeof(*s));
 	/* Nanoseconds, as in client-go. The serial number makes equal timestamps unique. */
 	unsigned long long stamp = (unsigned long long)wall * 1000 + k->serial++ % 1000;
 
-	said_trim(k);
-	cache_add(&k->said, &s->node, key);
+	recorded_trim(k);
+	lru_add(&k->recorded, &s->node, key);
 	s->event.event_name = name_format(SUBDOMAIN_MAX, "%s.%llx", object->name, stamp);
 	s->event.first = wall;
 	return s;
@@ -255,23 +255,23 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 				      const struct kube_event_object *object, const char *type,
 				      const char *reason, const char *message)
 {
-	_cleanup_free_ char *about = xasprintf(
+	_cleanup_free_ char *involved = xasprintf(
 		"%s/%s/%s/%s/%s", object->resource->group, object->resource->plural,
 		object->ns ? object->ns : "", object->name, object->uid ? object->uid : "");
-	_cleanup_free_ char *similar = xasprintf("%s\n%s\n%s", about, type, reason);
+	_cleanup_free_ char *similar = xasprintf("%s\n%s\n%s", involved, type, reason);
 	_cleanup_free_ char *same = xasprintf("%s\n%s", similar, message);
 	bool combined = is_combined(k, now, hash_of(similar), message);
 	uint64_t key = hash_of(combined ? similar : same);
 	struct kube_event *e;
-	struct said *s;
+	struct recorded *s;
 
-	if (!take_token(k, now, hash_of(about)))
+	if (!take_token(k, now, hash_of(involved)))
 		return NULL;
-	s = cache_find(&k->said, key);
+	s = lru_find(&k->recorded, key);
 	if (!s)
-		s = say_first(k, wall, key, object);
+		s = record_new(k, wall, key, object);
 	e = &s->event;
-	texts_free(e);
+	free_strings(e);
 	e->resource = object->resource;
 	e->ns = copy(object->ns);
 	e->name = copy(object->name);
@@ -279,7 +279,7 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 	e->resource_version = copy(object->resource_version);
 	e->type = strcmp(type, "Warning") == 0 ? "Warning" : "Normal";
 	e->reason = xstrdup(reason);
-	e->message = cut_message(combined ? COMBINED : "", message);
+	e->message = truncate_message(combined ? COMBINED : "", message);
 	e->last = wall;
 	e->count++;
 	return e;

@@ -19,7 +19,7 @@ struct kube_correlate;
 
 /* An Event object, which represents one or more occurrences. */
 struct kube_event {
-	/* The latest occurrence. kube_event_settle() frees these strings. */
+	/* The latest occurrence. kube_event_release() frees these strings. */
 	const struct kube_resource *resource;
 	char *ns, *name, *uid, *resource_version; /* the involved object; "" when unknown */
 	const char *type;                         /* "Normal" or "Warning" */
@@ -42,6 +42,6 @@ struct kube_event *kube_correlate_add(struct kube_correlate *k, usec_t now, usec
 				      const struct kube_event_object *object, const char *type,
 				      const char *reason, const char *message);
 /* Clears `busy` after a write and frees the strings that only the write needed. */
-void kube_event_settle(struct kube_event *e);
+void kube_event_release(struct kube_event *e);
 
 #endif

@@ -21,18 +21,18 @@
 struct kube_elect {
 	struct kube_elect_spec spec;
 	const struct random_source *random;
-	enum kube_elect_order order; /* the current request, or NONE */
-	bool sent;                   /* the request has been issued */
+	enum kube_elect_action action; /* the current request, or NONE */
+	bool sent;                     /* the request has been issued */
 	bool must_stop;
 	usec_t due; /* when to send the next request, if idle */
 	usec_t sent_at;
 	bool must_fetch; /* the cached Lease is missing or stale */
-	bool hinted;     /* the Lease changed during the request, so refetch immediately */
+	bool refetch;    /* the Lease changed during the request, so refetch immediately */
 
 	bool leader;
 	usec_t held_until;
 	bool releasing, released;
-	usec_t release_by;
+	usec_t release_deadline;
 
 	struct json_object *lease; /* as last seen, or NULL */
 	char *observed;            /* its spec as text */
@@ -65,7 +65,8 @@ struct kube_elect *kube_elect_new(const struct kube_elect_spec *spec,
 	e->spec.ns = xstrdup(spec->ns);
 	e->spec.name = xstrdup(spec->name);
 	e->spec.identity = xstrdup(spec->identity);
-	e->spec.former = xstrdup(spec->former ? spec->former : "");
+	e->spec.predecessor_prefix =
+		xstrdup(spec->predecessor_prefix ? spec->predecessor_prefix : "");
 	e->random = random;
 	e->must_fetch = true;
 	e->holder = xstrdup("");
@@ -79,7 +80,7 @@ struct kube_elect *kube_elect_free(struct kube_elect *e)
 	free((void *)(uintptr_t)e->spec.ns);
 	free((void *)(uintptr_t)e->spec.name);
 	free((void *)(uintptr_t)e->spec.identity);
-	free((void *)(uintptr_t)e->spec.former);
+	free((void *)(uintptr_t)e->spec.predecessor_prefix);
 	json_object_put(e->lease);
 	free(e->observed);
 	free(e->holder);
@@ -98,11 +99,11 @@ static bool is_ours(const struct kube_elect *e)
  * in flight, which is safe: every update carries a resourceVersion, so either that write conflicts,
  * or ours does and is retried.
  */
-static bool is_former(const struct kube_elect *e)
+static bool is_predecessor(const struct kube_elect *e)
 {
-	size_t n = strlen(e->spec.former);
+	size_t n = strlen(e->spec.predecessor_prefix);
 
-	return n > 0 && strncmp(e->holder, e->spec.former, n) == 0;
+	return n > 0 && strncmp(e->holder, e->spec.predecessor_prefix, n) == 0;
 }
 
 /* Caches the Lease. Returns false if it has no resourceVersion. */
@@ -128,7 +129,7 @@ static bool observe(struct kube_elect *e, usec_t now, struct json_object *lease)
 	return true;
 }
 
-static bool has_run_out(const struct kube_elect *e, usec_t now)
+static bool has_expired(const struct kube_elect *e, usec_t now)
 {
 	struct json_object *spec = kube_json_get(e->lease, "spec");
 	int64_t seconds = json_object_get_int64(kube_json_get(spec, "leaseDurationSeconds"));
@@ -139,15 +140,15 @@ static bool has_run_out(const struct kube_elect *e, usec_t now)
 	return now >= e->observed_at + duration;
 }
 
-static void order(struct kube_elect *e, enum kube_elect_order what)
+static void set_action(struct kube_elect *e, enum kube_elect_action next)
 {
-	e->order = what;
+	e->action = next;
 	e->sent = false;
 }
 
 static void idle(struct kube_elect *e, usec_t due)
 {
-	order(e, KUBE_ELECT_NOTHING);
+	set_action(e, KUBE_ELECT_NONE);
 	e->due = due;
 }
 
@@ -163,16 +164,16 @@ static void end_release(struct kube_elect *e)
 }
 
 /* Queues the next request immediately. */
-static void go_on(struct kube_elect *e)
+static void queue_request(struct kube_elect *e)
 {
-	order(e, e->must_fetch ? KUBE_ELECT_GET : KUBE_ELECT_UPDATE);
+	set_action(e, e->must_fetch ? KUBE_ELECT_GET : KUBE_ELECT_UPDATE);
 }
 
 /* Schedules the next GET: after the retry period, or now if the Lease is known to have changed. */
 static void wait(struct kube_elect *e, usec_t now)
 {
 	e->must_fetch = true;
-	idle(e, e->hinted ? now : retry_at(e, now));
+	idle(e, e->refetch ? now : retry_at(e, now));
 }
 
 static void recv_get(struct kube_elect *e, usec_t now, int status, struct json_object *lease)
@@ -181,7 +182,7 @@ static void recv_get(struct kube_elect *e, usec_t now, int status, struct json_o
 		if (e->releasing)
 			end_release(e);
 		else
-			order(e, KUBE_ELECT_CREATE);
+			set_action(e, KUBE_ELECT_CREATE);
 		return;
 	}
 	if (status != 200 || !observe(e, now, lease)) {
@@ -192,11 +193,11 @@ static void recv_get(struct kube_elect *e, usec_t now, int status, struct json_o
 		e->leader = false;
 	if (e->releasing) {
 		if (is_ours(e))
-			go_on(e);
+			queue_request(e);
 		else
 			end_release(e);
-	} else if (is_ours(e) || !e->holder[0] || is_former(e) || has_run_out(e, now)) {
-		go_on(e);
+	} else if (is_ours(e) || !e->holder[0] || is_predecessor(e) || has_expired(e, now)) {
+		queue_request(e);
 	} else {
 		wait(e, now);
 	}
@@ -209,23 +210,23 @@ static void recv_write(struct kube_elect *e, usec_t now, int status, struct json
 	if (ok && e->releasing && !e->holder[0]) {
 		end_release(e);
 	} else if (ok && e->releasing) {
-		go_on(e);
+		queue_request(e);
 	} else if (ok && is_ours(e)) {
 		e->leader = true;
 		e->held_until = e->sent_at + e->spec.renew;
 		idle(e, now + e->spec.retry);
 	} else {
 		/* Another candidate won, or the response was lost and the outcome is unknown. */
-		e->hinted |= status == 409;
+		e->refetch |= status == 409;
 		wait(e, now);
 	}
 }
 
 void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_object *lease)
 {
-	enum kube_elect_order was = e->order;
+	enum kube_elect_action was = e->action;
 
-	assert(e->sent && was != KUBE_ELECT_NOTHING);
+	assert(e->sent && was != KUBE_ELECT_NONE);
 	if (was == KUBE_ELECT_GET)
 		recv_get(e, now, status, lease);
 	else
@@ -234,7 +235,7 @@ void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_o
 }
 
 /* Returns the deadline of the in-flight request. */
-static usec_t answer_by(const struct kube_elect *e)
+static usec_t response_deadline(const struct kube_elect *e)
 {
 	return e->sent_at + e->spec.renew / 2;
 }
@@ -245,26 +246,26 @@ void kube_elect_tick(struct kube_elect *e, usec_t now)
 		e->leader = false;
 	if (e->released)
 		return;
-	if (e->releasing && now >= e->release_by) {
-		e->must_stop = e->order != KUBE_ELECT_NOTHING && e->sent;
+	if (e->releasing && now >= e->release_deadline) {
+		e->must_stop = e->action != KUBE_ELECT_NONE && e->sent;
 		end_release(e);
 		return;
 	}
-	if (e->order != KUBE_ELECT_NOTHING && e->sent && now >= answer_by(e)) {
+	if (e->action != KUBE_ELECT_NONE && e->sent && now >= response_deadline(e)) {
 		e->must_stop = true;
 		e->must_fetch = true;
 		idle(e, now);
 	}
-	if (e->order == KUBE_ELECT_NOTHING && now >= e->due)
-		go_on(e);
+	if (e->action == KUBE_ELECT_NONE && now >= e->due)
+		queue_request(e);
 }
 
-void kube_elect_hint_free(struct kube_elect *e, usec_t now, struct json_object *lease)
+void kube_elect_notify_released(struct kube_elect *e, usec_t now, struct json_object *lease)
 {
 	if (e->leader || e->releasing)
 		return;
-	if (e->order != KUBE_ELECT_NOTHING) {
-		e->hinted = e->sent;
+	if (e->action != KUBE_ELECT_NONE) {
+		e->refetch = e->sent;
 		return;
 	}
 	if (!lease || !observe(e, now, lease))
@@ -275,12 +276,12 @@ void kube_elect_hint_free(struct kube_elect *e, usec_t now, struct json_object *
 
 usec_t kube_elect_deadline(const struct kube_elect *e)
 {
-	usec_t due = e->order == KUBE_ELECT_NOTHING ? e->due : answer_by(e);
+	usec_t due = e->action == KUBE_ELECT_NONE ? e->due : response_deadline(e);
 
 	if (e->leader && e->held_until < due)
 		due = e->held_until;
-	if (e->releasing && !e->released && e->release_by < due)
-		due = e->release_by;
+	if (e->releasing && !e->released && e->release_deadline < due)
+		due = e->release_deadline;
 	return due;
 }
 
@@ -311,7 +312,7 @@ static void fill_record(const struct kube_elect *e, struct json_object *spec, us
 	if (strcmp(kube_json_str(spec, "holderIdentity"), e->spec.identity) != 0) {
 		set_str(spec, "acquireTime", text);
 		set_int(spec, "leaseTransitions",
-			e->order == KUBE_ELECT_CREATE ? 0 : transitions + 1);
+			e->action == KUBE_ELECT_CREATE ? 0 : transitions + 1);
 	}
 	set_str(spec, "holderIdentity", e->spec.identity);
 	set_int(spec, "leaseDurationSeconds", e->spec.duration / USEC_PER_SEC);
@@ -334,7 +335,7 @@ static void build_body(struct kube_elect *e, usec_t wall)
 {
 	struct json_object *lease = NULL, *spec = NULL;
 
-	if (e->order == KUBE_ELECT_CREATE || !e->lease ||
+	if (e->action == KUBE_ELECT_CREATE || !e->lease ||
 	    json_object_deep_copy(e->lease, &lease, NULL) != 0)
 		lease = new_lease(e);
 	spec = kube_json_get(lease, "spec");
@@ -348,24 +349,24 @@ static void build_body(struct kube_elect *e, usec_t wall)
 	json_object_put(lease);
 }
 
-enum kube_elect_order kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
-					const char **body)
+enum kube_elect_action kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
+					 const char **body)
 {
 	if (e->must_stop) {
 		e->must_stop = false;
 		return KUBE_ELECT_STOP;
 	}
-	if (e->order == KUBE_ELECT_NOTHING || e->sent)
-		return KUBE_ELECT_NOTHING;
+	if (e->action == KUBE_ELECT_NONE || e->sent)
+		return KUBE_ELECT_NONE;
 	e->sent = true;
 	e->sent_at = now;
-	if (e->order == KUBE_ELECT_GET) {
-		e->hinted = false;
+	if (e->action == KUBE_ELECT_GET) {
+		e->refetch = false;
 	} else {
 		build_body(e, wall);
 		*body = e->body;
 	}
-	return e->order;
+	return e->action;
 }
 
 void kube_elect_release(struct kube_elect *e, usec_t now)
@@ -376,13 +377,13 @@ void kube_elect_release(struct kube_elect *e, usec_t now)
 		return;
 	e->releasing = true;
 	e->leader = false;
-	e->release_by = now + KUBE_ELECT_RELEASE_MAX;
+	e->release_deadline = now + KUBE_ELECT_RELEASE_TIMEOUT;
 	/* An in-flight write may have acquired the Lease. */
-	if (!held && e->order != KUBE_ELECT_CREATE && e->order != KUBE_ELECT_UPDATE) {
-		e->must_stop = e->order != KUBE_ELECT_NOTHING && e->sent;
+	if (!held && e->action != KUBE_ELECT_CREATE && e->action != KUBE_ELECT_UPDATE) {
+		e->must_stop = e->action != KUBE_ELECT_NONE && e->sent;
 		end_release(e);
-	} else if (e->order == KUBE_ELECT_NOTHING) {
-		go_on(e);
+	} else if (e->action == KUBE_ELECT_NONE) {
+		queue_request(e);
 	}
 }
 

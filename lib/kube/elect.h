@@ -12,17 +12,17 @@
 struct json_object;
 struct kube_elect;
 
-#define KUBE_ELECT_IDENTITY_MAX 512
-#define KUBE_ELECT_RELEASE_MAX  (5 * USEC_PER_SEC) /* timeout for releasing the Lease */
+#define KUBE_ELECT_IDENTITY_MAX    512
+#define KUBE_ELECT_RELEASE_TIMEOUT (5 * USEC_PER_SEC) /* timeout for releasing the Lease */
 
 struct kube_elect_spec {
 	const char *ns, *name, *identity;
-	const char *former; /* see kube_lease.h */
+	const char *predecessor_prefix; /* see kube_lease.h */
 	usec_t duration, renew, retry;
 };
 
-enum kube_elect_order {
-	KUBE_ELECT_NOTHING,
+enum kube_elect_action {
+	KUBE_ELECT_NONE,
 	KUBE_ELECT_GET,
 	KUBE_ELECT_CREATE, /* with *body */
 	KUBE_ELECT_UPDATE, /* with *body */
@@ -37,14 +37,14 @@ struct kube_elect *kube_elect_free(struct kube_elect *e);
 void kube_elect_recv(struct kube_elect *e, usec_t now, int status, struct json_object *lease);
 void kube_elect_tick(struct kube_elect *e, usec_t now);
 /* Tries to acquire a Lease immediately after a watch shows it released, or deleted (NULL). */
-void kube_elect_hint_free(struct kube_elect *e, usec_t now, struct json_object *lease);
+void kube_elect_notify_released(struct kube_elect *e, usec_t now, struct json_object *lease);
 usec_t kube_elect_deadline(const struct kube_elect *e);
 /*
- * Returns the next action. After any input, call it until it returns KUBE_ELECT_NOTHING. `wall`
+ * Returns the next action. After any input, call it until it returns KUBE_ELECT_NONE. `wall`
  * provides the Lease timestamps. *body is borrowed.
  */
-enum kube_elect_order kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
-					const char **body);
+enum kube_elect_action kube_elect_output(struct kube_elect *e, usec_t now, usec_t wall,
+					 const char **body);
 /* Starts releasing the Lease. kube_elect_is_released() turns true on success or timeout. */
 void kube_elect_release(struct kube_elect *e, usec_t now);
 bool kube_elect_is_released(const struct kube_elect *e);

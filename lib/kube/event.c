@@ -79,7 +79,7 @@ static struct json_object *involved_object(const struct kube_event *e)
 }
 
 /* core/v1 Event, the fields that kubectl describe and get events show. */
-static struct json_object *whole_event(const struct kube_recorder *r, const struct kube_event *e)
+static struct json_object *event_json(const struct kube_recorder *r, const struct kube_event *e)
 {
 	struct json_object *o = json_object_new_object(), *meta = json_object_new_object();
 	struct json_object *source = json_object_new_object();
@@ -117,7 +117,7 @@ static struct json_object *count_patch(const struct kube_event *e)
 static void job_end(struct job *j)
 {
 	list_del(&j->in_recorder);
-	kube_event_settle(j->event);
+	kube_event_release(j->event);
 	free(j);
 }
 
@@ -139,7 +139,7 @@ static bool may_retry(const struct job *j, const struct kube_result *result)
 }
 
 /* Reports whether the write failed because the namespace is terminating, which is harmless. */
-static bool ns_is_going(const struct kube_result *result)
+static bool is_namespace_terminating(const struct kube_result *result)
 {
 	struct json_object *causes =
 		kube_json_get(kube_json_get(result->body, "details"), "causes");
@@ -179,7 +179,7 @@ static void on_written(void *user, const struct kube_result *result)
 		job_wait(j, 0);
 	} else if (may_retry(j, result)) {
 		job_wait(j, clock_now() + (RETRY_DELAY << j->tries) + result->retry_after);
-	} else if (ns_is_going(result)) {
+	} else if (is_namespace_terminating(result)) {
 		log_debug("kube: dropped Event in terminating namespace", "object", e->name,
 			  "reason", e->reason, NULL);
 		job_end(j);
@@ -196,7 +196,7 @@ static void job_write(struct job *j)
 	struct kube_recorder *r = j->recorder;
 	struct kube_event *e = j->event;
 	struct kube_ref ref = {.resource = &kube_events, .ns = event_ns(e), .name = e->event_name};
-	struct json_object *body = e->written ? count_patch(e) : whole_event(r, e);
+	struct json_object *body = e->written ? count_patch(e) : event_json(r, e);
 	const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
 
 	list_del(&j->in_recorder);

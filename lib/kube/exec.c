@@ -3,7 +3,7 @@
 #include <stdint.h>
 #include <string.h>
 
-enum { OP_MORE, OP_TEXT, OP_BINARY, OP_CLOSE = 8, OP_PING, OP_PONG };
+enum { OP_CONTINUATION, OP_TEXT, OP_BINARY, OP_CLOSE = 8, OP_PING, OP_PONG };
 enum { CHANNEL_OUT = 1, CHANNEL_ERR, CHANNEL_STATUS };
 
 struct frame {
@@ -72,7 +72,7 @@ bool exec_parse(const char *data, size_t len, struct exec_output *o)
 			continue;
 		if (f.op > OP_BINARY)
 			return false;
-		if (f.op != OP_MORE && f.len > 0) {
+		if (f.op != OP_CONTINUATION && f.len > 0) {
 			to = channel(o, *f.data++);
 			f.len--;
 		}

@@ -16,7 +16,7 @@
 
 struct exec_call {
 	struct kube_client *client;
-	struct kube_exec what; /* without its argv */
+	struct kube_exec exec; /* without its argv */
 	char *ns, *pod;
 	struct buf data; /* the raw response body */
 	int status;
@@ -46,12 +46,12 @@ static bool on_data(void *user, const void *data, size_t len)
 	struct exec_call *x = user;
 
 	buf_add(&x->data, data, len);
-	return x->data.len <= x->what.max + FRAMES_MAX && (x->status != 101 || !has_ended(x));
+	return x->data.len <= x->exec.max + FRAMES_MAX && (x->status != 101 || !has_ended(x));
 }
 
 /* Appends the error message, or nothing if the command succeeded. */
-static void explain(const struct exec_call *x, const struct http_end *end,
-		    const struct exec_output *o, struct json_object *status, struct buf *out)
+static void format_error(const struct exec_call *x, const struct http_result *end,
+			 const struct exec_output *o, struct json_object *status, struct buf *out)
 {
 	struct kube_failure f = {.verb = "exec",
 				 .resource = &kube_pods,
@@ -61,26 +61,26 @@ static void explain(const struct exec_call *x, const struct http_end *end,
 				 .body = status,
 				 .text = buf_str(&x->data),
 				 .text_len = x->data.len};
-	_cleanup_free_ char *why = NULL;
+	_cleanup_free_ char *reason = NULL;
 
-	if (x->status == 101 && x->data.len > x->what.max + FRAMES_MAX) {
-		why = xasprintf("more than %zu bytes of output", x->what.max);
+	if (x->status == 101 && x->data.len > x->exec.max + FRAMES_MAX) {
+		reason = xasprintf("more than %zu bytes of output", x->exec.max);
 	} else if (x->status == 101 && o->status.len > 0) {
 		if (strcmp(kube_json_str(status, "status"), "Success") == 0)
 			return;
-		why = xasprintf("%s %.*s", kube_json_str(status, "message"),
-				(int)(o->err.len < KUBE_STATUS_TEXT_MAX ? o->err.len
-									: KUBE_STATUS_TEXT_MAX),
-				buf_str(&o->err));
+		reason = xasprintf("%s %.*s", kube_json_str(status, "message"),
+				   (int)(o->err.len < KUBE_STATUS_TEXT_MAX ? o->err.len
+									   : KUBE_STATUS_TEXT_MAX),
+				   buf_str(&o->err));
 	} else if (x->status == 101 || x->status == 0) {
-		why = xstrdup(end->error ? end->error
-					 : "the connection closed before the command exited");
+		reason = xstrdup(end->error ? end->error
+					    : "the connection closed before the command exited");
 	}
-	f.error = why;
+	f.error = reason;
 	kube_failure_format(&f, out);
 }
 
-static void on_done(void *user, const struct http_end *end)
+static void on_done(void *user, const struct http_result *end)
 {
 	struct exec_call *x = user;
 	struct exec_output o = {0};
@@ -93,8 +93,8 @@ static void on_done(void *user, const struct http_end *end)
 	struct json_object *status = framed ? kube_json_parse(buf_str(&o.status), o.status.len)
 					    : kube_json_parse(buf_str(&x->data), x->data.len);
 
-	kube_client_count(x->client, "GET", x->status);
-	explain(x, end, &o, status, &message);
+	kube_client_count_request(x->client, "GET", x->status);
+	format_error(x, end, &o, status, &message);
 	x->done(x->user, &(struct kube_result){.ok = message.len == 0,
 					       .status = x->status,
 					       .reason = kube_json_str(status, "reason"),
@@ -110,24 +110,24 @@ static void on_done(void *user, const struct http_end *end)
 	free(x);
 }
 
-void kube_client_exec(struct kube_client *c, const struct kube_exec *what, kube_done_fn done,
+void kube_client_exec(struct kube_client *c, const struct kube_exec *exec, kube_done_fn done,
 		      void *user)
 {
-	struct kube_ref ref = {&kube_pods, what->ns, what->pod, "exec"};
+	struct kube_ref ref = {&kube_pods, exec->ns, exec->pod, "exec"};
 	_cleanup_(buf_fini) struct buf path = {0};
 	struct exec_call *x = xcalloc(1, sizeof(*x));
 
 	x->client = c;
-	x->what = *what;
-	x->ns = xstrdup(what->ns);
-	x->pod = xstrdup(what->pod);
+	x->exec = *exec;
+	x->ns = xstrdup(exec->ns);
+	x->pod = xstrdup(exec->pod);
 	x->done = done;
 	x->user = user;
 	kube_path(&ref, &path);
-	kube_path_query(&path, "container", what->container);
+	kube_path_query(&path, "container", exec->container);
 	kube_path_query(&path, "stdout", "true");
 	kube_path_query(&path, "stderr", "true");
-	for (const char *const *arg = what->argv; *arg; arg++)
+	for (const char *const *arg = exec->argv; *arg; arg++)
 		kube_path_query(&path, "command", *arg);
 	_cleanup_free_ char *url = kube_client_url(c, buf_str(&path));
 

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#define REST_KEEP ((size_t)64 << 10) /* memory kept between lines */
-#define NAME_SCAN 2048               /* bytes of an oversized line to search for a name */
+#define RETAINED_CAPACITY ((size_t)64 << 10) /* memory kept between lines */
+#define NAME_SCAN         2048               /* bytes of an oversized line to search for a name */
 
 void kube_frame_init(struct kube_frame *f)
 {
@@ -21,7 +21,7 @@ void kube_frame_fini(struct kube_frame *f)
 
 void kube_frame_clear(struct kube_frame *f)
 {
-	if (f->rest.cap > REST_KEEP)
+	if (f->rest.cap > RETAINED_CAPACITY)
 		buf_fini(&f->rest);
 	else
 		buf_clear(&f->rest);
@@ -36,7 +36,7 @@ static bool is_blank(const char *line, size_t len)
 }
 
 /* Rejects an oversized line. The error quotes the first "name", which is normally the object's. */
-static bool refuse_long(struct kube_frame *f, const char *more, size_t len, struct err *err)
+static bool reject_oversized(struct kube_frame *f, const char *more, size_t len, struct err *err)
 {
 	static const char key[] = "\"name\":\"";
 	const char *name;
@@ -67,7 +67,7 @@ bool kube_frame_recv(struct kube_frame *f, const void *data, size_t len, kube_li
 		size_t line_len = n;
 
 		if (f->rest.len + n > f->max)
-			return refuse_long(f, p, n, err);
+			return reject_oversized(f, p, n, err);
 		if (!newline || f->rest.len > 0) {
 			buf_add(&f->rest, p, n);
 			line = f->rest.data;

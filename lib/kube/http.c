@@ -8,7 +8,7 @@
  * pools.
  *
  * libcurl forbids adding or removing transfers from its callbacks. `callback_depth` tracks the
- * callback depth, and such operations are deferred to settle().
+ * callback depth, and such operations are deferred to run_deferred().
  *
  * Redirects, response decompression and cookies are not supported.
  */
@@ -37,11 +37,12 @@
  * Detects a dead peer within 30 s. TCP keepalives start after KEEPALIVE_S of idle time, and the
  * connection fails at the first keepalive after USER_TIMEOUT_MS without a reply.
  */
-#define KEEPALIVE_S      15
-#define KEEPALIVE_EACH_S 5
-#define USER_TIMEOUT_MS  25000               /* also applies to unacknowledged data */
-#define CONNECTIONS_KEPT (2 * HTTP_BUSY_MAX) /* enough for HTTP/1.1 requests plus streams */
-#define SPARE_HANDLES    4                   /* 37 kB each */
+#define KEEPALIVE_S          15
+#define KEEPALIVE_INTERVAL_S 5
+#define USER_TIMEOUT_MS      25000                    /* also applies to unacknowledged data */
+#define CONNECTIONS_CACHED   (2 * HTTP_IN_FLIGHT_MAX) /* enough for HTTP/1.1 requests plus streams \
+						       */
+#define SPARE_HANDLES 4                               /* 37 kB each */
 /*
  * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
  * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
@@ -64,10 +65,10 @@ struct sock {
 	ev_io io;
 	struct pool *pool;
 	struct list in_http; /* in http.batched, or none */
-	bool unhurried;
+	bool batch_reads;
 };
 
-enum place { CALL_QUEUED, CALL_STARTED, CALL_DONE };
+enum call_state { CALL_QUEUED, CALL_STARTED, CALL_DONE };
 
 struct http_call {
 	struct list in_http; /* in http.queued, .low_priority, .started or .done */
@@ -79,24 +80,24 @@ struct http_call {
 	struct buf body;
 	char *warning;
 	char error[CURL_ERROR_SIZE];
-	const char *refusal; /* the error for on_done, or NULL */
+	const char *abort_reason; /* the error for on_done, or NULL */
 	usec_t retry_after;
 	int64_t date; /* Date header in Unix seconds; 0 when absent */
 	int status;
-	enum place place;
-	bool cancelled; /* canceled from a callback; settle() frees the call */
+	enum call_state call_state;
+	bool canceled; /* canceled from a callback; run_deferred() frees the call */
 };
 
 struct http {
 	struct ev_loop *loop;
-	struct list pools, queued, patient, started, done;
+	struct list pools, queued, low_priority, started, done;
 	struct pool *current[POOL_KINDS]; /* the pools for new requests */
-	size_t n_busy;                    /* started, not streaming */
-	int inside;
-	ev_timer work;        /* runs settle() from the event loop */
-	struct pace pace;     /* read batching for `batch_reads` streams */
-	struct list gathered; /* sockets that are read once per batch interval */
-	ev_timer round;
+	size_t n_in_flight;               /* started, not streaming */
+	int callback_depth;
+	ev_timer work;                /* runs run_deferred() from the event loop */
+	struct read_batch read_batch; /* read batching for `batch_reads` streams */
+	struct list batched;          /* sockets that are read once per batch interval */
+	ev_timer batch_timer;
 	CURL *spare[SPARE_HANDLES];
 	size_t n_spare;
 
@@ -104,10 +105,10 @@ struct http {
 	char *ca_data, *cert_data, *key_data;
 	struct credfile ca_file, cert_file, key_file, token_file;
 	struct buf token;
-	bool insecure, token_refused, has_cancelled;
+	bool insecure, token_rejected, has_canceled;
 };
 
-static void settle(struct http *h);
+static void run_deferred(struct http *h);
 
 static struct http_call *call_of(CURL *easy)
 {
@@ -119,29 +120,29 @@ static struct http_call *call_of(CURL *easy)
 
 /* ---- pools, sockets and timers ---- */
 
-static void sock_gather(struct sock *s)
+static void sock_batch(struct sock *s)
 {
 	struct http *h = s->pool->http;
 
 	ev_io_stop(h->loop, &s->io);
-	if (list_is_empty(&h->gathered))
-		ev_timer_again(h->loop, &h->round);
-	list_add_tail(&h->gathered, &s->in_http);
+	if (list_is_empty(&h->batched))
+		ev_timer_again(h->loop, &h->batch_timer);
+	list_add_tail(&h->batched, &s->in_http);
 }
 
-static void on_round(struct ev_loop *loop, ev_timer *t, int revents)
+static void on_batch_timer(struct ev_loop *loop, ev_timer *t, int revents)
 {
 	struct http *h = t->data;
 	struct list *pos, *tmp;
 
 	(void)revents;
-	pace_round_over(&h->pace, clock_now());
-	if (!h->pace.gathers)
+	read_batch_end_interval(&h->read_batch, clock_now());
+	if (!h->read_batch.batching)
 		ev_timer_stop(loop, t);
-	list_for_each_safe (pos, tmp, &h->gathered) {
+	list_for_each_safe (pos, tmp, &h->batched) {
 		struct sock *s = container_of(pos, struct sock, in_http);
 
-		if (h->pace.gathers) {
+		if (h->read_batch.batching) {
 			ev_feed_event(loop, &s->io, EV_READ);
 		} else {
 			list_del(&s->in_http);
@@ -158,15 +159,15 @@ static void on_socket(struct ev_loop *loop, ev_io *io, int revents)
 	int running;
 
 	(void)loop;
-	if (s->unhurried && h->pace.gathers && list_is_empty(&s->in_http))
-		sock_gather(s);
-	h->inside++;
+	if (s->batch_reads && h->read_batch.batching && list_is_empty(&s->in_http))
+		sock_batch(s);
+	h->callback_depth++;
 	curl_multi_socket_action(p->multi, io->fd,
 				 (revents & EV_READ ? CURL_CSELECT_IN : 0) |
 					 (revents & EV_WRITE ? CURL_CSELECT_OUT : 0),
 				 &running);
-	h->inside--;
-	settle(h);
+	h->callback_depth--;
+	run_deferred(h);
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
@@ -177,13 +178,13 @@ static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)loop;
 	(void)revents;
-	h->inside++;
+	h->callback_depth++;
 	curl_multi_socket_action(p->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-	h->inside--;
-	settle(h);
+	h->callback_depth--;
+	run_deferred(h);
 }
 
-static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *assigned)
+static int on_curl_socket(CURL *easy, curl_socket_t fd, int message, void *user, void *assigned)
 {
 	struct pool *p = user;
 	struct sock *s = assigned;
@@ -193,7 +194,7 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *user, vo
 		ev_io_stop(p->http->loop, &s->io);
 		list_del(&s->in_http);
 	}
-	if (what == CURL_POLL_REMOVE) {
+	if (message == CURL_POLL_REMOVE) {
 		free(s);
 		curl_multi_assign(p->multi, fd, NULL);
 		return 0;
@@ -207,9 +208,10 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *user, vo
 	/* May be NULL: newer libcurl versions close connections with an internal handle. */
 	const struct http_call *c = call_of(easy);
 
-	s->unhurried = what == CURL_POLL_IN && c && c->req.unhurried;
+	s->batch_reads = message == CURL_POLL_IN && c && c->req.batch_reads;
 	ev_io_init(&s->io, on_socket, fd,
-		   (what & CURL_POLL_IN ? EV_READ : 0) | (what & CURL_POLL_OUT ? EV_WRITE : 0));
+		   (message & CURL_POLL_IN ? EV_READ : 0) |
+			   (message & CURL_POLL_OUT ? EV_WRITE : 0));
 	s->io.data = s;
 	ev_io_start(p->http->loop, &s->io);
 	return 0;
@@ -245,7 +247,7 @@ static void pool_new(struct http *h, enum pool_kind kind)
 	curl_multi_setopt(p->multi, CURLMOPT_TIMERDATA, p);
 	curl_multi_setopt(p->multi, CURLMOPT_PIPELINING,
 			  kind == POOL_STREAMS ? CURLPIPE_NOTHING : CURLPIPE_MULTIPLEX);
-	curl_multi_setopt(p->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_KEPT);
+	curl_multi_setopt(p->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_CACHED);
 	list_add_head(&h->pools, &p->in_http);
 	h->current[kind] = p;
 }
@@ -285,7 +287,7 @@ static void pools_sweep(struct http *h)
 /* ---- calls ---- */
 
 /* Warning: 299 - "text" (RFC 7234, 5.5) */
-static void keep_warning(struct http_call *c, const char *line, size_t len)
+static void parse_warning(struct http_call *c, const char *line, size_t len)
 {
 	const char *start = memchr(line, '"', len);
 	const char *end = start ? memchr(start + 1, '"', (size_t)(line + len - start - 1)) : NULL;
@@ -294,7 +296,7 @@ static void keep_warning(struct http_call *c, const char *line, size_t len)
 		c->warning = xstrndup(start + 1, (size_t)(end - start - 1));
 }
 
-static void keep_date(struct http_call *c, const char *text, size_t len)
+static void parse_date(struct http_call *c, const char *text, size_t len)
 {
 	_cleanup_free_ char *date = xstrndup(text, len);
 	time_t t = curl_getdate(date, NULL);
@@ -309,12 +311,12 @@ static size_t on_header(char *line, size_t size, size_t n, void *user)
 	long status = 0;
 	curl_off_t retry_after = 0;
 
-	if (c->cancelled)
+	if (c->canceled)
 		return 0;
 	if (len >= 8 && strncasecmp(line, "warning:", 8) == 0)
-		keep_warning(c, line, len);
+		parse_warning(c, line, len);
 	if (len >= 5 && strncasecmp(line, "date:", 5) == 0)
-		keep_date(c, line + 5, len - 5);
+		parse_date(c, line + 5, len - 5);
 	if (len > 2 || (len > 0 && line[0] != '\r' && line[0] != '\n'))
 		return len;
 	curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
@@ -338,18 +340,18 @@ static size_t on_body(char *data, size_t size, size_t n, void *user)
 	struct http_call *c = user;
 	size_t len = size * n;
 
-	if (c->cancelled)
+	if (c->canceled)
 		return CURL_WRITEFUNC_ERROR;
-	if (c->req.unhurried)
-		pace_count(&c->http->pace, clock_now());
+	if (c->req.batch_reads)
+		read_batch_count(&c->http->read_batch, clock_now());
 	if (c->req.on_data) {
 		if (c->req.on_data(c->req.user, data, len))
 			return len;
-		c->refusal = "the response handler aborted the request";
+		c->abort_reason = "the response handler aborted the request";
 		return CURL_WRITEFUNC_ERROR;
 	}
 	if (c->body.len + len > HTTP_BODY_MAX) {
-		c->refusal = "the response is larger than 64 MiB";
+		c->abort_reason = "the response is larger than 64 MiB";
 		return CURL_WRITEFUNC_ERROR;
 	}
 	buf_add(&c->body, data, len);
@@ -409,22 +411,22 @@ static void set_transport(struct http_call *c)
 
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-	bool shares = kind_of(c) == POOL_REQUESTS;
+	bool multiplexed = kind_of(c) == POOL_REQUESTS;
 
 	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION,
-			 (long)(shares ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
+			 (long)(multiplexed ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
 	/* Wait for ALPN to show whether multiplexing is possible. Without TLS, it never is. */
 	curl_easy_setopt(easy, CURLOPT_PIPEWAIT,
-			 shares && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
+			 multiplexed && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
 	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
 			 (long)(HTTP_CONNECT_TIMEOUT / USEC_PER_MSEC));
 	curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
 	curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
-	curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_EACH_S);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_INTERVAL_S);
 	curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
-			 shares ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
+			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
 	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
 	if (h->proxy_url)
 		curl_easy_setopt(easy, CURLOPT_PROXY, h->proxy_url);
@@ -465,7 +467,7 @@ static void add_websocket_headers(struct http_call *c)
 	add_header(c, "Sec-WebSocket-Protocol", c->req.websocket);
 }
 
-static void add_own_headers(struct http_call *c)
+static void add_extra_headers(struct http_call *c)
 {
 	for (const char *s = c->http->headers; s && *s; s += strcspn(s, "\n") + 1) {
 		_cleanup_free_ char *line = xstrndup(s, strcspn(s, "\n"));
@@ -481,7 +483,7 @@ static void set_headers(struct http_call *c)
 {
 	const struct http_request *r = &c->req;
 
-	add_own_headers(c);
+	add_extra_headers(c);
 	if (r->websocket)
 		add_websocket_headers(c);
 	add_header(c, "Accept", r->accept ? r->accept : "application/json");
@@ -571,7 +573,7 @@ static void free_text(const char *s)
 	free((void *)(uintptr_t)s);
 }
 
-static void easy_give_back(struct http *h, CURL *easy, enum pool_kind kind)
+static void easy_release(struct http *h, CURL *easy, enum pool_kind kind)
 {
 	if (kind == POOL_STREAMS || h->n_spare == SPARE_HANDLES) {
 		curl_easy_cleanup(easy);
@@ -589,10 +591,10 @@ static void call_detach(struct http_call *c)
 	if (c->pool) {
 		curl_multi_remove_handle(c->pool->multi, c->easy);
 		c->pool->n_calls--;
-		c->http->n_busy -= !c->req.on_data;
+		c->http->n_in_flight -= !c->req.on_data;
 		c->pool = NULL;
 	}
-	easy_give_back(c->http, c->easy, kind_of(c));
+	easy_release(c->http, c->easy, kind_of(c));
 	c->easy = NULL;
 	curl_slist_free_all(c->headers);
 	curl_slist_free_all(c->connect_to);
@@ -614,13 +616,13 @@ static void call_free(struct http_call *c)
 	free(c);
 }
 
-static void call_move(struct http_call *c, enum place place)
+static void call_move(struct http_call *c, enum call_state call_state)
 {
 	struct http *h = c->http;
 
 	list_del(&c->in_http);
-	list_add_tail(place == CALL_STARTED ? &h->started : &h->done, &c->in_http);
-	c->place = place;
+	list_add_tail(call_state == CALL_STARTED ? &h->started : &h->done, &c->in_http);
+	c->call_state = call_state;
 }
 
 /* ---- credentials ---- */
@@ -642,9 +644,9 @@ static void refresh_credentials(struct http *h)
 {
 	usec_t now = clock_now();
 
-	if (credfile_changed(&h->token_file, now, h->token_refused))
+	if (credfile_changed(&h->token_file, now, h->token_rejected))
 		read_token(h);
-	h->token_refused = false;
+	h->token_rejected = false;
 	bool ca = credfile_changed(&h->ca_file, now, false);
 	bool cert = credfile_changed(&h->cert_file, now, false);
 	bool key = credfile_changed(&h->key_file, now, false);
@@ -654,10 +656,10 @@ static void refresh_credentials(struct http *h)
 
 /* ---- dispatch and completion ---- */
 
-static void call_fail(struct http_call *c, const char *why)
+static void call_fail(struct http_call *c, const char *reason)
 {
 	call_detach(c);
-	c->refusal = why;
+	c->abort_reason = reason;
 	call_move(c, CALL_DONE);
 	ev_timer_start(c->http->loop, &c->http->work);
 }
@@ -686,11 +688,11 @@ static void call_launch(struct http_call *c)
 	}
 	c->pool = p;
 	p->n_calls++;
-	h->n_busy += !c->req.on_data;
+	h->n_in_flight += !c->req.on_data;
 	call_move(c, CALL_STARTED);
 }
 
-static bool goes_first(const struct http_call *c)
+static bool bypasses_queue(const struct http_call *c)
 {
 	return c->req.on_data || c->req.urgent;
 }
@@ -703,12 +705,12 @@ static void launch_queued(struct http *h)
 	list_for_each_safe (pos, tmp, &h->queued) {
 		struct http_call *c = container_of(pos, struct http_call, in_http);
 
-		if (h->n_busy >= HTTP_BUSY_MAX && !goes_first(c))
+		if (h->n_in_flight >= HTTP_IN_FLIGHT_MAX && !bypasses_queue(c))
 			return;
 		call_launch(c);
 	}
-	while (h->n_busy < HTTP_PATIENT_MAX && !list_is_empty(&h->patient))
-		call_launch(container_of(h->patient.next, struct http_call, in_http));
+	while (h->n_in_flight < HTTP_LOW_PRIORITY_MAX && !list_is_empty(&h->low_priority))
+		call_launch(container_of(h->low_priority.next, struct http_call, in_http));
 }
 
 /* Moves completed transfers to the done list. */
@@ -723,42 +725,42 @@ static void reap(struct http *h, struct pool *p)
 
 		if (result == CURLE_OPERATION_TIMEDOUT && pool_is_current(p))
 			pools_renew(h);
-		if (result != CURLE_OK && !c->refusal) {
+		if (result != CURLE_OK && !c->abort_reason) {
 			if (!c->error[0])
 				snprintf(c->error, sizeof(c->error), "%s",
 					 curl_easy_strerror(result));
-			c->refusal = c->error;
+			c->abort_reason = c->error;
 		}
 		if (result == CURLE_OK && c->status == 401)
-			h->token_refused = true;
+			h->token_rejected = true;
 		call_detach(c);
 		call_move(c, CALL_DONE);
 	}
 }
 
-static void drop_cancelled(struct http *h)
+static void drop_canceled(struct http *h)
 {
 	struct list *pos, *tmp;
 
-	if (!h->has_cancelled)
+	if (!h->has_canceled)
 		return;
-	h->has_cancelled = false;
+	h->has_canceled = false;
 	list_for_each_safe (pos, tmp, &h->started) {
 		struct http_call *c = container_of(pos, struct http_call, in_http);
 
-		if (c->cancelled)
+		if (c->canceled)
 			call_free(c);
 	}
 }
 
-static void call_tell(struct http_call *c)
+static void call_complete(struct http_call *c)
 {
 	list_del(&c->in_http);
-	if (!c->cancelled)
+	if (!c->canceled)
 		c->req.on_done(c->req.user,
-			       &(struct http_end){
+			       &(struct http_result){
 				       .status = c->status,
-				       .error = c->refusal,
+				       .error = c->abort_reason,
 				       .retry_after = c->retry_after,
 				       .warning = c->warning,
 				       .date = c->date,
@@ -769,21 +771,22 @@ static void call_tell(struct http_call *c)
 }
 
 /* Starts queued calls and runs on_done callbacks, which may start or cancel calls. */
-static void settle(struct http *h)
+static void run_deferred(struct http *h)
 {
 	struct list *pos, *tmp;
 
-	if (h->inside > 0)
+	if (h->callback_depth > 0)
 		return;
 	ev_timer_stop(h->loop, &h->work);
 	list_for_each_safe (pos, tmp, &h->pools)
 		reap(h, container_of(pos, struct pool, in_http));
-	drop_cancelled(h);
+	drop_canceled(h);
 	launch_queued(h);
 	/* A callback may cancel any call, so always restart from the list head. */
 	while (!list_is_empty(&h->done))
-		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_tell unlinks what it frees */
-		call_tell(container_of(h->done.next, struct http_call, in_http));
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_complete unlinks what it frees
+		 */
+		call_complete(container_of(h->done.next, struct http_call, in_http));
 	pools_sweep(h);
 }
 
@@ -791,7 +794,7 @@ static void on_work(struct ev_loop *loop, ev_timer *t, int revents)
 {
 	(void)loop;
 	(void)revents;
-	settle(t->data);
+	run_deferred(t->data);
 }
 
 struct http_call *http_start(struct http *h, const struct http_request *request)
@@ -801,11 +804,11 @@ struct http_call *http_start(struct http *h, const struct http_request *request)
 	c->http = h;
 	list_init(&c->in_http);
 	copy_request(c, request);
-	if (goes_first(c))
+	if (bypasses_queue(c))
 		list_add_head(&h->queued, &c->in_http);
 	else
-		list_add_tail(request->patient ? &h->patient : &h->queued, &c->in_http);
-	if (h->inside == 0)
+		list_add_tail(request->low_priority ? &h->low_priority : &h->queued, &c->in_http);
+	if (h->callback_depth == 0)
 		launch_queued(h);
 	return c;
 }
@@ -814,12 +817,12 @@ struct http_call *http_cancel(struct http_call *c)
 {
 	if (!c)
 		return NULL;
-	if (c->place == CALL_STARTED && c->http->inside > 0) {
-		c->cancelled = c->http->has_cancelled = true;
+	if (c->call_state == CALL_STARTED && c->http->callback_depth > 0) {
+		c->canceled = c->http->has_canceled = true;
 		return NULL;
 	}
 	/* A slot may become free, so have the event loop start queued calls. */
-	if (!list_is_empty(&c->http->queued) || !list_is_empty(&c->http->patient))
+	if (!list_is_empty(&c->http->queued) || !list_is_empty(&c->http->low_priority))
 		ev_timer_start(c->http->loop, &c->http->work);
 	call_free(c);
 	return NULL;
@@ -879,14 +882,14 @@ struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct
 	h->loop = loop;
 	list_init(&h->pools);
 	list_init(&h->queued);
-	list_init(&h->patient);
+	list_init(&h->low_priority);
 	list_init(&h->started);
 	list_init(&h->done);
 	ev_timer_init(&h->work, on_work, 0., 0.);
 	h->work.data = h;
-	list_init(&h->gathered);
-	ev_timer_init(&h->round, on_round, 0., (double)PACE_WAIT / 1e6);
-	h->round.data = h;
+	list_init(&h->batched);
+	ev_timer_init(&h->batch_timer, on_batch_timer, 0., (double)READ_BATCH_INTERVAL / 1e6);
+	h->batch_timer.data = h;
 	h->user_agent = copy(o->user_agent);
 	h->tls_server_name = copy(o->tls_server_name);
 	h->proxy_url = copy(o->proxy_url);
@@ -914,8 +917,8 @@ struct http *http_free(struct http *h)
 {
 	if (!h)
 		return NULL;
-	assert(h->inside == 0);
-	struct list *const lists[] = {&h->queued, &h->patient, &h->started, &h->done};
+	assert(h->callback_depth == 0);
+	struct list *const lists[] = {&h->queued, &h->low_priority, &h->started, &h->done};
 	struct list *pos, *tmp;
 
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
@@ -926,7 +929,7 @@ struct http *http_free(struct http *h)
 	while (h->n_spare > 0)
 		curl_easy_cleanup(h->spare[--h->n_spare]);
 	ev_timer_stop(h->loop, &h->work);
-	ev_timer_stop(h->loop, &h->round);
+	ev_timer_stop(h->loop, &h->batch_timer);
 	free(h->user_agent);
 	free(h->tls_server_name);
 	free(h->proxy_url);

@@ -17,11 +17,11 @@
 #include "metallb/xalloc.h"
 
 /* The maximum backoff scales by this amount per replica that shares the server. */
-#define BACKOFF_EACH (100 * USEC_PER_MSEC)
-#define BACKOFF_MOST (60 * USEC_PER_SEC)
+#define BACKOFF_PER_REPLICA (100 * USEC_PER_MSEC)
+#define BACKOFF_LIMIT       (60 * USEC_PER_SEC)
 /* After an outage, reconnects are spread over this interval per replica. */
-#define RETURN_EACH (10 * USEC_PER_MSEC)
-#define RETURN_MOST (5 * USEC_PER_SEC)
+#define JITTER_PER_REPLICA (10 * USEC_PER_MSEC)
+#define JITTER_LIMIT       (5 * USEC_PER_SEC)
 
 struct kube_informer {
 	struct list in_client;
@@ -29,17 +29,17 @@ struct kube_informer {
 	struct kube_watch *watch;
 	const char *plural; /* of the first source, for the log */
 	struct http_call *call;
-	struct http_call *question; /* the in-flight probe for missed events */
+	struct http_call *probe; /* the in-flight probe for missed events */
 	ev_timer timer;
 };
 
 static void flush(struct kube_informer *i);
 
-static usec_t each(const struct kube_informer *i, usec_t share, usec_t most)
+static usec_t scale_by_replicas(const struct kube_informer *i, usec_t per_replica, usec_t limit)
 {
-	size_t n = kube_client_crowd(i->client);
+	size_t n = kube_client_replicas(i->client);
 
-	return n < (size_t)(most / share) ? (usec_t)n * share : most;
+	return n < (size_t)(limit / per_replica) ? (usec_t)n * per_replica : limit;
 }
 
 static void timer_set(struct kube_informer *i)
@@ -48,20 +48,20 @@ static void timer_set(struct kube_informer *i)
 }
 
 /* If this informer is the first to reconnect, shortens the backoff of the others. */
-static void others_fetch(struct kube_informer *i)
+static void wake_other_informers(struct kube_informer *i)
 {
 	struct list *all = kube_client_informers(i->client), *pos;
-	usec_t spread = each(i, RETURN_EACH, RETURN_MOST);
+	usec_t spread = scale_by_replicas(i, JITTER_PER_REPLICA, JITTER_LIMIT);
 	usec_t due = clock_now() + random_below(&random_system, (uint32_t)spread);
 
 	list_for_each (pos, all)
-		if (kube_watch_is_reached(
+		if (kube_watch_is_connected(
 			    container_of(pos, struct kube_informer, in_client)->watch))
 			return;
 	list_for_each (pos, all) {
 		struct kube_informer *other = container_of(pos, struct kube_informer, in_client);
 
-		kube_watch_hurry(other->watch, due);
+		kube_watch_expedite(other->watch, due);
 		timer_set(other);
 	}
 }
@@ -70,9 +70,9 @@ static void on_head(void *user, const struct http_head *head)
 {
 	struct kube_informer *i = user;
 
-	kube_client_count(i->client, "GET", head->status);
+	kube_client_count_request(i->client, "GET", head->status);
 	if (head->status == 200)
-		others_fetch(i);
+		wake_other_informers(i);
 	kube_watch_recv_head(i->watch, clock_now(), head->status, head->retry_after);
 }
 
@@ -83,48 +83,48 @@ static bool on_data(void *user, const void *data, size_t len)
 	return kube_watch_recv_body(i->watch, clock_now(), data, len);
 }
 
-static void on_done(void *user, const struct http_end *end)
+static void on_done(void *user, const struct http_result *end)
 {
 	struct kube_informer *i = user;
 
 	i->call = NULL;
 	if (end->status == 0)
-		kube_client_count(i->client, "GET", 0);
+		kube_client_count_request(i->client, "GET", 0);
 	kube_watch_recv_end(i->watch, clock_now(), end->error);
 	flush(i);
 }
 
-static void on_answer(void *user, const struct http_end *end)
+static void on_response(void *user, const struct http_result *end)
 {
 	struct kube_informer *i = user;
-	struct kube_answer answer = {end->status, end->error, end->body, end->body_len};
+	struct kube_probe_response response = {end->status, end->error, end->body, end->body_len};
 
-	i->question = NULL;
-	kube_client_count(i->client, "GET", end->error ? 0 : end->status);
-	kube_watch_recv_asked(i->watch, clock_now(), &answer);
+	i->probe = NULL;
+	kube_client_count_request(i->client, "GET", end->error ? 0 : end->status);
+	kube_watch_recv_probe(i->watch, clock_now(), &response);
 	flush(i);
 }
 
-static void ask(struct kube_informer *i, const char *path)
+static void send_probe(struct kube_informer *i, const char *path)
 {
 	_cleanup_free_ char *url = kube_client_url(i->client, path);
 
-	http_cancel(i->question);
-	i->question = http_start(kube_client_http(i->client),
-				 &(struct http_request){
-					 .method = "GET",
-					 .url = url,
-					 .accept = kube_watch_accept(i->watch),
-					 .total_timeout = KUBE_ASK_MAX,
-					 .on_done = on_answer,
-					 .user = i,
-				 });
+	http_cancel(i->probe);
+	i->probe = http_start(kube_client_http(i->client),
+			      &(struct http_request){
+				      .method = "GET",
+				      .url = url,
+				      .accept = kube_watch_accept(i->watch),
+				      .total_timeout = KUBE_PROBE_TIMEOUT,
+				      .on_done = on_response,
+				      .user = i,
+			      });
 }
 
 static void start(struct kube_informer *i, const char *path)
 {
 	_cleanup_free_ char *url = kube_client_url(i->client, path);
-	usec_t backoff = each(i, BACKOFF_EACH, BACKOFF_MOST);
+	usec_t backoff = scale_by_replicas(i, BACKOFF_PER_REPLICA, BACKOFF_LIMIT);
 
 	kube_watch_set_backoff_max(i->watch,
 				   backoff > KUBE_BACKOFF_MAX ? backoff : KUBE_BACKOFF_MAX);
@@ -133,7 +133,7 @@ static void start(struct kube_informer *i, const char *path)
 				     .method = "GET",
 				     .url = url,
 				     .accept = kube_watch_accept(i->watch),
-				     .unhurried = kube_watch_state(i->watch) == KUBE_WATCH_STREAM,
+				     .batch_reads = kube_watch_state(i->watch) == KUBE_WATCH_STREAM,
 				     .on_head = on_head,
 				     .on_data = on_data,
 				     .on_done = on_done,
@@ -144,14 +144,14 @@ static void start(struct kube_informer *i, const char *path)
 /* Executes the state machine's pending actions and rearms the timer. */
 static void flush(struct kube_informer *i)
 {
-	enum kube_watch_order order;
+	enum kube_watch_action action;
 	const char *path;
 
-	while ((order = kube_watch_output(i->watch, clock_now(), &path)) != KUBE_WATCH_NOTHING) {
-		if (order == KUBE_WATCH_START)
+	while ((action = kube_watch_output(i->watch, clock_now(), &path)) != KUBE_WATCH_NONE) {
+		if (action == KUBE_WATCH_START)
 			start(i, path);
-		else if (order == KUBE_WATCH_ASK)
-			ask(i, path);
+		else if (action == KUBE_WATCH_PROBE)
+			send_probe(i, path);
 		else
 			i->call = http_abandon(i->call);
 	}
@@ -168,7 +168,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
 	flush(i);
 }
 
-static void on_problem(void *user, enum kube_watch_level level, const char *key, const char *what)
+static void on_log(void *user, enum kube_watch_level level, const char *key, const char *message)
 {
 	static const enum log_level levels[] = {
 		[KUBE_WATCH_DEBUG] = LOG_DEBUG,
@@ -179,18 +179,17 @@ static void on_problem(void *user, enum kube_watch_level level, const char *key,
 
 	if (key[0])
 		log_write(levels[level], __FILE__, __LINE__, "kube: ignoring invalid object",
-			  "resource", i->plural, "object", key, "error", what, NULL);
+			  "resource", i->plural, "object", key, "error", message, NULL);
 	else
 		log_write(levels[level], __FILE__, __LINE__, "kube: watch status", "resource",
-			  i->plural, "state", what, NULL);
+			  i->plural, "state", message, NULL);
 }
 
 struct kube_informer *kube_informer_new(struct kube_client *c,
 					const struct kube_informer_spec *spec)
 {
 	struct kube_informer *i = xcalloc(1, sizeof(*i));
-	struct kube_watch_hooks hooks = {
-		.random = &random_system, .on_problem = on_problem, .user = i};
+	struct kube_watch_hooks hooks = {.random = &random_system, .on_log = on_log, .user = i};
 
 	i->client = c;
 	i->plural = spec->sources[0].resource->plural;
@@ -208,14 +207,14 @@ struct kube_informer *kube_informer_free(struct kube_informer *i)
 		return NULL;
 	list_del(&i->in_client);
 	http_cancel(i->call);
-	http_cancel(i->question);
+	http_cancel(i->probe);
 	ev_timer_stop(kube_client_loop(i->client), &i->timer);
 	kube_watch_free(i->watch);
 	free(i);
 	return NULL;
 }
 
-void kube_client_ask_watch(struct kube_client *c, const struct kube_resource *resource)
+void kube_client_probe_watch(struct kube_client *c, const struct kube_resource *resource)
 {
 	const struct list *pos;
 
@@ -224,7 +223,7 @@ void kube_client_ask_watch(struct kube_client *c, const struct kube_resource *re
 
 		if (strcmp(i->plural, resource->plural) != 0)
 			continue;
-		kube_watch_ask(i->watch, clock_now());
+		kube_watch_probe(i->watch, clock_now());
 		flush(i);
 	}
 }
@@ -241,15 +240,15 @@ void kube_informer_prefer(struct kube_informer *i, size_t source)
 	timer_set(i);
 }
 
-void kube_informer_list_again(struct kube_informer *i)
+void kube_informer_relist(struct kube_informer *i)
 {
-	kube_watch_list_again(i->watch);
+	kube_watch_relist(i->watch);
 	timer_set(i);
 }
 
 void kube_informer_retry(struct kube_informer *i)
 {
-	kube_watch_hurry(i->watch, clock_now());
+	kube_watch_expedite(i->watch, clock_now());
 	timer_set(i);
 }
 
@@ -264,9 +263,9 @@ uint64_t kube_informer_position(const struct kube_informer *i)
 	return kube_watch_position(i->watch);
 }
 
-bool kube_informer_is_reached(const struct kube_informer *i)
+bool kube_informer_is_connected(const struct kube_informer *i)
 {
-	return kube_watch_is_reached(i->watch);
+	return kube_watch_is_connected(i->watch);
 }
 
 const struct kube_store *kube_informer_store(const struct kube_informer *i)

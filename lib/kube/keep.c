@@ -15,262 +15,268 @@
 
 /* The state of a key's in-flight or last request. */
 struct item {
-	char *from;        /* the resourceVersion that the write was based on, or NULL */
-	usec_t seen_by;    /* deadline for the cache to move past `base_version`; 0 if none */
-	usec_t not_before; /* Retry-After */
-	char *told;        /* the last logged error, or NULL */
+	char *base_version;      /* the resourceVersion that the write was based on, or NULL */
+	usec_t observe_deadline; /* deadline for the cache to move past `base_version`; 0 if none */
+	usec_t not_before;       /* Retry-After */
+	char *logged_error;      /* the last logged error, or NULL */
 	const struct kube_resource *resource; /* of the last request */
-	enum keep_verb verb;
+	enum write_verb verb;
 };
 
-struct keep {
-	struct keep_spec spec;
+struct writer_fsm {
+	struct writer_spec spec;
 	struct kube_queue *queue;
 	struct table items;
-	usec_t closed_until; /* when to poll may_write again */
-	const struct kube_resource *unseen;
+	usec_t gated_until; /* when to poll may_write again */
+	const struct kube_resource *unobserved;
 	bool flushing;
 };
 
-struct keep *keep_new(const struct keep_spec *spec, const struct random_source *random)
+struct writer_fsm *writer_fsm_new(const struct writer_spec *spec,
+				  const struct random_source *random)
 {
-	struct keep *k = xcalloc(1, sizeof(*k));
+	struct writer_fsm *w = xcalloc(1, sizeof(*w));
 
-	k->spec = *spec;
-	if (k->spec.in_flight_max == 0)
-		k->spec.in_flight_max = KEEP_IN_FLIGHT;
-	k->queue = kube_queue_new(0, spec->retry_max, random);
-	table_init(&k->items);
-	return k;
+	w->spec = *spec;
+	if (w->spec.in_flight_max == 0)
+		w->spec.in_flight_max = WRITER_IN_FLIGHT_MAX;
+	w->queue = kube_queue_new(0, spec->retry_max, random);
+	table_init(&w->items);
+	return w;
 }
 
 static void item_free(struct item *item)
 {
 	if (!item)
 		return;
-	free(item->from);
-	free(item->told);
+	free(item->base_version);
+	free(item->logged_error);
 	free(item);
 }
 
-struct keep *keep_free(struct keep *k)
+struct writer_fsm *writer_fsm_free(struct writer_fsm *w)
 {
-	if (!k)
+	if (!w)
 		return NULL;
-	table_for_each (&k->items, e)
+	table_for_each (&w->items, e)
 		item_free(e->value);
-	table_fini(&k->items);
-	kube_queue_free(k->queue);
-	free(k);
+	table_fini(&w->items);
+	kube_queue_free(w->queue);
+	free(w);
 	return NULL;
 }
 
-void keep_touch(struct keep *k, const char *key, usec_t now)
+void writer_fsm_enqueue(struct writer_fsm *w, const char *key, usec_t now)
 {
-	if (k->spec.settle == 0 || k->flushing)
-		kube_queue_add(k->queue, key);
+	if (w->spec.debounce == 0 || w->flushing)
+		kube_queue_add(w->queue, key);
 	else
-		kube_queue_add_after(k->queue, key, now + k->spec.settle);
+		kube_queue_add_after(w->queue, key, now + w->spec.debounce);
 }
 
 /* ---- the next request ---- */
 
 /* Reports whether the cache still has the version that the last write was based on. */
-static bool is_unseen(const struct keep *k, const char *key, const struct item *item)
+static bool is_unobserved(const struct writer_fsm *w, const char *key, const struct item *item)
 {
-	const char *version = item->seen_by > 0 ? k->spec.version(k->spec.user, key) : NULL;
+	const char *version =
+		item->observe_deadline > 0 ? w->spec.version(w->spec.user, key) : NULL;
 
-	return version && strcmp(version, item->from) == 0;
+	return version && strcmp(version, item->base_version) == 0;
 }
 
 /* Returns the time until which the key is deferred, or 0 if it can be reconciled now. */
-static usec_t held_until(struct keep *k, const char *key, const struct item *item, usec_t now)
+static usec_t deferred_until(struct writer_fsm *w, const char *key, const struct item *item,
+			     usec_t now)
 {
 	if (!item)
 		return 0;
 	if (now < item->not_before)
 		return item->not_before;
-	if (!is_unseen(k, key, item))
+	if (!is_unobserved(w, key, item))
 		return 0;
-	if (now < item->seen_by)
-		return item->seen_by;
-	k->unseen = item->resource;
+	if (now < item->observe_deadline)
+		return item->observe_deadline;
+	w->unobserved = item->resource;
 	return 0;
 }
 
-const struct kube_resource *keep_take_unseen(struct keep *k)
+const struct kube_resource *writer_fsm_take_unobserved(struct writer_fsm *w)
 {
-	const struct kube_resource *resource = k->unseen;
+	const struct kube_resource *resource = w->unobserved;
 
-	k->unseen = NULL;
+	w->unobserved = NULL;
 	return resource;
 }
 
-static void forget(struct keep *k, const char *key)
+static void forget(struct writer_fsm *w, const char *key)
 {
-	item_free(table_del(&k->items, key));
-	kube_queue_forget(k->queue, key);
+	item_free(table_del(&w->items, key));
+	kube_queue_forget(w->queue, key);
 }
 
-static void note_start(struct keep *k, const char *key, const struct keep_step *step)
+static void record_request(struct writer_fsm *w, const char *key,
+			   const struct write_request *request)
 {
-	const char *version = k->spec.version ? k->spec.version(k->spec.user, key) : NULL;
-	struct item *item = table_find(&k->items, key);
+	const char *version = w->spec.version ? w->spec.version(w->spec.user, key) : NULL;
+	struct item *item = table_find(&w->items, key);
 
 	if (!item) {
 		item = xcalloc(1, sizeof(*item));
-		table_set(&k->items, key, item);
+		table_set(&w->items, key, item);
 	}
-	item->not_before = item->seen_by = 0;
-	item->verb = step->verb;
-	item->resource = step->ref.resource;
-	free(item->from);
-	item->from = version ? xstrdup(version) : NULL;
+	item->not_before = item->observe_deadline = 0;
+	item->verb = request->verb;
+	item->resource = request->ref.resource;
+	free(item->base_version);
+	item->base_version = version ? xstrdup(version) : NULL;
 }
 
-static bool is_open(struct keep *k, usec_t now)
+static bool may_write_now(struct writer_fsm *w, usec_t now)
 {
-	if (!k->spec.may_write || k->spec.may_write(k->spec.may_write_user))
+	if (!w->spec.may_write || w->spec.may_write(w->spec.may_write_user))
 		return true;
-	k->closed_until = now + KEEP_GATE;
-	k->flushing = false;
+	w->gated_until = now + WRITER_GATE_INTERVAL;
+	w->flushing = false;
 	return false;
 }
 
-void keep_step_fini(struct keep_step *step)
+void write_request_fini(struct write_request *request)
 {
-	if (step->body.data)
-		explicit_bzero(step->body.data, step->body.len); /* may contain a Secret */
-	buf_fini(&step->body);
-	step->arena = arena_free(step->arena);
+	if (request->body.data)
+		explicit_bzero(request->body.data, request->body.len); /* may contain a Secret */
+	buf_fini(&request->body);
+	request->arena = arena_free(request->arena);
 }
 
-bool keep_next(struct keep *k, usec_t now, const char **key, struct keep_step *step)
+bool writer_fsm_next(struct writer_fsm *w, usec_t now, const char **key,
+		     struct write_request *request)
 {
-	if (keep_deadline(k) > now || !is_open(k, now))
+	if (writer_fsm_deadline(w) > now || !may_write_now(w, now))
 		return false;
-	while (kube_queue_pop(k->queue, now, key)) {
-		usec_t until = held_until(k, *key, table_find(&k->items, *key), now);
+	while (kube_queue_pop(w->queue, now, key)) {
+		usec_t until = deferred_until(w, *key, table_find(&w->items, *key), now);
 
-		*step = (struct keep_step){.again = until > 0 ? until : USEC_NEVER};
+		*request = (struct write_request){.requeue_at = until > 0 ? until : USEC_NEVER};
 		if (until == 0) {
-			step->arena = arena_new();
-			k->spec.next(k->spec.user, *key, now, step);
+			request->arena = arena_new();
+			w->spec.next(w->spec.user, *key, now, request);
 		}
-		if (step->again != USEC_NEVER)
-			kube_queue_add_after(k->queue, *key, step->again);
-		if (step->verb != KEEP_NOTHING) {
-			if (kube_queue_failures(k->queue, *key) > 0)
-				step->why = NULL; /* already logged */
-			note_start(k, *key, step);
+		if (request->requeue_at != USEC_NEVER)
+			kube_queue_add_after(w->queue, *key, request->requeue_at);
+		if (request->verb != WRITER_NONE) {
+			if (kube_queue_failures(w->queue, *key) > 0)
+				request->log_message = NULL; /* already logged */
+			record_request(w, *key, request);
 			return true;
 		}
-		keep_step_fini(step);
+		write_request_fini(request);
 		if (until == 0)
-			forget(k, *key);
-		kube_queue_done(k->queue, *key);
+			forget(w, *key);
+		kube_queue_done(w->queue, *key);
 	}
 	return false;
 }
 
 /* ---- responses ---- */
 
-static bool is_read(enum keep_verb verb)
+static bool is_read(enum write_verb verb)
 {
-	return verb == KEEP_GET || verb == KEEP_LIST;
+	return verb == WRITER_GET || verb == WRITER_LIST;
 }
 
-static void on_success(struct keep *k, const char *key, struct item *item,
+static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
 	if (is_read(item->verb)) { /* A read must not reset the backoff of a failing write. */
-		kube_queue_add(k->queue, key);
+		kube_queue_add(w->queue, key);
 		return;
 	}
-	free(item->told);
-	item->told = NULL;
-	if (item->from && result->body &&
-	    strcmp(kube_meta_str(result->body, "resourceVersion"), item->from) == 0) {
+	free(item->logged_error);
+	item->logged_error = NULL;
+	if (item->base_version && result->body &&
+	    strcmp(kube_meta_str(result->body, "resourceVersion"), item->base_version) == 0) {
 		/* The write was a no-op. Back off in case next() keeps requesting it. */
-		kube_queue_retry(k->queue, key, now);
+		kube_queue_retry(w->queue, key, now);
 		return;
 	}
-	kube_queue_forget(k->queue, key);
-	if (!item->from && k->flushing) {
-		kube_queue_add(k->queue, key);
-	} else if (!item->from) {
-		kube_queue_add_after(k->queue, key, now + k->spec.settle);
+	kube_queue_forget(w->queue, key);
+	if (!item->base_version && w->flushing) {
+		kube_queue_add(w->queue, key);
+	} else if (!item->base_version) {
+		kube_queue_add_after(w->queue, key, now + w->spec.debounce);
 	} else {
 		/* A fallback in case the watch event is lost. */
-		item->seen_by = now + KEEP_SEEN_MAX;
-		kube_queue_add_after(k->queue, key, item->seen_by);
+		item->observe_deadline = now + WRITER_OBSERVE_TIMEOUT;
+		kube_queue_add_after(w->queue, key, item->observe_deadline);
 	}
 }
 
 /* Reports whether the object changed concurrently. A failed JSON patch `test` returns 422. */
 static bool is_conflict(const struct item *item, int status)
 {
-	return status == 404 || status == 409 || (status == 422 && item->verb == KEEP_JSON_PATCH);
+	return status == 404 || status == 409 || (status == 422 && item->verb == WRITER_JSON_PATCH);
 }
 
-static bool on_failure(struct keep *k, const char *key, struct item *item,
+static bool on_failure(struct writer_fsm *w, const char *key, struct item *item,
 		       const struct kube_result *result, usec_t now)
 {
-	usec_t wait = result->retry_after < KEEP_RETRY_AFTER_MAX ? result->retry_after
-								 : KEEP_RETRY_AFTER_MAX;
+	usec_t wait = result->retry_after < WRITER_RETRY_AFTER_MAX ? result->retry_after
+								   : WRITER_RETRY_AFTER_MAX;
 
-	kube_queue_retry(k->queue, key, now);
+	kube_queue_retry(w->queue, key, now);
 	item->not_before = wait > 0 ? now + wait : 0;
 	if (is_conflict(item, result->status) &&
-	    kube_queue_failures(k->queue, key) < CONFLICTS_MAX) {
-		if (item->from && !is_read(item->verb)) /* the cached version is stale */
-			item->seen_by = now + KEEP_SEEN_MAX;
-		if (k->flushing)
-			kube_queue_add(k->queue, key);
+	    kube_queue_failures(w->queue, key) < CONFLICTS_MAX) {
+		if (item->base_version && !is_read(item->verb)) /* the cached version is stale */
+			item->observe_deadline = now + WRITER_OBSERVE_TIMEOUT;
+		if (w->flushing)
+			kube_queue_add(w->queue, key);
 		return false;
 	}
-	if (item->told && strcmp(item->told, result->message) == 0)
+	if (item->logged_error && strcmp(item->logged_error, result->message) == 0)
 		return false;
-	free(item->told);
-	item->told = xstrdup(result->message);
+	free(item->logged_error);
+	item->logged_error = xstrdup(result->message);
 	return true;
 }
 
-bool keep_done(struct keep *k, const char *key, const struct kube_result *result, usec_t now)
+bool writer_fsm_done(struct writer_fsm *w, const char *key, const struct kube_result *result,
+		     usec_t now)
 {
-	struct item *item = table_find(&k->items, key);
-	bool tell = false;
+	struct item *item = table_find(&w->items, key);
+	bool should_log = false;
 
-	if (k->spec.done)
-		k->spec.done(k->spec.user, key, item->verb, result);
+	if (w->spec.done)
+		w->spec.done(w->spec.user, key, item->verb, result);
 	if (result->ok)
-		on_success(k, key, item, result, now);
+		on_success(w, key, item, result, now);
 	else
-		tell = on_failure(k, key, item, result, now);
-	kube_queue_done(k->queue, key);
-	return tell;
+		should_log = on_failure(w, key, item, result, now);
+	kube_queue_done(w->queue, key);
+	return should_log;
 }
 
-usec_t keep_deadline(const struct keep *k)
+usec_t writer_fsm_deadline(const struct writer_fsm *w)
 {
-	usec_t due = kube_queue_deadline(k->queue);
+	usec_t due = kube_queue_deadline(w->queue);
 
-	if (due == USEC_NEVER || kube_queue_active(k->queue) >= k->spec.in_flight_max)
+	if (due == USEC_NEVER || kube_queue_active(w->queue) >= w->spec.in_flight_max)
 		return USEC_NEVER;
-	return due > k->closed_until ? due : k->closed_until;
+	return due > w->gated_until ? due : w->gated_until;
 }
 
 /* ---- flushing ---- */
 
-void keep_flush(struct keep *k)
+void writer_fsm_flush(struct writer_fsm *w)
 {
-	k->flushing = true;
-	kube_queue_hurry(k->queue);
+	w->flushing = true;
+	kube_queue_expedite(w->queue);
 }
 
-bool keep_is_flushing(struct keep *k, usec_t now)
+bool writer_fsm_is_flushing(struct writer_fsm *w, usec_t now)
 {
-	if (kube_queue_active(k->queue) == 0 && kube_queue_deadline(k->queue) > now)
-		k->flushing = false;
-	return k->flushing;
+	if (kube_queue_active(w->queue) == 0 && kube_queue_deadline(w->queue) > now)
+		w->flushing = false;
+	return w->flushing;
 }

@@ -59,9 +59,9 @@ static bool find_entry(const struct kubeconfig_file *files, size_t n, const char
 	return err_set(err, "no entry \"%s\" in %s", name, list);
 }
 
-static bool entry_err(struct err *err, const struct entry *e, const char *field, const char *why)
+static bool entry_err(struct err *err, const struct entry *e, const char *field, const char *reason)
 {
-	return err_set(err, "%s: %s \"%s\": %s: %s", e->path, e->list, e->name, field, why);
+	return err_set(err, "%s: %s \"%s\": %s: %s", e->path, e->list, e->name, field, reason);
 }
 
 /* Copies a string field. Sets *out to NULL if the field is absent, null or empty. */
@@ -112,7 +112,7 @@ static bool get_path(const struct entry *e, const char *field, char **out, struc
 /* Returns NULL if the text is not base64, or the result is too large or contains a NUL. */
 static char *decode_pem(const char *text)
 {
-	_cleanup_free_ char *out = xmalloc(BASE64_ROOM(strlen(text)));
+	_cleanup_free_ char *out = xmalloc(BASE64_DECODED_SIZE(strlen(text)));
 	size_t len;
 
 	if (!base64_decode(text, "\r\n", out, &len) || len > DATA_MAX || strlen(out) != len)
@@ -221,9 +221,9 @@ static bool read_provider(struct kube_config *c, const struct entry *e, struct e
 
 /* ---- impersonation ---- */
 
-/* Appends a header line. name_end is a suffix for the name and is percent-encoded as needed. */
+/* Appends a header line. suffix is a suffix for the name and is percent-encoded as needed. */
 static bool add_header(struct buf *out, const struct entry *e, const char *field, const char *name,
-		       const char *name_end, struct json_object *value, struct err *err)
+		       const char *suffix, struct json_object *value, struct err *err)
 {
 	static const char plain[] = "!#$&'*+-.^_`|~0123456789"
 				    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -231,7 +231,7 @@ static bool add_header(struct buf *out, const struct entry *e, const char *field
 	if (!json_object_is_type(value, json_type_string))
 		return entry_err(err, e, field, "not a string");
 	buf_add_str(out, name);
-	for (const char *s = name_end; *s; s++)
+	for (const char *s = suffix; *s; s++)
 		if (strchr(plain, *s))
 			buf_add_char(out, *s);
 		else
@@ -249,12 +249,12 @@ static bool add_header(struct buf *out, const struct entry *e, const char *field
 }
 
 static bool add_headers(struct buf *out, const struct entry *e, const char *field, const char *name,
-			const char *name_end, struct json_object *values, struct err *err)
+			const char *suffix, struct json_object *values, struct err *err)
 {
 	if (!json_object_is_type(values, json_type_array))
 		return entry_err(err, e, field, "not a list");
 	for (size_t i = 0; i < json_object_array_length(values); i++)
-		if (!add_header(out, e, field, name, name_end, json_object_array_get_idx(values, i),
+		if (!add_header(out, e, field, name, suffix, json_object_array_get_idx(values, i),
 				err))
 			return false;
 	return true;
@@ -355,12 +355,12 @@ struct kube_config *kube_config_free(struct kube_config *c)
 {
 	if (!c)
 		return NULL;
-	char *const open[] = {c->server,     c->tls_server_name, c->proxy_url, c->ca_file,
-			      c->ca_data,    c->cert_file,       c->cert_data, c->key_file,
-			      c->token_file, c->username,        c->ns,        c->source,
-			      c->plugin,     c->plugin_spec,     c->headers};
-	for (size_t i = 0; i < ARRAY_SIZE(open); i++)
-		free(open[i]);
+	char *const non_secret[] = {c->server,     c->tls_server_name, c->proxy_url, c->ca_file,
+				    c->ca_data,    c->cert_file,       c->cert_data, c->key_file,
+				    c->token_file, c->username,        c->ns,        c->source,
+				    c->plugin,     c->plugin_spec,     c->headers};
+	for (size_t i = 0; i < ARRAY_SIZE(non_secret); i++)
+		free(non_secret[i]);
 	wipe(c->key_data);
 	wipe(c->token);
 	wipe(c->password);

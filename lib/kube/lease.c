@@ -25,8 +25,8 @@ struct kube_lease {
 	struct kube_informer *informer; /* NULL unless spec.watch is set */
 	char *selector;
 	ev_timer timer;
-	bool told_leader; /* on_started was called, on_stopped not yet */
-	char *told_holder;
+	bool notified_leader; /* on_started was called, on_stopped not yet */
+	char *notified_holder;
 	char *last_error; /* to log a failure once */
 	void (*released)(void *user);
 	void *released_user;
@@ -34,7 +34,7 @@ struct kube_lease {
 
 static void flush(struct kube_lease *l);
 
-static void keep_error(struct kube_lease *l, const char *error)
+static void log_error_once(struct kube_lease *l, const char *error)
 {
 	if (strcmp(error, l->last_error ? l->last_error : "") == 0)
 		return;
@@ -44,51 +44,51 @@ static void keep_error(struct kube_lease *l, const char *error)
 	l->last_error = xstrdup(error);
 }
 
-static void on_answer(void *user, const struct kube_result *r)
+static void on_response(void *user, const struct kube_result *r)
 {
 	struct kube_lease *l = user;
 	/* A missing Lease or a lost race is not an error. */
 	bool expected = r->ok || r->status == 404 || r->status == 409;
 
 	l->call = NULL;
-	keep_error(l, expected ? "" : r->message);
+	log_error_once(l, expected ? "" : r->message);
 	kube_elect_recv(l->elect, clock_now(), r->status, r->ok ? r->body : NULL);
 	flush(l);
 }
 
-static void send_order(struct kube_lease *l, enum kube_elect_order order, const char *body)
+static void send_request(struct kube_lease *l, enum kube_elect_action action, const char *body)
 {
 	struct kube_ref ref = {.resource = &kube_leases, .ns = l->spec.ns, .name = l->spec.name};
 
-	if (order == KUBE_ELECT_GET)
-		l->call = kube_client_get(l->client, &ref, on_answer, l);
-	else if (order == KUBE_ELECT_CREATE)
-		l->call = kube_client_create(l->client, &ref, body, on_answer, l);
+	if (action == KUBE_ELECT_GET)
+		l->call = kube_client_get(l->client, &ref, on_response, l);
+	else if (action == KUBE_ELECT_CREATE)
+		l->call = kube_client_create(l->client, &ref, body, on_response, l);
 	else
-		l->call = kube_client_update(l->client, &ref, body, on_answer, l);
+		l->call = kube_client_update(l->client, &ref, body, on_response, l);
 }
 
-static void tell_holder(struct kube_lease *l)
+static void notify_holder(struct kube_lease *l)
 {
 	const char *holder = kube_elect_holder(l->elect);
 
-	if (strcmp(holder, l->told_holder) == 0)
+	if (strcmp(holder, l->notified_holder) == 0)
 		return;
-	free(l->told_holder);
-	l->told_holder = xstrdup(holder);
+	free(l->notified_holder);
+	l->notified_holder = xstrdup(holder);
 	log_info("kube: lease holder changed", "lease", l->spec.name, "holder", holder, NULL);
 	if (l->spec.on_leader)
-		l->spec.on_leader(l->spec.user, l->told_holder);
+		l->spec.on_leader(l->spec.user, l->notified_holder);
 }
 
 /* Runs the callbacks. Call it last, so that they see consistent state. */
-static void tell(struct kube_lease *l)
+static void notify(struct kube_lease *l)
 {
 	bool leader = kube_elect_is_leader(l->elect);
 
-	tell_holder(l);
-	if (leader != l->told_leader) {
-		l->told_leader = leader;
+	notify_holder(l);
+	if (leader != l->notified_leader) {
+		l->notified_leader = leader;
 		if (leader)
 			l->spec.on_started(l->spec.user);
 		else
@@ -105,18 +105,18 @@ static void tell(struct kube_lease *l)
 static void flush(struct kube_lease *l)
 {
 	usec_t now = clock_now();
-	enum kube_elect_order order;
+	enum kube_elect_action action;
 	const char *body = NULL;
 
-	while ((order = kube_elect_output(l->elect, now, clock_wall(), &body)) !=
-	       KUBE_ELECT_NOTHING) {
-		if (order == KUBE_ELECT_STOP)
+	while ((action = kube_elect_output(l->elect, now, clock_wall(), &body)) !=
+	       KUBE_ELECT_NONE) {
+		if (action == KUBE_ELECT_STOP)
 			l->call = kube_client_abandon(l->call);
 		else
-			send_order(l, order, body);
+			send_request(l, action, body);
 	}
 	loop_timer_at(kube_client_loop(l->client), &l->timer, kube_elect_deadline(l->elect));
-	tell(l);
+	notify(l);
 }
 
 static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
@@ -139,7 +139,7 @@ static void on_change(void *user, const char *key, void *before, void *after)
 	(void)before;
 	if (after && kube_json_str(kube_json_get(after, "spec"), "holderIdentity")[0])
 		return;
-	kube_elect_hint_free(l->elect, clock_now(), after);
+	kube_elect_notify_released(l->elect, clock_now(), after);
 	flush(l);
 }
 
@@ -166,7 +166,7 @@ struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease
 		.ns = spec->ns,
 		.name = spec->name,
 		.identity = spec->identity,
-		.former = spec->former,
+		.predecessor_prefix = spec->predecessor_prefix,
 		.duration = spec->duration > 0 ? spec->duration : KUBE_LEASE_DURATION,
 		.renew = spec->renew > 0 ? spec->renew : KUBE_LEASE_RENEW,
 		.retry = spec->retry > 0 ? spec->retry : KUBE_LEASE_RETRY,
@@ -182,8 +182,8 @@ struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease
 	l->spec = *spec;
 	l->spec.ns = xstrdup(spec->ns);
 	l->spec.name = xstrdup(spec->name);
-	l->spec.identity = l->spec.former = NULL;
-	l->told_holder = xstrdup("");
+	l->spec.identity = l->spec.predecessor_prefix = NULL;
+	l->notified_holder = xstrdup("");
 	ev_timer_init(&l->timer, on_timer, 0., 0.);
 	l->timer.data = l;
 	ev_timer_start(kube_client_loop(c), &l->timer);
@@ -211,7 +211,7 @@ struct kube_lease *kube_lease_free(struct kube_lease *l)
 	kube_elect_free(l->elect);
 	free((void *)(uintptr_t)l->spec.ns);
 	free((void *)(uintptr_t)l->spec.name);
-	free(l->told_holder);
+	free(l->notified_holder);
 	free(l->last_error);
 	free(l);
 	return NULL;

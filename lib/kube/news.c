@@ -6,21 +6,21 @@
 
 #define PAIRS_MAX 16 /* counts both keys and values */
 
-static struct news_item *item_add(struct news *n, enum news_type type)
+static struct outbox_item *item_add(struct outbox *n, enum outbox_type type)
 {
 	if (!n->arena)
 		n->arena = arena_new();
 	ARRAY_GROW(n->items, n->n, n->cap);
-	struct news_item *item = &n->items[n->n++];
+	struct outbox_item *item = &n->items[n->n++];
 
-	*item = (struct news_item){.type = type};
+	*item = (struct outbox_item){.type = type};
 	return item;
 }
 
-void news_add_log(struct news *n, enum log_level level, bool limited, const char *file, int line,
-		  const char *msg, ...)
+void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, const char *file,
+		    int line, const char *msg, ...)
 {
-	struct news_item *item = item_add(n, NEWS_LOG);
+	struct outbox_item *item = item_add(n, OUTBOX_LOG);
 	const char **pairs = arena_calloc(n->arena, PAIRS_MAX + 1, sizeof(*pairs));
 	va_list ap;
 
@@ -34,17 +34,17 @@ void news_add_log(struct news *n, enum log_level level, bool limited, const char
 	}
 	va_end(ap);
 	item->level = level;
-	item->limited = limited;
+	item->rate_limited = rate_limited;
 	item->file = file;
 	item->line = line;
 	item->text = msg;
 	item->pairs = pairs;
 }
 
-void news_event(struct news *n, enum api_kind kind, const char *object, bool warning,
-		const char *reason, const char *text)
+void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
+		  const char *reason, const char *text)
 {
-	struct news_item *item = item_add(n, NEWS_EVENT);
+	struct outbox_item *item = item_add(n, OUTBOX_EVENT);
 
 	item->kind = kind;
 	item->object = arena_strdup(n->arena, object);
@@ -53,26 +53,26 @@ void news_event(struct news *n, enum api_kind kind, const char *object, bool war
 	item->text = arena_strdup(n->arena, text);
 }
 
-void news_figure(struct news *n, enum news_figure figure, const char *label, double value)
+void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value)
 {
-	struct news_item *item = item_add(n, NEWS_FIGURE);
+	struct outbox_item *item = item_add(n, OUTBOX_METRIC);
 
-	item->figure = figure;
+	item->metric = metric;
 	item->label = arena_strdup(n->arena, label);
 	item->value = value;
 }
 
-struct news news_take(struct news *n)
+struct outbox outbox_take(struct outbox *n)
 {
-	struct news taken = *n;
+	struct outbox result = *n;
 
-	*n = (struct news){0};
-	return taken;
+	*n = (struct outbox){0};
+	return result;
 }
 
-void news_fini(struct news *n)
+void outbox_fini(struct outbox *n)
 {
 	arena_free(n->arena);
 	free(n->items);
-	*n = (struct news){0};
+	*n = (struct outbox){0};
 }

@@ -80,7 +80,7 @@ void node_labels_set(const struct node_labels *l, struct node *node, const struc
 		labels_copy(node, labels);
 }
 
-struct node *node_labels_renew(const struct node_labels *l, const struct node *node)
+struct node *node_labels_refresh(const struct node_labels *l, const struct node *node)
 {
 	static const struct labels none;
 	bool all;

@@ -9,7 +9,7 @@
 #include "lib/kube/store.h"
 #include "metallb/world.h"
 
-#define NODE_LABELS_MAX WORLD_LABELS_MAX
+#define NODE_LABELS_MAX CACHE_LABELS_MAX
 
 struct node_labels {
 	char *keys[NODE_LABELS_MAX]; /* NULL marks a free slot */
@@ -26,6 +26,6 @@ void node_labels_remove(struct node_labels *l, size_t i);
 /* Copies the watched labels to `node`. Falls back to `before` until all watches have synced. */
 void node_labels_set(const struct node_labels *l, struct node *node, const struct node *before);
 /* Returns a caller-owned copy of the Node with current labels, or NULL if they are unchanged. */
-struct node *node_labels_renew(const struct node_labels *l, const struct node *node);
+struct node *node_labels_refresh(const struct node_labels *l, const struct node *node);
 
 #endif

@@ -1,13 +1,13 @@
 #include "lib/kube/pace.h"
 
-void pace_count(struct pace *p, usec_t now)
+void read_batch_count(struct read_batch *p, usec_t now)
 {
-	if (!p->gathers && now - p->since >= USEC_PER_SEC)
-		*p = (struct pace){.since = now};
-	p->gathers |= ++p->n >= PACE_MANY;
+	if (!p->batching && now - p->since >= USEC_PER_SEC)
+		*p = (struct read_batch){.since = now};
+	p->batching |= ++p->n >= READ_BATCH_START_RATE;
 }
 
-void pace_round_over(struct pace *p, usec_t now)
+void read_batch_end_interval(struct read_batch *p, usec_t now)
 {
-	*p = (struct pace){.since = now, .gathers = p->n >= PACE_WORTH};
+	*p = (struct read_batch){.since = now, .batching = p->n >= READ_BATCH_MIN_CHUNKS};
 }

@@ -1,7 +1,7 @@
 /*
  * Adaptive read batching for busy watch streams. A wakeup costs more than processing a chunk, so at
- * high rates sockets are read only once per PACE_WAIT. Batching stops when batches get small, so
- * sequential request-response exchanges are not delayed. No I/O.
+ * high rates sockets are read only once per READ_BATCH_INTERVAL. Batching stops when batches get
+ * small, so sequential request-response exchanges are not delayed. No I/O.
  */
 #ifndef KUBE_PACE_H
 #define KUBE_PACE_H
@@ -10,19 +10,19 @@
 
 #include "metallb/clock.h"
 
-#define PACE_WAIT  (50 * USEC_PER_MSEC)
-#define PACE_MANY  120 /* chunks per second to start batching */
-#define PACE_WORTH 4   /* chunks per interval to keep batching */
+#define READ_BATCH_INTERVAL   (50 * USEC_PER_MSEC)
+#define READ_BATCH_START_RATE 120 /* chunks per second to start batching */
+#define READ_BATCH_MIN_CHUNKS 4   /* chunks per interval to keep batching */
 
 /* Initialize to zero. */
-struct pace {
+struct read_batch {
 	usec_t since;
 	unsigned n;
-	bool gathers; /* Batching is active. */
+	bool batching; /* Batching is active. */
 };
 
-void pace_count(struct pace *p, usec_t now); /* records one received chunk */
+void read_batch_count(struct read_batch *p, usec_t now); /* records one received chunk */
 /* Ends a batch interval and decides whether to keep batching. */
-void pace_round_over(struct pace *p, usec_t now);
+void read_batch_end_interval(struct read_batch *p, usec_t now);
 
 #endif

@@ -63,14 +63,14 @@ void kube_page_reset(struct kube_page *p)
 	p->has_items = false;
 }
 
-static bool refuse(const struct kube_page *p, const char *what, struct err *err)
+static bool reject(const struct kube_page *p, const char *message, struct err *err)
 {
 	if (p->state >= ST_FIRST_ITEM && p->state <= ST_ITEM_COMMA)
-		return err_set(err, "item %zu of the list: %s", p->n_items, what);
-	return err_set(err, "list field \"%.60s\": %s", buf_str(&p->key), what);
+		return err_set(err, "item %zu of the list: %s", p->n_items, message);
+	return err_set(err, "list field \"%.60s\": %s", buf_str(&p->key), message);
 }
 
-static void keep_meta(struct kube_page *p, struct json_object *meta)
+static void save_list_meta(struct kube_page *p, struct json_object *meta)
 {
 	free(p->continue_token);
 	free(p->resource_version);
@@ -106,11 +106,11 @@ static bool finish(struct kube_page *p, struct json_object *value, kube_item_fn 
 	case ST_IN_VALUE:
 		p->state = ST_COMMA;
 		if (strcmp(buf_str(&p->key), "metadata") == 0)
-			keep_meta(p, value);
+			save_list_meta(p, value);
 		else if (strcmp(buf_str(&p->key), "columnDefinitions") == 0)
 			kube_page_set_columns(p, value);
 		else if (is_items_key(p) && value)
-			return refuse(p, "not an array", err);
+			return reject(p, "not an array", err);
 		else if (is_items_key(p))
 			p->has_items = true; /* Go encodes a nil slice as null */
 		return true;
@@ -128,7 +128,7 @@ static bool parsed(struct kube_page *p, struct json_object *value, kube_item_fn 
 {
 	enum json_tokener_error e = json_tokener_get_error(p->tokener);
 	bool ok = e == json_tokener_success ? finish(p, value, on_item, user, err)
-					    : refuse(p, json_tokener_error_desc(e), err);
+					    : reject(p, json_tokener_error_desc(e), err);
 
 	json_object_put(value);
 	json_tokener_reset(p->tokener);
@@ -141,29 +141,29 @@ static size_t recv_value(struct kube_page *p, const char *data, size_t len, kube
 			 void *user, struct err *err)
 {
 	size_t max = p->state == ST_IN_ITEM ? KUBE_OBJECT_MAX : KUBE_LIST_META_MAX;
-	size_t n = len < max ? len : max, taken;
+	size_t n = len < max ? len : max, consumed;
 	struct json_object *value = json_tokener_parse_ex(p->tokener, data, (int)n);
 
 	if (json_tokener_get_error(p->tokener) == json_tokener_continue) {
 		p->value_len += n;
 		if (p->value_len <= max)
 			return n;
-		(void)refuse(p, "too large", err);
+		(void)reject(p, "too large", err);
 		return 0;
 	}
-	taken = json_tokener_get_parse_end(p->tokener);
+	consumed = json_tokener_get_parse_end(p->tokener);
 	if (!parsed(p, value, on_item, user, err))
 		return 0;
 	/* A number is terminated by the following byte, so it can end without consuming input. */
-	return taken ? taken : SIZE_MAX;
+	return consumed ? consumed : SIZE_MAX;
 }
 
-static bool is_marked(const struct kube_page *p, const char *text, size_t len)
+static bool passes_prefilter(const struct kube_page *p, const char *text, size_t len)
 {
-	for (const char *const *m = p->marks; m && *m; m++)
+	for (const char *const *m = p->prefilter; m && *m; m++)
 		if (memmem(text, len, *m, strlen(*m)))
 			return true;
-	return !p->marks;
+	return !p->prefilter;
 }
 
 /* Like recv_value(), but buffers a whole object and parses it only if it passes the prefilter. */
@@ -176,7 +176,7 @@ static size_t recv_object(struct kube_page *p, const char *data, size_t len, kub
 	if (!ends || p->item.len > 0)
 		buf_add(&p->item, data, n);
 	if (p->item.len > KUBE_OBJECT_MAX) {
-		(void)refuse(p, "too large", err);
+		(void)reject(p, "too large", err);
 		return 0;
 	}
 	if (!ends)
@@ -184,7 +184,7 @@ static size_t recv_object(struct kube_page *p, const char *data, size_t len, kub
 	const char *text = p->item.len > 0 ? buf_str(&p->item) : data;
 	size_t size = p->item.len > 0 ? p->item.len : n;
 
-	if (is_marked(p, text, size)) {
+	if (passes_prefilter(p, text, size)) {
 		ok = parsed(p, kube_json_parse_with(p->tokener, text, size), on_item, user, err);
 	} else {
 		p->n_items++;
@@ -227,7 +227,7 @@ static bool step(struct kube_page *p, char c, bool *consumed, struct err *err)
 		return true;
 	}
 	if (p->state == ST_KEY && c != '"')
-		return refuse(p, "expected an object key", err);
+		return reject(p, "expected an object key", err);
 	for (size_t i = 0; i < 2; i++) {
 		const struct rule *r = &rules[p->state][i];
 
@@ -237,19 +237,19 @@ static bool step(struct kube_page *p, char c, bool *consumed, struct err *err)
 		p->state = r->next;
 		return true;
 	}
-	return refuse(p, "invalid JSON syntax", err);
+	return reject(p, "invalid JSON syntax", err);
 }
 
 /* ---- protobuf ---- */
 
-struct taking {
+struct consume_context {
 	struct kube_page *page;
 	kube_item_fn on_item;
 	void *user;
 };
 
 /* Handles a complete list field: 1 is the metadata and 2 is an item. */
-static bool take_member(const struct taking *t, const struct pb_field *f)
+static bool consume_field(const struct consume_context *t, const struct pb_field *f)
 {
 	struct kube_page *p = t->page;
 	struct json_object *value;
@@ -262,7 +262,7 @@ static bool take_member(const struct taking *t, const struct pb_field *f)
 	if (!value)
 		return false;
 	if (f->number == 1) {
-		keep_meta(p, value);
+		save_list_meta(p, value);
 	} else {
 		p->n_items++;
 		t->on_item(t->user, value);
@@ -271,15 +271,15 @@ static bool take_member(const struct taking *t, const struct pb_field *f)
 	return true;
 }
 
-static size_t malformed(const struct kube_page *p, const char *what, struct err *err)
+static size_t malformed(const struct kube_page *p, const char *message, struct err *err)
 {
-	err_set(err, "item %zu of the list: %s", p->n_items, what);
+	err_set(err, "item %zu of the list: %s", p->n_items, message);
 	return PB_BAD;
 }
 
-static size_t take(void *user, const uint8_t *data, size_t len, struct err *err)
+static size_t consume(void *user, const uint8_t *data, size_t len, struct err *err)
 {
-	const struct taking *t = user;
+	const struct consume_context *t = user;
 	struct kube_page *p = t->page;
 	struct pb_field f;
 	size_t head;
@@ -306,7 +306,7 @@ static size_t take(void *user, const uint8_t *data, size_t len, struct err *err)
 	if (f.size > len)
 		return 0;
 	if (p->state == ST_PB_LIST) {
-		if (!take_member(t, &f))
+		if (!consume_field(t, &f))
 			return malformed(p, "malformed protobuf", err);
 		p->left -= f.size;
 		p->state = p->left > 0 ? ST_PB_LIST : ST_PB_TAIL;
@@ -331,12 +331,12 @@ static bool is_in_value(const struct kube_page *p)
 bool kube_page_recv(struct kube_page *p, const void *data, size_t len, kube_item_fn on_item,
 		    void *user, struct err *err)
 {
-	struct taking taking = {p, on_item, user};
+	struct consume_context consume_context = {p, on_item, user};
 	const char *d = data;
 	size_t at = 0;
 
 	if (is_protobuf(p, data, len))
-		return pb_recv(&p->item, data, len, take, &taking, err);
+		return pb_recv(&p->item, data, len, consume, &consume_context, err);
 	while (at < len) {
 		bool consumed;
 

@@ -23,7 +23,7 @@ typedef void (*kube_item_fn)(void *user, struct json_object *item);
 
 struct kube_page {
 	struct json_tokener *tokener;
-	const char *const *marks; /* substring prefilter (see struct kube_source), or NULL */
+	const char *const *prefilter; /* substring prefilter (see struct kube_source), or NULL */
 	const struct pb_message *message; /* the item schema for a protobuf list */
 	uint64_t left;                    /* remaining bytes of the protobuf list */
 	struct buf item;                  /* the buffered partial item */

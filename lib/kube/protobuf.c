@@ -7,7 +7,7 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
-#define REST_KEEP ((size_t)64 << 10) /* buffer capacity retained between chunks */
+#define RETAINED_CAPACITY ((size_t)64 << 10) /* buffer capacity retained between chunks */
 
 /* Objects and lists start with this prefix, followed by apimachinery's runtime.Unknown. */
 static const uint8_t magic[PB_MAGIC_LEN] = {'k', '8', 's', '\0'};
@@ -270,25 +270,26 @@ static struct json_object *text_of(const struct pb_field *f)
 /* Converts a metav1.Time, ignoring nanoseconds. An unset time is an empty message. */
 static struct json_object *time_of(const struct pb_field *f, bool *bad)
 {
-	struct pb_field of[2];
+	struct pb_field fields[2];
 	char text[32];
 
-	*bad = !pair_parse(f->body, f->value, of) || of[0].is_bytes;
-	if (*bad || of[0].value == 0 || of[0].value > TIME_MAX)
+	*bad = !pair_parse(f->body, f->value, fields) || fields[0].is_bytes;
+	if (*bad || fields[0].value == 0 || fields[0].value > TIME_MAX)
 		return NULL;
-	clock_format_rfc3339((usec_t)of[0].value * USEC_PER_SEC, text);
+	clock_format_rfc3339((usec_t)fields[0].value * USEC_PER_SEC, text);
 	return json_object_new_string(text);
 }
 
 static bool map_add(struct json_object *map, const struct pb_field *entry)
 {
-	struct pb_field of[2];
+	struct pb_field fields[2];
 
-	if (!pair_parse(entry->body, entry->value, of) || !of[0].is_bytes || !of[1].is_bytes)
+	if (!pair_parse(entry->body, entry->value, fields) || !fields[0].is_bytes ||
+	    !fields[1].is_bytes)
 		return false;
-	_cleanup_free_ char *key = xstrndup((const char *)of[0].body, of[0].value);
+	_cleanup_free_ char *key = xstrndup((const char *)fields[0].body, fields[0].value);
 
-	json_object_object_add(map, key, text_of(&of[1]));
+	json_object_object_add(map, key, text_of(&fields[1]));
 	return true;
 }
 
@@ -378,12 +379,12 @@ bool pb_is_event(const void *data, size_t len)
 
 static struct json_object *object_parse(const struct pb_message *m, const uint8_t *data, size_t len)
 {
-	struct pb_field of[2]; /* typeMeta and raw */
+	struct pb_field fields[2]; /* typeMeta and raw */
 
 	if (len < sizeof(magic) || !pb_is_object(data, len) ||
-	    !pair_parse(data + sizeof(magic), len - sizeof(magic), of) || !of[1].is_bytes)
+	    !pair_parse(data + sizeof(magic), len - sizeof(magic), fields) || !fields[1].is_bytes)
 		return NULL;
-	return pb_message_parse(m, of[1].body, of[1].value);
+	return pb_message_parse(m, fields[1].body, fields[1].value);
 }
 
 struct json_object *pb_list_parse(const struct pb_message *m, const void *data, size_t len)
@@ -403,26 +404,27 @@ struct json_object *pb_status_parse(const void *data, size_t len)
 
 struct json_object *pb_event_parse(const struct pb_message *m, const void *data, size_t len)
 {
-	struct pb_field of[2], raw[2]; /* WatchEvent {type, object} and RawExtension {raw} */
+	struct pb_field fields[2], raw[2]; /* WatchEvent {type, object} and RawExtension {raw} */
 	struct json_object *event, *object;
 
-	if (!pair_parse(data, len, of) || !of[0].is_bytes || !of[1].is_bytes ||
-	    !pair_parse(of[1].body, of[1].value, raw) || !raw[0].is_bytes)
+	if (!pair_parse(data, len, fields) || !fields[0].is_bytes || !fields[1].is_bytes ||
+	    !pair_parse(fields[1].body, fields[1].value, raw) || !raw[0].is_bytes)
 		return NULL;
-	if (of[0].value == strlen("ERROR") && memcmp(of[0].body, "ERROR", of[0].value) == 0)
+	if (fields[0].value == strlen("ERROR") &&
+	    memcmp(fields[0].body, "ERROR", fields[0].value) == 0)
 		m = &status_message;
 	object = object_parse(m, raw[0].body, raw[0].value);
 	if (!object)
 		return NULL;
 	event = json_object_new_object();
-	json_object_object_add(event, "type", text_of(&of[0]));
+	json_object_object_add(event, "type", text_of(&fields[0]));
 	json_object_object_add(event, "object", object);
 	return event;
 }
 
 /* ---- reassembly ---- */
 
-bool pb_recv(struct buf *rest, const void *data, size_t len, pb_take_fn take, void *user,
+bool pb_recv(struct buf *rest, const void *data, size_t len, pb_consume_fn consume, void *user,
 	     struct err *err)
 {
 	const uint8_t *at = data;
@@ -434,7 +436,7 @@ bool pb_recv(struct buf *rest, const void *data, size_t len, pb_take_fn take, vo
 		at = (const uint8_t *)rest->data;
 		len = rest->len;
 	}
-	while (len > 0 && (n = take(user, at, len, err)) > 0) {
+	while (len > 0 && (n = consume(user, at, len, err)) > 0) {
 		if (n == PB_BAD)
 			return false;
 		at += n;
@@ -444,7 +446,7 @@ bool pb_recv(struct buf *rest, const void *data, size_t len, pb_take_fn take, vo
 		buf_consume(rest, rest->len - len);
 	else if (len > 0)
 		buf_add(rest, at, len);
-	if (len == 0 && rest->cap > REST_KEEP)
+	if (len == 0 && rest->cap > RETAINED_CAPACITY)
 		buf_fini(rest);
 	return true;
 }

@@ -40,8 +40,8 @@ struct json_object *pb_status_parse(const void *data, size_t len); /* an error S
  * number consumed, 0 if it needs more, or PB_BAD with err set.
  */
 #define PB_BAD SIZE_MAX
-typedef size_t (*pb_take_fn)(void *user, const uint8_t *data, size_t len, struct err *err);
-bool pb_recv(struct buf *rest, const void *data, size_t len, pb_take_fn take, void *user,
+typedef size_t (*pb_consume_fn)(void *user, const uint8_t *data, size_t len, struct err *err);
+bool pb_recv(struct buf *rest, const void *data, size_t len, pb_consume_fn consume, void *user,
 	     struct err *err);
 
 /* A parsed field header. The body may be incomplete. */

@@ -115,7 +115,7 @@ void kube_queue_add_after(struct kube_queue *q, const char *key, usec_t due)
 		deadlines_set(&q->delayed, &item->delay, due);
 }
 
-void kube_queue_hurry(struct kube_queue *q)
+void kube_queue_expedite(struct kube_queue *q)
 {
 	while (q->delayed.n > 0)
 		make_due(q, container_of(deadlines_first(&q->delayed), struct item, delay));

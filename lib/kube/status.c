@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* Appends untrusted text, truncated and with control characters replaced by spaces. */
-static void add_outside_text(struct buf *out, const char *text, size_t len)
+static void add_untrusted_text(struct buf *out, const char *text, size_t len)
 {
 	size_t n = len < KUBE_STATUS_TEXT_MAX ? len : KUBE_STATUS_TEXT_MAX;
 
@@ -21,7 +21,7 @@ static void add_outside_text(struct buf *out, const char *text, size_t len)
 		buf_add_str(out, "...");
 }
 
-static const char *status_word(int status)
+static const char *reason_phrase(int status)
 {
 	static const struct {
 		int status;
@@ -59,13 +59,13 @@ void kube_failure_format(const struct kube_failure *f, struct buf *out)
 		return;
 	}
 	buf_printf(out, "%d", f->status);
-	if (status_word(f->status)[0])
-		buf_printf(out, " %s", status_word(f->status));
+	if (reason_phrase(f->status)[0])
+		buf_printf(out, " %s", reason_phrase(f->status));
 	if (message[0]) {
 		buf_add_str(out, ": ");
-		add_outside_text(out, message, strlen(message));
+		add_untrusted_text(out, message, strlen(message));
 	} else if (f->text && f->text_len > 0) {
 		buf_add_str(out, ": ");
-		add_outside_text(out, f->text, f->text_len);
+		add_untrusted_text(out, f->text, f->text_len);
 	}
 }

@@ -15,13 +15,13 @@ struct entry {
 	void *value;
 	uint64_t version;
 	uint32_t sweep;
-	unsigned part;
+	unsigned partition;
 };
 
 struct kube_store {
 	struct table entries;
 	void (*free_value)(void *value);
-	uint32_t sweeps[KUBE_STORE_PARTS];
+	uint32_t sweeps[KUBE_STORE_PARTITIONS];
 };
 
 struct kube_store *kube_store_new(void (*free_value)(void *value))
@@ -57,41 +57,41 @@ uint64_t kube_store_version(const char *uid, const char *resource_version)
 	return hash_text(hash_text(hash_text(HASH_START, uid), " "), resource_version);
 }
 
-bool kube_store_touch(struct kube_store *s, const char *key, uint64_t version)
+bool kube_store_mark_if_unchanged(struct kube_store *s, const char *key, uint64_t version)
 {
 	struct entry *e = table_find(&s->entries, key);
 
 	if (!e || version == 0 || e->version != version)
 		return false;
-	e->sweep = s->sweeps[e->part];
+	e->sweep = s->sweeps[e->partition];
 	return true;
 }
 
-bool kube_store_keep(struct kube_store *s, const char *key)
+bool kube_store_mark(struct kube_store *s, const char *key)
 {
 	struct entry *e = table_find(&s->entries, key);
 
 	if (e)
-		e->sweep = s->sweeps[e->part];
+		e->sweep = s->sweeps[e->partition];
 	return e;
 }
 
-void *kube_store_put(struct kube_store *s, unsigned part, const char *key, void *value,
+void *kube_store_put(struct kube_store *s, unsigned partition, const char *key, void *value,
 		     uint64_t version)
 {
 	struct entry *e = table_record(&s->entries, key, sizeof(*e));
 	void *before = e->value;
 
-	*e = (struct entry){value, version, s->sweeps[part], part};
+	*e = (struct entry){value, version, s->sweeps[partition], partition};
 	return before;
 }
 
-void kube_store_restore(struct kube_store *s, unsigned part, const char *key, void *value,
+void kube_store_restore(struct kube_store *s, unsigned partition, const char *key, void *value,
 			uint64_t version)
 {
 	struct entry *e = table_record(&s->entries, key, sizeof(*e));
 
-	*e = (struct entry){value, version, s->sweeps[part] - 1, part};
+	*e = (struct entry){value, version, s->sweeps[partition] - 1, partition};
 }
 
 void *kube_store_replace(struct kube_store *s, const char *key, void *value)
@@ -111,29 +111,29 @@ void *kube_store_take(struct kube_store *s, const char *key)
 	return value;
 }
 
-void kube_store_sweep(struct kube_store *s, unsigned part)
+void kube_store_begin_sweep(struct kube_store *s, unsigned partition)
 {
-	s->sweeps[part]++;
+	s->sweeps[partition]++;
 }
 
-void kube_store_doubt(struct kube_store *s, unsigned part)
+void kube_store_invalidate(struct kube_store *s, unsigned partition)
 {
 	table_for_each (&s->entries, t) {
 		struct entry *e = t->value;
 
-		if (e->part == part)
+		if (e->partition == partition)
 			e->version = 0;
 	}
 }
 
-void *kube_store_take_unseen(struct kube_store *s, unsigned part, size_t *pos, char **key)
+void *kube_store_take_unseen(struct kube_store *s, unsigned partition, size_t *pos, char **key)
 {
 	struct table_entry *t;
 
 	while ((t = table_next(&s->entries, pos))) {
 		struct entry *e = t->value;
 
-		if (e->part != part || e->sweep == s->sweeps[part])
+		if (e->partition != partition || e->sweep == s->sweeps[partition])
 			continue;
 		*key = xstrdup(t->key);
 		return kube_store_take(s, *key);

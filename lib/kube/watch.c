@@ -68,9 +68,9 @@ struct kube_watch *kube_watch_free(struct kube_watch *w)
 }
 
 /* An older installation may lack the CRD or the RBAC permission to read it. */
-static bool is_lack(const struct kube_watch *w)
+static bool is_allowed_missing(const struct kube_watch *w)
 {
-	return w->spec.may_lack && (w->status == 403 || w->status == 404);
+	return w->spec.allow_missing && (w->status == 403 || w->status == 404);
 }
 
 /* Sets the reported error, or clears it for NULL. Logs and runs the callbacks on a change. */
@@ -85,11 +85,11 @@ static void set_error(struct kube_watch *w, const char *error)
 	free(w->error);
 	w->error = error ? xstrdup(error) : NULL;
 	if (error) {
-		kube_watch_problem(w, KUBE_WATCH_WARN, "", error);
+		kube_watch_log(w, KUBE_WATCH_WARN, "", error);
 	} else {
 		_cleanup_free_ char *text = xasprintf("%s: watch recovered", r->plural);
 
-		kube_watch_problem(w, KUBE_WATCH_INFO, "", text);
+		kube_watch_log(w, KUBE_WATCH_INFO, "", text);
 	}
 	if (w->spec.on_state)
 		w->spec.on_state(w->spec.user, w->error);
@@ -97,10 +97,10 @@ static void set_error(struct kube_watch *w, const char *error)
 		w->spec.on_any(w->spec.user);
 }
 
-static void forget_question(struct kube_watch *w)
+static void clear_probe(struct kube_watch *w)
 {
-	w->asked = 0;
-	w->must_ask = false;
+	w->probe_started = 0;
+	w->must_probe = false;
 }
 
 static void enter(struct kube_watch *w, enum kube_watch_state state, usec_t now)
@@ -110,13 +110,13 @@ static void enter(struct kube_watch *w, enum kube_watch_state state, usec_t now)
 	w->last_byte = now;
 	w->status = 0;
 	w->retry_after = 0;
-	w->refusal.msg[0] = '\0';
+	w->abort_reason.msg[0] = '\0';
 	w->resumable = false;
-	forget_question(w);
+	clear_probe(w);
 	buf_fini(&w->error_body);
 	if (state == KUBE_WATCH_LIST) {
 		kube_page_reset(&w->page);
-		w->page.marks = w->spec.sources[w->source].marks;
+		w->page.prefilter = w->spec.sources[w->source].prefilter;
 		w->page.message = kube_watch_message(w);
 	}
 	if (state == KUBE_WATCH_STREAM)
@@ -128,7 +128,7 @@ static void wait_until(struct kube_watch *w, usec_t due)
 	w->state = KUBE_WATCH_WAIT;
 	w->due = due;
 	w->sent = false;
-	forget_question(w);
+	clear_probe(w);
 }
 
 /* Makes the next request a list from the first page of the preferred source. */
@@ -140,9 +140,9 @@ static void restart_list(struct kube_watch *w)
 	w->source = w->first;
 }
 
-static usec_t backoff(struct kube_watch *w, bool answered)
+static usec_t backoff(struct kube_watch *w, bool was_connected)
 {
-	usec_t max = answered ? KUBE_BACKOFF_CUT_MAX : w->backoff_max;
+	usec_t max = was_connected ? KUBE_RECONNECT_BACKOFF_MAX : w->backoff_max;
 	unsigned doublings = w->failures < 20 ? w->failures : 20;
 	usec_t delay = KUBE_BACKOFF_BASE << doublings;
 
@@ -161,8 +161,8 @@ static struct json_object *error_parse(const struct buf *body)
 static void fail(struct kube_watch *w, usec_t now, const char *error)
 {
 	bool stream = w->state == KUBE_WATCH_STREAM;
-	bool answered = stream && w->status == 200;
-	const char *own = w->refusal.msg[0] ? w->refusal.msg : error;
+	bool was_connected = stream && w->status == 200;
+	const char *cause = w->abort_reason.msg[0] ? w->abort_reason.msg : error;
 	struct json_object *body = error_parse(&w->error_body);
 	struct buf text = {0};
 	usec_t delay;
@@ -171,7 +171,7 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		&(struct kube_failure){
 			.verb = stream ? "watch" : "list",
 			.resource = w->spec.sources[w->source].resource,
-			.error = own,
+			.error = cause,
 			.status = w->status,
 			.body = body,
 			.text = buf_str(&w->error_body),
@@ -180,12 +180,12 @@ static void fail(struct kube_watch *w, usec_t now, const char *error)
 		&text);
 	json_object_put(body);
 	/* A single watch disconnect is routine; warn only if it repeats. */
-	if ((answered && w->failures == 0) || is_lack(w))
-		kube_watch_problem(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
+	if ((was_connected && w->failures == 0) || is_allowed_missing(w))
+		kube_watch_log(w, KUBE_WATCH_DEBUG, "", buf_str(&text));
 	else
 		set_error(w, buf_str(&text));
 	buf_fini(&text);
-	delay = backoff(w, answered);
+	delay = backoff(w, was_connected);
 	if (w->retry_after > 0)
 		delay += w->retry_after < KUBE_RETRY_AFTER_MAX ? w->retry_after
 							       : KUBE_RETRY_AFTER_MAX;
@@ -220,7 +220,7 @@ static void not_served(struct kube_watch *w, usec_t now)
 	w->not_served = w->not_served ? w->not_served * 2 : KUBE_NOT_SERVED_BASE;
 	if (w->not_served > KUBE_NOT_SERVED_MAX)
 		w->not_served = KUBE_NOT_SERVED_MAX;
-	if (!is_lack(w))
+	if (!is_allowed_missing(w))
 		set_error(w, buf_str(&text));
 	buf_fini(&text);
 	wait_until(w, now + w->not_served / 2 +
@@ -254,20 +254,20 @@ static void list_page_done(struct kube_watch *w, usec_t now)
 }
 
 /* Older servers cannot select by every field. */
-static bool is_selector_refused(const struct kube_watch *w)
+static bool is_selector_rejected(const struct kube_watch *w)
 {
 	return w->status == 400 && w->spec.sources[w->source].field_selector;
 }
 
 static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 {
-	if (error || w->refusal.msg[0]) {
+	if (error || w->abort_reason.msg[0]) {
 		fail(w, now, error);
 	} else if (w->status == 200) {
 		list_page_done(w, now);
 	} else if (w->status == 404) {
 		not_served(w, now);
-	} else if (!is_selector_refused(w) || !next_source(w, now)) {
+	} else if (!is_selector_rejected(w) || !next_source(w, now)) {
 		fail(w, now, NULL);
 		/* The continue token may have expired or been rejected. */
 		if (w->status >= 400 && w->status < 429)
@@ -278,7 +278,7 @@ static void list_ended(struct kube_watch *w, usec_t now, const char *error)
 /* Reports whether the watch cannot resume from its resourceVersion. */
 static bool needs_list(const struct kube_watch *w)
 {
-	if (w->refusal.msg[0])
+	if (w->abort_reason.msg[0])
 		return !w->resumable;
 	return w->status >= 400 && w->status < 500 && w->status != 401 && w->status != 403 &&
 	       w->status != 408 && w->status != 429;
@@ -286,15 +286,15 @@ static bool needs_list(const struct kube_watch *w)
 
 static void stream_ended(struct kube_watch *w, usec_t now, const char *error)
 {
-	bool settled = w->status == 200 && now - w->began >= KUBE_WATCH_SETTLED;
+	bool stable = w->status == 200 && now - w->started_at >= KUBE_WATCH_STABLE_TIME;
 
 	bool list = needs_list(w);
 
-	if (settled)
+	if (stable)
 		w->failures = 0;
-	if (settled && !error && !w->refusal.msg[0])
+	if (stable && !error && !w->abort_reason.msg[0])
 		enter(w, KUBE_WATCH_STREAM, now);
-	else if (w->status == 200 && !error && !w->refusal.msg[0])
+	else if (w->status == 200 && !error && !w->abort_reason.msg[0])
 		fail(w, now, "the server closed the stream early");
 	else
 		fail(w, now, error);
@@ -313,7 +313,7 @@ static bool on_line(void *user, const char *line, size_t len, struct err *err)
 }
 
 /* Detects protobuf from the first byte of the next event. */
-static bool brings_protobuf(const struct kube_watch *w, const void *data, size_t len)
+static bool is_protobuf_event(const struct kube_watch *w, const void *data, size_t len)
 {
 	const struct buf *rest = &w->frame.rest;
 
@@ -326,7 +326,7 @@ void kube_watch_recv_head(struct kube_watch *w, usec_t now, int status, usec_t r
 	assert(w->state != KUBE_WATCH_WAIT && w->sent);
 	w->status = status;
 	w->retry_after = retry_after;
-	w->last_byte = w->began = now;
+	w->last_byte = w->started_at = now;
 	if (w->state == KUBE_WATCH_STREAM && status == 200)
 		set_error(w, NULL);
 }
@@ -337,19 +337,20 @@ bool kube_watch_recv_body(struct kube_watch *w, usec_t now, const void *data, si
 
 	assert(w->state != KUBE_WATCH_WAIT && w->sent);
 	w->last_byte = now;
-	forget_question(w);
+	clear_probe(w);
 	if (w->status != 200) {
-		size_t room = KUBE_ERROR_BODY_MAX - w->error_body.len;
+		size_t capacity = KUBE_ERROR_BODY_MAX - w->error_body.len;
 
-		buf_add(&w->error_body, data, len < room ? len : room);
+		buf_add(&w->error_body, data, len < capacity ? len : capacity);
 		return true;
 	}
 	if (w->state == KUBE_WATCH_LIST)
-		ok = kube_page_recv(&w->page, data, len, on_item, w, &w->refusal);
-	else if (brings_protobuf(w, data, len))
-		ok = pb_recv(&w->frame.rest, data, len, kube_watch_take_event, w, &w->refusal);
+		ok = kube_page_recv(&w->page, data, len, on_item, w, &w->abort_reason);
+	else if (is_protobuf_event(w, data, len))
+		ok = pb_recv(&w->frame.rest, data, len, kube_watch_consume_event, w,
+			     &w->abort_reason);
 	else
-		ok = kube_frame_recv(&w->frame, data, len, on_line, w, &w->refusal);
+		ok = kube_frame_recv(&w->frame, data, len, on_line, w, &w->abort_reason);
 	return ok;
 }
 
@@ -368,7 +369,7 @@ static bool is_streaming(const struct kube_watch *w)
 }
 
 /* Aborts the request with the error in w->refusal. A watch resumes without a relist. */
-static void give_up(struct kube_watch *w, usec_t now)
+static void abort_request(struct kube_watch *w, usec_t now)
 {
 	w->resumable = true;
 	w->must_stop = true;
@@ -378,14 +379,14 @@ static void give_up(struct kube_watch *w, usec_t now)
 enum missed { MISSED_NOTHING, MISSED_EVENTS, MISSED_UNKNOWN };
 
 /* Evaluates a probe response. MISSED_UNKNOWN means that the resourceVersion has expired. */
-static enum missed what_is_missed(const struct kube_answer *a)
+static enum missed evaluate_probe(const struct kube_probe_response *a)
 {
 	const char *end = a->status == 200 && a->len ? memchr(a->body, '\n', a->len) : NULL;
 	struct json_object *event = end ? kube_json_parse(a->body, (size_t)(end - a->body)) : NULL;
 	const char *type = kube_json_str(event, "type");
 	enum missed missed = a->status == 410 ? MISSED_UNKNOWN : MISSED_NOTHING;
 
-	if (strcmp(type, "ERROR") == 0 && kube_watch_is_too_old(kube_json_get(event, "object")))
+	if (strcmp(type, "ERROR") == 0 && kube_watch_is_expired(kube_json_get(event, "object")))
 		missed = MISSED_UNKNOWN;
 	else if (type[0] && strcmp(type, "ERROR") != 0 && strcmp(type, "BOOKMARK") != 0)
 		missed = MISSED_EVENTS;
@@ -393,32 +394,33 @@ static enum missed what_is_missed(const struct kube_answer *a)
 	return missed;
 }
 
-void kube_watch_ask(struct kube_watch *w, usec_t now)
+void kube_watch_probe(struct kube_watch *w, usec_t now)
 {
-	if (!is_streaming(w) || w->asked)
+	if (!is_streaming(w) || w->probe_started)
 		return;
-	w->asked = now;
-	w->must_ask = true;
+	w->probe_started = now;
+	w->must_probe = true;
 }
 
-void kube_watch_recv_asked(struct kube_watch *w, usec_t now, const struct kube_answer *answer)
+void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
+			   const struct kube_probe_response *response)
 {
-	if (!w->asked)
+	if (!w->probe_started)
 		return; /* The watch received data or ended during the probe. */
-	forget_question(w);
+	clear_probe(w);
 	w->last_byte = now;
-	if (answer->error) {
-		(void)err_set(&w->refusal, "no data received and the probe request failed: %s",
-			      answer->error);
-		give_up(w, now);
+	if (response->error) {
+		(void)err_set(&w->abort_reason, "no data received and the probe request failed: %s",
+			      response->error);
+		abort_request(w, now);
 		return;
 	}
-	switch (what_is_missed(answer)) {
+	switch (evaluate_probe(response)) {
 	case MISSED_NOTHING:
 		break;
 	case MISSED_EVENTS:
-		(void)err_set(&w->refusal, "the watch has stalled and is missing events");
-		give_up(w, now);
+		(void)err_set(&w->abort_reason, "the watch has stalled and is missing events");
+		abort_request(w, now);
 		break;
 	case MISSED_UNKNOWN:
 		w->must_stop = true;
@@ -434,26 +436,26 @@ void kube_watch_prefer(struct kube_watch *w, size_t source)
 	w->preferred = source;
 }
 
-void kube_watch_list_again(struct kube_watch *w)
+void kube_watch_relist(struct kube_watch *w)
 {
-	w->again = true;
+	w->relist = true;
 }
 
-static bool is_to_change(const struct kube_watch *w)
+static bool has_pending_change(const struct kube_watch *w)
 {
-	return w->again || w->first != w->preferred;
+	return w->relist || w->first != w->preferred;
 }
 
-static void change(struct kube_watch *w, usec_t now)
+static void apply_pending_change(struct kube_watch *w, usec_t now)
 {
 	w->first = w->preferred;
-	if (w->again)
-		kube_store_doubt(w->store, w->spec.part);
-	if (w->again || w->must_list)
+	if (w->relist)
+		kube_store_invalidate(w->store, w->spec.partition);
+	if (w->relist || w->must_list)
 		restart_list(w);
 	else
 		w->source = w->first;
-	w->again = false;
+	w->relist = false;
 	if (w->state == KUBE_WATCH_WAIT)
 		return;
 	w->must_stop = w->sent;
@@ -464,30 +466,30 @@ void kube_watch_tick(struct kube_watch *w, usec_t now)
 {
 	if (now < kube_watch_deadline(w))
 		return;
-	if (is_to_change(w)) {
-		change(w, now);
+	if (has_pending_change(w)) {
+		apply_pending_change(w, now);
 	} else if (w->state == KUBE_WATCH_WAIT) {
 		enter(w, w->must_list ? KUBE_WATCH_LIST : KUBE_WATCH_STREAM, now);
 	} else if (!is_streaming(w)) {
-		(void)err_set(&w->refusal, "no data for %d s, closing the connection",
-			      (int)(KUBE_LIST_SILENCE / USEC_PER_SEC));
-		give_up(w, now);
-	} else if (w->asked) {
-		kube_watch_recv_asked(w, now, &(struct kube_answer){.error = "timed out"});
+		(void)err_set(&w->abort_reason, "no data for %d s, closing the connection",
+			      (int)(KUBE_LIST_IDLE_TIMEOUT / USEC_PER_SEC));
+		abort_request(w, now);
+	} else if (w->probe_started) {
+		kube_watch_recv_probe(w, now, &(struct kube_probe_response){.error = "timed out"});
 	} else {
-		kube_watch_ask(w, now);
+		kube_watch_probe(w, now);
 	}
 }
 
 usec_t kube_watch_deadline(const struct kube_watch *w)
 {
-	if (is_to_change(w))
+	if (has_pending_change(w))
 		return 0;
 	if (w->state == KUBE_WATCH_WAIT)
 		return w->due;
-	if (w->asked)
-		return w->asked + KUBE_ASK_MAX;
-	return w->last_byte + (is_streaming(w) ? KUBE_WATCH_QUIET : KUBE_LIST_SILENCE);
+	if (w->probe_started)
+		return w->probe_started + KUBE_PROBE_TIMEOUT;
+	return w->last_byte + (is_streaming(w) ? KUBE_WATCH_IDLE_TIME : KUBE_LIST_IDLE_TIMEOUT);
 }
 
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max)
@@ -495,7 +497,7 @@ void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max)
 	w->backoff_max = max;
 }
 
-void kube_watch_hurry(struct kube_watch *w, usec_t due)
+void kube_watch_expedite(struct kube_watch *w, usec_t due)
 {
 	if (w->state != KUBE_WATCH_WAIT || w->retry_after > 0 || w->not_served > 0)
 		return;
@@ -506,7 +508,7 @@ void kube_watch_hurry(struct kube_watch *w, usec_t due)
 
 void kube_watch_reconnect(struct kube_watch *w, usec_t now)
 {
-	kube_watch_hurry(w, now);
+	kube_watch_expedite(w, now);
 	if (w->state != KUBE_WATCH_STREAM)
 		return;
 	w->must_stop = w->sent;
@@ -532,10 +534,10 @@ static void add_field_selectors(struct kube_watch *w)
 
 const char *kube_watch_accept(const struct kube_watch *w)
 {
-	if (w->spec.sources[w->source].as_row)
+	if (w->spec.sources[w->source].as_table)
 		return "application/json;as=Table;g=meta.k8s.io;v=v1,application/json";
 	/* Probe responses are short and are parsed as JSON. */
-	return kube_watch_message(w) && !w->asked ? PB_ACCEPT : NULL;
+	return kube_watch_message(w) && !w->probe_started ? PB_ACCEPT : NULL;
 }
 
 static void build_path(struct kube_watch *w)
@@ -548,19 +550,19 @@ static void build_path(struct kube_watch *w)
 	if (w->spec.label_selector)
 		kube_path_query(&w->path, "labelSelector", w->spec.label_selector);
 	add_field_selectors(w);
-	if (w->spec.sources[w->source].bare)
+	if (w->spec.sources[w->source].no_metadata)
 		kube_path_query(&w->path, "includeObject", "None");
 	if (w->state == KUBE_WATCH_LIST) {
 		add_number_query(&w->path, "limit",
-				 w->spec.page > 0 ? w->spec.page : KUBE_LIST_LIMIT);
+				 w->spec.page_size > 0 ? w->spec.page_size : KUBE_LIST_LIMIT);
 		if (w->continue_token)
 			kube_path_query(&w->path, "continue", w->continue_token);
-		else if (w->spec.sources[w->source].any_age)
+		else if (w->spec.sources[w->source].allow_stale)
 			kube_path_query(&w->path, "resourceVersion", "0");
 		return;
 	}
 	kube_path_query(&w->path, "watch", "true");
-	if (!w->asked) {
+	if (!w->probe_started) {
 		seconds = KUBE_WATCH_SECONDS + random_below(w->hooks.random, KUBE_WATCH_SECONDS);
 		kube_path_query(&w->path, "allowWatchBookmarks", "true");
 	}
@@ -568,23 +570,23 @@ static void build_path(struct kube_watch *w)
 	add_number_query(&w->path, "timeoutSeconds", seconds);
 }
 
-enum kube_watch_order kube_watch_output(struct kube_watch *w, usec_t now, const char **path)
+enum kube_watch_action kube_watch_output(struct kube_watch *w, usec_t now, const char **path)
 {
 	if (w->must_stop) {
 		w->must_stop = false;
 		return KUBE_WATCH_STOP;
 	}
-	if (w->must_ask) {
-		w->must_ask = false;
+	if (w->must_probe) {
+		w->must_probe = false;
 		build_path(w);
 		*path = buf_str(&w->path);
-		return KUBE_WATCH_ASK;
+		return KUBE_WATCH_PROBE;
 	}
 	if (w->state == KUBE_WATCH_WAIT || w->sent)
-		return KUBE_WATCH_NOTHING;
+		return KUBE_WATCH_NONE;
 	/* The first page starts a new mark-and-sweep cycle. */
 	if (w->state == KUBE_WATCH_LIST && !w->continue_token)
-		kube_store_sweep(w->store, w->spec.part);
+		kube_store_begin_sweep(w->store, w->spec.partition);
 	build_path(w);
 	w->sent = true;
 	w->last_byte = now;
@@ -597,7 +599,7 @@ enum kube_watch_state kube_watch_state(const struct kube_watch *w)
 	return w->state;
 }
 
-bool kube_watch_is_reached(const struct kube_watch *w)
+bool kube_watch_is_connected(const struct kube_watch *w)
 {
 	return w->state != KUBE_WATCH_WAIT && w->status == 200;
 }

@@ -20,17 +20,17 @@
 
 struct kind {
 	struct kube_store *store;
-	struct multimap owned; /* objects indexed by Service key */
-	bool needed, listed;
-	unsigned n_wants, n_listed;
+	struct multimap by_service; /* objects indexed by Service key */
+	bool required, listed;
+	unsigned n_subscriptions, n_listed;
 };
 
-struct world {
-	struct world_spec spec;
-	struct world_want wants[API_KIND_COUNT];
+struct cache {
+	struct cache_spec spec;
+	struct cache_subscription subscriptions[API_KIND_COUNT];
 	char *selectors[API_KIND_COUNT]; /* field selectors for `only` and `except` */
 	struct kind kinds[API_KIND_COUNT];
-	bool has_bare_nodes;
+	bool needs_label_watches;
 	struct node_labels labels; /* labels for no_metadata Nodes */
 	bool restored, complete;   /* all required kinds were restored; were listed */
 	usec_t first_listed;
@@ -95,14 +95,14 @@ static struct json_object *metadata_of_row(struct json_object *row, struct json_
 	struct json_object *metadata = kube_json_get(kube_json_get(row, "object"), "metadata");
 	struct json_object *name;
 	char version[20];
-	uint64_t told;
+	uint64_t hash;
 
 	if (metadata)
 		return json_object_get(metadata);
 	name = kube_json_get(kube_json_get(row, "cells"), "Name");
-	told = hash_text(HASH_START,
+	hash = hash_text(HASH_START,
 			 json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
-	snprintf(version, sizeof(version), "%" PRIx64, told);
+	snprintf(version, sizeof(version), "%" PRIx64, hash);
 	metadata = json_object_new_object();
 	json_object_object_add(metadata, "name", json_object_get(name));
 	json_object_object_add(metadata, "resourceVersion", json_object_new_string(version));
@@ -154,7 +154,7 @@ static struct json_object *node_of_item(struct json_object *item)
 }
 
 /* A row has only the first address of each type. If those are known, keep the cached list. */
-static void addresses_complete(void *user, const void *known)
+static void merge_addresses(void *user, const void *known)
 {
 	const struct strs *old = &((const struct node *)known)->addresses;
 	struct node *after = user;
@@ -165,21 +165,21 @@ static void addresses_complete(void *user, const void *known)
 	after->addresses = strs_copy(after->obj.arena, old);
 }
 
-const struct kube_resource *world_resource(enum api_kind kind)
+const struct kube_resource *cache_resource(enum api_kind kind)
 {
 	assert(kind < API_KIND_COUNT);
 	return sources[kind][0].resource;
 }
 
-uint64_t world_version(const struct meta *meta)
+uint64_t cache_object_version(const struct meta *meta)
 {
 	return kube_store_version(meta->uid, meta->resource_version);
 }
 
 /* A prefilter that avoids parsing most other Services. */
-const char *const world_balancer_marks[] = {"LoadBalancer", NULL};
+const char *const cache_load_balancer_prefilter[] = {"LoadBalancer", NULL};
 
-void *world_decode_balancer(struct json_object *json, struct err *err)
+void *cache_decode_load_balancer(struct json_object *json, struct err *err)
 {
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
 
@@ -189,16 +189,16 @@ void *world_decode_balancer(struct json_object *json, struct err *err)
 
 /* ---- index by Service ---- */
 
-static char *labelled_service(const struct api_object *obj)
+static char *service_from_labels(const struct api_object *obj)
 {
-	const char *name = labels_get(&obj->meta.labels, WORLD_LABEL_SERVICE);
-	const char *ns = labels_get(&obj->meta.labels, WORLD_LABEL_NAMESPACE);
+	const char *name = labels_get(&obj->meta.labels, CACHE_LABEL_SERVICE);
+	const char *ns = labels_get(&obj->meta.labels, CACHE_LABEL_NAMESPACE);
 
-	return name && ns && labels_get(&obj->meta.labels, WORLD_LABEL_NODE) ? kube_key(ns, name)
+	return name && ns && labels_get(&obj->meta.labels, CACHE_LABEL_NODE) ? kube_key(ns, name)
 									     : NULL;
 }
 
-char *world_service_of(const struct api_object *obj)
+char *cache_service_key(const struct api_object *obj)
 {
 	switch (obj->kind) {
 	case API_ENDPOINTSLICE:
@@ -206,168 +206,168 @@ char *world_service_of(const struct api_object *obj)
 				((const struct endpointslice *)obj)->service_name);
 	case API_SERVICEL2STATUS:
 	case API_SERVICEBGPSTATUS:
-		return labelled_service(obj);
+		return service_from_labels(obj);
 	default:
 		return NULL;
 	}
 }
 
-struct multimap_list world_of_service(const struct world *w, enum api_kind kind,
-				      const char *service)
+struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
+					   const char *service)
 {
-	return multimap_find(&w->kinds[kind].owned, service);
+	return multimap_find(&c->kinds[kind].by_service, service);
 }
 
 /* ---- updates ---- */
 
-void world_changed(struct world *w, enum api_kind kind, const char *key, void *before, void *after)
+void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after)
 {
-	struct kind *k = &w->kinds[kind];
+	struct kind *k = &c->kinds[kind];
 	struct node *node = after;
 
-	if (w->has_bare_nodes && kind == API_NODE && node && !*node->obj.meta.uid)
-		node_labels_set(&w->labels, node, before);
-	_cleanup_free_ char *was = before ? world_service_of(before) : NULL;
-	_cleanup_free_ char *is = after ? world_service_of(after) : NULL;
+	if (c->needs_label_watches && kind == API_NODE && node && !*node->obj.meta.uid)
+		node_labels_set(&c->labels, node, before);
+	_cleanup_free_ char *old_service = before ? cache_service_key(before) : NULL;
+	_cleanup_free_ char *new_service = after ? cache_service_key(after) : NULL;
 
-	if (was)
-		multimap_del(&k->owned, was, before);
-	if (is)
-		multimap_add(&k->owned, is, after);
-	if (w->spec.on_change)
-		w->spec.on_change(w->spec.user, kind, key, before, after);
+	if (old_service)
+		multimap_del(&k->by_service, old_service, before);
+	if (new_service)
+		multimap_add(&k->by_service, new_service, after);
+	if (c->spec.on_change)
+		c->spec.on_change(c->spec.user, kind, key, before, after);
 }
 
-void world_put(struct world *w, struct api_object *obj)
+void cache_put(struct cache *c, struct api_object *obj)
 {
-	struct kind *k = &w->kinds[obj->kind];
+	struct kind *k = &c->kinds[obj->kind];
 	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
-	void *before = kube_store_put(k->store, 0, key, obj, world_version(&obj->meta));
+	void *before = kube_store_put(k->store, 0, key, obj, cache_object_version(&obj->meta));
 
-	world_changed(w, obj->kind, key, before, obj);
+	cache_changed(c, obj->kind, key, before, obj);
 	kube_store_free_value(k->store, before);
 }
 
-void world_remove(struct world *w, enum api_kind kind, const char *key)
+void cache_remove(struct cache *c, enum api_kind kind, const char *key)
 {
-	struct kind *k = &w->kinds[kind];
+	struct kind *k = &c->kinds[kind];
 	void *before = kube_store_take(k->store, key);
 
 	if (!before)
 		return;
-	world_changed(w, kind, key, before, NULL);
+	cache_changed(c, kind, key, before, NULL);
 	kube_store_free_value(k->store, before);
 }
 
-void world_set_listed(struct world *w, enum api_kind kind, usec_t now)
+void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now)
 {
-	struct kind *k = &w->kinds[kind];
+	struct kind *k = &c->kinds[kind];
 
-	k->listed = ++k->n_listed >= k->n_wants;
-	if (k->listed && w->spec.on_listed)
-		w->spec.on_listed(w->spec.user, kind);
-	if (w->complete)
+	k->listed = ++k->n_listed >= k->n_subscriptions;
+	if (k->listed && c->spec.on_listed)
+		c->spec.on_listed(c->spec.user, kind);
+	if (c->complete)
 		return;
-	if (w->first_listed == 0)
-		w->first_listed = now;
+	if (c->first_listed == 0)
+		c->first_listed = now;
 	for (size_t i = 0; i < API_KIND_COUNT; i++)
-		if (w->kinds[i].needed && !w->kinds[i].listed)
+		if (c->kinds[i].required && !c->kinds[i].listed)
 			return;
-	w->complete = true;
-	if (w->spec.on_synced)
-		w->spec.on_synced(w->spec.user);
+	c->complete = true;
+	if (c->spec.on_synced)
+		c->spec.on_synced(c->spec.user);
 }
 
-void world_set_restored(struct world *w)
+void cache_set_restored(struct cache *c)
 {
-	w->restored = true;
-	if (w->spec.on_synced)
-		w->spec.on_synced(w->spec.user);
+	c->restored = true;
+	if (c->spec.on_synced)
+		c->spec.on_synced(c->spec.user);
 }
 
 /* ---- labels of no_metadata Nodes ---- */
 
-size_t world_labels_add(struct world *w, const char *key, struct kube_informer_spec *out)
+size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out)
 {
-	size_t i = node_labels_add(&w->labels, key), of = 0;
+	size_t i = node_labels_add(&c->labels, key), sub = 0;
 
 	if (i == SIZE_MAX)
 		return i;
-	while (!w->wants[of].bare)
-		of++;
+	while (!c->subscriptions[sub].no_metadata)
+		sub++;
 	*out = (struct kube_informer_spec){
-		.label_selector = *key ? w->labels.keys[i] : NULL,
-		.field_selector = w->selectors[of],
-		.store = w->labels.nodes[i],
+		.label_selector = *key ? c->labels.keys[i] : NULL,
+		.field_selector = c->selectors[sub],
+		.store = c->labels.nodes[i],
 		.n_sources = 2,
 		.sources = {{.resource = &kube_nodes,
 			     .decode = decode_node,
-			     .as_row = true,
-			     .object_of = node_of_item,
-			     .any_age = true},
+			     .as_table = true,
+			     .to_object = node_of_item,
+			     .allow_stale = true},
 			    {.resource = &kube_nodes,
 			     .decode = decode_node,
 			     .protobuf = true,
-			     .any_age = true}},
+			     .allow_stale = true}},
 	};
 	return i;
 }
 
-void world_labels_changed(struct world *w, const char *name)
+void cache_labels_changed(struct cache *c, const char *name)
 {
-	struct kind *k = &w->kinds[API_NODE];
+	struct kind *k = &c->kinds[API_NODE];
 	const struct node *known = kube_store_find(k->store, name);
 	struct node *node =
-		known && !*known->obj.meta.uid ? node_labels_renew(&w->labels, known) : NULL;
+		known && !*known->obj.meta.uid ? node_labels_refresh(&c->labels, known) : NULL;
 	void *before;
 
 	if (!node)
 		return;
 	before = kube_store_replace(k->store, name, node);
-	world_changed(w, API_NODE, name, before, node);
+	cache_changed(c, API_NODE, name, before, node);
 	kube_store_free_value(k->store, before);
 }
 
 /* Refreshes every Node, including Nodes that no longer match a label watch. */
-static void labels_renew_all(struct world *w)
+static void labels_refresh_all(struct cache *c)
 {
-	const struct kube_store *store = w->kinds[API_NODE].store;
+	const struct kube_store *store = c->kinds[API_NODE].store;
 	const char *name;
 
 	for (size_t pos = 0; kube_store_next(store, &pos, &name);)
-		world_labels_changed(w, name);
+		cache_labels_changed(c, name);
 }
 
-void world_labels_listed(struct world *w, size_t i)
+void cache_labels_listed(struct cache *c, size_t i)
 {
-	w->labels.listed[i] = true;
-	labels_renew_all(w);
+	c->labels.listed[i] = true;
+	labels_refresh_all(c);
 }
 
-void world_labels_remove(struct world *w, size_t i)
+void cache_labels_remove(struct cache *c, size_t i)
 {
-	node_labels_remove(&w->labels, i);
-	labels_renew_all(w);
+	node_labels_remove(&c->labels, i);
+	labels_refresh_all(c);
 }
 
-const char *world_labels_key(const struct world *w, size_t i)
+const char *cache_labels_key(const struct cache *c, size_t i)
 {
-	return w->labels.keys[i];
+	return c->labels.keys[i];
 }
 
-bool world_has_labels(const struct world *w, const char *key)
+bool cache_has_labels(const struct cache *c, const char *key)
 {
-	size_t i = node_labels_find(&w->labels, key), all = node_labels_find(&w->labels, "");
+	size_t i = node_labels_find(&c->labels, key), all = node_labels_find(&c->labels, "");
 
-	return !w->has_bare_nodes || world_is_stale(w) || (i != SIZE_MAX && w->labels.listed[i]) ||
-	       (all != SIZE_MAX && w->labels.listed[all]);
+	return !c->needs_label_watches || cache_is_stale(c) ||
+	       (i != SIZE_MAX && c->labels.listed[i]) || (all != SIZE_MAX && c->labels.listed[all]);
 }
 
 /* ---- subscriptions ---- */
 
-static bool has_rows(const struct world_want *want)
+static bool uses_table(const struct cache_subscription *sub)
 {
-	return want->brief || want->bare;
+	return sub->as_table || sub->no_metadata;
 }
 
 static void source_add(struct kube_informer_spec *spec, const struct kube_source *source)
@@ -376,67 +376,67 @@ static void source_add(struct kube_informer_spec *spec, const struct kube_source
 	spec->sources[spec->n_sources++] = *source;
 }
 
-bool world_informer_spec(const struct world *w, size_t i, enum api_kind *kind,
+bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
 			 struct kube_informer_spec *out)
 {
-	const struct world_want *want = &w->spec.wants[i];
+	const struct cache_subscription *sub = &c->spec.subscriptions[i];
 
-	if (i >= w->spec.n_wants)
+	if (i >= c->spec.n_subscriptions)
 		return false;
-	*kind = want->kind;
+	*kind = sub->kind;
 	*out = (struct kube_informer_spec){
-		.ns = want->ns,
-		.label_selector = want->label_selector,
-		.field_selector = w->selectors[i],
-		.may_lack = want->may_lack,
-		.page = want->page,
-		.store = w->kinds[want->kind].store,
-		.part = want->except != NULL,
+		.ns = sub->ns,
+		.label_selector = sub->label_selector,
+		.field_selector = c->selectors[i],
+		.allow_missing = sub->allow_missing,
+		.page_size = sub->page_size,
+		.store = c->kinds[sub->kind].store,
+		.partition = sub->except != NULL,
 	};
-	if (has_rows(want))
+	if (uses_table(sub))
 		source_add(out, &(struct kube_source){
 					.resource = &kube_nodes,
 					.decode = decode_node,
-					.as_row = true,
-					.bare = want->bare,
-					.object_of = node_of_item,
-					.complete = want->bare ? addresses_complete : NULL,
-					.any_age = true,
+					.as_table = true,
+					.no_metadata = sub->no_metadata,
+					.to_object = node_of_item,
+					.merge_cached = sub->no_metadata ? merge_addresses : NULL,
+					.allow_stale = true,
 				});
-	for (size_t j = 0; j < ARRAY_SIZE(sources[0]) && sources[want->kind][j].resource; j++) {
-		struct kube_source s = sources[want->kind][j];
+	for (size_t j = 0; j < ARRAY_SIZE(sources[0]) && sources[sub->kind][j].resource; j++) {
+		struct kube_source s = sources[sub->kind][j];
 
-		s.decode = want->decode ? want->decode : s.decode;
-		s.marks = want->marks;
-		s.field_selector = want->narrow;
-		if (want->narrow)
+		s.decode = sub->decode ? sub->decode : s.decode;
+		s.prefilter = sub->prefilter;
+		s.field_selector = sub->field_selector;
+		if (sub->field_selector)
 			source_add(out, &s);
 		s.field_selector = NULL;
-		s.any_age = has_rows(want);
-		s.list_only = want->listed;
+		s.allow_stale = uses_table(sub);
+		s.list_only = sub->full_lists;
 		source_add(out, &s);
 	}
 	return true;
 }
 
-bool world_want_is_brief(const struct world *w, size_t i)
+bool cache_subscription_is_table(const struct cache *c, size_t i)
 {
-	return has_rows(&w->wants[i]);
+	return uses_table(&c->subscriptions[i]);
 }
 
-size_t world_brief_source(bool brief)
+size_t cache_source_index(bool as_table)
 {
-	return brief ? 0 : 1;
+	return as_table ? 0 : 1;
 }
 
-size_t world_want_of(const struct world *w, const struct api_object *obj)
+size_t cache_find_subscription(const struct cache *c, const struct api_object *obj)
 {
-	for (size_t i = 0; i < w->spec.n_wants; i++) {
-		const struct world_want *want = &w->wants[i];
+	for (size_t i = 0; i < c->spec.n_subscriptions; i++) {
+		const struct cache_subscription *sub = &c->subscriptions[i];
 
-		if (want->kind == obj->kind &&
-		    (!want->only || strcmp(want->only, obj->meta.name) == 0) &&
-		    (!want->except || strcmp(want->except, obj->meta.name) != 0))
+		if (sub->kind == obj->kind &&
+		    (!sub->only || strcmp(sub->only, obj->meta.name) == 0) &&
+		    (!sub->except || strcmp(sub->except, obj->meta.name) != 0))
 			return i;
 	}
 	return SIZE_MAX;
@@ -444,45 +444,45 @@ size_t world_want_of(const struct world *w, const struct api_object *obj)
 
 /* ---- queries ---- */
 
-const struct kube_store *world_store(const struct world *w, enum api_kind kind)
+const struct kube_store *cache_store(const struct cache *c, enum api_kind kind)
 {
 	assert(kind < API_KIND_COUNT);
-	return w->kinds[kind].store;
+	return c->kinds[kind].store;
 }
 
-void *world_find(const struct world *w, enum api_kind kind, const char *ns, const char *name)
+void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, const char *name)
 {
-	return kube_store_find_ns(world_store(w, kind), ns, name);
+	return kube_store_find_ns(cache_store(c, kind), ns, name);
 }
 
-bool world_is_synced(const struct world *w)
+bool cache_is_synced(const struct cache *c)
 {
-	return w->complete || w->restored;
+	return c->complete || c->restored;
 }
 
-bool world_is_listed(const struct world *w, enum api_kind kind)
+bool cache_is_listed(const struct cache *c, enum api_kind kind)
 {
-	return w->kinds[kind].listed || w->restored;
+	return c->kinds[kind].listed || c->restored;
 }
 
-bool world_has_list(const struct world *w, enum api_kind kind)
+bool cache_has_live_list(const struct cache *c, enum api_kind kind)
 {
-	return w->kinds[kind].listed;
+	return c->kinds[kind].listed;
 }
 
-bool world_is_stale(const struct world *w)
+bool cache_is_stale(const struct cache *c)
 {
-	return w->restored && !w->complete;
+	return c->restored && !c->complete;
 }
 
-bool world_is_mixed(const struct world *w, usec_t now)
+bool cache_is_mixed(const struct cache *c, usec_t now)
 {
-	return world_is_stale(w) && w->first_listed > 0 && now - w->first_listed < MIXED_MAX;
+	return cache_is_stale(c) && c->first_listed > 0 && now - c->first_listed < MIXED_MAX;
 }
 
-static const void *list_of(const struct world *w, enum api_kind kind, struct arena *a, size_t *n)
+static const void *list_of(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)
 {
-	const struct kube_store *store = world_store(w, kind);
+	const struct kube_store *store = cache_store(c, kind);
 	const void **list = arena_calloc(a, kube_store_count(store), sizeof(*list));
 	size_t pos = 0;
 
@@ -492,9 +492,9 @@ static const void *list_of(const struct world *w, enum api_kind kind, struct are
 	return list;
 }
 
-static const char *bgp_extras(const struct world *w)
+static const char *bgp_extras(const struct cache *c)
 {
-	const struct kube_store *store = world_store(w, API_CONFIGMAP);
+	const struct kube_store *store = cache_store(c, API_CONFIGMAP);
 	const struct configmap *map;
 	size_t pos = 0;
 
@@ -514,36 +514,36 @@ static const struct secret *password_copy(const struct objects *objs)
 	return objs->n_secrets > 0 ? objs->secrets[0] : NULL;
 }
 
-void world_objects(const struct world *w, struct arena *a, struct objects *out)
+void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out)
 {
-	*out = (struct objects){.bgp_extras = bgp_extras(w)};
-	out->pools = list_of(w, API_IPADDRESSPOOL, a, &out->n_pools);
-	out->l2advs = list_of(w, API_L2ADVERTISEMENT, a, &out->n_l2advs);
-	out->bgpadvs = list_of(w, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
-	out->peers = list_of(w, API_BGPPEER, a, &out->n_peers);
-	out->bfds = list_of(w, API_BFDPROFILE, a, &out->n_bfds);
-	out->communities = list_of(w, API_COMMUNITY, a, &out->n_communities);
-	out->nodes = list_of(w, API_NODE, a, &out->n_nodes);
-	out->namespaces = list_of(w, API_NAMESPACE, a, &out->n_namespaces);
-	out->secrets = list_of(w, API_SECRET, a, &out->n_secrets);
-	if (w->spec.has_password_copies)
+	*out = (struct objects){.bgp_extras = bgp_extras(c)};
+	out->pools = list_of(c, API_IPADDRESSPOOL, a, &out->n_pools);
+	out->l2advs = list_of(c, API_L2ADVERTISEMENT, a, &out->n_l2advs);
+	out->bgpadvs = list_of(c, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
+	out->peers = list_of(c, API_BGPPEER, a, &out->n_peers);
+	out->bfds = list_of(c, API_BFDPROFILE, a, &out->n_bfds);
+	out->communities = list_of(c, API_COMMUNITY, a, &out->n_communities);
+	out->nodes = list_of(c, API_NODE, a, &out->n_nodes);
+	out->namespaces = list_of(c, API_NAMESPACE, a, &out->n_namespaces);
+	out->secrets = list_of(c, API_SECRET, a, &out->n_secrets);
+	if (c->spec.has_password_copies)
 		passwords_unpack(password_copy(out), a, out);
 }
 
-bool world_has_password_copies(const struct world *w)
+bool cache_has_password_copies(const struct cache *c)
 {
-	return w->spec.has_password_copies;
+	return c->spec.has_password_copies;
 }
 
-bool world_awaits_passwords(const struct world *w)
+bool cache_awaits_passwords(const struct cache *c)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct objects objs = {0};
 
-	if (!w->spec.has_password_copies)
+	if (!c->spec.has_password_copies)
 		return false;
-	objs.peers = list_of(w, API_BGPPEER, a, &objs.n_peers);
-	objs.secrets = list_of(w, API_SECRET, a, &objs.n_secrets);
+	objs.peers = list_of(c, API_BGPPEER, a, &objs.n_peers);
+	objs.secrets = list_of(c, API_SECRET, a, &objs.n_secrets);
 	return !passwords_are_copied(&objs, password_copy(&objs));
 }
 
@@ -554,47 +554,47 @@ static void object_free(void *value)
 	api_object_free(value);
 }
 
-static void want_add(struct world *w, size_t i, const struct world_want *want)
+static void subscription_add(struct cache *c, size_t i, const struct cache_subscription *sub)
 {
-	struct kind *k = &w->kinds[want->kind];
+	struct kind *k = &c->kinds[sub->kind];
 
-	assert(!has_rows(want) || want->kind == API_NODE);
-	w->wants[i] = *want;
-	if (want->only || want->except)
-		w->selectors[i] =
+	assert(!uses_table(sub) || sub->kind == API_NODE);
+	c->subscriptions[i] = *sub;
+	if (sub->only || sub->except)
+		c->selectors[i] =
 			xasprintf("metadata.name%s%s",
-				  want->only ? "=" : "!=", want->only ? want->only : want->except);
-	w->has_bare_nodes |= want->bare;
-	k->needed = !want->optional;
-	k->n_wants++;
+				  sub->only ? "=" : "!=", sub->only ? sub->only : sub->except);
+	c->needs_label_watches |= sub->no_metadata;
+	k->required = !sub->optional;
+	k->n_subscriptions++;
 }
 
-struct world *world_new(const struct world_spec *spec)
+struct cache *cache_new(const struct cache_spec *spec)
 {
-	struct world *w = xcalloc(1, sizeof(*w));
+	struct cache *c = xcalloc(1, sizeof(*c));
 
-	w->spec = *spec;
+	c->spec = *spec;
 	for (size_t i = 0; i < API_KIND_COUNT; i++) {
-		w->kinds[i].store = kube_store_new(object_free);
-		multimap_init(&w->kinds[i].owned);
+		c->kinds[i].store = kube_store_new(object_free);
+		multimap_init(&c->kinds[i].by_service);
 	}
-	assert(spec->n_wants <= API_KIND_COUNT);
-	w->spec.wants = w->wants;
-	for (size_t i = 0; i < spec->n_wants; i++)
-		want_add(w, i, &spec->wants[i]);
-	return w;
+	assert(spec->n_subscriptions <= API_KIND_COUNT);
+	c->spec.subscriptions = c->subscriptions;
+	for (size_t i = 0; i < spec->n_subscriptions; i++)
+		subscription_add(c, i, &spec->subscriptions[i]);
+	return c;
 }
 
-struct world *world_free(struct world *w)
+struct cache *cache_free(struct cache *c)
 {
-	if (!w)
+	if (!c)
 		return NULL;
-	node_labels_fini(&w->labels);
+	node_labels_fini(&c->labels);
 	for (size_t i = 0; i < API_KIND_COUNT; i++) {
-		multimap_fini(&w->kinds[i].owned);
-		kube_store_free(w->kinds[i].store);
-		free(w->selectors[i]);
+		multimap_fini(&c->kinds[i].by_service);
+		kube_store_free(c->kinds[i].store);
+		free(c->selectors[i]);
 	}
-	free(w);
+	free(c);
 	return NULL;
 }

@@ -26,19 +26,19 @@ int authcache_find(const struct authcache *c, const uint8_t hash[AUTHCACHE_HASH]
 
 void authcache_add(struct authcache *c, const uint8_t hash[AUTHCACHE_HASH], int status, usec_t now)
 {
-	struct authcache_entry *use = &c->entries[0];
+	struct authcache_entry *slot = &c->entries[0];
 
 	for (size_t i = 0; i < AUTHCACHE_MAX; i++) {
 		struct authcache_entry *e = &c->entries[i];
 
 		if (e->status && memcmp(e->hash, hash, AUTHCACHE_HASH) == 0) {
-			use = e;
+			slot = e;
 			break;
 		}
-		if (!e->status || (use->status && e->expires < use->expires))
-			use = e;
+		if (!e->status || (slot->status && e->expires < slot->expires))
+			slot = e;
 	}
-	memcpy(use->hash, hash, AUTHCACHE_HASH);
-	use->status = status;
-	use->expires = now + (status == 200 ? AUTHCACHE_ALLOW : AUTHCACHE_DENY);
+	memcpy(slot->hash, hash, AUTHCACHE_HASH);
+	slot->status = status;
+	slot->expires = now + (status == 200 ? AUTHCACHE_ALLOW_TTL : AUTHCACHE_DENY_TTL);
 }

@@ -12,9 +12,9 @@
 
 #define AUTHCACHE_MAX  64
 #define AUTHCACHE_HASH 32
-/* TTLs. A revoked token or permission keeps working for up to AUTHCACHE_ALLOW. */
-#define AUTHCACHE_ALLOW (60 * USEC_PER_SEC)
-#define AUTHCACHE_DENY  (10 * USEC_PER_SEC)
+/* TTLs. A revoked token or permission keeps working for up to AUTHCACHE_ALLOW_TTL. */
+#define AUTHCACHE_ALLOW_TTL (60 * USEC_PER_SEC)
+#define AUTHCACHE_DENY_TTL  (10 * USEC_PER_SEC)
 
 struct authcache {
 	struct authcache_entry {

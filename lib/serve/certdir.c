@@ -13,7 +13,7 @@
 #include "metallb/serve_metrics.h"
 #include "metallb/xalloc.h"
 
-#define LOOK_S 10.0
+#define POLL_INTERVAL_S 10.0
 
 struct serve_certdir {
 	struct ev_loop *loop;
@@ -23,7 +23,7 @@ struct serve_certdir {
 	void (*on_ca)(void *user, const char *pem);
 	void *user;
 	struct buf cert, key, ca; /* content at the last poll */
-	bool looked;
+	bool polled;
 };
 
 static int read_file(const char *dir, const char *name, struct buf *out)
@@ -57,15 +57,15 @@ static void certdir_use(struct serve_certdir *d)
 			  NULL);
 }
 
-static void certdir_look(struct serve_certdir *d)
+static void certdir_poll(struct serve_certdir *d)
 {
 	_cleanup_(buf_fini) struct buf cert = {0};
 	_cleanup_(buf_fini) struct buf key = {0};
 	_cleanup_(buf_fini) struct buf ca = {0};
 	int r = read_file(d->dir, "tls.crt", &cert), k = read_file(d->dir, "tls.key", &key);
-	bool first = !d->looked;
+	bool first = !d->polled;
 
-	d->looked = true;
+	d->polled = true;
 	/* ca.crt is optional. */
 	if (read_file(d->dir, "ca.crt", &ca) < 0)
 		buf_clear(&ca);
@@ -91,7 +91,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *t, int events)
 {
 	(void)loop;
 	(void)events;
-	certdir_look(t->data);
+	certdir_poll(t->data);
 }
 
 struct serve_certdir *serve_certdir_new(struct ev_loop *loop, struct serve *s, const char *dir,
@@ -104,10 +104,10 @@ struct serve_certdir *serve_certdir_new(struct ev_loop *loop, struct serve *s, c
 	d->dir = xstrdup(dir);
 	d->on_ca = on_ca;
 	d->user = user;
-	ev_timer_init(&d->timer, on_timer, LOOK_S, LOOK_S);
+	ev_timer_init(&d->timer, on_timer, POLL_INTERVAL_S, POLL_INTERVAL_S);
 	d->timer.data = d;
 	ev_timer_start(loop, &d->timer);
-	certdir_look(d);
+	certdir_poll(d);
 	return d;
 }
 

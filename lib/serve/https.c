@@ -35,7 +35,7 @@
 #include "metallb/xalloc.h"
 
 #define SWEEP_MAX_S    1.0 /* maximum seconds between deadline checks */
-#define ACCEPT_ROUND   32  /* connections accepted per wakeup */
+#define ACCEPT_BATCH   32  /* connections accepted per wakeup */
 #define ACCEPT_PAUSE   0.1 /* seconds to pause when out of file descriptors */
 #define LISTEN_BACKLOG 512
 #define FDS_SPARE      16    /* descriptors reserved for libwebsockets */
@@ -43,7 +43,7 @@
 /* A backstop for our own deadlines. */
 #define LWS_TIMEOUT_S 300
 /* The time allowed for the response if the client sent data beyond its request. */
-#define AHEAD_MAX (1 * USEC_PER_SEC)
+#define PIPELINED_TIMEOUT (1 * USEC_PER_SEC)
 /* The estimated CPU time of a TLS handshake, charged to the source in advance. */
 #define HANDSHAKE_TIME ((usec_t)500)
 
@@ -72,8 +72,8 @@ static void conn_free(struct conn *c)
 	ev_io_stop(s->loop, &c->io);
 	if (c->fd >= 0)
 		close(c->fd);
-	turns_del(&c->turn);
-	turns_source_put(c->source);
+	scheduler_del(&c->task);
+	scheduler_source_put(c->source);
 	list_del(&c->link);
 	s->n_conns--;
 	free(c);
@@ -109,11 +109,13 @@ static int on_writable(struct serve_request *r)
 	return -1;
 }
 
-/* libwebsockets calls this in a busy loop while excess input is pending; AHEAD_MAX bounds that. */
+/* libwebsockets calls this in a busy loop while excess input is pending; PIPELINED_TIMEOUT bounds
+ * that. */
 static int on_body_end(struct serve_request *r)
 {
 	if (r && r->stage == STAGE_REPLY)
-		return clock_now() < r->deadline - r->serve->reply_timeout + AHEAD_MAX ? 0 : -1;
+		return clock_now() < r->deadline - r->serve->reply_timeout + PIPELINED_TIMEOUT ? 0
+											       : -1;
 	if (r)
 		request_body_end(r);
 	return 0;
@@ -167,9 +169,9 @@ static const struct lws_protocols protocols[] = {
  * connection, then the longest idle. If all are busy, returns the newest, or NULL if that source is
  * `requester`.
  */
-static struct conn *conn_find_victim(struct serve *s, struct turn_source *mine)
+static struct conn *conn_find_victim(struct serve *s, struct task_source *requester)
 {
-	const struct turn_source *from = turns_source_greediest(&s->turns, mine);
+	const struct task_source *from = scheduler_busiest_source(&s->scheduler, requester);
 	struct conn *idle = NULL, *last = NULL;
 	struct list *pos;
 
@@ -186,13 +188,13 @@ static struct conn *conn_find_victim(struct serve *s, struct turn_source *mine)
 		if (!idle || c->deadline < idle->deadline)
 			idle = c;
 	}
-	return idle || from == mine ? idle : last;
+	return idle || from == requester ? idle : last;
 }
 
 /* Hands the connection to libwebsockets. */
-static usec_t conn_adopt(struct turn *turn)
+static usec_t conn_adopt(struct task *task)
 {
-	struct conn *c = container_of(turn, struct conn, turn);
+	struct conn *c = container_of(task, struct conn, task);
 	struct serve *s = c->serve;
 	lws_adopt_desc_t adopt = {
 		.vh = s->vhost,
@@ -213,7 +215,7 @@ static usec_t conn_adopt(struct turn *turn)
 	return s->is_tls ? HANDSHAKE_TIME : 0;
 }
 
-static void conn_new(struct serve *s, int fd, struct turn_source *source)
+static void conn_new(struct serve *s, int fd, struct task_source *source)
 {
 	struct conn *c = xcalloc(1, sizeof(*c));
 	int on = 1;
@@ -224,35 +226,35 @@ static void conn_new(struct serve *s, int fd, struct turn_source *source)
 	c->serve = s;
 	c->source = source;
 	c->fd = fd;
-	c->turn.run = conn_adopt;
-	c->deadline = clock_now() + s->head_timeout;
+	c->task.run = conn_adopt;
+	c->deadline = clock_now() + s->header_timeout;
 	list_add_tail(&s->conns, &c->link);
 	if (s->n_conns++ == 0)
 		ev_timer_again(s->loop, &s->sweep);
-	turns_add(&s->turns, &c->turn, source, 0);
+	scheduler_add(&s->scheduler, &c->task, source, 0);
 }
 
-void serve_look(struct serve *s)
+void serve_schedule(struct serve *s)
 {
-	loop_timer_at(s->loop, &s->turn, turns_deadline(&s->turns));
+	loop_timer_at(s->loop, &s->task_timer, scheduler_deadline(&s->scheduler));
 }
 
-static void on_turn(struct ev_loop *loop, struct ev_timer *t, int events)
+static void on_task_timer(struct ev_loop *loop, struct ev_timer *t, int events)
 {
 	struct serve *s = t->data;
 	usec_t now = clock_now();
-	struct turn *turn;
+	struct task *task;
 
 	(void)loop;
 	(void)events;
-	while ((turn = turns_next(&s->turns, now))) {
-		struct turn_source *source = turn->source;
-		usec_t since = now, more = turn->run(turn);
+	while ((task = scheduler_next(&s->scheduler, now))) {
+		struct task_source *source = task->source;
+		usec_t since = now, more = task->run(task);
 
 		now = clock_now();
-		turns_charge(&s->turns, source, now, now - since + more);
+		scheduler_charge(&s->scheduler, source, now, now - since + more);
 	}
-	serve_look(s);
+	serve_schedule(s);
 }
 
 static void accept_pause(struct serve *s)
@@ -272,15 +274,15 @@ static void on_retry(struct ev_loop *loop, struct ev_timer *t, int events)
 		ev_io_start(loop, &s->accept[i]);
 }
 
-static void serve_take(struct serve *s, int fd, const struct ip *from)
+static void serve_accept(struct serve *s, int fd, const struct ip *from)
 {
-	struct turn_source *source = turns_source_get(&s->turns, from, clock_now());
+	struct task_source *source = scheduler_source_get(&s->scheduler, from, clock_now());
 	struct conn *victim;
 
 	if (s->n_conns >= s->max_connections) {
 		victim = conn_find_victim(s, source);
 		if (!victim) {
-			turns_source_put(source);
+			scheduler_source_put(source);
 			close(fd);
 			return;
 		}
@@ -295,7 +297,7 @@ static void on_accept(struct ev_loop *loop, struct ev_io *io, int events)
 
 	(void)loop;
 	(void)events;
-	for (int i = 0; i < ACCEPT_ROUND; i++) {
+	for (int i = 0; i < ACCEPT_BATCH; i++) {
 		struct sockaddr_storage a = {0};
 		socklen_t len = sizeof(a);
 		int fd = accept4(io->fd, (struct sockaddr *)&a, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -310,13 +312,13 @@ static void on_accept(struct ev_loop *loop, struct ev_io *io, int events)
 			}
 			break;
 		}
-		serve_take(s, fd, &from);
+		serve_accept(s, fd, &from);
 	}
-	serve_look(s);
+	serve_schedule(s);
 }
 
 /* Returns a connection whose own or request deadline has passed, or NULL. */
-static struct conn *conn_find_late(struct serve *s, usec_t now)
+static struct conn *conn_find_expired(struct serve *s, usec_t now)
 {
 	struct list *pos;
 
@@ -336,7 +338,7 @@ static void on_sweep(struct ev_loop *loop, struct ev_timer *t, int events)
 {
 	struct serve *s = t->data;
 	usec_t now = clock_now();
-	struct conn *late;
+	struct conn *expired;
 	struct list *pos;
 
 	(void)loop;
@@ -345,22 +347,22 @@ static void on_sweep(struct ev_loop *loop, struct ev_timer *t, int events)
 		struct serve_request *r = container_of(pos, struct conn, link)->request;
 
 		if (r && r->stage == STAGE_BODY && r->deadline <= now)
-			request_refuse(r, 408);
+			request_reject(r, 408);
 	}
-	while ((late = conn_find_late(s, now)))
-		conn_kill(late);
+	while ((expired = conn_find_expired(s, now)))
+		conn_kill(expired);
 }
 
 /*
  * Returns a listening socket, dual-stack if `dual_stack`, or -errno. IP_FREEBIND allows an address
  * that is not currently assigned to the node.
  */
-static int listen_socket(const struct ip *ip, uint16_t port, bool both)
+static int listen_socket(const struct ip *ip, uint16_t port, bool dual_stack)
 {
 	struct sockaddr_storage a;
 	socklen_t len = sockaddr_from_ip(ip, port, &a);
 	bool v6 = ip->family == IP_V6;
-	int fd, on = 1, only = !both, e;
+	int fd, on = 1, only = !dual_stack, e;
 
 	fd = socket(v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
@@ -386,10 +388,10 @@ static uint16_t socket_port(int fd)
 	return port;
 }
 
-static int serve_listen_on(struct serve *s, const struct ip *ip, uint16_t port, bool both)
+static int serve_listen_on(struct serve *s, const struct ip *ip, uint16_t port, bool dual_stack)
 {
 	struct ev_io *io = &s->accept[s->n_accept];
-	int fd = listen_socket(ip, port, both);
+	int fd = listen_socket(ip, port, dual_stack);
 
 	if (fd < 0)
 		return fd;
@@ -503,7 +505,7 @@ static void serve_copy_tls(struct serve *s, const struct serve_tls *tls)
 /* Returns a quarter of the shortest timeout in seconds, at most SWEEP_MAX_S. */
 static double sweep_interval(const struct serve *s)
 {
-	usec_t t = s->head_timeout;
+	usec_t t = s->header_timeout;
 
 	if (s->body_timeout < t)
 		t = s->body_timeout;
@@ -531,16 +533,16 @@ int serve_new(struct ev_loop *loop, const struct serve_options *o, struct serve 
 	s->headers = o->headers;
 	s->max_connections = o->max_connections ? o->max_connections : SERVE_CONNECTIONS_MAX;
 	s->max_body = o->max_body ? o->max_body : SERVE_BODY_MAX;
-	s->head_timeout = o->head_timeout ? o->head_timeout : SERVE_HEAD_TIMEOUT;
+	s->header_timeout = o->header_timeout ? o->header_timeout : SERVE_HEADER_TIMEOUT;
 	s->body_timeout = o->body_timeout ? o->body_timeout : SERVE_BODY_TIMEOUT;
 	s->reply_timeout = o->reply_timeout ? o->reply_timeout : SERVE_REPLY_TIMEOUT;
 	serve_copy_tls(s, o->tls);
 	list_init(&s->conns);
-	turns_init(&s->turns);
+	scheduler_init(&s->scheduler);
 	ev_timer_init(&s->sweep, on_sweep, 0., sweep_interval(s));
 	ev_timer_init(&s->retry, on_retry, 0., ACCEPT_PAUSE);
-	ev_timer_init(&s->turn, on_turn, 0., 0.);
-	s->sweep.data = s->retry.data = s->turn.data = s;
+	ev_timer_init(&s->task_timer, on_task_timer, 0., 0.);
+	s->sweep.data = s->retry.data = s->task_timer.data = s;
 	r = serve_start_lws(s, o);
 	if (r == 0)
 		r = serve_listen(s, o);
@@ -563,7 +565,7 @@ struct serve *serve_free(struct serve *s)
 		close(s->accept[i].fd);
 	}
 	ev_prepare_stop(s->loop, &s->prepare);
-	s->ending = true;
+	s->closing = true;
 	list_for_each_safe (pos, tmp, &s->conns) {
 		struct conn *c = container_of(pos, struct conn, link);
 
@@ -573,9 +575,9 @@ struct serve *serve_free(struct serve *s)
 	if (s->lws)
 		lws_context_destroy(s->lws);
 	ev_timer_stop(s->loop, &s->sweep);
-	ev_timer_stop(s->loop, &s->turn);
+	ev_timer_stop(s->loop, &s->task_timer);
 	assert(s->n_conns == 0 && s->n_requests == 0 && s->n_large == 0);
-	turns_fini(&s->turns);
+	scheduler_fini(&s->scheduler);
 	tls_identity_free(s->identity);
 	serve_tls_fini(&s->tls);
 	free(s->name);
@@ -605,7 +607,7 @@ bool serve_has_certificate(const struct serve *s)
 	return s->identity != NULL;
 }
 
-size_t serve_busy(const struct serve *s)
+size_t serve_active_requests(const struct serve *s)
 {
 	return s->n_requests;
 }

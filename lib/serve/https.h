@@ -22,20 +22,20 @@ struct serve {
 	const struct serve_header *headers;
 	ev_prepare prepare; /* active with no_plugin */
 	struct serve_tls tls;
-	bool is_tls, ending;
+	bool is_tls, closing;
 	struct tls_identity *identity;
 	unsigned max_connections;
 	size_t max_body;
-	usec_t head_timeout, body_timeout, reply_timeout;
+	usec_t header_timeout, body_timeout, reply_timeout;
 
 	struct ev_io accept[SERVE_ADDRESSES_MAX]; /* one per listening socket */
 	size_t n_accept;
 	struct ev_timer sweep, retry;
 	uint16_t port;
 
-	struct turns turns;   /* schedules new connections and handlers */
-	struct ev_timer turn; /* fires when the next task is due */
-	struct list conns;    /* struct conn, oldest first */
+	struct scheduler scheduler; /* schedules new connections and handlers */
+	struct ev_timer task_timer; /* fires when the next task is due */
+	struct list conns;          /* struct conn, oldest first */
 	unsigned n_conns;
 	struct conn *adopting; /* the connection that libwebsockets is adopting */
 	size_t n_requests;     /* requests with a connected client */
@@ -45,8 +45,8 @@ struct serve {
 struct conn {
 	struct list link;
 	struct serve *serve;
-	struct turn_source *source;
-	struct turn turn; /* the task that passes the socket to libwebsockets */
+	struct task_source *source;
+	struct task task; /* the task that passes the socket to libwebsockets */
 	int fd;           /* -1 after adoption */
 	struct lws *wsi;  /* NULL before adoption */
 	usec_t deadline;  /* applies while there is no request */
@@ -58,7 +58,7 @@ struct conn {
 
 enum stage {
 	STAGE_BODY,    /* receiving the body; the server owns the request */
-	STAGE_TURN,    /* queued for the handler; the server owns the request */
+	STAGE_QUEUED,  /* queued for the handler; the server owns the request */
 	STAGE_HANDLER, /* the handler owns the request */
 	STAGE_REPLY,   /* sending the response; the server owns the request */
 };
@@ -67,7 +67,7 @@ struct serve_request {
 	struct serve *serve; /* NULL once the connection is closed */
 	struct conn *conn;   /* likewise */
 	struct lws *wsi;     /* likewise */
-	struct turn turn;
+	struct task task;
 	const struct serve_route *route;
 	enum stage stage;
 	usec_t deadline;
@@ -78,9 +78,9 @@ struct serve_request {
 	struct buf body;
 	size_t body_left; /* Bytes of the Content-Length that have not arrived. */
 	bool is_large;    /* has held a large-body slot since `started_at` */
-	usec_t began;
-	bool is_held; /* waiting for a large-body slot */
-	void *state;  /* see serve_request_keep() */
+	usec_t started_at;
+	bool awaits_slot; /* waiting for a large-body slot */
+	void *state;      /* see serve_request_set_state() */
 	void (*free_state)(void *state);
 
 	const char *content_type;
@@ -101,14 +101,14 @@ void request_start(struct serve_request *r);
 bool request_body(struct serve_request *r, const void *data, size_t len);
 void request_body_end(struct serve_request *r);
 /* Rejects a request in STAGE_BODY with an HTTP error status. */
-void request_refuse(struct serve_request *r, int status);
+void request_reject(struct serve_request *r, int status);
 /* Writes response data to a writable socket. Returns 1 when done, 0 if not, or -1 on error. */
 int request_write(struct serve_request *r);
 /* Detaches the request from its connection and frees it, unless a handler owns it. */
 void request_detach(struct serve_request *r);
 
 /* Rearms the scheduler's timer. Call it after changing `scheduler`. */
-void serve_look(struct serve *s);
+void serve_schedule(struct serve *s);
 /* Closes the connection. With unsent data, libwebsockets may need another loop iteration. */
 void conn_kill(struct conn *c);
 /* Updates the connections' I/O watchers before the event loop blocks (poll.c). */

@@ -42,7 +42,7 @@ struct serve_metrics {
 };
 
 /* One request whose token is being reviewed. */
-struct asking {
+struct review {
 	struct list link;
 	struct serve_metrics *metrics;
 	struct serve_request *request;
@@ -50,7 +50,7 @@ struct asking {
 	uint8_t hash[AUTHCACHE_HASH];
 };
 
-static void answer(struct serve_metrics *m, struct serve_request *r, int status)
+static void respond(struct serve_metrics *m, struct serve_request *r, int status)
 {
 	struct buf out = {0};
 
@@ -73,7 +73,7 @@ static void answer(struct serve_metrics *m, struct serve_request *r, int status)
 	}
 }
 
-static void asking_free(struct asking *a)
+static void review_free(struct review *a)
 {
 	list_del(&a->link);
 	a->metrics->n_reviews--;
@@ -81,12 +81,12 @@ static void asking_free(struct asking *a)
 }
 
 /* Caches the HTTP status and replies. Status 0 means that the review failed and is not cached. */
-static void asking_end(struct asking *a, int status)
+static void review_end(struct review *a, int status)
 {
 	if (status)
 		authcache_add(&a->metrics->cache, a->hash, status, clock_now());
-	answer(a->metrics, a->request, status);
-	asking_free(a);
+	respond(a->metrics, a->request, status);
+	review_free(a);
 }
 
 static bool json_true(struct json_object *o, const char *name)
@@ -98,16 +98,16 @@ static bool json_true(struct json_object *o, const char *name)
 
 static void on_access(void *user, const struct kube_result *result)
 {
-	struct asking *a = user;
+	struct review *a = user;
 
 	a->call = NULL;
 	if (!result->ok) {
 		log_limited(LOG_WARN, "metrics: SubjectAccessReview failed", "error",
 			    result->message, NULL);
-		asking_end(a, 0);
+		review_end(a, 0);
 		return;
 	}
-	asking_end(a, json_true(kube_json_get(result->body, "status"), "allowed") ? 200 : 403);
+	review_end(a, json_true(kube_json_get(result->body, "status"), "allowed") ? 200 : 403);
 }
 
 /* Returns a SubjectAccessReview for the TokenReview's user as JSON. The caller frees it. */
@@ -140,18 +140,18 @@ static char *access_review(struct json_object *user)
 
 static void on_token(void *user, const struct kube_result *result)
 {
-	struct asking *a = user;
+	struct review *a = user;
 	struct json_object *status = kube_json_get(result->body, "status");
 
 	a->call = NULL;
 	if (!result->ok) {
 		log_limited(LOG_WARN, "metrics: TokenReview failed", "error", result->message,
 			    NULL);
-		asking_end(a, 0);
+		review_end(a, 0);
 		return;
 	}
 	if (!json_true(status, "authenticated")) {
-		asking_end(a, 401);
+		review_end(a, 401);
 		return;
 	}
 	_cleanup_free_ char *body = access_review(kube_json_get(status, "user"));
@@ -160,11 +160,11 @@ static void on_token(void *user, const struct kube_result *result)
 	a->call = kube_client_create(a->metrics->kube, &ref, body, on_access, a);
 }
 
-static void ask(struct serve_metrics *m, struct serve_request *r, const char *token,
-		const uint8_t hash[AUTHCACHE_HASH])
+static void review_start(struct serve_metrics *m, struct serve_request *r, const char *token,
+			 const uint8_t hash[AUTHCACHE_HASH])
 {
 	_cleanup_(buf_fini) struct buf body = {0};
-	struct asking *a = xcalloc(1, sizeof(*a));
+	struct review *a = xcalloc(1, sizeof(*a));
 	struct kube_ref ref = {.resource = &tokenreviews};
 
 	a->metrics = m;
@@ -189,24 +189,24 @@ static void on_metrics(struct serve_request *r, void *user)
 	int status;
 
 	if (strncasecmp(auth, scheme, sizeof(scheme) - 1) != 0 || !auth[sizeof(scheme) - 1]) {
-		answer(m, r, 401);
+		respond(m, r, 401);
 		return;
 	}
 	auth += sizeof(scheme) - 1;
 	authcache_hash(auth, hash);
 	status = authcache_find(&m->cache, hash, clock_now());
 	if (status || m->n_reviews >= REVIEWS_MAX)
-		answer(m, r, status);
+		respond(m, r, status);
 	else
-		ask(m, r, auth, hash);
+		review_start(m, r, auth, hash);
 }
 
 static bool use_self_signed(struct serve *s, struct err *err)
 {
 	static const char *const names[] = {"localhost"};
-	EVP_PKEY *key = x509_make_key();
-	X509 *x = x509_make_serving(key, names, 1, NULL, NULL, clock_wall() / USEC_PER_SEC,
-				    SELF_SIGNED_DAYS);
+	EVP_PKEY *key = x509_generate_key();
+	X509 *x = x509_generate_serving(key, names, 1, NULL, NULL, clock_wall() / USEC_PER_SEC,
+					SELF_SIGNED_DAYS);
 	_cleanup_free_ char *cert = x509_write(&x, 1);
 	_cleanup_free_ char *secret = x509_write_key(key);
 	bool ok = serve_set_certificate(s, cert, strlen(cert), secret, strlen(secret), err);
@@ -281,11 +281,11 @@ struct serve_metrics *serve_metrics_free(struct serve_metrics *m)
 	serve_certdir_free(m->certdir);
 	serve_free(m->serve);
 	list_for_each_safe (pos, tmp, &m->reviews) {
-		struct asking *a = container_of(pos, struct asking, link);
+		struct review *a = container_of(pos, struct review, link);
 
 		kube_client_cancel(a->call);
 		serve_reply_text(a->request, 503, "");
-		asking_free(a);
+		review_free(a);
 	}
 	free(m);
 	return NULL;

@@ -10,7 +10,7 @@ static int wanted_events(const struct conn *c)
 	const struct serve_request *r = c->request;
 	bool replying = r && r->stage == STAGE_REPLY;
 
-	if (r && !replying && (r->stage != STAGE_BODY || r->is_held))
+	if (r && !replying && (r->stage != STAGE_BODY || r->awaits_slot))
 		return 0; /* Reading is paused. */
 	if (lws_partial_buffered(c->wsi) || (replying && (!r->is_stream || r->out.len > 0)))
 		return EV_READ | EV_WRITE;

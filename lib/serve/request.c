@@ -24,7 +24,7 @@ static const char text_plain[] = "text/plain; charset=utf-8";
 static const struct {
 	int status;
 	const char *text;
-} refusals[] = {
+} error_bodies[] = {
 	{400, "bad request\n"},
 	{404, "not found\n"},
 	{405, "method not allowed\n"},
@@ -68,16 +68,16 @@ static void request_continue(struct serve_request *r)
 
 /* ---- large bodies: one per source IP at a time ---- */
 
-static bool large_may_come(const struct serve_request *r)
+static bool large_slot_available(const struct serve_request *r)
 {
-	return !r->conn->source->sends && r->serve->n_large < SERVE_LARGE_MAX;
+	return !r->conn->source->has_large_slot && r->serve->n_large < SERVE_LARGE_MAX;
 }
 
 static void large_begin(struct serve_request *r)
 {
 	r->is_large = true;
-	r->began = clock_now();
-	r->conn->source->sends = true;
+	r->started_at = clock_now();
+	r->conn->source->has_large_slot = true;
 	r->serve->n_large++;
 }
 
@@ -91,13 +91,13 @@ static void large_resume(struct serve *s)
 		struct conn *c = container_of(pos, struct conn, link);
 		struct serve_request *r = c->request;
 
-		if (r && r->is_held && !c->killed && large_may_come(r) &&
-		    (!next || c->source->owes_until < next->conn->source->owes_until))
+		if (r && r->awaits_slot && !c->killed && large_slot_available(r) &&
+		    (!next || c->source->penalty_until < next->conn->source->penalty_until))
 			next = r;
 	}
-	if (!next || s->ending)
+	if (!next || s->closing)
 		return;
-	next->is_held = false;
+	next->awaits_slot = false;
 	next->deadline = clock_now() + s->body_timeout;
 	large_begin(next);
 	request_continue(next);
@@ -109,8 +109,8 @@ static void large_end(struct serve_request *r)
 	if (!r->is_large)
 		return;
 	r->is_large = false;
-	turns_owe(r->conn->source, r->began, clock_now() - r->began);
-	r->conn->source->sends = false;
+	scheduler_penalize(r->conn->source, r->started_at, clock_now() - r->started_at);
+	r->conn->source->has_large_slot = false;
 	r->serve->n_large--;
 	large_resume(r->serve);
 }
@@ -131,8 +131,8 @@ void request_detach(struct serve_request *r)
 	r->conn->request = NULL;
 	r->conn->deadline = clock_now() + r->serve->reply_timeout;
 	r->serve->n_requests--;
-	r->is_held = false;
-	turns_del(&r->turn);
+	r->awaits_slot = false;
+	scheduler_del(&r->task);
 	large_end(r);
 	r->conn = NULL;
 	r->wsi = NULL;
@@ -142,10 +142,10 @@ void request_detach(struct serve_request *r)
 }
 
 /* Schedules the response in r->out to be sent when the socket is writable. */
-static void request_answer(struct serve_request *r)
+static void request_respond(struct serve_request *r)
 {
 	buf_fini(&r->body);
-	r->is_held = false;
+	r->awaits_slot = false;
 	large_end(r);
 	r->stage = STAGE_REPLY;
 	r->deadline = r->is_stream ? USEC_NEVER : clock_now() + r->serve->reply_timeout;
@@ -154,23 +154,23 @@ static void request_answer(struct serve_request *r)
 	lws_callback_on_writable(r->wsi);
 }
 
-void request_refuse(struct serve_request *r, int status)
+void request_reject(struct serve_request *r, int status)
 {
 	const char *text = "";
 
-	for (size_t i = 0; i < ARRAY_SIZE(refusals); i++)
-		if (refusals[i].status == status)
-			text = refusals[i].text;
+	for (size_t i = 0; i < ARRAY_SIZE(error_bodies); i++)
+		if (error_bodies[i].status == status)
+			text = error_bodies[i].text;
 	r->status = status;
 	r->content_type = text_plain;
 	buf_clear(&r->out);
 	buf_add_str(&r->out, text);
-	request_answer(r);
+	request_respond(r);
 }
 
-static usec_t request_handle(struct turn *turn)
+static usec_t request_handle(struct task *task)
 {
-	struct serve_request *r = container_of(turn, struct serve_request, turn);
+	struct serve_request *r = container_of(task, struct serve_request, task);
 
 	r->stage = STAGE_HANDLER;
 	r->route->handle(r, r->route->user); /* may free r */
@@ -185,11 +185,11 @@ static void request_dispatch(struct serve_request *r)
 {
 	lws_set_timeout(r->wsi, NO_PENDING_TIMEOUT, 0);
 	lws_rx_flow_control(r->wsi, 0);
-	r->stage = STAGE_TURN;
+	r->stage = STAGE_QUEUED;
 	r->deadline = clock_now() + r->serve->reply_timeout;
-	r->turn.run = request_handle;
-	turns_add(&r->serve->turns, &r->turn, r->conn->source, 0);
-	serve_look(r->serve);
+	r->task.run = request_handle;
+	scheduler_add(&r->serve->scheduler, &r->task, r->conn->source, 0);
+	serve_schedule(r->serve);
 }
 
 static bool has_header(struct lws *wsi, enum lws_token_indexes token)
@@ -241,7 +241,7 @@ static int request_find_route(struct serve_request *r)
 	return status;
 }
 
-static void request_keep_authorization(struct serve_request *r)
+static void request_save_authorization(struct serve_request *r)
 {
 	char text[SERVE_AUTH_MAX + 1];
 
@@ -268,28 +268,29 @@ void request_start(struct serve_request *r)
 {
 	struct lws *wsi = r->wsi;
 	int64_t length = header_length(wsi);
-	bool sends = has_header(wsi, WSI_TOKEN_POST_URI) || has_header(wsi, WSI_TOKEN_PUT_URI) ||
-		     has_header(wsi, WSI_TOKEN_PATCH_URI);
+	bool expects_body = has_header(wsi, WSI_TOKEN_POST_URI) ||
+			    has_header(wsi, WSI_TOKEN_PUT_URI) ||
+			    has_header(wsi, WSI_TOKEN_PATCH_URI);
 
 	if (length == -2 || has_header(wsi, WSI_TOKEN_HTTP_TRANSFER_ENCODING) ||
-	    (length == -1 && sends)) {
-		request_refuse(r, length == -2 ? 400 : 411);
+	    (length == -1 && expects_body)) {
+		request_reject(r, length == -2 ? 400 : 411);
 		return;
 	}
 	r->status = request_check(r, length);
 	if (length > (int64_t)DRAIN_MAX) {
-		request_refuse(r, r->status);
+		request_reject(r, r->status);
 		return;
 	}
-	request_keep_authorization(r);
+	request_save_authorization(r);
 	/* libwebsockets reports completion of an empty body only for POST. */
 	if (length <= 0 && !(length == 0 && has_header(wsi, WSI_TOKEN_POST_URI))) {
 		request_body_end(r);
 		return;
 	}
 	r->body_left = (size_t)length;
-	if (length > (int64_t)SERVE_BODY_SMALL && !large_may_come(r)) {
-		r->is_held = true;
+	if (length > (int64_t)SERVE_BODY_SMALL && !large_slot_available(r)) {
+		r->awaits_slot = true;
 		lws_rx_flow_control(wsi, 0);
 		return;
 	}
@@ -314,7 +315,7 @@ void request_body_end(struct serve_request *r)
 	if (r->stage != STAGE_BODY)
 		return;
 	if (r->status)
-		request_refuse(r, r->status);
+		request_reject(r, r->status);
 	else
 		request_dispatch(r);
 }
@@ -357,7 +358,7 @@ const struct ip *serve_request_source(const struct serve_request *r)
 	return &r->source;
 }
 
-void serve_request_keep(struct serve_request *r, void *state, void (*free_state)(void *state))
+void serve_request_set_state(struct serve_request *r, void *state, void (*free_state)(void *state))
 {
 	r->state = state;
 	r->free_state = free_state;
@@ -368,25 +369,25 @@ void *serve_request_state(const struct serve_request *r)
 	return r->state;
 }
 
-void serve_later(struct serve_request *r, usec_t delay)
+void serve_defer(struct serve_request *r, usec_t delay)
 {
 	assert(r->stage == STAGE_HANDLER);
 	if (!r->wsi) {
 		request_free(r);
 		return;
 	}
-	r->stage = STAGE_TURN;
-	turns_add(&r->serve->turns, &r->turn, r->conn->source, clock_now() + delay);
-	serve_look(r->serve);
+	r->stage = STAGE_QUEUED;
+	scheduler_add(&r->serve->scheduler, &r->task, r->conn->source, clock_now() + delay);
+	serve_schedule(r->serve);
 }
 
 void serve_wake(struct serve *s)
 {
 	struct list *pos;
 
-	list_for_each (pos, &s->turns.waiting)
-		container_of(pos, struct turn, link)->not_before = 0;
-	serve_look(s);
+	list_for_each (pos, &s->scheduler.waiting)
+		container_of(pos, struct task, link)->not_before = 0;
+	serve_schedule(s);
 }
 
 void serve_reply(struct serve_request *r, int status, const char *content_type, struct buf *body)
@@ -404,7 +405,7 @@ void serve_reply(struct serve_request *r, int status, const char *content_type, 
 		r->out = *body;
 		*body = (struct buf){0};
 	}
-	request_answer(r);
+	request_respond(r);
 }
 
 void serve_reply_text(struct serve_request *r, int status, const char *text)
@@ -479,11 +480,11 @@ static int write_head(struct serve_request *r)
 /* Writes the next body chunk. Returns 1 when done, 0 if more remains, or -1 on error. */
 static int write_body(struct serve_request *r)
 {
-	unsigned char piece[LWS_PRE + WRITE_MAX];
+	unsigned char chunk[LWS_PRE + WRITE_MAX];
 	size_t left = r->out.len - r->sent, n = left < WRITE_MAX ? left : WRITE_MAX;
 
-	memcpy(piece + LWS_PRE, r->out.data + r->sent, n);
-	if (lws_write(r->wsi, piece + LWS_PRE, n,
+	memcpy(chunk + LWS_PRE, r->out.data + r->sent, n);
+	if (lws_write(r->wsi, chunk + LWS_PRE, n,
 		      n == left && !r->is_stream ? LWS_WRITE_HTTP_FINAL : LWS_WRITE_HTTP) < (int)n)
 		return -1;
 	r->sent += n;

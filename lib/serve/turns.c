@@ -8,43 +8,43 @@
 
 #include "metallb/xalloc.h"
 
-void turns_init(struct turns *t)
+void scheduler_init(struct scheduler *t)
 {
-	*t = (struct turns){0};
+	*t = (struct scheduler){0};
 	list_init(&t->sources);
 	list_init(&t->waiting);
 }
 
-static void source_free(struct turn_source *s)
+static void source_free(struct task_source *s)
 {
 	list_del(&s->link);
 	free(s);
 }
 
-void turns_fini(struct turns *t)
+void scheduler_fini(struct scheduler *t)
 {
 	struct list *pos, *tmp;
 
 	assert(list_is_empty(&t->waiting));
 	list_for_each_safe (pos, tmp, &t->sources) {
-		struct turn_source *s = container_of(pos, struct turn_source, link);
+		struct task_source *s = container_of(pos, struct task_source, link);
 
-		assert(s->n_users == 0);
+		assert(s->refcount == 0);
 		source_free(s);
 	}
 }
 
-struct turn_source *turns_source_get(struct turns *t, const struct ip *ip, usec_t now)
+struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now)
 {
-	struct turn_source *found = NULL;
+	struct task_source *found = NULL;
 	struct list *pos, *tmp;
 
 	list_for_each_safe (pos, tmp, &t->sources) {
-		struct turn_source *s = container_of(pos, struct turn_source, link);
+		struct task_source *s = container_of(pos, struct task_source, link);
 
 		if (ip_eq(&s->ip, ip))
 			found = s;
-		else if (s->n_users == 0 && s->owes_until <= now)
+		else if (s->refcount == 0 && s->penalty_until <= now)
 			source_free(s);
 	}
 	if (!found) {
@@ -52,92 +52,94 @@ struct turn_source *turns_source_get(struct turns *t, const struct ip *ip, usec_
 		found->ip = *ip;
 		list_add_tail(&t->sources, &found->link);
 	}
-	found->n_users++;
+	found->refcount++;
 	return found;
 }
 
-void turns_source_put(struct turn_source *source)
+void scheduler_source_put(struct task_source *source)
 {
-	assert(source->n_users > 0);
-	source->n_users--; /* The source is kept until owes_until has passed. */
+	assert(source->refcount > 0);
+	source->refcount--; /* The source is kept until penalty_until has passed. */
 }
 
-struct turn_source *turns_source_greediest(struct turns *t, struct turn_source *mine)
+struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester)
 {
-	struct turn_source *most = mine;
+	struct task_source *busiest = requester;
 	struct list *pos;
 
 	list_for_each (pos, &t->sources) {
-		struct turn_source *s = container_of(pos, struct turn_source, link);
+		struct task_source *s = container_of(pos, struct task_source, link);
 
-		if (s->n_users > most->n_users)
-			most = s;
+		if (s->refcount > busiest->refcount)
+			busiest = s;
 	}
-	return most;
+	return busiest;
 }
 
-void turns_add(struct turns *t, struct turn *turn, struct turn_source *source, usec_t not_before)
+void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
+		   usec_t not_before)
 {
-	turn->source = source;
-	turn->not_before = not_before;
-	list_add_tail(&t->waiting, &turn->link);
+	task->source = source;
+	task->not_before = not_before;
+	list_add_tail(&t->waiting, &task->link);
 }
 
-void turns_del(struct turn *turn)
+void scheduler_del(struct task *task)
 {
-	if (turn->link.next)
-		list_del(&turn->link);
+	if (task->link.next)
+		list_del(&task->link);
 }
 
-struct turn *turns_next(struct turns *t, usec_t now)
+struct task *scheduler_next(struct scheduler *t, usec_t now)
 {
-	struct turn *next = NULL;
-	usec_t least = 0;
+	struct task *next = NULL;
+	usec_t lowest = 0;
 	struct list *pos;
 
-	if (t->rested > now + TURNS_SLICE)
+	if (t->pause_until > now + SCHEDULER_SLICE)
 		return NULL;
 	list_for_each (pos, &t->waiting) {
-		struct turn *turn = container_of(pos, struct turn, link);
-		usec_t owes = turn->source->owes_until > now ? turn->source->owes_until : now;
+		struct task *task = container_of(pos, struct task, link);
+		usec_t penalty =
+			task->source->penalty_until > now ? task->source->penalty_until : now;
 
-		if (turn->not_before <= now && (!next || owes < least)) {
-			next = turn;
-			least = owes;
+		if (task->not_before <= now && (!next || penalty < lowest)) {
+			next = task;
+			lowest = penalty;
 		}
 	}
 	if (next)
-		turns_del(next);
+		scheduler_del(next);
 	return next;
 }
 
-void turns_owe(struct turn_source *source, usec_t since, usec_t what)
+void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration)
 {
-	if (source->owes_until < since)
-		source->owes_until = since;
-	source->owes_until += what;
+	if (source->penalty_until < since)
+		source->penalty_until = since;
+	source->penalty_until += duration;
 }
 
-void turns_charge(struct turns *t, struct turn_source *source, usec_t now, usec_t took)
+void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed)
 {
-	usec_t began = now - took;
+	usec_t started_at = now - elapsed;
 
-	turns_owe(source, began, TURNS_MEMORY * took);
-	if (t->rested < began)
-		t->rested = began;
-	t->rested += 2 * took;
+	scheduler_penalize(source, started_at, SCHEDULER_PENALTY_FACTOR * elapsed);
+	if (t->pause_until < started_at)
+		t->pause_until = started_at;
+	t->pause_until += 2 * elapsed;
 }
 
-usec_t turns_deadline(const struct turns *t)
+usec_t scheduler_deadline(const struct scheduler *t)
 {
 	usec_t first = USEC_NEVER;
 	struct list *pos;
 
 	list_for_each (pos, &t->waiting) {
-		const struct turn *turn = container_of(pos, struct turn, link);
+		const struct task *task = container_of(pos, struct task, link);
 
-		if (turn->not_before < first)
-			first = turn->not_before;
+		if (task->not_before < first)
+			first = task->not_before;
 	}
-	return first < t->rested - TURNS_SLICE ? t->rested - TURNS_SLICE : first;
+	return first < t->pause_until - SCHEDULER_SLICE ? t->pause_until - SCHEDULER_SLICE : first;
 }

@@ -13,50 +13,51 @@
 #include "metallb/list.h"
 
 /* A task lowers its source's priority for this multiple of its run time. */
-#define TURNS_MEMORY 10
+#define SCHEDULER_PENALTY_FACTOR 10
 /* The pause time that may accumulate before tasks are throttled. */
-#define TURNS_SLICE (5 * USEC_PER_MSEC)
+#define SCHEDULER_SLICE (5 * USEC_PER_MSEC)
 
-struct turn_source {
+struct task_source {
 	struct list link;
 	struct ip ip;
-	unsigned n_users;
-	usec_t owes_until; /* The source with the lowest value goes first. */
-	bool sends;        /* The source holds a large-body slot; set by the server. */
+	unsigned refcount;
+	usec_t penalty_until; /* The source with the lowest value goes first. */
+	bool has_large_slot;  /* The source holds a large-body slot; set by the server. */
 };
 
 /* A queued task. */
-struct turn {
+struct task {
 	struct list link;
-	struct turn_source *source;
+	struct task_source *source;
 	usec_t not_before;
 	/* Runs the task. Returns the estimated time of any follow-up work. */
-	usec_t (*run)(struct turn *turn);
+	usec_t (*run)(struct task *task);
 };
 
-struct turns {
+struct scheduler {
 	struct list sources, waiting; /* `waiting` is in arrival order */
-	usec_t rested;                /* when the accumulated pauses end */
+	usec_t pause_until;           /* when the accumulated pauses end */
 };
 
-void turns_init(struct turns *t);
-void turns_fini(struct turns *t); /* requires an empty queue */
+void scheduler_init(struct scheduler *t);
+void scheduler_fini(struct scheduler *t); /* requires an empty queue */
 
-/* Returns a reference to the source for `ip`. Release it with turns_source_put(). */
-struct turn_source *turns_source_get(struct turns *t, const struct ip *ip, usec_t now);
-void turns_source_put(struct turn_source *source);
+/* Returns a reference to the source for `ip`. Release it with scheduler_source_put(). */
+struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now);
+void scheduler_source_put(struct task_source *source);
 /* Returns the source with the most references. `requester` wins a tie. */
-struct turn_source *turns_source_greediest(struct turns *t, struct turn_source *mine);
+struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester);
 
-void turns_add(struct turns *t, struct turn *turn, struct turn_source *source, usec_t not_before);
-void turns_del(struct turn *turn); /* safe if the task is not queued */
+void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
+		   usec_t not_before);
+void scheduler_del(struct task *task); /* safe if the task is not queued */
 /* Dequeues the next task. Returns NULL if none may run now. */
-struct turn *turns_next(struct turns *t, usec_t now);
+struct task *scheduler_next(struct scheduler *t, usec_t now);
 /* Charges the source for a task that ran for `elapsed` and ended at `now`. */
-void turns_charge(struct turns *t, struct turn_source *source, usec_t now, usec_t took);
+void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed);
 /* Charges the source for holding a shared resource from `since` for `duration`. */
-void turns_owe(struct turn_source *source, usec_t since, usec_t what);
+void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration);
 /* Returns when the next task may run, or USEC_NEVER if the queue is empty. */
-usec_t turns_deadline(const struct turns *t);
+usec_t scheduler_deadline(const struct scheduler *t);
 
 #endif

@@ -13,10 +13,10 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 
-#define DAY_S        ((int64_t)86400)
-#define SERIAL_BYTES 16
-#define COMMON_MAX   64 /* bytes of a common name */
-#define ORGANIZATION "metallb"
+#define DAY_S           ((int64_t)86400)
+#define SERIAL_BYTES    16
+#define COMMON_NAME_MAX 64 /* bytes of a common name */
+#define ORGANIZATION    "metallb"
 
 static void bio_freep(BIO **b)
 {
@@ -104,7 +104,7 @@ static X509 *new_certificate(const char *common_name, EVP_PKEY *key, int64_t now
 	return x;
 }
 
-EVP_PKEY *x509_make_key(void)
+EVP_PKEY *x509_generate_key(void)
 {
 	EVP_PKEY *key = EVP_EC_gen("P-256");
 
@@ -113,7 +113,7 @@ EVP_PKEY *x509_make_key(void)
 	return key;
 }
 
-X509 *x509_make_ca(EVP_PKEY *key, const char *common_name, int64_t now_s, int64_t days)
+X509 *x509_generate_ca(EVP_PKEY *key, const char *common_name, int64_t now_s, int64_t days)
 {
 	X509 *x = new_certificate(common_name, key, now_s, days);
 
@@ -127,11 +127,11 @@ X509 *x509_make_ca(EVP_PKEY *key, const char *common_name, int64_t now_s, int64_
 	return x;
 }
 
-X509 *x509_make_serving(EVP_PKEY *key, const char *const *names, size_t n_names, X509 *ca,
-			EVP_PKEY *ca_key, int64_t now_s, int64_t days)
+X509 *x509_generate_serving(EVP_PKEY *key, const char *const *names, size_t n_names, X509 *ca,
+			    EVP_PKEY *ca_key, int64_t now_s, int64_t days)
 {
 	_cleanup_(buf_fini) struct buf list = {0};
-	const char *common = strlen(names[0]) <= COMMON_MAX ? names[0] : ORGANIZATION;
+	const char *common = strlen(names[0]) <= COMMON_NAME_MAX ? names[0] : ORGANIZATION;
 	X509 *x = new_certificate(common, key, now_s, days);
 	X509 *issuer = ca ? ca : x;
 

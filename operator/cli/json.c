@@ -2,14 +2,14 @@
 
 #include <string.h>
 
-size_t doctor_count(json_object *list)
+size_t json_count(json_object *list)
 {
 	if (json_object_is_type(list, json_type_object))
 		list = kube_json_get(list, "items");
 	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
-json_object *doctor_item(json_object *list, size_t i)
+json_object *json_item(json_object *list, size_t i)
 {
 	if (json_object_is_type(list, json_type_object))
 		list = kube_json_get(list, "items");
@@ -19,8 +19,8 @@ json_object *doctor_item(json_object *list, size_t i)
 
 bool json_next(json_object *list, size_t *i, json_object **item)
 {
-	*item = doctor_item(list, (*i)++);
-	return *item || *i <= doctor_count(list); /* an item may be null */
+	*item = json_item(list, (*i)++);
+	return *item || *i <= json_count(list); /* an item may be null */
 }
 
 json_object *json_at(json_object *o, const char *outer, const char *inner)
@@ -28,21 +28,21 @@ json_object *json_at(json_object *o, const char *outer, const char *inner)
 	return kube_json_get(kube_json_get(o, outer), inner);
 }
 
-const char *doctor_text(json_object *o, const char *outer, const char *inner)
+const char *json_str_at(json_object *o, const char *outer, const char *inner)
 {
 	return kube_json_str(kube_json_get(o, outer), inner);
 }
 
-int64_t doctor_int(json_object *o, const char *outer, const char *inner)
+int64_t json_int_at(json_object *o, const char *outer, const char *inner)
 {
 	return json_object_get_int64(kube_json_get(kube_json_get(o, outer), inner));
 }
 
-json_object *doctor_find(json_object *list, const char *name)
+json_object *json_find_named(json_object *list, const char *name)
 {
-	for (size_t i = 0; i < doctor_count(list); i++)
-		if (strcmp(kube_meta_str(doctor_item(list, i), "name"), name) == 0)
-			return doctor_item(list, i);
+	for (size_t i = 0; i < json_count(list); i++)
+		if (strcmp(kube_meta_str(json_item(list, i), "name"), name) == 0)
+			return json_item(list, i);
 	return NULL;
 }
 
@@ -56,7 +56,7 @@ bool json_flag(json_object *o, const char *key)
 	return json_object_get_boolean(kube_json_get(o, key));
 }
 
-json_object *doctor_is_true(json_object *o, const char *type)
+json_object *json_true_condition(json_object *o, const char *type)
 {
 	json_for_each (json_at(o, "status", "conditions"), condition)
 		if (json_is(condition, "type", type))

@@ -19,14 +19,14 @@ static int usage_error(const char *what, const char *arg)
 	return 2;
 }
 
-static int no_such_command(const char *name)
+static int unknown_command(const char *name)
 {
-	const char *meant = cli_command_meant(name);
+	const char *suggestion = cli_command_suggest(name);
 
-	if (!meant)
+	if (!suggestion)
 		return usage_error("unknown command", name);
 	terminal_printf(stderr, "kubectl-metallb: unknown command: %s. Did you mean %s?\n", name,
-			meant);
+			suggestion);
 	return 2;
 }
 
@@ -55,7 +55,7 @@ static int parse_option(struct cli_options *opt, int c)
 {
 	switch (c) {
 	case 'n':
-		opt->given_ns = optarg;
+		opt->namespace_flag = optarg;
 		return -1;
 	case OPT_SYSTEM_NAMESPACE:
 		opt->system_ns = optarg;
@@ -122,7 +122,7 @@ static int run_in_cluster(const struct cli_options *opt, int (*command)(const st
 
 	if (opt->system_ns || opt->bundle)
 		return command(opt);
-	_cleanup_free_ char *ns = cli_locate(opt, &err);
+	_cleanup_free_ char *ns = cli_find_namespace(opt, &err);
 
 	if (!ns)
 		return terminal_fail(err.msg);
@@ -139,7 +139,7 @@ static int run(const struct cli_options *opt, const struct cli_command *command)
 	} runs[] = {
 		{"bundle", cli_bundle, true},    {"completion", cli_completion, false},
 		{"convert", cli_convert, false}, {"dashboard", cli_dashboard, true},
-		{"doctor", cli_doctor, true},    {"rebalance", cli_even_out, true},
+		{"doctor", cli_doctor, true},    {"rebalance", cli_rebalance, true},
 		{"plan", cli_plan, false},       {"remove", cli_remove, true},
 		{"status", cli_status, true},    {"validate", cli_validate, false},
 		{"wait", cli_wait, true},        {"why", cli_why, true},
@@ -205,7 +205,7 @@ int main(int argc, char **argv)
 	const struct cli_command *command = optind < argc ? cli_command_find(argv[optind]) : NULL;
 
 	if (optind < argc && !command)
-		return no_such_command(argv[optind]);
+		return unknown_command(argv[optind]);
 	if (opt.help) {
 		cli_help(command, &text);
 		return print(&text);
@@ -215,7 +215,7 @@ int main(int argc, char **argv)
 	opt.paths = argv + optind + (optind < argc);
 	opt.n_paths = (size_t)(argv + argc - opt.paths);
 	if (!opt.system_ns && strcmp(command->name, "why") != 0)
-		opt.system_ns = opt.given_ns;
+		opt.system_ns = opt.namespace_flag;
 	if (opt.system_ns)
 		opt.ns = opt.system_ns;
 	return run(&opt, command);

@@ -140,7 +140,7 @@ const struct cli_command *cli_command_find(const char *name)
 	return NULL;
 }
 
-const char *cli_command_meant(const char *name)
+const char *cli_command_suggest(const char *name)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
 		if (typo_of(name, strlen(name), commands[i].name))
@@ -159,7 +159,7 @@ static bool has_word(const char *list, const char *word)
 	return false;
 }
 
-static bool takes(const struct cli_command *command, const struct cli_flag *flag)
+static bool accepts_flag(const struct cli_command *command, const struct cli_flag *flag)
 {
 	return !command || !*flag->commands || has_word(flag->commands, command->name);
 }
@@ -235,7 +235,7 @@ void cli_help(const struct cli_command *command, struct buf *out)
 	for (size_t i = 0; i < cli_n_flags; i++) {
 		_cleanup_(buf_fini) struct buf entry = {0};
 
-		if (!takes(command, &cli_flags[i]))
+		if (!accepts_flag(command, &cli_flags[i]))
 			continue;
 		add_flag(&cli_flags[i], &entry);
 		add_entry(&entry, cli_flags[i].help, 26, out);
@@ -291,8 +291,8 @@ void cli_manual(struct buf *out)
 
 /* ---- completion ---- */
 
-static void offer(const char *start, const char *prefix, const char *word, size_t len,
-		  const char *help, struct buf *out)
+static void add_completion(const char *start, const char *prefix, const char *word, size_t len,
+			   const char *help, struct buf *out)
 {
 	size_t typed = strlen(start), before = strlen(prefix);
 
@@ -307,12 +307,12 @@ static void offer(const char *start, const char *prefix, const char *word, size_
 }
 
 /* Appends the matching choices. Returns whether file names should be completed. */
-static bool offer_value(const char *start, const struct cli_value *value, struct buf *out)
+static bool complete_value(const char *start, const struct cli_value *value, struct buf *out)
 {
 	for (const char *at = value->choices; at && *at;) {
 		size_t len = strcspn(at, " ");
 
-		offer(start, "", at, len, NULL, out);
+		add_completion(start, "", at, len, NULL, out);
 		at += len + strspn(at + len, " ");
 	}
 	return value->name && !value->choices;
@@ -333,32 +333,33 @@ static const struct cli_flag *find_flag(const char *word)
 void cli_complete(char *const *words, size_t n, struct buf *out)
 {
 	const struct cli_command *command = NULL;
-	const struct cli_flag *open = NULL; /* the flag whose value comes next */
+	const struct cli_flag *pending_flag = NULL; /* the flag whose value comes next */
 	const char *last = n > 0 ? words[n - 1] : "";
 	bool files = false;
 
 	for (size_t i = 0; i + 1 < n; i++) {
 		if (strcmp(words[i], "=") == 0) /* bash splits --output=json into three words */
 			continue;
-		const struct cli_flag *flag = open ? NULL : find_flag(words[i]);
+		const struct cli_flag *flag = pending_flag ? NULL : find_flag(words[i]);
 
-		if (!open && !command && words[i][0] != '-')
+		if (!pending_flag && !command && words[i][0] != '-')
 			command = cli_command_find(words[i]);
-		open = flag && flag->value.name ? flag : NULL;
+		pending_flag = flag && flag->value.name ? flag : NULL;
 	}
-	if (open) {
-		files = offer_value(strcmp(last, "=") == 0 ? "" : last, &open->value, out);
+	if (pending_flag) {
+		files = complete_value(strcmp(last, "=") == 0 ? "" : last, &pending_flag->value,
+				       out);
 	} else if (last[0] == '-') {
 		for (size_t i = 0; i < cli_n_flags; i++)
-			if (takes(command, &cli_flags[i]))
-				offer(last, "--", cli_flags[i].name, strlen(cli_flags[i].name),
-				      cli_flags[i].help, out);
+			if (accepts_flag(command, &cli_flags[i]))
+				add_completion(last, "--", cli_flags[i].name,
+					       strlen(cli_flags[i].name), cli_flags[i].help, out);
 	} else if (command) {
-		files = offer_value(last, &command->operand, out);
+		files = complete_value(last, &command->operand, out);
 	} else {
 		for (size_t i = 0; i < ARRAY_SIZE(commands); i++)
-			offer(last, "", commands[i].name, strlen(commands[i].name),
-			      commands[i].help, out);
+			add_completion(last, "", commands[i].name, strlen(commands[i].name),
+				       commands[i].help, out);
 	}
 	buf_add_str(out, files ? ":0\n" : ":4\n");
 }

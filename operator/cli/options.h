@@ -55,7 +55,7 @@ extern const size_t cli_n_flags;
 /* Returns the command with this name, or NULL. */
 const struct cli_command *cli_command_find(const char *name);
 /* Returns the command name that `name` is probably a typo of, or NULL. */
-const char *cli_command_meant(const char *name);
+const char *cli_command_suggest(const char *name);
 
 /* Appends the help text for a command, or the overview if `command` is NULL. */
 void cli_help(const struct cli_command *command, struct buf *out);

@@ -6,24 +6,24 @@
 #include "metallb/kube_informer.h"
 #include "metallb/xalloc.h"
 
-#define NODES_NAMED 3
+#define LISTED_NODES_MAX 3
 
-static const char *const prefixes[KEEP_WATCH_COUNT] = {
-	[KEEP_WATCH_DATA_PLANE] = CONFIG_STATE_NO_DATA_PLANE,
-	[KEEP_WATCH_KEPT] = CONFIG_STATE_NOT_KEPT,
-	[KEEP_WATCH_SPREAD] = CONFIG_STATE_NOT_SPREAD,
+static const char *const prefixes[DATAPLANE_FEATURE_COUNT] = {
+	[DATAPLANE_FEATURE_BASE] = CONFIG_STATE_NO_DATA_PLANE,
+	[DATAPLANE_FEATURE_KEEP_CONNECTIONS] = CONFIG_STATE_NO_KEEP_CONNECTIONS,
+	[DATAPLANE_FEATURE_SPREAD_CONNECTIONS] = CONFIG_STATE_NO_SPREAD_CONNECTIONS,
 };
 
-struct keep_watch {
+struct dataplane_watch {
 	struct kube_informer *informer; /* stores struct problem */
-	char *messages[KEEP_WATCH_COUNT];
+	char *messages[DATAPLANE_FEATURE_COUNT];
 	void (*on_change)(void *user);
 	void *user;
 };
 
 struct problem {
 	char *node;
-	char *why[KEEP_WATCH_COUNT]; /* the reason per feature, or NULL */
+	char *reason[DATAPLANE_FEATURE_COUNT]; /* the reason per feature, or NULL */
 };
 
 static void problem_free(void *value)
@@ -31,20 +31,20 @@ static void problem_free(void *value)
 	struct problem *p = value;
 
 	free(p->node);
-	for (size_t i = 0; i < KEEP_WATCH_COUNT; i++)
-		free(p->why[i]);
+	for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++)
+		free(p->reason[i]);
 	free(p);
 }
 
 /* Returns a copy of the rest of the line after `prefix`, or NULL if the prefix is absent. */
-static char *why_find(const char *text, const char *prefix)
+static char *find_reason(const char *text, const char *prefix)
 {
-	const char *why = strstr(text, prefix);
+	const char *reason = strstr(text, prefix);
 
-	if (!why)
+	if (!reason)
 		return NULL;
-	why += strlen(prefix);
-	return xstrndup(why, strcspn(why, "\n"));
+	reason += strlen(prefix);
+	return xstrndup(reason, strcspn(reason, "\n"));
 }
 
 /* ConfigurationStates without a data plane problem are not cached. */
@@ -56,9 +56,9 @@ static void *problem_decode(struct json_object *state, struct err *err)
 	bool any = false;
 
 	err->msg[0] = '\0';
-	for (size_t i = 0; i < KEEP_WATCH_COUNT; i++) {
-		p->why[i] = why_find(text, prefixes[i]);
-		any |= p->why[i] != NULL;
+	for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++) {
+		p->reason[i] = find_reason(text, prefixes[i]);
+		any |= p->reason[i] != NULL;
 	}
 	p->node = xstrdup(kube_json_str(labels, CONFIG_STATE_NODE));
 	if (any)
@@ -67,29 +67,30 @@ static void *problem_decode(struct json_object *state, struct err *err)
 	return NULL;
 }
 
-static char *message_make(const struct kube_store *problems, enum keep_watch_what what)
+static char *format_message(const struct kube_store *problems, enum dataplane_feature feature)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
 	const struct problem *p;
 	size_t n = 0, pos = 0;
 
 	while ((p = kube_store_next(problems, &pos, NULL))) {
-		if (!p->why[what] || n++ >= NODES_NAMED)
+		if (!p->reason[feature] || n++ >= LISTED_NODES_MAX)
 			continue;
-		buf_printf(&out, "%s%s: %s", n > 1 ? "; " : prefixes[what], p->node, p->why[what]);
+		buf_printf(&out, "%s%s: %s", n > 1 ? "; " : prefixes[feature], p->node,
+			   p->reason[feature]);
 	}
-	if (n > NODES_NAMED)
-		buf_printf(&out, "; and on %zu more nodes", n - NODES_NAMED);
+	if (n > LISTED_NODES_MAX)
+		buf_printf(&out, "; and on %zu more nodes", n - LISTED_NODES_MAX);
 	return xstrdup(buf_str(&out));
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	struct keep_watch *w = user;
+	struct dataplane_watch *w = user;
 	bool same = true;
 
-	for (enum keep_watch_what i = 0; i < KEEP_WATCH_COUNT; i++) {
-		char *message = message_make(kube_informer_store(w->informer), i);
+	for (enum dataplane_feature i = 0; i < DATAPLANE_FEATURE_COUNT; i++) {
+		char *message = format_message(kube_informer_store(w->informer), i);
 
 		same &= strcmp(message, w->messages[i]) == 0;
 		free(w->messages[i]);
@@ -99,25 +100,25 @@ static void on_any(void *user)
 		w->on_change(w->user);
 }
 
-const char *keep_watch_message(const struct keep_watch *w, enum keep_watch_what what)
+const char *dataplane_watch_message(const struct dataplane_watch *w, enum dataplane_feature feature)
 {
-	return w->messages[what];
+	return w->messages[feature];
 }
 
-struct keep_watch *keep_watch_new(struct kube_client *client, const char *ns,
-				  void (*on_change)(void *user), void *user)
+struct dataplane_watch *dataplane_watch_new(struct kube_client *client, const char *ns,
+					    void (*on_change)(void *user), void *user)
 {
-	struct keep_watch *w = xcalloc(1, sizeof(*w));
+	struct dataplane_watch *w = xcalloc(1, sizeof(*w));
 	struct kube_informer_spec informer = {
 		.sources = {{&kube_configurationstates, problem_decode}},
 		.n_sources = 1,
 		.ns = ns,
 		.free_value = problem_free,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = w,
 	};
 
-	for (size_t i = 0; i < KEEP_WATCH_COUNT; i++)
+	for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++)
 		w->messages[i] = xstrdup("");
 	w->on_change = on_change;
 	w->user = user;
@@ -125,12 +126,12 @@ struct keep_watch *keep_watch_new(struct kube_client *client, const char *ns,
 	return w;
 }
 
-struct keep_watch *keep_watch_free(struct keep_watch *w)
+struct dataplane_watch *dataplane_watch_free(struct dataplane_watch *w)
 {
 	if (!w)
 		return NULL;
 	kube_informer_free(w->informer);
-	for (size_t i = 0; i < KEEP_WATCH_COUNT; i++)
+	for (size_t i = 0; i < DATAPLANE_FEATURE_COUNT; i++)
 		free(w->messages[i]);
 	free(w);
 	return NULL;

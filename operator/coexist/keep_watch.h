@@ -7,22 +7,23 @@
 
 #include "metallb/kube_client.h"
 
-#define KEEP_WATCH_REASON "PrerequisitesNotMet"
+#define DATAPLANE_WATCH_REASON "PrerequisitesNotMet"
 
-enum keep_watch_what {
-	KEEP_WATCH_DATA_PLANE,
-	KEEP_WATCH_KEPT,
-	KEEP_WATCH_SPREAD,
-	KEEP_WATCH_COUNT
+enum dataplane_feature {
+	DATAPLANE_FEATURE_BASE,
+	DATAPLANE_FEATURE_KEEP_CONNECTIONS,
+	DATAPLANE_FEATURE_SPREAD_CONNECTIONS,
+	DATAPLANE_FEATURE_COUNT
 };
 
-struct keep_watch;
+struct dataplane_watch;
 
 /* Starts the watch. Calls on_change() when a message changes. client and ns are borrowed. */
-struct keep_watch *keep_watch_new(struct kube_client *client, const char *ns,
-				  void (*on_change)(void *user), void *user);
+struct dataplane_watch *dataplane_watch_new(struct kube_client *client, const char *ns,
+					    void (*on_change)(void *user), void *user);
 /* Returns the affected nodes and reasons (borrowed), or "" if no node reports a problem. */
-const char *keep_watch_message(const struct keep_watch *w, enum keep_watch_what what);
-struct keep_watch *keep_watch_free(struct keep_watch *w);
+const char *dataplane_watch_message(const struct dataplane_watch *w,
+				    enum dataplane_feature feature);
+struct dataplane_watch *dataplane_watch_free(struct dataplane_watch *w);
 
 #endif

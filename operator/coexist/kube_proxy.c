@@ -50,11 +50,11 @@ enum kube_proxy_arp kube_proxy_check(struct json_object *configmap, struct buf *
 	if (!conf)
 		return KUBE_PROXY_UNKNOWN;
 	const char *name = kube_json_str(conf, "mode");
-	bool loose = strcmp(name, "ipvs") == 0 && !is_strict(conf);
+	bool arp_conflict = strcmp(name, "ipvs") == 0 && !is_strict(conf);
 
 	buf_add_str(mode, *name ? name : "iptables"); /* the default on Linux */
 	json_object_put(conf);
-	return loose ? KUBE_PROXY_LOOSE : KUBE_PROXY_FINE;
+	return arp_conflict ? KUBE_PROXY_NO_STRICT_ARP : KUBE_PROXY_OK;
 }
 
 /* ---- editing ---- */
@@ -151,7 +151,7 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 {
 	const char *old;
 	json_object *conf = find_config(configmap, key, &old);
-	struct err why;
+	struct err parse_error;
 
 	if (!conf)
 		return err_set(err, "ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
@@ -159,10 +159,10 @@ bool kube_proxy_set_strict_arp(struct json_object *configmap, const char **key, 
 	buf_clear(text);
 	edit(old, conf, text);
 	set_strict(conf);
-	json_object *now = yaml_parse_one(buf_str(text), text->len, &why);
-	bool ok = now && json_object_equal(now, conf);
+	json_object *edited = yaml_parse_one(buf_str(text), text->len, &parse_error);
+	bool ok = edited && json_object_equal(edited, conf);
 
-	json_object_put(now);
+	json_object_put(edited);
 	json_object_put(conf);
 	return ok ||
 	       err_set(err,

@@ -17,9 +17,9 @@ struct json_object;
 #define KUBE_PROXY_CONFIG "kube-proxy" /* the ConfigMap that kubeadm creates */
 
 enum kube_proxy_arp {
-	KUBE_PROXY_FINE,   /* not IPVS, or strictARP is set */
-	KUBE_PROXY_LOOSE,  /* IPVS without strictARP */
-	KUBE_PROXY_UNKNOWN /* no parsable KubeProxyConfiguration */
+	KUBE_PROXY_OK,            /* not IPVS, or strictARP is set */
+	KUBE_PROXY_NO_STRICT_ARP, /* IPVS without strictARP */
+	KUBE_PROXY_UNKNOWN        /* no parsable KubeProxyConfiguration */
 };
 
 /* Checks the ConfigMap and appends the proxy mode to `mode`, unless the result is unknown. */

@@ -10,17 +10,17 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/kube_proxy.h"
 
-const char proxy_watch_loose[] =
+const char proxy_watch_warning[] =
 	"kube-proxy runs in IPVS mode without strictARP: every node replies to ARP requests for "
 	"every VIP, which breaks layer 2 mode. Fix: kubectl metallb doctor --fix strict-arp";
 
 struct proxy_watch {
 	struct proxy_watch_spec spec;
 	struct kube_informer *informer;
-	bool loose;
+	bool arp_conflict;
 };
 
-static enum kube_proxy_arp judge(struct json_object *map)
+static enum kube_proxy_arp check_config(struct json_object *map)
 {
 	struct buf mode = {0};
 	enum kube_proxy_arp arp = map ? kube_proxy_check(map, &mode) : KUBE_PROXY_UNKNOWN;
@@ -32,28 +32,28 @@ static enum kube_proxy_arp judge(struct json_object *map)
 static void on_change(void *user, const char *key, void *before, void *after)
 {
 	struct proxy_watch *w = user;
-	struct kube_event_object own = {
+	struct kube_event_object pod = {
 		.resource = &kube_pods, .ns = w->spec.ns, .name = w->spec.pod_name, .uid = ""};
-	bool was = w->loose;
+	bool had_conflict = w->arp_conflict;
 
 	(void)key;
 	(void)before;
-	w->loose = judge(after) == KUBE_PROXY_LOOSE;
-	if (w->loose == was)
+	w->arp_conflict = check_config(after) == KUBE_PROXY_NO_STRICT_ARP;
+	if (w->arp_conflict == had_conflict)
 		return;
-	if (!w->loose)
+	if (!w->arp_conflict)
 		log_info("kube-proxy ARP conflict resolved", NULL);
 	else
-		log_warn(proxy_watch_loose, NULL);
-	if (w->loose && *own.name)
-		kube_recorder_event(w->spec.recorder, &own, "Warning", PROXY_WATCH_REASON,
-				    proxy_watch_loose);
+		log_warn(proxy_watch_warning, NULL);
+	if (w->arp_conflict && *pod.name)
+		kube_recorder_event(w->spec.recorder, &pod, "Warning", PROXY_WATCH_REASON,
+				    proxy_watch_warning);
 	w->spec.on_change(w->spec.user);
 }
 
-bool proxy_watch_is_loose(const struct proxy_watch *w)
+bool proxy_watch_has_conflict(const struct proxy_watch *w)
 {
-	return w->loose;
+	return w->arp_conflict;
 }
 
 struct proxy_watch *proxy_watch_new(const struct proxy_watch_spec *spec)

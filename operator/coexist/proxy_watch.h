@@ -8,7 +8,7 @@
 #include "metallb/kube_event.h"
 
 #define PROXY_WATCH_REASON "KubeProxyStrictARP"
-extern const char proxy_watch_loose[]; /* the warning message, including the fix */
+extern const char proxy_watch_warning[]; /* the warning message, including the fix */
 
 struct proxy_watch;
 
@@ -16,14 +16,14 @@ struct proxy_watch_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
 	const char *ns, *pod_name;     /* the pod to emit Events on; "" = no Events */
-	void (*on_change)(void *user); /* called when proxy_watch_is_loose() changes */
+	void (*on_change)(void *user); /* called when proxy_watch_has_conflict() changes */
 	void *user;
 };
 
 /* Starts the watch. Everything that spec points to is borrowed. */
 struct proxy_watch *proxy_watch_new(const struct proxy_watch_spec *spec);
 /* Reports whether kube-proxy is configured for IPVS without strictARP. */
-bool proxy_watch_is_loose(const struct proxy_watch *w);
+bool proxy_watch_has_conflict(const struct proxy_watch *w);
 struct proxy_watch *proxy_watch_free(struct proxy_watch *w);
 
 #endif

@@ -31,15 +31,15 @@ static bool ends_with(const char *s, const char *end)
 	return n >= m && strcmp(s + n - m, end) == 0;
 }
 
-static enum rival_kind by_image(const char *image)
+static enum workload_kind classify_image(const char *image)
 {
 	_cleanup_free_ char *path = image_path(image);
 
 	if (ends_with(path, "metallb/controller") || ends_with(path, "metallb-controller"))
-		return RIVAL_METALLB_CONTROLLER;
+		return WORKLOAD_METALLB_CONTROLLER;
 	if (ends_with(path, "metallb/speaker") || ends_with(path, "metallb-speaker"))
-		return RIVAL_METALLB_SPEAKER;
-	return RIVAL_NONE;
+		return WORKLOAD_METALLB_SPEAKER;
+	return WORKLOAD_UNRELATED;
 }
 
 static bool has_env(json_object *container, const char *name)
@@ -71,19 +71,19 @@ static const char *program(json_object *container)
 	return slash ? slash + 1 : s;
 }
 
-static enum rival_kind of_container(json_object *container)
+static enum workload_kind classify_container(json_object *container)
 {
-	enum rival_kind kind = by_image(kube_json_str(container, "image"));
+	enum workload_kind kind = classify_image(kube_json_str(container, "image"));
 
-	if (kind != RIVAL_NONE)
+	if (kind != WORKLOAD_UNRELATED)
 		return kind;
 	if (has_env(container, "METALLB_NODE_NAME"))
-		return strcmp(program(container), "speaker") == 0 ? RIVAL_OUR_SPEAKER
-								  : RIVAL_METALLB_SPEAKER;
+		return strcmp(program(container), "speaker") == 0 ? WORKLOAD_OUR_SPEAKER
+								  : WORKLOAD_METALLB_SPEAKER;
 	if (has_env(container, "METALLB_ML_SECRET_NAME") || has_env(container, "METALLB_POD_NAME"))
-		return strcmp(program(container), "operator") == 0 ? RIVAL_OUR_OPERATOR
-								   : RIVAL_METALLB_CONTROLLER;
-	return RIVAL_NONE;
+		return strcmp(program(container), "operator") == 0 ? WORKLOAD_OUR_OPERATOR
+								   : WORKLOAD_METALLB_CONTROLLER;
+	return WORKLOAD_UNRELATED;
 }
 
 static json_object *pod_spec(json_object *workload)
@@ -94,26 +94,26 @@ static json_object *pod_spec(json_object *workload)
 	return template ? kube_json_get(template, "spec") : spec;
 }
 
-enum rival_kind rival_of(struct json_object *workload, const char **image)
+enum workload_kind workload_classify(struct json_object *workload, const char **image)
 {
 	json_object *list = kube_json_get(pod_spec(workload), "containers");
 
 	*image = "";
 	if (!json_object_is_type(list, json_type_array))
-		return RIVAL_NONE;
+		return WORKLOAD_UNRELATED;
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		json_object *container = json_object_array_get_idx(list, i);
-		enum rival_kind kind = of_container(container);
+		enum workload_kind kind = classify_container(container);
 
-		if (kind == RIVAL_NONE)
+		if (kind == WORKLOAD_UNRELATED)
 			continue;
 		*image = kube_json_str(container, "image");
 		return kind;
 	}
-	return RIVAL_NONE;
+	return WORKLOAD_UNRELATED;
 }
 
-bool rival_has_speaker(struct json_object *pods)
+bool pods_include_metallb_speaker(struct json_object *pods)
 {
 	json_object *list = kube_json_get(pods, "items");
 	const char *image;
@@ -121,7 +121,8 @@ bool rival_has_speaker(struct json_object *pods)
 	if (!json_object_is_type(list, json_type_array))
 		return false;
 	for (size_t i = 0; i < json_object_array_length(list); i++)
-		if (rival_of(json_object_array_get_idx(list, i), &image) == RIVAL_METALLB_SPEAKER)
+		if (workload_classify(json_object_array_get_idx(list, i), &image) ==
+		    WORKLOAD_METALLB_SPEAKER)
 			return true;
 	return false;
 }
@@ -133,24 +134,25 @@ static int64_t number(json_object *o, const char *outer, const char *inner, int6
 	return v ? json_object_get_int64(v) : absent;
 }
 
-const char *rival_in_charge(struct rival_watch *w, struct json_object *deployments, usec_t now)
+const char *foreign_controller_active(struct foreign_controller *w, struct json_object *deployments,
+				      usec_t now)
 {
 	json_object *list = kube_json_get(deployments, "items");
 	const char *image;
 
-	if (w->seen == 0)
-		w->seen = now;
+	if (w->last_ready == 0)
+		w->last_ready = now;
 	if (!json_object_is_type(list, json_type_array))
 		return NULL;
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		json_object *d = json_object_array_get_idx(list, i);
 
-		if (rival_of(d, &image) != RIVAL_METALLB_CONTROLLER ||
+		if (workload_classify(d, &image) != WORKLOAD_METALLB_CONTROLLER ||
 		    number(d, "spec", "replicas", 1) == 0)
 			continue;
 		if (number(d, "status", "readyReplicas", 0) > 0)
-			w->seen = now;
-		if (now - w->seen < RIVAL_PATIENCE)
+			w->last_ready = now;
+		if (now - w->last_ready < FOREIGN_CONTROLLER_TIMEOUT)
 			return kube_meta_str(d, "name");
 	}
 	return NULL;

@@ -11,51 +11,51 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/rival.h"
 
-#define LOOK_S      5.
-#define RETRY_S     0.5 /* poll interval until the first result */
-#define TELL_PERIOD (300 * USEC_PER_SEC)
+#define POLL_INTERVAL_S 5.
+#define RETRY_S         0.5 /* poll interval until the first result */
+#define EVENT_INTERVAL  (300 * USEC_PER_SEC)
 
-struct stand_back {
-	struct stand_back_spec spec;
+struct standby {
+	struct standby_spec spec;
 	ev_timer timer;
 	struct kube_call *call;
-	struct rival_watch watch;
-	bool known, in_charge; /* in_charge: MetalLB's controller is active */
-	bool complained;
-	usec_t told_at;
+	struct foreign_controller watch;
+	bool synced, foreign_active; /* foreign_active: MetalLB's controller is active */
+	bool error_logged;
+	usec_t reported_at;
 	char *message; /* NULL unless on standby */
 };
 
-static void tell(const struct stand_back *s, const char *type, const char *reason,
-		 const char *message)
+static void emit_event(const struct standby *s, const char *type, const char *reason,
+		       const char *message)
 {
-	struct kube_event_object own = {
+	struct kube_event_object pod = {
 		.resource = &kube_pods, .ns = s->spec.ns, .name = s->spec.pod_name, .uid = ""};
 
-	if (*own.name)
-		kube_recorder_event(s->spec.recorder, &own, type, reason, message);
+	if (*pod.name)
+		kube_recorder_event(s->spec.recorder, &pod, type, reason, message);
 }
 
-static void tell_in_charge(struct stand_back *s, usec_t now)
+static void report_standby(struct standby *s, usec_t now)
 {
-	if (s->in_charge && now - s->told_at < TELL_PERIOD)
+	if (s->foreign_active && now - s->reported_at < EVENT_INTERVAL)
 		return;
-	s->told_at = now;
+	s->reported_at = now;
 	log_warn("operator is on standby", "reason", s->message, NULL);
-	tell(s, "Warning", STAND_BACK_REASON, s->message);
+	emit_event(s, "Warning", STANDBY_REASON, s->message);
 }
 
-static void tell_taking_over(const struct stand_back *s)
+static void report_takeover(const struct standby *s)
 {
-	if (!s->in_charge)
+	if (!s->foreign_active)
 		return;
 	log_info("MetalLB's controller has stopped, taking over", NULL);
-	tell(s, "Normal", "TakingOver",
-	     "MetalLB's controller has stopped: taking over IP allocation");
+	emit_event(s, "Normal", "TakingOver",
+		   "MetalLB's controller has stopped: taking over IP allocation");
 }
 
 /* Returns whether the message changed. */
-static bool set_message(struct stand_back *s, const char *name)
+static bool set_message(struct standby *s, const char *name)
 {
 	char *message = name ? xasprintf("MetalLB's controller %s/%s is running: until it stops, "
 					 "this operator allocates no IPs and does not modify "
@@ -72,33 +72,33 @@ static bool set_message(struct stand_back *s, const char *name)
 
 static void on_list(void *user, const struct kube_result *r)
 {
-	struct stand_back *s = user;
+	struct standby *s = user;
 	const char *name = NULL;
 	usec_t now = clock_now();
 
 	s->call = NULL;
 	if (r->ok)
-		name = rival_in_charge(&s->watch, r->body, now);
+		name = foreign_controller_active(&s->watch, r->body, now);
 	else if (r->status != 403 && r->status != 401)
 		return; /* Keep the previous state after a transient error. */
-	else if (!s->complained)
+	else if (!s->error_logged)
 		log_warn("failed to check for a running MetalLB controller", "error", r->message,
 			 NULL);
-	s->complained = !r->ok;
-	bool changed = set_message(s, name) || !s->known;
+	s->error_logged = !r->ok;
+	bool changed = set_message(s, name) || !s->synced;
 
 	if (name)
-		tell_in_charge(s, now);
+		report_standby(s, now);
 	else
-		tell_taking_over(s);
-	s->known = true;
-	s->in_charge = name != NULL;
-	s->timer.repeat = LOOK_S;
+		report_takeover(s);
+	s->synced = true;
+	s->foreign_active = name != NULL;
+	s->timer.repeat = POLL_INTERVAL_S;
 	if (changed)
 		s->spec.on_change(s->spec.user);
 }
 
-static void look(struct stand_back *s)
+static void poll_deployments(struct standby *s)
 {
 	struct kube_ref ref = {.resource = &kube_deployments, .ns = s->spec.ns};
 
@@ -110,22 +110,22 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int events)
 {
 	(void)loop;
 	(void)events;
-	look(w->data);
+	poll_deployments(w->data);
 }
 
-struct stand_back *stand_back_new(const struct stand_back_spec *spec)
+struct standby *standby_new(const struct standby_spec *spec)
 {
-	struct stand_back *s = xcalloc(1, sizeof(*s));
+	struct standby *s = xcalloc(1, sizeof(*s));
 
 	s->spec = *spec;
 	ev_timer_init(&s->timer, on_timer, RETRY_S, RETRY_S);
 	s->timer.data = s;
 	ev_timer_start(kube_client_loop(spec->client), &s->timer);
-	look(s);
+	poll_deployments(s);
 	return s;
 }
 
-struct stand_back *stand_back_free(struct stand_back *s)
+struct standby *standby_free(struct standby *s)
 {
 	if (!s)
 		return NULL;
@@ -136,12 +136,12 @@ struct stand_back *stand_back_free(struct stand_back *s)
 	return NULL;
 }
 
-bool stand_back_may_work(const struct stand_back *s)
+bool standby_may_reconcile(const struct standby *s)
 {
-	return s->known && !s->in_charge;
+	return s->synced && !s->foreign_active;
 }
 
-const char *stand_back_message(const struct stand_back *s)
+const char *standby_message(const struct standby *s)
 {
 	return s->message ? s->message : "";
 }

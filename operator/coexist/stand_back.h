@@ -9,11 +9,11 @@
 #include "metallb/kube_client.h"
 #include "metallb/kube_event.h"
 
-#define STAND_BACK_REASON "MetalLBControllerRunning"
+#define STANDBY_REASON "MetalLBControllerRunning"
 
-struct stand_back;
+struct standby;
 
-struct stand_back_spec {
+struct standby_spec {
 	struct kube_client *client;
 	struct kube_recorder *recorder;
 	const char *ns, *pod_name;     /* the pod to emit Events on; "" = no Events */
@@ -22,11 +22,11 @@ struct stand_back_spec {
 };
 
 /* Polls immediately and then every few seconds. Everything that spec points to is borrowed. */
-struct stand_back *stand_back_new(const struct stand_back_spec *spec);
-struct stand_back *stand_back_free(struct stand_back *s);
+struct standby *standby_new(const struct standby_spec *spec);
+struct standby *standby_free(struct standby *s);
 /* Returns false before the first result and while MetalLB's controller is active. */
-bool stand_back_may_work(const struct stand_back *s);
+bool standby_may_reconcile(const struct standby *s);
 /* Returns the standby message (borrowed), which names the active controller, or "". */
-const char *stand_back_message(const struct stand_back *s);
+const char *standby_message(const struct standby *s);
 
 #endif

@@ -36,11 +36,13 @@ static struct json_object *copy_of(struct json_object *o)
 	return copy;
 }
 
-static struct json_object *merge_versions(struct json_object *live, struct json_object *ours)
+static struct json_object *merge_versions(struct json_object *live,
+					  struct json_object *desired_json)
 {
 	struct json_object *have = kube_json_get(kube_json_get(live, "spec"), "versions");
 	struct json_object *stored = kube_json_get(kube_json_get(live, "status"), "storedVersions");
-	struct json_object *out = copy_of(kube_json_get(kube_json_get(ours, "spec"), "versions"));
+	struct json_object *out =
+		copy_of(kube_json_get(kube_json_get(desired_json, "spec"), "versions"));
 
 	for (size_t i = 0; i < length(stored); i++) {
 		const char *name = json_object_get_string(json_object_array_get_idx(stored, i));
@@ -55,7 +57,7 @@ static struct json_object *merge_versions(struct json_object *live, struct json_
 	return out;
 }
 
-static void take(struct json_object *to, struct json_object *from, const char *name)
+static void copy_member(struct json_object *to, struct json_object *from, const char *name)
 {
 	struct json_object *value = kube_json_get(from, name);
 
@@ -68,19 +70,19 @@ static long version_of(struct json_object *crd)
 	return strtol(render_annotation(crd, CRD_SCHEMA_VERSION), NULL, 10);
 }
 
-enum crd_action crd_plan(struct json_object *live, struct json_object *ours,
+enum crd_action crd_plan(struct json_object *live, struct json_object *desired_json,
 			 struct json_object **update)
 {
-	long have = version_of(live), want = version_of(ours);
+	long have = version_of(live), desired = version_of(desired_json);
 	struct json_object *o, *spec, *meta, *annotations;
 
-	if (have >= want)
-		return have > want ? CRD_NEWER : CRD_CURRENT;
+	if (have >= desired)
+		return have > desired ? CRD_NEWER : CRD_CURRENT;
 	o = copy_of(live);
 	spec = kube_json_get(o, "spec");
 	meta = kube_json_get(o, "metadata");
-	take(spec, kube_json_get(ours, "spec"), "names");
-	json_object_object_add(spec, "versions", merge_versions(live, ours));
+	copy_member(spec, kube_json_get(desired_json, "spec"), "names");
+	json_object_object_add(spec, "versions", merge_versions(live, desired_json));
 	json_object_object_add(spec, "preserveUnknownFields", json_object_new_boolean(false));
 	json_object_object_del(meta, "managedFields");
 	annotations = kube_json_get(meta, "annotations");
@@ -88,8 +90,9 @@ enum crd_action crd_plan(struct json_object *live, struct json_object *ours,
 		annotations = json_object_new_object();
 		json_object_object_add(meta, "annotations", annotations);
 	}
-	json_object_object_add(annotations, CRD_SCHEMA_VERSION,
-			       json_object_new_string(render_annotation(ours, CRD_SCHEMA_VERSION)));
+	json_object_object_add(
+		annotations, CRD_SCHEMA_VERSION,
+		json_object_new_string(render_annotation(desired_json, CRD_SCHEMA_VERSION)));
 	*update = o;
 	return CRD_WRITE;
 }

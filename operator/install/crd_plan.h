@@ -21,7 +21,7 @@ enum crd_action {
  * which retains the live resourceVersion, conversion settings and other non-schema fields. A
  * version in status.storedVersions that `desired_json` lacks is retained with its live schema.
  */
-enum crd_action crd_plan(struct json_object *live, struct json_object *ours,
+enum crd_action crd_plan(struct json_object *live, struct json_object *desired_json,
 			 struct json_object **update);
 
 #endif

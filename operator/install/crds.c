@@ -21,16 +21,16 @@
 /* One of the embedded CRDs. */
 struct crd {
 	struct json_object *live; /* the result of the preceding GET, or NULL */
-	bool absent, settled;
-	char *problem; /* the last request error, or NULL */
+	bool absent, up_to_date;
+	char *error; /* the last request error, or NULL */
 };
 
 struct crds {
 	struct crds_spec spec;
-	struct keeper *keeper; /* keyed by file name */
+	struct writer *writer; /* keyed by file name */
 	struct crd *items;
-	struct buf problem;
-	bool settled;
+	struct buf error;
+	bool attempted;
 };
 
 static size_t index_of(const char *file)
@@ -43,101 +43,102 @@ static size_t index_of(const char *file)
 }
 
 /* Calls on_change() once every CRD has been attempted, and again when the errors change. */
-static void tell(struct crds *c)
+static void notify_if_changed(struct crds *c)
 {
-	struct buf problem = {0};
-	bool settled = true, changed;
+	struct buf error = {0};
+	bool attempted = true, changed;
 
 	for (size_t i = 0; i < embedded_crds_n; i++) {
-		const char *text = c->items[i].problem;
+		const char *text = c->items[i].error;
 
-		settled &= c->items[i].settled || text;
+		attempted &= c->items[i].up_to_date || text;
 		if (text)
-			buf_printf(&problem, "%s%s", problem.len ? "; " : "", text);
+			buf_printf(&error, "%s%s", error.len ? "; " : "", text);
 	}
-	changed = !c->settled || strcmp(buf_str(&problem), buf_str(&c->problem)) != 0;
-	buf_fini(&c->problem);
-	c->problem = problem;
-	c->settled = settled;
-	if (settled && changed)
+	changed = !c->attempted || strcmp(buf_str(&error), buf_str(&c->error)) != 0;
+	buf_fini(&c->error);
+	c->error = error;
+	c->attempted = attempted;
+	if (attempted && changed)
 		c->spec.on_change(c->spec.user);
 }
 
-static void settle(struct crds *c, struct crd *crd)
+static void mark_up_to_date(struct crds *c, struct crd *crd)
 {
-	crd->settled = true;
-	free(crd->problem);
-	crd->problem = NULL;
-	tell(c);
+	crd->up_to_date = true;
+	free(crd->error);
+	crd->error = NULL;
+	notify_if_changed(c);
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct crds *c = user;
 	size_t i = index_of(key);
 	struct crd *crd = &c->items[i];
-	struct json_object *ours, *want = NULL;
+	struct json_object *desired_json, *desired = NULL;
 	enum crd_action action = CRD_WRITE;
 	struct err err;
 
 	(void)now;
-	if (crd->settled)
+	if (crd->up_to_date)
 		return;
-	ours = yaml_parse_one(embedded_crds[i].text, embedded_crds[i].len, &err);
+	desired_json = yaml_parse_one(embedded_crds[i].text, embedded_crds[i].len, &err);
 	step->ref.resource = &kube_crds;
-	step->ref.name = arena_strdup(step->arena, kube_meta_str(ours, "name"));
+	step->ref.name = arena_strdup(step->arena, kube_meta_str(desired_json, "name"));
 	if (crd->absent) {
 		/*
 		 * Server-side apply lets RBAC restrict the create permission to this name. Do not
 		 * force: kubectl may be creating the CRD concurrently.
 		 */
-		step->verb = KEEP_APPLY;
+		step->verb = WRITER_APPLY;
 		step->manager = RENDER_MANAGER;
-		buf_add_str(&step->body, render_text(ours));
+		buf_add_str(&step->body, render_text(desired_json));
 	} else if (!crd->live) {
-		step->verb = KEEP_GET;
-	} else if ((action = crd_plan(crd->live, ours, &want)) == CRD_WRITE) {
-		step->verb = KEEP_UPDATE;
-		buf_add_str(&step->body, render_text(want));
+		step->verb = WRITER_GET;
+	} else if ((action = crd_plan(crd->live, desired_json, &desired)) == CRD_WRITE) {
+		step->verb = WRITER_UPDATE;
+		buf_add_str(&step->body, render_text(desired));
 	} else {
 		if (action == CRD_NEWER)
 			log_info("skipping CRD that is newer than this operator", "name",
 				 step->ref.name, NULL);
-		settle(c, crd);
+		mark_up_to_date(c, crd);
 	}
 	json_object_put(crd->live);
 	crd->live = NULL;
 	crd->absent = false;
-	json_object_put(want);
-	json_object_put(ours);
+	json_object_put(desired);
+	json_object_put(desired_json);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct crds *c = user;
 	struct crd *crd = &c->items[index_of(key)];
 
-	if (verb == KEEP_GET && result->ok) {
+	if (verb == WRITER_GET && result->ok) {
 		crd->live = json_object_get(result->body);
-	} else if (verb == KEEP_GET && result->status == 404) {
+	} else if (verb == WRITER_GET && result->status == 404) {
 		crd->absent = true;
 	} else if (result->ok) {
-		log_info(verb == KEEP_APPLY ? "CRD created" : "CRD upgraded", "name",
+		log_info(verb == WRITER_APPLY ? "CRD created" : "CRD upgraded", "name",
 			 kube_meta_str(result->body, "name"), NULL);
-		settle(c, crd);
+		mark_up_to_date(c, crd);
 	} else if (result->status != 409) {
-		free(crd->problem);
-		crd->problem = xstrdup(result->message);
-		tell(c);
+		free(crd->error);
+		crd->error = xstrdup(result->message);
+		notify_if_changed(c);
 	}
 }
 
 struct crds *crds_new(const struct crds_spec *spec)
 {
 	struct crds *c = xcalloc(1, sizeof(*c));
-	struct keep_spec keep = {
-		.problem = "failed to install CRD",
-		.next = next,
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to install CRD",
+		.next = next_request,
 		.done = done,
 		.user = c,
 		.may_write = spec->may_write,
@@ -148,9 +149,9 @@ struct crds *crds_new(const struct crds_spec *spec)
 
 	c->spec = *spec;
 	c->items = xcalloc(embedded_crds_n, sizeof(*c->items));
-	c->keeper = keeper_new(spec->client, &keep);
+	c->writer = writer_new(spec->client, &writer_spec);
 	for (size_t i = 0; i < embedded_crds_n; i++)
-		keeper_touch(c->keeper, embedded_crds[i].name);
+		writer_enqueue(c->writer, embedded_crds[i].name);
 	return c;
 }
 
@@ -158,23 +159,23 @@ struct crds *crds_free(struct crds *c)
 {
 	if (!c)
 		return NULL;
-	keeper_free(c->keeper);
+	writer_free(c->writer);
 	for (size_t i = 0; i < embedded_crds_n; i++) {
 		json_object_put(c->items[i].live);
-		free(c->items[i].problem);
+		free(c->items[i].error);
 	}
 	free(c->items);
-	buf_fini(&c->problem);
+	buf_fini(&c->error);
 	free(c);
 	return NULL;
 }
 
-bool crds_are_settled(const struct crds *c)
+bool crds_were_attempted(const struct crds *c)
 {
-	return c->settled;
+	return c->attempted;
 }
 
-const char *crds_problem(const struct crds *c)
+const char *crds_error(const struct crds *c)
 {
-	return buf_str(&c->problem);
+	return buf_str(&c->error);
 }

@@ -23,33 +23,33 @@ void history_read(struct json_object *configmap, struct history *out)
 
 static const struct history_entry *usable(const struct history_entry *e, const char *wanted)
 {
-	return *e->sum && *e->daemonset && strcmp(e->sum, wanted) != 0 ? e : NULL;
+	return *e->checksum && *e->daemonset && strcmp(e->checksum, wanted) != 0 ? e : NULL;
 }
 
 /* The choice is stable during a rollback, because only the desired revision is ever recorded. */
-const struct history_entry *history_choose(const struct history *h,
-					   const struct history_question *q)
+const struct history_entry *history_rollback_target(const struct history *h,
+						    const struct rollback_inputs *q)
 {
 	const struct history_entry *last = usable(&h->current, q->wanted);
 
-	if (q->asked)
+	if (q->requested)
 		return last ? last : usable(&h->previous, q->wanted);
 	if (q->automatic && (q->stalled || strcmp(q->failed, q->wanted) == 0))
 		return last;
 	return NULL;
 }
 
-bool history_format(const struct history *h, const char *ns, const char *sum,
+bool history_format(const struct history *h, const char *ns, const char *checksum,
 		    struct json_object *daemonset, struct buf *out)
 {
-	if (strcmp(h->current.sum, sum) == 0)
+	if (strcmp(h->current.checksum, checksum) == 0)
 		return false;
 	buf_json(out,
 		 "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':%s,'namespace':%s,"
 		 "'labels':{'app':'metallb'}},'data':{'current-checksum':%s,'current':%s",
-		 HISTORY_NAME, ns, sum, render_text(daemonset));
-	if (*h->current.sum)
-		buf_json(out, ",'previous-checksum':%s,'previous':%s", h->current.sum,
+		 HISTORY_NAME, ns, checksum, render_text(daemonset));
+	if (*h->current.checksum)
+		buf_json(out, ",'previous-checksum':%s,'previous':%s", h->current.checksum,
 			 h->current.daemonset);
 	buf_add_str(out, "}}");
 	return true;

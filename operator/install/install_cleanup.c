@@ -12,7 +12,7 @@
 #include "metallb/xalloc.h"
 #include "operator/install/install_plan.h"
 
-#define LOOK_INTERVAL (300 * USEC_PER_MSEC)
+#define POLL_INTERVAL (300 * USEC_PER_MSEC)
 
 static const struct kube_resource *const statuses[] = {&kube_servicel2statuses,
 						       &kube_servicebgpstatuses};
@@ -30,92 +30,94 @@ static struct json_object *first_of(const struct kube_result *result)
 static void on_status(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
 	if (result->ok && !first_of(result))
-		p->n_silent++;
+		p->n_kinds_withdrawn++;
 	else
-		p->look_at = now + LOOK_INTERVAL;
+		p->poll_at = now + POLL_INTERVAL;
 }
 
 /* Polls until no ServiceL2Status or ServiceBGPStatus remains, or the withdrawal times out. */
-static bool wait_for_silence(struct install_plan *p, usec_t now, struct keep_step *step)
+static bool wait_for_withdrawal(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	usec_t end = p->withdraw_at + INSTALL_WITHDRAW_TIME;
 
-	if (p->n_silent == ARRAY_SIZE(statuses) || now >= end)
+	if (p->n_kinds_withdrawn == ARRAY_SIZE(statuses) || now >= end)
 		return false;
-	step->again = now < p->look_at && p->look_at < end ? p->look_at : end;
-	if (now < p->look_at)
+	step->requeue_at = now < p->poll_at && p->poll_at < end ? p->poll_at : end;
+	if (now < p->poll_at)
 		return true;
-	install_step(p, step, KEEP_LIST, statuses[p->n_silent], NULL, NULL);
+	install_step(p, step, WRITER_LIST, statuses[p->n_kinds_withdrawn], NULL, NULL);
 	step->limit = 1;
-	p->answer = on_status;
+	p->on_response = on_status;
 	return true;
 }
 
-static bool remove_object(struct install_plan *p, struct keep_step *step,
-			  const struct kube_resource *resource, const char *name, const char *why)
+static bool remove_object(struct install_plan *p, struct write_request *step,
+			  const struct kube_resource *resource, const char *name,
+			  const char *log_message)
 {
 	struct json_object *live = install_live(p, resource, name);
 
 	if (*kube_meta_str(live, "deletionTimestamp"))
 		return false;
 	step->uid = kube_meta_str(live, "uid");
-	return install_step(p, step, KEEP_DELETE, resource, name, why);
+	return install_step(p, step, WRITER_DELETE, resource, name, log_message);
 }
 
-static bool remove_daemonset(struct install_plan *p, usec_t now, struct keep_step *step)
+static bool remove_daemonset(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	if (!p->withdraw_at) {
 		p->withdraw_at = now;
-		p->n_silent = 0;
+		p->n_kinds_withdrawn = 0;
 	}
 	return install_annotate(p, step, &kube_daemonsets, p->options->daemonset, INSTALL_WITHDRAW,
 				INSTALL_REMOVAL) ||
-	       wait_for_silence(p, now, step) ||
+	       wait_for_withdrawal(p, now, step) ||
 	       remove_object(
 		       p, step, &kube_daemonsets, p->options->daemonset,
-		       p->n_silent == ARRAY_SIZE(statuses)
+		       p->n_kinds_withdrawn == ARRAY_SIZE(statuses)
 			       ? "deleting"
 			       : "timed out waiting for announcements to be withdrawn, deleting");
 }
 
-static bool is_ours(const struct install_object *o)
+static bool is_managed(const struct install_object *o)
 {
 	if (!o->live || render_is_unmanaged(o->live) || o->resource == &kube_deployments)
 		return false;
-	return *render_annotation(o->live, RENDER_SUM) || strcmp(o->name, HISTORY_NAME) == 0;
+	return *render_annotation(o->live, RENDER_CHECKSUM) || strcmp(o->name, HISTORY_NAME) == 0;
 }
 
-bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step)
+bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	struct json_object *ds = install_live(p, &kube_daemonsets, p->options->daemonset);
-	struct json_object *own = install_live(p, &kube_deployments, p->options->deployment);
+	struct json_object *operator_deployment =
+		install_live(p, &kube_deployments, p->options->deployment);
 
-	if (!own)
+	if (!operator_deployment)
 		return false;
-	if (!*render_annotation(own, INSTALL_MARK)) {
+	if (!*render_annotation(operator_deployment, INSTALL_INITIALIZED)) {
 		render_default(p->ns, &step->body);
-		return install_step(p, step, KEEP_CREATE, &kube_metallbs, RENDER_NAME,
+		return install_step(p, step, WRITER_CREATE, &kube_metallbs, RENDER_NAME,
 				    "creating the default resource");
 	}
-	if (*render_annotation(ds, RENDER_SUM) && !render_is_unmanaged(ds))
+	if (*render_annotation(ds, RENDER_CHECKSUM) && !render_is_unmanaged(ds))
 		return remove_daemonset(p, now, step);
 	for (size_t i = 0; i < p->n_objects; i++) {
 		const struct install_object *o = &p->objects[i];
 
-		if (is_ours(o) && remove_object(p, step, o->resource, o->name, "deleting"))
+		if (is_managed(o) && remove_object(p, step, o->resource, o->name, "deleting"))
 			return true;
 	}
-	return install_settle_frr(p, step, NULL) || install_drop_leftovers(p, step) ||
-	       install_settle_deployments(p, step);
+	return install_reconcile_frr(p, step, NULL) || install_prune_monitors(p, step) ||
+	       install_reconcile_deployments(p, step);
 }
 
 /* ---- obsolete monitors: checked sequentially, once per leader ---- */
 
 /* Monitors that an operator with different settings may have created. */
-static const struct leftover {
+static const struct monitor_object {
 	const struct kube_resource *resource;
 	const char *name;
-} leftovers[] = {
+} monitor_objects[] = {
 	{&render_pod_monitors, "controller"},
 	{&render_pod_monitors, RENDER_SPEAKER},
 	{&render_service_monitors, "controller-monitor"},
@@ -125,7 +127,7 @@ static const struct leftover {
 	{&kube_services, "webhook-monitor-service"},
 };
 
-static bool is_wanted(const struct install_plan *p, const struct leftover *l)
+static bool is_wanted(const struct install_plan *p, const struct monitor_object *l)
 {
 	return l->resource == &render_pod_monitors ? p->options->deploy_podmonitors
 						   : p->options->deploy_servicemonitors;
@@ -136,10 +138,10 @@ static void on_found(struct install_plan *p, const struct kube_result *result, u
 	struct json_object *live = first_of(result);
 
 	(void)now;
-	if (result->ok && *render_annotation(live, RENDER_SUM) && !render_is_unmanaged(live))
+	if (result->ok && *render_annotation(live, RENDER_CHECKSUM) && !render_is_unmanaged(live))
 		p->uid = xstrdup(kube_meta_str(live, "uid"));
 	else
-		p->n_leftovers += result->ok || result->status == 404;
+		p->n_monitors_checked += result->ok || result->status == 404;
 }
 
 static void on_removed(struct install_plan *p, const struct kube_result *result, usec_t now)
@@ -147,25 +149,25 @@ static void on_removed(struct install_plan *p, const struct kube_result *result,
 	(void)now;
 	free(p->uid);
 	p->uid = NULL;
-	p->n_leftovers += result->ok || result->status == 404;
+	p->n_monitors_checked += result->ok || result->status == 404;
 }
 
-bool install_drop_leftovers(struct install_plan *p, struct keep_step *step)
+bool install_prune_monitors(struct install_plan *p, struct write_request *step)
 {
-	const struct leftover *l = &leftovers[p->n_leftovers];
+	const struct monitor_object *l = &monitor_objects[p->n_monitors_checked];
 
-	while (p->n_leftovers < ARRAY_SIZE(leftovers) && is_wanted(p, l))
-		l = &leftovers[++p->n_leftovers];
-	if (p->n_leftovers == ARRAY_SIZE(leftovers))
+	while (p->n_monitors_checked < ARRAY_SIZE(monitor_objects) && is_wanted(p, l))
+		l = &monitor_objects[++p->n_monitors_checked];
+	if (p->n_monitors_checked == ARRAY_SIZE(monitor_objects))
 		return false;
 	if (p->uid) {
-		install_step(p, step, KEEP_DELETE, l->resource, l->name,
+		install_step(p, step, WRITER_DELETE, l->resource, l->name,
 			     "deleting unused monitoring object");
 		step->uid = p->uid;
-		p->answer = on_removed;
+		p->on_response = on_removed;
 	} else {
-		install_step(p, step, KEEP_LIST, l->resource, l->name, NULL);
-		p->answer = on_found;
+		install_step(p, step, WRITER_LIST, l->resource, l->name, NULL);
+		p->on_response = on_found;
 	}
 	return true;
 }

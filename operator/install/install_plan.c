@@ -19,7 +19,7 @@ void install_plan_fini(struct install_plan *p)
 	free(p->pull_secrets);
 	free(p->own_image);
 	free(p->uid);
-	free(p->undone);
+	free(p->drift_message);
 }
 
 /* ---- objects ---- */
@@ -75,24 +75,24 @@ const char *install_image_of(struct json_object *workload, const char *container
 
 /* ---- steps ---- */
 
-bool install_step(struct install_plan *p, struct keep_step *step, enum keep_verb verb,
-		  const struct kube_resource *resource, const char *name, const char *why)
+bool install_step(struct install_plan *p, struct write_request *step, enum write_verb verb,
+		  const struct kube_resource *resource, const char *name, const char *log_message)
 {
 	step->verb = verb;
 	step->ref = (struct kube_ref){resource, resource->namespaced ? p->ns : NULL, name, NULL};
 	step->manager = RENDER_MANAGER;
 	step->force = true;
-	step->why = why;
+	step->log_message = log_message;
 	p->resource = resource;
 	p->name = name ? name : "";
-	p->answer = NULL;
+	p->on_response = NULL;
 	return true;
 }
 
 void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now)
 {
-	if (p->answer)
-		p->answer(p, result, now);
+	if (p->on_response)
+		p->on_response(p, result, now);
 }
 
 const char *install_plan_version(struct install_plan *p)
@@ -104,7 +104,7 @@ const char *install_plan_version(struct install_plan *p)
 	return o ? kube_meta_str(o->live, "resourceVersion") : NULL;
 }
 
-bool install_annotate(struct install_plan *p, struct keep_step *step,
+bool install_annotate(struct install_plan *p, struct write_request *step,
 		      const struct kube_resource *resource, const char *name, const char *key,
 		      const char *value)
 {
@@ -113,7 +113,7 @@ bool install_annotate(struct install_plan *p, struct keep_step *step,
 	if (!live || strcmp(render_annotation(live, key), value ? value : "") == 0)
 		return false;
 	buf_json(&step->body, "{'metadata':{'annotations':{%s:%s}}}", key, value);
-	return install_step(p, step, KEEP_MERGE, resource, name, NULL);
+	return install_step(p, step, WRITER_MERGE_PATCH, resource, name, NULL);
 }
 
 /* ---- the operator's pod ---- */
@@ -131,7 +131,7 @@ static void on_pod(struct install_plan *p, const struct kube_result *result, use
 	p->pull_secrets = xstrdup(secrets ? render_text(secrets) : "");
 }
 
-static bool ask_pod(struct install_plan *p, struct keep_step *step)
+static bool fetch_own_pod(struct install_plan *p, struct write_request *step)
 {
 	const struct options *o = p->options;
 
@@ -142,8 +142,8 @@ static bool ask_pod(struct install_plan *p, struct keep_step *step)
 		p->pull_secrets = xstrdup("");
 		return false;
 	}
-	install_step(p, step, KEEP_GET, &kube_pods, o->pod_name, NULL);
-	p->answer = on_pod;
+	install_step(p, step, WRITER_GET, &kube_pods, o->pod_name, NULL);
+	p->on_response = on_pod;
 	return true;
 }
 
@@ -158,23 +158,25 @@ static void on_applied(struct install_plan *p, const struct kube_result *result,
 		return;
 	o->generation = json_object_get_int64(
 		kube_json_get(kube_json_get(result->body, "metadata"), "generation"));
-	snprintf(o->sum, sizeof(o->sum), "%s", render_annotation(result->body, RENDER_SUM));
+	snprintf(o->checksum, sizeof(o->checksum), "%s",
+		 render_annotation(result->body, RENDER_CHECKSUM));
 	snprintf(o->version, sizeof(o->version), "%s",
 		 kube_meta_str(result->body, "resourceVersion"));
 }
 
-static bool apply(struct install_plan *p, struct keep_step *step, const struct install_object *o,
-		  struct json_object *want)
+static bool apply(struct install_plan *p, struct write_request *step,
+		  const struct install_object *o, struct json_object *desired)
 {
-	struct json_object *meta = kube_json_get(want, "metadata");
+	struct json_object *meta = kube_json_get(desired, "metadata");
 	const char *version = kube_meta_str(o->live, "resourceVersion");
 
 	if (*version)
 		json_object_object_add(meta, "resourceVersion", json_object_new_string(version));
-	buf_add_str(&step->body, render_text(want));
+	buf_add_str(&step->body, render_text(desired));
 	json_object_object_del(meta, "resourceVersion");
-	install_step(p, step, KEEP_APPLY, o->resource, o->name, o->live ? "updating" : "creating");
-	p->answer = on_applied;
+	install_step(p, step, WRITER_APPLY, o->resource, o->name,
+		     o->live ? "updating" : "creating");
+	p->on_response = on_applied;
 	return true;
 }
 
@@ -182,138 +184,142 @@ static bool apply(struct install_plan *p, struct keep_step *step, const struct i
  * Reports whether the object is unchanged since the last apply. Any difference is then
  * normalization by the API server, such as "0.5" to "500m".
  */
-static bool is_as_applied(const struct install_object *o, const char *sum)
+static bool is_as_applied(const struct install_object *o, const char *checksum)
 {
 	struct json_object *generation =
 		kube_json_get(kube_json_get(o->live, "metadata"), "generation");
 
-	if (strcmp(o->sum, sum) != 0 || strcmp(render_annotation(o->live, RENDER_SUM), sum) != 0)
+	if (strcmp(o->checksum, checksum) != 0 ||
+	    strcmp(render_annotation(o->live, RENDER_CHECKSUM), checksum) != 0)
 		return false;
 	return strcmp(o->version, kube_meta_str(o->live, "resourceVersion")) == 0 ||
 	       (o->generation > 0 && json_object_get_int64(generation) == o->generation);
 }
 
 /* The object matched and we have not written it since: this is a manual change. */
-static void note_change(struct install_plan *p, struct install_object *o,
-			const struct render_object *want)
+static void record_drift(struct install_plan *p, struct install_object *o,
+			 const struct render_object *desired)
 {
 	struct buf text = {0};
 
-	if (o->live && strcmp(o->in_order, want->sum) == 0) {
-		install_undone_format(o->resource, o->live, want->json, &text);
-		free(p->undone);
-		p->undone = buf_steal(&text);
-		p->undone_of = o;
+	if (o->live && strcmp(o->in_sync_checksum, desired->checksum) == 0) {
+		install_drift_format(o->resource, o->live, desired->json, &text);
+		free(p->drift_message);
+		p->drift_message = buf_steal(&text);
+		p->drifted_object = o;
 	}
-	o->in_order[0] = '\0';
+	o->in_sync_checksum[0] = '\0';
 }
 
-static bool settle(struct install_plan *p, struct keep_step *step, const struct render_object *want)
+static bool reconcile_object(struct install_plan *p, struct write_request *step,
+			     const struct render_object *desired)
 {
-	struct install_object *o = find(p, want->resource, want->name);
+	struct install_object *o = find(p, desired->resource, desired->name);
 	enum render_drift drift;
 
-	if (!o || !o->known || render_is_unmanaged(o->live))
+	if (!o || !o->synced || render_is_unmanaged(o->live))
 		return false;
-	drift = render_compare(want, o->live);
-	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, want->sum))) {
-		snprintf(o->in_order, sizeof(o->in_order), "%s", want->sum);
+	drift = render_compare(desired, o->live);
+	if (drift == DRIFT_NONE || (drift == DRIFT_FIELDS && is_as_applied(o, desired->checksum))) {
+		snprintf(o->in_sync_checksum, sizeof(o->in_sync_checksum), "%s", desired->checksum);
 		return false;
 	}
-	note_change(p, o, want);
+	record_drift(p, o, desired);
 	if (drift == DRIFT_FIELDS)
-		return apply(p, step, o, want->json);
-	render_replace(want, o->live, &step->body);
-	return install_step(p, step, KEEP_JSON_PATCH, o->resource, o->name,
+		return apply(p, step, o, desired->json);
+	render_replace(desired, o->live, &step->body);
+	return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 			    "reverting manual additions");
 }
 
 /* ---- DaemonSet rollout and rollback ---- */
 
-static struct history_question question(struct install_plan *p, const char *wanted)
+static struct rollback_inputs get_rollback_inputs(struct install_plan *p, const char *wanted)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 	const struct labels *a = &p->metallb->obj.meta.annotations;
-	const char *asked = labels_get(a, HISTORY_ROLLBACK);
+	const char *requested = labels_get(a, HISTORY_ROLLBACK);
 	const char *automatic = labels_get(a, HISTORY_AUTO_ROLLBACK);
 
-	return (struct history_question){
+	return (struct rollback_inputs){
 		.wanted = wanted,
 		.failed = render_annotation(live, HISTORY_FAILED),
-		.asked = asked && strcmp(asked, "true") == 0,
+		.requested = requested && strcmp(requested, "true") == 0,
 		.automatic = automatic && strcmp(automatic, "true") == 0,
-		.stalled = p->stalled && strcmp(render_annotation(live, RENDER_SUM), wanted) == 0,
+		.stalled =
+			p->stalled && strcmp(render_annotation(live, RENDER_CHECKSUM), wanted) == 0,
 	};
 }
 
-static bool keep_history(struct install_plan *p, struct keep_step *step,
-			 const struct render_object *ds, const struct history *h)
+static bool record_revision(struct install_plan *p, struct write_request *step,
+			    const struct render_object *ds, const struct history *h)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
 	if (!rollout_is_done(&p->rollout) ||
-	    strcmp(render_annotation(live, RENDER_SUM), ds->sum) != 0 ||
-	    !history_format(h, p->ns, ds->sum, ds->json, &step->body))
+	    strcmp(render_annotation(live, RENDER_CHECKSUM), ds->checksum) != 0 ||
+	    !history_format(h, p->ns, ds->checksum, ds->json, &step->body))
 		return false;
-	return install_step(p, step, KEEP_APPLY, &kube_configmaps, HISTORY_NAME, NULL);
+	return install_step(p, step, WRITER_APPLY, &kube_configmaps, HISTORY_NAME, NULL);
 }
 
-static bool settle_daemonset(struct install_plan *p, struct keep_step *step,
-			     const struct render_object *ds)
+static bool reconcile_daemonset(struct install_plan *p, struct write_request *step,
+				const struct render_object *ds)
 {
 	struct history h;
-	struct history_question q = question(p, ds->sum);
+	struct rollback_inputs q = get_rollback_inputs(p, ds->checksum);
 
 	history_read(install_live(p, &kube_configmaps, HISTORY_NAME), &h);
-	const struct history_entry *e = history_choose(&h, &q);
+	const struct history_entry *e = history_rollback_target(&h, &q);
 	struct json_object *json = e ? json_tokener_parse(e->daemonset) : NULL;
 
-	p->rollback_asked = e && q.asked;
-	p->rolled_back = e && !q.asked;
+	p->rollback_requested = e && q.requested;
+	p->rolled_back = e && !q.requested;
 	if (!json)
-		return settle(p, step, ds) || keep_history(p, step, ds, &h);
+		return reconcile_object(p, step, ds) || record_revision(p, step, ds, &h);
 	struct render_object old = {.resource = ds->resource, .name = ds->name, .json = json};
 
-	snprintf(old.sum, sizeof(old.sum), "%s", e->sum);
+	snprintf(old.checksum, sizeof(old.checksum), "%s", e->checksum);
 	if (p->rolled_back)
 		json_object_object_add(
 			kube_json_get(kube_json_get(json, "metadata"), "annotations"),
-			HISTORY_FAILED, json_object_new_string(ds->sum));
-	bool busy = settle(p, step, &old);
+			HISTORY_FAILED, json_object_new_string(ds->checksum));
+	bool planned = reconcile_object(p, step, &old);
 
 	json_object_put(json);
-	return busy;
+	return planned;
 }
 
 /* ---- the operator's Deployments ---- */
 
-static bool settle_deployment(struct install_plan *p, struct keep_step *step,
-			      const struct render_deployment *d)
+static bool reconcile_deployment(struct install_plan *p, struct write_request *step,
+				 const struct render_deployment *d)
 {
 	struct install_object *o = find(p, &kube_deployments, d->name);
 	struct json_object *json;
-	struct render_object want;
-	bool busy;
+	struct render_object desired;
+	bool planned;
 
 	if (!o || !o->live || render_is_unmanaged(o->live))
 		return false;
 	json = render_deployment(p->metallb, d, o->live);
 	if (!json)
 		return false;
-	if (render_give_back(p->metallb, d, o->live, &step->body)) {
+	if (render_restore_patch(p->metallb, d, o->live, &step->body)) {
 		json_object_put(json);
-		return install_step(p, step, KEEP_JSON_PATCH, o->resource, o->name,
+		return install_step(p, step, WRITER_JSON_PATCH, o->resource, o->name,
 				    "restoring overridden fields");
 	}
 	buf_clear(&step->body);
-	want = (struct render_object){.resource = o->resource, .name = d->name, .json = json};
-	snprintf(want.sum, sizeof(want.sum), "%s", render_annotation(json, RENDER_SUM));
+	desired = (struct render_object){.resource = o->resource, .name = d->name, .json = json};
+	snprintf(desired.checksum, sizeof(desired.checksum), "%s",
+		 render_annotation(json, RENDER_CHECKSUM));
 	/* Extra list entries are not drift, because the administrator manages the Deployment. */
-	busy = (!*want.sum ||
-		(render_compare(&want, o->live) == DRIFT_FIELDS && !is_as_applied(o, want.sum))) &&
-	       apply(p, step, o, json);
+	planned = (!*desired.checksum || (render_compare(&desired, o->live) == DRIFT_FIELDS &&
+					  !is_as_applied(o, desired.checksum))) &&
+		  apply(p, step, o, json);
 	json_object_put(json);
-	return busy;
+	return planned;
 }
 
 /*
@@ -321,22 +327,23 @@ static bool settle_deployment(struct install_plan *p, struct keep_step *step,
  * does so, and only if the image differs: owning the field would make the next server-side apply of
  * the manifests conflict.
  */
-static bool settle_webhook_image(struct install_plan *p, struct keep_step *step)
+static bool reconcile_webhook_image(struct install_plan *p, struct write_request *step)
 {
 	const char *name = p->options->webhook_deployment;
-	struct json_object *own = install_live(p, &kube_deployments, p->options->deployment);
+	struct json_object *operator_deployment =
+		install_live(p, &kube_deployments, p->options->deployment);
 	struct json_object *live = install_live(p, &kube_deployments, name);
-	const char *wanted = install_image_of(own, RENDER_CONTAINER);
+	const char *wanted = install_image_of(operator_deployment, RENDER_CONTAINER);
 	const char *actual = install_image_of(live, RENDER_WEBHOOKS);
 	bool upgraded = *wanted && p->own_image && strcmp(p->own_image, wanted) == 0;
 
 	if (!upgraded || !*actual || strcmp(actual, wanted) == 0 || render_is_unmanaged(live))
 		return false;
 	render_image_patch(live, RENDER_WEBHOOKS, wanted, &step->body);
-	return install_step(p, step, KEEP_JSON_PATCH, &kube_deployments, name, "updating");
+	return install_step(p, step, WRITER_JSON_PATCH, &kube_deployments, name, "updating");
 }
 
-bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
+bool install_reconcile_deployments(struct install_plan *p, struct write_request *step)
 {
 	const struct options *o = p->options;
 	struct render_deployment controller = {p->ns, o->deployment, RENDER_CONTAINER, "", ""};
@@ -349,16 +356,16 @@ bool install_settle_deployments(struct install_plan *p, struct keep_step *step)
 		.frrk8s_namespace = o->frrk8s_namespace,
 	};
 
-	return settle_deployment(p, step, &controller) ||
+	return reconcile_deployment(p, step, &controller) ||
 	       (*o->webhook_deployment &&
-		(settle_deployment(p, step, &webhooks) || settle_webhook_image(p, step)));
+		(reconcile_deployment(p, step, &webhooks) || reconcile_webhook_image(p, step)));
 }
 
 /* ---- RBAC ---- */
 
-const char *install_lacks(struct install_plan *p)
+const char *install_missing_rbac(struct install_plan *p)
 {
-	if (!install_live(p, &kube_serviceaccounts, p->options->speaker_account))
+	if (!install_live(p, &kube_serviceaccounts, p->options->speaker_service_account))
 		return "the speakers' ServiceAccount is missing: reapply metallb-c.yaml or run "
 		       "helm upgrade";
 	if (!install_live(p, &kube_clusterrolebindings, INSTALL_FRR))
@@ -367,7 +374,8 @@ const char *install_lacks(struct install_plan *p)
 	return NULL;
 }
 
-bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct json_object *wanted)
+bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
+			   struct json_object *wanted)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 	struct json_object *binding = install_live(p, &kube_clusterrolebindings, INSTALL_FRR);
@@ -383,10 +391,10 @@ bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct j
 	if (needed)
 		buf_json(&step->body,
 			 "{'subjects':[{'kind':'ServiceAccount','name':%s,'namespace':%s}]}",
-			 p->options->speaker_account, p->ns);
+			 p->options->speaker_service_account, p->ns);
 	else
 		buf_json(&step->body, "{'subjects':null}");
-	return install_step(p, step, KEEP_MERGE, &kube_clusterrolebindings, INSTALL_FRR,
+	return install_step(p, step, WRITER_MERGE_PATCH, &kube_clusterrolebindings, INSTALL_FRR,
 			    needed ? "granting speakers access to FRRConfigurations"
 				   : "revoking speakers' access to FRRConfigurations");
 }
@@ -401,7 +409,7 @@ static struct render_env environment(const struct install_plan *p)
 		.ns = p->ns,
 		.version = p->version,
 		.image = p->image,
-		.account = o->speaker_account,
+		.account = o->speaker_service_account,
 		.pull_secrets = p->pull_secrets,
 		.ml_secret = o->ml_secret_name,
 		.log_level = o->log_level_text,
@@ -423,59 +431,59 @@ static struct render_env environment(const struct install_plan *p)
 }
 
 /* Deletes the NetworkPolicy that was created before --disable-network-policies was set. */
-static bool drop_policy(struct install_plan *p, struct keep_step *step)
+static bool prune_network_policy(struct install_plan *p, struct write_request *step)
 {
 	struct json_object *live = install_live(p, &kube_networkpolicies, RENDER_CONTAINER);
 
-	return p->options->disable_network_policies && *render_annotation(live, RENDER_SUM) &&
+	return p->options->disable_network_policies && *render_annotation(live, RENDER_CHECKSUM) &&
 	       !render_is_unmanaged(live) &&
-	       install_step(p, step, KEEP_DELETE, &kube_networkpolicies, RENDER_CONTAINER,
+	       install_step(p, step, WRITER_DELETE, &kube_networkpolicies, RENDER_CONTAINER,
 			    "deleting");
 }
 
-static bool settle_all(struct install_plan *p, struct keep_step *step)
+static bool reconcile_all(struct install_plan *p, struct write_request *step)
 {
 	struct render_env env = environment(p);
 	struct rendered r;
-	bool busy = false;
+	bool planned = false;
 
 	env.chart = install_live(p, &kube_configmaps, RENDER_CHART);
 	render_installation(p->metallb, &env, &r);
-	for (size_t i = 0; i + 1 < r.n && !busy; i++)
-		busy = settle(p, step, &r.items[i]);
-	busy = busy || install_settle_frr(p, step, r.items[r.n - 1].json) ||
-	       settle_daemonset(p, step, &r.items[r.n - 1]) || install_settle_owner(p, step) ||
-	       drop_policy(p, step) || install_settle_deployments(p, step) ||
-	       install_drop_leftovers(p, step);
+	for (size_t i = 0; i + 1 < r.n && !planned; i++)
+		planned = reconcile_object(p, step, &r.items[i]);
+	planned = planned || install_reconcile_frr(p, step, r.items[r.n - 1].json) ||
+		  reconcile_daemonset(p, step, &r.items[r.n - 1]) ||
+		  install_reconcile_owner(p, step) || prune_network_policy(p, step) ||
+		  install_reconcile_deployments(p, step) || install_prune_monitors(p, step);
 	rendered_fini(&r);
-	return busy;
+	return planned;
 }
 
 /* Repeats admission validation, because the resource may have been written without the webhook. */
-static void judge(struct install_plan *p)
+static void validate_resource(struct install_plan *p)
 {
 	struct admit_snapshot snapshot = {
 		.ns = p->ns,
 		.frrk8s_namespace_known = *p->options->frrk8s_namespace,
 	};
-	struct admit_verdict v = {.allowed = true};
+	struct admit_result v = {.allowed = true};
 
 	free(p->invalid);
 	p->invalid = NULL;
 	if (!p->metallb)
 		return;
-	if (*p->problem) {
-		p->invalid = xstrdup(p->problem);
+	if (*p->decode_error) {
+		p->invalid = xstrdup(p->decode_error);
 		return;
 	}
 	admit_check_metallb(&snapshot, p->metallb, false, &v);
 	if (!v.allowed)
 		p->invalid = xstrdup(buf_str(&v.message));
-	admit_verdict_fini(&v);
+	admit_result_fini(&v);
 }
 
 /* Cancels the withdrawal if the resource is re-created before the speakers are deleted. */
-static bool end_removal(struct install_plan *p, struct keep_step *step)
+static bool cancel_removal(struct install_plan *p, struct write_request *step)
 {
 	struct json_object *live = install_live(p, &kube_daemonsets, p->options->daemonset);
 
@@ -484,26 +492,27 @@ static bool end_removal(struct install_plan *p, struct keep_step *step)
 				NULL);
 }
 
-/* Sets INSTALL_MARK unless it is present. With Helm, it holds a checksum that must be preserved. */
-static bool mark(struct install_plan *p, struct keep_step *step)
+/* Sets INSTALL_INITIALIZED unless it is present. With Helm, it holds a checksum that must be
+ * preserved. */
+static bool mark_initialized(struct install_plan *p, struct write_request *step)
 {
 	const char *name = p->options->deployment;
 
-	return !*render_annotation(install_live(p, &kube_deployments, name), INSTALL_MARK) &&
-	       install_annotate(p, step, &kube_deployments, name, INSTALL_MARK, "created");
+	return !*render_annotation(install_live(p, &kube_deployments, name), INSTALL_INITIALIZED) &&
+	       install_annotate(p, step, &kube_deployments, name, INSTALL_INITIALIZED, "created");
 }
 
-bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step)
+bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step)
 {
 	free(p->blocked);
 	p->blocked = NULL;
-	judge(p);
-	if (install_settle_chart(p, step))
+	validate_resource(p);
+	if (install_reconcile_chart(p, step))
 		return true;
 	if (!p->metallb)
-		return install_absent(p, now, step);
+		return install_handle_missing_resource(p, now, step);
 	p->withdraw_at = 0;
-	if (mark(p, step) || end_removal(p, step) || ask_pod(p, step))
+	if (mark_initialized(p, step) || cancel_removal(p, step) || fetch_own_pod(p, step))
 		return true;
-	return !p->invalid && p->crds_settled && settle_all(p, step);
+	return !p->invalid && p->crds_attempted && reconcile_all(p, step);
 }

@@ -18,7 +18,7 @@
  * Annotation on the operator's Deployment: a MetalLB resource has existed. Once this is set, a
  * missing resource triggers removal of the speakers instead of creation of the default resource.
  */
-#define INSTALL_MARK "metallb.io/default-resource"
+#define INSTALL_INITIALIZED "metallb.io/default-resource"
 /*
  * Annotation on the DaemonSet that makes speakers withdraw all announcements. The operator sets it
  * to INSTALL_REMOVAL; any other value comes from a user.
@@ -31,12 +31,12 @@
 struct install_object {
 	const struct kube_resource *resource;
 	const char *name;
-	bool known;               /* The informer has synced. */
+	bool synced;              /* The informer has synced. */
 	struct json_object *live; /* NULL if the object does not exist */
 	/* The result of the last apply, used to distinguish server normalization from drift. */
 	int64_t generation;
-	char sum[24], version[32];
-	char in_order[24]; /* the desired checksum when the object last matched */
+	char checksum[24], version[32];
+	char in_sync_checksum[24]; /* the desired checksum when the object last matched */
 };
 
 struct install_plan {
@@ -44,36 +44,37 @@ struct install_plan {
 	const char *ns, *version; /* the operator's namespace and version */
 	const struct options *options;
 	const struct metallb *metallb; /* NULL if the resource does not exist */
-	const char *problem;           /* the resource's decoding error, or "" */
+	const char *decode_error;      /* the resource's decoding error, or "" */
 	struct install_object objects[INSTALL_OBJECTS_MAX];
 	size_t n_objects;
 	const struct speaker_pod *const *pods;
 	size_t n_pods;
 	struct rollout rollout;
-	bool stalled;      /* The rollout has exceeded its progress deadline. */
-	bool crds_settled; /* Rendered objects are not applied until this is set. */
+	bool stalled;        /* The rollout has exceeded its progress deadline. */
+	bool crds_attempted; /* Rendered objects are not applied until this is set. */
 
 	/* Outputs for the resource's status. */
 	char *invalid; /* the validation error, or NULL */
 	char *blocked; /* the error that prevents further steps, or NULL */
 	char *image;   /* the desired speaker image; NULL until the operator's pod is fetched */
-	bool rolled_back, rollback_asked;
+	bool rolled_back, rollback_requested;
 
 	/* Describes the manual change that this step reverts, for an Event; otherwise NULL. */
-	char *undone;
-	const struct install_object *undone_of;
+	char *drift_message;
+	const struct install_object *drifted_object;
 
 	/* State carried between steps. */
 	char *pull_secrets;
 	char *own_image; /* of the operator's pod; NULL if unknown */
-	void (*answer)(struct install_plan *p, const struct kube_result *result, usec_t now);
+	void (*on_response)(struct install_plan *p, const struct kube_result *result, usec_t now);
 	const struct kube_resource *resource; /* with `name`, the target of the last step */
 	const char *name;
-	char *uid;          /* UID of the obsolete monitor to delete, or NULL */
-	size_t n_leftovers; /* number of `monitor_objects` entries processed */
-	usec_t withdraw_at; /* when speaker removal began, or 0 */
-	usec_t look_at;     /* when to poll again for remaining announcements */
-	size_t n_silent;    /* number of Service status kinds (L2, BGP) with no objects left */
+	char *uid;                 /* UID of the obsolete monitor to delete, or NULL */
+	size_t n_monitors_checked; /* number of `monitor_objects` entries processed */
+	usec_t withdraw_at;        /* when speaker removal began, or 0 */
+	usec_t poll_at;            /* when to poll again for remaining announcements */
+	size_t n_kinds_withdrawn;  /* number of Service status kinds (L2, BGP) with no objects left
+				    */
 };
 
 void install_plan_fini(struct install_plan *p);
@@ -84,14 +85,14 @@ struct install_object *install_plan_add(struct install_plan *p,
  * Fills in the next step. Returns false if there is nothing to do, or true without a request if the
  * plan is waiting or blocked.
  */
-bool install_plan_next(struct install_plan *p, usec_t now, struct keep_step *step);
+bool install_plan_next(struct install_plan *p, usec_t now, struct write_request *step);
 /* Handles the response to the last step. */
 void install_plan_done(struct install_plan *p, const struct kube_result *result, usec_t now);
-/* Returns the cached resourceVersion of the last step's target; see keep_spec.version. */
+/* Returns the cached resourceVersion of the last step's target; see writer_spec.version. */
 const char *install_plan_version(struct install_plan *p);
 
 /* Returns a static error message if an RBAC object that speakers need is missing, else NULL. */
-const char *install_lacks(struct install_plan *p);
+const char *install_missing_rbac(struct install_plan *p);
 /* Returns a cached object (borrowed), or NULL if it does not exist. */
 struct json_object *install_live(struct install_plan *p, const struct kube_resource *resource,
 				 const char *name);
@@ -101,34 +102,36 @@ const char *install_image_of(struct json_object *workload, const char *container
 /* ---- internal to install_*.c; true means that a step was planned or the plan must wait ---- */
 
 /* Sets the verb and target of a step and returns true. `log_message` is a log message or NULL. */
-bool install_step(struct install_plan *p, struct keep_step *step, enum keep_verb verb,
-		  const struct kube_resource *resource, const char *name, const char *why);
+bool install_step(struct install_plan *p, struct write_request *step, enum write_verb verb,
+		  const struct kube_resource *resource, const char *name, const char *log_message);
 /* Sets an annotation, or removes it if value is NULL. Skips a missing or up-to-date object. */
-bool install_annotate(struct install_plan *p, struct keep_step *step,
+bool install_annotate(struct install_plan *p, struct write_request *step,
 		      const struct kube_resource *resource, const char *name, const char *key,
 		      const char *value);
 /* Reconciles the overrides on the operator's own Deployments, and the webhook server's image. */
-bool install_settle_deployments(struct install_plan *p, struct keep_step *step);
+bool install_reconcile_deployments(struct install_plan *p, struct write_request *step);
 /*
  * Grants or revokes the speakers' RBAC permission to write FRRConfigurations. `wanted` is the
  * desired DaemonSet or NULL.
  */
-bool install_settle_frr(struct install_plan *p, struct keep_step *step, struct json_object *wanted);
+bool install_reconcile_frr(struct install_plan *p, struct write_request *step,
+			   struct json_object *wanted);
 
 /* Appends a description of a manual change and the MetalLB resource field to set instead. */
-void install_undone_format(const struct kube_resource *resource, struct json_object *live,
-			   struct json_object *want, struct buf *out);
+void install_drift_format(const struct kube_resource *resource, struct json_object *live,
+			  struct json_object *desired, struct buf *out);
 
 /* Applies the MetalLB resource from the Helm chart's ConfigMap when the chart's spec changes. */
-bool install_settle_chart(struct install_plan *p, struct keep_step *step);
+bool install_reconcile_chart(struct install_plan *p, struct write_request *step);
 /* Makes the Helm chart's ConfigMap, if any, the owner of the speaker DaemonSet. */
-bool install_settle_owner(struct install_plan *p, struct keep_step *step);
+bool install_reconcile_owner(struct install_plan *p, struct write_request *step);
 
 /*
  * Handles a missing MetalLB resource: creates the default on first install, else removes speakers.
  */
-bool install_absent(struct install_plan *p, usec_t now, struct keep_step *step);
+bool install_handle_missing_resource(struct install_plan *p, usec_t now,
+				     struct write_request *step);
 /* Deletes monitors that the current settings no longer ask for. */
-bool install_drop_leftovers(struct install_plan *p, struct keep_step *step);
+bool install_prune_monitors(struct install_plan *p, struct write_request *step);
 
 #endif

@@ -29,8 +29,8 @@ static const struct {
 };
 
 struct change {
-	const char *what;  /* such as "env METALLB_BGP_TYPE" */
-	const char *field; /* the equivalent field under spec, or NULL */
+	const char *description; /* such as "env METALLB_BGP_TYPE" */
+	const char *field;       /* the equivalent field under spec, or NULL */
 };
 
 struct changes {
@@ -39,10 +39,10 @@ struct changes {
 	size_t n;
 };
 
-static void add(struct changes *c, const char *what, const char *field)
+static void add(struct changes *c, const char *description, const char *field)
 {
 	if (c->n < CHANGES_MAX)
-		c->items[c->n++] = (struct change){what, field};
+		c->items[c->n++] = (struct change){description, field};
 }
 
 /* Returns the spec field for an environment variable or a flag ("x" or "--x=y"), or NULL. */
@@ -81,7 +81,7 @@ static size_t length(struct json_object *list)
 static bool has(struct json_object *list, struct json_object *item)
 {
 	for (size_t i = 0; i < length(list); i++)
-		if (json_covers(item, json_object_array_get_idx(list, i)))
+		if (json_is_superset(item, json_object_array_get_idx(list, i)))
 			return true;
 	return false;
 }
@@ -104,12 +104,14 @@ static void lists_compare(struct changes *c, const char *member, struct json_obj
 }
 
 static void member_compare(struct changes *c, const char *member, const char *field,
-			   struct json_object *live, struct json_object *want)
+			   struct json_object *live, struct json_object *desired)
 {
-	struct json_object *have = kube_json_get(live, member), *ours = kube_json_get(want, member);
+	struct json_object *have = kube_json_get(live, member),
+			   *desired_json = kube_json_get(desired, member);
 
-	if ((have || ours) &&
-	    (!have || !ours || !json_covers(have, ours) || json_has_more(have, ours)))
+	if ((have || desired_json) &&
+	    (!have || !desired_json || !json_is_superset(have, desired_json) ||
+	     json_has_extra_entries(have, desired_json)))
 		add(c, member, field);
 }
 
@@ -118,37 +120,39 @@ static struct json_object *pod_of(struct json_object *o)
 	return kube_json_get(kube_json_get(kube_json_get(o, "spec"), "template"), "spec");
 }
 
-static void speaker_compare(struct changes *c, struct json_object *live, struct json_object *want)
+static void speaker_compare(struct changes *c, struct json_object *live,
+			    struct json_object *desired)
 {
-	struct json_object *pod = pod_of(live), *ours = pod_of(want);
-	struct json_object *box = render_named(kube_json_get(pod, "containers"), RENDER_SPEAKER);
-	struct json_object *our_box =
-		render_named(kube_json_get(ours, "containers"), RENDER_SPEAKER);
+	struct json_object *pod = pod_of(live), *desired_json = pod_of(desired);
+	struct json_object *container_spec =
+		render_named(kube_json_get(pod, "containers"), RENDER_SPEAKER);
+	struct json_object *desired_container =
+		render_named(kube_json_get(desired_json, "containers"), RENDER_SPEAKER);
 
-	lists_compare(c, "args", box, our_box);
-	lists_compare(c, "env", box, our_box);
+	lists_compare(c, "args", container_spec, desired_container);
+	lists_compare(c, "env", container_spec, desired_container);
 	for (size_t i = 0; i < ARRAY_SIZE(container_fields); i++)
-		member_compare(c, container_fields[i].member, container_fields[i].field, box,
-			       our_box);
+		member_compare(c, container_fields[i].member, container_fields[i].field,
+			       container_spec, desired_container);
 	for (size_t i = 0; i < ARRAY_SIZE(pod_fields); i++)
-		member_compare(c, pod_fields[i].member, pod_fields[i].field, pod, ours);
+		member_compare(c, pod_fields[i].member, pod_fields[i].field, pod, desired_json);
 }
 
-void install_undone_format(const struct kube_resource *resource, struct json_object *live,
-			   struct json_object *want, struct buf *out)
+void install_drift_format(const struct kube_resource *resource, struct json_object *live,
+			  struct json_object *desired, struct buf *out)
 {
 	struct changes c = {.arena = arena_new()};
 	bool all = true;
 
 	if (resource == &kube_daemonsets)
-		speaker_compare(&c, live, want);
+		speaker_compare(&c, live, desired);
 	else if (resource == &kube_configmaps)
 		add(&c, "data", "speakerConfig.excludeInterfaces");
 	buf_add_str(out, "reverted a manual change");
 	for (size_t i = 0; i < c.n; i++) {
 		const struct change *change = &c.items[i];
 
-		buf_printf(out, "%s %s", i ? ";" : ":", change->what);
+		buf_printf(out, "%s %s", i ? ";" : ":", change->description);
 		if (change->field)
 			buf_printf(out, " (set spec.%s of the MetalLB resource instead)",
 				   change->field);

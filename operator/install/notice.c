@@ -5,48 +5,49 @@
 #include "operator/install/render.h"
 #include "operator/settings.h"
 
-struct notice {
-	struct notice_spec spec;
-	struct keeper *keeper;
+struct condition_writer {
+	struct condition_writer_spec spec;
+	struct writer *writer;
 };
 
 /* Preserves all conditions except the extra ones. */
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	const struct notice *n = user;
+	const struct condition_writer *n = user;
 	const struct setting *set = settings_find(n->spec.settings);
-	struct install_notices notices = {0};
+	struct install_extra_conditions extra_conditions = {0};
 
 	(void)now;
 	if (!set)
 		return;
-	n->spec.gather(n->spec.user, &notices);
-	if (!install_notices_patch(set->metallb, &notices, clock_wall(), &step->body))
+	n->spec.collect(n->spec.user, &extra_conditions);
+	if (!install_extra_conditions_patch(set->metallb, &extra_conditions, clock_wall(),
+					    &step->body))
 		return;
-	step->verb = KEEP_MERGE;
+	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_metallbs, n->spec.ns, key, "status"};
 }
 
 static const char *version(void *user, const char *key)
 {
-	const struct notice *n = user;
+	const struct condition_writer *n = user;
 	const struct setting *set = settings_find(n->spec.settings);
 
 	(void)key;
 	return set ? set->metallb->obj.meta.resource_version : "";
 }
 
-void notice_touch(struct notice *n)
+void condition_writer_enqueue(struct condition_writer *n)
 {
-	keeper_touch(n->keeper, RENDER_NAME);
+	writer_enqueue(n->writer, RENDER_NAME);
 }
 
-struct notice *notice_new(const struct notice_spec *spec)
+struct condition_writer *condition_writer_new(const struct condition_writer_spec *spec)
 {
-	struct notice *n = xcalloc(1, sizeof(*n));
-	struct keep_spec keep = {
-		.problem = "failed to update MetalLB resource status",
-		.next = next,
+	struct condition_writer *n = xcalloc(1, sizeof(*n));
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to update MetalLB resource status",
+		.next = next_request,
 		.version = version,
 		.user = n,
 		.may_write = spec->may_write,
@@ -54,16 +55,16 @@ struct notice *notice_new(const struct notice_spec *spec)
 	};
 
 	n->spec = *spec;
-	n->keeper = keeper_new(spec->client, &keep);
-	notice_touch(n);
+	n->writer = writer_new(spec->client, &writer_spec);
+	condition_writer_enqueue(n);
 	return n;
 }
 
-struct notice *notice_free(struct notice *n)
+struct condition_writer *condition_writer_free(struct condition_writer *n)
 {
 	if (!n)
 		return NULL;
-	keeper_free(n->keeper);
+	writer_free(n->writer);
 	free(n);
 	return NULL;
 }

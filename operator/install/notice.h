@@ -9,23 +9,23 @@
 #include "metallb/kube_client.h"
 #include "operator/install/rollout.h"
 
-struct notice;
+struct condition_writer;
 struct settings;
 
-struct notice_spec {
+struct condition_writer_spec {
 	struct kube_client *client;
 	const char *ns;
 	const struct settings *settings;
 	bool (*may_write)(void *user);
 	/* Collects the current extra conditions. Their strings are borrowed. */
-	void (*gather)(void *user, struct install_notices *out);
+	void (*collect)(void *user, struct install_extra_conditions *out);
 	void *user;
 };
 
 /* Starts the writer. Everything that spec points to is borrowed. */
-struct notice *notice_new(const struct notice_spec *spec);
-struct notice *notice_free(struct notice *n);
+struct condition_writer *condition_writer_new(const struct condition_writer_spec *spec);
+struct condition_writer *condition_writer_free(struct condition_writer *n);
 /* Schedules a status update. Call this when the extra conditions or the resource change. */
-void notice_touch(struct notice *n);
+void condition_writer_enqueue(struct condition_writer *n);
 
 #endif

@@ -85,26 +85,26 @@ const char *render_text(struct json_object *o)
 							 JSON_C_TO_STRING_NOSLASHESCAPE);
 }
 
-static void sum(const char *text, char out[24])
+static void checksum(const char *text, char out[24])
 {
 	snprintf(out, 24, "%016" PRIx64, hash_text(HASH_START, text));
 }
 
 /* ---- effective settings ---- */
 
-const char *render_log_level(const struct metallb *m, const char *own)
+const char *render_log_level(const struct metallb *m, const char *fallback)
 {
-	return m && *m->log_level ? m->log_level : own;
+	return m && *m->log_level ? m->log_level : fallback;
 }
 
-const char *render_lb_class(const struct metallb *m, const char *own)
+const char *render_lb_class(const struct metallb *m, const char *fallback)
 {
-	return m && *m->load_balancer_class ? m->load_balancer_class : own;
+	return m && *m->load_balancer_class ? m->load_balancer_class : fallback;
 }
 
-const char *render_backend(const struct metallb *m, const char *own)
+const char *render_backend(const struct metallb *m, const char *fallback)
 {
-	return m && *m->bgp_backend ? m->bgp_backend : own;
+	return m && *m->bgp_backend ? m->bgp_backend : fallback;
 }
 
 /* ---- pods ---- */
@@ -120,21 +120,22 @@ void render_pods(struct json_object *template, const char *container,
 		 const char *tolerations)
 {
 	struct json_object *spec = render_at(template, "spec");
-	struct json_object *more = parsed(tolerations), *list = kube_json_get(spec, "tolerations");
-	struct json_object *box = render_named(kube_json_get(spec, "containers"), container);
+	struct json_object *extra = parsed(tolerations), *list = kube_json_get(spec, "tolerations");
+	struct json_object *container_spec =
+		render_named(kube_json_get(spec, "containers"), container);
 
 	if (node_selector->n > 0)
 		add_labels(render_at(spec, "nodeSelector"), node_selector);
-	if (json_object_is_type(more, json_type_array) && json_object_array_length(more) > 0) {
+	if (json_object_is_type(extra, json_type_array) && json_object_array_length(extra) > 0) {
 		if (!list) {
 			list = json_object_new_array();
 			json_object_object_add(spec, "tolerations", list);
 		}
-		for (size_t i = 0; i < json_object_array_length(more); i++)
+		for (size_t i = 0; i < json_object_array_length(extra); i++)
 			json_object_array_add(list,
-					      json_object_get(json_object_array_get_idx(more, i)));
+					      json_object_get(json_object_array_get_idx(extra, i)));
 	}
-	json_object_put(more);
+	json_object_put(extra);
 	set_parsed(spec, "affinity", pods->affinity);
 	if (*pods->priority_class_name)
 		render_set(spec, "priorityClassName", pods->priority_class_name);
@@ -142,8 +143,8 @@ void render_pods(struct json_object *template, const char *container,
 		render_set(spec, "runtimeClassName", pods->runtime_class_name);
 	if (pods->annotations.n > 0)
 		add_labels(render_at(template, "metadata.annotations"), &pods->annotations);
-	if (box)
-		set_parsed(box, "resources", pods->resources);
+	if (container_spec)
+		set_parsed(container_spec, "resources", pods->resources);
 }
 
 /* Sets a flag, replacing an earlier value. An empty value changes nothing. */
@@ -206,13 +207,13 @@ static void add_resource_args(struct json_object *args, const struct metallb *m,
 	add_arg(args, "tls-curve-preferences", env->tls_curves);
 }
 
-static void add_env(struct json_object *box, const char *name, const char *value)
+static void add_env(struct json_object *container_spec, const char *name, const char *value)
 {
 	struct json_object *item = json_object_new_object();
 
 	render_set(item, "name", name);
 	render_set(item, "value", value);
-	json_object_array_add(kube_json_get(box, "env"), item);
+	json_object_array_add(kube_json_get(container_spec, "env"), item);
 }
 
 static void set_number(struct json_object *o, const char *name, int64_t value)
@@ -239,35 +240,36 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 }
 
 /* Heartbeats use another port if gossip is configured with their default one. */
-static void set_heartbeat_port(struct json_object *box, const struct metallb *m, int64_t gossip)
+static void set_heartbeat_port(struct json_object *container_spec, const struct metallb *m,
+			       int64_t gossip)
 {
 	const struct speaker_setting *setting = &speaker_settings[SETTING_HEARTBEAT_PORT];
 	_cleanup_free_ char *given = speaker_setting_text(m->settings[SETTING_HEARTBEAT_PORT]);
-	int64_t port = strtol(*given ? given : setting->fallback, NULL, 10);
+	int64_t port = strtol(*given ? given : setting->default_value, NULL, 10);
 
 	if (!*given && port != gossip)
 		return;
 	if (!*given) {
 		port = HEARTBEAT_ALTERNATE_PORT;
-		add_port_arg(kube_json_get(box, "args"), setting->flag, port);
+		add_port_arg(kube_json_get(container_spec, "args"), setting->flag, port);
 	}
-	set_port(kube_json_get(box, "ports"), "heartbeat", port);
+	set_port(kube_json_get(container_spec, "ports"), "heartbeat", port);
 }
 
-static void set_ports(struct json_object *template, struct json_object *box,
+static void set_ports(struct json_object *template, struct json_object *container_spec,
 		      const struct render_env *env)
 {
-	struct json_object *ports = kube_json_get(box, "ports");
+	struct json_object *ports = kube_json_get(container_spec, "ports");
 	_cleanup_free_ char *metrics = xasprintf("%" PRId64, env->metrics_port);
 	_cleanup_free_ char *gossip = xasprintf("%" PRId64, env->ml_port);
 
 	set_port(ports, "metricshttps", env->metrics_port);
 	set_port(ports, "memberlist-tcp", env->ml_port);
 	set_port(ports, "memberlist-udp", env->ml_port);
-	set_number(render_at(box, "livenessProbe.httpGet"), "port", env->health_port);
-	set_number(render_at(box, "readinessProbe.httpGet"), "port", env->health_port);
+	set_number(render_at(container_spec, "livenessProbe.httpGet"), "port", env->health_port);
+	set_number(render_at(container_spec, "readinessProbe.httpGet"), "port", env->health_port);
 	render_set(render_at(template, "metadata.annotations"), "prometheus.io/port", metrics);
-	add_env(box, "METALLB_ML_BIND_PORT", gossip);
+	add_env(container_spec, "METALLB_ML_BIND_PORT", gossip);
 }
 
 static void set_gossip_secret(struct json_object *spec, const char *name)
@@ -299,20 +301,20 @@ static struct json_object *exclude_l2(const struct metallb *m)
 static void restart_for_interfaces(const struct metallb *m, struct json_object *template)
 {
 	struct json_object *o;
-	char of_list[24];
+	char list_checksum[24];
 
 	if (m->exclude_interfaces.n == 0)
 		return;
 	o = exclude_l2(m);
-	sum(render_text(o), of_list);
+	checksum(render_text(o), list_checksum);
 	json_object_put(o);
-	render_set(render_at(template, "metadata.annotations"), RENDER_EXCLUDE, of_list);
+	render_set(render_at(template, "metadata.annotations"), RENDER_EXCLUDE, list_checksum);
 }
 
 /* The annotation tells a terminating speaker that its successor will take over its rules. */
-static void enable_data_plane(struct json_object *o, struct json_object *box)
+static void enable_data_plane(struct json_object *o, struct json_object *container_spec)
 {
-	struct json_object *caps = render_at(box, "securityContext.capabilities");
+	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
 
 	json_object_array_add(kube_json_get(caps, "add"), json_object_new_string("NET_ADMIN"));
 	render_set(render_at(o, "metadata.annotations"), RENDER_DATA_PLANE, "true");
@@ -328,15 +330,16 @@ static struct json_object *speaker_base(const struct render_env *env)
 	o = manifest("speaker.yaml");
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec"), *args = json_object_new_array();
-	struct json_object *box = render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
+	struct json_object *container_spec =
+		render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
 
 	render_set(spec, "serviceAccountName", env->account);
-	render_set(box, "image", env->image);
-	json_object_object_add(box, "args", args);
+	render_set(container_spec, "image", env->image);
+	json_object_object_add(container_spec, "args", args);
 	add_port_arg(args, "port", env->metrics_port);
 	add_port_arg(args, "health-probe-port", env->health_port);
 	add_arg(args, "log-level", env->log_level);
-	set_ports(template, box, env);
+	set_ports(template, container_spec, env);
 	set_parsed(spec, "imagePullSecrets", env->pull_secrets);
 	if (*env->ml_secret)
 		set_gossip_secret(spec, env->ml_secret);
@@ -348,17 +351,18 @@ static struct json_object *speaker(const struct metallb *m, const struct render_
 	struct json_object *o = speaker_base(env);
 	struct json_object *template = render_at(o, "spec.template");
 	struct json_object *spec = render_at(template, "spec");
-	struct json_object *box = render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
+	struct json_object *container_spec =
+		render_named(kube_json_get(spec, "containers"), RENDER_SPEAKER);
 	const char *backend = render_backend(m, env->backend);
 
-	add_resource_args(kube_json_get(box, "args"), m, env);
-	set_heartbeat_port(box, m, env->ml_port);
+	add_resource_args(kube_json_get(container_spec, "args"), m, env);
+	set_heartbeat_port(container_spec, m, env->ml_port);
 	if (*backend && strcmp(backend, "native") != 0)
-		add_env(box, "METALLB_BGP_TYPE", backend);
+		add_env(container_spec, "METALLB_BGP_TYPE", backend);
 	render_set(render_at(o, "metadata.annotations"), RENDER_VERSION, env->version);
 	restart_for_interfaces(m, template);
 	if (m->data_plane)
-		enable_data_plane(o, box);
+		enable_data_plane(o, container_spec);
 	render_pods(template, RENDER_SPEAKER, &m->speaker, &m->node_selector,
 		    m->speaker_tolerations);
 	return o;
@@ -371,10 +375,10 @@ const struct kube_resource render_pod_monitors = {"monitoring.coreos.com", "v1",
 const struct kube_resource render_service_monitors = {"monitoring.coreos.com", "v1",
 						      "servicemonitors", "ServiceMonitor", true};
 
-void render_seal(struct json_object *o, char out[24])
+void render_set_checksum(struct json_object *o, char out[24])
 {
-	sum(render_text(o), out);
-	render_set(render_at(o, "metadata.annotations"), RENDER_SUM, out);
+	checksum(render_text(o), out);
+	render_set(render_at(o, "metadata.annotations"), RENDER_CHECKSUM, out);
 }
 
 void render_set_owner(struct json_object *o, const char *version, const char *kind,
@@ -405,7 +409,7 @@ static void add(struct rendered *out, const struct kube_resource *resource, cons
 		render_set_owner(json, "metallb.io/v1beta1", "MetalLB", owner->name, owner->uid);
 	item->resource = resource;
 	item->json = json;
-	render_seal(json, item->sum);
+	render_set_checksum(json, item->checksum);
 	item->name = kube_meta_str(json, "name");
 }
 

@@ -22,7 +22,7 @@
  * Annotation on applied objects: a checksum of the desired state, so that the removal of a field is
  * also detected as a change.
  */
-#define RENDER_SUM "metallb.io/applied-checksum"
+#define RENDER_CHECKSUM "metallb.io/applied-checksum"
 /* Annotation set by users: "true" stops the operator from modifying the object. */
 #define RENDER_UNMANAGED "metallb.io/unmanaged"
 /* Annotation on speaker pods: a checksum of the excluded interfaces, to restart on changes. */
@@ -31,7 +31,7 @@
 #define RENDER_DATA_PLANE "metallb.io/data-plane"
 #define RENDER_VERSION    "metallb.io/version"
 /* Annotation on the operator's Deployments: the original values of overridden fields, as JSON. */
-#define RENDER_REPLACED "metallb.io/original-values"
+#define RENDER_ORIGINAL_VALUES "metallb.io/original-values"
 
 extern const struct kube_resource render_pod_monitors, render_service_monitors;
 
@@ -59,7 +59,7 @@ struct render_object {
 	const struct kube_resource *resource;
 	const char *name; /* borrowed from json */
 	struct json_object *json;
-	char sum[24];
+	char checksum[24];
 };
 
 struct rendered {
@@ -68,9 +68,9 @@ struct rendered {
 };
 
 /* These return the resource's value if it is set, otherwise `fallback`. m may be NULL. */
-const char *render_log_level(const struct metallb *m, const char *own);
-const char *render_lb_class(const struct metallb *m, const char *own);
-const char *render_backend(const struct metallb *m, const char *own);
+const char *render_log_level(const struct metallb *m, const char *fallback);
+const char *render_lb_class(const struct metallb *m, const char *fallback);
+const char *render_backend(const struct metallb *m, const char *fallback);
 
 /* Renders all objects, with the DaemonSet last. Free *out with rendered_fini(). */
 void render_installation(const struct metallb *m, const struct render_env *env,
@@ -94,8 +94,8 @@ struct json_object *render_deployment(const struct metallb *m, const struct rend
  * Appends a JSON patch that restores the fields that m no longer overrides. Returns false if there
  * are none; the appended text must then be discarded.
  */
-bool render_give_back(const struct metallb *m, const struct render_deployment *d,
-		      struct json_object *live, struct buf *out);
+bool render_restore_patch(const struct metallb *m, const struct render_deployment *d,
+			  struct json_object *live, struct buf *out);
 /* Appends a JSON patch that sets the image of a container. `live` must have that container. */
 void render_image_patch(struct json_object *live, const char *container, const char *image,
 			struct buf *out);
@@ -106,12 +106,12 @@ void render_image_patch(struct json_object *live, const char *container, const c
 /* Optional key: a DaemonSet that replaces the built-in manifest as the base for rendering. */
 #define RENDER_CHART_SPEAKER "speaker.json"
 /* Annotation on the ConfigMap and on that DaemonSet: a checksum of both keys. */
-#define RENDER_CHART_SUM "metallb.io/chart-checksum"
+#define RENDER_CHART_CHECKSUM "metallb.io/chart-checksum"
 /*
  * Returns the MetalLB resource, owned by the caller, and sets its checksum. Returns NULL with err
  * if either key is malformed.
  */
-struct json_object *render_chart(struct json_object *map, char sum[24], struct err *err);
+struct json_object *render_chart(struct json_object *map, char checksum[24], struct err *err);
 /* Appends a merge patch that makes the ConfigMap own `live`. Returns false if it already does. */
 bool render_chart_owner(struct json_object *map, struct json_object *live, struct buf *patch);
 
@@ -127,13 +127,14 @@ const char *render_text(struct json_object *o);
 /* How a live object differs from the desired one. */
 enum render_drift {
 	DRIFT_NONE,
-	DRIFT_FIELDS, /* Fields differ or the object is missing: apply it. */
-	DRIFT_MORE,   /* There are extra entries, which server-side apply does not remove. */
+	DRIFT_FIELDS,        /* Fields differ or the object is missing: apply it. */
+	DRIFT_EXTRA_ENTRIES, /* There are extra entries, which server-side apply does not remove. */
 };
 /* Compares the desired object with the live one, which may be NULL. */
-enum render_drift render_compare(const struct render_object *want, struct json_object *live);
-/* Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert DRIFT_MORE. */
-void render_replace(const struct render_object *want, struct json_object *live, struct buf *out);
+enum render_drift render_compare(const struct render_object *desired, struct json_object *live);
+/* Appends a JSON patch that replaces the DaemonSet's entire pod spec, to revert
+ * DRIFT_EXTRA_ENTRIES. */
+void render_replace(const struct render_object *desired, struct json_object *live, struct buf *out);
 /* Reports whether the RENDER_UNMANAGED annotation is "true". */
 bool render_is_unmanaged(struct json_object *live);
 /* Returns metadata.annotations[key] (borrowed), or "" if it is absent. */

@@ -62,7 +62,7 @@ static bool check_speaker(struct json_object *map, struct err *err)
 	return true;
 }
 
-struct json_object *render_chart(struct json_object *map, char sum[24], struct err *err)
+struct json_object *render_chart(struct json_object *map, char checksum[24], struct err *err)
 {
 	if (!check_speaker(map, err))
 		return NULL;
@@ -82,7 +82,7 @@ struct json_object *render_chart(struct json_object *map, char sum[24], struct e
 	render_set(render_at(o, "metadata"), "namespace", kube_meta_str(map, "namespace"));
 	set_owner(o, map);
 	json_object_object_add(o, "spec", spec);
-	render_seal(o, sum);
+	render_set_checksum(o, checksum);
 	return o;
 }
 

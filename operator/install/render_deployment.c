@@ -10,7 +10,8 @@
 #include "metallb/xalloc.h"
 #include "operator/install/render_impl.h"
 
-#define REPLACED_PATH "/metadata/annotations/metallb.io~1original-values" /* RENDER_REPLACED */
+#define ORIGINAL_VALUES_PATH                                                                       \
+	"/metadata/annotations/metallb.io~1original-values" /* RENDER_ORIGINAL_VALUES */
 
 static const struct field {
 	const char *name;
@@ -43,9 +44,9 @@ static struct json_object *parent_of(const struct field *f, struct json_object *
 }
 
 /* Returns the saved original values, owned by the caller, or NULL if there are none. */
-static struct json_object *replaced(struct json_object *live)
+static struct json_object *original_values(struct json_object *live)
 {
-	const char *text = render_annotation(live, RENDER_REPLACED);
+	const char *text = render_annotation(live, RENDER_ORIGINAL_VALUES);
 	struct json_object *o = *text ? json_tokener_parse(text) : NULL;
 
 	if (json_object_is_type(o, json_type_object))
@@ -59,7 +60,7 @@ static bool has_variables(const struct render_deployment *d)
 	return *d->backend || *d->frrk8s_namespace;
 }
 
-static bool says_nothing(const struct metallb *m, const struct render_deployment *d)
+static bool has_no_overrides(const struct metallb *m, const struct render_deployment *d)
 {
 	if (has_variables(d))
 		return false;
@@ -71,10 +72,10 @@ static bool says_nothing(const struct metallb *m, const struct render_deployment
 }
 
 /* Returns the original values of the overridden fields as JSON. The caller frees it. */
-static char *remember(const struct metallb *m, const struct render_deployment *d,
-		      struct json_object *live)
+static char *save_original_values(const struct metallb *m, const struct render_deployment *d,
+				  struct json_object *live)
 {
-	struct json_object *before = replaced(live), *now = json_object_new_object();
+	struct json_object *before = original_values(live), *saved = json_object_new_object();
 
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
 		const struct field *f = &fields[i];
@@ -84,70 +85,70 @@ static char *remember(const struct metallb *m, const struct render_deployment *d
 			continue;
 		if (!json_object_object_get_ex(before, f->name, &value))
 			value = kube_json_get(parent_of(f, live, d->container), f->name);
-		json_object_object_add(now, f->name, json_object_get(value));
+		json_object_object_add(saved, f->name, json_object_get(value));
 	}
-	char *text = xstrdup(render_text(now));
+	char *text = xstrdup(render_text(saved));
 
 	json_object_put(before);
-	json_object_put(now);
+	json_object_put(saved);
 	return text;
 }
 
-static void add_variable(struct json_object *box, const char *name, const char *value)
+static void add_variable(struct json_object *container_spec, const char *name, const char *value)
 {
 	struct json_object *item;
 
 	if (!*value)
 		return;
-	if (!kube_json_get(box, "env"))
-		json_object_object_add(box, "env", json_object_new_array());
+	if (!kube_json_get(container_spec, "env"))
+		json_object_object_add(container_spec, "env", json_object_new_array());
 	item = json_object_new_object();
 	render_set(item, "name", name);
 	render_set(item, "value", value);
-	json_object_array_add(kube_json_get(box, "env"), item);
+	json_object_array_add(kube_json_get(container_spec, "env"), item);
 }
 
 static void add_container(struct json_object *spec, const struct metallb *m,
 			  const struct render_deployment *d)
 {
-	struct json_object *list, *box;
+	struct json_object *list, *container_spec;
 
 	if (!has_variables(d) && !(m && *m->controller.resources))
 		return;
 	list = json_object_new_array();
-	box = json_object_new_object();
-	render_set(box, "name", d->container);
-	add_variable(box, "METALLB_BGP_TYPE", d->backend);
-	add_variable(box, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
-	json_object_array_add(list, box);
+	container_spec = json_object_new_object();
+	render_set(container_spec, "name", d->container);
+	add_variable(container_spec, "METALLB_BGP_TYPE", d->backend);
+	add_variable(container_spec, "FRRK8S_EXTERNAL_NAMESPACE", d->frrk8s_namespace);
+	json_object_array_add(list, container_spec);
 	json_object_object_add(spec, "containers", list);
 }
 
 struct json_object *render_deployment(const struct metallb *m, const struct render_deployment *d,
 				      struct json_object *live)
 {
-	bool nothing = says_nothing(m, d);
+	bool no_overrides = has_no_overrides(m, d);
 	struct json_object *o, *template;
-	char sum[24];
+	char checksum[24];
 
-	if (nothing && !*render_annotation(live, RENDER_SUM))
+	if (no_overrides && !*render_annotation(live, RENDER_CHECKSUM))
 		return NULL;
 	o = json_object_new_object();
 	render_set(o, "apiVersion", "apps/v1");
 	render_set(o, "kind", "Deployment");
 	render_set(render_at(o, "metadata"), "name", d->name);
 	render_set(render_at(o, "metadata"), "namespace", d->ns);
-	if (nothing)
+	if (no_overrides)
 		return o;
-	_cleanup_free_ char *before = remember(m, d, live);
+	_cleanup_free_ char *before = save_original_values(m, d, live);
 
-	render_set(render_at(o, "metadata.annotations"), RENDER_REPLACED, before);
+	render_set(render_at(o, "metadata.annotations"), RENDER_ORIGINAL_VALUES, before);
 	template = render_at(o, "spec.template");
 	add_container(render_at(template, "spec"), m, d);
 	if (m)
 		render_pods(template, d->container, &m->controller, &m->controller_node_selector,
 			    m->controller_tolerations);
-	render_seal(o, sum);
+	render_set_checksum(o, checksum);
 	return o;
 }
 
@@ -161,8 +162,8 @@ static size_t index_of(struct json_object *live, const char *container)
 	return i;
 }
 
-static void give_back(const struct field *f, struct json_object *value, struct json_object *live,
-		      const char *container, struct buf *out)
+static void restore_field(const struct field *f, struct json_object *value,
+			  struct json_object *live, const char *container, struct buf *out)
 {
 	struct json_object *parent = parent_of(f, live, container);
 
@@ -180,10 +181,10 @@ static void give_back(const struct field *f, struct json_object *value, struct j
 	buf_add_char(out, '}');
 }
 
-bool render_give_back(const struct metallb *m, const struct render_deployment *d,
-		      struct json_object *live, struct buf *out)
+bool render_restore_patch(const struct metallb *m, const struct render_deployment *d,
+			  struct json_object *live, struct buf *out)
 {
-	struct json_object *before = replaced(live), *value;
+	struct json_object *before = original_values(live), *value;
 	const char *version = kube_meta_str(live, "resourceVersion");
 	size_t n = 0;
 
@@ -192,14 +193,14 @@ bool render_give_back(const struct metallb *m, const struct render_deployment *d
 		if (is_overridden(m, &fields[i]) ||
 		    !json_object_object_get_ex(before, fields[i].name, &value))
 			continue;
-		give_back(&fields[i], value, live, d->container, out);
+		restore_field(&fields[i], value, live, d->container, out);
 		json_object_object_del(before, fields[i].name);
 		n++;
 	}
 	if (n > 0 && json_object_object_length(before) == 0) {
-		buf_json(out, ",{'op':'remove','path':'" REPLACED_PATH "'}]");
+		buf_json(out, ",{'op':'remove','path':'" ORIGINAL_VALUES_PATH "'}]");
 	} else if (n > 0) {
-		buf_json(out, ",{'op':'add','path':'" REPLACED_PATH "','value':%s}]",
+		buf_json(out, ",{'op':'add','path':'" ORIGINAL_VALUES_PATH "','value':%s}]",
 			 render_text(before));
 	}
 	json_object_put(before);

@@ -21,7 +21,7 @@ void render_set_owner(struct json_object *o, const char *version, const char *ki
 		      const char *name, const char *uid);
 /* Returns the DaemonSet in the chart's ConfigMap (caller-owned); NULL if absent or malformed. */
 struct json_object *render_chart_speaker(struct json_object *map);
-/* Computes the object's checksum and stores it in `out` and in the RENDER_SUM annotation. */
-void render_seal(struct json_object *o, char out[24]);
+/* Computes the object's checksum and stores it in `out` and in the RENDER_CHECKSUM annotation. */
+void render_set_checksum(struct json_object *o, char out[24]);
 
 #endif

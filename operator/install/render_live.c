@@ -19,29 +19,32 @@ bool render_is_unmanaged(struct json_object *live)
 }
 
 /* Ignores apiVersion and kind, which the items of a list response can lack. */
-static bool covers(struct json_object *live, struct json_object *want)
+static bool covers(struct json_object *live, struct json_object *desired)
 {
-	json_object_object_foreach(want, key, value)
+	json_object_object_foreach(desired, key, value)
 	{
 		if (strcmp(key, "apiVersion") != 0 && strcmp(key, "kind") != 0 &&
-		    !json_covers(kube_json_get(live, key), value))
+		    !json_is_superset(kube_json_get(live, key), value))
 			return false;
 	}
 	return true;
 }
 
-enum render_drift render_compare(const struct render_object *want, struct json_object *live)
+enum render_drift render_compare(const struct render_object *desired, struct json_object *live)
 {
 	struct json_object *have = kube_json_get(live, "spec");
 
-	if (!live || !covers(live, want->json))
+	if (!live || !covers(live, desired->json))
 		return DRIFT_FIELDS;
-	return json_has_more(have, kube_json_get(want->json, "spec")) ? DRIFT_MORE : DRIFT_NONE;
+	return json_has_extra_entries(have, kube_json_get(desired->json, "spec"))
+		       ? DRIFT_EXTRA_ENTRIES
+		       : DRIFT_NONE;
 }
 
-void render_replace(const struct render_object *want, struct json_object *live, struct buf *out)
+void render_replace(const struct render_object *desired, struct json_object *live, struct buf *out)
 {
-	struct json_object *template = kube_json_get(kube_json_get(want->json, "spec"), "template");
+	struct json_object *template =
+		kube_json_get(kube_json_get(desired->json, "spec"), "template");
 	const char *version = kube_meta_str(live, "resourceVersion");
 
 	buf_json(out,

@@ -9,7 +9,7 @@
 
 #include "metallb/xalloc.h"
 
-#define NODES_NAMED 3 /* maximum number of nodes listed in a message */
+#define LISTED_NODES_MAX 3 /* maximum number of nodes listed in a message */
 
 static const char *str(struct json_object *o, const char *name)
 {
@@ -52,15 +52,16 @@ static bool ends_with(const char *text, const char *end)
 	return n >= m && strcmp(text + n - m, end) == 0;
 }
 
-static char *waiting_problem(struct json_object *box, struct json_object *waiting)
+static char *describe_waiting(struct json_object *container_spec, struct json_object *waiting)
 {
 	const char *reason = str(waiting, "reason"), *message = str(waiting, "message");
-	struct json_object *last = kube_json_get(kube_json_get(box, "lastState"), "terminated");
+	struct json_object *last =
+		kube_json_get(kube_json_get(container_spec, "lastState"), "terminated");
 
 	if (strstr(reason, "ImagePull") || strstr(reason, "InvalidImage") ||
 	    strstr(reason, "ErrImage"))
-		return xasprintf("image %s cannot be pulled (%s%s%s)", str(box, "image"), reason,
-				 *message ? ": " : "", message);
+		return xasprintf("image %s cannot be pulled (%s%s%s)", str(container_spec, "image"),
+				 reason, *message ? ": " : "", message);
 	if (strcmp(reason, "CrashLoopBackOff") == 0) {
 		struct json_object *code = kube_json_get(last, "exitCode");
 
@@ -75,13 +76,13 @@ static char *waiting_problem(struct json_object *box, struct json_object *waitin
 	return xstrdup("pod is starting");
 }
 
-static char *problem_of(struct json_object *pod)
+static char *not_ready_reason(struct json_object *pod)
 {
 	struct json_object *status = kube_json_get(pod, "status");
-	struct json_object *box = first(kube_json_get(status, "containerStatuses"));
-	struct json_object *state = kube_json_get(box, "state");
+	struct json_object *container_spec = first(kube_json_get(status, "containerStatuses"));
+	struct json_object *state = kube_json_get(container_spec, "state");
 	struct json_object *waiting = kube_json_get(state, "waiting");
-	struct json_object *ended = kube_json_get(state, "terminated");
+	struct json_object *terminated = kube_json_get(state, "terminated");
 	struct json_object *scheduled = find_condition(status, "PodScheduled");
 
 	if (*kube_meta_str(pod, "deletionTimestamp"))
@@ -89,10 +90,10 @@ static char *problem_of(struct json_object *pod)
 	if (is_true(find_condition(status, "Ready")))
 		return xstrdup("");
 	if (waiting)
-		return waiting_problem(box, waiting);
-	if (ended)
+		return describe_waiting(container_spec, waiting);
+	if (terminated)
 		return xasprintf("container terminated with exit code %d",
-				 json_object_get_int(kube_json_get(ended, "exitCode")));
+				 json_object_get_int(kube_json_get(terminated, "exitCode")));
 	if (kube_json_get(state, "running"))
 		return xasprintf(
 			"pod is running but not ready (see its log: kubectl logs -n %s %s)",
@@ -125,8 +126,8 @@ void *speaker_pod_decode(struct json_object *o, struct err *err)
 	(void)err;
 	p->name = xstrdup(kube_meta_str(o, "name"));
 	p->node = xstrdup(*node ? node : intended_node(spec));
-	p->problem = problem_of(o);
-	p->ready = !*p->problem;
+	p->not_ready_reason = not_ready_reason(o);
+	p->ready = !*p->not_ready_reason;
 	return p;
 }
 
@@ -138,7 +139,7 @@ void speaker_pod_free(void *pod)
 		return;
 	free(p->node);
 	free(p->name);
-	free(p->problem);
+	free(p->not_ready_reason);
 	free(p);
 }
 
@@ -158,8 +159,9 @@ static struct json_object *pod_spec(struct json_object *daemonset)
 
 bool daemonset_uses_frrk8s(struct json_object *daemonset)
 {
-	struct json_object *box = first(kube_json_get(pod_spec(daemonset), "containers"));
-	struct json_object *env = kube_json_get(box, "env");
+	struct json_object *container_spec =
+		first(kube_json_get(pod_spec(daemonset), "containers"));
+	struct json_object *env = kube_json_get(container_spec, "env");
 
 	for (size_t i = 0;
 	     json_object_is_type(env, json_type_array) && i < json_object_array_length(env); i++) {
@@ -201,23 +203,23 @@ bool rollout_is_done(const struct rollout *r)
 
 /* ---- installation state ---- */
 
-static void add_pods(const struct install_facts *f, struct buf *out)
+static void add_pods(const struct install_observed *f, struct buf *out)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < f->n_pods; i++) {
 		const struct speaker_pod *p = f->pods[i];
 
-		if (p->ready || n++ >= NODES_NAMED)
+		if (p->ready || n++ >= LISTED_NODES_MAX)
 			continue;
 		buf_printf(out, "; speaker not ready on %s: %s", *p->node ? p->node : p->name,
-			   p->problem);
+			   p->not_ready_reason);
 	}
-	if (n > NODES_NAMED)
-		buf_printf(out, "; and on %zu more nodes", n - NODES_NAMED);
+	if (n > LISTED_NODES_MAX)
+		buf_printf(out, "; and on %zu more nodes", n - LISTED_NODES_MAX);
 }
 
-static void add_progress(const struct install_facts *f, struct buf *out)
+static void add_progress(const struct install_observed *f, struct buf *out)
 {
 	const struct rollout *r = &f->rollout;
 
@@ -231,13 +233,13 @@ static void add_progress(const struct install_facts *f, struct buf *out)
 	add_pods(f, out);
 }
 
-static void degrade(struct install_verdict *v, const char *reason)
+static void degrade(struct install_status *v, const char *reason)
 {
 	v->state = INSTALL_DEGRADED;
 	v->reason = reason;
 }
 
-static void judge_rollout(const struct install_facts *f, struct install_verdict *v)
+static void evaluate_rollout(const struct install_observed *f, struct install_status *v)
 {
 	bool done = rollout_is_done(&f->rollout);
 
@@ -260,11 +262,11 @@ static void judge_rollout(const struct install_facts *f, struct install_verdict 
 	}
 	if (done) {
 		v->state = INSTALL_AVAILABLE;
-		v->reason = f->rollback_asked ? "RolledBackOnRequest" : "Available";
-		v->upgradeable = !f->rollback_asked;
+		v->reason = f->rollback_requested ? "RolledBackOnRequest" : "Available";
+		v->upgradeable = !f->rollback_requested;
 		buf_printf(&v->message, "speaker %s is ready on %" PRId64 " nodes", f->image,
 			   f->rollout.desired);
-		if (f->rollback_asked)
+		if (f->rollback_requested)
 			buf_add_str(&v->message, "; the annotation " HISTORY_ROLLBACK
 						 " pins the previous revision");
 		return;
@@ -276,9 +278,9 @@ static void judge_rollout(const struct install_facts *f, struct install_verdict 
 		buf_add_str(&v->message, "; the rollout to the remaining nodes is blocked");
 }
 
-void install_judge(const struct install_facts *f, struct install_verdict *v)
+void install_evaluate(const struct install_observed *f, struct install_status *v)
 {
-	*v = (struct install_verdict){0};
+	*v = (struct install_status){0};
 	if (f->wrong_name) {
 		degrade(v, "IncorrectMetalLBResourceName");
 		buf_printf(&v->message,
@@ -295,7 +297,7 @@ void install_judge(const struct install_facts *f, struct install_verdict *v)
 				    "; the operator's ServiceAccount needs this RBAC permission: "
 				    "reapply metallb-c.yaml or run helm upgrade");
 	} else {
-		judge_rollout(f, v);
+		evaluate_rollout(f, v);
 	}
 	if (*f->note)
 		buf_printf(&v->message, "; %s", f->note);
@@ -326,17 +328,18 @@ static bool add_condition(const struct metallb *m, struct api_condition *c, usec
 	       old->observed_generation != m->obj.meta.generation;
 }
 
-static bool add_notices(const struct metallb *m, const struct install_notices *notices, usec_t wall,
-			const char *sep, struct buf *out)
+static bool add_extra_conditions(const struct metallb *m,
+				 const struct install_extra_conditions *extra_conditions,
+				 usec_t wall, const char *sep, struct buf *out)
 {
 	bool differs = false;
 
-	for (size_t i = 0; i < notices->n; i++) {
+	for (size_t i = 0; i < extra_conditions->n; i++) {
 		struct api_condition c = {
-			.type = notices->items[i].type,
+			.type = extra_conditions->items[i].type,
 			.status = "True",
-			.reason = notices->items[i].reason,
-			.message = notices->items[i].message,
+			.reason = extra_conditions->items[i].reason,
+			.message = extra_conditions->items[i].message,
 		};
 
 		buf_add_str(out, i ? "," : sep);
@@ -345,15 +348,17 @@ static bool add_notices(const struct metallb *m, const struct install_notices *n
 	return differs;
 }
 
-static bool is_notice(const char *type)
+static bool is_extra_condition(const char *type)
 {
-	return strcmp(type, INSTALL_STANDING_BACK) == 0 || strcmp(type, INSTALL_LAYER2) == 0 ||
-	       strcmp(type, INSTALL_NOT_KEPT) == 0 || strcmp(type, INSTALL_NOT_SPREAD) == 0 ||
+	return strcmp(type, INSTALL_STANDBY) == 0 || strcmp(type, INSTALL_LAYER2_DEGRADED) == 0 ||
+	       strcmp(type, INSTALL_KEEP_UNAVAILABLE) == 0 ||
+	       strcmp(type, INSTALL_SPREAD_UNAVAILABLE) == 0 ||
 	       strcmp(type, INSTALL_NO_DATA_PLANE) == 0;
 }
 
-bool install_notices_patch(const struct metallb *m, const struct install_notices *notices,
-			   usec_t wall, struct buf *out)
+bool install_extra_conditions_patch(const struct metallb *m,
+				    const struct install_extra_conditions *extra_conditions,
+				    usec_t wall, struct buf *out)
 {
 	const char *sep = "";
 	size_t n = 0;
@@ -361,26 +366,27 @@ bool install_notices_patch(const struct metallb *m, const struct install_notices
 	buf_json(out, "{'metadata':{'resourceVersion':%s},'status':{'conditions':[",
 		 m->obj.meta.resource_version);
 	for (size_t i = 0; i < m->n_conditions; i++) {
-		if (is_notice(m->conditions[i].type))
+		if (is_extra_condition(m->conditions[i].type))
 			continue;
 		buf_add_str(out, sep);
 		api_condition_format(&m->conditions[i], out);
 		sep = ",";
 		n++;
 	}
-	bool differs = add_notices(m, notices, wall, sep, out);
+	bool differs = add_extra_conditions(m, extra_conditions, wall, sep, out);
 
 	buf_add_str(out, "]}}");
-	return differs || m->n_conditions != n + notices->n;
+	return differs || m->n_conditions != n + extra_conditions->n;
 }
 
-bool install_patch(const struct metallb *m, const struct install_verdict *v,
-		   const struct install_notices *notices, usec_t wall, struct buf *out)
+bool install_patch(const struct metallb *m, const struct install_status *v,
+		   const struct install_extra_conditions *extra_conditions, usec_t wall,
+		   struct buf *out)
 {
 	const struct {
 		const char *type;
-		bool is, tells;
-		const char *otherwise; /* Kubernetes 1.20 rejects an empty message. */
+		bool active, has_details;
+		const char *default_message; /* Kubernetes 1.20 rejects an empty message. */
 	} list[] = {
 		{"Available", v->state == INSTALL_AVAILABLE, v->state == INSTALL_AVAILABLE,
 		 "see the Progressing and Degraded conditions"},
@@ -394,22 +400,23 @@ bool install_patch(const struct metallb *m, const struct install_verdict *v,
 		{"Degraded", v->state == INSTALL_DEGRADED, v->state == INSTALL_DEGRADED,
 		 "no failures detected"},
 	};
-	bool differs = m->n_conditions != ARRAY_SIZE(list) + notices->n;
+	bool differs = m->n_conditions != ARRAY_SIZE(list) + extra_conditions->n;
 
 	buf_add_str(out, "{\"status\":{\"conditions\":[");
 	for (size_t i = 0; i < ARRAY_SIZE(list); i++) {
 		struct api_condition c = {
 			.type = list[i].type,
-			.status = list[i].is ? "True" : "False",
-			.reason = list[i].tells ? v->reason : list[i].type,
-			.message = list[i].tells ? buf_str(&v->message) : list[i].otherwise,
+			.status = list[i].active ? "True" : "False",
+			.reason = list[i].has_details ? v->reason : list[i].type,
+			.message = list[i].has_details ? buf_str(&v->message)
+						       : list[i].default_message,
 		};
 
 		if (i > 0)
 			buf_add_char(out, ',');
 		differs |= add_condition(m, &c, wall, out);
 	}
-	differs |= add_notices(m, notices, wall, ",", out);
+	differs |= add_extra_conditions(m, extra_conditions, wall, ",", out);
 	buf_add_str(out, "]}}");
 	return differs;
 }

@@ -13,7 +13,7 @@
 /* The cached fields of a speaker pod. */
 struct speaker_pod {
 	char *node, *name;
-	char *problem; /* human-readable reason why the pod is not ready, or "" */
+	char *not_ready_reason; /* human-readable reason why the pod is not ready, or "" */
 	bool ready;
 };
 
@@ -37,7 +37,7 @@ bool rollout_is_done(const struct rollout *r);
 
 enum install_state { INSTALL_AVAILABLE, INSTALL_PROGRESSING, INSTALL_DEGRADED };
 
-struct install_facts {
+struct install_observed {
 	const char *wrong_name; /* the resource's name if it is not "metallb", else NULL */
 	const char *invalid;    /* the resource's validation error, or "" */
 	const char *failure;    /* the error of the last failed API request, or "" */
@@ -47,13 +47,13 @@ struct install_facts {
 	size_t n_pods;
 	bool stalled; /* no progress for longer than the deadline */
 	/* An earlier revision is selected: automatically after a stall, or on request. */
-	bool rolled_back, rollback_asked;
+	bool rolled_back, rollback_requested;
 	const char *failed_image, *image; /* the desired and the deployed speaker image */
 	bool frr_missing;                 /* The backend is frr-k8s, which is not installed. */
 	const char *note; /* appended to the message without affecting the state, or "" */
 };
 
-struct install_verdict {
+struct install_status {
 	enum install_state state;
 	const char *reason; /* for the condition that is True */
 	struct buf message;
@@ -61,20 +61,20 @@ struct install_verdict {
 };
 
 /* Evaluates the state of the installation. The caller frees out->message with buf_fini(). */
-void install_judge(const struct install_facts *f, struct install_verdict *out);
+void install_evaluate(const struct install_observed *f, struct install_status *out);
 
 /* Extra conditions that are present, and True, only while their cause persists. */
-#define INSTALL_STANDING_BACK "Standby"
-#define INSTALL_LAYER2        "Layer2Degraded"
-#define INSTALL_NOT_KEPT      "KeepConnectionsUnavailable"
-#define INSTALL_NOT_SPREAD    "SpreadConnectionsUnavailable"
-#define INSTALL_NO_DATA_PLANE "DataPlaneUnavailable"
-#define INSTALL_NOTICES_MAX   5
+#define INSTALL_STANDBY              "Standby"
+#define INSTALL_LAYER2_DEGRADED      "Layer2Degraded"
+#define INSTALL_KEEP_UNAVAILABLE     "KeepConnectionsUnavailable"
+#define INSTALL_SPREAD_UNAVAILABLE   "SpreadConnectionsUnavailable"
+#define INSTALL_NO_DATA_PLANE        "DataPlaneUnavailable"
+#define INSTALL_EXTRA_CONDITIONS_MAX 5
 
-struct install_notices {
-	struct install_notice {
+struct install_extra_conditions {
+	struct install_extra_condition {
 		const char *type, *reason, *message;
-	} items[INSTALL_NOTICES_MAX];
+	} items[INSTALL_EXTRA_CONDITIONS_MAX];
 	size_t n;
 };
 
@@ -83,12 +83,14 @@ struct install_notices {
  * and the extra conditions. Returns false if the status is up to date. lastTransitionTime is set to
  * `wall` only when a condition's status changes.
  */
-bool install_patch(const struct metallb *m, const struct install_verdict *v,
-		   const struct install_notices *notices, usec_t wall, struct buf *out);
+bool install_patch(const struct metallb *m, const struct install_status *v,
+		   const struct install_extra_conditions *extra_conditions, usec_t wall,
+		   struct buf *out);
 /* Like install_patch(), but updates only the extra conditions and preserves all other conditions.
  */
-bool install_notices_patch(const struct metallb *m, const struct install_notices *notices,
-			   usec_t wall, struct buf *out);
+bool install_extra_conditions_patch(const struct metallb *m,
+				    const struct install_extra_conditions *extra_conditions,
+				    usec_t wall, struct buf *out);
 
 /* ---- rollback ---- */
 
@@ -103,7 +105,7 @@ bool install_notices_patch(const struct metallb *m, const struct install_notices
 
 struct history_entry {
 	/* checksum and JSON, borrowed from the ConfigMap; "" if absent */
-	const char *sum, *daemonset;
+	const char *checksum, *daemonset;
 };
 
 struct history {
@@ -113,19 +115,19 @@ struct history {
 /* Reads the history from the ConfigMap, which may be NULL. */
 void history_read(struct json_object *configmap, struct history *out);
 /* The inputs of the rollback decision. */
-struct history_question {
+struct rollback_inputs {
 	const char *wanted; /* checksum of the desired DaemonSet */
 	const char *failed; /* HISTORY_FAILED of the live DaemonSet */
-	bool asked, automatic, stalled;
+	bool requested, automatic, stalled;
 };
 /* Returns the revision to roll back to, or NULL to apply the desired DaemonSet. */
-const struct history_entry *history_choose(const struct history *h,
-					   const struct history_question *q);
+const struct history_entry *history_rollback_target(const struct history *h,
+						    const struct rollback_inputs *q);
 /*
  * Appends the ConfigMap, for server-side apply, that records the completed rollout of revision
  * `checksum`. Returns false if that is already the current revision.
  */
-bool history_format(const struct history *h, const char *ns, const char *sum,
+bool history_format(const struct history *h, const char *ns, const char *checksum,
 		    struct json_object *daemonset, struct buf *out);
 
 #endif

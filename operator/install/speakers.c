@@ -20,10 +20,10 @@
 /*
  * The queue key for the installation. Other keys are MetalLB resource names, which have no spaces.
  */
-#define INSTALL     "speaker installation"
-#define SETTLE      (50 * USEC_PER_MSEC) /* batches pod updates */
-#define STATUS_PACE (1 * USEC_PER_SEC)
-#define RETRY_MAX   (30 * USEC_PER_SEC)
+#define INSTALL_KEY     "speaker installation"
+#define DEBOUNCE_DELAY  (50 * USEC_PER_MSEC) /* batches pod updates */
+#define STATUS_INTERVAL (1 * USEC_PER_SEC)
+#define RETRY_MAX       (30 * USEC_PER_SEC)
 
 struct speakers {
 	struct speakers_spec spec;
@@ -33,30 +33,30 @@ struct speakers {
 	struct kube_informer *pods;    /* stores struct speaker_pod */
 	struct kube_informer *frr_crd; /* detects whether the frr-k8s CRD exists */
 	struct crds *crds;
-	struct keeper *keeper; /* keys: INSTALL_KEY and the names of MetalLB resources */
+	struct writer *writer; /* keys: INSTALL_KEY and the names of MetalLB resources */
 	usec_t progress_at;    /* when the rollout last made progress */
 	usec_t status_at;      /* earliest time of the next status write */
 	char *failure;         /* the error of the last step, or NULL */
 	bool forbidden;
-	char *told; /* the reason of the last event */
+	char *last_event_reason; /* the reason of the last event */
 };
 
 /* Only the object's existence matters. */
-static void *decode_nothing(struct json_object *o, struct err *err)
+static void *decode_existence(struct json_object *o, struct err *err)
 {
 	(void)o;
 	(void)err;
 	return xstrdup("");
 }
 
-void speakers_touch(struct speakers *s)
+void speakers_enqueue(struct speakers *s)
 {
-	keeper_touch(s->keeper, INSTALL);
+	writer_enqueue(s->writer, INSTALL_KEY);
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	speakers_touch(user);
+	speakers_enqueue(user);
 }
 
 /* ---- watches ---- */
@@ -69,7 +69,7 @@ static void watch(struct speakers *s, const struct kube_resource *resource, cons
 		.n_sources = 1,
 		.ns = resource->namespaced ? s->spec.ns : NULL,
 		.free_value = kube_free_json,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = s,
 	};
 
@@ -88,15 +88,15 @@ static void watch_all(struct speakers *s)
 		.ns = s->spec.ns,
 		.label_selector = RENDER_SELECTOR,
 		.free_value = speaker_pod_free,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = s,
 	};
 	struct kube_informer_spec frr = {
-		.sources = {{&kube_crds, decode_nothing}},
+		.sources = {{&kube_crds, decode_existence}},
 		.n_sources = 1,
 		.field_selector = "metadata.name=frrconfigurations.frrk8s.metallb.io",
 		.free_value = free,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = s,
 	};
 
@@ -108,7 +108,7 @@ static void watch_all(struct speakers *s)
 	watch(s, &kube_networkpolicies, "controller");
 	if (*o->webhook_deployment)
 		watch(s, &kube_deployments, o->webhook_deployment);
-	watch(s, &kube_serviceaccounts, o->speaker_account);
+	watch(s, &kube_serviceaccounts, o->speaker_service_account);
 	watch(s, &kube_clusterrolebindings, INSTALL_FRR);
 	if (o->deploy_podmonitors) {
 		watch(s, &render_pod_monitors, "controller");
@@ -141,7 +141,7 @@ static void fail(struct speakers *s, const char *text)
 }
 
 /* Reports whether the informer has synced. If not, records its error. */
-static bool is_known(struct speakers *s, const struct kube_informer *informer)
+static bool check_synced(struct speakers *s, const struct kube_informer *informer)
 {
 	const char *error = kube_informer_error(informer);
 
@@ -155,9 +155,9 @@ static bool is_known(struct speakers *s, const struct kube_informer *informer)
 /* New speakers need the copied BGP passwords, or they would drop their sessions. */
 static bool has_passwords(struct speakers *s)
 {
-	const char *problem = password_keeper_problem(s->spec.passwords);
+	const char *problem = password_sync_error(s->spec.passwords);
 
-	if (password_keeper_is_done(s->spec.passwords))
+	if (password_sync_is_done(s->spec.passwords))
 		return true;
 	if (*problem)
 		fail(s, problem);
@@ -167,21 +167,21 @@ static bool has_passwords(struct speakers *s)
 /* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
 static bool is_synced(struct speakers *s)
 {
-	const char *lacks;
+	const char *missing;
 
 	for (size_t i = 0; i < s->plan.n_objects; i++) {
 		const struct kube_resource *r = s->plan.objects[i].resource;
 
 		if (r != &render_pod_monitors && r != &render_service_monitors &&
-		    !is_known(s, s->informers[i]))
+		    !check_synced(s, s->informers[i]))
 			return false;
 	}
-	if (!is_known(s, s->pods) || !has_passwords(s))
+	if (!check_synced(s, s->pods) || !has_passwords(s))
 		return false;
-	lacks = install_lacks(&s->plan); /* The manifests may be only partially applied. */
-	if (lacks)
-		fail(s, lacks);
-	return !lacks;
+	missing = install_missing_rbac(&s->plan); /* The manifests may be only partially applied. */
+	if (missing)
+		fail(s, missing);
+	return !missing;
 }
 
 /* ---- planner inputs ---- */
@@ -191,7 +191,7 @@ static usec_t stall_time(const struct speakers *s)
 	return s->progress_at + s->spec.options->rollout_deadline_s * USEC_PER_SEC;
 }
 
-static void look_at_rollout(struct speakers *s, usec_t now)
+static void refresh_rollout(struct speakers *s, usec_t now)
 {
 	struct rollout r;
 
@@ -202,30 +202,30 @@ static void look_at_rollout(struct speakers *s, usec_t now)
 	s->plan.stalled = !rollout_is_done(&r) && now >= stall_time(s);
 }
 
-static void look_at_objects(struct speakers *s)
+static void refresh_objects(struct speakers *s)
 {
 	const struct setting *set = settings_find(s->spec.settings);
 
 	s->plan.metallb = set ? set->metallb : NULL;
-	s->plan.problem = set ? set->problem : "";
+	s->plan.decode_error = set ? set->decode_error : "";
 	for (size_t i = 0; i < s->plan.n_objects; i++) {
 		struct install_object *o = &s->plan.objects[i];
 
-		o->known = kube_informer_is_synced(s->informers[i]);
+		o->synced = kube_informer_is_synced(s->informers[i]);
 		o->live = kube_store_find_ns(kube_informer_store(s->informers[i]),
 					     o->resource->namespaced ? s->spec.ns : NULL, o->name);
 	}
 }
 
 /* Refreshes the plan's inputs from the caches. The caller frees *pods after using the plan. */
-static void look_at_world(struct speakers *s, const struct speaker_pod ***pods, usec_t now)
+static void refresh_inputs(struct speakers *s, const struct speaker_pod ***pods, usec_t now)
 {
 	const struct kube_store *store = kube_informer_store(s->pods);
 	size_t pos = 0;
 
-	s->plan.crds_settled = crds_are_settled(s->crds);
-	look_at_objects(s);
-	look_at_rollout(s, now);
+	s->plan.crds_attempted = crds_were_attempted(s->crds);
+	refresh_objects(s);
+	refresh_rollout(s, now);
 	s->plan.n_pods = kube_store_count(store);
 	*pods = xcalloc(s->plan.n_pods + 1, sizeof(**pods));
 	for (size_t i = 0; i < s->plan.n_pods; i++)
@@ -235,7 +235,8 @@ static void look_at_world(struct speakers *s, const struct speaker_pod ***pods, 
 
 /* ---- status ---- */
 
-static void tell(struct speakers *s, const struct metallb *m, const struct install_verdict *v)
+static void emit_status_event(struct speakers *s, const struct metallb *m,
+			      const struct install_status *v)
 {
 	struct kube_event_object object = {
 		.resource = &kube_metallbs,
@@ -244,10 +245,10 @@ static void tell(struct speakers *s, const struct metallb *m, const struct insta
 		.uid = m->obj.meta.uid,
 	};
 
-	if (s->told && strcmp(s->told, v->reason) == 0)
+	if (s->last_event_reason && strcmp(s->last_event_reason, v->reason) == 0)
 		return;
-	free(s->told);
-	s->told = xstrdup(v->reason);
+	free(s->last_event_reason);
+	s->last_event_reason = xstrdup(v->reason);
 	kube_recorder_event(s->spec.recorder, &object,
 			    v->state == INSTALL_DEGRADED ? "Warning" : "Normal", v->reason,
 			    buf_str(&v->message));
@@ -255,8 +256,8 @@ static void tell(struct speakers *s, const struct metallb *m, const struct insta
 
 static const char *note(const struct speakers *s, const struct setting *set)
 {
-	if (*crds_problem(s->crds))
-		return crds_problem(s->crds);
+	if (*crds_error(s->crds))
+		return crds_error(s->crds);
 	return set->has_image ? "spec.image is ignored: speakers use the operator's image" : "";
 }
 
@@ -269,12 +270,12 @@ static bool lacks_frr(const struct speakers *s, const struct metallb *m)
 	       kube_store_count(kube_informer_store(s->frr_crd)) == 0;
 }
 
-static void judge(struct speakers *s, const struct setting *set, struct install_verdict *v)
+static void evaluate_status(struct speakers *s, const struct setting *set, struct install_status *v)
 {
 	struct install_plan *p = &s->plan;
 
-	install_judge(
-		&(struct install_facts){
+	install_evaluate(
+		&(struct install_observed){
 			.invalid = p->invalid ? p->invalid : "",
 			.failure = s->failure ? s->failure : "",
 			.forbidden = s->forbidden,
@@ -283,7 +284,7 @@ static void judge(struct speakers *s, const struct setting *set, struct install_
 			.n_pods = p->n_pods,
 			.stalled = p->stalled,
 			.rolled_back = p->rolled_back,
-			.rollback_asked = p->rollback_asked,
+			.rollback_requested = p->rollback_requested,
 			.failed_image = p->image ? p->image : "",
 			.image = install_image_of(
 				install_live(p, &kube_daemonsets, s->spec.options->daemonset),
@@ -292,7 +293,7 @@ static void judge(struct speakers *s, const struct setting *set, struct install_
 			.note = note(s, set),
 		},
 		v);
-	tell(s, set->metallb, v);
+	emit_status_event(s, set->metallb, v);
 }
 
 static const struct setting *setting_of(const struct speakers *s, const char *name)
@@ -300,26 +301,28 @@ static const struct setting *setting_of(const struct speakers *s, const char *na
 	return kube_store_find_ns(settings_store(s->spec.settings), s->spec.ns, name);
 }
 
-static void next_status(struct speakers *s, const char *name, usec_t now, struct keep_step *step)
+static void next_status(struct speakers *s, const char *name, usec_t now,
+			struct write_request *step)
 {
 	const struct setting *set = setting_of(s, name);
-	struct install_notices notices = {0};
-	struct install_verdict v;
+	struct install_extra_conditions extra_conditions = {0};
+	struct install_status v;
 
 	if (!set)
 		return;
 	if (set == settings_find(s->spec.settings)) {
-		s->spec.notices(s->spec.user, &notices);
-		judge(s, set, &v);
+		s->spec.extra_conditions(s->spec.user, &extra_conditions);
+		evaluate_status(s, set, &v);
 	} else {
-		install_judge(&(struct install_facts){.wrong_name = set->name, .note = ""}, &v);
+		install_evaluate(&(struct install_observed){.wrong_name = set->name, .note = ""},
+				 &v);
 	}
-	if (install_patch(set->metallb, &v, &notices, clock_wall(), &step->body)) {
+	if (install_patch(set->metallb, &v, &extra_conditions, clock_wall(), &step->body)) {
 		if (now < s->status_at) {
-			step->again = s->status_at;
+			step->requeue_at = s->status_at;
 		} else {
-			s->status_at = now + STATUS_PACE;
-			step->verb = KEEP_MERGE;
+			s->status_at = now + STATUS_INTERVAL;
+			step->verb = WRITER_MERGE_PATCH;
 			step->ref = (struct kube_ref){&kube_metallbs, s->spec.ns, name, "status"};
 		}
 	}
@@ -328,11 +331,11 @@ static void next_status(struct speakers *s, const char *name, usec_t now, struct
 
 /* ---- reconciliation ---- */
 
-static void undone_tell(struct speakers *s)
+static void report_drift(struct speakers *s)
 {
-	const struct install_object *o = s->plan.undone_of;
+	const struct install_object *o = s->plan.drifted_object;
 
-	if (!s->plan.undone)
+	if (!s->plan.drift_message)
 		return;
 	struct kube_event_object object = {
 		.resource = o->resource,
@@ -343,13 +346,14 @@ static void undone_tell(struct speakers *s)
 	};
 
 	log_warn("manual change reverted", "kind", o->resource->kind, "name", o->name, "change",
-		 s->plan.undone, NULL);
-	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeReverted", s->plan.undone);
-	free(s->plan.undone);
-	s->plan.undone = NULL;
+		 s->plan.drift_message, NULL);
+	kube_recorder_event(s->spec.recorder, &object, "Warning", "ChangeReverted",
+			    s->plan.drift_message);
+	free(s->plan.drift_message);
+	s->plan.drift_message = NULL;
 }
 
-static void next_step(struct speakers *s, usec_t now, struct keep_step *step)
+static void next_step(struct speakers *s, usec_t now, struct write_request *step)
 {
 	const struct kube_store *store = settings_store(s->spec.settings);
 	const struct setting *set;
@@ -359,38 +363,40 @@ static void next_step(struct speakers *s, usec_t now, struct keep_step *step)
 		free(s->failure);
 		s->failure = NULL;
 	}
-	undone_tell(s);
+	report_drift(s);
 	if (s->plan.blocked)
 		fail(s, s->plan.blocked);
-	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled && stall_time(s) < step->again)
-		step->again = stall_time(s);
+	if (!rollout_is_done(&s->plan.rollout) && !s->plan.stalled &&
+	    stall_time(s) < step->requeue_at)
+		step->requeue_at = stall_time(s);
 	while ((set = kube_store_next(store, &pos, NULL)))
-		keeper_touch(s->keeper, set->name);
+		writer_enqueue(s->writer, set->name);
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct speakers *s = user;
 	_cleanup_free_ const struct speaker_pod **pods = NULL;
 
-	if (!settings_are_known(s->spec.settings))
-		return; /* speakers_touch() is called once the settings have synced. */
-	look_at_world(s, &pods, now);
-	if (strcmp(key, INSTALL) == 0)
+	if (!settings_are_synced(s->spec.settings))
+		return; /* speakers_enqueue() is called once the settings have synced. */
+	refresh_inputs(s, &pods, now);
+	if (strcmp(key, INSTALL_KEY) == 0)
 		next_step(s, now, step);
 	else
 		next_status(s, key, now, step);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct speakers *s = user;
 
-	if (strcmp(key, INSTALL) != 0)
+	if (strcmp(key, INSTALL_KEY) != 0)
 		return;
 	install_plan_done(&s->plan, result, clock_now());
 	if (!result->ok && result->status != 404 && result->status != 409 &&
-	    !(result->status == 422 && verb == KEEP_JSON_PATCH))
+	    !(result->status == 422 && verb == WRITER_JSON_PATCH))
 		set_failure(s, result->message); /* already logged by the API writer */
 }
 
@@ -399,8 +405,8 @@ static const char *version(void *user, const char *key)
 	struct speakers *s = user;
 	const struct setting *set;
 
-	if (strcmp(key, INSTALL) == 0) {
-		look_at_objects(s);
+	if (strcmp(key, INSTALL_KEY) == 0) {
+		refresh_objects(s);
 		return install_plan_version(&s->plan);
 	}
 	set = setting_of(s, key);
@@ -414,18 +420,18 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 		.client = spec->client,
 		.may_write = spec->may_write,
 		.may_write_user = spec->user,
-		.on_change = on_any,
+		.on_change = on_cache_event,
 		.user = s,
 	};
-	struct keep_spec keep = {
-		.problem = "request failed, retrying",
-		.next = next,
+	struct writer_spec writer_spec = {
+		.failure_message = "request failed, retrying",
+		.next = next_request,
 		.done = done,
 		.version = version,
 		.user = s,
 		.may_write = spec->may_write,
 		.may_write_user = spec->user,
-		.settle = SETTLE,
+		.debounce = DEBOUNCE_DELAY,
 		.retry_max = RETRY_MAX,
 	};
 
@@ -433,7 +439,7 @@ struct speakers *speakers_new(const struct speakers_spec *spec)
 	s->plan.ns = spec->ns;
 	s->plan.version = metallb_version;
 	s->plan.options = spec->options;
-	s->keeper = keeper_new(spec->client, &keep);
+	s->writer = writer_new(spec->client, &writer_spec);
 	s->crds = crds_new(&crds);
 	watch_all(s);
 	return s;
@@ -443,7 +449,7 @@ struct speakers *speakers_free(struct speakers *s)
 {
 	if (!s)
 		return NULL;
-	keeper_free(s->keeper);
+	writer_free(s->writer);
 	for (size_t i = 0; i < s->plan.n_objects; i++) {
 		kube_informer_free(s->informers[i]);
 		free(s->selectors[i]);
@@ -453,7 +459,7 @@ struct speakers *speakers_free(struct speakers *s)
 	crds_free(s->crds);
 	install_plan_fini(&s->plan);
 	free(s->failure);
-	free(s->told);
+	free(s->last_event_reason);
 	free(s);
 	return NULL;
 }

@@ -11,7 +11,7 @@
 #include "operator/install/rollout.h"
 #include "operator/options.h"
 
-struct password_keeper;
+struct password_sync;
 struct settings;
 struct speakers;
 
@@ -21,10 +21,10 @@ struct speakers_spec {
 	const struct options *options;
 	const char *ns;
 	const struct settings *settings;
-	const struct password_keeper *passwords; /* must sync before speakers are deployed */
-	bool (*may_write)(void *user);           /* checked before each write */
+	const struct password_sync *passwords; /* must sync before speakers are deployed */
+	bool (*may_write)(void *user);         /* checked before each write */
 	/* Collects additional conditions for the status. */
-	void (*notices)(void *user, struct install_notices *out);
+	void (*extra_conditions)(void *user, struct install_extra_conditions *out);
 	void *user;
 };
 
@@ -33,6 +33,6 @@ struct speakers *speakers_new(const struct speakers_spec *spec);
 /* Cancels in-flight requests, which the API server may still apply. Accepts and returns NULL. */
 struct speakers *speakers_free(struct speakers *s);
 /* Schedules a reconciliation. Call this when the settings or the extra conditions change. */
-void speakers_touch(struct speakers *s);
+void speakers_enqueue(struct speakers *s);
 
 #endif

@@ -43,15 +43,15 @@ static struct address *find_address(const struct allocator *a, const struct ip *
 	return table_find_n(&a->addresses, ip, sizeof(*ip));
 }
 
-struct booking *allocator_booking(const struct allocator *a, const char *key)
+struct allocation *allocator_lookup(const struct allocator *a, const char *key)
 {
-	return table_find(&a->bookings, key);
+	return table_find(&a->allocations, key);
 }
 
 /* ---- addresses by sharing key ---- */
 
 /* Position of the first item >= ip. */
-static size_t share_position(const struct share *s, const struct ip *ip)
+static size_t sharing_group_position(const struct sharing_group *s, const struct ip *ip)
 {
 	size_t lo = 0, hi = s->n;
 
@@ -66,15 +66,15 @@ static size_t share_position(const struct share *s, const struct ip *ip)
 	return lo;
 }
 
-static void share_add(struct allocator *a, const char *key, const struct ip *ip)
+static void sharing_group_add(struct allocator *a, const char *key, const struct ip *ip)
 {
-	struct share *s = table_find(&a->shares, key);
+	struct sharing_group *s = table_find(&a->sharing_groups, key);
 
 	if (!s) {
 		s = xcalloc(1, sizeof(*s));
-		table_set(&a->shares, key, s);
+		table_set(&a->sharing_groups, key, s);
 	}
-	size_t at = share_position(s, ip);
+	size_t at = sharing_group_position(s, ip);
 
 	ARRAY_GROW(s->items, s->n, s->cap);
 	memmove(&s->items[at + 1], &s->items[at], (s->n - at) * sizeof(*s->items));
@@ -82,62 +82,63 @@ static void share_add(struct allocator *a, const char *key, const struct ip *ip)
 	s->n++;
 }
 
-static void share_free(struct share *s)
+static void sharing_group_free(struct sharing_group *s)
 {
 	free(s->items);
 	free(s);
 }
 
-static void share_del(struct allocator *a, const char *key, const struct ip *ip)
+static void sharing_group_del(struct allocator *a, const char *key, const struct ip *ip)
 {
-	struct share *s = table_find(&a->shares, key);
-	size_t at = share_position(s, ip);
+	struct sharing_group *s = table_find(&a->sharing_groups, key);
+	size_t at = sharing_group_position(s, ip);
 
 	assert(at < s->n && ip_eq(&s->items[at], ip));
 	s->n--;
 	memmove(&s->items[at], &s->items[at + 1], (s->n - at) * sizeof(*s->items));
 	if (s->n == 0)
-		share_free(table_del(&a->shares, key));
+		sharing_group_free(table_del(&a->sharing_groups, key));
 }
 
 /* ---- allocations ---- */
 
-static void user_add(struct allocator *a, struct booking *b, struct user *u, const struct ip *ip)
+static void ip_ref_add(struct allocator *a, struct allocation *b, struct ip_ref *u,
+		       const struct ip *ip)
 {
 	struct address *addr = find_address(a, ip);
 
 	if (!addr) {
-		const struct place *place = allocator_place_of(a, ip);
+		const struct range_entry *range_entry = allocator_find_range(a, ip);
 		enum ip_usage before = allocator_usage(a, ip);
 
-		assert(place);
+		assert(range_entry);
 		addr = xcalloc(1, sizeof(*addr));
 		addr->ip = *ip;
-		addr->pool = place->pool;
-		list_init(&addr->users);
+		addr->pool = range_entry->pool;
+		list_init(&addr->refs);
 		table_set_n(&a->addresses, ip, sizeof(*ip), addr);
 		allocator_usage_changed(a, ip, before);
 		if (b->sharing_key[0])
-			share_add(a, b->sharing_key, ip);
+			sharing_group_add(a, b->sharing_key, ip);
 	}
-	u->booking = b;
+	u->allocation = b;
 	u->address = addr;
-	list_add_tail(&addr->users, &u->link);
+	list_add_tail(&addr->refs, &u->link);
 }
 
 /* While a new configuration is being applied, addr->pool is NULL and usage is not updated. */
-static void user_del(struct allocator *a, struct user *u)
+static void ip_ref_del(struct allocator *a, struct ip_ref *u)
 {
 	struct address *addr = u->address;
 
 	list_del(&u->link);
-	if (!list_is_empty(&addr->users))
+	if (!list_is_empty(&addr->refs))
 		return;
-	if (u->booking->sharing_key[0])
-		share_del(a, u->booking->sharing_key, &addr->ip);
+	if (u->allocation->sharing_key[0])
+		sharing_group_del(a, u->allocation->sharing_key, &addr->ip);
 	table_del_n(&a->addresses, &addr->ip, sizeof(addr->ip));
 	if (addr->pool)
-		allocator_usage_changed(a, &addr->ip, USAGE_TAKEN);
+		allocator_usage_changed(a, &addr->ip, USAGE_IN_USE);
 	free(addr);
 }
 
@@ -155,7 +156,7 @@ static void key_free(char *key)
 		free(key);
 }
 
-void booking_free(struct booking *b)
+void allocation_free(struct allocation *b)
 {
 	if (!b)
 		return;
@@ -168,13 +169,13 @@ void booking_free(struct booking *b)
 
 void allocator_release(struct allocator *a, const char *key)
 {
-	struct booking *b = table_del(&a->bookings, key);
+	struct allocation *b = table_del(&a->allocations, key);
 
 	if (!b)
 		return;
 	for (size_t i = 0; i < b->n; i++)
-		user_del(a, &b->users[i]);
-	booking_free(b);
+		ip_ref_del(a, &b->refs[i]);
+	allocation_free(b);
 }
 
 static int port_cmp(const void *a, const void *b)
@@ -184,9 +185,9 @@ static int port_cmp(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-struct booking *booking_new(const struct alloc_service *svc)
+struct allocation *allocation_new(const struct alloc_service *svc)
 {
-	struct booking *b = xcalloc(1, sizeof(*b));
+	struct allocation *b = xcalloc(1, sizeof(*b));
 
 	b->key = xstrdup(svc->key);
 	b->sharing_key = key_dup(svc->sharing_key);
@@ -201,20 +202,20 @@ struct booking *booking_new(const struct alloc_service *svc)
 	return b;
 }
 
-void allocator_book(struct allocator *a, const struct alloc_service *svc,
-		    const struct alloc_ips *ips)
+void allocator_commit(struct allocator *a, const struct alloc_service *svc,
+		      const struct alloc_ips *ips)
 {
-	struct booking *b = booking_new(svc);
+	struct allocation *b = allocation_new(svc);
 
 	allocator_release(a, svc->key);
 	for (; b->n < ips->n; b->n++)
-		user_add(a, b, &b->users[b->n], &ips->ip[b->n]);
-	table_set(&a->bookings, b->key, b);
+		ip_ref_add(a, b, &b->refs[b->n], &ips->ip[b->n]);
+	table_set(&a->allocations, b->key, b);
 }
 
 void allocator_set_since(struct allocator *a, const char *key, usec_t since)
 {
-	allocator_booking(a, key)->since = since;
+	allocator_lookup(a, key)->since = since;
 }
 
 const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
@@ -225,8 +226,8 @@ const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
 
 	if (!addr)
 		return NULL;
-	list_for_each (l, &addr->users) {
-		const char *key = container_of(l, struct user, link)->booking->key;
+	list_for_each (l, &addr->refs) {
+		const char *key = container_of(l, struct ip_ref, link)->allocation->key;
 
 		if (!owner || strcmp(key, owner) < 0)
 			owner = key;
@@ -234,24 +235,24 @@ const char *allocator_owner_of(const struct allocator *a, const struct ip *ip)
 	return owner;
 }
 
-bool allocator_find(const struct allocator *a, const char *key, struct alloc_booking *out)
+bool allocator_find(const struct allocator *a, const char *key, struct alloc_info *out)
 {
-	const struct booking *b = allocator_booking(a, key);
+	const struct allocation *b = allocator_lookup(a, key);
 
 	if (!b)
 		return false;
-	*out = (struct alloc_booking){.sharing_key = b->sharing_key, .backend_key = b->backend_key};
+	*out = (struct alloc_info){.sharing_key = b->sharing_key, .backend_key = b->backend_key};
 	out->ips.n = b->n;
 	for (size_t i = 0; i < b->n; i++) {
-		out->ips.ip[i] = b->users[i].address->ip;
-		out->pool[i] = b->users[i].address->pool->cfg->name;
+		out->ips.ip[i] = b->refs[i].address->ip;
+		out->pool[i] = b->refs[i].address->pool->cfg->name;
 	}
 	return true;
 }
 
 /* ---- validation ---- */
 
-bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc)
+bool allocator_pool_selects(const struct pool *p, const struct alloc_service *svc)
 {
 	return config_pool_selects(p->cfg, svc->ns, svc->labels);
 }
@@ -259,9 +260,10 @@ bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc
 bool allocator_allows(const struct allocator *a, const struct alloc_service *svc,
 		      const struct ip *ip)
 {
-	const struct place *place = allocator_place_of(a, ip);
+	const struct range_entry *range_entry = allocator_find_range(a, ip);
 
-	return place && !pool_is_buggy(place->pool, ip) && allocator_pool_serves(place->pool, svc);
+	return range_entry && !pool_is_buggy(range_entry->pool, ip) &&
+	       allocator_pool_selects(range_entry->pool, svc);
 }
 
 static const char *protocol_name(enum svc_protocol p)
@@ -269,7 +271,7 @@ static const char *protocol_name(enum svc_protocol p)
 	return p == SVC_TCP ? "TCP" : p == SVC_UDP ? "UDP" : "SCTP";
 }
 
-static bool check_ports(const struct alloc_service *svc, const struct booking *other,
+static bool check_ports(const struct alloc_service *svc, const struct allocation *other,
 			const struct ip *ip, struct err *err)
 {
 	char text[IP_STR_MAX];
@@ -290,7 +292,7 @@ static bool check_ports(const struct alloc_service *svc, const struct booking *o
  * Under policy Local a Service attracts all traffic for its IP to the nodes of its own endpoints.
  * Equal selectors imply equal endpoints only if they are not empty and in the same namespace.
  */
-static bool may_divert_traffic(const struct alloc_service *svc, const struct booking *other)
+static bool may_divert_traffic(const struct alloc_service *svc, const struct allocation *other)
 {
 	bool same_namespace = strncmp(svc->key, other->key, strlen(svc->ns) + 1) == 0;
 
@@ -299,19 +301,20 @@ static bool may_divert_traffic(const struct alloc_service *svc, const struct boo
 
 /* Services that already share an IP, for example after a migration, continue to do so. */
 static bool is_joining(const struct allocator *a, const struct alloc_service *svc,
-		       const struct booking *other, const struct ip *ip, enum alloc_assign why)
+		       const struct allocation *other, const struct ip *ip,
+		       enum alloc_source source)
 {
-	const struct booking *own = allocator_booking(a, svc->key);
+	const struct allocation *own = allocator_lookup(a, svc->key);
 
-	if (why == ALLOC_RESTORED)
+	if (source == ALLOC_RESTORED)
 		return svc->local != other->local ||
 		       other->since >= ip_history_tenure(svc->history, ip).until;
-	return why == ALLOC_REQUESTED ||
-	       (why == ALLOC_HELD && (!own || (svc->local && !own->local)));
+	return source == ALLOC_REQUESTED ||
+	       (source == ALLOC_CURRENT && (!own || (svc->local && !own->local)));
 }
 
 bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
-			  const struct booking *o, const struct ip *ip, enum alloc_assign why,
+			  const struct allocation *o, const struct ip *ip, enum alloc_source source,
 			  struct err *err)
 {
 	char text[IP_STR_MAX];
@@ -326,7 +329,8 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 			       "%s is in use by %s, which has the same sharing key but a different "
 			       "externalTrafficPolicy or, with policy Local, a different selector",
 			       ip_format(ip, text), o->key);
-	if (a->opt.strict_sharing && may_divert_traffic(svc, o) && is_joining(a, svc, o, ip, why))
+	if (a->opt.strict_sharing && may_divert_traffic(svc, o) &&
+	    is_joining(a, svc, o, ip, source))
 		return err_set(err,
 			       "%s is in use by %s; with externalTrafficPolicy Local, "
 			       "sharing requires the same namespace and the same "
@@ -336,53 +340,54 @@ bool allocator_check_pair(const struct allocator *a, const struct alloc_service 
 }
 
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
-			     const struct ip *ip, enum alloc_assign why, struct err *err)
+			     const struct ip *ip, enum alloc_source source, struct err *err)
 {
 	const struct address *addr = find_address(a, ip);
 	struct list *l;
 
 	if (!addr)
-		return allocator_check_claims(a, svc, ip, why, err);
-	list_for_each (l, &addr->users) {
-		const struct booking *o = container_of(l, struct user, link)->booking;
+		return allocator_check_claims(a, svc, ip, source, err);
+	list_for_each (l, &addr->refs) {
+		const struct allocation *o = container_of(l, struct ip_ref, link)->allocation;
 
-		if (strcmp(o->key, svc->key) != 0 && !allocator_check_pair(a, svc, o, ip, why, err))
+		if (strcmp(o->key, svc->key) != 0 &&
+		    !allocator_check_pair(a, svc, o, ip, source, err))
 			return false;
 	}
-	return allocator_check_claims(a, svc, ip, why, err);
+	return allocator_check_claims(a, svc, ip, source, err);
 }
 
 /* Returns the pool range that contains ip, or NULL with err if svc may not use the IP. */
-static const struct place *check_address(const struct allocator *a, const struct alloc_service *svc,
-					 const struct ip *ip, enum alloc_assign why,
-					 struct err *err)
+static const struct range_entry *check_address(const struct allocator *a,
+					       const struct alloc_service *svc, const struct ip *ip,
+					       enum alloc_source source, struct err *err)
 {
-	const struct place *place = allocator_place_of(a, ip);
+	const struct range_entry *range_entry = allocator_find_range(a, ip);
 	char text[IP_STR_MAX];
 
 	ip_format(ip, text);
-	if (!place) {
+	if (!range_entry) {
 		err_set(err, "%s is not in any pool", text);
 		return NULL;
 	}
-	const char *pool = place->pool->cfg->name;
+	const char *pool = range_entry->pool->cfg->name;
 
-	if (pool_is_buggy(place->pool, ip))
+	if (pool_is_buggy(range_entry->pool, ip))
 		err_set(err, "%s is excluded by avoidBuggyIPs of pool %s", text, pool);
-	else if ((why == ALLOC_REQUESTED || why == ALLOC_RESTORED) &&
-		 pool_is_avoided(place->pool, ip))
+	else if ((source == ALLOC_REQUESTED || source == ALLOC_RESTORED) &&
+		 pool_is_avoided(range_entry->pool, ip))
 		err_set(err, "%s is in avoidAddresses of pool %s", text, pool);
-	else if (!allocator_pool_serves(place->pool, svc))
+	else if (!allocator_pool_selects(range_entry->pool, svc))
 		err_set(err,
 			"%s is in pool %s, whose serviceAllocation does not select the Service",
 			text, pool);
-	else if (allocator_check_sharing(a, svc, ip, why, err))
-		return place;
+	else if (allocator_check_sharing(a, svc, ip, source, err))
+		return range_entry;
 	return NULL;
 }
 
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
-		      const struct alloc_ips *ips, enum alloc_assign why, struct err *err)
+		      const struct alloc_ips *ips, enum alloc_source source, struct err *err)
 {
 	const struct pool *first = NULL;
 
@@ -390,24 +395,25 @@ bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
 	if (ips->n == 2 && ips->ip[0].family == ips->ip[1].family)
 		return err_set(err, "both IPs have the same IP family");
 	for (size_t i = 0; i < ips->n; i++) {
-		const struct place *place = check_address(a, svc, &ips->ip[i], why, err);
+		const struct range_entry *range_entry =
+			check_address(a, svc, &ips->ip[i], source, err);
 
-		if (!place)
+		if (!range_entry)
 			return false;
-		if (first && first != place->pool && !a->opt.two_pools)
+		if (first && first != range_entry->pool && !a->opt.two_pools)
 			return err_set(err, "the IPs are in different pools, %s and %s",
-				       first->cfg->name, place->pool->cfg->name);
-		first = place->pool;
+				       first->cfg->name, range_entry->pool->cfg->name);
+		first = range_entry->pool;
 	}
-	allocator_book(a, svc, ips);
+	allocator_commit(a, svc, ips);
 	return true;
 }
 
 const char *allocator_pool_of(const struct allocator *a, const struct ip *ip)
 {
-	const struct place *place = allocator_place_of(a, ip);
+	const struct range_entry *range_entry = allocator_find_range(a, ip);
 
-	return place ? place->pool->cfg->name : NULL;
+	return range_entry ? range_entry->pool->cfg->name : NULL;
 }
 
 const char *allocator_node_of(const struct allocator *a, const struct ip *ip)
@@ -442,9 +448,9 @@ struct allocator *allocator_new(const struct allocator_options *opt)
 
 	a->opt = *opt;
 	table_init(&a->by_ns);
-	table_init(&a->bookings);
+	table_init(&a->allocations);
 	table_init(&a->addresses);
-	table_init(&a->shares);
+	table_init(&a->sharing_groups);
 	table_init(&a->claimed);
 	for (size_t kind = 0; kind < CLAIM_KIND_COUNT; kind++)
 		table_init(&a->claims[kind]);
@@ -457,14 +463,14 @@ struct allocator *allocator_free(struct allocator *a)
 		return NULL;
 	allocator_set_config(a, NULL); /* releases all allocations */
 	allocator_set_nodes(a, NULL, NULL, 0);
-	assert(table_count(&a->bookings) == 0 && table_count(&a->addresses) == 0);
-	assert(table_count(&a->shares) == 0);
-	allocator_drop_pools(a);
+	assert(table_count(&a->allocations) == 0 && table_count(&a->addresses) == 0);
+	assert(table_count(&a->sharing_groups) == 0);
+	allocator_free_pools(a);
 	allocator_free_claims(a);
 	table_fini(&a->by_ns);
-	table_fini(&a->bookings);
+	table_fini(&a->allocations);
 	table_fini(&a->addresses);
-	table_fini(&a->shares);
+	table_fini(&a->sharing_groups);
 	free(a);
 	return NULL;
 }
@@ -475,24 +481,24 @@ void allocator_check(const struct allocator *a)
 
 	table_for_each (&a->addresses, e) {
 		const struct address *addr = e->value;
-		const struct place *place = allocator_place_of(a, &addr->ip);
+		const struct range_entry *range_entry = allocator_find_range(a, &addr->ip);
 		struct list *l;
 
-		assert(place && place->pool == addr->pool);
-		assert(!list_is_empty(&addr->users));
+		assert(range_entry && range_entry->pool == addr->pool);
+		assert(!list_is_empty(&addr->refs));
 		counted[fam_of(&addr->ip)]++;
-		list_for_each (l, &addr->users) {
-			const struct user *u = container_of(l, struct user, link);
+		list_for_each (l, &addr->refs) {
+			const struct ip_ref *u = container_of(l, struct ip_ref, link);
 
 			assert(u->address == addr);
-			assert(allocator_booking(a, u->booking->key) == u->booking);
+			assert(allocator_lookup(a, u->allocation->key) == u->allocation);
 		}
 	}
 	table_for_each (&a->claimed, e) {
 		const struct ip *ip = (const void *)e->key;
 
 		counted[fam_of(ip)] +=
-			!find_address(a, ip) && allocator_usage(a, ip) == USAGE_TAKEN;
+			!find_address(a, ip) && allocator_usage(a, ip) == USAGE_IN_USE;
 	}
 	for (size_t i = 0; i < a->n_pools; i++)
 		for (unsigned f = 0; f < FAM_COUNT; f++)

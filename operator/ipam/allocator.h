@@ -39,7 +39,7 @@ struct alloc_service {
 enum alloc_policy { ALLOC_SINGLE, ALLOC_PREFER_DUAL, ALLOC_REQUIRE_DUAL };
 
 /* The constraints of an automatic allocation. */
-struct alloc_want {
+struct alloc_constraints {
 	bool fam[FAM_COUNT];
 	enum alloc_policy policy;
 	bool v6_first;           /* prefer IPv6 when falling back to one family */
@@ -60,16 +60,16 @@ bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b);
 void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
 
 /* A read-only view of a Service's allocation. */
-struct alloc_booking {
+struct alloc_info {
 	struct alloc_ips ips;
 	const char *pool[ALLOC_IPS_MAX]; /* the pool name of each IP */
 	const char *sharing_key, *backend_key;
 };
 
 /* Where the IPs of an assignment come from; this decides which checks apply. */
-enum alloc_assign {
+enum alloc_source {
 	ALLOC_ADOPTED,   /* the status, when a configuration is loaded */
-	ALLOC_HELD,      /* the status, at any later time */
+	ALLOC_CURRENT,   /* the status, at any later time */
 	ALLOC_RESTORED,  /* the allocation history */
 	ALLOC_REQUESTED, /* new to the Service */
 };
@@ -107,10 +107,11 @@ const char *allocator_node_of(const struct allocator *a, const struct ip *ip);
 
 /* Allocates exactly these IPs to svc, replacing its previous allocation. */
 bool allocator_assign(struct allocator *a, const struct alloc_service *svc,
-		      const struct alloc_ips *ips, enum alloc_assign why, struct err *err);
+		      const struct alloc_ips *ips, enum alloc_source source, struct err *err);
 /* Selects and allocates IPs for svc. *out lists IPv4 before IPv6. */
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
-			const struct alloc_want *want, struct alloc_ips *out, struct err *err);
+			const struct alloc_constraints *constraints, struct alloc_ips *out,
+			struct err *err);
 /* Adds the other family, from the same pool, to a single-IP allocation. *out receives both IPs. */
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 			  struct alloc_ips *out, struct err *err);
@@ -140,7 +141,7 @@ const char *allocator_owner_of(const struct allocator *a, const struct ip *ip);
  * Looks up an allocation; false if there is none. Strings are valid until the allocation or the
  * configuration changes.
  */
-bool allocator_find(const struct allocator *a, const char *key, struct alloc_booking *out);
+bool allocator_find(const struct allocator *a, const char *key, struct alloc_info *out);
 /* Returns the name (borrowed) of the pool that contains ip, or NULL. */
 const char *allocator_pool_of(const struct allocator *a, const struct ip *ip);
 
@@ -154,8 +155,9 @@ void allocator_counters(const struct allocator *a, size_t pool, struct alloc_cou
  * selects the missing families; `requested` may be NULL.
  */
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_want *want, const struct alloc_ips *requested,
-		       const bool fam[FAM_COUNT], size_t max, struct buf *out);
+		       const struct alloc_constraints *constraints,
+		       const struct alloc_ips *requested, const bool fam[FAM_COUNT], size_t max,
+		       struct buf *out);
 
 /* Asserts that the indexes and counters are consistent. For tests. */
 void allocator_check(const struct allocator *a);

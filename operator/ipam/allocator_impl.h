@@ -9,9 +9,9 @@
 #include "operator/ipam/ip_history.h"
 
 /* Links an allocation to one of its IPs. */
-struct user {
+struct ip_ref {
 	struct list link; /* in address.refs */
-	struct booking *booking;
+	struct allocation *allocation;
 	struct address *address;
 };
 
@@ -19,31 +19,31 @@ struct user {
 struct address {
 	struct ip ip;
 	struct pool *pool;
-	struct list users;
+	struct list refs;
 };
 
 /* The allocation of one Service. */
-struct booking {
+struct allocation {
 	char *key, *sharing_key, *backend_key;
 	uint32_t *ports; /* protocol << 16 | port, ascending */
 	size_t n_ports;
 	bool local;
 	usec_t since;
-	struct user users[ALLOC_IPS_MAX];
+	struct ip_ref refs[ALLOC_IPS_MAX];
 	size_t n;
 };
 
 /* The IPs allocated under one sharing key, in ascending order. */
-struct share {
+struct sharing_group {
 	struct ip *items;
 	size_t n, cap;
 };
 
 /* An entry in the sorted index of all pools' ranges, which do not overlap. */
-struct place {
+struct range_entry {
 	struct ip_range range;
 	struct pool *pool;
-	size_t number;
+	size_t index;
 };
 
 struct pool_list {
@@ -56,44 +56,44 @@ struct allocator {
 	struct pool *pools;     /* sorted by name */
 	struct pool *unclaimed; /* parallel to pools; USAGE_LAST_RESORT also counts as taken */
 	size_t n_pools;
-	struct place *places;
-	size_t n_places;
+	struct range_entry *range_index;
+	size_t n_ranges;
 	struct pool_list generic;  /* autoAssign, no serviceAllocation; by name */
 	struct pool_list selector; /* autoAssign, serviceAllocation without namespaces */
 	struct table by_ns;        /* namespace -> pool_list of autoAssign pools that list it */
 	struct node_ips nodes;
-	struct table bookings;                 /* key -> allocation */
+	struct table allocations;              /* key -> allocation */
 	struct table addresses;                /* bytes of struct ip -> address */
-	struct table shares;                   /* sharing key -> sharing_group */
+	struct table sharing_groups;           /* sharing key -> sharing_group */
 	struct table claims[CLAIM_KIND_COUNT]; /* key -> claim_set */
 	struct table claimed;                  /* bytes of struct ip -> claimed_ip */
 };
 
 /* Returns the pool range that contains ip, or NULL. */
-const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip);
+const struct range_entry *allocator_find_range(const struct allocator *a, const struct ip *ip);
 /* Returns the allocation of a Service, or NULL. */
-struct booking *allocator_booking(const struct allocator *a, const char *key);
+struct allocation *allocator_lookup(const struct allocator *a, const char *key);
 /* Reports whether the pool's serviceAllocation allows svc. */
-bool allocator_pool_serves(const struct pool *p, const struct alloc_service *svc);
-/* Returns a copy of svc without IPs, to be freed with booking_free(), which accepts NULL. */
-struct booking *booking_new(const struct alloc_service *svc);
-void booking_free(struct booking *b);
+bool allocator_pool_selects(const struct pool *p, const struct alloc_service *svc);
+/* Returns a copy of svc without IPs, to be freed with allocation_free(), which accepts NULL. */
+struct allocation *allocation_new(const struct alloc_service *svc);
+void allocation_free(struct allocation *b);
 /* Returns false, with the reason in err, if svc cannot share ip with the Service `o`. */
 bool allocator_check_pair(const struct allocator *a, const struct alloc_service *svc,
-			  const struct booking *o, const struct ip *ip, enum alloc_assign why,
+			  const struct allocation *o, const struct ip *ip, enum alloc_source source,
 			  struct err *err);
 /* Returns false, with the reason in err, if an allocation or claim keeps svc from using ip. */
 bool allocator_check_sharing(const struct allocator *a, const struct alloc_service *svc,
-			     const struct ip *ip, enum alloc_assign why, struct err *err);
+			     const struct ip *ip, enum alloc_source source, struct err *err);
 /* Records an allocation that the caller has validated, replacing the Service's previous one. */
-void allocator_book(struct allocator *a, const struct alloc_service *svc,
-		    const struct alloc_ips *ips);
+void allocator_commit(struct allocator *a, const struct alloc_service *svc,
+		      const struct alloc_ips *ips);
 /* Frees the pools and their indexes, but not the allocations. */
-void allocator_drop_pools(struct allocator *a);
+void allocator_free_pools(struct allocator *a);
 
 /* ---- claims.c ---- */
 
-enum ip_usage { USAGE_FREE, USAGE_LAST_RESORT, USAGE_TAKEN };
+enum ip_usage { USAGE_FREE, USAGE_LAST_RESORT, USAGE_IN_USE };
 
 /* Returns the availability of ip. USAGE_LAST_RESORT means that it has only CLAIM_FORMER claims. */
 enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip);
@@ -103,7 +103,7 @@ void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_u
 void allocator_rebuild_usage(struct allocator *a);
 /* Returns false, with the claimant in err, if a claim keeps svc from getting ip. */
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
-			    const struct ip *ip, enum alloc_assign why, struct err *err);
+			    const struct ip *ip, enum alloc_source source, struct err *err);
 /* Appends the Service whose spec.externalIPs block the most IPs of a pool and family, if any. */
 void allocator_explain_claims(const struct allocator *a, const struct pool *p,
 			      const struct alloc_service *svc, unsigned fam, struct buf *out);

@@ -7,27 +7,27 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/choose.h"
 
-static int place_cmp(const void *a, const void *b)
+static int range_entry_cmp(const void *a, const void *b)
 {
-	return ip_cmp(&((const struct place *)a)->range.first,
-		      &((const struct place *)b)->range.first);
+	return ip_cmp(&((const struct range_entry *)a)->range.first,
+		      &((const struct range_entry *)b)->range.first);
 }
 
-const struct place *allocator_place_of(const struct allocator *a, const struct ip *ip)
+const struct range_entry *allocator_find_range(const struct allocator *a, const struct ip *ip)
 {
-	size_t lo = 0, hi = a->n_places;
+	size_t lo = 0, hi = a->n_ranges;
 
 	while (lo < hi) {
 		size_t mid = lo + (hi - lo) / 2;
 
-		if (ip_cmp(&a->places[mid].range.first, ip) <= 0)
+		if (ip_cmp(&a->range_index[mid].range.first, ip) <= 0)
 			lo = mid + 1;
 		else
 			hi = mid;
 	}
-	if (lo == 0 || ip_cmp(&a->places[lo - 1].range.last, ip) < 0)
+	if (lo == 0 || ip_cmp(&a->range_index[lo - 1].range.last, ip) < 0)
 		return NULL;
-	return &a->places[lo - 1];
+	return &a->range_index[lo - 1];
 }
 
 static void pool_list_add(struct pool_list *l, struct pool *p)
@@ -36,7 +36,7 @@ static void pool_list_add(struct pool_list *l, struct pool *p)
 	l->items[l->n++] = p;
 }
 
-void allocator_drop_pools(struct allocator *a)
+void allocator_free_pools(struct allocator *a)
 {
 	for (size_t i = 0; i < a->n_pools; i++) {
 		pool_fini(&a->pools[i]);
@@ -44,7 +44,7 @@ void allocator_drop_pools(struct allocator *a)
 	}
 	free(a->unclaimed);
 	free(a->pools);
-	free(a->places);
+	free(a->range_index);
 	free(a->generic.items);
 	free(a->selector.items);
 	table_for_each (&a->by_ns, e) {
@@ -56,9 +56,9 @@ void allocator_drop_pools(struct allocator *a)
 	table_fini(&a->by_ns);
 	table_init(&a->by_ns);
 	a->pools = a->unclaimed = NULL;
-	a->places = NULL;
+	a->range_index = NULL;
 	a->generic = a->selector = (struct pool_list){0};
-	a->n_pools = a->n_places = 0;
+	a->n_pools = a->n_ranges = 0;
 }
 
 /* Indexes an autoAssign pool by the Services it can match, to avoid scanning all pools. */
@@ -87,24 +87,25 @@ static void index_pool(struct allocator *a, struct pool *p)
 
 static void build_pools(struct allocator *a, const struct config *cfg)
 {
-	size_t n_places = 0;
+	size_t n_ranges = 0;
 
 	for (size_t i = 0; cfg && i < cfg->n_pools; i++)
-		n_places += cfg->pools[i].n_ranges;
+		n_ranges += cfg->pools[i].n_ranges;
 	a->n_pools = cfg ? cfg->n_pools : 0;
 	a->pools = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->pools));
 	a->unclaimed = xcalloc(a->n_pools ? a->n_pools : 1, sizeof(*a->unclaimed));
-	a->places = xcalloc(n_places ? n_places : 1, sizeof(*a->places));
+	a->range_index = xcalloc(n_ranges ? n_ranges : 1, sizeof(*a->range_index));
 	for (size_t i = 0; i < a->n_pools; i++) {
 		struct pool *p = &a->pools[i];
 
 		pool_init(p, &cfg->pools[i], &a->nodes, a->opt.avoid_addresses);
 		pool_init(&a->unclaimed[i], p->cfg, &a->nodes, a->opt.avoid_addresses);
 		for (size_t j = 0; j < p->cfg->n_ranges; j++)
-			a->places[a->n_places++] = (struct place){p->cfg->ranges[j].range, p, j};
+			a->range_index[a->n_ranges++] =
+				(struct range_entry){p->cfg->ranges[j].range, p, j};
 		index_pool(a, p);
 	}
-	qsort(a->places, a->n_places, sizeof(*a->places), place_cmp);
+	qsort(a->range_index, a->n_ranges, sizeof(*a->range_index), range_entry_cmp);
 	pool_list_sort(&a->selector);
 	table_for_each (&a->by_ns, e) {
 		pool_list_sort(e->value);
@@ -114,47 +115,47 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 /*
  * Reports whether an allocation's IPs are still in a pool: the same one, unless two_pools is set.
  */
-static bool is_covered(const struct allocator *a, const struct booking *b)
+static bool is_covered(const struct allocator *a, const struct allocation *b)
 {
 	const struct pool *first = NULL;
 
 	for (size_t i = 0; i < b->n; i++) {
-		const struct ip *ip = &b->users[i].address->ip;
-		const struct place *place = allocator_place_of(a, ip);
+		const struct ip *ip = &b->refs[i].address->ip;
+		const struct range_entry *range_entry = allocator_find_range(a, ip);
 
-		if (!place || pool_is_buggy(place->pool, ip))
+		if (!range_entry || pool_is_buggy(range_entry->pool, ip))
 			return false;
-		if (first && first != place->pool && !a->opt.two_pools)
+		if (first && first != range_entry->pool && !a->opt.two_pools)
 			return false;
-		first = place->pool;
+		first = range_entry->pool;
 	}
 	return true;
 }
 
-static void rehome(struct allocator *a)
+static void remap_allocations(struct allocator *a)
 {
 	table_for_each (&a->addresses, e) {
 		((struct address *)e->value)->pool = NULL;
 	}
-	table_for_each (&a->bookings, b) {
+	table_for_each (&a->allocations, b) {
 		if (!is_covered(a, b->value))
 			allocator_release(a, b->key);
 	}
 	table_for_each (&a->addresses, e) {
 		struct address *addr = e->value;
-		const struct place *place = allocator_place_of(a, &addr->ip);
+		const struct range_entry *range_entry = allocator_find_range(a, &addr->ip);
 
-		assert(place);
-		addr->pool = place->pool;
+		assert(range_entry);
+		addr->pool = range_entry->pool;
 	}
 	allocator_rebuild_usage(a);
 }
 
 void allocator_set_config(struct allocator *a, const struct config *cfg)
 {
-	allocator_drop_pools(a);
+	allocator_free_pools(a);
 	build_pools(a, cfg);
-	rehome(a);
+	remap_allocations(a);
 }
 
 struct named_ip {

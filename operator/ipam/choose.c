@@ -63,14 +63,14 @@ static struct pool *candidates_next(struct candidates *c, const struct alloc_ser
 		int take = !head[0] || (head[1] && is_before(head[1], head[0])) ? 1 : 0;
 
 		c->at[take]++;
-		if (allocator_pool_serves(head[take], svc))
+		if (allocator_pool_selects(head[take], svc))
 			return head[take];
 	}
 }
 
 bool allocator_is_candidate(const struct pool *p, const struct alloc_service *svc)
 {
-	return p->cfg->auto_assign && (!p->cfg->has_allocation || allocator_pool_serves(p, svc));
+	return p->cfg->auto_assign && (!p->cfg->has_allocation || allocator_pool_selects(p, svc));
 }
 
 struct pool *allocator_find_pool(const struct allocator *a, const char *name)
@@ -95,8 +95,8 @@ struct pool *allocator_find_pool(const struct allocator *a, const char *name)
 
 /* Finds the lowest allocated IP in the range that svc may share. */
 static bool lowest_shared(const struct allocator *a, const struct alloc_service *svc,
-			  const struct pool *p, const struct share *s, const struct ip_range *range,
-			  struct ip *out)
+			  const struct pool *p, const struct sharing_group *s,
+			  const struct ip_range *range, struct ip *out)
 {
 	size_t lo = 0, hi = s->n;
 
@@ -120,13 +120,13 @@ static bool lowest_shared(const struct allocator *a, const struct alloc_service 
 	return false;
 }
 
-static bool offer_lowest(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
-			 unsigned fam, struct ip *out)
+static bool lowest_available(const struct allocator *a, struct pool *p,
+			     const struct alloc_service *svc, unsigned fam, struct ip *out)
 {
-	const struct share *s =
-		svc->sharing_key[0] ? table_find(&a->shares, svc->sharing_key) : NULL;
+	const struct sharing_group *s =
+		svc->sharing_key[0] ? table_find(&a->sharing_groups, svc->sharing_key) : NULL;
 
-	if (!p->has[fam])
+	if (!p->has_family[fam])
 		return false;
 	if (!s)
 		return pool_lowest(p, fam, out);
@@ -136,7 +136,8 @@ static bool offer_lowest(const struct allocator *a, struct pool *p, const struct
 
 		if (fam_of(&range.first) != fam)
 			continue;
-		bool has_free = i >= p->open[fam] && pool_lowest_in_range(p, i, &free_ip);
+		bool has_free =
+			i >= p->first_free_range[fam] && pool_lowest_in_range(p, i, &free_ip);
 
 		if (has_free)
 			range.last = free_ip;
@@ -150,38 +151,39 @@ static bool offer_lowest(const struct allocator *a, struct pool *p, const struct
 	return false;
 }
 
-bool allocator_offer(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
-		     unsigned fam, struct ip *out)
+bool allocator_next_available(const struct allocator *a, struct pool *p,
+			      const struct alloc_service *svc, unsigned fam, struct ip *out)
 {
-	return offer_lowest(a, &a->unclaimed[p - a->pools], svc, fam, out) ||
-	       offer_lowest(a, p, svc, fam, out);
+	return lowest_available(a, &a->unclaimed[p - a->pools], svc, fam, out) ||
+	       lowest_available(a, p, svc, fam, out);
 }
 
 /* ---- selection across pools ---- */
 
 /* The result of searching a group of candidate pools. */
-struct findings {
+struct search_result {
 	bool complete; /* One pool provides all requested families. */
 	struct alloc_ips ips;
 	bool has[FAM_COUNT]; /* whether `first`, the first available IP of the family, is set */
 	struct ip first[FAM_COUNT];
 };
 
-static bool is_dual(const struct alloc_want *want)
+static bool is_dual(const struct alloc_constraints *constraints)
 {
-	return want->fam[FAM_V4] && want->fam[FAM_V6];
+	return constraints->fam[FAM_V4] && constraints->fam[FAM_V6];
 }
 
 /* Searches one pool. Returns true if it provides all requested families. */
-static bool look_at(struct allocator *a, struct pool *p, const struct alloc_service *svc,
-		    const struct alloc_want *want, struct findings *f)
+static bool search_pool(struct allocator *a, struct pool *p, const struct alloc_service *svc,
+			const struct alloc_constraints *constraints, struct search_result *f)
 {
 	bool got[FAM_COUNT] = {false};
 	struct ip ip[FAM_COUNT];
 
 	f->ips.n = 0;
 	for (unsigned fam = 0; fam < FAM_COUNT; fam++) {
-		got[fam] = want->fam[fam] && allocator_offer(a, p, svc, fam, &ip[fam]);
+		got[fam] =
+			constraints->fam[fam] && allocator_next_available(a, p, svc, fam, &ip[fam]);
 		if (!got[fam])
 			continue;
 		f->ips.ip[f->ips.n++] = ip[fam];
@@ -190,26 +192,26 @@ static bool look_at(struct allocator *a, struct pool *p, const struct alloc_serv
 			f->first[fam] = ip[fam];
 		}
 	}
-	f->complete = f->ips.n == (is_dual(want) ? 2u : 1u);
+	f->complete = f->ips.n == (is_dual(constraints) ? 2u : 1u);
 	return f->complete;
 }
 
 static void search(struct allocator *a, struct candidates c, const struct alloc_service *svc,
-		   const struct alloc_want *want, struct findings *f)
+		   const struct alloc_constraints *constraints, struct search_result *f)
 {
 	struct pool *p;
 
-	*f = (struct findings){0};
+	*f = (struct search_result){0};
 	while ((p = candidates_next(&c, svc)) != NULL)
-		if (look_at(a, p, svc, want, f))
+		if (search_pool(a, p, svc, constraints, f))
 			return;
 }
 
 /* Falls back to a single IP, preferring the Service's primary family. */
-static bool pick_partial(const struct findings *f, const struct alloc_want *want,
+static bool pick_partial(const struct search_result *f, const struct alloc_constraints *constraints,
 			 struct alloc_ips *out)
 {
-	unsigned primary = want->v6_first ? FAM_V6 : FAM_V4;
+	unsigned primary = constraints->v6_first ? FAM_V6 : FAM_V4;
 
 	for (unsigned i = 0; i < FAM_COUNT; i++) {
 		unsigned fam = i == 0 ? primary : 1 - primary;
@@ -223,12 +225,12 @@ static bool pick_partial(const struct findings *f, const struct alloc_want *want
 }
 
 /* Picks one IP per family, possibly from different pools, preferring pinned pools. */
-static bool pick_two(const struct findings *pinned, const struct findings *generic,
+static bool pick_two(const struct search_result *pinned, const struct search_result *generic,
 		     struct alloc_ips *out)
 {
 	out->n = 0;
 	for (unsigned fam = 0; fam < FAM_COUNT; fam++) {
-		const struct findings *f = pinned->has[fam] ? pinned : generic;
+		const struct search_result *f = pinned->has[fam] ? pinned : generic;
 
 		if (!f->has[fam])
 			return false;
@@ -238,115 +240,119 @@ static bool pick_two(const struct findings *pinned, const struct findings *gener
 }
 
 static bool choose_any(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_want *want, struct alloc_ips *out)
+		       const struct alloc_constraints *constraints, struct alloc_ips *out)
 {
-	struct findings pinned, generic = {0};
-	bool settle = is_dual(want) && want->policy == ALLOC_PREFER_DUAL;
+	struct search_result pinned, generic = {0};
+	bool allow_partial = is_dual(constraints) && constraints->policy == ALLOC_PREFER_DUAL;
 
-	search(a, candidates_pinned(a, svc), svc, want, &pinned);
+	search(a, candidates_pinned(a, svc), svc, constraints, &pinned);
 	if (pinned.complete) {
 		*out = pinned.ips;
 		return true;
 	}
 	bool any_pinned = pinned.has[FAM_V4] || pinned.has[FAM_V6];
 
-	if (!(settle && any_pinned) || a->opt.two_pools)
-		search(a, candidates_generic(a), svc, want, &generic);
-	if (generic.complete && !(settle && any_pinned)) {
+	if (!(allow_partial && any_pinned) || a->opt.two_pools)
+		search(a, candidates_generic(a), svc, constraints, &generic);
+	if (generic.complete && !(allow_partial && any_pinned)) {
 		*out = generic.ips;
 		return true;
 	}
-	if (is_dual(want) && a->opt.two_pools && pick_two(&pinned, &generic, out))
+	if (is_dual(constraints) && a->opt.two_pools && pick_two(&pinned, &generic, out))
 		return true;
-	return settle && (pick_partial(&pinned, want, out) || pick_partial(&generic, want, out));
+	return allow_partial && (pick_partial(&pinned, constraints, out) ||
+				 pick_partial(&generic, constraints, out));
 }
 
 static bool choose_named(struct allocator *a, const struct alloc_service *svc,
-			 const struct alloc_want *want, struct alloc_ips *out, struct err *err)
+			 const struct alloc_constraints *constraints, struct alloc_ips *out,
+			 struct err *err)
 {
-	struct pool *p = allocator_find_pool(a, want->pool);
-	struct findings f = {0};
+	struct pool *p = allocator_find_pool(a, constraints->pool);
+	struct search_result f = {0};
 
 	if (!p)
-		return err_set(err, "pool %s does not exist", want->pool);
-	if (!allocator_pool_serves(p, svc))
+		return err_set(err, "pool %s does not exist", constraints->pool);
+	if (!allocator_pool_selects(p, svc))
 		return err_set(err, "pool %s: its serviceAllocation does not select the Service",
-			       want->pool);
-	if (look_at(a, p, svc, want, &f)) {
+			       constraints->pool);
+	if (search_pool(a, p, svc, constraints, &f)) {
 		*out = f.ips;
 		return true;
 	}
-	if (is_dual(want) && want->policy == ALLOC_PREFER_DUAL && pick_partial(&f, want, out))
+	if (is_dual(constraints) && constraints->policy == ALLOC_PREFER_DUAL &&
+	    pick_partial(&f, constraints, out))
 		return true;
-	return err_set(err, "no available IPs in pool %s", want->pool);
+	return err_set(err, "no available IPs in pool %s", constraints->pool);
 }
 
 /* ---- previous IPs of a re-created Service ---- */
 
 static bool may_prefer(const struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_want *want, const struct ip *ip)
+		       const struct alloc_constraints *constraints, const struct ip *ip)
 {
-	const struct place *place = allocator_place_of(a, ip);
+	const struct range_entry *range_entry = allocator_find_range(a, ip);
 
-	if (!place || allocator_usage(a, ip) == USAGE_TAKEN)
+	if (!range_entry || allocator_usage(a, ip) == USAGE_IN_USE)
 		return false;
-	if (pool_is_buggy(place->pool, ip) || pool_is_avoided(place->pool, ip) ||
+	if (pool_is_buggy(range_entry->pool, ip) || pool_is_avoided(range_entry->pool, ip) ||
 	    allocator_node_of(a, ip))
 		return false;
-	if (want->pool[0])
-		return strcmp(place->pool->cfg->name, want->pool) == 0 &&
-		       allocator_pool_serves(place->pool, svc);
-	return allocator_is_candidate(place->pool, svc);
+	if (constraints->pool[0])
+		return strcmp(range_entry->pool->cfg->name, constraints->pool) == 0 &&
+		       allocator_pool_selects(range_entry->pool, svc);
+	return allocator_is_candidate(range_entry->pool, svc);
 }
 
 /* Picks the previous IPs if they match the requested families and are all free and allowed. */
 static bool choose_preferred(const struct allocator *a, const struct alloc_service *svc,
-			     const struct alloc_want *want, struct alloc_ips *out)
+			     const struct alloc_constraints *constraints, struct alloc_ips *out)
 {
 	bool fam[FAM_COUNT] = {false};
-	const struct place *place = NULL;
+	const struct range_entry *range_entry = NULL;
 
-	if (want->n_prefer == 0 || want->n_prefer > ALLOC_IPS_MAX)
+	if (constraints->n_prefer == 0 || constraints->n_prefer > ALLOC_IPS_MAX)
 		return false;
-	for (size_t i = 0; i < want->n_prefer; i++) {
-		const struct ip *ip = &want->prefer[i];
-		const struct place *at = allocator_place_of(a, ip);
+	for (size_t i = 0; i < constraints->n_prefer; i++) {
+		const struct ip *ip = &constraints->prefer[i];
+		const struct range_entry *at = allocator_find_range(a, ip);
 
-		if (fam[fam_of(ip)] || !may_prefer(a, svc, want, ip))
+		if (fam[fam_of(ip)] || !may_prefer(a, svc, constraints, ip))
 			return false;
-		if (place && at->pool != place->pool && !a->opt.two_pools)
+		if (range_entry && at->pool != range_entry->pool && !a->opt.two_pools)
 			return false;
-		place = at;
+		range_entry = at;
 		fam[fam_of(ip)] = true;
 	}
-	if (fam[FAM_V4] != want->fam[FAM_V4] || fam[FAM_V6] != want->fam[FAM_V6])
+	if (fam[FAM_V4] != constraints->fam[FAM_V4] || fam[FAM_V6] != constraints->fam[FAM_V6])
 		return false;
 	out->n = 0;
 	for (unsigned f = 0; f < FAM_COUNT; f++)
-		for (size_t i = 0; i < want->n_prefer; i++)
-			if (fam_of(&want->prefer[i]) == f)
-				out->ip[out->n++] = want->prefer[i];
+		for (size_t i = 0; i < constraints->n_prefer; i++)
+			if (fam_of(&constraints->prefer[i]) == f)
+				out->ip[out->n++] = constraints->prefer[i];
 	return true;
 }
 
 bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
-			const struct alloc_want *want, struct alloc_ips *out, struct err *err)
+			const struct alloc_constraints *constraints, struct alloc_ips *out,
+			struct err *err)
 {
 	struct alloc_ips ips;
 
-	assert(want->fam[FAM_V4] || want->fam[FAM_V6]);
-	if (is_dual(want) && want->policy == ALLOC_SINGLE)
+	assert(constraints->fam[FAM_V4] || constraints->fam[FAM_V6]);
+	if (is_dual(constraints) && constraints->policy == ALLOC_SINGLE)
 		return err_set(err, "the Service has cluster IPs of both families, but its "
 				    "ipFamilyPolicy is SingleStack");
-	if (choose_preferred(a, svc, want, &ips)) {
+	if (choose_preferred(a, svc, constraints, &ips)) {
 		/* Reuse the previous IPs. */
-	} else if (want->pool[0]) {
-		if (!choose_named(a, svc, want, &ips, err))
+	} else if (constraints->pool[0]) {
+		if (!choose_named(a, svc, constraints, &ips, err))
 			return false;
-	} else if (!choose_any(a, svc, want, &ips)) {
+	} else if (!choose_any(a, svc, constraints, &ips)) {
 		return err_set(err, "no available IPs");
 	}
-	allocator_book(a, svc, &ips);
+	allocator_commit(a, svc, &ips);
 	*out = ips;
 	return true;
 }
@@ -354,18 +360,18 @@ bool allocator_allocate(struct allocator *a, const struct alloc_service *svc,
 bool allocator_add_family(struct allocator *a, const struct alloc_service *svc,
 			  struct alloc_ips *out, struct err *err)
 {
-	const struct booking *b = allocator_booking(a, svc->key);
+	const struct allocation *b = allocator_lookup(a, svc->key);
 	struct alloc_ips ips = {.n = 2};
 
 	assert(b && b->n == 1);
-	struct address *held = b->users[0].address;
-	unsigned missing = 1 - fam_of(&held->ip);
+	struct address *current = b->refs[0].address;
+	unsigned missing = 1 - fam_of(&current->ip);
 
-	if (!allocator_offer(a, held->pool, svc, missing, &ips.ip[missing]))
+	if (!allocator_next_available(a, current->pool, svc, missing, &ips.ip[missing]))
 		return err_set(err, "no %s address available in pool %s", fam_name(missing),
-			       held->pool->cfg->name);
-	ips.ip[1 - missing] = held->ip;
-	if (!allocator_assign(a, svc, &ips, ALLOC_HELD, err))
+			       current->pool->cfg->name);
+	ips.ip[1 - missing] = current->ip;
+	if (!allocator_assign(a, svc, &ips, ALLOC_CURRENT, err))
 		return false;
 	*out = ips;
 	return true;

@@ -13,7 +13,7 @@ bool allocator_is_candidate(const struct pool *p, const struct alloc_service *sv
 /* Returns the pool with this name, or NULL. */
 struct pool *allocator_find_pool(const struct allocator *a, const char *name);
 /* Finds the IP of a family that svc would get from the pool. Returns false if there is none. */
-bool allocator_offer(const struct allocator *a, struct pool *p, const struct alloc_service *svc,
-		     unsigned fam, struct ip *out);
+bool allocator_next_available(const struct allocator *a, struct pool *p,
+			      const struct alloc_service *svc, unsigned fam, struct ip *out);
 
 #endif

@@ -14,7 +14,7 @@ struct claim {
 
 struct claim_set {
 	char *key, *sharing_key;
-	struct booking *terms; /* CLAIM_RESERVED: the claimant, for the sharing rules */
+	struct allocation *claimant; /* CLAIM_RESERVED: the claimant, for the sharing rules */
 	enum alloc_claim kind;
 	size_t n;
 	struct claim items[]; /* ascending, unique */
@@ -40,26 +40,28 @@ enum ip_usage allocator_usage(const struct allocator *a, const struct ip *ip)
 	const struct claimed_ip *c = claimed_find(a, ip);
 
 	if ((c && c->n_blocking > 0) || table_find_n(&a->addresses, ip, sizeof(*ip)))
-		return USAGE_TAKEN;
+		return USAGE_IN_USE;
 	return c ? USAGE_LAST_RESORT : USAGE_FREE;
 }
 
-static void pool_update(struct pool *p, const struct ip *ip, size_t range, bool was, bool is)
+static void pool_update(struct pool *p, const struct ip *ip, size_t range, bool was_used,
+			bool is_used)
 {
-	if (is && !was)
-		pool_take(p, ip);
-	else if (was && !is)
+	if (is_used && !was_used)
+		pool_mark_used(p, ip);
+	else if (was_used && !is_used)
 		pool_release(p, ip, range);
 }
 
 void allocator_usage_changed(struct allocator *a, const struct ip *ip, enum ip_usage before)
 {
-	const struct place *place = allocator_place_of(a, ip);
+	const struct range_entry *range_entry = allocator_find_range(a, ip);
 	enum ip_usage after = allocator_usage(a, ip);
 
-	pool_update(place->pool, ip, place->number, before == USAGE_TAKEN, after == USAGE_TAKEN);
-	pool_update(&a->unclaimed[place->pool - a->pools], ip, place->number, before != USAGE_FREE,
-		    after != USAGE_FREE);
+	pool_update(range_entry->pool, ip, range_entry->index, before == USAGE_IN_USE,
+		    after == USAGE_IN_USE);
+	pool_update(&a->unclaimed[range_entry->pool - a->pools], ip, range_entry->index,
+		    before != USAGE_FREE, after != USAGE_FREE);
 }
 
 static void index_add(struct allocator *a, struct claim *claim)
@@ -90,7 +92,7 @@ static void set_index(struct allocator *a, struct claim_set *set, bool add)
 	for (size_t i = 0; set && i < set->n; i++) {
 		struct claim *claim = &set->items[i];
 
-		if (!allocator_place_of(a, &claim->ip))
+		if (!allocator_find_range(a, &claim->ip))
 			continue;
 		enum ip_usage before = allocator_usage(a, &claim->ip);
 
@@ -112,7 +114,7 @@ static struct claim_set *set_new(const struct alloc_service *svc, enum alloc_cla
 	if (kind == CLAIM_EXTERNAL && svc->sharing_key[0])
 		set->sharing_key = xstrdup(svc->sharing_key);
 	if (kind == CLAIM_RESERVED)
-		set->terms = booking_new(svc);
+		set->claimant = allocation_new(svc);
 	for (size_t i = 0; i < n; i++)
 		set->items[i] = (struct claim){.ip = ips[i],
 					       .set = set,
@@ -130,13 +132,13 @@ static void set_free(struct claim_set *set)
 		return;
 	free(set->key);
 	free(set->sharing_key);
-	booking_free(set->terms);
+	allocation_free(set->claimant);
 	free(set);
 }
 
 static bool is_allocated_to(const struct allocator *a, const char *key, const struct ip *ip)
 {
-	struct alloc_booking b;
+	struct alloc_info b;
 
 	return allocator_find(a, key, &b) && alloc_ips_contain(&b.ips, ip);
 }
@@ -176,8 +178,9 @@ usec_t allocator_last_acquired(const struct allocator *a, const char *key, const
 	struct list *l;
 
 	if (addr) {
-		list_for_each (l, &addr->users) {
-			const struct booking *b = container_of(l, struct user, link)->booking;
+		list_for_each (l, &addr->refs) {
+			const struct allocation *b =
+				container_of(l, struct ip_ref, link)->allocation;
 
 			if (b->since > last && strcmp(b->key, key) != 0)
 				last = b->since;
@@ -194,7 +197,7 @@ usec_t allocator_last_acquired(const struct allocator *a, const char *key, const
 	return last;
 }
 
-static bool succeeds(struct ip_tenure later, struct ip_tenure earlier)
+static bool is_successor(struct ip_tenure later, struct ip_tenure earlier)
 {
 	return later.since >= earlier.until && later.until > earlier.until;
 }
@@ -208,34 +211,35 @@ static bool outranks(const struct allocator *a, const struct claim *claim,
 {
 	struct ip_tenure own = ip_history_tenure(svc->history, &claim->ip);
 
-	if (is_allocated_to(a, svc->key, &claim->ip) || succeeds(own, claim->tenure))
+	if (is_allocated_to(a, svc->key, &claim->ip) || is_successor(own, claim->tenure))
 		return false;
-	return succeeds(claim->tenure, own) ||
+	return is_successor(claim->tenure, own) ||
 	       (claim->tenure.since < own.since &&
-		!allocator_check_pair(a, svc, claim->set->terms, &claim->ip, ALLOC_RESTORED, NULL));
+		!allocator_check_pair(a, svc, claim->set->claimant, &claim->ip, ALLOC_RESTORED,
+				      NULL));
 }
 
 static bool blocks(const struct allocator *a, const struct claim *claim,
-		   const struct alloc_service *svc, enum alloc_assign why)
+		   const struct alloc_service *svc, enum alloc_source source)
 {
 	const struct claim_set *set = claim->set;
 
 	/* If the IP is allocated to the claimant, the sharing rules decide. */
 	if (is_allocated_to(a, set->key, &claim->ip))
 		return false;
-	if (set->kind == CLAIM_RESERVED && why == ALLOC_RESTORED)
+	if (set->kind == CLAIM_RESERVED && source == ALLOC_RESTORED)
 		return outranks(a, claim, svc);
 	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED ||
 	    set->kind == CLAIM_CONTROL_PLANE)
 		return true;
 	/* Any tenant can set spec.externalIPs, so that field cannot prevent a restoration. */
-	if (set->kind == CLAIM_FORMER || why == ALLOC_RESTORED)
+	if (set->kind == CLAIM_FORMER || source == ALLOC_RESTORED)
 		return false;
 	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;
 }
 
 bool allocator_check_claims(const struct allocator *a, const struct alloc_service *svc,
-			    const struct ip *ip, enum alloc_assign why, struct err *err)
+			    const struct ip *ip, enum alloc_source source, struct err *err)
 {
 	static const char *const relation[CLAIM_KIND_COUNT] = {
 		[CLAIM_STATUS] = "in status.loadBalancer.ingress of",
@@ -248,12 +252,12 @@ bool allocator_check_claims(const struct allocator *a, const struct alloc_servic
 	char text[IP_STR_MAX];
 	struct list *l;
 
-	if (!c || why == ALLOC_HELD || why == ALLOC_ADOPTED)
+	if (!c || source == ALLOC_CURRENT || source == ALLOC_ADOPTED)
 		return true;
 	list_for_each (l, &c->claims) {
 		const struct claim *claim = container_of(l, struct claim, link);
 
-		if (blocks(a, claim, svc, why))
+		if (blocks(a, claim, svc, source))
 			return err_set(err, "%s is %s %s", ip_format(ip, text),
 				       relation[claim->set->kind], claim->set->key);
 	}

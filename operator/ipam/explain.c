@@ -7,7 +7,7 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-#define REST_MAX 40 /* bytes of "; and N more pools" */
+#define SUFFIX_MAX 40 /* bytes of "; and N more pools" */
 
 static void explain_selection(const struct pool *p, const struct alloc_service *svc,
 			      struct buf *out)
@@ -25,9 +25,9 @@ static void explain_family(struct allocator *a, struct pool *p, const struct all
 {
 	struct ip ip;
 
-	if (!p->has[fam]) {
+	if (!p->has_family[fam]) {
 		buf_printf(out, "no %s addresses", fam_name(fam));
-	} else if (allocator_offer(a, p, svc, fam, &ip)) {
+	} else if (allocator_next_available(a, p, svc, fam, &ip)) {
 		buf_printf(out, "has free %s addresses", fam_name(fam));
 	} else {
 		buf_printf(out, "%" PRId64 " of %" PRId64 " %s in use", p->in_use[fam],
@@ -46,17 +46,17 @@ static void explain_requested(const struct allocator *a, const struct pool *p,
 
 	for (size_t i = 0; i < ips->n; i++) {
 		const struct ip *ip = &ips->ip[i];
-		const struct place *place = allocator_place_of(a, ip);
+		const struct range_entry *range_entry = allocator_find_range(a, ip);
 		struct err err = {0};
 
 		buf_add_str(out, i ? ", " : "");
-		if (!place || place->pool != p)
+		if (!range_entry || range_entry->pool != p)
 			buf_printf(out, "does not contain %s", ip_format(ip, text));
 		else if (pool_is_buggy(p, ip))
 			buf_printf(out, "%s is excluded by avoidBuggyIPs", ip_format(ip, text));
 		else if (pool_is_avoided(p, ip))
 			buf_printf(out, "%s is in avoidAddresses", ip_format(ip, text));
-		else if (!allocator_pool_serves(p, svc))
+		else if (!allocator_pool_selects(p, svc))
 			explain_selection(p, svc, out);
 		else if (!allocator_check_sharing(a, svc, ip, ALLOC_REQUESTED, &err))
 			buf_add_str(out, err.msg);
@@ -66,19 +66,20 @@ static void explain_requested(const struct allocator *a, const struct pool *p,
 }
 
 static void explain_pool(struct allocator *a, struct pool *p, const struct alloc_service *svc,
-			 const struct alloc_want *want, const bool fam[FAM_COUNT], struct buf *out)
+			 const struct alloc_constraints *constraints, const bool fam[FAM_COUNT],
+			 struct buf *out)
 {
 	const char *sep = "";
 
-	if (want->pool[0] && strcmp(want->pool, p->cfg->name) != 0) {
+	if (constraints->pool[0] && strcmp(constraints->pool, p->cfg->name) != 0) {
 		buf_add_str(out, "not the requested pool");
 		return;
 	}
-	if (!want->pool[0] && !p->cfg->auto_assign) {
+	if (!constraints->pool[0] && !p->cfg->auto_assign) {
 		buf_add_str(out, "autoAssign is false");
 		return;
 	}
-	if (!allocator_pool_serves(p, svc)) {
+	if (!allocator_pool_selects(p, svc)) {
 		explain_selection(p, svc, out);
 		return;
 	}
@@ -92,8 +93,9 @@ static void explain_pool(struct allocator *a, struct pool *p, const struct alloc
 }
 
 void allocator_explain(struct allocator *a, const struct alloc_service *svc,
-		       const struct alloc_want *want, const struct alloc_ips *requested,
-		       const bool fam[FAM_COUNT], size_t max, struct buf *out)
+		       const struct alloc_constraints *constraints,
+		       const struct alloc_ips *requested, const bool fam[FAM_COUNT], size_t max,
+		       struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf part = {0};
 	size_t start = out->len;
@@ -108,8 +110,8 @@ void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 		if (requested && requested->n > 0)
 			explain_requested(a, p, svc, requested, &part);
 		else
-			explain_pool(a, p, svc, want, fam, &part);
-		if (out->len - start + part.len + REST_MAX > max) {
+			explain_pool(a, p, svc, constraints, fam, &part);
+		if (out->len - start + part.len + SUFFIX_MAX > max) {
 			buf_printf(out, "%s%zu more pools", i ? "; and " : "none of ",
 				   a->n_pools - i);
 			return;

@@ -17,39 +17,39 @@ struct entry {
 	char *key;
 	struct alloc_ips ips;
 	usec_t since;
-	size_t text; /* serialized length in bytes */
+	size_t text_len; /* serialized length in bytes */
 };
 
-struct memory {
+struct released_ips {
 	struct table by_key;
 	struct list by_age; /* oldest first */
-	size_t text;
+	size_t text_len;
 };
 
-struct memory *memory_new(void)
+struct released_ips *released_ips_new(void)
 {
-	struct memory *m = xcalloc(1, sizeof(*m));
+	struct released_ips *m = xcalloc(1, sizeof(*m));
 
 	table_init(&m->by_key);
 	list_init(&m->by_age);
 	return m;
 }
 
-static void entry_del(struct memory *m, struct entry *e)
+static void entry_del(struct released_ips *m, struct entry *e)
 {
 	list_del(&e->link);
 	table_del(&m->by_key, e->key);
-	m->text -= e->text;
+	m->text_len -= e->text_len;
 	free(e->key);
 	free(e);
 }
 
-static struct entry *oldest(const struct memory *m)
+static struct entry *oldest(const struct released_ips *m)
 {
 	return list_is_empty(&m->by_age) ? NULL : container_of(m->by_age.next, struct entry, link);
 }
 
-struct memory *memory_free(struct memory *m)
+struct released_ips *released_ips_free(struct released_ips *m)
 {
 	if (!m)
 		return NULL;
@@ -70,36 +70,39 @@ static void format_entry(const struct entry *e, struct buf *out)
 	buf_add_char(out, '\n');
 }
 
-void memory_add(struct memory *m, const char *key, const struct alloc_ips *ips, usec_t wall)
+void released_ips_add(struct released_ips *m, const char *key, const struct alloc_ips *ips,
+		      usec_t wall)
 {
 	_cleanup_(buf_fini) struct buf line = {0};
 	struct entry *e = xcalloc(1, sizeof(*e));
 
 	assert(ips->n > 0 && ips->n <= ALLOC_IPS_MAX);
-	memory_del(m, key);
+	released_ips_del(m, key);
 	struct list *at = m->by_age.prev;
 
 	e->key = xstrdup(key);
 	e->ips = *ips;
 	e->since = wall;
 	format_entry(e, &line);
-	e->text = line.len;
+	e->text_len = line.len;
 	/* Insert in time order, because the clock may have been set back. */
 	while (at != &m->by_age && container_of(at, struct entry, link)->since > wall)
 		at = at->prev;
 	list_add_head(at, &e->link);
 	table_set(&m->by_key, key, e);
-	m->text += e->text;
-	while (table_count(&m->by_key) > MEMORY_ENTRIES_MAX || m->text > MEMORY_TEXT_MAX)
+	m->text_len += e->text_len;
+	while (table_count(&m->by_key) > RELEASED_IPS_ENTRIES_MAX ||
+	       m->text_len > RELEASED_IPS_TEXT_MAX)
 		entry_del(m, oldest(m));
 }
 
 static bool is_recent(const struct entry *e, usec_t wall)
 {
-	return wall - e->since < MEMORY_AGE_MAX;
+	return wall - e->since < RELEASED_IPS_AGE_MAX;
 }
 
-bool memory_find(const struct memory *m, const char *key, usec_t wall, struct alloc_ips *out)
+bool released_ips_find(const struct released_ips *m, const char *key, usec_t wall,
+		       struct alloc_ips *out)
 {
 	const struct entry *e = table_find(&m->by_key, key);
 
@@ -109,7 +112,7 @@ bool memory_find(const struct memory *m, const char *key, usec_t wall, struct al
 	return true;
 }
 
-void memory_del(struct memory *m, const char *key)
+void released_ips_del(struct released_ips *m, const char *key)
 {
 	struct entry *e = table_find(&m->by_key, key);
 
@@ -117,12 +120,12 @@ void memory_del(struct memory *m, const char *key)
 		entry_del(m, e);
 }
 
-size_t memory_count(const struct memory *m)
+size_t released_ips_count(const struct released_ips *m)
 {
 	return table_count(&m->by_key);
 }
 
-void memory_format(struct memory *m, usec_t wall, struct buf *out)
+void released_ips_format(struct released_ips *m, usec_t wall, struct buf *out)
 {
 	struct list *l;
 
@@ -147,7 +150,7 @@ static char *next_word(char **s)
 	return word;
 }
 
-static bool parse_line(struct memory *m, char *line, usec_t wall)
+static bool parse_line(struct released_ips *m, char *line, usec_t wall)
 {
 	char *since = next_word(&line), *key = next_word(&line), *word, *end;
 	struct alloc_ips ips = {0};
@@ -168,11 +171,11 @@ static bool parse_line(struct memory *m, char *line, usec_t wall)
 	const struct entry *e = table_find(&m->by_key, key);
 
 	if (!e || e->since <= (usec_t)s * USEC_PER_SEC)
-		memory_add(m, key, &ips, (usec_t)s * USEC_PER_SEC);
+		released_ips_add(m, key, &ips, (usec_t)s * USEC_PER_SEC);
 	return true;
 }
 
-size_t memory_parse(struct memory *m, const char *text, usec_t wall)
+size_t released_ips_parse(struct released_ips *m, const char *text, usec_t wall)
 {
 	char line[LINE_MAX_BYTES];
 	size_t bad = 0;

@@ -116,21 +116,21 @@ static int64_t count_range(const struct pool *p, const struct ip_range *r)
 
 static bool is_huge(const struct ip_range *r)
 {
-	return IP_BITS(r->first.family) - range_widest(r) >= CAPACITY_BITS_MAX;
+	return IP_BITS(r->first.family) - range_min_prefix_len(r) >= CAPACITY_BITS_MAX;
 }
 
 void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_ips *nodes,
 	       bool avoid)
 {
 	*p = (struct pool){.cfg = cfg, .nodes = nodes};
-	runs_init(&p->taken);
+	runs_init(&p->used);
 	if (avoid)
 		load_avoid(p);
 	for (size_t i = 0; i < cfg->n_ranges; i++) {
 		const struct config_range *r = &cfg->ranges[i];
 		unsigned fam = fam_of(&r->range.first);
 
-		p->has[fam] = true;
+		p->has_family[fam] = true;
 		p->capacity[fam] = is_huge(&r->range)
 					   ? INT64_MAX
 					   : sat_add(p->capacity[fam], count_range(p, &r->range));
@@ -139,7 +139,7 @@ void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_
 
 void pool_fini(struct pool *p)
 {
-	runs_fini(&p->taken);
+	runs_fini(&p->used);
 	free(p->avoid);
 	*p = (struct pool){0};
 }
@@ -208,17 +208,17 @@ static bool all_excluded(const struct pool *p, const struct ip_range *r)
 
 /* ---- allocation and release ---- */
 
-void pool_take(struct pool *p, const struct ip *ip)
+void pool_mark_used(struct pool *p, const struct ip *ip)
 {
 	struct ip_range r = {*ip, *ip};
 	struct ip next, last;
 
-	runs_add(&p->taken, &r);
+	runs_add(&p->used, &r);
 	p->in_use[fam_of(ip)]++;
 	/* Extend the run over the excluded segments that follow it. */
-	while (runs_find(&p->taken, ip, &r) && ip_add(&r.last, 1, &next) &&
+	while (runs_find(&p->used, ip, &r) && ip_add(&r.last, 1, &next) &&
 	       excluded_until(p, &next, &last))
-		runs_add(&p->taken, &(struct ip_range){next, last});
+		runs_add(&p->used, &(struct ip_range){next, last});
 }
 
 void pool_release(struct pool *p, const struct ip *ip, size_t range)
@@ -228,19 +228,19 @@ void pool_release(struct pool *p, const struct ip *ip, size_t range)
 
 	assert(p->in_use[fam] > 0);
 	p->in_use[fam]--;
-	if (range < p->open[fam])
-		p->open[fam] = range;
+	if (range < p->first_free_range[fam])
+		p->first_free_range[fam] = range;
 	/* An excluded IP that was requested explicitly may already have been pruned, as below. */
-	if (!runs_find(&p->taken, ip, &run))
+	if (!runs_find(&p->used, ip, &run))
 		return;
-	runs_del(&p->taken, ip);
+	runs_del(&p->used, ip);
 	/* Prune the remainder on either side if it contains only excluded IPs. */
 	side = (struct ip_range){.first = run.first};
 	if (!ip_eq(&run.first, ip) && ip_sub(ip, 1, &side.last) && all_excluded(p, &side))
-		runs_del_run(&p->taken, &side.first);
+		runs_del_run(&p->used, &side.first);
 	side = (struct ip_range){.last = run.last};
 	if (!ip_eq(&run.last, ip) && ip_add(ip, 1, &side.first) && all_excluded(p, &side))
-		runs_del_run(&p->taken, &side.first);
+		runs_del_run(&p->used, &side.first);
 }
 
 /* ---- searching ---- */
@@ -252,7 +252,7 @@ bool pool_lowest_in_range(const struct pool *p, size_t range, struct ip *out)
 	struct ip_range run;
 
 	for (;;) {
-		if (runs_find(&p->taken, &at, &run))
+		if (runs_find(&p->used, &at, &run))
 			last = run.last;
 		else if (!excluded_until(p, &at, &last))
 			break;
@@ -265,13 +265,13 @@ bool pool_lowest_in_range(const struct pool *p, size_t range, struct ip *out)
 
 bool pool_lowest(struct pool *p, unsigned fam, struct ip *out)
 {
-	for (size_t i = p->open[fam]; i < p->cfg->n_ranges; i++) {
+	for (size_t i = p->first_free_range[fam]; i < p->cfg->n_ranges; i++) {
 		if (fam_of(&p->cfg->ranges[i].range.first) == fam &&
 		    pool_lowest_in_range(p, i, out)) {
-			p->open[fam] = i;
+			p->first_free_range[fam] = i;
 			return true;
 		}
 	}
-	p->open[fam] = p->cfg->n_ranges;
+	p->first_free_range[fam] = p->cfg->n_ranges;
 	return false;
 }

@@ -31,13 +31,13 @@ struct node_ips {
 struct pool {
 	const struct config_pool *cfg;
 	const struct node_ips *nodes;
-	struct runs taken;      /* IPs in use, plus adjacent excluded IPs */
+	struct runs used;       /* IPs in use, plus adjacent excluded IPs */
 	struct ip_range *avoid; /* sorted, merged */
 	size_t n_avoid;
-	size_t open[FAM_COUNT];      /* index of the first range that may have a free IP */
-	int64_t capacity[FAM_COUNT]; /* INT64_MAX means 2^62 or more */
-	int64_t in_use[FAM_COUNT];   /* distinct addresses */
-	bool has[FAM_COUNT];         /* The pool has a range of this family. */
+	size_t first_free_range[FAM_COUNT]; /* index of the first range that may have a free IP */
+	int64_t capacity[FAM_COUNT];        /* INT64_MAX means 2^62 or more */
+	int64_t in_use[FAM_COUNT];          /* distinct addresses */
+	bool has_family[FAM_COUNT];         /* The pool has a range of this family. */
 };
 
 /* Initializes an unused pool. `avoid` enables spec.avoidAddresses. cfg and nodes are borrowed. */
@@ -45,7 +45,7 @@ void pool_init(struct pool *p, const struct config_pool *cfg, const struct node_
 	       bool avoid);
 void pool_fini(struct pool *p);
 /* Marks a free IP as in use. */
-void pool_take(struct pool *p, const struct ip *ip);
+void pool_mark_used(struct pool *p, const struct ip *ip);
 /* Marks a used IP as free. `range` is the index of the range that contains it. */
 void pool_release(struct pool *p, const struct ip *ip, size_t range);
 /* Reports whether avoidBuggyIPs excludes ip. */

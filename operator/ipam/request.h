@@ -10,7 +10,7 @@
 #define ANNOTATION_POOL      "metallb.io/address-pool"
 #define ANNOTATION_IPS       "metallb.io/loadBalancerIPs"
 #define ANNOTATION_SHARING   "metallb.io/allow-shared-ip"
-#define ANNOTATION_FROM      "metallb.io/ip-allocated-from-pool"
+#define ANNOTATION_FROM_POOL "metallb.io/ip-allocated-from-pool"
 #define DEPRECATED_PREFIX    "metallb.universe.tf"
 #define REQUEST_IPS_TEXT_MAX 1024u /* maximum length of ANNOTATION_IPS in bytes */
 

@@ -38,7 +38,7 @@ void runs_fini(struct runs *r)
 /* The next number of a splitmix64 sequence. */
 static uint32_t next_priority(struct runs *r)
 {
-	uint64_t z = (r->order += 0x9e3779b97f4a7c15u);
+	uint64_t z = (r->rng_state += 0x9e3779b97f4a7c15u);
 
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
 	z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
@@ -140,7 +140,7 @@ void runs_del_run(struct runs *r, const struct ip *first)
 }
 
 /* Reports whether run b overlaps or immediately follows run a. */
-static bool touches(const struct ip *a_last, const struct ip *b_first)
+static bool overlaps_or_adjoins(const struct ip *a_last, const struct ip *b_first)
 {
 	struct ip next;
 
@@ -154,7 +154,7 @@ void runs_add(struct runs *r, const struct ip_range *range)
 	struct run *n = floor_run(r, &range->first);
 
 	assert(range->first.family == range->last.family);
-	if (n && touches(&n->last, &range->first)) {
+	if (n && overlaps_or_adjoins(&n->last, &range->first)) {
 		if (ip_cmp(&n->last, &range->last) >= 0)
 			return;
 		n->last = range->last;
@@ -163,7 +163,7 @@ void runs_add(struct runs *r, const struct ip_range *range)
 		n = floor_run(r, &range->first);
 	}
 	for (struct run *above; (above = above_run(r, &n->first)) != NULL;) {
-		if (!touches(&n->last, &above->first))
+		if (!overlaps_or_adjoins(&n->last, &above->first))
 			return;
 		if (ip_cmp(&above->last, &n->last) > 0)
 			n->last = above->last;

@@ -16,7 +16,7 @@ struct run;
 struct runs {
 	struct run *root;
 	size_t count; /* number of runs */
-	uint64_t order;
+	uint64_t rng_state;
 };
 
 void runs_init(struct runs *r);

@@ -7,14 +7,15 @@
 
 #include "metallb/xalloc.h"
 
-#define SETTLE (2 * USEC_PER_SEC) /* batches writes, because every speaker watches BGPPeers */
+#define DEBOUNCE_DELAY                                                                             \
+	(2 * USEC_PER_SEC) /* batches writes, because every speaker watches BGPPeers */
 
 #define PEER    "peer "
 #define SESSION "session "
 
 struct peer_status {
 	struct peer_status_spec spec;
-	const struct world *world;
+	const struct cache *cache;
 	/*
 	 * The sessions that were set to Unknown since their node was last Ready. Each is set only
 	 * once: if the speaker overwrites the state, only the kubelet is down.
@@ -24,71 +25,71 @@ struct peer_status {
 
 /* ---- cache updates ---- */
 
-static void touch(const struct peer_status *p, const char *prefix, const char *name)
+static void enqueue(const struct peer_status *p, const char *prefix, const char *name)
 {
 	_cleanup_free_ char *key = xasprintf("%s%s", prefix, name);
 
-	p->spec.touch(p->spec.user, key);
+	p->spec.enqueue(p->spec.user, key);
 }
 
-static void session_touch(struct peer_status *p, const struct bgp_session_status *s, bool gone)
+static void enqueue_session(struct peer_status *p, const struct bgp_session_status *s, bool deleted)
 {
-	if (gone)
+	if (deleted)
 		table_del(&p->marked, s->obj.meta.name);
 	else
-		touch(p, SESSION, s->obj.meta.name);
-	touch(p, PEER, s->peer);
+		enqueue(p, SESSION, s->obj.meta.name);
+	enqueue(p, PEER, s->peer);
 }
 
-static void node_touch(struct peer_status *p, const char *node)
+static void enqueue_node_sessions(struct peer_status *p, const char *node)
 {
-	const struct kube_store *store = world_store(p->world, API_BGPSESSION);
+	const struct kube_store *store = cache_store(p->cache, API_BGPSESSION);
 	const struct bgp_session_status *s;
 	size_t pos = 0;
 
 	while ((s = kube_store_next(store, &pos, NULL)))
 		if (!node || strcmp(s->node, node) == 0)
-			touch(p, SESSION, s->obj.meta.name);
+			enqueue(p, SESSION, s->obj.meta.name);
 }
 
 void peer_status_changed(struct peer_status *p, enum api_kind kind, const char *key,
 			 const void *before, const void *after)
 {
-	const struct node *was = before, *is = after;
+	const struct node *old_node = before, *new_node = after;
 
 	if (kind == API_BGPPEER && after)
-		touch(p, PEER, ((const struct api_object *)after)->meta.name);
+		enqueue(p, PEER, ((const struct api_object *)after)->meta.name);
 	else if (kind == API_BGPSESSION)
-		session_touch(p, after ? after : before, !after);
-	else if (kind == API_NODE && was && is && was->ready != is->ready)
-		node_touch(p, key);
+		enqueue_session(p, after ? after : before, !after);
+	else if (kind == API_NODE && old_node && new_node && old_node->ready != new_node->ready)
+		enqueue_node_sessions(p, key);
 }
 
-static bool is_known(const struct peer_status *p)
+static bool is_synced(const struct peer_status *p)
 {
-	return world_is_listed(p->world, API_BGPPEER) &&
-	       world_is_listed(p->world, API_BGPSESSION) && world_is_listed(p->world, API_NODE);
+	return cache_is_listed(p->cache, API_BGPPEER) &&
+	       cache_is_listed(p->cache, API_BGPSESSION) && cache_is_listed(p->cache, API_NODE);
 }
 
 void peer_status_listed(struct peer_status *p)
 {
-	const struct kube_store *store = world_store(p->world, API_BGPPEER);
+	const struct kube_store *store = cache_store(p->cache, API_BGPPEER);
 	const struct bgppeer *peer;
 	size_t pos = 0;
 
-	if (!is_known(p))
+	if (!is_synced(p))
 		return;
 	while ((peer = kube_store_next(store, &pos, NULL)))
-		touch(p, PEER, peer->obj.meta.name);
-	node_touch(p, NULL);
+		enqueue(p, PEER, peer->obj.meta.name);
+	enqueue_node_sessions(p, NULL);
 }
 
 /* ---- desired state ---- */
 
-static void peer_next(const struct peer_status *p, const char *name, struct keep_step *step)
+static void peer_next(const struct peer_status *p, const char *name, struct write_request *step)
 {
-	const struct bgppeer *peer = world_find(p->world, API_BGPPEER, p->spec.ns, name);
-	const struct kube_store *store = world_store(p->world, API_BGPSESSION);
+	const struct bgppeer *peer = cache_find(p->cache, API_BGPPEER, p->spec.ns, name);
+	const struct kube_store *store = cache_store(p->cache, API_BGPSESSION);
 	const struct bgp_session_status *s;
 	size_t pos = 0, n = 0, up = 0;
 	const char *text;
@@ -102,16 +103,16 @@ static void peer_next(const struct peer_status *p, const char *name, struct keep
 	text = n > 0 ? arena_printf(step->arena, "%zu/%zu", up, n) : "";
 	if (!peer || strcmp(peer->sessions, text) == 0)
 		return;
-	step->verb = KEEP_MERGE;
+	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgppeers, p->spec.ns, arena_strdup(step->arena, name),
 				      "status"};
 	buf_json(&step->body, "{'status':{'sessions':%s}}", n > 0 ? text : NULL);
 }
 
-static void session_next(struct peer_status *p, const char *name, struct keep_step *step)
+static void session_next(struct peer_status *p, const char *name, struct write_request *step)
 {
-	const struct bgp_session_status *s = world_find(p->world, API_BGPSESSION, p->spec.ns, name);
-	const struct node *node = s ? world_find(p->world, API_NODE, NULL, s->node) : NULL;
+	const struct bgp_session_status *s = cache_find(p->cache, API_BGPSESSION, p->spec.ns, name);
+	const struct node *node = s ? cache_find(p->cache, API_NODE, NULL, s->node) : NULL;
 	char since[32];
 
 	if (!node || node->ready) {
@@ -120,7 +121,7 @@ static void session_next(struct peer_status *p, const char *name, struct keep_st
 	}
 	if (table_find(&p->marked, name) || strcmp(s->state, BGP_SESSION_UNKNOWN) == 0)
 		return;
-	step->verb = KEEP_MERGE;
+	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_bgpsessions, p->spec.ns,
 				      arena_strdup(step->arena, name), NULL};
 	buf_json(&step->body, "{'status':{'state':%s,'since':%s,'lastError':%s}}",
@@ -128,12 +129,12 @@ static void session_next(struct peer_status *p, const char *name, struct keep_st
 		 "the node is not Ready: its speaker cannot report the session");
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct peer_status *p = user;
 
 	(void)now;
-	if (!is_known(p))
+	if (!is_synced(p))
 		return; /* peer_status_listed() will enqueue every key. */
 	if (strncmp(key, PEER, strlen(PEER)) == 0)
 		peer_next(p, key + strlen(PEER), step);
@@ -141,7 +142,8 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		session_next(p, key + strlen(SESSION), step);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct peer_status *p = user;
 
@@ -155,29 +157,29 @@ static const char *version(void *user, const char *key)
 	const struct peer_status *p = user;
 	bool peer = strncmp(key, PEER, strlen(PEER)) == 0;
 	const struct api_object *o =
-		peer ? world_find(p->world, API_BGPPEER, p->spec.ns, key + strlen(PEER))
-		     : world_find(p->world, API_BGPSESSION, p->spec.ns, key + strlen(SESSION));
+		peer ? cache_find(p->cache, API_BGPPEER, p->spec.ns, key + strlen(PEER))
+		     : cache_find(p->cache, API_BGPSESSION, p->spec.ns, key + strlen(SESSION));
 
 	return o ? o->meta.resource_version : "";
 }
 
-struct keep_spec peer_status_keep_spec(struct peer_status *p)
+struct writer_spec peer_status_writer_spec(struct peer_status *p)
 {
-	return (struct keep_spec){
-		.problem = "failed to update BGP session status, retrying",
-		.next = next,
+	return (struct writer_spec){
+		.failure_message = "failed to update BGP session status, retrying",
+		.next = next_request,
 		.done = done,
 		.version = version,
-		.settle = SETTLE,
+		.debounce = DEBOUNCE_DELAY,
 		.user = p,
 	};
 }
 
 /* ---- lifecycle ---- */
 
-void peer_status_set_world(struct peer_status *p, const struct world *world)
+void peer_status_set_cache(struct peer_status *p, const struct cache *cache)
 {
-	p->world = world;
+	p->cache = cache;
 }
 
 struct peer_status *peer_status_new(const struct peer_status_spec *spec)

@@ -13,17 +13,17 @@ struct peer_status;
 
 struct peer_status_spec {
 	const char *ns;
-	usec_t (*wall)(void);                       /* returns wall-clock time */
-	void (*touch)(void *user, const char *key); /* enqueues a key in the API writer */
+	usec_t (*wall)(void);                         /* returns wall-clock time */
+	void (*enqueue)(void *user, const char *key); /* enqueues a key in the API writer */
 	void *user;
 };
 
 struct peer_status *peer_status_new(const struct peer_status_spec *spec);
 struct peer_status *peer_status_free(struct peer_status *p); /* Accepts and returns NULL. */
 /* Sets the cache (borrowed), which must contain BGPPeers, BGPSessions and Nodes. */
-void peer_status_set_world(struct peer_status *p, const struct world *world);
+void peer_status_set_cache(struct peer_status *p, const struct cache *cache);
 /* Returns the spec of the API writer. */
-struct keep_spec peer_status_keep_spec(struct peer_status *p);
+struct writer_spec peer_status_writer_spec(struct peer_status *p);
 
 /* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void peer_status_changed(struct peer_status *p, enum api_kind kind, const char *key,

@@ -20,9 +20,9 @@ struct balancers *balancers_new(const struct balancers_options *opt)
 
 	s->opt = *opt;
 	s->alloc = allocator_new(&opt->alloc);
-	s->memory = memory_new();
-	table_init(&s->waiting);
-	table_init(&s->broken);
+	s->released_ips = released_ips_new();
+	table_init(&s->pending);
+	table_init(&s->invalid_pools);
 	return s;
 }
 
@@ -31,12 +31,12 @@ struct balancers *balancers_free(struct balancers *s)
 	if (!s)
 		return NULL;
 	allocator_free(s->alloc);
-	memory_free(s->memory);
-	table_for_each (&s->waiting, e) {
+	released_ips_free(s->released_ips);
+	table_for_each (&s->pending, e) {
 		free(e->value);
 	}
-	table_fini(&s->waiting);
-	table_fini(&s->broken);
+	table_fini(&s->pending);
+	table_fini(&s->invalid_pools);
 	free(s);
 	return NULL;
 }
@@ -46,17 +46,18 @@ struct allocator *balancers_allocator(struct balancers *s)
 	return s->alloc;
 }
 
-struct memory *balancers_memory(struct balancers *s)
+struct released_ips *balancers_released_ips(struct balancers *s)
 {
-	return s->memory;
+	return s->released_ips;
 }
 
-void balancers_set_config(struct balancers *s, const struct config *cfg, const struct strs *broken)
+void balancers_set_config(struct balancers *s, const struct config *cfg,
+			  const struct strs *invalid_pools)
 {
-	table_fini(&s->broken);
-	table_init(&s->broken);
-	for (size_t i = 0; i < broken->n; i++)
-		table_set(&s->broken, broken->items[i], s);
+	table_fini(&s->invalid_pools);
+	table_init(&s->invalid_pools);
+	for (size_t i = 0; i < invalid_pools->n; i++)
+		table_set(&s->invalid_pools, invalid_pools->items[i], s);
 	allocator_set_config(s->alloc, cfg);
 	s->seen_pool |= allocator_n_pools(s->alloc) > 0;
 	s->recheck = true;
@@ -82,9 +83,9 @@ bool balancers_take_recheck(struct balancers *s)
 	return recheck;
 }
 
-const char *balancers_next_waiting(const struct balancers *s, size_t *pos)
+const char *balancers_next_pending(const struct balancers *s, size_t *pos)
 {
-	struct table_entry *e = table_next(&s->waiting, pos);
+	struct table_entry *e = table_next(&s->pending, pos);
 
 	return e ? e->key : NULL;
 }
@@ -96,23 +97,23 @@ bool balancers_has_class(const struct balancers *s, const struct service *svc)
 	return s->opt.lb_class[0] && strcmp(svc->load_balancer_class, s->opt.lb_class) == 0;
 }
 
-bool balancers_serves(const struct balancers *s, const struct service *svc)
+bool balancers_manages(const struct balancers *s, const struct service *svc)
 {
 	return strcmp(svc->type, "LoadBalancer") == 0 && balancers_has_class(s, svc);
 }
 
-void balancers_forget(struct balancers *s, const char *key, usec_t wall)
+void balancers_release(struct balancers *s, const char *key, usec_t wall)
 {
-	struct alloc_booking b;
+	struct alloc_info b;
 
 	for (enum alloc_claim kind = 0; kind < CLAIM_KIND_COUNT; kind++)
 		s->recheck |= allocator_claim(s->alloc, &(struct alloc_service){.key = key}, kind,
 					      NULL, 0);
-	free(table_del(&s->waiting, key));
+	free(table_del(&s->pending, key));
 	if (!allocator_find(s->alloc, key, &b))
 		return;
-	if (s->opt.remember)
-		memory_add(s->memory, key, &b.ips, wall);
+	if (s->opt.reuse_released_ips)
+		released_ips_add(s->released_ips, key, &b.ips, wall);
 	allocator_release(s->alloc, key);
 	s->recheck = true;
 }
@@ -126,8 +127,8 @@ void balancers_result_fini(struct balancers_result *r)
 
 static void pass_clear(struct pass *p)
 {
-	allocator_release(p->s->alloc, p->who.key);
-	p->held = (struct alloc_ips){0};
+	allocator_release(p->s->alloc, p->requester.key);
+	p->current = (struct alloc_ips){0};
 }
 
 /* Ends the pass and leaves the Service without IPs. */
@@ -143,7 +144,7 @@ static void pass_end_empty(struct pass *p, enum balancers_reason reason, const c
 }
 
 /* Checks MetalLB's preconditions for allocation. Returns false to end the pass. */
-static bool pass_guard(struct pass *p)
+static bool pass_check_preconditions(struct pass *p)
 {
 	const struct service *svc = p->svc;
 
@@ -151,15 +152,15 @@ static bool pass_guard(struct pass *p)
 		pass_end_empty(p, BALANCERS_NO_REASON, NULL);
 		return false;
 	}
-	if (pass_is_on_hold(p)) {
-		p->out->keep = p->out->keep_condition = true;
+	if (pass_has_invalid_pool(p)) {
+		p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
 	if (allocator_n_pools(p->s->alloc) == 0) {
 		pass_end_empty(p, BALANCERS_NO_POOLS, "there is no valid IPAddressPool");
 		/* During an installation or migration the pools may not have been created yet. */
 		if (p->s->opt.protect && !p->s->seen_pool && svc->ingress.n > 0)
-			p->out->keep = p->out->keep_condition = true;
+			p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
 	if (svc->cluster_ips.n == 0 && !svc->cluster_ip[0]) {
@@ -202,7 +203,7 @@ static bool read_status(const struct service *svc, struct alloc_ips *out, struct
 
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips)
 {
-	const bool *want = p->want.fam;
+	const bool *want = p->constraints.fam;
 	bool have[FAM_COUNT];
 
 	if (!request_families_of(ips, have, NULL))
@@ -217,26 +218,26 @@ static bool pass_families(struct pass *p)
 {
 	bool has_status = !p->status_ok || p->status.n > 0;
 
-	p->held = p->status;
+	p->current = p->status;
 	if (!p->status_ok)
 		pass_event(p, true, BALANCERS_STATUS_FAMILY,
-			   "clearing invalid IPs from the status: %s", p->why_status.msg);
+			   "clearing invalid IPs from the status: %s", p->status_error.msg);
 	if (has_status && !p->families_known) {
 		pass_event(p, true, BALANCERS_SERVICE_FAMILY,
-			   "cannot determine the Service's IP families: %s", p->why_families.msg);
-		p->out->failed = p->out->keep = p->out->keep_condition = true;
+			   "cannot determine the Service's IP families: %s", p->families_error.msg);
+		p->out->failed = p->out->keep_ips = p->out->keep_condition = true;
 		return false;
 	}
-	if (p->held.n == 0 || !pass_fits_families(p, &p->held))
+	if (p->current.n == 0 || !pass_fits_families(p, &p->current))
 		pass_clear(p);
 	return true;
 }
 
-static bool pools_are(const struct pass *p, const char *pool)
+static bool is_from_pool(const struct pass *p, const char *pool)
 {
-	struct alloc_booking b;
+	struct alloc_info b;
 
-	if (!allocator_find(p->s->alloc, p->who.key, &b))
+	if (!allocator_find(p->s->alloc, p->requester.key, &b))
 		return false;
 	for (size_t i = 0; i < b.ips.n; i++)
 		if (strcmp(b.pool[i], pool) != 0)
@@ -245,52 +246,53 @@ static bool pools_are(const struct pass *p, const char *pool)
 }
 
 /* Confirms or releases the Service's current IPs. Returns false to end the pass. */
-static bool pass_held(struct pass *p)
+static bool pass_validate_current(struct pass *p)
 {
 	struct err err = {0};
 
-	if (p->held.n == 0)
+	if (p->current.n == 0)
 		return true;
-	if (!allocator_assign(p->s->alloc, &p->who, &p->held, ALLOC_HELD, &err)) {
-		for (size_t i = 0; i < p->held.n; i++)
-			p->duplicate |= allocator_allows(p->s->alloc, &p->who, &p->held.ip[i]) &&
-					allocator_owner_of(p->s->alloc, &p->held.ip[i]);
-		if (p->duplicate && pass_allows(p, &p->held))
-			ip_history_remove(&p->history, ip_history_find(&p->history, &p->held));
+	if (!allocator_assign(p->s->alloc, &p->requester, &p->current, ALLOC_CURRENT, &err)) {
+		for (size_t i = 0; i < p->current.n; i++)
+			p->duplicate |=
+				allocator_allows(p->s->alloc, &p->requester, &p->current.ip[i]) &&
+				allocator_owner_of(p->s->alloc, &p->current.ip[i]);
+		if (p->duplicate && pass_allows(p, &p->current))
+			ip_history_remove(&p->history, ip_history_find(&p->history, &p->current));
 		pass_event(p, false, BALANCERS_CLEARED,
 			   "the current IP is no longer allowed, reallocating: %s", err.msg);
 		pass_clear(p);
 		return true;
 	}
-	if (p->want.pool[0] && !pools_are(p, p->want.pool)) {
+	if (p->constraints.pool[0] && !is_from_pool(p, p->constraints.pool)) {
 		pass_clear(p);
 		return true;
 	}
 	if (!p->request_ok) {
 		pass_event(p, true, BALANCERS_INVALID_REQUEST_EVENT,
-			   "invalid load balancer IP request: %s", p->why_request.msg);
-		p->out->failed = p->out->keep = true;
+			   "invalid load balancer IP request: %s", p->request_error.msg);
+		p->out->failed = p->out->keep_ips = true;
 		p->out->condition = (struct balancers_condition){
 			p->s->opt.explain, true, BALANCERS_INVALID_REQUEST,
 			arena_printf(p->out->arena,
 				     "keeping the current IPs; the new request is invalid: %s",
-				     p->why_request.msg)};
+				     p->request_error.msg)};
 		return false;
 	}
-	if (p->request.n > 0 && !alloc_ips_equal(&p->held, &p->request))
+	if (p->request.n > 0 && !alloc_ips_equal(&p->current, &p->request))
 		pass_clear(p);
 	return true;
 }
 
 /* Adds the missing IP family to a PreferDualStack Service, from the pool of its existing IP. */
-static void pass_top_up(struct pass *p)
+static void pass_add_family(struct pass *p)
 {
 	struct err err = {0};
 
-	if (p->held.n != 1 || p->want.policy != ALLOC_PREFER_DUAL || p->request.n > 0 ||
-	    !p->want.fam[FAM_V4] || !p->want.fam[FAM_V6])
+	if (p->current.n != 1 || p->constraints.policy != ALLOC_PREFER_DUAL || p->request.n > 0 ||
+	    !p->constraints.fam[FAM_V4] || !p->constraints.fam[FAM_V6])
 		return;
-	if (allocator_add_family(p->s->alloc, &p->who, &p->held, &err))
+	if (allocator_add_family(p->s->alloc, &p->requester, &p->current, &err))
 		pass_event_allocated(p);
 	else
 		pass_event(p, false, BALANCERS_ADDITIONAL_FAILED,
@@ -300,18 +302,18 @@ static void pass_top_up(struct pass *p)
 /* Fills in the result for a Service that has IPs. */
 static void pass_end_allocated(struct pass *p)
 {
-	bool dual = p->want.fam[FAM_V4] && p->want.fam[FAM_V6];
-	struct alloc_booking b;
+	bool dual = p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6];
+	struct alloc_info b;
 
-	if (!allocator_find(p->s->alloc, p->who.key, &b))
+	if (!allocator_find(p->s->alloc, p->requester.key, &b))
 		assert(0 && "a Service with IPs must have an allocation");
-	p->out->ips = p->held;
+	p->out->ips = p->current;
 	if (p->request.n == 2)
 		pass_sort_as_text(&p->out->ips);
 	p->out->pool = strcmp(b.pool[0], b.pool[b.ips.n - 1]) == 0
 			       ? arena_strdup(p->out->arena, b.pool[0])
 			       : arena_printf(p->out->arena, "%s,%s", b.pool[0], b.pool[1]);
-	p->partial = dual && p->held.n == 1;
+	p->partial = dual && p->current.n == 1;
 	if (p->s->opt.explain)
 		pass_explain_allocated(p, &b);
 }
@@ -320,7 +322,7 @@ static void pass_allocate(struct pass *p)
 {
 	struct err err = {0};
 
-	if (p->held.n == 0 && !pass_get_addresses(p, &err)) {
+	if (p->current.n == 0 && !pass_assign_ips(p, &err)) {
 		pass_explain_failure(p, &err);
 		p->out->failed = true;
 		return;
@@ -330,21 +332,21 @@ static void pass_allocate(struct pass *p)
 
 static void pass_run(struct pass *p)
 {
-	if (!pass_guard(p) || !pass_families(p) || !pass_held(p))
+	if (!pass_check_preconditions(p) || !pass_families(p) || !pass_validate_current(p))
 		return;
 	if (!pass_restore(p))
-		pass_top_up(p);
+		pass_add_family(p);
 	pass_allocate(p);
 }
 
 /* ---- after the pass ---- */
 
 /* Reports whether the pass freed an IP or changed a sharing or backend key. */
-static bool helps_others(const struct pass *p, const struct pass_before *before)
+static bool may_unblock_pending(const struct pass *p, const struct pass_before *before)
 {
-	struct alloc_booking after = {.sharing_key = "", .backend_key = ""};
+	struct alloc_info after = {.sharing_key = "", .backend_key = ""};
 
-	(void)allocator_find(p->s->alloc, p->who.key, &after);
+	(void)allocator_find(p->s->alloc, p->requester.key, &after);
 	if (strcmp(before->identity, pass_identity(p, &after)) != 0)
 		return true;
 	for (size_t i = 0; i < before->ips.n; i++)
@@ -354,31 +356,31 @@ static bool helps_others(const struct pass *p, const struct pass_before *before)
 	return false;
 }
 
-static void note_waiting(struct pass *p, bool awaits_restore)
+static void update_pending(struct pass *p, bool awaits_restore)
 {
 	struct balancers *s = p->s;
-	struct waiting *w = table_find(&s->waiting, p->who.key);
+	struct pending *w = table_find(&s->pending, p->requester.key);
 
 	if (!p->out->failed && !p->partial && !awaits_restore) {
-		free(table_del(&s->waiting, p->who.key));
+		free(table_del(&s->pending, p->requester.key));
 		return;
 	}
 	if (!w) {
 		w = xcalloc(1, sizeof(*w));
-		table_set(&s->waiting, p->who.key, w);
+		table_set(&s->pending, p->requester.key, w);
 	}
-	uint64_t said = 0;
+	uint64_t n_emitted = 0;
 
 	for (size_t i = 0; i < p->out->n_events; i++) {
 		uint64_t hash = pass_event_hash(&p->out->events[i]);
 
-		for (size_t j = 0; j < ARRAY_SIZE(w->said); j++)
-			p->out->events[i].again |= w->said[j] == hash;
-		if (said < ARRAY_SIZE(w->said))
-			w->next[said++] = hash;
+		for (size_t j = 0; j < ARRAY_SIZE(w->emitted); j++)
+			p->out->events[i].duplicate |= w->emitted[j] == hash;
+		if (n_emitted < ARRAY_SIZE(w->emitted))
+			w->next[n_emitted++] = hash;
 	}
-	if (said > 0)
-		memcpy(w->said, w->next, sizeof(w->said));
+	if (n_emitted > 0)
+		memcpy(w->emitted, w->next, sizeof(w->emitted));
 }
 
 /* Reads the Service. The strings of p->requester are allocated in `a`. */
@@ -387,7 +389,7 @@ static void pass_init(struct pass *p, struct arena *a)
 	const struct service *svc = p->svc;
 	_cleanup_free_ char *backend_key = request_backend_key(svc);
 
-	p->who = (struct alloc_service){
+	p->requester = (struct alloc_service){
 		.key = arena_printf(a, "%s/%s", svc->obj.meta.namespace, svc->obj.meta.name),
 		.ns = svc->obj.meta.namespace,
 		.labels = &svc->obj.meta.labels,
@@ -396,15 +398,16 @@ static void pass_init(struct pass *p, struct arena *a)
 		.ports = svc->ports,
 		.n_ports = svc->n_ports,
 		.local = strcmp(svc->external_traffic_policy, "Local") == 0,
-		.since = balancers_since(svc),
+		.since = balancers_assigned_at(svc),
 		.history = &p->history,
 	};
-	p->want.policy = request_policy(svc);
-	p->want.v6_first = svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
-	p->want.pool = request_annotation(svc, ANNOTATION_POOL);
-	p->request_ok = request_ips(svc, &p->request, &p->why_request);
-	p->families_known = request_families(svc, p->want.fam, &p->why_families);
-	p->status_ok = read_status(svc, &p->status, &p->why_status);
+	p->constraints.policy = request_policy(svc);
+	p->constraints.v6_first =
+		svc->ip_families.n > 0 && strcmp(svc->ip_families.items[0], "IPv6") == 0;
+	p->constraints.pool = request_annotation(svc, ANNOTATION_POOL);
+	p->request_ok = request_ips(svc, &p->request, &p->request_error);
+	p->families_known = request_families(svc, p->constraints.fam, &p->families_error);
+	p->status_ok = read_status(svc, &p->status, &p->status_error);
 	if (!p->status_ok)
 		p->status.n = 0;
 	if (p->s->opt.protect)
@@ -415,13 +418,14 @@ void balancers_adopt(struct balancers *s, const struct service *svc)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct pass p = {.s = s, .svc = svc};
-	struct alloc_booking b;
+	struct alloc_info b;
 
 	pass_init(&p, a);
-	if (allocator_find(s->alloc, p.who.key, &b) || !balancers_serves(s, svc) || p.status.n == 0)
+	if (allocator_find(s->alloc, p.requester.key, &b) || !balancers_manages(s, svc) ||
+	    p.status.n == 0)
 		return;
 	/* A failure is reported when the Service is reconciled. */
-	(void)allocator_assign(s->alloc, &p.who, &p.status, ALLOC_ADOPTED, NULL);
+	(void)allocator_assign(s->alloc, &p.requester, &p.status, ALLOC_ADOPTED, NULL);
 }
 
 void balancers_observe(struct balancers *s, const struct service *svc, usec_t wall)
@@ -444,31 +448,31 @@ static bool pass_protect(struct pass *p, const struct alloc_ips *allocated)
 	pass_report_conflicts(p, allocated);
 	pass_claim(p, CLAIM_UNCONFIRMED, out->ips.ip,
 		   alloc_ips_equal(&out->ips, &p->status) ? 0 : out->ips.n);
-	if (out->keep)
+	if (out->keep_ips)
 		return false;
 	pass_store_since(p);
 	pass_store_history(p);
 	return pass_claim_history(p, &out->ips);
 }
 
-void balancers_converge(struct balancers *s, const struct service *svc, usec_t wall,
-			struct balancers_result *out)
+void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t wall,
+			 struct balancers_result *out)
 {
 	struct pass p = {.s = s, .svc = svc, .out = out, .wall = wall};
-	struct alloc_booking b = {.sharing_key = "", .backend_key = ""};
+	struct alloc_info b = {.sharing_key = "", .backend_key = ""};
 
 	*out = (struct balancers_result){.arena = arena_new()};
 	pass_init(&p, out->arena);
-	bool booked = allocator_find(s->alloc, p.who.key, &b);
+	bool had_allocation = allocator_find(s->alloc, p.requester.key, &b);
 	struct pass_before before = {.ips = b.ips, .identity = pass_identity(&p, &b)};
 
 	/* Kubernetes clears loadBalancerClass when the type is no longer LoadBalancer. */
-	out->ours =
-		balancers_has_class(s, svc) || (booked && strcmp(svc->type, "LoadBalancer") != 0);
-	if (out->ours) {
-		allocator_suspend_claims(s->alloc, p.who.key, true);
+	out->managed = balancers_has_class(s, svc) ||
+		       (had_allocation && strcmp(svc->type, "LoadBalancer") != 0);
+	if (out->managed) {
+		allocator_suspend_claims(s->alloc, p.requester.key, true);
 		pass_run(&p);
-		allocator_suspend_claims(s->alloc, p.who.key, false);
+		allocator_suspend_claims(s->alloc, p.requester.key, false);
 	} else {
 		pass_clear(&p);
 	}
@@ -478,6 +482,6 @@ void balancers_converge(struct balancers *s, const struct service *svc, usec_t w
 		pass_event(&p, true, BALANCERS_DEPRECATED,
 			   "annotations that start with " DEPRECATED_PREFIX
 			   " are deprecated, use metallb.io/");
-	note_waiting(&p, awaits_restore);
-	s->recheck |= helps_others(&p, &before);
+	update_pending(&p, awaits_restore);
+	s->recheck |= may_unblock_pending(&p, &before);
 }

@@ -18,7 +18,7 @@ struct balancers;
 struct balancers_options {
 	struct allocator_options alloc;
 	/* A Service re-created within a day gets its previous IPs if they are free. */
-	bool remember;
+	bool reuse_released_ips;
 	bool explain; /* Write the Allocated condition and add per-pool reasons to Events. */
 	/* Honor claims, restore IPs and preserve foreign status. False gives MetalLB's behavior,
 	 * for comparison with its recorded results. */
@@ -61,7 +61,7 @@ struct balancers_related {
 
 struct balancers_event {
 	bool warning;
-	bool again; /* a duplicate of an Event from an earlier pass */
+	bool duplicate; /* a duplicate of an Event from an earlier pass */
 	enum balancers_reason reason;
 	const char *message;
 	const struct balancers_related *related;
@@ -78,8 +78,8 @@ struct balancers_condition {
 /* The result of reconciling one Service. */
 struct balancers_result {
 	struct arena *arena; /* owns the strings */
-	bool ours;           /* false: do not modify the Service */
-	bool keep;           /* leave the IPs and the pool annotation unchanged */
+	bool managed;        /* false: do not modify the Service */
+	bool keep_ips;       /* leave the IPs and the pool annotation unchanged */
 	struct alloc_ips ips;
 	const char *pool;         /* for the annotation; NULL = none */
 	const char *history;      /* message of BALANCERS_HISTORY; "" = none, NULL = unchanged */
@@ -95,16 +95,17 @@ struct balancers *balancers_new(const struct balancers_options *opt);
 struct balancers *balancers_free(struct balancers *s);
 /* These return the allocator and the record of deleted Services' IPs, both owned by s. */
 struct allocator *balancers_allocator(struct balancers *s);
-struct memory *balancers_memory(struct balancers *s);
+struct released_ips *balancers_released_ips(struct balancers *s);
 /*
  * Applies a configuration, which is borrowed until the next call. `invalid_pools` names the pools
  * that were left out as invalid; Services with an IP from such a pool are not modified. The caller
  * must then reconcile every Service.
  */
-void balancers_set_config(struct balancers *s, const struct config *cfg, const struct strs *broken);
+void balancers_set_config(struct balancers *s, const struct config *cfg,
+			  const struct strs *invalid_pools);
 /*
  * Adopts the IPs in the status of svc if they are allowed and svc has no allocation yet. At startup
- * and after each configuration change, call this for all Services before any balancers_converge(),
+ * and after each configuration change, call this for all Services before any balancers_reconcile(),
  * or a pending Service could be allocated an IP that is in use.
  */
 void balancers_adopt(struct balancers *s, const struct service *svc);
@@ -125,18 +126,18 @@ void balancers_set_nodes(struct balancers *s, const struct ip *ips, const char *
 /* Reserves the VIPs that these Pods list; see control_plane_reserve(). */
 void balancers_set_vip_pods(struct balancers *s, const struct pod *const *pods, size_t n);
 /* Reconciles one Service and updates its allocation. Free *out with balancers_result_fini(). */
-void balancers_converge(struct balancers *s, const struct service *svc, usec_t wall,
-			struct balancers_result *out);
+void balancers_reconcile(struct balancers *s, const struct service *svc, usec_t wall,
+			 struct balancers_result *out);
 void balancers_result_fini(struct balancers_result *r);
 /* Releases the IPs and claims of a deleted Service. */
-void balancers_forget(struct balancers *s, const char *key, usec_t wall);
+void balancers_release(struct balancers *s, const char *key, usec_t wall);
 /* Returns and clears the flag that pending Services should be retried. */
 bool balancers_take_recheck(struct balancers *s);
 /*
  * Iterates over the keys of Services whose request is not fully satisfied, longest pending first.
  * Set *pos to 0 first. Returns NULL at the end.
  */
-const char *balancers_next_waiting(const struct balancers *s, size_t *pos);
+const char *balancers_next_pending(const struct balancers *s, size_t *pos);
 /* Reports whether the Service's loadBalancerClass matches the configured class. */
 bool balancers_has_class(const struct balancers *s, const struct service *svc);
 /*

@@ -11,16 +11,16 @@
 struct balancers {
 	struct balancers_options opt;
 	struct allocator *alloc;
-	struct memory *memory;
-	struct table waiting; /* key -> struct pending */
-	struct table broken;  /* names of invalid pools */
+	struct released_ips *released_ips;
+	struct table pending;       /* key -> struct pending */
+	struct table invalid_pools; /* names of invalid pools */
 	bool recheck;
 	bool seen_pool; /* some configuration so far had a valid pool */
 };
 
 /* Hashes of a pending Service's most recent Events, used to suppress duplicates. */
-struct waiting {
-	uint64_t said[BALANCERS_EVENTS_MAX], next[BALANCERS_EVENTS_MAX];
+struct pending {
+	uint64_t emitted[BALANCERS_EVENTS_MAX], next[BALANCERS_EVENTS_MAX];
 };
 
 struct pass {
@@ -28,17 +28,17 @@ struct pass {
 	const struct service *svc;
 	struct balancers_result *out;
 	usec_t wall;
-	struct alloc_service who;
-	struct alloc_want want;
-	struct alloc_ips held; /* the Service's IPs at this stage of the pass */
+	struct alloc_service requester;
+	struct alloc_constraints constraints;
+	struct alloc_ips current; /* the Service's IPs at this stage of the pass */
 	struct alloc_ips request;
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
 	bool status_ok;
 	bool duplicate; /* the pools allow its IPs, but another Service owns one */
 	bool request_ok, families_known, partial;
-	bool by_pools; /* The pools were consulted, so a failure is explained per pool. */
-	struct err why_request, why_families, why_status;
+	bool pools_searched; /* The pools were consulted, so a failure is explained per pool. */
+	struct err request_error, families_error, status_error;
 };
 
 /* The Service's allocation before the pass. */
@@ -55,28 +55,28 @@ uint64_t pass_event_hash(const struct balancers_event *e);
 /* Adds the IPAllocated Event for p->current. */
 void pass_event_allocated(struct pass *p);
 /* Reports whether the IPs in the status came from a pool that exists but is now invalid. */
-bool pass_is_on_hold(const struct pass *p);
+bool pass_has_invalid_pool(const struct pass *p);
 /* Returns an allocation's backend key and sharing key as one string in the result's arena. */
-const char *pass_identity(const struct pass *p, const struct alloc_booking *b);
+const char *pass_identity(const struct pass *p, const struct alloc_info *b);
 /* Sorts a pair of IPs as strings, the order in which the status lists requested IPs. */
 void pass_sort_as_text(struct alloc_ips *ips);
 /* Allocates the requested IPs, or any if none are requested. Sets p->current, or err on failure. */
-bool pass_get_addresses(struct pass *p, struct err *err);
+bool pass_assign_ips(struct pass *p, struct err *err);
 /* Adds the AllocationFailed Event and condition to the result. */
 void pass_explain_failure(struct pass *p, const struct err *err);
 /* Sets the condition that lists each IP with its pool and explains a missing IP family. */
-void pass_explain_allocated(struct pass *p, const struct alloc_booking *b);
+void pass_explain_allocated(struct pass *p, const struct alloc_info *b);
 /* Returns whether ips suit the Service's IP families and policy. */
 bool pass_fits_families(const struct pass *p, const struct alloc_ips *ips);
 /* Returns whether svc is a LoadBalancer of our class. */
-bool balancers_serves(const struct balancers *s, const struct service *svc);
+bool balancers_manages(const struct balancers *s, const struct service *svc);
 /* Returns the first status condition of this type, or NULL. */
 const struct api_condition *balancers_find_condition(const struct service *svc, const char *type);
 
 /* ---- ownership.c; `allocated` is the Service's allocation before the pass ---- */
 
 /* Returns when we assigned the IPs in the status (wall clock), or 0 if that is not recorded. */
-usec_t balancers_since(const struct service *svc);
+usec_t balancers_assigned_at(const struct service *svc);
 /* Calls allocator_claim() and wakes waiting Services if that released an IP. */
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n);
 /* Claims the IPs in the status and in spec.externalIPs. */

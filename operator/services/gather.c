@@ -9,59 +9,60 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-struct gather {
+struct config_loader {
 	enum bgp_backend backend;
-	struct news *news;
-	struct table good; /* name -> struct ipaddresspool: last valid version of an edited pool */
+	struct outbox *outbox;
+	struct table
+		last_valid; /* name -> struct ipaddresspool: last valid version of an edited pool */
 	struct config *config;
-	struct strs broken;
-	struct arena *broken_arena;
+	struct strs invalid_pools;
+	struct arena *invalid_pools_arena;
 	struct buf errors;
 };
 
-struct gather *gather_new(enum bgp_backend backend, struct news *news)
+struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox)
 {
-	struct gather *g = xcalloc(1, sizeof(*g));
+	struct config_loader *g = xcalloc(1, sizeof(*g));
 
 	g->backend = backend;
-	g->news = news;
-	table_init(&g->good);
+	g->outbox = outbox;
+	table_init(&g->last_valid);
 	return g;
 }
 
-static void drop_good(struct gather *g, const char *name)
+static void drop_last_valid(struct config_loader *g, const char *name)
 {
-	struct ipaddresspool *old = table_del(&g->good, name);
+	struct ipaddresspool *old = table_del(&g->last_valid, name);
 
 	if (old)
 		arena_free(old->obj.arena);
 }
 
-struct gather *gather_free(struct gather *g)
+struct config_loader *config_loader_free(struct config_loader *g)
 {
 	if (!g)
 		return NULL;
-	table_for_each (&g->good, e)
+	table_for_each (&g->last_valid, e)
 		arena_free(((struct ipaddresspool *)e->value)->obj.arena);
-	table_fini(&g->good);
+	table_fini(&g->last_valid);
 	config_free(g->config);
-	arena_free(g->broken_arena);
+	arena_free(g->invalid_pools_arena);
 	buf_fini(&g->errors);
 	free(g);
 	return NULL;
 }
 
-const struct config *gather_config(const struct gather *g)
+const struct config *config_loader_config(const struct config_loader *g)
 {
 	return g->config;
 }
 
-const struct strs *gather_broken(const struct gather *g)
+const struct strs *config_loader_invalid_pools(const struct config_loader *g)
 {
-	return &g->broken;
+	return &g->invalid_pools;
 }
 
-const char *gather_errors(const struct gather *g)
+const char *config_loader_errors(const struct config_loader *g)
 {
 	return buf_str(&g->errors);
 }
@@ -69,28 +70,28 @@ const char *gather_errors(const struct gather *g)
 /* ---- changes ---- */
 
 /* Reports whether the pool's cached version passed validation in the last build. */
-static bool was_good(const struct gather *g, const char *pool)
+static bool was_valid(const struct config_loader *g, const char *pool)
 {
-	return g->config && config_find_pool(g->config, pool) && !table_find(&g->good, pool);
+	return g->config && config_find_pool(g->config, pool) && !table_find(&g->last_valid, pool);
 }
 
-static bool pool_changed(struct gather *g, const struct api_object *before,
+static bool pool_changed(struct config_loader *g, const struct api_object *before,
 			 const struct api_object *after)
 {
 	if (before && after && before->meta.generation == after->meta.generation &&
 	    before->meta.generation != 0 && strcmp(before->meta.uid, after->meta.uid) == 0)
 		return false; /* The spec is unchanged. */
-	if (before && after && was_good(g, before->meta.name)) {
-		arena_hold(before->arena); /* The cache is about to release the object. */
-		table_set(&g->good, before->meta.name, (void *)(uintptr_t)before);
+	if (before && after && was_valid(g, before->meta.name)) {
+		arena_ref(before->arena); /* The cache is about to release the object. */
+		table_set(&g->last_valid, before->meta.name, (void *)(uintptr_t)before);
 	}
 	if (!after)
-		drop_good(g, before->meta.name);
+		drop_last_valid(g, before->meta.name);
 	return true;
 }
 
-bool gather_changed(struct gather *g, const struct api_object *before,
-		    const struct api_object *after)
+bool config_loader_changed(struct config_loader *g, const struct api_object *before,
+			   const struct api_object *after)
 {
 	switch ((before ? before : after)->kind) {
 	case API_IPADDRESSPOOL:
@@ -116,13 +117,13 @@ static bool has_error(const struct config_report *r, const struct api_object *ob
 }
 
 /* Replaces each invalid pool with its last valid version. Returns true if any was replaced. */
-static bool use_last_good(struct gather *g, const struct config_report *report,
-			  const struct ipaddresspool **pools, size_t n)
+static bool use_last_valid(struct config_loader *g, const struct config_report *report,
+			   const struct ipaddresspool **pools, size_t n)
 {
 	bool any = false;
 
 	for (size_t i = 0; i < n && report->n_errors > 0; i++) {
-		struct ipaddresspool *old = table_find(&g->good, pools[i]->obj.meta.name);
+		struct ipaddresspool *old = table_find(&g->last_valid, pools[i]->obj.meta.name);
 
 		if (!old || !has_error(report, &pools[i]->obj))
 			continue;
@@ -133,25 +134,25 @@ static bool use_last_good(struct gather *g, const struct config_report *report,
 }
 
 /* Drops the saved versions of pools that are valid again. */
-static void forget_unused(struct gather *g, const struct objects *in)
+static void prune_last_valid(struct config_loader *g, const struct objects *in)
 {
 	struct table used;
 
 	table_init(&used);
 	for (size_t i = 0; i < in->n_pools; i++)
-		if (table_find(&g->good, in->pools[i]->obj.meta.name) == in->pools[i])
+		if (table_find(&g->last_valid, in->pools[i]->obj.meta.name) == in->pools[i])
 			table_set(&used, in->pools[i]->obj.meta.name, g);
-	table_for_each (&g->good, e) {
+	table_for_each (&g->last_valid, e) {
 		if (!table_find(&used, e->key)) {
 			_cleanup_free_ char *name = xstrdup(e->key);
 
-			drop_good(g, name);
+			drop_last_valid(g, name);
 		}
 	}
 	table_fini(&used);
 }
 
-static void note_errors(struct gather *g, const struct config_report *report)
+static void record_errors(struct config_loader *g, const struct config_report *report)
 {
 	_cleanup_(buf_fini) struct buf before = g->errors;
 
@@ -167,31 +168,31 @@ static void note_errors(struct gather *g, const struct config_report *report)
 			   f->field[0] ? ": " : "", f->message);
 	}
 	if (g->errors.len && strcmp(buf_str(&before), buf_str(&g->errors)) != 0)
-		news_log(g->news, LOG_ERROR,
-			 "failed to parse the configuration; invalid objects are ignored or keep "
-			 "their last valid version",
-			 "error", buf_str(&g->errors), NULL);
+		outbox_log(g->outbox, LOG_ERROR,
+			   "failed to parse the configuration; invalid objects are ignored or keep "
+			   "their last valid version",
+			   "error", buf_str(&g->errors), NULL);
 }
 
 /* Records the pools that were left out of the configuration. Returns true if the list changed. */
-static bool note_broken(struct gather *g, const struct objects *in)
+static bool record_invalid_pools(struct config_loader *g, const struct objects *in)
 {
 	struct arena *a = arena_new();
 	const char **names = arena_calloc(a, in->n_pools + 1, sizeof(*names));
-	struct strs broken = {names, 0};
+	struct strs invalid_pools = {names, 0};
 
 	for (size_t i = 0; i < in->n_pools; i++)
 		if (!config_find_pool(g->config, in->pools[i]->obj.meta.name))
-			names[broken.n++] = arena_strdup(a, in->pools[i]->obj.meta.name);
-	bool changed = !strs_equal(&broken, &g->broken);
+			names[invalid_pools.n++] = arena_strdup(a, in->pools[i]->obj.meta.name);
+	bool changed = !strs_equal(&invalid_pools, &g->invalid_pools);
 
-	arena_free(g->broken_arena);
-	g->broken_arena = a;
-	g->broken = broken;
+	arena_free(g->invalid_pools_arena);
+	g->invalid_pools_arena = a;
+	g->invalid_pools = invalid_pools;
 	return changed;
 }
 
-static struct config *build(struct gather *g, struct objects *in, struct arena *a)
+static struct config *build(struct config_loader *g, struct objects *in, struct arena *a)
 {
 	struct config_options opt = {.backend = g->backend};
 	const struct ipaddresspool **pools =
@@ -200,8 +201,8 @@ static struct config *build(struct gather *g, struct objects *in, struct arena *
 	struct config *config;
 
 	config_build(in, &opt, &config, &report);
-	note_errors(g, report);
-	bool replaced = use_last_good(g, report, pools, in->n_pools);
+	record_errors(g, report);
+	bool replaced = use_last_valid(g, report, pools, in->n_pools);
 
 	config_report_free(report);
 	if (!replaced)
@@ -213,22 +214,22 @@ static struct config *build(struct gather *g, struct objects *in, struct arena *
 	return config;
 }
 
-bool gather_build(struct gather *g, const struct world *world, struct config **old)
+bool config_loader_build(struct config_loader *g, const struct cache *cache, struct config **old)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct objects in;
 
-	world_objects(world, a, &in);
+	cache_config_objects(cache, a, &in);
 	in.n_nodes = in.n_peers = 0; /* cached for other modules */
 
 	struct config *config = build(g, &in, a);
 	bool same = g->config && config_equal(g->config, config);
 
-	forget_unused(g, &in);
+	prune_last_valid(g, &in);
 	*old = same ? NULL : g->config;
 	if (same)
 		config_free(config);
 	else
 		g->config = config;
-	return note_broken(g, &in) || !same;
+	return record_invalid_pools(g, &in) || !same;
 }

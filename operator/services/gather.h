@@ -10,24 +10,24 @@
 #include "metallb/news.h"
 #include "metallb/world.h"
 
-struct gather;
+struct config_loader;
 
 /* Validation errors are logged through `outbox`, which is borrowed. */
-struct gather *gather_new(enum bgp_backend backend, struct news *news);
-struct gather *gather_free(struct gather *g); /* Accepts and returns NULL. */
+struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox);
+struct config_loader *config_loader_free(struct config_loader *g); /* Accepts and returns NULL. */
 /* Handles a cache update. Returns true if the configuration must be rebuilt. */
-bool gather_changed(struct gather *g, const struct api_object *before,
-		    const struct api_object *after);
+bool config_loader_changed(struct config_loader *g, const struct api_object *before,
+			   const struct api_object *after);
 /*
  * Rebuilds the configuration. Returns true if it or the set of invalid pools changed. *old receives
  * the replaced configuration or NULL; the caller frees it once it is no longer in use.
  */
-bool gather_build(struct gather *g, const struct world *world, struct config **old);
+bool config_loader_build(struct config_loader *g, const struct cache *cache, struct config **old);
 /* Returns the current configuration (borrowed), or NULL before the first build. */
-const struct config *gather_config(const struct gather *g);
+const struct config *config_loader_config(const struct config_loader *g);
 /* Returns the names of invalid pools that have no known valid version. */
-const struct strs *gather_broken(const struct gather *g);
+const struct strs *config_loader_invalid_pools(const struct config_loader *g);
 /* Returns the validation errors, one per line, or "". */
-const char *gather_errors(const struct gather *g);
+const char *config_loader_errors(const struct config_loader *g);
 
 #endif

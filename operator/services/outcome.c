@@ -71,12 +71,12 @@ void pass_event_allocated(struct pass *p)
 	_cleanup_(buf_fini) struct buf text = {0};
 	char ip[IP_STR_MAX];
 
-	for (size_t i = 0; i < p->held.n; i++)
-		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->held.ip[i], ip));
+	for (size_t i = 0; i < p->current.n; i++)
+		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
 	pass_event(p, false, BALANCERS_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
 }
 
-const char *pass_identity(const struct pass *p, const struct alloc_booking *b)
+const char *pass_identity(const struct pass *p, const struct alloc_info *b)
 {
 	return arena_printf(p->out->arena, "%s%s", b->backend_key, b->sharing_key);
 }
@@ -86,14 +86,14 @@ static bool names_invalid_pool(const struct pass *p, const char *pools)
 {
 	size_t n = strcspn(pools, ",");
 
-	return table_find_n(&p->s->broken, pools, n) ||
-	       (pools[n] && table_find(&p->s->broken, pools + n + 1));
+	return table_find_n(&p->s->invalid_pools, pools, n) ||
+	       (pools[n] && table_find(&p->s->invalid_pools, pools + n + 1));
 }
 
-bool pass_is_on_hold(const struct pass *p)
+bool pass_has_invalid_pool(const struct pass *p)
 {
 	const struct service *svc = p->svc;
-	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM);
+	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
 	struct ip ip;
 
 	if (!pools || !names_invalid_pool(p, pools))
@@ -118,34 +118,34 @@ void pass_sort_as_text(struct alloc_ips *ips)
 
 /* ---- allocation ---- */
 
-static bool get_requested(struct pass *p, struct err *err)
+static bool assign_requested(struct pass *p, struct err *err)
 {
 	bool fam[FAM_COUNT];
 
 	(void)request_families_of(&p->request, fam, NULL); /* validated by request_ips() */
-	if (fam[FAM_V4] != p->want.fam[FAM_V4] || fam[FAM_V6] != p->want.fam[FAM_V6])
+	if (fam[FAM_V4] != p->constraints.fam[FAM_V4] || fam[FAM_V6] != p->constraints.fam[FAM_V6])
 		return err_set(err, "the requested IPs are %s, but the Service is %s",
 			       p->request.n == 2 ? "IPv4 and IPv6" : fam_name(fam[FAM_V6]),
-			       p->want.fam[FAM_V4] && p->want.fam[FAM_V6]
+			       p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6]
 				       ? "IPv4 and IPv6"
-				       : fam_name(p->want.fam[FAM_V6]));
-	for (size_t i = 0; i < p->request.n && p->want.pool[0]; i++) {
+				       : fam_name(p->constraints.fam[FAM_V6]));
+	for (size_t i = 0; i < p->request.n && p->constraints.pool[0]; i++) {
 		const char *pool = allocator_pool_of(p->s->alloc, &p->request.ip[i]);
 
-		if (pool && strcmp(pool, p->want.pool) != 0)
+		if (pool && strcmp(pool, p->constraints.pool) != 0)
 			return err_set(err,
 				       "the requested IP is in pool %s, but annotation %s requests "
 				       "pool %s",
-				       pool, ANNOTATION_POOL, p->want.pool);
+				       pool, ANNOTATION_POOL, p->constraints.pool);
 	}
-	p->by_pools = true;
-	if (!allocator_assign(p->s->alloc, &p->who, &p->request, ALLOC_REQUESTED, err))
+	p->pools_searched = true;
+	if (!allocator_assign(p->s->alloc, &p->requester, &p->request, ALLOC_REQUESTED, err))
 		return false;
-	p->held = p->request;
+	p->current = p->request;
 	return true;
 }
 
-static void warn_of_nodes(struct pass *p)
+static void warn_about_node_ips(struct pass *p)
 {
 	char text[IP_STR_MAX];
 
@@ -159,33 +159,34 @@ static void warn_of_nodes(struct pass *p)
 	}
 }
 
-bool pass_get_addresses(struct pass *p, struct err *err)
+bool pass_assign_ips(struct pass *p, struct err *err)
 {
 	struct alloc_ips old;
 
 	if (!p->request_ok)
-		return err_set(err, "%s", p->why_request.msg);
+		return err_set(err, "%s", p->request_error.msg);
 	if (!p->families_known)
-		return err_set(err, "%s", p->why_families.msg);
+		return err_set(err, "%s", p->families_error.msg);
 	if (p->request.n > 0) {
-		if (!get_requested(p, err))
+		if (!assign_requested(p, err))
 			return false;
 		pass_event_allocated(p);
-		warn_of_nodes(p);
+		warn_about_node_ips(p);
 		return true;
 	}
-	if (p->s->opt.remember && memory_find(p->s->memory, p->who.key, p->wall, &old)) {
-		p->want.prefer = old.ip;
-		p->want.n_prefer = old.n;
+	if (p->s->opt.reuse_released_ips &&
+	    released_ips_find(p->s->released_ips, p->requester.key, p->wall, &old)) {
+		p->constraints.prefer = old.ip;
+		p->constraints.n_prefer = old.n;
 	}
-	p->by_pools =
-		!(p->want.fam[FAM_V4] && p->want.fam[FAM_V6] && p->want.policy == ALLOC_SINGLE);
-	bool ok = allocator_allocate(p->s->alloc, &p->who, &p->want, &p->held, err);
+	p->pools_searched = !(p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6] &&
+			      p->constraints.policy == ALLOC_SINGLE);
+	bool ok = allocator_allocate(p->s->alloc, &p->requester, &p->constraints, &p->current, err);
 
-	p->want.prefer = NULL;
-	p->want.n_prefer = 0;
+	p->constraints.prefer = NULL;
+	p->constraints.n_prefer = 0;
 	if (ok) {
-		memory_del(p->s->memory, p->who.key);
+		released_ips_del(p->s->released_ips, p->requester.key);
 		pass_event_allocated(p);
 	}
 	return ok;
@@ -195,7 +196,8 @@ bool pass_get_addresses(struct pass *p, struct err *err)
 
 static void explain_pools(struct pass *p, size_t max, struct buf *out)
 {
-	allocator_explain(p->s->alloc, &p->who, &p->want, &p->request, p->want.fam, max, out);
+	allocator_explain(p->s->alloc, &p->requester, &p->constraints, &p->request,
+			  p->constraints.fam, max, out);
 }
 
 void pass_explain_failure(struct pass *p, const struct err *err)
@@ -203,8 +205,9 @@ void pass_explain_failure(struct pass *p, const struct err *err)
 	_cleanup_(buf_fini) struct buf event = {0}, condition = {0};
 
 	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
-	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->who.key, buf_str(&condition));
-	if (p->s->opt.explain && p->by_pools) {
+	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
+		   buf_str(&condition));
+	if (p->s->opt.explain && p->pools_searched) {
 		buf_add_str(&event, ": ");
 		explain_pools(p, event.len < EVENT_TEXT_MAX ? EVENT_TEXT_MAX - event.len : 0,
 			      &event);
@@ -219,7 +222,7 @@ void pass_explain_failure(struct pass *p, const struct err *err)
 	};
 }
 
-void pass_explain_allocated(struct pass *p, const struct alloc_booking *b)
+void pass_explain_allocated(struct pass *p, const struct alloc_info *b)
 {
 	_cleanup_(buf_fini) struct buf text = {0};
 	char ip[IP_STR_MAX];
@@ -232,8 +235,8 @@ void pass_explain_allocated(struct pass *p, const struct alloc_booking *b)
 		bool fam[FAM_COUNT] = {missing == FAM_V4, missing == FAM_V6};
 
 		buf_printf(&text, "; no %s address: ", fam_name(missing));
-		allocator_explain(p->s->alloc, &p->who, &p->want, NULL, fam, CONDITION_TEXT_MAX,
-				  &text);
+		allocator_explain(p->s->alloc, &p->requester, &p->constraints, NULL, fam,
+				  CONDITION_TEXT_MAX, &text);
 	}
 	p->out->condition = (struct balancers_condition){
 		.wanted = true,

@@ -8,7 +8,7 @@
 
 void pass_claim(struct pass *p, enum alloc_claim kind, const struct ip *ips, size_t n)
 {
-	p->s->recheck |= allocator_claim(p->s->alloc, &p->who, kind, ips, n);
+	p->s->recheck |= allocator_claim(p->s->alloc, &p->requester, kind, ips, n);
 }
 
 static void claim_field(struct pass *p, enum alloc_claim kind, const struct strs *field)
@@ -44,12 +44,12 @@ static bool status_is_ours(const struct service *svc)
 	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
 	if (!c)
-		return request_annotation(svc, ANNOTATION_FROM)[0] != '\0';
+		return request_annotation(svc, ANNOTATION_FROM_POOL)[0] != '\0';
 	return strcmp(c->reason, balancers_reason_text(BALANCERS_INVALID_REQUEST)) == 0 ||
 	       condition_lists(c, svc->ingress.items[0]);
 }
 
-usec_t balancers_since(const struct service *svc)
+usec_t balancers_assigned_at(const struct service *svc)
 {
 	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 
@@ -58,7 +58,7 @@ usec_t balancers_since(const struct service *svc)
 
 int64_t balancers_precedence(const struct service *svc)
 {
-	usec_t since = balancers_since(svc);
+	usec_t since = balancers_assigned_at(svc);
 
 	if (since)
 		return since;
@@ -72,11 +72,11 @@ void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated)
 	struct balancers_result *out = p->out;
 	size_t n = 0;
 
-	if (out->keep || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
-	    !balancers_serves(p->s, p->svc) || status_is_ours(p->svc) ||
+	if (out->keep_ips || out->ips.n > 0 || p->svc->ingress.n == 0 || p->duplicate ||
+	    !balancers_manages(p->s, p->svc) || status_is_ours(p->svc) ||
 	    (allocated->n > 0 && alloc_ips_equal(allocated, &p->status)))
 		return;
-	out->keep = true;
+	out->keep_ips = true;
 	for (size_t i = 0; i < out->n_events; i++)
 		if (out->events[i].reason != BALANCERS_CLEARED &&
 		    out->events[i].reason != BALANCERS_STATUS_FAMILY)
@@ -99,7 +99,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 		struct ip ip;
 
 		if (!request_parse_legacy_ip(field->items[i], &ip) ||
-		    alloc_ips_contain(allocated, &ip) || alloc_ips_contain(&p->held, &ip))
+		    alloc_ips_contain(allocated, &ip) || alloc_ips_contain(&p->current, &ip))
 			continue;
 		const char *owner = allocator_owner_of(p->s->alloc, &ip);
 
@@ -111,7 +111,7 @@ static void report_field(struct pass *p, const char *name, const struct strs *fi
 		r->message = arena_printf(
 			arena,
 			"%s is in %s of Service %s but is allocated to Service %s, which keeps it",
-			text, name, p->who.key, owner);
+			text, name, p->requester.key, owner);
 		r->next = first;
 		first = r;
 	}

@@ -10,19 +10,20 @@
 #include "operator/services/balancers.h"
 #include "operator/services/reconcile.h"
 
-struct parts {
+struct reconcile_context {
 	const struct reconcile_spec *spec;
-	const struct world *world;
+	const struct cache *cache;
 	struct balancers *balancers;
-	struct news *news;
-	usec_t epoch;      /* wall-clock time minus monotonic time */
-	usec_t pools_from; /* earliest monotonic time of the next pool status check */
+	struct outbox *outbox;
+	usec_t wall_offset;   /* wall-clock time minus monotonic time */
+	usec_t pool_check_at; /* earliest monotonic time of the next pool status check */
 };
 
 /* Enqueues `key` in the API writer for `target`. */
-static inline void parts_touch(const struct parts *p, enum reconcile_kept what, const char *key)
+static inline void reconcile_enqueue(const struct reconcile_context *p,
+				     enum reconcile_target target, const char *key)
 {
-	p->spec->touch(p->spec->user, what, key);
+	p->spec->enqueue(p->spec->user, target, key);
 }
 
 #endif

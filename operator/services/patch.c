@@ -23,9 +23,9 @@ static bool ingress_differs(const struct service *svc, const struct balancers_re
 
 static bool pool_differs(const struct service *svc, const struct balancers_result *r)
 {
-	const char *now = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM);
+	const char *current = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
 
-	return now && r->pool ? strcmp(now, r->pool) != 0 : now || r->pool;
+	return current && r->pool ? strcmp(current, r->pool) != 0 : current || r->pool;
 }
 
 const struct api_condition *balancers_find_condition(const struct service *svc, const char *type)
@@ -49,32 +49,32 @@ static bool message_differs(const char *stored, const char *wanted)
 /* Returns whether the history condition must be written. Its time is that of the last IP change. */
 static bool history_differs(const struct service *svc, const struct balancers_result *r)
 {
-	const struct api_condition *now = balancers_find_condition(svc, BALANCERS_HISTORY);
+	const struct api_condition *current = balancers_find_condition(svc, BALANCERS_HISTORY);
 
-	return r->history && (strcmp(now ? now->message : "", r->history) != 0 ||
-			      (now && ingress_differs(svc, r)));
+	return r->history && (strcmp(current ? current->message : "", r->history) != 0 ||
+			      (current && ingress_differs(svc, r)));
 }
 
 static bool condition_differs(const struct service *svc, const struct balancers_result *r)
 {
-	const struct api_condition *now =
+	const struct api_condition *current =
 		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
-	const struct balancers_condition *want = &r->condition;
+	const struct balancers_condition *desired = &r->condition;
 
 	if (r->keep_condition)
 		return false;
-	if (!want->wanted || !now)
-		return want->wanted != (now != NULL);
-	return strcmp(now->status, want->status ? "True" : "False") != 0 ||
-	       strcmp(now->reason, balancers_reason_text(want->reason)) != 0 ||
-	       message_differs(now->message, want->message);
+	if (!desired->wanted || !current)
+		return desired->wanted != (current != NULL);
+	return strcmp(current->status, desired->status ? "True" : "False") != 0 ||
+	       strcmp(current->reason, balancers_reason_text(desired->reason)) != 0 ||
+	       message_differs(current->message, desired->message);
 }
 
 /* Appends all conditions, including other controllers', because a merge patch replaces lists. */
 static void add_conditions(struct buf *out, const struct service *svc,
 			   const struct balancers_result *r, usec_t wall)
 {
-	const struct api_condition *now =
+	const struct api_condition *current =
 		balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
 	const char *status = r->condition.status ? "True" : "False";
 	const char *sep = "";
@@ -82,7 +82,7 @@ static void add_conditions(struct buf *out, const struct service *svc,
 
 	buf_add_str(out, "\"conditions\":[");
 	for (size_t i = 0; i < svc->n_conditions; i++) {
-		if (&svc->conditions[i] == now ||
+		if (&svc->conditions[i] == current ||
 		    (history && strcmp(svc->conditions[i].type, BALANCERS_HISTORY) == 0))
 			continue;
 		buf_add_str(out, sep);
@@ -103,8 +103,9 @@ static void add_conditions(struct buf *out, const struct service *svc,
 		sep = ",";
 	}
 	if (r->condition.wanted) {
-		bool same = now && strcmp(now->status, status) == 0 && now->last_transition;
-		usec_t changed = same ? now->last_transition : wall;
+		bool same =
+			current && strcmp(current->status, status) == 0 && current->last_transition;
+		usec_t changed = same ? current->last_transition : wall;
 
 		buf_add_str(out, sep);
 		api_condition_format(
@@ -156,10 +157,10 @@ static void add_ingress(struct buf *out, const struct service *svc,
 bool balancers_patch(const struct service *svc, const struct balancers_result *r, bool conditions,
 		     usec_t wall, struct buf *out)
 {
-	bool ingress = r->ours && !r->keep && ingress_differs(svc, r);
-	bool pool = r->ours && !r->keep && pool_differs(svc, r);
+	bool ingress = r->managed && !r->keep_ips && ingress_differs(svc, r);
+	bool pool = r->managed && !r->keep_ips && pool_differs(svc, r);
 	bool condition =
-		r->ours && conditions && (condition_differs(svc, r) || history_differs(svc, r));
+		r->managed && conditions && (condition_differs(svc, r) || history_differs(svc, r));
 
 	if (!ingress && !pool && !condition)
 		return false;
@@ -167,7 +168,7 @@ bool balancers_patch(const struct service *svc, const struct balancers_result *r
 		return true;
 	buf_json(out, "{'metadata':{'resourceVersion':%s", svc->obj.meta.resource_version);
 	if (pool)
-		buf_json(out, ",'annotations':{'" ANNOTATION_FROM "':%s}", r->pool);
+		buf_json(out, ",'annotations':{'" ANNOTATION_FROM_POOL "':%s}", r->pool);
 	buf_add_str(out, "},\"status\":{");
 	if (ingress)
 		add_ingress(out, svc, r);

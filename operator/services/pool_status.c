@@ -3,18 +3,19 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SETTLE    (50 * USEC_PER_MSEC) /* delay before the check and again before the write */
-#define LOOK_EACH (2 * USEC_PER_SEC)   /* rate limit: every speaker watches the pools */
-#define ALL_POOLS ""                   /* the queue key for checking all pools */
+#define DEBOUNCE_DELAY (50 * USEC_PER_MSEC) /* delay before the check and again before the write   \
+					     */
+#define CHECK_INTERVAL (2 * USEC_PER_SEC)   /* rate limit: every speaker watches the pools */
+#define ALL_POOLS      ""                   /* the queue key for checking all pools */
 
-void pool_status_touch(const struct parts *p)
+void pool_status_enqueue(const struct reconcile_context *p)
 {
-	parts_touch(p, RECONCILE_POOLS, ALL_POOLS);
+	reconcile_enqueue(p, RECONCILE_POOLS, ALL_POOLS);
 }
 
-static const struct ipaddresspool *pool_find(const struct parts *p, const char *name)
+static const struct ipaddresspool *pool_find(const struct reconcile_context *p, const char *name)
 {
-	return world_find(p->world, API_IPADDRESSPOOL, p->spec->ns, name);
+	return cache_find(p->cache, API_IPADDRESSPOOL, p->spec->ns, name);
 }
 
 static bool differs(const struct ipaddresspool *pool, const struct alloc_counters *c)
@@ -25,7 +26,7 @@ static bool differs(const struct ipaddresspool *pool, const struct alloc_counter
 	       pool->available_v6 != c->available[FAM_V6];
 }
 
-static void look_at_all(struct parts *p, usec_t now)
+static void check_all_pools(struct reconcile_context *p, usec_t now)
 {
 	const struct allocator *a = balancers_allocator(p->balancers);
 
@@ -36,28 +37,28 @@ static void look_at_all(struct parts *p, usec_t now)
 		const struct ipaddresspool *pool = pool_find(p, c.pool);
 
 		if (pool && differs(pool, &c)) {
-			parts_touch(p, RECONCILE_POOLS, c.pool);
-			p->pools_from = now + LOOK_EACH;
+			reconcile_enqueue(p, RECONCILE_POOLS, c.pool);
+			p->pool_check_at = now + CHECK_INTERVAL;
 		}
 	}
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct parts *p = user;
+	struct reconcile_context *p = user;
 	const struct allocator *a = balancers_allocator(p->balancers);
 	const struct ipaddresspool *pool = pool_find(p, key);
 	struct alloc_counters c = {0};
 
-	if (strcmp(key, ALL_POOLS) == 0 && now < p->pools_from)
-		step->again = p->pools_from;
+	if (strcmp(key, ALL_POOLS) == 0 && now < p->pool_check_at)
+		step->requeue_at = p->pool_check_at;
 	else if (strcmp(key, ALL_POOLS) == 0)
-		look_at_all(p, now);
+		check_all_pools(p, now);
 	for (size_t i = 0; pool && i < allocator_n_pools(a); i++) {
 		allocator_counters(a, i, &c);
 		if (strcmp(c.pool, key) != 0 || !differs(pool, &c))
 			continue;
-		step->verb = KEEP_MERGE;
+		step->verb = WRITER_MERGE_PATCH;
 		step->ref = (struct kube_ref){&kube_ipaddresspools, p->spec->ns, key, "status"};
 		buf_json(&step->body,
 			 "{'status':{'assignedIPv4':%" PRId64 ",'assignedIPv6':%" PRId64
@@ -75,13 +76,13 @@ static const char *version(void *user, const char *key)
 	return pool ? pool->obj.meta.resource_version : "";
 }
 
-struct keep_spec pool_status_keep_spec(struct parts *p)
+struct writer_spec pool_status_writer_spec(struct reconcile_context *p)
 {
-	return (struct keep_spec){
-		.problem = "failed to update IPAddressPool status",
-		.next = next,
+	return (struct writer_spec){
+		.failure_message = "failed to update IPAddressPool status",
+		.next = next_request,
 		.version = version,
 		.user = p,
-		.settle = SETTLE,
+		.debounce = DEBOUNCE_DELAY,
 	};
 }

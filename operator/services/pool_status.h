@@ -8,8 +8,8 @@
 #include "operator/services/parts.h"
 
 /* Schedules a check of all pools. Call this when an allocation or a pool's status changes. */
-void pool_status_touch(const struct parts *p);
+void pool_status_enqueue(const struct reconcile_context *p);
 /* Returns the spec of the API writer for pool status. p is borrowed. */
-struct keep_spec pool_status_keep_spec(struct parts *p);
+struct writer_spec pool_status_writer_spec(struct reconcile_context *p);
 
 #endif

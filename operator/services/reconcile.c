@@ -20,39 +20,39 @@
 
 #define WRITES_MAX 64u /* concurrent Service status writes */
 /* The queue key for retrying pending Services. It is processed after all earlier changes. */
-#define WAITING ""
+#define PENDING_KEY ""
 
 struct reconcile {
 	struct reconcile_spec spec;
-	struct parts parts;
-	struct news news;
-	struct gather *gather;
+	struct reconcile_context ctx;
+	struct outbox outbox;
+	struct config_loader *config_loader;
 	struct writes *writes;
-	struct remember *remember;
+	struct released_store *released_store;
 	struct config_state *state;
-	bool adopted, leaves, config_dirty, nodes_dirty;
-	struct reconcile_figures figures;
+	bool adopted, draining, config_dirty, nodes_dirty;
+	struct reconcile_metrics metrics;
 };
 
-static void touch(const struct reconcile *r, const char *key)
+static void enqueue(const struct reconcile *r, const char *key)
 {
-	parts_touch(&r->parts, RECONCILE_SERVICES, key);
+	reconcile_enqueue(&r->ctx, RECONCILE_SERVICES, key);
 }
 
 /* ---- inputs ---- */
 
 /* Prefilter: only Services whose JSON contains one of these strings are decoded. */
-static const char *const service_marks[] = {"LoadBalancer", "\"ingress\"", "\"externalIPs\"",
-					    "metallb", NULL};
+static const char *const service_prefilter[] = {"LoadBalancer", "\"ingress\"", "\"externalIPs\"",
+						"metallb", NULL};
 
-static bool has_our_marks(struct json_object *json)
+static bool is_relevant(struct json_object *json)
 {
 	struct json_object *status = kube_json_get(json, "status");
 	struct json_object *meta = kube_json_get(json, "metadata");
 
 	return kube_json_get(kube_json_get(status, "loadBalancer"), "ingress") ||
 	       kube_json_get(kube_json_get(json, "spec"), "externalIPs") ||
-	       kube_json_get(kube_json_get(meta, "annotations"), ANNOTATION_FROM) ||
+	       kube_json_get(kube_json_get(meta, "annotations"), ANNOTATION_FROM_POOL) ||
 	       writes_find_condition(json);
 }
 
@@ -62,37 +62,39 @@ static void *decode_service(struct json_object *json, struct err *err)
 	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
 
 	err->msg[0] = '\0';
-	return strcmp(type, "LoadBalancer") == 0 || has_our_marks(json)
+	return strcmp(type, "LoadBalancer") == 0 || is_relevant(json)
 		       ? api_decode(API_SERVICE, json, err)
 		       : NULL;
 }
 
-size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCILE_WANTS_MAX])
+size_t reconcile_watched_kinds(const struct reconcile *r,
+			       struct cache_subscription out[RECONCILE_KINDS_MAX])
 {
-	const struct world_want wants[RECONCILE_WANTS_MAX] = {
+	const struct cache_subscription kinds[RECONCILE_KINDS_MAX] = {
 		/* Node IPs are not allocated. Startup waits for one IP of each type only. */
-		{API_NODE, .bare = true, .listed = true},
+		{API_NODE, .no_metadata = true, .full_lists = true},
 		{API_IPADDRESSPOOL, r->spec.ns},
 		{API_COMMUNITY, r->spec.ns},
 		{API_NAMESPACE},
 		{API_POD, CONTROL_PLANE_NAMESPACE, CONTROL_PLANE_SELECTOR},
 		{API_CONFIGURATIONSTATE, r->spec.ns, .only = "controller", .optional = true,
-		 .may_lack = true},
+		 .allow_missing = true},
 		/*
 		 * Allocation waits for the full list, so large pages save time. Services come last
 		 * because libcurl starts the most recently added request first.
 		 */
-		{API_SERVICE, .decode = decode_service, .marks = service_marks, .page = 5000},
+		{API_SERVICE, .decode = decode_service, .prefilter = service_prefilter,
+		 .page_size = 5000},
 	};
 	size_t first = r->spec.services.alloc.avoid_nodes ? 0 : 1;
 
-	memcpy(out, &wants[first], sizeof(wants) - first * sizeof(*wants));
-	return RECONCILE_WANTS_MAX - first;
+	memcpy(out, &kinds[first], sizeof(kinds) - first * sizeof(*kinds));
+	return RECONCILE_KINDS_MAX - first;
 }
 
-void reconcile_set_world(struct reconcile *r, const struct world *world)
+void reconcile_set_cache(struct reconcile *r, const struct cache *cache)
 {
-	r->parts.world = world;
+	r->ctx.cache = cache;
 }
 
 static void service_changed(struct reconcile *r, const char *key, const struct service *before,
@@ -101,15 +103,15 @@ static void service_changed(struct reconcile *r, const char *key, const struct s
 	if (!r->adopted)
 		return;
 	if (before && (!after || strcmp(before->obj.meta.uid, after->obj.meta.uid) != 0)) {
-		balancers_forget(r->parts.balancers, key, wall);
-		remember_touch(r->remember);
-		pool_status_touch(&r->parts);
-		touch(r, WAITING);
+		balancers_release(r->ctx.balancers, key, wall);
+		released_store_enqueue(r->released_store);
+		pool_status_enqueue(&r->ctx);
+		enqueue(r, PENDING_KEY);
 	}
 	if (!after)
 		return;
-	balancers_observe(r->parts.balancers, after, wall);
-	touch(r, key);
+	balancers_observe(r->ctx.balancers, after, wall);
+	enqueue(r, key);
 }
 
 static bool node_changed(const struct node *before, const struct node *after)
@@ -119,75 +121,75 @@ static bool node_changed(const struct node *before, const struct node *after)
 
 static void vip_pods_changed(struct reconcile *r)
 {
-	const struct kube_store *store = world_store(r->parts.world, API_POD);
+	const struct kube_store *store = cache_store(r->ctx.cache, API_POD);
 	_cleanup_free_ const struct pod **pods =
 		xcalloc(kube_store_count(store) + 1, sizeof(*pods));
 	size_t n = 0, pos = 0;
 
 	while ((pods[n] = kube_store_next(store, &pos, NULL)))
 		n++;
-	balancers_set_vip_pods(r->parts.balancers, pods, n);
-	pool_status_touch(&r->parts);
-	touch(r, WAITING);
+	balancers_set_vip_pods(r->ctx.balancers, pods, n);
+	pool_status_enqueue(&r->ctx);
+	enqueue(r, PENDING_KEY);
 }
 
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall)
 {
-	r->parts.epoch = wall - now;
+	r->ctx.wall_offset = wall - now;
 	if (kind == API_SERVICE) {
 		service_changed(r, key, before, after, wall);
 	} else if (kind == API_CONFIGURATIONSTATE) {
 		if (after)
 			return;
 		config_state_deleted(r->state);
-		parts_touch(&r->parts, RECONCILE_STATE, "controller");
+		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 	} else if (kind == API_POD) {
 		vip_pods_changed(r);
 	} else if (kind == API_NODE) {
 		if (!node_changed(before, after))
 			return;
 		r->nodes_dirty = true;
-		touch(r, WAITING);
-	} else if (gather_changed(r->gather, before, after)) {
+		enqueue(r, PENDING_KEY);
+	} else if (config_loader_changed(r->config_loader, before, after)) {
 		r->config_dirty = true;
-		touch(r, WAITING);
+		enqueue(r, PENDING_KEY);
 	} else if (kind == API_IPADDRESSPOOL) {
-		pool_status_touch(&r->parts);
+		pool_status_enqueue(&r->ctx);
 	}
 }
 
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall)
 {
-	r->parts.epoch = wall - now;
-	touch(r, WAITING);
+	r->ctx.wall_offset = wall - now;
+	enqueue(r, PENDING_KEY);
 }
 
-void reconcile_remembered(struct reconcile *r, const struct kube_result *answer, usec_t now,
-			  usec_t wall)
+void reconcile_history_loaded(struct reconcile *r, const struct kube_result *response, usec_t now,
+			      usec_t wall)
 {
-	r->parts.epoch = wall - now;
-	remember_load(r->remember, answer, wall);
-	touch(r, WAITING);
+	r->ctx.wall_offset = wall - now;
+	released_store_load(r->released_store, response, wall);
+	enqueue(r, PENDING_KEY);
 }
 
-void reconcile_leave(struct reconcile *r)
+void reconcile_drain(struct reconcile *r)
 {
-	r->leaves = true;
+	r->draining = true;
 }
 
 /* ---- configuration ---- */
 
 /* A Service and its sort key for a full resync. */
-struct turn {
+struct resync_entry {
 	const char *key;
 	const struct service *svc;
 	int64_t precedence;
 };
 
-static int turn_cmp(const void *a, const void *b)
+static int resync_entry_cmp(const void *a, const void *b)
 {
-	const struct turn *x = a, *y = b;
+	const struct resync_entry *x = a, *y = b;
 
 	if (x->precedence != y->precedence)
 		return x->precedence < y->precedence ? -1 : 1;
@@ -200,26 +202,28 @@ static int turn_cmp(const void *a, const void *b)
  * Adopts and enqueues all Services in balancers_precedence() order. Existing IPs, including those
  * from a pool that has just become valid, are adopted before any new IP is allocated.
  */
-static void touch_all(struct reconcile *r, usec_t wall)
+static void resync_all(struct reconcile *r, usec_t wall)
 {
-	const struct kube_store *store = world_store(r->parts.world, API_SERVICE);
+	const struct kube_store *store = cache_store(r->ctx.cache, API_SERVICE);
 	size_t n = 0, pos = 0;
-	_cleanup_free_ struct turn *turns = xcalloc(kube_store_count(store) + 1, sizeof(*turns));
+	_cleanup_free_ struct resync_entry *entries =
+		xcalloc(kube_store_count(store) + 1, sizeof(*entries));
 
-	for (struct turn *t = turns; (t->svc = kube_store_next(store, &pos, &t->key)) != NULL; t++)
-		turns[n++].precedence = balancers_precedence(t->svc);
-	qsort(turns, n, sizeof(*turns), turn_cmp);
+	for (struct resync_entry *t = entries;
+	     (t->svc = kube_store_next(store, &pos, &t->key)) != NULL; t++)
+		entries[n++].precedence = balancers_precedence(t->svc);
+	qsort(entries, n, sizeof(*entries), resync_entry_cmp);
 	for (size_t i = 0; i < n; i++) {
-		balancers_adopt(r->parts.balancers, turns[i].svc);
-		balancers_observe(r->parts.balancers, turns[i].svc, wall);
-		touch(r, turns[i].key);
+		balancers_adopt(r->ctx.balancers, entries[i].svc);
+		balancers_observe(r->ctx.balancers, entries[i].svc, wall);
+		enqueue(r, entries[i].key);
 	}
 }
 
 /* Passes the node IPs to the allocator, which excludes them from automatic allocation. */
 static void apply_nodes(struct reconcile *r)
 {
-	const struct kube_store *store = world_store(r->parts.world, API_NODE);
+	const struct kube_store *store = cache_store(r->ctx.cache, API_NODE);
 	struct ip *ips = NULL;
 	const char **names = NULL;
 	size_t n = 0, cap = 0, cap_names = 0, pos = 0;
@@ -238,17 +242,17 @@ static void apply_nodes(struct reconcile *r)
 			names[n++] = node->obj.meta.name;
 		}
 	}
-	balancers_set_nodes(r->parts.balancers, ips, names, n);
+	balancers_set_nodes(r->ctx.balancers, ips, names, n);
 	free(ips);
 	free(names);
 }
 
-static void log_count(struct reconcile *r, const char *text, const char *what, size_t n)
+static void log_count(struct reconcile *r, const char *text, const char *field, size_t n)
 {
 	char number[24];
 
 	snprintf(number, sizeof(number), "%zu", n);
-	news_log(&r->news, LOG_INFO, text, what, number, NULL);
+	outbox_log(&r->outbox, LOG_INFO, text, field, number, NULL);
 }
 
 static void apply_config(struct reconcile *r, usec_t wall)
@@ -256,31 +260,32 @@ static void apply_config(struct reconcile *r, usec_t wall)
 	struct config *old;
 
 	r->config_dirty = false;
-	bool changed = gather_build(r->gather, r->parts.world, &old);
+	bool changed = config_loader_build(r->config_loader, r->ctx.cache, &old);
 
-	if (config_state_set(r->state, gather_errors(r->gather), wall))
-		parts_touch(&r->parts, RECONCILE_STATE, "controller");
+	if (config_state_set(r->state, config_loader_errors(r->config_loader), wall))
+		reconcile_enqueue(&r->ctx, RECONCILE_STATE, "controller");
 	/* A pool restored from a backup may have the same spec but a stale status. */
-	pool_status_touch(&r->parts);
+	pool_status_enqueue(&r->ctx);
 	if (!changed)
 		return;
-	balancers_set_config(r->parts.balancers, gather_config(r->gather),
-			     gather_broken(r->gather));
+	balancers_set_config(r->ctx.balancers, config_loader_config(r->config_loader),
+			     config_loader_invalid_pools(r->config_loader));
 	config_free(old);
-	r->figures.updates++;
-	log_count(r, "configuration loaded", "pools", gather_config(r->gather)->n_pools);
-	touch_all(r, wall);
+	r->metrics.updates++;
+	log_count(r, "configuration loaded", "pools",
+		  config_loader_config(r->config_loader)->n_pools);
+	resync_all(r, wall);
 }
 
 /* Applies pending node and configuration changes. Returns false until all inputs are loaded. */
 static bool prepare(struct reconcile *r, usec_t wall)
 {
-	if (!world_is_synced(r->parts.world) || !remember_is_known(r->remember))
+	if (!cache_is_synced(r->ctx.cache) || !released_store_is_loaded(r->released_store))
 		return false;
 	if (!r->adopted) {
 		r->adopted = r->config_dirty = r->nodes_dirty = true;
 		log_count(r, "Service cache synced", "count",
-			  kube_store_count(world_store(r->parts.world, API_SERVICE)));
+			  kube_store_count(cache_store(r->ctx.cache, API_SERVICE)));
 	}
 	if (r->nodes_dirty)
 		apply_nodes(r);
@@ -291,83 +296,85 @@ static bool prepare(struct reconcile *r, usec_t wall)
 
 /* ---- Services ---- */
 
-static void look_at(struct reconcile *r, const char *key, usec_t wall, struct keep_step *step)
+static void reconcile_service(struct reconcile *r, const char *key, usec_t wall,
+			      struct write_request *step)
 {
-	const struct service *svc = kube_store_find(world_store(r->parts.world, API_SERVICE), key);
+	const struct service *svc = kube_store_find(cache_store(r->ctx.cache, API_SERVICE), key);
 	struct balancers_result result;
 
 	if (!svc)
 		return;
-	balancers_converge(r->parts.balancers, svc, wall, &result);
-	r->figures.updates++;
-	r->figures.errors += result.failed;
+	balancers_reconcile(r->ctx.balancers, svc, wall, &result);
+	r->metrics.updates++;
+	r->metrics.errors += result.failed;
 	writes_start(r->writes, key, svc, &result, wall, step);
-	if (svc->external_ips.n > 0 || !result.ours || result.keep)
-		pool_status_touch(&r->parts); /* claims change the counters without a write */
+	if (svc->external_ips.n > 0 || !result.managed || result.keep_ips)
+		pool_status_enqueue(&r->ctx); /* claims change the counters without a write */
 	balancers_result_fini(&result);
-	touch(r, WAITING);
+	enqueue(r, PENDING_KEY);
 }
 
-static void look_at_waiting(struct reconcile *r)
+static void retry_pending(struct reconcile *r)
 {
 	const char *key;
 	size_t pos = 0;
 
-	if (!balancers_take_recheck(r->parts.balancers))
+	if (!balancers_take_recheck(r->ctx.balancers))
 		return;
-	pool_status_touch(&r->parts);
-	while ((key = balancers_next_waiting(r->parts.balancers, &pos)) != NULL)
-		touch(r, key);
+	pool_status_enqueue(&r->ctx);
+	while ((key = balancers_next_pending(r->ctx.balancers, &pos)) != NULL)
+		enqueue(r, key);
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct reconcile *r = user;
-	usec_t wall = r->parts.epoch + now;
+	usec_t wall = r->ctx.wall_offset + now;
 
-	if (r->leaves || !prepare(r, wall))
+	if (r->draining || !prepare(r, wall))
 		return;
-	if (strcmp(key, WAITING) == 0)
-		look_at_waiting(r);
+	if (strcmp(key, PENDING_KEY) == 0)
+		retry_pending(r);
 	else
-		look_at(r, key, wall, step);
+		reconcile_service(r, key, wall, step);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *answer)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *response)
 {
 	struct reconcile *r = user;
 
 	(void)verb;
-	r->figures.errors += !writes_done(r->writes, key, answer);
-	pool_status_touch(&r->parts);
+	r->metrics.errors += !writes_done(r->writes, key, response);
+	pool_status_enqueue(&r->ctx);
 }
 
 static const char *version(void *user, const char *key)
 {
 	const struct reconcile *r = user;
-	const struct service *svc = kube_store_find(world_store(r->parts.world, API_SERVICE), key);
+	const struct service *svc = kube_store_find(cache_store(r->ctx.cache, API_SERVICE), key);
 
 	return svc ? svc->obj.meta.resource_version : "";
 }
 
 /* ---- outputs ---- */
 
-struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept what)
+struct writer_spec reconcile_writer_spec(struct reconcile *r, enum reconcile_target target)
 {
-	switch (what) {
+	switch (target) {
 	case RECONCILE_POOLS:
-		return pool_status_keep_spec(&r->parts);
-	case RECONCILE_MEMORY:
-		return remember_keep_spec(r->remember);
+		return pool_status_writer_spec(&r->ctx);
+	case RECONCILE_HISTORY:
+		return released_store_writer_spec(r->released_store);
 	case RECONCILE_STATE:
-		return config_state_keep_spec(r->state);
+		return config_state_writer_spec(r->state);
 	case RECONCILE_SERVICES:
-	case RECONCILE_KEPT_COUNT:
+	case RECONCILE_TARGET_COUNT:
 		break;
 	}
-	return (struct keep_spec){
-		.problem = "failed to update Service status",
-		.next = next,
+	return (struct writer_spec){
+		.failure_message = "failed to update Service status",
+		.next = next_request,
 		.done = done,
 		.version = version,
 		.user = r,
@@ -375,23 +382,23 @@ struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept wh
 	};
 }
 
-struct news reconcile_take_news(struct reconcile *r)
+struct outbox reconcile_take_outbox(struct reconcile *r)
 {
-	return news_take(&r->news);
+	return outbox_take(&r->outbox);
 }
 
-struct reconcile_figures reconcile_figures(const struct reconcile *r)
+struct reconcile_metrics reconcile_metrics(const struct reconcile *r)
 {
-	struct reconcile_figures f = r->figures;
+	struct reconcile_metrics f = r->metrics;
 
-	f.loaded = gather_config(r->gather) != NULL;
-	f.faulty = gather_errors(r->gather)[0] != '\0';
+	f.loaded = config_loader_config(r->config_loader) != NULL;
+	f.has_errors = config_loader_errors(r->config_loader)[0] != '\0';
 	return f;
 }
 
 const struct allocator *reconcile_allocator(const struct reconcile *r)
 {
-	return balancers_allocator(r->parts.balancers);
+	return balancers_allocator(r->ctx.balancers);
 }
 
 /* ---- lifecycle ---- */
@@ -411,14 +418,14 @@ struct reconcile *reconcile_new(const struct reconcile_spec *spec)
 
 	r->spec = *spec;
 	r->spec.services.protect = r->spec.services.alloc.strict_sharing = true;
-	r->parts = (struct parts){
+	r->ctx = (struct reconcile_context){
 		.spec = &r->spec,
 		.balancers = balancers_new(&r->spec.services),
-		.news = &r->news,
+		.outbox = &r->outbox,
 	};
-	r->gather = gather_new(spec->backend, &r->news);
-	r->writes = writes_new(&r->parts);
-	r->remember = remember_new(&r->parts);
+	r->config_loader = config_loader_new(spec->backend, &r->outbox);
+	r->writes = writes_new(&r->ctx);
+	r->released_store = released_store_new(&r->ctx);
 	r->state = config_state_new(&state);
 	return r;
 }
@@ -428,11 +435,11 @@ struct reconcile *reconcile_free(struct reconcile *r)
 	if (!r)
 		return NULL;
 	config_state_free(r->state);
-	remember_free(r->remember);
+	released_store_free(r->released_store);
 	writes_free(r->writes);
-	balancers_free(r->parts.balancers); /* borrows the configuration */
-	gather_free(r->gather);
-	news_fini(&r->news);
+	balancers_free(r->ctx.balancers); /* borrows the configuration */
+	config_loader_free(r->config_loader);
+	outbox_fini(&r->outbox);
 	free(r);
 	return NULL;
 }

@@ -15,16 +15,16 @@
 
 struct reconcile;
 
-#define RECONCILE_MEMORY_NAME "metallb-allocation-history"
-#define RECONCILE_WANTS_MAX   7
+#define RECONCILE_HISTORY_NAME "metallb-allocation-history"
+#define RECONCILE_KINDS_MAX    7
 
 /* The objects that the reconciler writes. Each kind has its own API writer (keep.h). */
-enum reconcile_kept {
+enum reconcile_target {
 	RECONCILE_SERVICES, /* Service status */
 	RECONCILE_POOLS,    /* IPAddressPool status */
-	RECONCILE_MEMORY,   /* the ConfigMap with the IPs of deleted Services */
+	RECONCILE_HISTORY,  /* the ConfigMap with the IPs of deleted Services */
 	RECONCILE_STATE,    /* the ConfigurationState */
-	RECONCILE_KEPT_COUNT
+	RECONCILE_TARGET_COUNT
 };
 
 /* Strings are borrowed. */
@@ -34,7 +34,7 @@ struct reconcile_spec {
 	const char *pod_name; /* owner of the ConfigurationState, or "" */
 	struct balancers_options services;
 	/* Enqueues `key` in the API writer for `target`. */
-	void (*touch)(void *user, enum reconcile_kept what, const char *key);
+	void (*enqueue)(void *user, enum reconcile_target target, const char *key);
 	void *user;
 };
 
@@ -44,39 +44,40 @@ struct reconcile *reconcile_free(struct reconcile *r); /* Accepts and returns NU
 /* ---- inputs; `now` is monotonic time and `wall` is wall-clock time ---- */
 
 /* Stores the kinds that must be cached in `out` and returns their number. */
-size_t reconcile_wants(const struct reconcile *r, struct world_want out[RECONCILE_WANTS_MAX]);
+size_t reconcile_watched_kinds(const struct reconcile *r,
+			       struct cache_subscription out[RECONCILE_KINDS_MAX]);
 /* Sets the cache, which is borrowed. Call this before passing any updates. */
-void reconcile_set_world(struct reconcile *r, const struct world *world);
+void reconcile_set_cache(struct reconcile *r, const struct cache *cache);
 /* Handles a cache update. `before` is NULL for a creation and `after` for a deletion. */
 void reconcile_changed(struct reconcile *r, enum api_kind kind, const char *key, const void *before,
 		       const void *after, usec_t now, usec_t wall);
 /* Signals that the cache has synced. */
 void reconcile_synced(struct reconcile *r, usec_t now, usec_t wall);
 /*
- * Handles the response to the GET of the ConfigMap RECONCILE_MEMORY_NAME. Required only if
+ * Handles the response to the GET of the ConfigMap RECONCILE_HISTORY_NAME. Required only if
  * services.reuse_released_ips is set.
  */
-void reconcile_remembered(struct reconcile *r, const struct kube_result *answer, usec_t now,
-			  usec_t wall);
+void reconcile_history_loaded(struct reconcile *r, const struct kube_result *response, usec_t now,
+			      usec_t wall);
 /*
  * Stops allocating before a leader handover. In-flight writes can still complete, and the IPs of
  * deleted Services are still persisted.
  */
-void reconcile_leave(struct reconcile *r);
+void reconcile_drain(struct reconcile *r);
 
 /* ---- outputs ---- */
 
 /* Returns the spec of the API writer for `target`. */
-struct keep_spec reconcile_keep_spec(struct reconcile *r, enum reconcile_kept what);
+struct writer_spec reconcile_writer_spec(struct reconcile *r, enum reconcile_target target);
 /* Transfers the pending Events and log entries to the caller. */
-struct news reconcile_take_news(struct reconcile *r);
+struct outbox reconcile_take_outbox(struct reconcile *r);
 
-struct reconcile_figures {
+struct reconcile_metrics {
 	uint64_t updates, errors; /* processed and failed updates */
 	bool loaded;              /* A configuration has been loaded. */
-	bool faulty;              /* Part of the configuration was rejected. */
+	bool has_errors;          /* Part of the configuration was rejected. */
 };
-struct reconcile_figures reconcile_figures(const struct reconcile *r);
+struct reconcile_metrics reconcile_metrics(const struct reconcile *r);
 /* Returns the allocator (borrowed), for reading pool counters. */
 const struct allocator *reconcile_allocator(const struct reconcile *r);
 

@@ -5,110 +5,113 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/memory.h"
 
-#define CONFIGMAP_KEY "addresses"
-#define SETTLE        (3 * USEC_PER_SEC)
+#define CONFIGMAP_KEY  "addresses"
+#define DEBOUNCE_DELAY (3 * USEC_PER_SEC)
 
-struct remember {
-	const struct parts *p;
+struct released_store {
+	const struct reconcile_context *p;
 	bool loaded, exists, dirty;
 	bool read_failed; /* A write would discard the stored records. */
 	usec_t read_at;   /* wall-clock time of the last retry */
 };
 
-void remember_load(struct remember *m, const struct kube_result *answer, usec_t wall)
+void released_store_load(struct released_store *m, const struct kube_result *response, usec_t wall)
 {
-	struct memory *memory = balancers_memory(m->p->balancers);
+	struct released_ips *released_ips = balancers_released_ips(m->p->balancers);
 
 	m->loaded = true;
-	m->exists = answer->ok;
-	m->read_failed = !answer->ok && answer->status != 404;
-	if (answer->ok) {
-		struct json_object *data = kube_json_get(answer->body, "data");
-		size_t bad = memory_parse(memory, kube_json_str(data, CONFIGMAP_KEY), wall);
+	m->exists = response->ok;
+	m->read_failed = !response->ok && response->status != 404;
+	if (response->ok) {
+		struct json_object *data = kube_json_get(response->body, "data");
+		size_t bad =
+			released_ips_parse(released_ips, kube_json_str(data, CONFIGMAP_KEY), wall);
 		char n[24];
 
 		snprintf(n, sizeof(n), "%zu", bad);
 		if (bad > 0)
-			news_log(m->p->news, LOG_WARN,
-				 "ConfigMap " RECONCILE_MEMORY_NAME " has invalid lines", "lines",
-				 n, NULL);
+			outbox_log(m->p->outbox, LOG_WARN,
+				   "ConfigMap " RECONCILE_HISTORY_NAME " has invalid lines",
+				   "lines", n, NULL);
 	} else if (m->read_failed) {
-		parts_touch(m->p, RECONCILE_MEMORY, RECONCILE_MEMORY_NAME);
-		news_log(m->p->news, LOG_ERROR, "failed to read allocation history", "error",
-			 answer->message, NULL);
+		reconcile_enqueue(m->p, RECONCILE_HISTORY, RECONCILE_HISTORY_NAME);
+		outbox_log(m->p->outbox, LOG_ERROR, "failed to read allocation history", "error",
+			   response->message, NULL);
 	}
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct remember *m = user;
+	struct released_store *m = user;
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	step->ref = (struct kube_ref){&kube_configmaps, m->p->spec->ns, key, NULL};
 	if (m->read_failed) {
-		m->read_at = m->p->epoch + now;
-		step->verb = KEEP_GET;
+		m->read_at = m->p->wall_offset + now;
+		step->verb = WRITER_GET;
 		return;
 	}
 	if (!m->dirty)
 		return;
 	m->dirty = false;
-	memory_format(balancers_memory(m->p->balancers), m->p->epoch + now, &text);
-	step->verb = m->exists ? KEEP_MERGE : KEEP_CREATE_NAMED;
+	released_ips_format(balancers_released_ips(m->p->balancers), m->p->wall_offset + now,
+			    &text);
+	step->verb = m->exists ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
 	buf_json(&step->body,
 		 "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':%s,"
 		 "'labels':{'app':'metallb'}},'data':{'" CONFIGMAP_KEY "':%s}}",
 		 key, buf_str(&text));
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *answer)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *response)
 {
-	struct remember *m = user;
+	struct released_store *m = user;
 
 	(void)key;
-	if (verb == KEEP_GET) {
-		if (answer->ok || answer->status == 404)
-			remember_load(m, answer, m->read_at);
+	if (verb == WRITER_GET) {
+		if (response->ok || response->status == 404)
+			released_store_load(m, response, m->read_at);
 		return;
 	}
-	m->dirty |= !answer->ok;
-	if (answer->ok || answer->status == 404 || answer->status == 409)
-		m->exists = answer->status != 404;
+	m->dirty |= !response->ok;
+	if (response->ok || response->status == 404 || response->status == 409)
+		m->exists = response->status != 404;
 }
 
-bool remember_is_known(const struct remember *m)
+bool released_store_is_loaded(const struct released_store *m)
 {
-	return m->loaded || !m->p->spec->services.remember;
+	return m->loaded || !m->p->spec->services.reuse_released_ips;
 }
 
-void remember_touch(struct remember *m)
+void released_store_enqueue(struct released_store *m)
 {
-	if (!m->p->spec->services.remember)
+	if (!m->p->spec->services.reuse_released_ips)
 		return;
 	m->dirty = true;
-	parts_touch(m->p, RECONCILE_MEMORY, RECONCILE_MEMORY_NAME);
+	reconcile_enqueue(m->p, RECONCILE_HISTORY, RECONCILE_HISTORY_NAME);
 }
 
-struct keep_spec remember_keep_spec(struct remember *m)
+struct writer_spec released_store_writer_spec(struct released_store *m)
 {
-	return (struct keep_spec){
-		.problem = "failed to save allocation history",
-		.next = next,
+	return (struct writer_spec){
+		.failure_message = "failed to save allocation history",
+		.next = next_request,
 		.done = done,
 		.user = m,
-		.settle = SETTLE,
+		.debounce = DEBOUNCE_DELAY,
 	};
 }
 
-struct remember *remember_new(const struct parts *p)
+struct released_store *released_store_new(const struct reconcile_context *p)
 {
-	struct remember *m = xcalloc(1, sizeof(*m));
+	struct released_store *m = xcalloc(1, sizeof(*m));
 
 	m->p = p;
 	return m;
 }
 
-struct remember *remember_free(struct remember *m)
+struct released_store *released_store_free(struct released_store *m)
 {
 	free(m);
 	return NULL;

@@ -8,16 +8,17 @@
 
 #include "operator/services/parts.h"
 
-struct remember;
+struct released_store;
 
-struct remember *remember_new(const struct parts *p);
-struct remember *remember_free(struct remember *m); /* Accepts and returns NULL. */
+struct released_store *released_store_new(const struct reconcile_context *p);
+struct released_store *
+released_store_free(struct released_store *m); /* Accepts and returns NULL. */
 /* Loads the response to the GET of the ConfigMap. After an error, writes wait for a retry. */
-void remember_load(struct remember *m, const struct kube_result *answer, usec_t wall);
-/* Reports whether remember_load() has run or the feature is disabled. */
-bool remember_is_known(const struct remember *m);
-void remember_touch(struct remember *m); /* Schedules a write of the ConfigMap. */
+void released_store_load(struct released_store *m, const struct kube_result *response, usec_t wall);
+/* Reports whether released_store_load() has run or the feature is disabled. */
+bool released_store_is_loaded(const struct released_store *m);
+void released_store_enqueue(struct released_store *m); /* Schedules a write of the ConfigMap. */
 /* Returns the spec of the API writer for the ConfigMap. */
-struct keep_spec remember_keep_spec(struct remember *m);
+struct writer_spec released_store_writer_spec(struct released_store *m);
 
 #endif

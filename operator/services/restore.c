@@ -12,8 +12,9 @@
 
 static bool is_allowed(const struct pass *p, const struct ip *ip)
 {
-	return allocator_allows(p->s->alloc, &p->who, ip) &&
-	       (!p->want.pool[0] || strcmp(allocator_pool_of(p->s->alloc, ip), p->want.pool) == 0);
+	return allocator_allows(p->s->alloc, &p->requester, ip) &&
+	       (!p->constraints.pool[0] ||
+		strcmp(allocator_pool_of(p->s->alloc, ip), p->constraints.pool) == 0);
 }
 
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips)
@@ -33,9 +34,9 @@ static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
 /* A tenant can forge the result, so it may affect only the order of its own history. */
 static bool requests_other_pool(const struct pass *p)
 {
-	const char *current = request_annotation(p->svc, ANNOTATION_FROM);
+	const char *current = request_annotation(p->svc, ANNOTATION_FROM_POOL);
 
-	return p->want.pool[0] && current[0] && strcmp(current, p->want.pool) != 0;
+	return p->constraints.pool[0] && current[0] && strcmp(current, p->constraints.pool) != 0;
 }
 
 /* Times are stored in whole seconds. */
@@ -49,7 +50,7 @@ static void record_status(struct pass *p)
 	usec_t now = current_second(p);
 
 	ip_history_set(&p->history, &p->status,
-		       (struct ip_tenure){p->who.since ? p->who.since : now, now});
+		       (struct ip_tenure){p->requester.since ? p->requester.since : now, now});
 }
 
 void pass_load_history(struct pass *p)
@@ -57,7 +58,7 @@ void pass_load_history(struct pass *p)
 	const struct api_condition *c = balancers_find_condition(p->svc, BALANCERS_HISTORY);
 	struct ip_history *h = &p->history;
 
-	if (!balancers_serves(p->s, p->svc) || !p->families_known)
+	if (!balancers_manages(p->s, p->svc) || !p->families_known)
 		return;
 	if (c && ip_history_parse(c->message, h) &&
 	    p->wall - c->last_transition >= REPLACEMENT_FINAL_AFTER)
@@ -94,9 +95,9 @@ bool pass_claim_history(struct pass *p, const struct alloc_ips *current)
 static bool try_restore(struct pass *p, const struct alloc_ips *ips)
 {
 	if (!matches_spec(p, ips) || !pass_allows(p, ips) ||
-	    !allocator_assign(p->s->alloc, &p->who, ips, ALLOC_RESTORED, NULL))
+	    !allocator_assign(p->s->alloc, &p->requester, ips, ALLOC_RESTORED, NULL))
 		return false;
-	p->held = *ips;
+	p->current = *ips;
 	pass_event_allocated(p);
 	return true;
 }
@@ -104,13 +105,13 @@ static bool try_restore(struct pass *p, const struct alloc_ips *ips)
 bool pass_restore(struct pass *p)
 {
 	const struct ip_history *h = &p->history;
-	size_t n_preferred = ip_history_find(h, &p->held);
+	size_t n_preferred = ip_history_find(h, &p->current);
 
 	for (size_t i = 0; i < n_preferred; i++)
 		if (try_restore(p, &h->entries[i]))
 			return true;
 	/* A PreferDualStack Service that loses one family keeps the IP of the other. */
-	for (size_t i = 0; p->held.n == 0 && i < h->n; i++)
+	for (size_t i = 0; p->current.n == 0 && i < h->n; i++)
 		for (size_t j = 0; j < h->entries[i].n; j++)
 			if (try_restore(p, &(struct alloc_ips){{h->entries[i].ip[j]}, 1}))
 				return true;
@@ -120,10 +121,10 @@ bool pass_restore(struct pass *p)
 /* A restoration continues the previous tenure, unless another Service acquired the IP since. */
 static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 {
-	if (p->who.since && alloc_ips_contain(&p->status, ip))
-		return p->who.since;
+	if (p->requester.since && alloc_ips_contain(&p->status, ip))
+		return p->requester.since;
 	struct ip_tenure previous = ip_history_tenure(&p->history, ip);
-	usec_t other = allocator_last_acquired(p->s->alloc, p->who.key, ip);
+	usec_t other = allocator_last_acquired(p->s->alloc, p->requester.key, ip);
 	usec_t now = current_second(p);
 
 	if (other < previous.until)
@@ -143,7 +144,7 @@ void pass_store_since(struct pass *p)
 			out->condition.since = since;
 	}
 	if (out->ips.n > 0)
-		allocator_set_since(p->s->alloc, p->who.key, out->condition.since);
+		allocator_set_since(p->s->alloc, p->requester.key, out->condition.since);
 }
 
 void pass_store_history(struct pass *p)

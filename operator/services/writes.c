@@ -16,8 +16,8 @@ struct write {
 };
 
 struct writes {
-	const struct parts *p;
-	struct table under_way; /* key -> struct write */
+	const struct reconcile_context *p;
+	struct table in_flight; /* key -> struct write */
 	bool conditions;        /* The API server persists Service conditions. */
 };
 
@@ -34,20 +34,22 @@ static bool is_allocated(const struct balancers_event *e)
 }
 
 /* Queues all new Events except IPAllocated, which waits for the write to succeed. */
-static void tell(const struct writes *w, const char *key, const struct balancers_result *result)
+static void queue_events(const struct writes *w, const char *key,
+			 const struct balancers_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
 		const struct balancers_event *e = &result->events[i];
 		const char *reason = balancers_reason_text(e->reason);
 
-		if (is_allocated(e) || e->again)
+		if (is_allocated(e) || e->duplicate)
 			continue;
-		news_event(w->p->news, API_SERVICE, key, e->warning, reason, e->message);
+		outbox_event(w->p->outbox, API_SERVICE, key, e->warning, reason, e->message);
 		for (const struct balancers_related *r = e->related; r; r = r->next)
-			news_event(w->p->news, API_SERVICE, r->key, e->warning, reason, r->message);
+			outbox_event(w->p->outbox, API_SERVICE, r->key, e->warning, reason,
+				     r->message);
 		if (e->warning)
-			news_log(w->p->news, LOG_WARN, "Service reconciled with a warning",
-				 "service", key, "reason", reason, "message", e->message, NULL);
+			outbox_log(w->p->outbox, LOG_WARN, "Service reconciled with a warning",
+				   "service", key, "reason", reason, "message", e->message, NULL);
 	}
 }
 
@@ -60,12 +62,12 @@ static const char *allocated_message(const struct balancers_result *result)
 }
 
 void writes_start(struct writes *w, const char *key, const struct service *svc,
-		  const struct balancers_result *result, usec_t wall, struct keep_step *step)
+		  const struct balancers_result *result, usec_t wall, struct write_request *step)
 {
 	const char *allocated = allocated_message(result);
 	struct write *write;
 
-	tell(w, key, result);
+	queue_events(w, key, result);
 	if (!balancers_patch(svc, result, w->conditions, wall, &step->body))
 		return;
 	write = xcalloc(1, sizeof(*write));
@@ -73,8 +75,8 @@ void writes_start(struct writes *w, const char *key, const struct service *svc,
 	write->allocated = allocated ? xstrdup(allocated) : NULL;
 	write->condition = w->conditions && result->condition.wanted && !result->keep_condition &&
 			   strstr(buf_str(&step->body), "\"conditions\"") != NULL;
-	table_set(&w->under_way, key, write);
-	step->verb = KEEP_MERGE;
+	table_set(&w->in_flight, key, write);
+	step->verb = WRITER_MERGE_PATCH;
 	step->ref = (struct kube_ref){&kube_services, svc->obj.meta.namespace, svc->obj.meta.name,
 				      "status"};
 }
@@ -98,51 +100,51 @@ bool writes_find_condition(struct json_object *service)
 }
 
 /* Returns false if the Service was deleted or re-created while the write was in flight. */
-static bool is_same(const struct writes *w, const char *key, const char *uid)
+static bool is_same_service(const struct writes *w, const char *key, const char *uid)
 {
-	const struct service *svc = kube_store_find(world_store(w->p->world, API_SERVICE), key);
+	const struct service *svc = kube_store_find(cache_store(w->p->cache, API_SERVICE), key);
 
 	return svc && strcmp(svc->obj.meta.uid, uid) == 0;
 }
 
 static void on_written(struct writes *w, const char *key, const struct write *write,
-		       const struct kube_result *answer)
+		       const struct kube_result *response)
 {
-	if (write->condition && answer->body && !writes_find_condition(answer->body) &&
+	if (write->condition && response->body && !writes_find_condition(response->body) &&
 	    w->conditions) {
-		news_log(w->p->news, LOG_WARN,
-			 "this API server drops Service conditions; allocation failures are "
-			 "reported only in Events",
-			 NULL);
+		outbox_log(w->p->outbox, LOG_WARN,
+			   "this API server drops Service conditions; allocation failures are "
+			   "reported only in Events",
+			   NULL);
 		w->conditions = false;
 	}
-	if (!write->allocated || !is_same(w, key, write->uid))
+	if (!write->allocated || !is_same_service(w, key, write->uid))
 		return;
-	news_event(w->p->news, API_SERVICE, key, false,
-		   balancers_reason_text(BALANCERS_IP_ALLOCATED), write->allocated);
-	news_log(w->p->news, LOG_INFO, "IPs assigned to Service", "service", key, "event",
-		 write->allocated, NULL);
+	outbox_event(w->p->outbox, API_SERVICE, key, false,
+		     balancers_reason_text(BALANCERS_IP_ALLOCATED), write->allocated);
+	outbox_log(w->p->outbox, LOG_INFO, "IPs assigned to Service", "service", key, "event",
+		   write->allocated, NULL);
 }
 
-bool writes_done(struct writes *w, const char *key, const struct kube_result *answer)
+bool writes_done(struct writes *w, const char *key, const struct kube_result *response)
 {
-	struct write *write = table_del(&w->under_way, key);
+	struct write *write = table_del(&w->in_flight, key);
 
-	if (answer->ok)
-		on_written(w, key, write, answer);
+	if (response->ok)
+		on_written(w, key, write, response);
 	write_free(write);
-	return answer->ok || answer->status == 404 || answer->status == 409;
+	return response->ok || response->status == 404 || response->status == 409;
 }
 
 /* ---- lifecycle ---- */
 
-struct writes *writes_new(const struct parts *p)
+struct writes *writes_new(const struct reconcile_context *p)
 {
 	struct writes *w = xcalloc(1, sizeof(*w));
 
 	w->p = p;
 	w->conditions = true;
-	table_init(&w->under_way);
+	table_init(&w->in_flight);
 	return w;
 }
 
@@ -150,9 +152,9 @@ struct writes *writes_free(struct writes *w)
 {
 	if (!w)
 		return NULL;
-	table_for_each (&w->under_way, e)
+	table_for_each (&w->in_flight, e)
 		write_free(e->value);
-	table_fini(&w->under_way);
+	table_fini(&w->in_flight);
 	free(w);
 	return NULL;
 }

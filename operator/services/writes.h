@@ -9,13 +9,13 @@
 
 struct writes;
 
-struct writes *writes_new(const struct parts *p);
+struct writes *writes_new(const struct reconcile_context *p);
 struct writes *writes_free(struct writes *w); /* Accepts and returns NULL. */
 /* Queues the Events of `result` and puts the status patch into `step`, unless svc is up to date. */
 void writes_start(struct writes *w, const char *key, const struct service *svc,
-		  const struct balancers_result *result, usec_t wall, struct keep_step *step);
+		  const struct balancers_result *result, usec_t wall, struct write_request *step);
 /* Handles the response to a write. Returns false on any error other than 404 or 409. */
-bool writes_done(struct writes *w, const char *key, const struct kube_result *answer);
+bool writes_done(struct writes *w, const char *key, const struct kube_result *response);
 
 /* Reports whether the Service has the Allocated or AllocationHistory condition. */
 bool writes_find_condition(struct json_object *service);

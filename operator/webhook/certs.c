@@ -235,27 +235,27 @@ static bool read_ca(struct state *s, const struct certs *c, int64_t now, struct 
 
 static void issue(struct state *s, const struct certs_spec *spec, struct certs *next)
 {
-	_cleanup_(pkey_freep) EVP_PKEY *key = x509_make_key();
+	_cleanup_(pkey_freep) EVP_PKEY *key = x509_generate_key();
 	_cleanup_(x509_freep) X509 *x =
-		x509_make_serving(key, spec->names, spec->n_names, s->cas.items[0], s->ca_key,
-				  spec->now_s, CERTS_SERVING_DAYS);
+		x509_generate_serving(key, spec->names, spec->n_names, s->cas.items[0], s->ca_key,
+				      spec->now_s, CERTS_SERVING_DAYS);
 
 	next->tls_crt = x509_write(&x, 1);
 	next->tls_key = x509_write_key(key);
 }
 
-static void keep_serving(const struct certs *have, struct certs *next)
+static void keep_serving(const struct certs *actual, struct certs *next)
 {
-	next->tls_crt = xstrdup(have->tls_crt);
-	next->tls_key = xstrdup(have->tls_key);
+	next->tls_crt = xstrdup(actual->tls_crt);
+	next->tls_key = xstrdup(actual->tls_key);
 }
 
 /* Creates a CA and puts it first in the bundle, followed by the old CAs that are still valid. */
 static void replace_ca(struct state *s, const struct certs_spec *spec)
 {
 	struct bundle all = {0};
-	EVP_PKEY *key = x509_make_key();
-	X509 *ca = x509_make_ca(key, CA_COMMON_NAME, spec->now_s, CERTS_CA_DAYS);
+	EVP_PKEY *key = x509_generate_key();
+	X509 *ca = x509_generate_ca(key, CA_COMMON_NAME, spec->now_s, CERTS_CA_DAYS);
 
 	bundle_add(&all, ca);
 	X509_free(ca);
@@ -279,17 +279,17 @@ static void write_ca(const struct state *s, struct certs *next)
 	next->ca_key = s->ca_key ? x509_write_key(s->ca_key) : NULL;
 }
 
-/* Reports whether the serving certificate was issued more than CERTS_SETTLE_S ago. */
-static bool is_settled(const struct state *s, int64_t now)
+/* Reports whether the serving certificate was issued more than CERTS_OVERLAP_S ago. */
+static bool overlap_has_ended(const struct state *s, int64_t now)
 {
-	time_t t = (time_t)(now - CERTS_SETTLE_S - X509_BACKDATE_S);
+	time_t t = (time_t)(now - CERTS_OVERLAP_S - X509_BACKDATE_S);
 
 	return X509_cmp_time(X509_get0_notBefore(s->tls), &t) < 0;
 }
 
 /* certs_next() for a valid CA and serving certificate. The CA key is present if must_sign(). */
-static bool next_of_good(struct state *s, const struct certs *have, const struct certs_spec *spec,
-			 struct certs *next, struct err *why)
+static bool rotate_valid(struct state *s, const struct certs *actual, const struct certs_spec *spec,
+			 struct certs *next, struct err *reason)
 {
 	if (s->signer != 0) {
 		/* Second step of a CA rotation. */
@@ -297,28 +297,28 @@ static bool next_of_good(struct state *s, const struct certs *have, const struct
 			return false;
 		write_ca(s, next);
 		issue(s, spec, next);
-		err_set(why, "the API server now trusts the new CA");
+		err_set(reason, "the API server now trusts the new CA");
 		return true;
 	}
 	if (!is_valid_at(s->tls, spec->now_s + CERTS_RENEW_DAYS * DAY_S)) {
 		write_ca(s, next);
 		issue(s, spec, next);
-		err_set(why, "tls.crt expires in less than %d days", CERTS_RENEW_DAYS);
+		err_set(reason, "tls.crt expires in less than %d days", CERTS_RENEW_DAYS);
 		return true;
 	}
-	if (s->cas.n > 1 && is_settled(s, spec->now_s)) {
+	if (s->cas.n > 1 && overlap_has_ended(s, spec->now_s)) {
 		while (s->cas.n > 1)
 			X509_free(s->cas.items[--s->cas.n]);
 		write_ca(s, next);
-		keep_serving(have, next);
-		err_set(why, "the previous CA is no longer in use");
+		keep_serving(actual, next);
+		err_set(reason, "the previous CA is no longer in use");
 		return true;
 	}
 	return false;
 }
 
-bool certs_next(const struct certs *have, const char *trusted, const struct certs_spec *spec,
-		struct certs *next, struct err *why)
+bool certs_next(const struct certs *actual, const char *trusted, const struct certs_spec *spec,
+		struct certs *next, struct err *reason)
 {
 	_cleanup_(state_fini) struct state s = {0};
 	struct err ca_error = {0}, tls_error = {0};
@@ -326,12 +326,12 @@ bool certs_next(const struct certs *have, const char *trusted, const struct cert
 	bool ca_ok, tls_ok;
 
 	assert(spec->n_names > 0 && spec->n_names <= CERTS_NAMES_MAX);
-	bundle_init(&s.cas, have->ca_crt);
+	bundle_init(&s.cas, actual->ca_crt);
 	bundle_init(&s.trusted, trusted);
-	tls_ok = read_serving(&s, have, spec, &tls_error);
-	ca_ok = read_ca(&s, have, spec->now_s, &ca_error);
+	tls_ok = read_serving(&s, actual, spec, &tls_error);
+	ca_ok = read_ca(&s, actual, spec->now_s, &ca_error);
 	if (ca_ok && tls_ok) {
-		if (!next_of_good(&s, have, spec, &out, why))
+		if (!rotate_valid(&s, actual, spec, &out, reason))
 			return false;
 		*next = out;
 		return true;
@@ -341,10 +341,10 @@ bool certs_next(const struct certs *have, const char *trusted, const struct cert
 	write_ca(&s, &out);
 	/* Keep a valid serving certificate until the API server trusts the new CA. */
 	if (tls_ok)
-		keep_serving(have, &out);
+		keep_serving(actual, &out);
 	else
 		issue(&s, spec, &out);
-	err_set(why, "%s", ca_ok ? tls_error.msg : ca_error.msg);
+	err_set(reason, "%s", ca_ok ? tls_error.msg : ca_error.msg);
 	*next = out;
 	return true;
 }

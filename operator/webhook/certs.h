@@ -27,7 +27,7 @@
  * Seconds that a retired CA stays in the bundle. Replicas normally load a new certificate within
  * seconds; the margin is for replicas that cannot reach the API server.
  */
-#define CERTS_SETTLE_S 3600
+#define CERTS_OVERLAP_S 3600
 
 /* PEM strings, NULL if absent. certs_fini() frees them. */
 struct certs {
@@ -55,8 +55,8 @@ bool certs_equal(const struct certs *a, const struct certs *b);
  * CA rotation takes two steps: the new CA is added to the bundle, and it signs a serving
  * certificate only once the API server trusts it.
  */
-bool certs_next(const struct certs *have, const char *trusted, const struct certs_spec *spec,
-		struct certs *next, struct err *why);
+bool certs_next(const struct certs *actual, const char *trusted, const struct certs_spec *spec,
+		struct certs *next, struct err *reason);
 
 /*
  * Checks that the serving certificate matches its key, covers the names in `spec`, is currently

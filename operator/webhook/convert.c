@@ -22,9 +22,9 @@
 #define V2             "metallb.io/v1beta2"
 #define ABSENT         "absent"
 #define ANNOTATION_MAX 65536 /* bytes; a longer annotation is ignored */
-/* Per unit of review_weight(), conversion takes a quarter of the time of admission. */
-#define OBJECT_WEIGHT_MAX (4 * REVIEW_WEIGHT_MAX)
-#define STEP_WEIGHT       (REVIEW_WEIGHT_MAX / 2) /* about 5 ms */
+/* Per unit of review_cost(), conversion takes a quarter of the time of admission. */
+#define OBJECT_COST_MAX (4 * REVIEW_COST_MAX)
+#define STEP_COST       (REVIEW_COST_MAX / 2) /* about 5 ms */
 
 /* Fields of v1beta2 that v1beta1 lacks. */
 static const struct {
@@ -90,7 +90,7 @@ static struct json_object *take(struct json_object *o, const char *name)
 	return v;
 }
 
-static void down_absent(struct json_object *spec, struct json_object *kept)
+static void fill_absent_fields(struct json_object *spec, struct json_object *saved)
 {
 	struct json_object *absent = NULL;
 
@@ -105,7 +105,7 @@ static void down_absent(struct json_object *spec, struct json_object *kept)
 		json_object_object_add(spec, name, empty_value(i));
 	}
 	if (absent)
-		json_object_object_add(kept, ABSENT, absent);
+		json_object_object_add(saved, ABSENT, absent);
 }
 
 /* Returns an object member of `o`, creating it if needed. */
@@ -123,7 +123,7 @@ static struct json_object *member_object(struct json_object *o, const char *name
 /* v1beta2 to v1beta1, in place. */
 static void convert_down(struct json_object *object)
 {
-	_cleanup_(json_putp) struct json_object *kept = json_object_new_object();
+	_cleanup_(json_putp) struct json_object *saved = json_object_new_object();
 	struct json_object *spec = review_get(object, "spec", json_type_object);
 
 	if (!spec)
@@ -138,20 +138,20 @@ static void convert_down(struct json_object *object)
 		    !json_object_get_boolean(v))
 			json_object_put(v);
 		else
-			json_object_object_add(kept, only_v2[i].name, v);
+			json_object_object_add(saved, only_v2[i].name, v);
 	}
-	down_absent(spec, kept);
-	if (json_object_object_length(kept) == 0)
+	fill_absent_fields(spec, saved);
+	if (json_object_object_length(saved) == 0)
 		return;
 	json_object_object_add(
 		member_object(member_object(object, "metadata"), "annotations"), CONVERT_ANNOTATION,
 		json_object_new_string(json_object_to_json_string_ext(
-			kept, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
+			saved, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)));
 }
 
-static bool was_absent(struct json_object *kept, const char *name)
+static bool was_absent(struct json_object *saved, const char *name)
 {
-	struct json_object *absent = review_get(kept, ABSENT, json_type_array);
+	struct json_object *absent = review_get(saved, ABSENT, json_type_array);
 
 	for (size_t i = 0; absent && i < json_object_array_length(absent); i++) {
 		struct json_object *v = json_object_array_get_idx(absent, i);
@@ -163,12 +163,12 @@ static bool was_absent(struct json_object *kept, const char *name)
 	return false;
 }
 
-static void up_absent(struct json_object *spec, struct json_object *kept)
+static void restore_absent_fields(struct json_object *spec, struct json_object *saved)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(always_v1); i++) {
 		const char *name = always_v1[i].name;
 
-		if (was_absent(kept, name)) {
+		if (was_absent(saved, name)) {
 			if (is_empty(spec, i))
 				json_object_object_del(spec, name);
 		} else if (always_v1[i].implied && !json_object_object_get_ex(spec, name, NULL)) {
@@ -178,24 +178,24 @@ static void up_absent(struct json_object *spec, struct json_object *kept)
 }
 
 /* Parses and removes the annotation. Returns NULL and leaves it in place if it is malformed. */
-static struct json_object *take_kept(struct json_object *object)
+static struct json_object *take_saved_fields(struct json_object *object)
 {
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
 	struct json_object *all = review_get(metadata, "annotations", json_type_object);
 	struct json_object *text = review_get(all, CONVERT_ANNOTATION, json_type_string);
-	struct json_object *kept;
+	struct json_object *saved;
 
 	if (!text || json_object_get_string_len(text) > ANNOTATION_MAX)
 		return NULL;
-	kept = json_tokener_parse(json_object_get_string(text));
-	if (!json_object_is_type(kept, json_type_object)) {
-		json_object_put(kept);
+	saved = json_tokener_parse(json_object_get_string(text));
+	if (!json_object_is_type(saved, json_type_object)) {
+		json_object_put(saved);
 		return NULL;
 	}
 	json_object_object_del(all, CONVERT_ANNOTATION);
 	if (json_object_object_length(all) == 0)
 		json_object_object_del(metadata, "annotations");
-	return kept;
+	return saved;
 }
 
 /*
@@ -211,35 +211,35 @@ static void convert_up(struct json_object *object)
 		return;
 	if (port && json_object_get_int64(port) == 0)
 		json_object_object_del(spec, "peerPort");
-	_cleanup_(json_putp) struct json_object *kept = take_kept(object);
+	_cleanup_(json_putp) struct json_object *saved = take_saved_fields(object);
 	for (size_t i = 0; i < ARRAY_SIZE(only_v2); i++) {
-		struct json_object *v = review_get(kept, only_v2[i].name, only_v2[i].type);
+		struct json_object *v = review_get(saved, only_v2[i].name, only_v2[i].type);
 
 		if (v && !json_object_object_get_ex(spec, only_v2[i].name, NULL))
 			json_object_object_add(spec, only_v2[i].name, json_object_get(v));
 	}
-	up_absent(spec, kept);
+	restore_absent_fields(spec, saved);
 }
 
-static bool convert_object(struct json_object *object, const char *want, struct err *err)
+static bool convert_object(struct json_object *object, const char *desired, struct err *err)
 {
-	const char *have = review_str(object, "apiVersion"), *kind = review_str(object, "kind");
+	const char *actual = review_str(object, "apiVersion"), *kind = review_str(object, "kind");
 	struct json_object *metadata = review_get(object, "metadata", json_type_object);
 
 	if (strcmp(kind, "BGPPeer") != 0)
 		return err_set(err, "cannot convert a %s, only BGPPeer",
 			       *kind ? kind : "value without a kind");
-	if (strcmp(have, want) == 0)
+	if (strcmp(actual, desired) == 0)
 		return true;
-	if (strcmp(have, V2) == 0 && strcmp(want, V1) == 0)
+	if (strcmp(actual, V2) == 0 && strcmp(desired, V1) == 0)
 		convert_down(object);
-	else if (strcmp(have, V1) == 0 && strcmp(want, V2) == 0)
+	else if (strcmp(actual, V1) == 0 && strcmp(desired, V2) == 0)
 		convert_up(object);
 	else
 		return err_set(err, "BGPPeer %s/%s: cannot convert from %s to %s",
 			       review_str(metadata, "namespace"), review_str(metadata, "name"),
-			       *have ? have : "no version", *want ? want : "no version");
-	json_object_object_add(object, "apiVersion", json_object_new_string(want));
+			       *actual ? actual : "no version", *desired ? desired : "no version");
+	json_object_object_add(object, "apiVersion", json_object_new_string(desired));
 	return true;
 }
 
@@ -260,7 +260,7 @@ static void find_objects(struct conversion *c, size_t len)
 		c->at = c->end; /* empty array */
 }
 
-static int refuse(int status, const char *reason, struct buf *out)
+static int reject(int status, const char *reason, struct buf *out)
 {
 	buf_clear(out);
 	buf_printf(out, "%s\n", reason);
@@ -269,17 +269,17 @@ static int refuse(int status, const char *reason, struct buf *out)
 
 int conversion_init(struct conversion *c, const char *body, size_t len, struct buf *out)
 {
-	_cleanup_(buf_fini) struct buf frame = {0};
+	_cleanup_(buf_fini) struct buf envelope = {0};
 	struct err err = {0};
 
 	*c = (struct conversion){.body = body};
 	find_objects(c, len);
-	buf_add(&frame, body, c->at);
-	buf_add(&frame, body + c->end, len - c->end);
-	if (review_weight(buf_str(&frame), frame.len) > REVIEW_WEIGHT_MAX)
-		return refuse(413, "the request is too large, excluding request.objects", out);
-	if (!review_decode(&c->review, buf_str(&frame), frame.len, GROUP, KIND, &err))
-		return refuse(400, err.msg, out);
+	buf_add(&envelope, body, c->at);
+	buf_add(&envelope, body + c->end, len - c->end);
+	if (review_cost(buf_str(&envelope), envelope.len) > REVIEW_COST_MAX)
+		return reject(413, "the request is too large, excluding request.objects", out);
+	if (!review_decode(&c->review, buf_str(&envelope), envelope.len, GROUP, KIND, &err))
+		return reject(400, err.msg, out);
 	return 0;
 }
 
@@ -291,12 +291,12 @@ void conversion_fini(struct conversion *c)
 
 static bool check_request(const struct conversion *c, struct err *err)
 {
-	const char *want = review_str(c->review.request, "desiredAPIVersion");
+	const char *desired = review_str(c->review.request, "desiredAPIVersion");
 	struct json_object *objects = review_get(c->review.request, "objects", json_type_array);
 
-	if (strcmp(want, V1) != 0 && strcmp(want, V2) != 0)
+	if (strcmp(desired, V1) != 0 && strcmp(desired, V2) != 0)
 		return err_set(err, "request.desiredAPIVersion: \"%.100s\" is neither %s nor %s",
-			       want, V1, V2);
+			       desired, V1, V2);
 	if (!objects)
 		return err_set(err, "request.objects is missing");
 	if (json_object_array_length(objects) > 0)
@@ -313,7 +313,7 @@ static int convert_next(struct conversion *c, size_t end, struct err *err)
 	_cleanup_(json_putp) struct json_object *object = NULL;
 	size_t start = review_skip_space(c->body, end, c->at);
 
-	if (review_weight(c->body + c->at, end - c->at) > OBJECT_WEIGHT_MAX) {
+	if (review_cost(c->body + c->at, end - c->at) > OBJECT_COST_MAX) {
 		err_set(err, "an object is too large to be converted");
 		return 413;
 	}
@@ -330,7 +330,7 @@ static int convert_next(struct conversion *c, size_t end, struct err *err)
 	return 0;
 }
 
-static int answer(const struct conversion *c, const struct err *err, struct buf *out)
+static int respond(const struct conversion *c, const struct err *err, struct buf *out)
 {
 	review_begin(&c->review, KIND, out);
 	if (!*err->msg) {
@@ -348,28 +348,28 @@ static int answer(const struct conversion *c, const struct err *err, struct buf 
 
 int conversion_step(struct conversion *c, struct buf *out)
 {
-	size_t weight = 0;
+	size_t cost = 0;
 	struct err err = {0};
 
 	if (!check_request(c, &err))
-		return answer(c, &err, out);
+		return respond(c, &err, out);
 	while (c->at < c->end) {
 		size_t end = review_skip(c->body, c->end, c->at);
 		int status;
 
-		if (weight > STEP_WEIGHT)
+		if (cost > STEP_COST)
 			return 0;
-		weight += review_weight(c->body + c->at, end - c->at);
+		cost += review_cost(c->body + c->at, end - c->at);
 		status = convert_next(c, end, &err);
 		if (status == 200)
-			return answer(c, &err, out);
+			return respond(c, &err, out);
 		if (status)
-			return refuse(status, err.msg, out);
+			return reject(status, err.msg, out);
 		c->at = end < c->end ? end + 1 : end;
 		if (end + 1 == c->end)
-			return refuse(400, "the body is not JSON: trailing comma", out);
+			return reject(400, "the body is not JSON: trailing comma", out);
 	}
-	return answer(c, &err, out);
+	return respond(c, &err, out);
 }
 
 int convert_review(const char *body, size_t len, struct buf *out)

@@ -23,65 +23,66 @@ static size_t length(struct json_object *list)
 	return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;
 }
 
-static struct json_object *find_covering(struct json_object *have, struct json_object *want)
+static struct json_object *find_superset(struct json_object *actual, struct json_object *desired)
 {
-	for (size_t i = 0; i < length(have); i++) {
-		struct json_object *item = json_object_array_get_idx(have, i);
+	for (size_t i = 0; i < length(actual); i++) {
+		struct json_object *item = json_object_array_get_idx(actual, i);
 
-		if (json_covers(item, want))
+		if (json_is_superset(item, desired))
 			return item;
 	}
 	return NULL;
 }
 
-static bool list_covers(struct json_object *have, struct json_object *want)
+static bool list_is_superset(struct json_object *actual, struct json_object *desired)
 {
-	size_t n = json_object_array_length(want);
+	size_t n = json_object_array_length(desired);
 
-	if (!json_object_is_type(have, json_type_array) || length(have) != n)
+	if (!json_object_is_type(actual, json_type_array) || length(actual) != n)
 		return false;
 	for (size_t i = 0; i < n; i++)
-		if (!json_covers(json_object_array_get_idx(have, i),
-				 json_object_array_get_idx(want, i)))
+		if (!json_is_superset(json_object_array_get_idx(actual, i),
+				      json_object_array_get_idx(desired, i)))
 			return false;
 	return true;
 }
 
-static bool named_list_covers(struct json_object *have, struct json_object *want)
+static bool named_list_is_superset(struct json_object *actual, struct json_object *desired)
 {
-	for (size_t i = 0; i < json_object_array_length(want); i++)
-		if (!find_covering(have, json_object_array_get_idx(want, i)))
+	for (size_t i = 0; i < json_object_array_length(desired); i++)
+		if (!find_superset(actual, json_object_array_get_idx(desired, i)))
 			return false;
 	return true;
 }
 
-bool json_covers(struct json_object *have, struct json_object *want)
+bool json_is_superset(struct json_object *actual, struct json_object *desired)
 {
-	if (json_object_is_type(want, json_type_array))
-		return is_named(want) ? named_list_covers(have, want) : list_covers(have, want);
-	if (!json_object_is_type(want, json_type_object))
-		return json_object_equal(have, want);
-	json_object_object_foreach(want, key, value)
+	if (json_object_is_type(desired, json_type_array))
+		return is_named(desired) ? named_list_is_superset(actual, desired)
+					 : list_is_superset(actual, desired);
+	if (!json_object_is_type(desired, json_type_object))
+		return json_object_equal(actual, desired);
+	json_object_object_foreach(desired, key, value)
 	{
 		struct json_object *v;
 
-		if (!json_object_is_type(have, json_type_object) ||
-		    !json_object_object_get_ex(have, key, &v) || !json_covers(v, value))
+		if (!json_object_is_type(actual, json_type_object) ||
+		    !json_object_object_get_ex(actual, key, &v) || !json_is_superset(v, value))
 			return false;
 	}
 	return true;
 }
 
-static bool list_has_more(struct json_object *have, struct json_object *want)
+static bool list_has_extra_entries(struct json_object *actual, struct json_object *desired)
 {
-	if (!is_named(want))
+	if (!is_named(desired))
 		return false;
-	if (length(have) > json_object_array_length(want))
+	if (length(actual) > json_object_array_length(desired))
 		return true;
-	for (size_t i = 0; i < json_object_array_length(want); i++) {
-		struct json_object *w = json_object_array_get_idx(want, i);
+	for (size_t i = 0; i < json_object_array_length(desired); i++) {
+		struct json_object *w = json_object_array_get_idx(desired, i);
 
-		if (json_has_more(find_covering(have, w), w))
+		if (json_has_extra_entries(find_superset(actual, w), w))
 			return true;
 	}
 	return false;
@@ -96,20 +97,20 @@ static int count_limits(struct json_object *resources)
 							     : 0;
 }
 
-bool json_has_more(struct json_object *have, struct json_object *want)
+bool json_has_extra_entries(struct json_object *actual, struct json_object *desired)
 {
-	if (json_object_is_type(want, json_type_array))
-		return list_has_more(have, want);
-	if (!json_object_is_type(want, json_type_object) ||
-	    !json_object_is_type(have, json_type_object))
+	if (json_object_is_type(desired, json_type_array))
+		return list_has_extra_entries(actual, desired);
+	if (!json_object_is_type(desired, json_type_object) ||
+	    !json_object_is_type(actual, json_type_object))
 		return false;
-	if (count_limits(have) > count_limits(want))
+	if (count_limits(actual) > count_limits(desired))
 		return true; /* The API server does not default limits. */
-	json_object_object_foreach(want, key, value)
+	json_object_object_foreach(desired, key, value)
 	{
 		struct json_object *v = NULL;
 
-		if (json_object_object_get_ex(have, key, &v) && json_has_more(v, value))
+		if (json_object_object_get_ex(actual, key, &v) && json_has_extra_entries(v, value))
 			return true;
 	}
 	return false;

@@ -13,9 +13,9 @@ struct json_object;
  * Reports whether `actual` contains every member of `desired` with the same value. Lists are
  * compared by position, except that lists of named entries may be reordered and have extra entries.
  */
-bool json_covers(struct json_object *have, struct json_object *want);
+bool json_is_superset(struct json_object *actual, struct json_object *desired);
 /* Reports whether `actual`, a superset of `desired`, has extra named list entries or resource
  * limits. */
-bool json_has_more(struct json_object *have, struct json_object *want);
+bool json_has_extra_entries(struct json_object *actual, struct json_object *desired);
 
 #endif

@@ -32,7 +32,7 @@ struct webhook {
 	struct webhook_options options;
 	struct serve *serve;
 	struct webhook_store *store;
-	struct webhook_keeper *keeper;
+	struct webhook_manager *manager;
 	struct webhook_path {
 		struct webhook *webhook;
 		enum api_kind kind;
@@ -40,7 +40,7 @@ struct webhook {
 	struct serve_route routes[ROUTES_MAX];
 	size_t n_routes;
 	struct log_limit limit;
-	struct review_world world;
+	struct review_cache_state cache_state;
 	ev_timer drain;
 	bool unregistered, drained;
 	void (*done)(void *user);
@@ -66,21 +66,21 @@ static void metrics_init(void)
 			       ARRAY_SIZE(buckets));
 }
 
-static void count(const struct serve_request *r, const char *verdict, usec_t since)
+static void count(const struct serve_request *r, const char *result, usec_t since)
 {
 	const char *path = serve_request_path(r);
 
-	metric_add(requests, METRIC_VALUES(path, verdict), 1);
+	metric_add(requests, METRIC_VALUES(path, result), 1);
 	metric_observe(durations, METRIC_VALUES(path),
 		       (double)(clock_now() - since) / (double)USEC_PER_SEC);
 }
 
-static void answer(struct serve_request *r, int status, struct buf *out)
+static void respond(struct serve_request *r, int status, struct buf *out)
 {
 	serve_reply(r, status, status == 200 ? JSON : "text/plain; charset=utf-8", out);
 }
 
-static void log_refusal(struct webhook *w, const struct serve_request *r, const struct buf *out)
+static void log_denial(struct webhook *w, const struct serve_request *r, const struct buf *out)
 {
 	_cleanup_free_ char *text = xstrndup(buf_str(out), LOGGED_MAX);
 	unsigned suppressed;
@@ -95,14 +95,14 @@ static void log_refusal(struct webhook *w, const struct serve_request *r, const 
 /* Per-request state that persists while the response is deferred. */
 struct review_state {
 	struct review_wait wait;
-	struct buf refusal; /* the response to send unless the cache changes */
+	struct buf denial; /* the response to send unless the cache changes */
 };
 
 static void review_state_free(void *user)
 {
 	struct review_state *state = user;
 
-	buf_fini(&state->refusal);
+	buf_fini(&state->denial);
 	free(state);
 }
 
@@ -113,7 +113,7 @@ static struct review_state *review_state(struct serve_request *r, usec_t now)
 	if (!state) {
 		state = xcalloc(1, sizeof(*state));
 		state->wait.arrived = now;
-		serve_request_keep(r, state, review_state_free);
+		serve_request_set_state(r, state, review_state_free);
 	}
 	return state;
 }
@@ -123,11 +123,11 @@ static void end_review(struct webhook *w, struct serve_request *r, int status, b
 {
 	count(r, status != 200 ? "invalid" : allowed ? "allowed" : "denied", since);
 	if (!allowed)
-		log_refusal(w, r, out);
-	answer(r, status, out);
+		log_denial(w, r, out);
+	respond(r, status, out);
 }
 
-static void judge(struct serve_request *r, const struct webhook_path *p, usec_t now)
+static void evaluate(struct serve_request *r, const struct webhook_path *p, usec_t now)
 {
 	struct webhook *w = p->webhook;
 	struct admit_snapshot s = {
@@ -144,14 +144,14 @@ static void judge(struct serve_request *r, const struct webhook_path *p, usec_t 
 
 	webhook_store_snapshot(w->store, &s);
 	status = admit_review(&s, p->kind, body, len, &out, &outcome);
-	if (outcome.by_others && review_wait_refused(&state->wait, &w->world, now)) {
-		buf_fini(&state->refusal);
-		state->refusal = out;
-		serve_later(r, REVIEW_DOUBT_TIME);
+	if (outcome.conflict_only && review_wait_denied(&state->wait, &w->cache_state, now)) {
+		buf_fini(&state->denial);
+		state->denial = out;
+		serve_defer(r, REVIEW_DENIAL_DELAY);
 		return;
 	}
 	if (outcome.changes)
-		review_world_expect(&w->world, serve_request_source(r), now);
+		review_cache_expect(&w->cache_state, serve_request_source(r), now);
 	end_review(w, r, status, outcome.allowed, &out, now);
 }
 
@@ -168,15 +168,16 @@ static void on_admit(struct serve_request *r, void *user)
 	}
 	struct review_state *state = review_state(r, now);
 
-	switch (review_wait_next(&state->wait, &w->world, serve_request_source(r), now, &delay)) {
-	case REVIEW_JUDGE:
-		judge(r, p, now);
+	switch (review_wait_next(&state->wait, &w->cache_state, serve_request_source(r), now,
+				 &delay)) {
+	case REVIEW_EVALUATE:
+		evaluate(r, p, now);
 		break;
 	case REVIEW_WAIT:
-		serve_later(r, delay);
+		serve_defer(r, delay);
 		break;
-	case REVIEW_REFUSE:
-		end_review(w, r, 200, false, &state->refusal, now);
+	case REVIEW_DENY:
+		end_review(w, r, 200, false, &state->denial, now);
 		break;
 	}
 }
@@ -186,7 +187,7 @@ static void on_store_change(void *user)
 {
 	struct webhook *w = user;
 
-	review_world_changed(&w->world);
+	review_cache_changed(&w->cache_state);
 	serve_wake(w->serve);
 }
 
@@ -212,16 +213,16 @@ static void on_convert(struct serve_request *r, void *user)
 
 		c = xcalloc(1, sizeof(*c));
 		status = conversion_init(c, body, len, &out);
-		serve_request_keep(r, c, conversion_free);
+		serve_request_set_state(r, c, conversion_free);
 	}
 	if (!status)
 		status = conversion_step(c, &out);
 	if (!status) {
-		serve_later(r, 0);
+		serve_defer(r, 0);
 		return;
 	}
 	count(r, status == 200 ? "converted" : "invalid", since);
-	answer(r, status, &out);
+	respond(r, status, &out);
 }
 
 /* Adds a route for each distinct path in webhook_rules, and one for conversion. */
@@ -302,8 +303,8 @@ struct webhook *webhook_new(struct ev_loop *loop, const struct webhook_options *
 		return NULL;
 	}
 	w->store = webhook_store_new(options->client, options->ns, on_store_change, w);
-	w->keeper = webhook_keeper_new(
-		loop, &(struct webhook_keeper_spec){&w->options, w->serve, is_ready, w});
+	w->manager = webhook_manager_new(
+		loop, &(struct webhook_manager_spec){&w->options, w->serve, is_ready, w});
 	return w;
 }
 
@@ -312,7 +313,7 @@ struct webhook *webhook_free(struct webhook *w)
 	if (!w)
 		return NULL;
 	ev_timer_stop(w->loop, &w->drain);
-	webhook_keeper_free(w->keeper);
+	webhook_manager_free(w->manager);
 	serve_free(w->serve);
 	webhook_store_free(w->store);
 	free(w);
@@ -329,12 +330,12 @@ void webhook_set_backend(struct webhook *w, enum bgp_backend backend)
 	if (w->options.backend == backend)
 		return;
 	w->options.backend = backend;
-	webhook_store_forget(w->store);
+	webhook_store_invalidate(w->store);
 }
 
-void webhook_set_leader(struct webhook *w, bool leads)
+void webhook_set_leader(struct webhook *w, bool is_leader)
 {
-	webhook_keeper_set_leader(w->keeper, leads);
+	webhook_manager_set_leader(w->manager, is_leader);
 }
 
 void webhook_stop(struct webhook *w, void (*done)(void *user), void *user)
@@ -342,5 +343,5 @@ void webhook_stop(struct webhook *w, void (*done)(void *user), void *user)
 	w->done = done;
 	w->done_user = user;
 	ev_timer_start(w->loop, &w->drain);
-	webhook_keeper_stop(w->keeper, on_unregistered, w);
+	webhook_manager_stop(w->manager, on_unregistered, w);
 }

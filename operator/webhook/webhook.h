@@ -28,7 +28,7 @@ struct webhook_options {
 	 * that Deployment, and the operator manages the certificates and the registration.
 	 */
 	const char *server;
-	bool follows;
+	bool serve_only;
 	bool fail_open; /* Register every webhook with failurePolicy Ignore. */
 	uint16_t port;
 	const struct serve_tls *tls;
@@ -54,7 +54,7 @@ bool webhook_is_ready(const struct webhook *w);
 /* Sets the BGP backend whose restrictions admission enforces. */
 void webhook_set_backend(struct webhook *w, enum bgp_backend backend);
 /* Call when this replica gains or loses leadership. */
-void webhook_set_leader(struct webhook *w, bool leads);
+void webhook_set_leader(struct webhook *w, bool is_leader);
 /*
  * Starts a graceful shutdown. Keeps serving for about three seconds while the endpoint is removed,
  * and unregisters the webhooks if this pod's Deployment is deleted or scaled to 0. Then calls

@@ -15,10 +15,10 @@
 #include "metallb/xalloc.h"
 #include "operator/webhook/certs.h"
 
-#define LOOK (60 * USEC_PER_SEC) /* interval between expiry checks */
+#define RESYNC_INTERVAL (60 * USEC_PER_SEC) /* interval between expiry checks */
 
 /* The cached Secret. */
-struct seen {
+struct cached_secret {
 	struct certs certs;
 	char version[32];
 };
@@ -32,8 +32,8 @@ struct webhook_certs {
 	struct certs current;           /* the certificates being served */
 	char *ca_key; /* PEM, of the last CA that this process created; may be NULL */
 	char *admin_ca;
-	struct keeper *keeper;
-	bool leads;
+	struct writer *writer;
+	bool is_leader;
 };
 
 static struct certs certs_copy(const struct certs *c)
@@ -49,15 +49,16 @@ static struct certs certs_copy(const struct certs *c)
 static void *decode(struct json_object *o, struct err *err)
 {
 	struct secret *s = (struct secret *)(void *)api_decode(API_SECRET, o, err);
-	struct seen *seen;
+	struct cached_secret *cached_secret;
 
 	if (!s)
 		return NULL;
-	seen = xcalloc(1, sizeof(*seen));
-	snprintf(seen->version, sizeof(seen->version), "%s", s->obj.meta.resource_version);
+	cached_secret = xcalloc(1, sizeof(*cached_secret));
+	snprintf(cached_secret->version, sizeof(cached_secret->version), "%s",
+		 s->obj.meta.resource_version);
 	for (size_t i = 0; i < s->n_items; i++) {
 		const struct secret_item *item = &s->items[i];
-		struct certs *c = &seen->certs;
+		struct certs *c = &cached_secret->certs;
 		char **to = strcmp(item->key, "ca.crt") == 0    ? &c->ca_crt
 			    : strcmp(item->key, "tls.crt") == 0 ? &c->tls_crt
 			    : strcmp(item->key, "tls.key") == 0 ? &c->tls_key
@@ -68,16 +69,16 @@ static void *decode(struct json_object *o, struct err *err)
 			*to = xstrndup((const char *)item->value, item->len);
 	}
 	api_object_free(&s->obj);
-	return seen;
+	return cached_secret;
 }
 
 static void free_value(void *value)
 {
-	certs_fini(&((struct seen *)value)->certs);
+	certs_fini(&((struct cached_secret *)value)->certs);
 	free(value);
 }
 
-static const struct seen *find(const struct webhook_certs *c)
+static const struct cached_secret *find(const struct webhook_certs *c)
 {
 	const struct webhook_options *o = c->spec.options;
 
@@ -97,13 +98,13 @@ static struct certs_spec spec_now(const struct webhook_certs *c)
 }
 
 static void write_secret(const struct webhook_certs *c, const struct certs *certs,
-			 struct keep_step *step)
+			 struct write_request *step)
 {
 	const struct webhook_options *o = c->spec.options;
 
-	step->verb = find(c) ? KEEP_MERGE : KEEP_CREATE_NAMED;
+	step->verb = find(c) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, o->ns, o->secret_name, NULL};
-	if (step->verb == KEEP_MERGE)
+	if (step->verb == WRITER_MERGE_PATCH)
 		buf_json(&step->body, "{'data':{'ca.key':null,");
 	else
 		buf_json(&step->body,
@@ -115,91 +116,92 @@ static void write_secret(const struct webhook_certs *c, const struct certs *cert
 }
 
 /* Loads the certificates if they have changed and are valid. */
-static void use(struct webhook_certs *c, const struct certs *have, const struct certs_spec *spec)
+static void load_certs(struct webhook_certs *c, const struct certs *actual,
+		       const struct certs_spec *spec)
 {
 	bool new_bundle;
 	struct err err;
 
-	if (!have->tls_crt || certs_equal(have, &c->current))
+	if (!actual->tls_crt || certs_equal(actual, &c->current))
 		return;
-	if (!certs_check_serving(have, spec, &err) ||
+	if (!certs_check_serving(actual, spec, &err) ||
 	    (c->spec.serve &&
-	     !serve_set_certificate(c->spec.serve, have->tls_crt, strlen(have->tls_crt),
-				    have->tls_key, strlen(have->tls_key), &err))) {
+	     !serve_set_certificate(c->spec.serve, actual->tls_crt, strlen(actual->tls_crt),
+				    actual->tls_key, strlen(actual->tls_key), &err))) {
 		log_warn("webhook: the Secret's certificate is not usable", "secret",
 			 c->spec.options->secret_name, "error", err.msg, NULL);
 		return;
 	}
-	new_bundle = !c->current.ca_crt || strcmp(c->current.ca_crt, have->ca_crt) != 0;
+	new_bundle = !c->current.ca_crt || strcmp(c->current.ca_crt, actual->ca_crt) != 0;
 	certs_fini(&c->current);
-	c->current = certs_copy(have);
+	c->current = certs_copy(actual);
 	log_info("webhook: certificate loaded", "secret", c->spec.options->secret_name, NULL);
 	if (new_bundle)
 		c->spec.on_bundle(c->spec.user);
 }
 
 /* Leader only. Writes the next rotation step, or restores the certificates being served. */
-static void repair(struct webhook_certs *c, const struct certs *have, const struct certs_spec *spec,
-		   struct keep_step *step)
+static void repair(struct webhook_certs *c, const struct certs *actual,
+		   const struct certs_spec *spec, struct write_request *step)
 {
 	const char *trusted = c->spec.trusted(c->spec.user);
 	_cleanup_(certs_fini) struct certs new = {0};
 	_cleanup_(certs_fini) struct certs other = {0};
-	struct certs with_key = *have;
-	struct err why, unused;
+	struct certs with_key = *actual;
+	struct err reason, unused;
 
 	with_key.ca_key = c->ca_key;
-	if (!certs_next(&with_key, trusted, spec, &new, &why))
+	if (!certs_next(&with_key, trusted, spec, &new, &reason))
 		return;
-	if (c->current.tls_crt && !certs_equal(&c->current, have) &&
+	if (c->current.tls_crt && !certs_equal(&c->current, actual) &&
 	    !certs_next(&c->current, trusted, spec, &other, &unused)) {
 		log_warn("webhook: restoring certificates", "secret", c->spec.options->secret_name,
-			 "reason", why.msg, NULL);
+			 "reason", reason.msg, NULL);
 		write_secret(c, &c->current, step);
 		return;
 	}
 	log_info("webhook: updating certificates", "secret", c->spec.options->secret_name, "reason",
-		 why.msg, NULL);
+		 reason.msg, NULL);
 	write_secret(c, &new, step);
 	free(c->ca_key);
 	c->ca_key = new.ca_key;
 	new.ca_key = NULL;
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	static const struct certs none;
 	struct webhook_certs *c = user;
 	const struct webhook_options *o = c->spec.options;
 	struct certs_spec spec = spec_now(c);
-	const struct certs *have;
+	const struct certs *actual;
 
 	(void)key;
 	if (!c->informer || !kube_informer_is_synced(c->informer))
 		return;
-	step->again = now + LOOK;
-	have = find(c) ? &find(c)->certs : &none;
-	use(c, have, &spec);
-	if (c->leads && o->may_write(o->user))
-		repair(c, have, &spec, step);
+	step->requeue_at = now + RESYNC_INTERVAL;
+	actual = find(c) ? &find(c)->certs : &none;
+	load_certs(c, actual, &spec);
+	if (c->is_leader && o->may_write(o->user))
+		repair(c, actual, &spec, step);
 }
 
 static const char *version(void *user, const char *key)
 {
-	const struct seen *seen = find(user);
+	const struct cached_secret *cached_secret = find(user);
 
 	(void)key;
-	return seen ? seen->version : "";
+	return cached_secret ? cached_secret->version : "";
 }
 
-void webhook_certs_look(struct webhook_certs *c)
+void webhook_certs_enqueue(struct webhook_certs *c)
 {
-	keeper_touch(c->keeper, c->spec.options->secret_name);
+	writer_enqueue(c->writer, c->spec.options->secret_name);
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	webhook_certs_look(user);
+	webhook_certs_enqueue(user);
 }
 
 static void on_admin_ca(void *user, const char *pem)
@@ -219,7 +221,7 @@ static void watch_secret(struct webhook_certs *c)
 		.n_sources = 1,
 		.ns = o->ns,
 		.free_value = free_value,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = c,
 	};
 
@@ -232,15 +234,15 @@ struct webhook_certs *webhook_certs_new(struct ev_loop *loop, const struct webho
 {
 	struct webhook_certs *c = xcalloc(1, sizeof(*c));
 	const struct webhook_options *o = spec->options;
-	struct keep_spec keep = {
-		.problem = "webhook: failed to store certificates",
-		.next = next,
+	struct writer_spec writer_spec = {
+		.failure_message = "webhook: failed to store certificates",
+		.next = next_request,
 		.version = version,
 		.user = c,
 	};
 
 	c->spec = *spec;
-	c->keeper = keeper_new(o->client, &keep);
+	c->writer = writer_new(o->client, &writer_spec);
 	c->names[0] = xasprintf("%s.%s.svc", o->service_name, o->ns);
 	c->names[1] = xasprintf("%s.%s.svc.cluster.local", o->service_name, o->ns);
 	c->names[2] = xasprintf("%s.%s", o->service_name, o->ns);
@@ -255,7 +257,7 @@ struct webhook_certs *webhook_certs_free(struct webhook_certs *c)
 {
 	if (!c)
 		return NULL;
-	keeper_free(c->keeper);
+	writer_free(c->writer);
 	kube_informer_free(c->informer);
 	serve_certdir_free(c->certdir);
 	certs_fini(&c->current);
@@ -268,13 +270,13 @@ struct webhook_certs *webhook_certs_free(struct webhook_certs *c)
 	return NULL;
 }
 
-void webhook_certs_set_leader(struct webhook_certs *c, bool leads)
+void webhook_certs_set_leader(struct webhook_certs *c, bool is_leader)
 {
-	c->leads = leads;
-	webhook_certs_look(c);
+	c->is_leader = is_leader;
+	webhook_certs_enqueue(c);
 }
 
-bool webhook_certs_are_known(const struct webhook_certs *c)
+bool webhook_certs_are_loaded(const struct webhook_certs *c)
 {
 	return c->certdir || c->current.tls_crt;
 }

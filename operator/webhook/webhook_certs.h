@@ -25,11 +25,11 @@ struct webhook_certs *webhook_certs_new(struct ev_loop *loop,
 					const struct webhook_certs_spec *spec);
 struct webhook_certs *webhook_certs_free(struct webhook_certs *c);
 /* Call when this replica gains or loses leadership. */
-void webhook_certs_set_leader(struct webhook_certs *c, bool leads);
+void webhook_certs_set_leader(struct webhook_certs *c, bool is_leader);
 /* Enqueues a reconcile, for example after the trusted CA bundle has changed. */
-void webhook_certs_look(struct webhook_certs *c);
+void webhook_certs_enqueue(struct webhook_certs *c);
 /* Reports whether a usable certificate is loaded. Always true with disable_cert_rotation. */
-bool webhook_certs_are_known(const struct webhook_certs *c);
+bool webhook_certs_are_loaded(const struct webhook_certs *c);
 /* Returns the borrowed PEM CA bundle, or "" if none is loaded or the user provided none. */
 const char *webhook_certs_bundle(const struct webhook_certs *c);
 

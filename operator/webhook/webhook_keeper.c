@@ -8,48 +8,48 @@
 #include "operator/webhook/webhook_certs.h"
 #include "operator/webhook/webhook_register.h"
 
-struct webhook_keeper {
-	struct webhook_keeper_spec spec;
+struct webhook_manager {
+	struct webhook_manager_spec spec;
 	struct webhook_certs *certs;
 	struct webhook_register *registration; /* NULL with options->serve_only */
 };
 
 static void on_bundle(void *user)
 {
-	struct webhook_keeper *k = user;
+	struct webhook_manager *k = user;
 
 	if (k->registration)
-		webhook_register_look(k->registration);
+		webhook_register_enqueue(k->registration);
 }
 
 static const char *get_trusted(void *user)
 {
-	struct webhook_keeper *k = user;
+	struct webhook_manager *k = user;
 
 	return k->registration ? webhook_register_trusted(k->registration) : NULL;
 }
 
 static const char *get_bundle(void *user)
 {
-	struct webhook_keeper *k = user;
+	struct webhook_manager *k = user;
 	bool ready =
-		k->spec.serve ? k->spec.is_ready(k->spec.user) : webhook_certs_are_known(k->certs);
+		k->spec.serve ? k->spec.is_ready(k->spec.user) : webhook_certs_are_loaded(k->certs);
 
 	return ready ? webhook_certs_bundle(k->certs) : NULL;
 }
 
 static void on_trusted(void *user)
 {
-	struct webhook_keeper *k = user;
+	struct webhook_manager *k = user;
 
 	if (k->certs)
-		webhook_certs_look(k->certs);
+		webhook_certs_enqueue(k->certs);
 }
 
-struct webhook_keeper *webhook_keeper_new(struct ev_loop *loop,
-					  const struct webhook_keeper_spec *spec)
+struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
+					    const struct webhook_manager_spec *spec)
 {
-	struct webhook_keeper *k = xcalloc(1, sizeof(*k));
+	struct webhook_manager *k = xcalloc(1, sizeof(*k));
 	struct webhook_certs_spec certs = {
 		.options = spec->options,
 		.serve = spec->serve,
@@ -66,12 +66,12 @@ struct webhook_keeper *webhook_keeper_new(struct ev_loop *loop,
 
 	k->spec = *spec;
 	k->certs = webhook_certs_new(loop, &certs);
-	if (!spec->options->follows)
+	if (!spec->options->serve_only)
 		k->registration = webhook_register_new(&registration);
 	return k;
 }
 
-struct webhook_keeper *webhook_keeper_free(struct webhook_keeper *k)
+struct webhook_manager *webhook_manager_free(struct webhook_manager *k)
 {
 	if (!k)
 		return NULL;
@@ -81,19 +81,19 @@ struct webhook_keeper *webhook_keeper_free(struct webhook_keeper *k)
 	return NULL;
 }
 
-void webhook_keeper_set_leader(struct webhook_keeper *k, bool leads)
+void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader)
 {
-	webhook_certs_set_leader(k->certs, leads);
+	webhook_certs_set_leader(k->certs, is_leader);
 	if (k->registration)
-		webhook_register_set_leader(k->registration, leads);
+		webhook_register_set_leader(k->registration, is_leader);
 }
 
-bool webhook_keeper_is_relieved(const struct webhook_keeper *k)
+bool webhook_manager_server_was_ready(const struct webhook_manager *k)
 {
-	return webhook_register_is_relieved(k->registration);
+	return webhook_register_server_was_ready(k->registration);
 }
 
-void webhook_keeper_stop(struct webhook_keeper *k, void (*done)(void *user), void *user)
+void webhook_manager_stop(struct webhook_manager *k, void (*done)(void *user), void *user)
 {
 	if (k->registration)
 		webhook_register_stop(k->registration, done, user);

@@ -9,9 +9,9 @@
 
 struct ev_loop;
 struct serve;
-struct webhook_keeper;
+struct webhook_manager;
 
-struct webhook_keeper_spec {
+struct webhook_manager_spec {
 	const struct webhook_options *options; /* borrowed */
 	struct serve *serve; /* receives the certificate; NULL if options->server serves */
 	/*
@@ -22,14 +22,14 @@ struct webhook_keeper_spec {
 };
 
 /* Starts managing the certificates and, unless options->serve_only is set, the registration. */
-struct webhook_keeper *webhook_keeper_new(struct ev_loop *loop,
-					  const struct webhook_keeper_spec *spec);
-struct webhook_keeper *webhook_keeper_free(struct webhook_keeper *k);
+struct webhook_manager *webhook_manager_new(struct ev_loop *loop,
+					    const struct webhook_manager_spec *spec);
+struct webhook_manager *webhook_manager_free(struct webhook_manager *k);
 /* Call when this replica gains or loses leadership. */
-void webhook_keeper_set_leader(struct webhook_keeper *k, bool leads);
+void webhook_manager_set_leader(struct webhook_manager *k, bool is_leader);
 /* Returns whether the Deployment options->server has had a ready pod since startup. */
-bool webhook_keeper_is_relieved(const struct webhook_keeper *k);
+bool webhook_manager_server_was_ready(const struct webhook_manager *k);
 /* See webhook_register_stop(). */
-void webhook_keeper_stop(struct webhook_keeper *k, void (*done)(void *user), void *user);
+void webhook_manager_stop(struct webhook_manager *k, void (*done)(void *user), void *user);
 
 #endif

@@ -16,12 +16,12 @@
 #include "operator/webhook/covers.h"
 #include "operator/webhook/webhook_rules.h"
 
-#define LOOK       (1 * USEC_PER_SEC)
-#define PROVE_TIME (5 * USEC_PER_SEC) /* time with failurePolicy Ignore before Fail */
+#define RESYNC_INTERVAL (1 * USEC_PER_SEC)
+#define FAIL_OPEN_TIME  (5 * USEC_PER_SEC) /* time with failurePolicy Ignore before Fail */
 /* How long the API server may keep using a replaced CA bundle. */
-#define SETTLE_TIME (10 * USEC_PER_SEC)
+#define CA_PROPAGATION_TIME (10 * USEC_PER_SEC)
 /* Delay before unregistering after the webhook Deployment is deleted or scaled to 0. */
-#define UNSERVED_TIME (5 * USEC_PER_SEC)
+#define UNREGISTER_DELAY (5 * USEC_PER_SEC)
 /* Delay before a deleted registration is restored. An uninstallation deletes it shortly before the
  * operator, and a restored one would be left behind. */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
@@ -33,22 +33,24 @@ struct webhook_register {
 	struct webhook_register_spec spec;
 	struct kube_informer *informers[WATCH_COUNT]; /* store json_object; NULL if unused */
 	char *server_selector;
-	struct keeper *keeper; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD */
-	bool leads;
+	struct writer *writer; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD */
+	bool is_leader;
 	char *ns_uid;
 	/* Desired state of both objects. If neither flag is set, the CRD is left unchanged. */
-	bool removes, fails; /* fail_closed: served long enough for failurePolicy Fail */
-	bool has_endpoint, relieved;
-	usec_t ask_at;         /* time of the next Endpoints poll */
-	usec_t unserved_since; /* when the webhook Deployment was deleted or scaled to 0; else 0 */
-	usec_t restore_at;     /* earliest time to create a missing registration */
-	usec_t fail_at;        /* when to switch from Ignore to Fail; 0 if not scheduled */
-	char *candidate;       /* the CA bundle in both objects; trusted after SETTLE_TIME */
+	bool unregistering,
+		fail_closed; /* fail_closed: served long enough for failurePolicy Fail */
+	bool has_endpoint, server_was_ready;
+	usec_t poll_at;           /* time of the next Endpoints poll */
+	usec_t scaled_down_since; /* when the webhook Deployment was deleted or scaled to 0; else 0
+				   */
+	usec_t restore_at;        /* earliest time to create a missing registration */
+	usec_t fail_closed_at;    /* when to switch from Ignore to Fail; 0 if not scheduled */
+	char *candidate; /* the CA bundle in both objects; trusted after CA_PROPAGATION_TIME */
 	usec_t candidate_since;
 	char *trusted;
-	const struct kube_resource *question; /* the resource of the last GET */
+	const struct kube_resource *last_fetched; /* the resource of the last GET */
 	/* Shutdown state: started, own Deployment fetched, found deleted or scaled to 0. */
-	bool stopping, asked, abandoned;
+	bool stopping, deployment_fetched, uninstalling;
 };
 
 static struct json_object *live(const struct webhook_register *r, int which)
@@ -81,10 +83,10 @@ static void replace(char **text, const char *with)
 }
 
 /*
- * Marks a CA bundle as trusted once admission and conversion have both used it for SETTLE_TIME. The
- * first bundle observed is trusted immediately.
+ * Marks a CA bundle as trusted once admission and conversion have both used it for
+ * CA_PROPAGATION_TIME. The first bundle observed is trusted immediately.
  */
-static void look_at_trust(struct webhook_register *r, usec_t now)
+static void update_trusted_bundle(struct webhook_register *r, usec_t now)
 {
 	_cleanup_free_ char *a = webhook_json_bundle(live(r, WATCH_CONFIGURATION));
 	_cleanup_free_ char *b = webhook_json_conversion_bundle(live(r, WATCH_CRD));
@@ -97,9 +99,9 @@ static void look_at_trust(struct webhook_register *r, usec_t now)
 		bool first = !r->trusted;
 
 		replace(&r->candidate, a);
-		r->candidate_since = first ? now - SETTLE_TIME : now;
+		r->candidate_since = first ? now - CA_PROPAGATION_TIME : now;
 	}
-	if (now - r->candidate_since < SETTLE_TIME ||
+	if (now - r->candidate_since < CA_PROPAGATION_TIME ||
 	    (r->trusted && strcmp(r->trusted, r->candidate) == 0))
 		return;
 	replace(&r->trusted, r->candidate);
@@ -136,17 +138,17 @@ static bool is_ours(struct json_object *configuration)
 }
 
 /* Reports whether registration has reached the failurePolicy Fail stage. */
-static bool wants_fail(struct webhook_register *r, usec_t now)
+static bool should_fail_closed(struct webhook_register *r, usec_t now)
 {
 	if (strcmp(webhook_json_policy(live(r, WATCH_CONFIGURATION)), "Fail") == 0)
 		return true;
 	if (!r->has_endpoint || !live(r, WATCH_CONFIGURATION)) {
-		r->fail_at = 0;
+		r->fail_closed_at = 0;
 		return false;
 	}
-	if (!r->fail_at)
-		r->fail_at = now + PROVE_TIME;
-	return now >= r->fail_at;
+	if (!r->fail_closed_at)
+		r->fail_closed_at = now + FAIL_OPEN_TIME;
+	return now >= r->fail_closed_at;
 }
 
 static bool is_synced(const struct webhook_register *r)
@@ -157,21 +159,21 @@ static bool is_synced(const struct webhook_register *r)
 	return true;
 }
 
-/* Reports whether the webhook Deployment has been absent or scaled to 0 for UNSERVED_TIME. */
-static bool is_unserved(struct webhook_register *r, usec_t now)
+/* Reports whether the webhook Deployment has been absent or scaled to 0 for UNREGISTER_DELAY. */
+static bool is_scaled_down(struct webhook_register *r, usec_t now)
 {
 	if (!r->informers[WATCH_SERVER] || number(kube_json_get(server(r), "spec"), "replicas") > 0)
-		r->unserved_since = 0;
-	else if (r->unserved_since == 0)
-		r->unserved_since = now;
-	return r->unserved_since > 0 && now - r->unserved_since >= UNSERVED_TIME;
+		r->scaled_down_since = 0;
+	else if (r->scaled_down_since == 0)
+		r->scaled_down_since = now;
+	return r->scaled_down_since > 0 && now - r->scaled_down_since >= UNREGISTER_DELAY;
 }
 
 static bool may_write(const struct webhook_register *r)
 {
 	const struct webhook_options *o = r->spec.options;
 
-	return r->stopping || (r->leads && o->may_write(o->user));
+	return r->stopping || (r->is_leader && o->may_write(o->user));
 }
 
 /* ---- ValidatingWebhookConfiguration ---- */
@@ -183,32 +185,32 @@ static struct webhook_target target(const struct webhook_register *r)
 		.ns_uid = r->ns_uid,
 		.service = r->spec.options->service_name,
 		.ca_bundle = r->spec.bundle(r->spec.user),
-		.fail = r->fails && !r->spec.options->fail_open,
+		.fail_closed = r->fail_closed && !r->spec.options->fail_open,
 	};
 }
 
-static bool covers(struct json_object *have, const struct buf *want)
+static bool is_up_to_date(struct json_object *actual, const struct buf *desired)
 {
-	struct json_object *w = json_tokener_parse(buf_str(want));
+	struct json_object *w = json_tokener_parse(buf_str(desired));
 	bool ok;
 
 	json_object_object_del(w, "apiVersion"); /* List items lack apiVersion and kind. */
 	json_object_object_del(w, "kind");
-	ok = json_covers(have, w);
+	ok = json_is_superset(actual, w);
 	json_object_put(w);
 	return ok;
 }
 
-static void ask(struct webhook_register *r, struct keep_step *step,
-		const struct kube_resource *resource, const char *ns, const char *name)
+static void fetch(struct webhook_register *r, struct write_request *step,
+		  const struct kube_resource *resource, const char *ns, const char *name)
 {
-	r->question = resource;
-	step->verb = KEEP_GET;
+	r->last_fetched = resource;
+	step->verb = WRITER_GET;
 	step->ref = (struct kube_ref){resource, ns, name, NULL};
 }
 
 /* Deletes the configuration so that an unreachable webhook does not block writes. */
-static void unregister(struct webhook_register *r, struct keep_step *step)
+static void unregister(struct webhook_register *r, struct write_request *step)
 {
 	r->has_endpoint = false;
 	r->restore_at = 0;
@@ -218,54 +220,54 @@ static void unregister(struct webhook_register *r, struct keep_step *step)
 		 r->stopping ? "this pod's Deployment was deleted or scaled to 0"
 			     : "the webhook Deployment was deleted or scaled to 0",
 		 NULL);
-	step->verb = KEEP_DELETE;
+	step->verb = WRITER_DELETE;
 }
 
-static void write_configuration(struct webhook_register *r, struct keep_step *step)
+static void write_configuration(struct webhook_register *r, struct write_request *step)
 {
 	struct webhook_target t = target(r);
 
 	if (!live(r, WATCH_CONFIGURATION) && !r->has_endpoint)
 		return;
 	webhook_rules_format(&t, &step->body);
-	if (covers(live(r, WATCH_CONFIGURATION), &step->body))
+	if (is_up_to_date(live(r, WATCH_CONFIGURATION), &step->body))
 		return;
-	log_info("webhook: registering", "failurePolicy", t.fail ? "Fail" : "Ignore", NULL);
-	step->verb = KEEP_APPLY;
+	log_info("webhook: registering", "failurePolicy", t.fail_closed ? "Fail" : "Ignore", NULL);
+	step->verb = WRITER_APPLY;
 	step->manager = FIELD_MANAGER;
 	step->force = true;
 }
 
-static void next_configuration(struct webhook_register *r, usec_t now, struct keep_step *step)
+static void next_configuration(struct webhook_register *r, usec_t now, struct write_request *step)
 {
 	const struct webhook_options *o = r->spec.options;
-	bool gone;
+	bool no_server;
 
-	r->removes = r->fails = false;
+	r->unregistering = r->fail_closed = false;
 	if (!may_write(r))
 		return;
-	if (r->stopping && !r->asked) {
-		ask(r, step, &kube_deployments, o->ns, o->deployment);
+	if (r->stopping && !r->deployment_fetched) {
+		fetch(r, step, &kube_deployments, o->ns, o->deployment);
 		return;
 	}
-	gone = r->stopping ? r->abandoned : is_unserved(r, now);
-	r->removes = gone && is_ours(live(r, WATCH_CONFIGURATION));
-	if (r->removes)
+	no_server = r->stopping ? r->uninstalling : is_scaled_down(r, now);
+	r->unregistering = no_server && is_ours(live(r, WATCH_CONFIGURATION));
+	if (r->unregistering)
 		unregister(r, step);
-	if (gone || r->stopping || !r->spec.bundle(r->spec.user))
+	if (no_server || r->stopping || !r->spec.bundle(r->spec.user))
 		return;
 	if (live(r, WATCH_CONFIGURATION))
 		r->restore_at = now + RESTORE_DELAY;
 	else if (now < r->restore_at)
 		return;
 	if (!r->ns_uid) {
-		ask(r, step, &kube_namespaces, NULL, o->ns);
+		fetch(r, step, &kube_namespaces, NULL, o->ns);
 		return;
 	}
-	r->fails = wants_fail(r, now);
-	if (!r->fails && now >= r->ask_at) {
-		r->ask_at = now + LOOK;
-		ask(r, step, &kube_endpoints, o->ns, o->service_name);
+	r->fail_closed = should_fail_closed(r, now);
+	if (!r->fail_closed && now >= r->poll_at) {
+		r->poll_at = now + RESYNC_INTERVAL;
+		fetch(r, step, &kube_endpoints, o->ns, o->service_name);
 	} else {
 		write_configuration(r, step);
 	}
@@ -273,30 +275,30 @@ static void next_configuration(struct webhook_register *r, usec_t now, struct ke
 
 /* ---- CRD conversion ---- */
 
-static void next_crd(struct webhook_register *r, struct keep_step *step)
+static void next_crd(struct webhook_register *r, struct write_request *step)
 {
 	struct json_object *crd = live(r, WATCH_CRD);
 	struct json_object *conversion = kube_json_get(kube_json_get(crd, "spec"), "conversion");
 
 	if (!crd || !may_write(r))
 		return;
-	if (r->removes && strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
-		step->verb = KEEP_MERGE;
+	if (r->unregistering && strcmp(kube_json_str(conversion, "strategy"), "Webhook") == 0) {
+		step->verb = WRITER_MERGE_PATCH;
 		buf_add_str(&step->body, webhook_conversion_none);
-	} else if (r->fails && r->spec.bundle(r->spec.user)) {
+	} else if (r->fail_closed && r->spec.bundle(r->spec.user)) {
 		struct webhook_target t = target(r);
 
 		webhook_conversion_format(&t, &step->body);
-		if (!covers(crd, &step->body)) {
+		if (!is_up_to_date(crd, &step->body)) {
 			log_info("webhook: registering BGPPeer conversion", NULL);
-			step->verb = KEEP_MERGE;
+			step->verb = WRITER_MERGE_PATCH;
 		}
 	}
 }
 
 /* ---- reconcile loop ---- */
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	struct webhook_register *r = user;
 
@@ -305,18 +307,18 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		next_crd(r, step);
 		return;
 	}
-	step->again = now + LOOK;
+	step->requeue_at = now + RESYNC_INTERVAL;
 	if (!is_synced(r))
 		return;
-	look_at_trust(r, now);
-	r->relieved |= number(kube_json_get(server(r), "status"), "readyReplicas") > 0;
+	update_trusted_bundle(r, now);
+	r->server_was_ready |= number(kube_json_get(server(r), "status"), "readyReplicas") > 0;
 	step->ref = (struct kube_ref){&kube_validating_webhooks, NULL, key, NULL};
 	next_configuration(r, now, step);
-	keeper_touch(r->keeper, WEBHOOK_CRD);
+	writer_enqueue(r->writer, WEBHOOK_CRD);
 }
 
 /* Reports whether the Deployment is absent, terminating or scaled to 0, so no pod takes over. */
-static bool is_abandoned(const struct kube_result *result)
+static bool is_uninstalling(const struct kube_result *result)
 {
 	struct json_object *replicas =
 		kube_json_get(kube_json_get(result->body, "spec"), "replicas");
@@ -327,18 +329,19 @@ static bool is_abandoned(const struct kube_result *result)
 	       (json_object_is_type(replicas, json_type_int) && json_object_get_int(replicas) == 0);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	struct webhook_register *r = user;
 
 	(void)key;
-	if (verb != KEEP_GET)
+	if (verb != WRITER_GET)
 		return;
-	if (r->question == &kube_endpoints) {
+	if (r->last_fetched == &kube_endpoints) {
 		r->has_endpoint = result->ok && has_ready_address(result->body);
-	} else if (r->question == &kube_deployments) {
-		r->asked = true;
-		r->abandoned = is_abandoned(result);
+	} else if (r->last_fetched == &kube_deployments) {
+		r->deployment_fetched = true;
+		r->uninstalling = is_uninstalling(result);
 	} else if (result->ok) {
 		replace(&r->ns_uid, kube_meta_str(result->body, "uid"));
 	}
@@ -351,14 +354,14 @@ static const char *version(void *user, const char *key)
 		"resourceVersion");
 }
 
-void webhook_register_look(struct webhook_register *r)
+void webhook_register_enqueue(struct webhook_register *r)
 {
-	keeper_touch(r->keeper, WEBHOOK_CONFIGURATION);
+	writer_enqueue(r->writer, WEBHOOK_CONFIGURATION);
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	webhook_register_look(user);
+	webhook_register_enqueue(user);
 }
 
 static struct kube_informer *watch(struct webhook_register *r, const struct kube_resource *resource,
@@ -370,7 +373,7 @@ static struct kube_informer *watch(struct webhook_register *r, const struct kube
 		.ns = resource->namespaced ? r->spec.options->ns : NULL,
 		.field_selector = selector,
 		.free_value = kube_free_json,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = r,
 	};
 
@@ -380,16 +383,16 @@ static struct kube_informer *watch(struct webhook_register *r, const struct kube
 struct webhook_register *webhook_register_new(const struct webhook_register_spec *spec)
 {
 	struct webhook_register *r = xcalloc(1, sizeof(*r));
-	struct keep_spec keep = {
-		.problem = "webhook: registration failed",
-		.next = next,
+	struct writer_spec writer_spec = {
+		.failure_message = "webhook: registration failed",
+		.next = next_request,
 		.done = done,
 		.version = version,
 		.user = r,
 	};
 
 	r->spec = *spec;
-	r->keeper = keeper_new(spec->options->client, &keep);
+	r->writer = writer_new(spec->options->client, &writer_spec);
 	r->informers[WATCH_CONFIGURATION] =
 		watch(r, &kube_validating_webhooks, "metadata.name=" WEBHOOK_CONFIGURATION);
 	r->informers[WATCH_CRD] = watch(r, &kube_crds, "metadata.name=" WEBHOOK_CRD);
@@ -397,7 +400,7 @@ struct webhook_register *webhook_register_new(const struct webhook_register_spec
 		r->server_selector = xasprintf("metadata.name=%s", spec->options->server);
 		r->informers[WATCH_SERVER] = watch(r, &kube_deployments, r->server_selector);
 	}
-	webhook_register_look(r);
+	webhook_register_enqueue(r);
 	return r;
 }
 
@@ -405,7 +408,7 @@ struct webhook_register *webhook_register_free(struct webhook_register *r)
 {
 	if (!r)
 		return NULL;
-	keeper_free(r->keeper);
+	writer_free(r->writer);
 	for (size_t i = 0; i < WATCH_COUNT; i++)
 		kube_informer_free(r->informers[i]);
 	free(r->server_selector);
@@ -416,10 +419,10 @@ struct webhook_register *webhook_register_free(struct webhook_register *r)
 	return NULL;
 }
 
-void webhook_register_set_leader(struct webhook_register *r, bool leads)
+void webhook_register_set_leader(struct webhook_register *r, bool is_leader)
 {
-	r->leads = leads;
-	webhook_register_look(r);
+	r->is_leader = is_leader;
+	webhook_register_enqueue(r);
 }
 
 const char *webhook_register_trusted(const struct webhook_register *r)
@@ -427,17 +430,17 @@ const char *webhook_register_trusted(const struct webhook_register *r)
 	return r->trusted;
 }
 
-bool webhook_register_is_relieved(const struct webhook_register *r)
+bool webhook_register_server_was_ready(const struct webhook_register *r)
 {
-	return r->relieved;
+	return r->server_was_ready;
 }
 
 void webhook_register_stop(struct webhook_register *r, void (*stopped)(void *user), void *user)
 {
 	r->stopping = true;
 	if (*r->spec.options->deployment)
-		webhook_register_look(r);
+		webhook_register_enqueue(r);
 	else
-		r->asked = true;
-	keeper_flush(r->keeper, stopped, user);
+		r->deployment_fetched = true;
+	writer_flush(r->writer, stopped, user);
 }

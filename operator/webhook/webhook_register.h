@@ -22,16 +22,16 @@ struct webhook_register_spec {
 struct webhook_register *webhook_register_new(const struct webhook_register_spec *spec);
 struct webhook_register *webhook_register_free(struct webhook_register *r);
 /* Call when this replica gains or loses leadership. */
-void webhook_register_set_leader(struct webhook_register *r, bool leads);
+void webhook_register_set_leader(struct webhook_register *r, bool is_leader);
 /* Enqueues a reconcile, for example after the CA bundle has changed. */
-void webhook_register_look(struct webhook_register *r);
+void webhook_register_enqueue(struct webhook_register *r);
 /*
  * Returns the last CA bundle that was registered for both admission and conversion and has had time
  * to take effect, or NULL. The PEM string is borrowed.
  */
 const char *webhook_register_trusted(const struct webhook_register *r);
-/* See webhook_keeper_is_relieved(). */
-bool webhook_register_is_relieved(const struct webhook_register *r);
+/* See webhook_manager_server_was_ready(). */
+bool webhook_register_server_was_ready(const struct webhook_register *r);
 /*
  * Stops reconciling, and unregisters the webhooks if this pod's Deployment is deleted or scaled to
  * 0. Then calls `done` once.

@@ -67,7 +67,7 @@ static void add_rule(const struct webhook_target *t, const struct webhook_rule *
 		   "\"sideEffects\":\"None\",\"timeoutSeconds\":%d,"
 		   "\"admissionReviewVersions\":[\"v1\",\"v1beta1\"]}",
 		   r->version, r->operations, r->plural,
-		   t->fail && !r->is_delete ? "Fail" : "Ignore",
+		   t->fail_closed && !r->is_delete ? "Fail" : "Ignore",
 		   r->is_delete ? DELETE_TIMEOUT_S : WRITE_TIMEOUT_S);
 }
 
@@ -128,7 +128,7 @@ static char *bundle_of(struct json_object *parent)
 
 	if (n == 0 || n > 2 * CERTS_PEM_MAX)
 		return NULL;
-	char *out = xmalloc(BASE64_ROOM(n));
+	char *out = xmalloc(BASE64_DECODED_SIZE(n));
 
 	if (base64_decode(text, "", out, &len))
 		return out;

@@ -34,7 +34,7 @@ struct webhook_target {
 	const char *ns, *ns_uid; /* an empty ns_uid omits the owner reference */
 	const char *service;
 	const char *ca_bundle; /* PEM, or "" if it is injected externally */
-	bool fail;             /* failurePolicy Fail, else Ignore */
+	bool fail_closed;      /* failurePolicy Fail, else Ignore */
 };
 
 /* Appends the ValidatingWebhookConfiguration, for server-side apply. */

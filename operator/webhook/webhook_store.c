@@ -15,8 +15,8 @@
 #define SERVICE_IPS_MAX 16 /* per Service; further IPs are ignored */
 
 struct webhook_store {
-	struct world *world; /* cache of the inputs to config_build() */
-	struct world_watch *watch;
+	struct cache *cache; /* cache of the inputs to config_build() */
+	struct cache_watch *watch;
 	struct kube_informer *services; /* stores struct admit_service */
 	struct arena *lists;            /* backs the arrays in `built` */
 	struct admit_snapshot built;
@@ -113,21 +113,22 @@ struct webhook_store *webhook_store_new(struct kube_client *client, const char *
 					void (*on_changed)(void *user), void *user)
 {
 	struct webhook_store *s = xcalloc(1, sizeof(*s));
-	const struct world_want wants[] = {
+	const struct cache_subscription kinds[] = {
 		{.kind = API_IPADDRESSPOOL, .ns = ns},    {.kind = API_L2ADVERTISEMENT, .ns = ns},
 		{.kind = API_BGPADVERTISEMENT, .ns = ns}, {.kind = API_BGPPEER, .ns = ns},
 		{.kind = API_BFDPROFILE, .ns = ns},       {.kind = API_COMMUNITY, .ns = ns},
-		{.kind = API_NODE, .brief = true},        {.kind = API_NAMESPACE},
+		{.kind = API_NODE, .as_table = true},     {.kind = API_NAMESPACE},
 	};
-	struct world_spec world = {
-		.wants = wants,
-		.n_wants = ARRAY_SIZE(wants),
+	struct cache_spec cache = {
+		.subscriptions = kinds,
+		.n_subscriptions = ARRAY_SIZE(kinds),
 		.on_change = on_object,
 		.user = s,
 	};
-	static const char *const marks[] = {"\"ingress\"", NULL};
+	static const char *const prefilter[] = {"\"ingress\"", NULL};
 	struct kube_informer_spec services = {
-		.sources = {{&kube_services, decode_service, .protobuf = true, .marks = marks}},
+		.sources = {{&kube_services, decode_service, .protobuf = true,
+			     .prefilter = prefilter}},
 		.n_sources = 1,
 		.free_value = free,
 		.on_any = on_service,
@@ -137,8 +138,8 @@ struct webhook_store *webhook_store_new(struct kube_client *client, const char *
 	s->on_change = on_changed;
 	s->user = user;
 	s->changed = s->config_changed = true;
-	s->world = world_new(&world);
-	s->watch = world_watch_new(client, s->world);
+	s->cache = cache_new(&cache);
+	s->watch = cache_watch_new(client, s->cache);
 	s->services = kube_informer_new(client, &services);
 	return s;
 }
@@ -148,9 +149,9 @@ struct webhook_store *webhook_store_free(struct webhook_store *s)
 	if (!s)
 		return NULL;
 	kube_informer_free(s->services);
-	world_watch_free(s->watch);
+	cache_watch_free(s->watch);
 	admit_snapshot_fini(&s->built);
-	world_free(s->world);
+	cache_free(s->cache);
 	arena_free(s->lists);
 	free(s);
 	return NULL;
@@ -158,7 +159,7 @@ struct webhook_store *webhook_store_free(struct webhook_store *s)
 
 bool webhook_store_is_synced(const struct webhook_store *s)
 {
-	return world_is_synced(s->world) && kube_informer_is_synced(s->services);
+	return cache_is_synced(s->cache) && kube_informer_is_synced(s->services);
 }
 
 static void list_all(struct webhook_store *s)
@@ -169,7 +170,7 @@ static void list_all(struct webhook_store *s)
 
 	arena_free(s->lists);
 	s->lists = arena_new();
-	world_objects(s->world, s->lists, &s->built.objs);
+	cache_config_objects(s->cache, s->lists, &s->built.objs);
 	services = arena_calloc(s->lists, kube_store_count(store), sizeof(*services));
 	for (s->built.n_services = 0; s->built.n_services < kube_store_count(store);)
 		services[s->built.n_services++] = kube_store_next(store, &pos, NULL);
@@ -191,7 +192,7 @@ void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out)
 	*out = s->built;
 }
 
-void webhook_store_forget(struct webhook_store *s)
+void webhook_store_invalidate(struct webhook_store *s)
 {
 	s->config_changed = true;
 }

@@ -23,6 +23,6 @@ bool webhook_store_is_synced(const struct webhook_store *s);
 void webhook_store_snapshot(struct webhook_store *s, struct admit_snapshot *out);
 
 /* Invalidates the cached configuration. Call it when the BGP backend changes. */
-void webhook_store_forget(struct webhook_store *s);
+void webhook_store_invalidate(struct webhook_store *s);
 
 #endif

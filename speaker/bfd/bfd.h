@@ -37,23 +37,24 @@ struct bfd_session_config {
 	uint8_t min_ttl; /* multihop only: packets with a lower TTL are dropped */
 	/*
 	 * Reverse path check for single-hop sessions: packets must arrive on this ifindex. 0
-	 * accepts any interface; BFD_NO_WAY means no route to the peer. Set by bfd_set_sessions().
+	 * accepts any interface; BFD_NO_ROUTE means no route to the peer. Set by
+	 * bfd_set_sessions().
 	 */
-	unsigned way;
+	unsigned rpf_ifindex;
 };
-#define BFD_NO_WAY UINT_MAX
+#define BFD_NO_ROUTE UINT_MAX
 
 /* How this node reaches a peer. */
-struct bfd_where {
+struct bfd_route {
 	struct ip remote; /* the peer's configured or discovered address */
 	unsigned ifindex; /* index of the BGPPeer's spec.interface, or 0 */
 	bool connected;   /* `remote` is in a directly connected subnet. */
-	bool forwards; /* IP forwarding is enabled, so the peer's echo packets are looped back. */
+	bool forwarding; /* IP forwarding is enabled, so the peer's echo packets are looped back. */
 };
 
 /* Converts a BGPPeer and its BFDProfile to a session configuration, applying FRR's defaults. */
 void bfd_session_config_build(const struct config_peer *peer, const struct config_bfd *profile,
-			      const struct bfd_where *where, struct bfd_session_config *out);
+			      const struct bfd_route *route, struct bfd_session_config *out);
 
 struct bfd_counters {
 	uint64_t received, sent; /* control packets */

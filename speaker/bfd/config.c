@@ -38,17 +38,17 @@ static bool is_internal(const struct config_peer *peer)
 }
 
 void bfd_session_config_build(const struct config_peer *peer, const struct config_bfd *profile,
-			      const struct bfd_where *where, struct bfd_session_config *out)
+			      const struct bfd_route *route, struct bfd_session_config *out)
 {
 	bool in_vrf = peer->vrf && *peer->vrf;
 
 	*out = (struct bfd_session_config){
-		.path = {.remote = where->remote,
+		.path = {.remote = route->remote,
 			 .local = peer->source_address,
-			 .ifindex = where->ifindex,
+			 .ifindex = route->ifindex,
 			 .multihop =
 				 peer->ebgp_multihop ||
-				 (is_internal(peer) && !where->connected && where->ifindex == 0)},
+				 (is_internal(peer) && !route->connected && route->ifindex == 0)},
 		.params = {.min_tx = interval_us(profile->transmit_interval, INTERVAL_DEFAULT_MS),
 			   .min_rx = interval_us(profile->receive_interval, INTERVAL_DEFAULT_MS),
 			   .mult = (uint8_t)or_default(profile->detect_multiplier, MULT_DEFAULT),
@@ -56,9 +56,9 @@ void bfd_session_config_build(const struct config_peer *peer, const struct confi
 		.min_ttl = (uint8_t)or_default(profile->minimum_ttl, MIN_TTL_DEFAULT),
 	};
 	if (profile->echo_mode && !out->path.multihop && !in_vrf &&
-	    !(where->remote.family == IP_V6 && ip_is_link_local(&where->remote)))
+	    !(route->remote.family == IP_V6 && ip_is_link_local(&route->remote)))
 		out->params.echo = interval_us(profile->echo_interval, ECHO_DEFAULT_MS);
-	if (where->forwards)
+	if (route->forwarding)
 		out->params.echo_rx = out->params.echo;
 	if (in_vrf)
 		memcpy(out->path.vrf, peer->vrf, strnlen(peer->vrf, sizeof(out->path.vrf) - 1));

@@ -15,8 +15,8 @@ enum {
 	PROTO_UDP = 17,
 	HOPS = 255,
 	TOS_NETWORK = 0xC0,
-	CONTENT = 24,
-	UDP_LEN = 8 + CONTENT
+	PAYLOAD_LEN = 24,
+	UDP_LEN = 8 + PAYLOAD_LEN
 };
 
 void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd)
@@ -31,14 +31,14 @@ static usec_t interval(const struct bfd_session *s)
 	return s->params.echo > s->remote_min_echo_rx ? s->params.echo : s->remote_min_echo_rx;
 }
 
-void bfd_echo_follow(struct bfd_echo *e, const struct bfd_session *s, usec_t now)
+void bfd_echo_sync(struct bfd_echo *e, const struct bfd_session *s, usec_t now)
 {
 	bool active = s->params.echo && s->state == BFD_UP && s->remote_min_echo_rx != 0;
 
 	if (s->state == BFD_UP && s->remote_min_echo_rx == 0)
-		e->works = false; /* The peer no longer supports echo. */
+		e->ever_received = false; /* The peer no longer supports echo. */
 	if (active && !e->active) {
-		e->heard = e->sent;
+		e->received = e->sent;
 		e->tx_at = now;
 	} else if (!active) {
 		e->tx_at = USEC_NEVER;
@@ -52,14 +52,14 @@ void bfd_echo_follow(struct bfd_echo *e, const struct bfd_session *s, usec_t now
 bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 		   const struct random_source *rnd)
 {
-	usec_t spread = interval(s) / 4;
+	usec_t jitter = interval(s) / 4;
 
 	if (!e->active || now < e->tx_at)
 		return false;
-	if (e->works && e->sent - e->heard >= s->params.mult)
+	if (e->ever_received && e->sent - e->received >= s->params.mult)
 		return true;
 	e->send = true;
-	e->tx_at = now + interval(s) - (usec_t)random_below(rnd, (uint32_t)spread + 1);
+	e->tx_at = now + interval(s) - (usec_t)random_below(rnd, (uint32_t)jitter + 1);
 	return false;
 }
 
@@ -123,7 +123,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 	wr_u16(&w, UDP_LEN);
 	wr_u16(&w, 0);
 	wr_u8(&w, BFD_VERSION);
-	wr_u8(&w, CONTENT);
+	wr_u8(&w, PAYLOAD_LEN);
 	wr_u16(&w, 0);
 	wr_u32(&w, s->local_discr);
 	wr_u32(&w, e->sent);
@@ -140,7 +140,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 }
 
 /* Extracts the addresses. Returns false unless this is unfragmented UDP of the expected size. */
-static bool ipv4_header_take(struct rd *r, struct bfd_echo_packet *pkt)
+static bool ipv4_header_parse(struct rd *r, struct bfd_echo_packet *pkt)
 {
 	uint8_t version = rd_u8(r);
 	uint16_t total = (rd_u8(r), rd_u16(r));
@@ -158,7 +158,7 @@ static bool ipv4_header_take(struct rd *r, struct bfd_echo_packet *pkt)
 	return true;
 }
 
-static bool ipv6_header_take(struct rd *r, struct bfd_echo_packet *pkt)
+static bool ipv6_header_parse(struct rd *r, struct bfd_echo_packet *pkt)
 {
 	uint32_t version = rd_u32(r) >> 28;
 	uint16_t payload = rd_u16(r);
@@ -182,19 +182,20 @@ const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet
 	*pkt = (struct bfd_echo_packet){0};
 	if (len < (size_t)(v6 ? IPV6_HEADER : IPV4_HEADER) + UDP_LEN)
 		return "short echo";
-	if (!(v6 ? ipv6_header_take(&r, pkt) : ipv4_header_take(&r, pkt)))
+	if (!(v6 ? ipv6_header_parse(&r, pkt) : ipv4_header_parse(&r, pkt)))
 		return "unrecognized echo packet";
 	uint16_t port = (rd_u16(&r), rd_u16(&r));
 	uint16_t udp_len = rd_u16(&r);
-	uint8_t bfd = (rd_u16(&r), rd_u8(&r)), content = rd_u8(&r);
+	uint8_t bfd = (rd_u16(&r), rd_u8(&r)), payload_len = rd_u8(&r);
 
 	rd_u16(&r);
 	pkt->discr = rd_u32(&r);
-	pkt->number = rd_u32(&r);
+	pkt->seq = rd_u32(&r);
 	rd_u32(&r);
 	rd_copy(&r, pkt->nonce, sizeof(pkt->nonce));
 	assert(!r.bad);
-	if (port != BFD_ECHO_PORT || udp_len != UDP_LEN || bfd != BFD_VERSION || content != CONTENT)
+	if (port != BFD_ECHO_PORT || udp_len != UDP_LEN || bfd != BFD_VERSION ||
+	    payload_len != PAYLOAD_LEN)
 		return "unrecognized echo packet";
 	return NULL;
 }
@@ -204,9 +205,9 @@ const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 	if (memcmp(pkt->nonce, e->nonce, sizeof(e->nonce)) != 0)
 		return "unrecognized echo packet";
 	/* Require received < seq <= sent, allowing for wraparound. */
-	if (pkt->number - e->heard - 1 >= e->sent - e->heard)
+	if (pkt->seq - e->received - 1 >= e->sent - e->received)
 		return "stale echo packet";
-	e->heard = pkt->number;
-	e->works = true;
+	e->received = pkt->seq;
+	e->ever_received = true;
 	return NULL;
 }

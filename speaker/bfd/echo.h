@@ -17,10 +17,10 @@
 #define BFD_ECHO_MAX  72 /* IPv6 and UDP headers plus a 24-byte private payload */
 
 struct bfd_echo {
-	bool active, send, works;
-	uint32_t sent, heard; /* last sequence numbers sent and received */
-	uint8_t nonce[8];     /* prevents off-path spoofing */
-	usec_t tx_at;         /* USEC_NEVER: not active */
+	bool active, send, ever_received;
+	uint32_t sent, received; /* last sequence numbers sent and received */
+	uint8_t nonce[8];        /* prevents off-path spoofing */
+	usec_t tx_at;            /* USEC_NEVER: not active */
 };
 
 /* Initializes an inactive echo function with a random nonce. */
@@ -28,7 +28,7 @@ void bfd_echo_init(struct bfd_echo *e, const struct random_source *rnd);
 /*
  * Starts or stops echoes based on the session state and the peer's Required Min Echo RX Interval.
  */
-void bfd_echo_follow(struct bfd_echo *e, const struct bfd_session *s, usec_t now);
+void bfd_echo_sync(struct bfd_echo *e, const struct bfd_session *s, usec_t now);
 /* Runs the transmit timer. Returns true if Detect Mult consecutive packets were lost. */
 bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 		   const struct random_source *rnd) __attribute__((warn_unused_result));
@@ -39,7 +39,7 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 /* A decoded echo packet. */
 struct bfd_echo_packet {
 	struct ip from, to;
-	uint32_t discr, number;
+	uint32_t discr, seq;
 	uint8_t nonce[8];
 };
 /* Decodes an echo packet, starting at its IP header. Returns NULL or a static drop reason. */

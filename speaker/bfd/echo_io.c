@@ -87,7 +87,7 @@ static void on_echo(struct ev_loop *loop, ev_io *w, int revents)
 	(void)loop;
 	(void)revents;
 	socket_read(s, clock_now());
-	bfd_io_settle(s->bfd);
+	bfd_io_flush(s->bfd);
 }
 
 static struct bfd_echo_socket *socket_of(struct bfd *b, enum ip_family family)

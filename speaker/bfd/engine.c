@@ -44,7 +44,7 @@ static void entry_arm(struct bfd_engine *e, struct bfd_entry *s)
 	usec_t due = bfd_session_deadline(&s->session);
 
 	due = due < s->echo.tx_at ? due : s->echo.tx_at;
-	deadlines_set(&e->deadlines, &s->deadline, due < s->gone_at ? due : s->gone_at);
+	deadlines_set(&e->deadlines, &s->deadline, due < s->linger_until ? due : s->linger_until);
 }
 
 static void event_add(struct bfd_engine *e, const struct bfd_entry *s, bool up)
@@ -55,14 +55,14 @@ static void event_add(struct bfd_engine *e, const struct bfd_entry *s, bool up)
 }
 
 /* Reports a state change, queues output and rearms the deadline. Runs after every input. */
-static void entry_settle(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
+static void entry_sync(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
 {
 	enum bfd_state state = s->session.state;
-	bool is_up = state == BFD_UP, was_up = s->was == BFD_UP;
+	bool is_up = state == BFD_UP, was_up = s->previous_state == BFD_UP;
 
-	if (state != s->was)
+	if (state != s->previous_state)
 		s->since = now;
-	s->was = state;
+	s->previous_state = state;
 	if (was_up && !is_up) {
 		s->counters.down++;
 		s->last_diag = s->session.local_diag == BFD_DIAG_NEIGHBOR_DOWN &&
@@ -72,9 +72,9 @@ static void entry_settle(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
 	}
 	if (is_up && !was_up)
 		s->counters.up++;
-	if (is_up != was_up && s->gone_at == USEC_NEVER)
+	if (is_up != was_up && s->linger_until == USEC_NEVER)
 		event_add(e, s, is_up);
-	bfd_echo_follow(&s->echo, &s->session, now);
+	bfd_echo_sync(&s->echo, &s->session, now);
 	if (list_is_empty(&s->ready))
 		list_add_tail(&e->ready, &s->ready);
 	entry_arm(e, s);
@@ -108,15 +108,15 @@ static struct bfd_entry *entry_new(struct bfd_engine *e, const struct bfd_sessio
 
 	s->cfg = *cfg;
 	s->since = now;
-	s->gone_at = USEC_NEVER;
-	s->way_at = now - BFD_WAY_GAP;
+	s->linger_until = USEC_NEVER;
+	s->rpf_checked_at = now - BFD_RPF_INTERVAL;
 	list_init(&s->ready);
 	bfd_session_init(&s->session, &cfg->params, discr, start_time(e, now));
 	bfd_echo_init(&s->echo, e->random);
-	s->was = s->session.state;
+	s->previous_state = s->session.state;
 	table_set_n(&e->by_discr, &discr, sizeof(discr), s);
 	key = entry_key(s);
-	s->same = table_find_n(&e->by_remote, &key, sizeof(key));
+	s->next_by_remote = table_find_n(&e->by_remote, &key, sizeof(key));
 	table_set_n(&e->by_remote, &key, sizeof(key), s);
 	entry_arm(e, s);
 	return s;
@@ -127,12 +127,12 @@ static void entry_free(struct bfd_engine *e, struct bfd_entry *s)
 	struct remote_key key = entry_key(s);
 	struct bfd_entry *first = table_find_n(&e->by_remote, &key, sizeof(key)), *pos = first;
 
-	while (pos != s && pos->same != s)
-		pos = pos->same;
+	while (pos != s && pos->next_by_remote != s)
+		pos = pos->next_by_remote;
 	if (pos != s)
-		pos->same = s->same;
-	else if (s->same)
-		table_set_n(&e->by_remote, &key, sizeof(key), s->same);
+		pos->next_by_remote = s->next_by_remote;
+	else if (s->next_by_remote)
+		table_set_n(&e->by_remote, &key, sizeof(key), s->next_by_remote);
 	else
 		table_del_n(&e->by_remote, &key, sizeof(key));
 	table_del_n(&e->by_discr, &s->session.local_discr, sizeof(s->session.local_discr));
@@ -143,12 +143,12 @@ static void entry_free(struct bfd_engine *e, struct bfd_entry *s)
 
 void bfd_engine_fini(struct bfd_engine *e)
 {
-	while (e->n_wanted > 0)
-		entry_free(e, e->wanted[--e->n_wanted]);
-	while (e->n_leaving > 0)
-		entry_free(e, e->leaving[--e->n_leaving]);
-	free(e->wanted);
-	free(e->leaving);
+	while (e->n_desired > 0)
+		entry_free(e, e->desired[--e->n_desired]);
+	while (e->n_lingering > 0)
+		entry_free(e, e->lingering[--e->n_lingering]);
+	free(e->desired);
+	free(e->lingering);
 	free(e->events);
 	table_fini(&e->by_discr);
 	table_fini(&e->by_remote);
@@ -163,17 +163,17 @@ static struct bfd_entry *entry_find(const struct bfd_engine *e, const struct bfd
 	struct bfd_entry *s = table_find_n(&e->by_remote, &key, sizeof(key));
 
 	while (s && !bfd_path_eq(&s->cfg.path, path))
-		s = s->same;
+		s = s->next_by_remote;
 	return s;
 }
 
-static void leaving_remove(struct bfd_engine *e, const struct bfd_entry *s)
+static void lingering_remove(struct bfd_engine *e, const struct bfd_entry *s)
 {
 	size_t i = 0;
 
-	while (e->leaving[i] != s)
+	while (e->lingering[i] != s)
 		i++;
-	e->leaving[i] = e->leaving[--e->n_leaving];
+	e->lingering[i] = e->lingering[--e->n_lingering];
 }
 
 static bool params_eq(const struct bfd_params *a, const struct bfd_params *b)
@@ -188,27 +188,27 @@ static void entry_update(struct bfd_engine *e, struct bfd_entry *s,
 	bool changed = !params_eq(&s->cfg.params, &cfg->params);
 
 	s->cfg = *cfg;
-	if (s->gone_at != USEC_NEVER) {
-		leaving_remove(e, s);
-		s->gone_at = USEC_NEVER;
+	if (s->linger_until != USEC_NEVER) {
+		lingering_remove(e, s);
+		s->linger_until = USEC_NEVER;
 		bfd_session_set_admin(&s->session, false, now);
 	}
 	if (changed)
 		bfd_session_set_params(&s->session, &cfg->params, now);
-	entry_settle(e, s, now);
+	entry_sync(e, s, now);
 }
 
-static void entry_leave(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
+static void entry_shutdown(struct bfd_engine *e, struct bfd_entry *s, usec_t now)
 {
 	if (s->session.remote_discr == 0) { /* no peer to notify */
 		entry_free(e, s);
 		return;
 	}
-	s->gone_at = now + BFD_LINGER;
+	s->linger_until = now + BFD_LINGER;
 	bfd_session_set_admin(&s->session, true, now);
-	ARRAY_GROW(e->leaving, e->n_leaving, e->cap_leaving);
-	e->leaving[e->n_leaving++] = s;
-	entry_settle(e, s, now);
+	ARRAY_GROW(e->lingering, e->n_lingering, e->cap_lingering);
+	e->lingering[e->n_lingering++] = s;
+	entry_sync(e, s, now);
 }
 
 void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs, size_t n,
@@ -229,19 +229,19 @@ void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs,
 		s->marked = true;
 		fresh[n_fresh++] = s;
 	}
-	for (size_t i = 0; i < e->n_wanted; i++)
-		if (!e->wanted[i]->marked)
-			entry_leave(e, e->wanted[i], now);
+	for (size_t i = 0; i < e->n_desired; i++)
+		if (!e->desired[i]->marked)
+			entry_shutdown(e, e->desired[i], now);
 	for (size_t i = 0; i < n_fresh; i++)
 		fresh[i]->marked = false;
-	free(e->wanted);
-	e->wanted = fresh;
-	e->n_wanted = n_fresh;
+	free(e->desired);
+	e->desired = fresh;
+	e->n_desired = n_fresh;
 }
 
 /* ---- reception ---- */
 
-static bool entry_fits(const struct bfd_entry *s, const struct bfd_datagram *d)
+static bool entry_matches(const struct bfd_entry *s, const struct bfd_datagram *d)
 {
 	const struct bfd_path *p = &s->cfg.path;
 
@@ -251,20 +251,22 @@ static bool entry_fits(const struct bfd_entry *s, const struct bfd_datagram *d)
 }
 
 /* Reverse path check: a packet that arrives on another interface may be spoofed. */
-static bool came_astray(const struct bfd_entry *s, const struct bfd_datagram *d)
+static bool fails_rpf(const struct bfd_entry *s, const struct bfd_datagram *d)
 {
-	return s->cfg.way != 0 && s->cfg.way != d->ifindex;
+	return s->cfg.rpf_ifindex != 0 && s->cfg.rpf_ifindex != d->ifindex;
 }
 
-struct bfd_entry *bfd_engine_doubt(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
+struct bfd_entry *bfd_engine_rpf_mismatch(struct bfd_engine *e, const struct bfd_datagram *d,
+					  usec_t now)
 {
 	struct remote_key key = remote_key(&d->from, d->multihop, d->vrf);
 	struct bfd_entry *s = table_find_n(&e->by_remote, &key, sizeof(key));
 
-	while (s && !(entry_fits(s, d) && came_astray(s, d) && now >= s->way_at + BFD_WAY_GAP))
-		s = s->same;
+	while (s && !(entry_matches(s, d) && fails_rpf(s, d) &&
+		      now >= s->rpf_checked_at + BFD_RPF_INTERVAL))
+		s = s->next_by_remote;
 	if (s)
-		s->way_at = now;
+		s->rpf_checked_at = now;
 	return s;
 }
 
@@ -276,88 +278,88 @@ static struct bfd_entry *entry_of(const struct bfd_engine *e, const struct bfd_d
 
 	if (discr != 0) {
 		s = table_find_n(&e->by_discr, &discr, sizeof(discr));
-		return s && entry_fits(s, d) ? s : NULL;
+		return s && entry_matches(s, d) ? s : NULL;
 	}
 	s = table_find_n(&e->by_remote, &key, sizeof(key));
-	while (s && !entry_fits(s, d))
-		s = s->same;
+	while (s && !entry_matches(s, d))
+		s = s->next_by_remote;
 	return s;
 }
 
-static const char *packet_take(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
+static const char *packet_handle(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
 {
 	struct bfd_packet pkt;
 	struct bfd_entry *s;
-	const char *why;
+	const char *reason;
 
 	if (!d->multihop && d->ttl != BFD_TTL)
 		return "hop limit is not 255";
-	why = bfd_packet_decode(d->data, d->len, &pkt);
-	if (why)
-		return why;
+	reason = bfd_packet_decode(d->data, d->len, &pkt);
+	if (reason)
+		return reason;
 	s = entry_of(e, d, pkt.your_discr);
 	if (!s)
 		return pkt.your_discr ? "unknown discriminator" : "unknown sender";
 	if (d->multihop && d->ttl < s->cfg.min_ttl)
 		return "hop limit below the minimum";
-	if (came_astray(s, d))
+	if (fails_rpf(s, d))
 		return "reverse path check failed";
-	why = bfd_session_recv(&s->session, &pkt, now, e->random);
-	if (why)
-		return why;
+	reason = bfd_session_recv(&s->session, &pkt, now, e->random);
+	if (reason)
+		return reason;
 	s->counters.received++;
 	s->seen_local = d->to;
 	s->seen_ifindex = d->ifindex;
-	entry_settle(e, s, now);
+	entry_sync(e, s, now);
 	return NULL;
 }
 
-static const char *echo_take(struct bfd_engine *e, const void *data, size_t len, usec_t now)
+static const char *echo_handle(struct bfd_engine *e, const void *data, size_t len, usec_t now)
 {
 	struct bfd_echo_packet pkt;
-	const char *why = bfd_echo_decode(data, len, &pkt);
+	const char *reason = bfd_echo_decode(data, len, &pkt);
 	struct bfd_entry *s;
 
-	if (why)
-		return why;
+	if (reason)
+		return reason;
 	s = table_find_n(&e->by_discr, &pkt.discr, sizeof(pkt.discr));
 	if (!s || !ip_eq(&pkt.from, &s->seen_local) || !ip_eq(&pkt.to, &s->seen_local))
 		return "unrecognized echo packet";
-	why = bfd_echo_recv(&s->echo, &pkt);
-	if (why)
-		return why;
+	reason = bfd_echo_recv(&s->echo, &pkt);
+	if (reason)
+		return reason;
 	s->counters.echo_received++;
-	entry_settle(e, s, now);
+	entry_sync(e, s, now);
 	return NULL;
 }
 
-static void drop_count(struct bfd_engine *e, const char *why)
+static void drop_count(struct bfd_engine *e, const char *reason)
 {
 	size_t i = 0;
 
-	while (e->drops[i].reason && strcmp(e->drops[i].reason, why) != 0)
+	while (e->drops[i].reason && strcmp(e->drops[i].reason, reason) != 0)
 		i++;
 	assert(i < BFD_DROPS_MAX - 1); /* The table has room for every drop reason. */
-	e->drops[i].reason = why;
+	e->drops[i].reason = reason;
 	e->drops[i].n++;
 }
 
 const char *bfd_engine_recv(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now)
 {
-	const char *why = packet_take(e, d, now);
+	const char *reason = packet_handle(e, d, now);
 
-	if (why)
-		drop_count(e, why);
-	return why;
+	if (reason)
+		drop_count(e, reason);
+	return reason;
 }
 
 const char *bfd_engine_recv_echo(struct bfd_engine *e, const void *data, size_t len, usec_t now)
 {
-	const char *why = echo_take(e, data, len, now);
+	const char *reason = echo_handle(e, data, len, now);
 
-	if (why)
-		drop_count(e, why);
-	return why;
+	if (reason)
+		drop_count(e, reason);
+	return reason;
 }
 
 /* ---- time and output ---- */
@@ -369,16 +371,16 @@ void bfd_engine_tick(struct bfd_engine *e, usec_t now)
 	while ((first = deadlines_first(&e->deadlines)) && first->due <= now) {
 		struct bfd_entry *s = container_of(first, struct bfd_entry, deadline);
 
-		if (now >= s->gone_at) {
-			leaving_remove(e, s);
+		if (now >= s->linger_until) {
+			lingering_remove(e, s);
 			entry_free(e, s);
 			continue;
 		}
 		bfd_session_tick(&s->session, now, e->random);
-		bfd_echo_follow(&s->echo, &s->session, now);
+		bfd_echo_sync(&s->echo, &s->session, now);
 		if (bfd_echo_tick(&s->echo, &s->session, now, e->random))
 			bfd_session_echo_failed(&s->session, now);
-		entry_settle(e, s, now);
+		entry_sync(e, s, now);
 	}
 }
 

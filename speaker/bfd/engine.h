@@ -14,11 +14,11 @@
 #include "speaker/bfd/bfd.h"
 #include "speaker/bfd/echo.h"
 
-#define BFD_TTL       255                 /* always sent; required on single-hop packets */
-#define BFD_LINGER    (3 * USEC_PER_SEC)  /* how long a removed session sends AdminDown */
-#define BFD_START_GAP (5 * USEC_PER_MSEC) /* between the first packets of new sessions */
-#define BFD_DROPS_MAX 24
-#define BFD_WAY_GAP   (100 * USEC_PER_MSEC) /* minimum time between route lookups */
+#define BFD_TTL          255                 /* always sent; required on single-hop packets */
+#define BFD_LINGER       (3 * USEC_PER_SEC)  /* how long a removed session sends AdminDown */
+#define BFD_START_GAP    (5 * USEC_PER_MSEC) /* between the first packets of new sessions */
+#define BFD_DROPS_MAX    24
+#define BFD_RPF_INTERVAL (100 * USEC_PER_MSEC) /* minimum time between route lookups */
 
 /* A received control packet with its socket metadata. */
 struct bfd_datagram {
@@ -34,7 +34,7 @@ struct bfd_datagram {
 struct bfd_entry {
 	struct list ready; /* in bfd_engine.ready while it may have something to send */
 	struct deadline deadline;
-	struct bfd_entry *same; /* next entry with the same by_remote key */
+	struct bfd_entry *next_by_remote; /* next entry with the same by_remote key */
 	struct bfd_session_config cfg;
 	struct bfd_session session;
 	struct bfd_echo echo;
@@ -42,17 +42,17 @@ struct bfd_entry {
 	unsigned seen_ifindex; /* ingress interface of that packet */
 	struct bfd_counters counters;
 	/* last state change; end of lingering, or USEC_NEVER if configured */
-	usec_t since, gone_at;
-	usec_t way_at; /* time of the last route lookup */
-	enum bfd_state was;
+	usec_t since, linger_until;
+	usec_t rpf_checked_at; /* time of the last route lookup */
+	enum bfd_state previous_state;
 	uint8_t last_diag;
 	bool marked;
 };
 
 struct bfd_engine {
 	const struct random_source *random;
-	struct bfd_entry **wanted, **leaving;
-	size_t n_wanted, n_leaving, cap_leaving;
+	struct bfd_entry **desired, **lingering;
+	size_t n_desired, n_lingering, cap_lingering;
 	struct table by_discr, by_remote;
 	struct deadlines deadlines;
 	struct list ready;
@@ -83,9 +83,10 @@ void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs,
 /*
  * Returns the session for which this packet would fail the reverse path check, or NULL. The route
  * may have changed, so the caller should refresh cfg.rpf_ifindex before calling bfd_engine_recv().
- * A session is returned at most once per BFD_WAY_GAP.
+ * A session is returned at most once per BFD_RPF_INTERVAL.
  */
-struct bfd_entry *bfd_engine_doubt(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now);
+struct bfd_entry *bfd_engine_rpf_mismatch(struct bfd_engine *e, const struct bfd_datagram *d,
+					  usec_t now);
 /* Handles a control packet. Returns NULL or a static drop reason. Drops are counted. */
 const char *bfd_engine_recv(struct bfd_engine *e, const struct bfd_datagram *d, usec_t now);
 /* Like bfd_engine_recv(), for an echo packet including its IP header. */

@@ -35,14 +35,14 @@ static void packet_send(struct bfd *b, const struct bfd_send *out, usec_t now)
 	const struct bfd_net *net = net_find(b, out->path->vrf);
 	int r = out->echo ? bfd_echo_send(b, out) : net ? bfd_net_send(net, out) : -ENODEV;
 	char to[IP_STR_MAX];
-	unsigned held;
+	unsigned suppressed;
 
-	if (r < 0 && log_limit_ok(&b->send_log, now, 10 * USEC_PER_SEC, 3, &held))
+	if (r < 0 && log_limit_ok(&b->send_log, now, 10 * USEC_PER_SEC, 3, &suppressed))
 		log_debug("bfd: failed to send packet", "peer", ip_format(&out->path->remote, to),
-			  "error", strerror(-r), "suppressed", log_int(held), NULL);
+			  "error", strerror(-r), "suppressed", log_int(suppressed), NULL);
 }
 
-void bfd_io_settle(struct bfd *b)
+void bfd_io_flush(struct bfd *b)
 {
 	usec_t now = clock_now();
 	struct bfd_send out;
@@ -57,14 +57,14 @@ void bfd_io_settle(struct bfd *b)
 /* One packet socket for each family in which any session sends echoes. */
 static bool echo_update(struct bfd *b, enum ip_family family)
 {
-	bool wanted = false;
+	bool desired = false;
 
-	for (size_t i = 0; i < b->engine.n_wanted && !wanted; i++)
-		wanted = b->engine.wanted[i]->cfg.params.echo != 0 &&
-			 b->engine.wanted[i]->cfg.path.remote.family == family;
-	if (!wanted)
+	for (size_t i = 0; i < b->engine.n_desired && !desired; i++)
+		desired = b->engine.desired[i]->cfg.params.echo != 0 &&
+			  b->engine.desired[i]->cfg.path.remote.family == family;
+	if (!desired)
 		bfd_echo_close(b, family);
-	return !wanted || bfd_echo_open(b, family) == 0;
+	return !desired || bfd_echo_open(b, family) == 0;
 }
 
 static void nets_open(struct bfd *b)
@@ -106,10 +106,10 @@ static void nets_update(struct bfd *b)
 
 	list_for_each (pos, &b->nets)
 		container_of(pos, struct bfd_net, link)->used = false;
-	for (size_t i = 0; i < b->engine.n_wanted; i++)
-		net_use(b, b->engine.wanted[i]->cfg.path.vrf);
-	for (size_t i = 0; i < b->engine.n_leaving; i++)
-		net_use(b, b->engine.leaving[i]->cfg.path.vrf);
+	for (size_t i = 0; i < b->engine.n_desired; i++)
+		net_use(b, b->engine.desired[i]->cfg.path.vrf);
+	for (size_t i = 0; i < b->engine.n_lingering; i++)
+		net_use(b, b->engine.lingering[i]->cfg.path.vrf);
 	list_for_each_safe (pos, tmp, &b->nets) {
 		struct bfd_net *n = container_of(pos, struct bfd_net, link);
 
@@ -158,14 +158,14 @@ bool bfd_is_connected(const struct ip *ip)
 	return found;
 }
 
-unsigned bfd_way(const struct bfd_path *path)
+unsigned bfd_rpf_ifindex(const struct bfd_path *path)
 {
 	struct nl_event route;
 
 	if (path->multihop || path->ifindex || *path->vrf)
 		return 0;
-	return netlink_ask_route(&path->remote, &path->local, 0, &route) ? route.ifindex
-									 : BFD_NO_WAY;
+	return netlink_get_route(&path->remote, &path->local, 0, &route) ? route.ifindex
+									 : BFD_NO_ROUTE;
 }
 
 /* ---- time ---- */
@@ -187,7 +187,7 @@ static void deliver(struct bfd *b)
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct bfd *b = container_of(w, struct bfd, timer);
-	size_t n_leaving = b->engine.n_leaving;
+	size_t n_lingering = b->engine.n_lingering;
 	struct list *pos;
 	usec_t now = clock_now();
 
@@ -197,10 +197,10 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		bfd_net_read(container_of(pos, struct bfd_net, link), now);
 	bfd_echo_read(b, now);
 	bfd_engine_tick(&b->engine, now);
-	bfd_io_settle(b);
+	bfd_io_flush(b);
 	deliver(b);
-	bfd_io_settle(b);
-	if (n_leaving > 0 && b->engine.n_leaving == 0)
+	bfd_io_flush(b);
+	if (n_lingering > 0 && b->engine.n_lingering == 0)
 		nets_update(b);
 }
 
@@ -241,7 +241,7 @@ struct bfd *bfd_free(struct bfd *b)
 	if (!b)
 		return NULL;
 	bfd_engine_set(&b->engine, NULL, 0, clock_now());
-	bfd_io_settle(b);
+	bfd_io_flush(b);
 	ev_timer_stop(b->loop, &b->timer);
 	ev_timer_stop(b->loop, &b->retry);
 	list_for_each_safe (pos, tmp, &b->nets)
@@ -259,21 +259,21 @@ void bfd_set_sessions(struct bfd *b, const struct bfd_session_config *cfgs, size
 
 	for (size_t i = 0; i < n; i++) {
 		ours[i] = cfgs[i];
-		ours[i].way = bfd_way(&cfgs[i].path);
+		ours[i].rpf_ifindex = bfd_rpf_ifindex(&cfgs[i].path);
 	}
 	bfd_engine_set(&b->engine, ours, n, clock_now());
 	nets_update(b);
-	bfd_io_settle(b);
+	bfd_io_flush(b);
 }
 
 size_t bfd_session_count(const struct bfd *b)
 {
-	return b->engine.n_wanted;
+	return b->engine.n_desired;
 }
 
 void bfd_session_status_at(const struct bfd *b, size_t i, struct bfd_session_status *out)
 {
-	const struct bfd_entry *s = b->engine.wanted[i];
+	const struct bfd_entry *s = b->engine.desired[i];
 
 	*out = (struct bfd_session_status){
 		.path = &s->cfg.path,

@@ -50,13 +50,13 @@ struct bfd {
 };
 
 /* Sends pending packets and rearms the timer. Call it after any input to the engine. */
-void bfd_io_settle(struct bfd *b);
+void bfd_io_flush(struct bfd *b);
 
 /*
- * Returns the ifindex of the route to the peer, or BFD_NO_WAY. Returns 0 if no reverse path check
+ * Returns the ifindex of the route to the peer, or BFD_NO_ROUTE. Returns 0 if no reverse path check
  * applies: the path is multihop, or is already restricted to an interface or VRF.
  */
-unsigned bfd_way(const struct bfd_path *path);
+unsigned bfd_rpf_ifindex(const struct bfd_path *path);
 
 /* Looks up a MAC address in the kernel's neighbor table. */
 int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[6]);

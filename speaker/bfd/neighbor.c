@@ -14,14 +14,14 @@
 #define MAC_LEN   6
 #define NUD_KNOWN (NUD_REACHABLE | NUD_STALE | NUD_DELAY | NUD_PROBE | NUD_PERMANENT | NUD_NOARP)
 
-struct answer {
+struct reply {
 	uint8_t *mac;
 	bool found;
 };
 
 static int on_attribute(const struct nlattr *attr, void *user)
 {
-	struct answer *a = user;
+	struct reply *a = user;
 
 	if (mnl_attr_get_type(attr) == NDA_LLADDR && mnl_attr_get_payload_len(attr) == MAC_LEN) {
 		memcpy(a->mac, mnl_attr_get_payload(attr), MAC_LEN);
@@ -30,9 +30,9 @@ static int on_attribute(const struct nlattr *attr, void *user)
 	return MNL_CB_OK;
 }
 
-static int answer_take(const struct nlmsghdr *head, uint8_t mac[MAC_LEN])
+static int reply_parse(const struct nlmsghdr *head, uint8_t mac[MAC_LEN])
 {
-	struct answer a = {.mac = mac};
+	struct reply a = {.mac = mac};
 	struct ndmsg nd;
 
 	if (head->nlmsg_type != RTM_NEWNEIGH || mnl_nlmsg_get_payload_len(head) < sizeof(nd))
@@ -46,7 +46,7 @@ static int answer_take(const struct nlmsghdr *head, uint8_t mac[MAC_LEN])
 
 int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_ASK_MAX] = {0};
+	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 	bool v6 = ip->family == IP_V6;
 	struct ndmsg *nd;
@@ -58,8 +58,8 @@ int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[MAC_LEN])
 	nd->ndm_family = v6 ? AF_INET6 : AF_INET;
 	nd->ndm_ifindex = (int)ifindex;
 	mnl_attr_put(head, NDA_DST, v6 ? 16 : 4, ip->b);
-	n = netlink_ask(buf);
+	n = netlink_request(buf);
 	if (n < 0)
 		return (int)n;
-	return mnl_nlmsg_ok(head, (int)n) ? answer_take(head, mac) : -EBADMSG;
+	return mnl_nlmsg_ok(head, (int)n) ? reply_parse(head, mac) : -EBADMSG;
 }

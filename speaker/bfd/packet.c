@@ -21,7 +21,7 @@ const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *p
 {
 	struct rd r = rd_init(data, len);
 	uint8_t vdiag = rd_u8(&r), flags = rd_u8(&r), mult = rd_u8(&r), plen = rd_u8(&r);
-	uint32_t mine = rd_u32(&r), yours = rd_u32(&r), tx = rd_u32(&r), rx = rd_u32(&r);
+	uint32_t my_discr = rd_u32(&r), your_discr = rd_u32(&r), tx = rd_u32(&r), rx = rd_u32(&r);
 	uint32_t echo_rx = rd_u32(&r);
 	unsigned state = flags >> 6;
 
@@ -37,9 +37,9 @@ const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *p
 		return "zero detect multiplier";
 	if (flags & FLAG_MULTIPOINT)
 		return "multipoint bit set";
-	if (mine == 0)
+	if (my_discr == 0)
 		return "zero discriminator";
-	if (yours == 0 && state > BFD_DOWN)
+	if (your_discr == 0 && state > BFD_DOWN)
 		return "Your Discriminator is zero in Init or Up";
 	*pkt = (struct bfd_packet){
 		.diag = vdiag & 0x1f,
@@ -50,8 +50,8 @@ const char *bfd_packet_decode(const void *data, size_t len, struct bfd_packet *p
 		.auth = flags & FLAG_AUTH,
 		.demand = flags & FLAG_DEMAND,
 		.mult = mult,
-		.my_discr = mine,
-		.your_discr = yours,
+		.my_discr = my_discr,
+		.your_discr = your_discr,
 		.min_tx = tx,
 		.min_rx = rx,
 		.min_echo_rx = echo_rx,

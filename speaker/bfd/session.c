@@ -29,7 +29,7 @@ static uint32_t max_u32(uint32_t a, uint32_t b)
 	return a > b ? a : b;
 }
 
-static uint32_t wanted_tx(const struct bfd_session *s)
+static uint32_t desired_tx(const struct bfd_session *s)
 {
 	uint32_t slow = BFD_SLOW_TX;
 
@@ -38,12 +38,12 @@ static uint32_t wanted_tx(const struct bfd_session *s)
 
 usec_t bfd_session_detection_time(const struct bfd_session *s)
 {
-	return (usec_t)s->remote_mult * max_u32(s->used_rx, s->remote_min_tx);
+	return (usec_t)s->remote_mult * max_u32(s->active_rx, s->remote_min_tx);
 }
 
 usec_t bfd_session_tx_interval(const struct bfd_session *s)
 {
-	return max_u32(s->used_tx, s->remote_min_rx);
+	return max_u32(s->active_tx, s->remote_min_rx);
 }
 
 /* ---- transmit scheduling ---- */
@@ -63,9 +63,9 @@ static bool is_periodic(const struct bfd_session *s)
 static usec_t jittered(const struct bfd_session *s, const struct random_source *rnd)
 {
 	usec_t full = bfd_session_tx_interval(s);
-	usec_t spread = s->params.mult == 1 ? full * 15 / 100 : full / 4;
+	usec_t jitter = s->params.mult == 1 ? full * 15 / 100 : full / 4;
 
-	return full * 3 / 4 + (usec_t)random_below(rnd, (uint32_t)spread + 1);
+	return full * 3 / 4 + (usec_t)random_below(rnd, (uint32_t)jitter + 1);
 }
 
 /* Triggers an immediate packet to signal a change, subject to BFD_URGENT_MAX. */
@@ -82,7 +82,7 @@ static void send_urgent(struct bfd_session *s, usec_t now)
 }
 
 /* Ensures that the next packet is due within the current transmit interval. */
-static void tx_hasten(struct bfd_session *s, usec_t now)
+static void tx_reschedule(struct bfd_session *s, usec_t now)
 {
 	usec_t latest = now + bfd_session_tx_interval(s);
 
@@ -95,31 +95,31 @@ static void tx_hasten(struct bfd_session *s, usec_t now)
 /* Applies the configured intervals (RFC 5880 section 6.8.3), unless a Poll Sequence is running. */
 static void params_apply(struct bfd_session *s, usec_t now)
 {
-	uint32_t tx = wanted_tx(s), rx = s->params.min_rx;
+	uint32_t tx = desired_tx(s), rx = s->params.min_rx;
 	bool up = s->state == BFD_UP;
 
 	if (up && (s->polling || s->gap))
 		return;
-	if (up && (tx != s->told_tx || rx != s->told_rx)) {
+	if (up && (tx != s->advertised_tx || rx != s->advertised_rx)) {
 		s->polling = true;
 		send_urgent(s, now);
 	}
-	s->told_tx = tx;
-	s->told_rx = rx;
-	if (!up || tx < s->used_tx)
-		s->used_tx = tx;
-	if (!up || rx > s->used_rx)
-		s->used_rx = rx;
-	tx_hasten(s, now);
+	s->advertised_tx = tx;
+	s->advertised_rx = rx;
+	if (!up || tx < s->active_tx)
+		s->active_tx = tx;
+	if (!up || rx > s->active_rx)
+		s->active_rx = rx;
+	tx_reschedule(s, now);
 }
 
 static void poll_end(struct bfd_session *s, usec_t now)
 {
 	s->polling = false;
 	s->gap = true;
-	s->used_tx = s->told_tx;
-	s->used_rx = s->told_rx;
-	if (wanted_tx(s) != s->told_tx || s->params.min_rx != s->told_rx)
+	s->active_tx = s->advertised_tx;
+	s->active_rx = s->advertised_rx;
+	if (desired_tx(s) != s->advertised_tx || s->params.min_rx != s->advertised_rx)
 		send_urgent(s, now);
 }
 
@@ -147,7 +147,7 @@ void bfd_session_init(struct bfd_session *s, const struct bfd_params *params, ui
 		.remote_state = BFD_DOWN,
 		.local_discr = discr,
 		.remote_min_rx = 1,
-		.heard = USEC_NEVER,
+		.last_rx = USEC_NEVER,
 		.tx_at = now,
 		.urgent_since = now,
 	};
@@ -190,9 +190,9 @@ static const uint8_t next_state[BFD_STATE_COUNT][BFD_STATE_COUNT] = {
 	[BFD_UP] = {BFD_DOWN, BFD_DOWN, BFD_UP, BFD_UP},
 };
 
-static void state_step(struct bfd_session *s, enum bfd_state theirs, usec_t now)
+static void state_step(struct bfd_session *s, enum bfd_state remote_state, usec_t now)
 {
-	enum bfd_state to = (enum bfd_state)next_state[s->state][theirs];
+	enum bfd_state to = (enum bfd_state)next_state[s->state][remote_state];
 
 	if (to == s->state)
 		return;
@@ -200,8 +200,8 @@ static void state_step(struct bfd_session *s, enum bfd_state theirs, usec_t now)
 		set_state(s, to, BFD_REASON_NONE, BFD_DIAG_NONE, now);
 	else
 		set_state(s, to,
-			  theirs == BFD_ADMIN_DOWN ? BFD_REASON_NEIGHBOR_ADMIN_DOWN
-						   : BFD_REASON_NEIGHBOR_DOWN,
+			  remote_state == BFD_ADMIN_DOWN ? BFD_REASON_NEIGHBOR_ADMIN_DOWN
+							 : BFD_REASON_NEIGHBOR_DOWN,
 			  BFD_DIAG_NEIGHBOR_DOWN, now);
 }
 
@@ -222,7 +222,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 	s->remote_min_tx = pkt->min_tx;
 	s->remote_min_echo_rx = pkt->min_echo_rx;
 	s->remote_mult = pkt->mult;
-	s->heard = now; /* Also in AdminDown, or the remote state would never expire. */
+	s->last_rx = now; /* Also in AdminDown, or the remote state would never expire. */
 	if (s->polling && pkt->final)
 		poll_end(s, now);
 	if (s->state == BFD_ADMIN_DOWN)
@@ -232,7 +232,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 		s->send_final = true;
 	if (!was_periodic && is_periodic(s))
 		s->tx_at = now + (s->send ? jittered(s, rnd) : 0);
-	tx_hasten(s, now);
+	tx_reschedule(s, now);
 	return NULL;
 }
 
@@ -241,7 +241,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 /* Handles a detection timeout and resets the remote state (RFC 5880 sections 6.8.4 and 6.8.1). */
 static void expire(struct bfd_session *s, usec_t now)
 {
-	s->heard = USEC_NEVER;
+	s->last_rx = USEC_NEVER;
 	s->remote_discr = 0;
 	s->remote_state = BFD_DOWN;
 	s->remote_demand = false;
@@ -252,7 +252,7 @@ static void expire(struct bfd_session *s, usec_t now)
 
 static usec_t expires_at(const struct bfd_session *s)
 {
-	return s->heard == USEC_NEVER ? USEC_NEVER : s->heard + bfd_session_detection_time(s);
+	return s->last_rx == USEC_NEVER ? USEC_NEVER : s->last_rx + bfd_session_detection_time(s);
 }
 
 void bfd_session_tick(struct bfd_session *s, usec_t now, const struct random_source *rnd)
@@ -286,8 +286,8 @@ bool bfd_session_output(struct bfd_session *s, usec_t now, struct bfd_packet *pk
 		.mult = s->params.mult,
 		.my_discr = s->local_discr,
 		.your_discr = s->remote_discr,
-		.min_tx = s->told_tx,
-		.min_rx = s->told_rx,
+		.min_tx = s->advertised_tx,
+		.min_rx = s->advertised_rx,
 		.min_echo_rx = s->params.echo_rx,
 	};
 	if (final)

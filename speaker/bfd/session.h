@@ -43,13 +43,13 @@ struct bfd_session {
 	bool remote_demand;
 	uint32_t remote_min_tx, remote_min_rx, remote_min_echo_rx;
 
-	uint32_t told_tx, told_rx; /* advertised intervals */
-	uint32_t used_tx, used_rx; /* effective intervals; may lag until the Final arrives */
-	bool polling;              /* Set the Poll bit until a Final arrives. */
-	bool gap;                  /* Send one packet without Poll before the next Poll Sequence. */
+	uint32_t advertised_tx, advertised_rx; /* advertised intervals */
+	uint32_t active_tx, active_rx; /* effective intervals; may lag until the Final arrives */
+	bool polling;                  /* Set the Poll bit until a Final arrives. */
+	bool gap; /* Send one packet without Poll before the next Poll Sequence. */
 
-	usec_t heard; /* time of the last valid packet; USEC_NEVER if none or expired */
-	usec_t tx_at; /* time of the next periodic packet */
+	usec_t last_rx; /* time of the last valid packet; USEC_NEVER if none or expired */
+	usec_t tx_at;   /* time of the next periodic packet */
 	bool send, send_final;
 	usec_t urgent_since;
 	unsigned n_urgent;

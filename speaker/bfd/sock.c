@@ -132,7 +132,7 @@ static void open_failed(const struct bfd_net *n, int family, int port, int error
 
 /* ---- receiving ---- */
 
-static void control_take(struct msghdr *m, struct bfd_datagram *d)
+static void cmsg_parse(struct msghdr *m, struct bfd_datagram *d)
 {
 	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c; c = CMSG_NXTHDR(m, c)) {
 		struct in_pktinfo v4;
@@ -168,7 +168,7 @@ static bool packet_read(struct bfd_rx *rx, usec_t now)
 			   .msg_control = control,
 			   .msg_controllen = sizeof(control)};
 	ssize_t n = recvmsg(rx->fd, &m, 0);
-	unsigned held;
+	unsigned suppressed;
 
 	if (n < 0)
 		return errno == EINTR;
@@ -179,16 +179,16 @@ static bool packet_read(struct bfd_rx *rx, usec_t now)
 				 .vrf = rx->net->vrf};
 
 	d.from = sockaddr_to_ip(&from, NULL);
-	control_take(&m, &d);
-	struct bfd_entry *doubted = bfd_engine_doubt(&b->engine, &d, now);
+	cmsg_parse(&m, &d);
+	struct bfd_entry *mismatch = bfd_engine_rpf_mismatch(&b->engine, &d, now);
 
-	if (doubted) /* Routes are not monitored, so look this one up again. */
-		doubted->cfg.way = bfd_way(&doubted->cfg.path);
-	const char *why = bfd_engine_recv(&b->engine, &d, now);
+	if (mismatch) /* Routes are not monitored, so look this one up again. */
+		mismatch->cfg.rpf_ifindex = bfd_rpf_ifindex(&mismatch->cfg.path);
+	const char *reason = bfd_engine_recv(&b->engine, &d, now);
 
-	if (why && log_limit_ok(&b->drop_log, now, 10 * USEC_PER_SEC, 3, &held))
-		log_debug("bfd: packet dropped", "from", ip_format(&d.from, text), "reason", why,
-			  "suppressed", log_int(held), NULL);
+	if (reason && log_limit_ok(&b->drop_log, now, 10 * USEC_PER_SEC, 3, &suppressed))
+		log_debug("bfd: packet dropped", "from", ip_format(&d.from, text), "reason", reason,
+			  "suppressed", log_int(suppressed), NULL);
 	return true;
 }
 
@@ -213,7 +213,7 @@ static void on_packets(struct ev_loop *loop, ev_io *w, int revents)
 	(void)loop;
 	(void)revents;
 	rx_read(rx, clock_now());
-	bfd_io_settle(b);
+	bfd_io_flush(b);
 }
 
 /* ---- opening ---- */
@@ -317,7 +317,7 @@ void bfd_net_free(struct bfd_net *n)
 
 /* ---- sending ---- */
 
-static void control_add(struct msghdr *m, int level, int type, const void *data, size_t len)
+static void cmsg_add(struct msghdr *m, int level, int type, const void *data, size_t len)
 {
 	struct cmsghdr *c = m->msg_control;
 
@@ -338,13 +338,13 @@ static void destination_set(struct msghdr *m, const struct bfd_path *p, uint16_t
 
 		if (p->local.family == IP_V6)
 			memcpy(&info.ipi6_addr, p->local.b, 16);
-		control_add(m, IPPROTO_IPV6, IPV6_PKTINFO, &info, sizeof(info));
+		cmsg_add(m, IPPROTO_IPV6, IPV6_PKTINFO, &info, sizeof(info));
 	} else {
 		struct in_pktinfo info = {.ipi_ifindex = (int)p->ifindex};
 
 		if (p->local.family == IP_V4)
 			memcpy(&info.ipi_spec_dst, p->local.b, 4);
-		control_add(m, IPPROTO_IP, IP_PKTINFO, &info, sizeof(info));
+		cmsg_add(m, IPPROTO_IP, IP_PKTINFO, &info, sizeof(info));
 	}
 }
 

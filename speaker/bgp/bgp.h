@@ -96,7 +96,7 @@ struct bgp_counters {
 	uint64_t prefixes_received; /* routes in UPDATEs, all dropped */
 	uint64_t updates_malformed; /* RFC 7606: treated as withdraw, or attributes discarded */
 	uint64_t established;       /* transitions to Established */
-	uint64_t refused;           /* rejected incoming connections */
+	uint64_t rejected;          /* rejected incoming connections */
 };
 
 struct bgp_peer_status {
@@ -105,7 +105,7 @@ struct bgp_peer_status {
 	uint16_t port;
 	enum bgp_state state;
 	usec_t since;                  /* time of the last state change */
-	usec_t turned;                 /* when the session last came up or went down */
+	usec_t last_transition;        /* when the session last came up or went down */
 	const char *last_error;        /* why the session is down, or "" */
 	const char *last_notification; /* the last NOTIFICATION sent or received, or "" */
 	uint32_t peer_asn, peer_id;    /* from the peer's OPEN; 0 unless established */
@@ -126,7 +126,7 @@ enum bgp_event_type {
 	BGP_EVENT_NOTICE,   /* a warning, such as a malformed UPDATE or a missing next hop */
 	BGP_EVENT_NEIGHBOR, /* An unnumbered peer was discovered or lost. */
 	BGP_EVENT_DRAINED,  /* The peer's drain has completed. */
-	BGP_EVENT_REFUSED,  /* The peer's configuration was rejected; other peers still run. */
+	BGP_EVENT_REJECTED, /* The peer's configuration was rejected; other peers still run. */
 };
 
 struct bgp_event {

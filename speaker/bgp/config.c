@@ -49,8 +49,8 @@ static unsigned families_of(const struct config_peer *peer)
 {
 	const struct ip v4 = {.family = IP_V4}, v6 = {.family = IP_V6};
 
-	return (config_peer_carries(peer, &v4) ? BGP_FAMILY_V4 : 0u) |
-	       (config_peer_carries(peer, &v6) ? BGP_FAMILY_V6 : 0u);
+	return (config_peer_has_family(peer, &v4) ? BGP_FAMILY_V4 : 0u) |
+	       (config_peer_has_family(peer, &v6) ? BGP_FAMILY_V6 : 0u);
 }
 
 void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend backend,
@@ -115,7 +115,7 @@ static struct config_peer peer_of(const struct bgp_peer_config *c)
 bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 {
 	const struct config_peer peer = peer_of(c);
-	struct config_fault fault;
+	struct config_peer_error fault;
 
 	if (!config_peer_check(&peer, &fault))
 		return err_set(err, "%s: %s", fault.field, fault.message);

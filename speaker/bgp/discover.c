@@ -13,7 +13,7 @@
 #define RETRY 1.0 /* seconds between checks of the interface and the advertisement timer */
 #define READS 16  /* messages per loop iteration */
 
-static void tell_peers(struct bgp_discovery *d)
+static void notify_peers(struct bgp_discovery *d)
 {
 	struct bgp_router *r = &d->bgp->router;
 
@@ -66,7 +66,7 @@ static void on_icmp(struct ev_loop *loop, ev_io *w, int revents)
 		changed |= bgp_neighbor_recv(&d->neighbor, type, &src, clock_now());
 	}
 	if (changed)
-		tell_peers(d);
+		notify_peers(d);
 	bgp_io_sync(b);
 }
 
@@ -212,7 +212,7 @@ void bgp_discoveries_update(struct bgp *b)
 		d = discovery_get(b, p->cfg.interface);
 		d->used = true;
 		if (d->neighbor.addr.family != IP_NONE)
-			tell_peers(d);
+			notify_peers(d);
 	}
 	list_for_each_safe (pos, tmp, &b->discoveries) {
 		struct bgp_discovery *d = container_of(pos, struct bgp_discovery, link);

@@ -51,7 +51,7 @@ static void set_state(struct bgp_fsm *f, enum bgp_state st, usec_t now)
 }
 
 /* Returns the reconnect backoff: BGP_RETRY_FIRST, then 1, 2, 4, ... s up to the maximum. */
-static usec_t idle_pause(const struct bgp_fsm *f)
+static usec_t idle_hold_time(const struct bgp_fsm *f)
 {
 	usec_t t = BGP_RETRY_FIRST;
 
@@ -68,7 +68,7 @@ static usec_t idle_pause(const struct bgp_fsm *f)
 void bgp_fsm_arm_idle(struct bgp_fsm *f, usec_t now)
 {
 	assert(f->state == BGP_ST_IDLE);
-	f->timer[BGP_TIMER_IDLE_HOLD] = now + idle_pause(f);
+	f->timer[BGP_TIMER_IDLE_HOLD] = now + idle_hold_time(f);
 }
 
 static void arm_hold(struct bgp_fsm *f, usec_t now)
@@ -114,10 +114,10 @@ static unsigned notify(struct bgp_fsm *f, const struct bgp_error *e, unsigned ac
 	return acts | BGP_ACT_NOTIFY;
 }
 
-static unsigned notify_code(struct bgp_fsm *f, uint8_t code, uint8_t subcode, const char *why,
+static unsigned notify_code(struct bgp_fsm *f, uint8_t code, uint8_t subcode, const char *detail,
 			    unsigned acts)
 {
-	bgp_error_set(&f->notify, code, subcode, NULL, 0, "%s", why);
+	bgp_error_set(&f->notify, code, subcode, NULL, 0, "%s", detail);
 	return acts | BGP_ACT_NOTIFY;
 }
 
@@ -196,7 +196,7 @@ static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 {
 	static const struct {
 		uint8_t subcode;
-		const char *why;
+		const char *detail;
 	} fsm_errors[BGP_ST_COUNT] = {
 		[BGP_ST_OPENSENT] = {1, "unexpected message in OpenSent"},
 		[BGP_ST_OPENCONFIRM] = {2, "unexpected message in OpenConfirm"},
@@ -226,7 +226,7 @@ static unsigned step_connected(struct bgp_fsm *f, enum bgp_fsm_event ev,
 	default: {
 		enum bgp_state st = f->state;
 
-		return notify_code(f, BGP_ERR_FSM, fsm_errors[st].subcode, fsm_errors[st].why,
+		return notify_code(f, BGP_ERR_FSM, fsm_errors[st].subcode, fsm_errors[st].detail,
 				   fail(f, now));
 	}
 	}

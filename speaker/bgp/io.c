@@ -29,8 +29,8 @@ void bgp_io_sync(struct bgp *b)
 {
 	for (size_t i = 0; i < b->router.n_peers; i++)
 		sync_peer(b, b->router.peers[i]);
-	for (size_t i = 0; i < b->router.n_dying; i++)
-		sync_peer(b, b->router.dying[i]);
+	for (size_t i = 0; i < b->router.n_closing; i++)
+		sync_peer(b, b->router.closing[i]);
 	bgp_router_reap(&b->router);
 	loop_timer_at(b->loop, &b->timer,
 		      b->router.shared.events.n ? 0 : bgp_router_deadline(&b->router));
@@ -96,7 +96,7 @@ struct bgp *bgp_free(struct bgp *b)
 	if (!b)
 		return NULL;
 	close_peers(b->router.peers, b->router.n_peers);
-	close_peers(b->router.dying, b->router.n_dying);
+	close_peers(b->router.closing, b->router.n_closing);
 	list_for_each_safe (pos, tmp, &b->lingering)
 		bgp_sock_destroy(container_of(pos, struct bgp_sock, link));
 	bgp_listeners_free(b);

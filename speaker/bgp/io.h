@@ -70,7 +70,7 @@ struct bgp {
 	char *listen_addr;
 	struct list listeners, discoveries, lingering;
 	size_t n_lingering;
-	struct log_limit refused_log, accept_log;
+	struct log_limit rejected_log, accept_log;
 };
 
 /* Opens, flushes and closes connections as the router requests, and rearms the timer. */

@@ -23,13 +23,13 @@ bool bgp_error_set(struct bgp_error *e, uint8_t code, uint8_t subcode, const voi
 	if (len)
 		memcpy(e->data, data, len);
 	va_start(ap, fmt);
-	vsnprintf(e->why, sizeof(e->why), fmt, ap);
+	vsnprintf(e->detail, sizeof(e->detail), fmt, ap);
 	va_end(ap);
 	return false;
 }
 
 /* Returns the length of `s` truncated to `max` bytes at a UTF-8 character boundary. */
-static size_t utf8_cut(const char *s, size_t max)
+static size_t utf8_truncate(const char *s, size_t max)
 {
 	size_t n = strlen(s);
 
@@ -43,7 +43,7 @@ static size_t utf8_cut(const char *s, size_t max)
 
 void bgp_error_set_cease(struct bgp_error *e, uint8_t subcode, const char *text)
 {
-	size_t n = text ? utf8_cut(text, BGP_SHUTDOWN_MAX) : 0;
+	size_t n = text ? utf8_truncate(text, BGP_SHUTDOWN_MAX) : 0;
 
 	bgp_error_set(e, BGP_ERR_CEASE, subcode, NULL, 0, "%s", text ? text : "");
 	if (n == 0 || (subcode != BGP_CEASE_SHUTDOWN && subcode != BGP_CEASE_RESET))

@@ -75,12 +75,12 @@ enum bgp_cease_subcode {
 	BGP_CEASE_BFD_DOWN = 10,  /* RFC 9384 */
 };
 
-/* A NOTIFICATION. `why` is a local explanation and is not encoded. */
+/* A NOTIFICATION. `detail` is a local explanation and is not encoded. */
 struct bgp_error {
 	uint8_t code, subcode;
 	uint16_t data_len;
 	uint8_t data[BGP_ERROR_DATA_MAX];
-	char why[BGP_TEXT_MAX];
+	char detail[BGP_TEXT_MAX];
 };
 
 /* Fills *e and returns false, for `return bgp_error_set(...)`. `data` may be NULL if `len` is 0. */
@@ -182,11 +182,11 @@ size_t bgp_update_end(struct bgp_update *u); /* Completes the message and return
 size_t bgp_update_encode_eor(uint8_t out[BGP_MSG_MAX], enum ip_family family);
 
 /* Error handling actions of RFC 7606, in order of increasing severity. */
-enum bgp_verdict { BGP_UPDATE_OK, BGP_UPDATE_DISCARD, BGP_UPDATE_WITHDRAW, BGP_UPDATE_RESET };
+enum bgp_update_action { BGP_UPDATE_OK, BGP_UPDATE_DISCARD, BGP_UPDATE_WITHDRAW, BGP_UPDATE_RESET };
 
 struct bgp_update_info {
-	enum bgp_verdict verdict; /* the most severe action required */
-	struct bgp_error error;   /* the first error of that severity */
+	enum bgp_update_action action; /* the most severe action required */
+	struct bgp_error error;        /* the first error of that severity */
 	uint32_t n_reach, n_withdrawn;
 	unsigned eor; /* BGP_FAMILY_* when it is an End-of-RIB */
 };

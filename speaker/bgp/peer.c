@@ -15,7 +15,7 @@
 #define ACCEPT_BURST    5
 #define ACCEPT_INTERVAL USEC_PER_SEC
 /* Kubernetes Events expire after an hour, so a persistent failure is reported again sooner. */
-#define TELL_EACH (30 * 60 * USEC_PER_SEC)
+#define REPORT_INTERVAL (30 * 60 * USEC_PER_SEC)
 
 static char *copy(const char *s)
 {
@@ -91,7 +91,7 @@ struct bgp_peer *bgp_peer_new(struct bgp_shared_state *shared, const struct bgp_
 	set_config(p, cfg);
 	p->remote = cfg->address;
 	p->enabled = true;
-	p->turned = now;
+	p->last_transition = now;
 	p->accept_tokens = ACCEPT_BURST;
 	p->accept_refilled = now;
 	bgp_rib_init(&p->rib);
@@ -161,10 +161,10 @@ static void send_notification(struct bgp_peer *p, struct bgp_conn *c)
 {
 	uint8_t buf[BGP_MSG_MAX];
 	struct wr w = wr_init(buf, sizeof(buf));
-	char meaning[BGP_TEXT_MAX];
+	char description[BGP_TEXT_MAX];
 
-	bgp_error_format(&c->fsm.notify, meaning);
-	snprintf(p->last_notification, sizeof(p->last_notification), "sent %.240s", meaning);
+	bgp_error_format(&c->fsm.notify, description);
+	snprintf(p->last_notification, sizeof(p->last_notification), "sent %.240s", description);
 	bgp_notification_encode(&w, &c->fsm.notify);
 	bgp_conn_add(p, c, &w);
 	p->counters.notifications_sent++;
@@ -180,26 +180,26 @@ static void send_keepalive(struct bgp_peer *p, struct bgp_conn *c)
 	p->counters.keepalives_sent++;
 }
 
-static void session_down(struct bgp_peer *p, const char *why, usec_t now)
+static void session_down(struct bgp_peer *p, const char *detail, usec_t now)
 {
 	p->up = NULL;
-	p->turned = now;
+	p->last_transition = now;
 	p->families = 0;
 	p->gr = p->gr_notification = false;
 	p->refresh = 0;
 	bgp_rib_stop(&p->rib);
-	snprintf(p->last_error, sizeof(p->last_error), "%s", why);
-	p->tell_again = now + TELL_EACH;
-	bgp_peer_event(p, BGP_EVENT_DOWN, "%s", why);
+	snprintf(p->last_error, sizeof(p->last_error), "%s", detail);
+	p->report_again_at = now + REPORT_INTERVAL;
+	bgp_peer_event(p, BGP_EVENT_DOWN, "%s", detail);
 }
 
-static void attempt_failed(struct bgp_peer *p, const char *why, usec_t now)
+static void attempt_failed(struct bgp_peer *p, const char *detail, usec_t now)
 {
-	if (p->up || (strcmp(p->last_error, why) == 0 && now < p->tell_again))
+	if (p->up || (strcmp(p->last_error, detail) == 0 && now < p->report_again_at))
 		return;
-	snprintf(p->last_error, sizeof(p->last_error), "%s", why);
-	p->tell_again = now + TELL_EACH;
-	bgp_peer_event(p, BGP_EVENT_FAILED, "%s", why);
+	snprintf(p->last_error, sizeof(p->last_error), "%s", detail);
+	p->report_again_at = now + REPORT_INTERVAL;
+	bgp_peer_event(p, BGP_EVENT_FAILED, "%s", detail);
 }
 
 static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
@@ -211,7 +211,7 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 			bgp_peer_step(p, &p->conn[i], BGP_EV_COLLISION_DUMP, NULL, NULL, now);
 	p->up = c;
 	p->was_up = true;
-	p->turned = now;
+	p->last_transition = now;
 	p->counters.established++;
 	p->last_error[0] = '\0';
 	bgp_peer_negotiate(p, c);
@@ -221,10 +221,10 @@ static void session_up(struct bgp_peer *p, struct bgp_conn *c, usec_t now)
 }
 
 void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev,
-		   const struct bgp_fsm_input *in, const char *why, usec_t now)
+		   const struct bgp_fsm_input *in, const char *detail, usec_t now)
 {
 	unsigned acts = bgp_fsm_step(&c->fsm, ev, in, now);
-	const char *reason = why ? why : acts & BGP_ACT_NOTIFY ? c->fsm.notify.why : NULL;
+	const char *reason = detail ? detail : acts & BGP_ACT_NOTIFY ? c->fsm.notify.detail : NULL;
 
 	if (acts & BGP_ACT_DOWN)
 		session_down(p, reason ? reason : "closed", now);
@@ -249,7 +249,7 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 /* ---- after every input ---- */
 
 /* Schedules the next outgoing connection, unless an incoming one has reached OpenConfirm. */
-static void settle(struct bgp_peer *p, usec_t now)
+static void schedule_connect(struct bgp_peer *p, usec_t now)
 {
 	struct bgp_fsm *out = &p->conn[0].fsm;
 	bool busy = !p->enabled || p->remote.family == IP_NONE;
@@ -267,7 +267,7 @@ static void settle(struct bgp_peer *p, usec_t now)
 		bgp_fsm_arm_idle(out, now);
 }
 
-static void fill(struct bgp_peer *p, usec_t now)
+static void fill_tx(struct bgp_peer *p, usec_t now)
 {
 	uint8_t out[BGP_MSG_MAX];
 	size_t n;
@@ -298,7 +298,7 @@ static void drained(struct bgp_peer *p, usec_t now)
 	p->drain = BGP_DRAIN_DONE;
 	p->drain_at = USEC_NEVER;
 	bgp_rib_set(&p->rib, NULL, 0);
-	if (p->drain_end) {
+	if (p->close_after_drain) {
 		p->enabled = false;
 		cease(p, BGP_CEASE_SHUTDOWN, p->drain_reason, true, now);
 	}
@@ -317,18 +317,18 @@ static void drain_progress(struct bgp_peer *p, usec_t now)
 		p->drain = BGP_DRAIN_WITHDRAW;
 		p->drain_at = now + BGP_DRAIN_LIMIT;
 		bgp_rib_clear(&p->rib);
-		fill(p, now);
+		fill_tx(p, now);
 	}
 	if (p->drain == BGP_DRAIN_WITHDRAW &&
-	    ((bgp_rib_is_settled(&p->rib) && p->up->tx.len == 0) || now >= p->drain_at))
+	    ((bgp_rib_is_synced(&p->rib) && p->up->tx.len == 0) || now >= p->drain_at))
 		drained(p, now);
 }
 
 void bgp_peer_flush(struct bgp_peer *p, usec_t now)
 {
-	fill(p, now);
+	fill_tx(p, now);
 	drain_progress(p, now);
-	settle(p, now);
+	schedule_connect(p, now);
 }
 
 /* ---- input from the I/O layer ---- */
@@ -359,8 +359,8 @@ static const char *password_hint(const char *password)
 }
 
 /* Formats a connection error with troubleshooting hints. */
-static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int error,
-		    char out[BGP_TEXT_MAX])
+static void format_connect_error(const struct bgp_peer *p, const struct bgp_conn *c, int error,
+				 char out[BGP_TEXT_MAX])
 {
 	char a[IP_STR_MAX], s[IP_STR_MAX];
 	enum bgp_state st = c->fsm.state;
@@ -407,12 +407,12 @@ static void explain(const struct bgp_peer *p, const struct bgp_conn *c, int erro
 void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t now)
 {
 	struct bgp_conn *c = &p->conn[conn];
-	char why[BGP_TEXT_MAX];
+	char detail[BGP_TEXT_MAX];
 
 	if (c->want_close)
 		return; /* already closing */
-	explain(p, c, error, why);
-	bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, why, now);
+	format_connect_error(p, c, error, detail);
+	bgp_peer_step(p, c, BGP_EV_TCP_FAILS, NULL, detail, now);
 	bgp_peer_flush(p, now);
 }
 
@@ -456,7 +456,7 @@ int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t no
 			bgp_peer_flush(p, now);
 			return (int)i;
 		}
-	p->counters.refused++;
+	p->counters.rejected++;
 	return -1;
 }
 
@@ -482,7 +482,7 @@ static size_t recv_messages(struct bgp_peer *p, struct bgp_conn *c, const uint8_
 		case BGP_FRAME_MORE:
 			return done;
 		case BGP_FRAME_BAD:
-			bgp_peer_step(p, c, BGP_EV_HEADER_ERR, &in, e.why, now);
+			bgp_peer_step(p, c, BGP_EV_HEADER_ERR, &in, e.detail, now);
 			return len;
 		case BGP_FRAME_OK:
 			bgp_peer_handle(p, c, type, data + done + BGP_HEADER_LEN,
@@ -535,7 +535,7 @@ static const char *timer_reason(const struct bgp_peer *p, const struct bgp_conn 
 		snprintf(out, BGP_TEXT_MAX, "hold timer expired: no message from the peer for %u s",
 			 c->fsm.hold_s);
 	else if (ev == BGP_EV_CONNECT_RETRY_EXPIRES)
-		explain(p, c, ETIMEDOUT, out);
+		format_connect_error(p, c, ETIMEDOUT, out);
 	else
 		return NULL;
 	return out;
@@ -544,13 +544,13 @@ static const char *timer_reason(const struct bgp_peer *p, const struct bgp_conn 
 void bgp_peer_tick(struct bgp_peer *p, usec_t now)
 {
 	enum bgp_fsm_event ev;
-	char why[BGP_TEXT_MAX];
+	char detail[BGP_TEXT_MAX];
 
 	for (size_t i = 0; i < BGP_CONNS; i++) {
 		struct bgp_conn *c = &p->conn[i];
 
 		if (bgp_fsm_due(&c->fsm, now, &ev))
-			bgp_peer_step(p, c, ev, NULL, timer_reason(p, c, ev, why), now);
+			bgp_peer_step(p, c, ev, NULL, timer_reason(p, c, ev, detail), now);
 	}
 	if (p->up && p->refresh && now >= p->refresh_next) {
 		bgp_rib_resend(&p->rib, p->refresh);
@@ -621,9 +621,9 @@ void bgp_peer_drain(struct bgp_peer *p, usec_t wait, bool end, const char *reaso
 {
 	bool first = p->drain == BGP_DRAIN_NONE, done = p->drain == BGP_DRAIN_DONE;
 
-	if (!first && (p->drain_end || !end))
+	if (!first && (p->close_after_drain || !end))
 		return;
-	p->drain_end = end;
+	p->close_after_drain = end;
 	free(p->drain_reason);
 	p->drain_reason = copy(reason);
 	if (done)
@@ -644,7 +644,7 @@ void bgp_peer_undrain(struct bgp_peer *p, usec_t now)
 	if (p->drain == BGP_DRAIN_NONE)
 		return;
 	p->drain = BGP_DRAIN_NONE;
-	p->drain_end = false;
+	p->close_after_drain = false;
 	p->enabled = true;
 	if (p->up) {
 		p->enc.gshut = false;
@@ -699,7 +699,7 @@ void bgp_peer_get_status(const struct bgp_peer *p, struct bgp_peer_status *out)
 		.port = p->cfg.port,
 		.state = best->fsm.state,
 		.since = best->fsm.since,
-		.turned = p->turned,
+		.last_transition = p->last_transition,
 		.last_error = p->last_error,
 		.last_notification = p->last_notification,
 		.announced = p->rib.n_sent,

@@ -62,9 +62,9 @@ struct bgp_peer {
 	unsigned ifindex; /* scope of a discovered link-local address */
 	bool enabled;
 	struct bgp_conn conn[BGP_CONNS];
-	struct bgp_conn *up; /* the established connection, or NULL */
-	bool was_up;         /* established at least once since the process started */
-	usec_t turned;       /* when `up` last changed, or the peer was created */
+	struct bgp_conn *up;    /* the established connection, or NULL */
+	bool was_up;            /* established at least once since the process started */
+	usec_t last_transition; /* when `up` last changed, or the peer was created */
 
 	/* Negotiated for the established session. */
 	struct bgp_encoding enc;
@@ -73,7 +73,7 @@ struct bgp_peer {
 
 	struct bgp_rib rib;
 	enum bgp_drain_step drain;
-	bool drain_end; /* Close the session after the drain. */
+	bool close_after_drain; /* Close the session after the drain. */
 	usec_t drain_at;
 	char *drain_reason;
 	unsigned refresh;    /* families with a pending route refresh */
@@ -83,7 +83,7 @@ struct bgp_peer {
 	unsigned accept_tokens;
 	struct bgp_counters counters;
 	char last_error[BGP_TEXT_MAX], last_notification[BGP_TEXT_MAX];
-	usec_t tell_again; /* earliest time to report an unchanged last_error again */
+	usec_t report_again_at; /* earliest time to report an unchanged last_error again */
 };
 
 /* Creates a peer and schedules its first connection. Copies `cfg` and borrows `shared`. */
@@ -134,9 +134,9 @@ bool bgp_peer_config_same_session(const struct bgp_peer_config *a, const struct 
 void bgp_peer_update_config(struct bgp_peer *p, const struct bgp_peer_config *cfg, usec_t now);
 
 /* ---- internal to peer.c and session.c ---- */
-/* Runs an FSM event and performs its actions. `why` is the failure reason to report, or NULL. */
+/* Runs an FSM event and performs its actions. `detail` is the failure reason to report, or NULL. */
 void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev,
-		   const struct bgp_fsm_input *in, const char *why, usec_t now);
+		   const struct bgp_fsm_input *in, const char *detail, usec_t now);
 /* Handles one complete message; `body` excludes the header. */
 void bgp_peer_handle(struct bgp_peer *p, struct bgp_conn *c, uint8_t type, const uint8_t *body,
 		     size_t len, usec_t now);

@@ -10,7 +10,7 @@
 enum { ICMP6_ROUTER_SOLICIT = 133, ICMP6_ROUTER_ADVERT = 134, ND_HOP_LIMIT = 255 };
 
 /* Validates the option lengths, which are in units of 8 octets and must not be 0. */
-static bool options_fit(struct rd r)
+static bool options_are_valid(struct rd r)
 {
 	while (rd_left(&r) > 0) {
 		rd_u8(&r);
@@ -32,13 +32,13 @@ enum bgp_nd bgp_ra_decode(const uint8_t *data, size_t len, const struct ip *src,
 		return BGP_ND_OTHER;
 	if (type == ICMP6_ROUTER_ADVERT) {
 		rd_take(&r, BGP_RA_LEN - 4);
-		if (src->family != IP_V6 || !ip_is_link_local(src) || !options_fit(r))
+		if (src->family != IP_V6 || !ip_is_link_local(src) || !options_are_valid(r))
 			return BGP_ND_OTHER;
 		return BGP_ND_ADVERTISEMENT;
 	}
 	if (type == ICMP6_ROUTER_SOLICIT) {
 		rd_take(&r, BGP_RS_LEN - 4);
-		return options_fit(r) ? BGP_ND_SOLICITATION : BGP_ND_OTHER;
+		return options_are_valid(r) ? BGP_ND_SOLICITATION : BGP_ND_OTHER;
 	}
 	return BGP_ND_OTHER;
 }

@@ -21,7 +21,7 @@ static unsigned family_bit(const struct prefix *p)
 void bgp_rib_init(struct bgp_rib *rib)
 {
 	*rib = (struct bgp_rib){.next_due = USEC_NEVER};
-	table_init(&rib->shared);
+	table_init(&rib->attr_sets);
 }
 
 /* ---- shared attributes ---- */
@@ -47,11 +47,11 @@ static uint8_t *attrs_key(const struct bgp_route *r, size_t *len)
 	return key;
 }
 
-static struct bgp_shared *shared_get(struct bgp_rib *rib, const struct bgp_route *r)
+static struct bgp_attr_set *attr_set_get(struct bgp_rib *rib, const struct bgp_route *r)
 {
 	size_t len;
 	uint8_t *key = attrs_key(r, &len);
-	struct bgp_shared *s = table_find_n(&rib->shared, key, len);
+	struct bgp_attr_set *s = table_find_n(&rib->attr_sets, key, len);
 
 	if (s) {
 		free(key);
@@ -69,15 +69,15 @@ static struct bgp_shared *shared_get(struct bgp_rib *rib, const struct bgp_route
 	s->refs = 1;
 	s->key = key;
 	s->key_len = len;
-	table_set_n(&rib->shared, key, len, s);
+	table_set_n(&rib->attr_sets, key, len, s);
 	return s;
 }
 
-static void shared_put(struct bgp_rib *rib, struct bgp_shared *s)
+static void attr_set_put(struct bgp_rib *rib, struct bgp_attr_set *s)
 {
 	if (!s || --s->refs > 0)
 		return;
-	table_del_n(&rib->shared, s->key, s->key_len);
+	table_del_n(&rib->attr_sets, s->key, s->key_len);
 	free((void *)(uintptr_t)s->attrs.communities);
 	free(s->key);
 	free(s);
@@ -120,9 +120,9 @@ static void entry_count(struct bgp_rib *rib, const struct bgp_entry *e)
 	rib->next_due = 0;
 }
 
-static void entry_set_want(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_shared *want)
+static void entry_set_want(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_attr_set *want)
 {
-	struct bgp_shared *old = e->want;
+	struct bgp_attr_set *old = e->want;
 
 	if (old != want) {
 		entry_uncount(rib, e);
@@ -131,13 +131,13 @@ static void entry_set_want(struct bgp_rib *rib, struct bgp_entry *e, struct bgp_
 			e->force = false;
 		entry_count(rib, e);
 	}
-	shared_put(rib, old);
+	attr_set_put(rib, old);
 }
 
 /* Records that the entry's desired state was sent to the peer. */
 static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
 {
-	struct bgp_shared *old = e->sent;
+	struct bgp_attr_set *old = e->sent;
 
 	entry_uncount(rib, e);
 	e->sent = e->want;
@@ -145,7 +145,7 @@ static void entry_set_sent(struct bgp_rib *rib, struct bgp_entry *e)
 	if (e->sent)
 		e->sent->refs++;
 	entry_count(rib, e);
-	shared_put(rib, old);
+	attr_set_put(rib, old);
 }
 
 static void refill(struct bgp_entry *e, usec_t now)
@@ -255,7 +255,7 @@ void bgp_rib_set(struct bgp_rib *rib, const struct bgp_route *routes, size_t n)
 
 		for (; k < n && prefix_cmp(&sorted[k]->prefix, &e->prefix) == 0; k++)
 			r = sorted[k];
-		entry_set_want(rib, e, r ? shared_get(rib, r) : NULL);
+		entry_set_want(rib, e, r ? attr_set_get(rib, r) : NULL);
 	}
 	assert(k == n);
 	rib->complete = true;
@@ -280,14 +280,14 @@ void bgp_rib_stop(struct bgp_rib *rib)
 	rib->families = rib->eor = 0;
 	for (size_t i = 0; i < rib->n; i++) {
 		struct bgp_entry *e = &rib->entries[i];
-		struct bgp_shared *old = e->sent;
+		struct bgp_attr_set *old = e->sent;
 
 		entry_uncount(rib, e);
 		e->sent = NULL;
 		e->force = false;
 		e->tokens = BGP_PACE_BURST;
 		entry_count(rib, e);
-		shared_put(rib, old);
+		attr_set_put(rib, old);
 	}
 	compact(rib);
 }
@@ -329,7 +329,7 @@ static bool is_sendable(const struct bgp_rib *rib, struct bgp_entry *e, usec_t n
 	return false;
 }
 
-static void spend(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
+static void consume_token(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 {
 	if (is_paced(e)) {
 		if (e->tokens == BGP_PACE_BURST)
@@ -346,7 +346,7 @@ static void spend(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 static size_t put_announcements(struct bgp_rib *rib, size_t first, const struct bgp_encoding *enc,
 				usec_t now, uint8_t *out)
 {
-	struct bgp_shared *want = rib->entries[first].want;
+	struct bgp_attr_set *want = rib->entries[first].want;
 	size_t f = family_index(&rib->entries[first].prefix);
 	usec_t due = USEC_NEVER;
 	struct bgp_update u;
@@ -362,7 +362,7 @@ static size_t put_announcements(struct bgp_rib *rib, size_t first, const struct 
 			continue;
 		if (!bgp_update_add(&u, &e->prefix))
 			break;
-		spend(rib, e, now);
+		consume_token(rib, e, now);
 	}
 	return bgp_update_end(&u);
 }
@@ -381,7 +381,7 @@ static size_t put_withdrawals(struct bgp_rib *rib, size_t first, usec_t now, uin
 			continue;
 		if (!bgp_update_add(&u, &e->prefix))
 			break;
-		spend(rib, e, now);
+		consume_token(rib, e, now);
 	}
 	return bgp_update_end(&u);
 }
@@ -440,7 +440,7 @@ static size_t dirty_of_session(const struct bgp_rib *rib)
 	       (rib->families & BGP_FAMILY_V6 ? rib->n_dirty[1] : 0);
 }
 
-bool bgp_rib_is_settled(const struct bgp_rib *rib)
+bool bgp_rib_is_synced(const struct bgp_rib *rib)
 {
 	return dirty_of_session(rib) == 0;
 }
@@ -454,8 +454,8 @@ void bgp_rib_fini(struct bgp_rib *rib)
 {
 	bgp_rib_clear(rib);
 	bgp_rib_stop(rib);
-	assert(table_count(&rib->shared) == 0);
-	table_fini(&rib->shared);
+	assert(table_count(&rib->attr_sets) == 0);
+	table_fini(&rib->attr_sets);
 	free(rib->entries);
 	*rib = (struct bgp_rib){0};
 }

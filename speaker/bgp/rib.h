@@ -16,7 +16,7 @@
 #define BGP_PACE_INTERVAL USEC_PER_SEC
 
 /* An interned, reference-counted attribute set: equal attributes are the same object. */
-struct bgp_shared {
+struct bgp_attr_set {
 	struct bgp_attrs attrs;
 	size_t refs;
 	size_t n_dirty[2]; /* pending announcements: IPv4, IPv6 */
@@ -26,19 +26,19 @@ struct bgp_shared {
 
 struct bgp_entry {
 	struct prefix prefix;
-	bool force;              /* send again although nothing changed */
-	uint8_t tokens;          /* token bucket for attribute changes */
-	usec_t refilled;         /* time of the last token refill */
-	struct bgp_shared *want; /* NULL: must not be announced */
-	struct bgp_shared *sent; /* NULL: not currently advertised */
+	bool force;                /* send again although nothing changed */
+	uint8_t tokens;            /* token bucket for attribute changes */
+	usec_t refilled;           /* time of the last token refill */
+	struct bgp_attr_set *want; /* NULL: must not be announced */
+	struct bgp_attr_set *sent; /* NULL: not currently advertised */
 };
 
 struct bgp_rib {
 	struct bgp_entry *entries; /* ascending by prefix */
 	size_t n, cap;
-	struct table shared; /* canonical bytes -> struct bgp_shared */
-	unsigned families;   /* negotiated families; 0 while the session is down */
-	size_t n_dirty[2];   /* pending changes per family, sendable or not */
+	struct table attr_sets; /* canonical bytes -> struct bgp_attr_set */
+	unsigned families;      /* negotiated families; 0 while the session is down */
+	size_t n_dirty[2];      /* pending changes per family, sendable or not */
 	size_t n_sent, n_want;
 	size_t scan_from; /* index at which the next scan for dirty entries starts */
 	usec_t next_due;  /* earliest time at which there may be output */
@@ -76,7 +76,7 @@ size_t bgp_rib_output(struct bgp_rib *rib, const struct bgp_encoding *enc, usec_
 /* Returns when to call bgp_rib_output(): 0 for immediately, USEC_NEVER if nothing is waiting. */
 usec_t bgp_rib_deadline(const struct bgp_rib *rib);
 /* Reports whether the negotiated families have no pending changes. */
-bool bgp_rib_is_settled(const struct bgp_rib *rib);
+bool bgp_rib_is_synced(const struct bgp_rib *rib);
 /* Returns the number of prefixes that are yet to be advertised or withdrawn. */
 size_t bgp_rib_pending(const struct bgp_rib *rib);
 

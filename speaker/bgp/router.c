@@ -36,10 +36,10 @@ void bgp_router_fini(struct bgp_router *r)
 {
 	for (size_t i = 0; i < r->n_peers; i++)
 		bgp_peer_free(r->peers[i]);
-	for (size_t i = 0; i < r->n_dying; i++)
-		bgp_peer_free(r->dying[i]);
+	for (size_t i = 0; i < r->n_closing; i++)
+		bgp_peer_free(r->closing[i]);
 	free(r->peers);
-	free(r->dying);
+	free(r->closing);
 	free(r->drain_reason);
 	free(r->shared.events.items);
 	*r = (struct bgp_router){0};
@@ -53,42 +53,42 @@ static int config_ptr_cmp(const void *a, const void *b)
 	return strcmp(x->name, y->name);
 }
 
-static void refuse_peer(struct bgp_router *r, const struct bgp_peer_config *cfg, const char *why)
+static void reject_peer(struct bgp_router *r, const struct bgp_peer_config *cfg, const char *detail)
 {
-	bgp_event_add(&r->shared.events, BGP_EVENT_REFUSED, cfg->name, "%s", why);
+	bgp_event_add(&r->shared.events, BGP_EVENT_REJECTED, cfg->name, "%s", detail);
 }
 
 /* Stores the valid peers in `sorted` by name and returns their count. Reports invalid peers. */
 static size_t pick_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			 const struct bgp_peer_config **sorted)
 {
-	size_t good = 0, taken = 0;
+	size_t good = 0, accepted = 0;
 	struct err err;
 
 	for (size_t i = 0; i < n; i++) {
 		if (bgp_peer_config_check(&peers[i], &err))
 			sorted[good++] = &peers[i];
 		else
-			refuse_peer(r, &peers[i], err.msg);
+			reject_peer(r, &peers[i], err.msg);
 	}
 	qsort(sorted, good, sizeof(*sorted), config_ptr_cmp);
 	for (size_t i = 0; i < good; i++) {
-		if (taken > 0 && strcmp(sorted[taken - 1]->name, sorted[i]->name) == 0)
-			refuse_peer(r, sorted[i], "duplicate peer name");
-		else if (taken == BGP_PEERS_MAX)
-			refuse_peer(r, sorted[i], "too many peers");
+		if (accepted > 0 && strcmp(sorted[accepted - 1]->name, sorted[i]->name) == 0)
+			reject_peer(r, sorted[i], "duplicate peer name");
+		else if (accepted == BGP_PEERS_MAX)
+			reject_peer(r, sorted[i], "too many peers");
 		else
-			sorted[taken++] = sorted[i];
+			sorted[accepted++] = sorted[i];
 	}
-	return taken;
+	return accepted;
 }
 
 static void remove_peer(struct bgp_router *r, struct bgp_peer *p, uint8_t subcode,
 			const char *reason, usec_t now)
 {
 	bgp_peer_stop(p, subcode, reason, now);
-	ARRAY_GROW(r->dying, r->n_dying, r->cap_dying);
-	r->dying[r->n_dying++] = p;
+	ARRAY_GROW(r->closing, r->n_closing, r->cap_closing);
+	r->closing[r->n_closing++] = p;
 }
 
 static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_config *cfg,
@@ -97,7 +97,7 @@ static struct bgp_peer *add_peer(struct bgp_router *r, const struct bgp_peer_con
 	struct bgp_peer *p = bgp_peer_new(&r->shared, cfg, now);
 
 	if (r->draining)
-		bgp_peer_drain(p, 0, r->drain_end, r->drain_reason, now);
+		bgp_peer_drain(p, 0, r->close_after_drain, r->drain_reason, now);
 	return p;
 }
 
@@ -186,11 +186,11 @@ struct bgp_peer *bgp_router_match(const struct bgp_router *r, const struct ip *a
 
 static bool check_route(const char *peer, const struct bgp_route *route, struct err *err)
 {
-	const char *why = bgp_route_check(route);
+	const char *detail = bgp_route_check(route);
 	char buf[PREFIX_STR_MAX];
 
-	return !why || err_set(err, "BGPPeer %s: route %s: %s", peer,
-			       prefix_format(&route->prefix, buf), why);
+	return !detail || err_set(err, "BGPPeer %s: route %s: %s", peer,
+				  prefix_format(&route->prefix, buf), detail);
 }
 
 bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct bgp_route *routes,
@@ -228,10 +228,10 @@ bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct 
 
 void bgp_router_drain(struct bgp_router *r, usec_t wait, bool end, const char *reason, usec_t now)
 {
-	if (r->draining && (r->drain_end || !end))
+	if (r->draining && (r->close_after_drain || !end))
 		return;
 	r->draining = true;
-	r->drain_end = end;
+	r->close_after_drain = end;
 	free(r->drain_reason);
 	r->drain_reason = xstrdup(reason ? reason : "");
 	for (size_t i = 0; i < r->n_peers; i++)
@@ -240,7 +240,7 @@ void bgp_router_drain(struct bgp_router *r, usec_t wait, bool end, const char *r
 
 void bgp_router_undrain(struct bgp_router *r, usec_t now)
 {
-	r->draining = r->drain_end = false;
+	r->draining = r->close_after_drain = false;
 	free(r->drain_reason);
 	r->drain_reason = NULL;
 	for (size_t i = 0; i < r->n_peers; i++)
@@ -285,15 +285,15 @@ void bgp_router_reap(struct bgp_router *r)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < r->n_dying; i++) {
+	for (size_t i = 0; i < r->n_closing; i++) {
 		bool busy = false;
 
 		for (size_t k = 0; k < BGP_CONNS; k++)
-			busy |= r->dying[i]->conn[k].is_open;
+			busy |= r->closing[i]->conn[k].is_open;
 		if (busy)
-			r->dying[n++] = r->dying[i];
+			r->closing[n++] = r->closing[i];
 		else
-			bgp_peer_free(r->dying[i]);
+			bgp_peer_free(r->closing[i]);
 	}
-	r->n_dying = n;
+	r->n_closing = n;
 }

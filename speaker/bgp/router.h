@@ -10,10 +10,10 @@ struct bgp_router {
 	struct bgp_shared_state shared;
 	struct bgp_peer **peers; /* ascending by name */
 	size_t n_peers;
-	unsigned generation;     /* incremented by bgp_router_set_peers() */
-	struct bgp_peer **dying; /* removed peers, freed once their sockets are closed */
-	size_t n_dying, cap_dying;
-	bool draining, drain_end;
+	unsigned generation;       /* incremented by bgp_router_set_peers() */
+	struct bgp_peer **closing; /* removed peers, freed once their sockets are closed */
+	size_t n_closing, cap_closing;
+	bool draining, close_after_drain;
 	char *drain_reason;
 };
 
@@ -32,7 +32,7 @@ void bgp_router_fini(struct bgp_router *r);
 /*
  * Replaces the set of peers. Sessions with unchanged parameters stay up. Removed peers get
  * Cease/Peer De-configured. Changed peers get Cease/Other Configuration Change and reconnect with
- * the same routes. Invalid peers are treated as removed and reported with BGP_EVENT_REFUSED.
+ * the same routes. Invalid peers are treated as removed and reported with BGP_EVENT_REJECTED.
  */
 void bgp_router_set_peers(struct bgp_router *r, const struct bgp_peer_config *peers, size_t n,
 			  usec_t now);

@@ -137,11 +137,11 @@ static bool resolve_collision(struct bgp_peer *p, struct bgp_conn *c, const stru
 		}
 		/* If both connections are incoming, the older one is stale. */
 		bool c_out = c == &p->conn[0], other_out = other == &p->conn[0];
-		bool other_stays = other->fsm.state == BGP_ST_ESTABLISHED ||
-				   (c_out != other_out && other_out == ours);
+		bool other_wins = other->fsm.state == BGP_ST_ESTABLISHED ||
+				  (c_out != other_out && other_out == ours);
 
-		bgp_peer_step(p, other_stays ? c : other, BGP_EV_COLLISION_DUMP, NULL, NULL, now);
-		if (other_stays)
+		bgp_peer_step(p, other_wins ? c : other, BGP_EV_COLLISION_DUMP, NULL, NULL, now);
+		if (other_wins)
 			return false;
 	}
 	return true;
@@ -157,7 +157,7 @@ static void handle_open(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *b
 	p->counters.opens_received++;
 	if (c->fsm.state == BGP_ST_OPENSENT) {
 		if (!bgp_open_decode(body, len, &o, &e) || !check_open(p, c, &o, &e)) {
-			bgp_peer_step(p, c, BGP_EV_OPEN_ERR, &in, e.why, now);
+			bgp_peer_step(p, c, BGP_EV_OPEN_ERR, &in, e.detail, now);
 			return;
 		}
 		if (!resolve_collision(p, c, &o, now))
@@ -209,17 +209,17 @@ static void handle_update(struct bgp_peer *p, struct bgp_conn *c, const uint8_t 
 	}
 	bgp_update_check(body, len, p->enc.as4, p->enc.ibgp, &info);
 	p->counters.prefixes_received += info.n_reach;
-	if (info.verdict == BGP_UPDATE_RESET) {
-		bgp_peer_step(p, c, BGP_EV_UPDATE_ERR, &in, info.error.why, now);
+	if (info.action == BGP_UPDATE_RESET) {
+		bgp_peer_step(p, c, BGP_EV_UPDATE_ERR, &in, info.error.detail, now);
 		return;
 	}
-	if (info.verdict != BGP_UPDATE_OK) {
+	if (info.action != BGP_UPDATE_OK) {
 		p->counters.updates_malformed++;
 		if (now >= p->notice_next) {
 			p->notice_next = now + NOTICE_INTERVAL;
-			bgp_peer_event(p, BGP_EVENT_NOTICE, "%s (%s)", info.error.why,
-				       info.verdict == BGP_UPDATE_DISCARD ? "attribute discarded"
-									  : "treated as withdraw");
+			bgp_peer_event(p, BGP_EVENT_NOTICE, "%s (%s)", info.error.detail,
+				       info.action == BGP_UPDATE_DISCARD ? "attribute discarded"
+									 : "treated as withdraw");
 		}
 	}
 	bgp_peer_step(p, c, BGP_EV_UPDATE, NULL, NULL, now);
@@ -228,22 +228,24 @@ static void handle_update(struct bgp_peer *p, struct bgp_conn *c, const uint8_t 
 static void handle_notification(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *body,
 				size_t len, usec_t now)
 {
-	char meaning[BGP_TEXT_MAX], why[BGP_TEXT_MAX + 64];
+	char description[BGP_TEXT_MAX], detail[BGP_TEXT_MAX + 64];
 	struct bgp_error e;
 
 	p->counters.notifications_received++;
 	bgp_notification_decode(body, len, &e);
-	bgp_error_format(&e, meaning);
-	snprintf(p->last_notification, sizeof(p->last_notification), "received %.240s", meaning);
+	bgp_error_format(&e, description);
+	snprintf(p->last_notification, sizeof(p->last_notification), "received %.240s",
+		 description);
 	if (e.code == BGP_ERR_OPEN && e.subcode == BGP_OPEN_PEER_AS)
-		snprintf(why, sizeof(why), "wrong AS: the peer does not expect AS %u from us (%s)",
-			 p->cfg.local_asn, meaning);
+		snprintf(detail, sizeof(detail),
+			 "wrong AS: the peer does not expect AS %u from us (%s)", p->cfg.local_asn,
+			 description);
 	else
-		snprintf(why, sizeof(why), "the peer sent NOTIFICATION %s", meaning);
+		snprintf(detail, sizeof(detail), "the peer sent NOTIFICATION %s", description);
 	bgp_peer_step(p, c,
 		      e.code == BGP_ERR_OPEN && e.subcode == BGP_OPEN_VERSION ? BGP_EV_NOTIF_VERSION
 									      : BGP_EV_NOTIF,
-		      NULL, why, now);
+		      NULL, detail, now);
 }
 
 static void handle_refresh(struct bgp_peer *p, struct bgp_conn *c, const uint8_t *body, size_t len,

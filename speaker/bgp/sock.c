@@ -242,7 +242,7 @@ void bgp_sock_connect(struct bgp *b, struct bgp_peer *p, size_t conn)
 
 /* ---- listening ---- */
 
-static bool take(struct bgp_listener *l, int fd, const struct sockaddr_storage *from)
+static bool accept_peer(struct bgp_listener *l, int fd, const struct sockaddr_storage *from)
 {
 	struct bgp *b = l->bgp;
 	struct ip addr = sockaddr_to_ip(from, NULL);
@@ -272,19 +272,19 @@ static bool take(struct bgp_listener *l, int fd, const struct sockaddr_storage *
 static void accept_failed(struct bgp_listener *l, int error)
 {
 	struct bgp *b = l->bgp;
-	unsigned held;
+	unsigned suppressed;
 
 	if (error == EAGAIN || error == EINTR || error == ECONNABORTED)
 		return;
-	if (log_limit_ok(&b->accept_log, clock_now(), 10 * USEC_PER_SEC, 3, &held))
+	if (log_limit_ok(&b->accept_log, clock_now(), 10 * USEC_PER_SEC, 3, &suppressed))
 		log_warn("bgp: cannot accept connections", "error", strerror(error), "suppressed",
-			 log_int(held), NULL);
+			 log_int(suppressed), NULL);
 	ev_io_stop(b->loop, &l->io);
 	ev_timer_set(&l->pause, BGP_ACCEPT_PAUSE, 0.);
 	ev_timer_start(b->loop, &l->pause);
 }
 
-static void on_pause_over(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_accept_resume(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	(void)revents;
 	ev_io_start(loop, &container_of(w, struct bgp_listener, pause)->io);
@@ -302,20 +302,20 @@ static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
 		socklen_t len = sizeof(from);
 		int fd = accept4(l->fd, (struct sockaddr *)&from, &len,
 				 SOCK_NONBLOCK | SOCK_CLOEXEC);
-		unsigned held;
+		unsigned suppressed;
 		char buf[IP_STR_MAX];
 
 		if (fd < 0) {
 			accept_failed(l, errno);
 			break;
 		}
-		if (take(l, fd, &from))
+		if (accept_peer(l, fd, &from))
 			continue;
 		struct ip ip = sockaddr_to_ip(&from, NULL);
 
-		if (log_limit_ok(&b->refused_log, clock_now(), 10 * USEC_PER_SEC, 3, &held))
+		if (log_limit_ok(&b->rejected_log, clock_now(), 10 * USEC_PER_SEC, 3, &suppressed))
 			log_info("bgp: rejected incoming connection", "from", ip_format(&ip, buf),
-				 "suppressed", log_int(held), NULL);
+				 "suppressed", log_int(suppressed), NULL);
 		close(fd);
 	}
 	bgp_io_sync(b);
@@ -394,7 +394,7 @@ static void listener_add(struct bgp *b, int family, const char *vrf)
 	*l = (struct bgp_listener){.bgp = b, .family = family, .fd = fd, .vrf = xstrdup(vrf)};
 	table_init(&l->keys);
 	list_add_tail(&b->listeners, &l->link);
-	ev_timer_init(&l->pause, on_pause_over, 0., 0.);
+	ev_timer_init(&l->pause, on_accept_resume, 0., 0.);
 	ev_io_init(&l->io, on_listener, fd, EV_READ);
 	ev_io_start(b->loop, &l->io);
 }
@@ -433,13 +433,13 @@ static void listener_set_keys(struct bgp *b, struct bgp_listener *l)
 		table_del_n(&old, &p->remote, sizeof(p->remote));
 	}
 	table_for_each (&old, e) {
-		struct ip gone;
+		struct ip obsolete;
 
-		memcpy(&gone, e->key, sizeof(gone));
-		int r = bgp_sockopt_set_md5(l->fd, &gone, "");
+		memcpy(&obsolete, e->key, sizeof(obsolete));
+		int r = bgp_sockopt_set_md5(l->fd, &obsolete, "");
 
 		if (r < 0 && r != -ENOENT)
-			listener_key_failed(&gone, -r);
+			listener_key_failed(&obsolete, -r);
 	}
 	table_fini(&old);
 }

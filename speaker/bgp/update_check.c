@@ -27,7 +27,7 @@ struct attr_rule {
 	uint8_t flags;    /* optional and transitive bits */
 	uint8_t len, mult;
 	bool ibgp_only; /* ignored if received over eBGP (RFC 7606 section 7) */
-	enum bgp_verdict on_error;
+	enum bgp_update_action on_error;
 };
 
 static const struct attr_rule rules[ATTR_KNOWN] = {
@@ -61,10 +61,10 @@ struct check {
 };
 
 /* Records an error if it is more severe than all previous errors. */
-#define VERDICT(c, v, subcode, data, len, ...)                                                     \
+#define UPDATE_ERROR(c, v, subcode, data, len, ...)                                                \
 	do {                                                                                       \
-		if ((v) > (c)->info->verdict) {                                                    \
-			(c)->info->verdict = (v);                                                  \
+		if ((v) > (c)->info->action) {                                                     \
+			(c)->info->action = (v);                                                   \
 			bgp_error_set(&(c)->info->error, BGP_ERR_UPDATE, (subcode), (data), (len), \
 				      __VA_ARGS__);                                                \
 		}                                                                                  \
@@ -85,7 +85,7 @@ static bool count_nlri(struct rd r, unsigned bits, uint32_t *n)
 }
 
 /* Segments of 1..255 AS numbers of `size` octets, types 1..4 (RFC 5065 has 3 and 4). */
-static bool as_path_fits(struct rd v, size_t size)
+static bool as_path_is_valid(struct rd v, size_t size)
 {
 	while (rd_left(&v) > 0) {
 		uint8_t type = rd_u8(&v), n = rd_u8(&v);
@@ -98,7 +98,7 @@ static bool as_path_fits(struct rd v, size_t size)
 }
 
 /* Validates MP_REACH_NLRI (RFC 7606 sections 5.3 and 7.11). Skips unsupported AFIs and SAFIs. */
-static bool mp_reach_fits(struct check *c, struct rd v)
+static bool mp_reach_is_valid(struct check *c, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v), nh_len = rd_u8(&v);
@@ -114,7 +114,7 @@ static bool mp_reach_fits(struct check *c, struct rd v)
 	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_reach);
 }
 
-static bool mp_unreach_fits(struct check *c, struct rd v)
+static bool mp_unreach_is_valid(struct check *c, struct rd v)
 {
 	uint16_t afi = rd_u16(&v);
 	uint8_t safi = rd_u8(&v);
@@ -128,7 +128,7 @@ static bool mp_unreach_fits(struct check *c, struct rd v)
 	return count_nlri(v, afi == 1 ? 32 : 128, &c->info->n_withdrawn);
 }
 
-static bool value_fits(struct check *c, uint8_t type, const struct attr_rule *rule, struct rd v)
+static bool value_is_valid(struct check *c, uint8_t type, const struct attr_rule *rule, struct rd v)
 {
 	size_t n = rd_left(&v);
 
@@ -136,15 +136,15 @@ static bool value_fits(struct check *c, uint8_t type, const struct attr_rule *ru
 	case ATTR_ORIGIN:
 		return n == 1 && v.p[0] <= 2;
 	case ATTR_AS_PATH:
-		return as_path_fits(v, c->as4 ? 4 : 2);
+		return as_path_is_valid(v, c->as4 ? 4 : 2);
 	case ATTR_AS4_PATH:
-		return as_path_fits(v, 4);
+		return as_path_is_valid(v, 4);
 	case ATTR_AGGREGATOR:
 		return n == (c->as4 ? 8u : 6u);
 	case ATTR_MP_REACH:
-		return mp_reach_fits(c, v);
+		return mp_reach_is_valid(c, v);
 	case ATTR_MP_UNREACH:
-		return mp_unreach_fits(c, v);
+		return mp_unreach_is_valid(c, v);
 	default:
 		return rule->mult ? n > 0 && n % rule->mult == 0 : n == rule->len;
 	}
@@ -153,8 +153,8 @@ static bool value_fits(struct check *c, uint8_t type, const struct attr_rule *ru
 static void check_unknown(struct check *c, uint8_t flags, uint8_t type, const uint8_t *at, size_t n)
 {
 	if (!(flags & FLAG_OPTIONAL))
-		VERDICT(c, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
-			"UPDATE: unrecognized well-known attribute %u", type);
+		UPDATE_ERROR(c, BGP_UPDATE_RESET, BGP_UPD_WELL_KNOWN, at, n,
+			     "UPDATE: unrecognized well-known attribute %u", type);
 }
 
 /* Validates an attribute with value `v`. `at` and `n` span the attribute including its header. */
@@ -170,19 +170,19 @@ static void check_attr(struct check *c, uint8_t flags, uint8_t type, struct rd v
 	if (c->seen[type]) {
 		bool mp = type == ATTR_MP_REACH || type == ATTR_MP_UNREACH;
 
-		VERDICT(c, mp ? BGP_UPDATE_RESET : BGP_UPDATE_DISCARD, BGP_UPD_ATTR_LIST, NULL, 0,
-			"UPDATE: %s appears twice", rule->name);
+		UPDATE_ERROR(c, mp ? BGP_UPDATE_RESET : BGP_UPDATE_DISCARD, BGP_UPD_ATTR_LIST, NULL,
+			     0, "UPDATE: %s appears twice", rule->name);
 		return;
 	}
 	c->seen[type] = true;
 	if (rule->ibgp_only && !c->ibgp)
 		return;
 	if ((flags & (FLAG_OPTIONAL | FLAG_TRANSITIVE)) != rule->flags)
-		VERDICT(c, BGP_UPDATE_WITHDRAW, BGP_UPD_FLAGS, at, n, "UPDATE: %s has flags 0x%02x",
-			rule->name, flags);
-	else if (!value_fits(c, type, rule, v))
-		VERDICT(c, rule->on_error, BGP_UPD_OPTIONAL, at, n,
-			"UPDATE: %s is malformed (%zu octets)", rule->name, n);
+		UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_FLAGS, at, n,
+			     "UPDATE: %s has flags 0x%02x", rule->name, flags);
+	else if (!value_is_valid(c, type, rule, v))
+		UPDATE_ERROR(c, rule->on_error, BGP_UPD_OPTIONAL, at, n,
+			     "UPDATE: %s is malformed (%zu octets)", rule->name, n);
 }
 
 /* Validates all attributes, stopping at one that overruns the list (RFC 7606 section 4). */
@@ -195,8 +195,8 @@ static void check_attrs(struct check *c, struct rd r)
 		struct rd v = rd_sub(&r, len);
 
 		if (r.bad) {
-			VERDICT(c, BGP_UPDATE_WITHDRAW, BGP_UPD_ATTR_LIST, NULL, 0,
-				"UPDATE: attribute %u is truncated", type);
+			UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_ATTR_LIST, NULL, 0,
+				     "UPDATE: attribute %u is truncated", type);
 			return;
 		}
 		c->n_attrs++;
@@ -214,8 +214,8 @@ static void check_missing(struct check *c, bool classic)
 		if (c->seen[type] || (type == ATTR_NEXT_HOP && !classic) ||
 		    (type == ATTR_LOCAL_PREF && !c->ibgp))
 			continue;
-		VERDICT(c, BGP_UPDATE_WITHDRAW, BGP_UPD_MISSING, &type, 1, "UPDATE: %s is missing",
-			rules[type].name);
+		UPDATE_ERROR(c, BGP_UPDATE_WITHDRAW, BGP_UPD_MISSING, &type, 1,
+			     "UPDATE: %s is missing", rules[type].name);
 	}
 }
 
@@ -225,12 +225,13 @@ void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 	struct check c = {.info = info, .as4 = as4, .ibgp = ibgp};
 	struct rd r = rd_init(body, len);
 
-	*info = (struct bgp_update_info){.verdict = BGP_UPDATE_OK};
+	*info = (struct bgp_update_info){.action = BGP_UPDATE_OK};
 	struct rd withdrawn = rd_sub(&r, rd_u16(&r));
 	struct rd attrs = rd_sub(&r, rd_u16(&r));
 
 	if (r.bad) {
-		VERDICT(&c, BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, NULL, 0,
+		UPDATE_ERROR(
+			&c, BGP_UPDATE_RESET, BGP_UPD_ATTR_LIST, NULL, 0,
 			"UPDATE: invalid withdrawn routes length or total path attribute length");
 		return;
 	}
@@ -239,8 +240,8 @@ void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,
 	bool classic = rd_left(&r) > 0;
 
 	if (!count_nlri(withdrawn, 32, &info->n_withdrawn) || !count_nlri(r, 32, &info->n_reach))
-		VERDICT(&c, BGP_UPDATE_RESET, BGP_UPD_NETWORK, NULL, 0,
-			"UPDATE: a prefix is malformed");
+		UPDATE_ERROR(&c, BGP_UPDATE_RESET, BGP_UPD_NETWORK, NULL, 0,
+			     "UPDATE: a prefix is malformed");
 	check_attrs(&c, attrs);
 	if (info->n_withdrawn > 0 || c.n_attrs > 1)
 		info->eor &= rd_left(&attrs) == 0 ? BGP_FAMILY_V4 : 0;

@@ -56,7 +56,7 @@ struct dataplane {
 	bool flows_tested, saw_untracked;
 	size_t spread_skipped;
 	struct buf reported;
-	struct metric *active, *keeps_connections, *bypassed_ports;
+	struct metric *active, *flow_forwarding_active, *bypassed_ports;
 };
 
 /* ---- problems ---- */
@@ -82,7 +82,7 @@ static const char *error_text(int error)
 }
 
 /* Returns why a table must not exist, or NULL. */
-static const char *obstacle(const struct dataplane *d, enum table_id id)
+static const char *unavailable_reason(const struct dataplane *d, enum table_id id)
 {
 	if (id == BYPASS || id == VIPS)
 		return d->unavailable;
@@ -97,7 +97,7 @@ static const char *obstacle(const struct dataplane *d, enum table_id id)
 
 static const char *problem(const struct dataplane *d, enum table_id id)
 {
-	const char *reason = obstacle(d, id);
+	const char *reason = unavailable_reason(d, id);
 
 	return reason ? reason : d->features[id].error;
 }
@@ -119,9 +119,9 @@ void dataplane_append_problems(const struct dataplane *d, struct buf *out)
 		append_line(out, CONFIG_STATE_NO_DATA_PLANE,
 			    problem(d, problem(d, BYPASS) ? BYPASS : VIPS));
 	if (d->o.opt->keep_connections)
-		append_line(out, CONFIG_STATE_NOT_KEPT, problem(d, FLOWS));
+		append_line(out, CONFIG_STATE_NO_KEEP_CONNECTIONS, problem(d, FLOWS));
 	if (plan_spreads(d->o.plan))
-		append_line(out, CONFIG_STATE_NOT_SPREAD, spread);
+		append_line(out, CONFIG_STATE_NO_SPREAD_CONNECTIONS, spread);
 }
 
 static void report(struct dataplane *d)
@@ -166,7 +166,7 @@ static int tunnel_replace(const struct dataplane_view *v)
 	if (r < 0)
 		return r;
 	buf_clear(&requests);
-	tunnel_fill(&requests, if_nametoindex(TUNNEL_NAME), v->peers, v->n_peers);
+	tunnel_configure(&requests, if_nametoindex(TUNNEL_NAME), v->peers, v->n_peers);
 	return rtnetlink_send(&requests);
 }
 
@@ -301,7 +301,7 @@ static void reconcile_table(struct dataplane *d, enum table_id id, struct datapl
 {
 	struct feature *f = &d->features[id];
 
-	if (obstacle(d, id)) {
+	if (unavailable_reason(d, id)) {
 		uninstall(d, id, now);
 		return;
 	}
@@ -362,7 +362,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	d->due = USEC_NEVER;
 	if (now >= d->poll_at)
 		poll_kernel(d, now);
-	if (plan_figures(d->o.plan).passed)
+	if (plan_stats(d->o.plan).first_pass_done)
 		reconcile(d, now);
 	d->pause_until = now + PAUSE_FACTOR * (clock_now() - now);
 	schedule(d, d->poll_at);
@@ -401,7 +401,7 @@ void dataplane_sync_metrics(struct dataplane *d)
 		reconciler_read(&d->features[id].table);
 	metric_set(d->active, NULL,
 		   d->features[VIPS].table.synced && !problem(d, VIPS) && !problem(d, BYPASS));
-	metric_set(d->keeps_connections, NULL, d->features[FLOWS].table.installed != NULL);
+	metric_set(d->flow_forwarding_active, NULL, d->features[FLOWS].table.installed != NULL);
 	metric_set(d->bypassed_ports, NULL, (double)d->bypass.n_bypassed);
 }
 
@@ -424,8 +424,8 @@ struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_opt
 		reconciler_init(&d->features[id].table, tables[id].spec, &d->netlink);
 	d->active =
 		gauge_new("metallb_data_plane_active", "1 while the data plane works on this node");
-	d->keeps_connections = gauge_new("metallb_flow_forwarding_active",
-					 "1 while this node has the flow forwarding rules");
+	d->flow_forwarding_active = gauge_new("metallb_flow_forwarding_active",
+					      "1 while this node has the flow forwarding rules");
 	d->bypassed_ports = gauge_new("metallb_bypass_ports",
 				      "Service ports whose endpoints on dead nodes are bypassed");
 	d->selftest = selftest_new(&d->netlink, options->opt->keep_connections, clock_now());
@@ -443,7 +443,7 @@ static bool has_successor(const struct dataplane *d)
 {
 	const struct options *opt = d->o.opt;
 	const struct api_object *set =
-		world_find(plan_world(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset);
+		cache_find(plan_cache(d->o.plan), API_DAEMONSET, opt->ns, opt->daemonset);
 
 	return set && !set->meta.deleting &&
 	       labels_get(&set->meta.annotations, ENABLED_ANNOTATION) &&

@@ -37,30 +37,30 @@
 #define STATE_UNTRACKED 64u
 
 /* A client retransmits after 0.2, 0.6 and 1.4 s. Without a peer's reply, the third gets a reset. */
-#define ASK_MS      700
-#define ASKED_MS    4000
-#define SURE_MS     500 /* After this time, the peer must confirm the connection again. */
-#define KNOWN_MS    60000
-#define CONNECTIONS 131072 /* capacity of each dynamic set */
+#define REPLY_TIMEOUT_MS 700
+#define FLOODED_MS       4000
+#define CONFIRMED_MS     500 /* After this time, the peer must confirm the connection again. */
+#define KNOWN_MS         60000
+#define CONNECTIONS_MAX  131072 /* capacity of each dynamic set */
 
 /* Rate limits per second: copies to all peers together, and flooded segments. */
-#define COPIES  20000
-#define ASK_MAX 10000
+#define COPY_RATE_MAX  20000
+#define FLOOD_RATE_MAX 10000
 
 #define SET_SERVICES "services" /* VIP . port */
 #define SET_NODE_IPS "node-ips"
 
 /* The next three are keyed by the peers' source MAC addresses. */
-#define SET_NODES     "nodes"
-#define SET_ADDRESSES "addresses"        /* maps to the peer's next hop */
-#define SET_CHAINS    "chains"           /* maps to the peer's chain */
-#define SET_ENDS      "tunnel-endpoints" /* remote tunnel endpoints */
-#define CHAIN_MAX     32
+#define SET_NODES            "nodes"
+#define SET_ADDRESSES        "addresses"        /* maps to the peer's next hop */
+#define SET_CHAINS           "chains"           /* maps to the peer's chain */
+#define SET_TUNNEL_ENDPOINTS "tunnel-endpoints" /* remote tunnel endpoints */
+#define CHAIN_MAX            32
 
 static const char *const flow_counter_names[FLOW_COUNTERS] = {
-	[FLOW_ASKED] = "flooded",       [FLOW_FORWARDED] = "forwarded",
-	[FLOW_TAKEN] = "accepted",      [FLOW_UNKNOWN] = "unknown",
-	[FLOW_RESET] = "reset",         [FLOW_LIMITED] = "ratelimited",
+	[FLOW_FLOODED] = "flooded",     [FLOW_FORWARDED] = "forwarded",
+	[FLOW_ACCEPTED] = "accepted",   [FLOW_UNKNOWN] = "unknown",
+	[FLOW_RESET] = "reset",         [FLOW_RATE_LIMITED] = "ratelimited",
 	[FLOW_UNTRACKED] = "untracked",
 };
 
@@ -146,7 +146,8 @@ static void add_returns(struct nft *n, const char *chain)
 static void add_sets(struct nft *n)
 {
 	const struct layout *l = layout(n);
-	uint32_t service = TYPE_CONCAT(l->type, TYPE_PORT), learnt = NFT_SET_EVAL | NFT_SET_TIMEOUT;
+	uint32_t service = TYPE_CONCAT(l->type, TYPE_PORT),
+		 dynamic = NFT_SET_EVAL | NFT_SET_TIMEOUT;
 	uint32_t connection = service << 12 | service;
 	const struct nft_set sets[] = {
 		{SET_SERVICES, 0, service, l->service, 0, 0, 0},
@@ -155,13 +156,13 @@ static void add_sets(struct nft *n)
 		{SET_ADDRESSES, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, l->type, l->len, 0},
 		{SET_CHAINS, NFT_SET_MAP, TYPE_ETHER, MAC_LEN, NFT_DATA_VERDICT, 0, 0},
 		/* connection -> next hop of the peer that tracks it */
-		{"known", learnt | NFT_SET_MAP, connection, l->connection, l->type, l->len,
-		 CONNECTIONS},
-		/* connections that a peer confirmed within SURE_MS */
-		{"confirmed", learnt, connection, l->connection, 0, 0, CONNECTIONS},
-		/* connections without a reply: until the reply timeout, and for ASKED_MS */
-		{"awaiting-reply", learnt, connection, l->connection, 0, 0, CONNECTIONS},
-		{"flooded", learnt, connection, l->connection, 0, 0, CONNECTIONS},
+		{"known", dynamic | NFT_SET_MAP, connection, l->connection, l->type, l->len,
+		 CONNECTIONS_MAX},
+		/* connections that a peer confirmed within CONFIRMED_MS */
+		{"confirmed", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		/* connections without a reply: until the reply timeout, and for FLOODED_MS */
+		{"awaiting-reply", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
+		{"flooded", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
@@ -171,16 +172,17 @@ static void add_sets(struct nft *n)
 /* ---- chains ---- */
 
 /* Adds the tunnel endpoints of the peers in other subnets. */
-static void add_ends(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+static void add_tunnel_endpoints(struct nft *n, const struct flow_peer *peers, size_t n_peers)
 {
 	const struct layout *l = layout(n);
-	const struct nft_set ends = {SET_ENDS, 0, l->type, l->len, 0, 0, 0};
+	const struct nft_set endpoints = {SET_TUNNEL_ENDPOINTS, 0, l->type, l->len, 0, 0, 0};
 
-	nft_add_set(n, &ends);
+	nft_add_set(n, &endpoints);
 	for (size_t i = 0; i < n_peers; i++) {
 		if (peers[i].remote.family != (l->len == 4 ? IP_V4 : IP_V6))
 			continue;
-		nft_add_element(n, SET_ENDS, (struct nft_element){peers[i].remote.b, l->len});
+		nft_add_element(n, SET_TUNNEL_ENDPOINTS,
+				(struct nft_element){peers[i].remote.b, l->len});
 	}
 }
 
@@ -230,14 +232,14 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
 	nft_rule_begin(n, "tunnel");
 	rule_end(n, NF_DROP);
 
-	add_ends(n, peers, n_peers);
+	add_tunnel_endpoints(n, peers, n_peers);
 	nft_add_base_chain(n, "input", "filter", NF_INET_LOCAL_IN, PRIORITY_AFTER_IPVS);
 	nft_rule_begin(n, "input");
 	nft_match_protocol(n, true, IPPROTO_UDP);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 2, sizeof(port), REST);
 	nft_cmp(n, true, REST, port, sizeof(port));
 	nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER, l->source, l->len, ADDRESS);
-	nft_lookup(n, SET_ENDS, false, ADDRESS, 0);
+	nft_lookup(n, SET_TUNNEL_ENDPOINTS, false, ADDRESS, 0);
 	rule_end(n, NF_DROP);
 }
 
@@ -264,7 +266,7 @@ static void add_peer(struct nft *n, const char *chain, const struct ip *ip)
 	load_connection(n);
 	nft_value(n, ADDRESS, ip->b, layout(n)->len);
 	nft_dynset(n, "known", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, ADDRESS, KNOWN_MS);
-	nft_dynset(n, "confirmed", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, SURE_MS);
+	nft_dynset(n, "confirmed", NFT_DYNSET_OP_UPDATE, NFT_REG32_00, 0, CONFIRMED_MS);
 	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	nft_dynset(n, "flooded", NFT_DYNSET_OP_DELETE, NFT_REG32_00, 0, 0);
 	rule_end(n, NF_DROP);
@@ -279,7 +281,7 @@ static void add_marked(struct nft *n)
 	rule_end(n, NFT_RETURN);
 
 	nft_rule_begin(n, "marked");
-	mark_match(n, true, MARK_MINE);
+	mark_match(n, true, MARK_REPLY);
 	nft_verdict(n, NFT_GOTO, "mine");
 	nft_rule_end(n);
 
@@ -290,17 +292,17 @@ static void add_marked(struct nft *n)
 
 	/* This node tracks the connection, so restore the client's segment and accept it. */
 	nft_rule_begin(n, "marked");
-	mark_match(n, true, MARK_WHOSE);
+	mark_match(n, true, MARK_QUERY);
 	load_sender(n);
 	nft_lookup(n, SET_ADDRESSES, true, REST, ADDRESS);
-	mark_send_copy(n, MARK_MINE, ADDRESS);
-	mark_remove(n, MARK_MINE);
-	nft_count(n, flow_counter_names[FLOW_TAKEN]);
+	mark_send_copy(n, MARK_REPLY, ADDRESS);
+	mark_remove(n, MARK_REPLY);
+	nft_count(n, flow_counter_names[FLOW_ACCEPTED]);
 	rule_end(n, NF_ACCEPT);
 
 	nft_rule_begin(n, "marked");
-	mark_remove(n, MARK_YOURS);
-	nft_count(n, flow_counter_names[FLOW_TAKEN]);
+	mark_remove(n, MARK_FORWARD);
+	nft_count(n, flow_counter_names[FLOW_ACCEPTED]);
 	rule_end(n, NF_ACCEPT);
 
 	/* The mark could not be removed. */
@@ -327,10 +329,10 @@ static void add_reset(struct nft *n, bool invalid)
 }
 
 /* Starts the reply timeout, unless it is already running. */
-static void expect_answer(struct nft *n)
+static void await_reply(struct nft *n)
 {
-	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASKED_MS);
-	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, ASK_MS);
+	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, FLOODED_MS);
+	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, REPLY_TIMEOUT_MS);
 }
 
 static void add_misdirected(struct nft *n)
@@ -355,15 +357,15 @@ static void add_misdirected(struct nft *n)
 	add_reset(n, false);
 	add_reset(n, true);
 	mark_add_clamp_rule(n, "misdirected");
-	for (int sure = 1; sure >= 0; sure--) {
+	for (int confirmed = 1; confirmed >= 0; confirmed--) {
 		nft_rule_begin(n, "misdirected");
 		load_connection(n);
-		if (sure)
+		if (confirmed)
 			nft_lookup(n, "confirmed", true, NFT_REG32_00, 0);
 		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
-		if (!sure)
-			expect_answer(n);
-		mark_send_copy(n, sure ? MARK_YOURS : MARK_WHOSE, ADDRESS);
+		if (!confirmed)
+			await_reply(n);
+		mark_send_copy(n, confirmed ? MARK_FORWARD : MARK_QUERY, ADDRESS);
 		nft_count(n, flow_counter_names[FLOW_FORWARDED]);
 		rule_end(n, NF_DROP);
 	}
@@ -379,36 +381,36 @@ static const struct ip *peer_ip(const struct nft *n, const struct flow_peer *pee
 	return n->family == NFPROTO_IPV4 ? &peer->v4 : &peer->v6;
 }
 
-static bool is_asked(const struct nft *n, const struct flow_peer *peer)
+static bool is_reachable(const struct nft *n, const struct flow_peer *peer)
 {
 	return peer_ip(n, peer)->family != IP_NONE && peer->n_macs > 0;
 }
 
-static void add_ask(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+static void add_flood(struct nft *n, const struct flow_peer *peers, size_t n_peers)
 {
-	uint32_t asked = 0, rate;
+	uint32_t reachable = 0, rate;
 
 	for (size_t i = 0; i < n_peers; i++)
-		asked += is_asked(n, &peers[i]);
-	rate = COPIES / (asked ? asked : 1);
-	rate = rate > ASK_MAX ? ASK_MAX : rate;
+		reachable += is_reachable(n, &peers[i]);
+	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
+	rate = rate > FLOOD_RATE_MAX ? FLOOD_RATE_MAX : rate;
 	nft_rule_begin(n, "flood");
 	nft_limit_over(n, rate, rate);
-	nft_count(n, flow_counter_names[FLOW_LIMITED]);
+	nft_count(n, flow_counter_names[FLOW_RATE_LIMITED]);
 	rule_end(n, NF_DROP);
 
 	nft_rule_begin(n, "flood");
-	nft_count(n, flow_counter_names[FLOW_ASKED]);
+	nft_count(n, flow_counter_names[FLOW_FLOODED]);
 	load_connection(n);
-	expect_answer(n);
+	await_reply(n);
 	nft_rule_end(n);
 
 	for (size_t i = 0; i < n_peers; i++) {
-		if (!is_asked(n, &peers[i]))
+		if (!is_reachable(n, &peers[i]))
 			continue;
 		nft_rule_begin(n, "flood");
 		nft_value(n, ADDRESS, peer_ip(n, &peers[i])->b, layout(n)->len);
-		mark_send_copy(n, MARK_WHOSE, ADDRESS);
+		mark_send_copy(n, MARK_QUERY, ADDRESS);
 		nft_rule_end(n);
 	}
 	nft_rule_begin(n, "flood");
@@ -416,12 +418,13 @@ static void add_ask(struct nft *n, const struct flow_peer *peers, size_t n_peers
 }
 
 /* Reports whether MAC address `k` of peer `i` is a duplicate. The first occurrence wins. */
-static bool is_taken(const struct nft *n, const struct flow_peer *peers, size_t i, size_t k)
+static bool is_duplicate_mac(const struct nft *n, const struct flow_peer *peers, size_t i, size_t k)
 {
 	const struct mac *mac = &peers[i].macs[k];
 
 	for (size_t p = 0; p <= i; p++)
-		for (size_t m = 0; is_asked(n, &peers[p]) && m < (p < i ? peers[p].n_macs : k); m++)
+		for (size_t m = 0; is_reachable(n, &peers[p]) && m < (p < i ? peers[p].n_macs : k);
+		     m++)
 			if (mac_eq(&peers[p].macs[m], mac))
 				return true;
 	return false;
@@ -434,7 +437,7 @@ static void add_macs(struct nft *n, const char *set, const struct flow_peer *pee
 		char chain[CHAIN_MAX];
 
 		snprintf(chain, sizeof(chain), "peer-%zu", i);
-		for (size_t k = 0; is_asked(n, p) && k < p->n_macs; k++) {
+		for (size_t k = 0; is_reachable(n, p) && k < p->n_macs; k++) {
 			struct nft_element element = {p->macs[k].b, MAC_LEN,
 						      .data_len = layout(n)->len};
 
@@ -442,7 +445,7 @@ static void add_macs(struct nft *n, const char *set, const struct flow_peer *pee
 				element.chain = chain;
 			else if (strcmp(set, SET_ADDRESSES) == 0)
 				element.data = peer_ip(n, p)->b;
-			if (!is_taken(n, peers, i, k))
+			if (!is_duplicate_mac(n, peers, i, k))
 				nft_add_element(n, set, element);
 		}
 	}
@@ -455,7 +458,7 @@ static void add_peers(struct nft *n, const struct flow_peer *peers, size_t n_pee
 	for (size_t i = 0; i < n_peers; i++) {
 		char chain[CHAIN_MAX];
 
-		if (!is_asked(n, &peers[i]))
+		if (!is_reachable(n, &peers[i]))
 			continue;
 		snprintf(chain, sizeof(chain), "peer-%zu", i);
 		nft_add_chain(n, chain);
@@ -512,7 +515,7 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 	add_mine(n);
 	add_marked(n);
 	add_misdirected(n);
-	add_ask(n, v->peers, v->n_peers);
+	add_flood(n, v->peers, v->n_peers);
 	add_peers(n, v->peers, v->n_peers);
 }
 

@@ -15,7 +15,7 @@
 #include "speaker/dataplane/nft.h"
 
 /* Values of the urgent pointer's first byte. docs/design/dataplane.md describes the protocol. */
-enum mark { MARK_NONE = 0, MARK_MINE = 0x40, MARK_YOURS = 0x80, MARK_WHOSE = 0xc0 };
+enum mark { MARK_NONE = 0, MARK_REPLY = 0x40, MARK_FORWARD = 0x80, MARK_QUERY = 0xc0 };
 
 /* Continues the rule only if the segment has (equal) or does not have (!equal) this mark. */
 void mark_match(struct nft *n, bool equal, enum mark mark);

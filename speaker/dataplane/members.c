@@ -50,7 +50,7 @@ struct member_list member_list_read(const struct plan *plan, struct arena *a, us
 
 bool member_list_is_complete(struct plan *plan)
 {
-	return members_is_settled(plan_members(plan)) &&
+	return members_are_synced(plan_members(plan)) &&
 	       health_state_count(plan_health(plan), NODE_UNKNOWN) == 0;
 }
 

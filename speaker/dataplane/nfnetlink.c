@@ -113,7 +113,7 @@ int netlink_exchange(int bus, const struct nlmsghdr *request, nfnetlink_fn *each
 
 /* ---- counters ---- */
 
-static int on_figure(const struct nlattr *a, void *user)
+static int on_counter_value(const struct nlattr *a, void *user)
 {
 	uint64_t *packets = user;
 
@@ -134,7 +134,7 @@ static int on_attribute(const struct nlattr *a, void *user)
 	if (mnl_attr_get_type(a) == NFTA_OBJ_NAME && mnl_attr_validate(a, MNL_TYPE_NUL_STRING) == 0)
 		c->name = mnl_attr_get_str(a);
 	else if (mnl_attr_get_type(a) == NFTA_OBJ_DATA)
-		return mnl_attr_parse_nested(a, on_figure, &c->packets);
+		return mnl_attr_parse_nested(a, on_counter_value, &c->packets);
 	return MNL_CB_OK;
 }
 

@@ -19,36 +19,38 @@ static uint64_t next(uint64_t *state)
 	return z ^ z >> 31;
 }
 
-static void order_shuffle(uint64_t *state, uint16_t order[SPREAD_ROWS])
+static void order_shuffle(uint64_t *state, uint16_t order[SPREAD_BUCKETS])
 {
-	for (size_t i = 0; i < SPREAD_ROWS; i++)
+	for (size_t i = 0; i < SPREAD_BUCKETS; i++)
 		order[i] = (uint16_t)i;
-	for (size_t i = SPREAD_ROWS - 1; i > 0; i--) {
+	for (size_t i = SPREAD_BUCKETS - 1; i > 0; i--) {
 		size_t k = (size_t)(next(state) % (i + 1));
-		uint16_t row = order[i];
+		uint16_t bucket = order[i];
 
 		order[i] = order[k];
-		order[k] = row;
+		order[k] = bucket;
 	}
 }
 
-void spread_rows_build(const struct announce_share *shares, size_t n, size_t rows[SPREAD_ROWS])
+void spread_buckets_build(const struct announce_share *shares, size_t n,
+			  size_t buckets[SPREAD_BUCKETS])
 {
-	double best[SPREAD_ROWS];
+	double best[SPREAD_BUCKETS];
 
 	for (size_t i = 0; i < n; i++) {
 		uint64_t state = hash_text(HASH_START, shares[i].node);
-		uint16_t order[SPREAD_ROWS];
+		uint16_t order[SPREAD_BUCKETS];
 
 		order_shuffle(&state, order);
-		for (size_t row = 0; row < SPREAD_ROWS; row++) {
+		for (size_t bucket = 0; bucket < SPREAD_BUCKETS; bucket++) {
 			double within = ((double)(next(&state) >> 32) + 0.5) / 4294967296.;
-			double cost = -log((order[row] + within) / SPREAD_ROWS) / shares[i].pods;
+			double cost =
+				-log((order[bucket] + within) / SPREAD_BUCKETS) / shares[i].pods;
 
-			if (i > 0 && cost >= best[row])
+			if (i > 0 && cost >= best[bucket])
 				continue;
-			best[row] = cost;
-			rows[row] = i;
+			best[bucket] = cost;
+			buckets[bucket] = i;
 		}
 	}
 }

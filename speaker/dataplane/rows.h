@@ -11,9 +11,10 @@
 
 #include "metallb/announce.h"
 
-#define SPREAD_ROWS 512
+#define SPREAD_BUCKETS 512
 
 /* Stores each bucket's node as an index into `shares`: n > 0 distinct nodes that all have pods. */
-void spread_rows_build(const struct announce_share *shares, size_t n, size_t rows[SPREAD_ROWS]);
+void spread_buckets_build(const struct announce_share *shares, size_t n,
+			  size_t buckets[SPREAD_BUCKETS]);
 
 #endif

@@ -97,7 +97,7 @@ static void table_add(struct nft *n, const struct probe *p, const char *counter)
 	nft_add_base_chain(n, CHAIN, "filter", NF_INET_PRE_ROUTING, PRIORITY);
 
 	rule_begin(n, p);
-	mark_remove(n, MARK_WHOSE);
+	mark_remove(n, MARK_QUERY);
 	nft_count(n, counter);
 	rule_drop(n);
 
@@ -110,7 +110,7 @@ static void table_add(struct nft *n, const struct probe *p, const char *counter)
 		nft_value(n, SCRATCH, &p->address.v4.sin_addr, sizeof(struct in_addr));
 	else
 		nft_value(n, SCRATCH, &p->address.v6.sin6_addr, sizeof(struct in6_addr));
-	mark_send_copy(n, MARK_WHOSE, SCRATCH);
+	mark_send_copy(n, MARK_QUERY, SCRATCH);
 	rule_drop(n);
 }
 

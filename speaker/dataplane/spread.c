@@ -21,21 +21,21 @@
 
 #define NAME_MAX_ 64
 
-#define FIRST NFT_REG32_00
-#define ROW   NFT_REG32_14
-#define REST  NFT_REG32_14
+#define REG_KEY     NFT_REG32_00
+#define REG_BUCKET  NFT_REG32_14
+#define REG_SCRATCH NFT_REG32_14
 
 #define SET_NODES  "nodes"  /* the peers' source MAC addresses */
 #define SET_ERRORS "errors" /* ICMP and ICMPv6 types that embed the offending packet */
 
-enum { SPREAD_PASSED, SPREAD_KEPT, SPREAD_COUNTERS };
+enum { SPREAD_FORWARDED, SPREAD_LOCAL, SPREAD_COUNTERS };
 static const char *const spread_counter_names[SPREAD_COUNTERS] = {
-	[SPREAD_PASSED] = "forwarded",
-	[SPREAD_KEPT] = "local",
+	[SPREAD_FORWARDED] = "forwarded",
+	[SPREAD_LOCAL] = "local",
 };
 
 /* The offsets of an IP address, the protocol and a port in a packet. */
-struct place {
+struct offsets {
 	enum nft_payload_bases base;
 	uint32_t address, protocol;
 	enum nft_payload_bases port_base;
@@ -43,13 +43,13 @@ struct place {
 };
 
 struct family {
-	uint8_t nfproto, family;     /* NFPROTO_*, IP_V* */
-	uint16_t ether;              /* EtherType */
-	uint8_t icmp;                /* IPPROTO_ICMP or IPPROTO_ICMPV6 */
-	uint32_t type, len;          /* of an address */
-	const char *services;        /* the map: address . protocol . port -> group */
-	struct place to, from;       /* the Service and the client */
-	struct place in_to, in_from; /* the same in the packet that an ICMP error embeds */
+	uint8_t nfproto, family;             /* NFPROTO_*, IP_V* */
+	uint16_t ethertype;                  /* EtherType */
+	uint8_t icmp;                        /* IPPROTO_ICMP or IPPROTO_ICMPV6 */
+	uint32_t type, len;                  /* of an address */
+	const char *services;                /* the map: address . protocol . port -> group */
+	struct offsets to, from;             /* the Service and the client */
+	struct offsets inner_to, inner_from; /* the same in the packet that an ICMP error embeds */
 };
 
 #define NET   NFT_PAYLOAD_NETWORK_HEADER
@@ -120,10 +120,10 @@ static void fill_nodes(struct nft *n, const struct dataplane_view *v)
 
 static void match_family(struct nft *n, const struct family *f)
 {
-	const uint8_t ether[2] = {(uint8_t)(f->ether >> 8), (uint8_t)f->ether};
+	const uint8_t ethertype[2] = {(uint8_t)(f->ethertype >> 8), (uint8_t)f->ethertype};
 
-	nft_meta(n, NFT_META_PROTOCOL, REST);
-	nft_cmp(n, true, REST, ether, 2);
+	nft_meta(n, NFT_META_PROTOCOL, REG_SCRATCH);
+	nft_cmp(n, true, REG_SCRATCH, ethertype, 2);
 }
 
 static void rule_accept(struct nft *n)
@@ -140,38 +140,38 @@ static void add_fragments(struct nft *n)
 
 	nft_rule_begin(n, "spread");
 	match_family(n, &families[0]);
-	nft_payload(n, NET, 6, 2, REST);
-	nft_bitwise(n, REST, offset_and_more, none, 2);
-	nft_cmp(n, false, REST, none, 2);
+	nft_payload(n, NET, 6, 2, REG_SCRATCH);
+	nft_bitwise(n, REG_SCRATCH, offset_and_more, none, 2);
+	nft_cmp(n, false, REG_SCRATCH, none, 2);
 	rule_accept(n);
 
 	nft_rule_begin(n, "spread");
 	match_family(n, &families[1]);
-	nft_payload(n, NET, 6, 1, REST);
-	nft_cmp(n, true, REST, &header, 1);
+	nft_payload(n, NET, 6, 1, REG_SCRATCH);
+	nft_cmp(n, true, REG_SCRATCH, &header, 1);
 	rule_accept(n);
 }
 
 /* Dispatches to the group of the Service port. */
-static void add_find(struct nft *n, const struct family *f, bool error)
+static void add_dispatch(struct nft *n, const struct family *f, bool error)
 {
-	const struct place *p = error ? &f->in_to : &f->to;
-	uint32_t protocol = FIRST + f->len / 4;
+	const struct offsets *p = error ? &f->inner_to : &f->to;
+	uint32_t protocol = REG_KEY + f->len / 4;
 
 	nft_rule_begin(n, "spread");
 	match_family(n, f);
 	if (error) {
 		nft_match_protocol(n, true, f->icmp);
-		nft_payload(n, TRANS, 0, 1, REST);
-		nft_lookup(n, SET_ERRORS, true, REST, 0);
+		nft_payload(n, TRANS, 0, 1, REG_SCRATCH);
+		nft_lookup(n, SET_ERRORS, true, REG_SCRATCH, 0);
 	}
-	nft_payload(n, p->base, p->address, f->len, FIRST);
+	nft_payload(n, p->base, p->address, f->len, REG_KEY);
 	if (error)
 		nft_payload(n, p->base, p->protocol, 1, protocol);
 	else
 		nft_meta(n, NFT_META_L4PROTO, protocol);
 	nft_payload(n, p->port_base, p->port, 2, protocol + 1);
-	nft_lookup_goto(n, f->services, FIRST);
+	nft_lookup_goto(n, f->services, REG_KEY);
 	nft_rule_end(n);
 }
 
@@ -182,14 +182,14 @@ static void add_spread(struct nft *n)
 	rule_accept(n);
 
 	nft_rule_begin(n, "spread");
-	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, FIRST);
-	nft_lookup(n, SET_NODES, true, FIRST, 0);
+	nft_payload(n, NFT_PAYLOAD_LL_HEADER, 6, MAC_LEN, REG_KEY);
+	nft_lookup(n, SET_NODES, true, REG_KEY, 0);
 	rule_accept(n);
 
 	add_fragments(n);
 	for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
-		add_find(n, &families[i], false);
-		add_find(n, &families[i], true);
+		add_dispatch(n, &families[i], false);
+		add_dispatch(n, &families[i], true);
 	}
 }
 
@@ -232,10 +232,10 @@ static void add_node(struct nft *n, const struct family *f, const struct datapla
 	nft_add_chain(n, chain);
 	mark_add_clamp_rule(n, chain);
 	nft_rule_begin(n, chain);
-	nft_count(n, spread_counter_names[SPREAD_PASSED]);
-	nft_value(n, REST, &ifindex, sizeof(ifindex));
-	nft_value(n, FIRST, ip->b, f->len);
-	nft_fwd(n, REST, FIRST, f->nfproto);
+	nft_count(n, spread_counter_names[SPREAD_FORWARDED]);
+	nft_value(n, REG_SCRATCH, &ifindex, sizeof(ifindex));
+	nft_value(n, REG_KEY, ip->b, f->len);
+	nft_fwd(n, REG_SCRATCH, REG_KEY, f->nfproto);
 	nft_rule_end(n);
 }
 
@@ -248,7 +248,7 @@ struct group {
 	struct announce_share *shares; /* only the reachable nodes */
 	size_t *nodes;                 /* per share: an index into the peers, or SELF */
 	size_t n;
-	char chain[NAME_MAX_], rows[NAME_MAX_];
+	char chain[NAME_MAX_], buckets[NAME_MAX_];
 };
 #define SELF SIZE_MAX
 
@@ -279,27 +279,27 @@ static struct group *group_new(const struct dataplane_view *v, const struct vip 
 		g->nodes[g->n++] = node;
 	}
 	snprintf(g->chain, sizeof(g->chain), "group-%zu", number);
-	snprintf(g->rows, sizeof(g->rows), "rows-%zu", number);
+	snprintf(g->buckets, sizeof(g->buckets), "rows-%zu", number);
 	return g;
 }
 
 /* Maps each hash bucket to its node's chain. Local buckets have no element. */
-static void fill_rows(struct nft *n, const struct group *g)
+static void fill_buckets(struct nft *n, const struct group *g)
 {
-	size_t rows[SPREAD_ROWS];
+	size_t buckets[SPREAD_BUCKETS];
 
 	if (g->n == 0)
 		return;
-	spread_rows_build(g->shares, g->n, rows);
-	for (uint32_t row = 0; row < SPREAD_ROWS; row++) {
-		size_t node = g->nodes[rows[row]];
+	spread_buckets_build(g->shares, g->n, buckets);
+	for (uint32_t bucket = 0; bucket < SPREAD_BUCKETS; bucket++) {
+		size_t node = g->nodes[buckets[bucket]];
 		char chain[NAME_MAX_];
 
 		if (node == SELF)
 			continue;
 		node_chain(g->f, node, chain);
-		nft_add_element(n, g->rows,
-				(struct nft_element){&row, sizeof(row), .chain = chain});
+		nft_add_element(n, g->buckets,
+				(struct nft_element){&bucket, sizeof(bucket), .chain = chain});
 	}
 }
 
@@ -307,31 +307,31 @@ static void fill_rows(struct nft *n, const struct group *g)
 static void add_pick(struct nft *n, const struct group *g, bool error)
 {
 	const struct family *f = g->f;
-	const struct place *p = error ? &f->in_from : &f->from;
+	const struct offsets *p = error ? &f->inner_from : &f->from;
 	uint32_t len = f->len;
 
 	nft_rule_begin(n, g->chain);
 	nft_match_protocol(n, error, f->icmp);
-	nft_payload(n, p->base, p->address, f->len, FIRST);
+	nft_payload(n, p->base, p->address, f->len, REG_KEY);
 	if (!has_affinity(g->vip->service)) {
-		nft_payload(n, p->port_base, p->port, 2, FIRST + f->len / 4);
+		nft_payload(n, p->port_base, p->port, 2, REG_KEY + f->len / 4);
 		len += 4;
 	}
-	nft_jhash(n, FIRST, len, SPREAD_ROWS, ROW);
-	nft_lookup_goto(n, g->rows, ROW);
+	nft_jhash(n, REG_KEY, len, SPREAD_BUCKETS, REG_BUCKET);
+	nft_lookup_goto(n, g->buckets, REG_BUCKET);
 	nft_rule_end(n);
 }
 
 static void add_group(struct nft *n, const struct group *g)
 {
-	nft_add_set(n, &(struct nft_set){g->rows, NFT_SET_MAP, TYPE_INTEGER, 4, NFT_DATA_VERDICT, 0,
-					 SPREAD_ROWS});
-	fill_rows(n, g);
+	nft_add_set(n, &(struct nft_set){g->buckets, NFT_SET_MAP, TYPE_INTEGER, 4, NFT_DATA_VERDICT,
+					 0, SPREAD_BUCKETS});
+	fill_buckets(n, g);
 	nft_add_chain(n, g->chain);
 	add_pick(n, g, false);
 	add_pick(n, g, true);
 	nft_rule_begin(n, g->chain);
-	nft_count(n, spread_counter_names[SPREAD_KEPT]);
+	nft_count(n, spread_counter_names[SPREAD_LOCAL]);
 	nft_rule_end(n);
 }
 

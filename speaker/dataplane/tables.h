@@ -21,13 +21,13 @@ struct ruleset *flows_build(const struct dataplane_view *v);
 
 /* Indexes of flows_table.counters. */
 enum flow_counter {
-	FLOW_ASKED,     /* copied to all peers */
-	FLOW_FORWARDED, /* copied to the peer that tracks the connection */
-	FLOW_TAKEN,     /* from a peer, tracked here */
-	FLOW_UNKNOWN,   /* from a peer, not tracked here */
-	FLOW_RESET,     /* no node tracks the connection */
-	FLOW_LIMITED,   /* dropped by the rate limit */
-	FLOW_UNTRACKED, /* exempt from conntrack, which rules out flow forwarding */
+	FLOW_FLOODED,      /* copied to all peers */
+	FLOW_FORWARDED,    /* copied to the peer that tracks the connection */
+	FLOW_ACCEPTED,     /* from a peer, tracked here */
+	FLOW_UNKNOWN,      /* from a peer, not tracked here */
+	FLOW_RESET,        /* no node tracks the connection */
+	FLOW_RATE_LIMITED, /* dropped by the rate limit */
+	FLOW_UNTRACKED,    /* exempt from conntrack, which rules out flow forwarding */
 	FLOW_COUNTERS
 };
 

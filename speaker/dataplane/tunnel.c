@@ -16,10 +16,10 @@
 #include "metallb/hash.h"
 #include "metallb/xalloc.h"
 
-#define ROOM   512
-#define MTU_V4 65450
-#define MTU_V6 1430 /* 1500 minus the VXLAN overhead */
-#define LOOSE  2    /* rp_filter mode; replies to clients leave by another interface */
+#define MESSAGE_MAX     512
+#define MTU_V4          65450
+#define MTU_V6          1430 /* 1500 minus the VXLAN overhead */
+#define RP_FILTER_LOOSE 2    /* rp_filter mode; replies to clients leave by another interface */
 
 static const struct prefix networks[] = {
 	{{IP_V4, {169, 254, 77}}, 24},
@@ -54,9 +54,9 @@ const struct ip *tunnel_local(const struct flow_peer *peers, size_t n)
 
 /* ---- requests: only the last in a buffer sets NLM_F_ACK ---- */
 
-static struct nlmsghdr *begin(void *room, uint16_t type, uint16_t flags)
+static struct nlmsghdr *begin(void *message, uint16_t type, uint16_t flags)
 {
-	struct nlmsghdr *head = mnl_nlmsg_put_header(room);
+	struct nlmsghdr *head = mnl_nlmsg_put_header(message);
 
 	head->nlmsg_type = type;
 	head->nlmsg_flags = (uint16_t)(NLM_F_REQUEST | flags);
@@ -75,12 +75,12 @@ static uint8_t family_of(const struct ip *ip)
 
 void tunnel_remove(struct buf *out)
 {
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_DELLINK, NLM_F_ACK);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_DELLINK, NLM_F_ACK);
 
 	mnl_nlmsg_put_extra_header(head, sizeof(struct ifinfomsg));
 	mnl_attr_put_strz(head, IFLA_IFNAME, TUNNEL_NAME);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 static void put_vxlan(struct nlmsghdr *head, const struct ip *local)
@@ -102,23 +102,23 @@ void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers
 {
 	const struct ip *local = tunnel_local(peers, n);
 	const struct mac mac = tunnel_mac(self);
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
 
 	mnl_nlmsg_put_extra_header(head, sizeof(struct ifinfomsg));
 	mnl_attr_put_strz(head, IFLA_IFNAME, TUNNEL_NAME);
 	mnl_attr_put(head, IFLA_ADDRESS, MAC_LEN, mac.b);
 	mnl_attr_put_u32(head, IFLA_MTU, local->family == IP_V4 ? MTU_V4 : MTU_V6);
 	put_vxlan(head, local);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 /* ---- addresses, neighbors and routes ---- */
 
 static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 {
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_SETLINK, 0);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_SETLINK, 0);
 	struct ifinfomsg *link = mnl_nlmsg_put_extra_header(head, sizeof(*link));
 
 	link->ifi_index = (int)ifindex;
@@ -128,34 +128,34 @@ static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 	if (family == AF_INET) {
 		struct nlattr *conf = mnl_attr_nest_start(head, IFLA_INET_CONF);
 
-		mnl_attr_put_u32(head, IPV4_DEVCONF_RP_FILTER, LOOSE);
+		mnl_attr_put_u32(head, IPV4_DEVCONF_RP_FILTER, RP_FILTER_LOOSE);
 		mnl_attr_nest_end(head, conf);
 	} else {
 		mnl_attr_put_u8(head, IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE);
 	}
 	mnl_attr_nest_end(head, own);
 	mnl_attr_nest_end(head, all);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 /* Sets NOARP, so that the speaker does not announce VIPs on the device. */
 static void link_up(struct buf *out, unsigned ifindex)
 {
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_SETLINK, 0);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_SETLINK, 0);
 	struct ifinfomsg *link = mnl_nlmsg_put_extra_header(head, sizeof(*link));
 
 	link->ifi_index = (int)ifindex;
 	link->ifi_flags = link->ifi_change = IFF_UP | IFF_NOARP;
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 /* With rp_filter enabled, the kernel drops all packets from a device that has no IPv4 address. */
 static void add_address(struct buf *out, unsigned ifindex)
 {
 	static const struct ip ip = {IP_V4, {127, 77, 0, 1}};
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
 	struct ifaddrmsg *address = mnl_nlmsg_put_extra_header(head, sizeof(*address));
 
 	address->ifa_family = AF_INET;
@@ -163,13 +163,13 @@ static void add_address(struct buf *out, unsigned ifindex)
 	address->ifa_scope = RT_SCOPE_HOST;
 	address->ifa_index = ifindex;
 	put_ip(head, IFA_LOCAL, &ip);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 static void add_route(struct buf *out, unsigned ifindex, const struct prefix *to, uint16_t flags)
 {
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_NEWROUTE, NLM_F_CREATE | flags);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_NEWROUTE, NLM_F_CREATE | flags);
 	struct rtmsg *route = mnl_nlmsg_put_extra_header(head, sizeof(*route));
 
 	route->rtm_family = family_of(&to->ip);
@@ -180,15 +180,15 @@ static void add_route(struct buf *out, unsigned ifindex, const struct prefix *to
 	route->rtm_type = RTN_UNICAST;
 	put_ip(head, RTA_DST, &to->ip);
 	mnl_attr_put_u32(head, RTA_OIF, ifindex);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 /* Adds a neighbor entry or, for AF_BRIDGE, an FDB entry that maps `mac` to a tunnel endpoint. */
-static void add_neighbour(struct buf *out, unsigned ifindex, uint8_t family, const struct ip *ip,
-			  const struct mac *mac)
+static void add_neighbor(struct buf *out, unsigned ifindex, uint8_t family, const struct ip *ip,
+			 const struct mac *mac)
 {
-	_Alignas(struct nlmsghdr) uint8_t room[ROOM] = {0};
-	struct nlmsghdr *head = begin(room, RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE);
+	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};
+	struct nlmsghdr *head = begin(message, RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE);
 	struct ndmsg *entry = mnl_nlmsg_put_extra_header(head, sizeof(*entry));
 
 	entry->ndm_family = family;
@@ -197,18 +197,18 @@ static void add_neighbour(struct buf *out, unsigned ifindex, uint8_t family, con
 	entry->ndm_flags = family == AF_BRIDGE ? NTF_SELF : 0;
 	put_ip(head, NDA_DST, ip);
 	mnl_attr_put(head, NDA_LLADDR, MAC_LEN, mac->b);
-	buf_add(out, room, head->nlmsg_len);
+	buf_add(out, message, head->nlmsg_len);
 }
 
 static void add_peer(struct buf *out, unsigned ifindex, const struct flow_peer *peer)
 {
-	const struct ip *const on_it[] = {&peer->v4, &peer->v6};
+	const struct ip *const next_hops[] = {&peer->v4, &peer->v6};
 	const struct mac *mac = &peer->macs[0];
 
-	add_neighbour(out, ifindex, AF_BRIDGE, &peer->remote, mac);
-	for (size_t i = 0; i < ARRAY_SIZE(on_it); i++)
-		if (prefix_contains(&networks[i], on_it[i]))
-			add_neighbour(out, ifindex, family_of(on_it[i]), on_it[i], mac);
+	add_neighbor(out, ifindex, AF_BRIDGE, &peer->remote, mac);
+	for (size_t i = 0; i < ARRAY_SIZE(next_hops); i++)
+		if (prefix_contains(&networks[i], next_hops[i]))
+			add_neighbor(out, ifindex, family_of(next_hops[i]), next_hops[i], mac);
 }
 
 static bool has_v6(const struct flow_peer *peers, size_t n)
@@ -219,7 +219,7 @@ static bool has_v6(const struct flow_peer *peers, size_t n)
 	return false;
 }
 
-void tunnel_fill(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n)
+void tunnel_configure(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n)
 {
 	bool v6 = has_v6(peers, n); /* IPv6 may be disabled, so configure it only if needed. */
 

@@ -23,6 +23,6 @@ void tunnel_remove(struct buf *out);
 /* Appends the request that creates the device. `self` is this node's name. */
 void tunnel_add(struct buf *out, const char *self, const struct flow_peer *peers, size_t n);
 /* Appends the requests that bring the device up and add its address, neighbors and routes. */
-void tunnel_fill(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n);
+void tunnel_configure(struct buf *out, unsigned ifindex, const struct flow_peer *peers, size_t n);
 
 #endif

@@ -17,7 +17,7 @@ static struct ip node_ip(const struct node *node, uint8_t family, const struct l
 
 	for (size_t i = 0; i < node->addresses.n; i++)
 		if (ip_parse(node->addresses.items[i], &ip) && ip.family == family &&
-		    (!links || links_way(links, &ip)))
+		    (!links || links_find_by_subnet(links, &ip)))
 			return ip;
 	return (struct ip){0};
 }
@@ -29,7 +29,7 @@ static struct ip own_ip(const struct node *self, uint8_t family, const struct li
 
 	for (size_t i = 0; self && i < self->addresses.n; i++)
 		if (ip_parse(self->addresses.items[i], &ip) &&
-		    (family == IP_NONE || ip.family == family) && links_way(links, &ip))
+		    (family == IP_NONE || ip.family == family) && links_find_by_subnet(links, &ip))
 			return ip;
 	return (struct ip){0};
 }
@@ -54,23 +54,23 @@ static void peer_add_tunnel(struct flow_peer *p, const struct node *node, const 
 }
 
 static void add_peers(struct dataplane_view *v, const struct member_list *members,
-		      const struct world *world, const struct links *links, struct arena *a)
+		      const struct cache *cache, const struct links *links, struct arena *a)
 {
 	struct flow_peer *peers = arena_calloc(a, members->n, sizeof(*peers));
-	struct ip local = own_ip(world_find(world, API_NODE, NULL, v->self), IP_NONE, links);
+	struct ip local = own_ip(cache_find(cache, API_NODE, NULL, v->self), IP_NONE, links);
 
 	for (size_t i = 0; i < members->n && v->n_peers < FLOW_PEERS_MAX; i++) {
 		const struct member_info *m = &members->items[i];
 		const struct node *node =
-			m->forwards_flows ? world_find(world, API_NODE, NULL, m->name) : NULL;
+			m->forwards_flows ? cache_find(cache, API_NODE, NULL, m->name) : NULL;
 
 		if (!node)
 			continue;
 		struct flow_peer p = {m->name, node_ip(node, IP_V4, links),
 				      node_ip(node, IP_V6, links)};
 
-		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_way(links, &p.v4);
-		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_way(links, &p.v6);
+		p.ifindex4 = p.v4.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v4);
+		p.ifindex6 = p.v6.family == IP_NONE ? 0 : links_find_by_subnet(links, &p.v6);
 		peer_add_tunnel(&p, node, &local, v->n_peers);
 		for (size_t k = 0; k < m->n_macs && p.n_macs < FLOW_MACS_MAX; k++)
 			p.macs[p.n_macs++] = m->macs[k];
@@ -103,7 +103,7 @@ static int member_cmp(const void *a, const void *b)
 void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
 		    struct arena *a, usec_t now)
 {
-	const struct node *self = world_find(plan_world(plan), API_NODE, NULL, v->self);
+	const struct node *self = cache_find(plan_cache(plan), API_NODE, NULL, v->self);
 	struct member_list members = member_list_read(plan, a, now);
 	const char **dead = arena_calloc(a, members.n, sizeof(*dead));
 
@@ -117,7 +117,7 @@ void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const str
 	v->self6 = own_ip(self, IP_V6, links);
 	if (plan_spreads(plan))
 		v->interfaces = usable_interfaces(links, a);
-	add_peers(v, &members, plan_world(plan), links, a);
+	add_peers(v, &members, plan_cache(plan), links, a);
 }
 
 uint64_t view_hash_nodes(const struct dataplane_view *v)
@@ -153,12 +153,12 @@ static bool uses_kube_proxy(const struct service *s)
 	return !labels_get(&s->obj.meta.labels, PROXY_NAME_LABEL);
 }
 
-static void collect_node_ips(const struct world *world, struct table *out)
+static void collect_node_ips(const struct cache *cache, struct table *out)
 {
 	const struct node *node;
 	struct ip ip;
 
-	for (size_t pos = 0; (node = kube_store_next(world_store(world, API_NODE), &pos, NULL));)
+	for (size_t pos = 0; (node = kube_store_next(cache_store(cache, API_NODE), &pos, NULL));)
 		for (size_t i = 0; i < node->addresses.n; i++)
 			if (ip_parse(node->addresses.items[i], &ip))
 				table_set_n(out, &ip, sizeof(ip), out);
@@ -166,19 +166,19 @@ static void collect_node_ips(const struct world *world, struct table *out)
 
 void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct arena *a)
 {
-	const struct world *world = plan_world(plan);
+	const struct cache *cache = plan_cache(plan);
 	_cleanup_(table_fini) struct table node_ips;
 	struct vip *vips;
 	size_t max = 0;
 
 	table_init(&node_ips);
-	collect_node_ips(world, &node_ips);
+	collect_node_ips(cache, &node_ips);
 	table_for_each (plan_records(plan), e)
 		max += ((const struct record *)e->value)->d.n_ips;
 	v->vips = vips = arena_calloc(a, max, sizeof(*vips));
 	table_for_each (plan_records(plan), e) {
 		const struct announce_decision *d = &((const struct record *)e->value)->d;
-		const struct service *s = kube_store_find(world_store(world, API_SERVICE), e->key);
+		const struct service *s = kube_store_find(cache_store(cache, API_SERVICE), e->key);
 
 		if (!s || d->gate != ANNOUNCE_YES || !uses_kube_proxy(s))
 			continue;
@@ -186,8 +186,8 @@ void view_add_vips(struct dataplane_view *v, const struct plan *plan, struct are
 			vips[v->n_vips++] = (struct vip){
 				.ip = d->ips[i],
 				.service = s,
-				.slices = world_of_service(world, API_ENDPOINTSLICE, e->key),
-				.announced = announce_l2_answers(&d->l2.ips[i]) ||
+				.slices = cache_find_by_service(cache, API_ENDPOINTSLICE, e->key),
+				.announced = announce_l2_responds(&d->l2.ips[i]) ||
 					     d->bgp.reasons[i] == ANNOUNCE_YES,
 				.is_node_ip =
 					table_find_n(&node_ips, &d->ips[i], sizeof(struct ip)),

@@ -176,7 +176,7 @@ static void add_unless_empty(json_object *o, const char *name, json_object *list
 }
 
 /* Dual-stack and unnumbered sessions carry both families; others only that of the peer address. */
-static bool carries(const struct config_peer *p, const struct prefix *prefix)
+static bool peer_has_family(const struct config_peer *p, const struct prefix *prefix)
 {
 	return p->dual_stack || p->address.family == IP_NONE ||
 	       p->address.family == prefix->ip.family;
@@ -195,7 +195,7 @@ static json_object *advertise_json(const struct frr_input *in, const struct conf
 	char text[PREFIX_STR_MAX];
 
 	for (size_t i = 0; i < n_found; i++) {
-		if (!carries(peer, &found[i].prefix))
+		if (!peer_has_family(peer, &found[i].prefix))
 			continue;
 		paths[n].text = arena_strdup(a, prefix_format(&found[i].prefix, text));
 		paths[n].path = &found[i];
@@ -388,11 +388,11 @@ char *frr_configuration_name(const char *node)
 	return name_format(SUBDOMAIN_MAX, "metallb-%s", node);
 }
 
-static void mask(json_object *v)
+static void redact(json_object *v)
 {
 	if (json_object_is_type(v, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(v); i++)
-			mask(json_object_array_get_idx(v, i));
+			redact(json_object_array_get_idx(v, i));
 	if (!json_object_is_type(v, json_type_object))
 		return;
 	json_object_object_foreach(v, key, member)
@@ -400,15 +400,15 @@ static void mask(json_object *v)
 		if (strcmp(key, "password") == 0 && json_object_is_type(member, json_type_string))
 			json_object_set_string(member, "<redacted>");
 		else
-			mask(member);
+			redact(member);
 	}
 }
 
-json_object *frr_configuration_masked(json_object *spec)
+json_object *frr_configuration_redacted(json_object *spec)
 {
 	json_object *copy = NULL;
 
 	if (json_object_deep_copy(spec, &copy, NULL) == 0)
-		mask(copy);
+		redact(copy);
 	return copy;
 }

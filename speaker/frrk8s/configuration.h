@@ -26,6 +26,6 @@ struct json_object *frr_configuration_spec(const struct frr_input *in);
 /* Returns the name of a node's FRRConfiguration. The caller frees it. */
 char *frr_configuration_name(const char *node);
 /* Returns a copy with passwords redacted, for logging. Release it with json_object_put(). */
-struct json_object *frr_configuration_masked(struct json_object *spec);
+struct json_object *frr_configuration_redacted(struct json_object *spec);
 
 #endif

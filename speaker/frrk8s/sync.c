@@ -5,7 +5,7 @@
 
 #include "metallb/xalloc.h"
 
-static void keep(struct json_object **slot, struct json_object *o)
+static void ref_replace(struct json_object **slot, struct json_object *o)
 {
 	struct json_object *old = *slot;
 
@@ -31,37 +31,37 @@ static const char *meta_text(struct json_object *o, const char *name)
 
 void frr_sync_fini(struct frr_sync *s)
 {
-	keep(&s->wanted, NULL);
-	keep(&s->seen, NULL);
-	keep(&s->sent, NULL);
-	keep(&s->settled, NULL);
+	ref_replace(&s->desired, NULL);
+	ref_replace(&s->observed, NULL);
+	ref_replace(&s->sent, NULL);
+	ref_replace(&s->stored, NULL);
 }
 
-bool frr_sync_want(struct frr_sync *s, struct json_object *spec)
+bool frr_sync_set_desired(struct frr_sync *s, struct json_object *spec)
 {
-	if (s->decided && json_object_equal(s->wanted, spec))
+	if (s->has_desired && json_object_equal(s->desired, spec))
 		return false;
-	s->decided = true;
-	keep(&s->wanted, spec);
+	s->has_desired = true;
+	ref_replace(&s->desired, spec);
 	return true;
 }
 
-void frr_sync_see(struct frr_sync *s, struct json_object *object)
+void frr_sync_set_observed(struct frr_sync *s, struct json_object *object)
 {
-	keep(&s->seen, object);
+	ref_replace(&s->observed, object);
 }
 
 enum frr_step frr_sync_next(const struct frr_sync *s)
 {
-	if (!s->decided)
+	if (!s->has_desired)
 		return FRR_NOTHING;
-	if (!s->wanted)
-		return s->seen && !meta_text(s->seen, "deletionTimestamp")[0] ? FRR_DELETE
-									      : FRR_NOTHING;
-	if (!s->seen)
+	if (!s->desired)
+		return s->observed && !meta_text(s->observed, "deletionTimestamp")[0] ? FRR_DELETE
+										      : FRR_NOTHING;
+	if (!s->observed)
 		return FRR_CREATE;
-	if (s->sent && json_object_equal(s->wanted, s->sent) &&
-	    json_object_equal(member(s->seen, "spec"), s->settled))
+	if (s->sent && json_object_equal(s->desired, s->sent) &&
+	    json_object_equal(member(s->observed, "spec"), s->stored))
 		return FRR_NOTHING;
 	return FRR_UPDATE;
 }
@@ -74,7 +74,7 @@ static void add_text(struct json_object *o, const char *name, const char *value)
 /* Builds the metadata, preserving existing labels, annotations and finalizers on update. */
 static struct json_object *metadata_of(const struct frr_sync *s, enum frr_step step)
 {
-	struct json_object *old = step == FRR_UPDATE ? member(s->seen, "metadata") : NULL;
+	struct json_object *old = step == FRR_UPDATE ? member(s->observed, "metadata") : NULL;
 	struct json_object *meta = NULL, *annotations;
 
 	if (!json_object_is_type(old, json_type_object) ||
@@ -98,14 +98,14 @@ struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step)
 	add_text(o, "apiVersion", "frrk8s.metallb.io/v1beta1");
 	add_text(o, "kind", "FRRConfiguration");
 	json_object_object_add(o, "metadata", metadata_of(s, step));
-	json_object_object_add(o, "spec", json_object_get(s->wanted));
+	json_object_object_add(o, "spec", json_object_get(s->desired));
 	return o;
 }
 
-void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *answer)
+void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response)
 {
-	keep(&s->sent, sent);
-	keep(&s->settled, member(answer, "spec"));
+	ref_replace(&s->sent, sent);
+	ref_replace(&s->stored, member(response, "spec"));
 }
 
 bool frr_object_is_ours(struct json_object *object)

@@ -19,28 +19,28 @@ struct json_object;
 
 enum frr_step { FRR_NOTHING, FRR_CREATE, FRR_UPDATE, FRR_DELETE };
 
-/* Zero-initialize it and set `ns` and `name`. Nothing is written before frr_sync_want(). */
+/* Zero-initialize it and set `ns` and `name`. Nothing is written before frr_sync_set_desired(). */
 struct frr_sync {
-	const char *ns, *name;      /* borrowed */
-	bool decided;               /* The desired state is known. */
-	struct json_object *wanted; /* desired spec; NULL if the object should not exist */
-	struct json_object *seen;   /* observed object; NULL if it does not exist */
+	const char *ns, *name;        /* borrowed */
+	bool has_desired;             /* The desired state is known. */
+	struct json_object *desired;  /* desired spec; NULL if the object should not exist */
+	struct json_object *observed; /* observed object; NULL if it does not exist */
 	/* The spec of the last write, as sent and as returned by the API server. */
-	struct json_object *sent, *settled;
+	struct json_object *sent, *stored;
 };
 
 /* Releases all JSON references. */
 void frr_sync_fini(struct frr_sync *s);
 /* Sets the desired spec, or NULL to delete the object. Returns true if it changed. */
-bool frr_sync_want(struct frr_sync *s, struct json_object *spec);
+bool frr_sync_set_desired(struct frr_sync *s, struct json_object *spec);
 /* Records the observed object, or NULL if it does not exist. */
-void frr_sync_see(struct frr_sync *s, struct json_object *object);
+void frr_sync_set_observed(struct frr_sync *s, struct json_object *object);
 /* Returns the API request needed to reach the desired state. */
 enum frr_step frr_sync_next(const struct frr_sync *s);
 /* Builds the request body for FRR_CREATE or FRR_UPDATE. Release it with json_object_put(). */
 struct json_object *frr_sync_body(const struct frr_sync *s, enum frr_step step);
 /* Records a successful write: the spec sent and the object returned, both NULL for FRR_DELETE. */
-void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *answer);
+void frr_sync_done(struct frr_sync *s, struct json_object *sent, struct json_object *response);
 /* Reports whether the object's FRR_WRITER_ANNOTATION is FRR_WRITER. */
 bool frr_object_is_ours(struct json_object *object);
 

@@ -18,7 +18,7 @@ static int64_t maps_of(uint8_t type)
 }
 
 /* Reads the counts from a complete push/pull header. Returns false if it is invalid. */
-static bool take_header(struct gsp_framing *f, const uint8_t *data, size_t end)
+static bool parse_header(struct gsp_framing *f, const uint8_t *data, size_t end)
 {
 	struct rd r = rd_init(data + f->at, end - f->at);
 	struct gsp_msg m;
@@ -51,14 +51,15 @@ bool gsp_framing_is_done(struct gsp_framing *f, const void *data, size_t len)
 		f->in_header = type == GSP_PUSH_PULL;
 	}
 	while (f->maps > 0) {
-		enum mpack_found found = mpack_follow(&f->cursor, p + f->at, len - f->at);
+		enum mpack_scan_result found =
+			mpack_scan_resume(&f->cursor, p + f->at, len - f->at);
 
 		if (found != MPACK_END)
 			return found == MPACK_BAD;
 		size_t end = f->at + f->cursor.at;
 
 		f->maps--;
-		if (f->in_header && !take_header(f, p, end))
+		if (f->in_header && !parse_header(f, p, end))
 			return true;
 		f->at = end;
 		f->cursor = (struct mpack_cursor){0};

@@ -29,7 +29,7 @@ struct stream {
 	int fd;
 	ev_io io;
 	ev_timer timer;
-	bool dialled, writing;
+	bool outgoing, writing;
 	uint32_t id; /* dial ID of an outgoing connection */
 	struct gsp_framing framing;
 	struct buf in, out;
@@ -51,9 +51,9 @@ struct gossip {
 	size_t stream_bytes;
 };
 
-static void drop_tell(const struct gossip *g, const char *why)
+static void report_drop(const struct gossip *g, const char *reason)
 {
-	g->on_output(g->user, &(struct swim_output){.type = SWIM_OUT_DROP, .why = why});
+	g->on_output(g->user, &(struct swim_output){.type = SWIM_OUT_DROP, .reason = reason});
 }
 
 /* ---- streams ---- */
@@ -65,7 +65,7 @@ static void stream_close(struct stream *st)
 	ev_io_stop(g->loop, &st->io);
 	ev_timer_stop(g->loop, &st->timer);
 	list_del(&st->link);
-	g->n_accepted -= !st->dialled;
+	g->n_accepted -= !st->outgoing;
 	g->stream_bytes -= st->in.len;
 	close(st->fd);
 	buf_fini(&st->in);
@@ -78,8 +78,8 @@ static void stream_fail(struct stream *st)
 {
 	struct gossip *g = st->g;
 
-	if (st->dialled)
-		swim_stream_answered(g->swim, clock_now(), st->id, st->in.data, st->in.len, true);
+	if (st->outgoing)
+		swim_stream_response(g->swim, clock_now(), st->id, st->in.data, st->in.len, true);
 	stream_close(st);
 }
 
@@ -106,7 +106,7 @@ static bool stream_write(struct stream *st)
 		st->written += (size_t)n;
 	}
 	st->writing = false;
-	if (!st->dialled) { /* The reply is complete. */
+	if (!st->outgoing) { /* The reply is complete. */
 		shutdown(st->fd, SHUT_WR);
 		stream_close(st);
 		return false;
@@ -116,7 +116,7 @@ static bool stream_write(struct stream *st)
 }
 
 /* Returns the number of incoming connections that are writing a reply. */
-static unsigned answering(const struct gossip *g)
+static unsigned count_replying(const struct gossip *g)
 {
 	const struct list *pos;
 	unsigned n = 0;
@@ -124,26 +124,26 @@ static unsigned answering(const struct gossip *g)
 	list_for_each (pos, &g->streams) {
 		const struct stream *st = container_of(pos, struct stream, link);
 
-		n += !st->dialled && st->writing;
+		n += !st->outgoing && st->writing;
 	}
 	return n;
 }
 
 /* Passes the buffered input to the engine, then replies, closes or keeps reading. */
-static void stream_consider(struct stream *st, bool eof)
+static void stream_process(struct stream *st, bool eof)
 {
 	struct gossip *g = st->g;
-	enum swim_stream_verdict v;
+	enum swim_stream_action v;
 
-	if (st->dialled) {
-		v = swim_stream_answered(g->swim, clock_now(), st->id, st->in.data, st->in.len,
+	if (st->outgoing) {
+		v = swim_stream_response(g->swim, clock_now(), st->id, st->in.data, st->in.len,
 					 eof);
 		if (v != SWIM_STREAM_MORE || eof)
 			stream_close(st);
 		return;
 	}
 	v = swim_stream_accepted(g->swim, clock_now(), &st->framing, st->in.data, st->in.len,
-				 answering(g), &st->out);
+				 count_replying(g), &st->out);
 	if (v == SWIM_STREAM_MORE && !eof)
 		return;
 	if (st->out.len == 0) {
@@ -164,7 +164,7 @@ static struct stream *stream_find_largest(const struct gossip *g)
 	list_for_each (pos, &g->streams) {
 		struct stream *st = container_of(pos, struct stream, link);
 
-		if (!st->dialled && (!largest || st->in.len > largest->in.len))
+		if (!st->outgoing && (!largest || st->in.len > largest->in.len))
 			largest = st;
 	}
 	return largest;
@@ -174,14 +174,14 @@ static struct stream *stream_find_largest(const struct gossip *g)
  * Makes room for `n` more bytes by evicting the largest incoming connection if necessary. Returns
  * false if that is `st` itself or too little memory was freed.
  */
-static bool stream_make_room(struct stream *st, size_t n)
+static bool stream_reserve(struct stream *st, size_t n)
 {
 	struct gossip *g = st->g;
 	struct stream *largest;
 
 	if (g->stream_bytes + n <= STREAM_BYTES_MAX)
 		return true;
-	drop_tell(g, "stream buffer limit exceeded");
+	report_drop(g, "stream buffer limit exceeded");
 	largest = stream_find_largest(g);
 	if (!largest || largest == st)
 		return false;
@@ -200,13 +200,13 @@ static void stream_read(struct stream *st)
 		stream_fail(st);
 		return;
 	}
-	if (!stream_make_room(st, (size_t)n)) {
+	if (!stream_reserve(st, (size_t)n)) {
 		stream_fail(st);
 		return;
 	}
 	st->g->stream_bytes += (size_t)n;
 	buf_add(&st->in, chunk, (size_t)n);
-	stream_consider(st, n == 0);
+	stream_process(st, n == 0);
 }
 
 static void on_stream(struct ev_loop *loop, ev_io *io, int events)
@@ -233,26 +233,26 @@ static void on_stream_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 	gossip_flush(g);
 }
 
-static struct stream *stream_new(struct gossip *g, int fd, bool dialled, usec_t timeout)
+static struct stream *stream_new(struct gossip *g, int fd, bool outgoing, usec_t timeout)
 {
 	struct stream *st = xcalloc(1, sizeof(*st));
 
 	st->g = g;
 	st->fd = fd;
-	st->dialled = dialled;
-	st->writing = dialled;
-	ev_io_init(&st->io, on_stream, fd, dialled ? EV_WRITE : EV_READ);
+	st->outgoing = outgoing;
+	st->writing = outgoing;
+	ev_io_init(&st->io, on_stream, fd, outgoing ? EV_WRITE : EV_READ);
 	ev_timer_init(&st->timer, on_stream_timeout, (double)timeout / 1e6, 0.);
 	st->io.data = st->timer.data = st;
 	ev_io_start(g->loop, &st->io);
 	ev_timer_start(g->loop, &st->timer);
 	list_add_tail(&g->streams, &st->link);
-	g->n_accepted += !dialled;
+	g->n_accepted += !outgoing;
 	return st;
 }
 
 /* Picks the incoming connection to evict: the oldest that has sent nothing, or else the oldest. */
-static struct stream *stream_to_give_up(const struct gossip *g)
+static struct stream *stream_to_evict(const struct gossip *g)
 {
 	struct stream *oldest = NULL;
 	struct list *pos;
@@ -260,9 +260,9 @@ static struct stream *stream_to_give_up(const struct gossip *g)
 	list_for_each (pos, &g->streams) {
 		struct stream *st = container_of(pos, struct stream, link);
 
-		if (!st->dialled && st->in.len == 0)
+		if (!st->outgoing && st->in.len == 0)
 			return st;
-		if (!st->dialled && !oldest)
+		if (!st->outgoing && !oldest)
 			oldest = st;
 	}
 	return oldest;
@@ -279,7 +279,7 @@ static void accept_failed(struct gossip *g, int error)
 	ev_timer_start(g->loop, &g->accept_pause);
 }
 
-static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_accept_resume(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct gossip *g = timer->data;
 
@@ -301,8 +301,8 @@ static void on_accept(struct ev_loop *loop, ev_io *io, int events)
 			return;
 		}
 		if (g->n_accepted >= ACCEPTED_MAX) {
-			drop_tell(g, "too many connections");
-			stream_close(stream_to_give_up(g));
+			report_drop(g, "too many connections");
+			stream_close(stream_to_evict(g));
 		}
 		stream_new(g, fd, false, g->tcp_timeout);
 	}
@@ -325,7 +325,7 @@ static void dial(struct gossip *g, struct swim_output *o)
 	if (fd < 0 || (connect(fd, (struct sockaddr *)&ss, len) < 0 && errno != EINPROGRESS)) {
 		if (fd >= 0)
 			close(fd);
-		swim_stream_answered(g->swim, now, o->id, NULL, 0, true);
+		swim_stream_response(g->swim, now, o->id, NULL, 0, true);
 		return;
 	}
 	struct stream *st = stream_new(g, fd, true, o->deadline > now ? o->deadline - now : 1000);
@@ -345,7 +345,7 @@ static void send_packet(struct gossip *g, const struct swim_output *o)
 	if (sendto(g->udp, o->data.data, o->data.len, 0, (struct sockaddr *)&ss, len) >= 0)
 		return;
 	if (errno == EAGAIN || errno == ENOBUFS)
-		drop_tell(g, "send buffer is full");
+		report_drop(g, "send buffer is full");
 	else
 		swim_send_failed(g->swim, clock_now(), &o->addr, o->port);
 }
@@ -433,19 +433,19 @@ static int bind_socket(const struct swim_config *cfg, int type, int *out)
  * Finds the address to advertise for a wildcard bind: the source address of the default route.
  * Connecting a UDP socket sends no packet.
  */
-static int own_address(const struct ip *bound, struct ip *out)
+static int advertise_address(const struct ip *bound, struct ip *out)
 {
-	struct ip elsewhere;
+	struct ip off_link;
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
 	int r = 0;
 
-	ip_parse(bound->family == IP_V4 ? "192.0.2.1" : "2001:db8::1", &elsewhere);
+	ip_parse(bound->family == IP_V4 ? "192.0.2.1" : "2001:db8::1", &off_link);
 	int fd = socket(bound->family == IP_V4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -errno;
-	len = sockaddr_from_ip(&elsewhere, 9, &ss);
+	len = sockaddr_from_ip(&off_link, 9, &ss);
 	if (connect(fd, (struct sockaddr *)&ss, len) < 0)
 		r = -errno;
 	len = sizeof(ss);
@@ -476,7 +476,7 @@ int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_outpu
 	g->udp = g->tcp = -1;
 	list_init(&g->streams);
 	ev_init(&g->timer, on_timer);
-	ev_init(&g->accept_pause, on_pause_over);
+	ev_init(&g->accept_pause, on_accept_resume);
 	r = bind_socket(cfg, SOCK_DGRAM, &g->udp);
 	if (r == 0)
 		r = bind_socket(cfg, SOCK_STREAM, &g->tcp);
@@ -487,7 +487,7 @@ int gossip_new(struct ev_loop *loop, const struct swim_config *cfg, gossip_outpu
 	}
 	struct swim_config own = *cfg;
 
-	r = ip_is_unspecified(&cfg->addr) ? own_address(&cfg->addr, &own.addr) : 0;
+	r = ip_is_unspecified(&cfg->addr) ? advertise_address(&cfg->addr, &own.addr) : 0;
 	if (r < 0) {
 		err_set(err, "gossip: no address to advertise for %s: %s",
 			ip_format(&cfg->addr, addr), strerror(-r));

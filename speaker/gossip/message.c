@@ -51,7 +51,7 @@ static const struct field ack_fields[] = {
 	F("SeqNo", U32, seq_no),
 };
 static const struct field nack_fields[] = {F("SeqNo", U32, seq_no)};
-static const struct field verdict_fields[] = {
+static const struct field suspect_dead_fields[] = {
 	/* suspect, dead */
 	F("From", TEXT, from),
 	F("Incarnation", U32, incarnation),
@@ -83,7 +83,7 @@ static const char *const ping_declared[] = {"SeqNo", "Node", "SourceAddr", "Sour
 static const char *const indirect_declared[] = {"SeqNo", "Target",     "Port",       "Node",
 						"Nack",  "SourceAddr", "SourcePort", "SourceNode"};
 static const char *const ack_declared[] = {"SeqNo", "Payload"};
-static const char *const verdict_declared[] = {"Incarnation", "Node", "From"};
+static const char *const suspect_dead_declared[] = {"Incarnation", "Node", "From"};
 static const char *const alive_declared[] = {"Incarnation", "Node", "Addr", "Port", "Meta", "Vsn"};
 static const char *const push_pull_declared[] = {"Nodes", "UserStateLen", "Join"};
 static const char *const node_state_declared[] = {"Name",        "Addr",  "Port", "Meta",
@@ -104,9 +104,9 @@ static const struct layout layouts[] = {
 	[GSP_PING] = LAYOUT(ping_fields, ping_declared),
 	[GSP_INDIRECT_PING] = LAYOUT(indirect_fields, indirect_declared),
 	[GSP_ACK] = LAYOUT(ack_fields, ack_declared),
-	[GSP_SUSPECT] = LAYOUT(verdict_fields, verdict_declared),
+	[GSP_SUSPECT] = LAYOUT(suspect_dead_fields, suspect_dead_declared),
 	[GSP_ALIVE] = LAYOUT(alive_fields, alive_declared),
-	[GSP_DEAD] = LAYOUT(verdict_fields, verdict_declared),
+	[GSP_DEAD] = LAYOUT(suspect_dead_fields, suspect_dead_declared),
 	[GSP_PUSH_PULL] = LAYOUT(push_pull_fields, push_pull_declared),
 	[GSP_USER] = LAYOUT(user_fields, NULL),
 	[GSP_COMPRESS] = LAYOUT(compress_fields, NULL),
@@ -360,10 +360,10 @@ void gsp_compress(const void *msg, size_t len, struct buf *out)
 const char *gsp_decompress(struct rd *r, struct buf *out)
 {
 	struct gsp_msg m;
-	const char *why = gsp_decode(GSP_COMPRESS, r, &m);
+	const char *reason = gsp_decode(GSP_COMPRESS, r, &m);
 
-	if (why)
-		return why;
+	if (reason)
+		return reason;
 	if (m.algo != 0)
 		return "unknown compression algorithm";
 	return lzw_decompress(m.buf.p, m.buf.n, GSP_PLAIN_MAX, out);
@@ -431,7 +431,7 @@ static const char *unpack_compound(struct unpacking *u, struct rd *r, unsigned d
 {
 	uint8_t count = rd_u8(r);
 	struct rd lengths = rd_sub(r, 2 * (size_t)count);
-	const char *why;
+	const char *reason;
 
 	if (r->bad)
 		return "compound is truncated";
@@ -441,9 +441,9 @@ static const char *unpack_compound(struct unpacking *u, struct rd *r, unsigned d
 
 		if (!part)
 			return "compound part is truncated";
-		why = unpack(u, part, len, depth + 1);
-		if (why)
-			return why;
+		reason = unpack(u, part, len, depth + 1);
+		if (reason)
+			return reason;
 	}
 	return NULL;
 }
@@ -452,7 +452,7 @@ static const char *unpack(struct unpacking *u, const uint8_t *msg, size_t len, u
 {
 	struct rd r = rd_init(msg, len);
 	struct buf plain = {0};
-	const char *why;
+	const char *reason;
 
 	if (len == 0)
 		return "empty message";
@@ -462,15 +462,15 @@ static const char *unpack(struct unpacking *u, const uint8_t *msg, size_t len, u
 	case GSP_COMPOUND:
 		return unpack_compound(u, &r, depth);
 	case GSP_COMPRESS:
-		why = gsp_decompress(&r, &plain);
-		if (!why && plain.len > u->budget)
-			why = "decompressed packet is too large";
-		if (!why) {
+		reason = gsp_decompress(&r, &plain);
+		if (!reason && plain.len > u->budget)
+			reason = "decompressed packet is too large";
+		if (!reason) {
 			u->budget -= plain.len;
-			why = unpack(u, (const uint8_t *)plain.data, plain.len, depth + 1);
+			reason = unpack(u, (const uint8_t *)plain.data, plain.len, depth + 1);
 		}
 		buf_fini(&plain);
-		return why;
+		return reason;
 	default:
 		u->on_message(u->user, msg, len);
 		return NULL;

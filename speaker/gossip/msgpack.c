@@ -77,7 +77,7 @@ static struct shape shape_of(struct rd *r)
 	}
 }
 
-enum mpack_found mpack_follow(struct mpack_cursor *c, const uint8_t *data, size_t len)
+enum mpack_scan_result mpack_scan_resume(struct mpack_cursor *c, const uint8_t *data, size_t len)
 {
 	if (c->at == 0 && c->depth == 0)
 		c->left[0] = 1;
@@ -107,7 +107,7 @@ size_t mpack_scan(const struct rd *from)
 {
 	struct mpack_cursor c = {0};
 
-	return mpack_follow(&c, from->p, rd_left(from)) == MPACK_END ? c.at : 0;
+	return mpack_scan_resume(&c, from->p, rd_left(from)) == MPACK_END ? c.at : 0;
 }
 
 /*
@@ -172,27 +172,27 @@ static const char *report(const msgpack_object *key, const msgpack_object *value
 		if (k.type != MPACK_BYTES)
 			return "a key is not a string";
 	}
-	const char *why = on_pair(user, k.p, k.n, index, &v);
+	const char *reason = on_pair(user, k.p, k.n, index, &v);
 
-	return why;
+	return reason;
 }
 
 static const char *walk(const msgpack_object *o, mpack_on_pair on_pair, void *user)
 {
-	const char *why = NULL;
+	const char *reason = NULL;
 
 	if (o->type == MSGPACK_OBJECT_NIL)
 		return NULL;
 	if (o->type == MSGPACK_OBJECT_MAP) {
-		for (uint32_t i = 0; !why && i < o->via.map.size; i++)
-			why = report(&o->via.map.ptr[i].key, &o->via.map.ptr[i].val, i, on_pair,
-				     user);
-		return why;
+		for (uint32_t i = 0; !reason && i < o->via.map.size; i++)
+			reason = report(&o->via.map.ptr[i].key, &o->via.map.ptr[i].val, i, on_pair,
+					user);
+		return reason;
 	}
 	if (o->type == MSGPACK_OBJECT_ARRAY) {
-		for (uint32_t i = 0; !why && i < o->via.array.size; i++)
-			why = report(NULL, &o->via.array.ptr[i], i, on_pair, user);
-		return why;
+		for (uint32_t i = 0; !reason && i < o->via.array.size; i++)
+			reason = report(NULL, &o->via.array.ptr[i], i, on_pair, user);
+		return reason;
 	}
 	return "neither a map nor an array";
 }
@@ -206,13 +206,13 @@ const char *mpack_read_map(struct rd *r, mpack_on_pair on_pair, void *user)
 		return "truncated or malformed MessagePack";
 	msgpack_unpacked_init(&u);
 	msgpack_unpack_return got = msgpack_unpack_next(&u, (const char *)r->p, len, &used);
-	const char *why = got == MSGPACK_UNPACK_SUCCESS || got == MSGPACK_UNPACK_EXTRA_BYTES
-				  ? walk(&u.data, on_pair, user)
-				  : "malformed MessagePack";
+	const char *reason = got == MSGPACK_UNPACK_SUCCESS || got == MSGPACK_UNPACK_EXTRA_BYTES
+				     ? walk(&u.data, on_pair, user)
+				     : "malformed MessagePack";
 
 	msgpack_unpacked_destroy(&u);
 	rd_take(r, len);
-	return why;
+	return reason;
 }
 
 static int to_buf(void *user, const char *p, size_t n)

@@ -21,9 +21,9 @@ struct mpack_cursor {
 	unsigned depth;
 	size_t at; /* offset of the next element; may be beyond the received data */
 };
-enum mpack_found { MPACK_MORE, MPACK_END, MPACK_BAD };
+enum mpack_scan_result { MPACK_MORE, MPACK_END, MPACK_BAD };
 /* Resumes the scan, given all bytes so far. On MPACK_END, c->at is the element's length. */
-enum mpack_found mpack_follow(struct mpack_cursor *c, const uint8_t *data, size_t len);
+enum mpack_scan_result mpack_scan_resume(struct mpack_cursor *c, const uint8_t *data, size_t len);
 /*
  * Returns the encoded length of the element at `r`, including nested elements. Returns 0 if the
  * element is truncated, is nested too deeply, or uses a reserved format.

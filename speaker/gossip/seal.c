@@ -35,7 +35,7 @@ const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t le
 	return NULL;
 }
 
-bool gsp_keyring_renew(struct gsp_keyring *ring, const struct gsp_keyring *files)
+bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *files)
 {
 	struct gsp_keyring next = *files;
 
@@ -78,13 +78,13 @@ static EVP_CIPHER_CTX *ctx_for(const struct gsp_key *key)
 	static struct {
 		EVP_CIPHER_CTX *ctx;
 		struct gsp_key key;
-	} kept[3], *k;
+	} contexts[3], *k;
 	const EVP_CIPHER *ciphers[] = {EVP_aes_128_gcm(), EVP_aes_192_gcm(), EVP_aes_256_gcm()};
 	size_t i = key->len / 8 - 2;
 
 	if (key->len != 16 && key->len != 24 && key->len != 32)
 		return NULL;
-	k = &kept[i];
+	k = &contexts[i];
 	if (!k->ctx && (k->ctx = EVP_CIPHER_CTX_new()) &&
 	    EVP_CipherInit_ex(k->ctx, ciphers[i], NULL, NULL, NULL, 1) != 1) {
 		EVP_CIPHER_CTX_free(k->ctx);

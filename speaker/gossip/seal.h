@@ -37,7 +37,7 @@ const char *gsp_keyring_add(struct gsp_keyring *ring, const void *key, size_t le
  * Puts the keys loaded from `files` at the front of the ring, in order, and retains as many
  * previous keys as fit. Returns true if the ring changed.
  */
-bool gsp_keyring_renew(struct gsp_keyring *ring, const struct gsp_keyring *files);
+bool gsp_keyring_rotate(struct gsp_keyring *ring, const struct gsp_keyring *files);
 
 /* Derives the key from the memberlist Secret as MetalLB does. Returns false if `len` is 0. */
 bool gsp_derive_key(const void *secret, size_t len, struct gsp_key *key);

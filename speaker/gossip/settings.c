@@ -42,8 +42,8 @@ static const struct setting {
 	{"QueueCheckInterval", IGNORED_DURATION, 0, 0},
 };
 
-static bool take_duration(const struct setting *s, struct json_object *v, struct swim_config *cfg,
-			  struct err *err)
+static bool parse_duration(const struct setting *s, struct json_object *v, struct swim_config *cfg,
+			   struct err *err)
 {
 	int64_t ns;
 	usec_t usec;
@@ -59,8 +59,8 @@ static bool take_duration(const struct setting *s, struct json_object *v, struct
 	return true;
 }
 
-static bool take_count(const struct setting *s, struct json_object *v, struct swim_config *cfg,
-		       struct err *err)
+static bool parse_count(const struct setting *s, struct json_object *v, struct swim_config *cfg,
+			struct err *err)
 {
 	int64_t n = json_object_get_int64(v);
 	unsigned u = (unsigned)n;
@@ -78,8 +78,8 @@ static bool take_count(const struct setting *s, struct json_object *v, struct sw
 	return true;
 }
 
-static bool take_flag(const struct setting *s, struct json_object *v, struct swim_config *cfg,
-		      struct err *err)
+static bool parse_flag(const struct setting *s, struct json_object *v, struct swim_config *cfg,
+		       struct err *err)
 {
 	bool on = json_object_get_boolean(v);
 
@@ -91,8 +91,8 @@ static bool take_flag(const struct setting *s, struct json_object *v, struct swi
 	return true;
 }
 
-static bool take(const struct setting *s, struct json_object *root, struct swim_config *cfg,
-		 struct err *err)
+static bool parse_setting(const struct setting *s, struct json_object *root,
+			  struct swim_config *cfg, struct err *err)
 {
 	struct json_object *v;
 
@@ -101,11 +101,11 @@ static bool take(const struct setting *s, struct json_object *root, struct swim_
 	switch (s->kind) {
 	case DURATION:
 	case IGNORED_DURATION:
-		return take_duration(s, v, cfg, err);
+		return parse_duration(s, v, cfg, err);
 	case FLAG:
-		return take_flag(s, v, cfg, err);
+		return parse_flag(s, v, cfg, err);
 	default:
-		return take_count(s, v, cfg, err);
+		return parse_count(s, v, cfg, err);
 	}
 }
 
@@ -124,7 +124,7 @@ bool gossip_config_parse(const char *json, size_t len, struct swim_config *cfg, 
 		return err_set(err, "config.json: not a JSON object");
 	}
 	for (size_t i = 0; ok && i < ARRAY_SIZE(settings); i++)
-		ok = take(&settings[i], root, &next, err);
+		ok = parse_setting(&settings[i], root, &next, err);
 	json_object_put(root);
 	if (!ok)
 		return err_wrap(err, "config.json");

@@ -105,8 +105,8 @@ size_t swim_seal_overhead(const struct swim *s)
 struct swim_output *swim_add_output(struct swim *s, enum swim_output_type type)
 {
 	if (s->n_out - s->out_at >= OUTPUTS_MAX) {
-		buf_fini(&s->nowhere.data);
-		return &s->nowhere;
+		buf_fini(&s->overflow.data);
+		return &s->overflow;
 	}
 	if (s->out_at > 0 && s->out_at == s->n_out)
 		s->out_at = s->n_out = 0;
@@ -122,9 +122,9 @@ void swim_event(struct swim *s, enum swim_output_type type, const char *name)
 	strcpy(swim_add_output(s, type)->name, name);
 }
 
-void swim_drop(struct swim *s, const char *why)
+void swim_drop(struct swim *s, const char *reason)
 {
-	swim_add_output(s, SWIM_OUT_DROP)->why = why;
+	swim_add_output(s, SWIM_OUT_DROP)->reason = reason;
 }
 
 bool swim_next_output(struct swim *s, struct swim_output *out)
@@ -196,7 +196,7 @@ static void on_message(void *user, const uint8_t *msg, size_t len)
 	struct incoming *in = user;
 	struct swim *s = in->s;
 	struct rd r = rd_init(msg + 1, len - 1);
-	const char *why;
+	const char *reason;
 	struct gsp_msg m;
 
 	switch (msg[0]) {
@@ -207,14 +207,14 @@ static void on_message(void *user, const uint8_t *msg, size_t len)
 	case GSP_SUSPECT:
 	case GSP_ALIVE:
 	case GSP_DEAD:
-		why = gsp_decode((enum gsp_type)msg[0], &r, &m);
+		reason = gsp_decode((enum gsp_type)msg[0], &r, &m);
 		break;
 	default:
 		swim_drop(s, msg[0] == GSP_USER ? "user message" : "unknown message type");
 		return;
 	}
-	if (why) {
-		swim_drop(s, why);
+	if (reason) {
+		swim_drop(s, reason);
 		return;
 	}
 	switch (msg[0]) {
@@ -231,13 +231,13 @@ static void on_message(void *user, const uint8_t *msg, size_t len)
 		swim_on_nack(s, m.seq_no);
 		break;
 	case GSP_SUSPECT:
-		swim_rule_suspect(s, in->now, m.node, m.incarnation, m.from);
+		swim_apply_suspect(s, in->now, m.node, m.incarnation, m.from);
 		break;
 	case GSP_ALIVE:
-		swim_rule_alive(s, in->now, &m, false);
+		swim_apply_alive(s, in->now, &m, false);
 		break;
 	default:
-		swim_rule_dead(s, in->now, m.node, m.incarnation, m.from);
+		swim_apply_dead(s, in->now, m.node, m.incarnation, m.from);
 	}
 }
 
@@ -247,23 +247,23 @@ void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_
 	struct incoming in = {s, now, from, port};
 	struct rd r = rd_init(data, len);
 	struct buf plain = {0};
-	const char *why = gsp_strip_label(&r, s->cfg.label);
+	const char *reason = gsp_strip_label(&r, s->cfg.label);
 	size_t key;
 
-	if (!why && s->cfg.keyring.n) {
-		why = gsp_open(&s->cfg.keyring, r.p, rd_left(&r), s->cfg.label,
-			       strlen(s->cfg.label), &plain, &key);
-		if (!why) {
+	if (!reason && s->cfg.keyring.n) {
+		reason = gsp_open(&s->cfg.keyring, r.p, rd_left(&r), s->cfg.label,
+				  strlen(s->cfg.label), &plain, &key);
+		if (!reason) {
 			r = rd_init(plain.data, plain.len);
-			swim_heard(s, from, key);
+			swim_record_key(s, from, key);
 		} else if (!s->cfg.verify_incoming) {
-			why = NULL;
+			reason = NULL;
 		}
 	}
-	if (!why)
-		why = gsp_unpack(r.p, rd_left(&r), on_message, &in);
-	if (why)
-		swim_drop(s, why);
+	if (!reason)
+		reason = gsp_unpack(r.p, rd_left(&r), on_message, &in);
+	if (reason)
+		swim_drop(s, reason);
 	buf_fini(&plain);
 }
 
@@ -305,7 +305,7 @@ void swim_tick(struct swim *s, usec_t now)
 	}
 	for (size_t i = 0; i < s->n_dials; i++) /* Expire dials that were never reported. */
 		if (now > s->dials[i].deadline + USEC_PER_SEC) {
-			swim_stream_answered(s, now, s->dials[i].id, NULL, 0, true);
+			swim_stream_response(s, now, s->dials[i].id, NULL, 0, true);
 			break;
 		}
 }
@@ -333,7 +333,7 @@ struct swim *swim_new(const struct swim_config *cfg, const struct random_source 
 	s->cfg = *cfg;
 	s->random = random;
 	table_init(&s->by_name);
-	table_init(&s->news);
+	table_init(&s->queued_by_name);
 	table_init(&s->peers);
 	list_init(&s->suspects);
 	s->suspects_due = USEC_NEVER;
@@ -355,7 +355,7 @@ struct swim *swim_free(struct swim *s)
 	free(s->members);
 	table_fini(&s->by_name);
 	swim_queue_free(s);
-	swim_forget_all_keys(s);
+	swim_reset_all_keys(s);
 	for (size_t i = 0; i < s->n_dials; i++)
 		buf_fini(&s->dials[i].msg);
 	free(s->relays);
@@ -363,7 +363,7 @@ struct swim *swim_free(struct swim *s)
 	for (size_t i = s->out_at; i < s->n_out; i++)
 		buf_fini(&s->out[i].data);
 	free(s->out);
-	buf_fini(&s->nowhere.data);
+	buf_fini(&s->overflow.data);
 	free(s);
 	return NULL;
 }
@@ -373,8 +373,8 @@ void swim_leave(struct swim *s, usec_t now)
 	if (s->leaving)
 		return;
 	s->leaving = true;
-	swim_rule_dead(s, now, swim_text(s->cfg.name), s->self->incarnation,
-		       swim_text(s->cfg.name));
+	swim_apply_dead(s, now, swim_text(s->cfg.name), s->self->incarnation,
+			swim_text(s->cfg.name));
 }
 
 bool swim_has_left(const struct swim *s)
@@ -398,7 +398,7 @@ static void describe(const struct member *m, struct swim_member *out)
 		.port = m->port,
 		.state = m->state,
 		.incarnation = m->incarnation,
-		.udp_closed = m->tcp_only >= TCP_ONLY_MAX,
+		.udp_blocked = m->tcp_only >= TCP_ONLY_MAX,
 	};
 }
 

@@ -71,11 +71,11 @@ usec_t swim_deadline(const struct swim *s);
 /* Joins a peer's cluster with a push/pull. The result is reported as SWIM_OUT_JOINED. */
 void swim_join(struct swim *s, usec_t now, const struct ip *addr, uint16_t port);
 /*
- * Pings a speaker, which need not be a member. With `hard`, also pings indirectly and over TCP.
+ * Pings a speaker, which need not be a member. With `indirect`, also pings indirectly and over TCP.
  * Replies are reported as SWIM_OUT_PINGED; a timeout is not reported.
  */
 void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *addr, uint16_t port,
-	       bool hard);
+	       bool indirect);
 /* Marks a member as suspect and gossips the suspicion, which the member can refute. */
 void swim_suspect(struct swim *s, usec_t now, const char *name);
 /* Starts a graceful leave. */
@@ -87,7 +87,7 @@ void swim_set_keyring(struct swim *s, const struct gsp_keyring *ring);
 
 /* ---- streams ---- */
 
-enum swim_stream_verdict {
+enum swim_stream_action {
 	SWIM_STREAM_MORE,  /* incomplete: keep reading */
 	SWIM_STREAM_REPLY, /* complete: write `reply` (maybe empty) and close */
 	SWIM_STREAM_CLOSE, /* close, after writing the error message in `reply`, if any */
@@ -97,28 +97,28 @@ enum swim_stream_verdict {
  * Handles an incoming connection; `data` holds all bytes received so far. `framing` is the
  * connection's zero-initialized parser state. `busy` is the number of replies being written.
  */
-enum swim_stream_verdict swim_stream_accepted(struct swim *s, usec_t now,
-					      struct gsp_framing *framing, const void *data,
-					      size_t len, unsigned busy, struct buf *reply);
+enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
+					     struct gsp_framing *framing, const void *data,
+					     size_t len, unsigned busy, struct buf *reply);
 /*
  * Handles the response to SWIM_OUT_DIAL `id`; `data` holds all bytes received so far. Set `eof` if
  * the connection failed, timed out or closed. Returns SWIM_STREAM_MORE to keep it open.
  */
-enum swim_stream_verdict swim_stream_answered(struct swim *s, usec_t now, uint32_t id,
-					      const void *data, size_t len, bool eof);
+enum swim_stream_action swim_stream_response(struct swim *s, usec_t now, uint32_t id,
+					     const void *data, size_t len, bool eof);
 
 /* ---- outputs ---- */
 
 enum swim_output_type {
 	SWIM_OUT_PACKET,   /* Send `data` to `addr` and `port` over UDP. */
-	SWIM_OUT_DIAL,     /* Send `data` over TCP; pass the response to swim_stream_answered(). */
+	SWIM_OUT_DIAL,     /* Send `data` over TCP; pass the response to swim_stream_response(). */
 	SWIM_OUT_JOIN,     /* A member joined or rejoined. */
 	SWIM_OUT_LEAVE,    /* A member is dead or has left. */
-	SWIM_OUT_UPDATE,   /* A member's suspect state, metadata or udp_closed changed. */
+	SWIM_OUT_UPDATE,   /* A member's suspect state, metadata or udp_blocked changed. */
 	SWIM_OUT_CONFLICT, /* Another address claims the member's name. */
-	SWIM_OUT_JOINED,   /* swim_join() finished; `why` is NULL or the error. */
+	SWIM_OUT_JOINED,   /* swim_join() finished; `reason` is NULL or the error. */
 	SWIM_OUT_PINGED,   /* `name` acknowledged a swim_ping(). */
-	SWIM_OUT_DROP,     /* A message was dropped; `why` is a stable reason string. */
+	SWIM_OUT_DROP,     /* A message was dropped; `reason` is a stable reason string. */
 };
 
 struct swim_output {
@@ -129,7 +129,7 @@ struct swim_output {
 	usec_t deadline;              /* for SWIM_OUT_DIAL */
 	struct buf data;              /* The caller frees it with buf_fini(). */
 	char name[SWIM_NAME_MAX + 1]; /* the member that an event refers to */
-	const char *why;              /* static text */
+	const char *reason;           /* static text */
 };
 
 /* Dequeues the next output. Returns false if there is none. */
@@ -143,7 +143,7 @@ struct swim_member {
 	uint16_t port;
 	enum gsp_state state;
 	uint32_t incarnation;
-	bool udp_closed; /* The member replies to pings only over TCP. */
+	bool udp_blocked; /* The member replies to pings only over TCP. */
 };
 
 /*

@@ -17,12 +17,12 @@ static struct gsp_peer_keys *peer_add(struct swim *s, const struct ip *addr)
 	struct gsp_peer_keys *p = xcalloc(1, sizeof(*p));
 
 	if (table_count(&s->peers) >= SWIM_MEMBERS_MAX)
-		swim_forget_all_keys(s); /* The keys of live peers are soon relearned. */
+		swim_reset_all_keys(s); /* The keys of live peers are soon relearned. */
 	table_set_n(&s->peers, addr, sizeof(*addr), p);
 	return p;
 }
 
-void swim_heard(struct swim *s, const struct ip *from, size_t key)
+void swim_record_key(struct swim *s, const struct ip *from, size_t key)
 {
 	struct gsp_peer_keys *p;
 
@@ -32,12 +32,12 @@ void swim_heard(struct swim *s, const struct ip *from, size_t key)
 	gsp_peer_used(p ? p : peer_add(s, from), key);
 }
 
-void swim_forget_keys(struct swim *s, const struct ip *peer)
+void swim_reset_keys(struct swim *s, const struct ip *peer)
 {
 	free(table_del_n(&s->peers, peer, sizeof(*peer)));
 }
 
-void swim_forget_all_keys(struct swim *s)
+void swim_reset_all_keys(struct swim *s)
 {
 	table_for_each (&s->peers, e)
 		free(e->value);
@@ -47,7 +47,7 @@ void swim_forget_all_keys(struct swim *s)
 void swim_set_keyring(struct swim *s, const struct gsp_keyring *ring)
 {
 	s->cfg.keyring = *ring;
-	swim_forget_all_keys(s);
+	swim_reset_all_keys(s);
 }
 
 size_t swim_stream_key(const struct swim *s, const struct ip *to)
@@ -77,9 +77,9 @@ static void packet_add(struct swim *s, const struct ip *to, uint16_t port,
 
 void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port, const struct buf *plain)
 {
-	struct gsp_peer_keys unheard = {0}, *p = peer_find(s, to);
+	struct gsp_peer_keys unknown_peer = {0}, *p = peer_find(s, to);
 	const struct gsp_key *keys[GSP_KEYS_MAX];
-	size_t n = gsp_peer_next_keys(p ? p : &unheard, &s->cfg.keyring, keys);
+	size_t n = gsp_peer_next_keys(p ? p : &unknown_peer, &s->cfg.keyring, keys);
 
 	if (n == 0 || !s->cfg.verify_outgoing) {
 		packet_add(s, to, port, NULL, plain);

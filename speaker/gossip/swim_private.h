@@ -59,7 +59,7 @@ struct probe {
 	uint32_t seq_no, incarnation, tcp_id; /* tcp_id is 0 if no TCP ping was started */
 	usec_t started, timeout_at, ends_at;
 	unsigned nacks_expected, nacks;
-	bool failed_at_once, tcp_ok;
+	bool send_failed, tcp_ok;
 };
 
 /* A pending swim_ping(). */
@@ -100,7 +100,7 @@ struct swim {
 
 	struct broadcast **queue; /* sorted by transmit priority */
 	size_t n_queue, cap_queue;
-	struct table news; /* the queued broadcasts by member name */
+	struct table queued_by_name; /* the queued broadcasts by member name */
 	uint64_t next_broadcast;
 
 	usec_t next_gossip, next_probe, next_push_pull;
@@ -114,14 +114,14 @@ struct swim {
 
 	struct swim_output *out; /* FIFO with head out_at and tail n_out */
 	size_t n_out, cap_out, out_at;
-	struct swim_output nowhere; /* absorbs outputs when the queue is full */
+	struct swim_output overflow; /* absorbs outputs when the queue is full */
 };
 
 /* swim.c */
 /* Queues an output for the caller to fill in. Never returns NULL, even if the queue is full. */
 struct swim_output *swim_add_output(struct swim *s, enum swim_output_type type);
 void swim_event(struct swim *s, enum swim_output_type type, const char *name);
-void swim_drop(struct swim *s, const char *why);
+void swim_drop(struct swim *s, const char *reason);
 /* Compresses, encrypts, labels and queues a packet. Adds a CRC if `to` is set and supports it. */
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg);
@@ -140,10 +140,10 @@ size_t swim_seal_overhead(const struct swim *s);
 
 /* swim_keys.c */
 /* Records that a message from this address was decrypted with the key at this index. */
-void swim_heard(struct swim *s, const struct ip *from, size_t key);
+void swim_record_key(struct swim *s, const struct ip *from, size_t key);
 /* Resets a peer's key state, because the peer may have restarted with different keys. */
-void swim_forget_keys(struct swim *s, const struct ip *peer);
-void swim_forget_all_keys(struct swim *s);
+void swim_reset_keys(struct swim *s, const struct ip *peer);
+void swim_reset_all_keys(struct swim *s);
 /* Returns the index of the key to use for a TCP connection to this address. */
 size_t swim_stream_key(const struct swim *s, const struct ip *to);
 /* Queues one copy of the packet for each key that gsp_peer_next_keys() selects. */
@@ -153,11 +153,11 @@ void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 /* swim_rules.c */
 struct member *swim_find(const struct swim *s, struct gsp_bytes name);
 /* Apply an alive, suspect or dead message. `own` marks this node's initial announcement. */
-void swim_rule_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);
-void swim_rule_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
-		       struct gsp_bytes from);
-void swim_rule_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
-		    struct gsp_bytes from);
+void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);
+void swim_apply_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
+			struct gsp_bytes from);
+void swim_apply_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
+		     struct gsp_bytes from);
 void swim_announce_self(struct swim *s, usec_t now);
 void swim_check_suspects(struct swim *s, usec_t now);
 /* Removes expired dead and departed members, and shuffles the probe list. */

@@ -105,18 +105,18 @@ void swim_probe_start(struct swim *s, usec_t now)
 	send_ping(s, t, p->seq_no);
 }
 
-static bool can_help(const struct swim *s, const struct member *m, const void *arg)
+static bool can_relay(const struct swim *s, const struct member *m, const void *arg)
 {
 	return m != s->self && m->state == GSP_ST_ALIVE && strcmp(m->name, arg) != 0;
 }
 
 /* Sends indirect ping requests. Returns the number of nacks to expect if the target is down. */
-static unsigned ping_through_others(struct swim *s, const char *name, const struct ip *addr,
-				    uint16_t port, uint32_t seq_no, bool nack)
+static unsigned ping_indirect(struct swim *s, const char *name, const struct ip *addr,
+			      uint16_t port, uint32_t seq_no, bool nack)
 {
-	struct member *helpers[16];
+	struct member *relays[16];
 	unsigned k = s->cfg.indirect_checks < 16 ? s->cfg.indirect_checks : 16, nacks = 0;
-	size_t n = swim_pick(s, k, can_help, name, helpers);
+	size_t n = swim_pick(s, k, can_relay, name, relays);
 
 	for (size_t i = 0; i < n; i++) {
 		struct gsp_msg m = {
@@ -124,15 +124,15 @@ static unsigned ping_through_others(struct swim *s, const char *name, const stru
 			.target = {addr->b, addr->family == IP_V4 ? 4 : 16},
 			.port = port,
 			.seq_no = seq_no,
-			.nack = nack && swim_pmax(helpers[i]) >= 4,
+			.nack = nack && swim_pmax(relays[i]) >= 4,
 		};
-		struct ip to = swim_member_addr(helpers[i]);
+		struct ip to = swim_member_addr(relays[i]);
 		struct buf msg = {0};
 
 		fill_source(s, &m);
 		nacks += m.nack;
 		gsp_encode(GSP_INDIRECT_PING, &m, &msg);
-		swim_send_with_gossip(s, &to, helpers[i]->port, &msg);
+		swim_send_with_gossip(s, &to, relays[i]->port, &msg);
 		buf_fini(&msg);
 	}
 	return nacks;
@@ -160,32 +160,32 @@ static void probe_indirectly(struct swim *s, struct member *t)
 	struct ip addr = swim_member_addr(t);
 
 	p->indirect = true;
-	swim_forget_keys(s, &addr);
-	p->nacks_expected = ping_through_others(s, t->name, &addr, t->port, p->seq_no, true);
+	swim_reset_keys(s, &addr);
+	p->nacks_expected = ping_indirect(s, t->name, &addr, t->port, p->seq_no, true);
 	if (s->cfg.tcp_pings && swim_pmax(t) >= 3)
 		p->tcp_id = ping_by_tcp(s, t->name, &addr, t->port, p->seq_no, p->ends_at);
 }
 
 /* Records whether the probe target was reachable over UDP. */
-static void note_udp(struct swim *s, bool open)
+static void record_udp_result(struct swim *s, bool open)
 {
 	struct member *t = table_find(&s->by_name, s->probe.target);
 
 	if (!t)
 		return;
-	bool was_closed = t->tcp_only >= TCP_ONLY_MAX;
+	bool was_blocked = t->tcp_only >= TCP_ONLY_MAX;
 
 	if (open)
 		t->tcp_only = 0;
-	else if (!was_closed)
+	else if (!was_blocked)
 		t->tcp_only++;
-	if (was_closed != (t->tcp_only >= TCP_ONLY_MAX))
+	if (was_blocked != (t->tcp_only >= TCP_ONLY_MAX))
 		swim_event(s, SWIM_OUT_UPDATE, t->name);
 }
 
 static void probe_succeed(struct swim *s)
 {
-	if (s->awareness > 0 && !s->probe.failed_at_once)
+	if (s->awareness > 0 && !s->probe.send_failed)
 		s->awareness--;
 	s->probe.active = false;
 }
@@ -193,13 +193,13 @@ static void probe_succeed(struct swim *s)
 static void probe_fail(struct swim *s, usec_t now)
 {
 	struct probe *p = &s->probe;
-	unsigned worse = p->nacks_expected ? p->nacks_expected - p->nacks : 1;
+	unsigned penalty = p->nacks_expected ? p->nacks_expected - p->nacks : 1;
 
 	p->active = false;
-	s->awareness += worse;
+	s->awareness += penalty;
 	if (s->awareness > s->cfg.awareness_max - 1)
 		s->awareness = s->cfg.awareness_max - 1;
-	swim_rule_suspect(s, now, swim_text(p->target), p->incarnation, swim_text(s->cfg.name));
+	swim_apply_suspect(s, now, swim_text(p->target), p->incarnation, swim_text(s->cfg.name));
 }
 
 static void relays_tick(struct swim *s, usec_t now);
@@ -222,7 +222,7 @@ void swim_probe_tick(struct swim *s, usec_t now)
 	if (now < p->ends_at)
 		return;
 	if (p->tcp_ok) {
-		note_udp(s, false);
+		record_udp_result(s, false);
 		probe_succeed(s);
 	} else {
 		probe_fail(s, now);
@@ -261,14 +261,14 @@ void swim_send_failed(struct swim *s, usec_t now, const struct ip *to, uint16_t 
 
 	if (!ip_eq(&addr, to))
 		return;
-	p->failed_at_once = true;
+	p->send_failed = true;
 	p->timeout_at = now;
 }
 
 /* ---- pings on demand ---- */
 
 void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *addr, uint16_t port,
-	       bool hard)
+	       bool indirect)
 {
 	struct ping *p = &s->pings[s->next_ping++ % PINGS_MAX];
 	struct gsp_msg ping = {.node = swim_text(name), .seq_no = swim_next_seq(s)};
@@ -280,10 +280,10 @@ void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *ad
 	gsp_encode(GSP_PING, &ping, &msg);
 	swim_send_with_gossip(s, addr, port, &msg);
 	buf_fini(&msg);
-	if (!hard)
+	if (!indirect)
 		return;
-	swim_forget_keys(s, addr);
-	ping_through_others(s, name, addr, port, p->seq_no, false);
+	swim_reset_keys(s, addr);
+	ping_indirect(s, name, addr, port, p->seq_no, false);
 	if (s->cfg.tcp_pings && may_dial(s, addr))
 		ping_by_tcp(s, name, addr, port, p->seq_no, now + SWIM_PING_TIMEOUT);
 }
@@ -306,8 +306,8 @@ static void reply_to(const struct gsp_msg *m, const struct ip *from, uint16_t fr
 		*port = m->source_port;
 }
 
-static void send_answer(struct swim *s, const struct ip *addr, uint16_t port, enum gsp_type type,
-			uint32_t seq_no)
+static void send_reply(struct swim *s, const struct ip *addr, uint16_t port, enum gsp_type type,
+		       uint32_t seq_no)
 {
 	struct gsp_msg m = {.seq_no = seq_no};
 	struct buf msg = {0};
@@ -334,7 +334,7 @@ void swim_on_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t po
 		return;
 	}
 	reply_to(m, from, port, &addr, &to);
-	send_answer(s, &addr, to, GSP_ACK, m->seq_no);
+	send_reply(s, &addr, to, GSP_ACK, m->seq_no);
 }
 
 void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
@@ -384,7 +384,7 @@ static void relays_tick(struct swim *s, usec_t now)
 		}
 		relay_del(s, i);
 		if (r.nack)
-			send_answer(s, &r.addr, r.port, GSP_NACK, r.req_seq_no);
+			send_reply(s, &r.addr, r.port, GSP_NACK, r.req_seq_no);
 	}
 }
 
@@ -397,11 +397,11 @@ void swim_on_ack(struct swim *s, usec_t now, uint32_t seq_no)
 			continue;
 		relay_del(s, i);
 		if (now < r.deadline)
-			send_answer(s, &r.addr, r.port, GSP_ACK, r.req_seq_no);
+			send_reply(s, &r.addr, r.port, GSP_ACK, r.req_seq_no);
 		return;
 	}
 	if (s->probe.active && s->probe.seq_no == seq_no) {
-		note_udp(s, true);
+		record_udp_result(s, true);
 		probe_succeed(s);
 		return;
 	}

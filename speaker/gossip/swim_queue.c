@@ -23,18 +23,18 @@ static void broadcast_free(struct broadcast *b)
 }
 
 /* The queue's sort key: fewest transmissions first, then longest, then newest. */
-struct turn {
+struct sort_key {
 	unsigned transmits;
 	size_t len;
 	uint64_t id;
 };
 
-static struct turn turn_of(const struct broadcast *b)
+static struct sort_key sort_key_of(const struct broadcast *b)
 {
-	return (struct turn){b->transmits, b->msg.len, b->id};
+	return (struct sort_key){b->transmits, b->msg.len, b->id};
 }
 
-static bool is_before(const struct broadcast *b, const struct turn *t)
+static bool is_before(const struct broadcast *b, const struct sort_key *t)
 {
 	if (b->transmits != t->transmits)
 		return b->transmits < t->transmits;
@@ -44,14 +44,14 @@ static bool is_before(const struct broadcast *b, const struct turn *t)
 }
 
 /* Returns the first index at or after `low` whose broadcast does not sort before the key. */
-static size_t queue_place(const struct swim *s, size_t low, struct turn turn)
+static size_t queue_lower_bound(const struct swim *s, size_t low, struct sort_key sort_key)
 {
 	size_t high = s->n_queue;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (is_before(s->queue[middle], &turn))
+		if (is_before(s->queue[middle], &sort_key))
 			low = middle + 1;
 		else
 			high = middle;
@@ -61,7 +61,7 @@ static size_t queue_place(const struct swim *s, size_t low, struct turn turn)
 
 static void queue_insert(struct swim *s, struct broadcast *b)
 {
-	size_t i = queue_place(s, 0, turn_of(b));
+	size_t i = queue_lower_bound(s, 0, sort_key_of(b));
 
 	ARRAY_GROW(s->queue, s->n_queue, s->cap_queue);
 	memmove(&s->queue[i + 1], &s->queue[i], (s->n_queue - i) * sizeof(s->queue[0]));
@@ -71,7 +71,7 @@ static void queue_insert(struct swim *s, struct broadcast *b)
 
 static void queue_remove(struct swim *s, struct broadcast *b)
 {
-	size_t i = queue_place(s, 0, turn_of(b));
+	size_t i = queue_lower_bound(s, 0, sort_key_of(b));
 
 	assert(i < s->n_queue && s->queue[i] == b);
 	memmove(&s->queue[i], &s->queue[i + 1], (s->n_queue - i - 1) * sizeof(s->queue[0]));
@@ -83,7 +83,7 @@ void swim_queue_free(struct swim *s)
 	for (size_t i = 0; i < s->n_queue; i++)
 		broadcast_free(s->queue[i]);
 	free(s->queue);
-	table_fini(&s->news);
+	table_fini(&s->queued_by_name);
 }
 
 void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const struct gsp_msg *m)
@@ -95,7 +95,7 @@ void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const 
 	gsp_encode(type, m, &b->msg);
 	b->id = s->next_broadcast++;
 	/* A new message about a member supersedes the queued one. */
-	old = table_set(&s->news, name, b);
+	old = table_set(&s->queued_by_name, name, b);
 	if (old) {
 		queue_remove(s, old);
 		broadcast_free(old);
@@ -105,11 +105,11 @@ void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const 
 
 bool swim_is_queued(const struct swim *s, const char *name)
 {
-	return table_find(&s->news, name) != NULL;
+	return table_find(&s->queued_by_name, name) != NULL;
 }
 
 /* Compacts the queue by removing the NULL slots before `end`. */
-static void queue_close(struct swim *s, size_t end)
+static void queue_compact(struct swim *s, size_t end)
 {
 	size_t n = 0;
 
@@ -120,13 +120,13 @@ static void queue_close(struct swim *s, size_t end)
 	s->n_queue -= end - n;
 }
 
-static void told_once_more(struct swim *s, struct broadcast *b, unsigned limit)
+static void count_transmit(struct swim *s, struct broadcast *b, unsigned limit)
 {
 	if (++b->transmits < limit) {
 		queue_insert(s, b);
 		return;
 	}
-	table_del(&s->news, b->name);
+	table_del(&s->queued_by_name, b->name);
 	broadcast_free(b);
 }
 
@@ -142,8 +142,9 @@ size_t swim_take_broadcasts(struct swim *s, size_t budget, size_t overhead, stru
 		struct broadcast *b = s->queue[i];
 
 		if (b->msg.len + overhead > budget) { /* Skip to a message that may fit. */
-			i = queue_place(s, i,
-					(struct turn){b->transmits, budget - overhead, UINT64_MAX});
+			i = queue_lower_bound(
+				s, i,
+				(struct sort_key){b->transmits, budget - overhead, UINT64_MAX});
 			continue;
 		}
 		budget -= b->msg.len + overhead;
@@ -153,10 +154,10 @@ size_t swim_take_broadcasts(struct swim *s, size_t budget, size_t overhead, stru
 		s->queue[i++] = NULL;
 		end = i;
 	}
-	queue_close(s, end);
+	queue_compact(s, end);
 	for (size_t i = 0; i < n; offset += parts[i++].n) {
 		parts[i].p = (const uint8_t *)mem->data + offset;
-		told_once_more(s, taken[i], limit);
+		count_transmit(s, taken[i], limit);
 	}
 	return n;
 }
@@ -202,7 +203,7 @@ size_t swim_pick(struct swim *s, size_t k, swim_filter ok, const void *arg, stru
 	return found;
 }
 
-static bool hears_gossip(const struct swim *s, const struct member *m, const void *arg)
+static bool is_gossip_target(const struct swim *s, const struct member *m, const void *arg)
 {
 	const usec_t *now = arg;
 
@@ -218,8 +219,8 @@ void swim_gossip(struct swim *s, usec_t now)
 
 	if (s->n_queue == 0)
 		return;
-	n = swim_pick(s, s->cfg.gossip_nodes < 16 ? s->cfg.gossip_nodes : 16, hears_gossip, &now,
-		      to);
+	n = swim_pick(s, s->cfg.gossip_nodes < 16 ? s->cfg.gossip_nodes : 16, is_gossip_target,
+		      &now, to);
 	for (size_t i = 0; i < n; i++) {
 		struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
 		struct buf mem = {0}, msg = {0};

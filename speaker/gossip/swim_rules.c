@@ -68,7 +68,7 @@ static void suspicion_stop(struct member *m)
 	m->n_confirmed = 0;
 }
 
-static bool is_watched(const struct member *m)
+static bool has_suspicion(const struct member *m)
 {
 	return !list_is_empty(&m->suspects);
 }
@@ -128,8 +128,8 @@ void swim_check_suspects(struct swim *s, usec_t now)
 		struct member *m = container_of(pos, struct member, suspects);
 
 		if (m->suspect_deadline <= now)
-			swim_rule_dead(s, now, swim_text(m->name), m->incarnation,
-				       swim_text(s->cfg.name));
+			swim_apply_dead(s, now, swim_text(m->name), m->incarnation,
+					swim_text(s->cfg.name));
 		else
 			suspects_due_by(s, m);
 	}
@@ -210,7 +210,7 @@ void swim_announce_self(struct swim *s, usec_t now)
 	};
 
 	memcpy(vsn + 3, s->cfg.delegate_vsn, 3);
-	swim_rule_alive(s, now, &m, true);
+	swim_apply_alive(s, now, &m, true);
 }
 
 static void refute(struct swim *s, uint32_t accused)
@@ -227,7 +227,7 @@ static void refute(struct swim *s, uint32_t accused)
 	swim_broadcast(s, s->self->name, GSP_ALIVE, &m);
 }
 
-static const char *alive_is_bad(const struct gsp_msg *m)
+static const char *alive_validate(const struct gsp_msg *m)
 {
 	struct ip ip;
 
@@ -245,7 +245,7 @@ static const char *alive_is_bad(const struct gsp_msg *m)
 }
 
 /* Reports whether a new address may reclaim the name: the member left or has long been dead. */
-static bool may_move(const struct swim *s, usec_t now, const struct member *n)
+static bool can_reclaim_name(const struct swim *s, usec_t now, const struct member *n)
 {
 	if (n->state == GSP_ST_LEFT)
 		return true;
@@ -272,7 +272,7 @@ static void alive_accept(struct swim *s, usec_t now, struct member *n, const str
 	memcpy(n->vsn, m->vsn.p, GSP_VSN_LEN);
 	n->incarnation = m->incarnation;
 	ip = swim_member_addr(n);
-	swim_forget_keys(s, &ip);
+	swim_reset_keys(s, &ip);
 	if (before != GSP_ST_ALIVE) {
 		n->state = GSP_ST_ALIVE;
 		n->changed = now;
@@ -284,14 +284,14 @@ static void alive_accept(struct swim *s, usec_t now, struct member *n, const str
 		swim_event(s, SWIM_OUT_UPDATE, n->name);
 }
 
-void swim_rule_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own)
+void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own)
 {
-	const char *why = alive_is_bad(m);
+	const char *reason = alive_validate(m);
 	struct member *n;
-	bool moves = false, is_self;
+	bool reclaims = false, is_self;
 
-	if (why) {
-		swim_drop(s, why);
+	if (reason) {
+		swim_drop(s, reason);
 		return;
 	}
 	n = swim_find(s, m->node);
@@ -307,13 +307,13 @@ void swim_rule_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool o
 			s->self = n;
 	} else if (!same_bytes(n->addr, n->addr_len, m->addr.p, m->addr.n) ||
 		   n->port != (m->port ? m->port : s->cfg.port)) {
-		moves = may_move(s, now, n);
-		if (!moves) {
+		reclaims = can_reclaim_name(s, now, n);
+		if (!reclaims) {
 			swim_event(s, SWIM_OUT_CONFLICT, n->name);
 			return;
 		}
 	}
-	if (!is_self && !moves && m->incarnation <= n->incarnation)
+	if (!is_self && !reclaims && m->incarnation <= n->incarnation)
 		return;
 	if (is_self && m->incarnation < n->incarnation)
 		return;
@@ -331,20 +331,20 @@ void swim_rule_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool o
 
 /* ---- suspect, dead ---- */
 
-static bool verdict_is_bad(struct gsp_bytes from)
+static bool sender_is_invalid(struct gsp_bytes from)
 {
 	return from.n > SWIM_NAME_MAX || (from.n > 0 && memchr(from.p, 0, from.n));
 }
 
-void swim_rule_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
-		       struct gsp_bytes from)
+void swim_apply_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
+			struct gsp_bytes from)
 {
 	struct member *n = swim_find(s, node);
 	struct gsp_msg m = {.node = node, .incarnation = incarnation, .from = from};
 
-	if (!n || incarnation < n->incarnation || verdict_is_bad(from))
+	if (!n || incarnation < n->incarnation || sender_is_invalid(from))
 		return;
-	if (is_watched(n)) {
+	if (has_suspicion(n)) {
 		if (suspicion_confirm(s, n, from))
 			swim_broadcast(s, n->name, GSP_SUSPECT, &m);
 		return;
@@ -368,18 +368,18 @@ void swim_suspect(struct swim *s, usec_t now, const char *name)
 	const struct member *n = table_find(&s->by_name, name);
 
 	if (n)
-		swim_rule_suspect(s, now, swim_text(name), n->incarnation, swim_text(s->cfg.name));
+		swim_apply_suspect(s, now, swim_text(name), n->incarnation, swim_text(s->cfg.name));
 }
 
-void swim_rule_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
-		    struct gsp_bytes from)
+void swim_apply_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
+		     struct gsp_bytes from)
 {
 	struct member *n = swim_find(s, node);
 	struct gsp_msg m = {.node = node, .incarnation = incarnation, .from = from};
 
-	if (!n || incarnation < n->incarnation || verdict_is_bad(from))
+	if (!n || incarnation < n->incarnation || sender_is_invalid(from))
 		return;
-	bool own_word = same_bytes(node.p, node.n, from.p, from.n);
+	bool self_reported = same_bytes(node.p, node.n, from.p, from.n);
 
 	suspicion_stop(n);
 	if (n->state == GSP_ST_DEAD || n->state == GSP_ST_LEFT)
@@ -390,7 +390,7 @@ void swim_rule_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t 
 	}
 	swim_broadcast(s, n->name, GSP_DEAD, &m);
 	n->incarnation = incarnation;
-	n->state = own_word ? GSP_ST_LEFT : GSP_ST_DEAD;
+	n->state = self_reported ? GSP_ST_LEFT : GSP_ST_DEAD;
 	n->changed = now;
 	swim_event(s, SWIM_OUT_LEAVE, n->name);
 }

@@ -106,7 +106,7 @@ static void push_pull_with(struct swim *s, usec_t now, const struct ip *addr, ui
 
 		o->addr = *addr;
 		o->port = port;
-		o->why = "too many pending connections";
+		o->reason = "too many pending connections";
 	}
 	buf_fini(&msg);
 }
@@ -135,27 +135,28 @@ void swim_push_pull(struct swim *s, usec_t now)
 
 /* ---- reading ---- */
 
-enum arrived { ARRIVED, ARRIVED_IN_PART, REFUSED };
+enum recv_status { RECV_COMPLETE, RECV_PARTIAL, RECV_REJECTED };
 
 /* Strips the label header and checks that the stream's encryption matches the configuration. */
-static enum arrived open_stream(const struct swim *s, bool dialer, struct rd *r, const char **why)
+static enum recv_status open_stream(const struct swim *s, bool dialer, struct rd *r,
+				    const char **reason)
 {
 	size_t len = rd_left(r);
 
 	if (!dialer) { /* Only requests start with a label header. */
 		if (len == 0 || (*r->p == GSP_LABEL && (len < 2 || len < 2u + r->p[1])))
-			return ARRIVED_IN_PART;
-		*why = gsp_strip_label(r, s->cfg.label);
-		if (*why)
-			return REFUSED;
+			return RECV_PARTIAL;
+		*reason = gsp_strip_label(r, s->cfg.label);
+		if (*reason)
+			return RECV_REJECTED;
 	}
 	if (rd_left(r) < 1)
-		return ARRIVED_IN_PART;
+		return RECV_PARTIAL;
 	if (*r->p == GSP_ENCRYPT && !s->cfg.keyring.n)
-		*why = "stream is encrypted and no key is configured";
+		*reason = "stream is encrypted and no key is configured";
 	if (*r->p != GSP_ENCRYPT && s->cfg.keyring.n && s->cfg.verify_incoming)
-		*why = "stream is not encrypted";
-	return *why ? REFUSED : ARRIVED;
+		*reason = "stream is not encrypted";
+	return *reason ? RECV_REJECTED : RECV_COMPLETE;
 }
 
 static const char *decrypt(const struct swim *s, struct rd *r, struct buf *plain, size_t *key)
@@ -166,12 +167,12 @@ static const char *decrypt(const struct swim *s, struct rd *r, struct buf *plain
 	buf_add_str(&aad, s->cfg.label);
 	rd_u8(r);
 	uint32_t n = rd_u32(r);
-	const char *why = n > GSP_STREAM_MAX ? "stream message is too long"
-					     : gsp_open(&s->cfg.keyring, r->p, n, aad.data, aad.len,
-							plain, key);
+	const char *reason = n > GSP_STREAM_MAX ? "stream message is too long"
+						: gsp_open(&s->cfg.keyring, r->p, n, aad.data,
+							   aad.len, plain, key);
 
 	buf_fini(&aad);
-	return why;
+	return reason;
 }
 
 /* Unwrap a compress message in place. */
@@ -182,42 +183,42 @@ static const char *unwrap(struct buf *msg)
 
 	if (rd_u8(&r) != GSP_COMPRESS)
 		return r.bad ? "empty message" : NULL;
-	const char *why = gsp_decompress(&r, &plain);
+	const char *reason = gsp_decompress(&r, &plain);
 
-	if (!why && plain.len == 0)
-		why = "empty compressed message";
+	if (!reason && plain.len == 0)
+		reason = "empty compressed message";
 	buf_fini(msg);
 	*msg = plain;
-	return why;
+	return reason;
 }
 
 /*
  * Parses the bytes received so far, as a response if `dialer` is set. On RECV_COMPLETE, *msg holds
  * the plaintext message. *key is set only if a key decrypted the message.
  */
-static enum arrived receive(const struct swim *s, bool dialer, struct gsp_framing *framing,
-			    const void *data, size_t len, struct buf *msg, size_t *key,
-			    const char **why)
+static enum recv_status receive(const struct swim *s, bool dialer, struct gsp_framing *framing,
+				const void *data, size_t len, struct buf *msg, size_t *key,
+				const char **reason)
 {
 	struct rd r = rd_init(data, len);
-	enum arrived how;
+	enum recv_status status;
 
 	if (len > GSP_STREAM_MAX + 512) {
-		*why = "stream message is too long";
-		return REFUSED;
+		*reason = "stream message is too long";
+		return RECV_REJECTED;
 	}
-	how = open_stream(s, dialer, &r, why);
-	if (how != ARRIVED)
-		return how;
+	status = open_stream(s, dialer, &r, reason);
+	if (status != RECV_COMPLETE)
+		return status;
 	if (!gsp_framing_is_done(framing, r.p, rd_left(&r)))
-		return ARRIVED_IN_PART;
+		return RECV_PARTIAL;
 	if (*r.p == GSP_ENCRYPT)
-		*why = decrypt(s, &r, msg, key);
+		*reason = decrypt(s, &r, msg, key);
 	else
 		buf_add(msg, r.p, rd_left(&r));
-	if (!*why)
-		*why = unwrap(msg);
-	return *why ? REFUSED : ARRIVED;
+	if (!*reason)
+		*reason = unwrap(msg);
+	return *reason ? RECV_REJECTED : RECV_COMPLETE;
 }
 
 /* Decodes a push/pull header and points *states at the first node state. */
@@ -225,10 +226,10 @@ static const char *parse_push_pull(const struct buf *msg, struct gsp_msg *head, 
 {
 	struct gsp_framing all = {0};
 	struct rd r = rd_init(msg->data + 1, msg->len - 1);
-	const char *why = gsp_decode(GSP_PUSH_PULL, &r, head);
+	const char *reason = gsp_decode(GSP_PUSH_PULL, &r, head);
 
-	if (why)
-		return why;
+	if (reason)
+		return reason;
 	if (head->nodes < 0 || head->nodes > GSP_NODES_MAX || head->user_state_len < 0 ||
 	    head->user_state_len > (int64_t)GSP_STREAM_MAX)
 		return "push/pull with invalid counts";
@@ -271,10 +272,10 @@ static const char *check_versions(const struct swim *s, struct rd states, int64_
 		narrow(&delegate, v[3], v[4]);
 	}
 	for (int64_t i = 0; i < n; i++) {
-		const char *why = gsp_decode_node_state(&r, &m);
+		const char *reason = gsp_decode_node_state(&r, &m);
 
-		if (why)
-			return why;
+		if (reason)
+			return reason;
 		if (m.state == GSP_ST_ALIVE && m.vsn.n >= 5) {
 			narrow(&proto, m.vsn.p[0], m.vsn.p[1]);
 			narrow(&delegate, m.vsn.p[3], m.vsn.p[4]);
@@ -297,25 +298,25 @@ static const char *check_versions(const struct swim *s, struct rd states, int64_
 
 static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n)
 {
-	const char *why = check_versions(s, states, n);
+	const char *reason = check_versions(s, states, n);
 	struct gsp_msg m;
 
-	if (why)
-		return why;
+	if (reason)
+		return reason;
 	for (int64_t i = 0; i < n; i++) {
 		if (gsp_decode_node_state(&states, &m))
 			return "malformed node state";
 		m.node = m.name;
 		switch (m.state) {
 		case GSP_ST_ALIVE:
-			swim_rule_alive(s, now, &m, false);
+			swim_apply_alive(s, now, &m, false);
 			break;
 		case GSP_ST_LEFT:
-			swim_rule_dead(s, now, m.node, m.incarnation, m.node);
+			swim_apply_dead(s, now, m.node, m.incarnation, m.node);
 			break;
 		case GSP_ST_SUSPECT:
 		case GSP_ST_DEAD: /* Only suspect the member, so that it can refute. */
-			swim_rule_suspect(s, now, m.node, m.incarnation, swim_text(s->cfg.name));
+			swim_apply_suspect(s, now, m.node, m.incarnation, swim_text(s->cfg.name));
 			break;
 		default:
 			swim_drop(s, "unknown node state");
@@ -326,30 +327,30 @@ static const char *merge(struct swim *s, usec_t now, struct rd states, int64_t n
 
 /* ---- incoming connections ---- */
 
-static enum swim_stream_verdict serve_push_pull(struct swim *s, usec_t now, const struct buf *msg,
-						unsigned busy, struct buf *answer)
+static enum swim_stream_action serve_push_pull(struct swim *s, usec_t now, const struct buf *msg,
+					       unsigned busy, struct buf *response)
 {
 	struct gsp_msg head;
 	struct rd states;
-	const char *why = parse_push_pull(msg, &head, &states);
+	const char *reason = parse_push_pull(msg, &head, &states);
 
-	if (why) {
-		swim_drop(s, why);
+	if (reason) {
+		swim_drop(s, reason);
 		return SWIM_STREAM_CLOSE;
 	}
 	if (busy >= SWIM_STREAMS_MAX) {
 		swim_drop(s, "too many concurrent push/pulls");
 		return SWIM_STREAM_CLOSE;
 	}
-	encode_push_pull(s, head.join, answer); /* the state before the merge */
-	why = merge(s, now, states, head.nodes);
-	if (why)
-		swim_drop(s, why);
+	encode_push_pull(s, head.join, response); /* the state before the merge */
+	reason = merge(s, now, states, head.nodes);
+	if (reason)
+		swim_drop(s, reason);
 	return SWIM_STREAM_REPLY;
 }
 
-static enum swim_stream_verdict serve_ping(struct swim *s, const struct buf *msg,
-					   struct buf *answer)
+static enum swim_stream_action serve_ping(struct swim *s, const struct buf *msg,
+					  struct buf *response)
 {
 	struct rd r = rd_init(msg->data + 1, msg->len - 1);
 	struct gsp_msg m, ack = {0};
@@ -361,18 +362,18 @@ static enum swim_stream_verdict serve_ping(struct swim *s, const struct buf *msg
 		return SWIM_STREAM_CLOSE;
 	}
 	ack.seq_no = m.seq_no;
-	gsp_encode(GSP_ACK, &ack, answer);
+	gsp_encode(GSP_ACK, &ack, response);
 	return SWIM_STREAM_REPLY;
 }
 
-static enum swim_stream_verdict serve(struct swim *s, usec_t now, const struct buf *msg,
-				      unsigned busy, struct buf *answer)
+static enum swim_stream_action serve(struct swim *s, usec_t now, const struct buf *msg,
+				     unsigned busy, struct buf *response)
 {
 	switch ((uint8_t)msg->data[0]) {
 	case GSP_PUSH_PULL:
-		return serve_push_pull(s, now, msg, busy, answer);
+		return serve_push_pull(s, now, msg, busy, response);
 	case GSP_PING:
-		return serve_ping(s, msg, answer);
+		return serve_ping(s, msg, response);
 	case GSP_USER:
 		swim_drop(s, "user message");
 		return SWIM_STREAM_CLOSE;
@@ -382,33 +383,34 @@ static enum swim_stream_verdict serve(struct swim *s, usec_t now, const struct b
 	}
 }
 
-enum swim_stream_verdict swim_stream_accepted(struct swim *s, usec_t now,
-					      struct gsp_framing *framing, const void *data,
-					      size_t len, unsigned busy, struct buf *reply)
+enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
+					     struct gsp_framing *framing, const void *data,
+					     size_t len, unsigned busy, struct buf *reply)
 {
-	enum swim_stream_verdict verdict = SWIM_STREAM_MORE;
-	struct buf msg = {0}, answer = {0};
-	const char *why = NULL;
+	enum swim_stream_action action = SWIM_STREAM_MORE;
+	struct buf msg = {0}, response = {0};
+	const char *reason = NULL;
 	size_t key = 0;
 
-	switch (receive(s, false, framing, data, len, &msg, &key, &why)) {
-	case ARRIVED_IN_PART:
+	switch (receive(s, false, framing, data, len, &msg, &key, &reason)) {
+	case RECV_PARTIAL:
 		break;
-	case ARRIVED:
-		verdict = serve(s, now, &msg, busy, &answer);
+	case RECV_COMPLETE:
+		action = serve(s, now, &msg, busy, &response);
 		break;
-	case REFUSED:
-		swim_drop(s, why);
-		if (!strstr(why, "label"))
-			gsp_encode(GSP_ERROR, &(struct gsp_msg){.error = swim_text(why)}, &answer);
-		verdict = SWIM_STREAM_CLOSE;
+	case RECV_REJECTED:
+		swim_drop(s, reason);
+		if (!strstr(reason, "label"))
+			gsp_encode(GSP_ERROR, &(struct gsp_msg){.error = swim_text(reason)},
+				   &response);
+		action = SWIM_STREAM_CLOSE;
 		break;
 	}
-	if (answer.len > 0)
-		wrap(s, &answer, true, key, reply);
+	if (response.len > 0)
+		wrap(s, &response, true, key, reply);
 	buf_fini(&msg);
-	buf_fini(&answer);
-	return verdict;
+	buf_fini(&response);
+	return action;
 }
 
 /* ---- outgoing connections ---- */
@@ -422,11 +424,11 @@ static struct dial *find_dial(struct swim *s, uint32_t id)
 }
 
 /* Handles the response to a ping or push/pull. Returns NULL or a static error message. */
-static const char *take_answer(struct swim *s, usec_t now, const struct dial *d,
-			       const struct buf *msg)
+static const char *handle_response(struct swim *s, usec_t now, const struct dial *d,
+				   const struct buf *msg)
 {
 	struct rd r = rd_init(msg->data, msg->len), states;
-	const char *why;
+	const char *reason;
 	struct gsp_msg m;
 
 	uint8_t type = rd_u8(&r);
@@ -435,33 +437,33 @@ static const char *take_answer(struct swim *s, usec_t now, const struct dial *d,
 	if (type != (d->ping ? GSP_ACK : GSP_PUSH_PULL))
 		return "unexpected response type";
 	if (d->ping) {
-		why = gsp_decode(GSP_ACK, &r, &m);
-		return !why && m.seq_no != d->seq_no ? "ack sequence number mismatch" : why;
+		reason = gsp_decode(GSP_ACK, &r, &m);
+		return !reason && m.seq_no != d->seq_no ? "ack sequence number mismatch" : reason;
 	}
-	why = parse_push_pull(msg, &m, &states);
-	return why ? why : merge(s, now, states, m.nodes);
+	reason = parse_push_pull(msg, &m, &states);
+	return reason ? reason : merge(s, now, states, m.nodes);
 }
 
-static void dial_done(struct swim *s, struct dial *d, const char *why, const struct dial *copy)
+static void dial_done(struct swim *s, struct dial *d, const char *reason, const struct dial *copy)
 {
 	buf_fini(&d->msg);
 	*d = s->dials[--s->n_dials];
 	if (copy->ping)
-		swim_probe_tcp_done(s, copy, why == NULL);
+		swim_probe_tcp_done(s, copy, reason == NULL);
 	else if (copy->join) {
 		struct swim_output *o = swim_add_output(s, SWIM_OUT_JOINED);
 
 		o->addr = copy->addr;
 		o->port = copy->port;
 		o->id = copy->id;
-		o->why = why;
-	} else if (why) {
-		swim_drop(s, why);
+		o->reason = reason;
+	} else if (reason) {
+		swim_drop(s, reason);
 	}
 }
 
 /* Retries a failed exchange if the peer turned out to use another key. Returns true if so. */
-static bool dial_again(struct swim *s, usec_t now, struct dial *d)
+static bool dial_retry(struct swim *s, usec_t now, struct dial *d)
 {
 	if (d->tries >= s->cfg.keyring.n || d->msg.len == 0 || now >= d->deadline ||
 	    swim_stream_key(s, &d->addr) == d->key)
@@ -470,32 +472,32 @@ static bool dial_again(struct swim *s, usec_t now, struct dial *d)
 	return true;
 }
 
-enum swim_stream_verdict swim_stream_answered(struct swim *s, usec_t now, uint32_t id,
-					      const void *data, size_t len, bool eof)
+enum swim_stream_action swim_stream_response(struct swim *s, usec_t now, uint32_t id,
+					     const void *data, size_t len, bool eof)
 {
 	struct dial *d = find_dial(s, id), copy;
-	const char *why = NULL;
+	const char *reason = NULL;
 	struct buf msg = {0};
 	size_t key = GSP_KEYS_MAX;
-	enum arrived how;
+	enum recv_status status;
 
 	if (!d)
 		return SWIM_STREAM_CLOSE;
-	how = receive(s, true, &d->framing, data, len, &msg, &key, &why);
+	status = receive(s, true, &d->framing, data, len, &msg, &key, &reason);
 	copy = *d;
 	if (key < GSP_KEYS_MAX)
-		swim_heard(s, &copy.addr, key);
-	if (how == ARRIVED)
-		why = take_answer(s, now, &copy, &msg);
+		swim_record_key(s, &copy.addr, key);
+	if (status == RECV_COMPLETE)
+		reason = handle_response(s, now, &copy, &msg);
 	buf_fini(&msg);
-	if (how == ARRIVED_IN_PART && !eof)
+	if (status == RECV_PARTIAL && !eof)
 		return SWIM_STREAM_MORE;
-	if (how == ARRIVED_IN_PART)
-		why = len ? "truncated response" : "no response";
+	if (status == RECV_PARTIAL)
+		reason = len ? "truncated response" : "no response";
 	d = find_dial(s, id);
 	assert(d);
-	if (why && dial_again(s, now, d))
+	if (reason && dial_retry(s, now, d))
 		return SWIM_STREAM_CLOSE;
-	dial_done(s, d, why, &copy);
+	dial_done(s, d, reason, &copy);
 	return SWIM_STREAM_CLOSE;
 }

@@ -17,7 +17,7 @@ struct kube_proxy_check {
 };
 
 static void get(struct kube_proxy_check *c, const char *url,
-		void (*on_done)(void *user, const struct http_end *end))
+		void (*on_done)(void *user, const struct http_result *end))
 {
 	http_start(c->http, &(struct http_request){.method = "GET",
 						   .url = url,
@@ -34,12 +34,12 @@ static void check_finish(struct kube_proxy_check *c, bool healthy)
 }
 
 /* Fails open, because the metrics port is often moved or disabled. */
-static void on_metrics(void *user, const struct http_end *end)
+static void on_metrics(void *user, const struct http_result *end)
 {
 	check_finish(user, end->error || !end->body || !kube_proxy_awaits_sync(end->body));
 }
 
-static void on_healthz(void *user, const struct http_end *end)
+static void on_healthz(void *user, const struct http_result *end)
 {
 	struct kube_proxy_check *c = user;
 	bool ok = !end->error && end->status == 200;

@@ -492,13 +492,13 @@ void prober_set_path(struct prober *p, const char *node, const char *tenant,
 	_cleanup_free_ char *reverse = path_key(health_self(p->health)->name, &spec->vip);
 	struct path *path = table_find(&p->paths, key);
 	bool is_control = node_publishes(p, node, RECORD_CONTROL_REQUEST, reverse);
-	bool wanted = spec->in_use || is_control;
+	bool desired = spec->in_use || is_control;
 
-	if (path && (strcmp(path->group->key, group) != 0 || (!wanted && !is_comparing(path)))) {
+	if (path && (strcmp(path->group->key, group) != 0 || (!desired && !is_comparing(path)))) {
 		path_remove(p, path);
 		path = NULL;
 	}
-	if (!path && !wanted)
+	if (!path && !desired)
 		return;
 	path = path ? path : path_new(p, key, node, group);
 	path->spec = *spec;

@@ -11,12 +11,12 @@
 #include "speaker/layer2/ndp.h"
 #include "speaker/layer2/responder_impl.h"
 
-const char *responder_verdict_text(enum responder_verdict v)
+const char *responder_result_text(enum responder_result v)
 {
-	static const char *const text[RESPONDER_VERDICT_COUNT] = {
-		[RESPONDER_ANSWER] = "",
+	static const char *const text[RESPONDER_RESULT_COUNT] = {
+		[RESPONDER_REPLY] = "",
 		[RESPONDER_MALFORMED] = "malformed",
-		[RESPONDER_NOT_A_QUESTION] = "notARequest",
+		[RESPONDER_NOT_A_REQUEST] = "notARequest",
 		[RESPONDER_OTHER_DESTINATION] = "otherDestination",
 		[RESPONDER_OTHER_IP] = "otherIP",
 		[RESPONDER_OTHER_INTERFACE] = "otherInterface",
@@ -25,14 +25,14 @@ const char *responder_verdict_text(enum responder_verdict v)
 		[RESPONDER_CLAIM] = "claim",
 	};
 
-	assert(v < RESPONDER_VERDICT_COUNT);
+	assert(v < RESPONDER_RESULT_COUNT);
 	return text[v];
 }
 
-uint64_t responder_verdict_count(const struct responder *r, enum responder_verdict v)
+uint64_t responder_result_count(const struct responder *r, enum responder_result v)
 {
-	assert(v < RESPONDER_VERDICT_COUNT);
-	return r->verdicts[v];
+	assert(v < RESPONDER_RESULT_COUNT);
+	return r->results[v];
 }
 
 static bool mac_is_ours(const struct responder *r, const struct mac *mac)
@@ -43,8 +43,8 @@ static bool mac_is_ours(const struct responder *r, const struct mac *mac)
 	return false;
 }
 
-static enum responder_verdict claim_add(struct responder *r, struct address *addr,
-					const struct mac *mac, unsigned ifindex, usec_t now)
+static enum responder_result claim_add(struct responder *r, struct address *addr,
+				       const struct mac *mac, unsigned ifindex, usec_t now)
 {
 	if (r->n_claims < RESPONDER_CLAIMS_MAX)
 		r->claims[r->n_claims++] = (struct responder_claim){addr->ip, *mac, ifindex, now};
@@ -61,11 +61,11 @@ bool responder_claim_next(struct responder *r, struct responder_claim *out)
 }
 
 /* Passes an observed IP-to-MAC binding to the conflict probes and the uplink check. */
-static void station_heard(struct responder *r, const struct ip *ip, const struct mac *mac,
-			  unsigned ifindex, usec_t now)
+static void neighbor_observe(struct responder *r, const struct ip *ip, const struct mac *mac,
+			     unsigned ifindex, usec_t now)
 {
-	probes_heard(r->probes, ip, mac, ifindex, now);
-	uplinks_heard(r->uplinks, ip, mac, ifindex);
+	probes_observe(r->probes, ip, mac, ifindex, now);
+	uplinks_observe(r->uplinks, ip, mac, ifindex);
 }
 
 /* Returns the MAC address to reply with on the link, or NULL. */
@@ -100,7 +100,7 @@ static void arp_reply(const struct responder_link *link, const struct arp_packet
 	arp_encode(&a, reply->data);
 }
 
-static enum responder_verdict arp_judge(struct responder *r, const struct responder_link *link,
+static enum responder_result arp_handle(struct responder *r, const struct responder_link *link,
 					const struct arp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
@@ -108,12 +108,12 @@ static enum responder_verdict arp_judge(struct responder *r, const struct respon
 
 	if (mac_is_ours(r, &q->sender_mac))
 		return RESPONDER_OWN;
-	station_heard(r, &q->sender_ip, &q->sender_mac, link->ifindex, now);
+	neighbor_observe(r, &q->sender_ip, &q->sender_mac, link->ifindex, now);
 	addr = responder_find_address(r, &q->sender_ip);
 	if (addr && address_allows(addr, link))
 		return claim_add(r, addr, &q->sender_mac, link->ifindex, now);
 	if (q->op != ARP_OP_REQUEST)
-		return RESPONDER_NOT_A_QUESTION;
+		return RESPONDER_NOT_A_REQUEST;
 	if (!mac_is_broadcast(&q->eth_dst) && !mac_eq(&q->eth_dst, &link->mac))
 		return RESPONDER_OTHER_DESTINATION;
 	addr = responder_find_address(r, &q->target_ip);
@@ -126,23 +126,23 @@ static enum responder_verdict arp_judge(struct responder *r, const struct respon
 	addr->counts->requests++;
 	addr->counts->responses++;
 	arp_reply(link, q, mac, reply);
-	return RESPONDER_ANSWER;
+	return RESPONDER_REPLY;
 }
 
-enum responder_verdict responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
-					  size_t len, usec_t now, struct l2_frame *reply)
+enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
+					 size_t len, usec_t now, struct l2_frame *reply)
 {
 	const struct responder_link *link = responder_find_link(r, ifindex);
 	struct arp_packet q;
-	enum responder_verdict v;
+	enum responder_result v;
 
 	if (!link || !link->arp)
 		v = RESPONDER_OTHER_INTERFACE;
 	else if (arp_decode(&q, frame, len))
 		v = RESPONDER_MALFORMED;
 	else
-		v = arp_judge(r, link, &q, now, reply);
-	r->verdicts[v]++;
+		v = arp_handle(r, link, &q, now, reply);
+	r->results[v]++;
 	return v;
 }
 
@@ -177,21 +177,21 @@ static void ndp_reply(const struct responder_link *link, const struct ndp_packet
 	reply->len = (uint16_t)n;
 }
 
-static enum responder_verdict ndp_judge(struct responder *r, const struct responder_link *link,
+static enum responder_result ndp_handle(struct responder *r, const struct responder_link *link,
 					const struct ndp_packet *q, usec_t now,
 					struct l2_frame *reply)
 {
 	struct address *addr = responder_find_address(r, &q->target);
-	bool here = addr && address_allows(addr, link);
+	bool on_this_link = addr && address_allows(addr, link);
 
 	if (mac_is_ours(r, q->has_lla ? &q->lla : &q->eth_src))
 		return RESPONDER_OWN;
-	station_heard(r, q->type == NDP_SOLICIT ? &q->src : &q->target,
-		      q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
+	neighbor_observe(r, q->type == NDP_SOLICIT ? &q->src : &q->target,
+			 q->has_lla ? &q->lla : &q->eth_src, link->ifindex, now);
 	if (q->type != NDP_SOLICIT) {
-		if (here && q->has_lla)
+		if (on_this_link && q->has_lla)
 			return claim_add(r, addr, &q->lla, link->ifindex, now);
-		return RESPONDER_NOT_A_QUESTION;
+		return RESPONDER_NOT_A_REQUEST;
 	}
 	if (!addr)
 		return RESPONDER_OTHER_IP;
@@ -204,22 +204,22 @@ static enum responder_verdict ndp_judge(struct responder *r, const struct respon
 	addr->counts->requests++;
 	addr->counts->responses++;
 	ndp_reply(link, q, mac, reply);
-	return RESPONDER_ANSWER;
+	return RESPONDER_REPLY;
 }
 
-enum responder_verdict responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
-					  size_t len, usec_t now, struct l2_frame *reply)
+enum responder_result responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
+					 size_t len, usec_t now, struct l2_frame *reply)
 {
 	const struct responder_link *link = responder_find_link(r, ifindex);
 	struct ndp_packet q;
-	enum responder_verdict v;
+	enum responder_result v;
 
 	if (!link || !link->ndp)
 		v = RESPONDER_OTHER_INTERFACE;
 	else if (ndp_decode(&q, frame, len))
 		v = RESPONDER_MALFORMED;
 	else
-		v = ndp_judge(r, link, &q, now, reply);
-	r->verdicts[v]++;
+		v = ndp_handle(r, link, &q, now, reply);
+	r->results[v]++;
 	return v;
 }

@@ -47,7 +47,7 @@ const char *arp_decode(struct arp_packet *pkt, const void *frame, size_t len)
 		return "not IPv4 addresses";
 	if (p.op != ARP_OP_REQUEST && p.op != ARP_OP_REPLY)
 		return "unknown operation";
-	if (!mac_is_station(&p.sender_mac))
+	if (!mac_is_unicast(&p.sender_mac))
 		return "bad sender MAC address";
 	p.sender_ip = ip_from_v4(spa);
 	p.target_ip = ip_from_v4(tpa);

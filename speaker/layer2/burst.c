@@ -11,7 +11,7 @@
 #include "speaker/layer2/question.h"
 #include "speaker/layer2/responder_impl.h"
 
-#define TOGETHER (100 * USEC_PER_MSEC)
+#define BATCH_WINDOW (100 * USEC_PER_MSEC)
 
 void burst_start(struct responder *r, struct address *addr, usec_t at)
 {
@@ -20,18 +20,18 @@ void burst_start(struct responder *r, struct address *addr, usec_t at)
 		deadlines_set(&r->deadlines, &addr->deadline, at);
 }
 
-void burst_forget(struct responder *r, struct address *addr)
+void burst_cancel(struct responder *r, struct address *addr)
 {
 	deadlines_set(&r->deadlines, &addr->deadline, USEC_NEVER);
 	if (r->sending == addr)
 		r->sending = NULL;
 }
 
-void responder_burst_all(struct responder *r, usec_t now, usec_t spread)
+void responder_burst_all(struct responder *r, usec_t now, usec_t jitter)
 {
-	assert(spread >= 0 && spread <= 60 * USEC_PER_SEC);
+	assert(jitter >= 0 && jitter <= 60 * USEC_PER_SEC);
 	table_for_each (&r->addresses, e) {
-		usec_t wait = spread ? random_below(r->opt.random, (uint32_t)spread) : 0;
+		usec_t wait = jitter ? random_below(r->opt.random, (uint32_t)jitter) : 0;
 
 		if (((struct address *)e->value)->announcing)
 			burst_start(r, e->value, now + wait);
@@ -50,10 +50,10 @@ void responder_defend(struct responder *r, const struct responder_claim *claim)
 {
 	struct address *addr = responder_find_address(r, &claim->ip);
 
-	if (!addr || !addr->announcing || probes_know_node(r->probes, &claim->mac) ||
+	if (!addr || !addr->announcing || probes_is_node_mac(r->probes, &claim->mac) ||
 	    addr->rounds_left > 0 || claim->when < addr->defend_from)
 		return; /* A burst in progress already defends the VIP. */
-	addr->defend_from = claim->when + RESPONDER_DEFEND_EACH;
+	addr->defend_from = claim->when + RESPONDER_DEFEND_INTERVAL;
 	addr->rounds_left = 1;
 	deadlines_set(&r->deadlines, &addr->deadline, claim->when);
 }
@@ -63,16 +63,16 @@ usec_t responder_deadline(const struct responder *r)
 	const struct deadline *d = deadlines_first(&r->deadlines);
 	usec_t due = probes_deadline(r->probes), uplinks = uplinks_deadline(r->uplinks);
 
-	if (r->sending || r->n_questions > 0)
+	if (r->sending || r->n_requests > 0)
 		return 0;
 	due = uplinks < due ? uplinks : due;
 	return d && d->due < due ? d->due : due;
 }
 
 /* Rounds the time down to batch the announcements of many VIPs, since each wakes every node. */
-static usec_t together(usec_t at)
+static usec_t align_to_batch(usec_t at)
 {
-	return at - at % TOGETHER;
+	return at - at % BATCH_WINDOW;
 }
 
 /* Finishes a round and schedules the next. */
@@ -83,12 +83,13 @@ static void round_done(struct responder *r, struct address *addr, usec_t now)
 	if (addr->rounds_left > 0)
 		addr->rounds_left--;
 	if (addr->rounds_left > 0) {
-		next = together(now + RESPONDER_INTERVAL);
-	} else if (r->opt.refresh > 0) {
-		uint32_t half = (uint32_t)(r->opt.refresh / 2 / USEC_PER_MSEC);
+		next = align_to_batch(now + RESPONDER_INTERVAL);
+	} else if (r->opt.refresh_interval > 0) {
+		uint32_t half = (uint32_t)(r->opt.refresh_interval / 2 / USEC_PER_MSEC);
 
-		next = together(now + r->opt.refresh * 3 / 4 +
-				(usec_t)random_below(r->opt.random, half + 1) * USEC_PER_MSEC);
+		next = align_to_batch(now + r->opt.refresh_interval * 3 / 4 +
+				      (usec_t)random_below(r->opt.random, half + 1) *
+					      USEC_PER_MSEC);
 	}
 	deadlines_set(&r->deadlines, &addr->deadline, next);
 	r->sending = NULL;
@@ -143,7 +144,7 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 	for (; r->sending_link < r->n_links; r->sending_link++, r->sending_step = 0) {
 		const struct responder_link *link = &r->links[r->sending_link];
 
-		if (r->sending_step == (v4 ? 2 : 1) || !link_carries(link, addr->ip.family) ||
+		if (r->sending_step == (v4 ? 2 : 1) || !link_has_family(link, addr->ip.family) ||
 		    !address_allows(addr, link))
 			continue;
 		if (v4)
@@ -159,16 +160,16 @@ static bool round_next(struct responder *r, struct l2_frame *out)
 	return false;
 }
 
-static bool question_next(struct responder *r, struct l2_frame *out)
+static bool request_next(struct responder *r, struct l2_frame *out)
 {
-	while (r->n_questions > 0) {
-		const struct responder_question *q = &r->questions[--r->n_questions];
+	while (r->n_requests > 0) {
+		const struct responder_request *q = &r->requests[--r->n_requests];
 		const struct responder_link *link =
-			question_link(r->links, r->n_links, q->ifindex, &q->to);
+			l2_request_link(r->links, r->n_links, q->ifindex, &q->to);
 
 		if (!link)
 			continue;
-		question_fill(link, &q->from, &q->to, NULL, out);
+		l2_request_build(link, &q->from, &q->to, NULL, out);
 		return true;
 	}
 	return false;
@@ -176,7 +177,7 @@ static bool question_next(struct responder *r, struct l2_frame *out)
 
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out)
 {
-	if (question_next(r, out) || uplinks_output(r->uplinks, r->links, r->n_links, now, out) ||
+	if (request_next(r, out) || uplinks_output(r->uplinks, r->links, r->n_links, now, out) ||
 	    probes_output(r->probes, r->links, r->n_links, now, out))
 		return true;
 	for (;;) {

@@ -10,7 +10,7 @@ struct pair {
 	struct ip ip;
 	struct mac mac;
 	usec_t first, last; /* times of the first and last claim in the current series */
-	usec_t told;        /* when the conflict was last reported, or 0 */
+	usec_t reported_at; /* when the conflict was last reported, or 0 */
 };
 
 struct conflicts {
@@ -52,18 +52,18 @@ bool conflicts_add(struct conflicts *c, const struct responder_claim *claim)
 {
 	struct pair *p = pair_get(c, claim);
 
-	if (claim->when - p->last > CONFLICT_FORGET)
+	if (claim->when - p->last > CONFLICT_EXPIRY)
 		p->first = claim->when;
 	p->last = claim->when;
 	if (p->last - p->first < CONFLICT_CONFIRM)
 		return false;
-	if (p->told && p->last - p->told < CONFLICT_SAY_EACH)
+	if (p->reported_at && p->last - p->reported_at < CONFLICT_REPORT_INTERVAL)
 		return false;
-	p->told = p->last;
+	p->reported_at = p->last;
 	return true;
 }
 
-void conflicts_forget(struct conflicts *c, const struct ip *ip)
+void conflicts_clear(struct conflicts *c, const struct ip *ip)
 {
 	for (size_t i = 0; i < c->n;) {
 		if (ip_eq(&c->pairs[i].ip, ip))

@@ -9,10 +9,10 @@
 
 #include "speaker/layer2/responder.h"
 
-#define CONFLICTS_MAX     1024                /* tracked (VIP, MAC address) pairs */
-#define CONFLICT_CONFIRM  (3 * USEC_PER_SEC)  /* Claims must span at least this long. */
-#define CONFLICT_FORGET   (60 * USEC_PER_SEC) /* A longer gap starts a new series of claims. */
-#define CONFLICT_SAY_EACH (300 * USEC_PER_SEC)
+#define CONFLICTS_MAX            1024               /* tracked (VIP, MAC address) pairs */
+#define CONFLICT_CONFIRM         (3 * USEC_PER_SEC) /* Claims must span at least this long. */
+#define CONFLICT_EXPIRY          (60 * USEC_PER_SEC) /* A longer gap starts a new series of claims. */
+#define CONFLICT_REPORT_INTERVAL (300 * USEC_PER_SEC)
 
 struct conflicts;
 
@@ -21,6 +21,6 @@ struct conflicts *conflicts_free(struct conflicts *c);
 /* Records a claim. Returns true if the conflict is confirmed and was not reported recently. */
 bool conflicts_add(struct conflicts *c, const struct responder_claim *claim);
 /* Discards earlier claims to a VIP. Call it when this node becomes the owner. */
-void conflicts_forget(struct conflicts *c, const struct ip *ip);
+void conflicts_clear(struct conflicts *c, const struct ip *ip);
 
 #endif

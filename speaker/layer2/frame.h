@@ -43,7 +43,7 @@ static inline bool mac_is_broadcast(const struct mac *m)
 }
 
 /* Reports whether the MAC address is unicast and nonzero. */
-static inline bool mac_is_station(const struct mac *m)
+static inline bool mac_is_unicast(const struct mac *m)
 {
 	static const struct mac zero;
 

@@ -22,7 +22,7 @@ static void op_add(struct responder *r, const struct group_member *m, bool join)
 }
 
 /* Marks a membership as needed. The key is the ifindex and the group's low 24 bits. */
-static void member_want(struct responder *r, unsigned ifindex, const struct ip *ip)
+static void member_mark(struct responder *r, unsigned ifindex, const struct ip *ip)
 {
 	struct ip group = ndp_solicited_node(ip);
 	uint8_t key[sizeof(ifindex) + 3];
@@ -38,13 +38,13 @@ static void member_want(struct responder *r, unsigned ifindex, const struct ip *
 		table_set_n(&r->groups, key, sizeof(key), m);
 		op_add(r, m, true);
 	}
-	m->wanted = true;
+	m->desired = true;
 }
 
 static void groups_update(struct responder *r)
 {
 	table_for_each (&r->groups, e)
-		((struct group_member *)e->value)->wanted = false;
+		((struct group_member *)e->value)->desired = false;
 	table_for_each (&r->addresses, e) {
 		const struct address *addr = e->value;
 
@@ -52,12 +52,12 @@ static void groups_update(struct responder *r)
 			continue;
 		for (size_t i = 0; i < r->n_links; i++)
 			if (r->links[i].ndp && address_allows(addr, &r->links[i]))
-				member_want(r, r->links[i].ifindex, &addr->ip);
+				member_mark(r, r->links[i].ifindex, &addr->ip);
 	}
 	table_for_each (&r->groups, e) {
 		struct group_member *m = e->value;
 
-		if (m->wanted)
+		if (m->desired)
 			continue;
 		op_add(r, m, false);
 		table_del_n(&r->groups, e->key, e->key_len);

@@ -35,8 +35,8 @@ struct port_socket {
 	struct port *port;
 	ev_io io;
 	int fd;
-	enum responder_verdict (*recv)(struct responder *r, unsigned ifindex, const void *frame,
-				       size_t len, usec_t now, struct l2_frame *reply);
+	enum responder_result (*recv)(struct responder *r, unsigned ifindex, const void *frame,
+				      size_t len, usec_t now, struct l2_frame *reply);
 };
 
 /* One interface. */
@@ -75,17 +75,17 @@ static void frame_send(struct l2_io *io, const struct l2_frame *f)
 {
 	struct port *port = port_find(io, f->ifindex);
 	int fd = -1;
-	unsigned held;
+	unsigned suppressed;
 
 	if (port)
 		fd = f->ethertype == ETHERTYPE_ARP_VALUE ? port->arp.fd : port->ndp.fd;
 	if (fd < 0 || send(fd, f->data, f->len, MSG_DONTWAIT) >= 0)
 		return;
-	const char *why = strerror(errno);
+	const char *reason = strerror(errno);
 
-	if (log_limit_ok(&io->limit, clock_now(), 10 * USEC_PER_SEC, 5, &held))
-		log_warn("layer2: failed to send frame", "interface", port->link.name, "error", why,
-			 "suppressed", log_int(held), NULL);
+	if (log_limit_ok(&io->limit, clock_now(), 10 * USEC_PER_SEC, 5, &suppressed))
+		log_warn("layer2: failed to send frame", "interface", port->link.name, "error",
+			 reason, "suppressed", log_int(suppressed), NULL);
 }
 
 static void groups_flush(struct l2_io *io)
@@ -132,7 +132,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- receiving ---- */
 
-static void claims_tell(struct l2_io *io)
+static void claims_deliver(struct l2_io *io)
 {
 	struct responder_claim claim;
 
@@ -151,11 +151,11 @@ static bool receive_one(struct port_socket *s, usec_t now)
 	if (n < 0)
 		return errno == EINTR || errno == ENETDOWN; /* ENETDOWN is reported only once. */
 	switch (s->recv(io->responder, s->port->link.ifindex, buf, (size_t)n, now, &reply)) {
-	case RESPONDER_ANSWER:
+	case RESPONDER_REPLY:
 		frame_send(io, &reply);
 		break;
 	case RESPONDER_CLAIM:
-		claims_tell(io);
+		claims_deliver(io);
 		break;
 	default:
 		break; /* counted by the responder */

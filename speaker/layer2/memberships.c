@@ -16,20 +16,20 @@
 #define PER_SOCKET  100u
 #define SOCKETS_MAX 1024u
 
-struct holder {
+struct sock {
 	int fd;
 	unsigned n;
 };
 
 struct member {
 	struct ipv6_mreq req;
-	struct holder *holder; /* NULL while the join is pending */
+	struct sock *sock; /* NULL while the join is pending */
 };
 
 struct memberships {
 	struct table members; /* struct ipv6_mreq -> struct member */
-	struct holder *holders[SOCKETS_MAX];
-	size_t n_holders;
+	struct sock *socks[SOCKETS_MAX];
+	size_t n_socks;
 };
 
 struct memberships *memberships_new(void)
@@ -44,9 +44,9 @@ struct memberships *memberships_free(struct memberships *m)
 {
 	if (!m)
 		return NULL;
-	for (size_t i = 0; i < m->n_holders; i++) {
-		close(m->holders[i]->fd);
-		free(m->holders[i]);
+	for (size_t i = 0; i < m->n_socks; i++) {
+		close(m->socks[i]->fd);
+		free(m->socks[i]);
 	}
 	table_for_each (&m->members, e)
 		free(e->value);
@@ -55,24 +55,24 @@ struct memberships *memberships_free(struct memberships *m)
 	return NULL;
 }
 
-static int holder_get(struct memberships *m, struct holder **out)
+static int sock_get(struct memberships *m, struct sock **out)
 {
-	for (size_t i = 0; i < m->n_holders; i++) {
-		if (m->holders[i]->n < PER_SOCKET) {
-			*out = m->holders[i];
+	for (size_t i = 0; i < m->n_socks; i++) {
+		if (m->socks[i]->n < PER_SOCKET) {
+			*out = m->socks[i];
 			return 0;
 		}
 	}
-	if (m->n_holders == SOCKETS_MAX)
+	if (m->n_socks == SOCKETS_MAX)
 		return -ENOBUFS;
 	int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -errno;
-	struct holder *h = xcalloc(1, sizeof(*h));
+	struct sock *h = xcalloc(1, sizeof(*h));
 
 	h->fd = fd;
-	m->holders[m->n_holders++] = h;
+	m->socks[m->n_socks++] = h;
 	*out = h;
 	return 0;
 }
@@ -87,18 +87,18 @@ static struct ipv6_mreq request_of(unsigned ifindex, const struct ip *group)
 
 static int member_join(struct memberships *m, struct member *member)
 {
-	struct holder *h = NULL;
+	struct sock *h = NULL;
 	int r;
 
-	if (member->holder)
+	if (member->sock)
 		return 0;
-	r = holder_get(m, &h);
+	r = sock_get(m, &h);
 	if (r < 0)
 		return r;
 	assert(h);
 	if (setsockopt(h->fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &member->req, sizeof(member->req)) < 0)
 		return -errno;
-	member->holder = h;
+	member->sock = h;
 	h->n++;
 	return 0;
 }
@@ -130,11 +130,11 @@ void memberships_leave(struct memberships *m, unsigned ifindex, const struct ip 
 	struct ipv6_mreq req = request_of(ifindex, group);
 	_cleanup_free_ struct member *member = table_del_n(&m->members, &req, sizeof(req));
 
-	if (!member || !member->holder)
+	if (!member || !member->sock)
 		return;
 	/*
 	 * Leave even if the interface was deleted, because the socket still holds the membership.
 	 */
-	setsockopt(member->holder->fd, IPPROTO_IPV6, IPV6_LEAVE_GROUP, &req, sizeof(req));
-	member->holder->n--;
+	setsockopt(member->sock->fd, IPPROTO_IPV6, IPV6_LEAVE_GROUP, &req, sizeof(req));
+	member->sock->n--;
 }

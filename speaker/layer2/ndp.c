@@ -55,7 +55,7 @@ static uint16_t icmp6_checksum(const uint8_t src[16], const uint8_t dst[16], con
 
 static const char *options_decode(struct ndp_packet *pkt, struct rd *r)
 {
-	uint8_t wanted = pkt->type == NDP_SOLICIT ? OPT_SOURCE_LLA : OPT_TARGET_LLA;
+	uint8_t desired = pkt->type == NDP_SOLICIT ? OPT_SOURCE_LLA : OPT_TARGET_LLA;
 
 	while (rd_left(r) > 0) {
 		uint8_t type = rd_u8(r), units = rd_u8(r);
@@ -66,7 +66,7 @@ static const char *options_decode(struct ndp_packet *pkt, struct rd *r)
 
 		if (r->bad)
 			return "bad option length";
-		if (type != wanted || units != 1 || pkt->has_lla)
+		if (type != desired || units != 1 || pkt->has_lla)
 			continue;
 		rd_copy(&value, pkt->lla.b, MAC_LEN);
 		pkt->has_lla = true;
@@ -110,7 +110,7 @@ static const char *addresses_check(const struct ndp_packet *p)
 	}
 	if (p->type == NDP_ADVERTISE && ip_is_multicast(&p->dst) && (p->flags & NDP_FLAG_SOLICITED))
 		return "solicited advertisement to a multicast address";
-	if (p->has_lla && !mac_is_station(&p->lla))
+	if (p->has_lla && !mac_is_unicast(&p->lla))
 		return "bad link-layer address";
 	return NULL;
 }

@@ -12,12 +12,12 @@
 #include "metallb/xalloc.h"
 #include "speaker/layer2/question.h"
 
-#define ASK_ROUNDS    2
-#define ASK_INTERVAL  (100 * USEC_PER_MSEC)
-#define STATIONS_MAX  16 /* cached classifications */
-#define CLAIMANTS_MAX 4  /* replying neighbors tracked per VIP */
-#define NEAR          3  /* test IPs near the VIP, to detect proxy ARP */
-#define WITNESSES     (NEAR + 1)
+#define CLASSIFY_ROUNDS   2
+#define CLASSIFY_INTERVAL (100 * USEC_PER_MSEC)
+#define NEIGHBORS_MAX     16 /* cached classifications */
+#define CLAIMANTS_MAX     4  /* replying neighbors tracked per VIP */
+#define NEARBY_IPS        3  /* test IPs near the VIP, to detect proxy ARP */
+#define TEST_IPS          (NEARBY_IPS + 1)
 
 struct task {
 	struct deadline deadline; /* first member */
@@ -25,18 +25,18 @@ struct task {
 	unsigned rounds_left, at; /* remaining rounds; position in the current round */
 };
 
-enum kind { BEING_ASKED, HOST, ROUTER, NODE };
+enum kind { UNCLASSIFIED, HOST, ROUTER, NODE };
 
-struct station {
+struct neighbor {
 	struct task task; /* first member */
 	bool used;
 	struct mac mac;
 	unsigned ifindex;
 	enum kind kind;
-	usec_t judged_at;               /* when the classification finished or will finish */
-	struct ip witnesses[WITNESSES]; /* unused test IPs; the last is off-link */
-	bool answered[WITNESSES], is_node;
-	unsigned users; /* probes that reference this neighbor */
+	usec_t classified_at;         /* when the classification finished or will finish */
+	struct ip test_ips[TEST_IPS]; /* unused test IPs; the last is off-link */
+	bool replied[TEST_IPS], is_node;
+	unsigned refs; /* probes that reference this neighbor */
 };
 
 struct probe {
@@ -45,7 +45,7 @@ struct probe {
 	usec_t started;
 	unsigned *ifindexes;
 	size_t n_ifindexes;
-	struct station *claimants[CLAIMANTS_MAX]; /* NULL if the neighbor table was full */
+	struct neighbor *claimants[CLAIMANTS_MAX]; /* NULL if the neighbor table was full */
 	size_t n_claimants;
 	struct mac mac; /* the last claimant that could not be classified */
 	unsigned ifindex;
@@ -61,7 +61,7 @@ struct probes {
 	const struct random_source *random;
 	struct deadlines deadlines;
 	struct table running; /* struct ip -> struct probe */
-	struct station stations[STATIONS_MAX];
+	struct neighbor neighbors[NEIGHBORS_MAX];
 	struct node_address *nodes;
 	size_t n_nodes;
 	struct table node_set; /* struct ip -> struct node_address */
@@ -84,7 +84,7 @@ static void probe_free(struct probes *p, struct probe *probe)
 	deadlines_set(&p->deadlines, &probe->task.deadline, USEC_NEVER);
 	for (size_t i = 0; i < probe->n_claimants; i++)
 		if (probe->claimants[i])
-			probe->claimants[i]->users--;
+			probe->claimants[i]->refs--;
 	free(probe->ifindexes);
 	free(probe);
 }
@@ -124,10 +124,10 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n)
 {
-	size_t kept = n < PROBE_NODES_MAX ? n : PROBE_NODES_MAX;
-	struct node_address *list = xcalloc(kept + 1, sizeof(*list));
+	size_t count = n < PROBE_NODES_MAX ? n : PROBE_NODES_MAX;
+	struct node_address *list = xcalloc(count + 1, sizeof(*list));
 
-	for (size_t i = 0; i < kept; i++) {
+	for (size_t i = 0; i < count; i++) {
 		const struct node_address *old =
 			table_find_n(&p->node_set, &nodes[i], sizeof(*nodes));
 
@@ -136,14 +136,14 @@ void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n)
 			list[i].mac = old->mac;
 	}
 	table_fini(&p->node_set);
-	for (size_t i = 0; i < kept; i++)
+	for (size_t i = 0; i < count; i++)
 		table_set_n(&p->node_set, &list[i].ip, sizeof(list[i].ip), &list[i]);
 	free(p->nodes);
 	p->nodes = list;
-	p->n_nodes = kept;
+	p->n_nodes = count;
 }
 
-bool probes_know_node(const struct probes *p, const struct mac *mac)
+bool probes_is_node_mac(const struct probes *p, const struct mac *mac)
 {
 	for (size_t i = 0; i < p->n_nodes; i++)
 		if (mac_eq(&p->nodes[i].mac, mac))
@@ -155,7 +155,7 @@ bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *ou
 {
 	const struct node_address *node = table_find_n(&p->node_set, ip, sizeof(*ip));
 
-	if (!node || !mac_is_station(&node->mac))
+	if (!node || !mac_is_unicast(&node->mac))
 		return false;
 	*out = node->mac;
 	return true;
@@ -167,13 +167,13 @@ bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *ou
  * Chooses test IPs that are probably unused: random ones near the VIP, because a router may proxy
  * only one subnet, and one from a documentation range (RFC 5737, RFC 3849).
  */
-static void witnesses_choose(struct probes *p, const struct ip *ip, struct ip out[WITNESSES])
+static void test_ips_choose(struct probes *p, const struct ip *ip, struct ip out[TEST_IPS])
 {
 	static const uint8_t far_v4[][3] = {{192, 0, 2}, {198, 51, 100}, {203, 0, 113}};
 	static const uint8_t far_v6[] = {0x20, 0x01, 0x0d, 0xb8};
-	uint8_t shift = (uint8_t)(1 + random_below(p->random, 60)), *far = out[NEAR].b;
+	uint8_t shift = (uint8_t)(1 + random_below(p->random, 60)), *far = out[NEARBY_IPS].b;
 
-	for (size_t i = 0; i < WITNESSES; i++) {
+	for (size_t i = 0; i < TEST_IPS; i++) {
 		out[i] = *ip;
 		if (ip->family == IP_V6)
 			p->random->fill(p->random->user, &out[i].b[8], 8);
@@ -188,72 +188,72 @@ static void witnesses_choose(struct probes *p, const struct ip *ip, struct ip ou
 	}
 }
 
-static struct station *station_find(struct probes *p, const struct mac *mac, unsigned ifindex)
+static struct neighbor *neighbor_find(struct probes *p, const struct mac *mac, unsigned ifindex)
 {
-	for (size_t i = 0; i < STATIONS_MAX; i++)
-		if (p->stations[i].used && p->stations[i].ifindex == ifindex &&
-		    mac_eq(&p->stations[i].mac, mac))
-			return &p->stations[i];
+	for (size_t i = 0; i < NEIGHBORS_MAX; i++)
+		if (p->neighbors[i].used && p->neighbors[i].ifindex == ifindex &&
+		    mac_eq(&p->neighbors[i].mac, mac))
+			return &p->neighbors[i];
 	return NULL;
 }
 
 /* Returns a free slot, else the oldest classified neighbor that no probe references, or NULL. */
-static struct station *station_place(struct probes *p)
+static struct neighbor *neighbor_slot(struct probes *p)
 {
-	struct station *best = NULL;
+	struct neighbor *best = NULL;
 
-	for (size_t i = 0; i < STATIONS_MAX; i++) {
-		struct station *s = &p->stations[i];
+	for (size_t i = 0; i < NEIGHBORS_MAX; i++) {
+		struct neighbor *s = &p->neighbors[i];
 
 		if (!s->used)
 			return s;
-		if (s->users == 0 && s->kind != BEING_ASKED &&
-		    (!best || s->judged_at < best->judged_at))
+		if (s->refs == 0 && s->kind != UNCLASSIFIED &&
+		    (!best || s->classified_at < best->classified_at))
 			best = s;
 	}
 	return best;
 }
 
 /* Returns the neighbor and classifies it unless the result is cached. NULL if the table is full. */
-static struct station *station_get(struct probes *p, const struct ip *ip, const struct mac *mac,
-				   unsigned ifindex, usec_t now)
+static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, const struct mac *mac,
+				     unsigned ifindex, usec_t now)
 {
-	struct station *s = station_find(p, mac, ifindex);
+	struct neighbor *s = neighbor_find(p, mac, ifindex);
 
-	if (s &&
-	    (s->kind == BEING_ASKED || s->users > 0 || now - s->judged_at <= PROBE_STATION_KNOWN))
+	if (s && (s->kind == UNCLASSIFIED || s->refs > 0 ||
+		  now - s->classified_at <= PROBE_NEIGHBOR_TTL))
 		return s;
 	if (!s)
-		s = station_place(p);
+		s = neighbor_slot(p);
 	if (!s)
 		return NULL;
-	*s = (struct station){
-		.task = {.rounds_left = ASK_ROUNDS},
+	*s = (struct neighbor){
+		.task = {.rounds_left = CLASSIFY_ROUNDS},
 		.used = true,
 		.mac = *mac,
 		.ifindex = ifindex,
-		.kind = BEING_ASKED,
-		.judged_at = now + PROBE_JUDGE,
+		.kind = UNCLASSIFIED,
+		.classified_at = now + PROBE_CLASSIFY_TIME,
 	};
-	witnesses_choose(p, ip, s->witnesses);
+	test_ips_choose(p, ip, s->test_ips);
 	deadlines_set(&p->deadlines, &s->task.deadline, now);
 	return s;
 }
 
-static bool answers_for_all(const struct station *s)
+static bool is_proxy_arp(const struct neighbor *s)
 {
 	unsigned near = 0;
 
-	for (size_t i = 0; i < NEAR; i++)
-		near += s->answered[i];
+	for (size_t i = 0; i < NEARBY_IPS; i++)
+		near += s->replied[i];
 	/* A host may really own a nearby IPv4 address, so require replies for all of them. */
-	return s->answered[NEAR] || near >= (s->witnesses[0].family == IP_V6 ? 1 : NEAR);
+	return s->replied[NEARBY_IPS] || near >= (s->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
 }
 
-static void station_judge(struct probes *p, struct station *s, usec_t now)
+static void neighbor_classify(struct probes *p, struct neighbor *s, usec_t now)
 {
-	s->kind = s->is_node ? NODE : answers_for_all(s) ? ROUTER : HOST;
-	s->judged_at = now;
+	s->kind = s->is_node ? NODE : is_proxy_arp(s) ? ROUTER : HOST;
+	s->classified_at = now;
 	deadlines_set(&p->deadlines, &s->task.deadline, USEC_NEVER);
 	if (s->kind != HOST)
 		return;
@@ -272,25 +272,25 @@ static void station_judge(struct probes *p, struct station *s, usec_t now)
 static void claimant_add(struct probes *p, struct probe *probe, const struct mac *mac,
 			 unsigned ifindex, usec_t now)
 {
-	struct station *s;
+	struct neighbor *s;
 
 	if (probe->n_claimants == CLAIMANTS_MAX)
 		return;
-	s = station_get(p, &probe->ip, mac, ifindex, now);
+	s = neighbor_get(p, &probe->ip, mac, ifindex, now);
 	for (size_t i = 0; i < probe->n_claimants; i++)
 		if (probe->claimants[i] == s)
 			return;
 	probe->claimants[probe->n_claimants++] = s;
 	if (s) {
-		s->users++;
+		s->refs++;
 		return;
 	}
 	probe->mac = *mac;
 	probe->ifindex = ifindex;
 }
 
-void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
-		  usec_t now)
+void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
+		    usec_t now)
 {
 	struct node_address *node = table_find_n(&p->node_set, ip, sizeof(*ip));
 	struct probe *probe;
@@ -302,13 +302,13 @@ void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, 
 	probe = table_find_n(&p->running, ip, sizeof(*ip));
 	if (probe)
 		claimant_add(p, probe, mac, ifindex, now);
-	struct station *s = station_find(p, mac, ifindex);
+	struct neighbor *s = neighbor_find(p, mac, ifindex);
 
-	if (!s || s->kind != BEING_ASKED)
+	if (!s || s->kind != UNCLASSIFIED)
 		return;
 	s->is_node |= node != NULL;
-	for (size_t i = 0; i < WITNESSES; i++)
-		s->answered[i] |= ip_eq(&s->witnesses[i], ip);
+	for (size_t i = 0; i < TEST_IPS; i++)
+		s->replied[i] |= ip_eq(&s->test_ips[i], ip);
 }
 
 /* ---- requests ---- */
@@ -317,42 +317,42 @@ void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, 
  * Node IPs are solicited from the link-local address, because a probe from :: could make the node's
  * own duplicate address detection fail.
  */
-static void ask(const struct responder_link *link, const struct ip *ip, bool is_probe,
-		struct l2_frame *out)
+static void request_build(const struct responder_link *link, const struct ip *ip, bool is_probe,
+			  struct l2_frame *out)
 {
-	struct ip nobody = {.family = ip->family};
+	struct ip unspecified = {.family = ip->family};
 	bool from_own = !is_probe && ip->family == IP_V6;
 
-	question_fill(link, from_own ? &link->link_local : &nobody, ip, NULL, out);
+	l2_request_build(link, from_own ? &link->link_local : &unspecified, ip, NULL, out);
 }
 
 /* ---- scheduling ---- */
 
-static void result_add(struct probes *p, const struct probe *probe, bool taken,
+static void result_add(struct probes *p, const struct probe *probe, bool in_use,
 		       const struct mac *mac, unsigned ifindex)
 {
 	ARRAY_GROW(p->results, p->n_results, p->cap_results);
 	p->results[p->n_results++] = (struct responder_probe){
-		.ip = probe->ip, .taken = taken, .mac = *mac, .ifindex = ifindex};
+		.ip = probe->ip, .in_use = in_use, .mac = *mac, .ifindex = ifindex};
 }
 
 /* Outputs the result after the last round, or waits until the claimants are classified. */
 static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 {
 	usec_t wait = 0;
-	const struct station *host = NULL;
+	const struct neighbor *host = NULL;
 	bool unknown = false;
 
 	for (size_t i = 0; i < probe->n_claimants; i++) {
-		const struct station *s = probe->claimants[i];
+		const struct neighbor *s = probe->claimants[i];
 
 		unknown |= !s;
 		if (s && s->kind == HOST)
 			host = s;
-		if (s && s->kind == BEING_ASKED && s->judged_at > wait)
-			wait = s->judged_at;
+		if (s && s->kind == UNCLASSIFIED && s->classified_at > wait)
+			wait = s->classified_at;
 	}
-	if (!host && wait > 0) { /* station_judge() may resume the probe earlier. */
+	if (!host && wait > 0) { /* neighbor_classify() may resume the probe earlier. */
 		deadlines_set(&p->deadlines, &probe->task.deadline, wait > now ? wait : now + 1);
 		return;
 	}
@@ -363,51 +363,52 @@ static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 }
 
 /* Builds the next request of the current round. Returns false when the round is complete. */
-static bool probe_ask(struct probe *probe, const struct responder_link *links, size_t n,
-		      struct l2_frame *out)
+static bool probe_next_request(struct probe *probe, const struct responder_link *links, size_t n,
+			       struct l2_frame *out)
 {
 	while (probe->task.at < probe->n_ifindexes) {
 		unsigned ifindex = probe->ifindexes[probe->task.at++];
-		const struct responder_link *link = question_link(links, n, ifindex, &probe->ip);
+		const struct responder_link *link = l2_request_link(links, n, ifindex, &probe->ip);
 
 		if (!link)
 			continue;
-		ask(link, &probe->ip, true, out);
+		request_build(link, &probe->ip, true, out);
 		return true;
 	}
 	return false;
 }
 
-static bool station_ask(struct probes *p, struct station *s, const struct responder_link *links,
-			size_t n, struct l2_frame *out)
+static bool neighbor_next_request(struct probes *p, struct neighbor *s,
+				  const struct responder_link *links, size_t n,
+				  struct l2_frame *out)
 {
-	while (s->task.at < WITNESSES + p->n_nodes) {
+	while (s->task.at < TEST_IPS + p->n_nodes) {
 		unsigned at = s->task.at++;
 		const struct ip *ip =
-			at < WITNESSES ? &s->witnesses[at] : &p->nodes[at - WITNESSES].ip;
-		const struct responder_link *link = question_link(links, n, s->ifindex, ip);
+			at < TEST_IPS ? &s->test_ips[at] : &p->nodes[at - TEST_IPS].ip;
+		const struct responder_link *link = l2_request_link(links, n, s->ifindex, ip);
 
 		if (!link)
 			continue;
-		ask(link, ip, at < WITNESSES, out);
+		request_build(link, ip, at < TEST_IPS, out);
 		return true;
 	}
 	return false;
 }
 
 /* Finishes a round and returns the task's next deadline. */
-static usec_t round_over(struct task *t, usec_t now)
+static usec_t round_finish(struct task *t, usec_t now)
 {
 	const struct probe *probe = (const struct probe *)t;
-	const struct station *s = (const struct station *)t;
+	const struct neighbor *s = (const struct neighbor *)t;
 
 	t->at = 0;
 	t->rounds_left--;
 	if (!t->is_probe)
-		return t->rounds_left > 0 ? now + ASK_INTERVAL : s->judged_at;
+		return t->rounds_left > 0 ? now + CLASSIFY_INTERVAL : s->classified_at;
 	if (t->rounds_left > 0)
 		return probe->started + (PROBE_ROUNDS - t->rounds_left) * PROBE_INTERVAL;
-	return probe->started + PROBE_LISTEN;
+	return probe->started + PROBE_REPLY_TIMEOUT;
 }
 
 bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,
@@ -422,13 +423,14 @@ bool probes_output(struct probes *p, const struct responder_link *links, size_t 
 			if (t->is_probe)
 				probe_conclude(p, (struct probe *)t, now);
 			else
-				station_judge(p, (struct station *)t, now);
+				neighbor_classify(p, (struct neighbor *)t, now);
 			continue;
 		}
-		if (t->is_probe ? probe_ask((struct probe *)t, links, n_links, out)
-				: station_ask(p, (struct station *)t, links, n_links, out))
+		if (t->is_probe
+			    ? probe_next_request((struct probe *)t, links, n_links, out)
+			    : neighbor_next_request(p, (struct neighbor *)t, links, n_links, out))
 			return true;
-		deadlines_set(&p->deadlines, d, round_over(t, now));
+		deadlines_set(&p->deadlines, d, round_finish(t, now));
 	}
 	return false;
 }

@@ -11,13 +11,13 @@
 
 #include "speaker/layer2/responder.h"
 
-#define PROBE_ROUNDS   3
-#define PROBE_INTERVAL (200 * USEC_PER_MSEC)
-#define PROBE_LISTEN   (700 * USEC_PER_MSEC) /* reply timeout, from the first probe */
-#define PROBE_JUDGE    (300 * USEC_PER_MSEC) /* time to classify a host that replies */
+#define PROBE_ROUNDS        3
+#define PROBE_INTERVAL      (200 * USEC_PER_MSEC)
+#define PROBE_REPLY_TIMEOUT (700 * USEC_PER_MSEC) /* reply timeout, from the first probe */
+#define PROBE_CLASSIFY_TIME (300 * USEC_PER_MSEC) /* time to classify a host that replies */
 
-#define PROBE_STATION_KNOWN (60 * USEC_PER_SEC) /* lifetime of a classification */
-#define PROBE_NODES_MAX     1024                /* maximum number of node IPs */
+#define PROBE_NEIGHBOR_TTL (60 * USEC_PER_SEC) /* lifetime of a classification */
+#define PROBE_NODES_MAX    1024                /* maximum number of node IPs */
 
 struct probes;
 
@@ -30,12 +30,12 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 /* Sets the cluster's node IPs. Copies at most PROBE_NODES_MAX. */
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 /* Reports whether the MAC address was the last one seen for any node IP. */
-bool probes_know_node(const struct probes *p, const struct mac *mac);
+bool probes_is_node_mac(const struct probes *p, const struct mac *mac);
 /* See responder_node_mac(). */
 bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
-void probes_heard(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
-		  usec_t now);
+void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
+		    usec_t now);
 
 /* Builds the next frame to send. Returns false if none is due. */
 bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,

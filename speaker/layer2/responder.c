@@ -15,7 +15,7 @@ struct responder *responder_new(const struct responder_options *opt)
 
 	r->opt = *opt;
 	r->probes = probes_new(opt->random);
-	r->uplinks = uplinks_new(opt->uplink, opt->random);
+	r->uplinks = uplinks_new(opt->uplink_timeout, opt->random);
 	table_init(&r->addresses);
 	table_init(&r->counts);
 	table_init(&r->groups);
@@ -62,7 +62,7 @@ const struct responder_link *responder_find_link(const struct responder *r, unsi
 	return NULL;
 }
 
-bool link_carries(const struct responder_link *link, enum ip_family family)
+bool link_has_family(const struct responder_link *link, enum ip_family family)
 {
 	return family == IP_V4 ? link->arp : link->ndp;
 }
@@ -105,7 +105,7 @@ void responder_link_set(struct responder *r, const struct responder_link *link, 
 	table_for_each (&r->addresses, e) {
 		struct address *addr = e->value;
 
-		if (link_carries(link, addr->ip.family) && address_allows(addr, link) &&
+		if (link_has_family(link, addr->ip.family) && address_allows(addr, link) &&
 		    addr->announcing)
 			burst_start(r, addr, now);
 	}
@@ -160,7 +160,7 @@ static struct address *address_get(struct responder *r, const struct ip *ip)
 void responder_set(struct responder *r, const struct responder_entry *entry, usec_t now)
 {
 	struct address *addr = address_get(r, &entry->ip), old = *addr;
-	struct arena *a = arena_new_for(entry->interfaces.n * 2 * LINK_NAME_MAX + 1);
+	struct arena *a = arena_new_sized(entry->interfaces.n * 2 * LINK_NAME_MAX + 1);
 	bool gained = false;
 
 	addr->arena = a;
@@ -174,11 +174,11 @@ void responder_set(struct responder *r, const struct responder_entry *entry, use
 		bool after = address_allows(addr, &r->links[i]);
 
 		r->groups_dirty |= before != after;
-		gained |= after && !before && link_carries(&r->links[i], addr->ip.family);
+		gained |= after && !before && link_has_family(&r->links[i], addr->ip.family);
 	}
 	arena_free(old.arena);
 	if (!addr->announcing)
-		burst_forget(r, addr);
+		burst_cancel(r, addr);
 	else if (gained || !old.announcing)
 		burst_start(r, addr, now);
 }
@@ -190,7 +190,7 @@ void responder_stop_announcing(struct responder *r, const struct ip *ip)
 	if (!addr)
 		return;
 	addr->announcing = false;
-	burst_forget(r, addr);
+	burst_cancel(r, addr);
 }
 
 void responder_remove(struct responder *r, const struct ip *ip)
@@ -199,30 +199,30 @@ void responder_remove(struct responder *r, const struct ip *ip)
 
 	if (!addr)
 		return;
-	burst_forget(r, addr);
+	burst_cancel(r, addr);
 	address_free(addr);
 	r->groups_dirty = true;
 }
 
 /* ---- probes and requests ---- */
 
-void responder_probe(struct responder *r, const struct responder_entry *where, usec_t now)
+void responder_probe(struct responder *r, const struct responder_entry *entry, usec_t now)
 {
 	unsigned *ifindexes = xcalloc(r->n_links, sizeof(*ifindexes));
 	size_t n = 0;
 
 	for (size_t i = 0; i < r->n_links; i++)
-		if (link_carries(&r->links[i], where->ip.family) &&
-		    names_allow(where->all_interfaces, &where->interfaces, &r->links[i]))
+		if (link_has_family(&r->links[i], entry->ip.family) &&
+		    names_allow(entry->all_interfaces, &entry->interfaces, &r->links[i]))
 			ifindexes[n++] = r->links[i].ifindex;
-	probes_start(r->probes, &where->ip, ifindexes, n, now);
+	probes_start(r->probes, &entry->ip, ifindexes, n, now);
 	free(ifindexes);
 }
 
-void responder_ask(struct responder *r, const struct responder_question *q)
+void responder_send_request(struct responder *r, const struct responder_request *q)
 {
-	if (r->n_questions < RESPONDER_QUESTIONS_MAX)
-		r->questions[r->n_questions++] = *q;
+	if (r->n_requests < RESPONDER_REQUESTS_MAX)
+		r->requests[r->n_requests++] = *q;
 }
 
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n)
@@ -245,7 +245,7 @@ bool responder_node_mac(const struct responder *r, const struct ip *node_ip, str
 void responder_set_gateways(struct responder *r, const struct responder_gateway *gateways, size_t n,
 			    usec_t now)
 {
-	uplinks_set(r->uplinks, gateways, r->opt.uplink > 0 ? n : 0, now);
+	uplinks_set(r->uplinks, gateways, r->opt.uplink_timeout > 0 ? n : 0, now);
 }
 
 enum responder_uplink responder_uplink(const struct responder *r, unsigned ifindex)

@@ -19,14 +19,14 @@
 
 struct responder;
 
-#define LINK_NAME_MAX         16
-#define RESPONDER_ROUNDS      5 /* rounds of announcements per burst */
-#define RESPONDER_INTERVAL    (1100 * USEC_PER_MSEC)
-#define RESPONDER_REFRESH     (180 * USEC_PER_SEC) /* default; jittered by +/-25% */
-#define RESPONDER_CLAIMS_MAX  64
-#define RESPONDER_DEFEND_EACH (10 * USEC_PER_SEC)
+#define LINK_NAME_MAX             16
+#define RESPONDER_ROUNDS          5 /* rounds of announcements per burst */
+#define RESPONDER_INTERVAL        (1100 * USEC_PER_MSEC)
+#define RESPONDER_REFRESH         (180 * USEC_PER_SEC) /* default; jittered by +/-25% */
+#define RESPONDER_CLAIMS_MAX      64
+#define RESPONDER_DEFEND_INTERVAL (10 * USEC_PER_SEC)
 
-#define RESPONDER_QUESTIONS_MAX 16
+#define RESPONDER_REQUESTS_MAX 16
 
 /* A usable interface, as returned by links_usable_next(). */
 struct responder_link {
@@ -40,8 +40,8 @@ struct responder_link {
 };
 
 struct responder_options {
-	usec_t refresh; /* interval of periodic announcements; 0 disables them */
-	usec_t uplink;  /* approximate gateway timeout; 0 disables the uplink check */
+	usec_t refresh_interval; /* interval of periodic announcements; 0 disables them */
+	usec_t uplink_timeout;   /* approximate gateway timeout; 0 disables the uplink check */
 	const struct random_source *random;
 };
 
@@ -70,32 +70,32 @@ void responder_stop_announcing(struct responder *r, const struct ip *ip);
 void responder_remove(struct responder *r, const struct ip *ip);
 /* Returns the MAC address last seen for one of the IPs of responder_set_nodes(). */
 bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out);
-/* Reannounces every owned VIP, each after a random delay of up to `spread` (at most 60 s). */
-void responder_burst_all(struct responder *r, usec_t now, usec_t spread);
+/* Reannounces every owned VIP, each after a random delay of up to `jitter` (at most 60 s). */
+void responder_burst_all(struct responder *r, usec_t now, usec_t jitter);
 /* Reannounces one VIP if this node owns it. */
 void responder_burst(struct responder *r, const struct ip *ip, usec_t now);
 
-enum responder_verdict {
-	RESPONDER_ANSWER,
+enum responder_result {
+	RESPONDER_REPLY,
 	RESPONDER_MALFORMED,
-	RESPONDER_NOT_A_QUESTION,
+	RESPONDER_NOT_A_REQUEST,
 	RESPONDER_OTHER_DESTINATION,
 	RESPONDER_OTHER_IP,
 	RESPONDER_OTHER_INTERFACE,
 	RESPONDER_NO_SENDER, /* a solicitation without a source link-layer address option */
 	RESPONDER_OWN,       /* sent by this node */
 	RESPONDER_CLAIM,     /* Another host claims one of this node's VIPs. */
-	RESPONDER_VERDICT_COUNT
+	RESPONDER_RESULT_COUNT
 };
 
-/* Handle a received frame. If the result is RESPONDER_ANSWER, the caller sends *reply. */
-enum responder_verdict responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
-					  size_t len, usec_t now, struct l2_frame *reply);
-enum responder_verdict responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
-					  size_t len, usec_t now, struct l2_frame *reply);
-/* Returns the drop reason as a metric label, such as "malformed", or "" for RESPONDER_ANSWER. */
-const char *responder_verdict_text(enum responder_verdict v);
-uint64_t responder_verdict_count(const struct responder *r, enum responder_verdict v);
+/* Handle a received frame. If the result is RESPONDER_REPLY, the caller sends *reply. */
+enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
+					 size_t len, usec_t now, struct l2_frame *reply);
+enum responder_result responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
+					 size_t len, usec_t now, struct l2_frame *reply);
+/* Returns the drop reason as a metric label, such as "malformed", or "" for RESPONDER_REPLY. */
+const char *responder_result_text(enum responder_result v);
+uint64_t responder_result_count(const struct responder *r, enum responder_result v);
 
 /* Builds the next announcement, probe or request to send. Returns false if none is due. */
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out);
@@ -120,8 +120,9 @@ struct responder_claim {
 /* Dequeues a claim, or returns false. Claims beyond RESPONDER_CLAIMS_MAX are dropped. */
 bool responder_claim_next(struct responder *r, struct responder_claim *out);
 /*
- * Defends a VIP with one announcement, at most once per RESPONDER_DEFEND_EACH (RFC 5227, section
- * 2.4). Does nothing if the claim is from a cluster node, or the VIP is proxied or being released.
+ * Defends a VIP with one announcement, at most once per RESPONDER_DEFEND_INTERVAL (RFC 5227,
+ * section 2.4). Does nothing if the claim is from a cluster node, or the VIP is proxied or being
+ * released.
  */
 void responder_defend(struct responder *r, const struct responder_claim *claim);
 
@@ -129,27 +130,27 @@ void responder_defend(struct responder *r, const struct responder_claim *claim);
  * Starts a conflict probe for a VIP on the entry's interfaces. responder_probe_next() returns the
  * result within a second.
  */
-void responder_probe(struct responder *r, const struct responder_entry *where, usec_t now);
+void responder_probe(struct responder *r, const struct responder_entry *entry, usec_t now);
 /* Sets the cluster's node IPs (copied). A reply from a node is not a conflict. */
 void responder_set_nodes(struct responder *r, const struct ip *nodes, size_t n);
 struct responder_probe {
 	struct ip ip;
-	bool taken;
-	struct mac mac; /* the conflicting host, if `taken` is set */
+	bool in_use;
+	struct mac mac; /* the conflicting host, if `in_use` is set */
 	unsigned ifindex;
 };
 bool responder_probe_next(struct responder *r, struct responder_probe *out);
 
 /* An ARP request or neighbor solicitation for `to`, with the source IP `from`. */
-struct responder_question {
+struct responder_request {
 	unsigned ifindex;
 	struct ip from, to;
 };
 /*
  * Queues a request, for example to resolve a node IP for responder_node_mac(). Requests beyond
- * RESPONDER_QUESTIONS_MAX are dropped.
+ * RESPONDER_REQUESTS_MAX are dropped.
  */
-void responder_ask(struct responder *r, const struct responder_question *q);
+void responder_send_request(struct responder *r, const struct responder_request *q);
 
 /* A default gateway. */
 struct responder_gateway {

@@ -25,7 +25,7 @@ struct address {
 struct group_member {
 	unsigned ifindex;
 	struct ip group;
-	bool wanted;
+	bool desired;
 };
 
 struct responder {
@@ -35,7 +35,7 @@ struct responder {
 	struct table addresses; /* struct ip -> struct address */
 	struct table counts;    /* struct ip -> struct responder_counts, never removed */
 	struct deadlines deadlines;
-	uint64_t verdicts[RESPONDER_VERDICT_COUNT];
+	uint64_t results[RESPONDER_RESULT_COUNT];
 
 	/* The VIP being announced, and the position in its round. */
 	struct address *sending;
@@ -50,8 +50,8 @@ struct responder {
 	struct probes *probes;
 	struct uplinks *uplinks;
 
-	struct responder_question questions[RESPONDER_QUESTIONS_MAX];
-	size_t n_questions;
+	struct responder_request requests[RESPONDER_REQUESTS_MAX];
+	size_t n_requests;
 
 	struct responder_claim claims[RESPONDER_CLAIMS_MAX];
 	size_t n_claims;
@@ -62,11 +62,11 @@ const struct responder_link *responder_find_link(const struct responder *r, unsi
 /* Reports whether the VIP may be announced on the link. */
 bool address_allows(const struct address *addr, const struct responder_link *link);
 /* Reports whether the link supports ARP (for IPv4) or NDP (for IPv6). */
-bool link_carries(const struct responder_link *link, enum ip_family family);
+bool link_has_family(const struct responder_link *link, enum ip_family family);
 /* Schedules a burst of announcements that starts no later than `at`. */
 void burst_start(struct responder *r, struct address *addr, usec_t at);
 /* Cancels all scheduled announcements of the VIP. */
-void burst_forget(struct responder *r, struct address *addr);
+void burst_cancel(struct responder *r, struct address *addr);
 void groups_fini(struct responder *r);
 
 #endif

@@ -3,16 +3,16 @@
 #include "metallb/xalloc.h"
 #include "speaker/layer2/question.h"
 
-#define ALONE_MAX 2 /* unicast requests before broadcasting, in case the MAC changed (VRRP) */
+#define UNICAST_TRIES 2 /* unicast requests before broadcasting, in case the MAC changed (VRRP) */
 
 struct gateway {
 	struct responder_gateway cfg;
 	usec_t next_at;
-	bool works, alive; /* has ever replied; is not considered dead */
+	bool ever_replied, alive; /* has ever replied; is not considered dead */
 	bool suspect;
-	struct mac mac;    /* valid if `works` is set */
-	unsigned asked;    /* requests since the last reply */
-	unsigned returned; /* consecutive replies while suspect or dead */
+	struct mac mac;      /* valid if `ever_replied` is set */
+	unsigned unanswered; /* requests since the last reply */
+	unsigned successes;  /* consecutive replies while suspect or dead */
 };
 
 struct uplinks {
@@ -27,7 +27,7 @@ struct uplinks *uplinks_new(usec_t timeout, const struct random_source *random)
 {
 	struct uplinks *u = xcalloc(1, sizeof(*u));
 
-	u->interval = timeout / UPLINK_MISSES;
+	u->interval = timeout / UPLINK_FALL;
 	u->random = random;
 	return u;
 }
@@ -67,36 +67,37 @@ void uplinks_set(struct uplinks *u, const struct responder_gateway *gateways, si
 	u->n = n;
 }
 
-void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac, unsigned ifindex)
+void uplinks_observe(struct uplinks *u, const struct ip *ip, const struct mac *mac,
+		     unsigned ifindex)
 {
 	struct gateway *g = u->n > 0 ? gateway_find(u, ifindex, ip) : NULL;
 
-	if (!g || g->asked == 0) /* Count at most one reply per request. */
+	if (!g || g->unanswered == 0) /* Count at most one reply per request. */
 		return;
-	u->changed |= !g->works;
-	g->asked = 0;
-	g->works = true;
+	u->changed |= !g->ever_replied;
+	g->unanswered = 0;
+	g->ever_replied = true;
 	g->mac = *mac;
 	if (!g->suspect)
 		return;
-	g->returned++;
-	if (g->returned == UPLINK_RETURN && !g->alive)
+	g->successes++;
+	if (g->successes == UPLINK_RISE && !g->alive)
 		g->alive = u->changed = true;
 	/* Nodes poll at different times. By now, all of them have seen the gateway recover. */
-	if (g->returned == 2 * UPLINK_RETURN) {
+	if (g->successes == 2 * UPLINK_RISE) {
 		g->suspect = false;
 		u->changed = true;
 	}
 }
 
 /* Updates the gateway's state from its unanswered requests, before the next one is sent. */
-static void gateway_judge(struct uplinks *u, struct gateway *g)
+static void gateway_evaluate(struct uplinks *u, struct gateway *g)
 {
-	if (g->asked > 0)
-		g->returned = 0;
-	if (g->works && !g->suspect && g->asked >= UPLINK_MISSES / 2)
+	if (g->unanswered > 0)
+		g->successes = 0;
+	if (g->ever_replied && !g->suspect && g->unanswered >= UPLINK_FALL / 2)
 		g->suspect = u->changed = true;
-	if (!g->works || !g->alive || g->asked < UPLINK_MISSES)
+	if (!g->ever_replied || !g->alive || g->unanswered < UPLINK_FALL)
 		return;
 	g->alive = false;
 	u->changed = true;
@@ -111,18 +112,20 @@ bool uplinks_output(struct uplinks *u, const struct responder_link *links, size_
 
 		if (g->next_at > now)
 			continue;
-		gateway_judge(u, g);
+		gateway_evaluate(u, g);
 		g->next_at = now + u->interval -
 			     (usec_t)random_below(u->random, (uint32_t)(u->interval / 4) + 1);
-		link = question_link(links, n_links, g->cfg.ifindex, &g->cfg.ip);
+		link = l2_request_link(links, n_links, g->cfg.ifindex, &g->cfg.ip);
 		if (!link)
 			continue;
-		g->asked += g->asked < UPLINK_MISSES;
-		question_fill(link,
-			      ip_is_link_local(&g->cfg.ip) && g->cfg.ip.family == IP_V6
-				      ? &link->link_local
-				      : &g->cfg.from,
-			      &g->cfg.ip, g->works && g->asked <= ALONE_MAX ? &g->mac : NULL, out);
+		g->unanswered += g->unanswered < UPLINK_FALL;
+		l2_request_build(link,
+				 ip_is_link_local(&g->cfg.ip) && g->cfg.ip.family == IP_V6
+					 ? &link->link_local
+					 : &g->cfg.from,
+				 &g->cfg.ip,
+				 g->ever_replied && g->unanswered <= UNICAST_TRIES ? &g->mac : NULL,
+				 out);
 		return true;
 	}
 	return false;
@@ -144,7 +147,7 @@ enum responder_uplink uplinks_state(const struct uplinks *u, unsigned ifindex)
 	for (size_t i = 0; i < u->n; i++) {
 		const struct gateway *g = &u->gateways[i];
 
-		if (g->cfg.ifindex != ifindex || !g->works)
+		if (g->cfg.ifindex != ifindex || !g->ever_replied)
 			continue;
 		if (!g->suspect)
 			return RESPONDER_UPLINK_ALIVE;

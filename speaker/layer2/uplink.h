@@ -10,8 +10,8 @@
 
 #include "speaker/layer2/responder.h"
 
-#define UPLINK_MISSES 4 /* consecutive missed replies until a gateway is dead */
-#define UPLINK_RETURN 3 /* consecutive replies from dead to suspect, and again to alive */
+#define UPLINK_FALL 4 /* consecutive missed replies until a gateway is dead */
+#define UPLINK_RISE 3 /* consecutive replies from dead to suspect, and again to alive */
 
 struct uplinks;
 
@@ -22,7 +22,8 @@ struct uplinks *uplinks_free(struct uplinks *u);
 /* Replaces the gateways (copied). Those that remain keep their state. */
 void uplinks_set(struct uplinks *u, const struct responder_gateway *gateways, size_t n, usec_t now);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
-void uplinks_heard(struct uplinks *u, const struct ip *ip, const struct mac *mac, unsigned ifindex);
+void uplinks_observe(struct uplinks *u, const struct ip *ip, const struct mac *mac,
+		     unsigned ifindex);
 
 /* Builds the next request to send. Returns false if none is due. */
 bool uplinks_output(struct uplinks *u, const struct responder_link *links, size_t n_links,

@@ -59,10 +59,10 @@ static bool pattern_add(struct exclude *x, const char *text, struct err *err)
 		pcre2_compile((PCRE2_SPTR)text, PCRE2_ZERO_TERMINATED, PCRE2_UTF, &code, &at, NULL);
 
 	if (!p) {
-		char why[128] = "";
+		char reason[128] = "";
 
-		pcre2_get_error_message(code, (PCRE2_UCHAR *)why, sizeof(why));
-		return err_set(err, KEY ": pattern \"%s\": %s at %zu", text, why, at);
+		pcre2_get_error_message(code, (PCRE2_UCHAR *)reason, sizeof(reason));
+		return err_set(err, KEY ": pattern \"%s\": %s at %zu", text, reason, at);
 	}
 	ARRAY_GROW(x->patterns, x->n, x->cap);
 	x->patterns[x->n++] = p;

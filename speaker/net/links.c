@@ -96,7 +96,7 @@ static bool info_differs(const struct nl_event *a, const struct nl_event *b)
 {
 	return strcmp(a->name, b->name) != 0 || a->flags != b->flags || a->master != b->master ||
 	       a->has_mac != b->has_mac || memcmp(a->mac, b->mac, sizeof(a->mac)) != 0 ||
-	       a->hardware != b->hardware || a->parent != b->parent || a->in_vrf != b->in_vrf;
+	       a->link_type != b->link_type || a->parent != b->parent || a->in_vrf != b->in_vrf;
 }
 
 /* Records a failover on a link and on all links above it, such as a bridge on a VLAN on a bond. */
@@ -298,7 +298,7 @@ static bool is_in_subnet(const struct link_address *addr, const struct ip *ip)
 	return prefix_contains(&subnet, ip);
 }
 
-unsigned links_way(const struct links *l, const struct ip *ip)
+unsigned links_find_by_subnet(const struct links *l, const struct ip *ip)
 {
 	for (size_t i = 0; i < l->n; i++)
 		for (size_t k = 0; !l->items[i].excluded && k < l->items[i].n_addrs; k++)
@@ -319,16 +319,16 @@ static struct ip link_local_of(const struct link_ *link)
 }
 
 /* Reports whether the link is usable once it is up. */
-static bool link_is_fit(const struct link_ *link)
+static bool link_is_eligible(const struct link_ *link)
 {
 	return link->known && !link->excluded && (link->info.master == 0 || link->info.in_vrf) &&
 	       !(link->info.flags & IFF_NOARP) && link->info.has_mac &&
-	       link->info.hardware == ARPHRD_ETHER;
+	       link->info.link_type == ARPHRD_ETHER;
 }
 
 static bool link_is_usable(const struct link_ *link)
 {
-	return link_is_fit(link) && (link->info.flags & IFF_UP) &&
+	return link_is_eligible(link) && (link->info.flags & IFF_UP) &&
 	       (link->info.flags & IFF_LOWER_UP);
 }
 
@@ -359,9 +359,9 @@ static bool link_is_redundant(const struct links *l, const struct link_ *link)
 		if (other == link || segment_of(other) != segment_of(link) ||
 		    !link_is_usable(other))
 			continue;
-		int lead = segment_rank(other) - segment_rank(link);
+		int rank_diff = segment_rank(other) - segment_rank(link);
 
-		if (lead > 0 || (lead == 0 && other->info.ifindex < link->info.ifindex))
+		if (rank_diff > 0 || (rank_diff == 0 && other->info.ifindex < link->info.ifindex))
 			return true;
 	}
 	return false;
@@ -382,7 +382,7 @@ bool links_info_next(const struct links *l, size_t *pos, struct link_info *out)
 	while (*pos < l->n) {
 		const struct link_ *link = &l->items[(*pos)++];
 
-		if (!link_is_fit(link))
+		if (!link_is_eligible(link))
 			continue;
 		*out = (struct link_info){.ifindex = link->info.ifindex,
 					  .name = link->info.name,

@@ -54,7 +54,7 @@ bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, st
 bool links_address_is_up(const struct links *l, const struct ip *ip);
 bool links_has_address(const struct links *l, unsigned ifindex, const struct ip *ip);
 /* Returns the ifindex of a non-excluded interface with `ip` in one of its subnets, or 0. */
-unsigned links_way(const struct links *l, const struct ip *ip);
+unsigned links_find_by_subnet(const struct links *l, const struct ip *ip);
 const char *links_name(const struct links *l, unsigned ifindex); /* "" when unknown */
 bool links_has_ipv4(const struct links *l, unsigned ifindex);
 /* Returns the ifindex of the VRF that the interface belongs to, or 0. */

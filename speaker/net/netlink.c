@@ -31,7 +31,7 @@ struct netlink {
 	ev_io io;
 	ev_timer retry;
 	enum dump dump;
-	bool again; /* The current dump is inconsistent and must be repeated. */
+	bool dump_again; /* The current dump is inconsistent and must be repeated. */
 	unsigned seq;
 	uint8_t *buf;
 };
@@ -56,7 +56,7 @@ static void dump_request(struct netlink *nl, uint16_t type)
 
 static void dump_start(struct netlink *nl)
 {
-	nl->again = false;
+	nl->dump_again = false;
 	nl->dump = DUMP_LINKS;
 	links_dump_begin(nl->links);
 	dump_request(nl, RTM_GETLINK);
@@ -67,7 +67,7 @@ static bool dump_done(struct netlink *nl)
 {
 	if (nl->dump == DUMP_NONE)
 		return false;
-	if (nl->again) {
+	if (nl->dump_again) {
 		dump_start(nl);
 		return false;
 	}
@@ -82,7 +82,7 @@ static bool dump_done(struct netlink *nl)
 
 static bool event_handle(struct netlink *nl, const struct nl_event *e)
 {
-	nl->again |= e->interrupted;
+	nl->dump_again |= e->interrupted;
 	if (e->type == NL_DONE)
 		return dump_done(nl);
 	if (e->type == NL_ERROR && e->error != 0) {
@@ -127,7 +127,7 @@ static bool receive_one(struct netlink *nl, bool *changed, int *error)
 		if (nl->dump == DUMP_NONE)
 			dump_start(nl);
 		else
-			nl->again = true;
+			nl->dump_again = true;
 		return true;
 	}
 	*error = errno;
@@ -240,14 +240,14 @@ struct netlink *netlink_free(struct netlink *nl)
 bool netlink_gateway(unsigned ifindex, enum ip_family family, struct ip *gateway, struct ip *from)
 {
 	/* Documentation addresses (RFC 5737, RFC 3849) should match only the default route. */
-	static const struct ip far[] = {
+	static const struct ip off_link[] = {
 		{.family = IP_V4, .b = {192, 0, 2, 1}},
 		{.family = IP_V6, .b = {0x20, 0x01, 0x0d, 0xb8, [15] = 1}},
 	};
 	static const struct ip any = {0};
 	struct nl_event route;
 
-	if (!netlink_ask_route(&far[family == IP_V6], &any, ifindex, &route) ||
+	if (!netlink_get_route(&off_link[family == IP_V6], &any, ifindex, &route) ||
 	    route.ifindex != ifindex)
 		return false;
 	*gateway = route.gateway;

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 
-static ssize_t ask(struct mnl_socket *sock, uint8_t *buf)
+static ssize_t transact(struct mnl_socket *sock, uint8_t *buf)
 {
 	const struct nlmsghdr *head = (const void *)buf;
 	struct timeval limit = {.tv_sec = 1};
@@ -20,18 +20,18 @@ static ssize_t ask(struct mnl_socket *sock, uint8_t *buf)
 	    mnl_socket_bind(sock, 0, MNL_SOCKET_AUTOPID) < 0 ||
 	    mnl_socket_sendto(sock, head, head->nlmsg_len) < 0)
 		return -errno;
-	n = mnl_socket_recvfrom(sock, buf, NETLINK_ASK_MAX);
+	n = mnl_socket_recvfrom(sock, buf, NETLINK_REQUEST_MAX);
 	return n < 0 ? -errno : n;
 }
 
-ssize_t netlink_ask(uint8_t buf[NETLINK_ASK_MAX])
+ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX])
 {
 	struct mnl_socket *sock = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
 	ssize_t n;
 
 	if (!sock)
 		return -errno;
-	n = ask(sock, buf);
+	n = transact(sock, buf);
 	mnl_socket_close(sock);
 	return n;
 }
@@ -41,10 +41,10 @@ static void address_put(struct nlmsghdr *head, uint16_t type, const struct ip *i
 	mnl_attr_put(head, type, IP_BITS(ip->family) / 8, ip->b);
 }
 
-bool netlink_ask_route(const struct ip *to, const struct ip *from, unsigned oif,
+bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 		       struct nl_event *route)
 {
-	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_ASK_MAX] = {0};
+	_Alignas(struct nlmsghdr) uint8_t buf[NETLINK_REQUEST_MAX] = {0};
 	struct nlmsghdr *head = mnl_nlmsg_put_header(buf);
 	const uint8_t *p = buf;
 	const char *reason;
@@ -62,7 +62,7 @@ bool netlink_ask_route(const struct ip *to, const struct ip *from, unsigned oif,
 	}
 	if (oif)
 		mnl_attr_put_u32(head, RTA_OIF, oif);
-	ssize_t n = netlink_ask(buf);
+	ssize_t n = netlink_request(buf);
 	size_t len = n > 0 ? (size_t)n : 0;
 
 	return netlink_parse(&p, &len, route, &reason) && !reason && route->type == NL_ROUTE;

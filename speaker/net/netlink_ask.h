@@ -10,16 +10,16 @@
 
 #include "speaker/net/netlink_parse.h"
 
-#define NETLINK_ASK_MAX 4096
+#define NETLINK_REQUEST_MAX 4096
 
 /* Sends the request in `buf` and overwrites it with the reply. Returns its length or -errno. */
-ssize_t netlink_ask(uint8_t buf[NETLINK_ASK_MAX]);
+ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX]);
 
 /*
  * Looks up the route to `to`. `from` is the source IP or has the family IP_NONE, and `oif` is the
  * outgoing interface or 0. Returns false if there is no route or the lookup fails.
  */
-bool netlink_ask_route(const struct ip *to, const struct ip *from, unsigned oif,
+bool netlink_get_route(const struct ip *to, const struct ip *from, unsigned oif,
 		       struct nl_event *route);
 
 #endif

@@ -89,7 +89,7 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 		return "link without an ifindex";
 	e->ifindex = (unsigned)info.ifi_index;
 	e->flags = info.ifi_flags;
-	e->hardware = info.ifi_type;
+	e->link_type = info.ifi_type;
 	p += NLMSG_ALIGN(sizeof(info));
 	len -= NLMSG_ALIGN(sizeof(info));
 	while (attr_next(&p, &len, &a)) {

@@ -30,10 +30,10 @@ struct nl_event {
 	unsigned ifindex;
 	/* links */
 	char name[NL_NAME_MAX];
-	unsigned flags;    /* IFF_* */
-	uint16_t hardware; /* ARPHRD_* */
-	unsigned master;   /* ifindex, or 0 */
-	bool has_mac;      /* the link has a 6-byte MAC address */
+	unsigned flags;     /* IFF_* */
+	uint16_t link_type; /* ARPHRD_* */
+	unsigned master;    /* ifindex, or 0 */
+	bool has_mac;       /* the link has a 6-byte MAC address */
 	uint8_t mac[6];
 	unsigned parent;     /* ifindex of the underlying link; 0 if none or in another namespace */
 	bool in_vrf;         /* the master is a VRF device */

@@ -282,7 +282,7 @@ static void take(struct vip *v, const struct vip_input *in, bool from_active_pee
 
 static void apply(struct vip *v, const struct vip_input *in, struct step step, usec_t now)
 {
-	if (step.event == VIP_EV_ELECTED && in->refuse_conflict && v->usage != USAGE_FREE)
+	if (step.event == VIP_EV_ELECTED && in->yield_on_conflict && v->usage != USAGE_FREE)
 		step.event =
 			v->usage == USAGE_TAKEN ? VIP_EV_ELECTED_IN_USE : VIP_EV_ELECTED_UNVERIFIED;
 	enum vip_state next = vip_next_state(v->state, step.event);
@@ -291,7 +291,7 @@ static void apply(struct vip *v, const struct vip_input *in, struct step step, u
 	/* MetalLB speakers publish no claims, and a node that has resigned must not resume. */
 	if (v->elected && !is_claiming(next) && (in->hash_only || is_claiming(v->state)))
 		name_set(&v->owner, v->elected);
-	if (in->hash_only && v->elected && next == VIP_BACKUP && !in->refuse_conflict)
+	if (in->hash_only && v->elected && next == VIP_BACKUP && !in->yield_on_conflict)
 		v->usage = USAGE_FREE;
 	if (next == v->state)
 		return;

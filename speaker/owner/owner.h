@@ -53,10 +53,11 @@ struct vip_input {
 	struct election election;
 	/* With MetalLB speakers in the cluster, the first candidate wins regardless of health. */
 	bool hash_only;
-	bool reelect;         /* Disregard the current owner once. */
-	bool stale;           /* This node's candidates are outdated. */
-	bool refuse_conflict; /* Do not reply before the conflict probe has found the VIP unused. */
-	bool is_proxy;        /* This node replies for a restarting owner. */
+	bool reelect;           /* Disregard the current owner once. */
+	bool stale;             /* This node's candidates are outdated. */
+	bool yield_on_conflict; /* Do not reply before the conflict probe has found the VIP unused.
+				 */
+	bool is_proxy;          /* This node replies for a restarting owner. */
 	enum quorum quorum;
 	bool confirmed;         /* A third party has recorded this node as the owner. */
 	const char *last_owner; /* the owner before this process started, or NULL */

@@ -5,8 +5,9 @@
 #include "metallb/xalloc.h"
 #include "speaker/plan/record.h"
 
-#define LOOK_EACH  (10 * USEC_PER_SEC)
-#define TELL_AGAIN (120 * USEC_PER_SEC) /* `kubectl metallb status` uses only recent Events. */
+#define BALANCE_CHECK_INTERVAL (10 * USEC_PER_SEC)
+#define EVENT_REPEAT_INTERVAL                                                                      \
+	(120 * USEC_PER_SEC) /* `kubectl metallb status` uses only recent Events. */
 
 struct balance balance_of(const struct table *records, const char *node)
 {
@@ -20,48 +21,51 @@ struct balance balance_of(const struct table *records, const char *node)
 
 			if (!ip->winner || !ip->is_candidate)
 				continue;
-			b.fair += 1. / (double)ip->n_candidates;
+			b.fair_share += 1. / (double)ip->n_candidates;
 			if (strcmp(ip->winner, node) != 0)
 				continue;
-			b.held++;
-			b.kept += ip->best && strcmp(ip->best, node) != 0;
+			b.owned++;
+			b.movable += ip->best && strcmp(ip->best, node) != 0;
 		}
 	}
 	return b;
 }
 
-bool balance_is_uneven(const struct balance *b)
+bool balance_is_skewed(const struct balance *b)
 {
-	return b->kept > 0 && (double)b->held > 2 * b->fair + 1; /* + 1 tolerates small counts */
+	return b->movable > 0 &&
+	       (double)b->owned > 2 * b->fair_share + 1; /* + 1 tolerates small counts */
 }
 
-static void tell(const struct parts *p, const struct balance *b, bool uneven)
+static void event_emit(const struct plan_context *p, const struct balance *b, bool unbalanced)
 {
 	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
 	_cleanup_free_ char *text =
 		xasprintf("node %s has %zu layer 2 VIPs, its fair share is %.1f%s",
-			  p->opt->node_name, b->held, b->fair,
-			  uneven ? "; run kubectl metallb rebalance to redistribute them" : "");
+			  p->opt->node_name, b->owned, b->fair_share,
+			  unbalanced ? "; run kubectl metallb rebalance to redistribute them" : "");
 
-	news_event(p->news, API_POD, pod, uneven, uneven ? "VIPsUnbalanced" : "VIPsBalanced", text);
+	outbox_event(p->outbox, API_POD, pod, unbalanced,
+		     unbalanced ? "VIPsUnbalanced" : "VIPsBalanced", text);
 }
 
-void balance_tick(struct balance_watch *w, const struct parts *p, usec_t now)
+void balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now)
 {
 	struct balance b;
-	bool uneven;
+	bool unbalanced;
 
 	if (now < w->due)
 		return;
-	w->due = now + LOOK_EACH;
+	w->due = now + BALANCE_CHECK_INTERVAL;
 	b = balance_of(&p->records, p->opt->node_name);
-	uneven = balance_is_uneven(&b);
-	if (uneven != w->uneven) { /* Wait for a second check, in case the change is transient. */
-		w->uneven = uneven;
+	unbalanced = balance_is_skewed(&b);
+	if (unbalanced !=
+	    w->unbalanced) { /* Wait for a second check, in case the change is transient. */
+		w->unbalanced = unbalanced;
 		return;
 	}
-	if (uneven ? now < w->tell_at : w->tell_at == 0)
+	if (unbalanced ? now < w->event_at : w->event_at == 0)
 		return;
-	tell(p, &b, uneven);
-	w->tell_at = uneven ? now + TELL_AGAIN : 0;
+	event_emit(p, &b, unbalanced);
+	w->event_at = unbalanced ? now + EVENT_REPEAT_INTERVAL : 0;
 }

@@ -5,16 +5,16 @@
 #include "metallb/xalloc.h"
 
 /* A peer and the path to it. */
-struct watched {
+struct monitored {
 	char *peer;
 	struct bfd_path path;
 };
 
 struct bfd_peers {
-	const struct parts *p;
+	const struct plan_context *p;
 	struct bgp_router *router;
-	struct watched *watched;
-	size_t n_watched;
+	struct monitored *monitored;
+	size_t n_monitored;
 };
 
 static void peer_event(const struct bfd_peers *b, const char *peer, bool up, const char *text)
@@ -22,101 +22,102 @@ static void peer_event(const struct bfd_peers *b, const char *peer, bool up, con
 	_cleanup_free_ char *key = kube_key(b->p->opt->ns, peer);
 	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", b->p->opt->node_name, text);
 
-	news_event(b->p->news, API_BGPPEER, key, !up, up ? "BFDSessionUp" : "BFDSessionDown",
-		   message);
+	outbox_event(b->p->outbox, API_BGPPEER, key, !up, up ? "BFDSessionUp" : "BFDSessionDown",
+		     message);
 }
 
-static void went_down(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
+static void report_down(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
 {
 	const char *reason = bfd_reason_format(ev->reason), *diag = bfd_diag_format(ev->diag);
 	char address[IP_STR_MAX];
 	_cleanup_free_ char *text = xasprintf("BFD session with %s down: %s (diagnostic: %s)",
 					      ip_format(&ev->path.remote, address), reason, diag);
 
-	news_log(b->p->news, LOG_ERROR, "BFD session down", "event", "bfdDown", "peer", peer,
-		 "address", address, "reason", reason, "diagnostic", diag, NULL);
+	outbox_log(b->p->outbox, LOG_ERROR, "BFD session down", "event", "bfdDown", "peer", peer,
+		   "address", address, "reason", reason, "diagnostic", diag, NULL);
 	peer_event(b, peer, false, text);
 }
 
-static void came_up(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
+static void report_up(struct bfd_peers *b, const char *peer, const struct bfd_event *ev)
 {
 	char address[IP_STR_MAX];
 	_cleanup_free_ char *text =
 		xasprintf("BFD session with %s up", ip_format(&ev->path.remote, address));
 
-	news_log(b->p->news, LOG_INFO, "BFD session up", "event", "bfdUp", "peer", peer, "address",
-		 address, NULL);
+	outbox_log(b->p->outbox, LOG_INFO, "BFD session up", "event", "bfdUp", "peer", peer,
+		   "address", address, NULL);
 	peer_event(b, peer, true, text);
 }
 
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now)
 {
-	for (size_t i = 0; i < b->n_watched; i++) {
-		const char *name = b->watched[i].peer;
+	for (size_t i = 0; i < b->n_monitored; i++) {
+		const char *name = b->monitored[i].peer;
 		struct bgp_peer *peer = bgp_router_find(b->router, name);
 
-		if (!peer || !bfd_path_eq(&b->watched[i].path, &ev->path))
+		if (!peer || !bfd_path_eq(&b->monitored[i].path, &ev->path))
 			continue;
 		if (!ev->up && ev->reason == BFD_REASON_NEIGHBOR_ADMIN_DOWN) {
 			/* AdminDown is not a path failure (RFC 5882, section 3.2). */
-			news_log(b->p->news, LOG_INFO,
-				 "BFD session administratively disabled by peer", "event",
-				 "bfdDown", "peer", name, NULL);
+			outbox_log(b->p->outbox, LOG_INFO,
+				   "BFD session administratively disabled by peer", "event",
+				   "bfdDown", "peer", name, NULL);
 			continue;
 		}
 		if (ev->up)
-			came_up(b, name, ev);
+			report_up(b, name, ev);
 		else
-			went_down(b, name, ev);
+			report_down(b, name, ev);
 		bgp_peer_bfd(peer, ev->up, now);
 	}
 }
 
 /* Builds a peer's BFD session. Returns false if its profile, address or interface is missing. */
 static bool session_build(const struct bfd_peers *b, const struct config *cfg,
-			  const struct config_peer *peer, bfd_where_fn *where, void *user,
+			  const struct config_peer *peer, bfd_route_fn *route, void *user,
 			  struct bfd_session_config *out)
 {
 	const struct config_bfd *profile = config_find_bfd(cfg, peer->bfd_profile);
 	const struct bgp_peer *session = bgp_router_find(b->router, peer->name);
-	struct bfd_where w = {0};
+	struct bfd_route w = {0};
 
 	if (!profile || !session || session->remote.family == IP_NONE)
 		return false;
 	w.remote = session->remote;
-	if (!where(user, peer, &w))
+	if (!route(user, peer, &w))
 		return false;
 	bfd_session_config_build(peer, profile, &w, out);
 	return true;
 }
 
-static void watched_clear(struct bfd_peers *b)
+static void monitored_clear(struct bfd_peers *b)
 {
-	while (b->n_watched > 0)
-		free(b->watched[--b->n_watched].peer);
+	while (b->n_monitored > 0)
+		free(b->monitored[--b->n_monitored].peer);
 }
 
 struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, const struct config *cfg,
 					   const struct config_peer *const *peers, size_t n_peers,
-					   bfd_where_fn *where, void *user, size_t *n)
+					   bfd_route_fn *route, void *user, size_t *n)
 {
 	struct bfd_session_config *out = xcalloc(n_peers + 1, sizeof(*out));
 
 	*n = 0;
-	watched_clear(b);
-	b->watched = xreallocarray(b->watched, n_peers + 1, sizeof(*b->watched));
+	monitored_clear(b);
+	b->monitored = xreallocarray(b->monitored, n_peers + 1, sizeof(*b->monitored));
 	for (size_t i = 0; i < n_peers; i++) {
 		const struct config_peer *peer = peers[i];
 
-		if (!*peer->bfd_profile || !session_build(b, cfg, peer, where, user, &out[*n]))
+		if (!*peer->bfd_profile || !session_build(b, cfg, peer, route, user, &out[*n]))
 			continue;
-		b->watched[b->n_watched++] = (struct watched){xstrdup(peer->name), out[*n].path};
+		b->monitored[b->n_monitored++] =
+			(struct monitored){xstrdup(peer->name), out[*n].path};
 		++*n;
 	}
 	return out;
 }
 
-struct bfd_peers *bfd_peers_new(const struct parts *p, struct bgp_router *router)
+struct bfd_peers *bfd_peers_new(const struct plan_context *p, struct bgp_router *router)
 {
 	struct bfd_peers *b = xcalloc(1, sizeof(*b));
 
@@ -129,8 +130,8 @@ struct bfd_peers *bfd_peers_free(struct bfd_peers *b)
 {
 	if (!b)
 		return NULL;
-	watched_clear(b);
-	free(b->watched);
+	monitored_clear(b);
+	free(b->monitored);
 	free(b);
 	return NULL;
 }

@@ -12,18 +12,18 @@
 
 struct bfd_peers;
 
-struct bfd_peers *bfd_peers_new(const struct parts *p, struct bgp_router *router);
+struct bfd_peers *bfd_peers_new(const struct plan_context *p, struct bgp_router *router);
 struct bfd_peers *bfd_peers_free(struct bfd_peers *b); /* Accepts and returns NULL. */
 
 /* Fills in the path to where->remote. Returns false if the peer's interface does not exist. */
-typedef bool bfd_where_fn(void *user, const struct config_peer *peer, struct bfd_where *where);
+typedef bool bfd_route_fn(void *user, const struct config_peer *peer, struct bfd_route *route);
 /*
  * Returns the desired BFD sessions in an array of *n elements, which the caller frees. Peers whose
  * address has not been discovered yet are omitted.
  */
 struct bfd_session_config *bfd_peers_build(struct bfd_peers *b, const struct config *cfg,
 					   const struct config_peer *const *peers, size_t n_peers,
-					   bfd_where_fn *where, void *user, size_t *n);
+					   bfd_route_fn *route, void *user, size_t *n);
 /* Reports a BFD state change and passes it to the BGP sessions on that path. */
 void bfd_peers_event(struct bfd_peers *b, const struct bfd_event *ev, usec_t now);
 

@@ -4,9 +4,9 @@
 #include "speaker/health/link_state.h"
 #include "speaker/health/timers.h"
 
-static bool is_ready(const struct parts *p, const struct health_node *node)
+static bool is_ready(const struct plan_context *p, const struct health_node *node)
 {
-	const struct node *object = world_find(p->world, API_NODE, NULL, node->name);
+	const struct node *object = cache_find(p->cache, API_NODE, NULL, node->name);
 
 	return object && object->ready;
 }
@@ -33,26 +33,27 @@ static bool has_backend(const struct service_vip *v, const char *node)
 {
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") != 0)
 		return v->l2->detail != ANNOUNCE_DETAIL_NO_ENDPOINTS;
-	return announce_node_serves(v->in, node);
+	return announce_node_has_endpoint(v->in, node);
 }
 
-bool delivery_node_mac(const struct parts *p, const struct health_node *node, const char *link,
-		       struct mac *mac)
+bool delivery_node_mac(const struct plan_context *p, const struct health_node *node,
+		       const char *link, struct mac *mac)
 {
 	return link_state_peer_mac(p->health, node, link, mac) ||
-	       (strcmp(link, links_name(p->links, links_way(p->links, &node->addr))) == 0 &&
+	       (strcmp(link, links_name(p->links, links_find_by_subnet(p->links, &node->addr))) ==
+			0 &&
 		responder_node_mac(p->responder, &node->addr, mac));
 }
 
 void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now)
 {
-	const struct parts *p = v->p;
+	const struct plan_context *p = v->p;
 	const struct api_object *svc = &v->in->svc->obj;
 	_cleanup_free_ char *key = xasprintf("%s/%s", svc->meta.namespace, svc->meta.name);
 
-	responder_ask(p->responder,
-		      &(struct responder_question){links_way(p->links, &node->addr),
-						   health_self(p->health)->addr, node->addr});
+	responder_send_request(p->responder, &(struct responder_request){
+						     links_find_by_subnet(p->links, &node->addr),
+						     health_self(p->health)->addr, node->addr});
 	kube_queue_add_after(p->services, key, now + PROBE_ROUND);
 }
 
@@ -100,17 +101,17 @@ bool delivery_should_withdraw(const struct service_vip *v)
 
 /* ---- probes ---- */
 
-void delivery_select_targets(const struct parts *p)
+void delivery_select_targets(const struct plan_context *p)
 {
 	const char *names[2 * HEALTH_NEIGHBORS];
 	const struct health_node *peer;
-	bool cut_off = health_self(p->health)->status.faults & (FAULT_NODE_IP | FAULT_ISOLATED);
+	bool isolated = health_self(p->health)->status.faults & (FAULT_NODE_IP | FAULT_ISOLATED);
 	size_t n = 0, active = 0;
 
-	for (size_t pos = 0; !cut_off && active < HEALTH_NEIGHBORS && n < ARRAY_SIZE(names) &&
+	for (size_t pos = 0; !isolated && active < HEALTH_NEIGHBORS && n < ARRAY_SIZE(names) &&
 			     (peer = health_next_peer(p->health, &pos));) {
 		if ((!node_is_active(peer->state) && peer->state != NODE_RESTARTING) ||
-		    !links_way(p->links, &peer->addr))
+		    !links_find_by_subnet(p->links, &peer->addr))
 			continue;
 		active += node_is_active(peer->state);
 		names[n++] = peer->name;
@@ -135,14 +136,14 @@ void delivery_add_ports(struct service_vip *v, const struct announce_service *in
 }
 
 /* Fills in the addresses for probing through the local link that has `neighbor` in its subnet. */
-static bool route_find(const struct parts *p, const struct health_node *target,
+static bool route_find(const struct plan_context *p, const struct health_node *target,
 		       const struct ip *neighbor, struct path_spec *spec)
 {
 	struct link_state link;
 	struct prefix subnet;
 	struct ip ip;
 
-	spec->ifindex = links_way(p->links, neighbor);
+	spec->ifindex = links_find_by_subnet(p->links, neighbor);
 	spec->source = (struct ip){0};
 	const char *name = links_name(p->links, spec->ifindex);
 
@@ -158,23 +159,23 @@ static bool route_find(const struct parts *p, const struct health_node *target,
 static void controls_find(const struct service_vip *v, const struct health_node *target,
 			  struct path_spec *spec)
 {
-	const struct parts *p = v->p;
+	const struct plan_context *p = v->p;
 	const struct health_node *peer;
 
 	for (size_t pos = 0;
 	     spec->n_controls < PROBER_CONTROLS_MAX && (peer = health_next_peer(p->health, &pos));)
 		if (peer != target &&
 		    (node_is_active(peer->state) || peer->state == NODE_RESTARTING) &&
-		    has_backend(v, peer->name) && links_way(p->links, &peer->addr) &&
+		    has_backend(v, peer->name) && links_find_by_subnet(p->links, &peer->addr) &&
 		    delivery_impairment(v, peer) < IMPAIRED_FORWARDING)
 			spec->n_controls += link_state_peer_mac(p->health, peer,
 								links_name(p->links, spec->ifindex),
 								&spec->controls[spec->n_controls]);
 }
 
-static bool needs_resolution(const struct parts *p, const struct health_node *node)
+static bool needs_resolution(const struct plan_context *p, const struct health_node *node)
 {
-	const char *link = links_name(p->links, links_way(p->links, &node->addr));
+	const char *link = links_name(p->links, links_find_by_subnet(p->links, &node->addr));
 	struct mac mac;
 
 	return node->state == NODE_RESTARTING && !delivery_node_mac(p, node, link, &mac);
@@ -182,7 +183,7 @@ static bool needs_resolution(const struct parts *p, const struct health_node *no
 
 void delivery_probe(const struct service_vip *v, usec_t now)
 {
-	const struct parts *p = v->p;
+	const struct plan_context *p = v->p;
 	struct strs targets = prober_targets(p->prober);
 
 	for (size_t i = 0; i < targets.n; i++) {
@@ -206,7 +207,7 @@ void delivery_probe(const struct service_vip *v, usec_t now)
 	}
 }
 
-void delivery_forget(const struct parts *p, const struct ip *vip)
+void delivery_stop_probing(const struct plan_context *p, const struct ip *vip)
 {
 	struct strs targets = prober_targets(p->prober);
 

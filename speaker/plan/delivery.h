@@ -10,7 +10,7 @@
 
 /* One VIP of a Service while it is being planned. All pointers are borrowed. */
 struct service_vip {
-	const struct parts *p;
+	const struct plan_context *p;
 	const struct announce_service *in;
 	const struct config_pool *pool;
 	struct announce_l2_ip *l2;
@@ -30,16 +30,16 @@ bool delivery_should_withdraw(const struct service_vip *v);
  * A speaker that stopped before this one started has published none; for such a node,
  * delivery_resolve_mac() sends an ARP request or neighbor solicitation and requeues the Service.
  */
-bool delivery_node_mac(const struct parts *p, const struct health_node *node, const char *link,
-		       struct mac *mac);
+bool delivery_node_mac(const struct plan_context *p, const struct health_node *node,
+		       const char *link, struct mac *mac);
 void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
 
 /* Selects the nodes to probe. Plan all Services afterwards. */
-void delivery_select_targets(const struct parts *p);
+void delivery_select_targets(const struct plan_context *p);
 /* Adds the ports of one of the VIP's Services, if probing them tests a particular node. */
 void delivery_add_ports(struct service_vip *v, const struct announce_service *in);
 /* Updates the probed paths of a VIP after its election, or removes them. */
 void delivery_probe(const struct service_vip *v, usec_t now);
-void delivery_forget(const struct parts *p, const struct ip *vip);
+void delivery_stop_probing(const struct plan_context *p, const struct ip *vip);
 
 #endif

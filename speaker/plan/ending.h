@@ -6,13 +6,13 @@
 
 #include "speaker/plan/parts.h"
 
-enum ending {
-	ENDING_UNKNOWN,
-	ENDING_RESTART, /* The pod is being deleted and will be replaced. */
-	ENDING_SHUTDOWN /* The pod is not being deleted, so the node is shutting down. */
+enum termination {
+	TERMINATION_UNKNOWN,
+	TERMINATION_RESTART, /* The pod is being deleted and will be replaced. */
+	TERMINATION_SHUTDOWN /* The pod is not being deleted, so the node is shutting down. */
 };
 
-/* Classifies the termination. Set `late` once a pod deletion would have reached the cache. */
-enum ending ending_find(const struct parts *p, bool late);
+/* Classifies the termination. Set `timed_out` once a pod deletion would have reached the cache. */
+enum termination termination_classify(const struct plan_context *p, bool timed_out);
 
 #endif

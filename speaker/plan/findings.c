@@ -5,8 +5,8 @@
 #include "metallb/xalloc.h"
 
 struct findings {
-	const struct parts *p;
-	char *told;   /* all findings, as last logged */
+	const struct plan_context *p;
+	char *logged; /* all findings, as last logged */
 	char *errors; /* NULL before the first update */
 };
 
@@ -32,25 +32,25 @@ static bool text_replace(char **text, struct buf *b)
 }
 
 /* Emits an Event on the BGPPeer that explains why it has no session. */
-static void peer_tell(const struct findings *f, const struct config_finding *finding)
+static void peer_event_emit(const struct findings *f, const struct config_finding *finding)
 {
 	_cleanup_free_ char *key = kube_key(f->p->opt->ns, finding->obj->meta.name);
 	_cleanup_free_ char *text = xasprintf("node \"%s\": %s: %s", f->p->opt->node_name,
 					      finding->field, finding->message);
 
-	news_event(f->p->news, API_BGPPEER, key, true, "ConfigurationError", text);
+	outbox_event(f->p->outbox, API_BGPPEER, key, true, "ConfigurationError", text);
 }
 
-static void tell(const struct findings *f, const struct config_finding *finding)
+static void finding_report(const struct findings *f, const struct config_finding *finding)
 {
 	enum log_level level = finding->severity == FINDING_ERROR ? LOG_ERROR : LOG_WARN;
 
-	news_log(f->p->news, level, "failed to parse the configuration", "kind", kind_of(finding),
-		 "name", name_of(finding), "field", finding->field, "error", finding->message,
-		 NULL);
+	outbox_log(f->p->outbox, level, "failed to parse the configuration", "kind",
+		   kind_of(finding), "name", name_of(finding), "field", finding->field, "error",
+		   finding->message, NULL);
 	if (finding->obj && finding->obj->kind == API_BGPPEER &&
 	    finding->severity != FINDING_WARNING)
-		peer_tell(f, finding);
+		peer_event_emit(f, finding);
 }
 
 bool findings_update(struct findings *f, const struct config_report *report)
@@ -66,9 +66,9 @@ bool findings_update(struct findings *f, const struct config_report *report)
 			buf_printf(&errors, "%s%s %s: %s: %s", errors.len ? "\n" : "", kind_of(c),
 				   name_of(c), c->field, c->message);
 	}
-	if (text_replace(&f->told, &all))
+	if (text_replace(&f->logged, &all))
 		for (size_t i = 0; i < report->n_findings; i++)
-			tell(f, &report->findings[i]);
+			finding_report(f, &report->findings[i]);
 	return text_replace(&f->errors, &errors);
 }
 
@@ -77,7 +77,7 @@ const char *findings_errors(const struct findings *f)
 	return f->errors ? f->errors : "";
 }
 
-struct findings *findings_new(const struct parts *p)
+struct findings *findings_new(const struct plan_context *p)
 {
 	struct findings *f = xcalloc(1, sizeof(*f));
 
@@ -89,7 +89,7 @@ struct findings *findings_free(struct findings *f)
 {
 	if (!f)
 		return NULL;
-	free(f->told);
+	free(f->logged);
 	free(f->errors);
 	free(f);
 	return NULL;

@@ -9,7 +9,7 @@
 
 struct findings;
 
-struct findings *findings_new(const struct parts *p);
+struct findings *findings_new(const struct plan_context *p);
 struct findings *findings_free(struct findings *f); /* Accepts and returns NULL. */
 /* Handles the report of a configuration build. Returns whether findings_errors() changed. */
 bool findings_update(struct findings *f, const struct config_report *report);

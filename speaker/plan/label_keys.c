@@ -6,15 +6,15 @@
 #include "metallb/labels.h"
 #include "metallb/xalloc.h"
 
-static const char *const all[] = {""};
-static const char *const first[] = {ANNOUNCE_EXCLUDE_LABEL};
+static const char *const all_keys[] = {""};
+static const char *const initial_keys[] = {ANNOUNCE_EXCLUDE_LABEL};
 
-struct found {
+struct key_set {
 	const char *items[LABEL_KEYS_MAX + 1];
 	size_t n;
 };
 
-static void add(struct found *f, const char *key)
+static void add(struct key_set *f, const char *key)
 {
 	struct err err;
 	size_t at = 0;
@@ -29,7 +29,7 @@ static void add(struct found *f, const char *key)
 	f->n++;
 }
 
-static void add_selector(struct found *f, const struct selector *s)
+static void add_selector(struct key_set *f, const struct selector *s)
 {
 	for (size_t i = 0; i < s->match_labels.n; i++)
 		add(f, s->match_labels.items[i].key);
@@ -37,7 +37,7 @@ static void add_selector(struct found *f, const struct selector *s)
 		add(f, s->exprs[i].key);
 }
 
-static void add_advertisement(struct found *f, const struct l2advertisement *adv)
+static void add_advertisement(struct key_set *f, const struct l2advertisement *adv)
 {
 	for (size_t i = 0; i < adv->node_selectors.n; i++)
 		add_selector(f, &adv->node_selectors.items[i]);
@@ -45,16 +45,16 @@ static void add_advertisement(struct found *f, const struct l2advertisement *adv
 		add_selector(f, &adv->preferred[i].preference);
 }
 
-bool label_keys_update(struct label_keys *l, const struct world *w)
+bool label_keys_update(struct label_keys *l, const struct cache *w)
 {
-	const struct kube_store *store = world_store(w, API_L2ADVERTISEMENT);
+	const struct kube_store *store = cache_store(w, API_L2ADVERTISEMENT);
 	const struct l2advertisement *adv;
-	struct found f = {{ANNOUNCE_EXCLUDE_LABEL}, 1};
+	struct key_set f = {{ANNOUNCE_EXCLUDE_LABEL}, 1};
 	struct strs keys;
 
 	for (size_t pos = 0; (adv = kube_store_next(store, &pos, NULL));)
 		add_advertisement(&f, adv);
-	keys = f.n > LABEL_KEYS_MAX ? (struct strs){all, 1} : (struct strs){f.items, f.n};
+	keys = f.n > LABEL_KEYS_MAX ? (struct strs){all_keys, 1} : (struct strs){f.items, f.n};
 	if (strs_equal(&keys, &l->keys))
 		return false;
 
@@ -64,17 +64,17 @@ bool label_keys_update(struct label_keys *l, const struct world *w)
 	return true;
 }
 
-bool label_keys_are_known(const struct label_keys *l, const struct world *w)
+bool label_keys_are_cached(const struct label_keys *l, const struct cache *w)
 {
 	for (size_t i = 0; i < l->keys.n; i++)
-		if (!world_has_labels(w, l->keys.items[i]))
+		if (!cache_has_labels(w, l->keys.items[i]))
 			return false;
 	return true;
 }
 
 void label_keys_init(struct label_keys *l)
 {
-	*l = (struct label_keys){NULL, {first, ARRAY_SIZE(first)}};
+	*l = (struct label_keys){NULL, {initial_keys, ARRAY_SIZE(initial_keys)}};
 }
 
 void label_keys_fini(struct label_keys *l)

@@ -8,7 +8,7 @@
 
 #include "metallb/world.h"
 
-#define LABEL_KEYS_MAX (WORLD_LABELS_MAX / 2) /* Old and new keys are watched concurrently. */
+#define LABEL_KEYS_MAX (CACHE_LABELS_MAX / 2) /* Old and new keys are watched concurrently. */
 
 struct label_keys {
 	struct arena *arena;
@@ -18,8 +18,8 @@ struct label_keys {
 void label_keys_init(struct label_keys *l);
 void label_keys_fini(struct label_keys *l);
 /* Collects the keys from the cached L2Advertisements. Returns whether they changed. */
-bool label_keys_update(struct label_keys *l, const struct world *w);
+bool label_keys_update(struct label_keys *l, const struct cache *w);
 /* Reports whether the cache has the Node labels for all keys. */
-bool label_keys_are_known(const struct label_keys *l, const struct world *w);
+bool label_keys_are_cached(const struct label_keys *l, const struct cache *w);
 
 #endif

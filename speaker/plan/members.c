@@ -12,10 +12,10 @@ struct speaker_pod {
 
 struct members {
 	struct health *health;
-	struct news *news;
+	struct outbox *outbox;
 	struct swim *swim; /* NULL without gossip, or while its key is missing */
 	struct gsp_keyring keys;
-	struct ip own;
+	struct ip own_ip;
 	uint16_t port;
 	struct table pods; /* node name -> struct speaker_pod */
 	usec_t rejoin_at, join_timeout_at;
@@ -43,7 +43,7 @@ static struct health_member member_of(const struct members *m, const char *name)
 	if (m->swim && swim_member_find(m->swim, name, &member)) {
 		out.addr = member.addr;
 		out.gossip = gossip_state_of(&member);
-		out.gossip_tcp_only = member.udp_closed;
+		out.gossip_tcp_only = member.udp_blocked;
 	} else if (pod && !m->await_gossip && !m->joined) {
 		out.gossip = pod->ready ? GOSSIP_ALIVE : GOSSIP_LEFT;
 		out.no_heartbeats = true;
@@ -72,14 +72,14 @@ static void health_update(struct members *m, usec_t now)
 	health_set_members(m->health, list, n, now);
 }
 
-static void join_finished(struct members *m, const char *how)
+static void join_finished(struct members *m, const char *reason)
 {
 	if (m->joined)
 		return;
 	m->joined = m->changed = true;
 	m->join_timeout_at = USEC_NEVER;
-	news_log(m->news, LOG_INFO, "gossip: initial member discovery complete", "reason", how,
-		 NULL);
+	outbox_log(m->outbox, LOG_INFO, "gossip: initial member discovery complete", "reason",
+		   reason, NULL);
 }
 
 /* Finds the pods that are not gossip members and, if `join` is set, contacts them. */
@@ -100,17 +100,17 @@ static void join_check(struct members *m, bool join, usec_t now)
 		join_finished(m, "all pods are members");
 }
 
-void members_set_pods(struct members *m, const struct world *w, usec_t now)
+void members_set_pods(struct members *m, const struct cache *w, usec_t now)
 {
 	const struct pod *pod;
 
 	table_fini(&m->pods);
 	table_init(&m->pods);
-	for (size_t pos = 0; (pod = kube_store_next(world_store(w, API_POD), &pos, NULL));) {
+	for (size_t pos = 0; (pod = kube_store_next(cache_store(w, API_POD), &pos, NULL));) {
 		bool ready = pod->ready && !pod->obj.meta.deleting;
 		struct ip ip;
 
-		if (!ip_parse(pod->pod_ip, &ip) || ip_eq(&ip, &m->own) ||
+		if (!ip_parse(pod->pod_ip, &ip) || ip_eq(&ip, &m->own_ip) ||
 		    strcmp(pod->node_name, health_self(m->health)->name) == 0)
 			continue;
 		struct speaker_pod *known = table_record(&m->pods, pod->node_name, sizeof(*known));
@@ -136,14 +136,14 @@ void members_gossip_output(struct members *m, const struct swim_output *o, usec_
 	case SWIM_OUT_DROP:
 		return;
 	case SWIM_OUT_CONFLICT:
-		news_log_limited(m->news, LOG_ERROR,
-				 "gossip: conflicting IP addresses for node name", "node", o->name,
-				 NULL);
+		outbox_log_limited(m->outbox, LOG_ERROR,
+				   "gossip: conflicting IP addresses for node name", "node",
+				   o->name, NULL);
 		return;
 	case SWIM_OUT_JOINED:
-		if (o->why)
-			news_log(m->news, LOG_WARN, "gossip: failed to join", "address",
-				 ip_format(&o->addr, text), "error", o->why, NULL);
+		if (o->reason)
+			outbox_log(m->outbox, LOG_WARN, "gossip: failed to join", "address",
+				   ip_format(&o->addr, text), "error", o->reason, NULL);
 		else
 			join_finished(m, "push/pull");
 		return;
@@ -151,10 +151,10 @@ void members_gossip_output(struct members *m, const struct swim_output *o, usec_
 		health_gossip_ack(m->health, o->name, now);
 		return;
 	case SWIM_OUT_JOIN:
-		news_log(m->news, LOG_INFO, "gossip: node joined", "node", o->name, NULL);
+		outbox_log(m->outbox, LOG_INFO, "gossip: node joined", "node", o->name, NULL);
 		break;
 	case SWIM_OUT_LEAVE:
-		news_log(m->news, LOG_INFO, "gossip: node left or died", "node", o->name, NULL);
+		outbox_log(m->outbox, LOG_INFO, "gossip: node left or died", "node", o->name, NULL);
 		break;
 	case SWIM_OUT_UPDATE:
 		break;
@@ -180,33 +180,33 @@ void members_node_changed(struct members *m, const struct health_node *node, use
 		swim_join(m->swim, now, &node->addr, m->port);
 }
 
-void members_begin(struct members *m, struct swim *swim, const struct ip *own, uint16_t port,
+void members_start(struct members *m, struct swim *swim, const struct ip *own_ip, uint16_t port,
 		   usec_t now)
 {
 	m->swim = swim;
-	m->own = *own;
+	m->own_ip = *own_ip;
 	m->port = port;
 	m->rejoin_at = now;
-	health_start(m->health, own, &(struct gsp_keyring){0}, now);
+	health_start(m->health, own_ip, &(struct gsp_keyring){0}, now);
 }
 
 void members_enable_heartbeats(struct members *m, usec_t now)
 {
 	if (!m->heartbeats)
-		health_start(m->health, &m->own, &m->keys, now);
+		health_start(m->health, &m->own_ip, &m->keys, now);
 	m->heartbeats = true;
 }
 
 bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now)
 {
-	if (!gsp_keyring_renew(&m->keys, keys))
+	if (!gsp_keyring_rotate(&m->keys, keys))
 		return false;
 	if (m->swim) {
-		news_log(m->news, LOG_INFO, "gossip: key ring updated", NULL);
+		outbox_log(m->outbox, LOG_INFO, "gossip: key ring updated", NULL);
 		swim_set_keyring(m->swim, &m->keys);
 	}
 	if (m->heartbeats)
-		health_start(m->health, &m->own, &m->keys, now);
+		health_start(m->health, &m->own_ip, &m->keys, now);
 	return true;
 }
 
@@ -243,7 +243,7 @@ bool members_has_left(const struct members *m)
 	return !m->swim || (swim_has_left(m->swim) && health_is_flushed(m->health));
 }
 
-bool members_is_settled(const struct members *m)
+bool members_are_synced(const struct members *m)
 {
 	return !m->await_gossip ||
 	       (m->joined && !m->changed && health_state_count(m->health, NODE_UNKNOWN) == 0);
@@ -259,12 +259,12 @@ const struct gsp_keyring *members_keyring(const struct members *m)
 	return &m->keys;
 }
 
-struct members *members_new(struct health *health, bool await_gossip, struct news *news)
+struct members *members_new(struct health *health, bool await_gossip, struct outbox *outbox)
 {
 	struct members *m = xcalloc(1, sizeof(*m));
 
 	m->health = health;
-	m->news = news;
+	m->outbox = outbox;
 	m->await_gossip = await_gossip;
 	m->rejoin_at = m->join_timeout_at = USEC_NEVER;
 	table_init(&m->pods);

@@ -13,18 +13,18 @@
 struct members;
 
 /* Borrows the pointers. With `await_gossip`, the members are unsettled until gossip has joined. */
-struct members *members_new(struct health *health, bool await_gossip, struct news *news);
+struct members *members_new(struct health *health, bool await_gossip, struct outbox *outbox);
 struct members *members_free(struct members *m); /* Accepts and returns NULL. */
 
-/* Starts to use the gossip engine, which is borrowed and listens on `own` and `port`. */
-void members_begin(struct members *m, struct swim *swim, const struct ip *own, uint16_t port,
+/* Starts to use the gossip engine, which is borrowed and listens on `own_ip` and `port`. */
+void members_start(struct members *m, struct swim *swim, const struct ip *own_ip, uint16_t port,
 		   usec_t now);
-/* Starts heartbeats with the current keys. Call members_begin() first. */
+/* Starts heartbeats with the current keys. Call members_start() first. */
 void members_enable_heartbeats(struct members *m, usec_t now);
 /* Adds the keys of the mounted Secret to those in use. Returns whether the key ring changed. */
 bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
 /* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
-void members_set_pods(struct members *m, const struct world *w, usec_t now);
+void members_set_pods(struct members *m, const struct cache *w, usec_t now);
 /* Handle the engines' outputs that are not packets. */
 void members_gossip_output(struct members *m, const struct swim_output *o, usec_t now);
 void members_ping(struct members *m, const struct health_output *o, usec_t now);
@@ -39,7 +39,7 @@ void members_leave(struct members *m, usec_t now);
 bool members_has_left(const struct members *m);
 
 /* Reports whether the peers and their states are known. An earlier election would be wrong. */
-bool members_is_settled(const struct members *m);
+bool members_are_synced(const struct members *m);
 uint16_t members_port(const struct members *m); /* 0 without gossip */
 const struct gsp_keyring *members_keyring(const struct members *m);
 

@@ -18,11 +18,11 @@
 /* Gives a speaker that has just joined time to publish its status. */
 #define NODE_DETAIL_FULL_AFTER (2 * USEC_PER_SEC)
 /* Prevents flapping during a rolling upgrade, when statuses are intermittently missing. */
-#define NODE_DETAIL_BRIEF_AFTER (60 * USEC_PER_SEC)
+#define NODE_DETAIL_TABLE_AFTER (60 * USEC_PER_SEC)
 /*
  * Microseconds of jitter per Node and speaker, which limits all lists to about 200 MB/s in total.
  */
-#define NODE_DETAIL_LIST_EACH 80
+#define NODE_DETAIL_LIST_JITTER 80
 /* Kubelets report at least every 5 minutes. */
 #define NODE_DETAIL_LIST_MAX (300 * USEC_PER_SEC)
 
@@ -32,15 +32,16 @@ struct node_detail {
 	usec_t list_due; /* when to list all Nodes, or USEC_NEVER */
 };
 
-enum node_detail_news {
+enum node_detail_change {
 	NODE_DETAIL_CHANGED = 1, /* `full` changed. */
 	NODE_DETAIL_LIST = 2     /* List all Nodes now. */
 };
 
 void node_detail_init(struct node_detail *d, bool full);
-/* Schedules or cancels a switch. `told` means that all live speakers publish their status. */
-void node_detail_update(struct node_detail *d, bool told, usec_t now);
-/* Returns enum node_detail_news bits. Call it at node_detail_deadline(). */
+/* Schedules or cancels a switch. `all_publish` means that all live speakers publish their status.
+ */
+void node_detail_update(struct node_detail *d, bool all_publish, usec_t now);
+/* Returns enum node_detail_change bits. Call it at node_detail_deadline(). */
 unsigned node_detail_tick(struct node_detail *d, size_t n_nodes, const struct random_source *random,
 			  usec_t now);
 usec_t node_detail_deadline(const struct node_detail *d);

@@ -18,14 +18,14 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 		node->reason == NODE_EV_NODE_TIMEOUT || node->reason == NODE_EV_SPEAKER_TIMEOUT;
 
 	health_explain(n->p->health, node, &reason);
-	news_log(n->p->news, timeout || node->state == NODE_DEGRADED ? LOG_WARN : LOG_INFO,
-		 "node state changed", "node", node->name, "from", node_state_name(from), "to",
-		 node_state_name(node->state), "reason", buf_str(&reason), NULL);
+	outbox_log(n->p->outbox, timeout || node->state == NODE_DEGRADED ? LOG_WARN : LOG_INFO,
+		   "node state changed", "node", node->name, "from", node_state_name(from), "to",
+		   node_state_name(node->state), "reason", buf_str(&reason), NULL);
 	if (node->state == NODE_DOWN && node->last_reply) {
-		news_figure(n->p->news, NEWS_DEATHS, "", 1);
+		outbox_metric(n->p->outbox, OUTBOX_PEERS_DOWN, "", 1);
 		if (node->watched && node_is_active(from))
-			news_figure(n->p->news, NEWS_FAILOVER, "detect",
-				    (double)(now - node->last_reply) / 1e6);
+			outbox_metric(n->p->outbox, OUTBOX_FAILOVER, "detect",
+				      (double)(now - node->last_reply) / 1e6);
 	}
 	if (node->state == NODE_DOWN || node->state == NODE_STOPPED)
 		n->failed_at = now;
@@ -110,7 +110,7 @@ static void on_peer_cache(void *user, const struct cache_version peer[CACHE_KIND
 	struct cache_version own[CACHE_KINDS];
 
 	get_cache(n, own);
-	if (world_is_synced(n->p->world))
+	if (cache_is_synced(n->p->cache))
 		local_compare_cache(&n->local, own, peer, now);
 }
 
@@ -133,7 +133,7 @@ static void blocked_ports_log(struct node_health *n)
 
 	for (size_t pos = 0; (peer = health_next_peer(n->p->health, &pos));) {
 		if (peer->udp_blocked)
-			buf_printf(&list, " %s:%d", peer->name, n->p->opt->liveness_port);
+			buf_printf(&list, " %s:%d", peer->name, n->p->opt->heartbeat_port);
 		if (peer->gossip_blocked)
 			buf_printf(&list, " %s:%u", peer->name, members_port(n->p->members));
 	}
@@ -141,11 +141,11 @@ static void blocked_ports_log(struct node_health *n)
 
 	if (strcmp(text, n->blocked_ports) != 0) {
 		if (*text)
-			news_log(n->p->news, LOG_WARN, "ports between speakers are blocked",
-				 "peers", text + 1, NULL);
+			outbox_log(n->p->outbox, LOG_WARN, "ports between speakers are blocked",
+				   "peers", text + 1, NULL);
 		else
-			news_log(n->p->news, LOG_INFO, "no ports between speakers are blocked",
-				 NULL);
+			outbox_log(n->p->outbox, LOG_INFO, "no ports between speakers are blocked",
+				   NULL);
 	}
 	free(n->blocked_ports);
 	n->blocked_ports = text;
@@ -159,17 +159,17 @@ static void faults_log(struct node_health *n, const struct health_node *self)
 
 	if (faults && n->faults && faults != n->faults && self->state == NODE_DEGRADED) {
 		health_explain(n->p->health, self, &reason);
-		news_log(n->p->news, LOG_WARN, "node faults changed", "node", self->name, "reason",
-			 buf_str(&reason), NULL);
+		outbox_log(n->p->outbox, LOG_WARN, "node faults changed", "node", self->name,
+			   "reason", buf_str(&reason), NULL);
 	}
 	n->faults = faults;
 }
 
 void node_health_publish(struct node_health *n, usec_t now)
 {
-	const struct parts *p = n->p;
+	const struct plan_context *p = n->p;
 	const struct health_node *self = health_self(p->health);
-	const struct node *object = world_find(p->world, API_NODE, NULL, self->name);
+	const struct node *object = cache_find(p->cache, API_NODE, NULL, self->name);
 	const char *link = vips_down_link(p->vips);
 	struct node_status status = {n->phase, local_faults(&n->local, p->health, now)};
 
@@ -267,7 +267,7 @@ const char *node_health_without_status(const struct health *h)
 	return health_sends_heartbeats(h) ? NULL : health_self(h)->name;
 }
 
-static bool is_eligible(const struct parts *p, const struct health_node *peer)
+static bool is_eligible(const struct plan_context *p, const struct health_node *peer)
 {
 	if (peer->state == NODE_GOSSIP_ONLY)
 		return true;
@@ -275,7 +275,7 @@ static bool is_eligible(const struct parts *p, const struct health_node *peer)
 		return false;
 	if (peer->state != NODE_RESTARTING)
 		return node_is_active(peer->state);
-	const struct node *object = world_find(p->world, API_NODE, NULL, peer->name);
+	const struct node *object = cache_find(p->cache, API_NODE, NULL, peer->name);
 
 	return !p->hash_election && object && object->ready;
 }
@@ -294,12 +294,13 @@ struct strs node_health_eligible(const struct node_health *n, struct arena *a)
 	return (struct strs){names, count};
 }
 
-void node_health_init(struct node_health *n, struct parts *p, const struct random_source *random)
+void node_health_init(struct node_health *n, struct plan_context *p,
+		      const struct random_source *random)
 {
 	struct health_config cfg = {
 		.name = p->opt->node_name,
-		.timeout = p->opt->liveness_timeout,
-		.restart_grace = p->opt->away_max,
+		.timeout = p->opt->heartbeat_timeout,
+		.restart_grace = p->opt->graceful_restart_time,
 		.random = random,
 		.observer = {on_transition, on_record, on_connectivity, get_cache, on_peer_cache,
 			     n},

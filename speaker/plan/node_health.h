@@ -9,7 +9,7 @@
 #include "speaker/plan/parts.h"
 
 struct node_health {
-	struct parts *p;
+	struct plan_context *p;
 	const struct config *cfg; /* NULL before the first configuration */
 	/* Returns the resourceVersion up to which a kind has been received. May be NULL. */
 	uint64_t (*cache_position)(void *user, enum api_kind kind);
@@ -35,7 +35,8 @@ struct node_health {
 };
 
 /* Creates p->health and p->prober, which node_health_fini() frees. */
-void node_health_init(struct node_health *n, struct parts *p, const struct random_source *random);
+void node_health_init(struct node_health *n, struct plan_context *p,
+		      const struct random_source *random);
 void node_health_fini(struct node_health *n);
 
 /* Publishes this node's phase, faults and flags to its peers. */

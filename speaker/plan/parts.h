@@ -15,9 +15,9 @@
 #include "speaker/options.h"
 #include "speaker/plan/members.h"
 
-struct parts {
+struct plan_context {
 	const struct options *opt;
-	const struct world *world;
+	const struct cache *cache;
 	struct links *links;
 	struct responder *responder;
 	struct members *members;
@@ -26,7 +26,7 @@ struct parts {
 	struct vips *vips;
 	struct kube_queue *services; /* work queue of Service keys */
 	struct table records;        /* Service key -> struct record: the applied decisions */
-	struct news *news;
+	struct outbox *outbox;
 	usec_t ready_since; /* when elections began; 0 before */
 	bool first_pass_done;
 	bool hash_election;  /* node_health_use_hash_election(), as of the current view */

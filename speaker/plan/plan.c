@@ -19,28 +19,30 @@
 #include "speaker/plan/services.h"
 #include "speaker/plan/vips.h"
 
-#define TURN_SERVICES  100
-#define REFRESH_SPREAD (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */
-#define REFRESH_EACH   (1 * USEC_PER_MSEC)
-#define SETTLE_MAX     (10 * USEC_PER_SEC) /* An unreachable router must not block a rollout. */
-#define FAILOVER_MAX   (5 * USEC_PER_SEC)
-#define LOOK_AGAIN     (20 * USEC_PER_MSEC)
-#define TOLD_WITHIN    (500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event. */
-#define PASSWORDS_MAX  (1 * USEC_PER_SEC)
-#define STATUSES_MAX   (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
-#define LABELS_MAX     (10 * USEC_PER_SEC)
+#define SERVICES_PER_TICK             100
+#define REANNOUNCE_JITTER_MAX         (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */
+#define REANNOUNCE_JITTER_PER_SERVICE (1 * USEC_PER_MSEC)
+#define BGP_CONVERGE_TIMEOUT                                                                       \
+	(10 * USEC_PER_SEC) /* An unreachable router must not block a rollout. */
+#define FAILOVER_MAX         (5 * USEC_PER_SEC)
+#define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
+#define POD_DELETION_TIMEOUT (500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event.   \
+						    */
+#define PASSWORDS_TIMEOUT (1 * USEC_PER_SEC)
+#define STATUSES_TIMEOUT  (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
+#define LABELS_TIMEOUT    (10 * USEC_PER_SEC)
 
 #define WITHDRAW_ANNOTATION "metallb.io/withdraw"
 
 struct plan {
-	struct parts parts;
-	struct news news;
+	struct plan_context ctx;
+	struct outbox outbox;
 	struct announce_options policy;
 	struct sessions *sessions;
 	struct bfd_peers *bfd;
 	struct statuses *statuses;
 	struct node_health nodes;
-	struct balance_watch balance;
+	struct balance_monitor balance;
 	struct uplink *uplink;
 	struct services *services;
 	struct findings *findings;
@@ -51,17 +53,18 @@ struct plan {
 	struct announce_view *view;
 	bool pods_dirty, config_dirty, view_dirty, all_dirty;
 	bool withdraw; /* The speaker DaemonSet has WITHDRAW_ANNOTATION. */
-	bool settled;  /* latched result of plan_is_ready() */
-	bool faulty;
-	usec_t now;       /* the time of the current input */
-	usec_t due;       /* when to run the next iteration */
-	usec_t settle_by; /* when to stop waiting for BGP sessions that were down before */
-	usec_t statuses_by, labels_by; /* when to stop waiting for these lists; 0 if not waiting */
-	usec_t passwords_by; /* when to stop waiting for BGP passwords; 0 if not waiting */
-	usec_t lost_at;      /* See plan_take_failover(). */
-	usec_t leave_by;     /* when to stop waiting for the pod's deletion */
-	bool leaves, left;   /* Shutdown was requested; peers were notified. */
-	enum ending ending;
+	bool ready;    /* latched result of plan_is_ready() */
+	bool config_stale;
+	usec_t now;               /* the time of the current input */
+	usec_t due;               /* when to run the next iteration */
+	usec_t converge_deadline; /* when to stop waiting for BGP sessions that were down before */
+	usec_t statuses_deadline,
+		labels_deadline;    /* when to stop waiting for these lists; 0 if not waiting */
+	usec_t passwords_deadline;  /* when to stop waiting for BGP passwords; 0 if not waiting */
+	usec_t failure_detected_at; /* See plan_take_failover(). */
+	usec_t deletion_deadline;   /* when to stop waiting for the pod's deletion */
+	bool stopping, peers_notified; /* Shutdown was requested; peers were notified. */
+	enum termination termination;
 	unsigned changes;
 	struct label_keys label_keys;
 	uint64_t updates;
@@ -71,24 +74,24 @@ struct plan {
 /* ---- configuration ---- */
 
 /* Propagates BGP session changes to the plan's outputs and to the Service status objects. */
-static void sessions_heed(struct plan *p)
+static void sessions_propagate(struct plan *p)
 {
-	unsigned news = sessions_take_news(p->sessions);
+	unsigned changes = sessions_take_changes(p->sessions);
 
-	if (news & SESSIONS_NEW_PEERS)
+	if (changes & SESSIONS_NEW_PEERS)
 		p->changes |= PLAN_PEERS;
-	if (news & SESSIONS_NEW_ROUTES)
+	if (changes & SESSIONS_NEW_ROUTES)
 		p->changes |= PLAN_ROUTES;
-	if (news & SESSIONS_DRAINED)
-		statuses_touch_all(p->statuses);
-	if (news & SESSIONS_NEW_NAMES)
-		table_for_each (&p->parts.records, e)
-			statuses_touch(p->statuses, e->key);
+	if (changes & SESSIONS_DRAINED)
+		statuses_enqueue_all(p->statuses);
+	if (changes & SESSIONS_NEW_NAMES)
+		table_for_each (&p->ctx.records, e)
+			statuses_enqueue(p->statuses, e->key);
 }
 
 static void config_rebuild(struct plan *p)
 {
-	const struct options *opt = p->parts.opt;
+	const struct options *opt = p->ctx.opt;
 	struct config_options options = {
 		.backend = opt->backend,
 		.node = opt->node_name,
@@ -101,11 +104,12 @@ static void config_rebuild(struct plan *p)
 
 	p->config_dirty = false;
 	p->updates++;
-	world_objects(p->parts.world, a, &objects);
+	cache_config_objects(p->ctx.cache, a, &objects);
 	config_build(&objects, &options, &cfg, &report);
 	if (findings_update(p->findings, report))
 		p->changes |= PLAN_ERRORS;
-	p->faulty = report->n_errors + report->n_transient > 0 || world_is_stale(p->parts.world);
+	p->config_stale =
+		report->n_errors + report->n_transient > 0 || cache_is_stale(p->ctx.cache);
 	config_report_free(report);
 	if (old && config_equal(old, cfg)) {
 		config_free(cfg);
@@ -126,18 +130,18 @@ static void config_rebuild(struct plan *p)
  */
 static bool awaits_passwords(struct plan *p)
 {
-	if (!p->cfg || !world_awaits_passwords(p->parts.world)) {
-		p->passwords_by = 0;
+	if (!p->cfg || !cache_awaits_passwords(p->ctx.cache)) {
+		p->passwords_deadline = 0;
 		return false;
 	}
-	if (p->passwords_by == 0)
-		p->passwords_by = p->now + PASSWORDS_MAX;
-	return p->now < p->passwords_by;
+	if (p->passwords_deadline == 0)
+		p->passwords_deadline = p->now + PASSWORDS_TIMEOUT;
+	return p->now < p->passwords_deadline;
 }
 
 /* ---- view ---- */
 
-static void view_touch(struct plan *p)
+static void view_invalidate(struct plan *p)
 {
 	p->view_dirty = true;
 	p->due = 0;
@@ -147,12 +151,12 @@ static void view_touch(struct plan *p)
  * Reannounces all VIPs, with jitter, after the set of nodes changes, because another node may have
  * announced them in the meantime.
  */
-static void announce_again(struct plan *p)
+static void reannounce_all(struct plan *p)
 {
-	usec_t spread = (usec_t)table_count(&p->parts.records) * REFRESH_EACH;
+	usec_t jitter = (usec_t)table_count(&p->ctx.records) * REANNOUNCE_JITTER_PER_SERVICE;
 
-	responder_burst_all(p->parts.responder, p->now,
-			    spread < REFRESH_SPREAD ? spread : REFRESH_SPREAD);
+	responder_burst_all(p->ctx.responder, p->now,
+			    jitter < REANNOUNCE_JITTER_MAX ? jitter : REANNOUNCE_JITTER_MAX);
 }
 
 /* A reply from a cluster node is not an address conflict. */
@@ -167,60 +171,60 @@ static void node_ips_set(struct plan *p, const struct objects *objects)
 			n += ip_parse(objects->nodes[i]->addresses.items[j], &ips[n]);
 		}
 	}
-	responder_set_nodes(p->parts.responder, ips, n);
+	responder_set_nodes(p->ctx.responder, ips, n);
 }
 
 static void view_rebuild(struct plan *p)
 {
-	const struct parts *parts = &p->parts;
+	const struct plan_context *ctx = &p->ctx;
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct strs speakers;
 	struct announce_view *view, *old = p->view;
 	struct objects objects;
 
-	p->parts.hash_election = node_health_use_hash_election(parts->health);
+	p->ctx.hash_election = node_health_use_hash_election(ctx->health);
 	speakers = node_health_eligible(&p->nodes, a);
-	delivery_select_targets(parts);
-	node_detail_update(&p->detail, !node_health_without_status(parts->health), p->now);
-	world_objects(parts->world, a, &objects);
-	struct announce_world world = {
+	delivery_select_targets(ctx);
+	node_detail_update(&p->detail, !node_health_without_status(ctx->health), p->now);
+	cache_config_objects(ctx->cache, a, &objects);
+	struct announce_inputs input = {
 		.cfg = p->cfg,
 		.nodes = objects.nodes,
 		.n_nodes = objects.n_nodes,
 		.speakers = &speakers,
-		.interfaces = links_names(parts->links, a),
+		.interfaces = links_names(ctx->links, a),
 		.withdraw = p->withdraw,
 	};
 
 	p->view_dirty = false;
 	p->n_nodes = objects.n_nodes;
-	view = announce_view_new(&p->policy, &world);
+	view = announce_view_new(&p->policy, &input);
 	if (old && !announce_view_same_nodes(old, view))
-		announce_again(p);
-	if (!old || !announce_view_same(old, view))
+		reannounce_all(p);
+	if (!old || !announce_view_equal(old, view))
 		p->all_dirty = true;
 	p->view = view;
 	services_set_view(p->services, view);
 	announce_view_free(old);
 	node_ips_set(p, &objects);
 	sessions_set_mode(p->sessions,
-			  p->ending == ENDING_SHUTDOWN      ? SESSIONS_SHUTDOWN
-			  : p->withdraw                     ? SESSIONS_END
-			  : announce_view_is_excluded(view) ? SESSIONS_WITHDRAW
-							    : SESSIONS_ANNOUNCE,
+			  p->termination == TERMINATION_SHUTDOWN ? SESSIONS_SHUTDOWN
+			  : p->withdraw                          ? SESSIONS_CLOSE
+			  : announce_view_is_excluded(view)      ? SESSIONS_WITHDRAW
+								 : SESSIONS_ANNOUNCE,
 			  p->now);
 }
 
 /* ---- iterations ---- */
 
-static void services_turn(struct plan *p)
+static void process_service_queue(struct plan *p)
 {
-	struct kube_queue *q = p->parts.services;
+	struct kube_queue *q = p->ctx.services;
 	const char *key;
 
-	for (int i = 0; i < TURN_SERVICES && kube_queue_pop(q, p->now, &key); i++) {
+	for (int i = 0; i < SERVICES_PER_TICK && kube_queue_pop(q, p->now, &key); i++) {
 		p->updates++;
-		services_plan(p->services, key, p->now);
+		services_reconcile(p->services, key, p->now);
 		kube_queue_forget(q, key);
 		kube_queue_done(q, key);
 	}
@@ -230,22 +234,23 @@ static void first_pass_done(struct plan *p)
 {
 	char n[24];
 
-	snprintf(n, sizeof(n), "%zu", table_count(&p->parts.records));
-	news_log(&p->news, LOG_INFO, "initial reconciliation complete", "services", n, NULL);
-	p->parts.first_pass_done = true;
-	if (!p->left)
+	snprintf(n, sizeof(n), "%zu", table_count(&p->ctx.records));
+	outbox_log(&p->outbox, LOG_INFO, "initial reconciliation complete", "services", n, NULL);
+	p->ctx.first_pass_done = true;
+	if (!p->peers_notified)
 		p->nodes.phase = PHASE_READY;
-	statuses_begin(p->statuses);
-	p->settle_by = p->now + SETTLE_MAX;
+	statuses_start(p->statuses);
+	p->converge_deadline = p->now + BGP_CONVERGE_TIMEOUT;
 }
 
 /* Reports whether enough is known about peers, previous owners and kube-proxy to hold elections. */
-static bool may_begin(struct plan *p)
+static bool can_elect(struct plan *p)
 {
-	if (p->statuses_by == 0)
-		p->statuses_by = p->now + STATUSES_MAX;
-	return members_is_settled(p->parts.members) && p->nodes.local.proxy != KUBE_PROXY_PENDING &&
-	       (world_is_listed(p->parts.world, API_SERVICEL2STATUS) || p->now >= p->statuses_by);
+	if (p->statuses_deadline == 0)
+		p->statuses_deadline = p->now + STATUSES_TIMEOUT;
+	return members_are_synced(p->ctx.members) && p->nodes.local.proxy != KUBE_PROXY_PENDING &&
+	       (cache_is_listed(p->ctx.cache, API_SERVICEL2STATUS) ||
+		p->now >= p->statuses_deadline);
 }
 
 /*
@@ -254,155 +259,155 @@ static bool may_begin(struct plan *p)
  */
 static bool config_is_mixed(const struct plan *p)
 {
-	return p->config_dirty && p->view && world_is_mixed(p->parts.world, p->now);
+	return p->config_dirty && p->view && cache_is_mixed(p->ctx.cache, p->now);
 }
 
-/* Waits up to LABELS_MAX for other Nodes' labels, without which selectors match incorrectly. */
+/* Waits up to LABELS_TIMEOUT for other Nodes' labels, without which selectors match incorrectly. */
 static bool awaits_labels(struct plan *p)
 {
-	if (p->config_dirty && label_keys_update(&p->label_keys, p->parts.world))
+	if (p->config_dirty && label_keys_update(&p->label_keys, p->ctx.cache))
 		p->changes |= PLAN_LABELS;
-	if (label_keys_are_known(&p->label_keys, p->parts.world)) {
-		p->config_dirty |= p->parts.labels_missing;
-		p->all_dirty |= p->parts.labels_missing;
-		p->parts.labels_missing = false;
-		p->labels_by = 0;
+	if (label_keys_are_cached(&p->label_keys, p->ctx.cache)) {
+		p->config_dirty |= p->ctx.labels_missing;
+		p->all_dirty |= p->ctx.labels_missing;
+		p->ctx.labels_missing = false;
+		p->labels_deadline = 0;
 		return false;
 	}
-	if (p->labels_by == 0)
-		p->labels_by = p->now + LABELS_MAX;
-	if (p->now >= p->labels_by && !p->parts.labels_missing) {
-		news_log(&p->news, LOG_WARN,
-			 "timed out listing Node labels, continuing without them", NULL);
-		p->parts.labels_missing = true;
+	if (p->labels_deadline == 0)
+		p->labels_deadline = p->now + LABELS_TIMEOUT;
+	if (p->now >= p->labels_deadline && !p->ctx.labels_missing) {
+		outbox_log(&p->outbox, LOG_WARN,
+			   "timed out listing Node labels, continuing without them", NULL);
+		p->ctx.labels_missing = true;
 	}
-	return !p->parts.labels_missing;
+	return !p->ctx.labels_missing;
 }
 
-static void work(struct plan *p)
+static void reconcile(struct plan *p)
 {
-	if (!world_is_synced(p->parts.world))
+	if (!cache_is_synced(p->ctx.cache))
 		return;
 	if (p->pods_dirty) {
 		p->pods_dirty = false;
-		members_set_pods(p->parts.members, p->parts.world, p->now);
+		members_set_pods(p->ctx.members, p->ctx.cache, p->now);
 	}
-	bool mixed = config_is_mixed(p), unlabelled = awaits_labels(p);
+	bool mixed = config_is_mixed(p), labels_pending = awaits_labels(p);
 
-	if (!p->cfg && (!may_begin(p) || unlabelled)) {
-		p->due = p->now + LOOK_AGAIN;
+	if (!p->cfg && (!can_elect(p) || labels_pending)) {
+		p->due = p->now + RETRY_INTERVAL;
 		return;
 	}
 	if (!p->cfg)
-		p->parts.ready_since = p->now;
+		p->ctx.ready_since = p->now;
 	node_health_publish(&p->nodes, p->now);
-	if (p->config_dirty && !mixed && !unlabelled && !awaits_passwords(p))
+	if (p->config_dirty && !mixed && !labels_pending && !awaits_passwords(p))
 		config_rebuild(p);
 	if (p->view_dirty && !mixed)
 		view_rebuild(p);
 	if (p->all_dirty) {
 		p->all_dirty = false;
-		services_touch_all(p->services);
+		services_enqueue_all(p->services);
 	}
-	services_turn(p);
-	if (services_take_won(p->services) > 0) {
-		p->lost_at = p->nodes.failed_at;
+	process_service_queue(p);
+	if (services_take_acquired(p->services) > 0) {
+		p->failure_detected_at = p->nodes.failed_at;
 		p->nodes.failed_at = 0;
 	}
-	if (kube_queue_deadline(p->parts.services) > 0) {
+	if (kube_queue_deadline(p->ctx.services) > 0) {
 		sessions_flush(p->sessions, p->now);
-		if (!p->parts.first_pass_done)
+		if (!p->ctx.first_pass_done)
 			first_pass_done(p);
 	}
 	node_health_publish(&p->nodes, p->now);
-	if (p->config_dirty || p->parts.labels_missing)
-		p->due = p->now + LOOK_AGAIN;
+	if (p->config_dirty || p->ctx.labels_missing)
+		p->due = p->now + RETRY_INTERVAL;
 }
 
 /* Reports whether a graceful restart is possible, in which this node keeps its VIPs. */
-static bool node_may_stay(const struct plan *p)
+static bool can_restart_gracefully(const struct plan *p)
 {
-	return !p->withdraw && p->parts.opt->away_max > 0 && !p->parts.hash_election;
+	return !p->withdraw && p->ctx.opt->graceful_restart_time > 0 && !p->ctx.hash_election;
 }
 
 /*
  * Notifies peers of the termination. If a graceful restart is possible, first waits to learn
  * whether the pod is being replaced or the node is shutting down.
  */
-static void leave(struct plan *p)
+static void shutdown_step(struct plan *p)
 {
-	if (!p->leaves || p->ending != ENDING_UNKNOWN)
+	if (!p->stopping || p->termination != TERMINATION_UNKNOWN)
 		return;
-	bool may_stay = node_may_stay(p);
+	bool can_restart = can_restart_gracefully(p);
 
-	p->ending = ending_find(&p->parts, p->now >= p->leave_by);
-	if (!p->left && (p->ending != ENDING_UNKNOWN || !may_stay)) {
-		bool stays = may_stay && p->ending == ENDING_RESTART;
+	p->termination = termination_classify(&p->ctx, p->now >= p->deletion_deadline);
+	if (!p->peers_notified && (p->termination != TERMINATION_UNKNOWN || !can_restart)) {
+		bool restarting = can_restart && p->termination == TERMINATION_RESTART;
 
-		p->left = true;
-		if (stays)
+		p->peers_notified = true;
+		if (restarting)
 			services_freeze(p->services);
-		p->nodes.phase = stays ? PHASE_NOT_READY : PHASE_SHUTDOWN;
+		p->nodes.phase = restarting ? PHASE_NOT_READY : PHASE_SHUTDOWN;
 		node_health_publish(&p->nodes, p->now);
-		members_leave(p->parts.members, p->now);
+		members_leave(p->ctx.members, p->now);
 	}
-	if (p->ending == ENDING_SHUTDOWN)
+	if (p->termination == TERMINATION_SHUTDOWN)
 		sessions_set_mode(p->sessions, SESSIONS_SHUTDOWN, p->now);
 }
 
-static void detail_turn(struct plan *p)
+static void detail_tick(struct plan *p)
 {
-	unsigned news = node_detail_tick(&p->detail, p->n_nodes, p->random, p->now);
+	unsigned changes = node_detail_tick(&p->detail, p->n_nodes, p->random, p->now);
 
-	if (news & NODE_DETAIL_LIST)
+	if (changes & NODE_DETAIL_LIST)
 		p->changes |= PLAN_NODES;
-	if (!(news & NODE_DETAIL_CHANGED))
+	if (!(changes & NODE_DETAIL_CHANGED))
 		return;
-	const char *untold = node_health_without_status(p->parts.health);
+	const char *node = node_health_without_status(p->ctx.health);
 
 	if (p->detail.full)
-		news_log(&p->news, LOG_INFO, "watching full Node objects", "reason",
-			 "a speaker does not publish its NetworkUnavailable condition", "node",
-			 untold ? untold : "", NULL);
+		outbox_log(&p->outbox, LOG_INFO, "watching full Node objects", "reason",
+			   "a speaker does not publish its NetworkUnavailable condition", "node",
+			   node ? node : "", NULL);
 	else
-		news_log(&p->news, LOG_INFO, "watching Nodes in table format", NULL);
+		outbox_log(&p->outbox, LOG_INFO, "watching Nodes in table format", NULL);
 }
 
-void plan_turn(struct plan *p, usec_t now)
+void plan_tick(struct plan *p, usec_t now)
 {
 	p->now = now;
-	members_tick(p->parts.members, now);
+	members_tick(p->ctx.members, now);
 	node_health_tick(&p->nodes, now);
-	detail_turn(p);
-	balance_tick(&p->balance, &p->parts, now);
-	leave(p);
+	detail_tick(p);
+	balance_tick(&p->balance, &p->ctx, now);
+	shutdown_step(p);
 	if (sessions_deadline(p->sessions) <= now) {
-		sessions_touch_routes(p->sessions);
+		sessions_invalidate_routes(p->sessions);
 		p->due = now;
 	}
 	if (p->nodes.replan) {
 		p->nodes.replan = false;
 		p->all_dirty = true;
-		view_touch(p);
+		view_invalidate(p);
 	}
-	if (p->due > now && !(p->view && kube_queue_deadline(p->parts.services) <= now))
+	if (p->due > now && !(p->view && kube_queue_deadline(p->ctx.services) <= now))
 		return;
 	p->due = USEC_NEVER;
-	work(p);
-	sessions_heed(p);
+	reconcile(p);
+	sessions_propagate(p);
 }
 
 usec_t plan_deadline(const struct plan *p)
 {
 	const usec_t times[] = {
 		p->due,
-		members_deadline(p->parts.members),
+		members_deadline(p->ctx.members),
 		node_health_deadline(&p->nodes),
 		node_detail_deadline(&p->detail),
 		p->balance.due,
 		sessions_deadline(p->sessions),
-		plan_awaits_pod_deletion(p) ? p->leave_by : USEC_NEVER,
-		p->view ? kube_queue_deadline(p->parts.services) : USEC_NEVER,
+		plan_awaits_pod_deletion(p) ? p->deletion_deadline : USEC_NEVER,
+		p->view ? kube_queue_deadline(p->ctx.services) : USEC_NEVER,
 	};
 	usec_t first = USEC_NEVER;
 
@@ -432,16 +437,16 @@ static bool pod_changed(const struct pod *before, const struct pod *after)
 }
 
 /* Enqueues the object's previous and current Service. Returns false if neither is cached. */
-static bool owners_touch(struct plan *p, const struct api_object *before,
-			 const struct api_object *after)
+static bool enqueue_services_of(struct plan *p, const struct api_object *before,
+				const struct api_object *after)
 {
-	const struct api_object *sides[] = {before, after};
+	const struct api_object *versions[] = {before, after};
 	bool any = false;
 
-	for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
-		_cleanup_free_ char *service = sides[i] ? world_service_of(sides[i]) : NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
+		_cleanup_free_ char *service = versions[i] ? cache_service_key(versions[i]) : NULL;
 
-		if (!service || !kube_store_find(world_store(p->parts.world, API_SERVICE), service))
+		if (!service || !kube_store_find(cache_store(p->ctx.cache, API_SERVICE), service))
 			continue;
 		services_changed(p->services, service, p->now);
 		any = true;
@@ -452,17 +457,19 @@ static bool owners_touch(struct plan *p, const struct api_object *before,
 /* Applies WITHDRAW_ANNOTATION. If the DaemonSet is deleted, the last value stays in effect. */
 static bool daemonset_changed(struct plan *p, const struct api_object *after)
 {
-	const char *mark = after ? labels_get(&after->meta.annotations, WITHDRAW_ANNOTATION) : NULL;
-	bool withdraw = mark && mark[0];
+	const char *annotation =
+		after ? labels_get(&after->meta.annotations, WITHDRAW_ANNOTATION) : NULL;
+	bool withdraw = annotation && annotation[0];
 
 	if (!after || withdraw == p->withdraw)
 		return true;
 	p->withdraw = withdraw;
 	p->view_dirty = true;
 	if (withdraw)
-		news_log(&p->news, LOG_INFO, "withdrawing all announcements", "reason", mark, NULL);
+		outbox_log(&p->outbox, LOG_INFO, "withdrawing all announcements", "reason",
+			   annotation, NULL);
 	else
-		news_log(&p->news, LOG_INFO, "resuming announcements", NULL);
+		outbox_log(&p->outbox, LOG_INFO, "resuming announcements", NULL);
 	return true;
 }
 
@@ -470,22 +477,23 @@ static bool daemonset_changed(struct plan *p, const struct api_object *after)
 static bool status_changed(struct plan *p, const struct api_object *before,
 			   const struct api_object *after)
 {
-	const struct api_object *sides[] = {before, after};
+	const struct api_object *versions[] = {before, after};
 	bool l2 = (before ? before : after)->kind == API_SERVICEL2STATUS;
 
-	for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
-		_cleanup_free_ char *service = sides[i] ? world_service_of(sides[i]) : NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
+		_cleanup_free_ char *service = versions[i] ? cache_service_key(versions[i]) : NULL;
 
 		if (!service)
 			continue;
-		statuses_touch(p->statuses, service);
+		statuses_enqueue(p->statuses, service);
 		if (l2 && !before)
-			services_rival(p->services, service, statuses_node_of(after));
+			services_l2_status_added(p->services, service, statuses_node_of(after));
 		else if (l2 && !after)
-			services_rival_gone(p->services, service, statuses_node_of(before), p->now);
+			services_l2_status_deleted(p->services, service, statuses_node_of(before),
+						   p->now);
 		/* Our own status object confirms a takeover that was made without a majority. */
-		if (l2 && !before && strcmp(statuses_node_of(after), p->parts.opt->node_name) == 0)
-			kube_queue_add(p->parts.services, service);
+		if (l2 && !before && strcmp(statuses_node_of(after), p->ctx.opt->node_name) == 0)
+			kube_queue_add(p->ctx.services, service);
 	}
 	return l2;
 }
@@ -499,8 +507,8 @@ static bool spec_changed(const struct api_object *before, const struct api_objec
 	       !labels_equal(&before->meta.labels, &after->meta.labels);
 }
 
-static bool change(struct plan *p, enum api_kind kind, const char *key, const void *before,
-		   const void *after)
+static bool handle_change(struct plan *p, enum api_kind kind, const char *key, const void *before,
+			  const void *after)
 {
 	switch (kind) {
 	case API_SERVICE:
@@ -512,7 +520,7 @@ static bool change(struct plan *p, enum api_kind kind, const char *key, const vo
 		return true;
 	case API_ENDPOINTSLICE:
 		node_health_cache_changed(&p->nodes, kind, before, after);
-		return owners_touch(p, before, after);
+		return enqueue_services_of(p, before, after);
 	case API_NODE:
 		if (!node_changed(before, after))
 			return false;
@@ -543,7 +551,7 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 	bool changed;
 
 	p->now = now;
-	changed = change(p, kind, key, before, after);
+	changed = handle_change(p, kind, key, before, after);
 	if (changed)
 		p->due = 0;
 	return changed;
@@ -551,7 +559,7 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 
 void plan_synced(struct plan *p)
 {
-	news_log(&p->news, LOG_INFO, "cache synced", NULL);
+	outbox_log(&p->outbox, LOG_INFO, "cache synced", NULL);
 	p->pods_dirty = p->config_dirty = p->view_dirty = p->all_dirty = true;
 	p->due = 0;
 }
@@ -561,7 +569,7 @@ void plan_links_changed(struct plan *p, usec_t now)
 	p->now = now;
 	uplink_update(p->uplink); /* A link that came back has no gateway state yet. */
 	node_health_links_changed(&p->nodes, now);
-	view_touch(p);
+	view_invalidate(p);
 }
 
 void plan_uplink_changed(struct plan *p, usec_t now)
@@ -570,7 +578,7 @@ void plan_uplink_changed(struct plan *p, usec_t now)
 		return;
 	p->now = now;
 	node_health_links_changed(&p->nodes, now);
-	view_touch(p);
+	view_invalidate(p);
 }
 
 void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways, size_t n,
@@ -580,14 +588,14 @@ void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways,
 	plan_uplink_changed(p, now);
 }
 
-void plan_claimed(struct plan *p, const struct responder_claim *claim, usec_t now)
+void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now)
 {
-	vips_announcement(p->parts.vips, claim, now);
+	vips_announcement(p->ctx.vips, claim, now);
 }
 
-void plan_probed(struct plan *p, const struct responder_probe *result, usec_t now)
+void plan_handle_probe(struct plan *p, const struct responder_probe *result, usec_t now)
 {
-	vips_probed(p->parts.vips, result, now);
+	vips_probed(p->ctx.vips, result, now);
 }
 
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev)
@@ -595,7 +603,7 @@ void plan_bgp_event(struct plan *p, const struct bgp_event *ev)
 	sessions_event(p->sessions, ev);
 	if (ev->type == BGP_EVENT_NEIGHBOR)
 		p->changes |= PLAN_PEERS;
-	sessions_heed(p);
+	sessions_propagate(p);
 }
 
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now)
@@ -603,10 +611,10 @@ void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now)
 	bfd_peers_event(p->bfd, ev, now);
 }
 
-void plan_set_frrk8s(struct plan *p, bool gone, bool clean)
+void plan_set_frrk8s(struct plan *p, bool deleted, bool clean)
 {
-	sessions_set_frrk8s(p->sessions, gone, clean);
-	sessions_heed(p);
+	sessions_set_frrk8s(p->sessions, deleted, clean);
+	sessions_propagate(p);
 }
 
 void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text)
@@ -614,43 +622,43 @@ void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text)
 	sessions_failed(p->sessions, reason, text);
 }
 
-bool plan_wants_past(const struct plan *p)
+bool plan_needs_handover_note(const struct plan *p)
 {
-	return sessions_want_past(p->sessions);
+	return sessions_need_handover_note(p->sessions);
 }
 
-void plan_set_past(struct plan *p, const struct readiness_past *past)
+void plan_set_handover_note(struct plan *p, const struct handover_note *previous)
 {
-	sessions_set_past(p->sessions, past);
+	sessions_set_handover_note(p->sessions, previous);
 }
 
 struct members *plan_members(struct plan *p)
 {
-	return p->parts.members;
+	return p->ctx.members;
 }
 
-void plan_leave(struct plan *p, usec_t now)
+void plan_shutdown(struct plan *p, usec_t now)
 {
 	p->now = now;
-	p->leaves = true;
-	p->leave_by = now + TOLD_WITHIN;
-	leave(p);
+	p->stopping = true;
+	p->deletion_deadline = now + POD_DELETION_TIMEOUT;
+	shutdown_step(p);
 }
 
 bool plan_awaits_pod_deletion(const struct plan *p)
 {
-	return p->leaves && p->ending == ENDING_UNKNOWN;
+	return p->stopping && p->termination == TERMINATION_UNKNOWN;
 }
 
-bool plan_has_left(const struct plan *p)
+bool plan_can_exit(const struct plan *p)
 {
 	const struct vip *vip;
 
 	for (size_t pos = 0;
-	     p->nodes.phase == PHASE_SHUTDOWN && (vip = vips_next(p->parts.vips, &pos));)
+	     p->nodes.phase == PHASE_SHUTDOWN && (vip = vips_next(p->ctx.vips, &pos));)
 		if (vip->state == VIP_OWNER || vip->state == VIP_RELEASING)
 			return false;
-	return p->ending != ENDING_UNKNOWN && members_has_left(p->parts.members) &&
+	return p->termination != TERMINATION_UNKNOWN && members_has_left(p->ctx.members) &&
 	       !sessions_is_draining(p->sessions);
 }
 
@@ -658,12 +666,12 @@ bool plan_has_left(const struct plan *p)
 
 struct health *plan_health(const struct plan *p)
 {
-	return p->parts.health;
+	return p->ctx.health;
 }
 
 struct prober *plan_prober(const struct plan *p)
 {
-	return p->parts.prober;
+	return p->ctx.prober;
 }
 
 void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now)
@@ -680,8 +688,8 @@ void plan_set_flow_forwarding(struct plan *p, bool enabled)
 
 struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 {
-	struct json_object *o = health_report(p->parts.health, p->parts.prober, all_peers);
-	bool hash = node_health_use_hash_election(p->parts.health);
+	struct json_object *o = health_report(p->ctx.health, p->ctx.prober, all_peers);
+	bool hash = node_health_use_hash_election(p->ctx.health);
 
 	json_object_object_add(o, "election", json_object_new_string(hash ? "Hash" : "Sticky"));
 	return o;
@@ -689,27 +697,27 @@ struct json_object *plan_health_report(const struct plan *p, bool all_peers)
 
 /* ---- outputs and queries ---- */
 
-struct news plan_take_news(struct plan *p)
+struct outbox plan_take_outbox(struct plan *p)
 {
-	return news_take(&p->news);
+	return outbox_take(&p->outbox);
 }
 
 unsigned plan_take_changes(struct plan *p)
 {
-	unsigned changes = p->changes | (p->parts.shares_changed ? PLAN_SHARES : 0) |
-			   (p->parts.records_changed ? PLAN_RECORDS : 0) |
+	unsigned changes = p->changes | (p->ctx.shares_changed ? PLAN_SHARES : 0) |
+			   (p->ctx.records_changed ? PLAN_RECORDS : 0) |
 			   (p->nodes.report_changed ? PLAN_HEALTH : 0) |
 			   (p->nodes.reconnect ? PLAN_RECONNECT : 0);
 
 	p->changes = 0;
-	p->parts.records_changed = false;
-	p->parts.shares_changed = p->nodes.report_changed = p->nodes.reconnect = false;
+	p->ctx.records_changed = false;
+	p->ctx.shares_changed = p->nodes.report_changed = p->nodes.reconnect = false;
 	return changes;
 }
 
-struct keep_spec plan_status_spec(struct plan *p)
+struct writer_spec plan_status_spec(struct plan *p)
 {
-	return statuses_keep_spec(p->statuses);
+	return statuses_writer_spec(p->statuses);
 }
 
 const char *plan_errors(const struct plan *p)
@@ -717,26 +725,26 @@ const char *plan_errors(const struct plan *p)
 	return findings_errors(p->findings);
 }
 
-struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_where_fn *where, void *user,
+struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n)
 {
 	size_t n_peers;
 	const struct config_peer *const *peers = sessions_peers(p->sessions, &n_peers);
 
-	return bfd_peers_build(p->bfd, p->cfg, peers, n_peers, where, user, n);
+	return bfd_peers_build(p->bfd, p->cfg, peers, n_peers, find_route, user, n);
 }
 
 usec_t plan_take_failover(struct plan *p)
 {
-	usec_t at = p->lost_at;
+	usec_t at = p->failure_detected_at;
 
-	p->lost_at = 0;
+	p->failure_detected_at = 0;
 	return at > 0 && p->now - at < FAILOVER_MAX ? at : 0;
 }
 
-const struct world *plan_world(const struct plan *p)
+const struct cache *plan_cache(const struct plan *p)
 {
-	return p->parts.world;
+	return p->ctx.cache;
 }
 
 const struct config *plan_config(const struct plan *p)
@@ -747,7 +755,7 @@ const struct config *plan_config(const struct plan *p)
 bool plan_spreads(const struct plan *p)
 {
 	for (size_t i = 0; p->cfg && i < p->cfg->n_l2advs; i++)
-		if (p->cfg->l2advs[i]->spreads)
+		if (p->cfg->l2advs[i]->spread_connections)
 			return true;
 	return false;
 }
@@ -759,14 +767,14 @@ const struct sessions *plan_sessions(const struct plan *p)
 
 const struct table *plan_records(const struct plan *p)
 {
-	return &p->parts.records;
+	return &p->ctx.records;
 }
 
 bool plan_is_ready(struct plan *p, usec_t now)
 {
-	if (p->parts.first_pass_done && !p->settled)
-		p->settled = sessions_are_settled(p->sessions, now >= p->settle_by);
-	return p->settled;
+	if (p->ctx.first_pass_done && !p->ready)
+		p->ready = sessions_are_converged(p->sessions, now >= p->converge_deadline);
+	return p->ready;
 }
 
 bool plan_is_draining(const struct plan *p)
@@ -789,26 +797,27 @@ size_t plan_node_count(const struct plan *p)
 	return p->n_nodes;
 }
 
-struct plan_figures plan_figures(const struct plan *p)
+struct plan_stats plan_stats(const struct plan *p)
 {
-	return (struct plan_figures){p->updates, p->parts.first_pass_done, p->cfg != NULL,
-				     p->faulty};
+	return (struct plan_stats){p->updates, p->ctx.first_pass_done, p->cfg != NULL,
+				   p->config_stale};
 }
 
-void plan_refused(const struct plan *p, void (*tell)(void *user, const struct ip *ip), void *user)
+void plan_for_each_conflict(const struct plan *p, void (*callback)(void *user, const struct ip *ip),
+			    void *user)
 {
 	const struct vip *vip;
 
-	for (size_t pos = 0; (vip = vips_next(p->parts.vips, &pos));)
+	for (size_t pos = 0; (vip = vips_next(p->ctx.vips, &pos));)
 		if (vip->state == VIP_CONFLICT)
-			tell(user, &vip->ip);
+			callback(user, &vip->ip);
 }
 
 /* ---- lifecycle ---- */
 
-void plan_set_world(struct plan *p, const struct world *world)
+void plan_set_cache(struct plan *p, const struct cache *cache)
 {
-	p->parts.world = world;
+	p->ctx.cache = cache;
 }
 
 struct plan *plan_new(const struct plan_spec *spec)
@@ -818,32 +827,32 @@ struct plan *plan_new(const struct plan_spec *spec)
 	p->policy = (struct announce_options){.node = spec->opt->node_name,
 					      .lb_class = spec->opt->lb_class,
 					      .ignore_exclude_lb = spec->opt->ignore_exclude_lb,
-					      .several_pools = true};
+					      .multiple_pools = true};
 	p->due = USEC_NEVER;
-	p->parts = (struct parts){
+	p->ctx = (struct plan_context){
 		.opt = spec->opt,
 		.links = spec->links,
 		.responder = spec->responder,
 		.services = kube_queue_new(0, 0, spec->random),
-		.news = &p->news,
+		.outbox = &p->outbox,
 	};
-	node_health_init(&p->nodes, &p->parts, spec->random);
+	node_health_init(&p->nodes, &p->ctx, spec->random);
 	p->nodes.cache_position = spec->cache_position;
 	p->nodes.user = spec->user;
-	p->parts.members = members_new(p->parts.health, spec->gossips, &p->news);
-	p->parts.vips = vips_new(&p->parts);
+	p->ctx.members = members_new(p->ctx.health, spec->await_gossip, &p->outbox);
+	p->ctx.vips = vips_new(&p->ctx);
 	p->random = spec->random;
 	label_keys_init(&p->label_keys);
-	node_detail_init(&p->detail, !spec->gossips || spec->opt->liveness_port == 0);
-	table_init(&p->parts.records);
-	p->sessions = sessions_new(&p->parts, spec->router);
-	p->bfd = bfd_peers_new(&p->parts, spec->router);
-	p->statuses = statuses_new(&p->parts, p->sessions);
-	statuses_set_touch(p->statuses, spec->touch_status, spec->user);
-	p->uplink = uplink_new(&p->parts);
-	p->findings = findings_new(&p->parts);
-	p->services = services_new(&p->parts,
-				   &(struct services_rules){p->sessions, p->statuses, p->uplink});
+	node_detail_init(&p->detail, !spec->await_gossip || spec->opt->heartbeat_port == 0);
+	table_init(&p->ctx.records);
+	p->sessions = sessions_new(&p->ctx, spec->router);
+	p->bfd = bfd_peers_new(&p->ctx, spec->router);
+	p->statuses = statuses_new(&p->ctx, p->sessions);
+	statuses_set_enqueue(p->statuses, spec->enqueue_status, spec->user);
+	p->uplink = uplink_new(&p->ctx);
+	p->findings = findings_new(&p->ctx);
+	p->services =
+		services_new(&p->ctx, &(struct services_deps){p->sessions, p->statuses, p->uplink});
 	return p;
 }
 
@@ -857,13 +866,13 @@ struct plan *plan_free(struct plan *p)
 	statuses_free(p->statuses);
 	bfd_peers_free(p->bfd);
 	sessions_free(p->sessions);
-	vips_free(p->parts.vips);
+	vips_free(p->ctx.vips);
 	node_health_fini(&p->nodes);
-	members_free(p->parts.members);
-	kube_queue_free(p->parts.services);
+	members_free(p->ctx.members);
+	kube_queue_free(p->ctx.services);
 	announce_view_free(p->view);
 	config_free(p->cfg);
-	news_fini(&p->news);
+	outbox_fini(&p->outbox);
 	label_keys_fini(&p->label_keys);
 	free(p);
 	return NULL;

@@ -24,10 +24,10 @@ struct plan_spec {
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router *router; /* NULL with frr-k8s, or if BGP failed to start */
-	bool gossips;              /* Wait for gossip to join before the first election. */
+	bool await_gossip;         /* Wait for gossip to join before the first election. */
 	const struct random_source *random;
 	/* Enqueues a key in the API writer that was created from plan_status_spec(). */
-	void (*touch_status)(void *user, const char *key);
+	void (*enqueue_status)(void *user, const char *key);
 	/* Returns the resourceVersion up to which a kind has been received, or 0. May be NULL. */
 	uint64_t (*cache_position)(void *user, enum api_kind kind);
 	void *user;
@@ -39,8 +39,8 @@ struct plan *plan_free(struct plan *p); /* Accepts and returns NULL. */
 /* ---- inputs ---- */
 
 /* Get and set the cache, which is borrowed. Set it before any other input. */
-const struct world *plan_world(const struct plan *p);
-void plan_set_world(struct plan *p, const struct world *world);
+const struct cache *plan_cache(const struct plan *p);
+void plan_set_cache(struct plan *p, const struct cache *cache);
 /* Handles a cache change; `before` or `after` may be NULL. Returns whether it affects the plan. */
 bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const void *before,
 		  const void *after, usec_t now);
@@ -48,8 +48,8 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 void plan_synced(struct plan *p);
 void plan_links_changed(struct plan *p, usec_t now);
 /* Handle the responder's results: another host's announcement of a VIP, and a conflict probe. */
-void plan_claimed(struct plan *p, const struct responder_claim *claim, usec_t now);
-void plan_probed(struct plan *p, const struct responder_probe *result, usec_t now);
+void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now);
+void plan_handle_probe(struct plan *p, const struct responder_probe *result, usec_t now);
 /* Sets the default gateways (copied) that the uplink check polls. */
 void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways, size_t n,
 		       usec_t now);
@@ -65,27 +65,27 @@ void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now
 /* Publishes whether this node has the flow forwarding rules. */
 void plan_set_flow_forwarding(struct plan *p, bool enabled);
 /* See sessions_set_frrk8s() and sessions_failed(). */
-void plan_set_frrk8s(struct plan *p, bool gone, bool clean);
+void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
 void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text);
-/* See sessions_want_past() and sessions_set_past(). */
-bool plan_wants_past(const struct plan *p);
-void plan_set_past(struct plan *p, const struct readiness_past *past);
+/* See sessions_need_handover_note() and sessions_set_handover_note(). */
+bool plan_needs_handover_note(const struct plan *p);
+void plan_set_handover_note(struct plan *p, const struct handover_note *previous);
 
 /* Does a bounded amount of pending work. Call it at plan_deadline(). */
-void plan_turn(struct plan *p, usec_t now);
+void plan_tick(struct plan *p, usec_t now);
 usec_t plan_deadline(const struct plan *p);
 
 /* Starts a graceful shutdown. The node keeps announcing during the handover. */
-void plan_leave(struct plan *p, usec_t now);
+void plan_shutdown(struct plan *p, usec_t now);
 /* Reports whether peers have been notified and any VIP release or BGP drain is complete. */
-bool plan_has_left(const struct plan *p);
+bool plan_can_exit(const struct plan *p);
 /* Reports whether the speaker is terminating but has not seen the deletion of its Pod yet. */
 bool plan_awaits_pod_deletion(const struct plan *p);
 
 /* ---- outputs ---- */
 
 /* Returns the pending logs, Events and metric updates. The caller takes ownership. */
-struct news plan_take_news(struct plan *p);
+struct outbox plan_take_outbox(struct plan *p);
 enum plan_change {
 	PLAN_PEERS = 1,       /* the BGP peers or plan_bfd_sessions() */
 	PLAN_ROUTES = 2,      /* the peers or routes for frr-k8s */
@@ -100,11 +100,11 @@ enum plan_change {
 /* Returns and clears the enum plan_change bits. */
 unsigned plan_take_changes(struct plan *p);
 /* Returns the API writer spec for ServiceL2Status and ServiceBGPStatus objects. */
-struct keep_spec plan_status_spec(struct plan *p);
+struct writer_spec plan_status_spec(struct plan *p);
 /* Returns the configuration errors for the ConfigurationState (borrowed), or "". */
 const char *plan_errors(const struct plan *p);
 /* Returns the desired BFD sessions in an array of *n elements, which the caller frees. */
-struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_where_fn *where, void *user,
+struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n);
 /*
  * After a failover to this node, returns once when the failure was detected. Otherwise returns 0.
@@ -122,7 +122,7 @@ const struct sessions *plan_sessions(const struct plan *p);
 const struct table *plan_records(const struct plan *p); /* Service -> struct record */
 /*
  * Reports whether all Services have been planned and the BGP sessions have converged (see
- * sessions_are_settled()). Once true, it stays true.
+ * sessions_are_converged()). Once true, it stays true.
  */
 bool plan_is_ready(struct plan *p, usec_t now);
 /* Reports whether other Nodes must be watched as full objects instead of in table format. */
@@ -133,14 +133,15 @@ const struct strs *plan_label_keys(const struct plan *p);
 bool plan_is_draining(const struct plan *p);
 size_t plan_node_count(const struct plan *p);
 
-struct plan_figures {
-	uint64_t updates; /* configuration builds plus Service reconciliations */
-	bool passed;      /* All Services have been planned once. */
-	bool loaded;      /* A configuration has been built. */
-	bool faulty;      /* The configuration has errors or comes from the snapshot. */
+struct plan_stats {
+	uint64_t updates;     /* configuration builds plus Service reconciliations */
+	bool first_pass_done; /* All Services have been planned once. */
+	bool loaded;          /* A configuration has been built. */
+	bool config_stale;    /* The configuration has errors or comes from the snapshot. */
 };
-struct plan_figures plan_figures(const struct plan *p);
-/* Calls `tell` for each VIP that is not announced because another host uses it. */
-void plan_refused(const struct plan *p, void (*tell)(void *user, const struct ip *ip), void *user);
+struct plan_stats plan_stats(const struct plan *p);
+/* Calls `callback` for each VIP that is not announced because another host uses it. */
+void plan_for_each_conflict(const struct plan *p, void (*callback)(void *user, const struct ip *ip),
+			    void *user);
 
 #endif

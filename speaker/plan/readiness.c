@@ -10,50 +10,51 @@
 /* The longest time between a shutdown and the next pod's creation: grace period plus clock skew. */
 #define GAP_MAX (300 * USEC_PER_SEC)
 
-const char *readiness_wait_for(const struct readiness_session *s, size_t n,
-			       const struct readiness_past *past, bool late)
+const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
+				    const struct handover_note *previous, bool timed_out)
 {
 	for (size_t i = 0; i < n; i++) {
-		bool waits = late ? !s[i].up && strs_contains(&past->peers, s[i].peer)
-				  : !s[i].up || !s[i].told;
+		bool blocks = timed_out ? !s[i].up && strs_contains(&previous->peers, s[i].peer)
+					: !s[i].up || !s[i].advertised;
 
-		if (waits)
+		if (blocks)
 			return s[i].peer;
 	}
 	return NULL;
 }
 
 void readiness_format(const struct readiness_session *s, size_t n,
-		      const struct readiness_past *past, usec_t wall, struct buf *out)
+		      const struct handover_note *previous, usec_t wall, struct buf *out)
 {
 	char sep = ' ', at[32];
 
 	for (size_t i = 0; i < n && out->len + strlen(s[i].peer) < TEXT_MAX; i++) {
-		if (!s[i].up && !strs_contains(&past->peers, s[i].peer))
+		if (!s[i].up && !strs_contains(&previous->peers, s[i].peer))
 			continue;
 		if (out->len == 0)
-			buf_add_str(out, clock_format_rfc3339(past->peers.n ? past->at : wall, at));
+			buf_add_str(out, clock_format_rfc3339(
+						 previous->peers.n ? previous->at : wall, at));
 		buf_add_char(out, sep);
 		buf_add_str(out, s[i].peer);
 		sep = SEPARATOR;
 	}
 }
 
-struct readiness_past readiness_parse(const char *text, usec_t created, struct arena *a)
+struct handover_note readiness_parse(const char *text, usec_t created, struct arena *a)
 {
 	const char *names = strchrnul(text, ' ');
 	const char **peers = arena_calloc(a, strlen(names) / 2 + 1, sizeof(*peers));
-	struct readiness_past past = {.peers.items = peers};
+	struct handover_note previous = {.peers.items = peers};
 
-	if (!clock_parse_rfc3339(arena_strndup(a, text, (size_t)(names - text)), &past.at) ||
-	    past.at < created - GAP_MAX || past.at > created + GAP_MAX)
-		return (struct readiness_past){0};
+	if (!clock_parse_rfc3339(arena_strndup(a, text, (size_t)(names - text)), &previous.at) ||
+	    previous.at < created - GAP_MAX || previous.at > created + GAP_MAX)
+		return (struct handover_note){0};
 	while (*names) {
 		const char *end = strchrnul(++names, SEPARATOR);
 
 		if (end > names)
-			peers[past.peers.n++] = arena_strndup(a, names, (size_t)(end - names));
+			peers[previous.peers.n++] = arena_strndup(a, names, (size_t)(end - names));
 		names = end;
 	}
-	return past;
+	return previous;
 }

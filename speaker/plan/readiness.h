@@ -11,34 +11,34 @@
 
 struct readiness_session {
 	const char *peer;
-	bool up;   /* established */
-	bool told; /* All routes have been advertised. */
+	bool up;         /* established */
+	bool advertised; /* All routes have been advertised. */
 };
 
 /* The previous speaker's handover note. */
-struct readiness_past {
+struct handover_note {
 	usec_t at;         /* wall-clock time of the shutdown */
 	struct strs peers; /* peers with an established session at that time */
 };
 
 /*
- * Returns the first peer that blocks readiness, or NULL. After the startup timeout (`late`), only
- * sessions that are down and listed in `past` block it.
+ * Returns the first peer that blocks readiness, or NULL. After the startup timeout (`timed_out`),
+ * only sessions that are down and listed in `previous` block it.
  */
-const char *readiness_wait_for(const struct readiness_session *s, size_t n,
-			       const struct readiness_past *past, bool late);
+const char *readiness_blocking_peer(const struct readiness_session *s, size_t n,
+				    const struct handover_note *previous, bool timed_out);
 
 /*
  * Formats the handover note into the empty buffer `out`. The note lists the established peers and
- * those in `past`, and is empty if there are none. If `past` has peers, its timestamp replaces
- * `wall`.
+ * those in `previous`, and is empty if there are none. If `previous` has peers, its timestamp
+ * replaces `wall`.
  */
 void readiness_format(const struct readiness_session *s, size_t n,
-		      const struct readiness_past *past, usec_t wall, struct buf *out);
+		      const struct handover_note *previous, usec_t wall, struct buf *out);
 /*
  * Parses a note, allocating in `a`. The result is empty if the note is malformed or was not written
  * within five minutes of `created`, the creation time of this pod.
  */
-struct readiness_past readiness_parse(const char *text, usec_t created, struct arena *a);
+struct handover_note readiness_parse(const char *text, usec_t created, struct arena *a);
 
 #endif

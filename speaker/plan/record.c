@@ -63,7 +63,7 @@ struct record *record_new(const struct announce_decision *d)
 {
 	struct record *r = xcalloc(1, sizeof(*r));
 
-	r->arena = arena_new_for(expected_size);
+	r->arena = arena_new_sized(expected_size);
 	r->d.gate = d->gate;
 	r->d.ips = arena_memdup(r->arena, d->ips, d->n_ips * sizeof(*d->ips));
 	r->d.n_ips = d->n_ips;
@@ -78,8 +78,8 @@ struct record *record_free(struct record *r)
 	if (!r)
 		return NULL;
 	arena_free(r->arena);
-	free(r->rival);
-	free(r->untold);
+	free(r->conflicting_owner);
+	free(r->pending_event);
 	free(r);
 	return NULL;
 }
@@ -129,7 +129,8 @@ bool record_has_shares(const struct announce_decision *d)
 static bool l2_ip_same(const struct announce_l2_ip *a, const struct announce_l2_ip *b)
 {
 	return ip_eq(&a->ip, &b->ip) && a->reason == b->reason && a->detail == b->detail &&
-	       a->objection == b->objection && a->refuse_conflict == b->refuse_conflict &&
+	       a->ineligible_reason == b->ineligible_reason &&
+	       a->yield_on_conflict == b->yield_on_conflict &&
 	       a->all_interfaces == b->all_interfaces &&
 	       strs_equal(&a->interfaces, &b->interfaces) && node_same(a->winner, b->winner) &&
 	       node_same(a->best, b->best) && a->proxied == b->proxied &&

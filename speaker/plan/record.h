@@ -11,10 +11,10 @@ struct record {
 	struct arena *arena;
 	struct announce_decision d; /* without pools or other pointers into the configuration */
 	/* A conflicting owner, according to its ServiceL2Status, or NULL. */
-	char *rival;
-	/* message suffix of the nodeAssigned Event that is due at `tell_at`, or NULL */
-	char *untold;
-	usec_t tell_at;
+	char *conflicting_owner;
+	/* message suffix of the nodeAssigned Event that is due at `event_at`, or NULL */
+	char *pending_event;
+	usec_t event_at;
 };
 
 /* Returns a deep copy of the decision. Free it with record_free(). */
@@ -32,7 +32,7 @@ static inline bool record_announces_bgp(const struct record *r)
 }
 
 /* Reports whether some node should announce the Service: it has a VIP and a serving endpoint. */
-static inline bool record_is_due(const struct announce_decision *d)
+static inline bool record_is_announceable(const struct announce_decision *d)
 {
 	return d->gate == ANNOUNCE_IP_NOT_ALLOWED ||
 	       (d->gate == ANNOUNCE_YES && d->l2.ips[0].detail != ANNOUNCE_DETAIL_NO_ENDPOINTS);

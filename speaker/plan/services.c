@@ -6,30 +6,30 @@
 #include "speaker/plan/record.h"
 #include "speaker/plan/vips.h"
 
-#define ELECT_AGAIN "metallb.io/re-elect"
+#define REELECT_ANNOTATION "metallb.io/re-elect"
 
 /*
  * Delays nodeAssigned so that, if a VIP moves again at once, the last Event names the final owner.
  */
-#define TELL_AFTER (500 * USEC_PER_MSEC)
+#define ASSIGNED_EVENT_DELAY (500 * USEC_PER_MSEC)
 
-struct note {
+struct service_state {
 	usec_t changed_at;
 	bool split; /* reported as having no node in common with the primary Service of its VIP */
 };
 
 struct services {
-	struct parts *p;
-	struct services_rules r;
+	struct plan_context *p;
+	struct services_deps deps;
 	const struct announce_view *view;
-	struct table notes; /* Service key -> struct note */
-	size_t n_won;
+	struct table states; /* Service key -> struct note */
+	size_t n_acquired;
 	bool frozen;
 };
 
 static void warn(const struct services *s, const char *key, const char *reason, const char *text)
 {
-	news_event(s->p->news, API_SERVICE, key, true, reason, text);
+	outbox_event(s->p->outbox, API_SERVICE, key, true, reason, text);
 }
 
 /* ---- logs and Events ---- */
@@ -49,18 +49,18 @@ static size_t announced_list(const struct announce_decision *d, enum announce_pr
 	return n;
 }
 
-/* Emits the nodeAssigned Event, with `why` appended to the message. */
-static void assigned_tell(const struct services *s, const char *key,
-			  const struct announce_decision *d, enum announce_protocol protocol,
-			  const char *why)
+/* Emits the nodeAssigned Event, with `reason` appended to the message. */
+static void assigned_event_emit(const struct services *s, const char *key,
+				const struct announce_decision *d, enum announce_protocol protocol,
+				const char *reason)
 {
 	_cleanup_(buf_fini) struct buf ips = {0};
 	bool all = announced_list(d, protocol, &ips) == d->n_ips;
 	_cleanup_free_ char *text = xasprintf(
 		"announcing from node \"%s\" with protocol \"%s\"%s%s%s", s->p->opt->node_name,
-		protocol_names[protocol], all ? "" : ": ", all ? "" : buf_str(&ips), why);
+		protocol_names[protocol], all ? "" : ": ", all ? "" : buf_str(&ips), reason);
 
-	news_event(s->p->news, API_SERVICE, key, false, "nodeAssigned", text);
+	outbox_event(s->p->outbox, API_SERVICE, key, false, "nodeAssigned", text);
 }
 
 static void announced_log(const struct services *s, const char *key,
@@ -69,46 +69,48 @@ static void announced_log(const struct services *s, const char *key,
 	_cleanup_(buf_fini) struct buf ips = {0};
 
 	announced_list(d, protocol, &ips);
-	news_log(s->p->news, LOG_INFO, "service announced", "event", "serviceAnnounced", "service",
-		 key, "protocol", protocol_names[protocol], "ips", buf_str(&ips), NULL);
+	outbox_log(s->p->outbox, LOG_INFO, "service announced", "event", "serviceAnnounced",
+		   "service", key, "protocol", protocol_names[protocol], "ips", buf_str(&ips),
+		   NULL);
 }
 
-/* Schedules assigned_tell(). Takes ownership of `why`. */
-static void assigned_tell_later(const struct services *s, const char *key, struct record *r,
-				char *why, usec_t now)
+/* Schedules assigned_event_emit(). Takes ownership of `reason`. */
+static void assigned_event_schedule(const struct services *s, const char *key, struct record *r,
+				    char *reason, usec_t now)
 {
-	free(r->untold);
-	r->untold = why;
-	r->tell_at = now + TELL_AFTER;
-	kube_queue_add_after(s->p->services, key, r->tell_at);
+	free(r->pending_event);
+	r->pending_event = reason;
+	r->event_at = now + ASSIGNED_EVENT_DELAY;
+	kube_queue_add_after(s->p->services, key, r->event_at);
 }
 
-static void untold_tell(const struct services *s, const char *key, struct record *r, usec_t now)
+static void pending_event_emit(const struct services *s, const char *key, struct record *r,
+			       usec_t now)
 {
-	if (!r || !r->untold)
+	if (!r || !r->pending_event)
 		return;
-	if (now < r->tell_at) { /* The Service was dequeued early for another reason. */
-		kube_queue_add_after(s->p->services, key, r->tell_at);
+	if (now < r->event_at) { /* The Service was dequeued early for another reason. */
+		kube_queue_add_after(s->p->services, key, r->event_at);
 		return;
 	}
-	const char *why = r->untold;
+	const char *reason = r->pending_event;
 
-	for (size_t i = 0; !*why && i < r->d.l2.n_ips; i++)
+	for (size_t i = 0; !*reason && i < r->d.l2.n_ips; i++)
 		if (r->d.l2.ips[i].reason == ANNOUNCE_YES)
-			why = vips_last_move(s->p->vips, &r->d.ips[i]);
-	assigned_tell(s, key, &r->d, ANNOUNCE_LAYER2, why);
-	free(r->untold);
-	r->untold = NULL;
+			reason = vips_last_move(s->p->vips, &r->d.ips[i]);
+	assigned_event_emit(s, key, &r->d, ANNOUNCE_LAYER2, reason);
+	free(r->pending_event);
+	r->pending_event = NULL;
 }
 
-static void withdrawn_tell(const struct services *s, const char *key,
-			   enum announce_protocol protocol, const struct ip *ip, const char *reason)
+static void withdrawn_log(const struct services *s, const char *key,
+			  enum announce_protocol protocol, const struct ip *ip, const char *reason)
 {
 	char text[IP_STR_MAX];
 
-	news_log(s->p->news, LOG_INFO, "service withdrawn", "event", "serviceWithdrawn", "service",
-		 key, "protocol", protocol_names[protocol], "ip", ip_format(ip, text), "reason",
-		 reason, NULL);
+	outbox_log(s->p->outbox, LOG_INFO, "service withdrawn", "event", "serviceWithdrawn",
+		   "service", key, "protocol", protocol_names[protocol], "ip", ip_format(ip, text),
+		   "reason", reason, NULL);
 }
 
 static bool announces(const struct announce_decision *d, enum announce_protocol protocol,
@@ -120,9 +122,9 @@ static bool announces(const struct announce_decision *d, enum announce_protocol 
 }
 
 /* Logs the VIPs that this node starts to announce. Returns whether there are any. */
-static bool gained_tell(const struct services *s, const char *key,
-			const struct announce_decision *old, const struct announce_decision *d,
-			enum announce_protocol protocol)
+static bool report_announced(const struct services *s, const char *key,
+			     const struct announce_decision *old, const struct announce_decision *d,
+			     enum announce_protocol protocol)
 {
 	bool any = false;
 
@@ -132,14 +134,14 @@ static bool gained_tell(const struct services *s, const char *key,
 	if (!any)
 		return false;
 	if (protocol == ANNOUNCE_BGP)
-		assigned_tell(s, key, d, protocol, "");
+		assigned_event_emit(s, key, d, protocol, "");
 	announced_log(s, key, d, protocol);
 	return true;
 }
 
 /* Returns the reason for withdrawing a VIP. `d` is NULL if the Service was deleted. */
-static const char *lost_reason(const struct announce_decision *d, enum announce_protocol protocol,
-			       const struct ip *ip)
+static const char *withdraw_reason(const struct announce_decision *d,
+				   enum announce_protocol protocol, const struct ip *ip)
 {
 	size_t i;
 
@@ -152,9 +154,9 @@ static const char *lost_reason(const struct announce_decision *d, enum announce_
 }
 
 /* Logs the VIPs that this node stops announcing. Returns whether there are any. */
-static bool lost_tell(const struct services *s, const char *key,
-		      const struct announce_decision *old, const struct announce_decision *d,
-		      enum announce_protocol protocol)
+static bool report_withdrawn(const struct services *s, const char *key,
+			     const struct announce_decision *old, const struct announce_decision *d,
+			     enum announce_protocol protocol)
 {
 	bool any = false;
 
@@ -164,7 +166,7 @@ static bool lost_tell(const struct services *s, const char *key,
 		if (announce_reason_of(old, protocol, i) != ANNOUNCE_YES ||
 		    announces(d, protocol, ip))
 			continue;
-		withdrawn_tell(s, key, protocol, ip, lost_reason(d, protocol, ip));
+		withdrawn_log(s, key, protocol, ip, withdraw_reason(d, protocol, ip));
 		any = true;
 	}
 	return any;
@@ -179,9 +181,9 @@ static bool lacks_interface(const struct announce_decision *d, const struct ip *
 }
 
 /* Emits a warning Event if this node was elected but has none of the selected interfaces. */
-static void interfaces_missing_tell(const struct services *s, const char *key,
-				    const struct announce_decision *old,
-				    const struct announce_decision *d)
+static void report_missing_interfaces(const struct services *s, const char *key,
+				      const struct announce_decision *old,
+				      const struct announce_decision *d)
 {
 	for (size_t i = 0; i < d->n_ips; i++) {
 		char ip[IP_STR_MAX];
@@ -198,15 +200,15 @@ static void interfaces_missing_tell(const struct services *s, const char *key,
 }
 
 /* Emits a warning Event if a VIP moved to another node while this node's gateway is dead. */
-static void uplink_tell(const struct services *s, const char *key,
-			const struct announce_decision *d)
+static void report_uplink_down(const struct services *s, const char *key,
+			       const struct announce_decision *d)
 {
-	const char *why = uplink_why(s->r.uplink);
+	const char *reason = uplink_down_message(s->deps.uplink);
 
-	for (size_t i = 0; why && i < d->l2.n_ips; i++) {
+	for (size_t i = 0; reason && i < d->l2.n_ips; i++) {
 		if (d->l2.ips[i].detail != ANNOUNCE_DETAIL_LOST)
 			continue;
-		warn(s, key, "UplinkDown", why);
+		warn(s, key, "UplinkDown", reason);
 		return;
 	}
 }
@@ -217,12 +219,12 @@ static void uplink_tell(const struct services *s, const char *key,
 static bool l2_apply(struct services *s, const char *key, const struct announce_decision *old,
 		     const struct announce_decision *d)
 {
-	bool gained = gained_tell(s, key, old, d, ANNOUNCE_LAYER2);
+	bool gained = report_announced(s, key, old, d, ANNOUNCE_LAYER2);
 
-	s->n_won += gained;
-	interfaces_missing_tell(s, key, old, d);
-	if (lost_tell(s, key, old, d, ANNOUNCE_LAYER2))
-		uplink_tell(s, key, d);
+	s->n_acquired += gained;
+	report_missing_interfaces(s, key, old, d);
+	if (report_withdrawn(s, key, old, d, ANNOUNCE_LAYER2))
+		report_uplink_down(s, key, d);
 	return gained;
 }
 
@@ -230,13 +232,13 @@ static void bgp_apply(struct services *s, const char *key, const struct announce
 		      const struct announce_decision *d)
 {
 
-	gained_tell(s, key, old, d, ANNOUNCE_BGP);
-	lost_tell(s, key, old, d, ANNOUNCE_BGP);
+	report_announced(s, key, old, d, ANNOUNCE_BGP);
+	report_withdrawn(s, key, old, d, ANNOUNCE_BGP);
 	if (d->bgp.n_routes > 0 || (old && old->bgp.n_routes > 0))
-		sessions_touch_routes(s->r.sessions);
+		sessions_invalidate_routes(s->deps.sessions);
 }
 
-static bool says(const struct announce_decision *d, enum announce_reason reason)
+static bool has_reason(const struct announce_decision *d, enum announce_reason reason)
 {
 	for (size_t i = 0; d && i < d->n_ips; i++)
 		if (announce_reason_of(d, ANNOUNCE_LAYER2, i) == reason)
@@ -245,15 +247,15 @@ static bool says(const struct announce_decision *d, enum announce_reason reason)
 }
 
 /* Logs an invalid or disallowed VIP once, when the error first occurs. */
-static void refusal_tell(const struct services *s, const char *key,
-			 const struct announce_decision *old, const struct announce_decision *d)
+static void invalid_ip_log(const struct services *s, const char *key,
+			   const struct announce_decision *old, const struct announce_decision *d)
 {
 	static const enum announce_reason bad[] = {ANNOUNCE_INVALID_IP, ANNOUNCE_IP_NOT_ALLOWED};
 
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-		if (says(d, bad[i]) && !says(old, bad[i]))
-			news_log(s->p->news, LOG_ERROR, "service cannot be announced", "service",
-				 key, "reason", announce_reason_text(bad[i]), NULL);
+		if (has_reason(d, bad[i]) && !has_reason(old, bad[i]))
+			outbox_log(s->p->outbox, LOG_ERROR, "service cannot be announced",
+				   "service", key, "reason", announce_reason_text(bad[i]), NULL);
 }
 
 /*
@@ -261,7 +263,7 @@ static void refusal_tell(const struct services *s, const char *key,
  * caused by a stalled process or a partition. Record that node, so that nodeAssigned is emitted
  * again when it yields and the last Event names the actual owner.
  */
-void services_rival(struct services *s, const char *key, const char *node)
+void services_l2_status_added(struct services *s, const char *key, const char *node)
 {
 	struct record *r = table_find(&s->p->records, key);
 
@@ -270,30 +272,30 @@ void services_rival(struct services *s, const char *key, const char *node)
 	for (size_t i = 0; i < r->d.l2.n_ips; i++)
 		if (r->d.l2.ips[i].winner && strcmp(r->d.l2.ips[i].winner, node) == 0)
 			return; /* The node owns another VIP of the Service. */
-	free(r->rival);
-	r->rival = xstrdup(node);
+	free(r->conflicting_owner);
+	r->conflicting_owner = xstrdup(node);
 }
 
-void services_rival_gone(struct services *s, const char *key, const char *node, usec_t now)
+void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now)
 {
 	struct record *r = table_find(&s->p->records, key);
 
-	if (!r || !r->rival || strcmp(r->rival, node) != 0)
+	if (!r || !r->conflicting_owner || strcmp(r->conflicting_owner, node) != 0)
 		return;
-	free(r->rival);
-	r->rival = NULL;
-	if (r->untold) /* An Event is already pending. */
+	free(r->conflicting_owner);
+	r->conflicting_owner = NULL;
+	if (r->pending_event) /* An Event is already pending. */
 		return;
-	assigned_tell_later(
+	assigned_event_schedule(
 		s, key, r,
 		xasprintf("; reclaimed from node \"%s\": a split brain was resolved", node), now);
 }
 
-static void untold_keep(struct record *new, struct record *old)
+static void pending_event_move(struct record *new, struct record *old)
 {
-	new->untold = old->untold;
-	new->tell_at = old->tell_at;
-	old->untold = NULL;
+	new->pending_event = old->pending_event;
+	new->event_at = old->event_at;
+	old->pending_event = NULL;
 }
 
 static void apply(struct services *s, const char *key, const struct announce_decision *d,
@@ -308,7 +310,7 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 
 	if (!l2 && !bgp && old->gate == d->gate)
 		return;
-	refusal_tell(s, key, old, d);
+	invalid_ip_log(s, key, old, d);
 	s->p->records_changed = true;
 	s->p->shares_changed |= record_has_shares(old) || record_has_shares(d);
 	bool gained = l2 && l2_apply(s, key, old, d);
@@ -318,19 +320,19 @@ static void apply(struct services *s, const char *key, const struct announce_dec
 	struct record *new = record_new(d);
 
 	if (record && record_announces_l2(new)) {
-		new->rival = record->rival;
-		record->rival = NULL;
+		new->conflicting_owner = record->conflicting_owner;
+		record->conflicting_owner = NULL;
 	}
 	if (gained)
-		assigned_tell_later(s, key, new, xstrdup(""), now);
+		assigned_event_schedule(s, key, new, xstrdup(""), now);
 	else if (record && record_announces_l2(new))
-		untold_keep(new, record);
+		pending_event_move(new, record);
 	table_set(&s->p->records, key, new);
 	record_free(record);
-	statuses_touch(s->r.statuses, key);
+	statuses_enqueue(s->deps.statuses, key);
 }
 
-static void apply_gone(struct services *s, const char *key)
+static void apply_deletion(struct services *s, const char *key)
 {
 	struct record *old = table_del(&s->p->records, key);
 
@@ -338,10 +340,10 @@ static void apply_gone(struct services *s, const char *key)
 		return;
 	s->p->records_changed = true;
 	s->p->shares_changed |= record_has_shares(&old->d);
-	lost_tell(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
-	if (lost_tell(s, key, &old->d, NULL, ANNOUNCE_BGP))
-		sessions_touch_routes(s->r.sessions);
-	statuses_touch(s->r.statuses, key);
+	report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_LAYER2);
+	if (report_withdrawn(s, key, &old->d, NULL, ANNOUNCE_BGP))
+		sessions_invalidate_routes(s->deps.sessions);
+	statuses_enqueue(s->deps.statuses, key);
 	record_free(old);
 }
 
@@ -351,10 +353,10 @@ static void apply_gone(struct services *s, const char *key)
 static bool decide(const struct services *s, const char *key, struct arena *a,
 		   struct announce_service *in, struct announce_decision *d)
 {
-	struct multimap_list slices = world_of_service(s->p->world, API_ENDPOINTSLICE, key);
+	struct multimap_list slices = cache_find_by_service(s->p->cache, API_ENDPOINTSLICE, key);
 
 	*in = (struct announce_service){
-		.svc = kube_store_find(world_store(s->p->world, API_SERVICE), key),
+		.svc = kube_store_find(cache_store(s->p->cache, API_SERVICE), key),
 		.slices = (const void *)slices.items,
 		.n_slices = slices.n,
 	};
@@ -364,9 +366,9 @@ static bool decide(const struct services *s, const char *key, struct arena *a,
 	return in->svc != NULL;
 }
 
-static struct note *note_of(struct services *s, const char *key)
+static struct service_state *state_of(struct services *s, const char *key)
 {
-	return table_record(&s->notes, key, sizeof(struct note));
+	return table_record(&s->states, key, sizeof(struct service_state));
 }
 
 static void vips_sync(struct services *s, const char *key, const struct service *svc,
@@ -393,7 +395,7 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 	    !record_find_ip(&d, &v->l2->ip, &i))
 		return;
 	const struct announce_l2_ip *other = &d.l2.ips[i];
-	struct note *note = note_of(s, key);
+	struct service_state *state = state_of(s, key);
 
 	/* MetalLB speakers elect each Service separately and rely on the winner to reply. */
 	if (s->p->hash_election && other->reason == ANNOUNCE_YES && v->l2->reason != ANNOUNCE_YES)
@@ -406,23 +408,23 @@ static void sharer_add(struct services *s, const char *key, struct service_vip *
 		      strcmp(in->svc->obj.meta.namespace, v->in->svc->obj.meta.namespace) == 0;
 	bool split = !announce_l2_share(v->l2, other, narrow, s->p->opt->node_name, v->arena);
 
-	if (split && !note->split && v->l2->reason == ANNOUNCE_YES)
+	if (split && !state->split && v->l2->reason == ANNOUNCE_YES)
 		warn(s, key, "SharedIPNoCommonNode",
 		     "no node can serve all Services that share this load balancer IP; the "
 		     "Services that were assigned the IP first take precedence");
-	note->split = split;
+	state->split = split;
 	if (narrow && !split &&
 	    strcmp(in->svc->external_traffic_policy, v->in->svc->external_traffic_policy) == 0)
 		delivery_add_ports(v, in);
-	if (narrow && note->changed_at > v->changed_at)
-		v->changed_at = note->changed_at;
+	if (narrow && state->changed_at > v->changed_at)
+		v->changed_at = state->changed_at;
 }
 
 static void vip_elect(struct services *s, const char *key, struct service_vip v, const char *follow,
 		      usec_t now)
 {
 	struct strs sharers = vips_services(s->p->vips, &v.l2->ip);
-	struct vip_request request = {follow, statuses_l2_nodes(s->r.statuses, key, v.arena)};
+	struct vip_request request = {follow, statuses_l2_nodes(s->deps.statuses, key, v.arena)};
 	struct announce_l2_ip shared = *v.l2;
 
 	if (strcmp(sharers.items[0], key) != 0) {
@@ -459,8 +461,8 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 	struct announce_l2_ip *ips = arena_memdup(a, d->l2.ips, d->l2.n_ips * sizeof(*ips));
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
-		struct service_vip v = {s->p, in, d->pools[i], &ips[i], note_of(s, key)->changed_at,
-					a};
+		struct service_vip v = {
+			s->p, in, d->pools[i], &ips[i], state_of(s, key)->changed_at, a};
 
 		vip_elect(s, key, v, i > 0 ? ips[0].winner : NULL, now);
 		vips_describe(s->p->vips, &ips[i]);
@@ -470,10 +472,10 @@ static void failover_apply(struct services *s, const char *key, const struct ann
 			routes_withdraw(d, i, a);
 	}
 	d->l2.ips = ips;
-	d->l2.reason = announce_l2_sum(&d->l2);
+	d->l2.reason = announce_l2_combined_reason(&d->l2);
 }
 
-void services_plan(struct services *s, const char *key, usec_t now)
+void services_reconcile(struct services *s, const char *key, usec_t now)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	struct announce_decision d;
@@ -485,24 +487,24 @@ void services_plan(struct services *s, const char *key, usec_t now)
 
 	vips_sync(s, key, in.svc, &d);
 	if (!exists) {
-		table_del(&s->notes, key);
-		apply_gone(s, key);
+		table_del(&s->states, key);
+		apply_deletion(s, key);
 		return;
 	}
 	if (d.gate == ANNOUNCE_YES)
 		failover_apply(s, key, &in, &d, a, now);
 	apply(s, key, &d, now);
-	untold_tell(s, key, table_find(&s->p->records, key), now);
+	pending_event_emit(s, key, table_find(&s->p->records, key), now);
 }
 
 void services_changed(struct services *s, const char *key, usec_t now)
 {
 	if (s->p->first_pass_done)
-		note_of(s, key)->changed_at = now;
+		state_of(s, key)->changed_at = now;
 	kube_queue_add(s->p->services, key);
 }
 
-static bool forwards_alike(const struct service *a, const struct service *b)
+static bool same_forwarding(const struct service *a, const struct service *b)
 {
 	if (a->n_ports != b->n_ports || strcmp(a->obj.meta.uid, b->obj.meta.uid) != 0)
 		return false;
@@ -517,11 +519,11 @@ static bool forwards_alike(const struct service *a, const struct service *b)
 void services_updated(struct services *s, const char *key, const struct service *before,
 		      const struct service *after, usec_t now)
 {
-	const char *old = labels_get(&before->obj.meta.annotations, ELECT_AGAIN);
-	const char *new = labels_get(&after->obj.meta.annotations, ELECT_AGAIN);
+	const char *old = labels_get(&before->obj.meta.annotations, REELECT_ANNOTATION);
+	const char *new = labels_get(&after->obj.meta.annotations, REELECT_ANNOTATION);
 	const struct record *r = table_find(&s->p->records, key);
 
-	if (forwards_alike(before, after))
+	if (same_forwarding(before, after))
 		kube_queue_add(s->p->services, key);
 	else
 		services_changed(s, key, now);
@@ -535,9 +537,9 @@ void services_updated(struct services *s, const char *key, const struct service 
 	}
 }
 
-void services_touch_all(struct services *s)
+void services_enqueue_all(struct services *s)
 {
-	const struct kube_store *store = world_store(s->p->world, API_SERVICE);
+	const struct kube_store *store = cache_store(s->p->cache, API_SERVICE);
 	const char *key;
 	size_t pos = 0;
 
@@ -552,11 +554,11 @@ void services_set_view(struct services *s, const struct announce_view *view)
 	s->view = view;
 }
 
-size_t services_take_won(struct services *s)
+size_t services_take_acquired(struct services *s)
 {
-	size_t n = s->n_won;
+	size_t n = s->n_acquired;
 
-	s->n_won = 0;
+	s->n_acquired = 0;
 	return n;
 }
 
@@ -564,18 +566,18 @@ void services_freeze(struct services *s)
 {
 	s->frozen = true;
 	table_for_each (&s->p->records, e)
-		untold_tell(s, e->key, e->value, USEC_NEVER);
+		pending_event_emit(s, e->key, e->value, USEC_NEVER);
 }
 
 /* ---- lifecycle ---- */
 
-struct services *services_new(struct parts *p, const struct services_rules *rules)
+struct services *services_new(struct plan_context *p, const struct services_deps *deps)
 {
 	struct services *s = xcalloc(1, sizeof(*s));
 
 	s->p = p;
-	s->r = *rules;
-	table_init(&s->notes);
+	s->deps = *deps;
+	table_init(&s->states);
 	return s;
 }
 
@@ -583,7 +585,7 @@ struct services *services_free(struct services *s)
 {
 	if (!s)
 		return NULL;
-	table_fini(&s->notes);
+	table_fini(&s->states);
 	table_for_each (&s->p->records, e)
 		record_free(e->value);
 	table_fini(&s->p->records);

@@ -12,26 +12,26 @@
 struct services;
 
 /* The modules that reconciliation reads or notifies. All pointers are borrowed. */
-struct services_rules {
+struct services_deps {
 	struct sessions *sessions;
 	struct statuses *statuses;
 	const struct uplink *uplink;
 };
 
 /* Creates the reconciler, which maintains p->records. */
-struct services *services_new(struct parts *p, const struct services_rules *rules);
+struct services *services_new(struct plan_context *p, const struct services_deps *deps);
 struct services *services_free(struct services *s); /* Accepts and returns NULL. */
 /* Sets the view of nodes and configuration, which is borrowed until the next call. */
 void services_set_view(struct services *s, const struct announce_view *view);
 /* Reconciles a Service ("namespace/name"), or withdraws it if it was deleted. */
-void services_plan(struct services *s, const char *key, usec_t now);
+void services_reconcile(struct services *s, const char *key, usec_t now);
 /* Enqueues all Services. */
-void services_touch_all(struct services *s);
+void services_enqueue_all(struct services *s);
 /* Handle the creation and deletion of a node's ServiceL2Status, to track conflicting owners. */
-void services_rival(struct services *s, const char *key, const char *node);
-void services_rival_gone(struct services *s, const char *key, const char *node, usec_t now);
+void services_l2_status_added(struct services *s, const char *key, const char *node);
+void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
-size_t services_take_won(struct services *s);
+size_t services_take_acquired(struct services *s);
 /* Notes that the Service or its endpoints changed, and enqueues it. */
 void services_changed(struct services *s, const char *key, usec_t now);
 /* Handles an updated Service: a new value of metallb.io/re-elect re-elects its VIPs. */

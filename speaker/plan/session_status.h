@@ -17,17 +17,17 @@ struct session_status;
 /* All pointers are borrowed. */
 struct session_status_spec {
 	const struct options *opt;
-	const struct world *world; /* must cache this node's BGPSessions */
+	const struct cache *cache; /* must cache this node's BGPSessions */
 	const struct bgp_router *router;
 	const struct random_source *random;
-	void (*touch)(void *user, const char *key); /* Enqueues a key in the API writer. */
+	void (*enqueue)(void *user, const char *key); /* Enqueues a key in the API writer. */
 	void *user;
 };
 
 struct session_status *session_status_new(const struct session_status_spec *spec);
 struct session_status *session_status_free(struct session_status *s); /* Returns NULL. */
 /* Returns the API writer spec. Its keys are BGPPeer names. */
-struct keep_spec session_status_keep_spec(struct session_status *s);
+struct writer_spec session_status_writer_spec(struct session_status *s);
 
 /*
  * Handle a new set of peers and a session event. `now` is monotonic, and `wall` is wall-clock time.

@@ -8,22 +8,22 @@
 #define SHUTDOWN_WAIT (500 * USEC_PER_MSEC) /* A node shutdown leaves little time to drain. */
 
 struct sessions {
-	const struct parts *p;
+	const struct plan_context *p;
 	const struct config *cfg;
 	struct bgp_router *router;
 	const struct config_peer **peers; /* the peers that select this node, sorted by name */
 	size_t n_peers;
 	char *names; /* the peer names, one per line, to detect changes */
 	enum sessions_mode mode;
-	unsigned news;
+	unsigned changes;
 	bool routes_dirty;
 	bool has_extras; /* The bgpextras error has been logged. */
-	bool told_missing;
-	bool frrk8s_gone, frrk8s_clean;
+	bool missing_reported;
+	bool frrk8s_deleted, frrk8s_clean;
 	struct table established; /* peer names */
 	struct weights *weights;
-	struct arena *past_arena;
-	struct readiness_past past;
+	struct arena *previous_arena;
+	struct handover_note previous;
 };
 
 /* ---- session events ---- */
@@ -34,7 +34,7 @@ static void peer_event(const struct sessions *s, const char *peer, bool warning,
 	_cleanup_free_ char *key = kube_key(s->p->opt->ns, peer);
 	_cleanup_free_ char *message = xasprintf("node \"%s\": %s", s->p->opt->node_name, text);
 
-	news_event(s->p->news, API_BGPPEER, key, warning, reason, message);
+	outbox_event(s->p->outbox, API_BGPPEER, key, warning, reason, message);
 }
 
 void sessions_failed(struct sessions *s, const char *reason, const char *text)
@@ -43,11 +43,11 @@ void sessions_failed(struct sessions *s, const char *reason, const char *text)
 		peer_event(s, s->peers[i]->name, true, reason, text);
 }
 
-void sessions_set_frrk8s(struct sessions *s, bool gone, bool clean)
+void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean)
 {
-	if (gone && !s->frrk8s_gone && s->mode == SESSIONS_END)
-		s->news |= SESSIONS_DRAINED;
-	s->frrk8s_gone = gone;
+	if (deleted && !s->frrk8s_deleted && s->mode == SESSIONS_CLOSE)
+		s->changes |= SESSIONS_DRAINED;
+	s->frrk8s_deleted = deleted;
 	s->frrk8s_clean = clean;
 }
 
@@ -80,43 +80,43 @@ static void advertisements_publish(const struct sessions *s)
 
 void sessions_event(struct sessions *s, const struct bgp_event *ev)
 {
-	struct news *n = s->p->news;
+	struct outbox *n = s->p->outbox;
 
 	switch (ev->type) {
 	case BGP_EVENT_UP:
 		table_set(&s->established, ev->peer, s);
 		advertisements_publish(s);
-		news_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
-			 ev->peer, NULL);
+		outbox_log(n, LOG_INFO, "BGP session established", "event", "sessionUp", "peer",
+			   ev->peer, NULL);
 		peer_event(s, ev->peer, false, "BGPSessionUp", "BGP session established");
 		return;
 	case BGP_EVENT_DOWN:
 		table_del(&s->established, ev->peer);
 		advertisements_publish(s);
-		news_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer", ev->peer,
-			 "error", ev->text, NULL);
+		outbox_log(n, LOG_ERROR, "BGP session down", "event", "sessionDown", "peer",
+			   ev->peer, "error", ev->text, NULL);
 		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_FAILED:
-		news_log(n, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
-			 "error", ev->text, NULL);
+		outbox_log(n, LOG_ERROR, "BGP session cannot be established", "peer", ev->peer,
+			   "error", ev->text, NULL);
 		peer_event(s, ev->peer, true, "BGPSessionDown", ev->text);
 		return;
 	case BGP_EVENT_NOTICE:
-		news_log(n, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice", ev->text,
-			 NULL);
+		outbox_log(n, LOG_WARN, "BGP session warning", "peer", ev->peer, "notice", ev->text,
+			   NULL);
 		return;
 	case BGP_EVENT_NEIGHBOR:
 		return; /* The caller updates the BFD sessions. */
 	case BGP_EVENT_DRAINED:
-		news_log(n, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
-			 ev->peer, "reason", ev->text, NULL);
+		outbox_log(n, LOG_INFO, "BGP routes withdrawn", "event", "sessionDrained", "peer",
+			   ev->peer, "reason", ev->text, NULL);
 		if (!sessions_is_draining(s))
-			s->news |= SESSIONS_DRAINED;
+			s->changes |= SESSIONS_DRAINED;
 		return;
-	case BGP_EVENT_REFUSED:
-		news_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer, "error",
-			 ev->text, NULL);
+	case BGP_EVENT_REJECTED:
+		outbox_log(n, LOG_ERROR, "BGP peer configuration rejected", "peer", ev->peer,
+			   "error", ev->text, NULL);
 		peer_event(s, ev->peer, true, "ConfigurationError", ev->text);
 		return;
 	}
@@ -125,22 +125,22 @@ void sessions_event(struct sessions *s, const struct bgp_event *ev)
 /* ---- peers ---- */
 
 /* Reports that raw FRR configuration is unsupported. The sessions run without it. */
-static void extras_refuse(struct sessions *s)
+static void extras_reject(struct sessions *s)
 {
 	static const char text[] =
 		"ConfigMap bgpextras is ignored: raw FRR configuration is not supported";
 	bool has = s->cfg->bgp_extras[0] != '\0';
 
 	if (has && !s->has_extras)
-		news_log(s->p->news, LOG_ERROR, "ignoring raw FRR configuration", "error", text,
-			 NULL);
+		outbox_log(s->p->outbox, LOG_ERROR, "ignoring raw FRR configuration", "error", text,
+			   NULL);
 	if (has)
 		sessions_failed(s, "BGPExtrasRejected", text);
 	s->has_extras = has;
 }
 
 /* Drops the peers that the BGP engine rejected, so that they get no routes and are in no status. */
-static void drop_refused(struct sessions *s)
+static void drop_rejected(struct sessions *s)
 {
 	size_t n = 0;
 
@@ -160,7 +160,7 @@ static void names_compare(struct sessions *s)
 	char *text = buf_steal(&names);
 
 	if (strcmp(text, s->names ? s->names : "") != 0)
-		s->news |= SESSIONS_NEW_NAMES;
+		s->changes |= SESSIONS_NEW_NAMES;
 	free(s->names);
 	s->names = text;
 }
@@ -168,29 +168,31 @@ static void names_compare(struct sessions *s)
 void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now)
 {
 	const struct options *opt = s->p->opt;
-	const struct node *me = world_find(s->p->world, API_NODE, NULL, opt->node_name);
-	_cleanup_free_ struct bgp_peer_config *wanted = xcalloc(cfg->n_peers + 1, sizeof(*wanted));
+	const struct node *self = cache_find(s->p->cache, API_NODE, NULL, opt->node_name);
+	_cleanup_free_ struct bgp_peer_config *desired =
+		xcalloc(cfg->n_peers + 1, sizeof(*desired));
 
 	s->cfg = cfg;
 	s->peers = xreallocarray(s->peers, cfg->n_peers + 1, sizeof(struct config_peer *));
 	s->n_peers = 0;
 	for (size_t i = 0; i < cfg->n_peers; i++) {
-		if (!announce_peer_runs(&cfg->peers[i], me ? &me->obj.meta.labels : NULL))
+		if (!announce_peer_selects_node(&cfg->peers[i],
+						self ? &self->obj.meta.labels : NULL))
 			continue;
-		bgp_peer_config_build(&cfg->peers[i], opt->backend, &wanted[s->n_peers]);
+		bgp_peer_config_build(&cfg->peers[i], opt->backend, &desired[s->n_peers]);
 		s->peers[s->n_peers++] = &cfg->peers[i];
 	}
 	if (s->router) {
-		bgp_router_set_peers(s->router, wanted, s->n_peers, now);
-		drop_refused(s);
+		bgp_router_set_peers(s->router, desired, s->n_peers, now);
+		drop_rejected(s);
 	}
-	extras_refuse(s);
+	extras_reject(s);
 	names_compare(s);
 	advertisements_publish(s);
 	s->routes_dirty = true;
-	s->news |= SESSIONS_NEW_PEERS;
+	s->changes |= SESSIONS_NEW_PEERS;
 	if (s->mode != SESSIONS_ANNOUNCE && !sessions_is_draining(s))
-		s->news |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
+		s->changes |= SESSIONS_DRAINED; /* The last draining peer may have been removed. */
 }
 
 struct strs sessions_peers_of(const struct sessions *s, const struct record *r, struct arena *a)
@@ -219,7 +221,7 @@ const struct config_peer *const *sessions_peers(const struct sessions *s, size_t
 
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 {
-	usec_t wait = s->p->opt->drain_wait;
+	usec_t wait = s->p->opt->graceful_shutdown_time;
 	usec_t short_wait = wait < SHUTDOWN_WAIT ? wait : SHUTDOWN_WAIT;
 
 	if (s->mode == mode)
@@ -229,7 +231,7 @@ void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now)
 	if (s->router && mode == SESSIONS_WITHDRAW)
 		bgp_router_drain(s->router, wait, false, "the node is excluded from load balancing",
 				 now);
-	else if (s->router && mode == SESSIONS_END)
+	else if (s->router && mode == SESSIONS_CLOSE)
 		bgp_router_drain(s->router, wait, true, "the speaker is being removed", now);
 	else if (s->router && mode == SESSIONS_SHUTDOWN)
 		bgp_router_drain(s->router, short_wait, true, "the node is shutting down", now);
@@ -247,12 +249,12 @@ bool sessions_is_draining(const struct sessions *s)
 {
 	if (s->router)
 		return s->mode != SESSIONS_ANNOUNCE && !bgp_router_is_drained(s->router);
-	return s->mode == SESSIONS_END && !s->frrk8s_gone;
+	return s->mode == SESSIONS_CLOSE && !s->frrk8s_deleted;
 }
 
 /* ---- routes ---- */
 
-void sessions_touch_routes(struct sessions *s)
+void sessions_invalidate_routes(struct sessions *s)
 {
 	s->routes_dirty = true;
 }
@@ -293,8 +295,8 @@ static void peer_routes_set(struct sessions *s, const char *peer,
 			.bandwidth = weights_get(s->weights, peer, &paths[i], now),
 		};
 	if (!bgp_router_set_routes(s->router, peer, out, n, now, &err))
-		news_log(s->p->news, LOG_ERROR, "failed to advertise route", "peer", peer, "error",
-			 err.msg, NULL);
+		outbox_log(s->p->outbox, LOG_ERROR, "failed to advertise route", "peer", peer,
+			   "error", err.msg, NULL);
 }
 
 void sessions_flush(struct sessions *s, usec_t now)
@@ -306,7 +308,7 @@ void sessions_flush(struct sessions *s, usec_t now)
 	if (!s->routes_dirty)
 		return;
 	s->routes_dirty = false;
-	s->news |= SESSIONS_NEW_ROUTES;
+	s->changes |= SESSIONS_NEW_ROUTES;
 	if (!s->router)
 		return;
 	a = arena_new();
@@ -325,17 +327,18 @@ usec_t sessions_deadline(const struct sessions *s)
 /* ---- readiness ---- */
 
 /* Without gossip, peers use pod readiness as liveness, so BGP must not block readiness for long. */
-bool sessions_want_past(const struct sessions *s)
+bool sessions_need_handover_note(const struct sessions *s)
 {
 	return s->router && s->n_peers > 0 && s->p->opt->ml_labels[0] &&
 	       s->p->opt->ml_bind_address[0];
 }
 
-void sessions_set_past(struct sessions *s, const struct readiness_past *past)
+void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous)
 {
-	arena_free(s->past_arena);
-	s->past_arena = arena_new();
-	s->past = (struct readiness_past){past->at, strs_copy(s->past_arena, &past->peers)};
+	arena_free(s->previous_arena);
+	s->previous_arena = arena_new();
+	s->previous = (struct handover_note){previous->at,
+					     strs_copy(s->previous_arena, &previous->peers)};
 }
 
 static struct readiness_session *states_list(const struct sessions *s, struct arena *a, size_t *n)
@@ -351,68 +354,68 @@ static struct readiness_session *states_list(const struct sessions *s, struct ar
 		list[i] = (struct readiness_session){
 			.peer = st.name,
 			.up = st.state == BGP_ST_ESTABLISHED,
-			.told = st.pending == 0,
+			.advertised = st.pending == 0,
 		};
 	}
 	return list;
 }
 
-static void missing_tell(struct sessions *s, const char *peer)
+static void report_not_restored(struct sessions *s, const char *peer)
 {
 	static const char text[] =
 		"the session was not re-established after the speaker was replaced; the new "
 		"speaker stays unready, which blocks the rollout";
 
-	if (s->told_missing)
+	if (s->missing_reported)
 		return;
-	s->told_missing = true;
-	news_log(s->p->news, LOG_ERROR, "BGP session not restored after restart", "peer", peer,
-		 "error", text, NULL);
+	s->missing_reported = true;
+	outbox_log(s->p->outbox, LOG_ERROR, "BGP session not restored after restart", "peer", peer,
+		   "error", text, NULL);
 	peer_event(s, peer, true, "BGPSessionNotRestored", text);
 }
 
-bool sessions_are_settled(struct sessions *s, bool late)
+bool sessions_are_converged(struct sessions *s, bool timed_out)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	size_t n;
 	const struct readiness_session *list = states_list(s, a, &n);
-	const char *missing = readiness_wait_for(list, n, &s->past, late);
+	const char *missing = readiness_blocking_peer(list, n, &s->previous, timed_out);
 
-	if (missing && late)
-		missing_tell(s, missing);
-	if (missing || (!late && (s->routes_dirty || !s->frrk8s_clean)))
+	if (missing && timed_out)
+		report_not_restored(s, missing);
+	if (missing || (!timed_out && (s->routes_dirty || !s->frrk8s_clean)))
 		return false;
-	s->past = (struct readiness_past){0};
+	s->previous = (struct handover_note){0};
 	return true;
 }
 
-void sessions_note(const struct sessions *s, usec_t wall, struct buf *out)
+void sessions_format_handover_note(const struct sessions *s, usec_t wall, struct buf *out)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	size_t n;
 	const struct readiness_session *list = states_list(s, a, &n);
 
-	if (s->mode != SESSIONS_END) /* With SESSIONS_END, no speaker follows. */
-		readiness_format(list, n, &s->past, wall, out);
+	if (s->mode != SESSIONS_CLOSE) /* With SESSIONS_CLOSE, no speaker follows. */
+		readiness_format(list, n, &s->previous, wall, out);
 }
 
-unsigned sessions_take_news(struct sessions *s)
+unsigned sessions_take_changes(struct sessions *s)
 {
-	unsigned news = s->news;
+	unsigned changes = s->changes;
 
-	s->news = 0;
-	return news;
+	s->changes = 0;
+	return changes;
 }
 
 /* ---- lifecycle ---- */
 
-struct sessions *sessions_new(const struct parts *p, struct bgp_router *router)
+struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router)
 {
 	struct sessions *s = xcalloc(1, sizeof(*s));
 
 	s->p = p;
 	s->router = router;
-	s->frrk8s_gone = true;
+	s->frrk8s_deleted = true;
 	table_init(&s->established);
 	s->weights = weights_new();
 	return s;
@@ -424,7 +427,7 @@ struct sessions *sessions_free(struct sessions *s)
 		return NULL;
 	table_fini(&s->established);
 	weights_free(s->weights);
-	arena_free(s->past_arena);
+	arena_free(s->previous_arena);
 	free(s->peers);
 	free(s->names);
 	free(s);

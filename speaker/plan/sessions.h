@@ -14,26 +14,28 @@
 struct sessions;
 
 /* Borrows the pointers. `router` is NULL with frr-k8s, or if BGP failed to start. */
-struct sessions *sessions_new(const struct parts *p, struct bgp_router *router);
+struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router);
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
 /*
  * Applies a change to the configuration or this node's labels. Borrows `cfg` until the next call.
  */
 void sessions_set_config(struct sessions *s, const struct config *cfg, usec_t now);
-void sessions_touch_routes(struct sessions *s); /* Marks the routes for the next flush. */
+void sessions_invalidate_routes(struct sessions *s); /* Marks the routes for the next flush. */
 enum sessions_mode {
 	SESSIONS_ANNOUNCE,
 	SESSIONS_WITHDRAW, /* Drain the routes, but keep the sessions established. */
-	SESSIONS_END,      /* Drain the routes and close the sessions. */
-	SESSIONS_SHUTDOWN, /* Like SESSIONS_END, but with a short drain and no graceful restart. */
+	SESSIONS_CLOSE,    /* Drain the routes and close the sessions. */
+	SESSIONS_SHUTDOWN, /* Like SESSIONS_CLOSE, but with a short drain and no graceful restart.
+			    */
 };
 /* Starts or cancels a drain immediately, ahead of the related route changes. */
 void sessions_set_mode(struct sessions *s, enum sessions_mode mode, usec_t now);
 /* Passes changed routes to the BGP sessions. */
 void sessions_flush(struct sessions *s, usec_t now);
 /*
- * Returns when to call sessions_touch_routes() for a delayed link bandwidth change, or USEC_NEVER.
+ * Returns when to call sessions_invalidate_routes() for a delayed link bandwidth change, or
+ * USEC_NEVER.
  */
 usec_t sessions_deadline(const struct sessions *s);
 /* Reports a session event and publishes which advertisements this node can serve. */
@@ -47,30 +49,30 @@ struct strs sessions_peers_of(const struct sessions *s, const struct record *r, 
 /* ---- readiness ---- */
 
 /* Reports whether readiness depends on the previous speaker's handover note. */
-bool sessions_want_past(const struct sessions *s);
+bool sessions_need_handover_note(const struct sessions *s);
 /* Sets the previous speaker's handover note (copied). */
-void sessions_set_past(struct sessions *s, const struct readiness_past *past);
+void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous);
 /*
  * Reports whether all sessions are established and have advertised their routes. After the startup
- * timeout (`late`), only the sessions in the handover note must be established. Discards the
+ * timeout (`timed_out`), only the sessions in the handover note must be established. Discards the
  * note when it returns true.
  */
-bool sessions_are_settled(struct sessions *s, bool late);
+bool sessions_are_converged(struct sessions *s, bool timed_out);
 /* Formats the handover note for the next speaker into `out`. The note may be empty. */
-void sessions_note(const struct sessions *s, usec_t wall, struct buf *out);
+void sessions_format_handover_note(const struct sessions *s, usec_t wall, struct buf *out);
 
 /* ---- outputs and frr-k8s ---- */
 
-enum sessions_news {
+enum sessions_change {
 	SESSIONS_NEW_PEERS = 1,  /* The peers were reconfigured. */
 	SESSIONS_NEW_NAMES = 2,  /* The peer names for ServiceBGPStatus changed. */
 	SESSIONS_NEW_ROUTES = 4, /* The peers or routes for frr-k8s may have changed. */
 	SESSIONS_DRAINED = 8,    /* The drain is complete, so status objects can be deleted. */
 };
-/* Returns and clears the enum sessions_news bits. */
-unsigned sessions_take_news(struct sessions *s);
-/* Sets the results of frrk8s_is_gone() and frrk8s_is_clean(). */
-void sessions_set_frrk8s(struct sessions *s, bool gone, bool clean);
+/* Returns and clears the enum sessions_change bits. */
+unsigned sessions_take_changes(struct sessions *s);
+/* Sets the results of frrk8s_is_deleted() and frrk8s_is_clean(). */
+void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean);
 /* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);
 /* Returns this node's peers, borrowed until the next sessions_set_config(). */

@@ -16,21 +16,21 @@
 
 struct statuses;
 
-struct statuses *statuses_new(const struct parts *p, const struct sessions *sessions);
+struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions);
 struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 
 /* Returns the API writer spec. */
-struct keep_spec statuses_keep_spec(struct statuses *st);
-typedef void statuses_touch_fn(void *user, const char *key);
-/* Sets the callback that enqueues a key in the API writer. Required before statuses_touch(). */
-void statuses_set_touch(struct statuses *st, statuses_touch_fn *touch, void *user);
+struct writer_spec statuses_writer_spec(struct statuses *st);
+typedef void statuses_enqueue_fn(void *user, const char *key);
+/* Sets the callback that enqueues a key in the API writer. Required before statuses_enqueue(). */
+void statuses_set_enqueue(struct statuses *st, statuses_enqueue_fn *enqueue, void *user);
 
 /* Enqueues a Service after a change to its record or to one of its status objects. */
-void statuses_touch(struct statuses *st, const char *service);
+void statuses_enqueue(struct statuses *st, const char *service);
 /* Enables writes once all Services have been planned. Until then, existing objects are kept. */
-void statuses_begin(struct statuses *st);
+void statuses_start(struct statuses *st);
 /* Enqueues all Services that have status objects. */
-void statuses_touch_all(struct statuses *st);
+void statuses_enqueue_all(struct statuses *st);
 
 /*
  * Returns the nodes that have a ServiceL2Status for the Service. The array is allocated in `a`, and

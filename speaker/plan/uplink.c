@@ -5,10 +5,10 @@
 #include "metallb/xalloc.h"
 
 struct uplink {
-	const struct parts *p;
+	const struct plan_context *p;
 	struct responder_gateway gateways[UPLINK_GATEWAYS_MAX];
 	size_t n_gateways;
-	char *why; /* See uplink_why(). */
+	char *down_message; /* See uplink_down_message(). */
 };
 
 /* Formats the gateway IPs of an interface. The caller frees the result. */
@@ -26,21 +26,21 @@ static char *gateways_text(const struct uplink *u, unsigned ifindex)
 	return buf_steal(&text);
 }
 
-static void state_tell(struct uplink *u, const struct responder_link *link,
-		       enum responder_uplink state)
+static void state_report(struct uplink *u, const struct responder_link *link,
+			 enum responder_uplink state)
 {
 	_cleanup_free_ char *gateways = gateways_text(u, link->ifindex);
 
 	if (state == RESPONDER_UPLINK_DEAD) {
-		news_log(u->p->news, LOG_WARN, "layer2: gateway is unreachable", "interface",
-			 link->name, "gateway", gateways, NULL);
-		free(u->why);
-		u->why = xasprintf(
+		outbox_log(u->p->outbox, LOG_WARN, "layer2: gateway is unreachable", "interface",
+			   link->name, "gateway", gateways, NULL);
+		free(u->down_message);
+		u->down_message = xasprintf(
 			"node \"%s\" released the VIP: gateway %s on interface %s is unreachable",
 			u->p->opt->node_name, gateways, link->name);
 	} else if (state == RESPONDER_UPLINK_ALIVE) {
-		news_log(u->p->news, LOG_INFO, "layer2: gateway is reachable", "interface",
-			 link->name, "gateway", gateways, NULL);
+		outbox_log(u->p->outbox, LOG_INFO, "layer2: gateway is reachable", "interface",
+			   link->name, "gateway", gateways, NULL);
 	}
 }
 
@@ -55,12 +55,12 @@ bool uplink_update(struct uplink *u)
 		dead |= state == RESPONDER_UPLINK_DEAD;
 		if (!links_set_uplink(u->p->links, link.ifindex, state))
 			continue;
-		state_tell(u, &link, state);
+		state_report(u, &link, state);
 		changed = true;
 	}
 	if (!dead) {
-		free(u->why);
-		u->why = NULL;
+		free(u->down_message);
+		u->down_message = NULL;
 	}
 	return changed;
 }
@@ -73,12 +73,12 @@ void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gatew
 	responder_set_gateways(u->p->responder, u->gateways, u->n_gateways, now);
 }
 
-const char *uplink_why(const struct uplink *u)
+const char *uplink_down_message(const struct uplink *u)
 {
-	return u->why;
+	return u->down_message;
 }
 
-struct uplink *uplink_new(const struct parts *p)
+struct uplink *uplink_new(const struct plan_context *p)
 {
 	struct uplink *u = xcalloc(1, sizeof(*u));
 
@@ -90,7 +90,7 @@ struct uplink *uplink_free(struct uplink *u)
 {
 	if (!u)
 		return NULL;
-	free(u->why);
+	free(u->down_message);
 	free(u);
 	return NULL;
 }

@@ -12,7 +12,7 @@
 
 struct uplink;
 
-struct uplink *uplink_new(const struct parts *p);
+struct uplink *uplink_new(const struct plan_context *p);
 struct uplink *uplink_free(struct uplink *u); /* Accepts and returns NULL. */
 /* Sets the default gateways to poll. Copies at most UPLINK_GATEWAYS_MAX. */
 void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gateways, size_t n,
@@ -20,6 +20,6 @@ void uplink_set_gateways(struct uplink *u, const struct responder_gateway *gatew
 /* Copies the responder's gateway states to the link table. Returns whether any changed. */
 bool uplink_update(struct uplink *u);
 /* Returns the message for UplinkDown Events (borrowed), or NULL if no uplink is dead. */
-const char *uplink_why(const struct uplink *u);
+const char *uplink_down_message(const struct uplink *u);
 
 #endif

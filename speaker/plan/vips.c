@@ -17,7 +17,7 @@ struct entry {
 };
 
 struct vips {
-	struct parts *p;
+	struct plan_context *p;
 	struct table entries;    /* struct ip -> struct entry */
 	struct table down_links; /* name -> number of VIPs */
 	struct conflicts *conflicts;
@@ -157,7 +157,7 @@ static bool is_proxy(struct context *c)
 
 static const char *ineligible_text(const struct service_vip *v, const struct health_node *node)
 {
-	const struct node *object = world_find(v->p->world, API_NODE, NULL, node->name);
+	const struct node *object = cache_find(v->p->cache, API_NODE, NULL, node->name);
 
 	if (!object)
 		return "the Node was deleted";
@@ -169,7 +169,7 @@ static const char *ineligible_text(const struct service_vip *v, const struct hea
 	if (node->state == NODE_RESTARTING && !object->ready)
 		return "it has no speaker and is NotReady";
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") == 0 &&
-	    !announce_node_serves(v->in, node->name))
+	    !announce_node_has_endpoint(v->in, node->name))
 		return "it has no serving endpoint";
 	return NULL;
 }
@@ -196,33 +196,34 @@ static void transition_log(const struct vips *t, const struct vip *vip, enum vip
 {
 	char ip[IP_STR_MAX];
 
-	news_log(t->p->news, LOG_INFO, "VIP state changed", "ip", ip_format(&vip->ip, ip), "from",
-		 vip_state_name(from), "to", vip_state_name(vip->state), "owner",
-		 vip->elected ? vip->elected : "", "reason", reason, NULL);
+	outbox_log(t->p->outbox, LOG_INFO, "VIP state changed", "ip", ip_format(&vip->ip, ip),
+		   "from", vip_state_name(from), "to", vip_state_name(vip->state), "owner",
+		   vip->elected ? vip->elected : "", "reason", reason, NULL);
 }
 
 static void transition_report(struct vips *t, const struct context *c, enum vip_state from)
 {
 	const struct vip *vip = &c->e->vip;
 	_cleanup_(buf_fini) struct buf reason = {0};
-	const char *loser = vip->state == VIP_RELEASING ? t->p->opt->node_name
-			    : vip->state == VIP_OWNER   ? vip->previous
-							: NULL;
+	const char *previous_owner = vip->state == VIP_RELEASING ? t->p->opt->node_name
+				     : vip->state == VIP_OWNER   ? vip->previous
+								 : NULL;
 
-	reason_explain(c, loser, &reason);
+	reason_explain(c, previous_owner, &reason);
 	if (from != vip->state)
 		transition_log(t, vip, from, buf_str(&reason));
 	if (vip->state != VIP_OWNER)
 		return;
-	conflicts_forget(t->conflicts, &vip->ip);
+	conflicts_clear(t->conflicts, &vip->ip);
 	free(c->e->last_move);
-	c->e->last_move =
-		loser ? xasprintf("; moved from node \"%s\": %s", loser, buf_str(&reason)) : NULL;
+	c->e->last_move = previous_owner ? xasprintf("; moved from node \"%s\": %s", previous_owner,
+						     buf_str(&reason))
+					 : NULL;
 }
 
 static void proxy_macs_collect(const struct context *c, struct responder_entry *out)
 {
-	const struct parts *p = c->v->p;
+	const struct plan_context *p = c->v->p;
 	const struct health_node *owner = health_find(p->health, c->e->vip.elected);
 	struct responder_link link;
 	size_t max = 0;
@@ -276,7 +277,7 @@ static void claim_publish(const struct vips *t, const struct vip *vip, bool effe
 
 static struct vip_input input_of(struct context *c, const struct vip_request *request)
 {
-	const struct parts *p = c->v->p;
+	const struct plan_context *p = c->v->p;
 	const struct announce_l2_ip *l2 = c->v->l2;
 	struct candidate *ranked = arena_calloc(c->v->arena, l2->n_candidates, sizeof(*ranked));
 	struct vip_input in = {
@@ -286,7 +287,7 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		.reelect = c->e->reelect,
 		.stale = p->labels_missing ||
 			 health_self(p->health)->status.faults & FAULT_STALE_CACHE,
-		.refuse_conflict = l2->refuse_conflict,
+		.yield_on_conflict = l2->yield_on_conflict,
 		.is_proxy = is_proxy(c),
 		.quorum = health_quorum(p->health),
 		.ready_since = p->ready_since,
@@ -344,7 +345,7 @@ void vips_describe(const struct vips *t, struct announce_l2_ip *l2)
 	announce_l2_set_winner(l2, waiting ? NULL : vip->elected, self);
 	l2->proxied = l2->winner && vip->state == VIP_PROXY;
 	if (l2->reason == ANNOUNCE_YES && vip->state != VIP_OWNER)
-		l2->reason = vip->state == VIP_PROBING ? ANNOUNCE_ADDRESS_PROBED
+		l2->reason = vip->state == VIP_PROBING ? ANNOUNCE_PROBING_ADDRESS
 						       : ANNOUNCE_ADDRESS_IN_USE;
 }
 
@@ -429,7 +430,7 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key)
 		transition_log(t, &e->vip, from, "no Service uses the VIP");
 	responder_remove(t->p->responder, ip);
 	claim_publish(t, &e->vip, false);
-	delivery_forget(t->p, ip);
+	delivery_stop_probing(t->p, ip);
 	down_link_set(t, e, "");
 	if (e->vip.n_claims == 0)
 		entry_free(t, e);
@@ -459,7 +460,7 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 {
 	const struct health_node *node = link_state_find_mac(t->p->health, mac);
 	const char *link = links_name(t->p->links, ifindex);
-	bool refused = e->vip.state != VIP_OWNER;
+	bool suppressed = e->vip.state != VIP_OWNER;
 	const uint8_t *m = mac->b;
 	char ip[IP_STR_MAX];
 	_cleanup_free_ char *host =
@@ -468,21 +469,21 @@ static void conflict_report(const struct vips *t, const struct entry *e, const s
 
 	ip_format(&e->vip.ip, ip);
 	_cleanup_free_ char *text =
-		refused ? xasprintf("%s uses the address %s, which is therefore not announced "
-				    "(conflictPolicy: Yield)",
-				    host, ip)
-			: xasprintf("another host%s%s, %s, claims the address %s",
-				    node ? ", the speaker of node " : "", node ? node->name : "",
-				    host, ip);
+		suppressed ? xasprintf("%s uses the address %s, which is therefore not announced "
+				       "(conflictPolicy: Yield)",
+				       host, ip)
+			   : xasprintf("another host%s%s, %s, claims the address %s",
+				       node ? ", the speaker of node " : "", node ? node->name : "",
+				       host, ip);
 
-	if (!refused)
-		news_figure(t->p->news, NEWS_CONFLICTS, ip, 1);
-	news_log(t->p->news, LOG_WARN,
-		 refused ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
-		 "interface", link, "reason", text, NULL);
+	if (!suppressed)
+		outbox_metric(t->p->outbox, OUTBOX_CONFLICTS, ip, 1);
+	outbox_log(t->p->outbox, LOG_WARN,
+		   suppressed ? "layer2: address is in use" : "layer2: address conflict", "ip", ip,
+		   "interface", link, "reason", text, NULL);
 	for (size_t i = 0; i < e->n_services; i++)
-		news_event(t->p->news, API_SERVICE, e->services[i], true,
-			   refused ? "AddressInUse" : "AddressConflict", text);
+		outbox_event(t->p->outbox, API_SERVICE, e->services[i], true,
+			     suppressed ? "AddressInUse" : "AddressConflict", text);
 }
 
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now)
@@ -507,7 +508,7 @@ void vips_announcement(struct vips *t, const struct responder_claim *claim, usec
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now)
 {
 	struct entry *e = entry_find(t, &result->ip);
-	bool in_use = result->taken && !link_state_find_mac(t->p->health, &result->mac);
+	bool in_use = result->in_use && !link_state_find_mac(t->p->health, &result->mac);
 
 	if (!e)
 		return;
@@ -540,7 +541,7 @@ const char *vips_down_link(const struct vips *t)
 	return e ? e->key : "";
 }
 
-struct vips *vips_new(struct parts *p)
+struct vips *vips_new(struct plan_context *p)
 {
 	struct vips *t = xcalloc(1, sizeof(*t));
 

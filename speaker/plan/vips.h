@@ -9,7 +9,7 @@
 #include "speaker/owner/owner.h"
 #include "speaker/plan/delivery.h"
 
-struct vips *vips_new(struct parts *p);
+struct vips *vips_new(struct plan_context *p);
 struct vips *vips_free(struct vips *t); /* Accepts and returns NULL. */
 
 /* Record that a Service ("namespace/name") has a VIP, or no longer has it. */

@@ -3,9 +3,10 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 
-#define CHANGE_EACH (5 * USEC_PER_SEC)
-#define PER_POD     125000u /* 1 Mbit/s, so that routers with coarse units do not round to 0 */
-#define PODS_MAX    (UINT32_MAX / PER_POD)
+#define MIN_CHANGE_INTERVAL (5 * USEC_PER_SEC)
+#define BANDWIDTH_PER_POD                                                                          \
+	125000u /* 1 Mbit/s, so that routers with coarse units do not round to 0 */
+#define PODS_MAX (UINT32_MAX / BANDWIDTH_PER_POD)
 
 struct weight {
 	uint32_t pods;
@@ -49,26 +50,27 @@ uint32_t weights_get(struct weights *w, const char *peer, const struct announce_
 		     usec_t now)
 {
 	char prefix[PREFIX_STR_MAX];
-	struct weight *known;
+	struct weight *weight;
 
 	if (path->pods == 0)
 		return 0;
 	_cleanup_free_ char *key = xasprintf("%s %s", prefix_format(&path->prefix, prefix), peer);
 
-	known = table_find(&w->paths, key);
-	if (!known) {
-		known = xcalloc(1, sizeof(*known));
-		table_set(&w->paths, key, known);
+	weight = table_find(&w->paths, key);
+	if (!weight) {
+		weight = xcalloc(1, sizeof(*weight));
+		table_set(&w->paths, key, weight);
 	}
-	known->used = true;
-	if (known->pods != path->pods && known->pods && now - known->changed < CHANGE_EACH) {
-		if (known->changed + CHANGE_EACH < w->due)
-			w->due = known->changed + CHANGE_EACH;
-	} else if (known->pods != path->pods) {
-		known->pods = path->pods;
-		known->changed = now;
+	weight->used = true;
+	if (weight->pods != path->pods && weight->pods &&
+	    now - weight->changed < MIN_CHANGE_INTERVAL) {
+		if (weight->changed + MIN_CHANGE_INTERVAL < w->due)
+			w->due = weight->changed + MIN_CHANGE_INTERVAL;
+	} else if (weight->pods != path->pods) {
+		weight->pods = path->pods;
+		weight->changed = now;
 	}
-	return (known->pods < PODS_MAX ? known->pods : PODS_MAX) * PER_POD;
+	return (weight->pods < PODS_MAX ? weight->pods : PODS_MAX) * BANDWIDTH_PER_POD;
 }
 
 void weights_end(struct weights *w)

@@ -37,7 +37,7 @@ bool kernel_is_local(const struct ip *ip)
 {
 	struct nl_event route;
 
-	return netlink_ask_route(ip, &(struct ip){0}, 0, &route) &&
+	return netlink_get_route(ip, &(struct ip){0}, 0, &route) &&
 	       route.ifindex == LOOPBACK_IFINDEX;
 }
 

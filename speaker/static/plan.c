@@ -37,8 +37,8 @@ static void report_publish(struct static_plan *p)
 	struct wr w = wr_init(value, sizeof(value));
 
 	if (api != p->report.api)
-		news_log(&p->log, LOG_INFO, "API server state changed", "from",
-			 api_state_name(p->report.api), "to", api_state_name(api), NULL);
+		outbox_log(&p->log, LOG_INFO, "API server state changed", "from",
+			   api_state_name(p->report.api), "to", api_state_name(api), NULL);
 	p->report.api = api;
 	wr_u8(&w, (uint8_t)api);
 	for (size_t i = 0; i < SHARED_COUNT; i++)
@@ -94,12 +94,12 @@ static void bgp_routes_set(struct static_plan *p, const struct config_peer *peer
 	for (size_t i = 0; i < p->cfg->n_vips; i++) {
 		const struct ip *ip = &p->cfg->vips[i];
 
-		if (p->vips[i].advertised && config_peer_carries(peer, ip))
+		if (p->vips[i].advertised && config_peer_has_family(peer, ip))
 			routes[n++].prefix = prefix_of(ip, IP_BITS(ip->family));
 	}
 	if (!bgp_router_set_routes(p->engines.router, peer->name, routes, n, now, &err))
-		news_log(&p->log, LOG_ERROR, "failed to set BGP routes", "peer", peer->name,
-			 "error", err.msg, NULL);
+		outbox_log(&p->log, LOG_ERROR, "failed to set BGP routes", "peer", peer->name,
+			   "error", err.msg, NULL);
 }
 
 /* ---- running ---- */
@@ -209,7 +209,7 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 	responder_defend(p->engines.responder, claim);
 	if (conflicts_add(p->conflicts, claim) || now < v->conflict_until) {
 		v->conflict_mac = claim->mac;
-		v->conflict_until = now + CONFLICT_FORGET;
+		v->conflict_until = now + CONFLICT_EXPIRY;
 	}
 }
 
@@ -221,7 +221,7 @@ void static_plan_probed(struct static_plan *p, const struct responder_probe *res
 	if (!v)
 		return;
 	v->conflict_mac = result->mac;
-	vip_probe_finished(&v->vip, result->taken, now);
+	vip_probe_finished(&v->vip, result->in_use, now);
 }
 
 /* ---- configuration ---- */
@@ -316,9 +316,9 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 
 	(void)now;
 	health_explain(p->health, node, &reason);
-	news_log(&p->log, LOG_INFO, "node state changed", "node", node->name, "from",
-		 node_state_name(from), "to", node_state_name(node->state), "reason",
-		 buf_str(&reason), NULL);
+	outbox_log(&p->log, LOG_INFO, "node state changed", "node", node->name, "from",
+		   node_state_name(from), "to", node_state_name(node->state), "reason",
+		   buf_str(&reason), NULL);
 }
 
 /* Removes a claim at once, because its peer may be freed before the next election. */
@@ -366,7 +366,7 @@ struct static_plan *static_plan_free(struct static_plan *p)
 	health_free(p->health);
 	conflicts_free(p->conflicts);
 	static_config_free(p->cfg);
-	news_fini(&p->log);
+	outbox_fini(&p->log);
 	free(p);
 	return NULL;
 }

@@ -74,7 +74,7 @@ struct static_plan {
 	struct static_config *cfg;
 	struct health *health;
 	struct api_health api;
-	struct news log;
+	struct outbox log;
 
 	struct static_vip vips[STATIC_LIST_MAX]; /* in the order of cfg->vips */
 	usec_t bad_key_until[STATIC_LIST_MAX];   /* in the order of cfg->members */

@@ -9,7 +9,7 @@ static usec_t timeout_of(const struct readyz *r)
 	return r->with_etcd ? ETCD_CHECK_TIMEOUT : API_CHECK_TIMEOUT;
 }
 
-static enum readyz_result classify(const struct readyz *r, const struct http_end *end)
+static enum readyz_result classify(const struct readyz *r, const struct http_result *end)
 {
 	if (end->error)
 		return clock_now() - r->sent_at < timeout_of(r) / 2 ? READYZ_REFUSED
@@ -19,7 +19,7 @@ static enum readyz_result classify(const struct readyz *r, const struct http_end
 	return strstr(end->body, "[-]shutdown") ? READYZ_SHUTDOWN : READYZ_FAILED;
 }
 
-static void on_done(void *user, const struct http_end *end)
+static void on_done(void *user, const struct http_result *end)
 {
 	struct readyz *r = user;
 

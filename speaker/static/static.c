@@ -195,7 +195,7 @@ static void run(struct daemon *d, usec_t now)
 		d->forward_until = USEC_NEVER;
 		warn_on_error(forward_clear(&d->nftables), "failed to delete forwarding rules");
 	}
-	news_tell(&p->log, &(struct news_teller){0});
+	outbox_flush(&p->log, &(struct outbox_sink){0});
 	loop_timer_at(d->loop, &d->timer, p->stopping ? d->stop_at : deadline);
 	if (!p->stopping)
 		problems_update(d, now);

@@ -50,9 +50,9 @@ static enum vip_link link_select(const struct static_plan *p, struct static_vip 
 	const struct strs allowed = {&name, 1};
 
 	if (!*name)
-		name = links_name(links, links_way(links, &v->vip.ip));
+		name = links_name(links, links_find_by_subnet(links, &v->vip.ip));
 	if (!*name && !has_bgp)
-		name = links_name(links, links_way(links, &self->addr));
+		name = links_name(links, links_find_by_subnet(links, &self->addr));
 	snprintf(v->link, sizeof(v->link), "%s", name);
 	if (!*name)
 		return has_bgp ? VIP_LINK_UP : VIP_LINK_MISSING;
@@ -63,7 +63,7 @@ static enum vip_link link_select(const struct static_plan *p, struct static_vip 
 /* Returns this node's address in the VIP's subnet, or else its member address. */
 static struct ip next_hop_of(const struct static_plan *p, const struct ip *vip)
 {
-	unsigned ifindex = links_way(p->engines.links, vip);
+	unsigned ifindex = links_find_by_subnet(p->engines.links, vip);
 	struct prefix subnet;
 	struct ip ip;
 
@@ -187,7 +187,7 @@ static void election_run(struct context *c, usec_t now)
 		.self = self,
 		.election = {ranked, candidates_list(c, ranked),
 			     v == p->vips ? NULL : p->vips[0].vip.elected, assess, c},
-		.refuse_conflict = *v->link != '\0',
+		.yield_on_conflict = *v->link != '\0',
 		.is_proxy = true,
 		.quorum = health_quorum(p->health),
 		.confirmed = p->report.api == APISERVER_READY,
@@ -252,7 +252,7 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 {
 	const struct health_node *previous = node_find(p, v->vip.previous);
 
-	conflicts_forget(p->conflicts, &v->vip.ip);
+	conflicts_clear(p->conflicts, &v->vip.ip);
 	if (!previous)
 		return;
 	v->takeovers++;
@@ -264,7 +264,8 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 	struct ip next_hop = wire_take_ip(record);
 
 	if (static_report_of(previous).api == APISERVER_SHUTTING_DOWN &&
-	    next_hop.family == v->vip.ip.family && links_way(p->engines.links, &next_hop))
+	    next_hop.family == v->vip.ip.family &&
+	    links_find_by_subnet(p->engines.links, &next_hop))
 		p->engines.host.forward(p->engines.host.user, &v->vip.ip, &next_hop,
 					STATIC_DRAIN_TIME - SETTLE_TIME);
 }
@@ -277,9 +278,9 @@ static void transition_apply(struct static_plan *p, struct static_vip *v, enum v
 	const struct vip *vip = &v->vip;
 	bool serving = vip->state == VIP_OWNER || vip->state == VIP_RELEASING;
 
-	news_log(&p->log, LOG_INFO, "VIP state changed", "ip", v->text, "from",
-		 vip_state_name(from), "to", vip_state_name(vip->state), "owner",
-		 vip->elected ? vip->elected : "", "reason", move_reason_text(vip->reason), NULL);
+	outbox_log(&p->log, LOG_INFO, "VIP state changed", "ip", v->text, "from",
+		   vip_state_name(from), "to", vip_state_name(vip->state), "owner",
+		   vip->elected ? vip->elected : "", "reason", move_reason_text(vip->reason), NULL);
 	if (serving == v->advertised)
 		return;
 	v->advertised = serving;

@@ -44,12 +44,12 @@ static void set_transition(json_object *entry, json_object *old, usec_t wall)
 	json_object_object_add(entry, "since", json_object_new_string(since));
 }
 
-static json_object *find_peer(json_object *report, json_object *wanted)
+static json_object *find_peer(json_object *report, json_object *desired)
 {
 	json_object *peer;
 
 	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++)
-		if (same_field(peer, wanted, "node"))
+		if (same_field(peer, desired, "node"))
 			break;
 	return peer;
 }

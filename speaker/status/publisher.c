@@ -12,9 +12,9 @@
 #include "speaker/status/health_status.h"
 #include "speaker/status/rp_filter.h"
 
-#define BATCH_DELAY       (500 * USEC_PER_MSEC)
-#define RP_FILTER_FIRST_S 2.
-#define RP_FILTER_EACH_S  15.
+#define BATCH_DELAY          (500 * USEC_PER_MSEC)
+#define RP_FILTER_FIRST_S    2.
+#define RP_FILTER_INTERVAL_S 15.
 
 struct publisher {
 	struct ev_loop *loop;
@@ -54,7 +54,7 @@ static void on_update(struct ev_loop *loop, ev_timer *w, int revents)
 		config_state_set_health(p->o.state,
 					json_object_to_json_string_ext(p->status.published,
 								       JSON_C_TO_STRING_PLAIN));
-		keeper_touch(p->o.writer, p->o.state_name);
+		writer_enqueue(p->o.writer, p->o.state_name);
 	}
 	schedule_at(p, p->status.retry_at);
 }
@@ -76,7 +76,7 @@ static unsigned find_route(const struct ip *to, unsigned vrf)
 {
 	struct nl_event route;
 
-	return netlink_ask_route(to, &(struct ip){0}, vrf, &route) ? route.ifindex : 0;
+	return netlink_get_route(to, &(struct ip){0}, vrf, &route) ? route.ifindex : 0;
 }
 
 static void on_rp_poll(struct ev_loop *loop, ev_timer *w, int revents)
@@ -135,7 +135,7 @@ struct publisher *publisher_new(struct ev_loop *loop, const struct publisher_opt
 			       "1 for each fault of this node and of the peers that it watches",
 			       fault_labels, NULL, 0);
 	ev_timer_init(&p->update, on_update, 0., 0.);
-	ev_timer_init(&p->rp_poll, on_rp_poll, RP_FILTER_FIRST_S, RP_FILTER_EACH_S);
+	ev_timer_init(&p->rp_poll, on_rp_poll, RP_FILTER_FIRST_S, RP_FILTER_INTERVAL_S);
 	p->update.data = p->rp_poll.data = p;
 	ev_timer_start(loop, &p->rp_poll);
 	schedule_at(p, clock_now());

@@ -16,7 +16,7 @@ struct publisher_options {
 	const struct plan *plan;
 	const struct links *links;
 	struct config_state *state;
-	struct keeper *writer; /* writes `state` */
+	struct writer *writer; /* writes `state` */
 	const char *state_name;
 };
 

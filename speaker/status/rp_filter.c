@@ -31,10 +31,10 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 	/* On an interface without an address, loose mode behaves like strict mode. */
 	if (value == RP_OFF || (numbered && value != RP_STRICT))
 		return NULL;
-	unsigned way_back = c->kernel->route(&remote_client, vrf);
+	unsigned reverse_path = c->kernel->route(&remote_client, vrf);
 	bool on_link = numbered || c->kernel->route(vip, vrf) == link->ifindex;
 
-	if (way_back == link->ifindex || (on_link && !way_back))
+	if (reverse_path == link->ifindex || (on_link && !reverse_path))
 		return NULL;
 	json_object *o = json_object_new_object();
 
@@ -52,7 +52,7 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 static void check_vip(struct check *c, const struct config_l2adv *adv, const char *pool,
 		      const struct ip *vip)
 {
-	unsigned subnet_link = links_way(c->links, vip);
+	unsigned subnet_link = links_find_by_subnet(c->links, vip);
 
 	for (size_t i = 0; i < c->n_usable; i++) {
 		const struct responder_link *link = &c->usable[i];

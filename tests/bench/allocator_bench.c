@@ -86,7 +86,7 @@ static struct alloc_service service(char key[24], unsigned i)
 
 static void allocate(struct fixture *f, unsigned i)
 {
-	struct alloc_want want = {.fam = {true, false}, .pool = ""};
+	struct alloc_constraints want = {.fam = {true, false}, .pool = ""};
 	char key[24];
 	struct alloc_service svc = service(key, i);
 	struct alloc_ips ips;
@@ -105,7 +105,7 @@ static void release(struct fixture *f, unsigned i)
 	allocator_release(f->a, key);
 }
 
-static void print_figure(const char *metric, const char *unit, const double *v, size_t n)
+static void print_result(const char *metric, const char *unit, const double *v, size_t n)
 {
 	double sum = 0, min = v[0], max = v[0];
 
@@ -131,16 +131,16 @@ static void fill(struct fixture *f, uint64_t n, bool scattered)
 
 	if (!scattered || del) {
 		(void)ip_add(&f->prefix.ip, (scattered ? size : n) - 1, &all.last);
-		runs_add(&p->taken, &all);
+		runs_add(&p->used, &all);
 	}
 	for (uint64_t drawn = 0; scattered && drawn < draw;) {
 		(void)ip_add(&f->prefix.ip, next_random() % size, &ip);
-		if (runs_find(&p->taken, &ip, &hit) != del)
+		if (runs_find(&p->used, &ip, &hit) != del)
 			continue;
 		if (del)
-			runs_del(&p->taken, &ip);
+			runs_del(&p->used, &ip);
 		else
-			runs_add(&p->taken, &(struct ip_range){ip, ip});
+			runs_add(&p->used, &(struct ip_range){ip, ip});
 		drawn++;
 	}
 }
@@ -180,7 +180,7 @@ static double measure_level(const char *prefix, unsigned percent, bool scattered
 	}
 	snprintf(metric, sizeof(metric), "release and allocate, %s %u%% full, %s",
 		 strchr(prefix, '/'), percent, scattered ? "scattered" : "ordered");
-	print_figure(metric, "us", values, RUNS);
+	print_result(metric, "us", values, RUNS);
 	fixture_fini(&f);
 	return sum / RUNS;
 }
@@ -202,9 +202,9 @@ static void measure_million(const char *prefix, unsigned n)
 		release(&f, i);
 	down = (now_s() - start) / n * 1e6;
 	snprintf(metric, sizeof(metric), "allocate %u in a row, %s", n, strchr(prefix, '/'));
-	print_figure(metric, "us each", &up, 1);
+	print_result(metric, "us each", &up, 1);
 	snprintf(metric, sizeof(metric), "release %u in a row, %s", n, strchr(prefix, '/'));
-	print_figure(metric, "us each", &down, 1);
+	print_result(metric, "us each", &down, 1);
 	fixture_fini(&f);
 }
 
@@ -225,7 +225,7 @@ int main(void)
 			ratio = last / first;
 			snprintf(metric, sizeof(metric), "cost at 99%% over cost at 1%%, %s, %s",
 				 strchr(prefixes[p], '/'), scattered ? "scattered" : "ordered");
-			print_figure(metric, "ratio", &ratio, 1);
+			print_result(metric, "ratio", &ratio, 1);
 		}
 	measure_million("10.0.0.0/8", 1000000);
 	return 0;

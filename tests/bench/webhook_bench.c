@@ -82,8 +82,8 @@ static void serve_forever(int port_fd)
 				  .n_routes = 1,
 				  .tls = &tls,
 				  .max_connections = 2 * CLIENTS_MAX};
-	EVP_PKEY *key = x509_make_key();
-	X509 *x = x509_make_serving(key, names, 1, NULL, NULL, clock_wall() / USEC_PER_SEC, 1);
+	EVP_PKEY *key = x509_generate_key();
+	X509 *x = x509_generate_serving(key, names, 1, NULL, NULL, clock_wall() / USEC_PER_SEC, 1);
 	char *cert = x509_write(&x, 1), *secret = x509_write_key(key);
 	struct serve *s;
 	struct err err;
@@ -142,23 +142,23 @@ static SSL *dial(void)
 }
 
 /* Sends a review and exits unless it is allowed. */
-static void ask(SSL *ssl)
+static void send_review(SSL *ssl)
 {
-	char answer[4096];
+	char response[4096];
 	size_t n = 0;
 
 	if (SSL_write(ssl, request, (int)request_len) != (int)request_len)
 		exit(1);
 	do {
-		int k = SSL_read(ssl, answer + n, (int)(sizeof(answer) - 1 - n));
+		int k = SSL_read(ssl, response + n, (int)(sizeof(response) - 1 - n));
 
 		if (k <= 0)
 			exit(1);
 		n += (size_t)k;
-		answer[n] = '\0';
-	} while (!strstr(answer, "}}"));
-	if (!strstr(answer, "\"allowed\":true")) {
-		fprintf(stderr, "webhook_bench: %s\n", answer);
+		response[n] = '\0';
+	} while (!strstr(response, "}}"));
+	if (!strstr(response, "\"allowed\":true")) {
+		fprintf(stderr, "webhook_bench: %s\n", response);
 		exit(1);
 	}
 }
@@ -169,15 +169,15 @@ static void *client_main(void *user)
 
 	(void)user;
 	for (;;) {
-		usec_t since = clock_now();
+		usec_t start = clock_now();
 
-		if (wanted ? __atomic_load_n(&n_samples, __ATOMIC_RELAXED) >= wanted : since >= end)
+		if (wanted ? __atomic_load_n(&n_samples, __ATOMIC_RELAXED) >= wanted : start >= end)
 			break;
-		ask(ssl);
+		send_review(ssl);
 		size_t i = __atomic_fetch_add(&n_samples, 1, __ATOMIC_RELAXED);
 
 		if (i < SAMPLES_MAX)
-			samples[i] = (uint32_t)(clock_now() - since);
+			samples[i] = (uint32_t)(clock_now() - start);
 	}
 	SSL_free(ssl);
 	return NULL;
@@ -186,20 +186,20 @@ static void *client_main(void *user)
 static double run(size_t clients)
 {
 	pthread_t threads[CLIENTS_MAX];
-	usec_t since = clock_now();
+	usec_t start = clock_now();
 
 	n_samples = 0;
-	end = since + SECONDS * USEC_PER_SEC;
+	end = start + SECONDS * USEC_PER_SEC;
 	for (size_t i = 0; i < clients; i++)
 		pthread_create(&threads[i], NULL, client_main, NULL);
 	for (size_t i = 0; i < clients; i++)
 		pthread_join(threads[i], NULL);
-	return (double)(clock_now() - since) / (double)USEC_PER_SEC;
+	return (double)(clock_now() - start) / (double)USEC_PER_SEC;
 }
 
 /* ---- results ---- */
 
-static void print_figure(const char *metric, const char *unit, double value)
+static void print_result(const char *metric, const char *unit, double value)
 {
 	printf("{\"bench\":\"webhook\",\"metric\":\"%s\",\"unit\":\"%s\",\"value\":%.6g,\"runs\":1,"
 	       "\"min\":%.6g,\"max\":%.6g}\n",
@@ -221,11 +221,11 @@ static void measure(size_t clients)
 
 	qsort(samples, n, sizeof(*samples), by_value);
 	snprintf(metric, sizeof(metric), "%zu connections: p50", clients);
-	print_figure(metric, "ms", samples[n / 2] / 1000.);
+	print_result(metric, "ms", samples[n / 2] / 1000.);
 	snprintf(metric, sizeof(metric), "%zu connections: p99", clients);
-	print_figure(metric, "ms", samples[n * 99 / 100] / 1000.);
+	print_result(metric, "ms", samples[n * 99 / 100] / 1000.);
 	snprintf(metric, sizeof(metric), "%zu connections: throughput", clients);
-	print_figure(metric, "reviews/s", (double)n_samples / seconds);
+	print_result(metric, "reviews/s", (double)n_samples / seconds);
 }
 
 static double rss_mb(pid_t pid)
@@ -248,9 +248,9 @@ static void measure_memory(pid_t server, size_t reviews)
 	run(32);
 	char metric[64];
 
-	print_figure("RSS before", "MB", before);
+	print_result("RSS before", "MB", before);
 	snprintf(metric, sizeof(metric), "RSS after %zu reviews", n_samples);
-	print_figure(metric, "MB", rss_mb(server));
+	print_result(metric, "MB", rss_mb(server));
 }
 
 int main(int argc, char **argv)

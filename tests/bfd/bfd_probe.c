@@ -38,7 +38,7 @@ static void on_event(void *user, const struct bfd_event *ev)
 	put_str(o, "text", ev->up ? "" : bfd_reason_format(ev->reason));
 	put_str(o, "diag", bfd_diag_format(ev->diag));
 	put_num(o, "at_us", (uint64_t)clock_now());
-	say(o);
+	print_json(o);
 }
 
 static bool get_session(struct json_object *o, struct bfd_session_config *out)
@@ -113,7 +113,7 @@ static void cmd_status(struct probe *p)
 	json_object_object_add(o, "peers", list);
 	json_object_object_add(o, "drops", drops);
 	put_usage(o);
-	say(o);
+	print_json(o);
 }
 
 static void on_input(struct ev_loop *loop, ev_io *w, int revents)

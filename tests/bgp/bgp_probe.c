@@ -41,7 +41,7 @@ static void on_event(void *user, const struct bgp_event *ev)
 	json_object_object_add(o, "event", json_object_new_string(names[ev->type]));
 	json_object_object_add(o, "peer", json_object_new_string(ev->peer));
 	json_object_object_add(o, "text", json_object_new_string(ev->text));
-	say(o);
+	print_json(o);
 }
 
 /* ---- peers ---- */
@@ -203,7 +203,7 @@ static void put_counters(struct json_object *o, const struct bgp_counters *c)
 	put_num(o, "prefixes_received", c->prefixes_received);
 	put_num(o, "updates_malformed", c->updates_malformed);
 	put_num(o, "established", c->established);
-	put_num(o, "refused", c->refused);
+	put_num(o, "refused", c->rejected);
 }
 
 static struct json_object *peer_json(const struct bgp_peer_status *s)
@@ -243,7 +243,7 @@ static void cmd_status(struct probe *p)
 	json_object_object_add(o, "reply", json_object_new_string("status"));
 	json_object_object_add(o, "peers", list);
 	put_usage(o);
-	say(o);
+	print_json(o);
 }
 
 /* ---- other commands ---- */

@@ -38,7 +38,7 @@ static json_object *find_service(const struct run *r, const char *key)
 	return conf_store_find(r->store, "Service", ns, slash + 1);
 }
 
-static void note_events(struct run *r, const char *key, const struct balancers_result *result)
+static void record_events(struct run *r, const char *key, const struct balancers_result *result)
 {
 	for (size_t i = 0; i < result->n_events; i++) {
 		const struct balancers_event *e = &result->events[i];
@@ -65,7 +65,7 @@ static void apply_patch(struct run *r, const struct service *svc, const char *pa
 	json_object_put(json);
 }
 
-static void look_at(struct run *r, const char *key)
+static void reconcile_key(struct run *r, const char *key)
 {
 	json_object *json = find_service(r, key);
 	struct balancers_result result;
@@ -80,8 +80,8 @@ static void look_at(struct run *r, const char *key)
 		conf_mismatch(r->result, "decode", NULL, "%s: %s", r->step, err.msg);
 		return;
 	}
-	balancers_converge(r->services, svc, 0, &result);
-	note_events(r, key, &result);
+	balancers_reconcile(r->services, svc, 0, &result);
+	record_events(r, key, &result);
 	if (balancers_patch(svc, &result, true, 0, &patch)) {
 		apply_patch(r, svc, buf_str(&patch));
 		table_set(&r->dirty, key, r);
@@ -92,14 +92,14 @@ static void look_at(struct run *r, const char *key)
 
 /* ---- convergence ---- */
 
-struct turn {
+struct work_item {
 	struct service *svc;
 	char *key;
 };
 
-static int turn_cmp(const void *a, const void *b)
+static int work_item_cmp(const void *a, const void *b)
 {
-	const struct turn *x = a, *y = b;
+	const struct work_item *x = a, *y = b;
 
 	if (x->svc->ingress.n != y->svc->ingress.n)
 		return x->svc->ingress.n > y->svc->ingress.n ? -1 : 1;
@@ -111,19 +111,19 @@ static void dirty_all(struct run *r, bool adopt)
 {
 	size_t n;
 	struct api_object **list = conf_store_decode(r->store, API_SERVICE, &n);
-	_cleanup_free_ struct turn *turns = xcalloc(n + 1, sizeof(*turns));
+	_cleanup_free_ struct work_item *items = xcalloc(n + 1, sizeof(*items));
 
 	for (size_t i = 0; i < n; i++)
-		turns[i] = (struct turn){
+		items[i] = (struct work_item){
 			(struct service *)list[i],
 			xasprintf("%s/%s", list[i]->meta.namespace, list[i]->meta.name)};
-	qsort(turns, n, sizeof(*turns), turn_cmp);
+	qsort(items, n, sizeof(*items), work_item_cmp);
 	for (size_t i = 0; i < n; i++) {
-		table_set(&r->dirty, turns[i].key, r);
+		table_set(&r->dirty, items[i].key, r);
 		if (adopt)
-			balancers_adopt(r->services, turns[i].svc);
-		free(turns[i].key);
-		api_object_free(&turns[i].svc->obj);
+			balancers_adopt(r->services, items[i].svc);
+		free(items[i].key);
+		api_object_free(&items[i].svc->obj);
 	}
 	free(list);
 }
@@ -140,13 +140,13 @@ static void settle(struct run *r)
 			_cleanup_free_ char *key = xstrdup(e->key);
 
 			table_del(&r->dirty, key);
-			look_at(r, key);
+			reconcile_key(r, key);
 			continue;
 		}
 		if (!balancers_take_recheck(r->services))
 			return;
 		pos = 0;
-		while ((waiting = balancers_next_waiting(r->services, &pos)) != NULL)
+		while ((waiting = balancers_next_pending(r->services, &pos)) != NULL)
 			table_set(&r->dirty, waiting, r);
 	}
 	conf_mismatch(r->result, "rest", NULL, "%s: does not converge", r->step);
@@ -158,7 +158,7 @@ static void settle(struct run *r)
  * Returns "accept" or "reject". If either we or MetalLB reject the configuration, the previous one
  * stays in effect, so that later steps remain comparable.
  */
-static const char *load_config(struct run *r, bool refused)
+static const char *load_config(struct run *r, bool rejected)
 {
 	struct conf_objects objs;
 	struct config_options opt = {.backend = conf_backend(r->test)};
@@ -182,7 +182,7 @@ static const char *load_config(struct run *r, bool refused)
 
 	if (ok && *why.msg)
 		r->result->cause = why;
-	if (ok && !refused && (!r->config || !config_equal(r->config, config))) {
+	if (ok && !rejected && (!r->config || !config_equal(r->config, config))) {
 		balancers_set_config(r->services, config, &none);
 		bool first = !r->config;
 
@@ -388,7 +388,7 @@ static void compare(struct run *r, json_object *want, const char *verdict)
 	json_object *pools = conf_get(want, "pools");
 
 	if (strcmp(wanted, verdict) != 0)
-		conf_mismatch(r->result, "verdict", conf_said(conf_get(want, "config"), "error"),
+		conf_mismatch(r->result, "verdict", conf_message(conf_get(want, "config"), "error"),
 			      "%s: configuration: want %s, got %s", r->step, wanted, verdict);
 	compare_services(r, conf_get(want, "services"));
 	if (r->diverged)
@@ -410,11 +410,11 @@ static void forget_service(struct run *r, json_object *op)
 	_cleanup_free_ char *key =
 		xasprintf("%s/%s", conf_text(op, "namespace"), conf_text(op, "name"));
 
-	balancers_forget(r->services, key, 0);
+	balancers_release(r->services, key, 0);
 }
 
 /* Applies an operation (NULL: startup) and enqueues the affected Service. */
-static void carry_out(struct run *r, json_object *op)
+static void apply_operation(struct run *r, json_object *op)
 {
 	const char *what = op ? conf_text(op, "op") : "restart";
 	json_object *object = op ? conf_get(op, "object") : NULL;
@@ -447,7 +447,7 @@ static void take_step(struct run *r, json_object *op, json_object *want)
 		printf("  %s\n", r->step);
 	table_fini(&r->events);
 	table_init(&r->events);
-	carry_out(r, op);
+	apply_operation(r, op);
 	const char *verdict =
 		load_config(r, strcmp(conf_text(want, "config.verdict"), "reject") == 0);
 

@@ -87,7 +87,7 @@ static void config_step(struct run *run, struct speaker *sp, json_object *want)
 	struct err err = {0};
 	bool ok = conf_build(&run->objects, &opt, &cfg, &err);
 	const char *verdict = conf_text(want, "config.verdict");
-	const char *error = conf_said(conf_get(want, "config"), "error");
+	const char *error = conf_message(conf_get(want, "config"), "error");
 
 	run->r->cause = ok ? err : (struct err){0};
 	if (ok && !announced_covered(sp, cfg)) {
@@ -125,7 +125,7 @@ static json_object *l2_json(const struct announce_l2 *l2, json_object *want)
 
 	json_object_object_add(out, "announced", json_object_new_boolean(!l2->reason));
 	for (size_t i = 0; i < l2->n_ips; i++) {
-		if (!announce_l2_answers(&l2->ips[i]))
+		if (!announce_l2_responds(&l2->ips[i]))
 			continue;
 		json_object *ip = json_object_new_object();
 		char text[IP_STR_MAX];
@@ -156,7 +156,7 @@ static json_object *bgp_json(const struct announce_bgp *bgp, const struct config
 	for (size_t i = 0; cfg && i < cfg->n_peers; i++) {
 		bool any = false;
 
-		if (!announce_peer_runs(&cfg->peers[i], labels))
+		if (!announce_peer_selects_node(&cfg->peers[i], labels))
 			continue;
 		for (size_t j = 0; j < bgp->n_routes; j++)
 			any |= announce_route_is_for(&bgp->routes[j], cfg->peers[i].name);
@@ -232,11 +232,11 @@ static json_object *duration_or_null(int64_t ns)
 	return ns == DURATION_UNSET ? NULL : json_object_new_string(duration_format(ns, text));
 }
 
-static json_object *secret_or_null(const struct config_peer *p, bool passed_on)
+static json_object *secret_or_null(const struct config_peer *p, bool by_reference)
 {
 	json_object *out;
 
-	if (!passed_on || !p->secret_name[0])
+	if (!by_reference || !p->secret_name[0])
 		return NULL;
 	out = json_object_new_object();
 	json_object_object_add(out, "name", json_object_new_string(p->secret_name));
@@ -248,7 +248,7 @@ static void compare_parameters(struct run *run, const struct config_peer *p, con
 			       json_object *want)
 {
 	bool frrk8s = conf_backend(run->test) == BACKEND_FRR_K8S;
-	bool passed_on = frrk8s && p->secret_name[0];
+	bool by_reference = frrk8s && p->secret_name[0];
 	struct parameter list[] = {
 		{{"myASN"}, number_or_null(p->my_asn)},
 		{{"peerASN"}, number_or_null(p->peer_asn)},
@@ -262,8 +262,8 @@ static void compare_parameters(struct run *run, const struct config_peer *p, con
 		{{"holdTime"}, duration_or_null(p->hold_ns)},
 		{{"keepaliveTime"}, duration_or_null(p->keepalive_ns)},
 		{{"connectTime"}, duration_or_null(p->connect_ns)},
-		{{"password"}, text_or_null(passed_on ? "" : p->password)},
-		{{"passwordSecret"}, secret_or_null(p, passed_on)},
+		{{"password"}, text_or_null(by_reference ? "" : p->password)},
+		{{"passwordSecret"}, secret_or_null(p, by_reference)},
 		{{"bfdProfile"}, text_or_null(p->bfd_profile)},
 		{{"vrf", "vrfName"}, text_or_null(p->vrf)},
 		{{"gracefulRestart", "enableGracefulRestart"}, flag_or_null(p->graceful_restart)},
@@ -362,7 +362,7 @@ static void compare_sessions(struct run *run, const struct speaker *sp, const st
 		_cleanup_free_ char *what =
 			xasprintf("step %zu node %s session %s", run->number, sp->node, p->name);
 
-		if (!announce_peer_runs(p, labels))
+		if (!announce_peer_selects_node(p, labels))
 			continue;
 		n_got++;
 		if (!session) {
@@ -389,7 +389,7 @@ static void compare_sessions(struct run *run, const struct speaker *sp, const st
 /* ---- FRRConfiguration ---- */
 
 /* Removes the two BGPPeer fields that MetalLB does not pass to frr-k8s. */
-static bool forgotten_drop(json_object *spec)
+static bool drop_extra_fields(json_object *spec)
 {
 	json_object *routers = conf_get(spec, "bgp.routers");
 	bool any = false;
@@ -427,12 +427,12 @@ static void compare_frr_configuration(struct run *run, const struct speaker *sp,
 	const struct config_peer **peers = arena_calloc(a, n, sizeof(*peers));
 
 	for (size_t i = 0; i < n; i++)
-		if (announce_peer_runs(&sp->cfg->peers[i], labels))
+		if (announce_peer_selects_node(&sp->cfg->peers[i], labels))
 			peers[in.n_peers++] = &sp->cfg->peers[i];
 	in.peers = peers;
 	json_object *got = frr_configuration_spec(&in);
 
-	if (forgotten_drop(got))
+	if (drop_extra_fields(got))
 		conf_mismatch(run->r, "frr-configuration-whole", NULL,
 			      "step %zu node %s: sourceAddress or localASN", run->number, sp->node);
 	if (!json_object_equal(want, got))
@@ -445,7 +445,7 @@ static void compare_frr_configuration(struct run *run, const struct speaker *sp,
 
 /* ---- one node, one step ---- */
 
-static void note_announced(struct speaker *sp, const char *key, const struct announce_decision *d)
+static void record_announced(struct speaker *sp, const char *key, const struct announce_decision *d)
 {
 	struct buf text = {0};
 
@@ -503,7 +503,7 @@ static struct announce_view *view_of(const struct run *run, const struct speaker
 		.ignore_exclude_lb =
 			json_object_get_boolean(conf_get(run->test, "input.ignoreExcludeLB")),
 	};
-	struct announce_world world = {
+	struct announce_inputs cluster = {
 		.cfg = sp->cfg,
 		.nodes = run->objects.list.nodes,
 		.n_nodes = run->objects.list.n_nodes,
@@ -521,11 +521,11 @@ static struct announce_view *view_of(const struct run *run, const struct speaker
 			items[j] = json_object_get_string(json_object_array_get_idx(sources[i], j));
 		lists[i] = (struct strs){items, n};
 	}
-	world.interfaces = lists[0];
+	cluster.interfaces = lists[0];
 	struct strs *alive = arena_memdup(a, &lists[1], sizeof(lists[1]));
 
-	world.speakers = run->alive ? alive : NULL;
-	return announce_view_new(&opt, &world);
+	cluster.speakers = run->alive ? alive : NULL;
+	return announce_view_new(&opt, &cluster);
 }
 
 static const struct labels *node_labels(const struct run *run, const char *name)
@@ -556,7 +556,7 @@ static void node_step(struct run *run, struct speaker *sp, json_object *want)
 		struct announce_decision d;
 
 		announce_decide(view, &in, a, &d);
-		note_announced(sp, key, &d);
+		record_announced(sp, key, &d);
 		json_object_object_get_ex(conf_get(want, "l2"), key, &l2);
 		json_object_object_get_ex(conf_get(want, "bgp"), key, &bgp);
 		compare_service(run, "l2", sp, key, l2, l2_json(&d.l2, l2));
@@ -596,7 +596,7 @@ static struct speaker *speaker_get(struct run *run, const char *node)
 	return sp;
 }
 
-static void step_judge(struct run *run)
+static void step_check(struct run *run)
 {
 	conf_objects_load(run->store, &run->objects);
 	run->services = conf_store_decode(run->store, API_SERVICE, &run->n_services);
@@ -632,7 +632,7 @@ static int steps_run(struct run *run)
 			return -1;
 		run->number = i;
 		run->step = json_object_array_get_idx(steps, i);
-		step_judge(run);
+		step_check(run);
 	}
 	return 0;
 }

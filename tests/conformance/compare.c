@@ -34,7 +34,7 @@ const char *conf_text(json_object *obj, const char *path)
 	return json_object_is_type(v, json_type_string) ? json_object_get_string(v) : "";
 }
 
-const char *conf_said(json_object *verdict, const char *name)
+const char *conf_message(json_object *verdict, const char *name)
 {
 	_cleanup_free_ char *several = xasprintf("%sAnyOf", name);
 	json_object *any = conf_get(verdict, several);
@@ -61,10 +61,10 @@ void conf_mismatch(struct conf_result *r, const char *aspect, const char *reason
 
 	va_end(ap);
 	if (*r->cause.msg) {
-		char *told = xasprintf("%s\n      after we refused %s", text, r->cause.msg);
+		char *with_cause = xasprintf("%s\n      after we refused %s", text, r->cause.msg);
 
 		free(text);
-		text = told;
+		text = with_cause;
 	}
 	ARRAY_GROW(r->mismatches, r->n, r->cap);
 	r->mismatches[r->n++] =

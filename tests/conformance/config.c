@@ -24,9 +24,10 @@ struct run {
 	bool diverged;              /* We rejected an object that MetalLB accepted. */
 };
 
-static void note(struct run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void record_rejection(struct run *run, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 
-static void note(struct run *run, const char *fmt, ...)
+static void record_rejection(struct run *run, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -49,7 +50,7 @@ static bool schema_ok(struct run *run, enum api_kind kind, json_object *obj, jso
 	for (size_t i = 0; i < report.unknown.n; i++)
 		json_object_array_add(unknown, json_object_new_string(report.unknown.items[i]));
 	if (report.n_issues > 0)
-		note(run, "%s: %s", report.issues[0].field, report.issues[0].detail);
+		record_rejection(run, "%s: %s", report.issues[0].field, report.issues[0].detail);
 	bool ok = report.n_issues == 0;
 
 	schema_report_fini(&report);
@@ -63,12 +64,12 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 				      conf_text(obj, "metadata.name"));
 	struct admit_snapshot s = {.ns = run->ns, .backend = conf_backend(run->test)};
 	struct conf_objects objs;
-	struct admit_verdict v;
+	struct admit_result v;
 	struct err err;
 	struct api_object *decoded = api_decode(kind, obj, &err);
 
 	if (!decoded) {
-		note(run, "%s", err.msg);
+		record_rejection(run, "%s", err.msg);
 		return false;
 	}
 	conf_objects_load(run->applied, &objs);
@@ -80,8 +81,8 @@ static bool admitted(struct run *run, enum api_kind kind, json_object *obj)
 	bool ok = v.allowed;
 
 	if (!ok)
-		note(run, "%s", buf_str(&v.message));
-	admit_verdict_fini(&v);
+		record_rejection(run, "%s", buf_str(&v.message));
+	admit_result_fini(&v);
 	admit_snapshot_fini(&s);
 	conf_objects_free(&objs);
 	api_object_free(decoded);
@@ -98,7 +99,7 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 {
 	json_object *unknown = json_object_new_array();
 	json_object *want_unknown = conf_get(want, "unknownFields");
-	const char *message = conf_said(want, "message");
+	const char *message = conf_message(want, "message");
 	bool want_schema = strcmp(conf_text(want, "schema"), "ok") == 0;
 	bool want_ok = want_schema && strcmp(conf_text(want, "admission"), "denied") != 0;
 	bool schema = schema_ok(run, kind, obj, unknown);
@@ -131,13 +132,13 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 }
 
 /* Rejects a kind or version that is not served. Returns true if `want` is the entry for it. */
-static bool refuse_unserved(struct run *run, json_object *obj, json_object *want)
+static bool reject_unserved(struct run *run, json_object *obj, json_object *want)
 {
 	_cleanup_free_ char *ref =
 		xasprintf("%s/%s/%s", conf_text(obj, "kind"), conf_text(obj, "metadata.namespace"),
 			  conf_text(obj, "metadata.name"));
 
-	note(run, "%s: there is no such kind in %s", ref, conf_text(obj, "apiVersion"));
+	record_rejection(run, "%s: there is no such kind in %s", ref, conf_text(obj, "apiVersion"));
 	if (strcmp(conf_text(want, "ref"), ref) != 0)
 		return false;
 	if (strcmp(conf_text(want, "schema"), "ok") == 0)
@@ -161,7 +162,7 @@ static bool apply_all(struct run *run)
 		enum api_kind kind;
 
 		if (!conf_served(obj)) {
-			next += refuse_unserved(run, obj, want);
+			next += reject_unserved(run, obj, want);
 			continue;
 		}
 		conf_store_put(run->all, obj);
@@ -207,8 +208,8 @@ static struct config *build(struct run *run, const char *node, bool controller, 
 		const struct config_finding *f = &report->findings[i];
 
 		if (f->severity != FINDING_WARNING)
-			note(run, "%s %s: %s: %s", api_kind_info(f->obj->kind)->kind,
-			     f->obj->meta.name, f->field, f->message);
+			record_rejection(run, "%s %s: %s: %s", api_kind_info(f->obj->kind)->kind,
+					 f->obj->meta.name, f->field, f->message);
 	}
 	config_report_free(report);
 	conf_objects_free(&objs);
@@ -221,7 +222,7 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 	const char *verdict = conf_text(want, "verdict");
 	json_object *parse = conf_get(want, "parse"); /* the result for the whole set */
 	_cleanup_free_ char *reason =
-		xasprintf("%s: %s", run->reason, conf_said(parse ? parse : want, "error"));
+		xasprintf("%s: %s", run->reason, conf_message(parse ? parse : want, "error"));
 
 	if ((strcmp(verdict, "reject") == 0) != rejected)
 		conf_mismatch(run->r, aspect, reason, "%s: want %s (%s), got %s (%s)", what,
@@ -233,12 +234,12 @@ static void compare_verdict(struct run *run, const char *aspect, const char *wha
 static void compare_programs(struct run *run)
 {
 	json_object *speakers = conf_get(run->test, "expected.speakers");
-	bool refused;
+	bool rejected;
 
 	buf_clear(&run->why);
-	config_free(build(run, "", true, &refused));
+	config_free(build(run, "", true, &rejected));
 	compare_verdict(run, "controller", "controller", conf_get(run->test, "expected.controller"),
-			refused);
+			rejected);
 	if (!speakers)
 		return;
 	json_object_object_foreach(speakers, node, want)

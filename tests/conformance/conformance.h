@@ -53,7 +53,7 @@ json_object *conf_get(json_object *obj, const char *path);
 /* Returns the string at a dotted path, or "". */
 const char *conf_text(json_object *obj, const char *path);
 /* Returns the named message, or all alternatives as JSON if MetalLB is nondeterministic. */
-const char *conf_said(json_object *verdict, const char *name);
+const char *conf_message(json_object *verdict, const char *name);
 enum bgp_backend conf_backend(json_object *test); /* the case's mode */
 
 /* A cluster's objects, keyed by kind, namespace and name. */

@@ -101,8 +101,8 @@ static void print_case(json_object *test, const char *verdict)
 	       conf_text(test, "mode"), conf_text(test, "note"));
 }
 
-static void judge(const struct options *opt, json_object *classes, json_object *test,
-		  const struct conf_result *r, struct counts *counts)
+static void report_case(const struct options *opt, json_object *classes, json_object *test,
+			const struct conf_result *r, struct counts *counts)
 {
 	size_t explained = 0;
 
@@ -139,7 +139,7 @@ static void run_case(const struct options *opt, const struct part *part, json_ob
 
 	if (part->run(test, &r) < 0)
 		conf_mismatch(&r, "case", NULL, "malformed case");
-	judge(opt, classes, test, &r, counts);
+	report_case(opt, classes, test, &r, counts);
 	for (size_t i = 0; i < r.n; i++) {
 		free(r.mismatches[i].aspect);
 		free(r.mismatches[i].reason);
@@ -164,14 +164,14 @@ static int run_file(const struct options *opt, const struct part *part, json_obj
 {
 	FILE *f = fopen(opt->file, "r");
 	_cleanup_free_ char *line = NULL;
-	size_t room = 0, number = 0;
+	size_t capacity = 0, number = 0;
 	ssize_t len;
 
 	if (!f) {
 		fprintf(stderr, "conformance: %s: %s\n", opt->file, strerror(errno));
 		return 2;
 	}
-	while ((len = getline(&line, &room, f)) > 0) {
+	while ((len = getline(&line, &capacity, f)) > 0) {
 		number++;
 		if (len == 1)
 			continue;

@@ -271,7 +271,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
-WHOSE, YOURS, LOCAL = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
+QUERY, FORWARD, REPLY = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
 
 
 def ip_packet(source, target, protocol, data):
@@ -354,7 +354,7 @@ def test_forged_marks_cause_no_loops(lab, addresses):
     client, node = lab.cluster.client(), wait_owner(lab, address)
     others = [other for other in lab.cluster.nodes if other is not node]
     pod = next(item for item in lab.cluster.containers(lab.namespace, "web-") if item["node"] == others[0].name)
-    marks = WHOSE, YOURS, LOCAL
+    marks = QUERY, FORWARD, REPLY
     before = totals(lab)
 
     data = [packet(address, port, marks[port % 3]) for port in range(60)]

@@ -72,13 +72,13 @@ def test_rendered_manifest_equals_the_default_overlay(cluster, tmp_path):
 # ---- RBAC ----
 
 VERBS = {
-    "get": r"kube_client_get\(|KEEP_GET",
-    "list": r"kube_client_list\(|KEEP_LIST|kube_informer_new\(",
+    "get": r"kube_client_get\(|WRITER_GET",
+    "list": r"kube_client_list\(|WRITER_LIST|kube_informer_new\(",
     "watch": r"kube_informer_new\(",
-    "create": r"kube_client_create(_named)?\(|KUBE_PATCH_APPLY|KEEP_(CREATE|APPLY)",
-    "update": r"kube_client_update\(|KEEP_UPDATE",
-    "patch": r"kube_client_(patch|create_named)\(|KEEP_(MERGE|JSON_PATCH|APPLY|CREATE_NAMED)",
-    "delete": r"kube_client_delete\(|KEEP_DELETE",
+    "create": r"kube_client_create(_named)?\(|KUBE_PATCH_APPLY|WRITER_(CREATE|APPLY)",
+    "update": r"kube_client_update\(|WRITER_UPDATE",
+    "patch": r"kube_client_(patch|create_named)\(|WRITER_(MERGE|JSON_PATCH|APPLY|CREATE_NAMED)",
+    "delete": r"kube_client_delete\(|WRITER_DELETE",
 }
 # Permissions used through lib/: leader election, Events, metrics authorization, and the ConfigurationState and its
 # owner pod (OpenShift requires delete to change an owner reference).
@@ -123,11 +123,11 @@ def used_permissions(program):
         if "embedded_manifests" in text or "install_plan.h" in text:
             kinds = re.findall(r"^kind: (\w+)$", "\n".join(p.read_text() for p in MANIFESTS), re.MULTILINE)
             plurals |= {kind.lower() + "s" for kind in kinds}
-        if "world_resource(" in text:
+        if "cache_resource(" in text:
             plurals |= cached_resources(text)
         verbs = {verb for verb, pattern in VERBS.items() if re.search(pattern, text)}
         used |= set(itertools.product(plurals, verbs))
-        for wants in re.findall(r"struct world_want \w+\[\w*\] = \{(.*?)\n\t\};", text, re.DOTALL):
+        for wants in re.findall(r"struct cache_subscription \w+\[\w*\] = \{(.*?)\n\t\};", text, re.DOTALL):
             used |= set(itertools.product(cached_resources(wants), ("list", "watch")))
     return used
 

@@ -69,7 +69,7 @@ static const struct admit_snapshot *snapshot(void)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
-	struct json_object *answer, *response, *verdict;
+	struct json_object *reply_json, *response, *verdict;
 	struct admit_outcome outcome;
 
 	if (len == 0)
@@ -77,14 +77,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (admit_review(snapshot(), (enum api_kind)(data[0] % (API_METALLB + 1)),
 			 (const char *)data + 1, len - 1, &out, &outcome) != 200)
 		return 0;
-	answer = json_tokener_parse(buf_str(&out));
-	response = review_get(answer, "response", json_type_object);
+	reply_json = json_tokener_parse(buf_str(&out));
+	response = review_get(reply_json, "response", json_type_object);
 	verdict = review_get(response, "allowed", json_type_boolean);
 	if (!*review_str(response, "uid") || !verdict ||
 	    (bool)json_object_get_boolean(verdict) != outcome.allowed ||
 	    (!outcome.allowed &&
 	     !*review_str(review_get(response, "status", json_type_object), "message")))
 		__builtin_trap();
-	json_object_put(answer);
+	json_object_put(reply_json);
 	return 0;
 }

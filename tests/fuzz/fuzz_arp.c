@@ -20,20 +20,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (!r) {
 		struct responder_options opt = {0};
-		struct responder_entry where = {.all_interfaces = true};
+		struct responder_entry entry = {.all_interfaces = true};
 
-		if (!ip_parse("192.0.2.9", &where.ip))
+		if (!ip_parse("192.0.2.9", &entry.ip))
 			abort();
-		ip = where.ip;
+		ip = entry.ip;
 		r = responder_new(&opt);
 		responder_link_set(r, &link, 0);
-		responder_set(r, &where, 0);
+		responder_set(r, &entry, 0);
 	}
-	if (responder_recv_arp(r, 2, data, len, 0, &reply) != RESPONDER_ANSWER)
+	if (responder_recv_arp(r, 2, data, len, 0, &reply) != RESPONDER_REPLY)
 		return 0;
 	if (arp_decode(&a, reply.data, reply.len) || a.op != ARP_OP_REPLY ||
 	    !ip_eq(&a.sender_ip, &ip) || !mac_eq(&a.sender_mac, &link.mac) ||
-	    !mac_is_station(&a.eth_dst))
+	    !mac_is_unicast(&a.eth_dst))
 		abort();
 	return 0;
 }

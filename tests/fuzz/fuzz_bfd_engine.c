@@ -55,7 +55,7 @@ static void echo_recv(struct bfd_engine *e, const uint8_t *pkt, usec_t now)
 
 	memcpy(v4 + 12, (const uint8_t[]){192, 0, 2, 9, 192, 0, 2, 9}, 8);
 	memcpy(v4 + 28, pkt, BFD_PACKET_LEN);
-	if (!bfd_engine_recv_echo(e, v4, sizeof(v4), now) && e->wanted[0]->counters.echo_sent == 0)
+	if (!bfd_engine_recv_echo(e, v4, sizeof(v4), now) && e->desired[0]->counters.echo_sent == 0)
 		abort();
 	memcpy(v6 + 48, pkt, BFD_PACKET_LEN);
 	if (!bfd_engine_recv_echo(e, v6, sizeof(v6), now))
@@ -75,27 +75,27 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	bfd_engine_init(&e, &rnd);
 	setup(&e, N_SESSIONS, now);
 	for (; len > BFD_PACKET_LEN; data += BFD_PACKET_LEN + 1, len -= BFD_PACKET_LEN + 1) {
-		const uint8_t how = data[0];
+		const uint8_t flags = data[0];
 		uint8_t pkt[BFD_PACKET_LEN];
 		struct bfd_datagram d = {
 			.data = pkt,
-			.len = sizeof(pkt) - (how == 0xff),
-			.from = {.family = IP_V4, .b = {192, 0, 2, how & 3}},
+			.len = sizeof(pkt) - (flags == 0xff),
+			.from = {.family = IP_V4, .b = {192, 0, 2, flags & 3}},
 			.to = {.family = IP_V4, .b = {192, 0, 2, 9}},
-			.ttl = how & 4 ? 255 : 250,
-			.multihop = how & 8,
+			.ttl = flags & 4 ? 255 : 250,
+			.multihop = flags & 8,
 			.vrf = "",
 		};
 		int sent = 0;
 
 		memcpy(pkt, data + 1, sizeof(pkt));
-		if (how & 16 && e.n_wanted)
-			memcpy(pkt + 8, &e.wanted[0]->session.local_discr, 4);
-		now += (how >> 6) * 60 * USEC_PER_MSEC;
+		if (flags & 16 && e.n_desired)
+			memcpy(pkt + 8, &e.desired[0]->session.local_discr, 4);
+		now += (flags >> 6) * 60 * USEC_PER_MSEC;
 		bfd_engine_tick(&e, now);
 		const char *drop = bfd_engine_recv(&e, &d, now);
 
-		if (how & 32)
+		if (flags & 32)
 			echo_recv(&e, pkt, now);
 		if (!drop && d.from.b[3] * 2u + d.multihop >= N_SESSIONS)
 			abort();

@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		while (bfd_session_output(&s, now, &pkt))
 			if (++sent > 2) /* one periodic or urgent, one Final */
 				abort();
-		if (s.state == BFD_UP && s.heard == USEC_NEVER)
+		if (s.state == BFD_UP && s.last_rx == USEC_NEVER)
 			abort();
 	}
 	return 0;

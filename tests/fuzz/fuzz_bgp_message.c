@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	bgp_refresh_decode(body, len);
 	for (int i = 0; i < 4; i++) {
 		bgp_update_check(body, len, i & 1, i & 2, &info);
-		if ((info.verdict == BGP_UPDATE_OK) != (info.error.code == 0))
+		if ((info.action == BGP_UPDATE_OK) != (info.error.code == 0))
 			__builtin_trap();
 	}
 	return 0;

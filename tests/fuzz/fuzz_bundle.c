@@ -52,15 +52,15 @@ static void pack(const char *text, size_t len, struct buf *out)
 
 static void check_status(const char *data, size_t len)
 {
-	struct doctor_facts facts = {0};
+	struct facts facts = {0};
 	struct err err = {.msg = ""};
 
 	if (bundle_parse(data, len, &facts, &err)) {
-		struct status_look look = {.now = facts.now, .all = true};
-		json_object *status = status_model(&facts, NULL);
+		struct status_style options = {.now = facts.now, .all = true};
+		json_object *status = status_build(&facts, NULL);
 		struct buf text = {0};
 
-		status_format(status, &look, &text);
+		status_format(status, &options, &text);
 		if (text.len == 0)
 			__builtin_trap();
 		buf_fini(&text);
@@ -68,7 +68,7 @@ static void check_status(const char *data, size_t len)
 	} else if (!err.msg[0]) {
 		__builtin_trap();
 	}
-	doctor_facts_fini(&facts);
+	facts_fini(&facts);
 }
 
 static void check_mask(const char *data, size_t len)

@@ -17,13 +17,13 @@ static void json_putp(struct json_object **o)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
-	_cleanup_(json_putp) struct json_object *answer = NULL;
+	_cleanup_(json_putp) struct json_object *reply_json = NULL;
 	struct json_object *response;
 
 	if (convert_review((const char *)data, len, &out) != 200)
 		return 0;
-	answer = json_tokener_parse(buf_str(&out));
-	response = review_get(answer, "response", json_type_object);
+	reply_json = json_tokener_parse(buf_str(&out));
+	response = review_get(reply_json, "response", json_type_object);
 	if (!response || !*review_str(response, "uid") ||
 	    !review_get(response, "convertedObjects", json_type_array) ||
 	    !review_get(response, "result", json_type_object))

@@ -25,13 +25,13 @@ static void fill(void *user, void *p, size_t n)
 	}
 }
 
-static void must(bool holds)
+static void require(bool condition)
 {
-	if (!holds)
+	if (!condition)
 		abort();
 }
 
-static void take(struct swim *s, uint32_t *dial)
+static void drain_outputs(struct swim *s, uint32_t *dial)
 {
 	struct swim_output o;
 
@@ -39,7 +39,7 @@ static void take(struct swim *s, uint32_t *dial)
 		if (o.type == SWIM_OUT_DIAL)
 			*dial = o.id;
 		if (o.type == SWIM_OUT_DROP)
-			must(o.why != NULL);
+			require(o.reason != NULL);
 		buf_fini(&o.data);
 	}
 }
@@ -50,14 +50,14 @@ static void check(const struct swim *s, bool leaving)
 	size_t n = 0;
 
 	while (swim_member_at(s, n, &m)) {
-		must(m.name[0] && strlen(m.name) <= SWIM_NAME_MAX);
+		require(m.name[0] && strlen(m.name) <= SWIM_NAME_MAX);
 		n++;
 	}
-	must(n <= SWIM_MEMBERS_MAX);
-	must(swim_health_score(s) < 8);
+	require(n <= SWIM_MEMBERS_MAX);
+	require(swim_health_score(s) < 8);
 	if (leaving)
 		return;
-	must(swim_member_find(s, "self", &m) && m.state == GSP_ST_ALIVE && m.addr.b[3] == 1);
+	require(swim_member_find(s, "self", &m) && m.state == GSP_ST_ALIVE && m.addr.b[3] == 1);
 }
 
 static void tick_until(struct swim *s, usec_t now, uint32_t *dial)
@@ -66,8 +66,8 @@ static void tick_until(struct swim *s, usec_t now, uint32_t *dial)
 		usec_t due = swim_deadline(s);
 
 		swim_tick(s, due);
-		must(swim_deadline(s) >= due);
-		take(s, dial);
+		require(swim_deadline(s) >= due);
+		drain_outputs(s, dial);
 	}
 }
 
@@ -83,7 +83,7 @@ static void stream_in(struct swim *s, usec_t now, const uint8_t *p, size_t n, un
 			return;
 		}
 	swim_stream_accepted(s, now, &framing, p, n, busy, &reply);
-	must(reply.len <= GSP_STREAM_MAX);
+	require(reply.len <= GSP_STREAM_MAX);
 	buf_fini(&reply);
 }
 
@@ -116,7 +116,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			stream_in(s, now, msg, n, data[0] >> 3);
 			break;
 		case 3:
-			swim_stream_answered(s, now, dial, msg, n, data[0] & 8);
+			swim_stream_response(s, now, dial, msg, n, data[0] & 8);
 			break;
 		case 4:
 			swim_join(s, now, &peer, cfg.port);
@@ -139,7 +139,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 			n = 0;
 			break;
 		}
-		take(s, &dial);
+		drain_outputs(s, &dial);
 		check(s, leaving);
 		data += 2 + n;
 		len -= 2 + n;

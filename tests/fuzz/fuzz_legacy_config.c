@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct err err = {0};
 
 	table_init(&seen);
-	if (!old_config_convert((const char *)data, len, "ns", items, notes, &err)) {
+	if (!legacy_config_convert((const char *)data, len, "ns", items, notes, &err)) {
 		if (!err.msg[0])
 			__builtin_trap();
 	} else {

@@ -16,15 +16,15 @@ static struct ip ip;
 static struct responder *responder_make(void)
 {
 	struct responder_link link = {.ifindex = 2, .name = "eth0", .mac = our_mac, .ndp = true};
-	struct responder_entry where = {.all_interfaces = true};
+	struct responder_entry entry = {.all_interfaces = true};
 	struct responder_options opt = {0};
 	struct responder *r = responder_new(&opt);
 
-	if (!ip_parse("fe80::1", &link.link_local) || !ip_parse("fd00::5", &where.ip))
+	if (!ip_parse("fe80::1", &link.link_local) || !ip_parse("fd00::5", &entry.ip))
 		abort();
-	ip = where.ip;
+	ip = entry.ip;
 	responder_link_set(r, &link, 0);
-	responder_set(r, &where, 0);
+	responder_set(r, &entry, 0);
 	return r;
 }
 
@@ -33,7 +33,7 @@ static void try(struct responder *r, const uint8_t *data, size_t len)
 	struct l2_frame reply;
 	struct ndp_packet a;
 
-	if (responder_recv_ndp(r, 2, data, len, 0, &reply) != RESPONDER_ANSWER)
+	if (responder_recv_ndp(r, 2, data, len, 0, &reply) != RESPONDER_REPLY)
 		return;
 	if (ndp_decode(&a, reply.data, reply.len) || a.type != NDP_ADVERTISE ||
 	    !ip_eq(&a.target, &ip) || !a.has_lla || !mac_eq(&a.lla, &our_mac))

@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_free_ char *text = xstrndup((const char *)data, len);
 	struct arena *a = arena_new();
-	struct readiness_past past = readiness_parse(text, 0, a);
+	struct handover_note past = readiness_parse(text, 0, a);
 	struct readiness_session *s = arena_calloc(a, past.peers.n, sizeof(*s));
 	struct buf out = {0};
 

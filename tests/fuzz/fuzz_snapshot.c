@@ -16,7 +16,7 @@ static void fill(void *user, void *buf, size_t n)
 	memset(buf, 7, n);
 }
 
-static const struct random_source seven = {fill, NULL};
+static const struct random_source fixed_random = {fill, NULL};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (len == 0)
 		return 0;
-	snapshot_begin(&w, &id, &ring, &seven, &file);
+	snapshot_begin(&w, &id, &ring, &fixed_random, &file);
 	if (data[0] == 'F') {
 		buf_clear(&file);
 		buf_add(&file, data + 1, len - 1);

@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	struct config_fault fault;
+	struct config_peer_error fault;
 	struct static_keys keys;
 	struct err err = {0};
 	struct static_config *cfg = static_config_parse((const char *)data, len, &err);

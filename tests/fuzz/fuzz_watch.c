@@ -20,7 +20,7 @@
 			__builtin_trap();                                                          \
 	} while (0)
 
-struct world {
+struct harness {
 	struct kube_watch *w;
 	size_t n_known, n_synced;
 	usec_t now;
@@ -34,7 +34,7 @@ static void fill(void *user, void *buf, size_t n)
 	memset(buf, 7, n);
 }
 
-static const struct random_source seven = {fill, NULL};
+static const struct random_source fixed_random = {fill, NULL};
 
 static void *decode(struct json_object *object, struct err *err)
 {
@@ -47,7 +47,7 @@ static void *decode(struct json_object *object, struct err *err)
 
 static void on_change(void *user, const char *key, void *before, void *after)
 {
-	struct world *x = user;
+	struct harness *x = user;
 
 	CHECK(before || after);
 	CHECK(kube_store_find(kube_watch_store(x->w), key) == after);
@@ -58,20 +58,20 @@ static void on_change(void *user, const char *key, void *before, void *after)
 
 static void on_synced(void *user)
 {
-	struct world *x = user;
+	struct harness *x = user;
 
 	x->n_synced++;
 	CHECK(x->n_synced == 1 && kube_watch_is_synced(x->w));
 }
 
-static void settle(struct world *x)
+static void settle(struct harness *x)
 {
-	enum kube_watch_order order;
+	enum kube_watch_action order;
 	const char *path;
 
-	while ((order = kube_watch_output(x->w, x->now, &path)) != KUBE_WATCH_NOTHING) {
+	while ((order = kube_watch_output(x->w, x->now, &path)) != KUBE_WATCH_NONE) {
 		CHECK(x->open == (order != KUBE_WATCH_START));
-		if (order == KUBE_WATCH_ASK)
+		if (order == KUBE_WATCH_PROBE)
 			continue;
 		x->open = order == KUBE_WATCH_START;
 		x->head = false;
@@ -81,13 +81,13 @@ static void settle(struct world *x)
 	CHECK(kube_watch_deadline(x->w) < USEC_NEVER);
 }
 
-static void end(struct world *x, const char *error)
+static void end(struct harness *x, const char *error)
 {
 	x->open = false;
 	kube_watch_recv_end(x->w, x->now, error);
 }
 
-static void step(struct world *x, const uint8_t *p, size_t len)
+static void step(struct harness *x, const uint8_t *p, size_t len)
 {
 	static const int statuses[] = {200, 200, 200, 200, 410, 404, 403, 429, 500, 400};
 
@@ -113,13 +113,13 @@ static void step(struct world *x, const uint8_t *p, size_t len)
 			end(x, "cut");
 		break;
 	case 'A':
-		kube_watch_recv_asked(x->w, x->now,
-				      &(struct kube_answer){.status = 200,
-							    .body = (const char *)p + 1,
-							    .len = len - 1});
+		kube_watch_recv_probe(x->w, x->now,
+				      &(struct kube_probe_response){.status = 200,
+								    .body = (const char *)p + 1,
+								    .len = len - 1});
 		break;
 	case 'R':
-		kube_watch_hurry(x->w, x->now);
+		kube_watch_expedite(x->w, x->now);
 		break;
 	default:
 		x->now = kube_watch_deadline(x->w) > x->now ? kube_watch_deadline(x->w) : x->now;
@@ -132,7 +132,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-	struct world x = {.now = USEC_PER_SEC};
+	struct harness x = {.now = USEC_PER_SEC};
 	struct kube_informer_spec spec = {
 		.sources = {{&kube_services, decode, .protobuf = true}, {&kube_nodes, decode}},
 		.n_sources = 2,
@@ -141,7 +141,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		.on_synced = on_synced,
 		.user = &x,
 	};
-	struct kube_watch_hooks hooks = {.random = &seven};
+	struct kube_watch_hooks hooks = {.random = &fixed_random};
 
 	x.w = kube_watch_new(&spec, &hooks);
 	step(&x, (const uint8_t *)"T", 1);

@@ -28,7 +28,7 @@ struct host {
 	unsigned long drops;
 };
 
-static void say(const char *event, const char *key, const char *value)
+static void print_event(const char *event, const char *key, const char *value)
 {
 	printf("{\"event\":\"%s\",\"%s\":\"%s\"}\n", event, key, value);
 	fflush(stdout);
@@ -44,13 +44,13 @@ static void on_output(void *user, const struct swim_output *o)
 
 	if (o->type == SWIM_OUT_DROP) {
 		h->drops++;
-		say("drop", "why", o->why);
+		print_event("drop", "why", o->reason);
 	} else if (o->type == SWIM_OUT_JOINED) {
-		say("joined", "error", o->why ? o->why : "");
+		print_event("joined", "error", o->reason ? o->reason : "");
 	} else if (o->type == SWIM_OUT_PINGED) {
-		say("pinged", o->name, "ack");
+		print_event("pinged", o->name, "ack");
 	} else {
-		say(events[o->type], "name", o->name);
+		print_event(events[o->type], "name", o->name);
 	}
 }
 
@@ -87,7 +87,7 @@ static const char *change_key(struct host *h, const char *what, const char *hex)
 	return why;
 }
 
-static bool parse_place(const char *to, struct ip *ip, uint16_t *port)
+static bool parse_endpoint(const char *to, struct ip *ip, uint16_t *port)
 {
 	const char *colon = strrchr(to, ':');
 
@@ -102,7 +102,7 @@ static bool join(struct host *h, const char *to)
 	uint16_t port;
 	struct ip ip;
 
-	if (!parse_place(to, &ip, &port))
+	if (!parse_endpoint(to, &ip, &port))
 		return false;
 	swim_join(gossip_swim(h->g), clock_now(), &ip, port);
 	gossip_flush(h->g);
@@ -115,7 +115,7 @@ static bool ping(struct host *h, char *name)
 	uint16_t port;
 	struct ip ip;
 
-	if (!to || !parse_place(to + 1, &ip, &port))
+	if (!to || !parse_endpoint(to + 1, &ip, &port))
 		return false;
 	*to = '\0';
 	swim_ping(gossip_swim(h->g), clock_now(), name, &ip, port, true);
@@ -156,7 +156,7 @@ static void command(struct host *h, char *line)
 	if (strcmp(line, "members") == 0) {
 		print_members(h);
 	} else if (strcmp(line, "health") == 0) {
-		say("health", "score", log_int(swim_health_score(gossip_swim(h->g))));
+		print_event("health", "score", log_int(swim_health_score(gossip_swim(h->g))));
 	} else if (strcmp(line, "quit") == 0) {
 		ev_break(h->loop, EVBREAK_ALL);
 	} else if (strcmp(line, "leave") == 0) {
@@ -165,16 +165,16 @@ static void command(struct host *h, char *line)
 		ev_timer_again(h->loop, &h->leaving);
 	} else if (arg && strcmp(line, "join") == 0) {
 		if (!join(h, arg))
-			say("error", "why", "not an address and port");
+			print_event("error", "why", "not an address and port");
 	} else if (arg && strcmp(line, "ping") == 0) {
 		if (!ping(h, arg))
-			say("error", "why", "not a name, an address and a port");
+			print_event("error", "why", "not a name, an address and a port");
 	} else if (arg && strstr(line, "key")) {
 		const char *why = change_key(h, line, arg);
 
-		say(why ? "error" : "ok", "why", why ? why : "");
+		print_event(why ? "error" : "ok", "why", why ? why : "");
 	} else {
-		say("error", "why", "unknown command");
+		print_event("error", "why", "unknown command");
 	}
 }
 
@@ -254,7 +254,7 @@ int main(int argc, char **argv)
 	ev_timer_init(&h.leaving, on_leaving, 0., 0.02);
 	h.in.data = h.leaving.data = &h;
 	ev_io_start(h.loop, &h.in);
-	say("ready", "name", h.cfg.name);
+	print_event("ready", "name", h.cfg.name);
 	gossip_flush(h.g);
 	for (size_t i = 0; i < h.n_joins; i++)
 		if (!join(&h, h.joins[i]))

@@ -99,7 +99,7 @@ static int watch(char **plurals, size_t n)
 	return 0;
 }
 
-static void on_got(void *user, const struct kube_result *r)
+static void on_response(void *user, const struct kube_result *r)
 {
 	int *code = user;
 
@@ -115,7 +115,7 @@ static int get(const char *path)
 {
 	int code = 1;
 
-	kube_client_get_path(client, path, on_got, &code);
+	kube_client_get_path(client, path, on_response, &code);
 	ev_run(loop, 0);
 	return code;
 }
@@ -203,10 +203,10 @@ static int event(char *key, int n)
 
 static void on_stdin(struct ev_loop *l, ev_io *io, int revents)
 {
-	char piece[64];
+	char chunk[64];
 
 	(void)revents;
-	if (read(io->fd, piece, sizeof(piece)) <= 0) {
+	if (read(io->fd, chunk, sizeof(chunk)) <= 0) {
 		ev_io_stop(l, io);
 		ev_break(l, EVBREAK_ALL);
 	}

@@ -37,7 +37,7 @@ static inline bool flag(struct json_object *o, const char *key)
 	return json_object_get_boolean(json_object_object_get(o, key));
 }
 
-static inline void say(struct json_object *o)
+static inline void print_json(struct json_object *o)
 {
 	puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));
 	fflush(stdout);
@@ -51,7 +51,7 @@ static inline void reply(const char *cmd, bool ok, const char *error)
 	json_object_object_add(o, "reply", json_object_new_string(cmd));
 	json_object_object_add(o, "ok", json_object_new_boolean(ok));
 	json_object_object_add(o, "error", json_object_new_string(error));
-	say(o);
+	print_json(o);
 }
 
 static inline bool get_ip(struct json_object *o, const char *key, struct ip *ip)

@@ -17,7 +17,7 @@
 
 /* ---- the cluster ---- */
 
-struct world {
+struct test_cluster {
 	size_t n; /* pools; half as many nodes, a tenth of the rest, twice as many Services */
 	struct admit_snapshot snapshot;
 	void **objects;
@@ -26,7 +26,8 @@ struct world {
 	struct ip *addresses;
 };
 
-static inline const void *world_add(struct world *w, enum api_kind kind, const char *text)
+static inline const void *test_cluster_add(struct test_cluster *w, enum api_kind kind,
+					   const char *text)
 {
 	struct json_object *json = json_tokener_parse(text);
 	struct err err = {0};
@@ -41,20 +42,20 @@ static inline const void *world_add(struct world *w, enum api_kind kind, const c
 	return w->objects[w->n_objects++] = o;
 }
 
-#define WORLD_META                                                                                 \
+#define TEST_CLUSTER_META                                                                          \
 	"\"metadata\":{\"name\":\"%s%zu\",\"namespace\":\"n\",\"labels\":{\"zone\":\"z%zu\","      \
 	"\"name\":\"%s%zu\",\"all\":\"a\"}}"
 
 /* Creates n objects. In spec, '#' expands to the index and '@' to two octets derived from it. */
-static inline void *world_make(struct world *w, enum api_kind kind, const char *name, size_t n,
-			       const char *spec)
+static inline void *test_cluster_make(struct test_cluster *w, enum api_kind kind, const char *name,
+				      size_t n, const char *spec)
 {
 	const void **list = xcalloc(n + 1, sizeof(*list));
 
 	for (size_t i = 0; i < n; i++) {
 		struct buf text = {0};
 
-		buf_printf(&text, "{" WORLD_META ",\"spec\":{", name, i, i % 10, name, i);
+		buf_printf(&text, "{" TEST_CLUSTER_META ",\"spec\":{", name, i, i % 10, name, i);
 		for (const char *c = spec; *c; c++) {
 			if (*c == '#')
 				buf_printf(&text, "%zu", i);
@@ -64,14 +65,14 @@ static inline void *world_make(struct world *w, enum api_kind kind, const char *
 				buf_add_char(&text, *c);
 		}
 		buf_add_str(&text, "}}");
-		list[i] = world_add(w, kind, buf_str(&text));
+		list[i] = test_cluster_add(w, kind, buf_str(&text));
 		buf_fini(&text);
 	}
 	return list;
 }
 
 /* All Services have IPs from the first pool. */
-static inline void world_make_services(struct world *w, size_t n)
+static inline void test_cluster_make_services(struct test_cluster *w, size_t n)
 {
 	const struct admit_service **list = xcalloc(n, sizeof(*list));
 
@@ -87,32 +88,33 @@ static inline void world_make_services(struct world *w, size_t n)
 	w->snapshot.n_services = n;
 }
 
-static inline void world_init(struct world *w, size_t n)
+static inline void test_cluster_init(struct test_cluster *w, size_t n)
 {
 	struct objects *o = &w->snapshot.objs;
 
-	*w = (struct world){.n = n, .snapshot = {.ns = "n", .backend = BACKEND_FRR_K8S}};
+	*w = (struct test_cluster){.n = n, .snapshot = {.ns = "n", .backend = BACKEND_FRR_K8S}};
 	o->bgp_extras = "";
-	o->pools = world_make(w, API_IPADDRESSPOOL, "pool", o->n_pools = n,
-			      "\"addresses\":[\"10.@.0/24\"]");
-	o->nodes = world_make(w, API_NODE, "node", o->n_nodes = n / 2, "");
-	o->namespaces = world_make(w, API_NAMESPACE, "ns", o->n_namespaces = n / 10, "");
-	o->l2advs =
-		world_make(w, API_L2ADVERTISEMENT, "l2", o->n_l2advs = n / 10,
-			   "\"ipAddressPools\":[\"pool#\"],\"nodeSelectors\":[{\"matchLabels\":{"
-			   "\"name\":\"node#\"}}]");
-	o->bgpadvs = world_make(w, API_BGPADVERTISEMENT, "bgp", o->n_bgpadvs = n / 10,
-				"\"ipAddressPools\":[\"pool#\"],\"peers\":[\"peer#\"],"
-				"\"localPref\":#");
-	o->peers = world_make(w, API_BGPPEER, "peer", o->n_peers = n / 10,
-			      "\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"192.0.2.#\"");
-	o->communities = world_make(w, API_COMMUNITY, "community", o->n_communities = n / 10,
-				    "\"communities\":[{\"name\":\"known#\",\"value\":\"1:#\"}]");
-	world_make_services(w, 2 * n);
+	o->pools = test_cluster_make(w, API_IPADDRESSPOOL, "pool", o->n_pools = n,
+				     "\"addresses\":[\"10.@.0/24\"]");
+	o->nodes = test_cluster_make(w, API_NODE, "node", o->n_nodes = n / 2, "");
+	o->namespaces = test_cluster_make(w, API_NAMESPACE, "ns", o->n_namespaces = n / 10, "");
+	o->l2advs = test_cluster_make(
+		w, API_L2ADVERTISEMENT, "l2", o->n_l2advs = n / 10,
+		"\"ipAddressPools\":[\"pool#\"],\"nodeSelectors\":[{\"matchLabels\":{"
+		"\"name\":\"node#\"}}]");
+	o->bgpadvs = test_cluster_make(w, API_BGPADVERTISEMENT, "bgp", o->n_bgpadvs = n / 10,
+				       "\"ipAddressPools\":[\"pool#\"],\"peers\":[\"peer#\"],"
+				       "\"localPref\":#");
+	o->peers = test_cluster_make(w, API_BGPPEER, "peer", o->n_peers = n / 10,
+				     "\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"192.0.2.#\"");
+	o->communities =
+		test_cluster_make(w, API_COMMUNITY, "community", o->n_communities = n / 10,
+				  "\"communities\":[{\"name\":\"known#\",\"value\":\"1:#\"}]");
+	test_cluster_make_services(w, 2 * n);
 	admit_snapshot_build(&w->snapshot);
 }
 
-static inline void world_fini(struct world *w)
+static inline void test_cluster_fini(struct test_cluster *w)
 {
 	struct objects *o = &w->snapshot.objs;
 	const void *lists[] = {o->pools,   o->nodes, o->namespaces,  o->l2advs,
@@ -132,7 +134,7 @@ static inline void world_fini(struct world *w)
 
 /* ---- the reviews ---- */
 
-struct worst {
+struct worst_case {
 	const char *name;
 	enum api_kind kind;
 	/*
@@ -157,7 +159,7 @@ struct worst {
 #define SPACES_512  TIMES_8(TIMES_8("        "))
 #define PEER_HEAD   "{\"myASN\":1,\"peerASN\":2,\"peerAddress\":\"1.2.3.4\",\"bfdProfile\":\"none\","
 
-static const struct worst worst_reviews[] = {
+static const struct worst_case worst_reviews[] = {
 	{"IPAddressPool addresses, IPv4", API_IPADDRESSPOOL, "{\"addresses\":[", "\"11.@/32\"",
 	 "]}", ADMIT_RANGES_MAX},
 	{"IPAddressPool addresses, 126 prefixes each", API_IPADDRESSPOOL, "{\"addresses\":[",
@@ -246,7 +248,7 @@ static inline void worst_add_item(struct buf *b, const char *item, size_t i)
 	}
 }
 
-static inline void worst_add_object(struct buf *b, const struct worst *w, size_t n)
+static inline void worst_add_object(struct buf *b, const struct worst_case *w, size_t n)
 {
 	buf_printf(b,
 		   "{\"apiVersion\":\"metallb.io/"
@@ -263,7 +265,7 @@ static inline void worst_add_object(struct buf *b, const struct worst *w, size_t
 }
 
 /* Creates an object with n items, or updates one that had one less. */
-static inline void worst_format(const struct worst *w, size_t n, bool update, struct buf *out)
+static inline void worst_format(const struct worst_case *w, size_t n, bool update, struct buf *out)
 {
 	buf_printf(out,
 		   "{\"apiVersion\":\"admission.k8s.io/"
@@ -305,21 +307,21 @@ static inline void worst_format_conversion(size_t size, struct buf *out)
 	buf_add_str(out, "]}}");
 }
 
-static inline size_t worst_weight(const struct worst *w, size_t n, bool update)
+static inline size_t worst_weight(const struct worst_case *w, size_t n, bool update)
 {
 	struct buf b = {0};
 
 	worst_format(w, n, update, &b);
-	size_t weight = review_weight(buf_str(&b), b.len);
+	size_t weight = review_cost(buf_str(&b), b.len);
 
 	buf_fini(&b);
 	return weight;
 }
 
 /* Estimates the maximum number of items within the weight limit. */
-static inline size_t worst_count(const struct worst *w, bool update)
+static inline size_t worst_count(const struct worst_case *w, bool update)
 {
-	size_t n = 990 * REVIEW_WEIGHT_MAX / worst_weight(w, 1000, update);
+	size_t n = 990 * REVIEW_COST_MAX / worst_weight(w, 1000, update);
 
 	return w->max && n > w->max ? w->max : n;
 }

@@ -40,7 +40,7 @@ struct slot {
 	int condition; /* -1 none, 0 false, 1 true */
 };
 
-struct world {
+struct sim {
 	struct slot slots[N_SLOTS];
 	struct balancers *services;
 	struct balancers_options opt;
@@ -50,7 +50,7 @@ struct world {
 	uint64_t random, seed, step;
 	usec_t wall;
 	const char *op;
-	bool touched[N_SLOTS]; /* in the current step */
+	bool modified[N_SLOTS]; /* in the current step */
 	bool pools_changed;
 };
 
@@ -58,7 +58,7 @@ static const char *const namespaces[] = {"a", "b", "c"};
 static const char *const sharing_keys[] = {"", "", "", "k", "l"};
 static const char *const label_values[] = {"x", "y"};
 
-static unsigned below(struct world *w, unsigned n)
+static unsigned rand_below(struct sim *w, unsigned n)
 {
 	uint64_t z = (w->random += 0x9e3779b97f4a7c15u);
 
@@ -67,7 +67,7 @@ static unsigned below(struct world *w, unsigned n)
 	return (unsigned)((z ^ (z >> 31)) % n);
 }
 
-static _Noreturn void fail(const struct world *w, const char *fmt, ...)
+static _Noreturn void fail(const struct sim *w, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -117,7 +117,7 @@ static void build_status(const struct slot *s, struct service *svc, struct arena
 	svc->n_conditions = s->condition < 0 ? 0 : 1;
 }
 
-static struct service *build_service(const struct world *w, unsigned i, struct arena *a)
+static struct service *build_service(const struct sim *w, unsigned i, struct arena *a)
 {
 	static const struct service_port ports[] = {
 		{"p", SVC_TCP, 80}, {"p", SVC_TCP, 81}, {"p", SVC_UDP, 80}};
@@ -134,7 +134,7 @@ static struct service *build_service(const struct world *w, unsigned i, struct a
 	if (sharing_keys[s->sharing][0])
 		annotations[n++] = (struct kv){ANNOTATION_SHARING, sharing_keys[s->sharing]};
 	if (s->from[0])
-		annotations[n++] = (struct kv){ANNOTATION_FROM, s->from};
+		annotations[n++] = (struct kv){ANNOTATION_FROM_POOL, s->from};
 	if (s->request[0])
 		annotations[n++] = (struct kv){ANNOTATION_IPS, s->request};
 	labels[0] = (struct kv){"l", label_values[s->label]};
@@ -173,9 +173,9 @@ static bool apply(struct slot *s, const struct balancers_result *r)
 {
 	struct slot old = *s;
 
-	if (!r->ours)
+	if (!r->managed)
 		return false;
-	if (!r->keep) {
+	if (!r->keep_ips) {
 		s->ips = r->ips;
 		snprintf(s->from, sizeof(s->from), "%s", r->pool ? r->pool : "");
 	}
@@ -185,13 +185,13 @@ static bool apply(struct slot *s, const struct balancers_result *r)
 	       old.condition != s->condition;
 }
 
-static bool look_at(struct world *w, unsigned i)
+static bool reconcile_slot(struct sim *w, unsigned i)
 {
 	struct arena *a = arena_new();
 	struct service *svc = build_service(w, i, a);
 	struct balancers_result r;
 
-	balancers_converge(w->services, svc, w->wall, &r);
+	balancers_reconcile(w->services, svc, w->wall, &r);
 	bool changed = apply(&w->slots[i], &r);
 
 	balancers_result_fini(&r);
@@ -199,7 +199,7 @@ static bool look_at(struct world *w, unsigned i)
 	return changed;
 }
 
-static void settle(struct world *w, bool dirty[N_SLOTS])
+static void settle(struct sim *w, bool dirty[N_SLOTS])
 {
 	for (unsigned round = 0; round < SETTLE_MAX; round++) {
 		bool any = false;
@@ -209,7 +209,7 @@ static void settle(struct world *w, bool dirty[N_SLOTS])
 				if (!dirty[i] || w->slots[i].ips.n != held)
 					continue;
 				any = true;
-				dirty[i] = w->slots[i].exists && look_at(w, i);
+				dirty[i] = w->slots[i].exists && reconcile_slot(w, i);
 			}
 		if (any)
 			continue;
@@ -217,22 +217,22 @@ static void settle(struct world *w, bool dirty[N_SLOTS])
 			return;
 		size_t pos = 0;
 
-		for (const char *key; (key = balancers_next_waiting(w->services, &pos)) != NULL;)
+		for (const char *key; (key = balancers_next_pending(w->services, &pos)) != NULL;)
 			dirty[atoi(strchr(key, '/') + 2)] = true;
 	}
 	fail(w, "does not converge");
 }
 
-static void settle_one(struct world *w, unsigned i)
+static void settle_one(struct sim *w, unsigned i)
 {
 	bool dirty[N_SLOTS] = {false};
 
 	dirty[i] = true;
-	w->touched[i] = true;
+	w->modified[i] = true;
 	settle(w, dirty);
 }
 
-static void settle_all(struct world *w)
+static void settle_all(struct sim *w)
 {
 	bool dirty[N_SLOTS];
 
@@ -242,22 +242,24 @@ static void settle_all(struct world *w)
 
 /* ---- operations ---- */
 
-static void random_address(struct world *w, bool v6, char out[IP_STR_MAX])
+static void random_address(struct sim *w, bool v6, char out[IP_STR_MAX])
 {
 	if (v6)
-		snprintf(out, IP_STR_MAX, "fd00:0:0:%u::%x", below(w, N_POOLS), below(w, 8));
+		snprintf(out, IP_STR_MAX, "fd00:0:0:%u::%x", rand_below(w, N_POOLS),
+			 rand_below(w, 8));
 	else
-		snprintf(out, IP_STR_MAX, "10.0.%u.%u", below(w, N_POOLS), 250 + below(w, 6));
+		snprintf(out, IP_STR_MAX, "10.0.%u.%u", rand_below(w, N_POOLS),
+			 250 + rand_below(w, 6));
 }
 
-static void random_request(struct world *w, struct slot *s)
+static void random_request(struct sim *w, struct slot *s)
 {
 	char v4[IP_STR_MAX], v6[IP_STR_MAX];
 
 	s->request[0] = s->pool[0] = '\0';
 	random_address(w, false, v4);
 	random_address(w, true, v6);
-	switch (below(w, 8)) {
+	switch (rand_below(w, 8)) {
 	case 0:
 		snprintf(s->request, sizeof(s->request), "%s", v4);
 		break;
@@ -268,7 +270,7 @@ static void random_request(struct world *w, struct slot *s)
 		snprintf(s->request, sizeof(s->request), "%s,%s", v4, v6);
 		break;
 	case 3:
-		snprintf(s->pool, sizeof(s->pool), "p%u", below(w, N_POOLS + 1));
+		snprintf(s->pool, sizeof(s->pool), "p%u", rand_below(w, N_POOLS + 1));
 		break;
 	case 4:
 		snprintf(s->request, sizeof(s->request), "nonsense");
@@ -278,22 +280,22 @@ static void random_request(struct world *w, struct slot *s)
 	}
 }
 
-static void random_spec(struct world *w, struct slot *s)
+static void random_spec(struct sim *w, struct slot *s)
 {
-	s->load_balancer = below(w, 12) > 0;
-	s->local = below(w, 4) == 0;
-	s->v6_first = below(w, 4) == 0;
-	s->sharing = below(w, (unsigned)ARRAY_SIZE(sharing_keys));
-	s->port = below(w, 3);
-	s->label = below(w, 2);
-	s->families = 1 + below(w, 3);
-	s->policy = (enum alloc_policy)below(w, 3);
+	s->load_balancer = rand_below(w, 12) > 0;
+	s->local = rand_below(w, 4) == 0;
+	s->v6_first = rand_below(w, 4) == 0;
+	s->sharing = rand_below(w, (unsigned)ARRAY_SIZE(sharing_keys));
+	s->port = rand_below(w, 3);
+	s->label = rand_below(w, 2);
+	s->families = 1 + rand_below(w, 3);
+	s->policy = (enum alloc_policy)rand_below(w, 3);
 	random_request(w, s);
 }
 
-static void op_create_or_change(struct world *w)
+static void op_create_or_change(struct sim *w)
 {
-	unsigned i = below(w, N_SLOTS);
+	unsigned i = rand_below(w, N_SLOTS);
 	struct slot *s = &w->slots[i];
 
 	w->op = s->exists ? "change" : "create";
@@ -304,9 +306,9 @@ static void op_create_or_change(struct world *w)
 	settle_one(w, i);
 }
 
-static void op_delete(struct world *w)
+static void op_delete(struct sim *w)
 {
-	unsigned i = below(w, N_SLOTS);
+	unsigned i = rand_below(w, N_SLOTS);
 	char key[16], name[8];
 	bool dirty[N_SLOTS] = {false};
 
@@ -315,14 +317,14 @@ static void op_delete(struct world *w)
 		return;
 	snprintf(key, sizeof(key), "%s/%s", namespaces[w->slots[i].ns], slot_name(i, name));
 	w->slots[i] = (struct slot){.condition = -1};
-	w->touched[i] = true;
-	balancers_forget(w->services, key, w->wall);
+	w->modified[i] = true;
+	balancers_release(w->services, key, w->wall);
 	settle(w, dirty);
 }
 
-static void op_edit_status(struct world *w)
+static void op_edit_status(struct sim *w)
 {
-	unsigned i = below(w, N_SLOTS);
+	unsigned i = rand_below(w, N_SLOTS);
 	struct slot *s = &w->slots[i];
 
 	w->op = "edit status";
@@ -332,7 +334,7 @@ static void op_edit_status(struct world *w)
 	for (unsigned f = 0; f < FAM_COUNT; f++) {
 		char text[IP_STR_MAX];
 
-		if (below(w, 2) == 0)
+		if (rand_below(w, 2) == 0)
 			continue;
 		random_address(w, f == FAM_V6, text);
 		if (!ip_parse(text, &s->ips.ip[s->ips.n++]))
@@ -341,7 +343,7 @@ static void op_edit_status(struct world *w)
 	settle_one(w, i);
 }
 
-static struct api_object *random_pool(struct world *w, unsigned i)
+static struct api_object *random_pool(struct sim *w, unsigned i)
 {
 	static const char *const allocations[] = {
 		"",
@@ -354,25 +356,25 @@ static struct api_object *random_pool(struct world *w, unsigned i)
 		"\"matchLabels\":{\"l\":\"y\"}}]}",
 	};
 	_cleanup_(buf_fini) struct buf text = {0};
-	unsigned first = below(w, 4), kind = below(w, 4);
+	unsigned first = rand_below(w, 4), kind = rand_below(w, 4);
 	struct err err;
 
 	buf_printf(&text, "{\"metadata\":{\"name\":\"p%u\",\"namespace\":\"m\"},\"spec\":{", i);
 	buf_add_str(&text, "\"addresses\":[");
 	if (kind != 0)
 		buf_printf(&text, "\"10.0.%u.%u-10.0.%u.%u\"", i, 250 + first, i,
-			   250 + first + below(w, 6 - first));
+			   250 + first + rand_below(w, 6 - first));
 	if (kind != 1)
 		buf_printf(&text, "%s\"fd00:0:0:%u::%x-fd00:0:0:%u::%x\"", kind ? "," : "", i,
-			   first, i, first + below(w, 6));
+			   first, i, first + rand_below(w, 6));
 	buf_printf(&text, "],\"autoAssign\":%s,\"avoidBuggyIPs\":%s",
-		   below(w, 6) ? "true" : "false", below(w, 3) ? "false" : "true");
-	if (below(w, 3) == 0)
+		   rand_below(w, 6) ? "true" : "false", rand_below(w, 3) ? "false" : "true");
+	if (rand_below(w, 3) == 0)
 		buf_printf(
 			&text,
 			",\"avoidAddresses\":[\"10.0.%u.251-10.0.%u.252\",\"fd00:0:0:%u::2/128\"]",
 			i, i, i);
-	buf_printf(&text, "%s}}", allocations[below(w, (unsigned)ARRAY_SIZE(allocations))]);
+	buf_printf(&text, "%s}}", allocations[rand_below(w, (unsigned)ARRAY_SIZE(allocations))]);
 
 	json_object *json = json_tokener_parse(buf_str(&text));
 	struct api_object *obj = api_decode(API_IPADDRESSPOOL, json, &err);
@@ -383,7 +385,7 @@ static struct api_object *random_pool(struct world *w, unsigned i)
 	return obj;
 }
 
-static void op_pools(struct world *w)
+static void op_pools(struct sim *w)
 {
 	const struct ipaddresspool *pools[N_POOLS];
 	struct objects objs = {.pools = pools, .bgp_extras = ""};
@@ -395,7 +397,7 @@ static void op_pools(struct world *w)
 	w->op = "pools";
 	w->pools_changed = true;
 	for (unsigned i = 0; i < N_POOLS; i++)
-		if (below(w, 5) > 0)
+		if (rand_below(w, 5) > 0)
 			pools[objs.n_pools++] = (const struct ipaddresspool *)random_pool(w, i);
 	config_build(&objs, &opt, &w->config, &report);
 	if (report->n_errors > 0)
@@ -408,14 +410,14 @@ static void op_pools(struct world *w)
 	settle_all(w);
 }
 
-static void set_nodes(struct world *w)
+static void set_nodes(struct sim *w)
 {
 	static const char *const names[ARRAY_SIZE(w->node_ips)] = {"n0", "n1", "n2"};
 
 	balancers_set_nodes(w->services, w->node_ips, names, w->n_node_ips);
 }
 
-static void op_nodes(struct world *w)
+static void op_nodes(struct sim *w)
 {
 	bool dirty[N_SLOTS] = {false};
 
@@ -423,16 +425,16 @@ static void op_nodes(struct world *w)
 	for (size_t i = 0; i < ARRAY_SIZE(w->node_ips); i++) {
 		char text[IP_STR_MAX];
 
-		random_address(w, below(w, 2), text);
+		random_address(w, rand_below(w, 2), text);
 		if (!ip_parse(text, &w->node_ips[i]))
 			fail(w, "bad address %s", text);
 	}
-	w->n_node_ips = below(w, ARRAY_SIZE(w->node_ips) + 1);
+	w->n_node_ips = rand_below(w, ARRAY_SIZE(w->node_ips) + 1);
 	set_nodes(w);
 	settle(w, dirty);
 }
 
-static void adopt(struct world *w, unsigned i)
+static void adopt(struct sim *w, unsigned i)
 {
 	struct arena *a = arena_new();
 
@@ -441,7 +443,7 @@ static void adopt(struct world *w, unsigned i)
 }
 
 /* Rebuilds the state from Service statuses. No allocation may change. */
-static void op_restart(struct world *w)
+static void op_restart(struct sim *w)
 {
 	struct strs none = {0};
 
@@ -477,7 +479,7 @@ static bool has_address(const struct slot *s, const struct ip *ip)
 	return false;
 }
 
-static void check_unique(const struct world *w, unsigned i)
+static void check_unique(const struct sim *w, unsigned i)
 {
 	for (unsigned j = 0; j < N_SLOTS; j++)
 		for (size_t k = 0; k < w->slots[i].ips.n && j != i; k++)
@@ -498,7 +500,7 @@ static bool pool_serves(const struct config_pool *p, const struct slot *s)
 	       (p->service_selectors.n == 0 || selectors_match_any(&p->service_selectors, &labels));
 }
 
-static bool ip_is_allowed(const struct world *w, const struct slot *s, const struct ip *ip)
+static bool ip_is_allowed(const struct sim *w, const struct slot *s, const struct ip *ip)
 {
 	const struct config_pool *p = config_pool_of(w->config, ip);
 
@@ -507,7 +509,7 @@ static bool ip_is_allowed(const struct world *w, const struct slot *s, const str
 }
 
 /* Returns whether the current pools allow all of the Service's IPs. */
-static bool may_keep(const struct world *w, const struct slot *s)
+static bool may_keep(const struct sim *w, const struct slot *s)
 {
 	for (size_t i = 0; i < s->ips.n; i++)
 		if (!ip_is_allowed(w, s, &s->ips.ip[i]))
@@ -516,17 +518,17 @@ static bool may_keep(const struct world *w, const struct slot *s)
 	       config_pool_of(w->config, &s->ips.ip[0]) == config_pool_of(w->config, &s->ips.ip[1]);
 }
 
-static void check_counters(const struct world *w)
+static void check_counters(const struct sim *w)
 {
 	const struct allocator *a = balancers_allocator(w->services);
-	size_t booked = 0, counted = 0;
+	size_t allocated = 0, counted = 0;
 
 	allocator_check(a);
 	for (size_t i = 0; i < allocator_n_pools(a); i++) {
 		struct alloc_counters c;
 
 		allocator_counters(a, i, &c);
-		booked += (size_t)(c.in_use[FAM_V4] + c.in_use[FAM_V6]);
+		allocated += (size_t)(c.in_use[FAM_V4] + c.in_use[FAM_V6]);
 	}
 	for (unsigned i = 0; i < N_SLOTS; i++)
 		for (size_t k = 0; k < w->slots[i].ips.n; k++) {
@@ -536,15 +538,15 @@ static void check_counters(const struct world *w)
 				first &= !has_address(&w->slots[j], &w->slots[i].ips.ip[k]);
 			counted += first;
 		}
-	if (booked != counted)
-		fail(w, "%zu addresses allocated, %zu in statuses", booked, counted);
+	if (allocated != counted)
+		fail(w, "%zu addresses allocated, %zu in statuses", allocated, counted);
 }
 
-static void check_kept(const struct world *w, unsigned i, const struct slot *before)
+static void check_retained(const struct sim *w, unsigned i, const struct slot *before)
 {
 	const struct slot *now = &w->slots[i];
 
-	if (w->touched[i] || before->ips.n == 0)
+	if (w->modified[i] || before->ips.n == 0)
 		return;
 	if (w->pools_changed && !may_keep(w, before))
 		return;
@@ -553,7 +555,7 @@ static void check_kept(const struct world *w, unsigned i, const struct slot *bef
 			fail(w, "s%u lost an address without a reason", i);
 }
 
-static void check_all(const struct world *w, const struct slot before[N_SLOTS])
+static void check_all(const struct sim *w, const struct slot before[N_SLOTS])
 {
 	for (unsigned i = 0; i < N_SLOTS; i++) {
 		const struct slot *s = &w->slots[i];
@@ -568,7 +570,7 @@ static void check_all(const struct world *w, const struct slot before[N_SLOTS])
 			     s->ips.n);
 		if (!s->load_balancer && s->condition != -1)
 			fail(w, "s%u has a condition but is not a LoadBalancer", i);
-		check_kept(w, i, &before[i]);
+		check_retained(w, i, &before[i]);
 	}
 	check_counters(w);
 	if (strcmp(w->op, "restart") == 0)
@@ -579,15 +581,15 @@ static void check_all(const struct world *w, const struct slot before[N_SLOTS])
 
 /* ---- runs ---- */
 
-static void take_step(struct world *w)
+static void take_step(struct sim *w)
 {
 	struct slot before[N_SLOTS];
 
 	memcpy(before, w->slots, sizeof(before));
-	memset(w->touched, 0, sizeof(w->touched));
+	memset(w->modified, 0, sizeof(w->modified));
 	w->pools_changed = false;
-	w->wall += (usec_t)below(w, 7200) * USEC_PER_SEC;
-	switch (below(w, 20)) {
+	w->wall += (usec_t)rand_below(w, 7200) * USEC_PER_SEC;
+	switch (rand_below(w, 20)) {
 	case 0:
 		op_pools(w);
 		break;
@@ -615,13 +617,13 @@ static void take_step(struct world *w)
 
 static void run_seed(uint64_t seed, uint64_t steps)
 {
-	struct world w = {.seed = seed, .random = seed, .op = "start"};
+	struct sim w = {.seed = seed, .random = seed, .op = "start"};
 	bool extras = seed % 4 != 0; /* Every fourth run disables our extensions. */
 
 	w.wall = (usec_t)1700000000 * USEC_PER_SEC;
 	w.opt = (struct balancers_options){
 		.alloc = {extras, extras, extras},
-		.remember = extras,
+		.reuse_released_ips = extras,
 		.explain = extras,
 		.lb_class = "",
 	};

@@ -17,13 +17,13 @@
 #include "metallb/xalloc.h"
 #include "speaker/bfd/engine.h"
 
-#define PATHS       2
-#define FLYING      512
-#define FAULT_TIME  (120 * USEC_PER_SEC)
-#define SETTLE_TIME (40 * USEC_PER_SEC)
-#define QUIET_TIME  (60 * USEC_PER_SEC)
-#define DELAY_MAX   5000u
-#define MIN_MS      10u
+#define PATHS         2
+#define IN_FLIGHT_MAX 512
+#define FAULT_TIME    (120 * USEC_PER_SEC)
+#define SETTLE_TIME   (40 * USEC_PER_SEC)
+#define QUIET_TIME    (60 * USEC_PER_SEC)
+#define DELAY_MAX     5000u
+#define MIN_MS        10u
 
 #define CHECK(cond, ...)                                                                           \
 	do {                                                                                       \
@@ -38,9 +38,9 @@
 
 enum { EV_ADMIN_DOWN, EV_DOWN, EV_INIT, EV_UP, EV_EXPIRE, EV_PARAMS, EV_REMOVE, EV_COUNT };
 
-enum kind { CONTROL, CONTROL_MULTIHOP, ECHO, ECHO_BACK };
+enum kind { CONTROL, CONTROL_MULTIHOP, ECHO, ECHO_REPLY };
 
-struct flying {
+struct packet {
 	enum kind kind;
 	int to;
 	usec_t due;
@@ -64,8 +64,8 @@ struct sim {
 	uint32_t loss;      /* percent */
 	struct random_source random;
 	struct side side[2];
-	struct flying flying[FLYING]; /* unordered */
-	size_t n_flying;
+	struct packet in_flight[IN_FLIGHT_MAX]; /* unordered */
+	size_t n_in_flight;
 	size_t downs, ups, echoes;
 	uint64_t seen[BFD_STATE_COUNT][EV_COUNT]; /* over all seeds */
 };
@@ -96,16 +96,16 @@ static struct bfd_entry *entry_of(struct sim *sim, int s, bool multihop)
 {
 	struct bfd_engine *e = &sim->side[s].engine;
 
-	for (size_t i = 0; i < e->n_wanted; i++)
-		if (e->wanted[i]->cfg.path.multihop == multihop)
-			return e->wanted[i];
-	for (size_t i = 0; i < e->n_leaving; i++)
-		if (e->leaving[i]->cfg.path.multihop == multihop)
-			return e->leaving[i];
+	for (size_t i = 0; i < e->n_desired; i++)
+		if (e->desired[i]->cfg.path.multihop == multihop)
+			return e->desired[i];
+	for (size_t i = 0; i < e->n_lingering; i++)
+		if (e->lingering[i]->cfg.path.multihop == multihop)
+			return e->lingering[i];
 	return NULL;
 }
 
-static void note(struct sim *sim, int s, size_t path, int event)
+static void record_coverage(struct sim *sim, int s, size_t path, int event)
 {
 	const struct bfd_entry *e = entry_of(sim, s, path == 1);
 
@@ -120,11 +120,12 @@ static void wire_put(struct sim *sim, int to, enum kind kind, const uint8_t *dat
 	if (sim->cut[to] || rnd(sim, 100) < sim->loss)
 		return;
 	do {
-		struct flying *f = &sim->flying[sim->n_flying];
+		struct packet *f = &sim->in_flight[sim->n_in_flight];
 
-		CHECK(sim->n_flying < FLYING, "more than %d packets on the wire", FLYING);
-		sim->n_flying++;
-		*f = (struct flying){.kind = kind,
+		CHECK(sim->n_in_flight < IN_FLIGHT_MAX, "more than %d packets on the wire",
+		      IN_FLIGHT_MAX);
+		sim->n_in_flight++;
+		*f = (struct packet){.kind = kind,
 				     .to = to,
 				     .due = sim->now + 50 + rnd(sim, DELAY_MAX),
 				     .len = len};
@@ -134,7 +135,7 @@ static void wire_put(struct sim *sim, int to, enum kind kind, const uint8_t *dat
 
 static void wire_deliver(struct sim *sim, size_t i)
 {
-	const struct flying f = sim->flying[i];
+	const struct packet f = sim->in_flight[i];
 	struct bfd_engine *e = &sim->side[f.to].engine;
 	struct bfd_datagram d = {.data = f.data,
 				 .len = BFD_PACKET_LEN,
@@ -144,13 +145,13 @@ static void wire_deliver(struct sim *sim, size_t i)
 				 .multihop = f.kind == CONTROL_MULTIHOP,
 				 .vrf = ""};
 
-	sim->flying[i] = sim->flying[--sim->n_flying];
+	sim->in_flight[i] = sim->in_flight[--sim->n_in_flight];
 	if (f.kind == ECHO) { /* looped back by the peer's forwarding plane */
-		wire_put(sim, 1 - f.to, ECHO_BACK, f.data, f.len);
-	} else if (f.kind == ECHO_BACK) {
+		wire_put(sim, 1 - f.to, ECHO_REPLY, f.data, f.len);
+	} else if (f.kind == ECHO_REPLY) {
 		sim->echoes += !bfd_engine_recv_echo(e, f.data, f.len, sim->now);
 	} else {
-		note(sim, f.to, f.kind, f.data[1] >> 6);
+		record_coverage(sim, f.to, f.kind, f.data[1] >> 6);
 		(void)bfd_engine_recv(e, &d, sim->now);
 	}
 }
@@ -183,15 +184,15 @@ static void check_state(struct sim *sim, int s)
 
 		if (!e || ss->state != BFD_UP)
 			continue;
-		CHECK(ss->heard != USEC_NEVER &&
-			      sim->now - ss->heard < bfd_session_detection_time(ss),
+		CHECK(ss->last_rx != USEC_NEVER &&
+			      sim->now - ss->last_rx < bfd_session_detection_time(ss),
 		      "side %d is up after %lld us of silence", s,
-		      (long long)(sim->now - ss->heard));
+		      (long long)(sim->now - ss->last_rx));
 	}
 }
 
 /* The limit is the fastest profile's rate plus jitter, urgent packets and Final replies. */
-static void check_pace(struct sim *sim, int s, bool multihop)
+static void check_tx_rate(struct sim *sim, int s, bool multihop)
 {
 	struct side *me = &sim->side[s];
 
@@ -210,7 +211,7 @@ static void settle(struct sim *sim, int s)
 
 	while (bfd_engine_output(&sim->side[s].engine, sim->now, &out)) {
 		if (!out.echo)
-			check_pace(sim, s, out.path->multihop);
+			check_tx_rate(sim, s, out.path->multihop);
 		wire_put(sim, 1 - s,
 			 out.echo             ? ECHO
 			 : out.path->multihop ? CONTROL_MULTIHOP
@@ -301,11 +302,11 @@ static void fault(struct sim *sim)
 		sim->cut[0] = sim->cut[1] = false;
 		return;
 	case 3:
-		note(sim, s, p, EV_PARAMS);
+		record_coverage(sim, s, p, EV_PARAMS);
 		profile_new(sim, &me->cfg[p].params);
 		break;
 	case 4:
-		note(sim, s, p, EV_REMOVE);
+		record_coverage(sim, s, p, EV_REMOVE);
 		me->wanted[p] = !me->wanted[p];
 		break;
 	case 5:
@@ -328,16 +329,16 @@ static void earliest(usec_t *next, usec_t t)
 		*next = t;
 }
 
-static void expiries_note(struct sim *sim)
+static void record_expiries(struct sim *sim)
 {
 	for (int s = 0; s < 2; s++)
 		for (size_t p = 0; p < PATHS; p++) {
 			const struct bfd_entry *e = entry_of(sim, s, p == 1);
 			const struct bfd_session *ss = e ? &e->session : NULL;
 
-			if (e && ss->heard != USEC_NEVER &&
-			    sim->now >= ss->heard + bfd_session_detection_time(ss))
-				note(sim, s, p, EV_EXPIRE);
+			if (e && ss->last_rx != USEC_NEVER &&
+			    sim->now >= ss->last_rx + bfd_session_detection_time(ss))
+				record_coverage(sim, s, p, EV_EXPIRE);
 		}
 }
 
@@ -348,15 +349,15 @@ static void step(struct sim *sim, usec_t end)
 
 	for (int s = 0; s < 2; s++)
 		earliest(&next, bfd_engine_deadline(&sim->side[s].engine));
-	for (size_t i = 0; i < sim->n_flying; i++)
-		earliest(&next, sim->flying[i].due);
+	for (size_t i = 0; i < sim->n_in_flight; i++)
+		earliest(&next, sim->in_flight[i].due);
 	if (!sim->quiet)
 		earliest(&next, sim->next_fault);
 	if (next > sim->now)
 		sim->now = next;
-	expiries_note(sim);
-	for (size_t i = sim->n_flying; i > 0; i--)
-		if (sim->flying[i - 1].due <= sim->now)
+	record_expiries(sim);
+	for (size_t i = sim->n_in_flight; i > 0; i--)
+		if (sim->in_flight[i - 1].due <= sim->now)
 			wire_deliver(sim, i - 1);
 	for (int s = 0; s < 2; s++) {
 		bfd_engine_tick(&sim->side[s].engine, sim->now);
@@ -386,7 +387,7 @@ static void setup(struct sim *sim, unsigned seed)
 	sim->quiet = sim->cut[0] = sim->cut[1] = false;
 	sim->loss = 0;
 	sim->random = (struct random_source){fill_random, sim};
-	sim->n_flying = 0;
+	sim->n_in_flight = 0;
 	for (int s = 0; s < 2; s++) {
 		struct side *me = &sim->side[s];
 
@@ -406,7 +407,7 @@ static void setup(struct sim *sim, unsigned seed)
 }
 
 /* After the network recovers, the sessions must come up with their configured parameters. */
-static void check_mended(struct sim *sim)
+static void check_recovery(struct sim *sim)
 {
 	sim->loss = 0;
 	sim->cut[0] = sim->cut[1] = false;
@@ -428,7 +429,8 @@ static void check_mended(struct sim *sim)
 			      "side %d is %s after recovery, its peer %s%s", s,
 			      bfd_state_format(ss->state), bfd_state_format(ss->remote_state),
 			      ss->polling ? ", polling" : "");
-			CHECK(ss->used_tx == ss->params.min_tx && ss->used_rx == ss->params.min_rx,
+			CHECK(ss->active_tx == ss->params.min_tx &&
+				      ss->active_rx == ss->params.min_rx,
 			      "side %d does not use its profile", s);
 			CHECK(ss->remote_min_tx == theirs->min_tx &&
 				      ss->remote_min_rx == theirs->min_rx &&
@@ -461,11 +463,11 @@ static void check_cut(struct sim *sim)
 		}
 }
 
-static void run(struct sim *sim, unsigned seed)
+static void run_seed(struct sim *sim, unsigned seed)
 {
 	setup(sim, seed);
 	run_until(sim, sim->now + FAULT_TIME);
-	check_mended(sim);
+	check_recovery(sim);
 	check_cut(sim);
 	for (int s = 0; s < 2; s++)
 		bfd_engine_fini(&sim->side[s].engine);
@@ -496,7 +498,7 @@ int main(int argc, char **argv)
 			first = (unsigned)strtoul(argv[i + 1], NULL, 10);
 	}
 	for (unsigned s = first; s < first + seeds; s++)
-		run(sim, s);
+		run_seed(sim, s);
 	printf("%u seeds: %zu times up, %zu times down, %zu echoes\n", seeds, sim->ups, sim->downs,
 	       sim->echoes);
 	bool ok = is_covered(sim) && sim->downs > seeds && sim->echoes > seeds;

@@ -37,16 +37,16 @@ struct link {
 	bool used, connecting;
 	usec_t due; /* when the handshake completes */
 	int side[2], conn[2];
-	bool gone[2];           /* by end i */
-	struct buf flow[2];     /* toward end i */
-	struct buf heard[2];    /* received by end i, not yet parsed */
-	bool told[2][PREFIXES]; /* prefixes that end i has learned */
+	bool closed[2];           /* by end i */
+	struct buf in_flight[2];  /* toward end i */
+	struct buf rx[2];         /* received by end i, not yet parsed */
+	bool rib_in[2][PREFIXES]; /* prefixes that end i has learned */
 };
 
 struct side {
 	struct bgp_router router;
 	bool routes[PREFIXES]; /* prefixes to advertise */
-	struct link *of[BGP_CONNS];
+	struct link *links[BGP_CONNS];
 };
 
 struct sim {
@@ -85,33 +85,33 @@ static struct ip addr_of(int s)
 
 /* ---- received routes ---- */
 
-static void hear_update(bool *told, const uint8_t *m, size_t n)
+static void apply_update(bool *rib_in, const uint8_t *m, size_t n)
 {
 	size_t wlen = (size_t)m[19] << 8 | m[20];
 	size_t alen = (size_t)m[21 + wlen] << 8 | m[22 + wlen];
 
 	for (size_t i = 21; i < 21 + wlen; i += 5)
-		told[m[i + 4]] = false;
+		rib_in[m[i + 4]] = false;
 	for (size_t i = 23 + wlen + alen; i < n; i += 5)
-		told[m[i + 4]] = true;
+		rib_in[m[i + 4]] = true;
 }
 
-static void hear(struct sim *sim, struct link *l, int e, const void *data, size_t len)
+static void parse_received(struct sim *sim, struct link *l, int e, const void *data, size_t len)
 {
-	struct buf *heard = &l->heard[e];
+	struct buf *rx = &l->rx[e];
 
-	buf_add(heard, data, len);
-	while (heard->len >= BGP_HEADER_LEN) {
-		const uint8_t *m = (const uint8_t *)heard->data;
+	buf_add(rx, data, len);
+	while (rx->len >= BGP_HEADER_LEN) {
+		const uint8_t *m = (const uint8_t *)rx->data;
 		size_t n = (size_t)m[16] << 8 | m[17];
 
 		CHECK(n >= BGP_HEADER_LEN && n <= BGP_MSG_MAX, "a message of %zu octets was sent",
 		      n);
-		if (heard->len < n)
+		if (rx->len < n)
 			return;
 		if (m[18] == BGP_UPDATE)
-			hear_update(l->told[e], m, n);
-		buf_consume(heard, n);
+			apply_update(l->rib_in[e], m, n);
+		buf_consume(rx, n);
 	}
 }
 
@@ -120,10 +120,10 @@ static void hear(struct sim *sim, struct link *l, int e, const void *data, size_
 static void link_free(struct sim *sim, struct link *l)
 {
 	for (int e = 0; e < 2; e++) {
-		if (l->conn[e] >= 0 && sim->side[l->side[e]].of[l->conn[e]] == l)
-			sim->side[l->side[e]].of[l->conn[e]] = NULL;
-		buf_fini(&l->flow[e]);
-		buf_fini(&l->heard[e]);
+		if (l->conn[e] >= 0 && sim->side[l->side[e]].links[l->conn[e]] == l)
+			sim->side[l->side[e]].links[l->conn[e]] = NULL;
+		buf_fini(&l->in_flight[e]);
+		buf_fini(&l->rx[e]);
 	}
 	memset(l, 0, sizeof(*l));
 }
@@ -132,19 +132,19 @@ static void end_close(struct sim *sim, struct link *l, int e)
 {
 	struct side *s = &sim->side[l->side[e]];
 
-	if (l->gone[e])
+	if (l->closed[e])
 		return;
-	l->gone[e] = true;
-	s->of[l->conn[e]] = NULL;
+	l->closed[e] = true;
+	s->links[l->conn[e]] = NULL;
 	bgp_peer_closed(peer_of(sim, l->side[e]), (size_t)l->conn[e]);
-	if (l->gone[1 - e])
+	if (l->closed[1 - e])
 		link_free(sim, l);
 }
 
 /* Handles a remote close or a reset. */
 static void end_lost(struct sim *sim, struct link *l, int e, int error)
 {
-	if (l->gone[e])
+	if (l->closed[e])
 		return;
 	bgp_peer_disconnected(peer_of(sim, l->side[e]), (size_t)l->conn[e], error, sim->now);
 	end_close(sim, l, e);
@@ -177,9 +177,9 @@ static void start_connect(struct sim *sim, int s)
 				   .due = sim->now + 1000 + rnd(sim, 200000),
 				   .side = {s, 1 - s},
 				   .conn = {0, -1}};
-		l->gone[1] = true;
+		l->closed[1] = true;
 		p->conn[0].is_open = true;
-		sim->side[s].of[0] = l;
+		sim->side[s].links[0] = l;
 		return;
 	}
 	CHECK(false, "more than %d connections", LINKS);
@@ -199,8 +199,8 @@ static void finish_connect(struct sim *sim, struct link *l)
 	}
 	l->connecting = false;
 	l->conn[1] = conn;
-	l->gone[1] = false;
-	sim->side[l->side[1]].of[conn] = l;
+	l->closed[1] = false;
+	sim->side[l->side[1]].links[conn] = l;
 	bgp_peer_connected(peer_of(sim, l->side[0]), 0, &mine, sim->now);
 }
 
@@ -213,7 +213,7 @@ static void move_tx(struct sim *sim, struct link *l, int e)
 		size_t n =
 			c->want_close || sim->quiet ? c->tx.len : 1 + rnd(sim, (uint32_t)c->tx.len);
 
-		buf_add(&l->flow[1 - e], c->tx.data, n);
+		buf_add(&l->in_flight[1 - e], c->tx.data, n);
 		bgp_peer_sent(p, (size_t)l->conn[e], n, sim->now);
 	}
 }
@@ -223,7 +223,7 @@ static void sync_side(struct sim *sim, int s)
 	struct bgp_peer *p = peer_of(sim, s);
 
 	for (size_t i = 0; i < BGP_CONNS; i++) {
-		struct link *l = sim->side[s].of[i];
+		struct link *l = sim->side[s].links[i];
 		int e = l && l->side[1] == s ? 1 : 0;
 
 		if (l && !l->connecting)
@@ -237,22 +237,22 @@ static void sync_side(struct sim *sim, int s)
 
 static void deliver(struct sim *sim, struct link *l, int e)
 {
-	struct buf *flow = &l->flow[e];
+	struct buf *in_flight = &l->in_flight[e];
 	struct bgp_peer *p = peer_of(sim, l->side[e]);
-	size_t n = flow->len;
+	size_t n = in_flight->len;
 
 	if (n > 1 && rnd(sim, 3))
 		n = 1 + rnd(sim, (uint32_t)n);
-	if (!l->gone[e]) {
+	if (!l->closed[e]) {
 		struct bgp_conn *before = p->up;
-		_cleanup_free_ char *copy = xmemdup(flow->data, n);
+		_cleanup_free_ char *copy = xmemdup(in_flight->data, n);
 
 		bgp_peer_recv(p, (size_t)l->conn[e], (uint8_t *)copy, n, sim->now);
 		sim->sessions += p->up && p->up != before;
 		if (l->used)
-			hear(sim, l, e, copy, n);
+			parse_received(sim, l, e, copy, n);
 	}
-	buf_consume(flow, n);
+	buf_consume(in_flight, n);
 }
 
 /* ---- the scenario ---- */
@@ -308,11 +308,11 @@ static bool network_step(struct sim *sim)
 		if (!l->used || l->connecting)
 			continue;
 		for (int e = 0; e < 2; e++) {
-			if (l->flow[e].len > 0) {
+			if (l->in_flight[e].len > 0) {
 				deliver(sim, l, e);
 				return true;
 			}
-			if (l->gone[1 - e]) {
+			if (l->closed[1 - e]) {
 				end_lost(sim, l, e, 0);
 				return true;
 			}
@@ -434,8 +434,9 @@ static void check_end(struct sim *sim)
 		struct bgp_peer *p = peer_of(sim, s);
 
 		CHECK(p->up, "side %d is not established: %s", s, p->last_error);
-		CHECK(bgp_rib_is_settled(&p->rib), "side %d has pending updates", s);
-		CHECK(memcmp(sim->side[s].routes, l->told[l->side[0] == s ? 1 : 0], PREFIXES) == 0,
+		CHECK(bgp_rib_is_synced(&p->rib), "side %d has pending updates", s);
+		CHECK(memcmp(sim->side[s].routes, l->rib_in[l->side[0] == s ? 1 : 0], PREFIXES) ==
+			      0,
 		      "the peer of side %d has the wrong routes", s);
 	}
 }
@@ -453,7 +454,7 @@ static void teardown(struct sim *sim)
 	free((void *)(uintptr_t)source);
 }
 
-static void run(struct sim *sim, unsigned seed)
+static void run_seed(struct sim *sim, unsigned seed)
 {
 	setup(sim, seed);
 	for (int i = 0; i < FAULT_STEPS; i++)
@@ -484,7 +485,7 @@ int main(int argc, char **argv)
 			first = (unsigned)strtoul(argv[i + 1], NULL, 10);
 	}
 	for (unsigned s = first; s < first + seeds; s++) {
-		run(sim, s);
+		run_seed(sim, s);
 		resets += sim->resets;
 		sessions += sim->sessions;
 		drains += sim->drains;

@@ -37,13 +37,13 @@ static void rng_fill(void *user, void *buf, size_t n)
 		p[i] = (uint8_t)(rng_next(user) >> 32);
 }
 
-enum what { PACKET, REQUEST, ANSWER };
+enum message_type { PACKET, REQUEST, RESPONSE };
 
 /* A datagram, TCP request or TCP response in flight. */
-struct flight {
+struct message {
 	usec_t at;
 	uint64_t order;
-	enum what what;
+	enum message_type type;
 	unsigned from, to;
 	uint32_t id;
 	struct buf data;
@@ -52,7 +52,7 @@ struct flight {
 struct node {
 	struct swim *swim;
 	bool up;
-	unsigned side;
+	unsigned partition;
 	bool metallb;   /* reads its key once */
 	usec_t new_key; /* when the kubelet mounts the new key */
 	bool has_new_key;
@@ -63,31 +63,31 @@ struct sim {
 	struct random_source random;
 	struct node *nodes;
 	unsigned n, loss;
-	struct flight *heap;
+	struct message *heap;
 	size_t n_heap, cap_heap;
 	uint64_t order, packets, events;
 	usec_t now, slowest; /* slowest: time to detect a partition */
-	bool sealed, key_changed;
+	bool encrypted, key_changed;
 	uint64_t n_old_key, n_false_deaths;
 	/* Tournament tree of deadlines: winner[1] is due first; leaves start at `leaves`. */
 	unsigned *winner, leaves;
 	usec_t *due;
 };
 
-static bool earlier(const struct flight *a, const struct flight *b)
+static bool earlier(const struct message *a, const struct message *b)
 {
 	return a->at != b->at ? a->at < b->at : a->order < b->order;
 }
 
 static void heap_swap(struct sim *s, size_t i, size_t j)
 {
-	struct flight f = s->heap[i];
+	struct message f = s->heap[i];
 
 	s->heap[i] = s->heap[j];
 	s->heap[j] = f;
 }
 
-static void heap_push(struct sim *s, struct flight f)
+static void heap_push(struct sim *s, struct message f)
 {
 	f.order = s->order++;
 	ARRAY_GROW(s->heap, s->n_heap, s->cap_heap);
@@ -98,9 +98,9 @@ static void heap_push(struct sim *s, struct flight f)
 		heap_swap(s, i, (i - 1) / 2);
 }
 
-static struct flight heap_pop(struct sim *s)
+static struct message heap_pop(struct sim *s)
 {
-	struct flight top = s->heap[0];
+	struct message top = s->heap[0];
 
 	s->heap[0] = s->heap[--s->n_heap];
 	for (size_t i = 0;;) {
@@ -130,7 +130,7 @@ static unsigned index_of(const struct ip *ip)
 
 static bool reaches(struct sim *s, unsigned a, unsigned b)
 {
-	return s->nodes[a].up && s->nodes[b].up && s->nodes[a].side == s->nodes[b].side;
+	return s->nodes[a].up && s->nodes[b].up && s->nodes[a].partition == s->nodes[b].partition;
 }
 
 static usec_t latency(struct sim *s)
@@ -139,7 +139,7 @@ static usec_t latency(struct sim *s)
 }
 
 /* Updates node i's deadline in the tournament tree. */
-static void replay_deadline(struct sim *s, unsigned i)
+static void update_deadline(struct sim *s, unsigned i)
 {
 	s->due[i] = s->nodes[i].up ? swim_deadline(s->nodes[i].swim) : USEC_NEVER;
 	for (unsigned m = (s->leaves + i) / 2; m > 0; m /= 2) {
@@ -166,20 +166,20 @@ static struct gsp_keyring keys_of(const struct sim *s, unsigned i, bool changed)
 {
 	struct gsp_keyring ring = {0};
 
-	if (s->sealed && changed)
+	if (s->encrypted && changed)
 		assert(!gsp_keyring_add(&ring, "the second key!!", 16));
-	if (s->sealed && (!changed || !s->nodes[i].metallb))
+	if (s->encrypted && (!changed || !s->nodes[i].metallb))
 		assert(!gsp_keyring_add(&ring, "the first key!!!", 16));
 	return ring;
 }
 
-static void count_old_key(struct sim *s, const struct flight *f)
+static void count_old_key(struct sim *s, const struct message *f)
 {
 	struct gsp_keyring second = {.keys = {{"the second key!!", 16}}, .n = 1};
 	struct buf plain = {0};
 
 	if (s->key_changed && !s->nodes[f->from].metallb && !s->nodes[f->to].metallb &&
-	    f->what == PACKET)
+	    f->type == PACKET)
 		s->n_old_key +=
 			gsp_open(&second, f->data.data, f->data.len, "", 0, &plain, NULL) != NULL;
 	buf_fini(&plain);
@@ -187,22 +187,22 @@ static void count_old_key(struct sim *s, const struct flight *f)
 
 static void on_event(struct sim *s, unsigned i, const struct swim_output *o)
 {
-	unsigned who = (unsigned)strtoul(o->name + strlen("node-"), NULL, 10);
+	unsigned node = (unsigned)strtoul(o->name + strlen("node-"), NULL, 10);
 
 	s->events++;
-	if (!s->sealed || o->type != SWIM_OUT_LEAVE || !s->nodes[who].up)
+	if (!s->encrypted || o->type != SWIM_OUT_LEAVE || !s->nodes[node].up)
 		return;
 	if (s->n_false_deaths++ == 0)
 		printf("at %.1f s node-%u falsely declared %s dead\n", (double)s->now / 1e6, i,
 		       o->name);
 }
 
-static void take_outputs(struct sim *s, unsigned i)
+static void drain_outputs(struct sim *s, unsigned i)
 {
 	struct swim_output o;
 
 	while (swim_next_output(s->nodes[i].swim, &o)) {
-		struct flight f = {.from = i, .data = o.data, .at = s->now + latency(s)};
+		struct message f = {.from = i, .data = o.data, .at = s->now + latency(s)};
 
 		if (o.type != SWIM_OUT_PACKET && o.type != SWIM_OUT_DIAL) {
 			on_event(s, i, &o);
@@ -211,35 +211,35 @@ static void take_outputs(struct sim *s, unsigned i)
 		}
 		f.to = index_of(&o.addr);
 		f.id = o.id;
-		f.what = o.type == SWIM_OUT_PACKET ? PACKET : REQUEST;
+		f.type = o.type == SWIM_OUT_PACKET ? PACKET : REQUEST;
 		s->packets++;
 		count_old_key(s, &f);
-		if (f.what == PACKET && rng_next(&s->rng) % 100 < s->loss)
+		if (f.type == PACKET && rng_next(&s->rng) % 100 < s->loss)
 			buf_fini(&f.data);
 		else
 			heap_push(s, f);
 	}
-	replay_deadline(s, i);
+	update_deadline(s, i);
 }
 
-static void deliver_request(struct sim *s, struct flight *f)
+static void deliver_request(struct sim *s, struct message *f)
 {
-	struct flight answer = {.from = f->to, .to = f->from, .id = f->id, .what = ANSWER};
+	struct message response = {.from = f->to, .to = f->from, .id = f->id, .type = RESPONSE};
 
 	if (reaches(s, f->from, f->to)) {
 		swim_stream_accepted(s->nodes[f->to].swim, s->now, &(struct gsp_framing){0},
-				     f->data.data, f->data.len, 0, &answer.data);
-		take_outputs(s, f->to);
+				     f->data.data, f->data.len, 0, &response.data);
+		drain_outputs(s, f->to);
 	}
-	answer.at = s->now + latency(s);
-	heap_push(s, answer);
+	response.at = s->now + latency(s);
+	heap_push(s, response);
 }
 
-static void deliver(struct sim *s, struct flight *f)
+static void deliver(struct sim *s, struct message *f)
 {
 	struct ip from = addr_of(f->from);
 
-	switch (f->what) {
+	switch (f->type) {
 	case PACKET:
 		if (reaches(s, f->from, f->to))
 			swim_recv_packet(s->nodes[f->to].swim, s->now, &from, 7946, f->data.data,
@@ -248,26 +248,26 @@ static void deliver(struct sim *s, struct flight *f)
 	case REQUEST:
 		deliver_request(s, f);
 		break;
-	case ANSWER:
+	case RESPONSE:
 		if (s->nodes[f->to].up)
-			swim_stream_answered(s->nodes[f->to].swim, s->now, f->id, f->data.data,
+			swim_stream_response(s->nodes[f->to].swim, s->now, f->id, f->data.data,
 					     reaches(s, f->from, f->to) ? f->data.len : 0, true);
 		break;
 	}
 	if (s->nodes[f->to].swim)
-		take_outputs(s, f->to);
+		drain_outputs(s, f->to);
 	buf_fini(&f->data);
 }
 
 /* Processes events until `end`. */
-static void run(struct sim *s, usec_t end)
+static void sim_run(struct sim *s, usec_t end)
 {
 	while (s->now < end) {
-		unsigned who = s->winner[1];
-		usec_t due = s->due[who] < end ? s->due[who] : end;
+		unsigned node = s->winner[1];
+		usec_t due = s->due[node] < end ? s->due[node] : end;
 
 		if (s->n_heap && s->heap[0].at <= due) {
-			struct flight f = heap_pop(s);
+			struct message f = heap_pop(s);
 
 			s->now = f.at;
 			deliver(s, &f);
@@ -275,9 +275,9 @@ static void run(struct sim *s, usec_t end)
 		}
 		if (due > s->now)
 			s->now = due;
-		if (s->due[who] <= s->now && s->now < end) {
-			swim_tick(s->nodes[who].swim, s->now);
-			take_outputs(s, who);
+		if (s->due[node] <= s->now && s->now < end) {
+			swim_tick(s->nodes[node].swim, s->now);
+			drain_outputs(s, node);
 		}
 	}
 }
@@ -295,14 +295,14 @@ static void start(struct sim *s, unsigned i)
 	s->nodes[i].swim = swim_new(&cfg, &s->random, s->now);
 	s->nodes[i].up = true;
 	swim_join(s->nodes[i].swim, s->now, &seed, 7946);
-	take_outputs(s, i);
+	drain_outputs(s, i);
 }
 
 static void stop(struct sim *s, unsigned i)
 {
 	s->nodes[i].up = false;
 	s->nodes[i].swim = swim_free(s->nodes[i].swim);
-	replay_deadline(s, i);
+	update_deadline(s, i);
 }
 
 /*
@@ -320,20 +320,20 @@ static unsigned wrong_views(struct sim *s, const char *when)
 		for (unsigned j = 0; j < s->n; j++) {
 			snprintf(name, sizeof(name), "node-%u", j);
 			bool want = reaches(s, i, j);
-			bool is = swim_member_is_usable(s->nodes[i].swim, name);
+			bool usable = swim_member_is_usable(s->nodes[i].swim, name);
 
-			if (want == is)
+			if (want == usable)
 				continue;
 			if (wrong++ == 0 && when)
 				printf("%s: node-%u %s node-%u\n", when, i,
-				       is ? "still lists" : "has lost", j);
+				       usable ? "still lists" : "has lost", j);
 		}
 	}
 	return wrong;
 }
 
 /* Time to detect a crash: a probe round, the maximum suspicion timeout, and dissemination. */
-static usec_t bound(const struct sim *s)
+static usec_t crash_bound(const struct sim *s)
 {
 	usec_t min = swim_suspicion_min(4, s->n, USEC_PER_SEC);
 
@@ -350,71 +350,71 @@ static usec_t partition_bound(const struct sim *s)
 {
 	double list = 8. * s->n, chance = 16. * log(s->n * 1e6);
 
-	return bound(s) + (usec_t)(fmin(list, chance) * USEC_PER_SEC);
+	return crash_bound(s) + (usec_t)(fmin(list, chance) * USEC_PER_SEC);
 }
 
 /*
  * Each node gossips an update to about 4 log10(n) random members, so a member may miss it. The next
  * push/pull exchange repairs that.
  */
-static usec_t repair(const struct sim *s)
+static usec_t push_pull_bound(const struct sim *s)
 {
 	return 30 * USEC_PER_SEC * (usec_t)swim_push_pull_scale(s->n) + 10 * USEC_PER_SEC;
 }
 
 /* Runs until all views converge or the timeout expires. Returns the number of wrong entries. */
-static unsigned settle(struct sim *s, usec_t most, const char *when)
+static unsigned settle(struct sim *s, usec_t timeout, const char *when)
 {
 	usec_t start = s->now;
 
 	do {
-		run(s, s->now + 10 * USEC_PER_SEC);
-	} while (s->now - start < most && wrong_views(s, NULL) > 0);
+		sim_run(s, s->now + 10 * USEC_PER_SEC);
+	} while (s->now - start < timeout && wrong_views(s, NULL) > 0);
 	return wrong_views(s, when);
 }
 
 static unsigned scenario(struct sim *s)
 {
 	unsigned wrong = 0, k = s->n / 10 + 1;
-	usec_t parted;
+	usec_t partitioned_at;
 
 	for (unsigned i = 0; i < s->n; i++) {
 		start(s, i);
-		run(s, s->now + 20000);
+		sim_run(s, s->now + 20000);
 	}
-	wrong += settle(s, 90 * USEC_PER_SEC + repair(s), "after start");
+	wrong += settle(s, 90 * USEC_PER_SEC + push_pull_bound(s), "after start");
 
 	for (unsigned i = 0; i < k; i++) /* crashes */
 		if (s->nodes[1 + i * 7 % (s->n - 1)].up)
 			stop(s, 1 + i * 7 % (s->n - 1));
-	wrong += settle(s, bound(s) + repair(s), "after crashes");
+	wrong += settle(s, crash_bound(s) + push_pull_bound(s), "after crashes");
 
 	for (unsigned i = 0; i < s->n; i++) /* restarts with the same IP */
 		if (!s->nodes[i].up)
 			start(s, i);
-	wrong += settle(s, 60 * USEC_PER_SEC + repair(s), "after restarts");
+	wrong += settle(s, 60 * USEC_PER_SEC + push_pull_bound(s), "after restarts");
 
 	unsigned leaver = 2 % s->n;
 	swim_leave(s->nodes[leaver].swim, s->now);
-	take_outputs(s, leaver);
-	run(s, s->now + 5 * USEC_PER_SEC);
+	drain_outputs(s, leaver);
+	sim_run(s, s->now + 5 * USEC_PER_SEC);
 	stop(s, leaver);
-	wrong += settle(s, 30 * USEC_PER_SEC + repair(s), "after a leave");
+	wrong += settle(s, 30 * USEC_PER_SEC + push_pull_bound(s), "after a leave");
 
 	for (unsigned i = 0; i < s->n; i++) /* a partition, healed by the periodic join */
-		s->nodes[i].side = i % 2;
-	parted = s->now;
-	wrong += settle(s, partition_bound(s) + repair(s), "in a partition");
-	s->slowest = s->now - parted;
+		s->nodes[i].partition = i % 2;
+	partitioned_at = s->now;
+	wrong += settle(s, partition_bound(s) + push_pull_bound(s), "in a partition");
+	s->slowest = s->now - partitioned_at;
 	for (unsigned i = 0; i < s->n; i++)
-		s->nodes[i].side = 0;
+		s->nodes[i].partition = 0;
 	for (int round = 0; round < 3 && wrong_views(s, NULL) > 0; round++) {
 		for (unsigned i = 0; i < s->n; i += 3) {
 			struct ip other = addr_of((i + 1) % s->n);
 
 			if (s->nodes[i].up) {
 				swim_join(s->nodes[i].swim, s->now, &other, 7946);
-				take_outputs(s, i);
+				drain_outputs(s, i);
 			}
 		}
 		settle(s, 60 * USEC_PER_SEC, NULL);
@@ -424,7 +424,7 @@ static unsigned scenario(struct sim *s)
 }
 
 /* Runs for one second, in which kubelets mount keys and speakers join missing members. */
-static void key_second(struct sim *s)
+static void rotation_step(struct sim *s)
 {
 	char name[32];
 
@@ -446,9 +446,9 @@ static void key_second(struct sim *s)
 			if (s->nodes[j].up && !swim_member_is_usable(n->swim, name))
 				swim_join(n->swim, s->now, &other, 7946);
 		}
-		take_outputs(s, i);
+		drain_outputs(s, i);
 	}
-	run(s, s->now + USEC_PER_SEC);
+	sim_run(s, s->now + USEC_PER_SEC);
 }
 
 static void restart(struct sim *s, unsigned i)
@@ -464,21 +464,21 @@ static unsigned key_scenario(struct sim *s)
 	unsigned wrong = 0, late = s->n - 1;
 	uint64_t packets;
 
-	s->sealed = true;
+	s->encrypted = true;
 	for (unsigned i = 0; i < s->n; i++) {
 		s->nodes[i].metallb = i % 4 == 3 && i != late;
 		if (i != late)
 			start(s, i);
 	}
 	for (int i = 0; i < 60; i++)
-		key_second(s);
+		rotation_step(s);
 	wrong += wrong_views(s, "before the key changes");
 
 	s->key_changed = true;
 	for (unsigned i = 0; i < s->n; i++)
 		s->nodes[i].new_key = s->now + (usec_t)(rng_next(&s->rng) % 120) * USEC_PER_SEC;
 	for (unsigned i = 0; i < 180; i++) {
-		key_second(s);
+		rotation_step(s);
 		if (i == 40)
 			start(s, late);
 		/*
@@ -489,12 +489,12 @@ static unsigned key_scenario(struct sim *s)
 			restart(s, i % s->n);
 	}
 	for (int i = 0; i < 60; i++)
-		key_second(s);
+		rotation_step(s);
 	wrong += wrong_views(s, "after the key has changed");
 	s->n_old_key = 0;
 	packets = s->packets;
 	for (int i = 0; i < 60; i++)
-		key_second(s);
+		rotation_step(s);
 	if (s->n_old_key * 20 > s->packets - packets) {
 		printf("the old key is still in use\n");
 		wrong++;
@@ -503,7 +503,7 @@ static unsigned key_scenario(struct sim *s)
 }
 
 static unsigned run_seed(unsigned nodes, uint64_t seed, unsigned loss,
-			 unsigned (*story)(struct sim *), usec_t *slowest)
+			 unsigned (*run_scenario)(struct sim *), usec_t *slowest)
 {
 	struct sim s = {.rng = {seed * 0x9e3779b97f4a7c15u + 1}, .n = nodes, .loss = loss};
 
@@ -511,7 +511,7 @@ static unsigned run_seed(unsigned nodes, uint64_t seed, unsigned loss,
 	s.nodes = xcalloc(nodes, sizeof(*s.nodes));
 	s.now = USEC_PER_SEC;
 	make_tournament(&s);
-	unsigned wrong = story(&s);
+	unsigned wrong = run_scenario(&s);
 
 	if (s.slowest > *slowest)
 		*slowest = s.slowest;

@@ -111,7 +111,7 @@ static void carrier_set(struct host *n, bool up)
 	struct nl_event link = {.type = NL_LINK_NEW,
 				.ifindex = 1,
 				.name = "eth0",
-				.hardware = ARPHRD_ETHER,
+				.link_type = ARPHRD_ETHER,
 				.has_mac = true,
 				.flags = IFF_UP | IFF_BROADCAST | (up ? IFF_LOWER_UP : 0)};
 	struct responder_link usable;
@@ -253,7 +253,7 @@ static void speaker_run(struct sim *s, struct host *n, usec_t now)
 	if (n->deadline <= now) {
 		n->deadline = static_plan_run(n->plan, now);
 		CHECK(n->deadline > now);
-		news_fini(&n->plan->log);
+		outbox_fini(&n->plan->log);
 	}
 	while (responder_output(n->responder, now, &frame))
 		frame_deliver(s, n, &frame, now);
@@ -263,7 +263,7 @@ static void speaker_run(struct sim *s, struct host *n, usec_t now)
 		n->deadline = 0; /* The next step of the mesh is an input. */
 }
 
-static void run(struct sim *s, usec_t duration)
+static void sim_run(struct sim *s, usec_t duration)
 {
 	for (; duration > 0; duration -= MS) {
 		unsigned leases = 0;
@@ -307,12 +307,12 @@ static void bootstrap(struct sim *s)
 	for (int i = 0; i < NODES; i++) {
 		s->nodes[i].server = DEAD;
 		speaker_start(s, i);
-		run(s, 1900 * MS);
+		sim_run(s, 1900 * MS);
 		CHECK(is_local(&s->nodes[A], &vip));
 		s->nodes[i].server = SERVING;
-		run(s, random_time(s, SEC));
+		sim_run(s, random_time(s, SEC));
 	}
-	run(s, 3 * SEC);
+	sim_run(s, 3 * SEC);
 	s->outage = 0;
 	CHECK(is_undisturbed(s));
 }
@@ -320,10 +320,10 @@ static void bootstrap(struct sim *s)
 static void power_loss(struct sim *s)
 {
 	power_off(s, A);
-	run(s, 750 * MS);
+	sim_run(s, 750 * MS);
 	CHECK(s->nodes[B].tickles == 1);
 	speaker_start(s, A);
-	run(s, 10 * SEC);
+	sim_run(s, 10 * SEC);
 	CHECK(s->moves == 1 && s->outage <= 610 * MS && s->overlap == 0);
 }
 
@@ -334,9 +334,9 @@ static void server_killed(struct sim *s)
 
 		s->outage = 0;
 		owner->server = DEAD;
-		run(s, SEC);
+		sim_run(s, SEC);
 		owner->server = SERVING;
-		run(s, 5 * SEC);
+		sim_run(s, 5 * SEC);
 		CHECK(s->moves == i && s->outage <= 410 * MS);
 	}
 	CHECK(s->arp_cache == A);
@@ -345,16 +345,16 @@ static void server_killed(struct sim *s)
 static void server_hung(struct sim *s)
 {
 	s->nodes[A].server = HUNG;
-	run(s, 5 * SEC);
+	sim_run(s, 5 * SEC);
 	CHECK(s->moves == 1 && s->outage <= 2410 * MS && s->overlap <= 10 * MS);
 }
 
 static void server_shutdown(struct sim *s)
 {
 	s->nodes[A].server = STOPPING;
-	run(s, 210 * MS);
+	sim_run(s, 210 * MS);
 	CHECK(s->arp_cache == B && s->nodes[B].forwards == 1);
-	run(s, 2 * SEC);
+	sim_run(s, 2 * SEC);
 	CHECK(s->outage == 0 && s->overlap >= SEC && s->overlap <= 1010 * MS);
 }
 
@@ -365,16 +365,16 @@ static void etcd_paused(struct sim *s)
 		s->nodes[i].etcd_from = s->mesh->now + (i == A ? 0 : random_time(s, 3 * SEC));
 		s->nodes[i].etcd_until = s->mesh->now + 30 * SEC + (i == A ? 3 * SEC : 0);
 	}
-	run(s, 15 * SEC);
+	sim_run(s, 15 * SEC);
 	speaker_start(s, B);
-	run(s, 30 * SEC);
+	sim_run(s, 30 * SEC);
 	CHECK(is_undisturbed(s) && s->nodes[A].plan->report.api == APISERVER_READY);
 }
 
 static void etcd_lost_by_owner(struct sim *s)
 {
 	s->nodes[A].etcd_until = USEC_NEVER;
-	run(s, 9010 * MS);
+	sim_run(s, 9010 * MS);
 	CHECK(s->arp_cache == B);
 }
 
@@ -385,17 +385,17 @@ static void speaker_restarts(struct sim *s)
 	for (int i = 0; i < 4 * NODES; i++) {
 		if (i % 2)
 			static_plan_stop(s->nodes[i % NODES].plan, s->mesh->now);
-		run(s, 5 * MS);
+		sim_run(s, 5 * MS);
 		speaker_kill(s, i % NODES);
-		run(s, random_time(s, i < 2 * NODES ? SEC : 9 * SEC));
+		sim_run(s, random_time(s, i < 2 * NODES ? SEC : 9 * SEC));
 		speaker_start(s, i % NODES);
-		run(s, SEC);
+		sim_run(s, SEC);
 	}
 	for (int i = 0; i < NODES; i++)
 		speaker_kill(s, i);
 	for (int i = 0; i < NODES; i++) {
 		speaker_start(s, i);
-		run(s, 5 * SEC);
+		sim_run(s, 5 * SEC);
 	}
 	CHECK(is_undisturbed(s));
 }
@@ -403,7 +403,7 @@ static void speaker_restarts(struct sim *s)
 static void speaker_killed(struct sim *s)
 {
 	speaker_kill(s, A);
-	run(s, 11 * SEC);
+	sim_run(s, 11 * SEC);
 	CHECK(s->arp_cache == B && !is_local(&s->nodes[A], &vip) && s->outage <= 610 * MS);
 }
 
@@ -411,7 +411,7 @@ static void speaker_and_server_killed(struct sim *s)
 {
 	speaker_kill(s, A);
 	s->nodes[A].server = DEAD;
-	run(s, 12 * SEC);
+	sim_run(s, 12 * SEC);
 	CHECK(s->moves == 1 && s->outage <= 810 * MS);
 }
 
@@ -420,9 +420,9 @@ static void unplugged(struct sim *s)
 	for (int i = C; i >= A; i--) {
 		CHECK(is_undisturbed(s));
 		carrier_set(&s->nodes[i], false);
-		run(s, 3 * SEC + random_time(s, SEC));
+		sim_run(s, 3 * SEC + random_time(s, SEC));
 		carrier_set(&s->nodes[i], true);
-		run(s, 4 * SEC);
+		sim_run(s, 4 * SEC);
 	}
 	CHECK(s->moves == 1 && s->outage <= 610 * MS && s->overlap == 0);
 }
@@ -431,11 +431,11 @@ static void partition(struct sim *s)
 {
 	for (int i = C; i >= A; i -= 2) {
 		s->nodes[i].net->partition = 1;
-		run(s, 6 * SEC + random_time(s, SEC));
+		sim_run(s, 6 * SEC + random_time(s, SEC));
 		s->nodes[i].net->partition = 0;
-		run(s, 310 * MS);
+		sim_run(s, 310 * MS);
 		CHECK(!is_local(&s->nodes[i], &vip));
-		run(s, 3 * SEC);
+		sim_run(s, 3 * SEC);
 	}
 	CHECK(s->moves == 1 && s->outage <= 610 * MS);
 }
@@ -444,13 +444,13 @@ static void hostile_network(struct sim *s)
 {
 	s->mesh->record = true;
 	speaker_start(s, A);
-	run(s, 2 * SEC);
+	sim_run(s, 2 * SEC);
 	s->mesh->replay = s->nodes[A].net->udp_closed = true;
 	speaker_kill(s, B);
-	run(s, 2 * SEC);
+	sim_run(s, 2 * SEC);
 	speaker_start(s, B);
 	s->mesh->loss_percent = 5;
-	run(s, 15 * SEC);
+	sim_run(s, 15 * SEC);
 	CHECK(is_undisturbed(s) && s->nodes[B].plan->ready);
 }
 
@@ -459,11 +459,11 @@ static void wrong_key(struct sim *s)
 	for (int i = A; i <= B; i++) {
 		s->nodes[i].keys.keys[0][0] = 1;
 		speaker_reload(s, &s->nodes[i]);
-		run(s, 20 * SEC);
+		sim_run(s, 20 * SEC);
 		CHECK(has_problem(s, C, "KeyMismatch") && has_problem(s, B, "AddressConflict"));
 		s->nodes[i].keys.keys[0][0] = 0;
 		speaker_reload(s, &s->nodes[i]);
-		run(s, 3 * SEC);
+		sim_run(s, 3 * SEC);
 		CHECK(is_undisturbed(s) && !has_problem(s, B, "AddressConflict"));
 	}
 }
@@ -472,9 +472,9 @@ static void different_members(struct sim *s)
 {
 	s->nodes[B].n_listed = 2; /* omits the owner */
 	speaker_reload(s, &s->nodes[B]);
-	run(s, 5 * SEC);
+	sim_run(s, 5 * SEC);
 	speaker_start(s, B);
-	run(s, 5 * SEC);
+	sim_run(s, 5 * SEC);
 	CHECK(is_undisturbed(s) && has_problem(s, A, "ConfigMismatch"));
 	power_loss(s);
 }
@@ -492,7 +492,7 @@ static void random_faults(struct sim *s)
 			s->nodes[i].net->partition ^= 1;
 		else
 			(fault == 5 ? power_off : fault == 6 ? speaker_kill : speaker_start)(s, i);
-		run(s, random_time(s, 2 * SEC));
+		sim_run(s, random_time(s, 2 * SEC));
 	}
 	for (int i = 0; i < NODES; i++) {
 		s->nodes[i].server = i == (int)(s->seed % NODES) ? SERVING : DEAD;
@@ -500,9 +500,9 @@ static void random_faults(struct sim *s)
 		if (!s->nodes[i].plan)
 			speaker_start(s, i);
 	}
-	run(s, 6 * SEC);
+	sim_run(s, 6 * SEC);
 	s->outage = s->overlap = s->moves = 0;
-	run(s, 5 * SEC);
+	sim_run(s, 5 * SEC);
 	CHECK(is_undisturbed(s));
 }
 

@@ -25,19 +25,19 @@ static uint64_t rng_next(struct sim *s)
 	return s->rng * 0x2545f4914f6cdd1du;
 }
 
-unsigned below(struct sim *s, unsigned n)
+unsigned rand_below(struct sim *s, unsigned n)
 {
 	return (unsigned)((rng_next(s) >> 32) % n);
 }
 
-unsigned one_of(struct sim *s, unsigned set)
+unsigned rand_member(struct sim *s, unsigned set)
 {
-	for (unsigned skip = below(s, (unsigned)__builtin_popcount(set)); skip > 0; skip--)
+	for (unsigned skip = rand_below(s, (unsigned)__builtin_popcount(set)); skip > 0; skip--)
 		set &= set - 1;
 	return (unsigned)__builtin_ctz(set);
 }
 
-usec_t between(struct sim *s, usec_t min, usec_t max)
+usec_t rand_between(struct sim *s, usec_t min, usec_t max)
 {
 	return min + (usec_t)(rng_next(s) >> 16) % (max - min + 1);
 }
@@ -50,7 +50,7 @@ static void rng_fill(void *user, void *buf, size_t n)
 		p[i] = (uint8_t)(rng_next(user) >> 32);
 }
 
-void say(struct sim *s, const char *fmt, ...)
+void sim_log(struct sim *s, const char *fmt, ...)
 {
 	char **line = &s->lines[s->n_lines++ % LINES_MAX];
 	struct buf b = {0};
@@ -116,28 +116,28 @@ static struct event *heap_pop(struct sim *s)
 	return first;
 }
 
-struct event *event_add(struct sim *s, usec_t at, void (*happen)(struct sim *, struct event *))
+struct event *event_add(struct sim *s, usec_t at, void (*handler)(struct sim *, struct event *))
 {
 	struct event *e = xcalloc(1, sizeof(*e));
 
 	e->at = at;
 	e->order = s->order++;
-	e->happen = happen;
+	e->handler = handler;
 	heap_push(s, e);
 	return e;
 }
 
 struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
-			 void (*happen)(struct sim *, struct event *))
+			 void (*handler)(struct sim *, struct event *))
 {
 	struct event *e;
 
-	if (!s->nodes[to].p)
+	if (!s->nodes[to].speaker)
 		return NULL;
-	e = event_add(s, s->now + after, happen);
+	e = event_add(s, s->now + after, handler);
 	e->from = from;
 	e->to = to;
-	e->life = s->nodes[to].life;
+	e->incarnation = s->nodes[to].incarnation;
 	return e;
 }
 
@@ -151,23 +151,23 @@ static void event_free(struct event *e)
 }
 
 /* Events are deferred for a stalled process and dropped for one that has exited. */
-static void event_take(struct sim *s, struct event *e)
+static void event_dispatch(struct sim *s, struct event *e)
 {
-	const struct station *n = &s->nodes[e->to];
+	const struct host *n = &s->nodes[e->to];
 
-	if (e->life && ((!n->p && !n->op) || n->life != e->life)) {
+	if (e->incarnation && ((!n->speaker && !n->op) || n->incarnation != e->incarnation)) {
 		event_free(e);
 		return;
 	}
-	if (e->life && n->runs_again > s->now) {
-		e->at = n->runs_again;
+	if (e->incarnation && n->stalled_until > s->now) {
+		e->at = n->stalled_until;
 		heap_push(s, e);
 		return;
 	}
-	e->happen(s, e);
-	if (e->life && e->to < NODES_MAX)
+	e->handler(s, e);
+	if (e->incarnation && e->to < NODES_MAX)
 		node_wake(s, e->to);
-	else if (e->life)
+	else if (e->incarnation)
 		operator_wake(s, e->to);
 	event_free(e);
 }
@@ -180,7 +180,7 @@ static usec_t next_time(const struct sim *s)
 	return s->n_heap > 0 && s->heap[0]->at < next ? s->heap[0]->at : next;
 }
 
-void run(struct sim *s, usec_t time)
+void sim_run(struct sim *s, usec_t time)
 {
 	usec_t end = s->now + time;
 	unsigned at_instant = 0;
@@ -192,7 +192,7 @@ void run(struct sim *s, usec_t time)
 		s->now = next > s->now ? next : s->now;
 		s->n_events++;
 		if (s->n_heap > 0 && s->heap[0]->at <= s->now)
-			event_take(s, heap_pop(s));
+			event_dispatch(s, heap_pop(s));
 		else {
 			nodes_tick(s);
 			operators_tick(s);
@@ -221,7 +221,7 @@ void expect_idle(struct sim *s)
 	for (unsigned window = 0; window < IDLE_WINDOWS; window++) {
 		for (unsigned i = 0; i < s->n; i++)
 			s->nodes[i].work = (struct work){0};
-		run(s, IDLE_SECONDS * S);
+		sim_run(s, IDLE_SECONDS * S);
 		for (busy = 0; busy < s->n && is_idle(s, &s->nodes[busy].work);)
 			busy++;
 		if (busy == s->n)
@@ -253,11 +253,11 @@ void sim_fini(struct sim *s)
 		node_crash(s, i);
 		free(s->nodes[i].args[0]);
 		free(s->nodes[i].args[1]);
-		buf_fini(&s->nodes[i].kept);
+		buf_fini(&s->nodes[i].snapshot);
 	}
 	while (s->n_heap > 0)
 		event_free(heap_pop(s));
-	for (unsigned i = NODES_MAX; i < STATIONS; i++)
+	for (unsigned i = NODES_MAX; i < HOSTS; i++)
 		operator_crash(s, i);
 	table_for_each (&s->objects, e)
 		json_object_put(e->value);

@@ -16,7 +16,7 @@
 #include "tests/sim/system_network.h"
 
 #define OPERATORS 2 /* Their hosts follow the nodes in sim.nodes. */
-#define STATIONS  (NODES_MAX + OPERATORS)
+#define HOSTS     (NODES_MAX + OPERATORS)
 #define NS        "metallb-system"
 #define LINES_MAX 80 /* Log lines printed on failure. */
 
@@ -26,7 +26,7 @@
 #define NODE_GRACE_PERIOD (50 * S) /* The default of kube-controller-manager. */
 
 /* Ports that a firewall can block independently. */
-enum port { BEATS, GOSSIP, GOSSIP_TCP, PORTS };
+enum port { HEARTBEAT_UDP, GOSSIP_UDP, GOSSIP_TCP, PORTS };
 
 struct sim;
 
@@ -34,12 +34,12 @@ struct sim;
 struct event {
 	usec_t at;
 	uint64_t order;
-	void (*happen)(struct sim *s, struct event *e);
-	unsigned from, to; /* nodes */
-	unsigned life;     /* of the target process; 0: any */
+	void (*handler)(struct sim *s, struct event *e);
+	unsigned from, to;    /* nodes */
+	unsigned incarnation; /* of the target process; 0: any */
 	enum port port;
 	uint32_t id;
-	bool taken;
+	bool delayed;
 	struct buf data;
 	unsigned ifindex, ethertype; /* of a frame in `data` */
 	/* from the API server */
@@ -54,23 +54,23 @@ struct event {
 /* A speaker's process. */
 struct speaker_sim {
 	struct sim *sim;
-	struct world *world;
+	struct cache *cache;
 	struct links *links;
 	struct responder *responder;
 	struct bgp_router router;
 	struct swim *swim;
-	const struct station *station;
+	const struct host *host;
 	usec_t kube_proxy_at; /* the next health check */
 	struct plan *plan;
-	struct keep *statuses;
-	usec_t keys_at;  /* the next poll of the mounted keys */
-	usec_t leave_by; /* 0: not terminating */
+	struct writer_fsm *status_writer;
+	usec_t keys_at;       /* the next poll of the mounted keys */
+	usec_t exit_deadline; /* 0: not terminating */
 	usec_t due;
 	bool full_nodes; /* watches full Nodes instead of table rows */
 	struct {
 		struct kube_store *store;
 		bool listed;
-	} labels[WORLD_LABELS_MAX]; /* Node watches by label key. */
+	} labels[CACHE_LABELS_MAX]; /* Node watches by label key. */
 };
 
 /* A speaker's activity since expect_idle() last reset the counters. */
@@ -80,31 +80,31 @@ struct work {
 
 struct operator_sim;
 
-struct station {
+struct host {
 	char name[16];
 	struct options opt;
 	char *args[2];
-	struct speaker_sim *p;   /* NULL: not running */
-	struct operator_sim *op; /* on operator hosts only */
-	unsigned life;           /* incremented for each new process */
-	unsigned term;           /* incremented when an operator gains or loses leadership */
-	unsigned watch;          /* incremented when the watches restart */
-	bool off;                /* no power */
+	struct speaker_sim *speaker; /* NULL: not running */
+	struct operator_sim *op;     /* on operator hosts only */
+	unsigned incarnation;        /* incremented for each new process */
+	unsigned term;               /* incremented when an operator gains or loses leadership */
+	unsigned watch;              /* incremented when the watches restart */
+	bool off;                    /* no power */
 	usec_t off_since;
-	unsigned side; /* Nodes in other partitions are unreachable. */
-	bool cut;
+	unsigned partition; /* Nodes in other partitions are unreachable. */
+	bool api_unreachable;
 	usec_t started;
-	usec_t runs_again;
-	bool leaving, deleted;
-	bool swaps;      /* The next speaker toggles heartbeat support. */
-	struct buf kept; /* the speaker's snapshot file */
-	usec_t start_at; /* the next restart; USEC_NEVER: running */
+	usec_t stalled_until;
+	bool terminating, deleted;
+	bool switch_version; /* The next speaker toggles heartbeat support. */
+	struct buf snapshot; /* the speaker's snapshot file */
+	usec_t start_at;     /* the next restart; USEC_NEVER: running */
 	/* its kubelet */
 	struct gsp_keyring mounted;
 	usec_t mount_at;
 	bool ready;
 	usec_t ready_at; /* when the kubelet detects a readiness change; 0: none pending */
-	usec_t listed[API_KIND_COUNT]; /* arrival of the last watch event */
+	usec_t last_event_at[API_KIND_COUNT]; /* arrival of the last watch event */
 	/* The resourceVersion of the last watch event or complete list; 0: none yet. */
 	unsigned delivered[API_KIND_COUNT];
 	bool kubelet_dead;
@@ -124,13 +124,13 @@ struct sim {
 	unsigned seed, loss;
 	bool trace;
 	bool drops_heartbeat_frames; /* The network passes only IP and ARP. */
-	bool prompt;                 /* no delayed requests or lost responses */
+	bool reliable_api;           /* no delayed requests or lost responses */
 	usec_t now;
 	uint64_t n_events, order;
 	struct event **heap;
 	size_t n_heap, cap_heap;
 	unsigned n;
-	struct station nodes[STATIONS];
+	struct host nodes[HOSTS];
 	bool closed[PORTS][NODES_MAX][NODES_MAX]; /* from, to */
 	struct gsp_keyring secret;                /* the current gossip Secret */
 	struct table objects;                     /* "kind key" -> struct json_object */
@@ -152,33 +152,33 @@ struct sim {
 	size_t n_lines;
 	void (*check)(struct sim *s); /* after every event */
 	/* Called when a speaker emits an Event. */
-	void (*told)(struct sim *s, unsigned node, const struct news_item *item);
+	void (*on_event)(struct sim *s, unsigned node, const struct outbox_item *item);
 	/* Called before an object changes. `now` is NULL for a deletion. */
-	void (*look)(struct sim *s, enum api_kind kind, struct json_object *was,
-		     struct json_object *now);
+	void (*on_object_change)(struct sim *s, enum api_kind kind, struct json_object *old,
+				 struct json_object *now);
 };
 
 void sim_init(struct sim *s, unsigned seed, unsigned n);
 void sim_fini(struct sim *s);
-unsigned below(struct sim *s, unsigned n);
-usec_t between(struct sim *s, usec_t min, usec_t max);
-void run(struct sim *s, usec_t time);
+unsigned rand_below(struct sim *s, unsigned n);
+usec_t rand_between(struct sim *s, usec_t min, usec_t max);
+void sim_run(struct sim *s, usec_t time);
 /* Returns a random member of a nonempty bit set. */
-unsigned one_of(struct sim *s, unsigned set);
+unsigned rand_member(struct sim *s, unsigned set);
 /*
  * Runs until no speaker has planned a Service, sent an API request or exceeded its packet and
  * wakeup budgets for 5 s. Fails if that takes more than 20 s.
  */
 void expect_idle(struct sim *s);
 /* Appends a line to the log that is printed on failure. */
-void say(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void sim_log(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void fail(struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3), noreturn));
 
 /* Schedules an event for the caller to fill in. The simulation owns it. */
-struct event *event_add(struct sim *s, usec_t at, void (*happen)(struct sim *, struct event *));
+struct event *event_add(struct sim *s, usec_t at, void (*handler)(struct sim *, struct event *));
 /* Adds an event for the current speaker of node `to`. Returns NULL if there is none. */
 struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after,
-			 void (*happen)(struct sim *, struct event *));
+			 void (*handler)(struct sim *, struct event *));
 
 /* ---- the API server (system_api.c) ---- */
 
@@ -193,7 +193,7 @@ void api_list(struct sim *s, unsigned node);
 void api_relist(struct sim *s, unsigned node); /* after reconnecting */
 void api_relist_nodes(struct sim *s, unsigned node);
 /* Disconnects a node from the API server, or reconnects it. */
-void api_set_cut(struct sim *s, unsigned node, bool cut);
+void api_set_unreachable(struct sim *s, unsigned node, bool cut);
 /* Returns a random latency for a watch event. */
 usec_t watch_delay(struct sim *s);
 /* Applies a merge patch on behalf of a user. */
@@ -208,8 +208,8 @@ void api_backup(struct sim *s, struct backup *b);
 void api_restore(struct sim *s, struct backup *b); /* empties b */
 void backup_fini(struct backup *b);
 /* Sends a request from one of a process's writers and schedules the response. */
-void api_call(struct sim *s, unsigned station, unsigned keeper, const char *key,
-	      const struct keep_step *step);
+void api_call(struct sim *s, unsigned host_index, unsigned writer, const char *key,
+	      const struct write_request *step);
 void call_free(struct call *c);
 
 /* ---- Node watches by label key (system_labels.c) ---- */
@@ -241,10 +241,10 @@ void node_repair(struct sim *s, unsigned i);
 void node_init(struct sim *s, unsigned i, bool heartbeats);
 void node_start(struct sim *s, unsigned i); /* its speaker */
 void node_crash(struct sim *s, unsigned i);
-void station_hang(struct sim *s, unsigned i, usec_t at_most);
+void process_stall(struct sim *s, unsigned i, usec_t at_most);
 /* Sends SIGTERM. If `deleted` is set, also deletes the Pod. */
-void node_leave(struct sim *s, unsigned i, bool deleted);
-bool node_runs(const struct sim *s, unsigned i);
+void node_terminate(struct sim *s, unsigned i, bool deleted);
+bool node_is_running(const struct sim *s, unsigned i);
 void node_wake(struct sim *s, unsigned i); /* Runs the speaker's event loop until idle. */
 struct ip node_ip(unsigned i);
 /* Event handlers: a frame has arrived; netlink reports a change. */
@@ -259,20 +259,20 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip);
 bool node_has_planned(const struct sim *s, unsigned i);
 
 /* Returns the set of nodes that 192.0.2.(k+1) resolves to on one side of a partition. */
-unsigned answers(const struct sim *s, unsigned side, unsigned k);
+unsigned vip_owners(const struct sim *s, unsigned side, unsigned k);
 
 /* ---- operators (system_operator.c); i is the host index ---- */
 
 void operator_start(struct sim *s, unsigned i);
-void operator_crash(struct sim *s, unsigned i); /* The kubelet restarts it. */
-void operator_leave(struct sim *s, unsigned i); /* SIGTERM */
-bool operator_leads(const struct sim *s, unsigned i);
+void operator_crash(struct sim *s, unsigned i);     /* The kubelet restarts it. */
+void operator_terminate(struct sim *s, unsigned i); /* SIGTERM */
+bool operator_is_leader(const struct sim *s, unsigned i);
 void operator_wake(struct sim *s, unsigned i);
 void operators_tick(struct sim *s);
 usec_t operators_deadline(const struct sim *s);
 /* Both return NULL unless the operator is the leader. */
-struct world *operator_world(struct operator_sim *op);
-struct keep *operator_keeper(struct operator_sim *op, unsigned keeper);
+struct cache *operator_cache(struct operator_sim *op);
+struct writer_fsm *operator_writer(struct operator_sim *op, unsigned writer);
 
 /* Simulates IP allocation across leader changes (system_addresses.c). */
 void addresses_run(unsigned seed, bool trace);

@@ -15,20 +15,20 @@
 #include "operator/ipam/request.h"
 #include "tests/sim/system.h"
 
-#define SERVICES   8
-#define POOL_MAX   9
-#define FAULTS     12
-#define SOON       (25 * S) /* the Lease duration plus a margin */
-#define POOL_KNOWN (5 * S)  /* watch latency plus a delayed write */
-#define LIST_KNOWN (10 * S) /* after an etcd restore */
+#define SERVICES             8
+#define POOL_MAX             9
+#define FAULTS               12
+#define CONVERGENCE_MAX      (25 * S) /* the Lease duration plus a margin */
+#define POOL_PROPAGATION_MAX (5 * S)  /* watch latency plus a delayed write */
+#define RELIST_MAX           (10 * S) /* after an etcd restore */
 
-struct story {
+struct testbed {
 	struct sim s;
-	unsigned pool; /* The pool starts at 192.0.2.1. */
-	bool nonsense;
+	unsigned pool_size; /* The pool starts at 192.0.2.1. */
+	bool pool_invalid;
 	usec_t in_pool[POOL_MAX + 1]; /* when each IP was added; 0: absent */
 	struct backup backup;
-	unsigned pool_then; /* 0: no backup */
+	unsigned backup_pool_size; /* 0: no backup */
 	usec_t restored;
 	unsigned displaced[SERVICES]; /* bit set of the IPs that each Service lost to pool edits */
 };
@@ -50,11 +50,11 @@ static unsigned address_of(struct json_object *service)
 }
 
 /* Returns the last octet of the requested IP, or 0. */
-static unsigned wish_of(struct json_object *service)
+static unsigned requested_ip(struct json_object *service)
 {
-	struct json_object *notes =
+	struct json_object *annotations =
 		kube_json_get(kube_json_get(service, "metadata"), "annotations");
-	const char *ip = kube_json_str(notes, ANNOTATION_IPS);
+	const char *ip = kube_json_str(annotations, ANNOTATION_IPS);
 
 	return *ip ? (unsigned)atoi(strrchr(ip, '.') + 1) : 0;
 }
@@ -69,96 +69,97 @@ static struct json_object *service_find(const struct sim *s, unsigned k)
 
 /* ---- invariants ---- */
 
-static bool may_lose(const struct story *t, struct json_object *service, unsigned address)
+static bool may_lose(const struct testbed *t, struct json_object *service, unsigned address)
 {
-	unsigned wish = wish_of(service);
+	unsigned requested = requested_ip(service);
 
-	return (wish && wish != address) || !t->in_pool[address] ||
-	       t->s.now - t->in_pool[address] < POOL_KNOWN;
+	return (requested && requested != address) || !t->in_pool[address] ||
+	       t->s.now - t->in_pool[address] < POOL_PROPAGATION_MAX;
 }
 
-static void look(struct sim *s, enum api_kind kind, struct json_object *was,
-		 struct json_object *now)
+static void check_write(struct sim *s, enum api_kind kind, struct json_object *old,
+			struct json_object *now)
 {
-	struct story *t = container_of(s, struct story, s);
-	unsigned before = address_of(was), after = address_of(now);
+	struct testbed *t = container_of(s, struct testbed, s);
+	unsigned before = address_of(old), after = address_of(now);
 
 	if (kind != API_SERVICE || !now || before == after)
 		return;
-	say(s, "%s has 192.0.2.%u", kube_meta_str(now, "name"), after);
+	sim_log(s, "%s has 192.0.2.%u", kube_meta_str(now, "name"), after);
 	unsigned *displaced = &t->displaced[atoi(kube_meta_str(now, "name") + 1)];
 
 	if (before && may_lose(t, NULL, before))
 		*displaced |= 1u << before;
-	if (t->restored && s->now - t->restored < LIST_KNOWN)
+	if (t->restored && s->now - t->restored < RELIST_MAX)
 		return; /* The operator may not have seen the restore yet. */
 	if (before && !may_lose(t, now, before) && !(*displaced >> after & 1))
 		fail(s, "%s had 192.0.2.%u and lost it", kube_meta_str(now, "name"), before);
 	for (unsigned k = 0; k < SERVICES && after; k++) {
 		struct json_object *other = service_find(s, k);
 
-		if (other && other != was && address_of(other) == after)
+		if (other && other != old && address_of(other) == after)
 			fail(s, "%s gets 192.0.2.%u, which s%u has", kube_meta_str(now, "name"),
 			     after, k);
 	}
 }
 
 /* Returns whether the IP is in the pool and unassigned. */
-static bool is_free(const struct story *t, unsigned address)
+static bool is_free(const struct testbed *t, unsigned address)
 {
 	for (unsigned k = 0; k < SERVICES; k++)
 		if (address_of(service_find(&t->s, k)) == address)
 			return false;
-	return address <= t->pool;
+	return address <= t->pool_size;
 }
 
 /* Returns a pending Service for which an IP is available, or SERVICES. */
-static unsigned poor_find(const struct story *t)
+static unsigned find_pending_service(const struct testbed *t)
 {
 	for (unsigned k = 0; k < SERVICES; k++) {
 		struct json_object *service = service_find(&t->s, k);
-		unsigned wish = wish_of(service);
+		unsigned requested = requested_ip(service);
 
 		if (!service || address_of(service))
 			continue;
-		for (unsigned a = wish ? wish : 1; a <= (wish ? wish : t->pool); a++)
+		for (unsigned a = requested ? requested : 1;
+		     a <= (requested ? requested : t->pool_size); a++)
 			if (is_free(t, a))
 				return k;
 	}
 	return SERVICES;
 }
 
-static int used(const struct story *t)
+static int count_assigned(const struct testbed *t)
 {
 	int n = 0;
 
-	for (unsigned a = 1; a <= t->pool; a++)
+	for (unsigned a = 1; a <= t->pool_size; a++)
 		n += !is_free(t, a);
 	return n;
 }
 
 /* Returns true and fills in *why if the cluster has not converged. */
-static bool is_wrong(const struct story *t, struct buf *why)
+static bool find_violation(const struct testbed *t, struct buf *why)
 {
 	struct json_object *pool = api_get(&t->s, API_IPADDRESSPOOL, NS "/pool");
-	int said =
+	int reported =
 		json_object_get_int(kube_json_get(kube_json_get(pool, "status"), "assignedIPv4"));
-	unsigned poor = poor_find(t);
+	unsigned pending = find_pending_service(t);
 
 	buf_clear(why);
-	if (poor < SERVICES)
-		buf_printf(why, "s%u has no address", poor);
-	else if (said != used(t))
-		buf_printf(why, "the pool status reports %d assigned IPs, expected %d", said,
-			   used(t));
+	if (pending < SERVICES)
+		buf_printf(why, "s%u has no address", pending);
+	else if (reported != count_assigned(t))
+		buf_printf(why, "the pool status reports %d assigned IPs, expected %d", reported,
+			   count_assigned(t));
 	/* Assigned IPs have exactly one owner, and free IPs have none. */
 	for (unsigned a = 1; a <= POOL_MAX && t->s.n > 0 && !why->len; a++) {
-		unsigned set = answers(&t->s, 0, a - 1);
-		bool given = a <= t->pool && !is_free(t, a);
+		unsigned set = vip_owners(&t->s, 0, a - 1);
+		bool assigned = a <= t->pool_size && !is_free(t, a);
 
-		if (given ? set == 0 || set & (set - 1) : set != 0)
+		if (assigned ? set == 0 || set & (set - 1) : set != 0)
 			buf_printf(why, "192.0.2.%u is %s, but its owner set is %#x", a,
-				   given ? "assigned" : "free", set);
+				   assigned ? "assigned" : "free", set);
 	}
 	return why->len > 0;
 }
@@ -166,26 +167,27 @@ static bool is_wrong(const struct story *t, struct buf *why)
 /* ---- user actions ---- */
 
 /* An invalid pool adds no IPs, because its last valid version stays in effect. */
-static void pool_note(struct story *t, unsigned size, bool nonsense)
+static void pool_record(struct testbed *t, unsigned size, bool pool_invalid)
 {
-	say(&t->s, "the pool has %u addresses%s", size, nonsense ? " and an invalid entry" : "");
-	t->pool = size;
-	t->nonsense = nonsense;
+	sim_log(&t->s, "the pool has %u addresses%s", size,
+		pool_invalid ? " and an invalid entry" : "");
+	t->pool_size = size;
+	t->pool_invalid = pool_invalid;
 	for (unsigned a = 1; a <= POOL_MAX; a++) {
 		if (a > size)
 			t->in_pool[a] = 0;
-		else if (!t->in_pool[a] && !nonsense)
+		else if (!t->in_pool[a] && !pool_invalid)
 			t->in_pool[a] = t->s.now;
 	}
 }
 
-static void pool_put(struct story *t, unsigned size, bool nonsense)
+static void pool_put(struct testbed *t, unsigned size, bool pool_invalid)
 {
-	pool_note(t, size, nonsense);
+	pool_record(t, size, pool_invalid);
 	if (api_get(&t->s, API_IPADDRESSPOOL, NS "/pool"))
 		api_mergef(&t->s, API_IPADDRESSPOOL, NS "/pool",
 			   "{'spec':{'addresses':['192.0.2.1-192.0.2.%u'%s]}}", size,
-			   nonsense ? ",'nonsense'" : "");
+			   pool_invalid ? ",'nonsense'" : "");
 	else
 		api_putf(&t->s, API_IPADDRESSPOOL,
 			 "{'metadata':{'namespace':'" NS "','name':'pool'},'spec':{'addresses':['"
@@ -195,7 +197,7 @@ static void pool_put(struct story *t, unsigned size, bool nonsense)
 
 static void service_create(struct sim *s, unsigned k)
 {
-	say(s, "s%u is created", k);
+	sim_log(s, "s%u is created", k);
 	api_putf(s, API_SERVICE,
 		 "{'metadata':{'namespace':'default','name':'s%u'},'spec':{'type':'LoadBalancer',"
 		 "'clusterIP':'10.9.0.%u','ports':[{'port':80}]}}",
@@ -207,29 +209,29 @@ static void service_delete(struct sim *s, unsigned k)
 	char key[16];
 
 	service_key(k, key);
-	say(s, "s%u is deleted", k);
+	sim_log(s, "s%u is deleted", k);
 	api_del(s, API_SERVICE, key);
 }
 
 /* Takes a backup, or restores the existing one. */
-static void etcd_fault(struct story *t)
+static void etcd_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
-	say(s, "etcd is %s", t->pool_then ? "restored" : "saved");
-	if (!t->pool_then) {
-		t->pool_then = t->nonsense ? 0 : t->pool;
-		if (t->pool_then)
+	sim_log(s, "etcd is %s", t->backup_pool_size ? "restored" : "saved");
+	if (!t->backup_pool_size) {
+		t->backup_pool_size = t->pool_invalid ? 0 : t->pool_size;
+		if (t->backup_pool_size)
 			api_backup(s, &t->backup);
 		return;
 	}
 	t->restored = s->now;
 	api_restore(s, &t->backup);
-	pool_note(t, t->pool_then, false);
-	t->pool_then = 0;
+	pool_record(t, t->backup_pool_size, false);
+	t->backup_pool_size = 0;
 }
 
-static void service_fault(struct story *t, unsigned k)
+static void service_fault(struct testbed *t, unsigned k)
 {
 	struct sim *s = &t->s;
 	char key[16];
@@ -237,17 +239,17 @@ static void service_fault(struct story *t, unsigned k)
 	service_key(k, key);
 	if (!api_get(s, API_SERVICE, key)) {
 		service_create(s, k);
-	} else if (below(s, 2)) {
+	} else if (rand_below(s, 2)) {
 		service_delete(s, k);
-	} else if (below(s, 2)) {
-		unsigned wish = 1 + below(s, POOL_MAX);
+	} else if (rand_below(s, 2)) {
+		unsigned requested = 1 + rand_below(s, POOL_MAX);
 
-		say(s, "s%u requests 192.0.2.%u", k, wish);
+		sim_log(s, "s%u requests 192.0.2.%u", k, requested);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':'192.0.2.%u'}}}",
-			   wish);
+			   requested);
 	} else {
-		say(s, "s%u requests no specific IP", k);
+		sim_log(s, "s%u requests no specific IP", k);
 		api_mergef(s, API_SERVICE, key,
 			   "{'metadata':{'annotations':{'" ANNOTATION_IPS "':null}}}");
 	}
@@ -255,60 +257,60 @@ static void service_fault(struct story *t, unsigned k)
 
 /* ---- operator faults ---- */
 
-static void cut(struct sim *s, unsigned i, bool away)
+static void set_api_unreachable(struct sim *s, unsigned i, bool unreachable)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
-	if (n->cut == away)
+	if (n->api_unreachable == unreachable)
 		return;
-	n->cut = away;
-	say(s, "%s: the API server is %s", n->name, away ? "unreachable" : "reachable");
-	if (!away)
+	n->api_unreachable = unreachable;
+	sim_log(s, "%s: the API server is %s", n->name, unreachable ? "unreachable" : "reachable");
+	if (!unreachable)
 		api_relist(s, i);
 }
 
 static void operator_fault(struct sim *s)
 {
-	unsigned i = NODES_MAX + below(s, OPERATORS);
-	struct station *n = &s->nodes[i];
+	unsigned i = NODES_MAX + rand_below(s, OPERATORS);
+	struct host *n = &s->nodes[i];
 
 	/* Prefer the leader. */
-	if (!operator_leads(s, i) && below(s, 3))
+	if (!operator_is_leader(s, i) && rand_below(s, 3))
 		i = i == NODES_MAX ? NODES_MAX + 1 : NODES_MAX;
 	n = &s->nodes[i];
-	switch (below(s, 4)) {
+	switch (rand_below(s, 4)) {
 	case 0:
 		operator_crash(s, i);
 		break;
 	case 1:
-		operator_leave(s, i);
+		operator_terminate(s, i);
 		break;
 	case 2:
-		cut(s, i, !n->cut);
+		set_api_unreachable(s, i, !n->api_unreachable);
 		break;
 	case 3:
-		station_hang(s, i, 20 * S);
+		process_stall(s, i, 20 * S);
 	}
 }
 
-static void fault(struct story *t)
+static void fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
-	unsigned what = below(s, 11);
+	unsigned what = rand_below(s, 11);
 
 	if (what < 3)
 		operator_fault(s);
 	else if (what == 10)
 		etcd_fault(t);
 	else if (what < 9)
-		service_fault(t, below(s, SERVICES));
+		service_fault(t, rand_below(s, SERVICES));
 	else
-		pool_put(t, 1 + below(s, POOL_MAX), below(s, 3) == 0);
+		pool_put(t, 1 + rand_below(s, POOL_MAX), rand_below(s, 3) == 0);
 }
 
 /* ---- a run ---- */
 
-static void begin(struct story *t)
+static void testbed_start(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
@@ -324,32 +326,32 @@ static void begin(struct story *t)
 			 "'addresses':['10.8.0.1'],'nodeName':'node0','conditions':{'ready':true}}]"
 			 "}",
 			 k, k);
-	pool_put(t, 1 + below(s, POOL_MAX), false);
+	pool_put(t, 1 + rand_below(s, POOL_MAX), false);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
-	for (unsigned i = NODES_MAX; i < STATIONS; i++)
+	for (unsigned i = NODES_MAX; i < HOSTS; i++)
 		operator_start(s, i);
 }
 
 /* Runs until the cluster has converged. */
-static void settle(struct story *t, usec_t since)
+static void settle(struct testbed *t, usec_t since)
 {
 	struct buf why = {0};
 
-	while (is_wrong(t, &why)) {
-		if (t->s.now - since > SOON)
+	while (find_violation(t, &why)) {
+		if (t->s.now - since > CONVERGENCE_MAX)
 			fail(&t->s, "%s", buf_str(&why));
-		run(&t->s, 100 * MS);
+		sim_run(&t->s, 100 * MS);
 	}
 	buf_fini(&why);
 }
 
 /* Returns a Service with an automatically assigned IP, or SERVICES. */
-static unsigned easy_find(const struct story *t, unsigned but)
+static unsigned find_auto_assigned(const struct testbed *t, unsigned except)
 {
 	for (unsigned k = 0; k < SERVICES; k++)
-		if (k != but && address_of(service_find(&t->s, k)) &&
-		    !wish_of(service_find(&t->s, k)))
+		if (k != except && address_of(service_find(&t->s, k)) &&
+		    !requested_ip(service_find(&t->s, k)))
 			return k;
 	return SERVICES;
 }
@@ -357,24 +359,24 @@ static unsigned easy_find(const struct story *t, unsigned but)
 /* Waits for a leader that is not stalled. */
 static unsigned leader_find(struct sim *s)
 {
-	for (usec_t end = s->now + SOON; s->now < end; run(s, 100 * MS))
-		for (unsigned i = NODES_MAX; i < STATIONS; i++)
-			if (operator_leads(s, i) && s->nodes[i].runs_again <= s->now)
+	for (usec_t end = s->now + CONVERGENCE_MAX; s->now < end; sim_run(s, 100 * MS))
+		for (unsigned i = NODES_MAX; i < HOSTS; i++)
+			if (operator_is_leader(s, i) && s->nodes[i].stalled_until <= s->now)
 				return i;
 	fail(s, "no operator became leader");
 }
 
 /* Deletes two Services and terminates the leader before it has persisted their previous IPs. */
-static void memory_check(struct story *t)
+static void check_ip_reuse(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
-	s->prompt = true; /* The flush at shutdown has a short timeout. */
+	s->reliable_api = true; /* The flush at shutdown has a short timeout. */
 	leader_find(s);
-	run(s, 5 * S); /* Let the cache sync and delayed requests finish. */
+	sim_run(s, 5 * S); /* Let the cache sync and delayed requests finish. */
 	unsigned leader = leader_find(s);
-	unsigned first = easy_find(t, SERVICES), k = easy_find(t, first);
-	unsigned had = address_of(service_find(s, k));
+	unsigned first = find_auto_assigned(t, SERVICES), k = find_auto_assigned(t, first);
+	unsigned previous_ip = address_of(service_find(s, k));
 
 	for (unsigned i = 0; i < SERVICES; i++)
 		if (service_find(s, i) && !address_of(service_find(s, i)))
@@ -383,54 +385,55 @@ static void memory_check(struct story *t)
 		return;
 
 	service_delete(s, first);
-	run(s, between(s, 0, 2 * S));
+	sim_run(s, rand_between(s, 0, 2 * S));
 	service_delete(s, k);
-	run(s, between(s, 400 * MS, S));
-	operator_leave(s, leader);
-	run(s, SOON);
+	sim_run(s, rand_between(s, 400 * MS, S));
+	operator_terminate(s, leader);
+	sim_run(s, CONVERGENCE_MAX);
 	service_create(s, k);
 	settle(t, s->now);
-	if (address_of(service_find(s, k)) != had)
-		fail(s, "s%u had 192.0.2.%u before it was recreated", k, had);
+	if (address_of(service_find(s, k)) != previous_ip)
+		fail(s, "s%u had 192.0.2.%u before it was recreated", k, previous_ip);
 }
 
-static void end(struct story *t)
+static void end(struct testbed *t)
 {
 	struct sim *s = &t->s;
 	struct buf why = {0};
 	usec_t since = s->now;
 
-	for (unsigned i = NODES_MAX; i < STATIONS; i++) {
-		cut(s, i, false);
-		since = s->nodes[i].runs_again > since ? s->nodes[i].runs_again : since;
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		set_api_unreachable(s, i, false);
+		since = s->nodes[i].stalled_until > since ? s->nodes[i].stalled_until : since;
 	}
-	if (t->nonsense)
-		pool_put(t, t->pool, false);
-	say(s, "all faults are repaired");
+	if (t->pool_invalid)
+		pool_put(t, t->pool_size, false);
+	sim_log(s, "all faults are repaired");
 	settle(t, since);
-	run(s, 10 * S);
-	if (is_wrong(t, &why))
+	sim_run(s, 10 * S);
+	if (find_violation(t, &why))
 		fail(s, "after convergence: %s", buf_str(&why));
 	buf_fini(&why);
-	memory_check(t);
+	check_ip_reuse(t);
 }
 
 void addresses_run(unsigned seed, bool trace)
 {
-	struct story *t = xcalloc(1, sizeof(*t));
+	struct testbed *t = xcalloc(1, sizeof(*t));
 	struct sim *s = &t->s;
 
 	sim_init(s, seed, 0);
-	s->n = below(s, 2) ? 2 : 0;
+	s->n = rand_below(s, 2) ? 2 : 0;
 	s->trace = trace;
-	s->look = look;
-	begin(t);
+	s->on_object_change = check_write;
+	testbed_start(t);
 	for (unsigned i = 0; i < FAULTS; i++) {
-		run(s, below(s, 2) ? between(s, 0, 200 * MS) : between(s, 0, 20 * S));
+		sim_run(s, rand_below(s, 2) ? rand_between(s, 0, 200 * MS)
+					    : rand_between(s, 0, 20 * S));
 		fault(t);
 	}
 	end(t);
-	if (t->pool_then)
+	if (t->backup_pool_size)
 		backup_fini(&t->backup);
 	sim_fini(s);
 	free(t);

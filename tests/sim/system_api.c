@@ -15,11 +15,11 @@
 /* A writer's request and its response. */
 struct call {
 	char *key;
-	enum keep_verb verb;
+	enum write_verb verb;
 	enum api_kind kind;
 	char *ns, *name;
 	struct json_object *body;
-	unsigned keeper, term;
+	unsigned writer, term;
 	struct kube_result result;
 };
 
@@ -38,15 +38,15 @@ struct json_object *api_get(const struct sim *s, enum api_kind kind, const char 
 /* ---- watches ---- */
 
 /* Returns NULL if the host runs neither a speaker nor the leading operator. */
-static struct world *world_of(const struct station *n)
+static struct cache *cache_of(const struct host *n)
 {
-	return n->p ? n->p->world : n->op ? operator_world(n->op) : NULL;
+	return n->speaker ? n->speaker->cache : n->op ? operator_cache(n->op) : NULL;
 }
 
 /* Speakers read other Nodes as table rows: no metadata, and only the Ready condition. */
-static void reduce_to_row(const struct station *n, const struct event *e, struct api_object *obj)
+static void reduce_to_row(const struct host *n, const struct event *e, struct api_object *obj)
 {
-	if (e->kind != API_NODE || !n->p || n->p->full_nodes ||
+	if (e->kind != API_NODE || !n->speaker || n->speaker->full_nodes ||
 	    strcmp(obj->meta.name, n->name) == 0)
 		return;
 	obj->meta.uid = "";
@@ -56,7 +56,7 @@ static void reduce_to_row(const struct station *n, const struct event *e, struct
 
 static void change_arrives(struct sim *s, struct event *e)
 {
-	struct world *w = world_of(&s->nodes[e->to]);
+	struct cache *w = cache_of(&s->nodes[e->to]);
 	struct err err = {0};
 
 	if (e->term != s->nodes[e->to].term || e->id != s->nodes[e->to].watch)
@@ -64,37 +64,38 @@ static void change_arrives(struct sim *s, struct event *e)
 	if (e->version)
 		s->nodes[e->to].delivered[e->kind] = e->version;
 	if (!e->key) {
-		world_set_listed(w, e->kind, s->now);
+		cache_set_listed(w, e->kind, s->now);
 	} else if (!e->json) {
-		world_remove(w, e->kind, e->key);
+		cache_remove(w, e->kind, e->key);
 	} else {
 		struct api_object *obj = api_decode(e->kind, e->json, &err);
 
 		if (obj) {
 			reduce_to_row(&s->nodes[e->to], e, obj);
-			world_put(w, obj);
+			cache_put(w, obj);
 		} else
-			say(s, "node%u failed to decode %s: %s", e->to, e->key, err.msg);
+			sim_log(s, "node%u failed to decode %s: %s", e->to, e->key, err.msg);
 	}
 }
 
 usec_t watch_delay(struct sim *s)
 {
-	return between(s, MS, below(s, 20) ? 30 * MS : 400 * MS);
+	return rand_between(s, MS, rand_below(s, 20) ? 30 * MS : 400 * MS);
 }
 
 /* Watch events are ordered within a kind, but not across kinds. */
 static struct event *change_send(struct sim *s, unsigned i, enum api_kind kind, const char *key,
 				 struct json_object *json)
 {
-	struct station *n = &s->nodes[i];
-	usec_t late = watch_delay(s);
-	usec_t at = s->now + late > n->listed[kind] ? s->now + late : n->listed[kind];
+	struct host *n = &s->nodes[i];
+	usec_t delay = watch_delay(s);
+	usec_t at =
+		s->now + delay > n->last_event_at[kind] ? s->now + delay : n->last_event_at[kind];
 	struct event *e = event_add(s, at, change_arrives);
 
-	n->listed[kind] = at;
+	n->last_event_at[kind] = at;
 	e->to = i;
-	e->life = n->life;
+	e->incarnation = n->incarnation;
 	e->term = n->term;
 	e->id = n->watch;
 	e->kind = kind;
@@ -103,11 +104,11 @@ static struct event *change_send(struct sim *s, unsigned i, enum api_kind kind, 
 	return e;
 }
 
-static void change_tell(struct sim *s, enum api_kind kind, const char *key,
-			struct json_object *json)
+static void notify_watchers(struct sim *s, enum api_kind kind, const char *key,
+			    struct json_object *json)
 {
-	for (unsigned i = 0; i < STATIONS; i++)
-		if (world_of(&s->nodes[i]) && !s->nodes[i].cut && !s->nodes[i].off)
+	for (unsigned i = 0; i < HOSTS; i++)
+		if (cache_of(&s->nodes[i]) && !s->nodes[i].api_unreachable && !s->nodes[i].off)
 			change_send(s, i, kind, key, json)->version = s->version;
 	for (unsigned i = 0; kind == API_NODE && i < s->n; i++)
 		label_watches_notify(s, i);
@@ -127,7 +128,7 @@ static void kind_list(struct sim *s, unsigned i, enum api_kind k)
 			change_send(s, i, k, key, e->value);
 	}
 	change_send(s, i, k, NULL, NULL)->version = s->version;
-	if (k == API_NODE && s->nodes[i].p)
+	if (k == API_NODE && s->nodes[i].speaker)
 		change_send(s, i, k, NULL, NULL); /* The speaker lists its own Node separately. */
 }
 
@@ -139,19 +140,19 @@ void api_list(struct sim *s, unsigned i)
 
 void api_relist_nodes(struct sim *s, unsigned i)
 {
-	if (!s->nodes[i].cut)
+	if (!s->nodes[i].api_unreachable)
 		kind_list(s, i, API_NODE);
 }
 
 /* Discards undelivered watch events and resyncs the cache. */
 void api_relist(struct sim *s, unsigned i)
 {
-	const struct world *w = world_of(&s->nodes[i]);
+	const struct cache *w = cache_of(&s->nodes[i]);
 
 	s->nodes[i].watch++;
 	label_watches_notify(s, i);
 	for (int k = 0; w && k < API_KIND_COUNT; k++) {
-		const struct kube_store *store = world_store(w, (enum api_kind)k);
+		const struct kube_store *store = cache_store(w, (enum api_kind)k);
 		const char *key;
 
 		for (size_t pos = 0; kube_store_next(store, &pos, &key);)
@@ -162,12 +163,12 @@ void api_relist(struct sim *s, unsigned i)
 		api_list(s, i);
 }
 
-void api_set_cut(struct sim *s, unsigned i, bool cut)
+void api_set_unreachable(struct sim *s, unsigned i, bool cut)
 {
-	if (s->nodes[i].cut == cut)
+	if (s->nodes[i].api_unreachable == cut)
 		return;
-	s->nodes[i].cut = cut;
-	say(s, "node%u: the API server is %s", i, cut ? "unreachable" : "reachable");
+	s->nodes[i].api_unreachable = cut;
+	sim_log(s, "node%u: the API server is %s", i, cut ? "unreachable" : "reachable");
 	if (!cut)
 		api_relist(s, i);
 }
@@ -185,30 +186,30 @@ static int64_t generation(struct json_object *o)
 }
 
 /* Only spec changes increment the generation. */
-static int64_t next_generation(struct json_object *was, struct json_object *now)
+static int64_t next_generation(struct json_object *old, struct json_object *now)
 {
-	return generation(was) +
-	       !json_object_equal(kube_json_get(was, "spec"), kube_json_get(now, "spec"));
+	return generation(old) +
+	       !json_object_equal(kube_json_get(old, "spec"), kube_json_get(now, "spec"));
 }
 
 void api_put(struct sim *s, enum api_kind kind, struct json_object *json)
 {
 	_cleanup_free_ char *key = key_of(json), *id = id_of(kind, key);
 	struct json_object *meta = kube_json_get(json, "metadata");
-	struct json_object *was = table_find(&s->objects, id);
+	struct json_object *old = table_find(&s->objects, id);
 	char text[16];
 
 	json_object_object_add(meta, "generation",
-			       json_object_new_int64(was ? next_generation(was, json) : 1));
-	if (s->look)
-		s->look(s, kind, was, json);
+			       json_object_new_int64(old ? next_generation(old, json) : 1));
+	if (s->on_object_change)
+		s->on_object_change(s, kind, old, json);
 
 	snprintf(text, sizeof(text), "%u", ++s->version);
 	json_object_object_add(meta, "resourceVersion", json_object_new_string(text));
 	if (!kube_json_get(meta, "uid"))
 		json_object_object_add(meta, "uid", json_object_new_string(text));
 	json_object_put(table_set(&s->objects, id, json));
-	change_tell(s, kind, key, json);
+	notify_watchers(s, kind, key, json);
 }
 
 /* Parses JSON written with single quotes. */
@@ -246,11 +247,11 @@ void api_del(struct sim *s, enum api_kind kind, const char *key)
 
 	if (!old)
 		return;
-	if (s->look)
-		s->look(s, kind, old, NULL);
+	if (s->on_object_change)
+		s->on_object_change(s, kind, old, NULL);
 	json_object_put(old);
 	s->version++;
-	change_tell(s, kind, key, NULL);
+	notify_watchers(s, kind, key, NULL);
 }
 
 /* JSON merge patch (RFC 7386). Borrows both arguments. */
@@ -326,8 +327,8 @@ void api_restore(struct sim *s, struct backup *b)
 	*b = (struct backup){0};
 	backup_fini(&now);
 	proxies_notify(s);
-	for (unsigned i = 0; i < STATIONS; i++)
-		if (!s->nodes[i].cut && !s->nodes[i].off)
+	for (unsigned i = 0; i < HOSTS; i++)
+		if (!s->nodes[i].api_unreachable && !s->nodes[i].off)
 			api_relist(s, i);
 }
 
@@ -345,13 +346,13 @@ void call_free(struct call *c)
 	free(c);
 }
 
-static void refuse(struct call *c, int status, const char *why)
+static void respond_error(struct call *c, int status, const char *why)
 {
 	json_object_put(c->result.body);
 	c->result = (struct kube_result){.status = status, .reason = "", .message = why};
 }
 
-static void accept_(struct call *c, struct json_object *json)
+static void respond_ok(struct call *c, struct json_object *json)
 {
 	c->result = (struct kube_result){.ok = true,
 					 .status = 200,
@@ -374,7 +375,7 @@ static void create(struct sim *s, struct call *c)
 	json_object_object_add(meta, "namespace", json_object_new_string(c->ns));
 	json_object_object_del(copy, "status"); /* a subresource */
 	api_put(s, c->kind, copy);
-	accept_(c, copy);
+	respond_ok(c, copy);
 }
 
 /* Returns whether the patch has a stale resourceVersion. */
@@ -385,105 +386,107 @@ static bool is_outdated(const struct call *c, struct json_object *old)
 	return *from && strcmp(from, kube_meta_str(old, "resourceVersion")) != 0;
 }
 
-static void carry_out(struct sim *s, struct call *c)
+static void execute(struct sim *s, struct call *c)
 {
 	_cleanup_free_ char *key = kube_key(c->ns, c->name ? c->name : "");
 	struct json_object *old = c->name ? api_get(s, c->kind, key) : NULL;
 
-	if (c->verb == KEEP_CREATE || c->verb == KEEP_CREATE_NAMED ||
-	    (c->verb == KEEP_APPLY && !old)) {
+	if (c->verb == WRITER_CREATE || c->verb == WRITER_CREATE_NAMED ||
+	    (c->verb == WRITER_APPLY && !old)) {
 		if (old)
-			refuse(c, 409, "already exists");
+			respond_error(c, 409, "already exists");
 		else
 			create(s, c);
 	} else if (!old) {
-		refuse(c, 404, "not found");
-	} else if (c->verb == KEEP_GET) {
-		accept_(c, old);
-	} else if (c->verb == KEEP_DELETE) {
-		accept_(c, old);
+		respond_error(c, 404, "not found");
+	} else if (c->verb == WRITER_GET) {
+		respond_ok(c, old);
+	} else if (c->verb == WRITER_DELETE) {
+		respond_ok(c, old);
 		api_del(s, c->kind, key);
 	} else if (is_outdated(c, old)) {
-		refuse(c, 409, "conflict");
+		respond_error(c, 409, "conflict");
 	} else {
-		assert(c->verb == KEEP_MERGE || c->verb == KEEP_APPLY);
+		assert(c->verb == WRITER_MERGE_PATCH || c->verb == WRITER_APPLY);
 		put_merged(s, c->kind, old, c->body);
-		accept_(c, api_get(s, c->kind, key));
+		respond_ok(c, api_get(s, c->kind, key));
 	}
 }
 
-static struct keep *keeper_of(const struct station *n, unsigned keeper)
+static struct writer_fsm *writer_of(const struct host *n, unsigned writer)
 {
-	return n->p ? n->p->statuses : operator_keeper(n->op, keeper);
+	return n->speaker ? n->speaker->status_writer : operator_writer(n->op, writer);
 }
 
-static void answer_arrives(struct sim *s, struct event *e)
+static void response_arrives(struct sim *s, struct event *e)
 {
-	const struct station *n = &s->nodes[e->to];
+	const struct host *n = &s->nodes[e->to];
 
 	if (e->call->term == n->term &&
-	    keep_done(keeper_of(n, e->call->keeper), e->call->key, &e->call->result, s->now))
-		say(s, "%s: request for %s: %s", n->name, e->call->key, e->call->result.message);
+	    writer_fsm_done(writer_of(n, e->call->writer), e->call->key, &e->call->result, s->now))
+		sim_log(s, "%s: request for %s: %s", n->name, e->call->key,
+			e->call->result.message);
 }
 
 static void request_arrives(struct sim *s, struct event *e)
 {
-	struct station *n = &s->nodes[e->to];
-	struct event *back;
+	struct host *n = &s->nodes[e->to];
+	struct event *response;
 
 	/* A delayed request is canceled when its connection closes. */
-	if (e->taken && (n->life != e->id || n->term != e->call->term))
+	if (e->delayed && (n->incarnation != e->id || n->term != e->call->term))
 		return;
-	carry_out(s, e->call);
-	if ((!n->p && !n->op) || n->life != e->id)
+	execute(s, e->call);
+	if ((!n->speaker && !n->op) || n->incarnation != e->id)
 		return; /* The sender has exited. */
-	if (n->op && !s->prompt && below(s, 20) == 0) {
-		refuse(e->call, 0, "response lost");
-		back = event_add(s, s->now + TIMEOUT, answer_arrives);
+	if (n->op && !s->reliable_api && rand_below(s, 20) == 0) {
+		respond_error(e->call, 0, "response lost");
+		response = event_add(s, s->now + TIMEOUT, response_arrives);
 	} else {
-		back = event_add(s, s->now + between(s, MS, 20 * MS), answer_arrives);
+		response = event_add(s, s->now + rand_between(s, MS, 20 * MS), response_arrives);
 	}
-	back->to = e->to;
-	back->life = n->life;
-	back->call = e->call;
+	response->to = e->to;
+	response->incarnation = n->incarnation;
+	response->call = e->call;
 	e->call = NULL;
 }
 
 static enum api_kind kind_of(const struct kube_resource *r)
 {
 	for (int k = 0; k < API_KIND_COUNT; k++)
-		if (world_resource((enum api_kind)k) == r)
+		if (cache_resource((enum api_kind)k) == r)
 			return (enum api_kind)k;
 	assert(0 && "unknown resource");
 	return API_KIND_COUNT;
 }
 
-void api_call(struct sim *s, unsigned i, unsigned keeper, const char *key,
-	      const struct keep_step *step)
+void api_call(struct sim *s, unsigned i, unsigned writer, const char *key,
+	      const struct write_request *step)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 	struct call *c = xcalloc(1, sizeof(*c));
 	struct event *e;
 
 	c->key = xstrdup(key);
 	c->verb = step->verb;
 	c->kind = kind_of(step->ref.resource);
-	c->keeper = keeper;
+	c->writer = writer;
 	c->term = n->term;
 	c->ns = xstrdup(step->ref.ns ? step->ref.ns : "");
 	c->name = step->ref.name ? xstrdup(step->ref.name) : NULL;
 	c->body = json_tokener_parse(buf_str(&step->body));
-	if (n->cut) {
-		refuse(c, 0, "timeout");
-		e = event_add(s, s->now + TIMEOUT, answer_arrives);
-		e->life = n->life;
+	if (n->api_unreachable) {
+		respond_error(c, 0, "timeout");
+		e = event_add(s, s->now + TIMEOUT, response_arrives);
+		e->incarnation = n->incarnation;
 	} else {
 		/* Operator requests may be delayed, within the Lease's safety margin. */
-		bool late = n->op && !s->prompt && below(s, 30) == 0;
+		bool late = n->op && !s->reliable_api && rand_below(s, 30) == 0;
 
-		e = event_add(s, s->now + between(s, MS, late ? 4 * S : 20 * MS), request_arrives);
-		e->id = n->life;
-		e->taken = late;
+		e = event_add(s, s->now + rand_between(s, MS, late ? 4 * S : 20 * MS),
+			      request_arrives);
+		e->id = n->incarnation;
+		e->delayed = late;
 		n->work.requests++;
 	}
 	e->to = i;

@@ -49,7 +49,7 @@ static void objects_create(struct trial *t, bool off_subnet)
 	static const char *const namespaces[SVC_COUNT] = {"shop", "shop", "mail",
 							  "mail", "mail", "tenant"};
 	struct sim *s = &t->s;
-	unsigned first_host = 20 + below(s, 150);
+	unsigned first_host = 20 + rand_below(s, 150);
 
 	api_putf(s, API_IPADDRESSPOOL,
 		 "{'metadata':{'namespace':'" NS "','name':'pool'},'spec':{'addresses':["
@@ -72,7 +72,7 @@ static void objects_create(struct trial *t, bool off_subnet)
 		svc->port = 80 + k;
 		svc->local = k == SVC_LOCAL;
 		while (__builtin_popcount(svc->pods) < 2)
-			svc->pods = below(s, 1u << s->n);
+			svc->pods = rand_below(s, 1u << s->n);
 		client_entry(s, &svc->vip);
 		trial_put_service(t, k, "", "");
 		trial_put_endpoints(t, k);
@@ -167,7 +167,7 @@ static void stability_check(struct trial *t, unsigned k)
 void trial_observe(struct trial *t, usec_t time)
 {
 	for (; time > 0; time -= SAMPLE) {
-		run(&t->s, time < SAMPLE ? time : SAMPLE);
+		sim_run(&t->s, time < SAMPLE ? time : SAMPLE);
 		for (unsigned k = 0; k < SVC_COUNT; k++)
 			stability_check(t, k);
 	}
@@ -177,7 +177,7 @@ void expect_served(struct trial *t, usec_t time)
 {
 	usec_t outage[SVC_COUNT] = {0};
 
-	say(&t->s, "all VIPs must be served from now on");
+	sim_log(&t->s, "all VIPs must be served from now on");
 	for (usec_t elapsed = 0; elapsed <= time; elapsed += SAMPLE) {
 		for (unsigned k = 0; k < SVC_COUNT; k++) {
 			const char *problem = outage_of(&t->s, &t->services[k]);
@@ -205,12 +205,12 @@ void trial_displace(struct trial *t)
 {
 	unsigned owner = trial_owner(t, SVC_MAIN);
 
-	say(&t->s, "node%u: excluded for 3 s", owner);
+	sim_log(&t->s, "node%u: excluded for 3 s", owner);
 	trial_unpin(t);
 	node_put(&t->s, owner, ",'" ANNOUNCE_EXCLUDE_LABEL "':''", true);
-	run(&t->s, 3 * S);
+	sim_run(&t->s, 3 * S);
 	node_put(&t->s, owner, "", true);
-	run(&t->s, 3 * S);
+	sim_run(&t->s, 3 * S);
 	if (trial_owner(t, SVC_MAIN) == owner)
 		service_fail(t, SVC_MAIN, "was preempted");
 }
@@ -221,8 +221,8 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	unsigned min_nodes = scenario->min_nodes ? scenario->min_nodes : 2;
 
 	s->n = min_nodes + (s->seed + 1) % (NODES_MAX + 1 - min_nodes);
-	s->n_networks = scenario->networks ? scenario->networks : 1 + below(s, 2);
-	s->strict_arp = scenario->strict_arp || below(s, 2);
+	s->n_networks = scenario->networks ? scenario->networks : 1 + rand_below(s, 2);
+	s->strict_arp = scenario->strict_arp || rand_below(s, 2);
 	s->secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
 	s->on_node_readiness = on_node_readiness;
 	for (unsigned i = 0; i < s->n; i++) {
@@ -232,7 +232,7 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	objects_create(t, scenario->off_subnet);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
-	run(s, between(s, 10 * S, 12 * S));
+	sim_run(s, rand_between(s, 10 * S, 12 * S));
 	if (s->seed & 1 && !scenario->hash_owners)
 		trial_displace(t);
 	expect_idle(s);
@@ -241,7 +241,7 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 		t->services[k].next_hops = vip_next_hops(s, &t->services[k].vip);
 	t->victim = trial_owner(t, SVC_MAIN);
 	expect_served(t, 0);
-	say(s, "the scenario starts: %u networks, strictARP %d", s->n_networks, s->strict_arp);
+	sim_log(s, "the scenario starts: %u networks, strictARP %d", s->n_networks, s->strict_arp);
 }
 
 /* After the repair, all BGP routes return and the pinned VIPs still stay. */
@@ -250,7 +250,7 @@ static void cluster_repair(struct trial *t)
 	struct sim *s = &t->s;
 	usec_t deadline = s->now + REPAIR_MAX;
 
-	say(s, "all faults are repaired");
+	sim_log(s, "all faults are repaired");
 	t->forbidden = 0;
 	s->api_down = false;
 	memset(s->apps, 0, sizeof(s->apps));

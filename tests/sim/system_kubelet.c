@@ -6,7 +6,7 @@
 
 void speaker_pod_put(struct sim *s, unsigned i)
 {
-	const struct station *n = &s->nodes[i];
+	const struct host *n = &s->nodes[i];
 	struct ip ip = node_ip(i);
 	char text[IP_STR_MAX];
 
@@ -16,7 +16,7 @@ void speaker_pod_put(struct sim *s, unsigned i)
 		 "'containerPort':7947}]}]},'status':{'podIP':'%s','conditions':[{'type':'Ready',"
 		 "'status':'%s'}]}}",
 		 i, i, n->deleted ? ",'deletionTimestamp':'2026-01-01T00:00:00Z'" : "", n->name,
-		 n->opt.liveness_port ? "heartbeat" : "monitoring", ip_format(&ip, text),
+		 n->opt.heartbeat_port ? "heartbeat" : "monitoring", ip_format(&ip, text),
 		 n->ready ? "True" : "False");
 }
 
@@ -24,21 +24,21 @@ void speaker_pod_put(struct sim *s, unsigned i)
  * A ready speaker passes the next probe. The Pod becomes unready about 1 s after an exit, three
  * probes after a stall, and 50 s after a power loss.
  */
-static void readiness_look(struct sim *s, unsigned i)
+static void readiness_tick(struct sim *s, unsigned i)
 {
-	struct station *n = &s->nodes[i];
-	bool hangs = n->p && n->runs_again - s->now > S;
-	bool ready = n->p && !hangs && !n->off && plan_is_ready(n->p->plan, s->now);
+	struct host *n = &s->nodes[i];
+	bool stalled = n->speaker && n->stalled_until - s->now > S;
+	bool ready = n->speaker && !stalled && !n->off && plan_is_ready(n->speaker->plan, s->now);
 
 	if (ready == n->ready) {
 		n->ready_at = 0;
 		return;
 	}
 	if (n->ready_at == 0)
-		n->ready_at = s->now + (ready    ? between(s, 0, 2 * S)
-					: n->off ? NODE_GRACE_PERIOD
-					: n->p   ? 6 * S
-						 : between(s, 500 * MS, 1500 * MS));
+		n->ready_at = s->now + (ready        ? rand_between(s, 0, 2 * S)
+					: n->off     ? NODE_GRACE_PERIOD
+					: n->speaker ? 6 * S
+						     : rand_between(s, 500 * MS, 1500 * MS));
 	if (s->now < n->ready_at)
 		return;
 	n->ready = ready;
@@ -46,34 +46,34 @@ static void readiness_look(struct sim *s, unsigned i)
 	speaker_pod_put(s, i);
 }
 
-static void secret_look(struct sim *s, unsigned i)
+static void secret_tick(struct sim *s, unsigned i)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
 	if (n->off || n->kubelet_dead || n->mount_at > s->now)
 		return;
 	n->mount_at = USEC_NEVER;
 	n->mounted = s->secret;
-	say(s, "node%u: the kubelet has mounted the gossip Secret", i);
+	sim_log(s, "node%u: the kubelet has mounted the gossip Secret", i);
 }
 
 void secret_change(struct sim *s, usec_t spread)
 {
 	for (unsigned i = 0; i < s->n; i++)
-		s->nodes[i].mount_at = s->now + between(s, 0, spread);
+		s->nodes[i].mount_at = s->now + rand_between(s, 0, spread);
 }
 
-static bool kubelet_reports(const struct station *n)
+static bool kubelet_reports(const struct host *n)
 {
-	return !n->off && !n->cut && !n->kubelet_dead;
+	return !n->off && !n->api_unreachable && !n->kubelet_dead;
 }
 
 static void node_condition_put(struct sim *s, unsigned i)
 {
-	const struct station *n = &s->nodes[i];
+	const struct host *n = &s->nodes[i];
 	struct json_object *node = NULL, *conditions;
 
-	say(s, "node%u: the Node is %s", i, n->not_ready ? "NotReady" : "Ready");
+	sim_log(s, "node%u: the Node is %s", i, n->not_ready ? "NotReady" : "Ready");
 	json_object_deep_copy(api_get(s, API_NODE, n->name), &node, NULL);
 	conditions = kube_json_get(kube_json_get(node, "status"), "conditions");
 	json_object_object_add(json_object_array_get_idx(conditions, 0), "status",
@@ -84,7 +84,7 @@ static void node_condition_put(struct sim *s, unsigned i)
 /* The node lifecycle controller. The grace period starts again after an API server outage. */
 static void lifecycle_tick(struct sim *s, unsigned i)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
 	if (kubelet_reports(n) || (s->api_down && !n->not_ready))
 		n->lease_renewed = s->now;
@@ -102,17 +102,17 @@ static void lifecycle_tick(struct sim *s, unsigned i)
 void nodes_tick(struct sim *s)
 {
 	for (unsigned i = 0; i < s->n; i++) {
-		struct station *n = &s->nodes[i];
+		struct host *n = &s->nodes[i];
 
 		if (!s->on_node_readiness || kubelet_reports(n))
-			readiness_look(s, i);
+			readiness_tick(s, i);
 		if (s->on_node_readiness)
 			lifecycle_tick(s, i);
 		proxy_tick(s, i);
-		secret_look(s, i);
+		secret_tick(s, i);
 		if (!n->off && !n->kubelet_dead && n->start_at <= s->now)
 			node_start(s, i);
-		if (n->p && n->p->due <= s->now)
+		if (n->speaker && n->speaker->due <= s->now)
 			node_wake(s, i);
 	}
 }
@@ -122,11 +122,11 @@ usec_t nodes_deadline(const struct sim *s)
 	usec_t first = (s->now / (100 * MS) + 1) * 100 * MS; /* kubelets */
 
 	for (unsigned i = 0; i < s->n; i++) {
-		const struct station *n = &s->nodes[i];
-		usec_t due = !n->p || n->off ? USEC_NEVER : n->p->due;
+		const struct host *n = &s->nodes[i];
+		usec_t due = !n->speaker || n->off ? USEC_NEVER : n->speaker->due;
 
-		if (due < n->runs_again && due != USEC_NEVER)
-			due = n->runs_again;
+		if (due < n->stalled_until && due != USEC_NEVER)
+			due = n->stalled_until;
 		if (due < first)
 			first = due;
 	}
@@ -136,13 +136,13 @@ usec_t nodes_deadline(const struct sim *s)
 /* The kubelet starts a few seconds after the kernel. Until then the Pod keeps its status. */
 void node_power(struct sim *s, unsigned i, bool on)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
-	say(s, "node%u: power %s", i, on ? "on" : "off");
+	sim_log(s, "node%u: power %s", i, on ? "on" : "off");
 	n->off = !on;
 	if (on) {
-		n->ready_at = s->now + between(s, S, 5 * S);
-		n->start_at = n->ready_at + between(s, 0, 5 * S);
+		n->ready_at = s->now + rand_between(s, S, 5 * S);
+		n->start_at = n->ready_at + rand_between(s, 0, 5 * S);
 		proxy_start(s, i, n->ready_at - s->now);
 	} else {
 		n->off_since = s->now;
@@ -185,18 +185,18 @@ void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsign
 void kubelet_set_dead(struct sim *s, unsigned i, bool dead)
 {
 	if (s->nodes[i].kubelet_dead != dead)
-		say(s, "node%u: the kubelet %s", i, dead ? "stops" : "starts");
+		sim_log(s, "node%u: the kubelet %s", i, dead ? "stops" : "starts");
 	s->nodes[i].kubelet_dead = dead;
 }
 
 void node_repair(struct sim *s, unsigned i)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
 	if (n->off)
 		node_power(s, i, true);
 	else if (n->proxy.stopped || n->proxy.rules.n == 0)
-		proxy_start(s, i, between(s, 0, S));
+		proxy_start(s, i, rand_between(s, 0, S));
 	cluster_nic_set(s, i, NIC_UP);
 	second_nic_set(s, i, NIC_UP);
 	node_set_ip_lost(s, i, false);

@@ -1,5 +1,5 @@
 /*
- * A speaker's Node watches by label key, as lib/kube/world_watch.c runs them.
+ * A speaker's Node watches by label key, as lib/kube/cache_watch.c runs them.
  */
 #include "lib/kube/store.h"
 #include "tests/sim/system.h"
@@ -8,7 +8,7 @@ static void labels_arrive(struct sim *s, struct event *e);
 
 static void schedule(struct sim *s, unsigned i, unsigned watch, usec_t delay)
 {
-	if (!s->nodes[i].cut)
+	if (!s->nodes[i].api_unreachable)
 		packet_add(s, i, i, delay, labels_arrive)->id = watch;
 }
 
@@ -29,8 +29,8 @@ static void store_update(struct sim *s, struct kube_store *store, const char *ke
 
 static void labels_arrive(struct sim *s, struct event *e)
 {
-	struct speaker_sim *p = s->nodes[e->to].p;
-	const char *key = world_labels_key(p->world, e->id);
+	struct speaker_sim *p = s->nodes[e->to].speaker;
+	const char *key = cache_labels_key(p->cache, e->id);
 
 	if (!key)
 		return;
@@ -42,29 +42,29 @@ static void labels_arrive(struct sim *s, struct event *e)
 		if (i == e->to)
 			continue;
 		store_update(s, p->labels[e->id].store, key, s->nodes[i].name);
-		world_labels_changed(p->world, s->nodes[i].name);
+		cache_labels_changed(p->cache, s->nodes[i].name);
 	}
 	if (!p->labels[e->id].listed)
-		world_labels_listed(p->world, e->id);
+		cache_labels_listed(p->cache, e->id);
 	p->labels[e->id].listed = true;
 }
 
 void label_watches_notify(struct sim *s, unsigned i)
 {
-	const struct speaker_sim *p = s->nodes[i].p;
+	const struct speaker_sim *p = s->nodes[i].speaker;
 
-	for (unsigned k = 0; p && k < WORLD_LABELS_MAX; k++)
-		if (world_labels_key(p->world, k))
+	for (unsigned k = 0; p && k < CACHE_LABELS_MAX; k++)
+		if (cache_labels_key(p->cache, k))
 			schedule(s, i, k, p->labels[k].listed ? watch_delay(s) : MS);
 }
 
 void label_watches_set(struct sim *s, unsigned i, const struct strs *keys)
 {
-	struct speaker_sim *p = s->nodes[i].p;
+	struct speaker_sim *p = s->nodes[i].speaker;
 	unsigned running = 0; /* Indexes into keys. */
 
-	for (size_t k = 0; k < WORLD_LABELS_MAX; k++) {
-		const char *key = world_labels_key(p->world, k);
+	for (size_t k = 0; k < CACHE_LABELS_MAX; k++) {
+		const char *key = cache_labels_key(p->cache, k);
 		size_t j = 0;
 
 		if (!key)
@@ -74,14 +74,14 @@ void label_watches_set(struct sim *s, unsigned i, const struct strs *keys)
 		if (j < keys->n)
 			running |= 1u << j;
 		else
-			world_labels_remove(p->world, k);
+			cache_labels_remove(p->cache, k);
 	}
 	for (size_t j = 0; j < keys->n; j++) {
 		struct kube_informer_spec spec;
 
 		if (running >> j & 1)
 			continue;
-		size_t k = world_labels_add(p->world, keys->items[j], &spec);
+		size_t k = cache_labels_add(p->cache, keys->items[j], &spec);
 
 		if (k == SIZE_MAX)
 			fail(s, "node%u watches too many label keys", i);

@@ -69,7 +69,7 @@ void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_e
 		.type = NL_LINK_NEW,
 		.ifindex = FIRST_IFINDEX + network,
 		.flags = IFF_UP | IFF_BROADCAST,
-		.hardware = ARPHRD_ETHER,
+		.link_type = ARPHRD_ETHER,
 		.has_mac = true,
 	};
 	if (s->nodes[i].nics[network] != NIC_NO_CARRIER)
@@ -91,7 +91,7 @@ static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, en
 
 	if (first == end || nics[first] == state)
 		return;
-	say(s, "node%u: eth%u %s", i, first, text[state]);
+	sim_log(s, "node%u: eth%u %s", i, first, text[state]);
 	if (nics[first] == NIC_NO_CARRIER || state == NIC_NO_CARRIER)
 		packet_add(s, i, i, MS, node_links_changed);
 	for (unsigned network = first; network < end; network++)
@@ -101,7 +101,7 @@ static void nics_set(struct sim *s, unsigned i, unsigned first, unsigned end, en
 void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state)
 {
 	nics_set(s, i, 0, 1, state);
-	api_set_cut(s, i, state != NIC_UP);
+	api_set_unreachable(s, i, state != NIC_UP);
 }
 
 void second_nic_set(struct sim *s, unsigned i, enum nic_state state)
@@ -113,7 +113,7 @@ void node_set_ip_lost(struct sim *s, unsigned i, bool lost)
 {
 	if (s->nodes[i].ip_lost == lost)
 		return;
-	say(s, "node%u: the node IP is %s", i, lost ? "replaced" : "restored");
+	sim_log(s, "node%u: the node IP is %s", i, lost ? "replaced" : "restored");
 	s->nodes[i].ip_lost = lost;
 	packet_add(s, i, i, MS, node_links_changed);
 }
@@ -121,7 +121,7 @@ void node_set_ip_lost(struct sim *s, unsigned i, bool lost)
 static bool frames_pass(const struct sim *s, unsigned a, unsigned b, unsigned network)
 {
 	return nic_works(s, a, network) && nic_works(s, b, network) &&
-	       s->nodes[a].side == s->nodes[b].side;
+	       s->nodes[a].partition == s->nodes[b].partition;
 }
 
 bool nodes_connected(const struct sim *s, unsigned a, unsigned b)
@@ -203,7 +203,7 @@ static void syn_reply(struct sim *s, unsigned i, unsigned network, const uint8_t
 	wr_bytes(&w, syn + AT_SRC, 4);
 	wr_bytes(&w, syn + AT_TCP + 2, 2);
 	wr_bytes(&w, syn + AT_TCP, 2);
-	wr_u32(&w, below(s, UINT32_MAX));
+	wr_u32(&w, rand_below(s, UINT32_MAX));
 	wr_u32(&w, rd_u32(&sequence) + 1);
 	wr_u8(&w, HEADER_LEN / 4 << 4);
 	wr_u8(&w, flags);
@@ -223,7 +223,7 @@ static void kernel_recv_syn(struct sim *s, unsigned i, unsigned network, const u
 	if (checksum(0, syn + AT_IP, HEADER_LEN) || tcp_checksum(syn))
 		fail(s, "node%u received a SYN with a bad checksum", i);
 	if (result == SYN_NO_RULE) {
-		unsigned owners = vip_resolve(s, s->nodes[i].side, &vip) & ~(1u << i);
+		unsigned owners = vip_resolve(s, s->nodes[i].partition, &vip) & ~(1u << i);
 
 		if (!owners)
 			return;
@@ -253,7 +253,8 @@ unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip)
 
 	arp_encode(&request, frame);
 	for (unsigned i = 0; i < s->n; i++)
-		if (s->nodes[i].side == side && node_runs(s, i) && nic_works(s, i, network) &&
+		if (s->nodes[i].partition == side && node_is_running(s, i) &&
+		    nic_works(s, i, network) &&
 		    node_recv_arp(s, i, FIRST_IFINDEX + network, frame, sizeof(frame), &out) &&
 		    !arp_decode(&reply, out.data, out.len) && reply.sender_mac.b[4] == network)
 			nodes |= 1u << (reply.sender_mac.b[5] - 1);
@@ -287,7 +288,7 @@ unsigned vip_next_hops(const struct sim *s, const struct ip *vip)
 	unsigned nodes = 0;
 
 	for (unsigned i = 0; i < s->n; i++)
-		if (s->nodes[i].p && nodes_connected(s, i, i) && node_has_route(s, i, vip))
+		if (s->nodes[i].speaker && nodes_connected(s, i, i) && node_has_route(s, i, vip))
 			nodes |= 1u << i;
 	return nodes;
 }
@@ -300,20 +301,21 @@ static void transmit(struct sim *s, unsigned from, unsigned network, const uint8
 	struct arp_packet arp;
 	bool is_arp = !arp_decode(&arp, data, len), flooded = data[0] & 1;
 
-	if (is_arp && flooded && nic_works(s, from, network) && s->nodes[from].side == 0 &&
-	    below(s, 100) >= s->loss)
+	if (is_arp && flooded && nic_works(s, from, network) && s->nodes[from].partition == 0 &&
+	    rand_below(s, 100) >= s->loss)
 		client_recv_arp(s, network, &arp);
 	for (unsigned to = 0; to < s->n; to++) {
 		struct mac mac = nic_mac(to, network);
 
 		if (to == from || (!flooded && memcmp(data, mac.b, MAC_LEN) != 0) ||
-		    !frames_pass(s, from, to, network) || below(s, 100) < s->loss)
+		    !frames_pass(s, from, to, network) || rand_below(s, 100) < s->loss)
 			continue;
 		if (is_arp)
 			kernel_recv_arp(s, to, network, &arp);
 		else if (!flooded && is_syn(data, len))
 			kernel_recv_syn(s, to, network, data);
-		struct event *e = packet_add(s, from, to, between(s, 100, MS), node_frame_arrives);
+		struct event *e =
+			packet_add(s, from, to, rand_between(s, 100, MS), node_frame_arrives);
 
 		if (!e)
 			continue;

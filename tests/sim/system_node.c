@@ -12,31 +12,32 @@
 #include "speaker/snapshot.h"
 #include "tests/sim/system.h"
 
-#define KEYS_EACH      (15 * S)
-#define ETHERNET_LEN   14
-#define PORT           7946
-#define HEARTBEATS     7947
-#define LEAVE_MAX      (1500 * MS) /* as in speaker/main.c */
-#define ITERATIONS_MAX 1000        /* of the event loop at one instant */
+#define KEY_POLL_INTERVAL  (15 * S)
+#define ETHERNET_LEN       14
+#define PORT               7946
+#define SIM_HEARTBEAT_PORT 7947
+#define LEAVE_MAX          (1500 * MS) /* as in speaker/main.c */
+#define ITERATIONS_MAX     1000        /* of the event loop at one instant */
 
 static unsigned node_of(const struct ip *ip)
 {
 	return ip->b[3] - 1u;
 }
 
-bool node_runs(const struct sim *s, unsigned i)
+bool node_is_running(const struct sim *s, unsigned i)
 {
-	return s->nodes[i].p && !s->nodes[i].off && s->nodes[i].runs_again <= s->now;
+	return s->nodes[i].speaker && !s->nodes[i].off && s->nodes[i].stalled_until <= s->now;
 }
 
 bool node_has_planned(const struct sim *s, unsigned i)
 {
-	return node_runs(s, i) && !s->nodes[i].leaving && plan_figures(s->nodes[i].p->plan).passed;
+	return node_is_running(s, i) && !s->nodes[i].terminating &&
+	       plan_stats(s->nodes[i].speaker->plan).first_pass_done;
 }
 
 bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip)
 {
-	const struct plan *plan = s->nodes[i].p->plan;
+	const struct plan *plan = s->nodes[i].speaker->plan;
 
 	table_for_each (plan_records(plan), e) {
 		const struct announce_bgp *bgp = &((const struct record *)e->value)->d.bgp;
@@ -52,15 +53,15 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip)
 
 static usec_t delay(struct sim *s)
 {
-	return below(s, 100) ? between(s, 200, 3 * MS) : between(s, 200, 40 * MS);
+	return rand_below(s, 100) ? rand_between(s, 200, 3 * MS) : rand_between(s, 200, 40 * MS);
 }
 
 static void datagram_arrives(struct sim *s, struct event *e)
 {
-	struct speaker_sim *p = s->nodes[e->to].p;
+	struct speaker_sim *p = s->nodes[e->to].speaker;
 	struct ip from = node_ip(e->from);
 
-	if (e->port == BEATS)
+	if (e->port == HEARTBEAT_UDP)
 		health_recv(plan_health(p->plan), e->data.data, e->data.len, NULL, s->now);
 	else
 		swim_recv_packet(p->swim, s->now, &from, PORT, e->data.data, e->data.len);
@@ -74,7 +75,8 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 
 	s->nodes[from].work.packets++;
 	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[port][from][to] ||
-	    below(s, 100) < s->loss || (port == BEATS && s->nodes[to].opt.liveness_port == 0))
+	    rand_below(s, 100) < s->loss ||
+	    (port == HEARTBEAT_UDP && s->nodes[to].opt.heartbeat_port == 0))
 		return;
 	e = packet_add(s, from, to, delay(s), datagram_arrives);
 	if (!e)
@@ -87,25 +89,25 @@ static void datagram_send(struct sim *s, enum port port, unsigned from, const st
 /* Completes a connection. The data is empty after a failure or timeout. */
 static void stream_ends(struct sim *s, struct event *e)
 {
-	struct swim *swim = s->nodes[e->to].p->swim;
+	struct swim *swim = s->nodes[e->to].speaker->swim;
 
-	swim_stream_answered(swim, s->now, e->id, e->data.data, e->data.len, true);
+	swim_stream_response(swim, s->now, e->id, e->data.data, e->data.len, true);
 }
 
 static void request_arrives(struct sim *s, struct event *e)
 {
 	struct gsp_framing framing = {0};
-	struct event *back = packet_add(s, e->to, e->from, delay(s), stream_ends);
+	struct event *response = packet_add(s, e->to, e->from, delay(s), stream_ends);
 	struct buf reply = {0};
 
-	swim_stream_accepted(s->nodes[e->to].p->swim, s->now, &framing, e->data.data, e->data.len,
-			     1, &reply);
-	if (!back) {
+	swim_stream_accepted(s->nodes[e->to].speaker->swim, s->now, &framing, e->data.data,
+			     e->data.len, 1, &reply);
+	if (!response) {
 		buf_fini(&reply);
 		return;
 	}
-	back->id = e->id;
-	back->data = reply;
+	response->id = e->id;
+	response->data = reply;
 }
 
 /* The remote kernel accepts the connection, or refuses it if no speaker is running. */
@@ -117,7 +119,7 @@ static void dial(struct sim *s, unsigned from, struct swim_output *o)
 	e->id = o->id;
 	if (to >= s->n || !nodes_connected(s, from, to) || s->closed[GOSSIP_TCP][from][to])
 		return;
-	if (!s->nodes[to].p) {
+	if (!s->nodes[to].speaker) {
 		packet_add(s, to, from, delay(s), stream_ends)->id = o->id;
 		return;
 	}
@@ -131,19 +133,19 @@ static void echo_arrives(struct sim *s, struct event *e)
 {
 	struct ip from = node_ip(e->from);
 
-	health_echo_reply(plan_health(s->nodes[e->to].p->plan), &from, s->now);
+	health_echo_reply(plan_health(s->nodes[e->to].speaker->plan), &from, s->now);
 }
 
 bool node_recv_arp(const struct sim *s, unsigned i, unsigned ifindex, const void *frame, size_t len,
 		   struct l2_frame *reply)
 {
-	return responder_recv_arp(s->nodes[i].p->responder, ifindex, frame, len, s->now, reply) ==
-	       RESPONDER_ANSWER;
+	return responder_recv_arp(s->nodes[i].speaker->responder, ifindex, frame, len, s->now,
+				  reply) == RESPONDER_REPLY;
 }
 
 void node_frame_arrives(struct sim *s, struct event *e)
 {
-	struct speaker_sim *p = s->nodes[e->to].p;
+	struct speaker_sim *p = s->nodes[e->to].speaker;
 	struct responder_claim claim;
 	struct l2_frame reply;
 
@@ -161,19 +163,19 @@ void node_frame_arrives(struct sim *s, struct event *e)
 	if (node_recv_arp(s, e->to, e->ifindex, e->data.data, e->data.len, &reply))
 		frame_send(s, e->to, reply.ifindex, reply.data, reply.len);
 	while (responder_claim_next(p->responder, &claim))
-		plan_claimed(p->plan, &claim, s->now);
+		plan_handle_claim(p->plan, &claim, s->now);
 }
 
 /* ---- engine output ---- */
 
-static bool gossip_empty(struct sim *s, unsigned i, struct speaker_sim *p)
+static bool drain_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct swim_output o;
 	bool any = false;
 
 	for (; swim_next_output(p->swim, &o); any = true) {
 		if (o.type == SWIM_OUT_PACKET)
-			datagram_send(s, GOSSIP, i, &o.addr, &o.data);
+			datagram_send(s, GOSSIP_UDP, i, &o.addr, &o.data);
 		else if (o.type == SWIM_OUT_DIAL)
 			dial(s, i, &o);
 		else
@@ -188,7 +190,7 @@ static void heartbeat_frame_send(struct sim *s, unsigned i, const struct health_
 	static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 	struct responder_link link;
 
-	for (size_t pos = 0; links_usable_next(s->nodes[i].p->links, &pos, &link);) {
+	for (size_t pos = 0; links_usable_next(s->nodes[i].speaker->links, &pos, &link);) {
 		uint8_t frame[ETHERNET_LEN + HEARTBEAT_MAX];
 		struct wr w = wr_init(frame, sizeof(frame));
 
@@ -202,7 +204,7 @@ static void heartbeat_frame_send(struct sim *s, unsigned i, const struct health_
 	}
 }
 
-static bool health_empty(struct sim *s, unsigned i, struct speaker_sim *p)
+static bool drain_health(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct health *h = plan_health(p->plan);
 	struct health_output o;
@@ -215,13 +217,13 @@ static bool health_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 		unsigned to = node_of(&o.addr);
 
 		if (o.type == HEALTH_OUT_UDP)
-			datagram_send(s, BEATS, i, &o.addr, &o.data);
+			datagram_send(s, HEARTBEAT_UDP, i, &o.addr, &o.data);
 		else if (o.type == HEALTH_OUT_FRAME)
 			heartbeat_frame_send(s, i, &o);
 		else if (o.type == HEALTH_OUT_PING)
 			members_ping(plan_members(p->plan), &o, s->now);
 		else if (o.type == HEALTH_OUT_ECHO && to < s->n && nodes_connected(s, i, to) &&
-			 below(s, 100) >= 2 * s->loss)
+			 rand_below(s, 100) >= 2 * s->loss)
 			packet_add(s, to, i, 2 * delay(s), echo_arrives);
 		buf_fini(&o.data);
 	}
@@ -238,7 +240,7 @@ static void kube_proxy_check(struct sim *s, unsigned i, struct speaker_sim *p)
 	p->kube_proxy_at = s->now + CHECK_INTERVAL;
 }
 
-static void responder_empty(struct sim *s, unsigned i, struct speaker_sim *p)
+static void drain_responder(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	struct responder_probe result;
 	struct responder_group group;
@@ -249,35 +251,35 @@ static void responder_empty(struct sim *s, unsigned i, struct speaker_sim *p)
 	while (responder_output(p->responder, s->now, &frame))
 		frame_send(s, i, frame.ifindex, frame.data, frame.len);
 	while (responder_probe_next(p->responder, &result))
-		plan_probed(p->plan, &result, s->now);
+		plan_handle_probe(p->plan, &result, s->now);
 	if (responder_take_uplink_change(p->responder))
 		plan_uplink_changed(p->plan, s->now);
 }
 
-static void news_say(struct sim *s, unsigned i, struct speaker_sim *p)
+static void outbox_drain(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	struct news news = plan_take_news(p->plan);
+	struct outbox outbox = plan_take_outbox(p->plan);
 
-	for (size_t k = 0; k < news.n; k++) {
-		const struct news_item *item = &news.items[k];
+	for (size_t k = 0; k < outbox.n; k++) {
+		const struct outbox_item *item = &outbox.items[k];
 		struct buf line = {0};
 
-		for (size_t j = 0; item->type == NEWS_LOG && item->pairs[j] && item->pairs[j + 1];
+		for (size_t j = 0; item->type == OUTBOX_LOG && item->pairs[j] && item->pairs[j + 1];
 		     j += 2)
 			buf_printf(&line, " %s=%s", item->pairs[j], item->pairs[j + 1]);
-		if (item->type == NEWS_LOG)
-			say(s, "node%u: %s%s", i, item->text, buf_str(&line));
-		else if (item->type == NEWS_EVENT)
-			say(s, "node%u: Event %s on %s: %s", i, item->reason, item->object,
-			    item->text);
-		if (item->type == NEWS_EVENT && s->told)
-			s->told(s, i, item);
+		if (item->type == OUTBOX_LOG)
+			sim_log(s, "node%u: %s%s", i, item->text, buf_str(&line));
+		else if (item->type == OUTBOX_EVENT)
+			sim_log(s, "node%u: Event %s on %s: %s", i, item->reason, item->object,
+				item->text);
+		if (item->type == OUTBOX_EVENT && s->on_event)
+			s->on_event(s, i, item);
 		buf_fini(&line);
 	}
-	news_fini(&news);
+	outbox_fini(&outbox);
 }
 
-static void bgp_empty(struct speaker_sim *p)
+static void drain_bgp(struct speaker_sim *p)
 {
 	struct bgp_events q = p->router.shared.events;
 
@@ -290,12 +292,12 @@ static void bgp_empty(struct speaker_sim *p)
 
 static void requests_send(struct sim *s, unsigned i, struct speaker_sim *p)
 {
-	struct keep_step step;
+	struct write_request step;
 	const char *key;
 
-	while (keep_next(p->statuses, s->now, &key, &step)) {
+	while (writer_fsm_next(p->status_writer, s->now, &key, &step)) {
 		api_call(s, i, 0, key, &step);
-		keep_step_fini(&step);
+		write_request_fini(&step);
 	}
 }
 
@@ -308,9 +310,9 @@ static usec_t deadline(const struct speaker_sim *p)
 		p->kube_proxy_at,
 		responder_deadline(p->responder),
 		bgp_router_deadline(&p->router),
-		keep_deadline(p->statuses),
+		writer_fsm_deadline(p->status_writer),
 		p->keys_at,
-		p->leave_by ? p->leave_by : USEC_NEVER,
+		p->exit_deadline ? p->exit_deadline : USEC_NEVER,
 	};
 	usec_t first = USEC_NEVER;
 
@@ -322,19 +324,19 @@ static usec_t deadline(const struct speaker_sim *p)
 
 static void keys_mount(struct sim *s, unsigned i)
 {
-	struct speaker_sim *p = s->nodes[i].p;
+	struct speaker_sim *p = s->nodes[i].speaker;
 
 	members_set_keys(plan_members(p->plan), &s->nodes[i].mounted, s->now);
-	p->keys_at = s->now + KEYS_EACH;
+	p->keys_at = s->now + KEY_POLL_INTERVAL;
 }
 
 void node_wake(struct sim *s, unsigned i)
 {
-	struct speaker_sim *p = s->nodes[i].p;
+	struct speaker_sim *p = s->nodes[i].speaker;
 
-	if (!node_runs(s, i))
+	if (!node_is_running(s, i))
 		return;
-	uint64_t updates = plan_figures(p->plan).updates;
+	uint64_t updates = plan_stats(p->plan).updates;
 	unsigned iterations = 0, changes;
 
 	if (p->keys_at <= s->now)
@@ -349,17 +351,17 @@ void node_wake(struct sim *s, unsigned i)
 		if (++iterations > ITERATIONS_MAX)
 			fail(s, "node%u is in a busy loop: its deadline does not advance", i);
 		if (plan_deadline(p->plan) <= s->now)
-			plan_turn(p->plan, s->now);
-		responder_empty(s, i, p);
-		bgp_empty(p);
-		more = gossip_empty(s, i, p);
-		more |= health_empty(s, i, p);
+			plan_tick(p->plan, s->now);
+		drain_responder(s, i, p);
+		drain_bgp(p);
+		more = drain_gossip(s, i, p);
+		more |= drain_health(s, i, p);
 		more |= plan_deadline(p->plan) <= s->now;
 	}
 	requests_send(s, i, p);
-	news_say(s, i, p);
+	outbox_drain(s, i, p);
 	p->full_nodes = plan_wants_full_nodes(p->plan);
-	s->nodes[i].work.plans += plan_figures(p->plan).updates - updates;
+	s->nodes[i].work.plans += plan_stats(p->plan).updates - updates;
 	s->nodes[i].work.wakeups++;
 	changes = plan_take_changes(p->plan);
 	if (changes & PLAN_LABELS)
@@ -367,7 +369,7 @@ void node_wake(struct sim *s, unsigned i)
 	if (changes & PLAN_NODES)
 		api_relist_nodes(s, i);
 	p->due = deadline(p);
-	if (s->nodes[i].leaving && (plan_has_left(p->plan) || p->leave_by <= s->now))
+	if (s->nodes[i].terminating && (plan_can_exit(p->plan) || p->exit_deadline <= s->now))
 		node_crash(s, i);
 }
 
@@ -389,17 +391,17 @@ static void on_status(void *user, const char *key)
 {
 	struct speaker_sim *p = user;
 
-	keep_touch(p->statuses, key, p->sim->now);
+	writer_fsm_enqueue(p->status_writer, key, p->sim->now);
 }
 
 static uint64_t cache_position(void *user, enum api_kind kind)
 {
-	return ((const struct speaker_sim *)user)->station->delivered[kind];
+	return ((const struct speaker_sim *)user)->host->delivered[kind];
 }
 
 static void links_sync(struct sim *s, unsigned i)
 {
-	struct speaker_sim *p = s->nodes[i].p;
+	struct speaker_sim *p = s->nodes[i].speaker;
 	struct responder_link usable;
 	struct nl_event link, address;
 
@@ -422,24 +424,24 @@ void node_links_changed(struct sim *s, struct event *e)
 	links_sync(s, e->to);
 }
 
-static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
+static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 {
 	struct plan_spec plan = {
 		.opt = &n->opt,
 		.links = p->links,
 		.responder = p->responder,
 		.router = &p->router,
-		.gossips = true,
+		.await_gossip = true,
 		.random = &s->random,
-		.touch_status = on_status,
+		.enqueue_status = on_status,
 		.cache_position = cache_position,
 		.user = p,
 	};
-	const struct world_want wants[] = {
+	const struct cache_subscription wants[] = {
 		{API_SERVICE},
 		{API_ENDPOINTSLICE},
 		{API_NODE, .only = n->name},
-		{API_NODE, .except = n->name, .bare = true},
+		{API_NODE, .except = n->name, .no_metadata = true},
 		{API_POD},
 		{API_IPADDRESSPOOL},
 		{API_L2ADVERTISEMENT},
@@ -453,20 +455,20 @@ static void plan_begin(struct sim *s, struct station *n, struct speaker_sim *p)
 		{API_SERVICEL2STATUS, .optional = true},
 		{API_SERVICEBGPSTATUS, .optional = true},
 	};
-	struct world_spec world = {wants, ARRAY_SIZE(wants), false, on_change, on_synced, p};
+	struct cache_spec cache = {wants, ARRAY_SIZE(wants), false, on_change, on_synced, p};
 
 	p->plan = plan_new(&plan);
-	p->world = world_new(&world);
-	plan_set_world(p->plan, p->world);
+	p->cache = cache_new(&cache);
+	plan_set_cache(p->plan, p->cache);
 	/* The BGP sessions are not simulated. This peer's counts as established if it exists. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);
-	struct keep_spec statuses = plan_status_spec(p->plan);
+	struct writer_spec statuses = plan_status_spec(p->plan);
 
-	p->statuses = keep_new(&statuses, &s->random);
+	p->status_writer = writer_fsm_new(&statuses, &s->random);
 }
 
-static void gossip_begin(struct sim *s, unsigned i, struct speaker_sim *p)
+static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 {
 	const struct options *opt = &s->nodes[i].opt;
 	struct members *m = plan_members(p->plan);
@@ -479,8 +481,8 @@ static void gossip_begin(struct sim *s, unsigned i, struct speaker_sim *p)
 	gossip.compression = false;
 	gossip.keyring = *members_keyring(m);
 	p->swim = swim_new(&gossip, &s->random, s->now);
-	members_begin(m, p->swim, &gossip.addr, PORT, s->now);
-	if (opt->liveness_port)
+	members_start(m, p->swim, &gossip.addr, PORT, s->now);
+	if (opt->heartbeat_port)
 		members_enable_heartbeats(m, s->now);
 }
 
@@ -488,122 +490,122 @@ static void gossip_begin(struct sim *s, unsigned i, struct speaker_sim *p)
 
 #define RESTORE_AFTER S /* without a list from the API server */
 
-static void knowledge_keep(struct sim *s, struct station *n)
+static void save_snapshot(struct sim *s, struct host *n)
 {
-	const struct world *world = n->p->world;
+	const struct cache *cache = n->speaker->cache;
 	struct snapshot_writer w;
 	const void *obj;
 
 	if (n->off || n->deleted)
-		buf_clear(&n->kept);
-	if (n->off || n->deleted || !world_is_synced(world))
+		buf_clear(&n->snapshot);
+	if (n->off || n->deleted || !cache_is_synced(cache))
 		return;
-	buf_clear(&n->kept);
+	buf_clear(&n->snapshot);
 	snapshot_begin(&w, &(struct snapshot_id){"boot", n->name},
-		       members_keyring(plan_members(n->p->plan)), &s->random, &n->kept);
+		       members_keyring(plan_members(n->speaker->plan)), &s->random, &n->snapshot);
 	for (int k = 0; k < API_KIND_COUNT; k++)
 		for (size_t pos = 0;
 		     k != API_SERVICEBGPSTATUS &&
-		     (obj = kube_store_next(world_store(world, (enum api_kind)k), &pos, NULL));)
-			snapshot_add(&w, obj, &n->kept);
-	snapshot_end(&w, &n->kept);
+		     (obj = kube_store_next(cache_store(cache, (enum api_kind)k), &pos, NULL));)
+			snapshot_add(&w, obj, &n->snapshot);
+	snapshot_end(&w, &n->snapshot);
 	snapshot_writer_fini(&w);
 }
 
-static void knowledge_restore(struct sim *s, struct event *e)
+static void restore_snapshot(struct sim *s, struct event *e)
 {
-	const struct station *n = &s->nodes[e->to];
+	const struct host *n = &s->nodes[e->to];
 	const struct snapshot_id id = {"boot", n->name};
-	struct world *world = n->p->world;
+	struct cache *cache = n->speaker->cache;
 	struct snapshot file = {0};
 	struct err err;
 
-	if (!n->cut || world_is_synced(world))
+	if (!n->api_unreachable || cache_is_synced(cache))
 		return;
-	if (!snapshot_read(n->kept.data, n->kept.len, &id,
-			   members_keyring(plan_members(n->p->plan)), &file, &err))
+	if (!snapshot_read(n->snapshot.data, n->snapshot.len, &id,
+			   members_keyring(plan_members(n->speaker->plan)), &file, &err))
 		fail(s, "node%u failed to read its snapshot: %s", e->to, err.msg);
-	say(s, "node%u: restoring from the snapshot", e->to);
+	sim_log(s, "node%u: restoring from the snapshot", e->to);
 	for (size_t i = 0; i < file.n; i++) {
-		world_put(world, file.objects[i]);
+		cache_put(cache, file.objects[i]);
 		file.objects[i] = NULL;
 	}
-	world_set_restored(world);
+	cache_set_restored(cache);
 	snapshot_fini(&file);
 }
 
 /* ---- lifecycle ---- */
 
-static void version_swap(struct station *n)
+static void version_swap(struct host *n)
 {
-	n->opt.liveness_port = n->opt.liveness_port ? 0 : HEARTBEATS;
-	n->swaps = false;
+	n->opt.heartbeat_port = n->opt.heartbeat_port ? 0 : SIM_HEARTBEAT_PORT;
+	n->switch_version = false;
 }
 
 void node_start(struct sim *s, unsigned i)
 {
 	struct responder_options responder = {RESPONDER_REFRESH, 0, &s->random};
 	struct speaker_sim *p = xcalloc(1, sizeof(*p));
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 	struct event *e;
 
-	say(s, "node%u: the speaker starts", i);
-	if (n->swaps)
+	sim_log(s, "node%u: the speaker starts", i);
+	if (n->switch_version)
 		version_swap(n);
 	if (n->deleted) {
 		n->deleted = false; /* a replacement Pod */
 		speaker_pod_put(s, i);
 	}
 	n->start_at = USEC_NEVER;
-	n->p = p;
-	n->life++;
-	n->leaving = false;
+	n->speaker = p;
+	n->incarnation++;
+	n->terminating = false;
 	n->started = s->now;
-	n->runs_again = 0;
-	memset(n->listed, 0, sizeof(n->listed));
+	n->stalled_until = 0;
+	memset(n->last_event_at, 0, sizeof(n->last_event_at));
 	memset(n->delivered, 0, sizeof(n->delivered));
 	p->sim = s;
-	p->station = n;
+	p->host = n;
 	p->responder = responder_new(&responder);
 	p->links = links_new(NULL, NULL);
 	bgp_router_init(&p->router, &s->random, n->name, true);
-	plan_begin(s, n, p);
+	setup_plan(s, n, p);
 	links_sync(s, i);
 	label_watches_set(s, i, plan_label_keys(p->plan));
-	gossip_begin(s, i, p);
-	if (!n->cut)
+	setup_gossip(s, i, p);
+	if (!n->api_unreachable)
 		api_list(s, i);
-	e = event_add(s, s->now + RESTORE_AFTER, knowledge_restore);
+	e = event_add(s, s->now + RESTORE_AFTER, restore_snapshot);
 	e->to = i;
-	e->life = n->life;
+	e->incarnation = n->incarnation;
 	node_wake(s, i);
 }
 
-void station_hang(struct sim *s, unsigned i, usec_t at_most)
+void process_stall(struct sim *s, unsigned i, usec_t at_most)
 {
-	struct station *n = &s->nodes[i];
-	usec_t until = s->now + between(s, 50 * MS, at_most);
+	struct host *n = &s->nodes[i];
+	usec_t until = s->now + rand_between(s, 50 * MS, at_most);
 
 	/* Shortening a stall would let new events overtake the deferred ones. */
-	if (until < n->runs_again)
+	if (until < n->stalled_until)
 		return;
-	n->runs_again = until;
-	say(s, "%s: the process stalls for %.2f s", n->name, (double)(until - s->now) / 1e6);
+	n->stalled_until = until;
+	sim_log(s, "%s: the process stalls for %.2f s", n->name, (double)(until - s->now) / 1e6);
 }
 
 void node_crash(struct sim *s, unsigned i)
 {
-	struct speaker_sim *p = s->nodes[i].p;
+	struct speaker_sim *p = s->nodes[i].speaker;
 
 	if (!p)
 		return;
-	say(s, "node%u: the speaker exits", i);
-	knowledge_keep(s, &s->nodes[i]);
-	s->nodes[i].p = NULL;
-	s->nodes[i].start_at = s->now + between(s, 300 * MS, 5 * S);
-	keep_free(p->statuses);
+	sim_log(s, "node%u: the speaker exits", i);
+	save_snapshot(s, &s->nodes[i]);
+	s->nodes[i].speaker = NULL;
+	s->nodes[i].start_at = s->now + rand_between(s, 300 * MS, 5 * S);
+	writer_fsm_free(p->status_writer);
 	plan_free(p->plan);
-	world_free(p->world);
+	cache_free(p->cache);
 	bgp_router_fini(&p->router);
 	swim_free(p->swim);
 	links_free(p->links);
@@ -615,28 +617,28 @@ void node_crash(struct sim *s, unsigned i)
 static void sigterm_arrives(struct sim *s, struct event *e)
 {
 	unsigned i = e->to;
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
-	if (n->leaving)
+	if (n->terminating)
 		return;
-	say(s, "node%u: SIGTERM", i);
-	n->leaving = true;
-	n->p->leave_by = s->now + LEAVE_MAX;
-	plan_leave(n->p->plan, s->now);
+	sim_log(s, "node%u: SIGTERM", i);
+	n->terminating = true;
+	n->speaker->exit_deadline = s->now + LEAVE_MAX;
+	plan_shutdown(n->speaker->plan, s->now);
 }
 
-void node_leave(struct sim *s, unsigned i, bool deleted)
+void node_terminate(struct sim *s, unsigned i, bool deleted)
 {
 	struct event *e;
 
-	if (!node_runs(s, i) || s->nodes[i].leaving)
+	if (!node_is_running(s, i) || s->nodes[i].terminating)
 		return;
 	s->nodes[i].deleted = deleted;
 	if (deleted)
 		speaker_pod_put(s, i);
-	e = event_add(s, s->now + between(s, 0, 100 * MS), sigterm_arrives);
+	e = event_add(s, s->now + rand_between(s, 0, 100 * MS), sigterm_arrives);
 	e->to = i;
-	e->life = s->nodes[i].life;
+	e->incarnation = s->nodes[i].incarnation;
 }
 
 static const char *no_environment(const char *name)
@@ -647,7 +649,7 @@ static const char *no_environment(const char *name)
 
 void node_init(struct sim *s, unsigned i, bool heartbeats)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 	char *args[] = {
 		"speaker",
 		xasprintf("--node-name=node%u", i),

@@ -17,61 +17,61 @@ struct operator_sim {
 	struct sim *sim;
 	unsigned i;
 	struct kube_elect *elect;
-	uint32_t asked;  /* of the last Lease request */
-	usec_t leave_at; /* 0: not terminating */
+	uint32_t request_id; /* of the last Lease request */
+	usec_t sigterm_at;   /* 0: not terminating */
 	usec_t due;
 	/* leader only */
 	struct reconcile *reconcile;
-	struct world *world;
-	struct keep *keeps[RECONCILE_KEPT_COUNT];
+	struct cache *cache;
+	struct writer_fsm *writers[RECONCILE_TARGET_COUNT];
 };
 
-struct world *operator_world(struct operator_sim *op)
+struct cache *operator_cache(struct operator_sim *op)
 {
-	return op->world;
+	return op->cache;
 }
 
-struct keep *operator_keeper(struct operator_sim *op, unsigned keeper)
+struct writer_fsm *operator_writer(struct operator_sim *op, unsigned writer)
 {
-	return op->keeps[keeper];
+	return op->writers[writer];
 }
 
-bool operator_leads(const struct sim *s, unsigned i)
+bool operator_is_leader(const struct sim *s, unsigned i)
 {
 	const struct operator_sim *op = s->nodes[i].op;
 
-	return op && op->world && kube_elect_is_held(op->elect, s->now);
+	return op && op->cache && kube_elect_is_held(op->elect, s->now);
 }
 
 /* ---- the Lease ---- */
 
-static void lease_answered(struct sim *s, struct event *e)
+static void lease_response_arrives(struct sim *s, struct event *e)
 {
 	struct operator_sim *op = s->nodes[e->to].op;
 
-	if (e->id == op->asked)
+	if (e->id == op->request_id)
 		kube_elect_recv(op->elect, s->now, (int)e->from, e->json);
 }
 
 /* A watch reports that the Lease was released. */
 static void lease_is_free(struct sim *s, struct event *e)
 {
-	kube_elect_hint_free(s->nodes[e->to].op->elect, s->now, e->json);
+	kube_elect_notify_released(s->nodes[e->to].op->elect, s->now, e->json);
 }
 
-static void lease_tell(struct sim *s)
+static void lease_notify(struct sim *s)
 {
 	if (kube_json_str(kube_json_get(s->lease, "spec"), "holderIdentity")[0])
 		return;
-	for (unsigned i = NODES_MAX; i < STATIONS; i++) {
-		const struct station *n = &s->nodes[i];
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		const struct host *n = &s->nodes[i];
 		struct event *e;
 
-		if (!n->op || n->cut)
+		if (!n->op || n->api_unreachable)
 			continue;
-		e = event_add(s, s->now + between(s, MS, 100 * MS), lease_is_free);
+		e = event_add(s, s->now + rand_between(s, MS, 100 * MS), lease_is_free);
 		e->to = i;
-		e->life = n->life;
+		e->incarnation = n->incarnation;
 		e->json = json_object_get(s->lease);
 	}
 }
@@ -88,48 +88,48 @@ static unsigned lease_write(struct sim *s, struct json_object *wanted)
 			       json_object_new_string(version));
 	json_object_put(s->lease);
 	s->lease = json_object_get(wanted);
-	lease_tell(s);
+	lease_notify(s);
 	return 200;
 }
 
 /* The request takes effect even if its sender has exited. */
 static void lease_arrives(struct sim *s, struct event *e)
 {
-	const struct station *n = &s->nodes[e->to];
+	const struct host *n = &s->nodes[e->to];
 	unsigned status = e->json ? lease_write(s, e->json) : s->lease ? 200 : 404;
-	struct event *back;
+	struct event *response;
 
-	if (!n->op || n->life != e->from)
+	if (!n->op || n->incarnation != e->from)
 		return;
-	back = event_add(s, s->now + between(s, MS, 20 * MS), lease_answered);
-	back->to = e->to;
-	back->life = n->life;
-	back->id = e->id;
-	back->from = status;
-	back->json = status == 200 ? json_object_get(s->lease) : NULL;
+	response = event_add(s, s->now + rand_between(s, MS, 20 * MS), lease_response_arrives);
+	response->to = e->to;
+	response->incarnation = n->incarnation;
+	response->id = e->id;
+	response->from = status;
+	response->json = status == 200 ? json_object_get(s->lease) : NULL;
 }
 
-static void lease_ask(struct sim *s, const struct operator_sim *op, const char *body)
+static void lease_request(struct sim *s, const struct operator_sim *op, const char *body)
 {
-	const struct station *n = &s->nodes[op->i];
+	const struct host *n = &s->nodes[op->i];
 	struct event *e;
 
-	if (n->cut)
+	if (n->api_unreachable)
 		return; /* The elector times out. */
-	e = event_add(s, s->now + between(s, MS, 20 * MS), lease_arrives);
+	e = event_add(s, s->now + rand_between(s, MS, 20 * MS), lease_arrives);
 	e->to = op->i;
-	e->from = n->life;
-	e->id = op->asked;
+	e->from = n->incarnation;
+	e->id = op->request_id;
 	e->json = body ? json_tokener_parse(body) : NULL;
 }
 
 /* ---- leadership ---- */
 
-static void on_touch(void *user, enum reconcile_kept what, const char *key)
+static void on_enqueue(void *user, enum reconcile_target what, const char *key)
 {
 	struct operator_sim *op = user;
 
-	keep_touch(op->keeps[what], key, op->sim->now);
+	writer_fsm_enqueue(op->writers[what], key, op->sim->now);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
@@ -155,13 +155,13 @@ static bool may_write(void *user)
 }
 
 /* Loads the ConfigMap with the IPs of deleted Services. */
-static void memory_read(struct sim *s, struct operator_sim *op)
+static void load_history(struct sim *s, struct operator_sim *op)
 {
-	struct json_object *map = api_get(s, API_CONFIGMAP, NS "/" RECONCILE_MEMORY_NAME);
-	struct kube_result answer = {
+	struct json_object *map = api_get(s, API_CONFIGMAP, NS "/" RECONCILE_HISTORY_NAME);
+	struct kube_result result = {
 		.ok = map != NULL, .status = map ? 200 : 404, .message = "", .body = map};
 
-	reconcile_remembered(op->reconcile, &answer, s->now, DAY + s->now);
+	reconcile_history_loaded(op->reconcile, &result, s->now, DAY + s->now);
 }
 
 static void term_begin(struct sim *s, struct operator_sim *op)
@@ -169,101 +169,103 @@ static void term_begin(struct sim *s, struct operator_sim *op)
 	struct reconcile_spec spec = {
 		.ns = NS,
 		.pod_name = s->nodes[op->i].name,
-		.services = {.remember = true, .explain = true, .lb_class = ""},
-		.touch = on_touch,
+		.services = {.reuse_released_ips = true, .explain = true, .lb_class = ""},
+		.enqueue = on_enqueue,
 		.user = op,
 	};
-	struct world_want wants[RECONCILE_WANTS_MAX];
+	struct cache_subscription wants[RECONCILE_KINDS_MAX];
 
-	say(s, "%s started leading", s->nodes[op->i].name);
+	sim_log(s, "%s started leading", s->nodes[op->i].name);
 	s->nodes[op->i].term++;
 	op->reconcile = reconcile_new(&spec);
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
-		struct keep_spec keep = reconcile_keep_spec(op->reconcile, (enum reconcile_kept)i);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
+		struct writer_spec writer_options =
+			reconcile_writer_spec(op->reconcile, (enum reconcile_target)i);
 
-		keep.may_write = may_write;
-		keep.may_write_user = op;
-		op->keeps[i] = keep_new(&keep, &s->random);
+		writer_options.may_write = may_write;
+		writer_options.may_write_user = op;
+		op->writers[i] = writer_fsm_new(&writer_options, &s->random);
 	}
-	op->world = world_new(&(struct world_spec){wants, reconcile_wants(op->reconcile, wants),
-						   false, on_change, on_synced, op});
-	reconcile_set_world(op->reconcile, op->world);
-	memory_read(s, op);
-	memset(s->nodes[op->i].listed, 0, sizeof(s->nodes[op->i].listed));
-	if (!s->nodes[op->i].cut)
+	op->cache =
+		cache_new(&(struct cache_spec){wants, reconcile_watched_kinds(op->reconcile, wants),
+					       false, on_change, on_synced, op});
+	reconcile_set_cache(op->reconcile, op->cache);
+	load_history(s, op);
+	memset(s->nodes[op->i].last_event_at, 0, sizeof(s->nodes[op->i].last_event_at));
+	if (!s->nodes[op->i].api_unreachable)
 		api_list(s, op->i);
 }
 
 static void term_end(struct sim *s, struct operator_sim *op)
 {
-	if (!op->world)
+	if (!op->cache)
 		return;
-	say(s, "%s stopped leading", s->nodes[op->i].name);
+	sim_log(s, "%s stopped leading", s->nodes[op->i].name);
 	s->nodes[op->i].term++;
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)
-		op->keeps[i] = keep_free(op->keeps[i]);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
+		op->writers[i] = writer_fsm_free(op->writers[i]);
 	op->reconcile = reconcile_free(op->reconcile);
-	op->world = world_free(op->world);
+	op->cache = cache_free(op->cache);
 }
 
-static void news_say(struct sim *s, struct operator_sim *op)
+static void outbox_drain(struct sim *s, struct operator_sim *op)
 {
-	struct news news = reconcile_take_news(op->reconcile);
+	struct outbox outbox = reconcile_take_outbox(op->reconcile);
 
-	for (size_t k = 0; k < news.n; k++) {
-		const struct news_item *item = &news.items[k];
+	for (size_t k = 0; k < outbox.n; k++) {
+		const struct outbox_item *item = &outbox.items[k];
 
-		if (item->type == NEWS_EVENT)
-			say(s, "%s: Event %s on %s: %s", s->nodes[op->i].name, item->reason,
-			    item->object, item->text);
+		if (item->type == OUTBOX_EVENT)
+			sim_log(s, "%s: Event %s on %s: %s", s->nodes[op->i].name, item->reason,
+				item->object, item->text);
 	}
-	news_fini(&news);
+	outbox_fini(&outbox);
 }
 
 /* ---- a process ---- */
 
 static void requests_send(struct sim *s, struct operator_sim *op)
 {
-	struct keep_step step;
+	struct write_request step;
 	const char *key;
 
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
-		while (keep_next(op->keeps[i], s->now, &key, &step)) {
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
+		while (writer_fsm_next(op->writers[i], s->now, &key, &step)) {
 			api_call(s, op->i, i, key, &step);
-			keep_step_fini(&step);
+			write_request_fini(&step);
 		}
 	}
 }
 
-static void elect_empty(struct sim *s, struct operator_sim *op)
+static void drain_election(struct sim *s, struct operator_sim *op)
 {
-	enum kube_elect_order order;
+	enum kube_elect_action order;
 	const char *body = NULL;
 
 	while ((order = kube_elect_output(op->elect, s->now, DAY + s->now, &body)) !=
-	       KUBE_ELECT_NOTHING) {
-		op->asked++;
+	       KUBE_ELECT_NONE) {
+		op->request_id++;
 		if (order != KUBE_ELECT_STOP)
-			lease_ask(s, op, order == KUBE_ELECT_GET ? NULL : body);
+			lease_request(s, op, order == KUBE_ELECT_GET ? NULL : body);
 	}
-	if (kube_elect_is_leader(op->elect) && !op->world && !op->leave_at)
+	if (kube_elect_is_leader(op->elect) && !op->cache && !op->sigterm_at)
 		term_begin(s, op);
 	else if (!kube_elect_is_leader(op->elect))
 		term_end(s, op);
 }
 
 /* Releases the Lease only after all allocations are written. The history is best effort. */
-static void leave(struct sim *s, struct operator_sim *op)
+static void shutdown_step(struct sim *s, struct operator_sim *op)
 {
-	usec_t since = s->now - op->leave_at;
+	usec_t since = s->now - op->sigterm_at;
 
-	if (op->world && since < STOP_MAX &&
-	    (keep_is_flushing(op->keeps[RECONCILE_SERVICES], s->now) ||
-	     (since < FLUSH_MAX && keep_is_flushing(op->keeps[RECONCILE_MEMORY], s->now))))
+	if (op->cache && since < STOP_MAX &&
+	    (writer_fsm_is_flushing(op->writers[RECONCILE_SERVICES], s->now) ||
+	     (since < FLUSH_MAX && writer_fsm_is_flushing(op->writers[RECONCILE_HISTORY], s->now))))
 		return;
 	if (since < STOP_MAX)
 		kube_elect_release(op->elect, s->now);
-	elect_empty(s, op);
+	drain_election(s, op);
 	if (kube_elect_is_released(op->elect) || since >= STOP_MAX)
 		operator_crash(s, op->i);
 }
@@ -272,10 +274,10 @@ static usec_t deadline(const struct operator_sim *op)
 {
 	usec_t first = kube_elect_deadline(op->elect);
 
-	for (unsigned i = 0; op->world && i < RECONCILE_KEPT_COUNT; i++)
-		if (keep_deadline(op->keeps[i]) < first)
-			first = keep_deadline(op->keeps[i]);
-	if (op->leave_at && op->sim->now + 10 * MS < first)
+	for (unsigned i = 0; op->cache && i < RECONCILE_TARGET_COUNT; i++)
+		if (writer_fsm_deadline(op->writers[i]) < first)
+			first = writer_fsm_deadline(op->writers[i]);
+	if (op->sigterm_at && op->sim->now + 10 * MS < first)
 		first = op->sim->now + 10 * MS;
 	return first;
 }
@@ -284,28 +286,28 @@ void operator_wake(struct sim *s, unsigned i)
 {
 	struct operator_sim *op = s->nodes[i].op;
 
-	if (!op || s->nodes[i].runs_again > s->now)
+	if (!op || s->nodes[i].stalled_until > s->now)
 		return;
 	if (kube_elect_deadline(op->elect) <= s->now)
 		kube_elect_tick(op->elect, s->now);
-	elect_empty(s, op);
-	if (op->world) {
+	drain_election(s, op);
+	if (op->cache) {
 		requests_send(s, op);
-		news_say(s, op);
+		outbox_drain(s, op);
 	}
 	op->due = deadline(op);
-	if (op->leave_at)
-		leave(s, op);
+	if (op->sigterm_at)
+		shutdown_step(s, op);
 }
 
 void operators_tick(struct sim *s)
 {
-	for (unsigned i = NODES_MAX; i < STATIONS; i++) {
-		const struct station *n = &s->nodes[i];
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		const struct host *n = &s->nodes[i];
 
 		if (n->op && n->op->due <= s->now)
 			operator_wake(s, i);
-		else if (!n->op && n->life > 0 && n->start_at <= s->now)
+		else if (!n->op && n->incarnation > 0 && n->start_at <= s->now)
 			operator_start(s, i);
 	}
 }
@@ -314,12 +316,12 @@ usec_t operators_deadline(const struct sim *s)
 {
 	usec_t first = USEC_NEVER;
 
-	for (unsigned i = NODES_MAX; i < STATIONS; i++) {
-		const struct station *n = &s->nodes[i];
-		usec_t due = n->op ? n->op->due : n->life > 0 ? n->start_at : USEC_NEVER;
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		const struct host *n = &s->nodes[i];
+		usec_t due = n->op ? n->op->due : n->incarnation > 0 ? n->start_at : USEC_NEVER;
 
-		if (n->op && due < n->runs_again)
-			due = n->runs_again;
+		if (n->op && due < n->stalled_until)
+			due = n->stalled_until;
 		if (due < first)
 			first = due;
 	}
@@ -331,26 +333,26 @@ usec_t operators_deadline(const struct sim *s)
 void operator_start(struct sim *s, unsigned i)
 {
 	struct operator_sim *op = xcalloc(1, sizeof(*op));
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 	char identity[32], former[sizeof(n->name) + 1];
 	struct kube_elect_spec spec = {
 		.ns = NS,
 		.name = "metallb-controller",
 		.identity = identity,
-		.former = former,
+		.predecessor_prefix = former,
 		.duration = KUBE_LEASE_DURATION,
 		.renew = KUBE_LEASE_RENEW,
 		.retry = KUBE_LEASE_RETRY,
 	};
 	struct err err = {0};
 
-	n->life++;
+	n->incarnation++;
 	snprintf(n->name, sizeof(n->name), "operator%u", i - NODES_MAX);
 	snprintf(former, sizeof(former), "%s_", n->name);
-	snprintf(identity, sizeof(identity), "%s%u", former, n->life);
-	say(s, "%s starts", n->name);
+	snprintf(identity, sizeof(identity), "%s%u", former, n->incarnation);
+	sim_log(s, "%s starts", n->name);
 	n->op = op;
-	n->runs_again = 0;
+	n->stalled_until = 0;
 	op->sim = s;
 	op->i = i;
 	op->elect = kube_elect_new(&spec, &s->random, &err);
@@ -365,26 +367,26 @@ void operator_crash(struct sim *s, unsigned i)
 
 	if (!op)
 		return;
-	say(s, "%s exits", s->nodes[i].name);
+	sim_log(s, "%s exits", s->nodes[i].name);
 	s->nodes[i].op = NULL;
-	s->nodes[i].start_at = s->now + between(s, 300 * MS, 5 * S);
+	s->nodes[i].start_at = s->now + rand_between(s, 300 * MS, 5 * S);
 	term_end(s, op);
 	kube_elect_free(op->elect);
 	free(op);
 }
 
-void operator_leave(struct sim *s, unsigned i)
+void operator_terminate(struct sim *s, unsigned i)
 {
 	struct operator_sim *op = s->nodes[i].op;
 
-	if (!op || op->leave_at || s->nodes[i].runs_again > s->now)
+	if (!op || op->sigterm_at || s->nodes[i].stalled_until > s->now)
 		return;
-	say(s, "%s: SIGTERM", s->nodes[i].name);
-	op->leave_at = s->now;
-	if (op->world) {
-		reconcile_leave(op->reconcile);
-		keep_flush(op->keeps[RECONCILE_SERVICES]);
-		keep_flush(op->keeps[RECONCILE_MEMORY]);
+	sim_log(s, "%s: SIGTERM", s->nodes[i].name);
+	op->sigterm_at = s->now;
+	if (op->cache) {
+		reconcile_drain(op->reconcile);
+		writer_fsm_flush(op->writers[RECONCILE_SERVICES]);
+		writer_fsm_flush(op->writers[RECONCILE_HISTORY]);
 	}
 	operator_wake(s, i);
 }

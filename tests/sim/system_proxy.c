@@ -71,14 +71,14 @@ void proxies_notify(struct sim *s)
 	s->rules_valid = false;
 	for (unsigned i = 0; i < s->n; i++)
 		if (s->nodes[i].proxy.sync_at == USEC_NEVER)
-			s->nodes[i].proxy.sync_at = s->now + between(s, 0, LAG_MAX);
+			s->nodes[i].proxy.sync_at = s->now + rand_between(s, 0, LAG_MAX);
 }
 
 void proxy_tick(struct sim *s, unsigned i)
 {
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
-	if (n->proxy.sync_at > s->now || n->proxy.stopped || n->off || n->cut)
+	if (n->proxy.sync_at > s->now || n->proxy.stopped || n->off || n->api_unreachable)
 		return;
 	n->proxy.rules = *current_rules(s);
 	n->proxy.synced = true;
@@ -89,20 +89,20 @@ void proxy_start(struct sim *s, unsigned i, usec_t delay)
 {
 	struct sim_proxy *proxy = &s->nodes[i].proxy;
 
-	say(s, "node%u: kube-proxy starts", i);
+	sim_log(s, "node%u: kube-proxy starts", i);
 	proxy->stopped = proxy->synced = false;
 	proxy->sync_at = s->now + delay;
 }
 
 void proxy_stop(struct sim *s, unsigned i)
 {
-	say(s, "node%u: kube-proxy stops", i);
+	sim_log(s, "node%u: kube-proxy stops", i);
 	s->nodes[i].proxy.stopped = true;
 }
 
 void proxy_flush(struct sim *s, unsigned i)
 {
-	say(s, "node%u: the kube-proxy rules are deleted", i);
+	sim_log(s, "node%u: the kube-proxy rules are deleted", i);
 	s->nodes[i].proxy.rules.n = 0;
 	s->nodes[i].proxy.sync_at = s->now + SYNC_PERIOD;
 }
@@ -154,7 +154,7 @@ enum syn_result proxy_probe(struct sim *s, unsigned i, const struct ip *vip, uns
 	if (!rule)
 		return SYN_NO_RULE;
 	if (!rule_endpoints(rule, i) || rule->source_ranges || app->blocks_probes ||
-	    !pod_is_reachable(s, rule, i, one_of(s, rule_endpoints(rule, i))))
+	    !pod_is_reachable(s, rule, i, rand_member(s, rule_endpoints(rule, i))))
 		return SYN_DROPPED;
 	return app->down ? SYN_RESET : SYN_ACCEPTED;
 }

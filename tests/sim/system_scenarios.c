@@ -24,12 +24,12 @@ static void api_server_stop(struct trial *t)
 {
 	t->s.api_down = true;
 	for (unsigned i = 0; i < t->s.n; i++)
-		api_set_cut(&t->s, i, true);
+		api_set_unreachable(&t->s, i, true);
 }
 
 static void advertisement_set(struct trial *t, const char *spec)
 {
-	say(&t->s, "L2Advertisement: %s", spec);
+	sim_log(&t->s, "L2Advertisement: %s", spec);
 	api_mergef(&t->s, API_L2ADVERTISEMENT, NS "/all", "{'spec':{%s}}", spec);
 }
 
@@ -88,7 +88,7 @@ static void pod_network_remote(struct trial *t)
 		trial_put_endpoints(t, k);
 	}
 	trial_observe(t, 5 * S);
-	say(&t->s, "node%u: remote pods are unreachable", t->victim);
+	sim_log(&t->s, "node%u: remote pods are unreachable", t->victim);
 	t->s.nodes[t->victim].pod_network = PODS_LOCAL_ONLY;
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
@@ -118,8 +118,8 @@ static void rules_flushed(struct trial *t)
 static void pods_replace(struct trial *t)
 {
 	t->may_withdraw = 1u << t->victim;
-	expect_served(t, between(&t->s, 0, BRIEFLY));
-	say(&t->s, "the pods of s%u are replaced", SVC_MAIN);
+	expect_served(t, rand_between(&t->s, 0, BRIEFLY));
+	sim_log(&t->s, "the pods of s%u are replaced", SVC_MAIN);
 	t->services[SVC_MAIN].generation++;
 	trial_put_endpoints(t, SVC_MAIN);
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
@@ -133,14 +133,14 @@ static void proxy_dead(struct trial *t)
 
 static void api_cut(struct trial *t)
 {
-	api_set_cut(&t->s, t->victim, true);
+	api_set_unreachable(&t->s, t->victim, true);
 	pods_replace(t);
 	expect_served(t, 40 * S);
 
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 
 	for (unsigned i = 0; i < t->s.n; i++)
-		if (member_list_read(t->s.nodes[i].p->plan, a, t->s.now).isolated !=
+		if (member_list_read(t->s.nodes[i].speaker->plan, a, t->s.now).isolated !=
 		    (i == t->victim))
 			fail(&t->s, "node%u: only a stale cache must disable the bypass", i);
 }
@@ -148,7 +148,7 @@ static void api_cut(struct trial *t)
 static void reboot(struct trial *t)
 {
 	node_power(&t->s, t->victim, false);
-	expect_recovery(t, POWER_GOAL, between(&t->s, 5 * S, BRIEFLY));
+	expect_recovery(t, POWER_GOAL, rand_between(&t->s, 5 * S, BRIEFLY));
 	trial_pin(t);
 	node_power(&t->s, t->victim, true);
 	t->forbidden = 1u << t->victim;
@@ -201,7 +201,7 @@ static void black_hole(struct trial *t)
 
 static void peer_link_fails(struct trial *t, enum nic_state state)
 {
-	t->victim = one_of(&t->s, all_but_victim(t));
+	t->victim = rand_member(&t->s, all_but_victim(t));
 	cluster_nic_set(&t->s, t->victim, state);
 	expect_recovery(t, DATA_PATH_GOAL, PAST_NOTREADY);
 }
@@ -218,7 +218,7 @@ static void peer_black_hole(struct trial *t)
 
 static void peer_ip_change(struct trial *t)
 {
-	t->victim = one_of(&t->s, all_but_victim(t));
+	t->victim = rand_member(&t->s, all_but_victim(t));
 	node_set_ip_lost(&t->s, t->victim, true);
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
@@ -229,10 +229,10 @@ static void isolation_heals(struct trial *t)
 	struct sim *s = &t->s;
 
 	cluster_nic_set(s, t->victim, NIC_BLACK_HOLE);
-	expect_recovery(t, LINK_GOAL, between(s, 2 * S, PAST_NOTREADY));
+	expect_recovery(t, LINK_GOAL, rand_between(s, 2 * S, PAST_NOTREADY));
 	trial_pin(t);
 	cluster_nic_set(s, t->victim, NIC_UP);
-	run(s, 4 * S);
+	sim_run(s, 4 * S);
 	for (size_t k = 0; k < s->n_client; k++)
 		s->client[k].history = 0;
 	expect_served(t, BRIEFLY);
@@ -246,7 +246,7 @@ static void heartbeats_blocked(struct trial *t)
 	trial_unpin(t);
 	s->drops_heartbeat_frames = true;
 	for (unsigned i = 0; i < s->n; i++)
-		s->closed[BEATS][i][t->victim] = true;
+		s->closed[HEARTBEAT_UDP][i][t->victim] = true;
 	trial_observe(t, 4 * S);
 	expect_served(t, BRIEFLY);
 }
@@ -259,12 +259,12 @@ static void ports_closed(struct trial *t)
 	expect_served(t, 150 * S);
 }
 
-static void speaker_await(struct trial *t, unsigned i, unsigned old_life)
+static void speaker_await(struct trial *t, unsigned i, unsigned old_incarnation)
 {
-	const struct station *n = &t->s.nodes[i];
+	const struct host *n = &t->s.nodes[i];
 	usec_t deadline = t->s.now + 30 * S;
 
-	while (n->life == old_life || !n->ready || !node_has_planned(&t->s, i)) {
+	while (n->incarnation == old_incarnation || !n->ready || !node_has_planned(&t->s, i)) {
 		if (t->s.now > deadline)
 			fail(&t->s, "the new speaker of node%u did not become Ready", i);
 		trial_observe(t, 100 * MS);
@@ -276,8 +276,8 @@ static void restart_speakers(struct trial *t)
 	for (unsigned k = 0; k < t->s.n; k++) {
 		unsigned i = (t->victim + k) % t->s.n;
 
-		node_leave(&t->s, i, true);
-		speaker_await(t, i, t->s.nodes[i].life);
+		node_terminate(&t->s, i, true);
+		speaker_await(t, i, t->s.nodes[i].incarnation);
 	}
 }
 
@@ -285,8 +285,8 @@ static void restart_proxies(struct trial *t)
 {
 	for (unsigned i = 0; i < t->s.n; i++) {
 		proxy_stop(&t->s, i);
-		expect_served(t, between(&t->s, S, BRIEFLY));
-		proxy_start(&t->s, i, between(&t->s, 0, 2 * S));
+		expect_served(t, rand_between(&t->s, S, BRIEFLY));
+		proxy_start(&t->s, i, rand_between(&t->s, 0, 2 * S));
 		expect_served(t, 2 * S);
 	}
 }
@@ -295,7 +295,7 @@ static void restart_kubelets(struct trial *t)
 {
 	for (unsigned i = 0; i < t->s.n; i++) {
 		kubelet_set_dead(&t->s, i, true);
-		expect_served(t, between(&t->s, S, BRIEFLY));
+		expect_served(t, rand_between(&t->s, S, BRIEFLY));
 		kubelet_set_dead(&t->s, i, false);
 	}
 }
@@ -307,8 +307,8 @@ static void api_outage(struct trial *t)
 	expect_served(t, PAST_NOTREADY);
 	t->s.api_down = false;
 	for (unsigned i = 0; i < t->s.n; i++) {
-		api_set_cut(&t->s, i, false);
-		expect_served(t, between(&t->s, 0, 6 * S));
+		api_set_unreachable(&t->s, i, false);
+		expect_served(t, rand_between(&t->s, 0, 6 * S));
 	}
 }
 
@@ -325,7 +325,7 @@ static void application_down(struct trial *t)
 		struct application *app = &t->s.apps[t->services[k].vip.b[3]];
 
 		app->down = true;
-		app->drops_from = below(&t->s, 2) ? ~0u : 0; /* Timeouts or resets. */
+		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0; /* Timeouts or resets. */
 		t->services[k].unservable = true;
 	}
 	expect_served(t, 30 * S);
@@ -348,11 +348,11 @@ static void source_ranges(struct trial *t)
 static void pod_churn(struct trial *t)
 {
 	for (unsigned round = 0; round < 10; round++) {
-		unsigned k = below(&t->s, SVC_COUNT);
+		unsigned k = rand_below(&t->s, SVC_COUNT);
 
 		t->services[k].generation++;
 		trial_put_endpoints(t, k);
-		trial_observe(t, between(&t->s, S, 4 * S));
+		trial_observe(t, rand_between(&t->s, S, 4 * S));
 	}
 }
 
@@ -377,7 +377,7 @@ static void tenant_drops(struct trial *t)
 
 	service_ignore(svc);
 	for (size_t k = 0; k < ARRAY_SIZE(targets); k++) {
-		say(&t->s, "the tenant drops traffic from node%u", targets[k]);
+		sim_log(&t->s, "the tenant drops traffic from node%u", targets[k]);
 		t->s.apps[svc->vip.b[3]].drops_from = 1u << targets[k];
 		expect_served(t, 20 * S);
 	}
@@ -400,13 +400,13 @@ static void shared_ip_disjoint(struct trial *t)
 
 static void labels_throttled(struct trial *t)
 {
-	unsigned life = t->s.nodes[t->victim].life;
+	unsigned incarnation = t->s.nodes[t->victim].incarnation;
 
 	t->s.labels_throttled = true;
-	node_leave(&t->s, t->victim, true);
+	node_terminate(&t->s, t->victim, true);
 	trial_observe(t, 30 * S);
 	t->s.labels_throttled = false;
-	speaker_await(t, t->victim, life);
+	speaker_await(t, t->victim, incarnation);
 }
 
 /* All Nodes match. A speaker that elects before it has their labels finds only its own Node. */
@@ -432,7 +432,7 @@ static void reelect_with(struct trial *t, const char *annotation)
 static void reelect_after_future(struct trial *t)
 {
 	reelect_with(t, ",'metallb.io/re-elect':'2026-01-01T20:00:00Z'");
-	if (below(&t->s, 2))
+	if (rand_below(&t->s, 2))
 		trial_put_service(t, SVC_MAIN, "", "");
 	reelect_with(t, ",'metallb.io/re-elect':'2026-01-01T12:00:00Z'");
 }
@@ -441,7 +441,7 @@ static void reelect_after_future(struct trial *t)
 
 static void pod_network_most(struct trial *t)
 {
-	unsigned healthy = one_of(&t->s, all_but_victim(t));
+	unsigned healthy = rand_member(&t->s, all_but_victim(t));
 
 	trial_unpin(t);
 	t->may_withdraw = ~(1u << healthy);
@@ -461,7 +461,7 @@ static void pod_network_during_upgrade(struct trial *t)
 	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
 	expect_recovery(t, DATA_PATH_GOAL, 5 * S);
 	for (unsigned i = 0; i < t->s.n; i++) {
-		node_leave(&t->s, i, true);
+		node_terminate(&t->s, i, true);
 		expect_served(t, 20 * S);
 	}
 }
@@ -497,10 +497,10 @@ static void runtime_dead_during_upgrade(struct trial *t)
 	for (unsigned k = 1; k < t->s.n; k++) {
 		unsigned i = (t->victim + k) % t->s.n;
 
-		run(&t->s, 5 * S);
-		node_leave(&t->s, i, true);
+		sim_run(&t->s, 5 * S);
+		node_terminate(&t->s, i, true);
 	}
-	run(&t->s, 8 * S);
+	sim_run(&t->s, 8 * S);
 	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }

@@ -20,42 +20,42 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
-#define SERVICES  5
-#define ADDRESSES (SERVICES + 1) /* s0 has a second IP from another pool. */
-#define OTHER     256            /* index of 192.0.3.1 */
-#define FAULTS    7
-#define START     (10 * S) /* time for all speakers to start */
-#define LOOK_EACH (20 * MS)
-#define QUIET     (20 * S)
+#define SERVICES        5
+#define ADDRESSES       (SERVICES + 1) /* s0 has a second IP from another pool. */
+#define SECOND_IP       256            /* index of 192.0.3.1 */
+#define FAULTS          7
+#define START           (10 * S) /* time for all speakers to start */
+#define SAMPLE_INTERVAL (20 * MS)
+#define QUIET           (20 * S)
 /* Maximum time after the last fault during which a VIP may have no owner or several. */
-#define WRONG_MAX (4 * S)
+#define VIOLATION_MAX (4 * S)
 /* Bounds for a single fault, including network latency. */
-#define DEAD_MAX     (650 * MS)
+#define FAILOVER_MAX (650 * MS)
 #define HANDOVER_MAX (120 * MS)
 #define START_MAX    (8 * S) /* until a speaker has planned every Service */
 
 /* The desired state and the active faults. */
-struct story {
+struct testbed {
 	struct sim s;
-	bool mixed;                  /* Some speakers send no heartbeats, like MetalLB's. */
-	usec_t away_max;             /* of the speakers; 0: the default */
-	bool calm;                   /* Speakers only restart or stall, so no VIP may move. */
-	unsigned holders[ADDRESSES]; /* with restarts_only: all owners seen, as a bit set */
-	bool partial;                /* with partial node failures */
+	bool mixed;                 /* Some speakers send no heartbeats, like MetalLB's. */
+	usec_t restart_grace;       /* of the speakers; 0: the default */
+	bool restarts_only;         /* Speakers only restart or stall, so no VIP may move. */
+	unsigned owners[ADDRESSES]; /* with restarts_only: all owners seen, as a bit set */
+	bool partial;               /* with partial node failures */
 	bool excluded[NODES_MAX];
-	bool wanted[SERVICES];
+	bool exists[SERVICES];
 	/*
 	 * 1 + the node of the last nodeAssigned Event; 0: none. An Event is confirmed once the node
 	 * has written its status object.
 	 */
-	unsigned told[SERVICES], says[SERVICES];
+	unsigned confirmed_event_node[SERVICES], last_event_node[SERVICES];
 	unsigned local; /* the Service with policy Local; see `pods` */
 	bool pods[NODES_MAX];
-	unsigned n_cut, n_peers, n_wrong;
-	bool filtered, parted, was_cut;
-	usec_t look_each, look_at;
-	usec_t last;
-	usec_t wrong_since[ADDRESSES]; /* 0: exactly one owner */
+	unsigned n_cut, n_peers, n_invalid_peers;
+	bool filtered, partitioned, was_cut;
+	usec_t sample_interval, next_sample;
+	usec_t last_fault;
+	usec_t violated_since[ADDRESSES]; /* 0: exactly one owner */
 	usec_t longest;
 };
 
@@ -73,29 +73,29 @@ static unsigned service_of(unsigned a)
 
 static unsigned number_of(unsigned a)
 {
-	return a < SERVICES ? a : OTHER;
+	return a < SERVICES ? a : SECOND_IP;
 }
 
 /* ---- invariants ---- */
 
-static bool can_serve(const struct story *t, unsigned i, unsigned k)
+static bool can_serve(const struct testbed *t, unsigned i, unsigned k)
 {
-	const struct station *n = &t->s.nodes[i];
+	const struct host *n = &t->s.nodes[i];
 
 	return node_has_planned(&t->s, i) && !t->excluded[i] && n->nics[1] == NIC_UP &&
 	       (k != t->local || (t->pods[i] && !n->not_ready));
 }
 
-unsigned answers(const struct sim *s, unsigned side, unsigned k)
+unsigned vip_owners(const struct sim *s, unsigned side, unsigned k)
 {
 	struct ip vip = address(k);
 
 	return vip_resolve(s, side, &vip);
 }
 
-static unsigned answers_all(const struct sim *s, unsigned a)
+static unsigned all_owners(const struct sim *s, unsigned a)
 {
-	return answers(s, 0, number_of(a)) | answers(s, 1, number_of(a));
+	return vip_owners(s, 0, number_of(a)) | vip_owners(s, 1, number_of(a));
 }
 
 static void nodes_list(const struct sim *s, unsigned set, struct buf *out)
@@ -106,77 +106,79 @@ static void nodes_list(const struct sim *s, unsigned set, struct buf *out)
 }
 
 /* Logs the VIP's owners and each node's last decision. */
-static void answers_say(struct sim *s, unsigned a)
+static void log_owners(struct sim *s, unsigned a)
 {
-	struct buf who = {0};
+	struct buf owners = {0};
 
 	struct ip ip = address(number_of(a));
 	char key[24];
 	size_t j;
 
-	nodes_list(s, answers_all(s, a), &who);
+	nodes_list(s, all_owners(s, a), &owners);
 	snprintf(key, sizeof(key), "default/s%u", service_of(a));
-	say(s, "address %u of %s is owned by:%s", a / SERVICES, key,
-	    who.len ? buf_str(&who) : " no node");
-	buf_fini(&who);
+	sim_log(s, "address %u of %s is owned by:%s", a / SERVICES, key,
+		owners.len ? buf_str(&owners) : " no node");
+	buf_fini(&owners);
 	for (unsigned i = 0; i < s->n; i++) {
 		const struct record *r =
-			s->nodes[i].p ? table_find(plan_records(s->nodes[i].p->plan), key) : NULL;
+			s->nodes[i].speaker
+				? table_find(plan_records(s->nodes[i].speaker->plan), key)
+				: NULL;
 
 		if (!r || !record_find_ip(&r->d, &ip, &j) || j >= r->d.l2.n_ips) {
-			say(s, "  node%u has not decided", i);
+			sim_log(s, "  node%u has not decided", i);
 			continue;
 		}
 		const struct announce_l2_ip *d = &r->d.l2.ips[j];
 
-		say(s, "  node%u: %s, elected %s, best %s%s", i,
-		    d->reason == ANNOUNCE_YES ? "announces" : announce_reason_text(d->reason),
-		    d->winner ? d->winner : "none", d->best ? d->best : "none",
-		    d->proxied ? ", proxy" : "");
+		sim_log(s, "  node%u: %s, elected %s, best %s%s", i,
+			d->reason == ANNOUNCE_YES ? "announces" : announce_reason_text(d->reason),
+			d->winner ? d->winner : "none", d->best ? d->best : "none",
+			d->proxied ? ", proxy" : "");
 	}
 }
 
 /* Each side of a partition is checked separately. */
-static bool is_right(const struct story *t, unsigned a)
+static bool has_single_owner(const struct testbed *t, unsigned a)
 {
-	unsigned n_able[2] = {0};
+	unsigned n_eligible[2] = {0};
 
 	for (unsigned i = 0; i < t->s.n; i++)
-		n_able[t->s.nodes[i].side] += can_serve(t, i, service_of(a));
+		n_eligible[t->s.nodes[i].partition] += can_serve(t, i, service_of(a));
 	for (unsigned side = 0; side < 2; side++) {
-		unsigned set = n_able[side] > 0 ? answers(&t->s, side, number_of(a)) : 1;
+		unsigned set = n_eligible[side] > 0 ? vip_owners(&t->s, side, number_of(a)) : 1;
 
 		/* Require exactly one owner, which must be powered on. */
 		if (set == 0 || set & (set - 1) ||
-		    (n_able[side] > 0 && t->s.nodes[__builtin_ctz(set)].off))
+		    (n_eligible[side] > 0 && t->s.nodes[__builtin_ctz(set)].off))
 			return false;
 	}
 	return true;
 }
 
 /* Moving a VIP drops its open connections. */
-static void moves_check(struct story *t, unsigned a)
+static void moves_check(struct testbed *t, unsigned a)
 {
-	t->holders[a] |= answers(&t->s, 0, number_of(a));
-	if (t->holders[a] & (t->holders[a] - 1))
+	t->owners[a] |= vip_owners(&t->s, 0, number_of(a));
+	if (t->owners[a] & (t->owners[a] - 1))
 		fail(&t->s, "address %u of s%u has moved", a / SERVICES, service_of(a));
 }
 
-static void wrong_begins(struct story *t, unsigned a)
+static void violation_begin(struct testbed *t, unsigned a)
 {
-	t->wrong_since[a] = t->s.now;
+	t->violated_since[a] = t->s.now;
 	if (t->s.trace)
-		answers_say(&t->s, a);
+		log_owners(&t->s, a);
 }
 
 static void starts_check(struct sim *s)
 {
 	for (unsigned i = 0; i < s->n; i++) {
-		const struct station *n = &s->nodes[i];
-		usec_t since = n->runs_again > n->started ? n->runs_again : n->started;
+		const struct host *n = &s->nodes[i];
+		usec_t since = n->stalled_until > n->started ? n->stalled_until : n->started;
 
-		if (node_runs(s, i) && !n->leaving && s->now - since > START_MAX &&
-		    !plan_figures(n->p->plan).passed)
+		if (node_is_running(s, i) && !n->terminating && s->now - since > START_MAX &&
+		    !plan_stats(n->speaker->plan).first_pass_done)
 			fail(s, "node%u has no initial plan after %.1f s", i,
 			     (double)(s->now - since) / 1e6);
 	}
@@ -184,49 +186,50 @@ static void starts_check(struct sim *s)
 
 static void check(struct sim *s)
 {
-	struct story *t = container_of(s, struct story, s);
+	struct testbed *t = container_of(s, struct testbed, s);
 
-	if (s->now < t->look_at)
+	if (s->now < t->next_sample)
 		return;
-	t->look_at = s->now + t->look_each;
+	t->next_sample = s->now + t->sample_interval;
 	starts_check(s);
 	for (unsigned a = 0; a < ADDRESSES; a++) {
-		if (t->calm)
+		if (t->restarts_only)
 			moves_check(t, a);
-		if (!t->wanted[service_of(a)] || is_right(t, a)) {
-			t->wrong_since[a] = 0;
+		if (!t->exists[service_of(a)] || has_single_owner(t, a)) {
+			t->violated_since[a] = 0;
 			continue;
 		}
-		if (t->wrong_since[a] == 0)
-			wrong_begins(t, a);
-		usec_t since = t->wrong_since[a] > t->last ? t->wrong_since[a] : t->last;
+		if (t->violated_since[a] == 0)
+			violation_begin(t, a);
+		usec_t since =
+			t->violated_since[a] > t->last_fault ? t->violated_since[a] : t->last_fault;
 
 		if (s->now - since > t->longest)
 			t->longest = s->now - since;
-		if (s->now - since <= (t->mixed ? 8 : 1) * WRONG_MAX)
+		if (s->now - since <= (t->mixed ? 8 : 1) * VIOLATION_MAX)
 			continue;
-		answers_say(s, a);
+		log_owners(s, a);
 		fail(s, "%.1f s without exactly one owner for address %u of s%u",
 		     (double)(s->now - since) / 1e6, a / SERVICES, service_of(a));
 	}
 }
 
 /* Returns the owners of all of the Service's VIPs. */
-static unsigned answers_for(const struct sim *s, unsigned k)
+static unsigned service_owners(const struct sim *s, unsigned k)
 {
-	return answers_all(s, k) | (k == 0 ? answers_all(s, SERVICES) : 0);
+	return all_owners(s, k) | (k == 0 ? all_owners(s, SERVICES) : 0);
 }
 
 static bool is_status_of(struct json_object *status, unsigned k, unsigned i)
 {
 	struct json_object *labels = kube_json_get(kube_json_get(status, "metadata"), "labels");
 
-	return (unsigned)atoi(kube_json_str(labels, WORLD_LABEL_SERVICE) + 1) == k &&
-	       (unsigned)atoi(kube_json_str(labels, WORLD_LABEL_NODE) + 4) == i;
+	return (unsigned)atoi(kube_json_str(labels, CACHE_LABEL_SERVICE) + 1) == k &&
+	       (unsigned)atoi(kube_json_str(labels, CACHE_LABEL_NODE) + 4) == i;
 }
 
 /* Counts the ServiceL2Status objects for Service k and node i. */
-static unsigned status_find(const struct sim *s, unsigned k, unsigned i)
+static unsigned status_count(const struct sim *s, unsigned k, unsigned i)
 {
 	unsigned n = 0;
 
@@ -238,17 +241,17 @@ static unsigned status_find(const struct sim *s, unsigned k, unsigned i)
 /* The Service's status objects must name exactly its owners. */
 static void status_check(struct sim *s, unsigned k)
 {
-	struct buf said = {0}, shown = {0};
+	struct buf reported = {0}, actual = {0};
 
-	nodes_list(s, answers_for(s, k), &shown);
+	nodes_list(s, service_owners(s, k), &actual);
 	for (unsigned i = 0; i < s->n; i++)
-		for (unsigned n = status_find(s, k, i); n > 0; n--)
-			buf_printf(&said, " node%u", i);
-	if (strcmp(buf_str(&said), buf_str(&shown)) != 0)
-		fail(s, "ServiceL2Status of s%u:%s, actual owners:%s", k, buf_str(&said),
-		     buf_str(&shown));
-	buf_fini(&said);
-	buf_fini(&shown);
+		for (unsigned n = status_count(s, k, i); n > 0; n--)
+			buf_printf(&reported, " node%u", i);
+	if (strcmp(buf_str(&reported), buf_str(&actual)) != 0)
+		fail(s, "ServiceL2Status of s%u:%s, actual owners:%s", k, buf_str(&reported),
+		     buf_str(&actual));
+	buf_fini(&reported);
+	buf_fini(&actual);
 }
 
 /* Every node's plan must name the actual owner. */
@@ -259,12 +262,14 @@ static void reason_check(struct sim *s, unsigned k)
 	snprintf(key, sizeof(key), "default/s%u", k);
 	for (unsigned i = 0; i < s->n; i++) {
 		const struct record *r =
-			s->nodes[i].p ? table_find(plan_records(s->nodes[i].p->plan), key) : NULL;
+			s->nodes[i].speaker
+				? table_find(plan_records(s->nodes[i].speaker->plan), key)
+				: NULL;
 
 		for (unsigned j = 0; r && j < r->d.l2.n_ips; j++) {
 			const char *winner = r->d.l2.ips[j].winner;
 
-			if (winner && answers(s, 0, j ? OTHER : k) != 1u << atoi(winner + 4))
+			if (winner && vip_owners(s, 0, j ? SECOND_IP : k) != 1u << atoi(winner + 4))
 				fail(s,
 				     "node%u wrongly reports %s as the owner of address %u of %s",
 				     i, winner, j, key);
@@ -276,60 +281,62 @@ static void reason_check(struct sim *s, unsigned k)
  * Tracks the last nodeAssigned Event. Nodes learn about interim owners from status objects, so an
  * owner that released the VIP before writing one is ignored.
  */
-static void on_event(struct sim *s, unsigned i, const struct news_item *item)
+static void on_event(struct sim *s, unsigned i, const struct outbox_item *item)
 {
-	struct story *t = container_of(s, struct story, s);
+	struct testbed *t = container_of(s, struct testbed, s);
 	unsigned k = (unsigned)atoi(strchr(item->object, '/') + 2);
 
 	if (strcmp(item->reason, "nodeAssigned") != 0 || !strstr(item->text, "layer2"))
 		return;
-	t->says[k] = i + 1;
-	if (status_find(s, k, i))
-		t->told[k] = i + 1;
+	t->last_event_node[k] = i + 1;
+	if (status_count(s, k, i))
+		t->confirmed_event_node[k] = i + 1;
 }
 
-static void status_say(struct sim *s, struct json_object *status, const char *what)
+static void log_status(struct sim *s, struct json_object *status, const char *what)
 {
 	struct json_object *labels = kube_json_get(kube_json_get(status, "metadata"), "labels");
 
-	say(s, "ServiceL2Status of %s for %s %s", kube_json_str(labels, WORLD_LABEL_SERVICE),
-	    kube_json_str(labels, WORLD_LABEL_NODE), what);
+	sim_log(s, "ServiceL2Status of %s for %s %s", kube_json_str(labels, CACHE_LABEL_SERVICE),
+		kube_json_str(labels, CACHE_LABEL_NODE), what);
 }
 
-static void on_object(struct sim *s, enum api_kind kind, struct json_object *was,
+static void on_object(struct sim *s, enum api_kind kind, struct json_object *old,
 		      struct json_object *now)
 {
-	struct story *t = container_of(s, struct story, s);
+	struct testbed *t = container_of(s, struct testbed, s);
 
-	if (kind != API_SERVICEL2STATUS || (was && now))
+	if (kind != API_SERVICEL2STATUS || (old && now))
 		return;
-	status_say(s, was ? was : now, was ? "deleted" : "created");
-	if (was)
+	log_status(s, old ? old : now, old ? "deleted" : "created");
+	if (old)
 		return;
 	for (unsigned k = 0; k < SERVICES; k++)
-		if (t->says[k] > 0 && is_status_of(now, k, t->says[k] - 1))
-			t->told[k] = t->says[k];
+		if (t->last_event_node[k] > 0 && is_status_of(now, k, t->last_event_node[k] - 1))
+			t->confirmed_event_node[k] = t->last_event_node[k];
 }
 
-static void event_check(struct story *t, unsigned k)
+static void event_check(struct testbed *t, unsigned k)
 {
 	/* A node without API access can neither emit Events nor see other owners. */
-	if (!t->was_cut && t->told[k] > 0 && !(answers_for(&t->s, k) >> (t->told[k] - 1) & 1))
+	if (!t->was_cut && t->confirmed_event_node[k] > 0 &&
+	    !(service_owners(&t->s, k) >> (t->confirmed_event_node[k] - 1) & 1))
 		fail(&t->s, "the last Event wrongly names node%u as the owner of s%u",
-		     t->told[k] - 1, k);
+		     t->confirmed_event_node[k] - 1, k);
 }
 
 /* Valid BGPPeers must have sessions regardless of invalid ones. */
-static void peers_check(struct story *t)
+static void peers_check(struct testbed *t)
 {
 	for (unsigned i = 0; i < t->s.n; i++) {
-		if (!node_runs(&t->s, i) || !plan_figures(t->s.nodes[i].p->plan).passed)
+		if (!node_is_running(&t->s, i) ||
+		    !plan_stats(t->s.nodes[i].speaker->plan).first_pass_done)
 			continue;
 		for (unsigned k = 0; k < t->n_peers; k++) {
 			char name[16];
 
 			snprintf(name, sizeof(name), "good%u", k);
-			if (!bgp_router_find(&t->s.nodes[i].p->router, name))
+			if (!bgp_router_find(&t->s.nodes[i].speaker->router, name))
 				fail(&t->s, "node%u has no session for the BGPPeer %s", i, name);
 		}
 	}
@@ -337,11 +344,11 @@ static void peers_check(struct story *t)
 
 /* ---- user actions ---- */
 
-static void service_put(struct story *t, unsigned k)
+static void service_put(struct testbed *t, unsigned k)
 {
 	bool local = k == t->local;
 
-	t->wanted[k] = true;
+	t->exists[k] = true;
 	api_putf(&t->s, API_SERVICE,
 		 "{'metadata':{'namespace':'default','name':'s%u'},'spec':{'type':'LoadBalancer',"
 		 "'clusterIP':'10.9.0.%u','externalTrafficPolicy':'%s','ports':[{'port':80}]},"
@@ -349,7 +356,7 @@ static void service_put(struct story *t, unsigned k)
 		 k, k + 1, local ? "Local" : "Cluster", k + 1, k == 0 ? ",{'ip':'192.0.3.1'}" : "");
 }
 
-static void endpoints_put(struct story *t, unsigned k)
+static void endpoints_put(struct testbed *t, unsigned k)
 {
 	unsigned nodes = 0;
 
@@ -363,10 +370,10 @@ static void on_node_readiness(struct sim *s, unsigned node)
 {
 	(void)node;
 	for (unsigned k = 0; k < SERVICES; k++)
-		endpoints_put(container_of(s, struct story, s), k);
+		endpoints_put(container_of(s, struct testbed, s), k);
 }
 
-static void peer_put(struct story *t, const char *name, const char *spec)
+static void peer_put(struct testbed *t, const char *name, const char *spec)
 {
 	api_putf(&t->s, API_BGPPEER,
 		 "{'apiVersion':'metallb.io/v1beta2','metadata':{'namespace':'" NS "','name':'%s'},"
@@ -374,7 +381,7 @@ static void peer_put(struct story *t, const char *name, const char *spec)
 		 name, spec);
 }
 
-static void objects_make(struct story *t)
+static void objects_make(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
@@ -403,94 +410,96 @@ static void objects_make(struct story *t)
 
 /* ---- faults ---- */
 
-static bool somebody_else_serves(const struct story *t, unsigned but)
+static bool other_node_can_serve(const struct testbed *t, unsigned except)
 {
 	for (unsigned i = 0; i < t->s.n; i++)
-		if (i != but && can_serve(t, i, t->local) && can_serve(t, i, t->local + 1))
+		if (i != except && can_serve(t, i, t->local) && can_serve(t, i, t->local + 1))
 			return true;
 	return false;
 }
 
-static void speaker_fault(struct story *t, unsigned i)
+static void speaker_fault(struct testbed *t, unsigned i)
 {
 	struct sim *s = &t->s;
-	struct station *n = &s->nodes[i];
+	struct host *n = &s->nodes[i];
 
-	if (!n->p)
+	if (!n->speaker)
 		return;
-	if (below(s, 3) == 0)
+	if (rand_below(s, 3) == 0)
 		node_crash(s, i);
-	else if (below(s, 2) && !n->cut)
-		node_leave(s, i, t->calm || below(s, 3));
+	else if (rand_below(s, 2) && !n->api_unreachable)
+		node_terminate(s, i, t->restarts_only || rand_below(s, 3));
 	else
-		station_hang(s, i, 3 * S);
+		process_stall(s, i, 3 * S);
 }
 
-static void power_fault(struct story *t, unsigned i)
+static void power_fault(struct testbed *t, unsigned i)
 {
-	struct station *n = &t->s.nodes[i];
+	struct host *n = &t->s.nodes[i];
 
 	/* A reboot takes at least 5 s. */
-	if (n->off ? t->s.now - n->off_since > 5 * S : somebody_else_serves(t, i) && !n->cut)
+	if (n->off ? t->s.now - n->off_since > 5 * S
+		   : other_node_can_serve(t, i) && !n->api_unreachable)
 		node_power(&t->s, i, n->off);
 }
 
-static void partition_fault(struct story *t)
+static void partition_fault(struct testbed *t)
 {
 	if (t->filtered)
 		return; /* one network fault at a time */
-	t->parted = !t->parted;
-	say(&t->s, "%s", t->parted ? "the network is partitioned" : "the partition heals");
+	t->partitioned = !t->partitioned;
+	sim_log(&t->s, "%s", t->partitioned ? "the network is partitioned" : "the partition heals");
 	for (unsigned i = 0; i < t->s.n; i++)
-		t->s.nodes[i].side = t->parted ? below(&t->s, 2) : 0;
+		t->s.nodes[i].partition = t->partitioned ? rand_below(&t->s, 2) : 0;
 }
 
 /* Toggles a block of random ports, on one node or all, in one direction or both. */
-static void filter_fault(struct story *t)
+static void filter_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
-	unsigned ports = 1 + below(s, (1 << PORTS) - 1), who = below(s, s->n + 1);
-	unsigned ways = 1 + below(s, 3);
+	unsigned ports = 1 + rand_below(s, (1 << PORTS) - 1), target = rand_below(s, s->n + 1);
+	unsigned directions = 1 + rand_below(s, 3);
 
 	/* With blocked ports, Pod readiness must be visible and must not wait for BGP sessions. */
-	if (t->parted || t->n_cut > 0 || t->n_peers + t->n_wrong > 0)
+	if (t->partitioned || t->n_cut > 0 || t->n_peers + t->n_invalid_peers > 0)
 		return;
 	t->filtered = !t->filtered;
 	memset(s->closed, 0, sizeof(s->closed));
-	say(s, "%s (ports %u, node %u, directions %u)",
-	    t->filtered ? "ports are closed" : "all ports are open", ports, who, ways);
+	sim_log(s, "%s (ports %u, node %u, directions %u)",
+		t->filtered ? "ports are closed" : "all ports are open", ports, target, directions);
 	for (unsigned p = 0; t->filtered && p < PORTS; p++)
 		for (unsigned a = 0; a < s->n; a++)
 			for (unsigned b = 0; b < s->n; b++)
 				s->closed[p][a][b] =
-					ports >> p & 1 && (who == s->n || (ways & 1 && who == a) ||
-							   (ways & 2 && who == b));
+					ports >> p & 1 &&
+					(target == s->n || (directions & 1 && target == a) ||
+					 (directions & 2 && target == b));
 }
 
-static void api_set_away(struct story *t, unsigned i, bool away)
+static void set_api_unreachable(struct testbed *t, unsigned i, bool unreachable)
 {
-	t->n_cut += away ? 1 : -1u;
-	api_set_cut(&t->s, i, away);
+	t->n_cut += unreachable ? 1 : -1u;
+	api_set_unreachable(&t->s, i, unreachable);
 }
 
-static void api_fault(struct story *t, unsigned i)
+static void api_fault(struct testbed *t, unsigned i)
 {
-	const struct station *n = &t->s.nodes[i];
+	const struct host *n = &t->s.nodes[i];
 
 	/* Without a snapshot, the speaker could not start during the outage. */
-	if (n->off || !n->p || n->leaving || n->deleted || !plan_figures(n->p->plan).passed ||
-	    t->filtered)
+	if (n->off || !n->speaker || n->terminating || n->deleted ||
+	    !plan_stats(n->speaker->plan).first_pass_done || t->filtered)
 		return;
 	t->was_cut = true;
-	api_set_away(t, i, !n->cut);
+	set_api_unreachable(t, i, !n->api_unreachable);
 }
 
-static void key_fault(struct story *t)
+static void key_fault(struct testbed *t)
 {
 	uint8_t key[16];
 
 	for (size_t i = 0; i < sizeof(key); i++)
-		key[i] = (uint8_t)below(&t->s, 256);
+		key[i] = (uint8_t)rand_below(&t->s, 256);
 	struct gsp_keyring ring = {.n = 1, .keys = {{.len = sizeof(key)}}};
 
 	memcpy(ring.keys[0].bytes, key, sizeof(key));
@@ -498,62 +507,62 @@ static void key_fault(struct story *t)
 	for (size_t i = 0; i < t->s.secret.n && ring.n < GSP_KEYS_MAX; i++)
 		ring.keys[ring.n++] = t->s.secret.keys[i];
 	t->s.secret = ring;
-	say(&t->s, "the gossip key is rotated");
-	secret_change(&t->s, below(&t->s, 2) ? 20 * S : 120 * S);
+	sim_log(&t->s, "the gossip key is rotated");
+	secret_change(&t->s, rand_below(&t->s, 2) ? 20 * S : 120 * S);
 }
 
 /* Replaces the speaker with one that has the opposite heartbeat setting. */
-static void version_fault(struct story *t, unsigned i)
+static void version_fault(struct testbed *t, unsigned i)
 {
-	if (!node_runs(&t->s, i) || t->s.nodes[i].leaving)
+	if (!node_is_running(&t->s, i) || t->s.nodes[i].terminating)
 		return;
-	say(&t->s, "node%u: switching the speaker version", i);
-	t->s.nodes[i].swaps = true;
-	node_leave(&t->s, i, true);
+	sim_log(&t->s, "node%u: switching the speaker version", i);
+	t->s.nodes[i].switch_version = true;
+	node_terminate(&t->s, i, true);
 }
 
-static void label_fault(struct story *t, unsigned i)
+static void label_fault(struct testbed *t, unsigned i)
 {
-	if (t->n_cut > 0 || (!t->excluded[i] && !somebody_else_serves(t, i)))
+	if (t->n_cut > 0 || (!t->excluded[i] && !other_node_can_serve(t, i)))
 		return;
-	bool labelled = below(&t->s, 2);
+	bool labelled = rand_below(&t->s, 2);
 
 	t->excluded[i] = !t->excluded[i];
-	say(&t->s, "node%u: %s", i,
-	    !t->excluded[i] ? "may announce again"
-	    : labelled      ? "excluded by its label"
-			    : "NetworkUnavailable");
+	sim_log(&t->s, "node%u: %s", i,
+		!t->excluded[i] ? "may announce again"
+		: labelled      ? "excluded by its label"
+				: "NetworkUnavailable");
 	node_put(&t->s, i, t->excluded[i] && labelled ? ",'" ANNOUNCE_EXCLUDE_LABEL "':''" : "",
 		 !t->excluded[i] || labelled);
 }
 
-static void service_fault(struct story *t, unsigned k)
+static void service_fault(struct testbed *t, unsigned k)
 {
 	char key[24];
 
 	if (t->n_cut > 0)
 		return;
 	snprintf(key, sizeof(key), "default/s%u", k);
-	say(&t->s, "Service s%u %s", k, t->wanted[k] ? "deleted" : "created");
-	if (!t->wanted[k]) {
+	sim_log(&t->s, "Service s%u %s", k, t->exists[k] ? "deleted" : "created");
+	if (!t->exists[k]) {
 		service_put(t, k);
 		return;
 	}
-	t->wanted[k] = false;
+	t->exists[k] = false;
 	api_del(&t->s, API_SERVICE, key);
 }
 
-static void pods_fault(struct story *t, unsigned i)
+static void pods_fault(struct testbed *t, unsigned i)
 {
-	if (t->n_cut > 0 || (t->pods[i] && !somebody_else_serves(t, i)))
+	if (t->n_cut > 0 || (t->pods[i] && !other_node_can_serve(t, i)))
 		return;
 	t->pods[i] = !t->pods[i];
-	say(&t->s, "node%u: %s", i, t->pods[i] ? "has a ready pod" : "has no ready pod");
+	sim_log(&t->s, "node%u: %s", i, t->pods[i] ? "has a ready pod" : "has no ready pod");
 	endpoints_put(t, t->local);
 }
 
 /* Creates an invalid object, which must not affect any other. */
-static void object_fault(struct story *t)
+static void object_fault(struct testbed *t)
 {
 	static const char *const peers[] = {
 		"'peerAddress':'fe80::1'",
@@ -566,13 +575,13 @@ static void object_fault(struct story *t)
 	};
 	static const char *const pools[] = {"192.0.2.10-192.0.2.5", "192.0.2.0/25", "nonsense"};
 	struct sim *s = &t->s;
-	unsigned k = below(s, ARRAY_SIZE(peers) + ARRAY_SIZE(pools) + 1);
+	unsigned k = rand_below(s, ARRAY_SIZE(peers) + ARRAY_SIZE(pools) + 1);
 
 	if (k < ARRAY_SIZE(peers) && t->filtered)
 		return; /* Some of these sessions never come up; see filter_fault(). */
-	t->n_wrong += k < ARRAY_SIZE(peers);
+	t->n_invalid_peers += k < ARRAY_SIZE(peers);
 
-	say(s, "creating invalid object %u", k);
+	sim_log(s, "creating invalid object %u", k);
 	if (k < ARRAY_SIZE(peers))
 		peer_put(t, "wrong", peers[k]);
 	else if (k < ARRAY_SIZE(peers) + ARRAY_SIZE(pools))
@@ -586,12 +595,12 @@ static void object_fault(struct story *t)
 			 "'none'],'aggregationLength':99}}");
 }
 
-static void fault(struct story *t)
+static void fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
-	unsigned i = below(s, s->n), what = below(s, t->mixed ? 8 : 11);
+	unsigned i = rand_below(s, s->n), what = rand_below(s, t->mixed ? 8 : 11);
 
-	t->last = s->now;
+	t->last_fault = s->now;
 	switch (what) {
 	case 0:
 	case 1:
@@ -604,7 +613,7 @@ static void fault(struct story *t)
 		label_fault(t, i);
 		break;
 	case 4:
-		service_fault(t, below(s, SERVICES));
+		service_fault(t, rand_below(s, SERVICES));
 		break;
 	case 5:
 		pods_fault(t, i);
@@ -630,17 +639,17 @@ static void fault(struct story *t)
 	}
 }
 
-static void partial_fault(struct story *t, unsigned i)
+static void partial_fault(struct testbed *t, unsigned i)
 {
 	struct sim *s = &t->s;
 
-	if (!somebody_else_serves(t, i))
+	if (!other_node_can_serve(t, i))
 		return;
-	t->last = s->now;
-	switch (below(s, 5)) {
+	t->last_fault = s->now;
+	switch (rand_below(s, 5)) {
 	case 0:
 		kubelet_set_dead(s, i, true);
-		if (below(s, 2))
+		if (rand_below(s, 2))
 			node_crash(s, i);
 		break;
 	case 1:
@@ -650,8 +659,9 @@ static void partial_fault(struct story *t, unsigned i)
 		proxy_flush(s, i);
 		break;
 	case 3:
-		s->nodes[i].pod_network = below(s, 2) ? PODS_LOCAL_ONLY : PODS_UNREACHABLE;
-		say(s, "node%u: the pod network fails (mode %d)", i, (int)s->nodes[i].pod_network);
+		s->nodes[i].pod_network = rand_below(s, 2) ? PODS_LOCAL_ONLY : PODS_UNREACHABLE;
+		sim_log(s, "node%u: the pod network fails (mode %d)", i,
+			(int)s->nodes[i].pod_network);
 		break;
 	case 4:
 		second_nic_set(s, i, s->nodes[i].nics[1] == NIC_UP ? NIC_NO_CARRIER : NIC_UP);
@@ -660,13 +670,13 @@ static void partial_fault(struct story *t, unsigned i)
 }
 
 /* Reports whether the VIP's owner cannot deliver although an eligible, healthy node can. */
-static bool is_misplaced(struct story *t, unsigned a)
+static bool is_misplaced(struct testbed *t, unsigned a)
 {
 	struct sim *s = &t->s;
 	struct ip vip = address(number_of(a));
 	unsigned working = vip_working_nodes(s, &vip, 80);
 
-	for (unsigned i = 0; i < s->n && !(answers_all(s, a) & working); i++)
+	for (unsigned i = 0; i < s->n && !(all_owners(s, a) & working); i++)
 		if (working >> i & 1 && can_serve(t, i, service_of(a)) &&
 		    s->nodes[i].pod_network == PODS_REACHABLE)
 			return true;
@@ -677,7 +687,7 @@ static bool is_misplaced(struct story *t, unsigned a)
  * Runs for twice the bound and fails if any VIP is misplaced for that long. Nodes break and recover
  * without further faults, because kube-proxy resyncs and Nodes become NotReady.
  */
-static void delivery_check(struct story *t, usec_t bound)
+static void delivery_check(struct testbed *t, usec_t bound)
 {
 	struct sim *s = &t->s;
 	usec_t samples[ADDRESSES] = {0};
@@ -689,115 +699,116 @@ static void delivery_check(struct story *t, usec_t bound)
 				fail(s, "the owner of s%u cannot deliver, but another node can",
 				     service_of(a));
 		}
-		run(s, S);
+		sim_run(s, S);
 	}
 }
 
-static void calm_fault(struct story *t)
+static void restart_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
-	t->last = s->now;
-	if (below(s, 4)) {
-		speaker_fault(t, below(s, s->n));
+	t->last_fault = s->now;
+	if (rand_below(s, 4)) {
+		speaker_fault(t, rand_below(s, s->n));
 		return;
 	}
 	for (unsigned i = 0; i < s->n; i++)
-		if (node_runs(s, i))
+		if (node_is_running(s, i))
 			node_crash(s, i);
 }
 
-static void all_mended(struct story *t)
+static void repair_all(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
-	if (t->parted)
+	if (t->partitioned)
 		partition_fault(t);
 	if (t->filtered)
 		filter_fault(t);
 	for (unsigned i = 0; i < s->n; i++) {
-		struct station *n = &s->nodes[i];
+		struct host *n = &s->nodes[i];
 
-		if (n->cut)
-			api_set_away(t, i, false);
+		if (n->api_unreachable)
+			set_api_unreachable(t, i, false);
 		node_repair(s, i);
 	}
-	t->last = s->now;
+	t->last_fault = s->now;
 }
 
 /* ---- a run ---- */
 
-static struct story *story_new(unsigned seed, bool trace)
+static struct testbed *testbed_new(unsigned seed, bool trace)
 {
-	struct story *t = xcalloc(1, sizeof(*t));
+	struct testbed *t = xcalloc(1, sizeof(*t));
 
-	t->look_each = LOOK_EACH;
+	t->sample_interval = SAMPLE_INTERVAL;
 	sim_init(&t->s, seed, 2);
 	t->s.trace = trace;
 	t->s.secret = (struct gsp_keyring){.n = 1, .keys = {{"0123456789abcdef", 16}}};
 	return t;
 }
 
-static void story_free(struct story *t)
+static void testbed_free(struct testbed *t)
 {
 	sim_fini(&t->s);
 	free(t);
 }
 
 /* Starts the cluster and waits for the initial plans. */
-static void story_begin(struct story *t)
+static void testbed_start(struct testbed *t)
 {
 	struct sim *s = &t->s;
 
 	for (unsigned i = 0; i < s->n; i++) {
-		t->pods[i] = i < 2 || below(s, 2);
-		node_init(s, i, !t->mixed || below(s, 2));
-		if (t->away_max)
-			s->nodes[i].opt.away_max = t->away_max;
+		t->pods[i] = i < 2 || rand_below(s, 2);
+		node_init(s, i, !t->mixed || rand_below(s, 2));
+		if (t->restart_grace)
+			s->nodes[i].opt.graceful_restart_time = t->restart_grace;
 	}
 	objects_make(t);
 	for (unsigned i = 0; i < s->n; i++)
 		node_start(s, i);
-	run(s, START);
-	t->last = s->now;
+	sim_run(s, START);
+	t->last_fault = s->now;
 	s->check = check;
 }
 
-static usec_t story_run(unsigned seed, bool trace)
+static usec_t random_faults_run(unsigned seed, bool trace)
 {
-	struct story *t = story_new(seed, trace);
+	struct testbed *t = testbed_new(seed, trace);
 	struct sim *s = &t->s;
 	usec_t longest;
 
-	s->n = 2 + below(s, NODES_MAX - 1);
-	s->told = on_event;
-	s->look = on_object;
-	s->loss = below(s, 4) ? 0 : 3;
-	t->mixed = below(s, 6) == 0;
-	t->calm = !t->mixed && below(s, 5) == 0;
-	t->n_peers = below(s, 3);
-	t->partial = seed % 3 == 0 && !t->mixed && !t->calm;
+	s->n = 2 + rand_below(s, NODES_MAX - 1);
+	s->on_event = on_event;
+	s->on_object_change = on_object;
+	s->loss = rand_below(s, 4) ? 0 : 3;
+	t->mixed = rand_below(s, 6) == 0;
+	t->restarts_only = !t->mixed && rand_below(s, 5) == 0;
+	t->n_peers = rand_below(s, 3);
+	t->partial = seed % 3 == 0 && !t->mixed && !t->restarts_only;
 	if (t->partial) {
 		s->n_networks = 2;
-		s->strict_arp = below(s, 2);
+		s->strict_arp = rand_below(s, 2);
 		s->on_node_readiness = on_node_readiness;
 	}
-	story_begin(t);
+	testbed_start(t);
 	for (unsigned i = 0; i < FAULTS; i++) {
-		if (t->calm)
-			calm_fault(t);
-		else if (t->partial && below(s, 3) == 0)
-			partial_fault(t, below(s, s->n));
+		if (t->restarts_only)
+			restart_fault(t);
+		else if (t->partial && rand_below(s, 3) == 0)
+			partial_fault(t, rand_below(s, s->n));
 		else
 			fault(t);
-		run(s, below(s, 3) ? between(s, 0, 2 * S) : between(s, 2 * S, 15 * S));
+		sim_run(s, rand_below(s, 3) ? rand_between(s, 0, 2 * S)
+					    : rand_between(s, 2 * S, 15 * S));
 	}
-	if (t->partial && !t->parted)
+	if (t->partial && !t->partitioned)
 		delivery_check(t, QUIET);
-	all_mended(t);
-	run(s, QUIET);
+	repair_all(t);
+	sim_run(s, QUIET);
 	for (unsigned k = 0; k < SERVICES; k++) {
-		if (!t->wanted[k])
+		if (!t->exists[k])
 			continue;
 		status_check(s, k);
 		reason_check(s, k);
@@ -807,80 +818,80 @@ static usec_t story_run(unsigned seed, bool trace)
 	delivery_check(t, 0);
 	expect_idle(s);
 	longest = t->longest;
-	story_free(t);
+	testbed_free(t);
 	return longest;
 }
 
 /* ---- single faults and their outage bounds ---- */
 
-static void fails(struct story *t, unsigned i)
+static void kill_speaker(struct testbed *t, unsigned i)
 {
 	node_crash(&t->s, i);
 }
 
-static void upgrades(struct story *t, unsigned i)
+static void replace_speaker(struct testbed *t, unsigned i)
 {
-	node_leave(&t->s, i, true);
+	node_terminate(&t->s, i, true);
 }
 
-static void shuts_down(struct story *t, unsigned i)
+static void shut_down_node(struct testbed *t, unsigned i)
 {
-	node_leave(&t->s, i, false);
+	node_terminate(&t->s, i, false);
 }
 
-static void loses_power(struct story *t, unsigned i)
+static void power_off(struct testbed *t, unsigned i)
 {
 	node_power(&t->s, i, false);
 }
 
 /* Blocks the heartbeat and gossip ports. ICMP and Ethernet frames still pass. */
-static void hears_nobody(struct story *t, unsigned i)
+static void block_all_ports(struct testbed *t, unsigned i)
 {
 	for (int p = 0; p < PORTS; p++)
 		for (unsigned k = 0; k < t->s.n; k++)
 			t->s.closed[p][i][k] = t->s.closed[p][k][i] = true;
 }
 
-static const struct single {
-	const char *what;
-	void (*happen)(struct story *t, unsigned i);
-	usec_t most;     /* time without exactly one owner */
-	usec_t away_max; /* 0: the default */
-} singles[] = {
-	{"speaker killed", fails, DEAD_MAX, 0},
-	{"speaker replaced", upgrades, HANDOVER_MAX, 0},
-	{"node shut down", shuts_down, HANDOVER_MAX, 0},
-	{"node without power", loses_power, DEAD_MAX, 0},
+static const struct single_fault {
+	const char *name;
+	void (*inject)(struct testbed *t, unsigned i);
+	usec_t max_outage;    /* time without exactly one owner */
+	usec_t restart_grace; /* 0: the default */
+} single_faults[] = {
+	{"speaker killed", kill_speaker, FAILOVER_MAX, 0},
+	{"speaker replaced", replace_speaker, HANDOVER_MAX, 0},
+	{"node shut down", shut_down_node, HANDOVER_MAX, 0},
+	{"node without power", power_off, FAILOVER_MAX, 0},
 	/* The run outlasts the restart grace period. */
-	{"all ports closed", hears_nobody, S, 5 * S},
+	{"all ports closed", block_all_ports, S, 5 * S},
 };
-static usec_t single_worst[ARRAY_SIZE(singles)];
+static usec_t single_worst[ARRAY_SIZE(single_faults)];
 
 static void single_run(unsigned seed, bool trace)
 {
-	unsigned what = seed % ARRAY_SIZE(singles);
-	const struct single *f = &singles[what];
-	struct story *t = story_new(seed, trace);
+	unsigned what = seed % ARRAY_SIZE(single_faults);
+	const struct single_fault *f = &single_faults[what];
+	struct testbed *t = testbed_new(seed, trace);
 	struct sim *s = &t->s;
 
-	s->n = 3 + below(s, NODES_MAX - 2);
-	s->prompt = true;
-	t->look_each = MS;
-	t->away_max = f->away_max;
-	story_begin(t);
-	run(s, between(s, 5 * S, 6 * S));
+	s->n = 3 + rand_below(s, NODES_MAX - 2);
+	s->reliable_api = true;
+	t->sample_interval = MS;
+	t->restart_grace = f->restart_grace;
+	testbed_start(t);
+	sim_run(s, rand_between(s, 5 * S, 6 * S));
 	t->longest = 0;
-	t->last = s->now;
-	unsigned i = below(s, s->n);
+	t->last_fault = s->now;
+	unsigned i = rand_below(s, s->n);
 
-	say(s, "node%u: %s", i, f->what);
-	f->happen(t, i);
-	run(s, 15 * S);
-	if (t->longest > f->most)
-		fail(s, "%s: %.3f s without exactly one owner", f->what, (double)t->longest / 1e6);
+	sim_log(s, "node%u: %s", i, f->name);
+	f->inject(t, i);
+	sim_run(s, 15 * S);
+	if (t->longest > f->max_outage)
+		fail(s, "%s: %.3f s without exactly one owner", f->name, (double)t->longest / 1e6);
 	if (t->longest > single_worst[what])
 		single_worst[what] = t->longest;
-	story_free(t);
+	testbed_free(t);
 }
 
 int main(int argc, char **argv)
@@ -911,7 +922,7 @@ int main(int argc, char **argv)
 	if (scenario)
 		return failover_run(scenario, first, seeds, trace) ? 0 : 2;
 	for (unsigned i = 0; i < seeds; i++) {
-		usec_t t = story_run(first + i, trace);
+		usec_t t = random_faults_run(first + i, trace);
 
 		longest = t > longest ? t : longest;
 		single_run(first + i, trace);
@@ -922,7 +933,8 @@ int main(int argc, char **argv)
 	}
 	printf("%u seeds, %u faults each: never more than %.2f s without exactly one owner\n",
 	       seeds, FAULTS, (double)longest / 1e6);
-	for (unsigned i = 0; i < ARRAY_SIZE(singles); i++)
-		printf("%s: at most %.3f s\n", singles[i].what, (double)single_worst[i] / 1e6);
+	for (unsigned i = 0; i < ARRAY_SIZE(single_faults); i++)
+		printf("%s: at most %.3f s\n", single_faults[i].name,
+		       (double)single_worst[i] / 1e6);
 	return 0;
 }

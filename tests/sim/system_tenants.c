@@ -59,17 +59,17 @@ static uint64_t ips_of(struct json_object *service)
 	return set;
 }
 
-static void check_write(struct sim *s, enum api_kind kind, struct json_object *was,
+static void check_write(struct sim *s, enum api_kind kind, struct json_object *old,
 			struct json_object *now)
 {
 	const struct scenario *t = container_of(s, struct scenario, s);
-	uint64_t gained = ips_of(now) & ~ips_of(was);
+	uint64_t gained = ips_of(now) & ~ips_of(old);
 
-	if (kind != API_SERVICE || !was || !now || ips_of(was) == ips_of(now))
+	if (kind != API_SERVICE || !old || !now || ips_of(old) == ips_of(now))
 		return;
 	unsigned k = (unsigned)atoi(kube_meta_str(now, "name") + 1);
 
-	say(s, "s%u: %s", k, json_object_to_json_string(kube_json_get(now, "status")));
+	sim_log(s, "s%u: %s", k, json_object_to_json_string(kube_json_get(now, "status")));
 	if (k < REGULAR && t->pool_is_stable)
 		fail(s, "the IPs of s%u changed without a configuration change", k);
 	if (gained & t->external)
@@ -81,7 +81,7 @@ static void check_write(struct sim *s, enum api_kind kind, struct json_object *w
 
 static void service_put(struct sim *s, unsigned k, const char *annotations, const char *spec)
 {
-	say(s, "s%u is created: %s %s", k, annotations, spec);
+	sim_log(s, "s%u is created: %s %s", k, annotations, spec);
 	api_putf(s, API_SERVICE,
 		 "{'metadata':{'namespace':'%s','name':'s%u','annotations':{%s}},'spec':{"
 		 "'type':'LoadBalancer','clusterIP':'10.9.0.1','ports':[{'port':%u}]%s}}",
@@ -91,7 +91,8 @@ static void service_put(struct sim *s, unsigned k, const char *annotations, cons
 /* Requests for specific IPs are left out while the pool is dedicated to the hostile namespace. */
 static void attack(struct sim *s, bool may_request)
 {
-	unsigned k = REGULAR + below(s, SERVICES - REGULAR), target = 1 + below(s, POOL_IPS);
+	unsigned k = REGULAR + rand_below(s, SERVICES - REGULAR),
+		 target = 1 + rand_below(s, POOL_IPS);
 	_cleanup_free_ char *key = xasprintf("hostile/s%u", k);
 	_cleanup_free_ char *request = xasprintf("'" ANNOTATION_IPS "':'192.0.2.%u'", target);
 
@@ -99,22 +100,22 @@ static void attack(struct sim *s, bool may_request)
 		if (k == REGULAR)
 			service_put(s, k, SHARES, LOCAL);
 		else
-			service_put(s, k, may_request && below(s, 2) ? request : "", "");
-	} else if (below(s, 2)) {
-		say(s, "s%u gets unusual annotations", k);
+			service_put(s, k, may_request && rand_below(s, 2) ? request : "", "");
+	} else if (rand_below(s, 2)) {
+		sim_log(s, "s%u gets unusual annotations", k);
 		api_mergef(s, API_SERVICE, key,
-			   "{'metadata':{'annotations':{'note':'a\\u0000b','" ANNOTATION_FROM
+			   "{'metadata':{'annotations':{'note':'a\\u0000b','" ANNOTATION_FROM_POOL
 			   "':null}}}");
 	} else {
-		say(s, "s%u lists 192.0.2.%u in spec.externalIPs", k, target);
+		sim_log(s, "s%u lists 192.0.2.%u in spec.externalIPs", k, target);
 		api_mergef(s, API_SERVICE, key, "{'spec':{'externalIPs':['192.0.2.%u']}}", target);
 	}
 }
 
 static void pool_apply(struct sim *s, const struct pool_config *c)
 {
-	say(s, "pool: exists %d, renamed %d, IPv6 %d, hostile only %d, range %u-%u", c->exists,
-	    c->renamed, c->ipv6, c->hostile_only, c->first, c->last);
+	sim_log(s, "pool: exists %d, renamed %d, IPv6 %d, hostile only %d, range %u-%u", c->exists,
+		c->renamed, c->ipv6, c->hostile_only, c->first, c->last);
 	if (!c->exists || c->renamed)
 		api_del(s, API_IPADDRESSPOOL, NS "/pool");
 	if (!c->exists || !c->renamed)
@@ -130,26 +131,26 @@ static void pool_apply(struct sim *s, const struct pool_config *c)
 
 static struct pool_config pool_random(struct sim *s, bool may_dedicate)
 {
-	struct pool_config c = {.exists = below(s, 5) > 0};
+	struct pool_config c = {.exists = rand_below(s, 5) > 0};
 
-	c.renamed = below(s, 2);
-	c.ipv6 = below(s, 2);
-	c.hostile_only = may_dedicate && below(s, 2);
-	c.first = c.hostile_only ? 1 : 1 + below(s, POOL_IPS);
-	c.last = c.hostile_only ? 31 : c.first + below(s, POOL_IPS);
+	c.renamed = rand_below(s, 2);
+	c.ipv6 = rand_below(s, 2);
+	c.hostile_only = may_dedicate && rand_below(s, 2);
+	c.first = c.hostile_only ? 1 : 1 + rand_below(s, POOL_IPS);
+	c.last = c.hostile_only ? 31 : c.first + rand_below(s, POOL_IPS);
 	return c;
 }
 
 static void disturb_leader(struct sim *s)
 {
-	run(s, between(s, 0, below(s, 2) ? 50 * MS : 2 * S));
-	for (unsigned i = NODES_MAX; i < STATIONS; i++) {
-		if (!operator_leads(s, i) || below(s, 2))
+	sim_run(s, rand_between(s, 0, rand_below(s, 2) ? 50 * MS : 2 * S));
+	for (unsigned i = NODES_MAX; i < HOSTS; i++) {
+		if (!operator_is_leader(s, i) || rand_below(s, 2))
 			continue;
-		if (below(s, 2))
+		if (rand_below(s, 2))
 			operator_crash(s, i);
 		else
-			operator_leave(s, i);
+			operator_terminate(s, i);
 	}
 }
 
@@ -157,7 +158,7 @@ static void disturb_leader(struct sim *s)
 static void populate(struct scenario *t)
 {
 	struct sim *s = &t->s;
-	unsigned external = 1 + below(s, REGULAR);
+	unsigned external = 1 + rand_below(s, REGULAR);
 
 	t->external = UINT64_C(1) << external;
 	api_putf(s, API_SERVICE,
@@ -169,13 +170,13 @@ static void populate(struct scenario *t)
 		 "'spec':{'type':'LoadBalancer','loadBalancerClass':'other'},"
 		 "'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.%u'}]}}}",
 		 SERVICES - 1, external + 2);
-	for (unsigned i = NODES_MAX; i < STATIONS; i++)
+	for (unsigned i = NODES_MAX; i < HOSTS; i++)
 		operator_start(s, i);
 	for (unsigned k = REGULAR; k-- > 0;) {
-		run(s, S);
+		sim_run(s, S);
 		service_put(s, k, k < 2 ? SHARES : "", k < 2 ? LOCAL : k == 2 ? DUAL : "");
 	}
-	run(s, SETTLE);
+	sim_run(s, SETTLE);
 }
 
 void tenants_run(unsigned seed, bool trace)
@@ -189,7 +190,7 @@ void tenants_run(unsigned seed, bool trace)
 
 	sim_init(s, seed, 0);
 	s->trace = trace;
-	s->look = check_write;
+	s->on_object_change = check_write;
 	pool_apply(s, &original);
 	populate(t);
 	for (unsigned k = 0; k < REGULAR; k++)
@@ -200,17 +201,17 @@ void tenants_run(unsigned seed, bool trace)
 		disturb_leader(s);
 	}
 	t->pool_is_stable = false;
-	for (unsigned i = 1 + below(s, EDITS); i > 0; i--) {
+	for (unsigned i = 1 + rand_below(s, EDITS); i > 0; i--) {
 		struct pool_config edit = pool_random(s, may_dedicate);
 
 		pool_apply(s, &edit);
 		attack(s, !may_dedicate);
 		disturb_leader(s);
-		run(s, below(s, 2) ? 0 : between(s, 0, 20 * S));
+		sim_run(s, rand_below(s, 2) ? 0 : rand_between(s, 0, 20 * S));
 	}
 	pool_apply(s, &original);
 	disturb_leader(s);
-	run(s, SETTLE);
+	sim_run(s, SETTLE);
 	for (unsigned k = 0; k < REGULAR; k++)
 		if (!before[k] || ips_of(service_get(s, k)) != before[k])
 			fail(s, "undoing the pool edits did not restore the IPs of s%u", k);

@@ -56,7 +56,7 @@ static size_t kind_of(json_object *row)
 
 /* Builds the object as the API server would store it. */
 static json_object *make_object(json_object *row, const char *name, json_object *spec,
-				json_object *more_meta)
+				json_object *extra_meta)
 {
 	size_t k = kind_of(row);
 	json_object *o = json_object_new_object(), *meta = json_object_new_object();
@@ -68,8 +68,8 @@ static json_object *make_object(json_object *row, const char *name, json_object 
 	json_object_object_add(o, "kind", json_object_new_string(kinds[k].kind));
 	json_object_object_add(meta, "name", json_object_new_string(name));
 	json_object_object_add(meta, "namespace", json_object_new_string(NS));
-	if (more_meta) {
-		json_object_object_foreach(more_meta, key, value)
+	if (extra_meta) {
+		json_object_object_foreach(extra_meta, key, value)
 			json_object_object_add(meta, key, json_object_get(value));
 	}
 	json_object_object_add(o, "metadata", meta);
@@ -79,7 +79,7 @@ static json_object *make_object(json_object *row, const char *name, json_object 
 }
 
 /* The objects that already exist in the cluster. */
-struct world {
+struct cluster {
 	struct api_object *owned[16];
 	const void *lists[ARRAY_SIZE(kinds)][16];
 	size_t n_owned, n[ARRAY_SIZE(kinds)];
@@ -88,13 +88,13 @@ struct world {
 	struct admit_snapshot snapshot;
 };
 
-static void world_add(struct world *w, json_object *given)
+static void cluster_add(struct cluster *w, json_object *existing)
 {
-	size_t k = kind_of(given);
-	json_object *o = make_object(given, text(given, "name"), get(given, "spec"), NULL);
+	size_t k = kind_of(existing);
+	json_object *o = make_object(existing, text(existing, "name"), get(existing, "spec"), NULL);
 	struct err err;
 
-	json_object_object_foreach(given, key,
+	json_object_object_foreach(existing, key,
 				   value) if (strcmp(key, "type") == 0 || strcmp(key, "data") == 0)
 		json_object_object_add(o, key, json_object_get(value));
 	struct api_object *object = api_decode(kinds[k].which, o, &err);
@@ -106,13 +106,13 @@ static void world_add(struct world *w, json_object *given)
 	w->lists[k][w->n[k]++] = object;
 }
 
-static void world_init(struct world *w, json_object *given)
+static void cluster_init(struct cluster *w, json_object *existing)
 {
-	*w = (struct world){0};
+	*w = (struct cluster){0};
 	w->node.obj.meta = (struct meta){.name = "node", .namespace = "", .uid = ""};
 	w->nodes[0] = &w->node;
-	for (size_t i = 0; given && i < json_object_array_length(given); i++)
-		world_add(w, json_object_array_get_idx(given, i));
+	for (size_t i = 0; existing && i < json_object_array_length(existing); i++)
+		cluster_add(w, json_object_array_get_idx(existing, i));
 	w->snapshot = (struct admit_snapshot){
 		.ns = NS,
 		.backend = BACKEND_FRR,
@@ -139,14 +139,14 @@ static void world_init(struct world *w, json_object *given)
 	};
 }
 
-static void world_fini(struct world *w)
+static void cluster_fini(struct cluster *w)
 {
 	for (size_t i = 0; i < w->n_owned; i++)
 		api_object_free(w->owned[i]);
 }
 
 /* Returns the review response, which the caller releases. Consumes `object` and `old`. */
-static json_object *review(const struct world *w, size_t k, const char *operation,
+static json_object *review(const struct cluster *w, size_t k, const char *operation,
 			   json_object *object, json_object *old)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
@@ -166,24 +166,24 @@ static json_object *review(const struct world *w, size_t k, const char *operatio
 		admit_review(&w->snapshot, kinds[k].which, body, strlen(body), &out, &outcome),
 		200);
 	json_object_put(root);
-	json_object *answer = json_tokener_parse(buf_str(&out));
+	json_object *response = json_tokener_parse(buf_str(&out));
 
-	assert_non_null(answer);
+	assert_non_null(response);
 	assert_int_equal(outcome.allowed,
-			 json_object_get_boolean(get(get(answer, "response"), "allowed")));
-	return answer;
+			 json_object_get_boolean(get(get(response, "response"), "allowed")));
+	return response;
 }
 
-static json_object *try_one(json_object *row, bool bad)
+static json_object *review_case(json_object *row, bool bad)
 {
 	size_t k = kind_of(row);
 	const char *id = text(row, "id");
-	json_object *spec = get(row, bad ? "bad" : "good"), *answer;
+	json_object *spec = get(row, bad ? "bad" : "good"), *response;
 	json_object *meta = get(row, bad ? "badMeta" : "goodMeta"), *old = NULL, *object;
 	bool deletes = json_object_get_boolean(get(row, "delete"));
-	struct world w;
+	struct cluster w;
 
-	world_init(&w, deletes && !bad ? NULL : get(row, "given"));
+	cluster_init(&w, deletes && !bad ? NULL : get(row, "given"));
 	object = make_object(row, id, spec, meta);
 	if (get(row, "old")) {
 		old = make_object(row, id, get(row, "old"), NULL);
@@ -201,11 +201,11 @@ static json_object *try_one(json_object *row, bool bad)
 	if (k < ARRAY_SIZE(counts))
 		*counts[k] = w.n[k];
 	admit_snapshot_build(s);
-	answer = deletes ? review(&w, k, "DELETE", NULL, object)
-			 : review(&w, k, old ? "UPDATE" : "CREATE", object, old);
+	response = deletes ? review(&w, k, "DELETE", NULL, object)
+			   : review(&w, k, old ? "UPDATE" : "CREATE", object, old);
 	admit_snapshot_fini(s);
-	world_fini(&w);
-	return answer;
+	cluster_fini(&w);
+	return response;
 }
 
 static size_t rows_failed;
@@ -237,7 +237,7 @@ static void check_schema(json_object *row, bool bad)
 
 static void check_row(json_object *row)
 {
-	json_object *bad = try_one(row, true), *good = try_one(row, false);
+	json_object *bad = review_case(row, true), *good = review_case(row, false);
 	const char *why = text(get(get(bad, "response"), "status"), "message");
 	bool schema = json_object_get_boolean(get(row, "schema"));
 

@@ -87,13 +87,13 @@ static int teardown(void **state)
 #define REVIEW(version, rest)                                                                      \
 	"{\"apiVersion\":\"admission.k8s.io/" version "\",\"kind\":\"AdmissionReview\","           \
 	"\"request\":{\"uid\":\"u\"," rest "}}"
-#define ANSWER(version, rest)                                                                      \
+#define RESPONSE(version, rest)                                                                    \
 	"{\"apiVersion\":\"admission.k8s.io/" version "\",\"kind\":\"AdmissionReview\","           \
 	"\"response\":{\"uid\":\"u\"," rest "}}"
 #define CREATE(object)      "\"operation\":\"CREATE\",\"object\":" object
 #define UPDATE(object, old) "\"operation\":\"UPDATE\",\"object\":" object ",\"oldObject\":" old
 #define DELETE(old)         "\"operation\":\"DELETE\",\"object\":null,\"oldObject\":" old
-#define REFUSED(code, reason, message)                                                             \
+#define DENIED(code, reason, message)                                                              \
 	"\"allowed\":false,\"status\":{\"code\":" code ",\"reason\":\"" reason                     \
 	"\",\"message\":\"" message "\"}"
 #define FIRST_TEN "ns/s0, ns/s1, ns/s2, ns/s3, ns/s4, ns/s5, ns/s6, ns/s7, ns/s8, ns/s9"
@@ -101,94 +101,95 @@ static int teardown(void **state)
 static const struct {
 	enum api_kind kind;
 	const char *body;
-	const char *answer;
+	const char *response;
 } cases[] = {
 	{API_IPADDRESSPOOL, REVIEW("v1", CREATE(POOL("c", "\"10.2.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1beta1", CREATE(POOL("c", "\"10.2.0.0/24\""))),
-	 ANSWER("v1beta1", "\"allowed\":true")},
+	 RESPONSE("v1beta1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", CREATE(POOL("c", "\"10.0.0.7/32\""))),
-	 ANSWER("v1", REFUSED("403", "Forbidden",
-			      "IPAddressPool n/c: spec.addresses[0]: \\\"10.0.0.7/32\\\" overlaps "
-			      "\\\"10.0.0.0/24\\\" of IPAddressPool a"))},
+	 RESPONSE("v1", DENIED("403", "Forbidden",
+			       "IPAddressPool n/c: spec.addresses[0]: \\\"10.0.0.7/32\\\" overlaps "
+			       "\\\"10.0.0.0/24\\\" of IPAddressPool a"))},
 	/* The invalid pool does not block other changes and can be fixed. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("z", "\"10.3.0.0/25\""), POOL("z", "\"10.1.0.0/25\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	/* Shrinking or deleting a pool warns only if Services lose their IPs. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("a", "\"10.0.0.0/25\""), POOL("a", "\"10.0.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 6 Services lose their "
-		      "addresses: ns/s1, ns/s3, ns/s5, ns/s7, ns/s9, ns/s11\"]")},
+	 RESPONSE("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 6 Services lose their "
+			"addresses: ns/s1, ns/s3, ns/s5, ns/s7, ns/s9, ns/s11\"]")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("a", "\"10.0.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
-		      "addresses: " FIRST_TEN ", ...\"]")},
+	 RESPONSE("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
+			"addresses: " FIRST_TEN ", ...\"]")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("b", "\"10.1.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	/* serviceAllocation no longer selects the Services, or still does */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"typo\"]"), POOL("a", "\"10.0.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
-		      "addresses: " FIRST_TEN ", ...\"]")},
+	 RESPONSE("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
+			"addresses: " FIRST_TEN ", ...\"]")},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"ns\"]"), POOL("a", "\"10.0.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	/* Forged requests: the UID differs from the stored one, or the pool does not exist. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", DELETE("{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
 			     "\"metadata\":{\"name\":\"a\",\"namespace\":\"n\",\"uid\":\"x\"},"
 			     "\"spec\":{\"addresses\":[\"10.0.0.0/24\"]}}")),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("none", "\"0.0.0.0/0\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("a", "\"10.0.0.0-10.0.0.255\""), POOL("a", "\"10.0.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	/* references */
 	{API_BGPPEER, REVIEW("v1", CREATE(PEER("q", ",\"bfdProfile\":\"late\""))),
-	 ANSWER("v1",
-		"\"allowed\":true,\"warnings\":[\"spec.bfdProfile: BFDProfile late not found\"]")},
+	 RESPONSE(
+		 "v1",
+		 "\"allowed\":true,\"warnings\":[\"spec.bfdProfile: BFDProfile late not found\"]")},
 	{API_BGPPEER, REVIEW("v1", CREATE(PEER("q", ",\"disableMP\":true"))),
-	 ANSWER("v1", "\"allowed\":true,\"warnings\":[\"spec.disableMP: is deprecated and has no "
-		      "effect\"]")},
+	 RESPONSE("v1", "\"allowed\":true,\"warnings\":[\"spec.disableMP: is deprecated and has no "
+			"effect\"]")},
 	{API_BFDPROFILE, REVIEW("v1", DELETE(BFD("f"))),
-	 ANSWER("v1", REFUSED("403", "Forbidden", "BFDProfile n/f: used by BGPPeer p"))},
-	{API_BFDPROFILE, REVIEW("v1", DELETE(BFD("g"))), ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", DENIED("403", "Forbidden", "BFDProfile n/f: used by BGPPeer p"))},
+	{API_BFDPROFILE, REVIEW("v1", DELETE(BFD("g"))), RESPONSE("v1", "\"allowed\":true")},
 	/* Not validated: a subresource, a terminating object, an invalid oldObject. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", "\"subResource\":\"status\"," CREATE(POOL("c", "\"10.0.0.7/32\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1",
 		UPDATE("{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"IPAddressPool\","
 		       "\"metadata\":{\"name\":\"c\",\"namespace\":\"n\",\"deletionTimestamp\":"
 		       "\"2026-01-01T00:00:00Z\"},\"spec\":{\"addresses\":[]}}",
 		       POOL("c", "\"10.2.0.0/24\""))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"10.2.0.0/24\""), POOL("c", "5"))),
-	 ANSWER("v1", "\"allowed\":true")},
+	 RESPONSE("v1", "\"allowed\":true")},
 	/* Malformed or unsupported requests. */
 	{API_IPADDRESSPOOL, REVIEW("v1", "\"operation\":\"CREATE\""),
-	 ANSWER("v1", REFUSED("400", "BadRequest", "request.object is missing"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest", "request.object is missing"))},
 	{API_IPADDRESSPOOL, REVIEW("v1", UPDATE(POOL("c", "\"10.2.0.0/24\""), "null")),
-	 ANSWER("v1", REFUSED("400", "BadRequest", "request.oldObject is missing"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest", "request.oldObject is missing"))},
 	{API_IPADDRESSPOOL, REVIEW("v1", "\"operation\":\"CONNECT\""),
-	 ANSWER("v1", REFUSED("400", "BadRequest",
-			      "request.operation: \\\"CONNECT\\\" is not supported"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest",
+			       "request.operation: \\\"CONNECT\\\" is not supported"))},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", CREATE("{\"apiVersion\":\"metallb.io/v9\",\"kind\":\"IPAddressPool\"," META(
 			      "x") "}")),
-	 ANSWER("v1", REFUSED("400", "BadRequest",
-			      "request.object is a IPAddressPool of metallb.io/v9, not a "
-			      "IPAddressPool"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest",
+			       "request.object is a IPAddressPool of metallb.io/v9, not a "
+			       "IPAddressPool"))},
 	{API_IPADDRESSPOOL, REVIEW("v1", CREATE(BFD("f"))),
-	 ANSWER("v1", REFUSED("400", "BadRequest",
-			      "request.object is a BFDProfile of metallb.io/v1beta1, not a "
-			      "IPAddressPool"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest",
+			       "request.object is a BFDProfile of metallb.io/v1beta1, not a "
+			       "IPAddressPool"))},
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", CREATE("{\"apiVersion\":\"v1\",\"kind\":\"Pod\"," META("x") "}")),
-	 ANSWER("v1", REFUSED("400", "BadRequest",
-			      "request.object is a Pod of v1, not a IPAddressPool"))},
+	 RESPONSE("v1", DENIED("400", "BadRequest",
+			       "request.object is a Pod of v1, not a IPAddressPool"))},
 };
 
 static void test_reviews(void **state)
@@ -201,7 +202,7 @@ static void test_reviews(void **state)
 		assert_int_equal(admit_review(&snapshot, cases[i].kind, cases[i].body,
 					      strlen(cases[i].body), &out, &outcome),
 				 200);
-		assert_string_equal(buf_str(&out), cases[i].answer);
+		assert_string_equal(buf_str(&out), cases[i].response);
 	}
 }
 
@@ -227,19 +228,19 @@ static void test_bad_bodies(void **state)
 	assert_true(outcome.allowed);
 }
 
-/* Returns `before`, `n` copies of `piece`, and `after`. The caller frees the result. */
-static char *repeated(const char *before, const char *piece, size_t n, const char *after)
+/* Returns `before`, `n` copies of `chunk`, and `after`. The caller frees the result. */
+static char *repeated(const char *before, const char *chunk, size_t n, const char *after)
 {
 	_cleanup_(buf_fini) struct buf b = {0};
 
 	buf_add_str(&b, before);
 	for (size_t i = 0; i < n; i++)
-		buf_add_str(&b, piece);
+		buf_add_str(&b, chunk);
 	buf_add_str(&b, after);
 	return xstrdup(buf_str(&b));
 }
 
-static void test_absurd_bodies(void **state)
+static void test_malicious_bodies(void **state)
 {
 	char *const bodies[] = {
 		/* Deep nesting, an oversized UID, invalid UTF-8, and trailing data. */
@@ -269,8 +270,8 @@ static void test_absurd_bodies(void **state)
 	}
 }
 
-static int try_pool(const char *name, const char *first, size_t n, struct buf *out,
-		    struct admit_outcome *outcome)
+static int review_pool(const char *name, const char *first, size_t n, struct buf *out,
+		       struct admit_outcome *outcome)
 {
 	_cleanup_(buf_fini) struct buf b = {0};
 
@@ -297,33 +298,33 @@ static void test_sizes(void **state)
 	struct admit_outcome outcome;
 
 	(void)state;
-	assert_int_equal(try_pool("c", "", ADMIT_RANGES_MAX, &out, &outcome), 200);
+	assert_int_equal(review_pool("c", "", ADMIT_RANGES_MAX, &out, &outcome), 200);
 	assert_true(outcome.allowed);
-	assert_int_equal(try_pool("c", "", ADMIT_RANGES_MAX + 1, &out, &outcome), 200);
+	assert_int_equal(review_pool("c", "", ADMIT_RANGES_MAX + 1, &out, &outcome), 200);
 	assert_string_equal(
 		buf_str(&out),
-		ANSWER("v1", REFUSED("403", "Forbidden",
-				     "IPAddressPool n/c: spec.addresses: 4097 entries exceed the "
-				     "limit of 4096: split it into several pools")));
-	assert_int_equal(try_pool("c", "", 50000, &out, &outcome), 200);
+		RESPONSE("v1", DENIED("403", "Forbidden",
+				      "IPAddressPool n/c: spec.addresses: 4097 entries exceed the "
+				      "limit of 4096: split it into several pools")));
+	assert_int_equal(review_pool("c", "", 50000, &out, &outcome), 200);
 	assert_false(outcome.allowed);
 	assert_string_equal(buf_str(&out),
-			    ANSWER("v1", REFUSED("403", "Forbidden",
-						 "IPAddressPool n/c: too many elements to "
-						 "validate: split it into several objects")));
+			    RESPONSE("v1", DENIED("403", "Forbidden",
+						  "IPAddressPool n/c: too many elements to "
+						  "validate: split it into several objects")));
 	/* Long values are truncated in the error message. */
-	assert_int_equal(try_pool("c", spaces, 0, &out, &outcome), 200);
+	assert_int_equal(review_pool("c", spaces, 0, &out, &outcome), 200);
 	assert_false(outcome.allowed);
 	assert_in_range(out.len, 1, ADMIT_REASON_MAX + 500);
 }
 
 /* A denial records whether other objects caused it, as they may just have been deleted. */
-static void test_by_others(void **state)
+static void test_denial_caused_by_other_objects(void **state)
 {
 	static const struct {
 		const char *addresses;
-		bool by_others;
-	} pools_tried[] = {
+		bool caused_by_others;
+	} pool_cases[] = {
 		{"\"10.0.0.7/32\"", true},
 		{"\"10.0.0.7\"", false},
 		{"\"10.0.0.7/32\",\"10.0.0.7/32\"", false},
@@ -333,26 +334,26 @@ static void test_by_others(void **state)
 	struct admit_outcome outcome;
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(pools_tried); i++) {
-		assert_int_equal(try_pool("c", pools_tried[i].addresses, 0, &out, &outcome), 200);
-		assert_int_equal(outcome.by_others, pools_tried[i].by_others);
+	for (size_t i = 0; i < ARRAY_SIZE(pool_cases); i++) {
+		assert_int_equal(review_pool("c", pool_cases[i].addresses, 0, &out, &outcome), 200);
+		assert_int_equal(outcome.conflict_only, pool_cases[i].caused_by_others);
 		assert_int_equal(outcome.allowed, i == 3);
 	}
 	static const char in_use[] = REVIEW("v1", DELETE(BFD("f")));
 
 	admit_review(&snapshot, API_BFDPROFILE, in_use, strlen(in_use), &out, &outcome);
-	assert_true(outcome.by_others);
+	assert_true(outcome.conflict_only);
 }
 
 /* Subsequent reviews wait only for writes that change an object. */
 static void test_changes(void **state)
 {
-#define LABELLED "{\"kind\":\"IPAddressPool\",\"apiVersion\":\"metallb.io/v1beta1\","
+#define LABELED "{\"kind\":\"IPAddressPool\",\"apiVersion\":\"metallb.io/v1beta1\","
 	static const char a[] = POOL("c", "\"10.2.0.0/24\"");
 	static const char *const old[] = {
 		/* Identical, different addresses, different labels, no old object. */
 		a, POOL("c", "\"10.3.0.0/24\""),
-		LABELLED
+		LABELED
 		"\"metadata\":{\"name\":\"c\",\"namespace\":\"n\",\"labels\":{\"x\":\"y\"}},"
 		"\"spec\":{\"addresses\":[\"10.2.0.0/24\"]}}",
 		"null"};
@@ -380,9 +381,12 @@ static void test_changes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_reviews),       cmocka_unit_test(test_bad_bodies),
-		cmocka_unit_test(test_absurd_bodies), cmocka_unit_test(test_sizes),
-		cmocka_unit_test(test_by_others),     cmocka_unit_test(test_changes),
+		cmocka_unit_test(test_reviews),
+		cmocka_unit_test(test_bad_bodies),
+		cmocka_unit_test(test_malicious_bodies),
+		cmocka_unit_test(test_sizes),
+		cmocka_unit_test(test_denial_caused_by_other_objects),
+		cmocka_unit_test(test_changes),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

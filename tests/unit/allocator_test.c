@@ -76,15 +76,15 @@ static void add_pool(struct fixture *f, const char *name, const char *p1, const 
 	f->config.pools = f->pools;
 }
 
-static void start(struct fixture *f, bool additions)
+static void start(struct fixture *f, bool extensions)
 {
-	struct allocator_options opt = {additions, additions, additions};
+	struct allocator_options opt = {extensions, extensions, extensions};
 
 	f->a = allocator_new(&opt);
 	allocator_set_config(f->a, &f->config);
 }
 
-static struct alloc_service who(const char *key, const char *sharing, uint16_t port)
+static struct alloc_service make_service(const char *key, const char *sharing, uint16_t port)
 {
 	static const struct labels none;
 	static struct service_port ports[8];
@@ -96,7 +96,8 @@ static struct alloc_service who(const char *key, const char *sharing, uint16_t p
 }
 
 /* Allocates and returns the IPs as text, or the error message. */
-static const char *get(struct fixture *f, struct alloc_service svc, struct alloc_want want)
+static const char *allocate(struct fixture *f, struct alloc_service svc,
+			    struct alloc_constraints want)
 {
 	static char text[ERR_MAX];
 	char one[IP_STR_MAX];
@@ -116,8 +117,9 @@ static const char *get(struct fixture *f, struct alloc_service svc, struct alloc
 	return text;
 }
 
-static const struct alloc_want v4 = {.fam = {true, false}};
-static const struct alloc_want both = {.fam = {true, true}, .policy = ALLOC_REQUIRE_DUAL};
+static const struct alloc_constraints v4 = {.fam = {true, false}};
+static const struct alloc_constraints dual_stack = {.fam = {true, true},
+						    .policy = ALLOC_REQUIRE_DUAL};
 
 static void test_lowest_first(void **state)
 {
@@ -127,11 +129,11 @@ static void test_lowest_first(void **state)
 	add_pool(&f, "a", "10.0.0.254/31", "10.0.1.0/31");
 	f.pools[0].avoid_buggy_ips = true;
 	start(&f, false);
-	assert_string_equal(get(&f, who("d/a", "", 80), v4), "10.0.0.254");
-	assert_string_equal(get(&f, who("d/b", "", 80), v4), "10.0.1.1");
-	assert_string_equal(get(&f, who("d/c", "", 80), v4), "no available IPs");
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.254");
+	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.1");
+	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "no available IPs");
 	allocator_release(f.a, "d/a");
-	assert_string_equal(get(&f, who("d/c", "", 80), v4), "10.0.0.254");
+	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "10.0.0.254");
 	allocator_check(f.a);
 	allocator_free(f.a);
 }
@@ -144,30 +146,33 @@ static void test_two_pools(void **state)
 	add_pool(&f, "a", "10.0.0.0/30", NULL);
 	add_pool(&f, "b", "fd00::/126", NULL);
 	start(&f, false);
-	assert_string_equal(get(&f, who("d/a", "", 80), both), "no available IPs");
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), dual_stack),
+			    "no available IPs");
 	allocator_free(f.a);
 	start(&f, true);
-	assert_string_equal(get(&f, who("d/a", "", 80), both), "10.0.0.0 fd00::");
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), dual_stack),
+			    "10.0.0.0 fd00::");
 	allocator_free(f.a);
 }
 
 static void test_sharing(void **state)
 {
 	struct alloc_ips ips = {.ip = {ip_of("10.0.0.0")}, .n = 1};
-	struct alloc_service local = who("d/c", "k", 82), clash = who("d/d", "k", 80);
+	struct alloc_service local = make_service("d/c", "k", 82),
+			     clash = make_service("d/d", "k", 80);
 	struct fixture f = {0};
 	struct err err;
 
 	(void)state;
 	add_pool(&f, "a", "10.0.0.0/30", NULL);
 	start(&f, false);
-	assert_string_equal(get(&f, who("d/a", "k", 80), v4), "10.0.0.0");
-	assert_string_equal(get(&f, who("d/b", "k", 81), v4), "10.0.0.0");
+	assert_string_equal(allocate(&f, make_service("d/a", "k", 80), v4), "10.0.0.0");
+	assert_string_equal(allocate(&f, make_service("d/b", "k", 81), v4), "10.0.0.0");
 	local.backend_key = "app=x";
 	assert_false(allocator_assign(f.a, &local, &ips, ALLOC_REQUESTED, &err));
 	assert_false(allocator_assign(f.a, &clash, &ips, ALLOC_REQUESTED, &err));
 	assert_non_null(strstr(err.msg, "TCP/80"));
-	assert_string_equal(get(&f, clash, v4), "10.0.0.1");
+	assert_string_equal(allocate(&f, clash, v4), "10.0.0.1");
 	allocator_free(f.a);
 }
 
@@ -184,9 +189,9 @@ static void test_priority_and_names(void **state)
 	f.pools[1].namespaces = f.pools[2].namespaces = (struct strs){ns, 1};
 	f.pools[2].priority = 5; /* b has no priority and ranks after c. */
 	start(&f, false);
-	assert_string_equal(get(&f, who("d/a", "", 80), v4), "10.0.2.0");
-	assert_string_equal(get(&f, who("d/b", "", 80), v4), "10.0.1.0");
-	assert_string_equal(get(&f, who("d/c", "", 80), v4), "10.0.0.0");
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.2.0");
+	assert_string_equal(allocate(&f, make_service("d/b", "", 80), v4), "10.0.1.0");
+	assert_string_equal(allocate(&f, make_service("d/c", "", 80), v4), "10.0.0.0");
 	allocator_free(f.a);
 }
 
@@ -194,8 +199,9 @@ static void test_avoided_and_nodes(void **state)
 {
 	struct ip_range avoid = range_of("10.0.0.0", "10.0.0.1");
 	struct ip node = ip_of("10.0.0.2");
-	struct alloc_ips ask = {.ip = {node}, .n = 1}, banned = {.ip = {avoid.first}, .n = 1};
-	struct alloc_service svc = who("d/z", "", 80);
+	struct alloc_ips requested = {.ip = {node}, .n = 1},
+			 avoided = {.ip = {avoid.first}, .n = 1};
+	struct alloc_service svc = make_service("d/z", "", 80);
 	struct alloc_counters c;
 	struct fixture f = {0};
 	const char *name = "n1";
@@ -206,11 +212,11 @@ static void test_avoided_and_nodes(void **state)
 	f.pools[0].n_avoid = 1;
 	start(&f, true);
 	allocator_set_nodes(f.a, &node, &name, 1);
-	assert_string_equal(get(&f, who("d/a", "", 80), v4), "10.0.0.3");
-	assert_true(allocator_assign(f.a, &svc, &ask, ALLOC_REQUESTED, NULL));
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.3");
+	assert_true(allocator_assign(f.a, &svc, &requested, ALLOC_REQUESTED, NULL));
 	assert_string_equal(allocator_node_of(f.a, &node), "n1");
-	assert_false(allocator_assign(f.a, &svc, &banned, ALLOC_REQUESTED, NULL));
-	assert_true(allocator_assign(f.a, &svc, &banned, ALLOC_HELD, NULL));
+	assert_false(allocator_assign(f.a, &svc, &avoided, ALLOC_REQUESTED, NULL));
+	assert_true(allocator_assign(f.a, &svc, &avoided, ALLOC_CURRENT, NULL));
 	allocator_counters(f.a, 0, &c);
 	assert_int_equal(c.capacity[FAM_V4], 6);
 	assert_int_equal(c.in_use[FAM_V4], 2);
@@ -240,8 +246,8 @@ static void test_counters(void **state)
 static void test_explain(void **state)
 {
 	static const char *const ns[] = {"other"};
-	struct alloc_want want = v4;
-	struct alloc_service svc = who("d/z", "", 80);
+	struct alloc_constraints want = v4;
+	struct alloc_service svc = make_service("d/z", "", 80);
 	_cleanup_(buf_fini) struct buf text = {0};
 	struct fixture f = {0};
 
@@ -252,7 +258,7 @@ static void test_explain(void **state)
 	f.pools[1].has_allocation = true;
 	f.pools[1].namespaces = (struct strs){ns, 1};
 	start(&f, true);
-	assert_string_equal(get(&f, who("d/a", "", 80), v4), "10.0.0.0");
+	assert_string_equal(allocate(&f, make_service("d/a", "", 80), v4), "10.0.0.0");
 	want.pool = "";
 	allocator_explain(f.a, &svc, &want, NULL, want.fam, 900, &text);
 	assert_string_equal(buf_str(&text), "pool a: 1 of 1 IPv4 in use; pool b: namespace not "
@@ -263,29 +269,29 @@ static void test_explain(void **state)
 	allocator_free(f.a);
 }
 
-static void test_memory(void **state)
+static void test_allocation_history(void **state)
 {
 	struct alloc_ips ips = {.ip = {ip_of("10.0.0.1"), ip_of("fd00::1")}, .n = 2}, found;
-	const usec_t day = MEMORY_AGE_MAX, now = 100 * day;
-	struct memory *m = memory_new(), *copy = memory_new();
+	const usec_t day = RELEASED_IPS_AGE_MAX, now = 100 * day;
+	struct released_ips *m = released_ips_new(), *copy = released_ips_new();
 	_cleanup_(buf_fini) struct buf text = {0};
 	char key[32];
 
 	(void)state;
-	for (unsigned i = 0; i < MEMORY_ENTRIES_MAX + 2; i++) {
+	for (unsigned i = 0; i < RELEASED_IPS_ENTRIES_MAX + 2; i++) {
 		snprintf(key, sizeof(key), "d/s%u", i);
-		memory_add(m, key, &ips, now + (usec_t)i * USEC_PER_SEC);
+		released_ips_add(m, key, &ips, now + (usec_t)i * USEC_PER_SEC);
 	}
-	assert_int_equal(memory_count(m), MEMORY_ENTRIES_MAX);
-	assert_false(memory_find(m, "d/s1", now, &found));
-	assert_true(memory_find(m, "d/s2", now, &found));
-	assert_false(memory_find(m, "d/s2", now + day + 3 * USEC_PER_SEC, &found));
-	memory_format(m, now + 20000 * USEC_PER_SEC, &text);
-	assert_int_equal(memory_parse(copy, buf_str(&text), now + 20000 * USEC_PER_SEC), 0);
-	assert_int_equal(memory_count(copy), MEMORY_ENTRIES_MAX);
-	assert_int_equal(memory_parse(copy, "x\n1 k\n1 k 1.2.3\n-1 k 1.2.3.4\n", now), 4);
-	memory_free(m);
-	memory_free(copy);
+	assert_int_equal(released_ips_count(m), RELEASED_IPS_ENTRIES_MAX);
+	assert_false(released_ips_find(m, "d/s1", now, &found));
+	assert_true(released_ips_find(m, "d/s2", now, &found));
+	assert_false(released_ips_find(m, "d/s2", now + day + 3 * USEC_PER_SEC, &found));
+	released_ips_format(m, now + 20000 * USEC_PER_SEC, &text);
+	assert_int_equal(released_ips_parse(copy, buf_str(&text), now + 20000 * USEC_PER_SEC), 0);
+	assert_int_equal(released_ips_count(copy), RELEASED_IPS_ENTRIES_MAX);
+	assert_int_equal(released_ips_parse(copy, "x\n1 k\n1 k 1.2.3\n-1 k 1.2.3.4\n", now), 4);
+	released_ips_free(m);
+	released_ips_free(copy);
 }
 
 static void test_requests(void **state)
@@ -331,7 +337,7 @@ int main(void)
 		cmocka_unit_test(test_avoided_and_nodes),
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_explain),
-		cmocka_unit_test(test_memory),
+		cmocka_unit_test(test_allocation_history),
 		cmocka_unit_test(test_requests),
 	};
 

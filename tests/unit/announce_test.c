@@ -65,7 +65,7 @@ static void test_election_order(void **state)
 
 /* ---- a small cluster, written as YAML ---- */
 
-struct world {
+struct cluster {
 	struct api_object *objs[64];
 	size_t n;
 	struct config *cfg;
@@ -81,7 +81,7 @@ struct world {
 
 static bool object_add(void *user, struct json_object *json, size_t line, struct err *err)
 {
-	struct world *w = user;
+	struct cluster *w = user;
 	enum api_kind kind;
 	struct json_object *v, *k;
 
@@ -94,7 +94,7 @@ static bool object_add(void *user, struct json_object *json, size_t line, struct
 	return w->objs[w->n++] != NULL;
 }
 
-static const void **objects_of(struct world *w, enum api_kind kind, size_t *n)
+static const void **objects_of(struct cluster *w, enum api_kind kind, size_t *n)
 {
 	const void **list = arena_calloc(w->a, w->n, sizeof(*list));
 
@@ -105,7 +105,7 @@ static const void **objects_of(struct world *w, enum api_kind kind, size_t *n)
 	return list;
 }
 
-static void config_make(struct world *w)
+static void config_make(struct cluster *w)
 {
 	struct config_options opt = {.backend = BACKEND_FRR, .node = ""};
 	struct config_report *report;
@@ -122,7 +122,7 @@ static void config_make(struct world *w)
 		w->nodes[w->n_nodes++] = o.nodes[i];
 }
 
-static void services_make(struct world *w)
+static void services_make(struct cluster *w)
 {
 	size_t n, n_slices;
 	const struct service *const *services = (const void *)objects_of(w, API_SERVICE, &n);
@@ -141,28 +141,28 @@ static void services_make(struct world *w)
 }
 
 /* Evaluates all Services on `node`. `alive` is a NULL-terminated list, or NULL for all nodes. */
-static void world_decide(struct world *w, const char *node, const char *const *alive)
+static void cluster_decide(struct cluster *w, const char *node, const char *const *alive)
 {
 	static const char *const interfaces[] = {"eth0", "eth1"};
-	struct announce_options opt = {.node = node, .lb_class = "", .several_pools = true};
+	struct announce_options opt = {.node = node, .lb_class = "", .multiple_pools = true};
 	struct strs speakers = {alive, 0};
-	struct announce_world world = {.cfg = w->cfg,
-				       .nodes = w->nodes,
-				       .n_nodes = w->n_nodes,
-				       .interfaces = {interfaces, 2}};
+	struct announce_inputs cluster = {.cfg = w->cfg,
+					  .nodes = w->nodes,
+					  .n_nodes = w->n_nodes,
+					  .interfaces = {interfaces, 2}};
 
 	while (alive && alive[speakers.n])
 		speakers.n++;
-	world.speakers = alive ? &speakers : NULL;
+	cluster.speakers = alive ? &speakers : NULL;
 	w->view = announce_view_free(w->view);
-	w->view = announce_view_new(&opt, &world);
+	w->view = announce_view_new(&opt, &cluster);
 	for (size_t i = 0; i < w->n_services; i++)
 		announce_decide(w->view, &w->services[i], w->a, &w->d[i]);
 }
 
-static struct world *world_new(const char *yaml)
+static struct cluster *cluster_new(const char *yaml)
 {
-	struct world *w = xcalloc(1, sizeof(*w));
+	struct cluster *w = xcalloc(1, sizeof(*w));
 	struct err err = {0};
 
 	w->a = arena_new();
@@ -173,7 +173,7 @@ static struct world *world_new(const char *yaml)
 	return w;
 }
 
-static void world_free(struct world *w)
+static void cluster_free(struct cluster *w)
 {
 	announce_view_free(w->view);
 	config_free(w->cfg);
@@ -260,67 +260,67 @@ static void test_reasons(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *yaml = xasprintf("%s%s", NODES, cases[i].yaml);
-		struct world *w = world_new(yaml);
+		struct cluster *w = cluster_new(yaml);
 
-		world_decide(w, "node3", NULL);
+		cluster_decide(w, "node3", NULL);
 		if (w->d[0].gate != cases[i].gate || w->d[0].l2.reason != cases[i].l2 ||
 		    w->d[0].bgp.reason != cases[i].bgp)
 			fail_msg("case %zu: %s, %s, %s", i, announce_reason_text(w->d[0].gate),
 				 announce_reason_text(w->d[0].l2.reason),
 				 announce_reason_text(w->d[0].bgp.reason));
-		world_free(w);
+		cluster_free(w);
 	}
 }
 
 static void test_nodes(void **state)
 {
 	static const char *const alive[] = {"node1", "node2", NULL};
-	struct world *w = world_new(
+	struct cluster *w = cluster_new(
 		NODE("node1", "") NODE("node2", ", node.kubernetes.io/exclude-from-external-load-"
 						"balancers: x") NODE("node3", "")
 			POOL L2 BGP SERVICE("s", "", "", "192.168.1.240")
 				SLICE("s", READY("node1")));
 
 	(void)state;
-	world_decide(w, "node3", NULL);
+	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
 	assert_int_equal(w->d[0].l2.ips[0].n_candidates, 2);
 	struct announce_view *before = w->view;
 
 	w->view = NULL;
-	world_decide(w, "node3", alive);
+	cluster_decide(w, "node3", alive);
 	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_NOT_OWNER);
 	assert_string_equal(w->d[0].l2.ips[0].winner, "node1");
-	assert_false(announce_view_same(before, w->view));
-	assert_true(announce_view_same(w->view, w->view));
+	assert_false(announce_view_equal(before, w->view));
+	assert_true(announce_view_equal(w->view, w->view));
 	announce_view_free(before);
-	world_decide(w, "node2", NULL);
+	cluster_decide(w, "node2", NULL);
 	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_NODE_EXCLUDED);
-	world_free(w);
+	cluster_free(w);
 }
 
 static void test_interfaces(void **state)
 {
-	struct world *w = world_new(
+	struct cluster *w = cluster_new(
 		NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth1, eth9]}") CUSTOM(
 			"L2Advertisement", "b",
 			"{interfaces: [eth7], nodeSelectors: [{matchLabels: {zone: node1}}]}")
 			SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
 
 	(void)state;
-	world_decide(w, "node3", NULL);
+	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].l2.n_ips, 1);
 	assert_false(w->d[0].l2.ips[0].all_interfaces);
 	assert_int_equal(w->d[0].l2.ips[0].interfaces.n, 2);
 	assert_string_equal(w->d[0].l2.ips[0].interfaces.items[0], "eth1");
-	world_free(w);
+	cluster_free(w);
 	/* elected with no interface to announce on */
-	w = world_new(NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth9]}")
-			      SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
-	world_decide(w, "node3", NULL);
+	w = cluster_new(NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth9]}")
+				SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
+	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
 	assert_int_equal(w->d[0].l2.ips[0].detail, ANNOUNCE_DETAIL_NO_INTERFACE);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* Two Services on one address, with policy Local and endpoints on different sets of nodes. */
@@ -345,17 +345,17 @@ static void test_shared_ip(void **state)
 		_cleanup_free_ char *yaml = xasprintf(
 			"%s%s", NODES POOL L2 SHARED("s", READY("node1") "," READY("node3")),
 			cases[i].other);
-		struct world *w = world_new(yaml);
+		struct cluster *w = cluster_new(yaml);
 
-		world_decide(w, "node1", NULL);
+		cluster_decide(w, "node1", NULL);
 		struct announce_l2_ip ip = w->d[0].l2.ips[0];
 
 		assert_int_equal(
 			announce_l2_share(&ip, w->d[1].l2.ips, cases[i].narrow, "node1", w->a),
 			cases[i].has_common_node);
 		assert_string_equal(ip.winner, cases[i].winner);
-		assert_int_equal(announce_l2_answers(&ip), strcmp(ip.winner, "node1") == 0);
-		world_free(w);
+		assert_int_equal(announce_l2_responds(&ip), strcmp(ip.winner, "node1") == 0);
+		cluster_free(w);
 	}
 	assert_true(announce_precedes(1, "z/z", 2, "a/a"));
 	assert_true(announce_precedes(1, "a/a", 1, "a/b"));
@@ -412,9 +412,9 @@ static void test_routes(void **state)
 }
 
 /* linkBandwidth: each Service's pods on the node count once for a prefix. */
-static void test_pods(void **state)
+static void test_link_bandwidth_counts_pods(void **state)
 {
-	struct world *w = world_new(
+	struct cluster *w = cluster_new(
 		NODES POOL CUSTOM("BGPAdvertisement", "a", "{linkBandwidth: ReadyPods}")
 			CUSTOM("BGPAdvertisement", "b", "{linkBandwidth: ReadyPods}")
 				SHARED("s", READY("node1") "," READY("node1") "," READY("node2"))
@@ -423,18 +423,18 @@ static void test_pods(void **state)
 	size_t n = 0, n_paths;
 
 	(void)state;
-	world_decide(w, "node1", NULL);
+	cluster_decide(w, "node1", NULL);
 	for (size_t i = 0; i < 2; i++)
 		for (size_t j = 0; j < w->d[i].bgp.n_routes; j++)
 			routes[n++] = &w->d[i].bgp.routes[j];
 	assert_int_equal(n, 4);
 	assert_int_equal(announce_paths_build(routes, n, "a", w->a, &n_paths)[0].pods, 3);
 	assert_int_equal(n_paths, 1);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* With spreadConnections, all nodes compute the same weights regardless of the owner. */
-static void test_shares(void **state)
+static void test_spread_weights(void **state)
 {
 	static const char *const all[] = {"node1", "node2", "node3", NULL}, *const two[] = {"node1",
 											    "node2",
@@ -449,13 +449,13 @@ static void test_shares(void **state)
 	} cases[] = {{all, "node1", "node1=2 node3=1 "},
 		     {all, "node2", "node1=2 node3=1 "},
 		     {two, "node2", "node1=2 "}};
-	struct world *w = world_new(pods);
+	struct cluster *w = cluster_new(pods);
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_(buf_fini) struct buf text = {0};
 
-		world_decide(w, cases[i].node, cases[i].alive);
+		cluster_decide(w, cases[i].node, cases[i].alive);
 		const struct announce_l2_ip *ip = &w->d[0].l2.ips[0];
 
 		for (size_t k = 0; k < ip->n_shares; k++)
@@ -463,55 +463,55 @@ static void test_shares(void **state)
 		assert_string_equal(buf_str(&text), cases[i].shares);
 		assert_int_equal(w->d[1].l2.ips[0].n_shares, 0); /* the policy is Cluster */
 	}
-	world_free(w);
+	cluster_free(w);
 }
 
 /* A withdrawal request stops both layer 2 and BGP announcements. */
 static void test_withdraw(void **state)
 {
-	struct world *w = world_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
-					    SLICE("s", READY("node1")));
+	struct cluster *w = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
+						SLICE("s", READY("node1")));
 	struct announce_options opt = {.node = "node3", .lb_class = ""};
-	struct announce_world world = {
+	struct announce_inputs cluster = {
 		.cfg = w->cfg, .nodes = w->nodes, .n_nodes = w->n_nodes, .withdraw = true};
 
 	(void)state;
-	world_decide(w, "node3", NULL);
+	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_YES);
-	struct announce_view *view = announce_view_new(&opt, &world);
+	struct announce_view *view = announce_view_new(&opt, &cluster);
 
 	announce_decide(view, &w->services[0], w->a, &w->d[0]);
 	assert_int_equal(w->d[0].gate, ANNOUNCE_WITHDRAWN);
 	assert_int_equal(w->d[0].l2.reason, ANNOUNCE_WITHDRAWN);
 	assert_int_equal(w->d[0].bgp.reason, ANNOUNCE_WITHDRAWN);
-	assert_false(announce_view_same(view, w->view));
+	assert_false(announce_view_equal(view, w->view));
 	announce_view_free(view);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* ---- addresses from several pools ---- */
 
-#define FOUR "192.168.1.240"
-#define SIX  "2001:db8::240"
+#define VIP4 "192.168.1.240"
+#define VIP6 "2001:db8::240"
 #define POOLS                                                                                      \
 	CUSTOM("IPAddressPool", "four", "{addresses: [192.168.1.0/24]}")                           \
 	CUSTOM("IPAddressPool", "six", "{addresses: [\"2001:db8::/64\"]}")
 #define DUAL(name, meta)                                                                           \
-	SERVICE(name, meta, "", FOUR "}, {ip: \"" SIX "\"") SLICE(name, READY("node1"))
+	SERVICE(name, meta, "", VIP4 "}, {ip: \"" VIP6 "\"") SLICE(name, READY("node1"))
 #define L2_FOR(pool, nodes)                                                                        \
 	CUSTOM("L2Advertisement", "l2-" pool,                                                      \
 	       "{ipAddressPools: [" pool "], nodeSelectors: [{matchExpressions: [{key: zone, "     \
 	       "operator: In, values: [" nodes "]}]}]}")
 
 /* Returns the nodes that announce IP `i` of a Service, such as "node1 node3". */
-static char *answerers(struct world *w, size_t service, size_t i)
+static char *announcing_nodes(struct cluster *w, size_t service, size_t i)
 {
 	static const char *const nodes[] = {"node1", "node2", "node3"};
 	struct buf out = {0};
 
 	for (size_t n = 0; n < ARRAY_SIZE(nodes); n++) {
-		world_decide(w, nodes[n], NULL);
-		if (announce_l2_answers(&w->d[service].l2.ips[i]))
+		cluster_decide(w, nodes[n], NULL);
+		if (announce_l2_responds(&w->d[service].l2.ips[i]))
 			buf_printf(&out, "%s%s", out.len ? " " : "", nodes[n]);
 	}
 	return buf_steal(&out);
@@ -520,7 +520,7 @@ static char *answerers(struct world *w, size_t service, size_t i)
 static void test_two_pools(void **state)
 {
 	static const struct {
-		const char *advertisements, *four, *six;
+		const char *advertisements, *v4_owner, *v6_owner;
 	} cases[] = {
 		/* One node owns both IPs, elected by the IPv4 address. */
 		{L2, "node3", "node3"},
@@ -542,12 +542,14 @@ static void test_two_pools(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *yaml =
 			xasprintf("%s%s", NODES POOLS DUAL("s", ""), cases[i].advertisements);
-		struct world *w = world_new(yaml);
-		_cleanup_free_ char *four = answerers(w, 0, 0), *six = answerers(w, 0, 1);
+		struct cluster *w = cluster_new(yaml);
+		_cleanup_free_ char *v4_owner = announcing_nodes(w, 0, 0),
+				    *v6_owner = announcing_nodes(w, 0, 1);
 
-		if (strcmp(four, cases[i].four) != 0 || strcmp(six, cases[i].six) != 0)
-			fail_msg("case %zu: \"%s\" and \"%s\"", i, four, six);
-		world_free(w);
+		if (strcmp(v4_owner, cases[i].v4_owner) != 0 ||
+		    strcmp(v6_owner, cases[i].v6_owner) != 0)
+			fail_msg("case %zu: \"%s\" and \"%s\"", i, v4_owner, v6_owner);
+		cluster_free(w);
 	}
 }
 
@@ -558,38 +560,40 @@ static void test_two_pools(void **state)
 static void test_two_pools_gate(void **state)
 {
 	struct announce_options opt = {.node = "node3", .lb_class = ""};
-	struct world *w = world_new(NODES POOLS L2 BGP DUAL("s", ""));
-	struct announce_world world = {.cfg = w->cfg, .nodes = w->nodes, .n_nodes = w->n_nodes};
-	struct announce_view *view = announce_view_new(&opt, &world);
+	struct cluster *w = cluster_new(NODES POOLS L2 BGP DUAL("s", ""));
+	struct announce_inputs cluster = {.cfg = w->cfg, .nodes = w->nodes, .n_nodes = w->n_nodes};
+	struct announce_view *view = announce_view_new(&opt, &cluster);
 	struct buf text = {0};
 
 	(void)state;
 	announce_decide(view, &w->services[0], w->a, &w->d[0]);
 	assert_int_equal(w->d[0].gate, ANNOUNCE_IP_NOT_ALLOWED);
 	announce_view_free(view);
-	world_free(w);
+	cluster_free(w);
 
-	w = world_new(NODES POOL L2 BGP DUAL("s", ""));
-	world_decide(w, "node3", NULL);
+	w = cluster_new(NODES POOL L2 BGP DUAL("s", ""));
+	cluster_decide(w, "node3", NULL);
 	assert_int_equal(w->d[0].gate, ANNOUNCE_YES);
-	assert_true(announce_l2_answers(&w->d[0].l2.ips[0]));
+	assert_true(announce_l2_responds(&w->d[0].l2.ips[0]));
 	assert_int_equal(w->d[0].l2.ips[1].reason, ANNOUNCE_IP_NOT_ALLOWED);
 	assert_int_equal(w->d[0].bgp.reasons[1], ANNOUNCE_IP_NOT_ALLOWED);
 	assert_int_equal(w->d[0].bgp.n_routes, 1);
 	announce_explain(&w->d[0], ANNOUNCE_BGP, &text);
-	assert_string_equal(buf_str(&text), FOUR
-			    ": announced; " SIX ": no IPAddressPool contains the load balancer IP");
+	assert_string_equal(buf_str(&text),
+			    VIP4 ": announced; " VIP6
+				 ": no IPAddressPool contains the load balancer IP");
 	buf_clear(&text);
 	announce_explain_missing(&w->d[0], ANNOUNCE_BGP, &text);
-	assert_string_equal(buf_str(&text), SIX ": no IPAddressPool contains the load balancer IP");
+	assert_string_equal(buf_str(&text),
+			    VIP6 ": no IPAddressPool contains the load balancer IP");
 	buf_fini(&text);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* Each IP uses the advertisements of its own pool. */
 static void test_two_pools_routes(void **state)
 {
-	struct world *w = world_new(
+	struct cluster *w = cluster_new(
 		NODES POOLS CUSTOM("BGPAdvertisement", "a",
 				   "{ipAddressPools: [four], localPref: 7}")
 			CUSTOM("BGPAdvertisement", "b",
@@ -598,26 +602,26 @@ static void test_two_pools_routes(void **state)
 	const struct announce_bgp *bgp = &w->d[0].bgp;
 
 	(void)state;
-	world_decide(w, "node1", NULL);
+	cluster_decide(w, "node1", NULL);
 	assert_int_equal(bgp->n_routes, 2);
 	assert_int_equal(bgp->routes[0].local_pref, 7);
 	assert_int_equal(bgp->routes[0].n_communities, 0);
 	assert_int_equal(bgp->routes[1].prefix.len, 128);
 	assert_int_equal(bgp->routes[1].n_communities, 1);
-	world_decide(w, "node2", NULL);
+	cluster_decide(w, "node2", NULL);
 	assert_int_equal(bgp->reason, ANNOUNCE_YES);
 	assert_int_equal(bgp->reasons[1], ANNOUNCE_NOT_OWNER);
 	assert_int_equal(bgp->n_routes, 1);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* ---- explanations ---- */
 
-static void expect_l2(struct world *w, const char *node, const char *want)
+static void expect_l2(struct cluster *w, const char *node, const char *want)
 {
 	struct buf text = {0};
 
-	world_decide(w, node, NULL);
+	cluster_decide(w, node, NULL);
 	announce_explain(&w->d[0], ANNOUNCE_LAYER2, &text);
 	assert_string_equal(buf_str(&text), want);
 	buf_fini(&text);
@@ -625,8 +629,8 @@ static void expect_l2(struct world *w, const char *node, const char *want)
 
 static void test_explain(void **state)
 {
-	struct world *w = world_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
-					    SLICE("s", READY("node1")));
+	struct cluster *w = cluster_new(NODES POOL L2 SERVICE("s", "", "", "192.168.1.240")
+						SLICE("s", READY("node1")));
 	struct buf text = {0};
 
 	(void)state;
@@ -640,26 +644,27 @@ static void test_explain(void **state)
 		assert_true(text.len > 5);
 	}
 	buf_fini(&text);
-	world_free(w);
+	cluster_free(w);
 }
 
 /* If there are no candidates, each node explains why it is ineligible. */
 static void test_explain_no_candidates(void **state)
 {
 #define EXCLUDED ", node.kubernetes.io/exclude-from-external-load-balancers: \"\""
-	struct world *w = world_new(NODE("node1", EXCLUDED) NODE("node2", EXCLUDED) POOL L2 SERVICE(
-		"s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
+	struct cluster *w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", EXCLUDED)
+						POOL L2 SERVICE("s", "", "", "192.168.1.240")
+							SLICE("s", READY("node1")));
 
 	(void)state;
 	expect_l2(w, "node1",
 		  "the node has the label node.kubernetes.io/exclude-from-external-load-balancers");
-	world_free(w);
-	w = world_new(NODE("node1", EXCLUDED) NODE("node2", "")
-			      POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local",
-					      "192.168.1.240") SLICE("s", READY("node1")));
+	cluster_free(w);
+	w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "")
+				POOL L2 SERVICE("s", "", ", externalTrafficPolicy: Local",
+						"192.168.1.240") SLICE("s", READY("node1")));
 	expect_l2(w, "node2",
 		  "externalTrafficPolicy is Local and this node has no ready endpoints");
-	world_free(w);
+	cluster_free(w);
 }
 
 int main(void)
@@ -672,8 +677,8 @@ int main(void)
 		cmocka_unit_test(test_interfaces),
 		cmocka_unit_test(test_shared_ip),
 		cmocka_unit_test(test_routes),
-		cmocka_unit_test(test_pods),
-		cmocka_unit_test(test_shares),
+		cmocka_unit_test(test_link_bandwidth_counts_pods),
+		cmocka_unit_test(test_spread_weights),
 		cmocka_unit_test(test_withdraw),
 		cmocka_unit_test(test_two_pools),
 		cmocka_unit_test(test_two_pools_gate),

@@ -292,7 +292,7 @@ static void core_kinds_are_decoded(void **state)
 	api_object_free(decode_ok(API_NAMESPACE, "{\"metadata\":{\"name\":\"x\"}}"));
 }
 
-static void refusals_name_object_and_field(void **state)
+static void errors_name_object_and_field(void **state)
 {
 	(void)state;
 	static const struct {
@@ -343,7 +343,7 @@ static void refusals_name_object_and_field(void **state)
 	}
 }
 
-static void integers_as_json_writes_them(void **state)
+static void integer_notations(void **state)
 {
 	(void)state;
 	struct bgpadvertisement *a =
@@ -406,8 +406,8 @@ int main(void)
 		cmocka_unit_test(service_is_decoded),
 		cmocka_unit_test(endpoints_have_three_forms),
 		cmocka_unit_test(core_kinds_are_decoded),
-		cmocka_unit_test(refusals_name_object_and_field),
-		cmocka_unit_test(integers_as_json_writes_them),
+		cmocka_unit_test(errors_name_object_and_field),
+		cmocka_unit_test(integer_notations),
 		cmocka_unit_test(last_applied_is_dropped),
 		cmocka_unit_test(kinds_are_found),
 	};

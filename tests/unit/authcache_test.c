@@ -36,10 +36,10 @@ static void test_expiry(void **state)
 	assert_int_equal(find(&c, "a", 6), 200);
 	assert_int_equal(find(&c, "b", 6), 403);
 	assert_int_equal(find(&c, "c", 6), 0);
-	assert_int_equal(find(&c, "b", 5 + AUTHCACHE_DENY - 1), 403);
-	assert_int_equal(find(&c, "b", 5 + AUTHCACHE_DENY), 0);
-	assert_int_equal(find(&c, "a", 5 + AUTHCACHE_ALLOW - 1), 200);
-	assert_int_equal(find(&c, "a", 5 + AUTHCACHE_ALLOW), 0);
+	assert_int_equal(find(&c, "b", 5 + AUTHCACHE_DENY_TTL - 1), 403);
+	assert_int_equal(find(&c, "b", 5 + AUTHCACHE_DENY_TTL), 0);
+	assert_int_equal(find(&c, "a", 5 + AUTHCACHE_ALLOW_TTL - 1), 200);
+	assert_int_equal(find(&c, "a", 5 + AUTHCACHE_ALLOW_TTL), 0);
 	add(&c, "a", 401, 6);
 	assert_int_equal(find(&c, "a", 7), 401);
 }

@@ -167,7 +167,7 @@ static void check_range(const char *first, const char *last, const char *want)
 		buf_printf(&text, "%s%s", i ? " " : "", prefix_format(&out[i], p));
 		widest = out[i].len < widest ? out[i].len : widest;
 	}
-	assert_int_equal(range_widest(&r), widest);
+	assert_int_equal(range_min_prefix_len(&r), widest);
 	assert_string_equal(buf_str(&text), want);
 	buf_fini(&text);
 }
@@ -385,7 +385,7 @@ static void test_arena(void **state)
 	assert_string_equal(arena_printf(a, "%s-%d", "x", 7), "x-7");
 	assert_null(arena_strdup(a, NULL));
 	arena_free(a);
-	a = arena_new_for(100);
+	a = arena_new_sized(100);
 	char *s = arena_strdup(a, "text");
 	uint64_t *aligned = arena_alloc(a, 80);
 
@@ -425,7 +425,7 @@ static void test_json_string(void **state)
 	}
 }
 
-static void test_json_by_example(void **state)
+static void test_json_template(void **state)
 {
 	const char *volatile none = NULL;
 	struct buf b = {0};
@@ -473,14 +473,14 @@ static void test_rfc3339(void **state)
 static void test_log_limit(void **state)
 {
 	struct log_limit l = {0};
-	unsigned held;
+	unsigned suppressed;
 
 	(void)state;
-	assert_true(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &held));
-	assert_true(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &held));
-	assert_false(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &held));
-	assert_true(log_limit_ok(&l, 10 + USEC_PER_SEC, USEC_PER_SEC, 2, &held));
-	assert_int_equal(held, 1);
+	assert_true(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &suppressed));
+	assert_true(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &suppressed));
+	assert_false(log_limit_ok(&l, 10, USEC_PER_SEC, 2, &suppressed));
+	assert_true(log_limit_ok(&l, 10 + USEC_PER_SEC, USEC_PER_SEC, 2, &suppressed));
+	assert_int_equal(suppressed, 1);
 }
 
 static void test_metrics(void **state)
@@ -533,7 +533,7 @@ static void test_base64(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		char text[BASE64_ROOM(16)];
+		char text[BASE64_DECODED_SIZE(16)];
 		struct buf encoded = {0};
 		size_t len;
 		bool ok = base64_decode(cases[i].encoded, "\n", text, &len);
@@ -553,14 +553,14 @@ static void test_base64(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_base64),          cmocka_unit_test(test_wire),
-		cmocka_unit_test(test_ip_text),         cmocka_unit_test(test_prefix),
-		cmocka_unit_test(test_summarize),       cmocka_unit_test(test_duration),
-		cmocka_unit_test(test_table),           cmocka_unit_test(test_table_records),
-		cmocka_unit_test(test_table_hash),      cmocka_unit_test(test_multimap),
-		cmocka_unit_test(test_arena),           cmocka_unit_test(test_json_string),
-		cmocka_unit_test(test_json_by_example), cmocka_unit_test(test_err),
-		cmocka_unit_test(test_rfc3339),         cmocka_unit_test(test_log_limit),
+		cmocka_unit_test(test_base64),        cmocka_unit_test(test_wire),
+		cmocka_unit_test(test_ip_text),       cmocka_unit_test(test_prefix),
+		cmocka_unit_test(test_summarize),     cmocka_unit_test(test_duration),
+		cmocka_unit_test(test_table),         cmocka_unit_test(test_table_records),
+		cmocka_unit_test(test_table_hash),    cmocka_unit_test(test_multimap),
+		cmocka_unit_test(test_arena),         cmocka_unit_test(test_json_string),
+		cmocka_unit_test(test_json_template), cmocka_unit_test(test_err),
+		cmocka_unit_test(test_rfc3339),       cmocka_unit_test(test_log_limit),
 		cmocka_unit_test(test_metrics),
 	};
 

@@ -35,8 +35,8 @@ static struct bfd_session_config config(const char *remote, bool multihop)
 }
 
 /* Delivers a packet, by default from 192.0.2.1 on interface 5. Returns the drop reason. */
-static const char *give(struct bfd_engine *e, struct bfd_packet pkt, struct bfd_datagram d,
-			usec_t now)
+static const char *deliver(struct bfd_engine *e, struct bfd_packet pkt, struct bfd_datagram d,
+			   usec_t now)
 {
 	uint8_t data[BFD_PACKET_LEN];
 
@@ -73,11 +73,11 @@ static uint32_t bring_up(struct bfd_engine *e, struct bfd_datagram d, usec_t now
 {
 	struct bfd_packet out;
 
-	assert_null(give(e, (struct bfd_packet){.state = BFD_DOWN}, d, now));
+	assert_null(deliver(e, (struct bfd_packet){.state = BFD_DOWN}, d, now));
 	assert_true(drain(e, now, &out) > 0);
 	assert_int_equal(out.state, BFD_INIT);
-	assert_null(
-		give(e, (struct bfd_packet){.state = BFD_UP, .your_discr = out.my_discr}, d, now));
+	assert_null(deliver(e, (struct bfd_packet){.state = BFD_UP, .your_discr = out.my_discr}, d,
+			    now));
 	drain(e, now, &out);
 	assert_int_equal(out.state, BFD_UP);
 	return out.my_discr;
@@ -98,35 +98,37 @@ static void test_drops(void **ctx)
 	cfgs[1].path.local = ip_of("192.0.2.9");
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, cfgs, ARRAY_SIZE(cfgs), 0);
-	assert_string_equal(give(&e, down, (struct bfd_datagram){.ttl = 254}, 0),
+	assert_string_equal(deliver(&e, down, (struct bfd_datagram){.ttl = 254}, 0),
 			    "hop limit is not 255");
-	assert_string_equal(give(&e, down, (struct bfd_datagram){.ttl = -1}, 0),
+	assert_string_equal(deliver(&e, down, (struct bfd_datagram){.ttl = -1}, 0),
 			    "hop limit is not 255");
-	assert_string_equal(give(&e, down, (struct bfd_datagram){.multihop = true, .ttl = 249}, 0),
-			    "hop limit below the minimum");
-	assert_string_equal(give(&e, down,
-				 (struct bfd_datagram){.multihop = true, .to = ip_of("192.0.2.8")},
-				 0),
-			    "unknown sender");
-	assert_string_equal(give(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2")}, 0),
-			    "unknown sender");
 	assert_string_equal(
-		give(&e, down,
-		     (struct bfd_datagram){.from = ip_of("192.0.2.2"), .vrf = "red", .ifindex = 6},
-		     0),
+		deliver(&e, down, (struct bfd_datagram){.multihop = true, .ttl = 249}, 0),
+		"hop limit below the minimum");
+	assert_string_equal(
+		deliver(&e, down, (struct bfd_datagram){.multihop = true, .to = ip_of("192.0.2.8")},
+			0),
 		"unknown sender");
-	assert_null(
-		give(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2"), .vrf = "red"}, 0));
+	assert_string_equal(deliver(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2")}, 0),
+			    "unknown sender");
+	assert_string_equal(deliver(&e, down,
+				    (struct bfd_datagram){
+					    .from = ip_of("192.0.2.2"), .vrf = "red", .ifindex = 6},
+				    0),
+			    "unknown sender");
+	assert_null(deliver(&e, down,
+			    (struct bfd_datagram){.from = ip_of("192.0.2.2"), .vrf = "red"}, 0));
 	uint32_t single = bring_up(&e, (struct bfd_datagram){0}, 0);
 
 	/* The discriminator matches, but the source address or hop mode does not. */
 	down.your_discr = single;
-	assert_string_equal(give(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2")}, 1),
+	assert_string_equal(deliver(&e, down, (struct bfd_datagram){.from = ip_of("192.0.2.2")}, 1),
 			    "unknown discriminator");
-	assert_string_equal(give(&e, down, multihop, 1), "unknown discriminator");
+	assert_string_equal(deliver(&e, down, multihop, 1), "unknown discriminator");
 	down.your_discr = single + 1;
-	assert_string_equal(give(&e, down, (struct bfd_datagram){0}, 1), "unknown discriminator");
-	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
+	assert_string_equal(deliver(&e, down, (struct bfd_datagram){0}, 1),
+			    "unknown discriminator");
+	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	assert_int_not_equal(bring_up(&e, multihop, 1), single);
 	assert_string_equal(e.drops[0].reason, "hop limit is not 255");
 	assert_int_equal(e.drops[0].n, 2);
@@ -147,7 +149,7 @@ static void test_events(void **ctx)
 	assert_int_equal(e.n_events, 1);
 	assert_true(e.events[0].up);
 	/* The peer signals Down with a diagnostic code. */
-	assert_null(give(&e, down, (struct bfd_datagram){0}, 10));
+	assert_null(deliver(&e, down, (struct bfd_datagram){0}, 10));
 	assert_int_equal(e.n_events, 2);
 	assert_int_equal(e.events[1].reason, BFD_REASON_NEIGHBOR_DOWN);
 	assert_int_equal(e.events[1].diag, BFD_DIAG_PATH_DOWN);
@@ -158,8 +160,8 @@ static void test_events(void **ctx)
 	assert_int_equal(e.n_events, 4);
 	assert_int_equal(e.events[3].reason, BFD_REASON_EXPIRED);
 	assert_int_equal(e.events[3].diag, BFD_DIAG_EXPIRED);
-	assert_int_equal(e.wanted[0]->counters.up, 2);
-	assert_int_equal(e.wanted[0]->counters.down, 2);
+	assert_int_equal(e.desired[0]->counters.up, 2);
+	assert_int_equal(e.desired[0]->counters.down, 2);
 	bfd_engine_fini(&e);
 }
 
@@ -178,23 +180,23 @@ static void test_removal(void **ctx)
 	bfd_engine_set(&e, &cfg, 1, 0);
 	bring_up(&e, (struct bfd_datagram){0}, 0);
 	bfd_engine_set(&e, &none, 0, MS);
-	assert_int_equal(e.n_wanted, 0);
+	assert_int_equal(e.n_desired, 0);
 	assert_int_equal(drain(&e, MS, &out), 1);
 	assert_int_equal(out.state, BFD_ADMIN_DOWN);
 	assert_int_equal(out.diag, BFD_DIAG_ADMIN_DOWN);
-	size_t told = 0;
+	size_t sent = 0;
 
 	for (usec_t now = MS; bfd_engine_deadline(&e) != USEC_NEVER; now += 10 * MS) {
 		bfd_engine_tick(&e, now);
-		told += drain(&e, now, &out);
+		sent += drain(&e, now, &out);
 		assert_true(now < 2 * BFD_LINGER);
 	}
-	assert_in_range(told, 2, 4);
+	assert_in_range(sent, 2, 4);
 	assert_int_equal(e.n_events, 1); /* Removal emits no Down event. */
 	bfd_engine_fini(&e);
 }
 
-static void test_return(void **ctx)
+static void test_session_is_reused_after_removal(void **ctx)
 {
 	struct bfd_session_config cfg = config("192.0.2.1", false), none;
 	struct bfd_packet out;
@@ -207,8 +209,8 @@ static void test_return(void **ctx)
 
 	bfd_engine_set(&e, &none, 0, MS);
 	bfd_engine_set(&e, &cfg, 1, 2 * MS);
-	assert_int_equal(e.n_leaving, 0);
-	assert_int_equal(e.wanted[0]->session.state, BFD_DOWN);
+	assert_int_equal(e.n_lingering, 0);
+	assert_int_equal(e.desired[0]->session.state, BFD_DOWN);
 	assert_int_equal(bring_up(&e, (struct bfd_datagram){0}, 2000 * MS), discr);
 	drain(&e, 2000 * MS, &out);
 	bfd_engine_fini(&e);
@@ -224,7 +226,7 @@ static void test_profile_change(void **ctx)
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, &cfg, 1, 0);
 	final.your_discr = bring_up(&e, (struct bfd_datagram){0}, 0);
-	assert_null(give(&e, final, (struct bfd_datagram){0}, 1));
+	assert_null(deliver(&e, final, (struct bfd_datagram){0}, 1));
 	bfd_engine_tick(&e, 100 * MS);
 	drain(&e, 100 * MS, &out);
 	assert_false(out.poll);
@@ -233,13 +235,13 @@ static void test_profile_change(void **ctx)
 	bfd_engine_set(&e, &cfg, 1, 101 * MS);
 	assert_int_equal(drain(&e, 101 * MS, &out), 1);
 	assert_true(out.poll && out.mult == 5 && out.min_tx == 400 * MS);
-	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
+	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	assert_int_equal(e.n_events, 1);
 	bfd_engine_fini(&e);
 }
 
 /* Sessions that are configured together start staggered. */
-static void test_start(void **ctx)
+static void test_staggered_start(void **ctx)
 {
 	struct bfd_session_config cfgs[200];
 	struct bfd_packet out;
@@ -263,7 +265,7 @@ static void test_start(void **ctx)
 	}
 	assert_true(sent >= ARRAY_SIZE(cfgs));
 	for (size_t i = 0; i < ARRAY_SIZE(cfgs); i++)
-		assert_true(e.wanted[i]->counters.sent > 0);
+		assert_true(e.desired[i]->counters.sent > 0);
 	bfd_engine_fini(&e);
 }
 
@@ -300,7 +302,7 @@ static void test_config(void **ctx)
 		{1, 0, 0, "external", false, false, 0, false},
 	};
 	struct ip remote = ip_of("192.0.2.1");
-	struct bfd_where here = {.remote = remote, .connected = true, .forwards = true};
+	struct bfd_route local = {.remote = remote, .connected = true, .forwarding = true};
 	struct bfd_session_config got;
 
 	(void)ctx;
@@ -312,7 +314,7 @@ static void test_config(void **ctx)
 					   .ebgp_multihop = cases[i].ebgp_multihop,
 					   .vrf = "red"};
 
-		const struct bfd_where where = {.remote = remote,
+		const struct bfd_route where = {.remote = remote,
 						.ifindex = cases[i].ifindex,
 						.connected = cases[i].connected};
 
@@ -324,25 +326,25 @@ static void test_config(void **ctx)
 	assert_int_equal(got.params.min_rx, 300 * MS);
 	assert_int_equal(got.params.mult, 3);
 	assert_int_equal(got.min_ttl, 254);
-	bfd_session_config_build(&(struct config_peer){0}, &full, &here, &got);
+	bfd_session_config_build(&(struct config_peer){0}, &full, &local, &got);
 	assert_int_equal(got.params.min_tx, 60000 * MS);
 	assert_int_equal(got.params.min_rx, 10 * MS);
 	assert_int_equal(got.params.mult, 255);
 	assert_int_equal(got.min_ttl, 1);
 	assert_true(got.params.passive);
 	assert_int_equal(got.params.echo, 0);
-	bfd_session_config_build(&external, &echo, &here, &got);
+	bfd_session_config_build(&external, &echo, &local, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
 	assert_int_equal(got.params.echo_rx, 20 * MS);
-	here.forwards = false; /* Receiving echo packets requires IP forwarding. */
-	bfd_session_config_build(&external, &echo, &here, &got);
+	local.forwarding = false; /* Receiving echo packets requires IP forwarding. */
+	bfd_session_config_build(&external, &echo, &local, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
 	assert_int_equal(got.params.echo_rx, 0);
-	here.remote = ip_of("2001:db8::1");
-	bfd_session_config_build(&external, &echo, &here, &got);
+	local.remote = ip_of("2001:db8::1");
+	bfd_session_config_build(&external, &echo, &local, &got);
 	assert_int_equal(got.params.echo, 20 * MS);
-	here.remote = ip_of("fe80::1"); /* Link-local packets are not forwarded. */
-	bfd_session_config_build(&external, &echo, &here, &got);
+	local.remote = ip_of("fe80::1"); /* Link-local packets are not forwarded. */
+	bfd_session_config_build(&external, &echo, &local, &got);
 	assert_int_equal(got.params.echo, 0);
 }
 
@@ -362,8 +364,8 @@ static size_t next_echo(struct bfd_engine *e, usec_t now, uint8_t out[BFD_ECHO_M
 }
 
 /* Local and peer addresses, indexed by family. */
-static const char *const near_end[] = {"192.0.2.9", "2001:db8::9"};
-static const char *const far_end[] = {"192.0.2.1", "2001:db8::1"};
+static const char *const local_addrs[] = {"192.0.2.9", "2001:db8::9"};
+static const char *const peer_addrs[] = {"192.0.2.1", "2001:db8::1"};
 
 /* Brings the session Up with a peer that supports the echo function. */
 static void echo_up(struct bfd_engine *e, bool v6, usec_t now)
@@ -379,8 +381,8 @@ static void echo_up(struct bfd_engine *e, bool v6, usec_t now)
 	struct bfd_datagram d = {.data = data,
 				 .len = sizeof(data),
 				 .ttl = 255,
-				 .from = ip_of(far_end[v6]),
-				 .to = ip_of(near_end[v6]),
+				 .from = ip_of(peer_addrs[v6]),
+				 .to = ip_of(local_addrs[v6]),
 				 .vrf = ""};
 
 	pkt.your_discr = bring_up(e, (struct bfd_datagram){.from = d.from, .to = d.to}, now);
@@ -391,7 +393,7 @@ static void echo_up(struct bfd_engine *e, bool v6, usec_t now)
 
 static void echo_setup(struct bfd_engine *e, bool v6, bool echo)
 {
-	struct bfd_session_config cfg = config(far_end[v6], false);
+	struct bfd_session_config cfg = config(peer_addrs[v6], false);
 
 	cfg.params.echo = cfg.params.echo_rx = echo ? 50 * MS : 0;
 	bfd_engine_init(e, &counting);
@@ -401,10 +403,10 @@ static void echo_setup(struct bfd_engine *e, bool v6, bool echo)
 static void echo_check(bool v6)
 {
 	/* version, length, fragment, protocol, from, to, port, UDP length, content, nonce */
-	static const size_t marred_v4[] = {0, 3, 7, 9, 15, 19, 23, 25, 28, 29, 35, 51};
-	static const size_t marred_v6[] = {5, 6, 23, 39, 43, 45, 48, 49, 55, 71};
-	const size_t *marred = v6 ? marred_v6 : marred_v4;
-	size_t n = v6 ? ARRAY_SIZE(marred_v6) : ARRAY_SIZE(marred_v4), len;
+	static const size_t offsets_v4[] = {0, 3, 7, 9, 15, 19, 23, 25, 28, 29, 35, 51};
+	static const size_t offsets_v6[] = {5, 6, 23, 39, 43, 45, 48, 49, 55, 71};
+	const size_t *corrupt_at = v6 ? offsets_v6 : offsets_v4;
+	size_t n = v6 ? ARRAY_SIZE(offsets_v6) : ARRAY_SIZE(offsets_v4), len;
 	uint8_t echo[BFD_ECHO_MAX], older[BFD_ECHO_MAX], copy[BFD_ECHO_MAX];
 	struct bfd_engine e;
 	usec_t now = 0;
@@ -419,7 +421,7 @@ static void echo_check(bool v6)
 		bfd_engine_tick(&e, now);
 		next_echo(&e, now, echo);
 	}
-	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
+	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	memcpy(copy, echo, sizeof(copy));
 	echo[v6 ? 7 : 8]--; /* The peer decrements the TTL. */
 	assert_null(bfd_engine_recv_echo(&e, echo, len, now));
@@ -429,20 +431,20 @@ static void echo_check(bool v6)
 	assert_string_equal(bfd_engine_recv_echo(&e, echo, 0, now), "short echo");
 	for (size_t i = 0; i < n; i++) {
 		memcpy(echo, copy, sizeof(echo));
-		echo[marred[i]] ^= 1;
+		echo[corrupt_at[i]] ^= 1;
 		assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now),
 				    "unrecognized echo packet");
 	}
 	/* Three lost echo packets take the session down before the detection time expires. */
-	for (; e.wanted[0]->session.state == BFD_UP; now += MS) {
+	for (; e.desired[0]->session.state == BFD_UP; now += MS) {
 		assert_true(now < 290 * MS);
 		bfd_engine_tick(&e, now);
 		next_echo(&e, now, echo);
 	}
 	assert_in_range(now, 90 * MS + 100 * MS, 290 * MS);
-	assert_int_equal(e.wanted[0]->session.reason, BFD_REASON_ECHO_FAILED);
+	assert_int_equal(e.desired[0]->session.reason, BFD_REASON_ECHO_FAILED);
 	assert_int_equal(e.events[e.n_events - 1].diag, BFD_DIAG_ECHO_FAILED);
-	assert_int_equal(e.wanted[0]->counters.echo_received, 1);
+	assert_int_equal(e.desired[0]->counters.echo_received, 1);
 	bfd_engine_fini(&e);
 }
 
@@ -468,12 +470,12 @@ static void test_echo_late(void **ctx)
 	assert_null(bfd_engine_recv_echo(&e, echo, len, 0));
 	bfd_engine_tick(&e, 299 * MS);
 	assert_true(next_echo(&e, 299 * MS, echo) > 0);
-	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
+	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	bfd_engine_fini(&e);
 }
 
 /* Adds an even number of bytes to an RFC 1071 checksum. A valid packet sums to 0xffff. */
-static uint32_t sum_of(uint32_t sum, const uint8_t *data, size_t len)
+static uint32_t checksum_add(uint32_t sum, const uint8_t *data, size_t len)
 {
 	for (size_t i = 0; i < len; i += 2)
 		sum += (uint32_t)data[i] << 8 | data[i + 1];
@@ -503,18 +505,18 @@ static void test_echo_packet(void **ctx)
 	echo_up(&e, false, 0);
 	bfd_engine_tick(&e, 0);
 	assert_int_equal(next_echo(&e, 0, echo), 52);
-	assert_int_equal(sum_of(0, echo, 20), 0xffff);
+	assert_int_equal(checksum_add(0, echo, 20), 0xffff);
 	echo[10] = v4[10];
 	echo[11] = v4[11];
 	assert_memory_equal(echo, v4, sizeof(v4));
-	assert_int_equal(e.wanted[0]->counters.echo_sent, 1);
+	assert_int_equal(e.desired[0]->counters.echo_sent, 1);
 	bfd_engine_fini(&e);
 	echo_setup(&e, true, true);
 	echo_up(&e, true, 0);
 	bfd_engine_tick(&e, 0);
 	assert_int_equal(next_echo(&e, 0, echo), 72);
 	assert_memory_equal(echo, v6, sizeof(v6));
-	assert_int_equal(sum_of(17 + 32, echo + 8, 64), 0xffff); /* pseudo header, UDP */
+	assert_int_equal(checksum_add(17 + 32, echo + 8, 64), 0xffff); /* pseudo header, UDP */
 	bfd_engine_fini(&e);
 	echo_setup(&e, false, false);
 	echo_up(&e, false, 0);
@@ -524,7 +526,7 @@ static void test_echo_packet(void **ctx)
 }
 
 /* Single-hop packets on the wrong interface are dropped, as when a pod spoofs the peer. */
-static void test_only_from_where_the_peer_is(void **ctx)
+static void test_reverse_path_check(void **ctx)
 {
 	struct bfd_session_config cfg = config("192.0.2.1", false);
 	const struct bfd_datagram right = {.from = ip_of("192.0.2.1"),
@@ -539,28 +541,29 @@ static void test_only_from_where_the_peer_is(void **ctx)
 	struct bfd_entry *s;
 
 	(void)ctx;
-	cfg.way = 5;
+	cfg.rpf_ifindex = 5;
 	bfd_engine_init(&e, &counting);
 	bfd_engine_set(&e, &cfg, 1, 0);
 	uint32_t discr = bring_up(&e, right, 0);
 
 	for (uint32_t known = 0; known < 2; known++)
 		assert_string_equal(
-			give(&e,
-			     (struct bfd_packet){.state = BFD_DOWN, .your_discr = known * discr},
-			     wrong, 0),
+			deliver(&e,
+				(struct bfd_packet){.state = BFD_DOWN, .your_discr = known * discr},
+				wrong, 0),
 			"reverse path check failed");
-	assert_int_equal(e.wanted[0]->session.state, BFD_UP);
+	assert_int_equal(e.desired[0]->session.state, BFD_UP);
 	/* Only such packets trigger a new route lookup, which is rate limited. */
-	assert_null(bfd_engine_doubt(&e, &right, 0));
-	s = bfd_engine_doubt(&e, &wrong, 0);
-	assert_ptr_equal(s, e.wanted[0]);
-	assert_null(bfd_engine_doubt(&e, &wrong, BFD_WAY_GAP - 1));
-	assert_ptr_equal(bfd_engine_doubt(&e, &wrong, BFD_WAY_GAP), s);
-	s->cfg.way = 9;
-	assert_null(give(&e, (struct bfd_packet){.state = BFD_UP, .your_discr = discr}, wrong, 0));
-	s->cfg.way = BFD_NO_WAY;
-	assert_non_null(give(&e, (struct bfd_packet){.state = BFD_DOWN}, right, 0));
+	assert_null(bfd_engine_rpf_mismatch(&e, &right, 0));
+	s = bfd_engine_rpf_mismatch(&e, &wrong, 0);
+	assert_ptr_equal(s, e.desired[0]);
+	assert_null(bfd_engine_rpf_mismatch(&e, &wrong, BFD_RPF_INTERVAL - 1));
+	assert_ptr_equal(bfd_engine_rpf_mismatch(&e, &wrong, BFD_RPF_INTERVAL), s);
+	s->cfg.rpf_ifindex = 9;
+	assert_null(
+		deliver(&e, (struct bfd_packet){.state = BFD_UP, .your_discr = discr}, wrong, 0));
+	s->cfg.rpf_ifindex = BFD_NO_ROUTE;
+	assert_non_null(deliver(&e, (struct bfd_packet){.state = BFD_DOWN}, right, 0));
 	bfd_engine_fini(&e);
 }
 
@@ -568,11 +571,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_drops),
-		cmocka_unit_test(test_only_from_where_the_peer_is),
+		cmocka_unit_test(test_reverse_path_check),
 		cmocka_unit_test(test_events),
 		cmocka_unit_test(test_removal),
-		cmocka_unit_test(test_return),
-		cmocka_unit_test(test_start),
+		cmocka_unit_test(test_session_is_reused_after_removal),
+		cmocka_unit_test(test_staggered_start),
 		cmocka_unit_test(test_profile_change),
 		cmocka_unit_test(test_config),
 		cmocka_unit_test(test_echo),

@@ -17,14 +17,14 @@ static void fill_max(void *user, void *buf, size_t n)
 	(void)user;
 	memset(buf, 0xff, n);
 }
-static const struct random_source latest = {fill_max, NULL};
+static const struct random_source max_random = {fill_max, NULL};
 
-static struct bfd_packet packet(enum bfd_state state, uint32_t yours)
+static struct bfd_packet packet(enum bfd_state state, uint32_t your_discr)
 {
 	return (struct bfd_packet){.state = state,
 				   .mult = 3,
 				   .my_discr = 7,
-				   .your_discr = yours,
+				   .your_discr = your_discr,
 				   .min_tx = 100 * MS,
 				   .min_rx = 100 * MS};
 }
@@ -34,7 +34,7 @@ static void test_decode(void **ctx)
 	static const uint8_t good[] = {0x20, 0xc0, 3, 24, 0, 0, 0, 7, 0, 0, 0, 9,
 				       0,    1,    0, 0,  0, 2, 0, 0, 0, 3, 0, 0};
 	static const struct {
-		const char *verdict;
+		const char *error;
 		size_t at, len;
 		uint8_t value;
 	} cases[] = {
@@ -59,8 +59,8 @@ static void test_decode(void **ctx)
 		b[cases[i].at] = cases[i].value;
 		const char *got = bfd_packet_decode(b, cases[i].len, &p);
 
-		if (cases[i].verdict) {
-			assert_string_equal(got, cases[i].verdict);
+		if (cases[i].error) {
+			assert_string_equal(got, cases[i].error);
 			continue;
 		}
 		assert_null(got);
@@ -76,24 +76,24 @@ static void start(struct bfd_session *s, bool passive, uint32_t ms)
 	bfd_session_init(s, &p, 42, 0);
 }
 
-static void give(struct bfd_session *s, struct bfd_packet p, usec_t now)
+static void deliver(struct bfd_session *s, struct bfd_packet p, usec_t now)
 {
-	assert_null(bfd_session_recv(s, &p, now, &latest));
+	assert_null(bfd_session_recv(s, &p, now, &max_random));
 }
 
 static void bring_up(struct bfd_session *s)
 {
 	struct bfd_packet out, p = packet(BFD_UP, 42);
 
-	give(s, packet(BFD_DOWN, 0), 0);
-	give(s, p, 0);
+	deliver(s, packet(BFD_DOWN, 0), 0);
+	deliver(s, p, 0);
 	assert_int_equal(s->state, BFD_UP);
 	assert_true(bfd_session_output(s, 0, &out));
 	assert_true(out.poll);
 	p.final = true;
-	give(s, p, 0);
+	deliver(s, p, 0);
 	assert_true(!bfd_session_output(s, 0, &out) || !out.poll);
-	bfd_session_tick(s, 100 * MS, &latest);
+	bfd_session_tick(s, 100 * MS, &max_random);
 	assert_true(bfd_session_output(s, 100 * MS, &out));
 	assert_false(out.poll);
 }
@@ -115,12 +115,12 @@ static void test_states(void **ctx)
 
 			start(&s, false, 100);
 			if (st == BFD_INIT)
-				give(&s, packet(BFD_DOWN, 0), 0);
+				deliver(&s, packet(BFD_DOWN, 0), 0);
 			if (st == BFD_UP)
 				bring_up(&s);
 			bfd_session_set_admin(&s, st == BFD_ADMIN_DOWN, 0);
 			assert_int_equal(s.state, st);
-			const char *drop = bfd_session_recv(&s, &p, MS, &latest);
+			const char *drop = bfd_session_recv(&s, &p, MS, &max_random);
 
 			assert_int_equal(drop != NULL, st == BFD_ADMIN_DOWN);
 			assert_int_equal(s.state, want[st][sent]);
@@ -141,9 +141,9 @@ static void test_detection(void **ctx)
 	bring_up(&s);
 	/* Remote Detect Mult times the larger of the remote TX and local RX intervals. */
 	assert_int_equal(bfd_session_detection_time(&s), 300 * MS);
-	bfd_session_tick(&s, 300 * MS - 1, &latest);
+	bfd_session_tick(&s, 300 * MS - 1, &max_random);
 	assert_int_equal(s.state, BFD_UP);
-	bfd_session_tick(&s, 300 * MS, &latest);
+	bfd_session_tick(&s, 300 * MS, &max_random);
 	assert_int_equal(s.state, BFD_DOWN);
 	assert_int_equal(s.reason, BFD_REASON_EXPIRED);
 	assert_int_equal(s.local_diag, BFD_DIAG_EXPIRED);
@@ -152,7 +152,7 @@ static void test_detection(void **ctx)
 }
 
 /* The remote discriminator also expires in AdminDown, because the peer may restart meanwhile. */
-static void test_admin_down_forgets(void **ctx)
+static void test_discriminator_expires_in_admin_down(void **ctx)
 {
 	struct bfd_packet out, p = packet(BFD_DOWN, 42);
 	struct bfd_session s;
@@ -161,12 +161,12 @@ static void test_admin_down_forgets(void **ctx)
 	start(&s, false, 50);
 	bring_up(&s);
 	bfd_session_set_admin(&s, true, 100 * MS);
-	bfd_session_tick(&s, 400 * MS, &latest);
+	bfd_session_tick(&s, 400 * MS, &max_random);
 	assert_int_equal(s.remote_discr, 0);
-	assert_non_null(bfd_session_recv(&s, &p, 500 * MS, &latest));
+	assert_non_null(bfd_session_recv(&s, &p, 500 * MS, &max_random));
 	assert_int_equal(s.remote_discr, p.my_discr);
 	bfd_session_set_admin(&s, false, 600 * MS);
-	bfd_session_tick(&s, 800 * MS, &latest);
+	bfd_session_tick(&s, 800 * MS, &max_random);
 	assert_int_equal(s.remote_discr, 0);
 	assert_int_equal(s.state, BFD_DOWN);
 	assert_true(bfd_session_output(&s, 800 * MS, &out));
@@ -185,45 +185,45 @@ static void test_poll(void **ctx)
 	bfd_session_set_params(&s, &slower, 101 * MS);
 	assert_true(bfd_session_output(&s, 101 * MS, &out));
 	assert_true(out.poll && out.min_tx == 400 * MS && out.min_rx == 20 * MS);
-	assert_int_equal(s.used_tx, 100 * MS); /* larger TX, smaller RX: after the Final */
-	assert_int_equal(s.used_rx, 100 * MS);
+	assert_int_equal(s.active_tx, 100 * MS); /* larger TX, smaller RX: after the Final */
+	assert_int_equal(s.active_rx, 100 * MS);
 	p.final = true;
-	give(&s, p, 102 * MS);
-	assert_int_equal(s.used_tx, 400 * MS);
-	assert_int_equal(s.used_rx, 20 * MS);
+	deliver(&s, p, 102 * MS);
+	assert_int_equal(s.active_tx, 400 * MS);
+	assert_int_equal(s.active_rx, 20 * MS);
 	assert_int_equal(s.state, BFD_UP);
 	p.final = false;
 	p.poll = true;
-	give(&s, p, 103 * MS);
+	deliver(&s, p, 103 * MS);
 	assert_true(bfd_session_output(&s, 103 * MS, &out));
 	assert_true(out.final && !out.poll);
 }
 
-static void test_silence(void **ctx)
+static void test_passive_and_demand_modes(void **ctx)
 {
 	struct bfd_packet out, p = packet(BFD_UP, 42);
 	struct bfd_session s;
 
 	(void)ctx;
 	start(&s, true, 100); /* A passive session waits for the peer. */
-	bfd_session_tick(&s, 5000 * MS, &latest);
+	bfd_session_tick(&s, 5000 * MS, &max_random);
 	assert_false(bfd_session_output(&s, 5000 * MS, &out));
-	give(&s, packet(BFD_DOWN, 0), 5000 * MS);
+	deliver(&s, packet(BFD_DOWN, 0), 5000 * MS);
 	assert_true(bfd_session_output(&s, 5000 * MS, &out));
 	assert_int_equal(out.state, BFD_INIT);
 
 	start(&s, false, 100); /* In Demand mode, only polls are answered. */
 	bring_up(&s);
 	p.demand = true;
-	give(&s, p, 101 * MS);
-	bfd_session_tick(&s, 350 * MS, &latest);
+	deliver(&s, p, 101 * MS);
+	bfd_session_tick(&s, 350 * MS, &max_random);
 	assert_false(bfd_session_output(&s, 350 * MS, &out));
 	p.poll = true;
-	give(&s, p, 351 * MS);
+	deliver(&s, p, 351 * MS);
 	assert_true(bfd_session_output(&s, 351 * MS, &out) && out.final);
 }
 
-static void test_refusals(void **ctx)
+static void test_drops_and_rate_limit(void **ctx)
 {
 	struct bfd_packet p = packet(BFD_DOWN, 43), out;
 	struct bfd_session s;
@@ -231,13 +231,14 @@ static void test_refusals(void **ctx)
 
 	(void)ctx;
 	start(&s, false, 100);
-	assert_string_equal(bfd_session_recv(&s, &p, 0, &latest),
+	assert_string_equal(bfd_session_recv(&s, &p, 0, &max_random),
 			    "discriminator of another session");
 	p = packet(BFD_DOWN, 42);
 	p.auth = true;
-	assert_string_equal(bfd_session_recv(&s, &p, 0, &latest), "authentication is not in use");
+	assert_string_equal(bfd_session_recv(&s, &p, 0, &max_random),
+			    "authentication is not in use");
 	for (int i = 0; i < 1000; i++) { /* A flapping peer must not cause a flood. */
-		give(&s, packet(i % 2 ? BFD_ADMIN_DOWN : BFD_DOWN, 42), i);
+		deliver(&s, packet(i % 2 ? BFD_ADMIN_DOWN : BFD_DOWN, 42), i);
 		while (bfd_session_output(&s, i, &out))
 			sent++;
 	}
@@ -251,9 +252,9 @@ int main(void)
 		cmocka_unit_test(test_states),
 		cmocka_unit_test(test_detection),
 		cmocka_unit_test(test_poll),
-		cmocka_unit_test(test_admin_down_forgets),
-		cmocka_unit_test(test_silence),
-		cmocka_unit_test(test_refusals),
+		cmocka_unit_test(test_discriminator_expires_in_admin_down),
+		cmocka_unit_test(test_passive_and_demand_modes),
+		cmocka_unit_test(test_drops_and_rate_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

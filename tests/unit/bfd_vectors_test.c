@@ -44,14 +44,14 @@ static void check_file(const char *name, size_t n_wanted, enum bfd_reason end)
 {
 	const struct bfd_params params = {100000, 100000, 3, false};
 	_cleanup_free_ char *path = xasprintf("%s/tests/vectors/bfd/%s", SOURCE_DIR, name);
-	char meaning[128], got[128], hex[2 * BFD_PACKET_LEN + 2];
+	char expected[128], got[128], hex[2 * BFD_PACKET_LEN + 2];
 	FILE *file = fopen(path, "r");
 	struct bfd_session s;
 	size_t n = 0, ups = 0;
 
 	assert_non_null(file);
 	bfd_session_init(&s, &params, 1, 0);
-	while (fgets(meaning, sizeof(meaning), file) && fgets(hex, sizeof(hex), file)) {
+	while (fgets(expected, sizeof(expected), file) && fgets(hex, sizeof(hex), file)) {
 		uint8_t data[BFD_PACKET_LEN], again[BFD_PACKET_LEN];
 		struct bfd_packet p;
 		bool was_up = s.state == BFD_UP;
@@ -64,8 +64,8 @@ static void check_file(const char *name, size_t n_wanted, enum bfd_reason end)
 		}
 		assert_null(bfd_packet_decode(data, sizeof(data), &p));
 		describe(&p, got);
-		meaning[strcspn(meaning, "\n")] = '\0';
-		assert_string_equal(got, meaning + 2);
+		expected[strcspn(expected, "\n")] = '\0';
+		assert_string_equal(got, expected + 2);
 		if (!p.independent) { /* The encoder never sets the C bit. */
 			bfd_packet_encode(&p, again);
 			assert_memory_equal(again, data, sizeof(data));

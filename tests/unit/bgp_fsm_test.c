@@ -38,7 +38,7 @@ static const struct bgp_fsm_params params = {
 #define K  BGP_ACT_KEEPALIVE
 #define UP BGP_ACT_UP
 
-struct cell {
+struct transition {
 	enum bgp_state next;
 	unsigned acts;
 	uint8_t code, subcode; /* of the NOTIFICATION */
@@ -51,7 +51,7 @@ struct cell {
 /* The error code and subcode passed in with the event. */
 #define GIVEN 6, 99
 
-static const struct cell table[BGP_EV_COUNT][BGP_ST_COUNT] = {
+static const struct transition table[BGP_EV_COUNT][BGP_ST_COUNT] = {
 	[BGP_EV_START] = {{CO, C}, STAY(CO), STAY(AC), STAY(OS), STAY(OC), STAY(ES)},
 	[BGP_EV_STOP] = {STAY(ID),
 			 {ID, D},
@@ -127,8 +127,8 @@ static const struct cell table[BGP_EV_COUNT][BGP_ST_COUNT] = {
 /* Drives the state machine to `st` by the shortest path. */
 static void bring_to(struct bgp_fsm *f, enum bgp_state st, uint16_t hold_s)
 {
-	static const enum bgp_fsm_event way[] = {BGP_EV_START, BGP_EV_TCP_UP, BGP_EV_OPEN,
-						 BGP_EV_KEEPALIVE};
+	static const enum bgp_fsm_event path[] = {BGP_EV_START, BGP_EV_TCP_UP, BGP_EV_OPEN,
+						  BGP_EV_KEEPALIVE};
 	static const size_t steps[BGP_ST_COUNT] = {[BGP_ST_CONNECT] = 1,
 						   [BGP_ST_OPENSENT] = 2,
 						   [BGP_ST_OPENCONFIRM] = 3,
@@ -139,11 +139,11 @@ static void bring_to(struct bgp_fsm *f, enum bgp_state st, uint16_t hold_s)
 	if (st == BGP_ST_ACTIVE)
 		bgp_fsm_step(f, BGP_EV_START_PASSIVE, NULL, T0);
 	for (size_t i = 0; i < steps[st]; i++)
-		bgp_fsm_step(f, way[i], &in, T0);
+		bgp_fsm_step(f, path[i], &in, T0);
 	assert_int_equal(f->state, st);
 }
 
-static void test_every_pair(void **state)
+static void test_every_transition(void **state)
 {
 	struct bgp_error given;
 
@@ -151,7 +151,7 @@ static void test_every_pair(void **state)
 	bgp_error_set(&given, 6, 99, NULL, 0, "given");
 	for (unsigned ev = 0; ev < BGP_EV_COUNT; ev++)
 		for (unsigned st = 0; st < BGP_ST_COUNT; st++) {
-			const struct cell *want = &table[ev][st];
+			const struct transition *want = &table[ev][st];
 			struct bgp_fsm_input in = {.error = &given, .hold_s = 9};
 			struct bgp_fsm f;
 
@@ -205,7 +205,7 @@ static void test_hold_negotiation(void **state)
 	}
 }
 
-static void test_pauses_grow(void **state)
+static void test_exponential_backoff(void **state)
 {
 	static const int64_t want_ms[] = {100, 1000, 2000, 4000, 8000, 16000, 30000, 30000};
 	struct bgp_fsm f;
@@ -223,7 +223,7 @@ static void test_pauses_grow(void **state)
 	}
 }
 
-static void test_short_sessions_do_not_hurry(void **state)
+static void test_only_stable_sessions_reset_backoff(void **state)
 {
 	struct bgp_fsm f;
 
@@ -241,10 +241,10 @@ static void test_short_sessions_do_not_hurry(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_pair),
+		cmocka_unit_test(test_every_transition),
 		cmocka_unit_test(test_hold_negotiation),
-		cmocka_unit_test(test_pauses_grow),
-		cmocka_unit_test(test_short_sessions_do_not_hurry),
+		cmocka_unit_test(test_exponential_backoff),
+		cmocka_unit_test(test_only_stable_sessions_reset_backoff),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -100,7 +100,7 @@ static void test_headers(void **state)
 		if (got == BGP_FRAME_OK && (type != c->type || len != c->len))
 			fail_msg("%s: type %u, length %zu", c->name, type, len);
 		if (got == BGP_FRAME_BAD && (e.code != BGP_ERR_HEADER || e.subcode != c->subcode))
-			fail_msg("%s: %u/%u, %s", c->name, e.code, e.subcode, e.why);
+			fail_msg("%s: %u/%u, %s", c->name, e.code, e.subcode, e.detail);
 		check_data(c->name, &e, c->data);
 	}
 }
@@ -120,7 +120,7 @@ static void test_marker(void **state)
 				 BGP_FRAME_BAD);
 		assert_int_equal(e.code, BGP_ERR_HEADER);
 		assert_int_equal(e.subcode, BGP_HDR_SYNC);
-		assert_non_null(strstr(e.why, "0x16"));
+		assert_non_null(strstr(e.detail, "0x16"));
 	}
 }
 
@@ -185,17 +185,17 @@ static void test_opens(void **state)
 		bool ok = bgp_open_decode(body, n, &o, &e);
 
 		if (ok != c->ok)
-			fail_msg("%s: %s", c->name, ok ? "accepted" : e.why);
+			fail_msg("%s: %s", c->name, ok ? "accepted" : e.detail);
 		if (ok)
 			continue;
-		if (e.code != BGP_ERR_OPEN || e.subcode != c->subcode || e.why[0] == '\0')
-			fail_msg("%s: %u/%u, %s", c->name, e.code, e.subcode, e.why);
+		if (e.code != BGP_ERR_OPEN || e.subcode != c->subcode || e.detail[0] == '\0')
+			fail_msg("%s: %u/%u, %s", c->name, e.code, e.subcode, e.detail);
 		check_data(c->name, &e, c->data);
 	}
 }
 
 /* Every truncation of a valid OPEN is rejected. */
-static void test_cut_opens(void **state)
+static void test_truncated_opens(void **state)
 {
 	static const char good[] =
 		HEAD "1a 0206 0104 00010001 0206 4104 0000fc00 0208 4006 c078 00010180";
@@ -222,7 +222,7 @@ static void test_cut_opens(void **state)
 struct update_case {
 	const char *name, *attrs, *nlri;
 	bool ibgp;
-	enum bgp_verdict want;
+	enum bgp_update_action want;
 };
 
 static const struct update_case update_cases[] = {
@@ -319,11 +319,11 @@ static void test_updates(void **state)
 		struct bgp_update_info info;
 
 		bgp_update_check(body, n, true, c->ibgp, &info);
-		if (info.verdict != c->want)
-			fail_msg("%s: %d instead of %d (%s)", c->name, info.verdict, c->want,
-				 info.error.why);
-		if ((c->want == BGP_UPDATE_OK) != (info.error.why[0] == '\0'))
-			fail_msg("%s: unexpected error \"%s\"", c->name, info.error.why);
+		if (info.action != c->want)
+			fail_msg("%s: %d instead of %d (%s)", c->name, info.action, c->want,
+				 info.error.detail);
+		if ((c->want == BGP_UPDATE_OK) != (info.error.detail[0] == '\0'))
+			fail_msg("%s: unexpected error \"%s\"", c->name, info.error.detail);
 		if (c->want == BGP_UPDATE_RESET && info.error.code != BGP_ERR_UPDATE)
 			fail_msg("%s: code %u", c->name, info.error.code);
 	}
@@ -331,7 +331,7 @@ static void test_updates(void **state)
 
 struct raw_update {
 	const char *name, *body;
-	enum bgp_verdict want;
+	enum bgp_update_action want;
 	uint8_t subcode;
 	unsigned eor;
 	uint32_t n_withdrawn;
@@ -357,11 +357,11 @@ static void test_update_lengths(void **state)
 		struct bgp_update_info info;
 
 		bgp_update_check(body, n, true, false, &info);
-		if (info.verdict != c->want || info.error.subcode != c->subcode ||
+		if (info.action != c->want || info.error.subcode != c->subcode ||
 		    info.eor != c->eor || info.n_withdrawn != c->n_withdrawn)
 			fail_msg("%s: result %d, subcode %u, End-of-RIB %u, %u withdrawn (%s)",
-				 c->name, info.verdict, info.error.subcode, info.eor,
-				 info.n_withdrawn, info.error.why);
+				 c->name, info.action, info.error.subcode, info.eor,
+				 info.n_withdrawn, info.error.detail);
 	}
 }
 
@@ -448,8 +448,8 @@ static void test_router_advertisements(void **state)
 
 /* ---- BGPPeer defaults ---- */
 
-#define S  INT64_C(1000000000)
-#define NO DURATION_UNSET
+#define S     INT64_C(1000000000)
+#define UNSET DURATION_UNSET
 
 static const struct defaults_case {
 	const char *name;
@@ -462,19 +462,23 @@ static const struct defaults_case {
 	uint32_t local_pref;
 	uint8_t ttl;
 } defaults_cases[] = {
-	{"native", BACKEND_NATIVE, 65000, "", false, NO, NO, NO, 90, 30, 30, 0, 0},
-	{"native, iBGP", BACKEND_NATIVE, 64512, "", false, NO, NO, NO, 90, 30, 30, 0, 0},
-	{"native, multihop", BACKEND_NATIVE, 65000, "", true, NO, NO, NO, 90, 30, 30, 0, 0},
-	{"native, hold 9", BACKEND_NATIVE, 65000, "", false, 9 * S, NO, NO, 9, 3, 30, 0, 0},
-	{"native, hold 0", BACKEND_NATIVE, 65000, "", false, 0, NO, NO, 0, 0, 30, 0, 0},
-	{"frr", BACKEND_FRR, 65000, "", false, NO, NO, NO, 180, 60, 30, 100, 1},
-	{"frr, iBGP", BACKEND_FRR, 64512, "", false, NO, NO, NO, 180, 60, 30, 100, 255},
-	{"frr, multihop", BACKEND_FRR, 65000, "", true, NO, NO, NO, 180, 60, 30, 100, 255},
-	{"frr, internal", BACKEND_FRR, 0, "internal", false, NO, NO, NO, 180, 60, 30, 100, 255},
-	{"frr, external", BACKEND_FRR, 0, "external", false, NO, NO, NO, 180, 60, 30, 100, 1},
+	{"native", BACKEND_NATIVE, 65000, "", false, UNSET, UNSET, UNSET, 90, 30, 30, 0, 0},
+	{"native, iBGP", BACKEND_NATIVE, 64512, "", false, UNSET, UNSET, UNSET, 90, 30, 30, 0, 0},
+	{"native, multihop", BACKEND_NATIVE, 65000, "", true, UNSET, UNSET, UNSET, 90, 30, 30, 0,
+	 0},
+	{"native, hold 9", BACKEND_NATIVE, 65000, "", false, 9 * S, UNSET, UNSET, 9, 3, 30, 0, 0},
+	{"native, hold 0", BACKEND_NATIVE, 65000, "", false, 0, UNSET, UNSET, 0, 0, 30, 0, 0},
+	{"frr", BACKEND_FRR, 65000, "", false, UNSET, UNSET, UNSET, 180, 60, 30, 100, 1},
+	{"frr, iBGP", BACKEND_FRR, 64512, "", false, UNSET, UNSET, UNSET, 180, 60, 30, 100, 255},
+	{"frr, multihop", BACKEND_FRR, 65000, "", true, UNSET, UNSET, UNSET, 180, 60, 30, 100, 255},
+	{"frr, internal", BACKEND_FRR, 0, "internal", false, UNSET, UNSET, UNSET, 180, 60, 30, 100,
+	 255},
+	{"frr, external", BACKEND_FRR, 0, "external", false, UNSET, UNSET, UNSET, 180, 60, 30, 100,
+	 1},
 	{"frr, timers", BACKEND_FRR, 65000, "", false, 9 * S, 2 * S, 5 * S, 9, 2, 5, 100, 1},
-	{"frr, no timers", BACKEND_FRR, 65000, "", false, 0, 0, NO, 0, 0, 30, 100, 1},
-	{"frr, half a second", BACKEND_FRR, 65000, "", false, 3 * S, S / 2, NO, 3, 1, 30, 100, 1},
+	{"frr, no timers", BACKEND_FRR, 65000, "", false, 0, 0, UNSET, 0, 0, 30, 100, 1},
+	{"frr, half a second", BACKEND_FRR, 65000, "", false, 3 * S, S / 2, UNSET, 3, 1, 30, 100,
+	 1},
 };
 
 static void test_backend_defaults(void **state)
@@ -522,9 +526,9 @@ static void test_peer_fields(void **state)
 		.vrf = "red",
 		.password = "secret",
 		.port = 1179,
-		.hold_ns = NO,
-		.keepalive_ns = NO,
-		.connect_ns = NO,
+		.hold_ns = UNSET,
+		.keepalive_ns = UNSET,
+		.connect_ns = UNSET,
 		.graceful_restart = true,
 	};
 	struct bgp_peer_config got;
@@ -554,7 +558,7 @@ int main(void)
 		cmocka_unit_test(test_headers),
 		cmocka_unit_test(test_marker),
 		cmocka_unit_test(test_opens),
-		cmocka_unit_test(test_cut_opens),
+		cmocka_unit_test(test_truncated_opens),
 		cmocka_unit_test(test_updates),
 		cmocka_unit_test(test_update_lengths),
 		cmocka_unit_test(test_notifications),

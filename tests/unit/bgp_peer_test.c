@@ -17,13 +17,13 @@
 #define T0   (1000 * USEC_PER_SEC)
 #define WAIT (5 * USEC_PER_SEC)
 
-struct world {
+struct fixture {
 	struct bgp_router router;
 	struct bgp_peer *peer;
 	usec_t now;
-	size_t connects; /* connection attempts */
-	struct buf said; /* "open keepalive update gshut withdraw eor cease/2 ..." */
-	struct buf wire; /* sent bytes that are not yet parsed */
+	size_t connects;  /* connection attempts */
+	struct buf trace; /* "open keepalive update gshut withdraw eor cease/2 ..." */
+	struct buf wire;  /* sent bytes that are not yet parsed */
 };
 
 static void fill_zero(void *user, void *buf, size_t n)
@@ -35,7 +35,7 @@ static void fill_zero(void *user, void *buf, size_t n)
 static const struct random_source no_random = {fill_zero, NULL};
 static const struct bgp_local local = {.addr = {.family = IP_V4, .b = {192, 0, 2, 1}}};
 
-static const char *update_word(const uint8_t *body, size_t len)
+static const char *update_kind(const uint8_t *body, size_t len)
 {
 	static const uint8_t gshut[] = {0xFF, 0xFF, 0, 0};
 
@@ -46,7 +46,7 @@ static const char *update_word(const uint8_t *body, size_t len)
 	return memmem(body, len, gshut, sizeof(gshut)) ? "gshut" : "update";
 }
 
-static void read_wire(struct world *w)
+static void read_wire(struct fixture *w)
 {
 	struct bgp_error e;
 	size_t len;
@@ -56,22 +56,22 @@ static void read_wire(struct world *w)
 				&len, &e) == BGP_FRAME_OK) {
 		const uint8_t *body = (const uint8_t *)w->wire.data + BGP_HEADER_LEN;
 
-		if (w->said.len)
-			buf_add_char(&w->said, ' ');
+		if (w->trace.len)
+			buf_add_char(&w->trace, ' ');
 		if (type == BGP_OPEN)
-			buf_add_str(&w->said, "open");
+			buf_add_str(&w->trace, "open");
 		else if (type == BGP_KEEPALIVE)
-			buf_add_str(&w->said, "keepalive");
+			buf_add_str(&w->trace, "keepalive");
 		else if (type == BGP_UPDATE)
-			buf_add_str(&w->said, update_word(body, len - BGP_HEADER_LEN));
+			buf_add_str(&w->trace, update_kind(body, len - BGP_HEADER_LEN));
 		else
-			buf_printf(&w->said, "%u/%u", body[0], body[1]);
+			buf_printf(&w->trace, "%u/%u", body[0], body[1]);
 		buf_consume(&w->wire, len);
 	}
 }
 
 /* Emulates the I/O layer: sends pending bytes, then closes and opens connections. */
-static void sync_io(struct world *w)
+static void sync_io(struct fixture *w)
 {
 	for (size_t i = 0; i < BGP_CONNS; i++) {
 		struct bgp_conn *c = &w->peer->conn[i];
@@ -94,7 +94,7 @@ static void sync_io(struct world *w)
 	w->router.shared.events.n = 0;
 }
 
-static void run_until(struct world *w, usec_t end)
+static void run_until(struct fixture *w, usec_t end)
 {
 	for (usec_t due; (due = bgp_router_deadline(&w->router)) <= end;) {
 		w->now = due > w->now ? due : w->now;
@@ -105,13 +105,13 @@ static void run_until(struct world *w, usec_t end)
 }
 
 /* Checks the messages sent since the last call. */
-static void expect(struct world *w, const char *words)
+static void expect(struct fixture *w, const char *expected)
 {
-	assert_string_equal(buf_str(&w->said), words);
-	buf_clear(&w->said);
+	assert_string_equal(buf_str(&w->trace), expected);
+	buf_clear(&w->trace);
 }
 
-static void feed(struct world *w, const void *data, size_t len)
+static void feed(struct fixture *w, const void *data, size_t len)
 {
 	if (w->peer->conn[0].is_open)
 		bgp_peer_recv(w->peer, 0, data, len, w->now);
@@ -119,7 +119,7 @@ static void feed(struct world *w, const void *data, size_t len)
 }
 
 /* Encodes an OPEN with the graceful restart capability, followed by a KEEPALIVE. */
-static struct wr greeting(uint8_t *buf, size_t size)
+static struct wr encode_handshake(uint8_t *buf, size_t size)
 {
 	struct wr w = wr_init(buf, size);
 	struct bgp_open o = {
@@ -141,9 +141,9 @@ static struct wr greeting(uint8_t *buf, size_t size)
 	return w;
 }
 
-static struct world *world_new(bool gr)
+static struct fixture *fixture_new(bool gr)
 {
-	struct world *w = xcalloc(1, sizeof(*w));
+	struct fixture *w = xcalloc(1, sizeof(*w));
 	struct bgp_peer_config cfg = {
 		.name = "p",
 		.address = {.family = IP_V4, .b = {192, 0, 2, 2}},
@@ -163,15 +163,15 @@ static struct world *world_new(bool gr)
 	return w;
 }
 
-static void world_free(struct world *w)
+static void fixture_free(struct fixture *w)
 {
 	bgp_router_fini(&w->router);
-	buf_fini(&w->said);
+	buf_fini(&w->trace);
 	buf_fini(&w->wire);
 	free(w);
 }
 
-static void set_routes(struct world *w, size_t n)
+static void set_routes(struct fixture *w, size_t n)
 {
 	struct bgp_route r[2] = {0};
 	struct err err;
@@ -182,10 +182,10 @@ static void set_routes(struct world *w, size_t n)
 	sync_io(w);
 }
 
-static void come_up(struct world *w)
+static void establish(struct fixture *w)
 {
 	uint8_t buf[BGP_MSG_MAX];
-	struct wr g = greeting(buf, sizeof(buf));
+	struct wr g = encode_handshake(buf, sizeof(buf));
 
 	run_until(w, w->now + USEC_PER_SEC);
 	feed(w, buf, wr_len(&g));
@@ -195,10 +195,10 @@ static void come_up(struct world *w)
 /* ---- connection refused ---- */
 
 /* Events expire after an hour, so a persistent failure must be reported again. */
-static void test_a_lasting_failure_is_told_again(void **state)
+static void test_persistent_failure_is_reported_again(void **state)
 {
-	struct world *w = world_new(false);
-	usec_t told = 0, end = T0 + 3 * 3600 * USEC_PER_SEC;
+	struct fixture *w = fixture_new(false);
+	usec_t reported = 0, end = T0 + 3 * 3600 * USEC_PER_SEC;
 	size_t n = 0;
 
 	(void)state;
@@ -212,25 +212,25 @@ static void test_a_lasting_failure_is_told_again(void **state)
 			bgp_peer_closed(w->peer, i);
 		}
 		for (size_t i = 0; i < w->router.shared.events.n; i++, n++) {
-			assert_true(n == 0 || w->now - told >= 1800 * USEC_PER_SEC);
-			assert_true(n == 0 || w->now - told < 3000 * USEC_PER_SEC);
-			told = w->now;
+			assert_true(n == 0 || w->now - reported >= 1800 * USEC_PER_SEC);
+			assert_true(n == 0 || w->now - reported < 3000 * USEC_PER_SEC);
+			reported = w->now;
 		}
 		w->router.shared.events.n = 0;
 	}
 	assert_in_range(n, 4, 6);
-	world_free(w);
+	fixture_free(w);
 }
 
 /* ---- drains ---- */
 
 static void test_drain_keeps_the_session(void **state)
 {
-	struct world *w = world_new(true);
+	struct fixture *w = fixture_new(true);
 
 	(void)state;
 	set_routes(w, 2);
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive update eor");
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
 	sync_io(w);
@@ -250,16 +250,16 @@ static void test_drain_keeps_the_session(void **state)
 	bgp_router_undrain(&w->router, w->now);
 	set_routes(w, 2);
 	expect(w, "update");
-	world_free(w);
+	fixture_free(w);
 }
 
-static void test_drain_ends_the_session(void **state)
+static void test_drain_closes_the_session(void **state)
 {
-	struct world *w = world_new(true);
+	struct fixture *w = fixture_new(true);
 
 	(void)state;
 	set_routes(w, 2);
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive update eor");
 	bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 	run_until(w, w->now + WAIT);
@@ -269,18 +269,18 @@ static void test_drain_ends_the_session(void **state)
 	expect(w, "");
 	bgp_router_undrain(&w->router, w->now);
 	set_routes(w, 1);
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive update eor");
-	world_free(w);
+	fixture_free(w);
 }
 
-static void test_drain_is_told_to_end(void **state)
+static void test_drain_escalates_to_shutdown(void **state)
 {
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 
 	(void)state;
 	set_routes(w, 2);
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive update eor");
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
 	sync_io(w);
@@ -289,33 +289,33 @@ static void test_drain_is_told_to_end(void **state)
 	expect(w, "gshut withdraw 6/2");
 	bgp_router_undrain(&w->router, w->now);
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
-	come_up(w); /* without routes */
+	establish(w); /* without routes */
 	expect(w, "open keepalive eor");
 	bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 	sync_io(w);
 	expect(w, "6/2");
 	assert_true(bgp_router_is_drained(&w->router));
-	world_free(w);
+	fixture_free(w);
 }
 
-static void test_drain_without_routes_waits_for_nothing(void **state)
+static void test_drain_without_routes_is_immediate(void **state)
 {
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 
 	(void)state;
 	set_routes(w, 0);
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive eor");
 	bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 	sync_io(w);
 	expect(w, "6/2");
-	world_free(w);
+	fixture_free(w);
 }
 
 /* A peer that is replaced while its routes are withdrawn does not bring them back. */
-static void test_drain_and_another_configuration(void **state)
+static void test_reconfiguration_during_drain(void **state)
 {
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 	struct bgp_peer_config cfg = w->peer->cfg;
 
 	(void)state;
@@ -327,9 +327,9 @@ static void test_drain_and_another_configuration(void **state)
 	bgp_router_set_peers(&w->router, &cfg, 1, w->now);
 	bgp_router_reap(&w->router);
 	w->peer = w->router.peers[0];
-	come_up(w);
+	establish(w);
 	expect(w, "open keepalive eor");
-	world_free(w);
+	fixture_free(w);
 }
 
 /* RFC 4271, section 4.2. The router proposes 90 s and then stays silent. */
@@ -341,15 +341,15 @@ static void test_the_smaller_hold_time_applies(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct world *w = world_new(false);
+		struct fixture *w = fixture_new(false);
 
 		w->peer->cfg.hold_s = cases[i].configured_s;
-		come_up(w);
+		establish(w);
 		run_until(w, w->now + cases[i].negotiated_s * USEC_PER_SEC - 1);
 		assert_non_null(w->peer->up);
 		run_until(w, w->now + 1);
 		assert_null(w->peer->up);
-		world_free(w);
+		fixture_free(w);
 	}
 }
 
@@ -358,31 +358,31 @@ static void test_shutdown(void **state)
 	(void)state;
 	for (int drains = 0; drains < 2; drains++)
 		for (int gr = 0; gr < 2; gr++) {
-			static const char *const says[2][2] = {{"6/4", ""},
-							       {"gshut 6/2", "gshut 6/9"}};
-			struct world *w = world_new(gr);
+			static const char *const expected[2][2] = {{"6/4", ""},
+								   {"gshut 6/2", "gshut 6/9"}};
+			struct fixture *w = fixture_new(gr);
 
 			set_routes(w, 2);
-			come_up(w);
+			establish(w);
 			expect(w, "open keepalive update eor");
 			if (drains)
 				bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 			bgp_router_shutdown(&w->router, "restart", w->now);
 			sync_io(w);
-			expect(w, says[drains][gr]);
-			world_free(w);
+			expect(w, expected[drains][gr]);
+			fixture_free(w);
 		}
 }
 
 /* ---- misbehaving routers ---- */
 
 /* Splits an OPEN, KEEPALIVE, treat-as-withdraw UPDATE and NOTIFICATION at every offset. */
-static void test_messages_in_pieces(void **state)
+static void test_fragmented_messages(void **state)
 {
 	static const uint8_t no_attributes[] = {0, 0, 0, 0, 8, 10}; /* 10.0.0.0/8 */
 	struct bgp_error e = {.code = BGP_ERR_CEASE, .subcode = BGP_CEASE_RESET};
 	uint8_t buf[BGP_MSG_MAX];
-	struct wr g = greeting(buf, sizeof(buf));
+	struct wr g = encode_handshake(buf, sizeof(buf));
 
 	(void)state;
 	for (size_t i = 0; i < BGP_MARKER_LEN; i++)
@@ -391,33 +391,33 @@ static void test_messages_in_pieces(void **state)
 	wr_u8(&g, BGP_UPDATE);
 	wr_bytes(&g, no_attributes, sizeof(no_attributes));
 	bgp_notification_encode(&g, &e);
-	for (size_t cut = 0; cut <= wr_len(&g); cut++) {
-		struct world *w = world_new(false);
+	for (size_t split = 0; split <= wr_len(&g); split++) {
+		struct fixture *w = fixture_new(false);
 
 		run_until(w, w->now + USEC_PER_SEC);
-		feed(w, buf, cut);
-		for (size_t i = cut; cut % 2 && i < wr_len(&g); i++)
+		feed(w, buf, split);
+		for (size_t i = split; split % 2 && i < wr_len(&g); i++)
 			feed(w, buf + i, 1);
-		feed(w, buf + cut, cut % 2 ? 0 : wr_len(&g) - cut);
+		feed(w, buf + split, split % 2 ? 0 : wr_len(&g) - split);
 		expect(w, "open keepalive");
 		assert_int_equal(w->peer->counters.established, 1);
 		assert_int_equal(w->peer->counters.updates_malformed, 1);
 		assert_int_equal(w->peer->counters.notifications_received, 1);
 		assert_string_equal(w->peer->last_error,
 				    "the peer sent NOTIFICATION Cease/Administrative Reset");
-		world_free(w);
+		fixture_free(w);
 	}
 }
 
 /* A router that rejects every OPEN is retried with backoff and reported once. */
 static void test_notification_flood(void **state)
 {
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 	struct bgp_error e = {.code = BGP_ERR_CEASE, .subcode = BGP_CEASE_REJECTED};
 	uint8_t buf[BGP_MSG_MAX];
 	struct wr n = wr_init(buf, sizeof(buf));
 	usec_t end = w->now + 600 * USEC_PER_SEC;
-	size_t told = 0;
+	size_t reported = 0;
 
 	(void)state;
 	for (size_t i = 0; i < 100; i++)
@@ -428,13 +428,13 @@ static void test_notification_flood(void **state)
 			continue;
 		}
 		bgp_peer_recv(w->peer, 0, buf, wr_len(&n), w->now);
-		told += w->router.shared.events.n;
+		reported += w->router.shared.events.n;
 		sync_io(w);
 	}
 	assert_in_range(w->connects, 20, 60);
-	assert_int_equal(told, 1);
+	assert_int_equal(reported, 1);
 	assert_int_equal(w->peer->counters.notifications_received, w->connects);
-	world_free(w);
+	fixture_free(w);
 }
 
 /* ---- several peers ---- */
@@ -452,24 +452,24 @@ static struct bgp_peer_config other_peer(const char *name, uint8_t host)
 }
 
 /* Checks the last peer rejection event, formatted as "name: reason". */
-static void expect_refused(struct world *w, const char *text)
+static void expect_rejected(struct fixture *w, const char *text)
 {
 	const struct bgp_events *q = &w->router.shared.events;
 	char got[2 * BGP_TEXT_MAX + 2] = "";
 
 	for (size_t i = 0; i < q->n; i++)
-		if (q->items[i].type == BGP_EVENT_REFUSED)
+		if (q->items[i].type == BGP_EVENT_REJECTED)
 			snprintf(got, sizeof(got), "%s: %s", q->items[i].peer, q->items[i].text);
 	assert_string_equal(got, text);
 	w->router.shared.events.n = 0;
 }
 
 /* An invalid peer affects neither established sessions nor changes to other peers. */
-static void test_a_bad_peer_is_alone(void **state)
+static void test_invalid_peer_is_isolated(void **state)
 {
 	static const char password[] = "0123456789012345678901234567890123456789"
 				       "01234567890123456789012345678901234567890";
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 	struct bgp_peer_config up = w->peer->cfg, bad[5], first = other_peer("a", 7);
 	static const char *const why[] = {
 		"bad: spec.peerAddress: fe80::1 is link-local; use spec.interface instead",
@@ -481,7 +481,7 @@ static void test_a_bad_peer_is_alone(void **state)
 	};
 
 	(void)state;
-	come_up(w);
+	establish(w);
 	up.name = "p";
 	up.interface = up.vrf = up.password = "";
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
@@ -495,7 +495,7 @@ static void test_a_bad_peer_is_alone(void **state)
 
 		w->router.shared.events.n = 0;
 		bgp_router_set_peers(&w->router, set, ARRAY_SIZE(set), w->now);
-		expect_refused(w, why[i]);
+		expect_rejected(w, why[i]);
 		assert_int_equal(w->router.n_peers, 3);
 		assert_non_null(bgp_router_find(&w->router, "z"));
 		/* Deleting a peer works while another peer is invalid. */
@@ -504,17 +504,17 @@ static void test_a_bad_peer_is_alone(void **state)
 		assert_ptr_equal(w->router.peers[0], w->peer);
 		assert_non_null(w->peer->up);
 	}
-	world_free(w);
+	fixture_free(w);
 }
 
 /* A peer that becomes invalid is deconfigured until it is fixed. */
-static void test_a_peer_becomes_bad(void **state)
+static void test_peer_becomes_invalid(void **state)
 {
-	struct world *w = world_new(false);
+	struct fixture *w = fixture_new(false);
 	struct bgp_peer_config set[] = {w->peer->cfg, other_peer("z", 8)};
 
 	(void)state;
-	come_up(w);
+	establish(w);
 	set[0].name = "p";
 	set[0].interface = set[0].vrf = set[0].password = "";
 	bgp_router_set_peers(&w->router, set, 2, w->now);
@@ -527,24 +527,24 @@ static void test_a_peer_becomes_bad(void **state)
 	set[0].hold_s = 0;
 	bgp_router_set_peers(&w->router, set, 2, w->now);
 	assert_int_equal(w->router.n_peers, 2);
-	world_free(w);
+	fixture_free(w);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_a_lasting_failure_is_told_again),
+		cmocka_unit_test(test_persistent_failure_is_reported_again),
 		cmocka_unit_test(test_drain_keeps_the_session),
-		cmocka_unit_test(test_drain_ends_the_session),
-		cmocka_unit_test(test_drain_is_told_to_end),
-		cmocka_unit_test(test_drain_without_routes_waits_for_nothing),
-		cmocka_unit_test(test_drain_and_another_configuration),
+		cmocka_unit_test(test_drain_closes_the_session),
+		cmocka_unit_test(test_drain_escalates_to_shutdown),
+		cmocka_unit_test(test_drain_without_routes_is_immediate),
+		cmocka_unit_test(test_reconfiguration_during_drain),
 		cmocka_unit_test(test_the_smaller_hold_time_applies),
 		cmocka_unit_test(test_shutdown),
-		cmocka_unit_test(test_messages_in_pieces),
+		cmocka_unit_test(test_fragmented_messages),
 		cmocka_unit_test(test_notification_flood),
-		cmocka_unit_test(test_a_bad_peer_is_alone),
-		cmocka_unit_test(test_a_peer_becomes_bad),
+		cmocka_unit_test(test_invalid_peer_is_isolated),
+		cmocka_unit_test(test_peer_becomes_invalid),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,7 +51,7 @@ static struct totals drain(struct bgp_rib *rib, usec_t now)
 				 BGP_FRAME_OK);
 		assert_int_equal(len, n);
 		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, false, &info);
-		assert_int_equal(info.verdict, BGP_UPDATE_OK);
+		assert_int_equal(info.action, BGP_UPDATE_OK);
 		t.messages++;
 		t.reach += info.n_reach;
 		t.withdrawn += info.n_withdrawn;
@@ -69,21 +69,21 @@ static void test_link_bandwidth(void **state)
 
 	(void)state;
 	r.bandwidth = 375000;
-	for (int inside = 0; inside < 2; inside++) {
-		struct bgp_encoding how = enc;
+	for (int is_ibgp = 0; is_ibgp < 2; is_ibgp++) {
+		struct bgp_encoding encoding = enc;
 		uint8_t out[BGP_MSG_MAX];
 		struct bgp_update_info info;
 		struct bgp_rib rib;
 
-		how.ibgp = inside;
+		encoding.ibgp = is_ibgp;
 		bgp_rib_init(&rib);
 		bgp_rib_start(&rib, BGP_FAMILY_V4, false);
 		bgp_rib_set(&rib, &r, 1);
-		size_t n = bgp_rib_output(&rib, &how, T0, out);
+		size_t n = bgp_rib_output(&rib, &encoding, T0, out);
 
-		assert_non_null(memmem(out, n, inside ? ibgp : ebgp, sizeof(ebgp)));
-		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, inside, &info);
-		assert_int_equal(info.verdict, BGP_UPDATE_OK);
+		assert_non_null(memmem(out, n, is_ibgp ? ibgp : ebgp, sizeof(ebgp)));
+		bgp_update_check(out + BGP_HEADER_LEN, n - BGP_HEADER_LEN, true, is_ibgp, &info);
+		assert_int_equal(info.action, BGP_UPDATE_OK);
 		r.bandwidth++; /* counts as an attribute change */
 		bgp_rib_set(&rib, &r, 1);
 		assert_int_equal(bgp_rib_pending(&rib), 1);
@@ -92,7 +92,7 @@ static void test_link_bandwidth(void **state)
 	}
 }
 
-static void test_differences(void **state)
+static void test_incremental_updates(void **state)
 {
 	struct bgp_route r[] = {route("10.0.0.1/32", 0), route("10.0.0.2/32", 0),
 				route("2001:db8::1/128", 0)};
@@ -199,9 +199,9 @@ static void test_attributes_are_paced(void **state)
 	}
 	/* 2000 changes: the first announcement, the burst, then one a second */
 	assert_in_range(messages, 10, BGP_PACE_BURST + 11);
-	assert_false(bgp_rib_is_settled(&rib));
+	assert_false(bgp_rib_is_synced(&rib));
 	drain(&rib, bgp_rib_deadline(&rib));
-	assert_true(bgp_rib_is_settled(&rib));
+	assert_true(bgp_rib_is_synced(&rib));
 	bgp_rib_fini(&rib);
 }
 
@@ -219,17 +219,17 @@ static void test_pacing_ends_with_the_route(void **state)
 		bgp_rib_set(&rib, &r, 1);
 		drain(&rib, T0);
 	}
-	assert_false(bgp_rib_is_settled(&rib));
+	assert_false(bgp_rib_is_synced(&rib));
 	bgp_rib_set(&rib, NULL, 0);
 	assert_int_equal(drain(&rib, T0).withdrawn, 1);
 	bgp_rib_set(&rib, &r, 1);
 	assert_int_equal(drain(&rib, T0).reach, 1);
-	assert_true(bgp_rib_is_settled(&rib));
+	assert_true(bgp_rib_is_synced(&rib));
 	bgp_rib_fini(&rib);
 }
 
 /* After random changes, a RIB built from the sent UPDATEs must equal the desired routes. */
-static void test_mirror(void **state)
+static void test_peer_rib_converges(void **state)
 {
 	enum { PREFIXES = 64, STEPS = 3000 };
 	bool want[PREFIXES] = {0}, have[PREFIXES] = {0};
@@ -294,7 +294,7 @@ static void test_mirror(void **state)
 	bgp_rib_fini(&rib);
 }
 
-static void test_dead_entries_go(void **state)
+static void test_withdrawn_entries_are_freed(void **state)
 {
 	struct bgp_rib rib;
 	usec_t now = T0;
@@ -322,13 +322,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_link_bandwidth),
-		cmocka_unit_test(test_differences),
+		cmocka_unit_test(test_incremental_updates),
 		cmocka_unit_test(test_packing),
 		cmocka_unit_test(test_routes_never_wait),
 		cmocka_unit_test(test_attributes_are_paced),
 		cmocka_unit_test(test_pacing_ends_with_the_route),
-		cmocka_unit_test(test_mirror),
-		cmocka_unit_test(test_dead_entries_go),
+		cmocka_unit_test(test_peer_rib_converges),
+		cmocka_unit_test(test_withdrawn_entries_are_freed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -108,7 +108,7 @@ static const struct router_case cases[] = {
 };
 
 /* Totals for one capture file. */
-struct found {
+struct totals {
 	size_t n_messages, n_opens, n_keepalives, n_notifications;
 	uint32_t n_reach;
 	unsigned eor;
@@ -131,7 +131,7 @@ static void check_open(const struct router_case *c, const uint8_t *body, size_t 
 	struct bgp_error e;
 
 	if (!bgp_open_decode(body, len, &got, &e))
-		fail_msg("%s: %s", c->file, e.why);
+		fail_msg("%s: %s", c->file, e.detail);
 	assert_int_equal(got.asn, want->asn);
 	assert_int_equal(got.hold_s, want->hold_s);
 	assert_int_equal(got.id, want->id);
@@ -153,20 +153,20 @@ static void check_open(const struct router_case *c, const uint8_t *body, size_t 
 	assert_int_equal(got.caps.llgr_families, want->caps.llgr_families);
 }
 
-static void check_update(const struct router_case *c, struct found *f, const uint8_t *body,
+static void check_update(const struct router_case *c, struct totals *f, const uint8_t *body,
 			 size_t len)
 {
 	struct bgp_update_info info;
 
 	bgp_update_check(body, len, true, false, &info);
-	if (info.verdict != BGP_UPDATE_OK)
-		fail_msg("%s: %s", c->file, info.error.why);
+	if (info.action != BGP_UPDATE_OK)
+		fail_msg("%s: %s", c->file, info.error.detail);
 	assert_int_equal(info.n_withdrawn, 0);
 	f->n_reach += info.n_reach;
 	f->eor |= info.eor;
 }
 
-static void check_notification(const struct router_case *c, struct found *f, const uint8_t *body,
+static void check_notification(const struct router_case *c, struct totals *f, const uint8_t *body,
 			       size_t len)
 {
 	struct bgp_error e;
@@ -178,7 +178,7 @@ static void check_notification(const struct router_case *c, struct found *f, con
 	assert_string_equal(text, c->notifications[f->n_notifications++]);
 }
 
-static void check_message(const struct router_case *c, struct found *f, const uint8_t *data,
+static void check_message(const struct router_case *c, struct totals *f, const uint8_t *data,
 			  size_t n)
 {
 	const uint8_t *body = data + BGP_HEADER_LEN;
@@ -220,7 +220,7 @@ static void test_recordings(void **state)
 			xasprintf("%s/tests/vectors/bgp/%s", SOURCE_DIR, cases[i].file);
 		_cleanup_free_ char *line = NULL;
 		FILE *file = fopen(path, "r");
-		struct found f = {0};
+		struct totals f = {0};
 		size_t cap = 0;
 
 		assert_non_null(file);

@@ -76,7 +76,7 @@ static void test_mask(void **state)
 	mask_fini(&m);
 }
 
-static const char *shown(const struct doctor_facts *f, enum doctor_fact fact, struct buf *out)
+static const char *redacted_json(const struct facts *f, enum fact fact, struct buf *out)
 {
 	json_object *v = bundle_fact(f, fact);
 
@@ -87,71 +87,71 @@ static const char *shown(const struct doctor_facts *f, enum doctor_fact fact, st
 	return buf_str(out);
 }
 
-static void test_facts(void **state)
+static void test_redaction(void **state)
 {
-	struct doctor_facts f = {.ns = "ns"};
+	struct facts f = {.ns = "ns"};
 	_cleanup_(buf_fini) struct buf out = {0};
 
 	(void)state;
-	f.known[FACT_PEERS].value = json_tokener_parse(
+	f.results[FACT_PEERS].value = json_tokener_parse(
 		"{\"items\":[{\"metadata\":{\"name\":\"tor\",\"managedFields\":[1],\"annotations\":"
 		"{"
 		"\"kubectl.kubernetes.io/last-applied-configuration\":\"s3cret\",\"metallb.io/x\":"
 		"\"y\"}},\"spec\":{\"password\":\"s3cret\",\"myASN\":1}}]}");
-	assert_string_equal(shown(&f, FACT_PEERS, &out),
+	assert_string_equal(redacted_json(&f, FACT_PEERS, &out),
 			    "{\"items\":[{\"metadata\":{\"name\":\"tor\",\"annotations\":{"
 			    "\"metallb.io/x\":\"y\"}},\"spec\":{\"password\":\"removed\","
 			    "\"myASN\":1}}]}");
-	f.known[FACT_PODS].value = json_tokener_parse(
+	f.results[FACT_PODS].value = json_tokener_parse(
 		"{\"items\":[{\"spec\":{\"containers\":[{\"env\":[{\"name\":\"ML_SECRET_KEY\","
 		"\"value\":\"s3cret\"},{\"name\":\"METALLB_A\",\"value\":\"b\"}]}]}}]}");
-	assert_string_equal(shown(&f, FACT_PODS, &out),
+	assert_string_equal(redacted_json(&f, FACT_PODS, &out),
 			    "{\"items\":[{\"spec\":{\"containers\":[{\"env\":[{\"name\":"
 			    "\"ML_SECRET_KEY\",\"value\":\"removed\"},{\"name\":\"METALLB_A\","
 			    "\"value\":\"b\"}]}]}}]}");
-	f.known[FACT_SERVICES].value = json_tokener_parse(
+	f.results[FACT_SERVICES].value = json_tokener_parse(
 		"{\"items\":[{\"metadata\":{\"name\":\"a\",\"namespace\":\"n\"},\"spec\":{\"type\":"
 		"\"ClusterIP\"}},{\"metadata\":{\"name\":\"b\",\"namespace\":\"n\"},\"spec\":{"
 		"\"type\":\"LoadBalancer\"}}]}");
-	f.known[FACT_REASONS].value = json_tokener_parse(
+	f.results[FACT_SERVICE_EVENTS].value = json_tokener_parse(
 		"{\"items\":[{\"involvedObject\":{\"name\":\"a\",\"namespace\":\"n\"}},{"
 		"\"involvedObject\":{\"name\":\"b\",\"namespace\":\"n\"}}]}");
-	assert_null(strstr(shown(&f, FACT_SERVICES, &out), "ClusterIP"));
-	assert_string_equal(shown(&f, FACT_REASONS, &out),
+	assert_null(strstr(redacted_json(&f, FACT_SERVICES, &out), "ClusterIP"));
+	assert_string_equal(redacted_json(&f, FACT_SERVICE_EVENTS, &out),
 			    "{\"items\":[{\"involvedObject\":{\"name\":\"b\",\"namespace\":\"n\"}}"
 			    "]}");
-	assert_string_equal(shown(&f, FACT_NODES, &out), "nothing");
-	doctor_facts_fini(&f);
+	assert_string_equal(redacted_json(&f, FACT_NODES, &out), "nothing");
+	facts_fini(&f);
 }
 
 /* Parses a bundle of these two files. */
-static bool parse(const char *about, const char *nodes, struct doctor_facts *f, struct err *err)
+static bool parse(const char *metadata, const char *nodes, struct facts *f, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
 
-	*f = (struct doctor_facts){0};
+	*f = (struct facts){0};
 	tar_add(&out, "resources/nodes.json", nodes, strlen(nodes), 0);
-	tar_add(&out, "bundle.json", about, strlen(about), 0);
+	tar_add(&out, "bundle.json", metadata, strlen(metadata), 0);
 	tar_end(&out);
 	return bundle_parse(out.data, out.len, f, err);
 }
 
-static void expect_error(const char *about, const char *nodes, const char *message)
+static void expect_error(const char *metadata, const char *nodes, const char *message)
 {
-	struct doctor_facts f;
+	struct facts f;
 	struct err err;
 
-	assert_false(parse(about, nodes, &f, &err));
+	assert_false(parse(metadata, nodes, &f, &err));
 	if (!strstr(err.msg, message))
 		fail_msg("%s", err.msg);
-	doctor_facts_fini(&f);
+	facts_fini(&f);
 }
 
 static void test_parse(void **state)
 {
 	static const char good[] = "{\"namespace\":\"lb\",\"time\":\"2026-01-01T00:00:00Z\","
 				   "\"missing\":{\"resources/pods.json\":\"forbidden\"}}";
-	struct doctor_facts f;
+	struct facts f;
 	struct err err;
 
 	(void)state;
@@ -159,15 +159,15 @@ static void test_parse(void **state)
 	assert_string_equal(f.ns, "lb");
 	assert_int_equal(f.now, 1767225600 * USEC_PER_SEC);
 	assert_int_equal(
-		json_object_array_length(kube_json_get(f.known[FACT_NODES].value, "items")), 1);
-	assert_string_equal(f.known[FACT_PODS].problem, "forbidden");
-	doctor_facts_fini(&f);
+		json_object_array_length(kube_json_get(f.results[FACT_NODES].value, "items")), 1);
+	assert_string_equal(f.results[FACT_PODS].error, "forbidden");
+	facts_fini(&f);
 	expect_error("{\"masked\":true}", "{}", "the bundle is masked");
 	expect_error("{}", "{}", "bundle.json has no namespace or time");
 	expect_error(good, "[]", "resources/nodes.json is not a JSON object");
 	assert_false(bundle_parse("", 0, &f, &err));
 	assert_string_equal(err.msg, "not a support bundle");
-	doctor_facts_fini(&f);
+	facts_fini(&f);
 }
 
 /* A Service that is missing from a truncated list must not be reported as unannounced. */
@@ -177,31 +177,31 @@ static void test_truncation_survives_a_bundle(void **state)
 
 	(void)state;
 	for (int truncated = 0; truncated < 2; truncated++) {
-		_cleanup_(doctor_facts_fini) struct doctor_facts live = {.ns = "lb"}, loaded = {0};
+		_cleanup_(facts_fini) struct facts live = {.ns = "lb"}, loaded = {0};
 		_cleanup_(buf_fini) struct buf tar = {0}, text = {0};
 		struct err err;
 
-		live.known[FACT_SERVICES].value = json_tokener_parse(
+		live.results[FACT_SERVICES].value = json_tokener_parse(
 			"{'items':[{'metadata':{'name':'web','namespace':'a'},"
 			"'spec':{'type':'LoadBalancer'},"
 			"'status':{'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}]}");
-		live.known[FACT_L2STATUSES].value = json_tokener_parse("{'items':[]}");
-		live.known[FACT_BGPSTATUSES].value = json_tokener_parse("{'items':[]}");
-		json_set_bool(live.known[FACT_BGPSTATUSES].value, "truncated", truncated);
-		for (enum doctor_fact fact = 0; fact < FACT_COUNT; fact++) {
+		live.results[FACT_L2STATUSES].value = json_tokener_parse("{'items':[]}");
+		live.results[FACT_BGPSTATUSES].value = json_tokener_parse("{'items':[]}");
+		json_set_bool(live.results[FACT_BGPSTATUSES].value, "truncated", truncated);
+		for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 			_cleanup_free_ char *name = bundle_file(fact);
 
-			shown(&live, fact, &text);
-			if (live.known[fact].value)
+			redacted_json(&live, fact, &text);
+			if (live.results[fact].value)
 				tar_add(&tar, name, text.data, text.len, 0);
 		}
 		tar_add(&tar, "bundle.json", metadata, strlen(metadata), 0);
 		assert_true(bundle_parse(tar.data, tar.len, &loaded, &err));
-		struct served *cluster = served_new(&loaded);
+		struct cluster *cluster = cluster_new(&loaded);
 
 		assert_int_equal(cluster->services[0].state,
-				 truncated ? SERVED_UNKNOWN : SERVED_UNANNOUNCED);
-		served_free(cluster);
+				 truncated ? SERVICE_STATE_UNKNOWN : SERVICE_STATE_UNANNOUNCED);
+		cluster_free(cluster);
 	}
 }
 
@@ -210,7 +210,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_tar),
 		cmocka_unit_test(test_mask),
-		cmocka_unit_test(test_facts),
+		cmocka_unit_test(test_redaction),
 		cmocka_unit_test(test_parse),
 		cmocka_unit_test(test_truncation_survives_a_bundle),
 	};

@@ -65,10 +65,10 @@ static void lab_fini(struct lab *lab)
 	bypass_fini(&lab->bypass);
 }
 
-static struct seen build(struct lab *lab, usec_t now)
+static struct nft_summary build(struct lab *lab, usec_t now)
 {
 	struct ruleset *rules = NULL;
-	struct seen s = change(&rules, bypass_build(&lab->bypass, &lab->view, now));
+	struct nft_summary s = apply_ruleset(&rules, bypass_build(&lab->bypass, &lab->view, now));
 
 	assert_int_equal(rules != NULL, lab->bypass.n_bypassed > 0);
 	ruleset_free(rules);
@@ -77,9 +77,9 @@ static struct seen build(struct lab *lab, usec_t now)
 
 static size_t bypassed(struct lab *lab, usec_t now)
 {
-	struct seen s = build(lab, now);
+	struct nft_summary s = build(lab, now);
 
-	return seen_set(&s, "sources-0")->added;
+	return set_changes(&s, "sources-0")->added;
 }
 
 static void test_selection(void **state)
@@ -109,10 +109,10 @@ static void test_selection(void **state)
 		_cleanup_(lab_fini) struct lab lab = {0};
 
 		lab_set(&lab, cases[i].spec, cases[i].ports, cases[i].endpoints);
-		struct seen s = build(&lab, 1);
+		struct nft_summary s = build(&lab, 1);
 
-		if (seen_set(&s, "sources-0")->added != cases[i].bypassed ||
-		    seen_set(&s, "endpoints-1")->added != cases[i].bypassed ||
+		if (set_changes(&s, "sources-0")->added != cases[i].bypassed ||
+		    set_changes(&s, "endpoints-1")->added != cases[i].bypassed ||
 		    table_count(&lab.bypass.stale) != cases[i].bypassed)
 			fail_msg("%s", cases[i].name);
 	}
@@ -139,14 +139,15 @@ static void test_source_ranges(void **state)
 	(void)state;
 	lab_set(&lab, WEB ",'loadBalancerSourceRanges':['::/0','010.0.0.0/8']", WEB,
 		ALIVE "," DEAD);
-	struct seen s = build(&lab, 1);
+	struct nft_summary s = build(&lab, 1);
 
-	assert_int_equal(seen_set(&s, "sources-0")->added + seen_set(&s, "sources-8")->added, 0);
+	assert_int_equal(set_changes(&s, "sources-0")->added + set_changes(&s, "sources-8")->added,
+			 0);
 	lab_set(&lab, WEB ",'loadBalancerSourceRanges':[' 11.0.0.0/9 ','10.0.0.0/9','10.0.0.1/9']",
 		WEB, ALIVE "," DEAD);
 	s = build(&lab, 1);
-	assert_int_equal(seen_set(&s, "sources-0")->added, 0);
-	assert_int_equal(seen_set(&s, "sources-9")->added, 2);
+	assert_int_equal(set_changes(&s, "sources-0")->added, 0);
+	assert_int_equal(set_changes(&s, "sources-9")->added, 2);
 }
 
 static void test_removal(void **state)

@@ -38,30 +38,30 @@
 
 /* A cache and its watches, without an event loop. */
 struct lab {
-	struct world *world;
+	struct cache *cache;
 	struct kube_watch *watches[3];
 	const char *path;
 	usec_t now;
 	unsigned n_synced, n_changes;
 };
 
-static void no_chance(void *user, void *buf, size_t n)
+static void fill_zero(void *user, void *buf, size_t n)
 {
 	(void)user;
 	memset(buf, 0, n);
 }
 
-static const struct random_source random_none = {no_chance, NULL};
+static const struct random_source random_none = {fill_zero, NULL};
 
 static void on_node(void *user, const char *key, void *before, void *after)
 {
 	((struct lab *)user)->n_changes++;
-	world_changed(((struct lab *)user)->world, API_NODE, key, before, after);
+	cache_changed(((struct lab *)user)->cache, API_NODE, key, before, after);
 }
 
 static void on_service(void *user, const char *key, void *before, void *after)
 {
-	world_changed(((struct lab *)user)->world, API_SERVICE, key, before, after);
+	cache_changed(((struct lab *)user)->cache, API_SERVICE, key, before, after);
 }
 
 static void on_synced(void *user)
@@ -69,16 +69,18 @@ static void on_synced(void *user)
 	((struct lab *)user)->n_synced++;
 }
 
-static void lab_init_with(struct lab *lab, const struct world_want *wants, size_t n)
+static void lab_init_with(struct lab *lab, const struct cache_subscription *subscriptions, size_t n)
 {
 	struct kube_watch_hooks hooks = {.random = &random_none};
 	struct kube_informer_spec spec;
 	enum api_kind kind;
 
 	*lab = (struct lab){.now = USEC_PER_SEC};
-	lab->world = world_new(&(struct world_spec){
-		.wants = wants, .n_wants = n, .on_synced = on_synced, .user = lab});
-	for (size_t i = 0; world_informer_spec(lab->world, i, &kind, &spec); i++) {
+	lab->cache = cache_new(&(struct cache_spec){.subscriptions = subscriptions,
+						    .n_subscriptions = n,
+						    .on_synced = on_synced,
+						    .user = lab});
+	for (size_t i = 0; cache_informer_spec(lab->cache, i, &kind, &spec); i++) {
 		spec.on_change = kind == API_NODE ? on_node : on_service;
 		spec.user = lab;
 		lab->watches[i] = kube_watch_new(&spec, &hooks);
@@ -87,40 +89,40 @@ static void lab_init_with(struct lab *lab, const struct world_want *wants, size_
 
 static void lab_init(struct lab *lab)
 {
-	static const struct world_want wants[] = {
+	static const struct cache_subscription subscriptions[] = {
 		{API_NODE, .only = "own"},
-		{API_NODE, .except = "own", .brief = true},
-		{API_SERVICE, .narrow = "spec.type=LoadBalancer", .decode = world_decode_balancer,
-		 .marks = world_balancer_marks},
+		{API_NODE, .except = "own", .as_table = true},
+		{API_SERVICE, .field_selector = "spec.type=LoadBalancer",
+		 .decode = cache_decode_load_balancer, .prefilter = cache_load_balancer_prefilter},
 	};
 
-	lab_init_with(lab, wants, ARRAY_SIZE(wants));
+	lab_init_with(lab, subscriptions, ARRAY_SIZE(subscriptions));
 }
 
 static void lab_fini(struct lab *lab)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(lab->watches); i++)
 		kube_watch_free(lab->watches[i]);
-	world_free(lab->world);
+	cache_free(lab->cache);
 }
 
 /* Asserts that the next request path of watch `i` contains `part`. */
 static void assert_request(struct lab *lab, size_t i, const char *part)
 {
-	enum kube_watch_order order;
+	enum kube_watch_action action;
 
 	if (kube_watch_deadline(lab->watches[i]) > lab->now)
 		lab->now = kube_watch_deadline(lab->watches[i]);
 	kube_watch_tick(lab->watches[i], lab->now);
-	while ((order = kube_watch_output(lab->watches[i], lab->now, &lab->path)) ==
+	while ((action = kube_watch_output(lab->watches[i], lab->now, &lab->path)) ==
 	       KUBE_WATCH_STOP)
 		;
-	assert_int_equal(order, KUBE_WATCH_START);
+	assert_int_equal(action, KUBE_WATCH_START);
 	if (!strstr(lab->path, part))
 		fail_msg("%s is not in %s", part, lab->path);
 }
 
-static void answer(struct lab *lab, size_t i, int status, const char *text)
+static void respond(struct lab *lab, size_t i, int status, const char *text)
 {
 	kube_watch_recv_head(lab->watches[i], lab->now, status, 0);
 	assert_true(kube_watch_recv_body(lab->watches[i], lab->now, text, strlen(text)));
@@ -139,29 +141,29 @@ static void events(struct lab *lab, size_t i, const char *text)
 
 static const struct node *node(const struct lab *lab, const char *name)
 {
-	return world_find(lab->world, API_NODE, NULL, name);
+	return cache_find(lab->cache, API_NODE, NULL, name);
 }
 
 /* Lists the local Node in full and the other Nodes in Table format. */
-static void nodes_begin(struct lab *lab)
+static void list_nodes(struct lab *lab)
 {
 	assert_request(lab, 0, "fieldSelector=metadata.name%3Down&");
 	assert_non_null(strstr(kube_watch_accept(lab->watches[0]), "protobuf"));
-	answer(lab, 0, 200, LIST("9", NODE("own", "3", "True")));
+	respond(lab, 0, 200, LIST("9", NODE("own", "3", "True")));
 	assert_request(lab, 1, "fieldSelector=metadata.name%21%3Down&");
 	assert_non_null(strstr(kube_watch_accept(lab->watches[1]), "as=Table"));
-	answer(lab, 1, 200,
-	       TABLE("9", ROW("a", "4", "Ready,SchedulingDisabled", "x") "," ROW("b", "5",
-										 "NotReady", "x")));
+	respond(lab, 1, 200,
+		TABLE("9", ROW("a", "4", "Ready,SchedulingDisabled",
+			       "x") "," ROW("b", "5", "NotReady", "x")));
 }
 
-static void test_other_nodes_are_rows(void **state)
+static void test_other_nodes_use_table_format(void **state)
 {
 	struct lab lab;
 
 	(void)state;
 	lab_init(&lab);
-	nodes_begin(&lab);
+	list_nodes(&lab);
 	assert_true(node(&lab, "own")->network_unavailable);
 	assert_true(node(&lab, "a")->ready);
 	assert_false(node(&lab, "b")->ready);
@@ -184,21 +186,21 @@ static void test_detail_can_be_changed(void **state)
 
 	(void)state;
 	lab_init(&lab);
-	nodes_begin(&lab);
+	list_nodes(&lab);
 	events(&lab, 1, EVENT("BOOKMARK", TABLE("20", ROW("", "20", "Unknown", ""))));
-	kube_watch_prefer(lab.watches[1], world_brief_source(false));
+	kube_watch_prefer(lab.watches[1], cache_source_index(false));
 	assert_int_equal(kube_watch_deadline(lab.watches[1]), 0);
 	assert_request(&lab, 1, "watch=true&allowWatchBookmarks=true&resourceVersion=20");
 	assert_non_null(strstr(kube_watch_accept(lab.watches[1]), "protobuf"));
 	kube_watch_recv_head(lab.watches[1], lab.now, 200, 0);
-	kube_watch_list_again(lab.watches[1]);
+	kube_watch_relist(lab.watches[1]);
 	assert_request(&lab, 1, "fieldSelector=metadata.name%21%3Down&limit");
 	assert_non_null(node(&lab, "a"));
-	answer(&lab, 1, 200, LIST("21", NODE("a", "4", "True") "," NODE("b", "5", "False")));
+	respond(&lab, 1, 200, LIST("21", NODE("a", "4", "True") "," NODE("b", "5", "False")));
 	assert_true(node(&lab, "a")->network_unavailable); /* despite the same resourceVersion */
 	assert_false(node(&lab, "b")->network_unavailable);
 	assert_non_null(node(&lab, "own"));
-	kube_watch_prefer(lab.watches[1], world_brief_source(true));
+	kube_watch_prefer(lab.watches[1], cache_source_index(true));
 	assert_request(&lab, 1, "resourceVersion=21");
 	assert_non_null(strstr(kube_watch_accept(lab.watches[1]), "as=Table"));
 	kube_watch_recv_head(lab.watches[1], lab.now, 200, 0);
@@ -213,33 +215,35 @@ static void test_detail_can_be_changed(void **state)
 #define CELLS(name, status, age, ip)                                                               \
 	"{\"cells\":[\"" name "\",\"" status "\",\"\\u003cnone\\u003e\",\"" age                    \
 	"\",\"v1.20.2\",\"" ip "\",\"\\u003cnone\\u003e\"],\"object\":null}"
-#define WHOLE(name, rv, more)                                                                      \
+#define FULL_NODE(name, rv, more)                                                                  \
 	"{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u\",\"resourceVersion\":\"" rv "\"},"      \
 	"\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}],\"addresses\":["    \
 	"{\"type\":\"InternalIP\",\"address\":\"10.0.0.7\"}" more "]}}"
 
 /* With rows without metadata, heartbeats cause no change and secondary IPs need a full list. */
-static void test_bare_nodes(void **state)
+static void test_nodes_without_metadata(void **state)
 {
-	static const struct world_want want = {API_NODE, .bare = true, .listed = true};
+	static const struct cache_subscription want = {API_NODE, .no_metadata = true,
+						       .full_lists = true};
 	struct lab lab;
 
 	(void)state;
 	lab_init_with(&lab, &want, 1);
 	assert_request(&lab, 0, "nodes?includeObject=None&limit=500&resourceVersion=0");
-	answer(&lab, 0, 200, TABLE("9", CELLS("a", "Ready", "10d", "10.0.0.7")));
+	respond(&lab, 0, 200, TABLE("9", CELLS("a", "Ready", "10d", "10.0.0.7")));
 	assert_int_equal(node(&lab, "a")->addresses.n, 1);
 	events(&lab, 0,
 	       EVENT("MODIFIED", TABLE("12", CELLS("a", "Ready", "11d", "10.0.0.7")))
 		       EVENT("ADDED", TABLE("13", CELLS("b", "Ready", "1s", "10.0.0.8"))));
 	assert_int_equal(lab.n_changes, 2);
 
-	kube_watch_prefer(lab.watches[0], world_brief_source(false));
-	kube_watch_list_again(lab.watches[0]);
+	kube_watch_prefer(lab.watches[0], cache_source_index(false));
+	kube_watch_relist(lab.watches[0]);
 	assert_request(&lab, 0, "nodes?limit=500&resourceVersion=0");
 	assert_non_null(strstr(kube_watch_accept(lab.watches[0]), "protobuf"));
-	answer(&lab, 0, 200,
-	       LIST("14", WHOLE("a", "12", ",{\"type\":\"InternalIP\",\"address\":\"fd00::7\"}")));
+	respond(&lab, 0, 200,
+		LIST("14",
+		     FULL_NODE("a", "12", ",{\"type\":\"InternalIP\",\"address\":\"fd00::7\"}")));
 	assert_int_equal(node(&lab, "a")->addresses.n, 2);
 	assert_null(node(&lab, "b"));
 	events(&lab, 0, EVENT("MODIFIED", TABLE("15", CELLS("a", "NotReady", "12d", "10.0.0.7"))));
@@ -260,13 +264,14 @@ static void test_bare_nodes(void **state)
 
 static void test_node_columns(void **state)
 {
-	static const struct world_want want = {API_NODE, .bare = true, .listed = true};
+	static const struct cache_subscription want = {API_NODE, .no_metadata = true,
+						       .full_lists = true};
 	struct lab lab;
 
 	(void)state;
 	lab_init_with(&lab, &want, 1);
 	assert_request(&lab, 0, "nodes?includeObject=None");
-	answer(&lab, 0, 200, TABLE("9", CELLS("192.0.2.1", "Ready", "10d", "10.0.0.7")));
+	respond(&lab, 0, 200, TABLE("9", CELLS("192.0.2.1", "Ready", "10d", "10.0.0.7")));
 	assert_int_equal(node(&lab, "192.0.2.1")->addresses.n, 1);
 	assert_string_equal(node(&lab, "192.0.2.1")->addresses.items[0], "10.0.0.7");
 	events(&lab, 0,
@@ -283,7 +288,7 @@ static void on_label(void *user, const char *key, void *before, void *after)
 {
 	(void)before;
 	(void)after;
-	world_labels_changed(((struct lab *)user)->world, key);
+	cache_labels_changed(((struct lab *)user)->cache, key);
 }
 
 static const char *zone(const struct lab *lab, const char *name)
@@ -292,9 +297,10 @@ static const char *zone(const struct lab *lab, const char *name)
 }
 
 /* Labels come from a separate watch that selects only the Nodes with that label key. */
-static void test_labels_of_bare_nodes(void **state)
+static void test_label_watch(void **state)
 {
-	static const struct world_want want = {API_NODE, .except = "own", .bare = true};
+	static const struct cache_subscription want = {API_NODE, .except = "own",
+						       .no_metadata = true};
 	struct kube_watch_hooks hooks = {.random = &random_none};
 	struct kube_informer_spec spec;
 	struct lab lab;
@@ -302,20 +308,20 @@ static void test_labels_of_bare_nodes(void **state)
 	(void)state;
 	lab_init_with(&lab, &want, 1);
 	assert_request(&lab, 0, "limit");
-	answer(&lab, 0, 200,
-	       TABLE("9", CELLS("a", "Ready", "1d", "10.0.0.7") "," CELLS("b", "Ready", "1d",
-									  "10.0.0.8")));
-	assert_false(world_has_labels(lab.world, "zone"));
-	size_t i = world_labels_add(lab.world, "zone", &spec);
+	respond(&lab, 0, 200,
+		TABLE("9", CELLS("a", "Ready", "1d", "10.0.0.7") "," CELLS("b", "Ready", "1d",
+									   "10.0.0.8")));
+	assert_false(cache_has_labels(lab.cache, "zone"));
+	size_t i = cache_labels_add(lab.cache, "zone", &spec);
 
 	spec.on_change = on_label;
 	spec.user = &lab;
 	lab.watches[1] = kube_watch_new(&spec, &hooks);
 	assert_request(&lab, 1, "nodes?labelSelector=zone&fieldSelector=metadata.name%21%3Down&");
 	lab.n_changes = 0;
-	answer(&lab, 1, 200, TABLE("9", ROW("a", "4", "Ready", "x")));
-	world_labels_listed(lab.world, i);
-	assert_true(world_has_labels(lab.world, "zone"));
+	respond(&lab, 1, 200, TABLE("9", ROW("a", "4", "Ready", "x")));
+	cache_labels_listed(lab.cache, i);
+	assert_true(cache_has_labels(lab.cache, "zone"));
 	assert_string_equal(zone(&lab, "a"), "x");
 	assert_null(zone(&lab, "b"));
 	assert_int_equal(node(&lab, "a")->addresses.n, 1);
@@ -337,7 +343,7 @@ static void test_labels_of_bare_nodes(void **state)
 	assert_true(kube_watch_recv_body(lab.watches[1], lab.now, text, strlen(text)));
 	assert_null(zone(&lab, "c")); /* Only the label was removed. */
 	lab.watches[1] = kube_watch_free(lab.watches[1]);
-	world_labels_remove(lab.world, i);
+	cache_labels_remove(lab.cache, i);
 	assert_null(zone(&lab, "a"));
 	lab_fini(&lab);
 }
@@ -350,7 +356,7 @@ static void test_server_without_tables(void **state)
 	(void)state;
 	lab_init(&lab);
 	assert_request(&lab, 1, "limit");
-	answer(&lab, 1, 200, LIST("9", NODE("a", "4", "True")));
+	respond(&lab, 1, 200, LIST("9", NODE("a", "4", "True")));
 	assert_true(node(&lab, "a")->network_unavailable);
 	lab_fini(&lab);
 }
@@ -359,35 +365,36 @@ static void test_server_without_tables(void **state)
 	"{\"metadata\":{\"namespace\":\"d\",\"name\":\"" name "\",\"resourceVersion\":\"1\"},"     \
 	"\"spec\":{\"type\":\"" type "\"}}"
 
-static void test_selector_that_older_servers_refuse(void **state)
+static void test_field_selector_fallback(void **state)
 {
 	struct lab lab;
 
 	(void)state;
 	lab_init(&lab);
 	assert_request(&lab, 2, "fieldSelector=spec.type%3DLoadBalancer&");
-	answer(&lab, 2, 400, "{\"message\":\"field label not supported: spec.type\"}");
+	respond(&lab, 2, 400, "{\"message\":\"field label not supported: spec.type\"}");
 	assert_int_equal(kube_watch_output(lab.watches[2], lab.now, &lab.path), KUBE_WATCH_START);
 	assert_null(strstr(lab.path, "fieldSelector"));
-	answer(&lab, 2, 200, LIST("9", SERVICE("a", "ClusterIP") "," SERVICE("b", "LoadBalancer")));
-	assert_null(world_find(lab.world, API_SERVICE, "d", "a"));
-	assert_non_null(world_find(lab.world, API_SERVICE, "d", "b"));
+	respond(&lab, 2, 200,
+		LIST("9", SERVICE("a", "ClusterIP") "," SERVICE("b", "LoadBalancer")));
+	assert_null(cache_find(lab.cache, API_SERVICE, "d", "a"));
+	assert_non_null(cache_find(lab.cache, API_SERVICE, "d", "b"));
 	assert_null(kube_watch_error(lab.watches[2]));
 	lab_fini(&lab);
 }
 
 /* A kind with two watches is synced only after both lists complete. */
-static void test_both_lists_are_waited_for(void **state)
+static void test_sync_waits_for_both_lists(void **state)
 {
 	struct lab lab;
 
 	(void)state;
 	lab_init(&lab);
-	world_set_listed(lab.world, API_SERVICE, 1);
-	world_set_listed(lab.world, API_NODE, 1);
-	assert_false(world_is_synced(lab.world));
-	world_set_listed(lab.world, API_NODE, 1);
-	assert_true(world_is_synced(lab.world));
+	cache_set_listed(lab.cache, API_SERVICE, 1);
+	cache_set_listed(lab.cache, API_NODE, 1);
+	assert_false(cache_is_synced(lab.cache));
+	cache_set_listed(lab.cache, API_NODE, 1);
+	assert_true(cache_is_synced(lab.cache));
 	assert_int_equal(lab.n_synced, 1);
 	lab_fini(&lab);
 }
@@ -395,14 +402,14 @@ static void test_both_lists_are_waited_for(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_other_nodes_are_rows),
+		cmocka_unit_test(test_other_nodes_use_table_format),
 		cmocka_unit_test(test_detail_can_be_changed),
-		cmocka_unit_test(test_bare_nodes),
+		cmocka_unit_test(test_nodes_without_metadata),
 		cmocka_unit_test(test_node_columns),
-		cmocka_unit_test(test_labels_of_bare_nodes),
+		cmocka_unit_test(test_label_watch),
 		cmocka_unit_test(test_server_without_tables),
-		cmocka_unit_test(test_selector_that_older_servers_refuse),
-		cmocka_unit_test(test_both_lists_are_waited_for),
+		cmocka_unit_test(test_field_selector_fallback),
+		cmocka_unit_test(test_sync_waits_for_both_lists),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,7 @@ static struct certs_spec at(int64_t now)
 }
 
 /* Asserts that a renewal step is needed for reason `why`, and applies it to `*c`. */
-static void step(struct certs *c, const char *trusted, int64_t now, const char *why)
+static void expect_step(struct certs *c, const char *trusted, int64_t now, const char *why)
 {
 	struct certs_spec spec = at(now);
 	struct certs next;
@@ -47,7 +47,7 @@ static void step(struct certs *c, const char *trusted, int64_t now, const char *
 	assert_true(certs_check_serving(c, &spec, &err));
 }
 
-static void no_step(const struct certs *c, const char *trusted, int64_t now)
+static void expect_no_step(const struct certs *c, const char *trusted, int64_t now)
 {
 	struct certs_spec spec = at(now);
 	struct certs next;
@@ -87,15 +87,15 @@ static X509 *parse(const char *pem)
 	return x;
 }
 
-static void test_first(void **state)
+static void test_initial_issue(void **state)
 {
 	struct certs c = {0};
 
 	(void)state;
-	step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	expect_step(&c, NULL, T0, "ca.crt is missing or unreadable");
 	assert_int_equal(count_certs(c.ca_crt), 1);
-	no_step(&c, NULL, T0);
-	no_step(&c, c.ca_crt, T0 + 100 * DAY);
+	expect_no_step(&c, NULL, T0);
+	expect_no_step(&c, c.ca_crt, T0 + 100 * DAY);
 
 	X509 *x = parse(c.tls_crt), *ca = parse(c.ca_crt);
 	char name[128];
@@ -119,14 +119,15 @@ static void test_renew_serving(void **state)
 	struct certs c = {0}, before;
 
 	(void)state;
-	step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	expect_step(&c, NULL, T0, "ca.crt is missing or unreadable");
 	before = copy(&c);
-	no_step(&c, c.ca_crt, T0 + (365 - 90) * DAY - 1);
-	step(&c, c.ca_crt, T0 + (365 - 90) * DAY + 1, "tls.crt expires in less than 90 days");
+	expect_no_step(&c, c.ca_crt, T0 + (365 - 90) * DAY - 1);
+	expect_step(&c, c.ca_crt, T0 + (365 - 90) * DAY + 1,
+		    "tls.crt expires in less than 90 days");
 	assert_string_equal(c.ca_crt, before.ca_crt);
 	assert_string_equal(c.ca_key, before.ca_key);
 	assert_string_not_equal(c.tls_crt, before.tls_crt);
-	no_step(&c, c.ca_crt, T0 + (365 - 90) * DAY + 1);
+	expect_no_step(&c, c.ca_crt, T0 + (365 - 90) * DAY + 1);
 	certs_fini(&before);
 	certs_fini(&c);
 }
@@ -138,26 +139,27 @@ static void test_renew_ca(void **state)
 	struct certs c = {0}, before;
 
 	(void)state;
-	step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	expect_step(&c, NULL, T0, "ca.crt is missing or unreadable");
 	_cleanup_free_ char *old = xstrdup(c.ca_crt);
-	step(&c, old, late - 2, "tls.crt has expired or is not valid yet");
+	expect_step(&c, old, late - 2, "tls.crt has expired or is not valid yet");
 	before = copy(&c);
 
-	step(&c, old, late, "the CA expires in less than 90 days");
+	expect_step(&c, old, late, "the CA expires in less than 90 days");
 	assert_int_equal(count_certs(c.ca_crt), 2);
 	assert_non_null(strstr(c.ca_crt, old));
 	assert_string_equal(c.tls_crt, before.tls_crt); /* still signed by the old CA */
-	no_step(&c, old, late + 10);
+	expect_no_step(&c, old, late + 10);
 
 	_cleanup_free_ char *both = xstrdup(c.ca_crt);
-	step(&c, both, late + 20, "the API server now trusts the new CA");
+	expect_step(&c, both, late + 20, "the API server now trusts the new CA");
 	assert_string_not_equal(c.tls_crt, before.tls_crt);
 	assert_string_equal(c.ca_crt, both);
-	no_step(&c, both, late + 20 + CERTS_SETTLE_S - 1);
-	step(&c, both, late + 20 + CERTS_SETTLE_S + 1, "the previous CA is no longer in use");
+	expect_no_step(&c, both, late + 20 + CERTS_OVERLAP_S - 1);
+	expect_step(&c, both, late + 20 + CERTS_OVERLAP_S + 1,
+		    "the previous CA is no longer in use");
 	assert_int_equal(count_certs(c.ca_crt), 1);
 	assert_null(strstr(c.ca_crt, old));
-	no_step(&c, both, late + 2 * CERTS_SETTLE_S);
+	expect_no_step(&c, both, late + 2 * CERTS_OVERLAP_S);
 	certs_fini(&before);
 	certs_fini(&c);
 }
@@ -169,33 +171,33 @@ static void test_renew_without_ca_key(void **state)
 	struct certs c = {0};
 
 	(void)state;
-	step(&c, NULL, T0, "ca.crt is missing or unreadable");
+	expect_step(&c, NULL, T0, "ca.crt is missing or unreadable");
 	struct certs before = copy(&c);
 
 	replace(&c.ca_key, "");
-	no_step(&c, c.ca_crt, T0 + DAY);
+	expect_no_step(&c, c.ca_crt, T0 + DAY);
 	for (int leader = 0; leader < 2; leader++) {
 		replace(&c.ca_key, "");
-		step(&c, before.ca_crt, late, NEEDS_CA);
+		expect_step(&c, before.ca_crt, late, NEEDS_CA);
 		assert_string_equal(c.tls_crt, before.tls_crt);
-		no_step(&c, before.ca_crt, late);
+		expect_no_step(&c, before.ca_crt, late);
 	}
-	step(&c, c.ca_crt, late, "the API server now trusts the new CA");
+	expect_step(&c, c.ca_crt, late, "the API server now trusts the new CA");
 	replace(&c.ca_key, "");
-	step(&c, c.ca_crt, late + DAY, "the previous CA is no longer in use");
-	no_step(&c, c.ca_crt, late + DAY);
+	expect_step(&c, c.ca_crt, late + DAY, "the previous CA is no longer in use");
+	expect_no_step(&c, c.ca_crt, late + DAY);
 	certs_fini(&before);
 	certs_fini(&c);
 }
 
-static void test_heal(void **state)
+static void test_repair(void **state)
 {
 	struct certs good = {0}, other = {0};
 	struct certs_spec foreign = {.names = {"elsewhere.example"}, .n_names = 1, .now_s = T0};
 	struct err err;
 
 	(void)state;
-	step(&good, NULL, T0, "ca.crt is missing or unreadable");
+	expect_step(&good, NULL, T0, "ca.crt is missing or unreadable");
 	assert_true(certs_next(&other, NULL, &foreign, &other, &err));
 	const struct {
 		size_t field;
@@ -221,7 +223,7 @@ static void test_heal(void **state)
 		struct certs c = copy(&good);
 
 		replace((char **)((char *)&c + cases[i].field), cases[i].text);
-		step(&c, good.ca_crt, T0 + DAY, cases[i].why);
+		expect_step(&c, good.ca_crt, T0 + DAY, cases[i].why);
 		assert_int_equal(strcmp(c.ca_key, good.ca_key) == 0, cases[i].keeps_ca);
 		assert_int_equal(strcmp(c.tls_crt, good.tls_crt) == 0, cases[i].keeps_tls);
 		/* Replicas that still serve the previous certificate remain trusted. */
@@ -230,8 +232,8 @@ static void test_heal(void **state)
 	}
 
 	/* A valid certificate for the wrong DNS names. */
-	step(&other, NULL, T0,
-	     "tls.crt is not valid for metallb-webhook-service.metallb-system.svc");
+	expect_step(&other, NULL, T0,
+		    "tls.crt is not valid for metallb-webhook-service.metallb-system.svc");
 	certs_fini(&good);
 	certs_fini(&other);
 }
@@ -246,8 +248,8 @@ static void test_bounded(void **state)
 		_cleanup_free_ char *trusted = c.ca_crt ? xstrdup(c.ca_crt) : NULL;
 
 		c.ca_key_exposed = true;
-		step(&c, trusted, T0 + i,
-		     i ? "the Secret contains ca.key" : "ca.crt is missing or unreadable");
+		expect_step(&c, trusted, T0 + i,
+			    i ? "the Secret contains ca.key" : "ca.crt is missing or unreadable");
 		assert_in_range(count_certs(c.ca_crt), 1, CERTS_BUNDLE_MAX);
 	}
 	certs_fini(&c);
@@ -255,7 +257,7 @@ static void test_bounded(void **state)
 	memset(huge, 'A', CERTS_PEM_MAX + 1);
 	huge[CERTS_PEM_MAX + 1] = '\0';
 	c.ca_crt = xstrdup(huge);
-	step(&c, huge, T0, "ca.crt is missing or unreadable");
+	expect_step(&c, huge, T0, "ca.crt is missing or unreadable");
 	certs_fini(&c);
 }
 
@@ -275,10 +277,10 @@ static void test_encode(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_first),
+		cmocka_unit_test(test_initial_issue),
 		cmocka_unit_test(test_renew_serving),
 		cmocka_unit_test(test_renew_ca),
-		cmocka_unit_test(test_heal),
+		cmocka_unit_test(test_repair),
 		cmocka_unit_test(test_bounded),
 		cmocka_unit_test(test_encode),
 		cmocka_unit_test(test_renew_without_ca_key),

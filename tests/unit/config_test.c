@@ -474,7 +474,7 @@ static void check_case(const struct rule_case *c, const struct fixture *f)
 		fail_msg("%s: want \"%s\", got \"%s\"", c->name, c->finding ? c->finding : "", got);
 }
 
-static void rules_hold(void **state)
+static void validation_rules(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
@@ -492,7 +492,7 @@ static void rules_hold(void **state)
 }
 
 /* Invalid objects do not affect valid ones. In a conflict, the newer object is rejected. */
-static void bad_objects_stand_alone(void **state)
+static void invalid_objects_are_isolated(void **state)
 {
 	struct fixture f = {0};
 
@@ -605,7 +605,7 @@ static void timers_are_derived(void **state)
 }
 
 /* An invalid Secret disables only the peer that references it. */
-static void a_bad_peer_stands_alone(void **state)
+static void invalid_peer_is_isolated(void **state)
 {
 	static const char *const passwords[] = {AUTH("cGE="), AUTH(YWFH26 "YWFh"), AUTH("cGE=")};
 
@@ -626,7 +626,7 @@ static void a_bad_peer_stands_alone(void **state)
 	}
 }
 
-static void a_speaker_sees_its_own(void **state)
+static void objects_for_other_nodes_are_ignored(void **state)
 {
 	struct fixture f = {.opt = {.node = "n1"}};
 
@@ -694,13 +694,13 @@ static void local_pref_conflict_rejects_only_the_newest(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(rules_hold),
-		cmocka_unit_test(bad_objects_stand_alone),
+		cmocka_unit_test(validation_rules),
+		cmocka_unit_test(invalid_objects_are_isolated),
 		cmocka_unit_test(nodes_and_scores),
 		cmocka_unit_test(namespaces_are_resolved),
 		cmocka_unit_test(timers_are_derived),
-		cmocka_unit_test(a_bad_peer_stands_alone),
-		cmocka_unit_test(a_speaker_sees_its_own),
+		cmocka_unit_test(invalid_peer_is_isolated),
+		cmocka_unit_test(objects_for_other_nodes_are_ignored),
 		cmocka_unit_test(lookups),
 		cmocka_unit_test(local_pref_conflict_rejects_only_the_newest),
 	};

@@ -17,16 +17,16 @@ static struct json_object *convert(const char *review_version, const char *want,
 {
 	_cleanup_(buf_fini) struct buf in = {0};
 	_cleanup_(buf_fini) struct buf out = {0};
-	struct json_object *answer;
+	struct json_object *response;
 
 	buf_printf(&in,
 		   "{\"apiVersion\":\"apiextensions.k8s.io/%s\",\"kind\":\"ConversionReview\","
 		   "\"request\":{\"uid\":\"u1\",\"desiredAPIVersion\":\"%s\",\"objects\":[%s]}}\n",
 		   review_version, want, object);
 	assert_int_equal(convert_review(in.data, in.len, &out), 200);
-	answer = json_tokener_parse(buf_str(&out));
-	assert_non_null(answer);
-	return answer;
+	response = json_tokener_parse(buf_str(&out));
+	assert_non_null(response);
+	return response;
 }
 
 static struct json_object *get(struct json_object *o, const char *path)
@@ -37,9 +37,9 @@ static struct json_object *get(struct json_object *o, const char *path)
 	return v;
 }
 
-static const char *first_object(struct json_object *answer)
+static const char *first_object(struct json_object *response)
 {
-	return json_object_to_json_string_ext(get(answer, "/response/convertedObjects/0"),
+	return json_object_to_json_string_ext(get(response, "/response/convertedObjects/0"),
 					      JSON_C_TO_STRING_PLAIN |
 						      JSON_C_TO_STRING_NOSLASHESCAPE);
 }
@@ -50,11 +50,11 @@ static const char *first_object(struct json_object *answer)
 #define V2(metadata, spec)                                                                         \
 	"{\"apiVersion\":\"metallb.io/v1beta2\",\"kind\":\"BGPPeer\",\"metadata\":{" metadata      \
 	"},\"spec\":{" spec "}}"
-#define NAME       "\"name\":\"a\",\"namespace\":\"n\""
-#define KEPT(text) ",\"annotations\":{\"metallb.io/v1beta2-fields\":\"" text "\"}"
-#define BASE       "\"myASN\":64512,\"peerASN\":64513,\"peerAddress\":\"192.0.2.1\""
-#define PLAIN      BASE ",\"holdTime\":\"90s\",\"keepaliveTime\":\"30s\""
-#define ZERO       ",\"holdTime\":\"0s\",\"keepaliveTime\":\"0s\""
+#define NAME        "\"name\":\"a\",\"namespace\":\"n\""
+#define SAVED(text) ",\"annotations\":{\"metallb.io/v1beta2-fields\":\"" text "\"}"
+#define BASE        "\"myASN\":64512,\"peerASN\":64513,\"peerAddress\":\"192.0.2.1\""
+#define PLAIN       BASE ",\"holdTime\":\"90s\",\"keepaliveTime\":\"30s\""
+#define ZERO        ",\"holdTime\":\"0s\",\"keepaliveTime\":\"0s\""
 
 static const struct {
 	const char *v2, *v1;
@@ -62,19 +62,19 @@ static const struct {
 	{V2(NAME, PLAIN), V1(NAME, PLAIN)},
 	{V2(NAME, PLAIN ",\"peerPort\":1179"), V1(NAME, PLAIN ",\"peerPort\":1179")},
 	{V2(NAME, BASE),
-	 V1(NAME KEPT("{\\\"absent\\\":[\\\"holdTime\\\",\\\"keepaliveTime\\\"]}"), BASE ZERO)},
+	 V1(NAME SAVED("{\\\"absent\\\":[\\\"holdTime\\\",\\\"keepaliveTime\\\"]}"), BASE ZERO)},
 	{V2(NAME, BASE ZERO), V1(NAME, BASE ZERO)},
-	{V2(NAME, PLAIN ",\"vrf\":\"red\""), V1(NAME KEPT("{\\\"vrf\\\":\\\"red\\\"}"), PLAIN)},
+	{V2(NAME, PLAIN ",\"vrf\":\"red\""), V1(NAME SAVED("{\\\"vrf\\\":\\\"red\\\"}"), PLAIN)},
 	{V2(NAME, PLAIN ",\"localASN\":4200000000,\"connectTime\":\"5s\""),
-	 V1(NAME KEPT("{\\\"localASN\\\":4200000000,\\\"connectTime\\\":\\\"5s\\\"}"), PLAIN)},
+	 V1(NAME SAVED("{\\\"localASN\\\":4200000000,\\\"connectTime\\\":\\\"5s\\\"}"), PLAIN)},
 	{V2(NAME, PLAIN ",\"passwordSecret\":{\"name\":\"s\"},\"disableMP\":true"),
-	 V1(NAME KEPT("{\\\"passwordSecret\\\":{\\\"name\\\":\\\"s\\\"},\\\"disableMP\\\":true}"),
+	 V1(NAME SAVED("{\\\"passwordSecret\\\":{\\\"name\\\":\\\"s\\\"},\\\"disableMP\\\":true}"),
 	    PLAIN)},
 	{V2(NAME, PLAIN ",\"enableGracefulRestart\":false"),
-	 V1(NAME KEPT("{\\\"enableGracefulRestart\\\":false}"), PLAIN)},
+	 V1(NAME SAVED("{\\\"enableGracefulRestart\\\":false}"), PLAIN)},
 	{V2(NAME, "\"myASN\":1,\"interface\":\"eth0\",\"dynamicASN\":\"external\"" ZERO),
-	 V1(NAME KEPT("{\\\"dynamicASN\\\":\\\"external\\\",\\\"interface\\\":\\\"eth0\\\","
-		      "\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"),
+	 V1(NAME SAVED("{\\\"dynamicASN\\\":\\\"external\\\",\\\"interface\\\":\\\"eth0\\\","
+		       "\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"),
 	    "\"myASN\":1,\"peerASN\":0,\"peerAddress\":\"\"" ZERO)},
 	{V2(NAME ",\"annotations\":{\"x\":\"y\"}", PLAIN ",\"vrf\":\"red\""),
 	 V1(NAME ",\"annotations\":{\"x\":\"y\",\"metallb.io/v1beta2-fields\":"
@@ -86,7 +86,7 @@ static const struct {
 			"\"operator\":\"Exists\"}]}]")},
 };
 
-static void test_pairs(void **state)
+static void test_round_trip(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(pairs); i++) {
@@ -109,7 +109,7 @@ static void test_pairs(void **state)
 /* One-way conversions: input, target version, expected output. */
 static const struct {
 	const char *object, *version, *want;
-} ways[] = {
+} one_way_cases[] = {
 	/* Default values are not stored in the annotation. */
 	{V2(NAME, PLAIN ",\"disableMP\":false,\"dualStackAddressFamily\":false"),
 	 "metallb.io/v1beta1", V1(NAME, PLAIN)},
@@ -119,11 +119,11 @@ static const struct {
 	{V1(NAME, BASE ",\"holdTime\":\"9s\""), "metallb.io/v1beta2",
 	 V2(NAME, BASE ",\"holdTime\":\"9s\",\"keepaliveTime\":\"0s\"")},
 	/* A field recorded as absent has since been set. */
-	{V1(NAME KEPT("{\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"), PLAIN),
+	{V1(NAME SAVED("{\\\"absent\\\":[\\\"peerASN\\\",\\\"peerAddress\\\"]}"), PLAIN),
 	 "metallb.io/v1beta2", V2(NAME, PLAIN)},
 	/* An edited annotation is preserved if unparsable. Otherwise only valid fields apply. */
-	{V1(NAME KEPT("garbage"), PLAIN), "metallb.io/v1beta2", V2(NAME KEPT("garbage"), PLAIN)},
-	{V1(NAME KEPT("{\\\"vrf\\\":5,\\\"localASN\\\":7,\\\"myASN\\\":9,\\\"absent\\\":3}"),
+	{V1(NAME SAVED("garbage"), PLAIN), "metallb.io/v1beta2", V2(NAME SAVED("garbage"), PLAIN)},
+	{V1(NAME SAVED("{\\\"vrf\\\":5,\\\"localASN\\\":7,\\\"myASN\\\":9,\\\"absent\\\":3}"),
 	    PLAIN),
 	 "metallb.io/v1beta2", V2(NAME, PLAIN ",\"localASN\":7")},
 	/* the same version */
@@ -136,17 +136,18 @@ static const struct {
 	 "{\"apiVersion\":\"metallb.io/v1beta2\",\"kind\":\"BGPPeer\"}"},
 };
 
-static void test_ways(void **state)
+static void test_one_way(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(ways); i++) {
-		struct json_object *answer = convert("v1", ways[i].version, ways[i].object);
-		struct json_object *want = json_tokener_parse(ways[i].want);
+	for (size_t i = 0; i < ARRAY_SIZE(one_way_cases); i++) {
+		struct json_object *response =
+			convert("v1", one_way_cases[i].version, one_way_cases[i].object);
+		struct json_object *want = json_tokener_parse(one_way_cases[i].want);
 
 		assert_non_null(want);
-		if (!json_object_equal(get(answer, "/response/convertedObjects/0"), want))
-			fail_msg("case %zu: %s", i, first_object(answer));
-		json_object_put(answer);
+		if (!json_object_equal(get(response, "/response/convertedObjects/0"), want))
+			fail_msg("case %zu: %s", i, first_object(response));
+		json_object_put(response);
 		json_object_put(want);
 	}
 }
@@ -169,20 +170,23 @@ static void test_failures(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct json_object *answer = convert("v1beta1", cases[i].version, cases[i].object);
+		struct json_object *response =
+			convert("v1beta1", cases[i].version, cases[i].object);
 
-		assert_string_equal(json_object_get_string(get(answer, "/apiVersion")),
+		assert_string_equal(json_object_get_string(get(response, "/apiVersion")),
 				    "apiextensions.k8s.io/v1beta1");
-		assert_string_equal(json_object_get_string(get(answer, "/response/uid")), "u1");
-		assert_string_equal(json_object_get_string(get(answer, "/response/result/status")),
-				    "Failure");
-		assert_string_equal(json_object_get_string(get(answer, "/response/result/message")),
-				    cases[i].message);
-		json_object_put(answer);
+		assert_string_equal(json_object_get_string(get(response, "/response/uid")), "u1");
+		assert_string_equal(
+			json_object_get_string(get(response, "/response/result/status")),
+			"Failure");
+		assert_string_equal(
+			json_object_get_string(get(response, "/response/result/message")),
+			cases[i].message);
+		json_object_put(response);
 	}
 }
 
-#define FRAME(version, uid, rest)                                                                  \
+#define ENVELOPE(version, uid, rest)                                                               \
 	"{\"apiVersion\":\"apiextensions.k8s.io/" version                                          \
 	"\",\"kind\":\"ConversionReview\",\"request\":{\"uid\":\"" uid "\"" rest "}}"
 
@@ -197,20 +201,20 @@ static void test_bad_bodies(void **state)
 		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{\"apiVersion\":\"apiextensions.k8s.io/v1\",\"kind\":\"ConversionReview\"}",
 		 "not a ConversionReview of apiextensions.k8s.io: request is missing\n"},
-		{FRAME("v1", "", ""),
+		{ENVELOPE("v1", "", ""),
 		 "not a ConversionReview of apiextensions.k8s.io: request.uid is missing\n"},
-		{FRAME("v2", "u", ""),
+		{ENVELOPE("v2", "u", ""),
 		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{\"a\":\"\xff\"}", "the body is not JSON: invalid utf-8 string at byte 6\n"},
 		{"{\"ü\":\"日本\"}",
 		 "not a ConversionReview of apiextensions.k8s.io: unexpected apiVersion or kind\n"},
 		{"{} {}", "the body is not JSON: trailing data at byte 3\n"},
-		{FRAME("v1", "u",
-		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{a}]"),
+		{ENVELOPE("v1", "u",
+			  ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{a}]"),
 		 "the body is not JSON: quoted object property name expected at byte 1\n"},
-		{FRAME("v1", "u",
-		       ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{\"kind\":"
-		       "\"BGPPeer\",\"apiVersion\":\"metallb.io/v1beta1\"},]"),
+		{ENVELOPE("v1", "u",
+			  ",\"desiredAPIVersion\":\"metallb.io/v1beta1\",\"objects\":[{\"kind\":"
+			  "\"BGPPeer\",\"apiVersion\":\"metallb.io/v1beta1\"},]"),
 		 "the body is not JSON: trailing comma\n"},
 	};
 	_cleanup_(buf_fini) struct buf deep = {0};
@@ -243,7 +247,7 @@ static void test_bad_bodies(void **state)
 }
 
 /* A large list is converted incrementally, in several steps. */
-static void test_many(void **state)
+static void test_large_list(void **state)
 {
 	static const char *const heads[] = {
 		"{\"apiVersion\":\"apiextensions.k8s.io/"
@@ -259,42 +263,42 @@ static void test_many(void **state)
 	};
 
 	(void)state;
-	for (size_t way = 0; way < ARRAY_SIZE(heads); way++) {
+	for (size_t layout = 0; layout < ARRAY_SIZE(heads); layout++) {
 		_cleanup_(buf_fini) struct buf in = {0};
 		_cleanup_(buf_fini) struct buf out = {0};
 		struct conversion c;
 		int steps = 1, status;
 
-		buf_add_str(&in, heads[way]);
+		buf_add_str(&in, heads[layout]);
 		for (int i = 0; i < 1000; i++)
 			buf_printf(&in,
 				   "%s{\"apiVersion\":\"metallb.io/v1beta2\",\"kind\":\"BGPPeer\","
 				   "\"metadata\":{\"name\":\"%d]}\"},\"spec\":{" PLAIN
 				   ",\"vrf\":\"r%d\"}}",
 				   i ? "," : "", i, i);
-		buf_add_str(&in, tails[way]);
+		buf_add_str(&in, tails[layout]);
 		assert_int_equal(conversion_init(&c, in.data, in.len, &out), 0);
 		for (; !(status = conversion_step(&c, &out)); steps++)
 			;
 		conversion_fini(&c);
 		assert_int_equal(status, 200);
 		assert_in_range(steps, 2, 100);
-		struct json_object *answer = json_tokener_parse(buf_str(&out));
-		struct json_object *last = get(answer, "/response/convertedObjects/999");
+		struct json_object *response = json_tokener_parse(buf_str(&out));
+		struct json_object *last = get(response, "/response/convertedObjects/999");
 
 		assert_string_equal(json_object_get_string(get(last, "/metadata/name")), "999]}");
 		assert_string_equal(json_object_get_string(get(last, "/apiVersion")),
 				    "metallb.io/v1beta1");
-		json_object_put(answer);
+		json_object_put(response);
 	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pairs),    cmocka_unit_test(test_ways),
-		cmocka_unit_test(test_failures), cmocka_unit_test(test_bad_bodies),
-		cmocka_unit_test(test_many),
+		cmocka_unit_test(test_round_trip), cmocka_unit_test(test_one_way),
+		cmocka_unit_test(test_failures),   cmocka_unit_test(test_bad_bodies),
+		cmocka_unit_test(test_large_list),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,19 +53,19 @@ static const char *text_of(json_object *obj, const char *name)
 	return v ? json_object_get_string(v) : "";
 }
 
-static void want_text(const char *path, json_object *schema, const char *key, const char *want)
+static void expect_text(const char *path, json_object *schema, const char *key, const char *want)
 {
 	if (strcmp(text_of(schema, key), want ? want : "") != 0)
 		fail_msg("%s: %s is \"%s\" in the CRD, \"%s\" in the table", path, key,
 			 text_of(schema, key), want ? want : "");
 }
 
-static void want_number(const char *path, json_object *schema, const char *key, bool there,
-			int64_t want)
+static void expect_number(const char *path, json_object *schema, const char *key, bool present,
+			  int64_t want)
 {
 	json_object *v = get(schema, key);
 
-	if ((v != NULL) != there || (v && json_object_get_int64(v) != want))
+	if ((v != NULL) != present || (v && json_object_get_int64(v) != want))
 		fail_msg("%s: %s differs", path, key);
 }
 
@@ -108,18 +108,18 @@ static void compare_list(const char *path, const struct field *f, json_object *s
 	json_object *keys = get(schema, "x-kubernetes-list-map-keys");
 	json_object *items = get(schema, "items");
 
-	want_text(path, schema, "x-kubernetes-list-type",
-		  f->flags & FF_ATOMIC    ? "atomic"
-		  : f->flags & FF_LISTMAP ? "map"
-					  : NULL);
-	want_number(path, schema, "minItems", f->flags & FF_MIN_ONE, 1);
+	expect_text(path, schema, "x-kubernetes-list-type",
+		    f->flags & FF_ATOMIC    ? "atomic"
+		    : f->flags & FF_LISTMAP ? "map"
+					    : NULL);
+	expect_number(path, schema, "minItems", f->flags & FF_MIN_ONE, 1);
 	if (f->flags & FF_LISTMAP)
 		assert_true(in_list(keys, f->list_key) && json_object_array_length(keys) == 1);
 	if (f->type == FT_STRINGS) {
-		want_text(path, items, "type", "string");
+		expect_text(path, items, "type", "string");
 		return;
 	}
-	want_text(path, items, "type", "object");
+	expect_text(path, items, "type", "object");
 	compare_shape(path, f->shape, items);
 }
 
@@ -146,11 +146,11 @@ static void compare_field(const char *path, const struct field *f, json_object *
 						      : NULL;
 	json_object *values = get(schema, "additionalProperties");
 
-	want_text(path, schema, "type", types[f->type]);
-	want_text(path, schema, "format", format);
-	want_text(path, schema, "pattern", f->pattern);
-	want_number(path, schema, length ? "minLength" : "minimum", f->flags & FF_MIN, f->min);
-	want_number(path, schema, length ? "maxLength" : "maximum", f->flags & FF_MAX, f->max);
+	expect_text(path, schema, "type", types[f->type]);
+	expect_text(path, schema, "format", format);
+	expect_text(path, schema, "pattern", f->pattern);
+	expect_number(path, schema, length ? "minLength" : "minimum", f->flags & FF_MIN, f->min);
+	expect_number(path, schema, length ? "maxLength" : "maximum", f->flags & FF_MAX, f->max);
 	compare_enums(path, f, schema);
 	compare_default(path, f, schema);
 	if (strlen(text_of(schema, "description")) < 5)
@@ -160,7 +160,7 @@ static void compare_field(const char *path, const struct field *f, json_object *
 	else if (f->type == FT_OBJECT)
 		compare_shape(path, f->shape, schema);
 	else if (f->type == FT_MAP)
-		want_text(path, values, "type", "string");
+		expect_text(path, values, "type", "string");
 	else if (f->type == FT_INT_OR_STRING_MAP)
 		assert_true(json_object_get_boolean(get(values, "x-kubernetes-int-or-string")));
 	else
@@ -242,10 +242,10 @@ static void crds_name_their_kinds(void **state)
 		json_object *versions = get(spec, "versions");
 		size_t stored = 0;
 
-		want_text(info->kind, get(spec, "names"), "kind", info->kind);
-		want_text(info->kind, get(spec, "names"), "plural", info->plural);
-		want_text(info->kind, spec, "scope", "Namespaced");
-		want_text(info->kind, spec, "group", info->group);
+		expect_text(info->kind, get(spec, "names"), "kind", info->kind);
+		expect_text(info->kind, get(spec, "names"), "plural", info->plural);
+		expect_text(info->kind, spec, "scope", "Namespaced");
+		expect_text(info->kind, spec, "group", info->group);
 		for (size_t i = 0; i < json_object_array_length(versions); i++) {
 			json_object *v = json_object_array_get_idx(versions, i);
 			enum api_kind found;
@@ -269,33 +269,34 @@ static void crds_name_their_kinds(void **state)
 }
 
 /* Fails on keys that the CRD files must not use, such as those unknown to Kubernetes 1.20. */
-static void refuse_new_words(const char *kind, json_object *v)
+static void assert_no_unsupported_keys(const char *kind, json_object *v)
 {
-	static const char *const words[] = {"x-kubernetes-validations", "x-kubernetes-map-type",
-					    "conversion", "selectableFields"};
+	static const char *const unsupported[] = {"x-kubernetes-validations",
+						  "x-kubernetes-map-type", "conversion",
+						  "selectableFields"};
 
 	if (json_object_is_type(v, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(v); i++)
-			refuse_new_words(kind, json_object_array_get_idx(v, i));
+			assert_no_unsupported_keys(kind, json_object_array_get_idx(v, i));
 	if (!json_object_is_type(v, json_type_object))
 		return;
 	json_object_object_foreach(v, key, member)
 	{
-		for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-			if (strcmp(key, words[i]) == 0)
+		for (size_t i = 0; i < ARRAY_SIZE(unsupported); i++)
+			if (strcmp(key, unsupported[i]) == 0)
 				fail_msg("%s: %s", kind, key);
-		refuse_new_words(kind, member);
+		assert_no_unsupported_keys(kind, member);
 	}
 }
 
-static void crds_are_plain(void **state)
+static void crds_have_no_unsupported_keys(void **state)
 {
 	(void)state;
 	for (unsigned k = API_IPADDRESSPOOL; k <= API_METALLB; k++) {
 		const struct api_kind_info *info = api_kind_info((enum api_kind)k);
 		json_object *crd = load_crd(info->plural);
 
-		refuse_new_words(info->kind, crd);
+		assert_no_unsupported_keys(info->kind, crd);
 		json_object_put(crd);
 	}
 }
@@ -305,7 +306,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(tables_and_crds_agree),
 		cmocka_unit_test(crds_name_their_kinds),
-		cmocka_unit_test(crds_are_plain),
+		cmocka_unit_test(crds_have_no_unsupported_keys),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,30 +27,30 @@ static void test_incremental_updates(void **state)
 	struct flow_peer peers[] = {peer("10.0.0.2", "fd00::2", 2), peer("10.0.0.3", "fd00::3", 3)};
 	struct dataplane_view v = {.peers = peers, .n_peers = 2, .vips = vips, .n_vips = 2};
 	struct ruleset *r = NULL;
-	struct seen s = change(&r, flows_build(&v));
+	struct nft_summary s = apply_ruleset(&r, flows_build(&v));
 
 	(void)state;
-	assert_int_equal(seen_set(&s, "services")->added, 2);
-	assert_int_equal(seen_set(&s, "nodes")->added, 8);
-	assert_int_equal(change(&r, flows_build(&v)).messages, 0);
+	assert_int_equal(set_changes(&s, "services")->added, 2);
+	assert_int_equal(set_changes(&s, "nodes")->added, 8);
+	assert_int_equal(apply_ruleset(&r, flows_build(&v)).messages, 0);
 
 	v.vips = vips + 1;
-	s = change(&r, flows_build(&v));
-	assert_int_equal(seen_set(&s, "services")->added, 1);
-	assert_int_equal(seen_set(&s, "services")->removed, 1);
+	s = apply_ruleset(&r, flows_build(&v));
+	assert_int_equal(set_changes(&s, "services")->added, 1);
+	assert_int_equal(set_changes(&s, "services")->removed, 1);
 	assert_int_equal(s.messages, 2);
 
 	v.vips = reordered;
 	v.n_vips = 3;
-	assert_int_equal(change(&r, flows_build(&v)).messages, 0);
+	assert_int_equal(apply_ruleset(&r, flows_build(&v)).messages, 0);
 
 	v.n_peers = 1;
-	s = change(&r, flows_build(&v));
+	s = apply_ruleset(&r, flows_build(&v));
 	assert_true(s.types[NFT_MSG_DELTABLE] > 0);
-	assert_int_equal(seen_set(&s, "services")->added, 2);
-	assert_int_equal(seen_set(&s, "services")->removed, 0);
+	assert_int_equal(set_changes(&s, "services")->added, 2);
+	assert_int_equal(set_changes(&s, "services")->removed, 0);
 
-	s = change(&r, NULL);
+	s = apply_ruleset(&r, NULL);
 	assert_int_equal(s.types[NFT_MSG_DELTABLE], 2);
 	assert_int_equal(s.messages, 4);
 }
@@ -61,23 +61,23 @@ static void test_vips(void **state)
 			     {ip_of("10.0.0.2"), &service, .announced = true, .is_node_ip = true}};
 	struct dataplane_view v = {.vips = vips, .n_vips = 2};
 	struct ruleset *r = NULL;
-	struct seen s = change(&r, vips_build(&v));
+	struct nft_summary s = apply_ruleset(&r, vips_build(&v));
 
 	(void)state;
 	assert_int_equal(ruleset_family_count(r), 1);
-	assert_int_equal(seen_set(&s, "vips")->added, 1);
-	assert_int_equal(seen_set(&s, "ports")->added, 2);
-	assert_int_equal(seen_set(&s, "announced")->added, 0);
+	assert_int_equal(set_changes(&s, "vips")->added, 1);
+	assert_int_equal(set_changes(&s, "ports")->added, 2);
+	assert_int_equal(set_changes(&s, "announced")->added, 0);
 	vips[0].announced = true;
-	s = change(&r, vips_build(&v));
-	assert_int_equal(seen_set(&s, "announced")->added, 1);
+	s = apply_ruleset(&r, vips_build(&v));
+	assert_int_equal(set_changes(&s, "announced")->added, 1);
 	assert_int_equal(s.messages, 1);
 	v.n_vips = 0;
-	change(&r, vips_build(&v));
+	apply_ruleset(&r, vips_build(&v));
 	assert_null(r);
 }
 
-static void test_many(void **state)
+static void test_many_vips(void **state)
 {
 	enum { N = 20000 };
 	_cleanup_free_ struct vip *vips = xcalloc(N, sizeof(*vips));
@@ -87,17 +87,17 @@ static void test_many(void **state)
 	for (size_t i = 0; i < N; i++)
 		vips[i] = (struct vip){{i % 2 ? IP_V4 : IP_V6, {10, (uint8_t)(i >> 8), (uint8_t)i}},
 				       &service};
-	struct seen s =
-		change(&r, flows_build(&(struct dataplane_view){.vips = vips, .n_vips = N}));
+	struct nft_summary s =
+		apply_ruleset(&r, flows_build(&(struct dataplane_view){.vips = vips, .n_vips = N}));
 
-	assert_int_equal(seen_set(&s, "services")->added, N);
+	assert_int_equal(set_changes(&s, "services")->added, N);
 	ruleset_free(r);
 }
 
 /*
  * A MAC address belongs to one peer. Flows are forwarded only in families where a peer has an IP.
  */
-static void test_odd_peers(void **state)
+static void test_duplicate_macs_and_single_stack_peers(void **state)
 {
 	struct flow_peer peers[] = {peer("10.0.0.2", "fd00::2", 2), peer("10.0.0.3", NULL, 2),
 				    peer("10.0.0.4", NULL, 4)};
@@ -105,10 +105,10 @@ static void test_odd_peers(void **state)
 
 	(void)state;
 	peers[2].macs[1] = peers[2].macs[0];
-	struct seen s =
-		change(&r, flows_build(&(struct dataplane_view){.peers = peers, .n_peers = 3}));
+	struct nft_summary s = apply_ruleset(
+		&r, flows_build(&(struct dataplane_view){.peers = peers, .n_peers = 3}));
 
-	assert_int_equal(seen_set(&s, "nodes")->added, 2 + 1 + 2);
+	assert_int_equal(set_changes(&s, "nodes")->added, 2 + 1 + 2);
 	ruleset_free(r);
 }
 
@@ -128,7 +128,7 @@ static void requests_count(const struct buf *b, size_t kinds[RTM_MAX])
 }
 
 /* On-link peers need no tunnel. Routed peers get one tunnel address per family. */
-static void test_behind_a_router(void **state)
+static void test_routed_peers(void **state)
 {
 	struct ip v4 = tunnel_address(IP_V4, 0), v6 = tunnel_address(IP_V6, 249);
 	struct flow_peer peers[] = {peer("10.0.0.2", "fd00::2", 2), peer(NULL, NULL, 3),
@@ -143,9 +143,9 @@ static void test_behind_a_router(void **state)
 	(void)state;
 	assert_string_equal(ip_format(&v4, text), "169.254.77.1");
 	assert_string_equal(ip_format(&v6, text), "fdca:38a3:65d3::fa");
-	assert_true(mac_is_station(&mac) && !mac_eq(&mac, &other));
+	assert_true(mac_is_unicast(&mac) && !mac_eq(&mac, &other));
 	assert_null(tunnel_local(peers, 3));
-	size_t chains = change(&r, flows_build(&v)).types[NFT_MSG_NEWCHAIN];
+	size_t chains = apply_ruleset(&r, flows_build(&v)).types[NFT_MSG_NEWCHAIN];
 
 	/* The second peer is tunneled for both families, the third only for IPv6. */
 	assert_true(ip_parse("10.1.0.3", &peers[1].remote));
@@ -155,17 +155,17 @@ static void test_behind_a_router(void **state)
 	peers[2].v6 = tunnel_address(IP_V6, 1);
 	assert_true(ip_parse("10.0.0.1", &peers[2].local));
 	assert_ptr_equal(tunnel_local(peers, 3), &peers[2].local);
-	struct seen c = change(&r, flows_build(&v));
+	struct nft_summary c = apply_ruleset(&r, flows_build(&v));
 
 	/* Four tunnel chains, plus two for the second peer and one for the third. */
 	assert_int_equal(c.types[NFT_MSG_NEWCHAIN], chains + 4 + 3);
-	assert_int_equal(seen_set(&c, "tunnel-endpoints")->added, 2);
+	assert_int_equal(set_changes(&c, "tunnel-endpoints")->added, 2);
 
 	tunnel_add(&b, "node1", peers, 3);
 	requests_count(&b, kinds);
 	assert_int_equal(kinds[RTM_NEWLINK], 1);
 	b.len = 0;
-	tunnel_fill(&b, 7, peers, 3);
+	tunnel_configure(&b, 7, peers, 3);
 	requests_count(&b, kinds);
 	assert_int_equal(kinds[RTM_NEWNEIGH], 2 + 3);
 	assert_int_equal(kinds[RTM_NEWROUTE], 2);
@@ -181,9 +181,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_incremental_updates),
 		cmocka_unit_test(test_vips),
-		cmocka_unit_test(test_many),
-		cmocka_unit_test(test_odd_peers),
-		cmocka_unit_test(test_behind_a_router),
+		cmocka_unit_test(test_many_vips),
+		cmocka_unit_test(test_duplicate_macs_and_single_stack_peers),
+		cmocka_unit_test(test_routed_peers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -44,8 +44,7 @@ static json_object *read_cases(const char *name)
 }
 
 /* Sets one input from the test case, falling back to the base cluster. */
-static void set_fact(struct doctor_known *k, json_object *base, json_object *facts,
-		     const char *name)
+static void set_fact(struct fact_result *k, json_object *base, json_object *facts, const char *name)
 {
 	json_object *v;
 
@@ -53,14 +52,14 @@ static void set_fact(struct doctor_known *k, json_object *base, json_object *fac
 	    !json_object_object_get_ex(facts, name, &v))
 		v = kube_json_get(base, name);
 	if (json_object_is_type(v, json_type_string))
-		k->problem = xstrdup(json_object_get_string(v));
+		k->error = xstrdup(json_object_get_string(v));
 	else
 		k->value = json_object_get(v);
 }
 
-static void check_says(json_object *row, json_object *findings)
+static void check_findings(json_object *row, json_object *findings)
 {
-	json_object *says = kube_json_get(row, "says");
+	json_object *expected = kube_json_get(row, "says");
 	size_t n = 0;
 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
@@ -71,50 +70,50 @@ static void check_says(json_object *row, json_object *findings)
 
 		if (strncmp(got, "ok ", 3) == 0)
 			continue;
-		json_object *want = json_object_array_get_idx(says, n++);
+		json_object *want = json_object_array_get_idx(expected, n++);
 
 		if (!want || strncmp(got, json_object_get_string(want),
 				     strlen(json_object_get_string(want))) != 0)
 			fail_msg("%s: got \"%s\", expected \"%s\"", kube_json_str(row, "id"), got,
 				 want ? json_object_get_string(want) : "nothing more");
 	}
-	if (n != json_object_array_length(says))
+	if (n != json_object_array_length(expected))
 		fail_msg("%s: only %zu findings", kube_json_str(row, "id"), n);
 }
 
-static struct doctor_facts read_facts(json_object *base, json_object *row)
+static struct facts read_facts(json_object *base, json_object *row)
 {
-	struct doctor_facts f = {.ns = "ns"};
+	struct facts f = {.ns = "ns"};
 	json_object *now = kube_json_get(row, "now");
 	usec_t at;
 
 	assert_true(clock_parse_rfc3339("2026-01-01T00:00:00Z", &at));
 	f.now = now ? json_object_get_int64(now) : at;
 	for (size_t i = 0; i < FACT_COUNT; i++)
-		set_fact(&f.known[i], base, kube_json_get(row, "facts"), fact_sources[i].label);
+		set_fact(&f.results[i], base, kube_json_get(row, "facts"), fact_sources[i].label);
 	return f;
 }
 
 static void run_case(json_object *base, json_object *row)
 {
-	struct doctor_facts f = read_facts(base, row);
+	struct facts f = read_facts(base, row);
 	bool bad = false;
 
-	if (!f.known[FACT_CRDS].value)
-		f.known[FACT_CRDS].value = json_object_new_object();
-	f.rights = json_object_get(kube_json_get(row, "rights"));
+	if (!f.results[FACT_CRDS].value)
+		f.results[FACT_CRDS].value = json_object_new_object();
+	f.permissions = json_object_get(kube_json_get(row, "rights"));
 	f.crds = json_object_get(kube_json_get(row, "wanted"));
-	struct served *cluster = served_new(&f);
+	struct cluster *cluster = cluster_new(&f);
 	json_object *findings = checks_run(cluster, CHECKS_DOCTOR);
 
-	check_says(row, findings);
+	check_findings(row, findings);
 	for (size_t i = 0; i < json_object_array_length(findings); i++)
 		bad |= strcmp(kube_json_str(json_object_array_get_idx(findings, i), "result"),
 			      "bad") == 0;
 	assert_int_equal(checks_passed(findings), !bad);
-	served_free(cluster);
+	cluster_free(cluster);
 	json_object_put(findings);
-	doctor_facts_fini(&f);
+	facts_fini(&f);
 }
 
 static void test_cases(void **state)
@@ -131,7 +130,7 @@ static void test_cases(void **state)
 /* ---- status ---- */
 
 /* Appends the first `n_lines` lines of `text`, collapsing whitespace. */
-static void add_beginning(const char *text, size_t n_lines, struct buf *out)
+static void append_first_lines(const char *text, size_t n_lines, struct buf *out)
 {
 	for (; *text && n_lines > 0; text++) {
 		n_lines -= *text == '\n';
@@ -151,20 +150,20 @@ static void check_width(const char *id, const char *text)
 
 static void run_status_case(json_object *base, json_object *row)
 {
-	struct doctor_facts f = read_facts(base, row);
-	json_object *status = status_model(&f, NULL), *names = kube_json_get(row, "names");
+	struct facts f = read_facts(base, row);
+	json_object *status = status_build(&f, NULL), *names = kube_json_get(row, "names");
 	json_object *problems = kube_json_get(row, "problems");
-	const char *id = kube_json_str(row, "id"), *whole = kube_json_str(row, "text");
-	struct status_look look = {.now = f.now,
-				   .all = json_object_get_boolean(kube_json_get(row, "all"))};
-	struct buf text = {0}, beginning = {0};
+	const char *id = kube_json_str(row, "id"), *full_text = kube_json_str(row, "text");
+	struct status_style options = {.now = f.now,
+				       .all = json_object_get_boolean(kube_json_get(row, "all"))};
+	struct buf text = {0}, first_lines = {0};
 
-	status_format(status, &look, &text);
-	add_beginning(buf_str(&text), 5, &beginning);
-	if (*whole && strcmp(whole, buf_str(&text)) != 0)
+	status_format(status, &options, &text);
+	append_first_lines(buf_str(&text), 5, &first_lines);
+	if (*full_text && strcmp(full_text, buf_str(&text)) != 0)
 		fail_msg("%s: unexpected output\n%s", id, buf_str(&text));
 	for (size_t i = 0; names && i < json_object_array_length(names); i++)
-		if (!strstr(buf_str(&beginning),
+		if (!strstr(buf_str(&first_lines),
 			    json_object_get_string(json_object_array_get_idx(names, i))))
 			fail_msg("%s: not in the first five lines: %s\n%s", id,
 				 json_object_get_string(json_object_array_get_idx(names, i)),
@@ -179,9 +178,9 @@ static void run_status_case(json_object *base, json_object *row)
 			 buf_str(&text));
 	check_width(id, buf_str(&text));
 	buf_fini(&text);
-	buf_fini(&beginning);
+	buf_fini(&first_lines);
 	json_object_put(status);
-	doctor_facts_fini(&f);
+	facts_fini(&f);
 }
 
 static void test_status(void **state)
@@ -198,20 +197,20 @@ static void test_status(void **state)
 /* ---- moves ---- */
 
 /* Sets the node that announces a/web, or none if `node` is empty. */
-static void set_holder(struct doctor_facts *f, const char *node)
+static void set_owner(struct facts *f, const char *node)
 {
 	_cleanup_free_ char *item = xasprintf(
 		"{\"items\":[{\"metadata\":{\"name\":\"x\",\"namespace\":\"ns\"},\"status\":"
 		"{\"node\":\"%s\",\"serviceName\":\"web\",\"serviceNamespace\":\"a\"}}]}",
 		node);
-	struct doctor_known *k = &f->known[FACT_L2STATUSES];
+	struct fact_result *k = &f->results[FACT_L2STATUSES];
 
 	json_object_put(k->value);
 	k->value = json_tokener_parse(*node ? item : "{\"items\":[]}");
 }
 
 /* Sets a current nodeAssigned Event for a/web from the speaker on `node`. */
-static void set_event(struct doctor_facts *f, const char *node, const char *why)
+static void set_event(struct facts *f, const char *node, const char *why)
 {
 	_cleanup_free_ char *item =
 		xasprintf("{\"items\":[{\"reason\":\"nodeAssigned\",\"source\":{\"host\":\"%s\"},"
@@ -219,7 +218,7 @@ static void set_event(struct doctor_facts *f, const char *node, const char *why)
 			  "\"lastTimestamp\":\"2026-01-01T00:00:00Z\",\"message\":"
 			  "\"announcing from node \\\"%s\\\" with protocol \\\"layer2\\\"%s\"}]}",
 			  node, node, why);
-	struct doctor_known *k = &f->known[FACT_REASONS];
+	struct fact_result *k = &f->results[FACT_SERVICE_EVENTS];
 
 	json_object_put(k->value);
 	k->value = json_tokener_parse(item);
@@ -227,9 +226,9 @@ static void set_event(struct doctor_facts *f, const char *node, const char *why)
 }
 
 /* Checks the number of recorded moves and the text of the last one. */
-static void expect_move(struct doctor_facts *f, struct moves *m, size_t n, const char *text)
+static void expect_move(struct facts *f, struct move_history *m, size_t n, const char *text)
 {
-	json_object *status = status_model(f, m), *list = kube_json_get(status, "moves");
+	json_object *status = status_build(f, m), *list = kube_json_get(status, "moves");
 	json_object *last = n ? json_object_array_get_idx(list, n - 1) : NULL;
 	_cleanup_free_ char *got = xasprintf("%s > %s: %s", kube_json_str(last, "from"),
 					     kube_json_str(last, "to"), kube_json_str(last, "why"));
@@ -244,43 +243,43 @@ static void test_moves(void **state)
 {
 	json_object *doc = read_cases("status_cases.yaml");
 	json_object *base = kube_json_get(doc, "base");
-	struct doctor_facts f = read_facts(base, NULL);
-	struct moves *m = moves_new(), *later;
-	usec_t began = f.now;
+	struct facts f = read_facts(base, NULL);
+	struct move_history *m = move_history_new(), *later;
+	usec_t start_time = f.now;
 
 	(void)state;
 	expect_move(&f, m, 0, "");
-	set_holder(&f, ""); /* A brief gap between two owners is not a move. */
+	set_owner(&f, ""); /* A brief gap between two owners is not a move. */
 	expect_move(&f, m, 0, "");
-	set_holder(&f, "n2");
+	set_owner(&f, "n2");
 	expect_move(&f, m, 1, "n1 > n2: ");
 	expect_move(&f, m, 1, "n1 > n2: ");
-	set_holder(&f, "n1");
+	set_owner(&f, "n1");
 	expect_move(&f, m, 2, "n2 > n1: ");
 	set_event(&f, "n1", "; moved from node \\\"n3\\\": of another move");
 	expect_move(&f, m, 2, "n2 > n1: ");
 	set_event(&f, "n1", "; moved from node \\\"n2\\\": it did not answer for 602 ms");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
-	set_holder(&f, "");
+	set_owner(&f, "");
 	expect_move(&f, m, 2, "n2 > n1: it did not answer for 602 ms");
-	f.now = began + 2 * USEC_PER_SEC;
+	f.now = start_time + 2 * USEC_PER_SEC;
 	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
 	expect_move(&f, m, 3, "n1 > : eligible speakers exist, but none reports announcing it");
-	set_holder(&f, "n1");
+	set_owner(&f, "n1");
 	expect_move(&f, m, 4, " > n1: ");
 	/* A dashboard opened later reconstructs the move from the Event. */
-	later = moves_new();
+	later = move_history_new();
 	expect_move(&f, later, 1, "n2 > n1: it did not answer for 602 ms");
-	moves_free(later);
-	moves_free(m);
-	doctor_facts_fini(&f);
+	move_history_free(later);
+	move_history_free(m);
+	facts_fini(&f);
 	json_object_put(doc);
 }
 
 #define MANY_SERVICES 1000
 #define MANY_NODES    200
 
-static void set_many(struct doctor_known *k, const char *item, int n)
+static void set_many(struct fact_result *k, const char *item, int n)
 {
 	struct buf list = {0};
 
@@ -301,74 +300,74 @@ static void set_many(struct doctor_known *k, const char *item, int n)
 }
 
 /* One root cause is reported once, however many Services it affects. */
-static void test_status_of_many(void **state)
+static void test_status_of_large_cluster(void **state)
 {
 	json_object *doc = read_cases("status_cases.yaml");
-	struct doctor_facts f = read_facts(kube_json_get(doc, "base"), NULL);
-	struct status_look look = {.now = f.now};
-	struct buf text = {0}, beginning = {0};
+	struct facts f = read_facts(kube_json_get(doc, "base"), NULL);
+	struct status_style options = {.now = f.now};
+	struct buf text = {0}, first_lines = {0};
 	size_t lines = 0;
 
 	(void)state;
-	set_many(&f.known[FACT_NODES],
+	set_many(&f.results[FACT_NODES],
 		 "{'metadata':{'name':'n#','labels':{"
 		 "'node.kubernetes.io/exclude-from-external-load-balancers':''}}}",
 		 MANY_NODES);
-	set_many(&f.known[FACT_PODS],
+	set_many(&f.results[FACT_PODS],
 		 "{'metadata':{'name':'speaker-#'},'spec':{'nodeName':'n#','containers':[{'image':'"
 		 "i',"
 		 "'command':['/speaker'],'env':[{'name':'METALLB_NODE_NAME'}]}]},"
 		 "'status':{'conditions':[{'type':'Ready','status':'True'}]}}",
 		 MANY_NODES);
-	set_many(&f.known[FACT_SERVICES],
+	set_many(&f.results[FACT_SERVICES],
 		 "{'metadata':{'name':'web-#','namespace':'a'},'spec':{'type':'LoadBalancer'},"
 		 "'status':{'loadBalancer':{'ingress':[{'ip':'198.51.100.1'}]}}}",
 		 MANY_SERVICES);
-	set_many(&f.known[FACT_SLICES],
+	set_many(&f.results[FACT_SLICES],
 		 "{'metadata':{'name':'web-#-x','namespace':'a','labels':{"
 		 "'kubernetes.io/service-name':'web-#'}},'endpoints':[{'addresses':['10.0.0.1'],"
 		 "'conditions':{'ready':true}}]}",
 		 MANY_SERVICES);
-	set_many(&f.known[FACT_L2STATUSES], "", 0);
-	json_object *status = status_model(&f, NULL);
+	set_many(&f.results[FACT_L2STATUSES], "", 0);
+	json_object *status = status_build(&f, NULL);
 
-	status_format(status, &look, &text);
+	status_format(status, &options, &text);
 	for (const char *at = buf_str(&text); *at; at++)
 		lines += *at == '\n';
 	assert_true(lines < 15);
-	add_beginning(buf_str(&text), lines, &beginning);
+	append_first_lines(buf_str(&text), lines, &first_lines);
 	assert_non_null(
-		strstr(buf_str(&beginning), "a/web-0 (198.51.100.1), a/web-1 (198.51.100.1), "));
-	assert_non_null(strstr(buf_str(&beginning), "and 997 more are not announced: its nodes"));
+		strstr(buf_str(&first_lines), "a/web-0 (198.51.100.1), a/web-1 (198.51.100.1), "));
+	assert_non_null(strstr(buf_str(&first_lines), "and 997 more are not announced: its nodes"));
 	assert_non_null(
-		strstr(buf_str(&beginning), "1000 Services: 0 announced, 1000 not announced"));
+		strstr(buf_str(&first_lines), "1000 Services: 0 announced, 1000 not announced"));
 	check_width("many", buf_str(&text));
 	buf_clear(&text);
-	look.all = true;
-	status_format(status, &look, &text);
+	options.all = true;
+	status_format(status, &options, &text);
 	assert_non_null(strstr(buf_str(&text), "\na/web-999  198.51.100.1  NOT ANNOUNCED\n"));
 	buf_fini(&text);
-	buf_fini(&beginning);
+	buf_fini(&first_lines);
 	json_object_put(status);
 	json_object_put(doc);
-	doctor_facts_fini(&f);
+	facts_fini(&f);
 }
 
 /* With all VIPs on one node, rebalancing moves them to their hash winners until it is even. */
-static void test_evenness(void **state)
+static void test_rebalance(void **state)
 {
 	static const char *const names[] = {"n1", "n2", "n3"};
 	const struct strs nodes = {names, 3};
 	struct ip ips[12];
-	struct held all[12], *next;
+	struct owned_service all[12], *next;
 	size_t left = 0, moved = 0;
 
 	(void)state;
 	for (size_t i = 0; i < 12; i++) {
 		ips[i] = (struct ip){IP_V4, {192, 0, 2, (uint8_t)i}};
-		all[i] = (struct held){"a", "s", "n1", &ips[i], 1, false};
+		all[i] = (struct owned_service){"a", "s", "n1", &ips[i], 1, false};
 	}
-	while ((next = evenness_next(all, 12, &nodes))) {
+	while ((next = rebalance_next(all, 12, &nodes))) {
 		struct announce_candidate ranked[] = {
 			{.node = "n1"}, {.node = "n2"}, {.node = "n3"}};
 
@@ -383,10 +382,10 @@ static void test_evenness(void **state)
 		left += strcmp(all[i].node, "n1") == 0;
 	assert_int_equal(left, 4);
 	assert_int_equal(moved, 8);
-	assert_null(evenness_next(all, 0, &nodes));
+	assert_null(rebalance_next(all, 0, &nodes));
 }
 
-static void test_rights(void **state)
+static void test_rbac_permissions(void **state)
 {
 	static const char yaml[] =
 		"kind: Role\nmetadata: {name: r, namespace: metallb-system}\n"
@@ -403,12 +402,12 @@ static void test_rights(void **state)
 				   "two patch cs//x/ns two patch cs//z/ns one list nodes// ";
 	struct buf got = {0};
 	struct err err = {0};
-	json_object *rights = rights_of(yaml, "ns", NULL, &err);
+	json_object *permissions = permissions_from_rbac(yaml, "ns", NULL, &err);
 
 	(void)state;
-	assert_non_null(rights);
-	for (size_t i = 0; i < json_object_array_length(rights); i++) {
-		json_object *r = json_object_array_get_idx(rights, i);
+	assert_non_null(permissions);
+	for (size_t i = 0; i < json_object_array_length(permissions); i++) {
+		json_object *r = json_object_array_get_idx(permissions, i);
 		const char *name = kube_json_str(r, "name");
 
 		buf_printf(&got, "%s %s %s/%s/%s%s%s ", kube_json_str(r, "account"),
@@ -417,13 +416,13 @@ static void test_rights(void **state)
 			   kube_json_str(r, "namespace"));
 	}
 	assert_string_equal(buf_str(&got), want);
-	json_object_put(rights);
-	assert_null(rights_of("a: [", "ns", NULL, &err));
+	json_object_put(permissions);
+	assert_null(permissions_from_rbac("a: [", "ns", NULL, &err));
 	buf_fini(&got);
 }
 
 /* A Helm release uses different object names. */
-static void test_names_of_a_release(void **state)
+static void test_helm_release_names(void **state)
 {
 	static const char deployment[] =
 		"{'metadata':{'name':'lb-controller'},'spec':{'template':{'spec':{"
@@ -440,28 +439,28 @@ static void test_names_of_a_release(void **state)
 		"roleRef: {kind: Role, name: r}\nsubjects: [{name: controller}, {name: other}]\n";
 	static const char *const want[] = {"lb key-keys", "lb lb-controller", "other key-keys",
 					   "other lb-controller"};
-	json_object *live = json_tokener_parse(deployment), *names = rights_names(live);
+	json_object *live = json_tokener_parse(deployment), *names = permissions_name_map(live);
 	struct err err = {0};
-	json_object *rights = rights_of(yaml, "ns", names, &err);
+	json_object *permissions = permissions_from_rbac(yaml, "ns", names, &err);
 
 	(void)state;
-	assert_int_equal(json_object_array_length(rights), ARRAY_SIZE(want));
+	assert_int_equal(json_object_array_length(permissions), ARRAY_SIZE(want));
 	for (size_t i = 0; i < ARRAY_SIZE(want); i++) {
-		json_object *r = json_object_array_get_idx(rights, i);
+		json_object *r = json_object_array_get_idx(permissions, i);
 		_cleanup_free_ char *got =
 			xasprintf("%s %s", kube_json_str(r, "account"), kube_json_str(r, "name"));
 
 		assert_string_equal(got, want[i]);
 	}
-	assert_null(rights_names(NULL));
-	json_object_put(rights);
+	assert_null(permissions_name_map(NULL));
+	json_object_put(permissions);
 	json_object_put(names);
 	json_object_put(live);
 }
 
 #define KIND "kind: KubeProxyConfiguration\n"
 
-static void test_mending(void **state)
+static void test_strict_arp_fix(void **state)
 {
 	static const struct {
 		const char *before, *after; /* after is NULL if the edit must fail */
@@ -503,29 +502,29 @@ static void test_mending(void **state)
 	}
 }
 
-static void test_who_is_what(void **state)
+static void test_workload_classification(void **state)
 {
 	static const struct {
 		const char *container;
-		enum rival_kind kind;
+		enum workload_kind kind;
 	} cases[] = {
-		{"{image: quay.io/metallb/controller:v0.14.9}", RIVAL_METALLB_CONTROLLER},
-		{"{image: metallb/controller}", RIVAL_METALLB_CONTROLLER},
-		{"{image: 'localhost:5000/metallb/speaker@sha256:12'}", RIVAL_METALLB_SPEAKER},
-		{"{image: docker.io/bitnami/metallb-speaker:0.13}", RIVAL_METALLB_SPEAKER},
-		{"{image: rancher/mirrored-metallb-controller:v0.13}", RIVAL_METALLB_CONTROLLER},
+		{"{image: quay.io/metallb/controller:v0.14.9}", WORKLOAD_METALLB_CONTROLLER},
+		{"{image: metallb/controller}", WORKLOAD_METALLB_CONTROLLER},
+		{"{image: 'localhost:5000/metallb/speaker@sha256:12'}", WORKLOAD_METALLB_SPEAKER},
+		{"{image: docker.io/bitnami/metallb-speaker:0.13}", WORKLOAD_METALLB_SPEAKER},
+		{"{image: rancher/mirrored-metallb-controller:v0.13}", WORKLOAD_METALLB_CONTROLLER},
 		{"{image: 'x/y@sha256:1', command: [/controller], env: [{name: "
 		 "METALLB_ML_SECRET_NAME}]}",
-		 RIVAL_METALLB_CONTROLLER},
-		{"{image: x, env: [{name: METALLB_NODE_NAME}]}", RIVAL_METALLB_SPEAKER},
+		 WORKLOAD_METALLB_CONTROLLER},
+		{"{image: x, env: [{name: METALLB_NODE_NAME}]}", WORKLOAD_METALLB_SPEAKER},
 		{"{image: x, command: [/operator], env: [{name: METALLB_POD_NAME}]}",
-		 RIVAL_OUR_OPERATOR},
+		 WORKLOAD_OUR_OPERATOR},
 		{"{image: 'r:5/a/metallb-c:1', command: [/speaker], env: [{name: "
 		 "METALLB_NODE_NAME}]}",
-		 RIVAL_OUR_SPEAKER},
-		{"{image: nginx, command: [/operator]}", RIVAL_NONE},
-		{"{image: metallb/frr}", RIVAL_NONE},
-		{"{}", RIVAL_NONE},
+		 WORKLOAD_OUR_SPEAKER},
+		{"{image: nginx, command: [/operator]}", WORKLOAD_UNRELATED},
+		{"{image: metallb/frr}", WORKLOAD_UNRELATED},
+		{"{}", WORKLOAD_UNRELATED},
 	};
 	struct err err;
 	const char *image;
@@ -537,23 +536,24 @@ static void test_who_is_what(void **state)
 		json_object *o = yaml_parse_one(text, strlen(text), &err);
 
 		assert_non_null(o);
-		assert_int_equal(rival_of(o, &image), cases[i].kind);
+		assert_int_equal(workload_classify(o, &image), cases[i].kind);
 		json_object *list = json_object_new_object(), *items = json_object_new_array();
 
 		json_object_array_add(items, o);
 		json_object_object_add(list, "items", items);
-		assert_int_equal(rival_has_speaker(list), cases[i].kind == RIVAL_METALLB_SPEAKER);
+		assert_int_equal(pods_include_metallb_speaker(list),
+				 cases[i].kind == WORKLOAD_METALLB_SPEAKER);
 		json_object_put(list);
 	}
 }
 
 /* Tracks whether MetalLB's controller is active as its Deployment changes. */
-static void test_who_is_in_charge(void **state)
+static void test_active_controller_detection(void **state)
 {
 	static const struct {
 		int second;
 		const char *deployments; /* spec and status of one Deployment, or "" */
-		bool in_charge;
+		bool active;
 	} steps[] = {
 		{1, "spec: {replicas: 1}, status: {}", true}, /* may be starting */
 		{50, "spec: {replicas: 1}, status: {readyReplicas: 1}", true},
@@ -565,7 +565,7 @@ static void test_who_is_in_charge(void **state)
 		{121, "spec: {replicas: 0}, status: {readyReplicas: 1}", false}, /* scaled down */
 		{122, "", false},
 	};
-	struct rival_watch w = {0};
+	struct foreign_controller w = {0};
 	struct err err;
 
 	(void)state;
@@ -580,9 +580,10 @@ static void test_who_is_in_charge(void **state)
 
 		if (!list)
 			fail_msg("%s: %s", text, err.msg);
-		const char *name = rival_in_charge(&w, list, steps[i].second * USEC_PER_SEC);
+		const char *name =
+			foreign_controller_active(&w, list, steps[i].second * USEC_PER_SEC);
 
-		assert_int_equal(name != NULL, steps[i].in_charge);
+		assert_int_equal(name != NULL, steps[i].active);
 		json_object_put(list);
 	}
 }
@@ -592,14 +593,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_cases),
 		cmocka_unit_test(test_status),
-		cmocka_unit_test(test_status_of_many),
+		cmocka_unit_test(test_status_of_large_cluster),
 		cmocka_unit_test(test_moves),
-		cmocka_unit_test(test_evenness),
-		cmocka_unit_test(test_rights),
-		cmocka_unit_test(test_names_of_a_release),
-		cmocka_unit_test(test_mending),
-		cmocka_unit_test(test_who_is_what),
-		cmocka_unit_test(test_who_is_in_charge),
+		cmocka_unit_test(test_rebalance),
+		cmocka_unit_test(test_rbac_permissions),
+		cmocka_unit_test(test_helm_release_names),
+		cmocka_unit_test(test_strict_arp_fix),
+		cmocka_unit_test(test_workload_classification),
+		cmocka_unit_test(test_active_controller_detection),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,12 +123,12 @@ static json_object *spec_of(const char *yaml, const struct route *routes, bool p
 	struct config *cfg = config_of(yaml);
 	struct arena *a = arena_new();
 	const struct config_peer **peers = arena_calloc(a, cfg->n_peers, sizeof(*peers));
-	const struct announce_route *made[ROUTES_MAX];
+	const struct announce_route *built[ROUTES_MAX];
 	struct frr_input in = {
 		.cfg = cfg,
 		.peers = peers,
 		.n_peers = cfg->n_peers,
-		.routes = made,
+		.routes = built,
 		.node = "node-a",
 		.pass_secrets = pass_secrets,
 	};
@@ -136,7 +136,7 @@ static json_object *spec_of(const char *yaml, const struct route *routes, bool p
 	for (size_t i = 0; i < cfg->n_peers; i++)
 		peers[i] = &cfg->peers[cfg->n_peers - 1 - i]; /* their order must not matter */
 	while (in.n_routes < ROUTES_MAX && routes[in.n_routes].prefix) {
-		made[in.n_routes] = route_make(&routes[in.n_routes], a);
+		built[in.n_routes] = route_make(&routes[in.n_routes], a);
 		in.n_routes++;
 	}
 	json_object *spec = frr_configuration_spec(&in);
@@ -156,8 +156,8 @@ static json_object *spec_of(const char *yaml, const struct route *routes, bool p
 	"---\napiVersion: v1\nkind: Secret\nmetadata: {name: sec, namespace: metallb-system}\n"    \
 	"type: kubernetes.io/basic-auth\ndata: {password: b3Blbg==}\n"
 
-#define NOTHING "toReceive: {allowed: {}}"
-#define QUIET   "passwordSecret: {}, toAdvertise: {allowed: {}}, " NOTHING
+#define NO_RX     "toReceive: {allowed: {}}"
+#define NO_ROUTES "passwordSecret: {}, toAdvertise: {allowed: {}}, " NO_RX
 #define ROUTER(rest)                                                                               \
 	"{bgp: {routers: [{asn: 64512, " rest "}]}, raw: {}, nodeSelector: {matchLabels: "         \
 	"{kubernetes.io/hostname: node-a}}}"
@@ -172,7 +172,7 @@ static const struct {
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
 	 {{0}},
 	 false,
-	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, " QUIET "}]")},
+	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, " NO_ROUTES "}]")},
 	/* every field of a peer */
 	{BFD("fast", "{receiveInterval: 100}")
 		 PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1, localASN: 65100, "
@@ -187,7 +187,7 @@ static const struct {
 	 "localASN: 65100, sourceaddress: 192.0.2.9, address: 192.0.2.1, port: 1179, "
 	 "password: open, holdTime: 1m30s, keepaliveTime: 1.5s, connectTime: 10s, "
 	 "ebgpMultiHop: true, bfdProfile: fast, enableGracefulRestart: true, disableMP: true, "
-	 "dualStackAddressFamily: true, " QUIET "}]}], bfdProfiles: [{name: fast, "
+	 "dualStackAddressFamily: true, " NO_ROUTES "}]}], bfdProfiles: [{name: fast, "
 	 "receiveInterval: 100, echoMode: false, passiveMode: false}]}, raw: {}, nodeSelector: "
 	 "{matchLabels: {kubernetes.io/hostname: node-a}}}"},
 	/* Unnumbered peering with a dynamic external ASN. */
@@ -196,20 +196,20 @@ static const struct {
 	 false,
 	 ROUTER("neighbors: [{dynamicASN: external, interface: eth1, port: 179, passwordSecret: "
 		"{}, toAdvertise: {allowed: {prefixes: [192.0.2.128/32, "
-		"'2001:db8::1/128']}}, " NOTHING
+		"'2001:db8::1/128']}}, " NO_RX
 		"}], prefixes: [192.0.2.128/32, '2001:db8::1/128']")},
 	/* A password from a Secret, inlined and by reference. */
 	{SECRET PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1, passwordSecret: {name: sec}"),
 	 {{0}},
 	 false,
-	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, password: open, " QUIET
+	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, password: open, " NO_ROUTES
 		"}]")},
 	{SECRET PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1, passwordSecret: {name: sec, "
 			  "namespace: x}"),
 	 {{0}},
 	 true,
 	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, passwordSecret: {name: "
-		"sec, namespace: x}, toAdvertise: {allowed: {}}, " NOTHING "}]")},
+		"sec, namespace: x}, toAdvertise: {allowed: {}}, " NO_RX "}]")},
 	/* Families that the session does not carry are omitted. Prefixes sort as strings. */
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
 	 {{"192.0.2.25/32", 0, {0}, {0}},
@@ -218,7 +218,7 @@ static const struct {
 	  {"2001:db8::1/128", 0, {0}, {0}}},
 	 false,
 	 ROUTER("neighbors: [{asn: 65001, address: 192.0.2.1, port: 179, passwordSecret: {}, "
-		"toAdvertise: {allowed: {prefixes: [192.0.2.25/32, 192.0.2.4/32]}}, " NOTHING
+		"toAdvertise: {allowed: {prefixes: [192.0.2.25/32, 192.0.2.4/32]}}, " NO_RX
 		"}], prefixes: [192.0.2.25/32, 192.0.2.4/32]")},
 	/* Attributes from two advertisements are merged. Local preferences sort numerically. */
 	{PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1"),
@@ -232,7 +232,7 @@ static const struct {
 		"withLocalPref: [{prefixes: [192.0.2.2/32], localPref: 200}, {prefixes: "
 		"[192.0.2.1/32], localPref: 1000}], withCommunity: [{prefixes: [192.0.2.1/32, "
 		"192.0.2.2/32], community: '65000:10'}, {prefixes: [192.0.2.1/32], community: "
-		"'65000:2'}, {prefixes: [192.0.2.1/32], community: 'large:1:2:3'}]}, " NOTHING
+		"'65000:2'}, {prefixes: [192.0.2.1/32], community: 'large:1:2:3'}]}, " NO_RX
 		"}], prefixes: [192.0.2.1/32, 192.0.2.2/32, 192.0.2.3/32]")},
 	/* Routes restricted to one peer. Neighbors are sorted by key. */
 	{PEER("a", "peerASN: 65010, peerAddress: 192.0.2.1")
@@ -243,13 +243,13 @@ static const struct {
 	 false,
 	 ROUTER("neighbors: [{asn: 65002, address: '2001:db8::9', port: 179, passwordSecret: {}, "
 		"toAdvertise: {allowed: {prefixes: ['2001:db8::1/128', "
-		"'2001:db8::2/128']}}, " NOTHING
+		"'2001:db8::2/128']}}, " NO_RX
 		"}, {asn: 65010, address: 192.0.2.1, port: 179, passwordSecret: {}, "
-		"toAdvertise: {allowed: {prefixes: [192.0.2.128/32]}}, " NOTHING "}], prefixes: "
+		"toAdvertise: {allowed: {prefixes: [192.0.2.128/32]}}, " NO_RX "}], prefixes: "
 		"[192.0.2.128/32, '2001:db8::1/128', '2001:db8::2/128']")},
 };
 
-static bool document_keep(void *user, struct json_object *json, size_t line, struct err *err)
+static bool store_document(void *user, struct json_object *json, size_t line, struct err *err)
 {
 	(void)line;
 	(void)err;
@@ -263,7 +263,7 @@ static json_object *yaml_json(const char *text)
 	json_object *out = NULL;
 	struct err err = {0};
 
-	if (!yaml_parse_stream(text, strlen(text), document_keep, &out, &err))
+	if (!yaml_parse_stream(text, strlen(text), store_document, &out, &err))
 		fail_msg("%s: %s", err.msg, text);
 	return out;
 }
@@ -290,9 +290,9 @@ static void test_routers(void **state)
 				   routes, false);
 	json_object *want = yaml_json(
 		"{bgp: {routers: [{asn: 64512, neighbors: [{asn: 65001, address: 192.0.2.1, port: "
-		"179, " QUIET "}]}, {asn: 64512, vrf: red, neighbors: [{asn: 65001, address: "
+		"179, " NO_ROUTES "}]}, {asn: 64512, vrf: red, neighbors: [{asn: 65001, address: "
 		"192.0.2.1, port: 179, passwordSecret: {}, toAdvertise: {allowed: {prefixes: "
-		"[192.0.2.128/32]}}, " NOTHING "}], prefixes: [192.0.2.128/32]}]}, raw: {}, "
+		"[192.0.2.128/32]}}, " NO_RX "}], prefixes: [192.0.2.128/32]}]}, raw: {}, "
 		"nodeSelector: {matchLabels: {kubernetes.io/hostname: node-a}}}");
 
 	(void)state;
@@ -325,12 +325,12 @@ static void test_bfd(void **state)
 	json_object_put(got);
 }
 
-static void test_nobody_and_masked(void **state)
+static void test_no_peers_and_redaction(void **state)
 {
 	static const struct route none[] = {{0}};
 	json_object *spec = spec_of(
 		PEER("a", "peerASN: 65001, peerAddress: 192.0.2.1, password: open"), none, false);
-	json_object *masked = frr_configuration_masked(spec);
+	json_object *masked = frr_configuration_redacted(spec);
 
 	(void)state;
 	assert_null(spec_of(BFD("a", "{}"), none, false));
@@ -343,28 +343,28 @@ static void test_nobody_and_masked(void **state)
 
 /* ---- reconciliation ---- */
 
-static void see(struct frr_sync *s, const char *text)
+static void observe(struct frr_sync *s, const char *text)
 {
 	json_object *o = text ? json_tokener_parse(text) : NULL;
 
 	assert_true(!text || o);
-	frr_sync_see(s, o);
+	frr_sync_set_observed(s, o);
 	json_object_put(o);
 }
 
 static bool want(struct frr_sync *s, const char *text)
 {
 	json_object *o = text ? json_tokener_parse(text) : NULL;
-	bool changed = frr_sync_want(s, o);
+	bool changed = frr_sync_set_desired(s, o);
 
 	json_object_put(o);
 	return changed;
 }
 
-static void done(struct frr_sync *s, const char *sent, const char *answer)
+static void complete(struct frr_sync *s, const char *sent, const char *response)
 {
 	json_object *a = sent ? json_tokener_parse(sent) : NULL;
-	json_object *b = answer ? json_tokener_parse(answer) : NULL;
+	json_object *b = response ? json_tokener_parse(response) : NULL;
 
 	frr_sync_done(s, a, b);
 	json_object_put(a);
@@ -373,39 +373,39 @@ static void done(struct frr_sync *s, const char *sent, const char *answer)
 
 #define OBJECT(version, spec)                                                                      \
 	"{\"metadata\":{\"name\":\"n\",\"resourceVersion\":\"" version "\"},\"spec\":" spec "}"
-#define WANTED  "{\"a\":1}"
-#define SETTLED "{\"a\":1,\"default\":true}"
+#define WANTED    "{\"a\":1}"
+#define DEFAULTED "{\"a\":1,\"default\":true}"
 
-static void test_life(void **state)
+static void test_lifecycle(void **state)
 {
 	struct frr_sync s = {.ns = "ns", .name = "n"};
 
 	(void)state;
 	/* An object from a previous run is left alone until the desired state is known. */
-	see(&s, OBJECT("1", "{\"old\":1}"));
+	observe(&s, OBJECT("1", "{\"old\":1}"));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
 	assert_true(want(&s, WANTED));
 	assert_false(want(&s, WANTED));
 	assert_int_equal(frr_sync_next(&s), FRR_UPDATE);
 	/* the server added a default */
-	done(&s, WANTED, OBJECT("3", SETTLED));
-	see(&s, OBJECT("3", SETTLED));
+	complete(&s, WANTED, OBJECT("3", DEFAULTED));
+	observe(&s, OBJECT("3", DEFAULTED));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
 	/* External edits trigger an update only if they change the spec. */
-	see(&s, OBJECT("4", SETTLED));
+	observe(&s, OBJECT("4", DEFAULTED));
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
-	see(&s, OBJECT("5", WANTED));
+	observe(&s, OBJECT("5", WANTED));
 	assert_int_equal(frr_sync_next(&s), FRR_UPDATE);
-	done(&s, WANTED, OBJECT("6", SETTLED));
+	complete(&s, WANTED, OBJECT("6", DEFAULTED));
 	/* The object is deleted externally, then by the speaker. */
-	see(&s, NULL);
+	observe(&s, NULL);
 	assert_int_equal(frr_sync_next(&s), FRR_CREATE);
-	done(&s, WANTED, OBJECT("9", SETTLED));
-	see(&s, OBJECT("9", SETTLED));
+	complete(&s, WANTED, OBJECT("9", DEFAULTED));
+	observe(&s, OBJECT("9", DEFAULTED));
 	assert_true(want(&s, NULL));
 	assert_int_equal(frr_sync_next(&s), FRR_DELETE);
-	done(&s, NULL, NULL);
-	see(&s, NULL);
+	complete(&s, NULL, NULL);
+	observe(&s, NULL);
 	assert_int_equal(frr_sync_next(&s), FRR_NOTHING);
 	frr_sync_fini(&s);
 }
@@ -427,9 +427,10 @@ static void test_body(void **state)
 	assert_true(frr_object_is_ours(body));
 	json_object_put(body);
 	/* An update preserves foreign metadata and is conditional on the resourceVersion. */
-	see(&s, "{\"metadata\":{\"name\":\"n\",\"resourceVersion\":\"7\",\"labels\":{\"l\":\"1\"},"
+	observe(&s,
+		"{\"metadata\":{\"name\":\"n\",\"resourceVersion\":\"7\",\"labels\":{\"l\":\"1\"},"
 		"\"annotations\":{\"x\":\"y\"}},\"spec\":{}}");
-	assert_false(frr_object_is_ours(s.seen));
+	assert_false(frr_object_is_ours(s.observed));
 	body = frr_sync_body(&s, FRR_UPDATE);
 	assert_string_equal(
 		json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN |
@@ -440,7 +441,7 @@ static void test_body(void **state)
 		"\"namespace\":\"ns\"},\"spec\":{\"a\":1}}");
 	json_object_put(body);
 	/* A malformed object is overwritten. */
-	see(&s, "{\"metadata\":[],\"spec\":3}");
+	observe(&s, "{\"metadata\":[],\"spec\":3}");
 	body = frr_sync_body(&s, frr_sync_next(&s));
 	assert_true(frr_object_is_ours(body));
 	json_object_put(body);
@@ -450,9 +451,9 @@ static void test_body(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_specs), cmocka_unit_test(test_routers),
-		cmocka_unit_test(test_bfd),   cmocka_unit_test(test_nobody_and_masked),
-		cmocka_unit_test(test_life),  cmocka_unit_test(test_body),
+		cmocka_unit_test(test_specs),     cmocka_unit_test(test_routers),
+		cmocka_unit_test(test_bfd),       cmocka_unit_test(test_no_peers_and_redaction),
+		cmocka_unit_test(test_lifecycle), cmocka_unit_test(test_body),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

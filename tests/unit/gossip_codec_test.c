@@ -412,7 +412,7 @@ static void test_hostile(void **state)
 {
 	static const struct {
 		const char *name, *hex;
-	} refused[] = {
+	} rejected[] = {
 		{"a map of 2^26 pairs in 5 bytes", "df04000000"},
 		{"an array of 2^32-1", "ddffffffff"},
 		{"nested too deeply", "9191919191919191919191919191919191919191919100"},
@@ -423,14 +423,14 @@ static void test_hostile(void **state)
 	int n = 0;
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(refused); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(rejected); i++) {
 		struct buf bytes = {0};
 		struct gsp_msg m;
 
-		unhex(refused[i].hex, &bytes);
+		unhex(rejected[i].hex, &bytes);
 		struct rd r = rd_init(bytes.data, bytes.len);
 		if (!gsp_decode(GSP_PING, &r, &m))
-			fail_msg("%s: accepted", refused[i].name);
+			fail_msg("%s: accepted", rejected[i].name);
 		buf_fini(&bytes);
 	}
 	/* Excessively nested compound messages. */

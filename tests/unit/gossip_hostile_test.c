@@ -44,7 +44,7 @@ struct seen {
 	const char *why;
 };
 
-static struct seen take(struct swim *s)
+static struct seen drain(struct swim *s)
 {
 	struct seen seen = {0};
 	struct swim_output o;
@@ -55,7 +55,7 @@ static struct seen take(struct swim *s)
 		seen.packets += o.type == SWIM_OUT_PACKET;
 		seen.drops += o.type == SWIM_OUT_DROP;
 		if (o.type == SWIM_OUT_DROP)
-			seen.why = o.why;
+			seen.why = o.reason;
 		buf_fini(&o.data);
 	}
 	return seen;
@@ -65,7 +65,7 @@ static struct swim *engine(const struct swim_config *cfg)
 {
 	struct swim *s = swim_new(cfg, &source, START);
 
-	take(s);
+	drain(s);
 	return s;
 }
 
@@ -101,24 +101,24 @@ static void seal_alive(const struct swim_config *cfg, const char *name, uint32_t
 	seal(cfg, GSP_ALIVE, &m, out);
 }
 
-static void hear(struct swim *s, usec_t now, const void *data, size_t len)
+static void deliver(struct swim *s, usec_t now, const void *data, size_t len)
 {
 	struct ip from = ip_from_v4((const uint8_t[4]){10, 0, 0, 9});
 
 	swim_recv_packet(s, now, &from, 7946, data, len);
 }
 
-static void hear_alive(struct swim *s, const struct swim_config *cfg, const char *name,
-		       uint32_t incarnation, unsigned number)
+static void deliver_alive(struct swim *s, const struct swim_config *cfg, const char *name,
+			  uint32_t incarnation, unsigned number)
 {
 	struct buf packet = {0};
 
 	seal_alive(cfg, name, incarnation, number, &packet);
-	hear(s, START, packet.data, packet.len);
+	deliver(s, START, packet.data, packet.len);
 	buf_fini(&packet);
 }
 
-static void damaged_packets(void **state)
+static void corrupted_packets(void **state)
 {
 	struct swim_config cfg = config();
 	struct swim *s = engine(&cfg);
@@ -127,23 +127,23 @@ static void damaged_packets(void **state)
 	(void)state;
 	seal_alive(&cfg, "b", 1, 2, &packet);
 	for (size_t len = 0; len < packet.len; len++) {
-		hear(s, START, packet.data, len);
-		struct seen seen = take(s);
+		deliver(s, START, packet.data, len);
+		struct seen seen = drain(s);
 
 		assert_int_equal(seen.drops, 1);
 		assert_int_equal(seen.joins + seen.packets, 0);
 	}
 	for (size_t bit = 0; bit < packet.len * 8; bit++) {
 		packet.data[bit / 8] ^= (char)(1 << bit % 8);
-		hear(s, START, packet.data, packet.len);
+		deliver(s, START, packet.data, packet.len);
 		packet.data[bit / 8] ^= (char)(1 << bit % 8);
-		struct seen seen = take(s);
+		struct seen seen = drain(s);
 
 		assert_int_equal(seen.drops, 1);
 		assert_int_equal(seen.joins + seen.packets, 0);
 	}
-	hear(s, START, packet.data, packet.len);
-	assert_int_equal(take(s).joins, 1);
+	deliver(s, START, packet.data, packet.len);
+	assert_int_equal(drain(s).joins, 1);
 	buf_fini(&packet);
 	swim_free(s);
 }
@@ -158,19 +158,19 @@ static void replays(void **state)
 	(void)state;
 	seal_alive(&cfg, "b", 1, 2, &alive);
 	seal(&cfg, GSP_DEAD, &death, &dead);
-	hear(s, START, alive.data, alive.len);
-	hear(s, START, dead.data, dead.len);
+	deliver(s, START, alive.data, alive.len);
+	deliver(s, START, dead.data, dead.len);
 	assert_false(swim_member_is_usable(s, "b"));
 	for (int i = 0; i < 100; i++) /* A replayed alive message is ignored. */
-		hear(s, START, alive.data, alive.len);
+		deliver(s, START, alive.data, alive.len);
 	assert_false(swim_member_is_usable(s, "b"));
-	hear_alive(s, &cfg, "b", 2, 2);
+	deliver_alive(s, &cfg, "b", 2, 2);
 	assert_true(swim_member_is_usable(s, "b"));
-	take(s);
+	drain(s);
 	for (int i = 0; i < 100; i++) /* So is a replayed dead message. */
-		hear(s, START, dead.data, dead.len);
+		deliver(s, START, dead.data, dead.len);
 	assert_true(swim_member_is_usable(s, "b"));
-	struct seen seen = take(s);
+	struct seen seen = drain(s);
 
 	assert_int_equal(seen.leaves + seen.joins + seen.packets, 0);
 	buf_fini(&alive);
@@ -216,7 +216,7 @@ static void decompression_bombs(void **state)
 	buf_fini(&many);
 }
 
-static void invented_members(void **state)
+static void forged_members(void **state)
 {
 	struct swim_config cfg = config();
 
@@ -239,13 +239,13 @@ static void invented_members(void **state)
 					.vsn = {versions, sizeof(versions)}};
 
 		gsp_encode(GSP_ALIVE, &alive, &packet);
-		hear(s, START, packet.data, packet.len);
+		deliver(s, START, packet.data, packet.len);
 		buf_fini(&packet);
 	}
 	while (swim_member_at(s, n, &m))
 		n++;
 	assert_int_equal(n, SWIM_MEMBERS_MAX);
-	struct seen seen = take(s);
+	struct seen seen = drain(s);
 
 	assert_int_equal(seen.drops, 101); /* self is one of the members */
 	assert_string_equal(seen.why, "too many members");
@@ -260,13 +260,13 @@ static void clock_jumps(void **state)
 	usec_t later = START + 3600 * USEC_PER_SEC;
 
 	(void)state;
-	hear_alive(s, &cfg, "b", 1, 2);
-	hear_alive(s, &cfg, "c", 1, 3);
-	hear_alive(s, &cfg, "d", 1, 4);
+	deliver_alive(s, &cfg, "b", 1, 2);
+	deliver_alive(s, &cfg, "c", 1, 3);
+	deliver_alive(s, &cfg, "d", 1, 4);
 	swim_tick(s, START + USEC_PER_SEC); /* starts a probe */
-	take(s);
+	drain(s);
 	swim_tick(s, later);
-	struct seen seen = take(s);
+	struct seen seen = drain(s);
 
 	assert_int_equal(seen.leaves, 0);
 	assert_in_range(seen.packets, 1, 20); /* Missed ticks are skipped. */
@@ -280,8 +280,8 @@ static void clock_jumps(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(damaged_packets),     cmocka_unit_test(replays),
-		cmocka_unit_test(decompression_bombs), cmocka_unit_test(invented_members),
+		cmocka_unit_test(corrupted_packets),   cmocka_unit_test(replays),
+		cmocka_unit_test(decompression_bombs), cmocka_unit_test(forged_members),
 		cmocka_unit_test(clock_jumps),
 	};
 

@@ -80,22 +80,22 @@ static void test_renew(void **state)
 	char key[32];
 
 	(void)state;
-	assert_true(gsp_keyring_renew(&ring, &files));
-	assert_false(gsp_keyring_renew(&ring, &files));
-	assert_false(gsp_keyring_renew(&ring, &none)); /* Keys outlive a deleted Secret. */
+	assert_true(gsp_keyring_rotate(&ring, &files));
+	assert_false(gsp_keyring_rotate(&ring, &files));
+	assert_false(gsp_keyring_rotate(&ring, &none)); /* Keys outlive a deleted Secret. */
 	files = ring_of(NEW, NULL);
-	assert_true(gsp_keyring_renew(&ring, &files));
+	assert_true(gsp_keyring_rotate(&ring, &files));
 	assert_int_equal(ring.n, 2);
 	assert_memory_equal(ring.keys[0].bytes, NEW, 16);
 	assert_memory_equal(ring.keys[1].bytes, OLD, 16);
 	files = ring_of(OLD, NEW); /* rollback */
-	assert_true(gsp_keyring_renew(&ring, &files));
+	assert_true(gsp_keyring_rotate(&ring, &files));
 	assert_memory_equal(ring.keys[0].bytes, OLD, 16);
 	assert_int_equal(ring.n, 2);
 	for (int i = 0; i < 20; i++) {
 		snprintf(key, sizeof(key), "key number %05d", i);
 		files = ring_of(key, NULL);
-		assert_true(gsp_keyring_renew(&ring, &files));
+		assert_true(gsp_keyring_rotate(&ring, &files));
 		assert_memory_equal(ring.keys[0].bytes, key, 16);
 	}
 	assert_int_equal(ring.n, GSP_KEYS_MAX);
@@ -114,7 +114,7 @@ static struct swim *engine(const char *name, uint8_t last, const struct gsp_keyr
 }
 
 /* Gets the next output of `type`, discarding others. The caller frees its data. */
-static bool take(struct swim *s, enum swim_output_type type, struct swim_output *out)
+static bool next_output(struct swim *s, enum swim_output_type type, struct swim_output *out)
 {
 	while (swim_next_output(s, out)) {
 		if (out->type == type)
@@ -138,19 +138,19 @@ static void test_join(void **state)
 	for (int tries = 0; tries < 2; tries++) {
 		struct buf reply = {0};
 
-		assert_true(take(fresh, SWIM_OUT_DIAL, &o));
+		assert_true(next_output(fresh, SWIM_OUT_DIAL, &o));
 		assert_int_equal(swim_stream_accepted(late, START, &(struct gsp_framing){0},
 						      o.data.data, o.data.len, 1, &reply),
 				 tries == 0 ? SWIM_STREAM_CLOSE : SWIM_STREAM_REPLY);
-		swim_stream_answered(fresh, START, o.id, reply.data, reply.len, true);
+		swim_stream_response(fresh, START, o.id, reply.data, reply.len, true);
 		buf_fini(&o.data);
 		buf_fini(&reply);
 	}
-	assert_true(take(fresh, SWIM_OUT_JOINED, &o));
-	assert_null(o.why);
+	assert_true(next_output(fresh, SWIM_OUT_JOINED, &o));
+	assert_null(o.reason);
 	assert_true(swim_member_is_usable(fresh, "late"));
 	assert_true(swim_member_is_usable(late, "fresh"));
-	assert_false(take(fresh, SWIM_OUT_DIAL, &o));
+	assert_false(next_output(fresh, SWIM_OUT_DIAL, &o));
 	swim_free(fresh);
 	swim_free(late);
 }

@@ -29,14 +29,14 @@ static void fill(void *user, void *p, size_t n)
 static const struct random_source source = {fill, NULL};
 
 /* The model's queue entry for one member. */
-struct told {
+struct model_entry {
 	bool queued;
 	unsigned transmits, id;
 	size_t len;
 	uint32_t incarnation;
 };
 
-static bool is_earlier(const struct told *a, const struct told *b)
+static bool is_earlier(const struct model_entry *a, const struct model_entry *b)
 {
 	if (a->transmits != b->transmits)
 		return a->transmits < b->transmits;
@@ -46,9 +46,9 @@ static bool is_earlier(const struct told *a, const struct told *b)
 }
 
 /* Returns the model's next entry that fits `budget` and is not yet in this packet. */
-static struct told *model_next(struct told *all, const bool *taken, size_t budget)
+static struct model_entry *model_next(struct model_entry *all, const bool *taken, size_t budget)
 {
-	struct told *best = NULL;
+	struct model_entry *best = NULL;
 
 	for (size_t i = 0; i < NAMES; i++)
 		if (all[i].queued && !taken[i] && all[i].len + 2 <= budget &&
@@ -63,7 +63,7 @@ static void name_of(unsigned i, char name[64])
 		 "nodes-with-names-of-many-different-lengths", i);
 }
 
-static void queue_one(struct swim *s, struct told *all, unsigned i, unsigned id)
+static void queue_one(struct swim *s, struct model_entry *all, unsigned i, unsigned id)
 {
 	char name[64];
 	struct gsp_msg m = {.incarnation = id};
@@ -73,12 +73,12 @@ static void queue_one(struct swim *s, struct told *all, unsigned i, unsigned id)
 	m.node = m.from = swim_text(name);
 	swim_broadcast(s, name, GSP_DEAD, &m);
 	gsp_encode(GSP_DEAD, &m, &encoded);
-	all[i] = (struct told){true, 0, id, encoded.len, id};
+	all[i] = (struct model_entry){true, 0, id, encoded.len, id};
 	buf_fini(&encoded);
 	assert_true(swim_is_queued(s, name));
 }
 
-static void take_some(struct swim *s, struct told *all, size_t budget)
+static void dequeue_and_compare(struct swim *s, struct model_entry *all, size_t budget)
 {
 	unsigned limit = swim_retransmit_limit(s->cfg.retransmit_mult, s->n_members);
 	struct gsp_bytes parts[GSP_COMPOUND_PARTS_MAX];
@@ -86,7 +86,7 @@ static void take_some(struct swim *s, struct told *all, size_t budget)
 	struct buf mem = {0};
 	size_t n = swim_take_broadcasts(s, budget, 2, parts, ARRAY_SIZE(parts), &mem), i = 0;
 
-	for (struct told *t; (t = model_next(all, taken, budget)); i++) {
+	for (struct model_entry *t; (t = model_next(all, taken, budget)); i++) {
 		struct gsp_msg m;
 
 		assert_true(i < n);
@@ -110,10 +110,10 @@ static void take_some(struct swim *s, struct told *all, size_t budget)
 	buf_fini(&mem);
 }
 
-static void like_the_model(void **state)
+static void matches_reference_model(void **state)
 {
 	struct swim_config cfg = swim_config_lan();
-	struct told all[NAMES] = {{false}};
+	struct model_entry all[NAMES] = {{false}};
 
 	(void)state;
 	strcpy(cfg.name, "self");
@@ -128,7 +128,7 @@ static void like_the_model(void **state)
 		if (random_below(&source, 3) > 0)
 			queue_one(s, all, random_below(&source, NAMES), id);
 		else
-			take_some(s, all, random_below(&source, 1400));
+			dequeue_and_compare(s, all, random_below(&source, 1400));
 	}
 	buf_fini(&mem);
 	swim_free(s);
@@ -136,7 +136,7 @@ static void like_the_model(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(like_the_model)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(matches_reference_model)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -52,7 +52,7 @@ struct seen {
 	const char *why;
 };
 
-static struct seen take(struct swim *s)
+static struct seen drain(struct swim *s)
 {
 	struct seen seen = {0};
 	struct swim_output o;
@@ -66,7 +66,7 @@ static struct seen take(struct swim *s)
 		seen.dials += o.type == SWIM_OUT_DIAL;
 		if (o.type == SWIM_OUT_DROP) {
 			seen.drops++;
-			seen.why = o.why;
+			seen.why = o.reason;
 		}
 		buf_fini(&o.data);
 	}
@@ -80,7 +80,7 @@ static struct gsp_bytes bytes(const char *s)
 
 static const uint8_t good_vsn[] = {1, 5, 2, 0, 0, 0};
 
-static void say(struct swim *s, usec_t now, enum gsp_type type, const struct gsp_msg *m)
+static void deliver(struct swim *s, usec_t now, enum gsp_type type, const struct gsp_msg *m)
 {
 	struct ip from = addr_of(9);
 	struct buf b = {0};
@@ -104,19 +104,19 @@ static struct gsp_msg alive_msg(const char *node, uint32_t inc, uint8_t last)
 	};
 }
 
-static void say_alive(struct swim *s, usec_t now, const char *node, uint32_t inc, uint8_t last)
+static void deliver_alive(struct swim *s, usec_t now, const char *node, uint32_t inc, uint8_t last)
 {
 	struct gsp_msg m = alive_msg(node, inc, last);
 
-	say(s, now, GSP_ALIVE, &m);
+	deliver(s, now, GSP_ALIVE, &m);
 }
 
-static void say_verdict(struct swim *s, usec_t now, enum gsp_type type, const char *node,
-			uint32_t inc, const char *from)
+static void deliver_accusation(struct swim *s, usec_t now, enum gsp_type type, const char *node,
+			       uint32_t inc, const char *from)
 {
 	struct gsp_msg m = {.node = bytes(node), .incarnation = inc, .from = bytes(from)};
 
-	say(s, now, type, &m);
+	deliver(s, now, type, &m);
 }
 
 static struct swim *engine(void)
@@ -124,7 +124,7 @@ static struct swim *engine(void)
 	struct swim_config cfg = config();
 	struct swim *s = swim_new(&cfg, &source, START);
 
-	take(s);
+	drain(s);
 	return s;
 }
 
@@ -150,7 +150,7 @@ struct step {
 };
 
 struct row {
-	const char *what;
+	const char *name;
 	struct step steps[STEPS_MAX];
 	const char *node;
 	int state;
@@ -327,16 +327,17 @@ static void test_rules(void **state)
 			const struct step *p = &row->steps[j];
 
 			if (p->type == GSP_ALIVE)
-				say_alive(s, START, p->node, p->inc, (uint8_t)(p->from[0] - '0'));
+				deliver_alive(s, START, p->node, p->inc,
+					      (uint8_t)(p->from[0] - '0'));
 			else
-				say_verdict(s, START, p->type, p->node, p->inc, p->from);
+				deliver_accusation(s, START, p->type, p->node, p->inc, p->from);
 		}
-		struct seen seen = take(s);
+		struct seen seen = drain(s);
 		int got = state_of(s, row->node, &inc);
 
 		if (got != row->state || inc != row->inc || seen.joins != row->joins ||
 		    seen.leaves != row->leaves || seen.conflicts != row->conflicts)
-			fail_msg("%s: state %d inc %u, joins %u leaves %u conflicts %u", row->what,
+			fail_msg("%s: state %d inc %u, joins %u leaves %u conflicts %u", row->name,
 				 got, inc, seen.joins, seen.leaves, seen.conflicts);
 		swim_free(s);
 	}
@@ -349,7 +350,7 @@ static void test_refuting_costs_health(void **state)
 	(void)state;
 	assert_int_equal(swim_health_score(s), 0);
 	for (uint32_t i = 1; i < 20; i++) {
-		say_verdict(s, START, GSP_SUSPECT, "self", i, "c");
+		deliver_accusation(s, START, GSP_SUSPECT, "self", i, "c");
 		assert_true(swim_health_score(s) <= 7);
 	}
 	assert_int_equal(swim_health_score(s), 7);
@@ -383,13 +384,13 @@ static void test_bad_alives(void **state)
 	m[7].addr.n = 0;
 	m[8].vsn = (struct gsp_bytes){long_vsn, sizeof(long_vsn)};
 	for (size_t i = 0; i < ARRAY_SIZE(m); i++) {
-		say(s, START, GSP_ALIVE, &m[i]);
-		if (take(s).drops != 1)
+		deliver(s, START, GSP_ALIVE, &m[i]);
+		if (drain(s).drops != 1)
 			fail_msg("bad alive %zu was not dropped", i);
 	}
 	assert_int_equal(state_of(s, "b", &inc), NO_STATE);
-	say(s, START, GSP_ALIVE, &good);
-	assert_int_equal(take(s).joins, 1);
+	deliver(s, START, GSP_ALIVE, &good);
+	assert_int_equal(drain(s).joins, 1);
 	swim_free(s);
 }
 
@@ -407,13 +408,13 @@ static void test_wrong_key(void **state)
 	assert_null(gsp_keyring_add(&theirs, "fedcba9876543210", 16));
 	struct swim *s = swim_new(&cfg, &source, START);
 
-	take(s);
+	drain(s);
 	gsp_encode(GSP_ALIVE, &alive, &msg);
 	swim_recv_packet(s, START, &from, 7946, msg.data, msg.len);
-	assert_int_equal(take(s).drops, 1);
+	assert_int_equal(drain(s).drops, 1);
 	assert_true(gsp_seal(&theirs.keys[0], 1, &random, msg.data, msg.len, NULL, 0, &sealed));
 	swim_recv_packet(s, START, &from, 7946, sealed.data, sealed.len);
-	struct seen seen = take(s);
+	struct seen seen = drain(s);
 
 	assert_int_equal(seen.drops, 1);
 	assert_int_equal(seen.joins, 0);
@@ -421,7 +422,7 @@ static void test_wrong_key(void **state)
 	assert_null(gsp_keyring_add(&cfg.keyring, "fedcba9876543210", 16));
 	swim_set_keyring(s, &cfg.keyring);
 	swim_recv_packet(s, START, &from, 7946, sealed.data, sealed.len);
-	assert_int_equal(take(s).joins, 1);
+	assert_int_equal(drain(s).joins, 1);
 	buf_fini(&msg);
 	buf_fini(&sealed);
 	swim_free(s);
@@ -433,23 +434,23 @@ static void run_until(struct swim *s, usec_t end, struct seen *sum)
 {
 	for (usec_t due; (due = swim_deadline(s)) <= end;) {
 		swim_tick(s, due);
-		struct seen seen = take(s);
+		struct seen seen = drain(s);
 
 		sum->leaves += seen.leaves;
 		sum->packets += seen.packets;
 	}
 }
 
-static void test_suspicion_ends_in_death(void **state)
+static void test_suspicion_timeout(void **state)
 {
 	struct swim *s = engine();
 	struct seen sum = {0};
 	uint32_t inc;
 
 	(void)state;
-	say_alive(s, START, "b", 1, 2);
-	say_verdict(s, START, GSP_SUSPECT, "b", 1, "b2");
-	take(s);
+	deliver_alive(s, START, "b", 1, 2);
+	deliver_accusation(s, START, GSP_SUSPECT, "b", 1, "b2");
+	drain(s);
 	run_until(s, START + 3999 * MS, &sum);
 	assert_int_equal(sum.leaves, 0);
 	run_until(s, START + 4000 * MS, &sum); /* minimum timeout with two members */
@@ -466,7 +467,7 @@ static void test_confirmations(void **state)
 {
 	static const struct {
 		const char *accusers[3];
-		usec_t dies;
+		usec_t timeout;
 	} cases[] = {
 		{{"b"}, 24000 * MS},
 		{{"b", "b"}, 24000 * MS},
@@ -482,21 +483,21 @@ static void test_confirmations(void **state)
 		cfg.probe_interval = 1 * USEC_PER_SEC;
 		struct swim *s = swim_new(&cfg, &source, START);
 
-		say_alive(s, START, "v", 1, 2);
-		say_alive(s, START, "b", 1, 3);
-		say_alive(s, START, "c", 1, 4);
+		deliver_alive(s, START, "v", 1, 2);
+		deliver_alive(s, START, "b", 1, 3);
+		deliver_alive(s, START, "c", 1, 4);
 		for (size_t j = 0; j < 3 && cases[i].accusers[j]; j++)
-			say_verdict(s, START, GSP_SUSPECT, "v", 1, cases[i].accusers[j]);
-		take(s);
+			deliver_accusation(s, START, GSP_SUSPECT, "v", 1, cases[i].accusers[j]);
+		drain(s);
 		/* Tick sparingly, because failed local probes would add confirmations. */
 		swim_tick(s, START);
-		take(s);
+		drain(s);
 		assert_true(swim_member_is_usable(s, "v"));
-		swim_tick(s, START + cases[i].dies - 1 * MS);
-		take(s);
+		swim_tick(s, START + cases[i].timeout - 1 * MS);
+		drain(s);
 		assert_true(swim_member_is_usable(s, "v"));
-		swim_tick(s, START + cases[i].dies);
-		sum = take(s);
+		swim_tick(s, START + cases[i].timeout);
+		sum = drain(s);
 		if (sum.leaves < 1 || swim_member_is_usable(s, "v"))
 			fail_msg("case %zu: not declared dead", i);
 		swim_free(s);
@@ -510,16 +511,16 @@ static void test_leave(void **state)
 	uint32_t inc;
 
 	(void)state;
-	say_alive(s, START, "b", 1, 2);
-	take(s);
+	deliver_alive(s, START, "b", 1, 2);
+	drain(s);
 	assert_false(swim_has_left(s));
 	swim_leave(s, START);
-	take(s);
+	drain(s);
 	run_until(s, START + 2 * USEC_PER_SEC, &sum);
 	assert_true(swim_has_left(s));
 	assert_true(sum.packets > 0);
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
-	say_alive(s, START + 2 * USEC_PER_SEC, "self", 99, 1); /* Leaving is final. */
+	deliver_alive(s, START + 2 * USEC_PER_SEC, "self", 99, 1); /* Leaving is final. */
 	assert_int_equal(state_of(s, "self", &inc), GSP_ST_LEFT);
 	swim_free(s);
 }
@@ -530,7 +531,7 @@ static void test_leave_alone(void **state)
 
 	(void)state;
 	swim_leave(s, START);
-	take(s);
+	drain(s);
 	assert_true(swim_has_left(s));
 	swim_free(s);
 }
@@ -568,8 +569,8 @@ static struct swim *merged(const struct gsp_msg *nodes, size_t n)
 	struct swim *s = engine();
 	struct buf in = {0}, reply = {0};
 
-	say_alive(s, START, "known", 3, 20);
-	take(s);
+	deliver_alive(s, START, "known", 3, 20);
+	drain(s);
 	push_pull(&in, nodes, n, (int64_t)n);
 	swim_stream_accepted(s, START, &(struct gsp_framing){0}, in.data, in.len, 0, &reply);
 	buf_fini(&in);
@@ -603,10 +604,10 @@ static void test_merge(void **state)
 static void test_versions(void **state)
 {
 	static const struct {
-		const char *what;
+		const char *name;
 		uint8_t vsn[GSP_VSN_LEN];
 		enum gsp_state state;
-		bool refused;
+		bool rejected;
 	} cases[] = {
 		{"ours", {1, 5, 2, 0, 0, 0}, GSP_ST_ALIVE, false},
 		{"older", {1, 4, 2, 0, 0, 0}, GSP_ST_ALIVE, false},
@@ -623,17 +624,17 @@ static void test_versions(void **state)
 			node_state("odd", 4, 3, cases[i].state, cases[i].vsn),
 		};
 		struct swim *s = merged(nodes, 2);
-		struct seen seen = take(s);
+		struct seen seen = drain(s);
 		uint32_t inc;
 
-		if ((state_of(s, "new", &inc) == NO_STATE) != cases[i].refused ||
-		    (seen.drops > 0) != cases[i].refused)
-			fail_msg("%s: wrongly accepted or rejected", cases[i].what);
+		if ((state_of(s, "new", &inc) == NO_STATE) != cases[i].rejected ||
+		    (seen.drops > 0) != cases[i].rejected)
+			fail_msg("%s: wrongly accepted or rejected", cases[i].name);
 		swim_free(s);
 	}
 }
 
-static void test_push_pull_that_lies(void **state)
+static void test_push_pull_with_invalid_count(void **state)
 {
 	static const int64_t claims[] = {-1, 1 << 21, INT32_MAX, INT64_MIN};
 
@@ -646,7 +647,7 @@ static void test_push_pull_that_lies(void **state)
 		assert_int_equal(swim_stream_accepted(s, START, &(struct gsp_framing){0}, in.data,
 						      in.len, 0, &reply),
 				 SWIM_STREAM_CLOSE);
-		assert_int_equal(take(s).drops, 1);
+		assert_int_equal(drain(s).drops, 1);
 		buf_fini(&in);
 		buf_fini(&reply);
 		swim_free(s);
@@ -682,7 +683,7 @@ static void test_stream_in_single_bytes(void **state)
 	}
 }
 
-static void test_stream_length_that_lies(void **state)
+static void test_stream_with_invalid_length(void **state)
 {
 	struct swim_config cfg = config();
 	const uint8_t huge[] = {GSP_ENCRYPT, 0xff, 0xff, 0xff, 0xff, 1};
@@ -692,11 +693,11 @@ static void test_stream_length_that_lies(void **state)
 	assert_null(gsp_keyring_add(&cfg.keyring, "0123456789abcdef", 16));
 	struct swim *s = swim_new(&cfg, &source, START);
 
-	take(s);
+	drain(s);
 	assert_int_equal(swim_stream_accepted(s, START, &(struct gsp_framing){0}, huge,
 					      sizeof(huge), 0, &reply),
 			 SWIM_STREAM_CLOSE);
-	assert_int_equal(take(s).drops, 1);
+	assert_int_equal(drain(s).drops, 1);
 	buf_fini(&reply);
 	swim_free(s);
 }
@@ -777,12 +778,12 @@ static unsigned exchange(struct swim *from, struct swim *to, usec_t now, bool ud
 		if (o.type == SWIM_OUT_PACKET && udp)
 			swim_recv_packet(to, now, &sender, 7946, o.data.data, o.data.len);
 		if (o.type == SWIM_OUT_DIAL) {
-			struct buf answer = {0};
+			struct buf response = {0};
 
 			swim_stream_accepted(to, now, &(struct gsp_framing){0}, o.data.data,
-					     o.data.len, 1, &answer);
-			swim_stream_answered(from, now, o.id, answer.data, answer.len, true);
-			buf_fini(&answer);
+					     o.data.len, 1, &response);
+			swim_stream_response(from, now, o.id, response.data, response.len, true);
+			buf_fini(&response);
 		}
 		buf_fini(&o.data);
 	}
@@ -800,8 +801,8 @@ static void test_ping_on_demand(void **state)
 	strcpy(cfg.name, "other");
 	cfg.addr = addr;
 	other = swim_new(&cfg, &source, START);
-	take(s);
-	take(other);
+	drain(s);
+	drain(other);
 	swim_ping(s, START, "other", &addr, 7946, false);
 	assert_int_equal(exchange(s, other, START, true), 0);
 	exchange(other, s, START, true);
@@ -821,15 +822,15 @@ int main(void)
 		cmocka_unit_test(test_refuting_costs_health),
 		cmocka_unit_test(test_bad_alives),
 		cmocka_unit_test(test_wrong_key),
-		cmocka_unit_test(test_suspicion_ends_in_death),
+		cmocka_unit_test(test_suspicion_timeout),
 		cmocka_unit_test(test_confirmations),
 		cmocka_unit_test(test_leave),
 		cmocka_unit_test(test_leave_alone),
 		cmocka_unit_test(test_merge),
 		cmocka_unit_test(test_versions),
-		cmocka_unit_test(test_push_pull_that_lies),
+		cmocka_unit_test(test_push_pull_with_invalid_count),
 		cmocka_unit_test(test_stream_in_single_bytes),
-		cmocka_unit_test(test_stream_length_that_lies),
+		cmocka_unit_test(test_stream_with_invalid_length),
 		cmocka_unit_test(test_formulas),
 		cmocka_unit_test(test_ping_on_demand),
 	};

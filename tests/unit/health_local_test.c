@@ -79,7 +79,7 @@ static void link_set(struct links *links, uint8_t n, bool carrier)
 	struct nl_event e = {.type = NL_LINK_NEW,
 			     .ifindex = n,
 			     .flags = IFF_UP | IFF_BROADCAST | (carrier ? IFF_LOWER_UP : 0),
-			     .hardware = ARPHRD_ETHER,
+			     .link_type = ARPHRD_ETHER,
 			     .has_mac = true,
 			     .mac = {2, 0, 0, 0, 0, n}};
 
@@ -135,7 +135,7 @@ static void test_one_of_100_links_loses_carrier(void **state)
 	assert_int_equal(evaluate(m, links, "192.0.2.1", "eth99"), VIP_LINK_DOWN);
 	assert_int_equal(evaluate(m, links, "192.0.2.1", "bond0"), VIP_LINK_MISSING);
 	links_apply(links, &(struct nl_event){.type = NL_LINK_DEL,
-					      .ifindex = links_way(
+					      .ifindex = links_find_by_subnet(
 						      links, &(struct ip){IP_V4, {10, 0, 98, 9}})});
 	assert_int_equal(evaluate(m, links, "10.0.98.9", NULL), VIP_LINK_DOWN);
 	address_event(links, NL_ADDR_DEL, 99, 99);

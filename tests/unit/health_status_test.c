@@ -116,7 +116,7 @@ static struct links *create_links(void)
 					.name = {'e', 't', 'h', (char)('0' + i)},
 					.flags =
 						IFF_UP | IFF_BROADCAST | IFF_RUNNING | IFF_LOWER_UP,
-					.hardware = ARPHRD_ETHER,
+					.link_type = ARPHRD_ETHER,
 					.has_mac = true,
 					.mac = {2, [5] = i},
 					.in_vrf = i == 4,

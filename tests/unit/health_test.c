@@ -386,7 +386,7 @@ static void test_key_rotation(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < m->n; i++) {
-		assert_true(gsp_keyring_renew(&m->nodes[i].keys, &next));
+		assert_true(gsp_keyring_rotate(&m->nodes[i].keys, &next));
 		health_start(m->nodes[i].health, &m->nodes[i].addr, &m->nodes[i].keys, m->now);
 		mesh_run(m, SEC);
 	}

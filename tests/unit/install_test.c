@@ -109,24 +109,24 @@ static void metallb_spec(struct server *s, const char *meta, const char *spec)
 }
 
 /* Executes a request on the fake server and passes the response to the planner. */
-static void carry_out(struct server *s, const struct keep_step *step)
+static void execute(struct server *s, const struct write_request *step)
 {
 	struct json_object **o = slot(s, step->ref.resource, step->ref.name ? step->ref.name : "");
 	struct kube_result result = {.ok = true, .status = 200, .message = ""};
 
 	if (step->ref.resource == &kube_metallbs) {
 		set_metallb(s, buf_str(&step->body));
-	} else if (step->verb == KEEP_GET && step->ref.resource == &kube_pods) {
+	} else if (step->verb == WRITER_GET && step->ref.resource == &kube_pods) {
 		result.body = parse("{\"spec\":{\"containers\":[{\"name\":\"controller\","
 				    "\"image\":\"reg/metallb-c:1\"}]}}");
-	} else if (step->verb == KEEP_LIST) {
+	} else if (step->verb == WRITER_LIST) {
 		result.body = parse(s->announced ? "{\"items\":[{}]}" : "{\"items\":[]}");
-	} else if (step->verb == KEEP_GET || !o) {
+	} else if (step->verb == WRITER_GET || !o) {
 		result = (struct kube_result){.status = 404, .message = "not found"};
-	} else if (step->verb == KEEP_DELETE) {
+	} else if (step->verb == WRITER_DELETE) {
 		json_object_put(*o);
 		*o = NULL;
-	} else if (step->verb == KEEP_JSON_PATCH) {
+	} else if (step->verb == WRITER_JSON_PATCH) {
 		_cleanup_free_ char *spec =
 			xstrdup(strstr(buf_str(&step->body), "/spec/template/spec"));
 		struct json_object *ops = parse(buf_str(&step->body));
@@ -149,32 +149,32 @@ static void carry_out(struct server *s, const struct keep_step *step)
 /* Runs one step. Returns false if the planner is idle. */
 static bool advance(struct server *s)
 {
-	struct keep_step step = {.again = USEC_NEVER};
+	struct write_request step = {.requeue_at = USEC_NEVER};
 	bool busy;
 
 	for (size_t i = 0; i < s->p.n_objects; i++) {
-		s->p.objects[i].known = true;
+		s->p.objects[i].synced = true;
 		s->p.objects[i].live = s->live[i];
 	}
 	s->p.metallb = s->metallb;
 	rollout_read(install_live(&s->p, &kube_daemonsets, RENDER_SPEAKER), &s->p.rollout);
 	busy = install_plan_next(&s->p, s->now, &step);
 	s->last[0] = '\0';
-	if (step.why)
-		snprintf(s->last, sizeof(s->last), "%s %s %s", step.why, step.ref.resource->kind,
-			 step.ref.name);
-	if (step.verb != KEEP_NOTHING)
-		carry_out(s, &step);
-	else if (step.again == USEC_NEVER)
+	if (step.log_message)
+		snprintf(s->last, sizeof(s->last), "%s %s %s", step.log_message,
+			 step.ref.resource->kind, step.ref.name);
+	if (step.verb != WRITER_NONE)
+		execute(s, &step);
+	else if (step.requeue_at == USEC_NEVER)
 		busy = false; /* waiting for a watch event */
 	else
-		s->now = step.again;
-	keep_step_fini(&step);
+		s->now = step.requeue_at;
+	write_request_fini(&step);
 	return busy;
 }
 
 /* Runs until a step has a reason and returns its description, or "" if there is no drift. */
-static const char *first(struct server *s)
+static const char *next_action(struct server *s)
 {
 	while (advance(s))
 		if (*s->last)
@@ -185,13 +185,13 @@ static const char *first(struct server *s)
 /* Runs until the planner is idle. Returns the number of steps with a reason. */
 static unsigned settle(struct server *s)
 {
-	unsigned steps = 0, told = 0;
+	unsigned steps = 0, reported = 0;
 
 	while (advance(s)) {
-		told += *s->last != '\0';
+		reported += *s->last != '\0';
 		assert_in_range(++steps, 1, 100);
 	}
-	return told;
+	return reported;
 }
 
 static const char *no_environment(const char *name)
@@ -209,12 +209,12 @@ static void start(struct server *s)
 	assert_true(operator_options_parse(&s->options, 1, argv, no_environment, &err));
 	s->options.deployment = "controller";
 	s->options.pod_name = "controller-1";
-	s->options.speaker_account = "node-speaker";
+	s->options.speaker_service_account = "node-speaker";
 	s->p.ns = "ns";
 	s->p.version = "1.0";
 	s->p.options = &s->options;
-	s->p.problem = "";
-	s->p.crds_settled = true;
+	s->p.decode_error = "";
+	s->p.crds_attempted = true;
 	install_plan_add(&s->p, &kube_deployments, "controller");
 	install_plan_add(&s->p, &kube_daemonsets, RENDER_SPEAKER);
 	install_plan_add(&s->p, &kube_configmaps, INSTALL_EXCLUDE);
@@ -260,13 +260,13 @@ static void finish(struct server *s)
 		json_object_put(s->live[i]);
 }
 
-static void test_from_nothing_and_back(void **state)
+static void test_install_and_uninstall(void **state)
 {
 	struct server s;
 
 	(void)state;
 	start(&s);
-	assert_string_equal(first(&s), "creating the default resource MetalLB metallb");
+	assert_string_equal(next_action(&s), "creating the default resource MetalLB metallb");
 	assert_in_range(settle(&s), 3, 6);
 	assert_string_equal(s.p.image, "reg/metallb-c:1");
 	assert_non_null(*slot(&s, &kube_daemonsets, RENDER_SPEAKER));
@@ -291,17 +291,17 @@ static void test_from_nothing_and_back(void **state)
 static void test_withdraws_first(void **state)
 {
 	struct server s;
-	usec_t began;
+	usec_t start_time;
 
 	(void)state;
 	install(&s);
 	s.announced = true;
 	set_metallb(&s, NULL);
-	began = s.now;
+	start_time = s.now;
 	assert_string_equal(
-		first(&s),
+		next_action(&s),
 		"timed out waiting for announcements to be withdrawn, deleting DaemonSet speaker");
-	assert_true(s.now == began + INSTALL_WITHDRAW_TIME);
+	assert_true(s.now == start_time + INSTALL_WITHDRAW_TIME);
 	finish(&s);
 
 	install(&s);
@@ -316,7 +316,7 @@ static void test_withdraws_first(void **state)
 	finish(&s);
 }
 
-static void lose_daemonset(struct server *s)
+static void delete_daemonset(struct server *s)
 {
 	struct json_object **ds = slot(s, &kube_daemonsets, RENDER_SPEAKER);
 
@@ -360,13 +360,13 @@ static void change_level(struct server *s)
 static void change_level_before_crds(struct server *s)
 {
 	change_level(s);
-	s->p.crds_settled = false;
+	s->p.crds_attempted = false;
 }
 
-static void refuse_resource(struct server *s)
+static void invalidate_resource(struct server *s)
 {
 	change_level(s);
-	s->p.problem = "spec.logLevel: cannot be read";
+	s->p.decode_error = "spec.logLevel: cannot be read";
 }
 
 static void disable_policies(struct server *s)
@@ -403,13 +403,13 @@ static void stall(struct server *s)
 	s->p.stalled = true;
 }
 
-static void test_each_reason(void **state)
+static void test_drift_correction(void **state)
 {
 	static const struct {
 		void (*change)(struct server *s);
 		const char *step;
 	} cases[] = {
-		{lose_daemonset, "creating DaemonSet speaker"},
+		{delete_daemonset, "creating DaemonSet speaker"},
 		{edit_daemonset, "updating DaemonSet speaker"},
 		{change_level, "updating DaemonSet speaker"},
 		{add_container, "reverting manual additions DaemonSet speaker"},
@@ -417,7 +417,7 @@ static void test_each_reason(void **state)
 		{choose_frrk8s, "granting speakers access to FRRConfigurations ClusterRoleBinding "
 				"metallb-system:speaker-frr-k8s"},
 		{change_level_before_crds, ""},
-		{refuse_resource, ""},
+		{invalidate_resource, ""},
 		{disable_policies, "deleting NetworkPolicy controller"},
 		{install_chart, "updating the resource from the Helm chart MetalLB metallb"},
 		{break_chart, ""},
@@ -429,13 +429,13 @@ static void test_each_reason(void **state)
 		struct server s;
 
 		install(&s);
-		assert_string_equal(first(&s), "");
+		assert_string_equal(next_action(&s), "");
 		cases[i].change(&s);
-		assert_string_equal(first(&s), cases[i].step);
+		assert_string_equal(next_action(&s), cases[i].step);
 		settle(&s);
 		assert_true(!s.p.blocked == (cases[i].change != break_chart));
 		assert_true(s.p.rolled_back == (cases[i].change == stall));
-		assert_true(!s.p.invalid == (cases[i].change != refuse_resource));
+		assert_true(!s.p.invalid == (cases[i].change != invalidate_resource));
 		finish(&s);
 	}
 }
@@ -463,9 +463,9 @@ static void test_chart_does_not_own_unmanaged_daemonset(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_from_nothing_and_back),
+		cmocka_unit_test(test_install_and_uninstall),
 		cmocka_unit_test(test_withdraws_first),
-		cmocka_unit_test(test_each_reason),
+		cmocka_unit_test(test_drift_correction),
 		cmocka_unit_test(test_chart_does_not_own_unmanaged_daemonset),
 	};
 

@@ -21,29 +21,29 @@
 static char dir[] = "/tmp/kube_config_test.XXXXXX";
 
 /* Atomically replaces a file. The returned path is valid until the next call. */
-static const char *put(const char *name, const char *text)
+static const char *write_file(const char *name, const char *text)
 {
-	static char path[128], fresh[160];
+	static char path[128], temp[160];
 	FILE *f;
 
 	snprintf(path, sizeof(path), "%s/%s", dir, name);
-	snprintf(fresh, sizeof(fresh), "%s.new", path);
-	f = fopen(fresh, "w");
+	snprintf(temp, sizeof(temp), "%s.new", path);
+	f = fopen(temp, "w");
 	assert_non_null(f);
 	assert_true(fputs(text, f) >= 0);
 	assert_int_equal(fclose(f), 0);
-	assert_int_equal(rename(fresh, path), 0);
+	assert_int_equal(rename(temp, path), 0);
 	return path;
 }
 
-static void put_config(const char *name, const char *context, const char *server)
+static void write_config(const char *name, const char *context, const char *server)
 {
 	_cleanup_free_ char *text =
 		xasprintf("{current-context: %s, contexts: [{name: %s, context: {cluster: c}}], "
 			  "clusters: [{name: c, cluster: {server: 'https://%s'}}]}\n",
 			  context, context, server);
 
-	put(name, text);
+	write_file(name, text);
 }
 
 static int set_up(void **state)
@@ -68,7 +68,7 @@ static void assert_server(const char *kubeconfig, const char *context, const cha
 	kube_config_free(c);
 }
 
-static void assert_refused(const char *kubeconfig, const char *reason)
+static void assert_rejected(const char *kubeconfig, const char *reason)
 {
 	struct kube_config_options options = {.kubeconfig = kubeconfig};
 	struct err err = {0};
@@ -78,19 +78,19 @@ static void assert_refused(const char *kubeconfig, const char *reason)
 		fail_msg("%s", err.msg);
 }
 
-static void test_order(void **state)
+static void test_precedence(void **state)
 {
 	_cleanup_free_ char *flag = xasprintf("%s/flag", dir);
 	_cleanup_free_ char *list = xasprintf("%s/absent::%s/one:%s/two", dir, dir, dir);
 
 	(void)state;
-	put_config("flag", "f", "flag");
-	put_config("one", "o", "one");
-	put_config("two", "t", "two");
-	assert_refused(NULL, "no cluster is configured: pass --kubeconfig");
+	write_config("flag", "f", "flag");
+	write_config("one", "o", "one");
+	write_config("two", "t", "two");
+	assert_rejected(NULL, "no cluster is configured: pass --kubeconfig");
 	setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1", 1);
 	setenv("KUBERNETES_SERVICE_PORT", "443", 1);
-	assert_refused(NULL, "in-cluster: /var/run/secrets/kubernetes.io/serviceaccount/token");
+	assert_rejected(NULL, "in-cluster: /var/run/secrets/kubernetes.io/serviceaccount/token");
 	setenv("KUBECONFIG", list, 1);
 	assert_server(NULL, NULL, "https://one");
 	assert_server(NULL, "", "https://one");
@@ -107,13 +107,13 @@ static void test_files_that_cannot_be_read(void **state)
 	_cleanup_free_ char *absent = xasprintf("%s/absent", dir);
 
 	(void)state;
-	assert_refused(absent, "absent: No such file or directory");
+	assert_rejected(absent, "absent: No such file or directory");
 	setenv("KUBECONFIG", absent, 1);
-	assert_refused(NULL, "none of the files in KUBECONFIG exists");
+	assert_rejected(NULL, "none of the files in KUBECONFIG exists");
 	unsetenv("KUBECONFIG");
-	assert_refused(put("broken", "a: [1\n"), "broken: line 2: did not find");
-	assert_refused(put("empty", ""), "empty: contains no YAML document");
-	assert_refused(dir, "Is a directory");
+	assert_rejected(write_file("broken", "a: [1\n"), "broken: line 2: did not find");
+	assert_rejected(write_file("empty", ""), "empty: contains no YAML document");
+	assert_rejected(dir, "Is a directory");
 }
 
 static void test_credential_file(void **state)
@@ -123,14 +123,14 @@ static void test_credential_file(void **state)
 	usec_t now = 0;
 
 	(void)state;
-	credfile_init(&f, put("token", "one"));
+	credfile_init(&f, write_file("token", "one"));
 	assert_true(credfile_changed(&f, now, false));
 	assert_false(credfile_changed(&f, now + 10 * USEC_PER_SEC, false));
 	now += 10 * USEC_PER_SEC;
-	put("token", "two");
+	write_file("token", "two");
 	assert_false(credfile_changed(&f, now + 1, false)); /* Checks are rate limited. */
 	assert_true(credfile_changed(&f, now + 1, true));
-	put("token", "3");
+	write_file("token", "3");
 	assert_true(credfile_changed(&f, now + CREDFILE_RECHECK + 1, false));
 	assert_int_equal(file_read(f.path, CREDFILE_MAX, &text), 0);
 	assert_string_equal(buf_str(&text), "3");
@@ -167,7 +167,7 @@ static int remove_dir(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_order, set_up),
+		cmocka_unit_test_setup(test_precedence, set_up),
 		cmocka_unit_test_setup(test_files_that_cannot_be_read, set_up),
 		cmocka_unit_test_setup(test_credential_file, set_up),
 	};

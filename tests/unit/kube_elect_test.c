@@ -34,16 +34,16 @@ struct server {
 	int version;
 };
 
-static int server_write(struct server *s, enum kube_elect_order order, const char *body,
-			struct json_object **answer)
+static int server_write(struct server *s, enum kube_elect_action action, const char *body,
+			struct json_object **response)
 {
 	struct json_object *lease = kube_json_parse(body, strlen(body));
 	char version[16];
 
 	assert_non_null(lease);
 	snprintf(version, sizeof(version), "%d", s->version);
-	if ((order == KUBE_ELECT_CREATE) == (s->lease != NULL) ||
-	    (order == KUBE_ELECT_UPDATE &&
+	if ((action == KUBE_ELECT_CREATE) == (s->lease != NULL) ||
+	    (action == KUBE_ELECT_UPDATE &&
 	     strcmp(kube_meta_str(lease, "resourceVersion"), version) != 0)) {
 		json_object_put(lease);
 		return 409;
@@ -53,17 +53,17 @@ static int server_write(struct server *s, enum kube_elect_order order, const cha
 			       json_object_new_string(version));
 	json_object_put(s->lease);
 	s->lease = lease;
-	*answer = lease;
-	return order == KUBE_ELECT_CREATE ? 201 : 200;
+	*response = lease;
+	return action == KUBE_ELECT_CREATE ? 201 : 200;
 }
 
-static int server_act(struct server *s, enum kube_elect_order order, const char *body,
-		      struct json_object **answer)
+static int server_handle(struct server *s, enum kube_elect_action action, const char *body,
+			 struct json_object **response)
 {
-	*answer = NULL;
-	if (order != KUBE_ELECT_GET)
-		return server_write(s, order, body, answer);
-	*answer = s->lease;
+	*response = NULL;
+	if (action != KUBE_ELECT_GET)
+		return server_write(s, action, body, response);
+	*response = s->lease;
 	return s->lease ? 200 : 404;
 }
 
@@ -77,7 +77,7 @@ static struct kube_elect *candidate_after(const char *identity, const char *form
 	struct kube_elect_spec spec = {.ns = "ns",
 				       .name = "lead",
 				       .identity = identity,
-				       .former = former,
+				       .predecessor_prefix = former,
 				       .duration = 15 * SEC,
 				       .renew = 10 * SEC,
 				       .retry = 2 * SEC};
@@ -97,26 +97,26 @@ static struct kube_elect *candidate(const char *identity)
 /* Serves the candidate's requests until it is idle. Returns their number. */
 static int settle(struct kube_elect *e, struct server *s, usec_t now)
 {
-	enum kube_elect_order order;
+	enum kube_elect_action action;
 	const char *body;
 	int n = 0;
 
 	kube_elect_tick(e, now);
-	while ((order = kube_elect_output(e, now, now, &body)) != KUBE_ELECT_NOTHING) {
-		struct json_object *answer;
+	while ((action = kube_elect_output(e, now, now, &body)) != KUBE_ELECT_NONE) {
+		struct json_object *response;
 		int status;
 
-		if (order == KUBE_ELECT_STOP)
+		if (action == KUBE_ELECT_STOP)
 			continue;
-		status = server_act(s, order, body, &answer);
-		kube_elect_recv(e, now, status, answer);
+		status = server_handle(s, action, body, &response);
+		kube_elect_recv(e, now, status, response);
 		n++;
 		assert_true(n < 10);
 	}
 	return n;
 }
 
-static void test_first_one_creates(void **state)
+static void test_first_candidate_creates_lease(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *e = candidate("one");
@@ -204,18 +204,18 @@ static void test_hint(void **state)
 	(void)state;
 	settle(one, &s, 0);
 	settle(two, &s, SEC);
-	kube_elect_hint_free(two, SEC + SEC / 10, NULL); /* still held */
+	kube_elect_notify_released(two, SEC + SEC / 10, NULL); /* still held */
 	assert_int_equal(settle(two, &s, SEC + SEC / 10), 1);
 	assert_false(kube_elect_is_held(two, SEC + SEC / 10));
 	assert_int_equal(settle(two, &s, SEC + SEC / 5), 0);
 	kube_elect_release(one, 2 * SEC);
 	settle(one, &s, 2 * SEC);
-	kube_elect_hint_free(one, 2 * SEC, s.lease); /* ignored after release */
+	kube_elect_notify_released(one, 2 * SEC, s.lease); /* ignored after release */
 	assert_int_equal(settle(one, &s, 2 * SEC), 0);
-	kube_elect_hint_free(two, 2 * SEC + 1, s.lease);
+	kube_elect_notify_released(two, 2 * SEC + 1, s.lease);
 	assert_int_equal(settle(two, &s, 2 * SEC + 1), 1); /* an update without a GET */
 	assert_true(kube_elect_is_held(two, 2 * SEC + 1));
-	kube_elect_hint_free(two, 2 * SEC + 2, s.lease); /* stale hint */
+	kube_elect_notify_released(two, 2 * SEC + 2, s.lease); /* stale hint */
 	assert_int_equal(settle(two, &s, 2 * SEC + 2), 0);
 	kube_elect_free(one);
 	kube_elect_free(two);
@@ -223,7 +223,7 @@ static void test_hint(void **state)
 }
 
 /* The hint arrives while a GET with an older response is in flight. */
-static void test_hint_during_a_look(void **state)
+static void test_hint_during_get(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *one = candidate("one"), *two = candidate("two");
@@ -237,7 +237,7 @@ static void test_hint_during_a_look(void **state)
 	assert_int_equal(json_object_deep_copy(s.lease, &before, NULL), 0);
 	kube_elect_release(one, SEC);
 	settle(one, &s, SEC);
-	kube_elect_hint_free(two, SEC, s.lease);
+	kube_elect_notify_released(two, SEC, s.lease);
 	kube_elect_recv(two, SEC + 1, 200, before);
 	assert_int_equal(settle(two, &s, SEC + 1), 2);
 	assert_true(kube_elect_is_held(two, SEC + 1));
@@ -248,7 +248,7 @@ static void test_hint_during_a_look(void **state)
 }
 
 /* A stale hint causes an update conflict, followed by a GET. */
-static void test_hint_of_before(void **state)
+static void test_stale_hint(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *one = candidate("one"), *two = candidate("two"),
@@ -263,7 +263,7 @@ static void test_hint_of_before(void **state)
 	assert_int_equal(json_object_deep_copy(s.lease, &freed, NULL), 0);
 	settle(three, &s, SEC);
 	assert_true(kube_elect_is_leader(three));
-	kube_elect_hint_free(two, SEC + 1, freed);
+	kube_elect_notify_released(two, SEC + 1, freed);
 	assert_int_equal(settle(two, &s, SEC + 1), 2);
 	assert_false(kube_elect_is_leader(two));
 	assert_string_equal(kube_elect_holder(two), "three");
@@ -275,7 +275,7 @@ static void test_hint_of_before(void **state)
 	json_object_put(s.lease);
 }
 
-static void test_release_gives_up(void **state)
+static void test_release_times_out(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *e = candidate("one");
@@ -286,15 +286,15 @@ static void test_release_gives_up(void **state)
 	kube_elect_release(e, SEC);
 	assert_int_equal(kube_elect_output(e, SEC, SEC, &body), KUBE_ELECT_UPDATE);
 	assert_false(kube_elect_is_released(e));
-	kube_elect_tick(e, SEC + KUBE_ELECT_RELEASE_MAX);
+	kube_elect_tick(e, SEC + KUBE_ELECT_RELEASE_TIMEOUT);
 	assert_true(kube_elect_is_released(e));
 	assert_int_equal(kube_elect_output(e, 7 * SEC, 0, &body), KUBE_ELECT_STOP);
-	assert_int_equal(kube_elect_output(e, 7 * SEC, 0, &body), KUBE_ELECT_NOTHING);
+	assert_int_equal(kube_elect_output(e, 7 * SEC, 0, &body), KUBE_ELECT_NONE);
 	kube_elect_free(e);
 	json_object_put(s.lease);
 }
 
-static void test_no_answer_ends_it_in_time(void **state)
+static void test_renew_deadline(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *e = candidate("one");
@@ -307,11 +307,11 @@ static void test_no_answer_ends_it_in_time(void **state)
 	for (now = 0; now < 10 * SEC; now += SEC / 4) {
 		kube_elect_tick(e, now);
 		for (;;) {
-			enum kube_elect_order order = kube_elect_output(e, now, 0, &body);
+			enum kube_elect_action action = kube_elect_output(e, now, 0, &body);
 
-			if (order == KUBE_ELECT_NOTHING)
+			if (action == KUBE_ELECT_NONE)
 				break;
-			stops += order == KUBE_ELECT_STOP;
+			stops += action == KUBE_ELECT_STOP;
 		}
 		assert_true(kube_elect_is_held(e, now));
 	}
@@ -328,7 +328,7 @@ static void test_former_process(void **state)
 {
 	static const struct {
 		const char *holder, *former;
-		bool at_once;
+		bool immediate;
 	} cases[] = {
 		{"pod-1_uid-1_aa", "pod-1_uid-1_", true},
 		{"pod-1_uid-2_aa", "pod-1_uid-1_", false}, /* another pod of the same name */
@@ -347,7 +347,7 @@ static void test_former_process(void **state)
 		settle(old, &s, 0);
 		kube_elect_free(old);
 		settle(e, &s, SEC);
-		assert_int_equal(kube_elect_is_held(e, SEC), cases[i].at_once);
+		assert_int_equal(kube_elect_is_held(e, SEC), cases[i].immediate);
 		settle(e, &s, 17 * SEC);
 		assert_true(kube_elect_is_held(e, 17 * SEC));
 		assert_string_equal(record(&s, "holderIdentity"), "pod-1_uid-1_bb");
@@ -362,7 +362,7 @@ static void test_last_write_of_a_former_process(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *old = candidate("p_u_1"), *e = candidate_after("p_u_2", "p_u_");
-	struct json_object *seen = NULL, *answer;
+	struct json_object *seen = NULL, *response;
 	const char *late, *body;
 
 	(void)state;
@@ -372,20 +372,20 @@ static void test_last_write_of_a_former_process(void **state)
 	kube_elect_tick(e, 2 * SEC);
 	assert_int_equal(kube_elect_output(e, 2 * SEC, 2 * SEC, &body), KUBE_ELECT_GET);
 	assert_int_equal(json_object_deep_copy(s.lease, &seen, NULL), 0);
-	assert_int_equal(server_act(&s, KUBE_ELECT_UPDATE, late, &answer), 200);
+	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, late, &response), 200);
 	kube_elect_recv(e, 2 * SEC, 200, seen);
 	/* Conflict, GET, update. */
 	assert_int_equal(settle(e, &s, 2 * SEC), 3);
 	assert_true(kube_elect_is_held(e, 2 * SEC));
 	/* A renewal that arrives after the takeover conflicts. */
-	assert_int_equal(server_act(&s, KUBE_ELECT_UPDATE, late, &answer), 409);
+	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, late, &response), 409);
 	kube_elect_free(old);
 	kube_elect_free(e);
 	json_object_put(seen);
 	json_object_put(s.lease);
 }
 
-static void test_lost_answer_of_a_write_that_was_taken(void **state)
+static void test_lost_response_to_successful_update(void **state)
 {
 	struct server s = {0};
 	struct kube_elect *e = candidate("one");
@@ -396,7 +396,7 @@ static void test_lost_answer_of_a_write_that_was_taken(void **state)
 	settle(e, &s, 0);
 	kube_elect_tick(e, 2 * SEC);
 	assert_int_equal(kube_elect_output(e, 2 * SEC, 0, &body), KUBE_ELECT_UPDATE);
-	assert_int_equal(server_act(&s, KUBE_ELECT_UPDATE, body, &ignored), 200);
+	assert_int_equal(server_handle(&s, KUBE_ELECT_UPDATE, body, &ignored), 200);
 	kube_elect_recv(e, 3 * SEC, 0, NULL);
 	assert_int_equal(settle(e, &s, 5 * SEC), 2); /* get, update */
 	assert_true(kube_elect_is_held(e, 14 * SEC));
@@ -405,7 +405,7 @@ static void test_lost_answer_of_a_write_that_was_taken(void **state)
 	json_object_put(s.lease);
 }
 
-static void test_taken_away(void **state)
+static void test_lease_is_stolen(void **state)
 {
 	struct json_object *other = NULL;
 	struct server s = {0};
@@ -429,11 +429,11 @@ static void test_taken_away(void **state)
 	json_object_put(s.lease);
 }
 
-static void test_leases_of_odd_shape(void **state)
+static void test_malformed_leases(void **state)
 {
 	static const struct {
 		const char *lease;
-		bool taken;
+		bool acquired;
 	} cases[] = {
 		{"{\"metadata\":{\"resourceVersion\":\"1\"}}", true},
 		{"{\"metadata\":{\"resourceVersion\":\"1\"},\"spec\":null}", true},
@@ -454,13 +454,13 @@ static void test_leases_of_odd_shape(void **state)
 
 		s.lease = kube_json_parse(cases[i].lease, strlen(cases[i].lease));
 		settle(e, &s, 0);
-		assert_int_equal(kube_elect_is_leader(e), cases[i].taken);
+		assert_int_equal(kube_elect_is_leader(e), cases[i].acquired);
 		kube_elect_free(e);
 		json_object_put(s.lease);
 	}
 }
 
-static void test_what_others_keep_in_it_stays(void **state)
+static void test_unknown_fields_are_preserved(void **state)
 {
 	static const char text[] =
 		"{\"metadata\":{\"resourceVersion\":\"1\",\"labels\":{\"a\":\"b\"}},"
@@ -500,20 +500,20 @@ static void test_durations_are_checked(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_first_one_creates),
+		cmocka_unit_test(test_first_candidate_creates_lease),
 		cmocka_unit_test(test_second_waits_for_the_duration),
 		cmocka_unit_test(test_release_hands_over),
 		cmocka_unit_test(test_hint),
-		cmocka_unit_test(test_hint_during_a_look),
-		cmocka_unit_test(test_hint_of_before),
-		cmocka_unit_test(test_release_gives_up),
-		cmocka_unit_test(test_no_answer_ends_it_in_time),
+		cmocka_unit_test(test_hint_during_get),
+		cmocka_unit_test(test_stale_hint),
+		cmocka_unit_test(test_release_times_out),
+		cmocka_unit_test(test_renew_deadline),
 		cmocka_unit_test(test_former_process),
 		cmocka_unit_test(test_last_write_of_a_former_process),
-		cmocka_unit_test(test_lost_answer_of_a_write_that_was_taken),
-		cmocka_unit_test(test_taken_away),
-		cmocka_unit_test(test_leases_of_odd_shape),
-		cmocka_unit_test(test_what_others_keep_in_it_stays),
+		cmocka_unit_test(test_lost_response_to_successful_update),
+		cmocka_unit_test(test_lease_is_stolen),
+		cmocka_unit_test(test_malformed_leases),
+		cmocka_unit_test(test_unknown_fields_are_preserved),
 		cmocka_unit_test(test_durations_are_checked),
 	};
 

@@ -16,7 +16,7 @@
 #include "lib/kube/page.h"
 #include "metallb/xalloc.h"
 
-static bool keep_line(void *user, const char *line, size_t len, struct err *err)
+static bool collect_line(void *user, const char *line, size_t len, struct err *err)
 {
 	struct buf *out = user;
 
@@ -32,20 +32,20 @@ static void test_lines(void **state)
 	static const char text[] = "one\n\n \t\r\ntwo\r\nthree";
 
 	(void)state;
-	for (size_t piece = 1; piece <= sizeof(text); piece++) {
+	for (size_t chunk = 1; chunk <= sizeof(text); chunk++) {
 		struct kube_frame f;
 		struct buf out = {0};
 		struct err err;
 
 		kube_frame_init(&f);
-		for (size_t at = 0; at < strlen(text); at += piece) {
-			size_t n = strlen(text) - at < piece ? strlen(text) - at : piece;
+		for (size_t at = 0; at < strlen(text); at += chunk) {
+			size_t n = strlen(text) - at < chunk ? strlen(text) - at : chunk;
 
-			assert_true(kube_frame_recv(&f, text + at, n, keep_line, &out, &err));
+			assert_true(kube_frame_recv(&f, text + at, n, collect_line, &out, &err));
 		}
 		assert_string_equal(buf_str(&out), "one|two\r|");
 		kube_frame_clear(&f);
-		assert_true(kube_frame_recv(&f, "four\n", 5, keep_line, &out, &err));
+		assert_true(kube_frame_recv(&f, "four\n", 5, collect_line, &out, &err));
 		assert_string_equal(buf_str(&out), "one|two\r|four|");
 		buf_fini(&out);
 		kube_frame_fini(&f);
@@ -60,16 +60,16 @@ static void test_line_too_long(void **state)
 	struct err err;
 
 	(void)state;
-	for (size_t piece = 1; piece <= strlen(line); piece += 13) {
+	for (size_t chunk = 1; chunk <= strlen(line); chunk += 13) {
 		struct kube_frame f;
 		bool ok = true;
 
 		kube_frame_init(&f);
 		f.max = 45;
-		for (size_t at = 0; ok && at < strlen(line); at += piece)
+		for (size_t at = 0; ok && at < strlen(line); at += chunk)
 			ok = kube_frame_recv(&f, line + at,
-					     strlen(line) - at < piece ? strlen(line) - at : piece,
-					     keep_line, &out, &err);
+					     strlen(line) - at < chunk ? strlen(line) - at : chunk,
+					     collect_line, &out, &err);
 		assert_false(ok);
 		assert_string_equal(err.msg, "watch event exceeds 45 bytes for object \"huge\"");
 		kube_frame_fini(&f);
@@ -77,7 +77,7 @@ static void test_line_too_long(void **state)
 	buf_fini(&out);
 }
 
-static void test_line_refused(void **state)
+static void test_callback_aborts(void **state)
 {
 	struct kube_frame f;
 	struct buf out = {0};
@@ -85,14 +85,14 @@ static void test_line_refused(void **state)
 
 	(void)state;
 	kube_frame_init(&f);
-	assert_false(kube_frame_recv(&f, "a\nstop\nb\n", 9, keep_line, &out, &err));
+	assert_false(kube_frame_recv(&f, "a\nstop\nb\n", 9, collect_line, &out, &err));
 	assert_string_equal(err.msg, "told to stop");
 	assert_string_equal(buf_str(&out), "a|");
 	buf_fini(&out);
 	kube_frame_fini(&f);
 }
 
-static void keep_item(void *user, struct json_object *item)
+static void collect_item(void *user, struct json_object *item)
 {
 	struct buf *out = user;
 
@@ -100,13 +100,13 @@ static void keep_item(void *user, struct json_object *item)
 	buf_add_char(out, '|');
 }
 
-static bool recv_all(struct kube_page *p, const char *text, size_t piece, struct buf *out,
+static bool recv_all(struct kube_page *p, const char *text, size_t chunk, struct buf *out,
 		     struct err *err)
 {
-	for (size_t at = 0; at < strlen(text); at += piece) {
-		size_t n = strlen(text) - at < piece ? strlen(text) - at : piece;
+	for (size_t at = 0; at < strlen(text); at += chunk) {
+		size_t n = strlen(text) - at < chunk ? strlen(text) - at : chunk;
 
-		if (!kube_page_recv(p, text + at, n, keep_item, out, err))
+		if (!kube_page_recv(p, text + at, n, collect_item, out, err))
 			return false;
 	}
 	return kube_page_end(p, err);
@@ -116,7 +116,7 @@ static void test_pages(void **state)
 {
 	static const char *const all[] = {"", NULL};
 	static const struct {
-		const char *text, *items, *version, *more;
+		const char *text, *items, *version, *continue_token;
 	} cases[] = {
 		{"{\"kind\":\"L\",\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"c\"},"
 		 "\"items\":[{\"a\":1},{\"b\":[1,2,{}]}]}",
@@ -138,20 +138,20 @@ static void test_pages(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		for (size_t piece = 1; piece <= strlen(cases[i].text); piece++) {
+		for (size_t chunk = 1; chunk <= strlen(cases[i].text); chunk++) {
 			struct kube_page p;
 			struct buf out = {0};
 			struct err err;
 
 			kube_page_init(&p);
 			for (int again = 0; again < 2; again++) {
-				p.marks = again ? all : NULL;
+				p.prefilter = again ? all : NULL;
 				buf_clear(&out);
-				if (!recv_all(&p, cases[i].text, piece, &out, &err))
-					fail_msg("%zu, %zu: %s", i, piece, err.msg);
+				if (!recv_all(&p, cases[i].text, chunk, &out, &err))
+					fail_msg("%zu, %zu: %s", i, chunk, err.msg);
 				assert_string_equal(buf_str(&out), cases[i].items);
 				assert_string_equal(p.resource_version, cases[i].version);
-				assert_string_equal(p.continue_token, cases[i].more);
+				assert_string_equal(p.continue_token, cases[i].continue_token);
 				kube_page_reset(&p);
 			}
 			buf_fini(&out);
@@ -160,7 +160,7 @@ static void test_pages(void **state)
 }
 
 /* Objects without a marker string are skipped, even if their strings contain braces. */
-static void test_pages_marked(void **state)
+static void test_page_prefilter(void **state)
 {
 	static const char text[] =
 		"{\"items\":[{\"a\":\"}\\\"}\",\"b\":{}}, {\"type\":\"Mark\"},3,{\"c\":\"{\\\\\"},"
@@ -168,15 +168,15 @@ static void test_pages_marked(void **state)
 	static const char *const marks[] = {"Mark", "other", NULL};
 
 	(void)state;
-	for (size_t piece = 1; piece <= strlen(text); piece++) {
+	for (size_t chunk = 1; chunk <= strlen(text); chunk++) {
 		struct kube_page p;
 		struct buf out = {0};
 		struct err err;
 
 		kube_page_init(&p);
-		p.marks = marks;
-		if (!recv_all(&p, text, piece, &out, &err))
-			fail_msg("%zu: %s", piece, err.msg);
+		p.prefilter = marks;
+		if (!recv_all(&p, text, chunk, &out, &err))
+			fail_msg("%zu: %s", chunk, err.msg);
 		assert_string_equal(buf_str(&out), "{\"type\":\"Mark\"}|3|{\"d\":[{},\"other\"]}|");
 		assert_int_equal(p.n_items, 5);
 		buf_fini(&out);
@@ -184,7 +184,7 @@ static void test_pages_marked(void **state)
 	}
 }
 
-static void test_pages_refused(void **state)
+static void test_malformed_pages(void **state)
 {
 	static const struct {
 		const char *text, *reason;
@@ -210,13 +210,13 @@ static void test_pages_refused(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		for (size_t piece = 1; piece <= strlen(cases[i].text) + 1; piece++) {
+		for (size_t chunk = 1; chunk <= strlen(cases[i].text) + 1; chunk++) {
 			struct kube_page p;
 			struct buf out = {0};
 			struct err err;
 
 			kube_page_init(&p);
-			assert_false(recv_all(&p, cases[i].text, piece, &out, &err));
+			assert_false(recv_all(&p, cases[i].text, chunk, &out, &err));
 			assert_string_equal(err.msg, cases[i].reason);
 			buf_fini(&out);
 			kube_page_fini(&p);
@@ -234,7 +234,7 @@ static void test_page_bounds(void **state)
 	for (int i = 0; i < KUBE_JSON_DEPTH_MAX + 2; i++)
 		buf_add_char(&text, '[');
 	kube_page_init(&p);
-	assert_false(kube_page_recv(&p, text.data, text.len, keep_item, &out, &err));
+	assert_false(kube_page_recv(&p, text.data, text.len, collect_item, &out, &err));
 	assert_string_equal(err.msg, "item 0 of the list: nesting too deep");
 	kube_page_reset(&p);
 	buf_clear(&text);
@@ -283,47 +283,47 @@ static void test_exec(void **state)
 }
 
 /* Simulates one second of chunks at interval `every`. Returns the number of batches. */
-static int second_of_pieces(struct pace *p, usec_t *now, usec_t every)
+static int simulate_second(struct read_batch *p, usec_t *now, usec_t every)
 {
 	usec_t end = *now + USEC_PER_SEC, round = USEC_NEVER;
 	int rounds = 0;
 
 	for (; *now < end; *now += every) {
 		if (*now >= round) {
-			pace_round_over(p, *now);
+			read_batch_end_interval(p, *now);
 			rounds++;
-			round = p->gathers ? *now + PACE_WAIT : USEC_NEVER;
+			round = p->batching ? *now + READ_BATCH_INTERVAL : USEC_NEVER;
 		}
-		pace_count(p, *now);
-		if (p->gathers && round == USEC_NEVER)
-			round = *now + PACE_WAIT;
+		read_batch_count(p, *now);
+		if (p->batching && round == USEC_NEVER)
+			round = *now + READ_BATCH_INTERVAL;
 	}
 	return rounds;
 }
 
-static void test_pace(void **state)
+static void test_batching(void **state)
 {
-	struct pace p = {0};
+	struct read_batch p = {0};
 	usec_t now = 1;
 
 	(void)state;
-	assert_int_equal(second_of_pieces(&p, &now, 11 * USEC_PER_MSEC), 0);
-	assert_int_equal(second_of_pieces(&p, &now, 11 * USEC_PER_MSEC), 0);
-	assert_in_range(second_of_pieces(&p, &now, 2 * USEC_PER_MSEC), 14, 16);
-	assert_true(p.gathers);
-	assert_in_range(second_of_pieces(&p, &now, 2 * USEC_PER_MSEC), 19, 20);
+	assert_int_equal(simulate_second(&p, &now, 11 * USEC_PER_MSEC), 0);
+	assert_int_equal(simulate_second(&p, &now, 11 * USEC_PER_MSEC), 0);
+	assert_in_range(simulate_second(&p, &now, 2 * USEC_PER_MSEC), 14, 16);
+	assert_true(p.batching);
+	assert_in_range(simulate_second(&p, &now, 2 * USEC_PER_MSEC), 19, 20);
 	/* Batching stops when the rate drops. */
-	assert_in_range(second_of_pieces(&p, &now, 20 * USEC_PER_MSEC), 1, 2);
-	assert_false(p.gathers);
+	assert_in_range(simulate_second(&p, &now, 20 * USEC_PER_MSEC), 1, 2);
+	assert_false(p.batching);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pace),         cmocka_unit_test(test_exec),
-		cmocka_unit_test(test_lines),        cmocka_unit_test(test_line_too_long),
-		cmocka_unit_test(test_line_refused), cmocka_unit_test(test_pages),
-		cmocka_unit_test(test_pages_marked), cmocka_unit_test(test_pages_refused),
+		cmocka_unit_test(test_batching),        cmocka_unit_test(test_exec),
+		cmocka_unit_test(test_lines),           cmocka_unit_test(test_line_too_long),
+		cmocka_unit_test(test_callback_aborts), cmocka_unit_test(test_pages),
+		cmocka_unit_test(test_page_prefilter),  cmocka_unit_test(test_malformed_pages),
 		cmocka_unit_test(test_page_bounds),
 	};
 

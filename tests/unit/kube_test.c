@@ -74,7 +74,7 @@ static void test_keys(void **state)
 	free(bare);
 }
 
-static void test_fields_of_any_shape(void **state)
+static void test_accessors_tolerate_wrong_types(void **state)
 {
 	static const char text[] =
 		"{\"metadata\":{\"name\":\"n\",\"uid\":7},\"list\":[],\"s\":\"x\"}";
@@ -159,7 +159,7 @@ static void test_failures(void **state)
 	}
 }
 
-static void test_long_message_is_cut(void **state)
+static void test_long_message_is_truncated(void **state)
 {
 	char text[KUBE_STATUS_TEXT_MAX + 10];
 	struct kube_failure f = {.verb = "get", .status = 500, .text = text};
@@ -182,10 +182,10 @@ int main(void)
 		cmocka_unit_test(test_paths),
 		cmocka_unit_test(test_queries),
 		cmocka_unit_test(test_keys),
-		cmocka_unit_test(test_fields_of_any_shape),
+		cmocka_unit_test(test_accessors_tolerate_wrong_types),
 		cmocka_unit_test(test_json_text),
 		cmocka_unit_test(test_failures),
-		cmocka_unit_test(test_long_message_is_cut),
+		cmocka_unit_test(test_long_message_is_truncated),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

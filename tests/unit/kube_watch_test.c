@@ -18,7 +18,7 @@
 #define SEC USEC_PER_SEC
 
 /* The state machine and a text trace of its callbacks. */
-struct bench {
+struct fixture {
 	struct kube_watch *w;
 	struct buf log; /* "+key " "~key " "-key " "synced " "[state] " "!problem " */
 	usec_t now;
@@ -52,7 +52,7 @@ static void *decode(struct json_object *object, struct err *err)
 
 static void on_change(void *user, const char *key, void *before, void *after)
 {
-	struct bench *b = user;
+	struct fixture *b = user;
 
 	assert_ptr_equal(kube_store_find(kube_watch_store(b->w), key), after);
 	buf_printf(&b->log, "%s%s ", !before ? "+" : after ? "~" : "-", key);
@@ -60,23 +60,24 @@ static void on_change(void *user, const char *key, void *before, void *after)
 
 static void on_synced(void *user)
 {
-	buf_add_str(&((struct bench *)user)->log, "synced ");
+	buf_add_str(&((struct fixture *)user)->log, "synced ");
 }
 
 static void on_state(void *user, const char *error)
 {
-	buf_printf(&((struct bench *)user)->log, "[%s] ", error ? error : "ok");
+	buf_printf(&((struct fixture *)user)->log, "[%s] ", error ? error : "ok");
 }
 
-static void on_problem(void *user, enum kube_watch_level level, const char *key, const char *what)
+static void on_problem(void *user, enum kube_watch_level level, const char *key,
+		       const char *message)
 {
-	((struct bench *)user)->n_problems++;
-	if (key[0] || strstr(what, "object") || strstr(what, "type"))
-		buf_printf(&((struct bench *)user)->log, "!%s: %s ", key, what);
+	((struct fixture *)user)->n_problems++;
+	if (key[0] || strstr(message, "object") || strstr(message, "type"))
+		buf_printf(&((struct fixture *)user)->log, "!%s: %s ", key, message);
 	assert_true(level <= KUBE_WATCH_WARN);
 }
 
-static void bench_init(struct bench *b, const struct kube_source *sources, size_t n)
+static void fixture_init(struct fixture *b, const struct kube_source *sources, size_t n)
 {
 	struct kube_informer_spec spec = {
 		.n_sources = n,
@@ -86,21 +87,21 @@ static void bench_init(struct bench *b, const struct kube_source *sources, size_
 		.on_state = on_state,
 		.user = b,
 	};
-	struct kube_watch_hooks hooks = {.random = &middle, .on_problem = on_problem, .user = b};
+	struct kube_watch_hooks hooks = {.random = &middle, .on_log = on_problem, .user = b};
 
-	*b = (struct bench){.now = 100 * SEC};
+	*b = (struct fixture){.now = 100 * SEC};
 	memcpy(spec.sources, sources, n * sizeof(*sources));
 	b->w = kube_watch_new(&spec, &hooks);
 }
 
-static void bench_fini(struct bench *b)
+static void fixture_fini(struct fixture *b)
 {
 	kube_watch_free(b->w);
 	buf_fini(&b->log);
 }
 
 /* Advances the clock to the next deadline. */
-static void wait(struct bench *b)
+static void advance(struct fixture *b)
 {
 	usec_t due = kube_watch_deadline(b->w);
 
@@ -110,33 +111,33 @@ static void wait(struct bench *b)
 }
 
 /* Asserts that the path of the next request contains `part`. */
-static void assert_request(struct bench *b, const char *part)
+static void assert_request(struct fixture *b, const char *part)
 {
 	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_START);
 	if (!strstr(b->path, part))
 		fail_msg("%s is not in %s", part, b->path);
-	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_NOTHING);
+	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_NONE);
 }
 
-static bool body(struct bench *b, const char *text)
+static bool feed_body(struct fixture *b, const char *text)
 {
 	return kube_watch_recv_body(b->w, b->now, text, strlen(text));
 }
 
-static void answer(struct bench *b, int status, const char *text)
+static void respond(struct fixture *b, int status, const char *text)
 {
 	kube_watch_recv_head(b->w, b->now, status, 0);
-	body(b, text);
+	feed_body(b, text);
 	kube_watch_recv_end(b->w, b->now, NULL);
 }
 
-static void assert_log(struct bench *b, const char *want)
+static void assert_log(struct fixture *b, const char *want)
 {
 	assert_string_equal(buf_str(&b->log), want);
 	buf_clear(&b->log);
 }
 
-static usec_t delay(const struct bench *b)
+static usec_t delay(const struct fixture *b)
 {
 	assert_int_equal(kube_watch_state(b->w), KUBE_WATCH_WAIT);
 	return kube_watch_deadline(b->w) - b->now;
@@ -151,12 +152,12 @@ static const struct kube_source services[] = {{&kube_services, decode}};
 #define EVENT(type, object) "{\"type\":\"" type "\",\"object\":" object "}\n"
 
 /* Lists a and b at resourceVersion 10 and starts the watch. */
-static void bench_start(struct bench *b)
+static void fixture_start(struct fixture *b)
 {
-	bench_init(b, services, 1);
-	wait(b);
+	fixture_init(b, services, 1);
+	advance(b);
 	assert_request(b, "/api/v1/services?limit=500");
-	answer(b, 200, LIST("10", OBJ("a", "3", "x") "," OBJ("b", "4", "x")));
+	respond(b, 200, LIST("10", OBJ("a", "3", "x") "," OBJ("b", "4", "x")));
 	assert_log(b, "+d/a +d/b synced ");
 	assert_request(b,
 		       "watch=true&allowWatchBookmarks=true&resourceVersion=10&timeoutSeconds=360");
@@ -165,135 +166,138 @@ static void bench_start(struct bench *b)
 
 static void test_events(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
-	body(&b, EVENT("ADDED", OBJ("c", "11", "x")) EVENT("MODIFIED", OBJ("a", "12", "y")));
-	body(&b, EVENT("DELETED", OBJ("b", "13", "x")) EVENT("BOOKMARK", "{" META("", "20") "}"));
+	fixture_start(&b);
+	feed_body(&b, EVENT("ADDED", OBJ("c", "11", "x")) EVENT("MODIFIED", OBJ("a", "12", "y")));
+	feed_body(&b,
+		  EVENT("DELETED", OBJ("b", "13", "x")) EVENT("BOOKMARK", "{" META("", "20") "}"));
 	assert_log(&b, "+d/c ~d/a -d/b ");
-	body(&b, EVENT("DELETED", OBJ("unknown", "21", "x")) EVENT("ADDED", OBJ("c", "11", "x")));
+	feed_body(&b,
+		  EVENT("DELETED", OBJ("unknown", "21", "x")) EVENT("ADDED", OBJ("c", "11", "x")));
 	assert_log(&b, "");
 	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "y");
 	assert_null(kube_watch_error(b.w));
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_objects_that_cannot_be_used(void **state)
+static void test_undecodable_objects(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
-	body(&b, EVENT("MODIFIED", OBJ("a", "11", "bad")));
+	fixture_start(&b);
+	feed_body(&b, EVENT("MODIFIED", OBJ("a", "11", "bad")));
 	assert_log(&b, "!d/a: spec.v: bad ");
-	body(&b, EVENT("MODIFIED", OBJ("b", "12", "skip")) EVENT("MODIFIED", OBJ("b", "13", "x")));
+	feed_body(&b,
+		  EVENT("MODIFIED", OBJ("b", "12", "skip")) EVENT("MODIFIED", OBJ("b", "13", "x")));
 	assert_log(&b, "-d/b +d/b ");
-	body(&b, EVENT("ADDED", "{\"metadata\":{\"namespace\":\"d\"}}") EVENT("ODD", "{}"));
+	feed_body(&b, EVENT("ADDED", "{\"metadata\":{\"namespace\":\"d\"}}") EVENT("ODD", "{}"));
 	assert_log(&b, "!: the object's metadata.name is missing or not a string !: watch event "
 		       "has unknown "
 		       "type \"ODD\" ");
-	assert_true(body(&b, EVENT("ADDED", OBJ("a/b", "14", "x"))));
+	assert_true(feed_body(&b, EVENT("ADDED", OBJ("a/b", "14", "x"))));
 	assert_log(&b, "!a/b: the object's metadata.name or metadata.namespace contains a slash ");
 	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/a"), "x");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 static void test_pages_and_expired_token(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, services, 1);
-	wait(&b);
+	fixture_init(&b, services, 1);
+	advance(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 200,
-	       "{\"metadata\":{\"resourceVersion\":\"5\",\"continue\":\"t/1\"},\"items\":[" OBJ(
-		       "a", "1", "x") "]}");
+	respond(&b, 200,
+		"{\"metadata\":{\"resourceVersion\":\"5\",\"continue\":\"t/1\"},\"items\":[" OBJ(
+			"a", "1", "x") "]}");
 	assert_request(&b, "limit=500&continue=t%2F1");
-	answer(&b, 410, "{\"message\":\"expired\"}");
+	respond(&b, 410, "{\"message\":\"expired\"}");
 	assert_log(&b, "+d/a [list services: 410 Gone: expired] ");
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	assert_null(strstr(b.path, "continue"));
-	answer(&b, 200, LIST("9", OBJ("b", "2", "x")));
+	respond(&b, 200, LIST("9", OBJ("b", "2", "x")));
 	assert_log(&b, "+d/b [ok] -d/a synced ");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void restore(struct bench *b, const char *key, const char *version)
+static void restore(struct fixture *b, const char *key, const char *version)
 {
 	kube_watch_restore(b->w, key, xstrdup("old"), kube_store_version("", version));
 }
 
 /* Listed objects replace those restored from a snapshot before or during the first list. */
-static void test_restored_objects_give_way(void **state)
+static void test_list_replaces_restored_objects(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, services, 1);
+	fixture_init(&b, services, 1);
 	restore(&b, "d/same", "1");
 	restore(&b, "d/changed", "2");
 	assert_log(&b, "+d/same +d/changed ");
 	assert_false(kube_watch_is_synced(b.w));
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 200,
-	       "{\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"t\"},\"items\":[" OBJ(
-		       "same", "1", "x") "," OBJ("first", "3", "new") "]}");
+	respond(&b, 200,
+		"{\"metadata\":{\"resourceVersion\":\"9\",\"continue\":\"t\"},\"items\":[" OBJ(
+			"same", "1", "x") "," OBJ("first", "3", "new") "]}");
 	assert_log(&b, "+d/first ");
 	restore(&b, "d/first", "2");
 	restore(&b, "d/gone", "2");
 	assert_log(&b, "+d/gone ");
 	assert_string_equal(kube_store_find(kube_watch_store(b.w), "d/first"), "new");
 	assert_request(&b, "continue=t");
-	answer(&b, 200, LIST("9", OBJ("changed", "8", "new")));
+	respond(&b, 200, LIST("9", OBJ("changed", "8", "new")));
 	assert_log(&b, "~d/changed -d/gone synced ");
 	restore(&b, "d/gone", "2");
 	assert_log(&b, "");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_relist_keeps_what_is_known(void **state)
+static void test_relist_preserves_cache(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
-	assert_false(body(
+	fixture_start(&b);
+	assert_false(feed_body(
 		&b, EVENT("ERROR", "{\"code\":410,\"reason\":\"Expired\",\"message\":\"old\"}")));
 	kube_watch_recv_end(b.w, b.now, "the response handler aborted the request");
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
-	answer(&b, 500, "");
+	respond(&b, 500, "");
 	assert_int_equal(kube_store_count(kube_watch_store(b.w)), 2);
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	assert_log(&b, "[list services: 500 Internal Error] ");
-	answer(&b, 200,
-	       LIST("30", OBJ("a", "3", "x") "," OBJ("b", "29", "bad") "," OBJ("n", "28", "x")));
+	respond(&b, 200,
+		LIST("30", OBJ("a", "3", "x") "," OBJ("b", "29", "bad") "," OBJ("n", "28", "x")));
 	assert_log(&b, "!d/b: spec.v: bad +d/n [ok] ");
 	assert_true(kube_watch_is_synced(b.w));
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 static void test_error_event_that_is_not_410_resumes(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
-	assert_false(
-		body(&b, EVENT("ADDED", OBJ("c", "11", "x")) EVENT("ERROR", "{\"code\":500}")));
+	fixture_start(&b);
+	assert_false(feed_body(&b, EVENT("ADDED", OBJ("c", "11", "x"))
+					   EVENT("ERROR", "{\"code\":500}")));
 	kube_watch_recv_end(b.w, b.now, "the response handler aborted the request");
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "resourceVersion=11");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_how_a_watch_ends(void **state)
+static void test_resume_or_relist(void **state)
 {
 	static const struct {
 		int status;
@@ -309,154 +313,154 @@ static void test_how_a_watch_ends(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct bench b;
+		struct fixture b;
 
-		bench_start(&b);
+		fixture_start(&b);
 		kube_watch_recv_end(b.w, b.now, "cut");
-		wait(&b);
+		advance(&b);
 		assert_request(&b, "resourceVersion=10");
 		if (cases[i].status)
 			kube_watch_recv_head(b.w, b.now, cases[i].status, 0);
 		kube_watch_recv_end(b.w, b.now, cases[i].error);
 		assert_int_equal(kube_watch_state(b.w), KUBE_WATCH_WAIT);
-		wait(&b);
+		advance(&b);
 		assert_request(&b, cases[i].next);
-		bench_fini(&b);
+		fixture_fini(&b);
 	}
 }
 
-static void test_planned_end_resumes_at_once(void **state)
+static void test_server_timeout_resumes_immediately(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
+	fixture_start(&b);
 	b.now += 300 * SEC;
 	kube_watch_recv_end(b.w, b.now, NULL);
 	assert_request(&b, "resourceVersion=10");
 	assert_log(&b, "");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 static void test_backoff(void **state)
 {
 	static const usec_t want[] = {100, 200, 400, 800, 1600, 3200, 6400, 12800, 15000, 15000};
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, services, 1);
+	fixture_init(&b, services, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(want); i++) {
-		wait(&b);
+		advance(&b);
 		assert_request(&b, "limit=500");
 		kube_watch_recv_end(b.w, b.now, "no route");
 		assert_int_equal(delay(&b) / USEC_PER_MSEC, want[i]);
 	}
 	assert_log(&b, "[list services: no route] ");
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 200, LIST("1", ""));
+	respond(&b, 200, LIST("1", ""));
 	assert_log(&b, "[ok] synced ");
 	/* A watch event resets the backoff. A successful list does not. */
 	assert_request(&b, "watch=true");
 	kube_watch_recv_head(b.w, b.now, 200, 0);
-	body(&b, EVENT("ADDED", OBJ("a", "2", "x")));
+	feed_body(&b, EVENT("ADDED", OBJ("a", "2", "x")));
 	kube_watch_recv_end(b.w, b.now, "cut");
 	assert_int_equal(delay(&b) / USEC_PER_MSEC, 100);
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_cut_streams_wait_a_second_at_most(void **state)
+static void test_disconnect_backoff_is_capped(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
+	fixture_start(&b);
 	for (int i = 0; i < 12; i++) {
 		kube_watch_recv_end(b.w, b.now, "cut");
-		assert_true(delay(&b) <= KUBE_BACKOFF_CUT_MAX);
-		wait(&b);
+		assert_true(delay(&b) <= KUBE_RECONNECT_BACKOFF_MAX);
+		advance(&b);
 		assert_request(&b, "resourceVersion=10");
 		kube_watch_recv_head(b.w, b.now, 200, 0);
 	}
 	/* A long-lived watch resets the backoff. */
-	b.now += KUBE_WATCH_SETTLED;
+	b.now += KUBE_WATCH_STABLE_TIME;
 	kube_watch_recv_end(b.w, b.now, "cut");
 	assert_int_equal(delay(&b) / USEC_PER_MSEC, 100);
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 static void test_retry_after(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, services, 1);
-	wait(&b);
+	fixture_init(&b, services, 1);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	kube_watch_recv_head(b.w, b.now, 429, 7 * SEC);
 	kube_watch_recv_end(b.w, b.now, NULL);
 	assert_true(delay(&b) >= 7 * SEC && delay(&b) < 8 * SEC);
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	kube_watch_recv_head(b.w, b.now, 503, 86400 * SEC);
 	kube_watch_recv_end(b.w, b.now, NULL);
 	assert_true(delay(&b) < KUBE_RETRY_AFTER_MAX + SEC);
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 /* Waits until the idle watch is probed with a second, short watch request. */
-static void assert_question(struct bench *b)
+static void assert_probe(struct fixture *b)
 {
-	wait(b);
-	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_ASK);
+	advance(b);
+	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_PROBE);
 	assert_string_equal(strchr(b->path, '?'),
 			    "?watch=true&resourceVersion=10&timeoutSeconds=1");
-	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_NOTHING);
+	assert_int_equal(kube_watch_output(b->w, b->now, &b->path), KUBE_WATCH_NONE);
 	assert_int_equal(kube_watch_state(b->w), KUBE_WATCH_STREAM);
 }
 
-static void answer_question(struct bench *b, int status, const char *text, const char *error)
+static void respond_to_probe(struct fixture *b, int status, const char *text, const char *error)
 {
-	struct kube_answer a = {status, error, text, strlen(text)};
+	struct kube_probe_response a = {status, error, text, strlen(text)};
 
 	b->now += SEC;
-	kube_watch_recv_asked(b->w, b->now, &a);
+	kube_watch_recv_probe(b->w, b->now, &a);
 }
 
 /* A day without events or bookmarks causes neither a warning nor a reconnect. */
-static void test_quiet_is_not_broken(void **state)
+static void test_idle_watch_stays_open(void **state)
 {
 	static const struct {
 		int status;
-		const char *body;
-	} answers[] = {
+		const char *feed_body;
+	} responses[] = {
 		{200, ""},
 		{200, EVENT("ERROR", "{\"code\":500}")},
 		{429, ""},
 	};
-	struct bench b;
-	usec_t began;
+	struct fixture b;
+	usec_t start_time;
 
 	(void)state;
-	bench_start(&b);
-	began = b.now;
-	for (size_t i = 0; b.now < began + 86400 * SEC; i++) {
-		assert_question(&b);
-		answer_question(&b, answers[i % 3].status, answers[i % 3].body, NULL);
-		assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NOTHING);
+	fixture_start(&b);
+	start_time = b.now;
+	for (size_t i = 0; b.now < start_time + 86400 * SEC; i++) {
+		assert_probe(&b);
+		respond_to_probe(&b, responses[i % 3].status, responses[i % 3].feed_body, NULL);
+		assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NONE);
 	}
 	assert_int_equal(b.n_problems, 0);
-	body(&b, EVENT("ADDED", OBJ("c", "11", "x")));
+	feed_body(&b, EVENT("ADDED", OBJ("c", "11", "x")));
 	assert_log(&b, "+d/c ");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_watch_that_brings_nothing(void **state)
+static void test_stalled_watch_reconnects(void **state)
 {
 	static const struct {
 		int status;
-		const char *body, *error;
-	} answers[] = {
+		const char *feed_body, *error;
+	} responses[] = {
 		{200, EVENT("ADDED", OBJ("c", "11", "x")),
 		 NULL}, /* an event that the watch missed */
 		{200, "", "Operation timed out"},
@@ -464,197 +468,198 @@ static void test_watch_that_brings_nothing(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-		struct bench b;
+	for (size_t i = 0; i < ARRAY_SIZE(responses); i++) {
+		struct fixture b;
 
-		bench_start(&b);
-		assert_question(&b);
-		answer_question(&b, answers[i].status, answers[i].body, answers[i].error);
+		fixture_start(&b);
+		assert_probe(&b);
+		respond_to_probe(&b, responses[i].status, responses[i].feed_body,
+				 responses[i].error);
 		assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-		assert_true(delay(&b) <= KUBE_BACKOFF_CUT_MAX);
-		wait(&b);
+		assert_true(delay(&b) <= KUBE_RECONNECT_BACKOFF_MAX);
+		advance(&b);
 		assert_request(&b, "resourceVersion=10");
-		bench_fini(&b);
+		fixture_fini(&b);
 	}
 }
 
 /* If the resourceVersion expires while idle, the client relists without a warning. */
-static void test_quiet_for_too_long(void **state)
+static void test_idle_watch_expires(void **state)
 {
 	static const struct {
 		int status;
-		const char *body;
-	} answers[] = {
+		const char *feed_body;
+	} responses[] = {
 		{200, EVENT("ERROR", "{\"code\":410}")},
 		{410, "{\"code\":410}"},
 	};
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
-		struct bench b;
+	for (size_t i = 0; i < ARRAY_SIZE(responses); i++) {
+		struct fixture b;
 
-		bench_start(&b);
-		assert_question(&b);
-		answer_question(&b, answers[i].status, answers[i].body, NULL);
+		fixture_start(&b);
+		assert_probe(&b);
+		respond_to_probe(&b, responses[i].status, responses[i].feed_body, NULL);
 		assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
 		assert_request(&b, "limit=500");
 		assert_int_equal(b.n_problems, 0);
-		bench_fini(&b);
+		fixture_fini(&b);
 	}
 }
 
 /* The writer requests a probe when the watch fails to deliver one of its writes. */
-static void test_asked_before_it_is_quiet(void **state)
+static void test_probe_on_demand(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
+	fixture_start(&b);
 	for (int i = 0; i < 2; i++) {
-		kube_watch_ask(b.w, b.now);
+		kube_watch_probe(b.w, b.now);
 		assert_int_equal(kube_watch_output(b.w, b.now, &b.path),
-				 i == 0 ? KUBE_WATCH_ASK : KUBE_WATCH_NOTHING);
+				 i == 0 ? KUBE_WATCH_PROBE : KUBE_WATCH_NONE);
 	}
-	answer_question(&b, 200, EVENT("DELETED", OBJ("a", "12", "x")), NULL);
+	respond_to_probe(&b, 200, EVENT("DELETED", OBJ("a", "12", "x")), NULL);
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-	kube_watch_ask(b.w, b.now); /* ignored while reconnecting */
-	wait(&b);
+	kube_watch_probe(b.w, b.now); /* ignored while reconnecting */
+	advance(&b);
 	assert_request(&b, "resourceVersion=10");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_answer_that_comes_too_late(void **state)
+static void test_late_probe_response(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_start(&b);
-	assert_question(&b);
-	body(&b, EVENT("ADDED", OBJ("c", "11", "x")));
-	answer_question(&b, 200, EVENT("ADDED", OBJ("c", "11", "x")), NULL);
-	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NOTHING);
+	fixture_start(&b);
+	assert_probe(&b);
+	feed_body(&b, EVENT("ADDED", OBJ("c", "11", "x")));
+	respond_to_probe(&b, 200, EVENT("ADDED", OBJ("c", "11", "x")), NULL);
+	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NONE);
 	kube_watch_recv_end(b.w, b.now, "cut");
-	answer_question(&b, 0, "", "refused");
+	respond_to_probe(&b, 0, "", "refused");
 	assert_int_equal(kube_watch_state(b.w), KUBE_WATCH_WAIT);
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 /* The backoff is shortened when another informer reaches the server. */
-static void test_hurry(void **state)
+static void test_backoff_is_shortened(void **state)
 {
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, services, 1);
+	fixture_init(&b, services, 1);
 	kube_watch_set_backoff_max(b.w, 60 * SEC);
 	for (int i = 0; i < 12; i++) {
-		wait(&b);
+		advance(&b);
 		assert_request(&b, "limit=500");
 		kube_watch_recv_end(b.w, b.now, "no route");
 	}
 	assert_true(delay(&b) == 60 * SEC);
-	kube_watch_hurry(b.w, b.now + SEC);
+	kube_watch_expedite(b.w, b.now + SEC);
 	assert_true(delay(&b) == SEC);
-	kube_watch_hurry(b.w, b.now + 2 * SEC);
-	wait(&b);
+	kube_watch_expedite(b.w, b.now + 2 * SEC);
+	advance(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 500, ""); /* The server is still starting. */
+	respond(&b, 500, ""); /* The server is still starting. */
 	assert_int_equal(delay(&b) / USEC_PER_MSEC, 100);
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "limit=500");
 	kube_watch_recv_head(b.w, b.now, 429, 7 * SEC);
 	kube_watch_recv_end(b.w, b.now, NULL);
-	kube_watch_hurry(b.w, b.now);
+	kube_watch_expedite(b.w, b.now);
 	assert_true(delay(&b) >= 7 * SEC); /* Retry-After still applies. */
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_silence(void **state)
+static void test_unresponsive_server(void **state)
 {
-	struct bench b;
-	usec_t began;
+	struct fixture b;
+	usec_t start_time;
 
 	(void)state;
-	bench_start(&b);
-	began = b.now;
+	fixture_start(&b);
+	start_time = b.now;
 	b.now += 50 * SEC;
-	body(&b, "\n");
-	assert_true(kube_watch_deadline(b.w) == b.now + KUBE_WATCH_QUIET);
-	assert_question(&b);
-	assert_true(b.now == began + 50 * SEC + KUBE_WATCH_QUIET);
-	wait(&b); /* the server has stalled */
-	assert_true(b.now - began - 50 * SEC < 120 * SEC);
+	feed_body(&b, "\n");
+	assert_true(kube_watch_deadline(b.w) == b.now + KUBE_WATCH_IDLE_TIME);
+	assert_probe(&b);
+	assert_true(b.now == start_time + 50 * SEC + KUBE_WATCH_IDLE_TIME);
+	advance(&b); /* the server has stalled */
+	assert_true(b.now - start_time - 50 * SEC < 120 * SEC);
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
-	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NOTHING);
-	wait(&b);
+	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_NONE);
+	advance(&b);
 	assert_request(&b, "resourceVersion=10");
-	wait(&b); /* No response headers arrive. */
+	advance(&b); /* No response headers arrive. */
 	assert_int_equal(kube_watch_output(b.w, b.now, &b.path), KUBE_WATCH_STOP);
 	assert_log(&b, "[watch services: no data for 30 s, closing the connection] ");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_sources_in_turn(void **state)
+static void test_api_version_fallback(void **state)
 {
 	static const struct kube_source sources[] = {
 		{&kube_endpointslices, decode},
 		{&kube_endpointslices_v1beta1, decode},
 		{&kube_endpoints, decode},
 	};
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, sources, 3);
-	wait(&b);
+	fixture_init(&b, sources, 3);
+	advance(&b);
 	assert_request(&b, "/apis/discovery.k8s.io/v1/endpointslices?");
-	answer(&b, 404, "404 page not found");
+	respond(&b, 404, "404 page not found");
 	assert_request(&b, "/apis/discovery.k8s.io/v1beta1/endpointslices?");
-	answer(&b, 404, "404 page not found");
+	respond(&b, 404, "404 page not found");
 	assert_request(&b, "/api/v1/endpoints?");
 	assert_int_equal(kube_watch_source(b.w), 2);
-	answer(&b, 404, "404 page not found");
+	respond(&b, 404, "404 page not found");
 	assert_log(&b, "[kind not served: EndpointSlice of discovery.k8s.io/v1, EndpointSlice of "
 		       "discovery.k8s.io/v1beta1, Endpoints of v1] ");
 	assert_true(delay(&b) == KUBE_NOT_SERVED_BASE);
-	wait(&b);
+	advance(&b);
 	assert_request(&b, "/v1/endpointslices?");
-	answer(&b, 404, "");
+	respond(&b, 404, "");
 	assert_request(&b, "/v1beta1/endpointslices?");
-	answer(&b, 200, LIST("5", OBJ("a", "1", "x")));
+	respond(&b, 200, LIST("5", OBJ("a", "1", "x")));
 	assert_log(&b, "+d/a [ok] synced ");
 	assert_request(&b, "/v1beta1/endpointslices?watch=true");
 	assert_true(kube_watch_is_synced(b.w));
 	/* After an upgrade, the next list uses the preferred API and keeps the cached objects. */
-	answer(&b, 404, "");
-	wait(&b);
+	respond(&b, 404, "");
+	advance(&b);
 	buf_clear(&b.log);
 	assert_request(&b, "/v1/endpointslices?limit");
-	answer(&b, 200, LIST("6", OBJ("a", "1", "x")));
+	respond(&b, 200, LIST("6", OBJ("a", "1", "x")));
 	assert_log(&b, "[ok] ");
 	assert_int_equal(kube_watch_source(b.w), 0);
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
-static void test_kind_that_comes_later(void **state)
+static void test_kind_installed_later(void **state)
 {
-	struct bench b;
-	usec_t began;
+	struct fixture b;
+	usec_t start_time;
 
 	(void)state;
-	bench_init(&b, services, 1);
-	began = b.now;
+	fixture_init(&b, services, 1);
+	start_time = b.now;
 	for (int i = 0; i < 8; i++) {
-		wait(&b);
+		advance(&b);
 		assert_request(&b, "limit=500");
-		answer(&b, 404, "");
+		respond(&b, 404, "");
 		assert_true(delay(&b) <= KUBE_NOT_SERVED_MAX);
 	}
-	assert_true(b.now - began == (1 + 2 + 4 + 8 + 16 + 30 + 30) * SEC);
-	wait(&b);
+	assert_true(b.now - start_time == (1 + 2 + 4 + 8 + 16 + 30 + 30) * SEC);
+	advance(&b);
 	assert_request(&b, "limit=500");
-	answer(&b, 200, LIST("5", ""));
+	respond(&b, 200, LIST("5", ""));
 	assert_log(&b, "[kind not served: Service of v1] [ok] synced ");
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 static void test_selectors_and_namespace(void **state)
@@ -665,7 +670,7 @@ static void test_selectors_and_namespace(void **state)
 		.ns = "metallb-system",
 		.label_selector = "app=metallb,component=speaker",
 		.field_selector = "spec.nodeName=n1",
-		.page = 5000,
+		.page_size = 5000,
 		.free_value = free,
 		.on_change = on_change,
 	};
@@ -686,25 +691,25 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_events),
-		cmocka_unit_test(test_objects_that_cannot_be_used),
+		cmocka_unit_test(test_undecodable_objects),
 		cmocka_unit_test(test_pages_and_expired_token),
-		cmocka_unit_test(test_relist_keeps_what_is_known),
+		cmocka_unit_test(test_relist_preserves_cache),
 		cmocka_unit_test(test_error_event_that_is_not_410_resumes),
-		cmocka_unit_test(test_how_a_watch_ends),
-		cmocka_unit_test(test_planned_end_resumes_at_once),
+		cmocka_unit_test(test_resume_or_relist),
+		cmocka_unit_test(test_server_timeout_resumes_immediately),
 		cmocka_unit_test(test_backoff),
-		cmocka_unit_test(test_cut_streams_wait_a_second_at_most),
+		cmocka_unit_test(test_disconnect_backoff_is_capped),
 		cmocka_unit_test(test_retry_after),
-		cmocka_unit_test(test_restored_objects_give_way),
-		cmocka_unit_test(test_quiet_is_not_broken),
-		cmocka_unit_test(test_watch_that_brings_nothing),
-		cmocka_unit_test(test_quiet_for_too_long),
-		cmocka_unit_test(test_asked_before_it_is_quiet),
-		cmocka_unit_test(test_answer_that_comes_too_late),
-		cmocka_unit_test(test_hurry),
-		cmocka_unit_test(test_silence),
-		cmocka_unit_test(test_sources_in_turn),
-		cmocka_unit_test(test_kind_that_comes_later),
+		cmocka_unit_test(test_list_replaces_restored_objects),
+		cmocka_unit_test(test_idle_watch_stays_open),
+		cmocka_unit_test(test_stalled_watch_reconnects),
+		cmocka_unit_test(test_idle_watch_expires),
+		cmocka_unit_test(test_probe_on_demand),
+		cmocka_unit_test(test_late_probe_response),
+		cmocka_unit_test(test_backoff_is_shortened),
+		cmocka_unit_test(test_unresponsive_server),
+		cmocka_unit_test(test_api_version_fallback),
+		cmocka_unit_test(test_kind_installed_later),
 		cmocka_unit_test(test_selectors_and_namespace),
 	};
 

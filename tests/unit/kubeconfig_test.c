@@ -113,7 +113,7 @@ static void test_merge_first_wins(void **state)
 	"current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\n"              \
 	"clusters: [{name: c, cluster: {" cluster "}}]\nusers: [{name: u, user: {" user "}}]\n"
 
-static void test_refusals(void **state)
+static void test_errors(void **state)
 {
 	static const struct {
 		const char *text, *reason;
@@ -203,7 +203,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_contexts),
 		cmocka_unit_test(test_merge_first_wins),
-		cmocka_unit_test(test_refusals),
+		cmocka_unit_test(test_errors),
 		cmocka_unit_test(test_impersonation),
 	};
 

@@ -27,21 +27,21 @@ static const struct random_source source = {random_fill, &random_state};
 /* A simulated host and the IPs for which it replies. */
 struct host {
 	struct mac mac;
-	const char *has[3];
-	bool all;      /* proxies every IP */
-	bool all_near; /* proxies 192.0.2.0/24 and 2001:db8:1::/64 */
-	unsigned deaf; /* number of initial requests to ignore */
+	const char *ips[3];
+	bool all;           /* proxies every IP */
+	bool all_in_subnet; /* proxies 192.0.2.0/24 and 2001:db8:1::/64 */
+	unsigned n_ignored; /* number of initial requests to ignore */
 };
 
-struct wire {
+struct segment {
 	struct responder *r;
 	struct host *hosts;
 	size_t n_hosts;
-	unsigned questions;
+	unsigned requests;
 	usec_t first, last;
 };
 
-static bool is_near(const struct ip *ip)
+static bool is_in_subnet(const struct ip *ip)
 {
 	static const uint8_t v4[] = {192, 0, 2}, v6[] = {0x20, 0x01, 0x0d, 0xb8, 0, 1, 0, 0};
 
@@ -49,23 +49,24 @@ static bool is_near(const struct ip *ip)
 				   : memcmp(ip->b, v6, sizeof(v6)) == 0;
 }
 
-static bool host_has(struct host *h, const struct ip *ip)
+static bool host_replies_for(struct host *h, const struct ip *ip)
 {
-	bool has = h->all || (h->all_near && is_near(ip));
+	bool replies = h->all || (h->all_in_subnet && is_in_subnet(ip));
 
-	for (size_t i = 0; i < ARRAY_SIZE(h->has) && h->has[i]; i++) {
-		struct ip own = ip_of(h->has[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(h->ips) && h->ips[i]; i++) {
+		struct ip own = ip_of(h->ips[i]);
 
-		has |= ip_eq(&own, ip);
+		replies |= ip_eq(&own, ip);
 	}
-	if (has && h->deaf > 0) {
-		h->deaf--;
+	if (replies && h->n_ignored > 0) {
+		h->n_ignored--;
 		return false;
 	}
-	return has;
+	return replies;
 }
 
-static void arp_answer(struct wire *w, const struct arp_packet *q, const struct host *h, usec_t now)
+static void send_arp_reply(struct segment *w, const struct arp_packet *q, const struct host *h,
+			   usec_t now)
 {
 	struct arp_packet a = {
 		.eth_dst = q->sender_mac,
@@ -81,10 +82,11 @@ static void arp_answer(struct wire *w, const struct arp_packet *q, const struct 
 
 	arp_encode(&a, frame);
 	assert_int_not_equal(responder_recv_arp(w->r, 1, frame, sizeof(frame), now, &reply),
-			     RESPONDER_ANSWER);
+			     RESPONDER_REPLY);
 }
 
-static void ndp_answer(struct wire *w, const struct ndp_packet *q, const struct host *h, usec_t now)
+static void send_ndp_reply(struct segment *w, const struct ndp_packet *q, const struct host *h,
+			   usec_t now)
 {
 	struct ip all = ndp_all_nodes();
 	bool probe = ip_is_unspecified(&q->src);
@@ -104,11 +106,11 @@ static void ndp_answer(struct wire *w, const struct ndp_packet *q, const struct 
 	size_t n;
 
 	ndp_encode(&a, frame, &n);
-	assert_int_not_equal(responder_recv_ndp(w->r, 1, frame, n, now, &reply), RESPONDER_ANSWER);
+	assert_int_not_equal(responder_recv_ndp(w->r, 1, frame, n, now, &reply), RESPONDER_REPLY);
 }
 
 /* Delivers an ARP request or neighbor solicitation to all hosts, which reply immediately. */
-static void ask(struct wire *w, const struct l2_frame *f, usec_t now)
+static void deliver(struct segment *w, const struct l2_frame *f, usec_t now)
 {
 	struct arp_packet arp;
 	struct ndp_packet ndp;
@@ -120,30 +122,30 @@ static void ask(struct wire *w, const struct l2_frame *f, usec_t now)
 		assert_true(ip_is_unspecified(&arp.sender_ip));
 		assert_true(mac_is_broadcast(&arp.eth_dst));
 	}
-	w->first = w->questions++ ? w->first : now;
+	w->first = w->requests++ ? w->first : now;
 	w->last = now;
 	for (size_t i = 0; i < w->n_hosts; i++) {
-		if (!host_has(&w->hosts[i], v4 ? &arp.target_ip : &ndp.target))
+		if (!host_replies_for(&w->hosts[i], v4 ? &arp.target_ip : &ndp.target))
 			continue;
 		if (v4)
-			arp_answer(w, &arp, &w->hosts[i], now);
+			send_arp_reply(w, &arp, &w->hosts[i], now);
 		else
-			ndp_answer(w, &ndp, &w->hosts[i], now);
+			send_ndp_reply(w, &ndp, &w->hosts[i], now);
 	}
 }
 
 /* Runs until the probe has a result, for at most one second. */
-static struct responder_probe run(struct wire *w, usec_t start, usec_t *took)
+static struct responder_probe run(struct segment *w, usec_t start, usec_t *elapsed)
 {
 	struct responder_probe result;
 	struct l2_frame f;
 
 	for (usec_t now = start; now <= start + 1000 * MS; now += MS) {
 		while (responder_deadline(w->r) <= now && responder_output(w->r, now, &f))
-			ask(w, &f, now);
+			deliver(w, &f, now);
 		if (responder_probe_next(w->r, &result)) {
 			assert_false(responder_probe_next(w->r, &result));
-			*took = now - start;
+			*elapsed = now - start;
 			return result;
 		}
 	}
@@ -151,7 +153,8 @@ static struct responder_probe run(struct wire *w, usec_t start, usec_t *took)
 	return result;
 }
 
-static struct wire wire_make(struct host *hosts, size_t n, const char *const *nodes, size_t n_nodes)
+static struct segment segment_new(struct host *hosts, size_t n, const char *const *nodes,
+				  size_t n_nodes)
 {
 	struct responder_options opt = {.random = &source};
 	struct responder_link link = {.ifindex = 1,
@@ -160,7 +163,7 @@ static struct wire wire_make(struct host *hosts, size_t n, const char *const *no
 				      .arp = true,
 				      .ndp = true,
 				      .link_local = ip_of("fe80::1")};
-	struct wire w = {.r = responder_new(&opt), .hosts = hosts, .n_hosts = n};
+	struct segment w = {.r = responder_new(&opt), .hosts = hosts, .n_hosts = n};
 	struct ip ips[4];
 
 	for (size_t i = 0; i < n_nodes; i++)
@@ -172,17 +175,17 @@ static struct wire wire_make(struct host *hosts, size_t n, const char *const *no
 
 static const char *const nodes[] = {"192.0.2.2", "2001:db8:1::2"};
 
-static void probe(struct wire *w, const char *ip, usec_t now)
+static void probe(struct segment *w, const char *ip, usec_t now)
 {
-	struct responder_entry where = {.ip = ip_of(ip), .all_interfaces = true};
+	struct responder_entry entry = {.ip = ip_of(ip), .all_interfaces = true};
 
-	responder_probe(w->r, &where, now);
+	responder_probe(w->r, &entry, now);
 }
 
-static void verdicts(void **state)
+static void probe_results(void **state)
 {
 	static const struct {
-		const char *what;
+		const char *name;
 		struct host hosts[2];
 		int taken_by; /* host index, or -1 if the IP is free */
 		usec_t at_most;
@@ -190,7 +193,7 @@ static void verdicts(void **state)
 		{"no host", {{.mac = {{0}}}}, -1, 700 * MS},
 		{"a host", {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}}}, 0, 310 * MS},
 		{"a host that receives only the last probe",
-		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}, .deaf = 2}},
+		 {{{{2, 0, 0, 0, 0, 9}}, {"192.0.2.50", "2001:db8:1::50"}, .n_ignored = 2}},
 		 0,
 		 710 * MS},
 		{"a host with another IP",
@@ -199,7 +202,7 @@ static void verdicts(void **state)
 		 700 * MS},
 		{"a proxy for all IPs", {{{{2, 0, 0, 0, 0, 9}}, .all = true}}, -1, 700 * MS},
 		{"a proxy for the subnet",
-		 {{{{2, 0, 0, 0, 0, 9}}, .all_near = true}},
+		 {{{{2, 0, 0, 0, 0, 9}}, .all_in_subnet = true}},
 		 -1,
 		 700 * MS},
 		{"a host and a proxy",
@@ -218,30 +221,30 @@ static void verdicts(void **state)
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(cases); i++) {
 		const char *ip = addresses[i % 2];
 		struct host hosts[2];
-		usec_t took;
+		usec_t elapsed;
 
 		memcpy(hosts, cases[i / 2].hosts, sizeof(hosts));
-		struct wire w = wire_make(hosts, 2, nodes, ARRAY_SIZE(nodes));
+		struct segment w = segment_new(hosts, 2, nodes, ARRAY_SIZE(nodes));
 		int by = cases[i / 2].taken_by;
 
 		probe(&w, ip, START);
-		struct responder_probe result = run(&w, START, &took);
+		struct responder_probe result = run(&w, START, &elapsed);
 
-		print_message("%s, %s\n", cases[i / 2].what, ip);
-		assert_int_equal(result.taken, by >= 0);
+		print_message("%s, %s\n", cases[i / 2].name, ip);
+		assert_int_equal(result.in_use, by >= 0);
 		if (by >= 0)
 			assert_true(mac_eq(&result.mac, &hosts[by].mac));
-		assert_in_range(took, 0, cases[i / 2].at_most);
+		assert_in_range(elapsed, 0, cases[i / 2].at_most);
 		assert_int_equal(responder_deadline(w.r), USEC_NEVER);
 		responder_free(w.r);
 	}
 }
 
 /* A proxy ARP router that replies for ten VIPs is classified only once. */
-static void a_router_is_asked_once(void **state)
+static void proxy_router_is_classified_once(void **state)
 {
 	struct host router = {.mac = {{2, 0, 0, 0, 0, 9}}, .all = true};
-	struct wire w = wire_make(&router, 1, nodes, ARRAY_SIZE(nodes));
+	struct segment w = segment_new(&router, 1, nodes, ARRAY_SIZE(nodes));
 	struct responder_probe result;
 	struct l2_frame f;
 	unsigned results = 0;
@@ -256,33 +259,33 @@ static void a_router_is_asked_once(void **state)
 	}
 	for (usec_t now = START; now < START + 2000 * MS; now += MS) {
 		while (responder_output(w.r, now, &f))
-			ask(&w, &f, now);
+			deliver(&w, &f, now);
 		while (responder_probe_next(w.r, &result)) {
-			assert_false(result.taken);
+			assert_false(result.in_use);
 			results++;
 		}
 	}
 	assert_int_equal(results, 10);
 	/* Three probes per VIP, plus two rounds for four control IPs and two node IPs. */
-	assert_int_equal(w.questions, 10 * 3 + 2 * (4 + 2));
+	assert_int_equal(w.requests, 10 * 3 + 2 * (4 + 2));
 	responder_free(w.r);
 }
 
 /* Three probes are sent 200 ms apart, only on interfaces that would announce the VIP. */
-static void probes_where_it_would_be(void **state)
+static void probes_use_selected_interfaces(void **state)
 {
-	struct wire w = wire_make(NULL, 0, NULL, 0);
+	struct segment w = segment_new(NULL, 0, NULL, 0);
 	const char *names[] = {"eth7"};
 	struct responder_entry elsewhere = {.ip = ip_of("192.0.2.51"), .interfaces = {names, 1}};
 	struct responder_probe result;
 	struct l2_frame f;
-	usec_t took;
+	usec_t elapsed;
 
 	(void)state;
 	probe(&w, "192.0.2.50", START);
-	result = run(&w, START, &took);
-	assert_false(result.taken);
-	assert_int_equal(w.questions, 3);
+	result = run(&w, START, &elapsed);
+	assert_false(result.in_use);
+	assert_int_equal(w.requests, 3);
 	assert_int_equal(w.last - w.first, 400 * MS);
 	responder_probe(w.r, &elsewhere, START);
 	assert_false(responder_output(w.r, START + 100 * MS, &f));
@@ -290,32 +293,32 @@ static void probes_where_it_would_be(void **state)
 }
 
 /* A flood of replies from spoofed MAC addresses reports a conflict with bounded traffic. */
-static void a_flood_of_claims(void **state)
+static void spoofed_reply_flood(void **state)
 {
-	struct wire w = wire_make(NULL, 0, nodes, ARRAY_SIZE(nodes));
+	struct segment w = segment_new(NULL, 0, nodes, ARRAY_SIZE(nodes));
 	struct ip ip = ip_of("192.0.2.50");
 	struct arp_packet q = {.target_ip = ip};
-	usec_t took;
+	usec_t elapsed;
 
 	(void)state;
 	probe(&w, "192.0.2.50", START);
 	for (unsigned i = 0; i < 10000; i++) {
 		struct host h = {.mac = {{2, 1, (uint8_t)(i >> 8), (uint8_t)i, 0, 0}}};
 
-		arp_answer(&w, &q, &h, START + 10 * MS);
+		send_arp_reply(&w, &q, &h, START + 10 * MS);
 	}
-	assert_true(run(&w, START + 10 * MS, &took).taken);
-	assert_in_range(w.questions, 1, 3 + 4 * 2 * (4 + 2));
+	assert_true(run(&w, START + 10 * MS, &elapsed).in_use);
+	assert_in_range(w.requests, 1, 3 + 4 * 2 * (4 + 2));
 	responder_free(w.r);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(verdicts),
-		cmocka_unit_test(a_router_is_asked_once),
-		cmocka_unit_test(probes_where_it_would_be),
-		cmocka_unit_test(a_flood_of_claims),
+		cmocka_unit_test(probe_results),
+		cmocka_unit_test(proxy_router_is_classified_once),
+		cmocka_unit_test(probes_use_selected_interfaces),
+		cmocka_unit_test(spoofed_reply_flood),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

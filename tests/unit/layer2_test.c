@@ -17,7 +17,7 @@
 #include "speaker/layer2/responder.h"
 #include "tests/unit/helpers.h"
 
-static const struct mac our_mac = {{2, 0, 0, 0, 0, 1}}, his_mac = {{2, 0, 0, 0, 0, 9}};
+static const struct mac our_mac = {{2, 0, 0, 0, 0, 1}}, peer_mac = {{2, 0, 0, 0, 0, 9}};
 static const struct mac broadcast = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 
 static uint32_t random_state = 7;
@@ -68,7 +68,7 @@ static void test_arp_decode(void **state)
 	struct ip sender = ip_of("192.0.2.2"), target = ip_of("192.0.2.9");
 
 	assert_true(ip_eq(&p.sender_ip, &sender) && ip_eq(&p.target_ip, &target));
-	assert_true(mac_eq(&p.sender_mac, &his_mac) && mac_is_broadcast(&p.eth_dst));
+	assert_true(mac_eq(&p.sender_mac, &peer_mac) && mac_is_broadcast(&p.eth_dst));
 }
 
 static void test_arp_tagged(void **state)
@@ -137,7 +137,7 @@ static size_t ndp_make(uint8_t *frame, uint8_t type, uint8_t flags, const char *
 		       const char *dst, const char *target, const struct mac *lla)
 {
 	struct ndp_packet p = {.eth_dst = our_mac,
-			       .eth_src = his_mac,
+			       .eth_src = peer_mac,
 			       .src = ip_of(src),
 			       .dst = ip_of(dst),
 			       .type = type,
@@ -161,16 +161,16 @@ static void test_ndp_rules(void **state)
 	(void)state;
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", NULL);
 	assert_null(ndp_decode(&p, f, n));
-	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", &his_mac);
+	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", &peer_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "bad duplicate address probe");
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1", "fd00::5", NULL);
 	assert_string_equal(ndp_decode(&p, f, n), "bad duplicate address probe");
-	n = ndp_make(f, NDP_ADVERTISE, 0, "ff02::1", "ff02::1", "fd00::5", &his_mac);
+	n = ndp_make(f, NDP_ADVERTISE, 0, "ff02::1", "ff02::1", "fd00::5", &peer_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "bad source");
 	n = ndp_make(f, NDP_ADVERTISE, NDP_FLAG_SOLICITED, "fe80::1", "ff02::1", "fd00::5",
-		     &his_mac);
+		     &peer_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "solicited advertisement to a multicast address");
-	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::1", "fd00::5", "ff02::5", &his_mac);
+	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::1", "fd00::5", "ff02::5", &peer_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "bad target");
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::1", "fd00::5", "fd00::5", &broadcast);
 	assert_string_equal(ndp_decode(&p, f, n), "bad link-layer address");
@@ -180,7 +180,7 @@ static void test_ndp_rules(void **state)
 
 static struct responder *responder_make(usec_t refresh)
 {
-	struct responder_options opt = {.refresh = refresh, .random = &source};
+	struct responder_options opt = {.refresh_interval = refresh, .random = &source};
 	struct responder_link eth0 = {.ifindex = 2,
 				      .name = "eth0",
 				      .mac = our_mac,
@@ -198,11 +198,11 @@ static struct responder *responder_make(usec_t refresh)
 
 static void announce(struct responder *r, const char *ip, const char *ifname, usec_t now)
 {
-	struct responder_entry where = {.ip = ip_of(ip),
+	struct responder_entry entry = {.ip = ip_of(ip),
 					.all_interfaces = !ifname,
 					.interfaces = {&ifname, ifname ? 1 : 0}};
 
-	responder_set(r, &where, now);
+	responder_set(r, &entry, now);
 }
 
 static void withdraw(struct responder *r, const char *text)
@@ -212,9 +212,9 @@ static void withdraw(struct responder *r, const char *text)
 	responder_remove(r, &ip);
 }
 
-static enum responder_verdict ask(struct responder *r, unsigned ifindex, uint16_t op,
-				  const char *sender, const struct mac *mac, const char *target,
-				  struct l2_frame *reply)
+static enum responder_result recv_arp(struct responder *r, unsigned ifindex, uint16_t op,
+				      const char *sender, const struct mac *mac, const char *target,
+				      struct l2_frame *reply)
 {
 	struct arp_packet q = {.eth_dst = broadcast,
 			       .eth_src = *mac,
@@ -228,7 +228,7 @@ static enum responder_verdict ask(struct responder *r, unsigned ifindex, uint16_
 	return responder_recv_arp(r, ifindex, frame, sizeof(frame), 0, reply);
 }
 
-static void test_answers(void **state)
+static void test_arp_replies(void **state)
 {
 	struct responder *r = responder_make(0);
 	struct l2_frame reply;
@@ -237,31 +237,33 @@ static void test_answers(void **state)
 
 	(void)state;
 	announce(r, "192.0.2.9", "eth0", 0);
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
-			 RESPONDER_ANSWER);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &reply),
+			 RESPONDER_REPLY);
 	assert_int_equal(reply.ifindex, 2);
 	assert_int_equal(reply.len, 60);
 	assert_null(arp_decode(&a, reply.data, reply.len));
-	struct ip vip = ip_of("192.0.2.9"), asker = ip_of("192.0.2.2");
+	struct ip vip = ip_of("192.0.2.9"), requester = ip_of("192.0.2.2");
 
 	assert_int_equal(a.op, ARP_OP_REPLY);
-	assert_true(mac_eq(&a.eth_dst, &his_mac) && mac_eq(&a.eth_src, &our_mac));
+	assert_true(mac_eq(&a.eth_dst, &peer_mac) && mac_eq(&a.eth_src, &our_mac));
 	assert_true(mac_eq(&a.sender_mac, &our_mac) && ip_eq(&a.sender_ip, &vip));
-	assert_true(mac_eq(&a.target_mac, &his_mac) && ip_eq(&a.target_ip, &asker));
+	assert_true(mac_eq(&a.target_mac, &peer_mac) && ip_eq(&a.target_ip, &requester));
 	/* a probe (RFC 5227) is answered, too */
-	assert_int_equal(ask(r, 2, 1, "0.0.0.0", &his_mac, "192.0.2.9", &reply), RESPONDER_ANSWER);
-	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
+	assert_int_equal(recv_arp(r, 2, 1, "0.0.0.0", &peer_mac, "192.0.2.9", &reply),
+			 RESPONDER_REPLY);
+	assert_int_equal(recv_arp(r, 3, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &reply),
 			 RESPONDER_OTHER_INTERFACE);
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.8", &reply),
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &peer_mac, "192.0.2.8", &reply),
 			 RESPONDER_OTHER_IP);
-	assert_int_equal(ask(r, 2, 2, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
-			 RESPONDER_NOT_A_QUESTION);
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &our_mac, "192.0.2.9", &reply), RESPONDER_OWN);
-	assert_int_equal(ask(r, 9, 1, "192.0.2.2", &his_mac, "192.0.2.9", &reply),
+	assert_int_equal(recv_arp(r, 2, 2, "192.0.2.2", &peer_mac, "192.0.2.9", &reply),
+			 RESPONDER_NOT_A_REQUEST);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &our_mac, "192.0.2.9", &reply),
+			 RESPONDER_OWN);
+	assert_int_equal(recv_arp(r, 9, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &reply),
 			 RESPONDER_OTHER_INTERFACE);
 	assert_int_equal(responder_recv_arp(r, 2, "x", 1, 0, &reply), RESPONDER_MALFORMED);
 	assert_int_equal(responder_counts_next(r, &pos)->responses, 2);
-	assert_int_equal(responder_verdict_count(r, RESPONDER_OTHER_INTERFACE), 2);
+	assert_int_equal(responder_result_count(r, RESPONDER_OTHER_INTERFACE), 2);
 	responder_free(r);
 }
 
@@ -275,13 +277,14 @@ static void test_claims(void **state)
 	(void)state;
 	announce(r, "192.0.2.9", NULL, 0);
 	/* Another host's gratuitous ARP is reported and gets no reply. */
-	assert_int_equal(ask(r, 2, 1, "192.0.2.9", &his_mac, "192.0.2.9", &reply), RESPONDER_CLAIM);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.9", &peer_mac, "192.0.2.9", &reply),
+			 RESPONDER_CLAIM);
 	assert_true(responder_claim_next(r, &claim));
-	assert_true(ip_eq(&claim.ip, &vip) && mac_eq(&claim.mac, &his_mac));
+	assert_true(ip_eq(&claim.ip, &vip) && mac_eq(&claim.mac, &peer_mac));
 	assert_int_equal(claim.ifindex, 2);
 	assert_false(responder_claim_next(r, &claim));
 	for (int i = 0; i < 3 * RESPONDER_CLAIMS_MAX; i++)
-		assert_int_equal(ask(r, 3, 2, "192.0.2.9", &his_mac, "192.0.2.7", &reply),
+		assert_int_equal(recv_arp(r, 3, 2, "192.0.2.9", &peer_mac, "192.0.2.7", &reply),
 				 RESPONDER_CLAIM);
 	size_t n = 0;
 
@@ -291,39 +294,39 @@ static void test_claims(void **state)
 	responder_free(r);
 }
 
-static void test_ndp_answers(void **state)
+static void test_ndp_replies(void **state)
 {
 	struct responder *r = responder_make(0);
 	struct l2_frame reply;
 	struct ndp_packet a;
 	uint8_t f[NDP_FRAME_LEN];
-	struct ip vip = ip_of("fd00::5"), asker = ip_of("fe80::9"), all = ndp_all_nodes();
+	struct ip vip = ip_of("fd00::5"), requester = ip_of("fe80::9"), all = ndp_all_nodes();
 	size_t n;
 
 	(void)state;
 	announce(r, "fd00::5", NULL, 0);
-	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", &his_mac);
-	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
+	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", &peer_mac);
+	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_REPLY);
 	assert_null(ndp_decode(&a, reply.data, reply.len));
 	assert_int_equal(a.type, NDP_ADVERTISE);
 	assert_int_equal(a.flags, NDP_FLAG_SOLICITED);
-	assert_true(ip_eq(&a.target, &vip) && ip_eq(&a.dst, &asker) && ip_eq(&a.src, &vip));
-	assert_true(a.has_lla && mac_eq(&a.lla, &our_mac) && mac_eq(&a.eth_dst, &his_mac));
+	assert_true(ip_eq(&a.target, &vip) && ip_eq(&a.dst, &requester) && ip_eq(&a.src, &vip));
+	assert_true(a.has_lla && mac_eq(&a.lla, &our_mac) && mac_eq(&a.eth_dst, &peer_mac));
 	/* A unicast solicitation (neighbor unreachability detection). */
-	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "fd00::5", "fd00::5", &his_mac);
-	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
+	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "fd00::5", "fd00::5", &peer_mac);
+	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_REPLY);
 	/* Duplicate address detection: the reply goes to the all-nodes group. */
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", NULL);
-	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_ANSWER);
+	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_REPLY);
 	assert_null(ndp_decode(&a, reply.data, reply.len));
 	assert_int_equal(a.flags, NDP_FLAG_OVERRIDE);
 	assert_true(ip_eq(&a.dst, &all));
 	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", NULL);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_NO_SENDER);
 	n = ndp_make(f, NDP_ADVERTISE, NDP_FLAG_OVERRIDE, "fe80::9", "ff02::1", "fd00::5",
-		     &his_mac);
+		     &peer_mac);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_CLAIM);
-	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:6", "fd00::6", &his_mac);
+	n = ndp_make(f, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:6", "fd00::6", &peer_mac);
 	assert_int_equal(responder_recv_ndp(r, 2, f, n, 0, &reply), RESPONDER_OTHER_IP);
 	/* eth1 has no link-local address */
 	assert_int_equal(responder_recv_ndp(r, 3, f, n, 0, &reply), RESPONDER_OTHER_INTERFACE);
@@ -341,7 +344,7 @@ static size_t drain(struct responder *r, usec_t now)
 }
 
 /* Repeated announcements of many VIPs are batched, because each broadcast wakes every node. */
-static void test_bursts_together(void **state)
+static void test_bursts_are_batched(void **state)
 {
 	struct responder *r = responder_make(0);
 	size_t frames = 0, wakes = 0;
@@ -395,7 +398,8 @@ static void test_burst(void **state)
 	assert_int_equal(drain(r, now), 2);
 	withdraw(r, "192.0.2.9");
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_OTHER_IP);
+	assert_int_equal(recv_arp(r, 3, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &f),
+			 RESPONDER_OTHER_IP);
 	responder_free(r);
 }
 
@@ -404,7 +408,7 @@ static bool can_be_made_to_announce(struct responder *r, const struct ip *vip, u
 {
 	responder_burst(r, vip, now);
 	responder_burst_all(r, now, 0);
-	responder_defend(r, &(struct responder_claim){*vip, his_mac, 2, now});
+	responder_defend(r, &(struct responder_claim){*vip, peer_mac, 2, now});
 	responder_link_set(r, &(struct responder_link){.ifindex = 4, .name = "new", .arp = true},
 			   now);
 	return drain(r, now) > 0 || responder_deadline(r) != USEC_NEVER;
@@ -421,7 +425,8 @@ static void test_released_vip_replies_without_announcing(void **state)
 	assert_true(responder_output(r, 0, &f));
 	responder_stop_announcing(r, &vip);
 	assert_false(can_be_made_to_announce(r, &vip, USEC_PER_SEC));
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &f),
+			 RESPONDER_REPLY);
 	announce(r, "192.0.2.9", NULL, USEC_PER_SEC);
 	assert_int_equal(drain(r, USEC_PER_SEC), 2 * 3);
 	responder_free(r);
@@ -438,42 +443,44 @@ static void test_proxy_replies_with_the_owners_mac(void **state)
 					.proxy_macs = &owner,
 					.n_proxy_macs = 1};
 	uint8_t request[NDP_FRAME_LEN];
-	size_t len =
-		ndp_make(request, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5", &his_mac);
+	size_t len = ndp_make(request, NDP_SOLICIT, 0, "fe80::9", "ff02::1:ff00:5", "fd00::5",
+			      &peer_mac);
 	struct arp_packet arp;
 	struct ndp_packet ndp;
 	struct l2_frame f;
 
 	(void)state;
 	responder_set(r, &entry, 0);
-	assert_int_equal(responder_recv_ndp(r, 2, request, len, 0, &f), RESPONDER_ANSWER);
+	assert_int_equal(responder_recv_ndp(r, 2, request, len, 0, &f), RESPONDER_REPLY);
 	assert_null(ndp_decode(&ndp, f.data, f.len));
 	assert_true(mac_eq(&ndp.lla, &owner.mac) && mac_eq(&ndp.eth_src, &our_mac));
 	entry.ip = ip_of("192.0.2.9");
 	responder_set(r, &entry, 0);
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &f),
+			 RESPONDER_REPLY);
 	assert_null(arp_decode(&arp, f.data, f.len));
 	assert_true(mac_eq(&arp.sender_mac, &owner.mac) && mac_eq(&arp.eth_src, &our_mac));
-	assert_int_equal(ask(r, 3, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f),
+	assert_int_equal(recv_arp(r, 3, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &f),
 			 RESPONDER_OTHER_INTERFACE);
 	assert_false(can_be_made_to_announce(r, &entry.ip, USEC_PER_SEC));
 
 	announce(r, "192.0.2.9", NULL, USEC_PER_SEC);
 	assert_int_equal(drain(r, USEC_PER_SEC), 2 * 3);
-	assert_int_equal(ask(r, 2, 1, "192.0.2.2", &his_mac, "192.0.2.9", &f), RESPONDER_ANSWER);
+	assert_int_equal(recv_arp(r, 2, 1, "192.0.2.2", &peer_mac, "192.0.2.9", &f),
+			 RESPONDER_REPLY);
 	assert_null(arp_decode(&arp, f.data, f.len));
 	assert_true(mac_eq(&arp.sender_mac, &our_mac));
 	responder_free(r);
 }
 
 /* A VIP claimed by a host outside the cluster is defended at most once every 10 s. */
-static void test_defence(void **state)
+static void test_address_defense(void **state)
 {
 	struct responder *r = responder_make(0);
 	usec_t now = 100 * USEC_PER_SEC;
 	struct ip node = ip_of("192.0.2.77");
-	struct responder_claim c = {ip_of("192.0.2.9"), his_mac, 2, now};
-	struct responder_claim c6 = {ip_of("2001:db8::9"), his_mac, 2, now};
+	struct responder_claim c = {ip_of("192.0.2.9"), peer_mac, 2, now};
+	struct responder_claim c6 = {ip_of("2001:db8::9"), peer_mac, 2, now};
 	struct l2_frame reply;
 
 	(void)state;
@@ -497,7 +504,7 @@ static void test_defence(void **state)
 	responder_defend(r, &c);
 	assert_int_equal(drain(r, c.when), 4);
 	/* The MAC address turns out to belong to a cluster node. */
-	ask(r, 2, 1, "192.0.2.77", &his_mac, "192.0.2.50", &reply);
+	recv_arp(r, 2, 1, "192.0.2.77", &peer_mac, "192.0.2.50", &reply);
 	c.when = now + 30 * USEC_PER_SEC;
 	responder_defend(r, &c);
 	assert_int_equal(drain(r, c.when), 0);
@@ -505,21 +512,21 @@ static void test_defence(void **state)
 }
 
 /* Requests are sent immediately if the interface exists and supports the protocol. */
-static void test_questions(void **state)
+static void test_outgoing_requests(void **state)
 {
 	struct responder *r = responder_make(0);
-	struct responder_question v4 = {3, ip_of("192.0.2.1"), ip_of("192.0.2.2")};
-	struct responder_question v6 = {2, ip_of("2001:db8::1"), ip_of("2001:db8::2")};
-	struct responder_question gone = {9, v4.from, v4.to};
-	struct responder_question deaf = {3, v6.from, v6.to}; /* eth1 has no NDP */
+	struct responder_request v4 = {3, ip_of("192.0.2.1"), ip_of("192.0.2.2")};
+	struct responder_request v6 = {2, ip_of("2001:db8::1"), ip_of("2001:db8::2")};
+	struct responder_request no_link = {9, v4.from, v4.to};
+	struct responder_request no_ndp = {3, v6.from, v6.to}; /* eth1 has no NDP */
 	struct l2_frame f;
 	struct arp_packet a;
 	struct ndp_packet n;
 
 	(void)state;
-	responder_ask(r, &v4);
-	responder_ask(r, &gone);
-	responder_ask(r, &deaf);
+	responder_send_request(r, &v4);
+	responder_send_request(r, &no_link);
+	responder_send_request(r, &no_ndp);
 	assert_int_equal(responder_deadline(r), 0);
 	assert_true(responder_output(r, 0, &f));
 	assert_int_equal(f.ifindex, 3);
@@ -528,14 +535,14 @@ static void test_questions(void **state)
 	assert_true(ip_eq(&a.sender_ip, &v4.from) && ip_eq(&a.target_ip, &v4.to));
 	assert_false(responder_output(r, 0, &f));
 	assert_true(responder_deadline(r) == USEC_NEVER);
-	responder_ask(r, &v6);
+	responder_send_request(r, &v6);
 	assert_true(responder_output(r, 0, &f));
 	assert_null(ndp_decode(&n, f.data, f.len));
 	assert_true(n.type == NDP_SOLICIT && n.has_lla && mac_eq(&n.lla, &our_mac));
 	assert_true(ip_eq(&n.src, &v6.from) && ip_eq(&n.target, &v6.to));
-	for (int i = 0; i < 2 * RESPONDER_QUESTIONS_MAX; i++)
-		responder_ask(r, &v4);
-	assert_int_equal(drain(r, 0), RESPONDER_QUESTIONS_MAX);
+	for (int i = 0; i < 2 * RESPONDER_REQUESTS_MAX; i++)
+		responder_send_request(r, &v4);
+	assert_int_equal(drain(r, 0), RESPONDER_REQUESTS_MAX);
 	responder_free(r);
 }
 
@@ -612,7 +619,7 @@ static void test_groups(void **state)
 	struct responder *r = responder_make(0);
 	struct responder_link eth1 = {.ifindex = 3,
 				      .name = "eth1",
-				      .mac = his_mac,
+				      .mac = peer_mac,
 				      .ndp = true,
 				      .link_local = ip_of("fe80::2")};
 	struct ip want = ip_of("ff02::1:ff00:5");
@@ -641,7 +648,7 @@ static void test_groups(void **state)
 static void test_conflicts(void **state)
 {
 	struct conflicts *c = conflicts_new();
-	struct responder_claim claim = {ip_of("192.0.2.9"), his_mac, 2, 0};
+	struct responder_claim claim = {ip_of("192.0.2.9"), peer_mac, 2, 0};
 
 	(void)state;
 	assert_false(conflicts_add(c, &claim)); /* A single claim may be a failover. */
@@ -651,10 +658,10 @@ static void test_conflicts(void **state)
 	assert_true(conflicts_add(c, &claim));
 	claim.when += 10;
 	assert_false(conflicts_add(c, &claim)); /* already reported */
-	conflicts_forget(c, &claim.ip);
+	conflicts_clear(c, &claim.ip);
 	claim.when += CONFLICT_CONFIRM;
 	assert_false(conflicts_add(c, &claim));
-	claim.when += CONFLICT_FORGET + 1; /* too far apart */
+	claim.when += CONFLICT_EXPIRY + 1; /* too far apart */
 	assert_false(conflicts_add(c, &claim));
 	for (uint32_t i = 0; i < 3 * CONFLICTS_MAX; i++) {
 		memcpy(&claim.mac.b[2], &i, sizeof(i));
@@ -693,15 +700,15 @@ int main(void)
 		cmocka_unit_test(test_arp_tagged),
 		cmocka_unit_test(test_ndp_decode),
 		cmocka_unit_test(test_ndp_rules),
-		cmocka_unit_test(test_answers),
+		cmocka_unit_test(test_arp_replies),
 		cmocka_unit_test(test_claims),
-		cmocka_unit_test(test_ndp_answers),
-		cmocka_unit_test(test_bursts_together),
+		cmocka_unit_test(test_ndp_replies),
+		cmocka_unit_test(test_bursts_are_batched),
 		cmocka_unit_test(test_burst),
 		cmocka_unit_test(test_released_vip_replies_without_announcing),
 		cmocka_unit_test(test_proxy_replies_with_the_owners_mac),
-		cmocka_unit_test(test_defence),
-		cmocka_unit_test(test_questions),
+		cmocka_unit_test(test_address_defense),
+		cmocka_unit_test(test_outgoing_requests),
 		cmocka_unit_test(test_link_changes),
 		cmocka_unit_test(test_link_failover_and_named_only),
 		cmocka_unit_test(test_refresh),

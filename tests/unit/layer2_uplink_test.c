@@ -25,9 +25,9 @@ static const struct random_source source = {random_fill, &random_state};
 struct lab {
 	struct responder *r;
 	usec_t now;
-	bool answers, answers_v4, answers_v6;
+	bool replies, replies_v4, replies_v6;
 	struct mac mac; /* MAC address of the gateway on eth0 */
-	unsigned asked, asked_all, changes;
+	unsigned probes, broadcasts, changes;
 };
 
 static void link_set(struct lab *lab, unsigned ifindex, bool ndp)
@@ -55,7 +55,7 @@ static void gateways_set(struct lab *lab, size_t n)
 
 static struct lab lab_make(usec_t timeout)
 {
-	struct responder_options opt = {.uplink = timeout, .random = &source};
+	struct responder_options opt = {.uplink_timeout = timeout, .random = &source};
 	struct lab lab = {.r = responder_new(&opt), .mac = {{2, 1, 1, 1, 1, 1}}};
 
 	link_set(&lab, 1, false);
@@ -63,7 +63,7 @@ static struct lab lab_make(usec_t timeout)
 	return lab;
 }
 
-static void arp_answer(struct lab *lab, const struct arp_packet *q, const struct mac *mac)
+static void send_arp_reply(struct lab *lab, const struct arp_packet *q, const struct mac *mac)
 {
 	struct arp_packet a = {.eth_dst = q->eth_src,
 			       .eth_src = *mac,
@@ -80,7 +80,7 @@ static void arp_answer(struct lab *lab, const struct arp_packet *q, const struct
 			   &reply);
 }
 
-static void ndp_answer(struct lab *lab, const struct ndp_packet *q)
+static void send_ndp_reply(struct lab *lab, const struct ndp_packet *q)
 {
 	struct mac mac = {{2, 3, 3, 3, 3, 3}};
 	struct ndp_packet a = {.eth_dst = q->eth_src,
@@ -98,31 +98,31 @@ static void ndp_answer(struct lab *lab, const struct ndp_packet *q)
 	responder_recv_ndp(lab->r, 2, frame, n, lab->now, &reply);
 }
 
-static void question_take(struct lab *lab, const struct l2_frame *f)
+static void handle_probe(struct lab *lab, const struct l2_frame *f)
 {
 	static const struct mac other = {{2, 2, 2, 2, 2, 2}};
 	struct arp_packet q;
 	struct ndp_packet s;
 
-	lab->asked++;
+	lab->probes++;
 	if (f->ethertype == ETHERTYPE_IPV6_VALUE) {
 		struct ip own = ip_of("fe80::9");
 
 		assert_null(ndp_decode(&s, f->data, f->len));
 		/* A link-local target needs a link-local source. */
 		assert_true(ip_eq(&s.src, &own));
-		if (lab->answers_v6)
-			ndp_answer(lab, &s);
+		if (lab->replies_v6)
+			send_ndp_reply(lab, &s);
 		return;
 	}
 	assert_null(arp_decode(&q, f->data, f->len));
 	assert_int_equal(q.op, ARP_OP_REQUEST);
-	lab->asked_all += mac_is_broadcast(&q.eth_dst);
+	lab->broadcasts += mac_is_broadcast(&q.eth_dst);
 	if (f->ifindex == 1) {
-		if (lab->answers && (mac_is_broadcast(&q.eth_dst) || mac_eq(&q.eth_dst, &lab->mac)))
-			arp_answer(lab, &q, &lab->mac);
-	} else if (lab->answers_v4) {
-		arp_answer(lab, &q, &other);
+		if (lab->replies && (mac_is_broadcast(&q.eth_dst) || mac_eq(&q.eth_dst, &lab->mac)))
+			send_arp_reply(lab, &q, &lab->mac);
+	} else if (lab->replies_v4) {
+		send_arp_reply(lab, &q, &other);
 	}
 }
 
@@ -134,7 +134,7 @@ static void run(struct lab *lab, usec_t time)
 
 	for (;;) {
 		while (responder_output(lab->r, lab->now, &f))
-			question_take(lab, &f);
+			handle_probe(lab, &f);
 		lab->changes += responder_take_uplink_change(lab->r);
 		usec_t due = responder_deadline(lab->r);
 
@@ -145,7 +145,7 @@ static void run(struct lab *lab, usec_t time)
 	lab->now = end;
 }
 
-static void test_dead_and_back(void **state)
+static void test_failure_and_recovery(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
 
@@ -154,23 +154,23 @@ static void test_dead_and_back(void **state)
 	run(&lab, 5 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_UNKNOWN); /* no reply yet */
 	assert_int_equal(lab.changes, 0);
-	lab.answers = true;
+	lab.replies = true;
 	run(&lab, TIMEOUT / 2);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
 	assert_int_equal(lab.changes, 1);
-	lab.asked_all = lab.asked = 0;
+	lab.broadcasts = lab.probes = 0;
 	run(&lab, 100 * TIMEOUT);
-	assert_int_equal(lab.asked_all, 0); /* Probes are unicast once the MAC is known. */
-	assert_in_range(lab.asked, 100 * UPLINK_MISSES, 140 * UPLINK_MISSES);
-	lab.answers = false;
+	assert_int_equal(lab.broadcasts, 0); /* Probes are unicast once the MAC is known. */
+	assert_in_range(lab.probes, 100 * UPLINK_FALL, 140 * UPLINK_FALL);
+	lab.replies = false;
 	run(&lab, TIMEOUT / 2);
 	assert_int_not_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	run(&lab, TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	assert_int_equal(lab.changes, 3);
-	assert_true(lab.asked_all >= 1);
-	lab.answers = true;
-	run(&lab, TIMEOUT / UPLINK_MISSES);
+	assert_true(lab.broadcasts >= 1);
+	lab.replies = true;
+	run(&lab, TIMEOUT / UPLINK_FALL);
 	/* One reply is not enough. */
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	run(&lab, 2 * TIMEOUT);
@@ -180,13 +180,13 @@ static void test_dead_and_back(void **state)
 }
 
 /* A new gateway MAC address, as after a VRRP failover, is learned before the timeout. */
-static void test_another_station(void **state)
+static void test_gateway_mac_changes(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
 
 	(void)state;
 	gateways_set(&lab, 1);
-	lab.answers = true;
+	lab.replies = true;
 	run(&lab, 5 * TIMEOUT);
 	lab.mac.b[5] = 2;
 	run(&lab, 5 * TIMEOUT);
@@ -202,14 +202,14 @@ static void test_no_false_alarm(void **state)
 
 	(void)state;
 	gateways_set(&lab, 1);
-	lab.answers = true;
+	lab.replies = true;
 	run(&lab, TIMEOUT);
 	for (int i = 0; i < 100; i++) {
-		lab.answers = i % 2;
-		run(&lab, TIMEOUT / UPLINK_MISSES);
+		lab.replies = i % 2;
+		run(&lab, TIMEOUT / UPLINK_FALL);
 		assert_int_not_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_DEAD);
 	}
-	lab.answers = true;
+	lab.replies = true;
 	run(&lab, 2 * TIMEOUT);
 	lab.changes = 0;
 	lab.now += 60 * USEC_PER_SEC;
@@ -225,13 +225,13 @@ static void test_two_families(void **state)
 
 	(void)state;
 	gateways_set(&lab, 3);
-	lab.answers = lab.answers_v4 = lab.answers_v6 = true;
+	lab.replies = lab.replies_v4 = lab.replies_v6 = true;
 	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 2), RESPONDER_UPLINK_ALIVE);
-	lab.answers_v4 = false;
+	lab.replies_v4 = false;
 	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 2), RESPONDER_UPLINK_ALIVE);
-	lab.answers_v6 = false;
+	lab.replies_v6 = false;
 	run(&lab, 2 * TIMEOUT);
 	assert_int_equal(responder_uplink(lab.r, 2), RESPONDER_UPLINK_DEAD);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
@@ -247,22 +247,22 @@ static void test_two_families(void **state)
 }
 
 /* Without carrier, no probes are sent and the gateway's state is unchanged. */
-static void test_link_gone(void **state)
+static void test_carrier_loss(void **state)
 {
 	struct lab lab = lab_make(TIMEOUT);
 
 	(void)state;
 	gateways_set(&lab, 1);
-	lab.answers = true;
+	lab.replies = true;
 	run(&lab, TIMEOUT);
 	responder_link_del(lab.r, 1);
-	lab.asked = 0;
+	lab.probes = 0;
 	run(&lab, 10 * TIMEOUT);
-	assert_int_equal(lab.asked, 0);
+	assert_int_equal(lab.probes, 0);
 	assert_int_equal(responder_uplink(lab.r, 1), RESPONDER_UPLINK_ALIVE);
 	link_set(&lab, 1, false);
 	run(&lab, TIMEOUT);
-	assert_true(lab.asked > 0);
+	assert_true(lab.probes > 0);
 	assert_int_equal(lab.changes, 1);
 	responder_free(lab.r);
 }
@@ -277,7 +277,7 @@ static void test_common_failure(void **state)
 	gateways_set(&a, 1);
 	gateways_set(&b, 1);
 	while (a.now < 600 * TIMEOUT) {
-		a.answers = b.answers = a.now / (3 * TIMEOUT) % 2 == 0;
+		a.replies = b.replies = a.now / (3 * TIMEOUT) % 2 == 0;
 		run(&a, 10 * MS);
 		run(&b, 10 * MS);
 		assert_false(responder_uplink(a.r, 1) == RESPONDER_UPLINK_DEAD &&
@@ -288,23 +288,26 @@ static void test_common_failure(void **state)
 	responder_free(b.r);
 }
 
-static void test_off(void **state)
+static void test_disabled(void **state)
 {
 	struct lab lab = lab_make(0);
 
 	(void)state;
 	gateways_set(&lab, 3);
 	run(&lab, 10 * TIMEOUT);
-	assert_int_equal(lab.asked, 0);
+	assert_int_equal(lab.probes, 0);
 	responder_free(lab.r);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_dead_and_back),  cmocka_unit_test(test_another_station),
-		cmocka_unit_test(test_no_false_alarm), cmocka_unit_test(test_two_families),
-		cmocka_unit_test(test_link_gone),      cmocka_unit_test(test_off),
+		cmocka_unit_test(test_failure_and_recovery),
+		cmocka_unit_test(test_gateway_mac_changes),
+		cmocka_unit_test(test_no_false_alarm),
+		cmocka_unit_test(test_two_families),
+		cmocka_unit_test(test_carrier_loss),
+		cmocka_unit_test(test_disabled),
 		cmocka_unit_test(test_common_failure),
 	};
 

@@ -29,63 +29,64 @@
 static char padding[201];
 
 /* Each open_*() function returns the read and write ends of one type of stdout. */
-static void open_pipe(int ends[2])
+static void open_pipe(int fds[2])
 {
-	assert_int_equal(pipe(ends), 0);
+	assert_int_equal(pipe(fds), 0);
 }
 
-static void open_socket(int ends[2])
+static void open_socket(int fds[2])
 {
-	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 }
 
-static void open_terminal(int ends[2])
+static void open_terminal(int fds[2])
 {
 	struct termios raw;
 
-	ends[0] = posix_openpt(O_RDWR | O_NOCTTY);
-	assert_true(ends[0] >= 0);
-	assert_int_equal(grantpt(ends[0]) + unlockpt(ends[0]), 0);
-	ends[1] = open(ptsname(ends[0]), O_RDWR | O_NOCTTY);
-	assert_true(ends[1] >= 0);
-	assert_int_equal(tcgetattr(ends[1], &raw), 0);
+	fds[0] = posix_openpt(O_RDWR | O_NOCTTY);
+	assert_true(fds[0] >= 0);
+	assert_int_equal(grantpt(fds[0]) + unlockpt(fds[0]), 0);
+	fds[1] = open(ptsname(fds[0]), O_RDWR | O_NOCTTY);
+	assert_true(fds[1] >= 0);
+	assert_int_equal(tcgetattr(fds[1], &raw), 0);
 	cfmakeraw(&raw);
-	assert_int_equal(tcsetattr(ends[1], TCSANOW, &raw), 0);
+	assert_int_equal(tcsetattr(fds[1], TCSANOW, &raw), 0);
 }
 
 /* Some log collectors set O_NONBLOCK on both ends. */
-static void open_nonblocking(int ends[2])
+static void open_nonblocking(int fds[2])
 {
-	open_pipe(ends);
-	assert_int_equal(fcntl(ends[1], F_SETFL, O_NONBLOCK), 0);
+	open_pipe(fds);
+	assert_int_equal(fcntl(fds[1], F_SETFL, O_NONBLOCK), 0);
 }
 
 /*
- * Forks `program` with ends[1] as stdout. Its argument is a pipe that the parent reads at `told`.
+ * Forks `program` with ends[1] as stdout. Its argument is a pipe that the parent reads at
+ * `result_fd`.
  */
-static pid_t run(void (*program)(int tell), const int ends[2], int *told)
+static pid_t run(void (*program)(int report_fd), const int fds[2], int *result_fd)
 {
-	int tells[2];
+	int result_pipe[2];
 
 	fflush(NULL);
-	assert_int_equal(pipe(tells), 0);
+	assert_int_equal(pipe(result_pipe), 0);
 	pid_t pid = fork();
 
 	if (pid == 0) {
 		alarm(20);
 		signal(SIGILL, SIG_DFL); /* Remove cmocka's handler. */
-		dup2(ends[1], STDOUT_FILENO);
-		close(ends[0]);
-		close(ends[1]);
-		close(tells[0]);
+		dup2(fds[1], STDOUT_FILENO);
+		close(fds[0]);
+		close(fds[1]);
+		close(result_pipe[0]);
 		log_writer_start();
-		program(tells[1]);
+		program(result_pipe[1]);
 		exit(0);
 	}
 	assert_true(pid > 0);
-	close(ends[1]);
-	close(tells[1]);
-	*told = tells[0];
+	close(fds[1]);
+	close(result_pipe[1]);
+	*result_fd = result_pipe[0];
 	return pid;
 }
 
@@ -146,7 +147,7 @@ static void check_lines(const struct buf *log, uint64_t dropped)
 	assert_int_equal(missing, dropped);
 }
 
-static void log_much(int tell)
+static void log_flood(int report_fd)
 {
 	uint64_t dropped;
 	char go;
@@ -154,7 +155,7 @@ static void log_much(int tell)
 	for (int i = 0; i < LINES; i++)
 		log_info("x", "number", log_int(i), "padding", padding, NULL);
 	dropped = log_dropped();
-	if (write(tell, &dropped, sizeof(dropped)) != sizeof(dropped))
+	if (write(report_fd, &dropped, sizeof(dropped)) != sizeof(dropped))
 		_exit(98);
 	/* Block, so that the drop count must be logged without a further message. */
 	if (read(STDIN_FILENO, &go, 1) != 1)
@@ -162,110 +163,110 @@ static void log_much(int tell)
 	log_info("after", NULL);
 }
 
-static void test_reader_that_stops(void **state)
+static void test_stalled_reader(void **state)
 {
-	static void (*const kinds[])(int ends[2]) = {open_pipe, open_socket, open_terminal,
-						     open_nonblocking};
+	static void (*const kinds[])(int fds[2]) = {open_pipe, open_socket, open_terminal,
+						    open_nonblocking};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
 		struct buf log = {0};
-		int ends[2], go[2], told, was = dup(STDIN_FILENO);
+		int fds[2], go[2], result_fd, saved_stdin = dup(STDIN_FILENO);
 		uint64_t dropped = 0;
 		char chunk[4096];
 
-		kinds[i](ends);
+		kinds[i](fds);
 		open_pipe(go);
 		dup2(go[0], STDIN_FILENO);
-		pid_t pid = run(log_much, ends, &told);
-		struct pollfd done = {.fd = told, .events = POLLIN};
+		pid_t pid = run(log_flood, fds, &result_fd);
+		struct pollfd done = {.fd = result_fd, .events = POLLIN};
 
 		/* The child finishes logging although nothing reads its stdout. */
 		assert_int_equal(poll(&done, 1, 15000), 1);
-		assert_int_equal(read(told, &dropped, sizeof(dropped)), sizeof(dropped));
+		assert_int_equal(read(result_fd, &dropped, sizeof(dropped)), sizeof(dropped));
 		assert_true(dropped > 0);
 		while (!log.data || !strstr(log.data, "\"lines\":")) {
-			ssize_t n = read(ends[0], chunk, sizeof(chunk));
+			ssize_t n = read(fds[0], chunk, sizeof(chunk));
 
 			assert_true(n > 0);
 			buf_add(&log, chunk, (size_t)n);
 		}
 		assert_int_equal(write(go[1], "g", 1), 1);
-		read_all(ends[0], &log);
+		read_all(fds[0], &log);
 		assert_int_equal(status_of(pid), 0);
 		check_lines(&log, dropped);
 		buf_fini(&log);
-		dup2(was, STDIN_FILENO);
-		close(was);
+		dup2(saved_stdin, STDIN_FILENO);
+		close(saved_stdin);
 		close(go[0]);
 		close(go[1]);
-		close(told);
+		close(result_fd);
 	}
 }
 
-static void log_and_exit(int tell)
+static void log_and_exit(int report_fd)
 {
-	(void)tell;
+	(void)report_fd;
 	for (int i = 0; i < 500; i++)
 		log_info("x", "number", log_int(i), "padding", padding, NULL);
 	log_error("the last", NULL);
 }
 
-static void log_and_abort(int tell)
+static void log_and_abort(int report_fd)
 {
-	log_and_exit(tell);
+	log_and_exit(report_fd);
 	abort();
 }
 
 /* Uses SIGILL because the sanitizers do not intercept it. */
-static void log_and_crash(int tell)
+static void log_and_crash(int report_fd)
 {
-	log_and_exit(tell);
+	log_and_exit(report_fd);
 	raise(SIGILL);
 }
 
-static void test_last_lines(void **state)
+static void test_flush_on_exit_and_crash(void **state)
 {
 	static const struct {
-		void (*program)(int tell);
+		void (*program)(int report_fd);
 		int signal;
 	} cases[] = {{log_and_exit, 0}, {log_and_abort, SIGABRT}, {log_and_crash, SIGILL}};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct buf log = {0};
-		int ends[2], told, status;
+		int fds[2], result_fd, status;
 
-		open_pipe(ends);
-		pid_t pid = run(cases[i].program, ends, &told);
+		open_pipe(fds);
+		pid_t pid = run(cases[i].program, fds, &result_fd);
 
-		read_all(ends[0], &log);
+		read_all(fds[0], &log);
 		assert_non_null(strstr(buf_str(&log), "\"number\":\"499\""));
 		assert_non_null(strstr(buf_str(&log), "the last"));
 		status = status_of(pid);
 		assert_int_equal(WIFSIGNALED(status) ? WTERMSIG(status) : 0, cases[i].signal);
 		buf_fini(&log);
-		close(told);
+		close(result_fd);
 	}
 }
 
 /* A stalled reader must not prevent the process from exiting. */
-static void test_end_without_reader(void **state)
+static void test_exit_with_stalled_reader(void **state)
 {
-	int ends[2], told;
+	int fds[2], result_fd;
 
 	(void)state;
-	open_pipe(ends);
-	pid_t pid = run(log_and_exit, ends, &told);
-	usec_t began = clock_now();
+	open_pipe(fds);
+	pid_t pid = run(log_and_exit, fds, &result_fd);
+	usec_t start_time = clock_now();
 
 	assert_int_equal(status_of(pid), 0);
-	assert_true(clock_now() - began < 5 * USEC_PER_SEC);
-	close(ends[0]);
-	close(told);
+	assert_true(clock_now() - start_time < 5 * USEC_PER_SEC);
+	close(fds[0]);
+	close(result_fd);
 }
 
-static void log_some(int tell)
+static void log_some(int report_fd)
 {
 	uint64_t dropped;
 
@@ -274,15 +275,15 @@ static void log_some(int tell)
 	for (int ms = 0; ms < 5000 && log_dropped() < 10; ms++)
 		usleep(1000);
 	dropped = log_dropped();
-	if (write(tell, &dropped, sizeof(dropped)) != sizeof(dropped))
+	if (write(report_fd, &dropped, sizeof(dropped)) != sizeof(dropped))
 		_exit(98);
 }
 
-static void log_limited_lines(int tell)
+static void log_limited_lines(int report_fd)
 {
 	struct log_limit l = {0};
 
-	(void)tell;
+	(void)report_fd;
 	for (int i = 0; i < 100; i++)
 		log_write_limited(&l, LOG_WARN, "f", 1, "flood", "number", log_int(i), NULL);
 	l.next = 0; /* the interval is over */
@@ -292,16 +293,16 @@ static void log_limited_lines(int tell)
 }
 
 /* Rate limiting for messages that packets can trigger. */
-static void test_limited(void **state)
+static void test_rate_limit(void **state)
 {
 	struct buf log = {0};
-	int ends[2], told, here = 0;
+	int fds[2], result_fd, here = 0;
 
 	(void)state;
-	open_pipe(ends);
-	pid_t pid = run(log_limited_lines, ends, &told);
+	open_pipe(fds);
+	pid_t pid = run(log_limited_lines, fds, &result_fd);
 
-	read_all(ends[0], &log);
+	read_all(fds[0], &log);
 	assert_non_null(strstr(buf_str(&log), "\"number\":\"19\"}"));
 	assert_null(strstr(buf_str(&log), "\"number\":\"20\""));
 	assert_non_null(strstr(buf_str(&log), "\"number\":\"100\",\"suppressed\":\"80\"}"));
@@ -310,33 +311,33 @@ static void test_limited(void **state)
 	assert_int_equal(here, 20);
 	assert_int_equal(status_of(pid), 0);
 	buf_fini(&log);
-	close(told);
+	close(result_fd);
 }
 
 static void test_full_disk(void **state)
 {
-	int ends[2] = {open("/dev/null", O_RDONLY), open("/dev/full", O_WRONLY)}, told;
+	int fds[2] = {open("/dev/null", O_RDONLY), open("/dev/full", O_WRONLY)}, result_fd;
 	uint64_t dropped = 0;
 
 	(void)state;
-	assert_true(ends[1] >= 0);
-	pid_t pid = run(log_some, ends, &told);
+	assert_true(fds[1] >= 0);
+	pid_t pid = run(log_some, fds, &result_fd);
 
-	assert_int_equal(read(told, &dropped, sizeof(dropped)), sizeof(dropped));
+	assert_int_equal(read(result_fd, &dropped, sizeof(dropped)), sizeof(dropped));
 	assert_int_equal(dropped, 10); /* Failed drop notices are not counted. */
 	assert_int_equal(status_of(pid), 0);
-	close(ends[0]);
-	close(told);
+	close(fds[0]);
+	close(result_fd);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_reader_that_stops),
-		cmocka_unit_test(test_last_lines),
-		cmocka_unit_test(test_end_without_reader),
+		cmocka_unit_test(test_stalled_reader),
+		cmocka_unit_test(test_flush_on_exit_and_crash),
+		cmocka_unit_test(test_exit_with_stalled_reader),
 		cmocka_unit_test(test_full_disk),
-		cmocka_unit_test(test_limited),
+		cmocka_unit_test(test_rate_limit),
 	};
 
 	memset(padding, 'p', sizeof(padding) - 1);

@@ -108,9 +108,9 @@ static void test_events(void **state)
 	assert_true(links_has_address(links, usable(links, "eth0").ifindex, &ip));
 	assert_false(links_has_address(links, 99, &ip));
 	assert_true(ip_parse("192.0.2.77", &ip));
-	assert_int_equal(links_way(links, &ip), usable(links, "eth0").ifindex);
+	assert_int_equal(links_find_by_subnet(links, &ip), usable(links, "eth0").ifindex);
 	assert_true(ip_parse("192.0.3.1", &ip));
-	assert_int_equal(links_way(links, &ip), 0);
+	assert_int_equal(links_find_by_subnet(links, &ip), 0);
 	assert_true(section_apply(&r, "bridge made and up", links));
 	assert_true(section_apply(&r, "eth0 becomes a port of br0", links));
 	assert_int_equal(usable(links, "eth0").ifindex, 0);
@@ -168,13 +168,13 @@ static void test_dump(void **state)
 	recording_close(&r);
 }
 
-static void test_broken(void **state)
+static void test_malformed(void **state)
 {
 	static const struct {
 		uint8_t data[24];
 		size_t len;
 		const char *reason;
-		bool goes_on;
+		bool continues;
 	} cases[] = {
 		{{0}, 0, NULL, false},
 		{{20, 0, 0, 0}, 4, "short message header", false},
@@ -194,7 +194,7 @@ static void test_broken(void **state)
 		struct nl_event e;
 		const char *reason;
 
-		assert_int_equal(netlink_parse(&p, &len, &e, &reason), cases[i].goes_on);
+		assert_int_equal(netlink_parse(&p, &len, &e, &reason), cases[i].continues);
 		if (cases[i].reason)
 			assert_string_equal(reason, cases[i].reason);
 		else
@@ -258,7 +258,7 @@ static void test_uplinks(void **state)
 	struct links *links = links_new(NULL, NULL);
 	struct nl_event e = {.type = NL_LINK_NEW,
 			     .flags = IFF_UP | IFF_LOWER_UP | IFF_BROADCAST,
-			     .hardware = ARPHRD_ETHER,
+			     .link_type = ARPHRD_ETHER,
 			     .has_mac = true};
 
 	(void)state;
@@ -284,7 +284,7 @@ static void test_uplinks(void **state)
 }
 
 /* The parser never reads past the end of a truncated datagram. */
-static void test_cut(void **state)
+static void test_truncated(void **state)
 {
 	struct recording r = recording_open("events.hex");
 
@@ -346,7 +346,7 @@ static size_t link_info(uint8_t *at, const struct device *d)
 	return n ? attribute(at, IFLA_LINKINFO, nested, n) : 0;
 }
 
-static bool device_tell(struct links *links, const struct device *d)
+static bool device_update(struct links *links, const struct device *d)
 {
 	uint8_t msg[1024] = {0};
 	const uint8_t mac[6] = {2, 0, 0, 0, 0, (uint8_t)d->ifindex};
@@ -379,7 +379,7 @@ static bool device_tell(struct links *links, const struct device *d)
 	return links_apply(links, &e);
 }
 
-static void device_forget(struct links *links, const char *name)
+static void device_delete(struct links *links, const char *name)
 {
 	struct nl_event e = {.type = NL_LINK_DEL, .ifindex = usable(links, name).ifindex};
 
@@ -397,21 +397,21 @@ static void test_vlan(void **state)
 	struct device vlan = {5, "eth0.100", "vlan", .flags = UP | CARRIER, .lower = 2};
 
 	(void)state;
-	assert_true(device_tell(links, &eth));
-	assert_true(device_tell(links, &vlan));
-	assert_false(device_tell(links, &vlan)); /* unchanged */
+	assert_true(device_update(links, &eth));
+	assert_true(device_update(links, &vlan));
+	assert_false(device_update(links, &vlan)); /* unchanged */
 	assert_true(usable(links, "eth0").arp && usable(links, "eth0.100").arp);
 	assert_int_equal(usable(links, "eth0.100").mac.b[5], 5);
 	vlan.flags &= ~(unsigned)CARRIER;
-	assert_true(device_tell(links, &vlan));
+	assert_true(device_update(links, &vlan));
 	assert_int_equal(usable(links, "eth0.100").ifindex, 0);
 	assert_true(usable(links, "eth0").arp);
 	vlan.flags |= CARRIER;
 	vlan.name = "storage"; /* renamed, with the carrier back */
-	assert_true(device_tell(links, &vlan));
+	assert_true(device_update(links, &vlan));
 	assert_int_equal(usable(links, "eth0.100").ifindex, 0);
 	assert_int_equal(usable(links, "storage").ifindex, 5);
-	device_forget(links, "storage");
+	device_delete(links, "storage");
 	assert_true(usable(links, "eth0").arp);
 	links_free(links);
 }
@@ -425,23 +425,23 @@ static void test_bond(void **state)
 	struct device two = {3, "eth1", NULL, "bond", UP | IFF_SLAVE | CARRIER, .master = 7};
 
 	(void)state;
-	assert_true(device_tell(links, &one)); /* A member may precede its bond. */
-	assert_true(device_tell(links, &bond));
-	assert_true(device_tell(links, &two));
+	assert_true(device_update(links, &one)); /* A member may precede its bond. */
+	assert_true(device_update(links, &bond));
+	assert_true(device_update(links, &two));
 	assert_true(usable(links, "bond0").arp);
 	assert_int_equal(usable(links, "eth0").ifindex + usable(links, "eth1").ifindex, 0);
 	one.flags &= ~(unsigned)CARRIER; /* one cable pulled: nothing changes for the bond */
-	device_tell(links, &one);
+	device_update(links, &one);
 	assert_true(usable(links, "bond0").arp);
 	two.flags &= ~(unsigned)CARRIER;
 	bond.flags &= ~(unsigned)CARRIER;
-	device_tell(links, &two);
-	assert_true(device_tell(links, &bond));
+	device_update(links, &two);
+	assert_true(device_update(links, &bond));
 	assert_int_equal(usable(links, "bond0").ifindex, 0);
 	two.flags |= CARRIER;
 	two.master = 0; /* released from the bond */
 	two.slave_kind = NULL;
-	assert_true(device_tell(links, &two));
+	assert_true(device_update(links, &two));
 	assert_true(usable(links, "eth1").arp);
 	links_free(links);
 }
@@ -459,12 +459,12 @@ static void test_bond_failover(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
-		device_tell(links, &devices[i]);
+		device_update(links, &devices[i]);
 	devices[0].event = IFLA_EVENT_FEATURES;
-	assert_false(device_tell(links, &devices[0]));
+	assert_false(device_update(links, &devices[0]));
 	for (unsigned n = 1; n <= 2; n++) {
 		devices[0].event = n == 1 ? IFLA_EVENT_BONDING_FAILOVER : IFLA_EVENT_NOTIFY_PEERS;
-		assert_true(device_tell(links, &devices[0]));
+		assert_true(device_update(links, &devices[0]));
 		assert_int_equal(usable(links, "bond0").failover, n);
 		assert_int_equal(usable(links, "bond0.1").failover, n);
 		assert_int_equal(usable(links, "br0").failover, n);
@@ -489,7 +489,7 @@ static void test_one_link_per_segment(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(devices); i++)
-		device_tell(links, &devices[i]);
+		device_update(links, &devices[i]);
 	assert_false(usable(links, "eth0").named_only);
 	assert_true(ip_parse("192.0.2.1", &address.ip));
 	for (size_t k = 0; k < ARRAY_SIZE(order); k++) {
@@ -511,25 +511,25 @@ static void test_vrf(void **state)
 	struct arena *a = arena_new();
 
 	(void)state;
-	device_tell(links, &vrf);
-	device_tell(links, &eth);
+	device_update(links, &vrf);
+	device_update(links, &eth);
 	assert_int_equal(usable(links, "red").ifindex, 0);
 	assert_true(usable(links, "eth0").arp);
 	eth.master = 8;
 	eth.slave_kind = "vrf";
-	assert_true(device_tell(links, &eth));
+	assert_true(device_update(links, &eth));
 	assert_true(usable(links, "eth0").arp);
 	assert_int_equal(links_names(links, a).n, 2);
 	eth.master = 0;
 	eth.slave_kind = NULL;
-	assert_true(device_tell(links, &eth));
+	assert_true(device_update(links, &eth));
 	assert_true(usable(links, "eth0").arp);
 	arena_free(a);
 	links_free(links);
 }
 
 /* Non-Ethernet and NOARP interfaces are not used. */
-static void test_other_hardware(void **state)
+static void test_non_ethernet_links(void **state)
 {
 	static const struct device others[] = {
 		{2, "wg0", "wireguard", .flags = UP | CARRIER, .hardware = ARPHRD_NONE},
@@ -541,7 +541,7 @@ static void test_other_hardware(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
-		assert_true(device_tell(links, &others[i]));
+		assert_true(device_update(links, &others[i]));
 		assert_int_equal(usable(links, others[i].name).ifindex, 0);
 	}
 	links_free(links);
@@ -552,21 +552,21 @@ static void test_prefix_changed(void **state)
 {
 	struct links *links = links_new(NULL, NULL);
 	struct nl_event e = {.type = NL_ADDR_NEW, .ifindex = 2, .prefix = 24};
-	struct ip near;
+	struct ip on_link;
 
 	(void)state;
-	assert_true(ip_parse("192.0.2.1", &e.ip) && ip_parse("192.0.2.9", &near));
+	assert_true(ip_parse("192.0.2.1", &e.ip) && ip_parse("192.0.2.9", &on_link));
 	assert_true(links_apply(links, &e));
-	assert_int_equal(links_way(links, &near), 2);
+	assert_int_equal(links_find_by_subnet(links, &on_link), 2);
 	for (unsigned next = 32; next >= 24; next -= 8) {
-		struct nl_event gone = e;
+		struct nl_event deleted = e;
 
-		gone.type = NL_ADDR_DEL;
+		deleted.type = NL_ADDR_DEL;
 		e.prefix = next;
 		assert_true(links_apply(links, &e));
-		assert_true(links_apply(links, &gone));
+		assert_true(links_apply(links, &deleted));
 		assert_true(links_has_address(links, 2, &e.ip));
-		assert_int_equal(links_way(links, &near), next == 32 ? 0 : 2);
+		assert_int_equal(links_find_by_subnet(links, &on_link), next == 32 ? 0 : 2);
 	}
 	links_free(links);
 }
@@ -577,16 +577,16 @@ int main(void)
 		cmocka_unit_test(test_prefix_changed),
 		cmocka_unit_test(test_events),
 		cmocka_unit_test(test_dump),
-		cmocka_unit_test(test_broken),
+		cmocka_unit_test(test_malformed),
 		cmocka_unit_test(test_routes),
 		cmocka_unit_test(test_uplinks),
-		cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_truncated),
 		cmocka_unit_test(test_vlan),
 		cmocka_unit_test(test_bond),
 		cmocka_unit_test(test_bond_failover),
 		cmocka_unit_test(test_one_link_per_segment),
 		cmocka_unit_test(test_vrf),
-		cmocka_unit_test(test_other_hardware),
+		cmocka_unit_test(test_non_ethernet_links),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

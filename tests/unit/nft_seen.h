@@ -21,20 +21,20 @@
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/ruleset.h"
 
-struct seen {
+struct nft_summary {
 	size_t types[NFT_MSG_MAX], messages;
-	struct seen_set {
+	struct set_changes {
 		char name[32];
 		size_t added, removed;
 	} sets[64];
 };
 
-static inline struct seen_set *seen_set(struct seen *s, const char *name)
+static inline struct set_changes *set_changes(struct nft_summary *s, const char *name)
 {
-	static struct seen_set none;
+	static struct set_changes none;
 
 	for (size_t i = 0; i < ARRAY_SIZE(s->sets); i++) {
-		struct seen_set *set = &s->sets[i];
+		struct set_changes *set = &s->sets[i];
 
 		if (*set->name && strcmp(set->name, name) != 0)
 			continue;
@@ -89,7 +89,8 @@ static inline size_t elements_count(const uint8_t *p, size_t len, const char **s
 	return n;
 }
 
-static inline void message_look(const struct nlmsghdr *head, const uint8_t *p, struct seen *s)
+static inline void summarize_message(const struct nlmsghdr *head, const uint8_t *p,
+				     struct nft_summary *s)
 {
 	size_t len = head->nlmsg_len - sizeof(*head) - sizeof(struct nfgenmsg);
 	unsigned type = head->nlmsg_type & 0xff;
@@ -104,20 +105,21 @@ static inline void message_look(const struct nlmsghdr *head, const uint8_t *p, s
 		return;
 	size_t n = elements_count(p, len, &set);
 
-	*(type == NFT_MSG_NEWSETELEM ? &seen_set(s, set)->added : &seen_set(s, set)->removed) += n;
+	*(type == NFT_MSG_NEWSETELEM ? &set_changes(s, set)->added
+				     : &set_changes(s, set)->removed) += n;
 }
 
-static inline struct seen look(const struct buf *b)
+static inline struct nft_summary summarize_batch(const struct buf *b)
 {
 	const uint8_t *p = (const uint8_t *)b->data;
-	struct seen s = {0};
+	struct nft_summary s = {0};
 
 	for (size_t at = 0; at < b->len;) {
 		struct nlmsghdr head;
 
 		memcpy(&head, p + at, sizeof(head));
 		assert_in_range(head.nlmsg_len, sizeof(head), b->len - at);
-		message_look(&head, p + at, &s);
+		summarize_message(&head, p + at, &s);
 		s.messages++;
 		at += head.nlmsg_len;
 	}
@@ -125,14 +127,14 @@ static inline struct seen look(const struct buf *b)
 }
 
 /* Replaces `*current` with `next` and summarizes the resulting messages. */
-static inline struct seen change(struct ruleset **current, struct ruleset *next)
+static inline struct nft_summary apply_ruleset(struct ruleset **current, struct ruleset *next)
 {
 	_cleanup_(buf_fini) struct buf b = {0};
 
 	ruleset_diff(*current, next, &b);
 	ruleset_free(*current);
 	*current = next;
-	return look(&b);
+	return summarize_batch(&b);
 }
 
 static inline struct ip ip_of(const char *text)

@@ -406,7 +406,7 @@ static void test_conflict_probe(void **state)
 	struct node *a = &lab->nodes[A];
 
 	(void)state;
-	a->in.refuse_conflict = lab->nodes[B].in.refuse_conflict = true;
+	a->in.yield_on_conflict = lab->nodes[B].in.yield_on_conflict = true;
 	assert_string_equal(run(lab, SEC), "V--");
 	vip_probe_finished(&a->vip, true, lab->now);
 	a->dirty = true;

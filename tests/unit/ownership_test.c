@@ -28,7 +28,7 @@
 #define CLEARED                          "'ingress':null"
 #define REQUESTS(n)                      ",'loadBalancerIP':'192.0.2." #n "'"
 #define EXTERNAL(n)                      ",'externalIPs':['192.0.2." #n "']"
-#define OURS                             "'" ANNOTATION_FROM "':'pool'"
+#define OURS                             "'" ANNOTATION_FROM_POOL "':'pool'"
 #define NO_SUCH_POOL                     "'" ANNOTATION_POOL "':'none'"
 #define SHARES                           "'" ANNOTATION_SHARING "':'k'"
 #define LOCAL                            ",'externalTrafficPolicy':'Local'"
@@ -134,7 +134,7 @@ static void check(const struct config *cfg, const struct test_case *c)
 		api_object_free(&adopt(s, c->other)->obj);
 	struct service *web = adopt(s, c->web);
 
-	balancers_converge(s, web, NOW, &result);
+	balancers_reconcile(s, web, NOW, &result);
 	(void)balancers_patch(web, &result, true, NOW, &patch);
 	for (size_t i = 0; i < result.n_events; i++)
 		conflict |= result.events[i].related != NULL;

@@ -19,9 +19,9 @@
 #define S  USEC_PER_SEC
 
 struct lab {
-	struct world *world;
+	struct cache *cache;
 	struct peer_status *status;
-	struct keep *keep;
+	struct writer_fsm *writer;
 	usec_t now;
 	struct buf sent; /* "name/subresource body\n" */
 };
@@ -31,11 +31,11 @@ static usec_t wall(void)
 	return 1767323045 * S;
 }
 
-static void on_touch(void *user, const char *key)
+static void on_enqueue(void *user, const char *key)
 {
 	struct lab *lab = user;
 
-	keep_touch(lab->keep, key, lab->now);
+	writer_fsm_enqueue(lab->writer, key, lab->now);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
@@ -65,7 +65,7 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 	if (!obj)
 		fail_msg("%s: %s", text, err.msg);
 	json_object_put(o);
-	world_put(lab->world, obj);
+	cache_put(lab->cache, obj);
 }
 
 #define SESSION(node, state)                                                                       \
@@ -80,20 +80,21 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 
 static struct lab *lab_new(void)
 {
-	static const struct world_want wants[] = {{API_BGPPEER}, {API_BGPSESSION}, {API_NODE}};
+	static const struct cache_subscription subscriptions[] = {
+		{API_BGPPEER}, {API_BGPSESSION}, {API_NODE}};
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 
 	lab->now = S;
-	lab->world = world_new(&(struct world_spec){.wants = wants,
-						    .n_wants = ARRAY_SIZE(wants),
+	lab->cache = cache_new(&(struct cache_spec){.subscriptions = subscriptions,
+						    .n_subscriptions = ARRAY_SIZE(subscriptions),
 						    .on_change = on_change,
 						    .user = lab,
 						    .on_listed = on_listed});
-	lab->status = peer_status_new(&(struct peer_status_spec){NS, wall, on_touch, lab});
-	peer_status_set_world(lab->status, lab->world);
-	struct keep_spec keep = peer_status_keep_spec(lab->status);
+	lab->status = peer_status_new(&(struct peer_status_spec){NS, wall, on_enqueue, lab});
+	peer_status_set_cache(lab->status, lab->cache);
+	struct writer_spec writer = peer_status_writer_spec(lab->status);
 
-	lab->keep = keep_new(&keep, NULL);
+	lab->writer = writer_fsm_new(&writer, NULL);
 	put(lab, API_BGPPEER, PEER(""));
 	put(lab, API_NODE, NODE("node1", "True"));
 	put(lab, API_NODE, NODE("node2", "True"));
@@ -104,9 +105,9 @@ static struct lab *lab_new(void)
 
 static void lab_free(struct lab *lab)
 {
-	keep_free(lab->keep);
+	writer_fsm_free(lab->writer);
 	peer_status_free(lab->status);
-	world_free(lab->world);
+	cache_free(lab->cache);
 	buf_fini(&lab->sent);
 	free(lab);
 }
@@ -116,18 +117,18 @@ static void expect(struct lab *lab, const char *want)
 {
 	buf_clear(&lab->sent);
 	for (usec_t end = lab->now + 10 * S; lab->now < end; lab->now += S / 10) {
-		struct keep_step step;
+		struct write_request step;
 		const char *key;
 
-		while (keep_next(lab->keep, lab->now, &key, &step)) {
+		while (writer_fsm_next(lab->writer, lab->now, &key, &step)) {
 			struct kube_result result = {.ok = true, .status = 200, .message = ""};
 			_cleanup_free_ char *copy = xstrdup(key);
 
 			buf_printf(&lab->sent, "%s/%s %s\n", step.ref.name,
 				   step.ref.subresource ? step.ref.subresource : "",
 				   buf_str(&step.body));
-			keep_step_fini(&step);
-			keep_done(lab->keep, copy, &result, lab->now);
+			write_request_fini(&step);
+			writer_fsm_done(lab->writer, copy, &result, lab->now);
 			if (end > lab->now)
 				end = lab->now; /* The caller updates the cache. */
 		}
@@ -135,11 +136,11 @@ static void expect(struct lab *lab, const char *want)
 	assert_string_equal(buf_str(&lab->sent), want);
 }
 
-static void list(struct lab *lab)
+static void mark_synced(struct lab *lab)
 {
-	world_set_listed(lab->world, API_BGPPEER, lab->now);
-	world_set_listed(lab->world, API_BGPSESSION, lab->now);
-	world_set_listed(lab->world, API_NODE, lab->now);
+	cache_set_listed(lab->cache, API_BGPPEER, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_NODE, lab->now);
 }
 
 static void test_sessions_are_counted(void **ctx)
@@ -148,20 +149,20 @@ static void test_sessions_are_counted(void **ctx)
 
 	(void)ctx;
 	expect(lab, ""); /* The cache is not synced yet. */
-	list(lab);
+	mark_synced(lab);
 	expect(lab, "tor/status {\"status\":{\"sessions\":\"1/2\"}}\n");
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'1/2'}"));
 	expect(lab, "");
 	put(lab, API_BGPSESSION, SESSION("node2", "Established"));
 	expect(lab, "tor/status {\"status\":{\"sessions\":\"2/2\"}}\n");
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'2/2'}"));
-	world_remove(lab->world, API_BGPSESSION, NS "/node1-tor");
-	world_remove(lab->world, API_BGPSESSION, NS "/node2-tor");
+	cache_remove(lab->cache, API_BGPSESSION, NS "/node1-tor");
+	cache_remove(lab->cache, API_BGPSESSION, NS "/node2-tor");
 	expect(lab, "tor/status {\"status\":{\"sessions\":null}}\n"); /* as with frr-k8s */
 	lab_free(lab);
 }
 
-static void test_a_lost_node(void **ctx)
+static void test_node_not_ready(void **ctx)
 {
 	static const char unknown[] =
 		"node1-tor/ {\"status\":{\"state\":\"Unknown\",\"since\":\"2026-01-02T03:04:05Z\","
@@ -170,7 +171,7 @@ static void test_a_lost_node(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	list(lab);
+	mark_synced(lab);
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'1/2'}"));
 	expect(lab, "");
 	put(lab, API_NODE, NODE("node1", "Unknown"));
@@ -194,7 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sessions_are_counted),
-		cmocka_unit_test(test_a_lost_node),
+		cmocka_unit_test(test_node_not_ready),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

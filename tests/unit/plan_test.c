@@ -22,9 +22,9 @@
 #include "speaker/plan/weights.h"
 #include "tests/sim/mesh.h"
 
-#define NS   "metallb-system"
-#define S    USEC_PER_SEC
-#define MORE 4 /* objects that a case adds or replaces */
+#define NS          "metallb-system"
+#define S           USEC_PER_SEC
+#define OBJECTS_MAX 4 /* objects that a case adds or replaces */
 
 struct lab {
 	struct options opt;
@@ -32,8 +32,8 @@ struct lab {
 	struct responder *responder;
 	struct bgp_router router;
 	struct plan *plan;
-	struct world *world;
-	struct keep *statuses;
+	struct cache *cache;
+	struct writer_fsm *statuses;
 	struct buf events; /* "reason object\n" */
 	usec_t now;
 };
@@ -44,7 +44,7 @@ static void zeros(void *user, void *buf, size_t n)
 	memset(buf, 0, n);
 }
 
-static const struct random_source no_chance = {zeros, NULL};
+static const struct random_source zero_random = {zeros, NULL};
 
 static const char *no_env(const char *name)
 {
@@ -68,7 +68,7 @@ static void on_status(void *user, const char *key)
 {
 	struct lab *lab = user;
 
-	keep_touch(lab->statuses, key, lab->now);
+	writer_fsm_enqueue(lab->statuses, key, lab->now);
 }
 
 /* Adds an object to the cache. `text` is JSON with single quotes. */
@@ -85,7 +85,7 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 	if (!obj)
 		fail_msg("%s: %s", text, err.msg);
 	json_object_put(o);
-	world_put(lab->world, obj);
+	cache_put(lab->cache, obj);
 }
 
 static void run(struct lab *lab, usec_t time)
@@ -97,16 +97,16 @@ static void run(struct lab *lab, usec_t time)
 		while (responder_output(lab->responder, lab->now, &frame))
 			;
 		while (responder_probe_next(lab->responder, &result))
-			plan_probed(lab->plan, &result, lab->now);
-		plan_turn(lab->plan, lab->now);
+			plan_handle_probe(lab->plan, &result, lab->now);
+		plan_tick(lab->plan, lab->now);
 
-		struct news news = plan_take_news(lab->plan);
+		struct outbox outbox = plan_take_outbox(lab->plan);
 
-		for (size_t i = 0; i < news.n; i++)
-			if (news.items[i].type == NEWS_EVENT)
-				buf_printf(&lab->events, "%s %s\n", news.items[i].reason,
-					   news.items[i].object);
-		news_fini(&news);
+		for (size_t i = 0; i < outbox.n; i++)
+			if (outbox.items[i].type == OUTBOX_EVENT)
+				buf_printf(&lab->events, "%s %s\n", outbox.items[i].reason,
+					   outbox.items[i].object);
+		outbox_fini(&outbox);
 	}
 }
 
@@ -117,7 +117,7 @@ static void link_add(struct lab *lab, unsigned flags)
 		.ifindex = 2,
 		.name = "eth0",
 		.flags = IFF_UP | IFF_BROADCAST | flags,
-		.hardware = ARPHRD_ETHER,
+		.link_type = ARPHRD_ETHER,
 		.has_mac = true,
 		.mac = {2, 0, 0, 0, 0, 1},
 	};
@@ -135,8 +135,8 @@ static struct lab *lab_new(void)
 {
 	static const char *argv[] = {"speaker", "--node-name=node1", "--pod-name=speaker-1",
 				     ("--namespace=" NS)};
-	static const struct world_want wants[] = {{API_SERVICE}};
-	struct responder_options responder = {RESPONDER_REFRESH, 0, &no_chance};
+	static const struct cache_subscription subscriptions[] = {{API_SERVICE}};
+	struct responder_options responder = {RESPONDER_REFRESH, 0, &zero_random};
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 	struct err err;
 
@@ -144,21 +144,22 @@ static struct lab *lab_new(void)
 	assert_true(speaker_options_parse(&lab->opt, 4, (char **)argv, no_env, &err));
 	lab->links = links_new(NULL, NULL);
 	lab->responder = responder_new(&responder);
-	bgp_router_init(&lab->router, &no_chance, "node1", false);
+	bgp_router_init(&lab->router, &zero_random, "node1", false);
 	lab->plan = plan_new(&(struct plan_spec){
 		.opt = &lab->opt,
 		.links = lab->links,
 		.responder = lab->responder,
 		.router = &lab->router,
-		.random = &no_chance,
-		.touch_status = on_status,
+		.random = &zero_random,
+		.enqueue_status = on_status,
 		.user = lab,
 	});
-	lab->world = world_new(&(struct world_spec){wants, 1, false, on_change, on_synced, lab});
-	plan_set_world(lab->plan, lab->world);
-	struct keep_spec statuses = plan_status_spec(lab->plan);
+	lab->cache =
+		cache_new(&(struct cache_spec){subscriptions, 1, false, on_change, on_synced, lab});
+	plan_set_cache(lab->plan, lab->cache);
+	struct writer_spec statuses = plan_status_spec(lab->plan);
 
-	lab->statuses = keep_new(&statuses, NULL);
+	lab->statuses = writer_fsm_new(&statuses, NULL);
 	link_add(lab, IFF_LOWER_UP);
 	put(lab, API_NODE, "{'metadata':{'name':'node1'}}");
 	put(lab, API_POD,
@@ -176,17 +177,17 @@ static struct lab *lab_new(void)
 	put(lab, API_SERVICE,
 	    "{'metadata':{'namespace':'d','name':'web'},'spec':{'type':'LoadBalancer'},'status':{"
 	    "'loadBalancer':{'ingress':[{'ip':'192.0.2.1'}]}}}");
-	world_set_listed(lab->world, API_SERVICE, lab->now);
-	world_set_listed(lab->world, API_SERVICEL2STATUS, lab->now);
-	world_set_listed(lab->world, API_SERVICEBGPSTATUS, lab->now);
+	cache_set_listed(lab->cache, API_SERVICE, lab->now);
+	cache_set_listed(lab->cache, API_SERVICEL2STATUS, lab->now);
+	cache_set_listed(lab->cache, API_SERVICEBGPSTATUS, lab->now);
 	return lab;
 }
 
 static void lab_free(struct lab *lab)
 {
-	keep_free(lab->statuses);
+	writer_fsm_free(lab->statuses);
 	plan_free(lab->plan);
-	world_free(lab->world);
+	cache_free(lab->cache);
 	bgp_router_fini(&lab->router);
 	responder_free(lab->responder);
 	links_free(lab->links);
@@ -215,7 +216,7 @@ static bool replies_to_arp(struct lab *lab)
 
 	arp_encode(&request, frame);
 	return responder_recv_arp(lab->responder, 2, frame, sizeof(frame), lab->now, &reply) ==
-	       RESPONDER_ANSWER;
+	       RESPONDER_REPLY;
 }
 
 static void expect_event(struct lab *lab, const char *event)
@@ -256,8 +257,8 @@ static void expect_event(struct lab *lab, const char *event)
 		API_BGPADVERTISEMENT,                                                              \
 			"{'metadata':{'namespace':'" NS "','name':'" name "'},'spec':{" spec "}}"  \
 	}
-#define LABELLED "{'matchLabels':{'x':'y'}}"
-#define LABELLED_SERVICE                                                                           \
+#define LABELED "{'matchLabels':{'x':'y'}}"
+#define LABELED_SERVICE                                                                            \
 	{                                                                                          \
 		API_SERVICE, "{'metadata':{'namespace':'d','name':'web','labels':{'x':'y'},'"      \
 			     "annotations':{'metallb.io/allow-shared-ip':'k'}},'spec':{" LB        \
@@ -269,7 +270,7 @@ static const struct reason_case {
 	struct {
 		enum api_kind kind;
 		const char *json;
-	} objects[MORE];
+	} objects[OBJECTS_MAX];
 } reason_cases[] = {
 	{ANNOUNCE_YES, ANNOUNCE_YES, {{0}}},
 	{ANNOUNCE_OTHER_CLASS,
@@ -302,17 +303,15 @@ static const struct reason_case {
 	 {SERVICE(LB ",'externalTrafficPolicy':'Local'", IP1),
 	  SLICE("{'addresses':['10.1.0.2'],'nodeName':'node2','conditions':{'ready':true}}")}},
 	{ANNOUNCE_NOT_OWNER, ANNOUNCE_NO_ENDPOINTS, {SLICE("")}},
-	{ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, {BGPADV("bgp", "'nodeSelectors':[" LABELLED "]")}},
-	{ANNOUNCE_YES,
-	 ANNOUNCE_YES,
-	 {L2ADV("'serviceSelectors':[" LABELLED "]"), LABELLED_SERVICE}},
+	{ANNOUNCE_YES, ANNOUNCE_NOT_OWNER, {BGPADV("bgp", "'nodeSelectors':[" LABELED "]")}},
+	{ANNOUNCE_YES, ANNOUNCE_YES, {L2ADV("'serviceSelectors':[" LABELED "]"), LABELED_SERVICE}},
 	{ANNOUNCE_YES,
 	 ANNOUNCE_CONFLICTING,
-	 {BGPADV("other", "'localPref':2,'serviceSelectors':[" LABELLED "]"), LABELLED_SERVICE}},
+	 {BGPADV("other", "'localPref':2,'serviceSelectors':[" LABELED "]"), LABELED_SERVICE}},
 };
 
 /* Reports whether any node should announce the Service, based on the more specific BGP reason. */
-static bool some_node_should(enum announce_reason bgp)
+static bool is_announceable(enum announce_reason bgp)
 {
 	return bgp != ANNOUNCE_OTHER_CLASS && bgp != ANNOUNCE_NOT_LOADBALANCER &&
 	       bgp != ANNOUNCE_NO_IP && bgp != ANNOUNCE_INVALID_IP && bgp != ANNOUNCE_WITHDRAWN &&
@@ -320,9 +319,9 @@ static bool some_node_should(enum announce_reason bgp)
 }
 
 /* Reasons that the table does not cover. */
-static const enum announce_reason told_elsewhere[] = {
+static const enum announce_reason covered_elsewhere[] = {
 	ANNOUNCE_NO_CONFIG,                               /* never reached in a speaker */
-	ANNOUNCE_ADDRESS_PROBED,                          /* test_address_in_use() */
+	ANNOUNCE_PROBING_ADDRESS,                         /* test_address_in_use() */
 	ANNOUNCE_ADDRESS_IN_USE, ANNOUNCE_NODE_UNHEALTHY, /* test_bgp_waits_for_kube_proxy() */
 };
 
@@ -333,8 +332,8 @@ static void test_reasons_are_complete(void **ctx)
 	(void)ctx;
 	for (size_t i = 0; i < ARRAY_SIZE(reason_cases); i++)
 		has_case[reason_cases[i].l2] = has_case[reason_cases[i].bgp] = true;
-	for (size_t i = 0; i < ARRAY_SIZE(told_elsewhere); i++)
-		has_case[told_elsewhere[i]] = true;
+	for (size_t i = 0; i < ARRAY_SIZE(covered_elsewhere); i++)
+		has_case[covered_elsewhere[i]] = true;
 	for (size_t i = 0; i < ARRAY_SIZE(has_case); i++)
 		if (!has_case[i])
 			fail_msg("no case for the reason %s",
@@ -350,7 +349,7 @@ static void test_reasons(void **ctx)
 
 		run(lab, 100 * MS);
 		assert_int_equal(decision(lab)->gate, ANNOUNCE_YES);
-		for (size_t k = 0; k < MORE && c->objects[k].json; k++)
+		for (size_t k = 0; k < OBJECTS_MAX && c->objects[k].json; k++)
 			put(lab, c->objects[k].kind, c->objects[k].json);
 		run(lab, 100 * MS);
 
@@ -361,7 +360,7 @@ static void test_reasons(void **ctx)
 		if (l2 != c->l2 || bgp != c->bgp)
 			fail_msg("case %zu: layer 2 %s, BGP %s", i, announce_reason_text(l2),
 				 announce_reason_text(bgp));
-		assert_int_equal(record_is_due(d), some_node_should(c->bgp));
+		assert_int_equal(record_is_announceable(d), is_announceable(c->bgp));
 		/* ARP replies stop when the VIP is withdrawn. */
 		assert_int_equal(replies_to_arp(lab), l2 == ANNOUNCE_YES);
 		lab_free(lab);
@@ -377,7 +376,7 @@ static void test_weights(void **ctx)
 	struct announce_path path = {.pods = 2};
 	static const struct {
 		usec_t at;
-		uint32_t pods, told;
+		uint32_t pods, advertised;
 		usec_t due;
 	} steps[] = {
 		{0, 2, 2, USEC_NEVER},     {1 * S, 3, 2, 5 * S},      {2 * S, 4, 2, 5 * S},
@@ -391,7 +390,7 @@ static void test_weights(void **ctx)
 		path.pods = steps[i].pods;
 		weights_begin(w);
 		assert_int_equal(weights_get(w, "tor", &path, 100 * S + steps[i].at),
-				 steps[i].told * 125000);
+				 steps[i].advertised * 125000);
 		weights_end(w);
 		assert_int_equal(weights_deadline(w),
 				 steps[i].due == USEC_NEVER ? USEC_NEVER : 100 * S + steps[i].due);
@@ -408,11 +407,11 @@ static void test_weights(void **ctx)
 	"{'metadata':{'name':'node1'},'status':{'conditions':[{'type':'Ready','status':'True'}]}}"
 
 /* The Pod deletion may be observed with or after SIGTERM. */
-static void test_ending(void **ctx)
+static void test_termination(void **ctx)
 {
 	static const struct {
 		const char *pod; /* NULL if the Pod is already deleted */
-		usec_t late;     /* delay after the signal */
+		usec_t delay;    /* delay after the signal */
 		enum sessions_mode mode;
 	} cases[] = {
 		{POD_DELETED, 0, SESSIONS_ANNOUNCE},
@@ -428,15 +427,15 @@ static void test_ending(void **ctx)
 
 		put(lab, API_NODE, NODE_READY);
 		run(lab, 100 * MS);
-		plan_leave(lab->plan, lab->now);
-		run(lab, cases[i].late);
+		plan_shutdown(lab->plan, lab->now);
+		run(lab, cases[i].delay);
 		if (cases[i].pod)
 			put(lab, API_POD, cases[i].pod);
 		else
-			world_remove(lab->world, API_POD, NS "/speaker-1");
+			cache_remove(lab->cache, API_POD, NS "/speaker-1");
 		run(lab, S);
 		assert_int_equal(sessions_get_mode(plan_sessions(lab->plan)), cases[i].mode);
-		assert_true(plan_has_left(lab->plan));
+		assert_true(plan_can_exit(lab->plan));
 		lab_free(lab);
 	}
 }
@@ -460,7 +459,7 @@ static void claim_send(struct lab *lab, const char *address)
 	arp_encode(&packet, frame);
 	responder_recv_arp(lab->responder, 2, frame, sizeof(frame), lab->now, &reply);
 	while (responder_claim_next(lab->responder, &claim))
-		plan_claimed(lab->plan, &claim, lab->now);
+		plan_handle_claim(lab->plan, &claim, lab->now);
 }
 
 static void test_address_in_use(void **ctx)
@@ -471,7 +470,7 @@ static void test_address_in_use(void **ctx)
 	put(lab, API_L2ADVERTISEMENT,
 	    "{'metadata':{'namespace':'" NS "','name':'l2'},'spec':{'conflictPolicy':'Yield'}}");
 	run(lab, 50 * MS);
-	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_PROBED);
+	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_PROBING_ADDRESS);
 	claim_send(lab, "192.0.2.1");
 	run(lab, 2 * S);
 	assert_int_equal(decision(lab)->l2.reason, ANNOUNCE_ADDRESS_IN_USE);
@@ -578,14 +577,14 @@ static void test_peers(void **ctx)
 }
 
 /* A session that the previous speaker had established delays readiness and emits an Event. */
-static void test_session_not_back(void **ctx)
+static void test_session_not_restored(void **ctx)
 {
 	const char *const names[] = {"good"};
-	struct readiness_past past = {0, {names, 1}};
+	struct handover_note previous = {0, {names, 1}};
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	plan_set_past(lab->plan, &past);
+	plan_set_handover_note(lab->plan, &previous);
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
@@ -604,14 +603,14 @@ static void test_handover_note_is_dropped_when_ready(void **ctx)
 	struct buf note = {0};
 
 	(void)ctx;
-	plan_set_past(lab->plan, &(struct readiness_past){0, {names, 1}});
+	plan_set_handover_note(lab->plan, &(struct handover_note){0, {names, 1}});
 	run(lab, 50 * MS);
 	assert_true(plan_is_ready(lab->plan, lab->now + 60 * S));
 	put(lab, API_BGPPEER,
 	    "{'metadata':{'namespace':'" NS "','name':'good'},'spec':{'myASN':1,'peerASN':2,"
 	    "'peerAddress':'10.0.0.1'}}");
 	run(lab, 50 * MS);
-	sessions_note(plan_sessions(lab->plan), 3600 * S, &note);
+	sessions_format_handover_note(plan_sessions(lab->plan), 3600 * S, &note);
 	assert_string_equal(buf_str(&note), "");
 	buf_fini(&note);
 	lab_free(lab);
@@ -634,19 +633,19 @@ static void test_extras(void **ctx)
 
 /* ---- status objects ---- */
 
-static bool next_step(struct lab *lab, enum keep_verb verb, const char *text)
+static bool next_step(struct lab *lab, enum write_verb verb, const char *text)
 {
-	struct keep_step step;
+	struct write_request step;
 	const char *key;
 	bool found = false;
 
 	run(lab, 200 * MS);
-	while (keep_next(lab->statuses, lab->now, &key, &step)) {
+	while (writer_fsm_next(lab->statuses, lab->now, &key, &step)) {
 		struct kube_result ok = {.ok = true, .status = 200, .message = ""};
 
 		found |= step.verb == verb && strstr(buf_str(&step.body), text) != NULL;
-		keep_step_fini(&step);
-		keep_done(lab->statuses, key, &ok, lab->now);
+		write_request_fini(&step);
+		writer_fsm_done(lab->statuses, key, &ok, lab->now);
 	}
 	return found;
 }
@@ -661,24 +660,24 @@ static void test_statuses(void **ctx)
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	assert_true(next_step(lab, KEEP_CREATE, "\"generateName\":\"l2-\""));
+	assert_true(next_step(lab, WRITER_CREATE, "\"generateName\":\"l2-\""));
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-1", "node1", ""));
-	assert_true(next_step(lab, KEEP_MERGE, "\"node\":\"node1\""));
+	assert_true(next_step(lab, WRITER_MERGE_PATCH, "\"node\":\"node1\""));
 	put(lab, API_SERVICEL2STATUS,
 	    STATUS("l2-1", "node1",
 		   ",'status':{'node':'node1','serviceName':'web','serviceNamespace':'d'}"));
-	assert_false(next_step(lab, KEEP_MERGE, ""));
+	assert_false(next_step(lab, WRITER_MERGE_PATCH, ""));
 	/* A previous owner exited before deleting its status object. */
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-2", "node2", ""));
-	assert_true(next_step(lab, KEEP_DELETE, ""));
-	world_remove(lab->world, API_SERVICEL2STATUS, NS "/l2-2");
-	world_remove(lab->world, API_SERVICE, "d/web");
-	assert_true(next_step(lab, KEEP_DELETE, ""));
+	assert_true(next_step(lab, WRITER_DELETE, ""));
+	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-2");
+	cache_remove(lab->cache, API_SERVICE, "d/web");
+	assert_true(next_step(lab, WRITER_DELETE, ""));
 	lab_free(lab);
 }
 
 /* After a split brain, the remaining owner emits the last nodeAssigned Event. */
-static void test_rival(void **ctx)
+static void test_duplicate_owner(void **ctx)
 {
 	struct lab *lab = lab_new();
 
@@ -686,16 +685,16 @@ static void test_rival(void **ctx)
 	put(lab, API_POD,
 	    "{'metadata':{'namespace':'" NS "','name':'speaker-2'},'spec':{'nodeName':'node2'},"
 	    "'status':{'conditions':[{'type':'Ready','status':'True'}]}}");
-	assert_true(next_step(lab, KEEP_CREATE, "\"generateName\":\"l2-\""));
+	assert_true(next_step(lab, WRITER_CREATE, "\"generateName\":\"l2-\""));
 	put(lab, API_SERVICEL2STATUS,
 	    STATUS("l2-1", "node1",
 		   ",'status':{'node':'node1','serviceName':'web','serviceNamespace':'d'}"));
 	run(lab, S);
 	buf_clear(&lab->events);
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-2", "node2", ""));
-	assert_false(next_step(lab, KEEP_DELETE, ""));
+	assert_false(next_step(lab, WRITER_DELETE, ""));
 	assert_string_equal(buf_str(&lab->events), "");
-	world_remove(lab->world, API_SERVICEL2STATUS, NS "/l2-2");
+	cache_remove(lab->cache, API_SERVICEL2STATUS, NS "/l2-2");
 	run(lab, 400 * MS);
 	assert_string_equal(buf_str(&lab->events), ""); /* delayed in case the VIP moves again */
 	run(lab, 200 * MS);
@@ -703,10 +702,10 @@ static void test_rival(void **ctx)
 
 	/* The owner deletes the status object of a speaker that no longer exists. */
 	put(lab, API_SERVICEL2STATUS, STATUS("l2-3", "node2", ""));
-	assert_false(next_step(lab, KEEP_DELETE, ""));
-	world_remove(lab->world, API_POD, NS "/speaker-2");
+	assert_false(next_step(lab, WRITER_DELETE, ""));
+	cache_remove(lab->cache, API_POD, NS "/speaker-2");
 	run(lab, 10 * S);
-	assert_true(next_step(lab, KEEP_DELETE, ""));
+	assert_true(next_step(lab, WRITER_DELETE, ""));
 	lab_free(lab);
 }
 
@@ -764,7 +763,7 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 	struct lab *lab = lab_new();
 
 	(void)state;
-	world_remove(lab->world, API_L2ADVERTISEMENT, NS "/l2");
+	cache_remove(lab->cache, API_L2ADVERTISEMENT, NS "/l2");
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(objects); i++) {
 		_cleanup_free_ char *text = xstrdup(objects[i / 2].text);
 
@@ -773,7 +772,7 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 		put(lab, objects[i / 2].kind, text);
 	}
 	run(lab, 5 * S);
-	plan_turn(lab->plan, lab->now);
+	plan_tick(lab->plan, lab->now);
 	assert_true(plan_deadline(lab->plan) > lab->now);
 	lab_free(lab);
 }
@@ -783,7 +782,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_sharers_without_a_common_node_do_not_spin),
 		cmocka_unit_test(test_reasons_are_complete),
-		cmocka_unit_test(test_ending),
+		cmocka_unit_test(test_termination),
 		cmocka_unit_test(test_weights),
 		cmocka_unit_test(test_reasons),
 		cmocka_unit_test(test_address_in_use),
@@ -791,11 +790,11 @@ int main(void)
 		cmocka_unit_test(test_no_interface),
 		cmocka_unit_test(test_bgp_waits_for_kube_proxy),
 		cmocka_unit_test(test_peers),
-		cmocka_unit_test(test_session_not_back),
+		cmocka_unit_test(test_session_not_restored),
 		cmocka_unit_test(test_handover_note_is_dropped_when_ready),
 		cmocka_unit_test(test_extras),
 		cmocka_unit_test(test_statuses),
-		cmocka_unit_test(test_rival),
+		cmocka_unit_test(test_duplicate_owner),
 		cmocka_unit_test(test_label_keys),
 	};
 

@@ -53,20 +53,20 @@ static json_object *resource(void)
 
 		json_object_object_add(field ? json_object_object_get(spec, "speakerConfig") : spec,
 				       field ? field + 1 : s->field,
-				       plain ? json_tokener_parse(s->fallback)
-					     : json_object_new_string(s->fallback));
+				       plain ? json_tokener_parse(s->default_value)
+					     : json_object_new_string(s->default_value));
 	}
 	json_object_object_add(o, "spec", spec);
 	return o;
 }
 
-static json_object *container_of_speakers(const struct rendered *r)
+static json_object *speaker_container(const struct rendered *r)
 {
-	static const char *const way[] = {"spec", "template", "spec", "containers"};
+	static const char *const path[] = {"spec", "template", "spec", "containers"};
 	json_object *o = r->items[r->n - 1].json;
 
-	for (size_t i = 0; i < ARRAY_SIZE(way); i++)
-		o = json_object_object_get(o, way[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(path); i++)
+		o = json_object_object_get(o, path[i]);
 	return json_object_array_get_idx(o, 0);
 }
 
@@ -77,7 +77,7 @@ static const char *environment(const char *name)
 						       : NULL;
 }
 
-static void test_arguments_fit(void **state)
+static void test_speaker_accepts_rendered_arguments(void **state)
 {
 	json_object *json = resource();
 	struct err err = {0};
@@ -90,7 +90,7 @@ static void test_arguments_fit(void **state)
 	if (!o)
 		fail_msg("%s", err.msg);
 	render_installation((struct metallb *)(void *)o, &env, &r);
-	json_object *args = json_object_object_get(container_of_speakers(&r), "args");
+	json_object *args = json_object_object_get(speaker_container(&r), "args");
 	size_t n = json_object_array_length(args);
 
 	assert_in_range(n, SPEAKER_SETTINGS_N, ARRAY_SIZE(argv) - 2);
@@ -110,7 +110,8 @@ static void test_arguments_fit(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_arguments_fit)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_speaker_accepts_rendered_arguments)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,10 +21,10 @@
 
 static const char *const versions[] = {"1.20", "1.34"};
 
-static struct buf load(const char *version, const char *name, const char *form)
+static struct buf load(const char *version, const char *name, const char *format)
 {
 	_cleanup_free_ char *path =
-		xasprintf("%s/tests/vectors/protobuf/%s-%s.%s", SOURCE_DIR, version, name, form);
+		xasprintf("%s/tests/vectors/protobuf/%s-%s.%s", SOURCE_DIR, version, name, format);
 	struct buf data = {0};
 
 	assert_int_equal(file_read(path, 1 << 20, &data), 0);
@@ -32,9 +32,9 @@ static struct buf load(const char *version, const char *name, const char *form)
 }
 
 /* A watch and a text trace of its callbacks, including the encoded objects. */
-struct bench {
+struct fixture {
 	struct kube_watch *w;
-	struct buf told;
+	struct buf trace;
 };
 
 static void *decode_service(struct json_object *json, struct err *err)
@@ -59,17 +59,17 @@ static void object_free(void *value)
 
 static void on_change(void *user, const char *key, void *before, void *after)
 {
-	struct bench *b = user;
+	struct fixture *b = user;
 
-	buf_printf(&b->told, "%s %s ", key, before ? "before" : "new");
+	buf_printf(&b->trace, "%s %s ", key, before ? "before" : "new");
 	if (after)
-		api_encode(after, &b->told);
-	buf_add_char(&b->told, '\n');
+		api_encode(after, &b->trace);
+	buf_add_char(&b->trace, '\n');
 }
 
 static void on_state(void *user, const char *error)
 {
-	buf_printf(&((struct bench *)user)->told, "%s\n", error ? error : "fine");
+	buf_printf(&((struct fixture *)user)->trace, "%s\n", error ? error : "fine");
 }
 
 static const struct kube_source services = {&kube_services, decode_service, .protobuf = true};
@@ -77,7 +77,7 @@ static const struct kube_source slices = {&kube_endpointslices, decode_slice, .p
 
 static const struct kube_source nodes = {&kube_nodes, decode_node, .protobuf = true};
 
-static void bench_init(struct bench *b, const struct kube_source *source)
+static void fixture_init(struct fixture *b, const struct kube_source *source)
 {
 	struct kube_informer_spec spec = {.sources = {*source},
 					  .n_sources = 1,
@@ -87,39 +87,39 @@ static void bench_init(struct bench *b, const struct kube_source *source)
 					  .user = b};
 	struct kube_watch_hooks hooks = {.random = &random_system};
 
-	*b = (struct bench){.w = kube_watch_new(&spec, &hooks)};
+	*b = (struct fixture){.w = kube_watch_new(&spec, &hooks)};
 	kube_watch_tick(b->w, 1);
 }
 
-static void bench_fini(struct bench *b)
+static void fixture_fini(struct fixture *b)
 {
 	kube_watch_free(b->w);
-	buf_fini(&b->told);
+	buf_fini(&b->trace);
 }
 
-/* Responds to the next request in chunks of `piece` bytes. */
-static bool answer(struct bench *b, int status, const void *data, size_t len, size_t piece)
+/* Responds to the next request in chunks of `chunk` bytes. */
+static bool respond(struct fixture *b, int status, const void *data, size_t len, size_t chunk)
 {
 	const char *path;
 
 	assert_int_equal(kube_watch_output(b->w, 1, &path), KUBE_WATCH_START);
 	assert_non_null(strstr(kube_watch_accept(b->w), "protobuf"));
 	kube_watch_recv_head(b->w, 1, status, 0);
-	for (size_t at = 0; at < len; at += piece)
+	for (size_t at = 0; at < len; at += chunk)
 		if (!kube_watch_recv_body(b->w, 1, (const char *)data + at,
-					  len - at < piece ? len - at : piece))
+					  len - at < chunk ? len - at : chunk))
 			return false;
 	return true;
 }
 
 static char *list_and_watch(const struct kube_source *source, const char *version, const char *list,
-			    const char *watch, const char *form, size_t piece)
+			    const char *watch, const char *format, size_t chunk)
 {
-	struct buf page = load(version, list, form), events = {0};
-	struct bench b;
+	struct buf page = load(version, list, format), events = {0};
+	struct fixture b;
 
-	bench_init(&b, source);
-	assert_true(answer(&b, 200, page.data, page.len, piece));
+	fixture_init(&b, source);
+	assert_true(respond(&b, 200, page.data, page.len, chunk));
 	kube_watch_recv_end(b.w, 1, NULL);
 	if (watch) { /* Finish the list with an empty page, then replay the watch. */
 		const char *path;
@@ -131,15 +131,15 @@ static char *list_and_watch(const struct kube_source *source, const char *versio
 		assert_true(kube_watch_recv_body(b.w, 1, events.data, events.len));
 		kube_watch_recv_end(b.w, 1, NULL);
 		buf_fini(&events);
-		events = load(version, watch, form);
-		assert_true(answer(&b, 200, events.data, events.len, piece));
+		events = load(version, watch, format);
+		assert_true(respond(&b, 200, events.data, events.len, chunk));
 	}
 	buf_fini(&page);
 	buf_fini(&events);
-	char *told = buf_steal(&b.told);
+	char *trace = buf_steal(&b.trace);
 
-	bench_fini(&b);
-	return told;
+	fixture_fini(&b);
+	return trace;
 }
 
 static void test_same_as_json(void **state)
@@ -161,29 +161,29 @@ static void test_same_as_json(void **state)
 					       cases[i].watch, "json", 4096);
 
 			assert_non_null(strstr(want, cases[i].part));
-			for (size_t piece = 1; piece < 2048; piece = piece * 3 / 2 + 1) {
+			for (size_t chunk = 1; chunk < 2048; chunk = chunk * 3 / 2 + 1) {
 				_cleanup_free_ char *got =
 					list_and_watch(cases[i].source, versions[v], cases[i].list,
-						       cases[i].watch, "pb", piece);
+						       cases[i].watch, "pb", chunk);
 
 				assert_string_equal(got, want);
 			}
 		}
 }
 
-static void test_refusal(void **state)
+static void test_error_response(void **state)
 {
 	(void)state;
 	for (size_t v = 0; v < ARRAY_SIZE(versions); v++) {
 		struct buf body = load(versions[v], "refusal", "pb");
-		struct bench b;
+		struct fixture b;
 
-		bench_init(&b, &services);
-		assert_true(answer(&b, 400, body.data, body.len, body.len));
+		fixture_init(&b, &services);
+		assert_true(respond(&b, 400, body.data, body.len, body.len));
 		kube_watch_recv_end(b.w, 1, NULL);
-		assert_non_null(strstr(buf_str(&b.told), "list services: 400 Bad Request: "));
-		assert_non_null(strstr(buf_str(&b.told), "spec.ports"));
-		bench_fini(&b);
+		assert_non_null(strstr(buf_str(&b.trace), "list services: 400 Bad Request: "));
+		assert_non_null(strstr(buf_str(&b.trace), "spec.ports"));
+		fixture_fini(&b);
 		buf_fini(&body);
 	}
 }
@@ -196,22 +196,22 @@ static const uint8_t too_old[] =
 	"Failure\x1a#too old resource version: 1 (57290)\"\x07"
 	"Expired0\x9a\x03\x1a\0\"";
 
-static void test_too_old(void **state)
+static void test_expired_resource_version(void **state)
 {
 	static const char list[] = "{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}";
 	const char *path;
-	struct bench b;
+	struct fixture b;
 
 	(void)state;
-	bench_init(&b, &services);
-	assert_true(answer(&b, 200, list, strlen(list), 7));
+	fixture_init(&b, &services);
+	assert_true(respond(&b, 200, list, strlen(list), 7));
 	kube_watch_recv_end(b.w, 1, NULL);
-	assert_false(answer(&b, 200, too_old, sizeof(too_old), 50));
+	assert_false(respond(&b, 200, too_old, sizeof(too_old), 50));
 	kube_watch_recv_end(b.w, 1, "the response handler aborted the request");
 	kube_watch_tick(b.w, kube_watch_deadline(b.w));
 	assert_int_equal(kube_watch_output(b.w, 1, &path), KUBE_WATCH_START);
 	assert_non_null(strstr(path, "limit="));
-	bench_fini(&b);
+	fixture_fini(&b);
 }
 
 /* A newer server may send unknown fields of any wire type. */
@@ -235,20 +235,20 @@ static void test_unknown_fields(void **state)
 #define TAIL 4 /* bytes of two empty fields that follow the list */
 
 /* Truncation anywhere before the trailing fields is an error. */
-static void test_cut(void **state)
+static void test_truncated(void **state)
 {
 	struct buf page = load("1.34", "endpointslices", "pb");
 
 	(void)state;
 	for (size_t len = 0; len < page.len - TAIL; len++) {
-		struct bench b;
+		struct fixture b;
 
-		bench_init(&b, &slices);
-		assert_true(answer(&b, 200, page.data, len, 4096));
+		fixture_init(&b, &slices);
+		assert_true(respond(&b, 200, page.data, len, 4096));
 		kube_watch_recv_end(b.w, 1, NULL);
 		if (!kube_watch_error(b.w))
 			fail_msg("list accepted after %zu of %zu bytes", len, page.len);
-		bench_fini(&b);
+		fixture_fini(&b);
 	}
 	buf_fini(&page);
 }
@@ -272,15 +272,15 @@ static void test_malformed(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct bench b;
+		struct fixture b;
 
-		bench_init(&b, &services);
-		if (answer(&b, 200, cases[i].bytes, cases[i].len, 4096))
+		fixture_init(&b, &services);
+		if (respond(&b, 200, cases[i].bytes, cases[i].len, 4096))
 			fail_msg("case %zu was accepted", i);
 		kube_watch_recv_end(b.w, 1, "the response handler aborted the request");
 		if (!strstr(kube_watch_error(b.w), cases[i].why))
 			fail_msg("case %zu: %s", i, kube_watch_error(b.w));
-		bench_fini(&b);
+		fixture_fini(&b);
 	}
 }
 
@@ -309,9 +309,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_list_parse),
 		cmocka_unit_test(test_same_as_json),
-		cmocka_unit_test(test_refusal),
-		cmocka_unit_test(test_too_old),
-		cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_error_response),
+		cmocka_unit_test(test_expired_resource_version),
+		cmocka_unit_test(test_truncated),
 		cmocka_unit_test(test_malformed),
 		cmocka_unit_test(test_unknown_fields),
 	};

@@ -16,30 +16,30 @@
 #include "operator/services/balancers.h"
 #include "operator/services/reconcile.h"
 
-#define NS   "metallb-system"
-#define MS   USEC_PER_MSEC
-#define S    USEC_PER_SEC
-#define DAY  (24 * 3600 * S)
-#define MORE 3 /* per test case */
+#define NS          "metallb-system"
+#define MS          USEC_PER_MSEC
+#define S           USEC_PER_SEC
+#define DAY         (24 * 3600 * S)
+#define OBJECTS_MAX 3 /* per test case */
 
 struct lab {
 	struct reconcile *reconcile;
-	struct world *world;
-	struct keep *keeps[RECONCILE_KEPT_COUNT];
-	struct buf events; /* Event reasons, in order */
-	struct buf wrote;  /* summary of each Service patch */
-	struct buf others; /* keys of all other requests */
-	unsigned touches;  /* times that a Service was enqueued */
+	struct cache *cache;
+	struct writer_fsm *writers[RECONCILE_TARGET_COUNT];
+	struct buf events;         /* Event reasons, in order */
+	struct buf patches;        /* summary of each Service patch */
+	struct buf other_requests; /* keys of all other requests */
+	unsigned enqueued;         /* times that a Service was enqueued */
 	bool drops_conditions;
 	usec_t now;
 };
 
-static void on_touch(void *user, enum reconcile_kept what, const char *key)
+static void on_enqueue(void *user, enum reconcile_target kind, const char *key)
 {
 	struct lab *lab = user;
 
-	lab->touches += what == RECONCILE_SERVICES;
-	keep_touch(lab->keeps[what], key, lab->now);
+	lab->enqueued += kind == RECONCILE_SERVICES;
+	writer_fsm_enqueue(lab->writers[kind], key, lab->now);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
@@ -75,125 +75,127 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 	if (!obj)
 		fail_msg("%s: %s", text, err.msg);
 	json_object_put(o);
-	world_put(lab->world, obj);
+	cache_put(lab->cache, obj);
 }
 
-static struct lab *lab_new(bool remember)
+static struct lab *lab_new(bool use_history)
 {
 	struct lab *lab = xcalloc(1, sizeof(*lab));
-	struct world_want wants[RECONCILE_WANTS_MAX];
+	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
 	struct reconcile_spec spec = {
 		.ns = NS,
 		.pod_name = "",
 		.services = {.alloc = {.avoid_nodes = true},
-			     .remember = remember,
+			     .reuse_released_ips = use_history,
 			     .explain = true,
 			     .lb_class = ""},
-		.touch = on_touch,
+		.enqueue = on_enqueue,
 		.user = lab,
 	};
 
 	lab->now = S;
 	lab->reconcile = reconcile_new(&spec);
-	lab->world = world_new(&(struct world_spec){wants, reconcile_wants(lab->reconcile, wants),
-						    false, on_change, on_synced, lab});
-	reconcile_set_world(lab->reconcile, lab->world);
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
-		struct keep_spec keep = reconcile_keep_spec(lab->reconcile, (enum reconcile_kept)i);
+	lab->cache = cache_new(&(struct cache_spec){
+		subscriptions, reconcile_watched_kinds(lab->reconcile, subscriptions), false,
+		on_change, on_synced, lab});
+	reconcile_set_cache(lab->reconcile, lab->cache);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
+		struct writer_spec writer =
+			reconcile_writer_spec(lab->reconcile, (enum reconcile_target)i);
 
-		lab->keeps[i] = keep_new(&keep, NULL);
+		lab->writers[i] = writer_fsm_new(&writer, NULL);
 	}
 	return lab;
 }
 
 static void lab_free(struct lab *lab)
 {
-	for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++)
-		keep_free(lab->keeps[i]);
+	for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++)
+		writer_fsm_free(lab->writers[i]);
 	reconcile_free(lab->reconcile);
-	world_free(lab->world);
+	cache_free(lab->cache);
 	buf_fini(&lab->events);
-	buf_fini(&lab->wrote);
-	buf_fini(&lab->others);
+	buf_fini(&lab->patches);
+	buf_fini(&lab->other_requests);
 	free(lab);
 }
 
-static void listed(struct lab *lab)
+static void mark_synced(struct lab *lab)
 {
-	struct world_want wants[RECONCILE_WANTS_MAX];
+	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
 
-	for (size_t i = reconcile_wants(lab->reconcile, wants); i-- > 0;)
-		world_set_listed(lab->world, wants[i].kind, lab->now);
+	for (size_t i = reconcile_watched_kinds(lab->reconcile, subscriptions); i-- > 0;)
+		cache_set_listed(lab->cache, subscriptions[i].kind, lab->now);
 }
 
 /* ---- output ---- */
 
 /* Records a status patch as "name: IPs reasons; ". A "-" means that the IPs are unchanged. */
-static void note_patch(struct lab *lab, const char *key, struct json_object *patch)
+static void record_patch(struct lab *lab, const char *key, struct json_object *patch)
 {
 	struct json_object *status = kube_json_get(patch, "status"), *ingress = NULL, *list;
 	bool has = json_object_object_get_ex(kube_json_get(status, "loadBalancer"), "ingress",
 					     &ingress);
 
-	buf_printf(&lab->wrote, "%s:", strchr(key, '/') + 1);
+	buf_printf(&lab->patches, "%s:", strchr(key, '/') + 1);
 	if (has && !ingress)
-		buf_add_str(&lab->wrote, " none");
+		buf_add_str(&lab->patches, " none");
 	if (!has)
-		buf_add_str(&lab->wrote, " -");
+		buf_add_str(&lab->patches, " -");
 	for (size_t i = 0; ingress && i < json_object_array_length(ingress); i++)
-		buf_printf(&lab->wrote, " %s",
+		buf_printf(&lab->patches, " %s",
 			   kube_json_str(json_object_array_get_idx(ingress, i), "ip"));
 	list = kube_json_get(status, "conditions");
 	for (size_t i = 0; list && i < json_object_array_length(list); i++)
-		buf_printf(&lab->wrote, " %s",
+		buf_printf(&lab->patches, " %s",
 			   kube_json_str(json_object_array_get_idx(list, i), "reason"));
-	buf_add_str(&lab->wrote, "; ");
+	buf_add_str(&lab->patches, "; ");
 }
 
-static void answer(struct lab *lab, unsigned what, const char *key, struct keep_step *step)
+static void respond(struct lab *lab, unsigned kind, const char *key, struct write_request *step)
 {
 	struct json_object *body = json_tokener_parse(buf_str(&step->body));
 	struct kube_result result = {.ok = true, .status = 200, .message = "", .body = body};
 
-	if (what == RECONCILE_SERVICES) {
-		note_patch(lab, key, body);
+	if (kind == RECONCILE_SERVICES) {
+		record_patch(lab, key, body);
 		/* The watch never delivers this resourceVersion. */
 		json_object_object_add(kube_json_get(body, "metadata"), "resourceVersion",
 				       json_object_new_string("written"));
 	} else {
-		buf_printf(&lab->others, "%s ", key);
+		buf_printf(&lab->other_requests, "%s ", key);
 	}
-	if (what == RECONCILE_SERVICES && lab->drops_conditions)
+	if (kind == RECONCILE_SERVICES && lab->drops_conditions)
 		json_object_object_del(kube_json_get(body, "status"), "conditions");
-	keep_done(lab->keeps[what], key, &result, lab->now);
+	writer_fsm_done(lab->writers[kind], key, &result, lab->now);
 	json_object_put(body);
 }
 
-static void news_note(struct lab *lab)
+static void record_events(struct lab *lab)
 {
-	struct news news = reconcile_take_news(lab->reconcile);
+	struct outbox outbox = reconcile_take_outbox(lab->reconcile);
 
-	for (size_t i = 0; i < news.n; i++)
-		if (news.items[i].type == NEWS_EVENT)
-			buf_printf(&lab->events, "%s; ", news.items[i].reason);
-	news_fini(&news);
+	for (size_t i = 0; i < outbox.n; i++)
+		if (outbox.items[i].type == OUTBOX_EVENT)
+			buf_printf(&lab->events, "%s; ", outbox.items[i].reason);
+	outbox_fini(&outbox);
 }
 
 static void run(struct lab *lab, usec_t time)
 {
-	struct keep_step step;
+	struct write_request step;
 	const char *key;
 
 	for (usec_t end = lab->now + time; lab->now < end; lab->now += 10 * MS) {
-		for (unsigned i = 0; i < RECONCILE_KEPT_COUNT; i++) {
-			while (keep_next(lab->keeps[i], lab->now, &key, &step)) {
+		for (unsigned i = 0; i < RECONCILE_TARGET_COUNT; i++) {
+			while (writer_fsm_next(lab->writers[i], lab->now, &key, &step)) {
 				_cleanup_free_ char *copy = xstrdup(key);
 
-				answer(lab, i, copy, &step);
-				keep_step_fini(&step);
+				respond(lab, i, copy, &step);
+				write_request_fini(&step);
 			}
 		}
-		news_note(lab);
+		record_events(lab);
 	}
 }
 
@@ -217,8 +219,8 @@ static void expect(struct buf *out, const char *text)
 			"{'metadata':{'namespace':'d','name':'" name "'" meta "},'spec':{" spec    \
 			"},'status':{'loadBalancer':{'ingress':[" ingress "]}}}"                   \
 	}
-#define ASKS(key, value) ",'annotations':{'" key "':'" value "'}"
-#define LB               "'type':'LoadBalancer','clusterIP':'10.9.0.1'"
+#define ANNOTATED(key, value) ",'annotations':{'" key "':'" value "'}"
+#define LB                    "'type':'LoadBalancer','clusterIP':'10.9.0.1'"
 #define DUAL(policy)                                                                               \
 	LB ",'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilies':['IPv4','IPv6'],'"                   \
 	   "ipFamilyPolicy':'" policy "'"
@@ -226,11 +228,11 @@ static void expect(struct buf *out, const char *text)
 #define V4          POOL("'192.0.2.1/32'")
 
 static const struct reason_case {
-	const char *wrote, *events;
+	const char *patches, *events;
 	struct {
 		enum api_kind kind;
 		const char *json;
-	} objects[MORE];
+	} objects[OBJECTS_MAX];
 } reason_cases[] = {
 	{"web: 192.0.2.1 Allocated; ", "IPAllocated; ", {V4, SERVICE("web", "", LB, "")}},
 	{"web: - NoPools; ", "", {SERVICE("web", "", LB, "")}},
@@ -243,10 +245,10 @@ static const struct reason_case {
 	 {V4, SERVICE("web", "", LB, ""), SERVICE("old", "", LB, IP("192.0.2.1"))}},
 	{"web: - InvalidRequest; ",
 	 "LoadBalancerFailed; ",
-	 {V4, SERVICE("web", ASKS("metallb.io/loadBalancerIPs", "x"), LB, IP("192.0.2.1"))}},
+	 {V4, SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "x"), LB, IP("192.0.2.1"))}},
 	{"web: - AllocationFailed; ",
 	 "AllocationFailed; ",
-	 {V4, SERVICE("web", ASKS("metallb.io/loadBalancerIPs", "x"), LB, "")}},
+	 {V4, SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "x"), LB, "")}},
 	{"web: 192.0.2.1 PartiallyAllocated; ",
 	 "IPAllocated; ",
 	 {V4, SERVICE("web", "", DUAL("PreferDualStack"), "")}},
@@ -272,12 +274,12 @@ static const struct reason_case {
 	{"web: 192.0.2.1 Allocated; ",
 	 "NodeAddress; IPAllocated; ",
 	 {V4,
-	  SERVICE("web", ASKS("metallb.io/loadBalancerIPs", "192.0.2.1"), LB, ""),
+	  SERVICE("web", ANNOTATED("metallb.io/loadBalancerIPs", "192.0.2.1"), LB, ""),
 	  {API_NODE, "{'metadata':{'name':'n'},'status':{'addresses':[{'type':'InternalIP',"
 		     "'address':'192.0.2.1'}]}}"}}},
 	{"web: 192.0.2.1 Allocated; ",
 	 "deprecatedAnnotation; IPAllocated; ",
-	 {V4, SERVICE("web", ASKS("metallb.universe.tf/address-pool", "pool"), LB, "")}},
+	 {V4, SERVICE("web", ANNOTATED("metallb.universe.tf/address-pool", "pool"), LB, "")}},
 	{"", "", {V4, SERVICE("web", "", LB ",'loadBalancerClass':'x/y'", "")}},
 	{"web: none; ", "", {V4, SERVICE("web", "", "'type':'ClusterIP'", IP("192.0.2.1"))}},
 };
@@ -289,13 +291,13 @@ static void test_reasons(void **ctx)
 		const struct reason_case *c = &reason_cases[i];
 		struct lab *lab = lab_new(false);
 
-		for (size_t k = 0; k < MORE && c->objects[k].json; k++)
+		for (size_t k = 0; k < OBJECTS_MAX && c->objects[k].json; k++)
 			put(lab, c->objects[k].kind, c->objects[k].json);
 		run(lab, 100 * MS);
-		expect(&lab->wrote, ""); /* The cache is not synced yet. */
-		listed(lab);
+		expect(&lab->patches, ""); /* The cache is not synced yet. */
+		mark_synced(lab);
 		run(lab, 100 * MS);
-		expect(&lab->wrote, c->wrote);
+		expect(&lab->patches, c->patches);
 		expect(&lab->events, c->events);
 		lab_free(lab);
 	}
@@ -311,7 +313,7 @@ static void test_reasons_are_complete(void **ctx)
 
 		for (size_t i = 0; i < ARRAY_SIZE(reason_cases); i++) {
 			_cleanup_free_ char *all =
-				xasprintf("%s %s", reason_cases[i].wrote, reason_cases[i].events);
+				xasprintf("%s %s", reason_cases[i].patches, reason_cases[i].events);
 
 			has_case |= strstr(all, word) != NULL;
 		}
@@ -360,19 +362,19 @@ static void test_cost(void **ctx)
 		snprintf(ingress, sizeof(ingress), "{'ip':'192.0.2.%d'}", i);
 		put_service(lab, name, ingress);
 	}
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	assert_int_equal(reconcile_figures(lab->reconcile).updates, 200 + 1);
+	assert_int_equal(reconcile_metrics(lab->reconcile).updates, 200 + 1);
 
-	lab->touches = 0;
+	lab->enqueued = 0;
 	put_pool(lab, 1, "192.0.2.0/24", 1);
 	put(lab, API_NAMESPACE, "{'metadata':{'name':'d','annotations':{'a':'b'}}}");
 	put(lab, API_NODE, "{'metadata':{'name':'n','resourceVersion':'9'}}");
-	assert_int_equal(lab->touches, 0);
+	assert_int_equal(lab->enqueued, 0);
 
 	put_service(lab, "new", "");
 	run(lab, 100 * MS);
-	assert_int_equal(reconcile_figures(lab->reconcile).updates, 200 + 1 + 1);
+	assert_int_equal(reconcile_metrics(lab->reconcile).updates, 200 + 1 + 1);
 	lab_free(lab);
 }
 
@@ -384,21 +386,21 @@ static void test_counters(void **ctx)
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 3 * S);
 	for (int i = 0; i < 50; i++) {
 		char name[16];
-		_cleanup_free_ char *shown =
+		_cleanup_free_ char *pool =
 			xasprintf("{'metadata':{'namespace':'" NS "','name':'pool','generation':1,"
 				  "'resourceVersion':'%d'},'spec':{'addresses':['192.0.2.0/24']}}",
 				  i);
 
 		snprintf(name, sizeof(name), "s%d", i);
 		put_service(lab, name, "");
-		put(lab, API_IPADDRESSPOOL, shown); /* The watch delivers the write. */
-		buf_clear(&lab->others);
+		put(lab, API_IPADDRESSPOOL, pool); /* The watch delivers the write. */
+		buf_clear(&lab->other_requests);
 		run(lab, 100 * MS);
-		written += strstr(buf_str(&lab->others), "pool ") != NULL;
+		written += strstr(buf_str(&lab->other_requests), "pool ") != NULL;
 		assert_true(i != 2 || written == 1); /* The first write is prompt. */
 	}
 	assert_in_range(written, 2, 4); /* in five seconds */
@@ -413,42 +415,42 @@ static void test_invalid_pool(void **ctx)
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.1-192.0.2.2", 0);
 	put_service(lab, "a", "{'ip':'192.0.2.1'}");
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: - Allocated; ");
+	expect(&lab->patches, "a: - Allocated; ");
 	for (int i = 2; i < 4; i++) {
 		put_pool(lab, i, "nonsense", 0);
 		run(lab, 100 * MS);
-		expect(&lab->wrote, "");
-		assert_true(reconcile_figures(lab->reconcile).faulty);
+		expect(&lab->patches, "");
+		assert_true(reconcile_metrics(lab->reconcile).has_errors);
 	}
 	put_service(lab, "b", "");
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "b: 192.0.2.2 Allocated; ");
+	expect(&lab->patches, "b: 192.0.2.2 Allocated; ");
 	put_pool(lab, 4, "198.51.100.1/32", 0);
 	run(lab, 6 * S); /* Time out waiting for the write of "a". */
-	assert_false(reconcile_figures(lab->reconcile).faulty);
+	assert_false(reconcile_metrics(lab->reconcile).has_errors);
 	assert_non_null(
-		strstr(buf_str(&lab->wrote), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
+		strstr(buf_str(&lab->patches), "a: 198.51.100.1 ConfigurationChanged Allocated; "));
 	lab_free(lab);
 
 	/* "a" requests the IP of "b", which can be adopted only once the pool is valid. */
 	lab = lab_new(false);
 	put_pool(lab, 1, "nonsense", 0);
 	put(lab, API_SERVICE,
-	    "{'metadata':{'namespace':'d','name':'a','annotations':{'" ANNOTATION_FROM
+	    "{'metadata':{'namespace':'d','name':'a','annotations':{'" ANNOTATION_FROM_POOL
 	    "':'pool','" ANNOTATION_IPS "':'192.0.2.2'}},'spec':{" LB
 	    "},'status':{'loadBalancer':{'ingress':[" IP("192.0.2.1") "]}}}");
 	put(lab, API_SERVICE,
-	    "{'metadata':{'namespace':'d','name':'b','annotations':{'" ANNOTATION_FROM
+	    "{'metadata':{'namespace':'d','name':'b','annotations':{'" ANNOTATION_FROM_POOL
 	    "':'pool'}},'spec':{" LB
 	    "},'status':{'loadBalancer':{'ingress':[" IP("192.0.2.2") "]}}}");
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "");
+	expect(&lab->patches, "");
 	put_pool(lab, 2, "192.0.2.0/24", 0);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: none ConfigurationChanged AllocationFailed; b: - Allocated; ");
+	expect(&lab->patches, "a: none ConfigurationChanged AllocationFailed; b: - Allocated; ");
 	lab_free(lab);
 }
 
@@ -459,7 +461,7 @@ static void test_adoption_precedes_queued_work(void **ctx)
 
 	(void)ctx;
 	put_pool(lab, 1, "nonsense", 0);
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
 	for (int year = 2021; year >= 2020; year--) {
 		_cleanup_free_ char *text =
@@ -472,9 +474,9 @@ static void test_adoption_precedes_queued_work(void **ctx)
 	}
 	put_pool(lab, 2, "192.0.2.1-192.0.2.2", 0);
 	run(lab, 100 * MS);
-	if (!strstr(buf_str(&lab->wrote), "s2020: - Allocated") ||
-	    !strstr(buf_str(&lab->wrote), "s2021: 192.0.2.2"))
-		fail_msg("%s", buf_str(&lab->wrote));
+	if (!strstr(buf_str(&lab->patches), "s2020: - Allocated") ||
+	    !strstr(buf_str(&lab->patches), "s2021: 192.0.2.2"))
+		fail_msg("%s", buf_str(&lab->patches));
 	lab_free(lab);
 }
 
@@ -482,28 +484,28 @@ static void test_adoption_precedes_queued_work(void **ctx)
  * A new leader loads the allocation history before allocating. A leader that steps down saves the
  * history and stops allocating.
  */
-static void test_memory(void **ctx)
+static void test_allocation_history(void **ctx)
 {
 	struct json_object *map = parse("{'data':{'addresses':'86400 d/web 192.0.2.7\\n'}}");
-	struct kube_result answer = {.ok = true, .status = 200, .message = "", .body = map};
+	struct kube_result response = {.ok = true, .status = 200, .message = "", .body = map};
 	struct lab *lab = lab_new(true);
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
 	put_service(lab, "web", "");
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "");
-	reconcile_remembered(lab->reconcile, &answer, lab->now, DAY + lab->now);
+	expect(&lab->patches, "");
+	reconcile_history_loaded(lab->reconcile, &response, lab->now, DAY + lab->now);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "web: 192.0.2.7 Allocated; ");
-	buf_clear(&lab->others);
-	world_remove(lab->world, API_SERVICE, "d/web");
-	reconcile_leave(lab->reconcile);
+	expect(&lab->patches, "web: 192.0.2.7 Allocated; ");
+	buf_clear(&lab->other_requests);
+	cache_remove(lab->cache, API_SERVICE, "d/web");
+	reconcile_drain(lab->reconcile);
 	put_service(lab, "late", "");
 	run(lab, 4 * S);
-	expect(&lab->wrote, "");
-	assert_non_null(strstr(buf_str(&lab->others), RECONCILE_MEMORY_NAME));
+	expect(&lab->patches, "");
+	assert_non_null(strstr(buf_str(&lab->other_requests), RECONCILE_HISTORY_NAME));
 	json_object_put(map);
 	lab_free(lab);
 }
@@ -518,30 +520,30 @@ static void test_failed_read_preserves_records(void **ctx)
 		{.ok = true, .status = 200, .message = "", .body = map},
 	};
 	struct lab *lab = lab_new(true);
-	struct keep *records = lab->keeps[RECONCILE_MEMORY];
-	struct keep_step step;
+	struct writer_fsm *records = lab->writers[RECONCILE_HISTORY];
+	struct write_request step;
 	const char *key;
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
 	put_service(lab, "web", "");
-	listed(lab);
-	reconcile_remembered(lab->reconcile, &results[0], lab->now, DAY + lab->now);
+	mark_synced(lab);
+	reconcile_history_loaded(lab->reconcile, &results[0], lab->now, DAY + lab->now);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "web: 192.0.2.0 Allocated; ");
-	world_remove(lab->world, API_SERVICE, "d/web");
+	expect(&lab->patches, "web: 192.0.2.0 Allocated; ");
+	cache_remove(lab->cache, API_SERVICE, "d/web");
 	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
 		lab->now += 60 * S;
-		assert_true(keep_next(records, lab->now, &key, &step));
-		assert_int_equal(step.verb, KEEP_GET);
-		keep_step_fini(&step);
-		keep_done(records, RECONCILE_MEMORY_NAME, &results[i], lab->now);
+		assert_true(writer_fsm_next(records, lab->now, &key, &step));
+		assert_int_equal(step.verb, WRITER_GET);
+		write_request_fini(&step);
+		writer_fsm_done(records, RECONCILE_HISTORY_NAME, &results[i], lab->now);
 	}
-	assert_true(keep_next(records, lab->now + 60 * S, &key, &step));
-	assert_int_equal(step.verb, KEEP_MERGE);
+	assert_true(writer_fsm_next(records, lab->now + 60 * S, &key, &step));
+	assert_int_equal(step.verb, WRITER_MERGE_PATCH);
 	assert_non_null(strstr(buf_str(&step.body), "d/old 192.0.2.7"));
 	assert_non_null(strstr(buf_str(&step.body), "d/web 192.0.2.0"));
-	keep_step_fini(&step);
+	write_request_fini(&step);
 	json_object_put(map);
 	lab_free(lab);
 }
@@ -552,7 +554,7 @@ static void test_external_ips_change_moves_claim(void **ctx)
 
 	(void)ctx;
 	put_pool(lab, 1, "192.0.2.1-192.0.2.3", 0);
-	listed(lab);
+	mark_synced(lab);
 	for (int i = 1; i <= 2; i++) {
 		_cleanup_free_ char *text =
 			xasprintf("{'metadata':{'namespace':'d','name':'other'},'spec':"
@@ -565,7 +567,7 @@ static void test_external_ips_change_moves_claim(void **ctx)
 	put_service(lab, "a", "");
 	put_service(lab, "b", "");
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: 192.0.2.1 Allocated; b: 192.0.2.3 Allocated; ");
+	expect(&lab->patches, "a: 192.0.2.1 Allocated; b: 192.0.2.3 Allocated; ");
 	lab_free(lab);
 }
 
@@ -578,12 +580,12 @@ static void test_dropped_conditions(void **ctx)
 	lab->drops_conditions = true;
 	put_pool(lab, 1, "192.0.2.0/24", 0);
 	put_service(lab, "a", "{'ip':'192.0.2.1'}");
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: - Allocated; ");
+	expect(&lab->patches, "a: - Allocated; ");
 	put_service(lab, "b", "");
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "b: 192.0.2.0; ");
+	expect(&lab->patches, "b: 192.0.2.0; ");
 	lab_free(lab);
 }
 
@@ -606,23 +608,23 @@ static void test_control_plane_vip_is_reserved(void **ctx)
 	put_vip_pod(lab, "kube-system", ",fd00::1,invalid, 192.0.2.1");
 	put_vip_pod(lab, "tenant", "192.0.2.2");
 	put_service(lab, "a", "");
-	listed(lab);
+	mark_synced(lab);
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "a: 192.0.2.2 Allocated; ");
+	expect(&lab->patches, "a: 192.0.2.2 Allocated; ");
 
 	/* The kubelet replaces the mirror Pod. */
-	world_remove(lab->world, API_POD, "kube-system/vip");
+	cache_remove(lab->cache, API_POD, "kube-system/vip");
 	put(lab, API_SERVICE,
 	    "{'metadata':{'namespace':'d','name':'b'},"
 	    "'spec':{" LB ",'loadBalancerIP':'192.0.2.1'}}");
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "b: - AllocationFailed; ");
+	expect(&lab->patches, "b: - AllocationFailed; ");
 
-	world_remove(lab->world, API_SERVICE, "d/b");
+	cache_remove(lab->cache, API_SERVICE, "d/b");
 	put_vip_pod(lab, "kube-system", "192.0.2.9");
 	put_service(lab, "c", "");
 	run(lab, 100 * MS);
-	expect(&lab->wrote, "c: 192.0.2.1 Allocated; ");
+	expect(&lab->patches, "c: 192.0.2.1 Allocated; ");
 	lab_free(lab);
 }
 
@@ -635,7 +637,7 @@ int main(void)
 		cmocka_unit_test(test_counters),
 		cmocka_unit_test(test_invalid_pool),
 		cmocka_unit_test(test_adoption_precedes_queued_work),
-		cmocka_unit_test(test_memory),
+		cmocka_unit_test(test_allocation_history),
 		cmocka_unit_test(test_failed_read_preserves_records),
 		cmocka_unit_test(test_external_ips_change_moves_claim),
 		cmocka_unit_test(test_dropped_conditions),

@@ -16,7 +16,7 @@
 	"{\"apiVersion\":\"metallb.io/v1beta1\",\"kind\":\"MetalLB\",\"metadata\":{\"name\":\"metallb\",\
 \"namespace\":\"ns\",\"uid\":\"u1\"},\"spec\":"
 
-static const struct render_env plain = {
+static const struct render_env default_env = {
 	.ns = "ns",
 	.version = "1.0",
 	.image = "reg/metallb-c:1",
@@ -58,7 +58,7 @@ static void resource_free(struct metallb *m)
 /*
  * Returns the value at a path like "a.b[2].c" as text, or "". [name] selects a list item by name.
  */
-static const char *look(json_object *o, const char *path)
+static const char *lookup(json_object *o, const char *path)
 {
 	while (*path && o) {
 		size_t n = strcspn(path, "./[");
@@ -97,7 +97,7 @@ static const char *look(json_object *o, const char *path)
 								   JSON_C_TO_STRING_NOSLASHESCAPE);
 }
 
-#define BOX "spec.template.spec.containers[speaker]"
+#define SPEAKER "spec.template.spec.containers[speaker]"
 
 static void test_ports(void **state)
 {
@@ -105,26 +105,26 @@ static void test_ports(void **state)
 		int gossip, metrics;
 		const char *spec, *path, *want;
 	} cases[] = {
-		{7946, 9120, "{}", BOX ".ports[heartbeat].containerPort", "7947"},
-		{7947, 9120, "{}", BOX ".ports[heartbeat].containerPort", "7949"},
-		{7947, 9120, "{}", BOX ".args[3]", "--heartbeat-port=7949"},
+		{7946, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7947"},
+		{7947, 9120, "{}", SPEAKER ".ports[heartbeat].containerPort", "7949"},
+		{7947, 9120, "{}", SPEAKER ".args[3]", "--heartbeat-port=7949"},
 		{7947, 9120, "{\"speakerConfig\":{\"heartbeatPort\":8000}}",
-		 BOX ".ports[heartbeat].containerPort", "8000"},
-		{7946, 9120, "{\"speakerConfig\":{\"heartbeatPort\":0}}", BOX ".ports[heartbeat]",
-		 ""},
-		{7946, 0, "{}", BOX ".ports[metricshttps]", ""},
+		 SPEAKER ".ports[heartbeat].containerPort", "8000"},
+		{7946, 9120, "{\"speakerConfig\":{\"heartbeatPort\":0}}",
+		 SPEAKER ".ports[heartbeat]", ""},
+		{7946, 0, "{}", SPEAKER ".ports[metricshttps]", ""},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct metallb *m = resource(cases[i].spec);
-		struct render_env env = plain;
+		struct render_env env = default_env;
 		struct rendered r;
 
 		env.ml_port = cases[i].gossip;
 		env.metrics_port = cases[i].metrics;
 		render_installation(m, &env, &r);
-		assert_string_equal(look(r.items[r.n - 1].json, cases[i].path), cases[i].want);
+		assert_string_equal(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
 		rendered_fini(&r);
 		resource_free(m);
 	}
@@ -134,10 +134,10 @@ static void test_ports(void **state)
 static void test_chart_speaker(void **state)
 {
 	struct metallb *m = resource("{\"logLevel\":\"debug\"}");
-	struct render_env env = plain;
+	struct render_env env = default_env;
 	struct rendered r;
 	struct err err;
-	char sum[24];
+	char checksum[24];
 	json_object *base = json_tokener_parse(
 		"{'metadata':{'name':'lb-speaker','annotations':{}},'spec':{'template':{"
 		"'metadata':{},'spec':{'containers':[{'name':'speaker','env':[],"
@@ -150,13 +150,13 @@ static void test_chart_speaker(void **state)
 			 json_object_new_string(render_text(base)));
 	render_installation(m, &env, &r);
 	assert_string_equal(r.items[r.n - 1].name, "lb-speaker");
-	assert_string_equal(look(r.items[r.n - 1].json, BOX ".args"),
+	assert_string_equal(lookup(r.items[r.n - 1].json, SPEAKER ".args"),
 			    "[\"--log-level=debug\",\"--port=0\"]");
 
 	json_pointer_set(&base, "/spec/template/spec/tolerations", json_object_new_int(1));
 	json_pointer_set(&env.chart, "/data/speaker.json",
 			 json_object_new_string(render_text(base)));
-	assert_null(render_chart(env.chart, sum, &err));
+	assert_null(render_chart(env.chart, checksum, &err));
 	assert_non_null(strstr(err.msg, "speaker.json"));
 	rendered_fini(&r);
 	json_object_put(base);
@@ -184,24 +184,24 @@ static void test_speaker(void **state)
 		{"{}", "spec.template.spec.volumes[memberlist].projected.sources",
 		 "[{\"secret\":{\"name\":\"memberlist\",\"optional\":true}},"
 		 "{\"secret\":{\"name\":\"memberlist-keys\",\"optional\":true}}]"},
-		{"{}", BOX ".image", "reg/metallb-c:1"},
-		{"{}", BOX ".args",
+		{"{}", SPEAKER ".image", "reg/metallb-c:1"},
+		{"{}", SPEAKER ".args",
 		 "[\"--port=9120\",\"--health-probe-port=17472\",\"--log-level=info\"]"},
-		{"{}", BOX ".securityContext.capabilities",
+		{"{}", SPEAKER ".securityContext.capabilities",
 		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\"]}"},
 		{"{}", "metadata.annotations/metallb.io/data-plane", ""},
-		{"{\"dataPlane\":{\"enabled\":true}}", BOX ".securityContext.capabilities",
+		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".securityContext.capabilities",
 		 "{\"drop\":[\"ALL\"],\"add\":[\"NET_RAW\",\"NET_ADMIN\"]}"},
-		{"{\"dataPlane\":{\"enabled\":true}}", BOX ".args[3]", "--data-plane=true"},
+		{"{\"dataPlane\":{\"enabled\":true}}", SPEAKER ".args[3]", "--data-plane=true"},
 		{"{\"dataPlane\":{\"enabled\":true}}", "metadata.annotations/metallb.io/data-plane",
 		 "true"},
-		{"{}", BOX ".env[METALLB_BGP_TYPE]", ""},
-		{"{}", BOX ".env[METALLB_ML_BIND_PORT].value", "7946"},
+		{"{}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
+		{"{}", SPEAKER ".env[METALLB_ML_BIND_PORT].value", "7946"},
 		/* the last to be evicted */
-		{"{}", BOX ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
+		{"{}", SPEAKER ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
 		{"{}", "spec.template.spec.priorityClassName", "system-node-critical"},
 		/* The resource cannot override the image. */
-		{"{\"image\":\"other\"}", BOX ".image", "reg/metallb-c:1"},
+		{"{\"image\":\"other\"}", SPEAKER ".image", "reg/metallb-c:1"},
 		{"{\"nodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
 		 "{\"kubernetes.io/os\":\"linux\",\"zone\":\"a\"}"},
 		{"{\"nodeSelector\":{\"kubernetes.io/os\":\"plan9\"}}",
@@ -217,7 +217,7 @@ static void test_speaker(void **state)
 		{"{\"speakerConfig\":{\"runtimeClassName\":\"kata\"}}",
 		 "spec.template.spec.runtimeClassName", "kata"},
 		{"{\"speakerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}",
-		 BOX ".resources", "{\"limits\":{\"cpu\":\"1\"}}"},
+		 SPEAKER ".resources", "{\"limits\":{\"cpu\":\"1\"}}"},
 		{"{\"speakerConfig\":{\"annotations\":{\"a\":\"b\"}}}",
 		 "spec.template.metadata.annotations.a", "b"},
 		{"{\"speakerConfig\":{\"annotations\":{\"a\":\"b\"}}}", "metadata.annotations.a",
@@ -227,27 +227,27 @@ static void test_speaker(void **state)
 		 "spec.template.spec.priorityClassName", "system-node-critical"},
 		{"{\"controllerNodeSelector\":{\"zone\":\"a\"}}", "spec.template.spec.nodeSelector",
 		 "{\"kubernetes.io/os\":\"linux\"}"},
-		{"{\"logLevel\":\"debug\"}", BOX ".args[2]", "--log-level=debug"},
-		{"{\"loadBalancerClass\":\"x/y\"}", BOX ".args[3]", "--lb-class=x/y"},
-		{"{\"bgpBackend\":\"native\"}", BOX ".env[METALLB_BGP_TYPE]", ""},
-		{"{\"bgpBackend\":\"frr\"}", BOX ".env[METALLB_BGP_TYPE].value", "frr"},
-		{"{\"bgpBackend\":\"frr-k8s\"}", BOX ".args[3]", ""},
+		{"{\"logLevel\":\"debug\"}", SPEAKER ".args[2]", "--log-level=debug"},
+		{"{\"loadBalancerClass\":\"x/y\"}", SPEAKER ".args[3]", "--lb-class=x/y"},
+		{"{\"bgpBackend\":\"native\"}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
+		{"{\"bgpBackend\":\"frr\"}", SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
+		{"{\"bgpBackend\":\"frr-k8s\"}", SPEAKER ".args[3]", ""},
 		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
 		 "\"secretPassthrough\":true}}",
-		 BOX ".args[3]", "--frrk8s-namespace=f"},
+		 SPEAKER ".args[3]", "--frrk8s-namespace=f"},
 		{"{\"bgpBackend\":\"frr-k8s-external\",\"frrk8sConfig\":{\"namespace\":\"f\","
 		 "\"secretPassthrough\":true}}",
-		 BOX ".args[4]", "--frrk8s-secret-passthrough=true"},
-		{"{\"bgpBackend\":\"frr\",\"frrk8sConfig\":{\"namespace\":\"f\"}}", BOX ".args[3]",
-		 ""},
-		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", BOX ".args[3]",
+		 SPEAKER ".args[4]", "--frrk8s-secret-passthrough=true"},
+		{"{\"bgpBackend\":\"frr\",\"frrk8sConfig\":{\"namespace\":\"f\"}}",
+		 SPEAKER ".args[3]", ""},
+		{"{\"speakerConfig\":{\"ignoreExcludeLB\":true}}", SPEAKER ".args[3]",
 		 "--ignore-exclude-lb=true"},
 		/* Explicit settings are passed as flags, even if they equal the default. */
-		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", BOX ".args[3]",
+		{"{\"speakerConfig\":{\"memberlistWAN\":true}}", SPEAKER ".args[3]",
 		 "--ml-wan-config=true"},
-		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", BOX ".args[3]",
+		{"{\"speakerConfig\":{\"heartbeatPort\":7000}}", SPEAKER ".args[3]",
 		 "--heartbeat-port=7000"},
-		{"{\"speakerGratuitousARPInterval\":\"1m\"}", BOX ".args[3]",
+		{"{\"speakerGratuitousARPInterval\":\"1m\"}", SPEAKER ".args[3]",
 		 "--l2-refresh-interval=1m"},
 		{"{}", "spec.template.metadata.annotations/metallb.io/exclude-interfaces", ""},
 	};
@@ -257,12 +257,12 @@ static void test_speaker(void **state)
 		struct metallb *m = resource(cases[i].spec);
 		struct rendered r;
 
-		render_installation(m, &plain, &r);
+		render_installation(m, &default_env, &r);
 		json_object *ds = r.items[r.n - 1].json;
 
-		if (strcmp(look(ds, cases[i].path), cases[i].want) != 0)
+		if (strcmp(lookup(ds, cases[i].path), cases[i].want) != 0)
 			fail_msg("%s: %s is %s, not %s", cases[i].spec, cases[i].path,
-				 look(ds, cases[i].path), cases[i].want);
+				 lookup(ds, cases[i].path), cases[i].want);
 		rendered_fini(&r);
 		resource_free(m);
 	}
@@ -274,29 +274,29 @@ static void test_interfaces(void **state)
 	static const char *const specs[] = {
 		"{}", "{\"speakerConfig\":{\"excludeInterfaces\":[\"^wg.*\",\"a\\\\.b\"]}}",
 		"{\"speakerConfig\":{\"excludeInterfaces\":[\"^wg.*\"]}}"};
-	char *marks[3];
+	char *checksums[3];
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(specs); i++) {
 		struct metallb *m = resource(specs[i]);
 		struct rendered r;
 
-		render_installation(m, &plain, &r);
-		const char *text = look(r.items[0].json, "data/excludel2.yaml");
+		render_installation(m, &default_env, &r);
+		const char *text = lookup(r.items[0].json, "data/excludel2.yaml");
 
 		assert_int_equal(strstr(text, "^docker.*") != NULL, i == 0);
 		if (i == 1)
 			assert_string_equal(
 				text, "announcedInterfacesToExclude: [\"^wg.*\", \"a\\\\.b\"]\n");
-		marks[i] = xstrdup(
-			look(r.items[r.n - 1].json,
-			     "spec.template.metadata.annotations/metallb.io/exclude-interfaces"));
+		checksums[i] = xstrdup(
+			lookup(r.items[r.n - 1].json,
+			       "spec.template.metadata.annotations/metallb.io/exclude-interfaces"));
 		rendered_fini(&r);
 		resource_free(m);
 	}
-	assert_string_not_equal(marks[1], marks[2]);
-	for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
-		free(marks[i]);
+	assert_string_not_equal(checksums[1], checksums[2]);
+	for (size_t i = 0; i < ARRAY_SIZE(checksums); i++)
+		free(checksums[i]);
 }
 
 static void test_environment(void **state)
@@ -304,27 +304,27 @@ static void test_environment(void **state)
 	static const struct {
 		const char *path, *want;
 	} cases[] = {
-		{BOX ".args[0]", "--port=7777"},
-		{BOX ".args[1]", "--health-probe-port=7778"},
-		{BOX ".args[2]", "--log-level=warn"},
-		{BOX ".args[3]", "--lb-class=c"},
-		{BOX ".args[4]", "--tls-min-version=VersionTLS12"},
-		{BOX ".args[5]", "--tls-cipher-suites=S"},
-		{BOX ".args[6]", "--tls-curve-preferences=29"},
-		{BOX ".env[METALLB_BGP_TYPE].value", "frr"},
-		{BOX ".env[METALLB_ML_BIND_PORT].value", "7779"},
-		{BOX ".ports[metricshttps].containerPort", "7777"},
-		{BOX ".ports[memberlist-tcp].containerPort", "7779"},
-		{BOX ".ports[memberlist-udp].containerPort", "7779"},
-		{BOX ".readinessProbe.httpGet.port", "7778"},
-		{BOX ".livenessProbe.httpGet.port", "7778"},
+		{SPEAKER ".args[0]", "--port=7777"},
+		{SPEAKER ".args[1]", "--health-probe-port=7778"},
+		{SPEAKER ".args[2]", "--log-level=warn"},
+		{SPEAKER ".args[3]", "--lb-class=c"},
+		{SPEAKER ".args[4]", "--tls-min-version=VersionTLS12"},
+		{SPEAKER ".args[5]", "--tls-cipher-suites=S"},
+		{SPEAKER ".args[6]", "--tls-curve-preferences=29"},
+		{SPEAKER ".env[METALLB_BGP_TYPE].value", "frr"},
+		{SPEAKER ".env[METALLB_ML_BIND_PORT].value", "7779"},
+		{SPEAKER ".ports[metricshttps].containerPort", "7777"},
+		{SPEAKER ".ports[memberlist-tcp].containerPort", "7779"},
+		{SPEAKER ".ports[memberlist-udp].containerPort", "7779"},
+		{SPEAKER ".readinessProbe.httpGet.port", "7778"},
+		{SPEAKER ".livenessProbe.httpGet.port", "7778"},
 		{"spec.template.metadata.annotations/prometheus.io/port", "7777"},
 		{"spec.template.spec.imagePullSecrets", "[{\"name\":\"s\"}]"},
 		{"spec.template.spec.volumes[memberlist].projected.sources",
 		 "[{\"secret\":{\"name\":\"key\",\"optional\":true}},"
 		 "{\"secret\":{\"name\":\"key-keys\",\"optional\":true}}]"},
 	};
-	struct render_env env = plain;
+	struct render_env env = default_env;
 	struct metallb *m = resource("{}");
 	struct rendered r;
 
@@ -342,7 +342,7 @@ static void test_environment(void **state)
 	env.tls_curves = "29";
 	render_installation(m, &env, &r);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_string_equal(look(r.items[r.n - 1].json, cases[i].path), cases[i].want);
+		assert_string_equal(lookup(r.items[r.n - 1].json, cases[i].path), cases[i].want);
 	rendered_fini(&r);
 	resource_free(m);
 }
@@ -373,7 +373,7 @@ static void test_objects(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct render_env env = plain;
+		struct render_env env = default_env;
 		struct rendered r;
 
 		env.network_policy = cases[i].policy;
@@ -387,12 +387,13 @@ static void test_objects(void **state)
 			assert_non_null(cases[i].names[k]);
 			assert_string_equal(name, cases[i].names[k]);
 			assert_string_equal(o->resource->kind, kube_json_str(o->json, "kind"));
-			assert_string_equal(look(o->json, "metadata.namespace"), "ns");
-			assert_string_equal(look(o->json, "metadata.labels.app"), "metallb");
-			assert_string_equal(render_annotation(o->json, RENDER_SUM), o->sum);
+			assert_string_equal(lookup(o->json, "metadata.namespace"), "ns");
+			assert_string_equal(lookup(o->json, "metadata.labels.app"), "metallb");
+			assert_string_equal(render_annotation(o->json, RENDER_CHECKSUM),
+					    o->checksum);
 			if (o->resource != &kube_daemonsets)
 				assert_string_equal(
-					look(o->json, "metadata.ownerReferences[0].uid"), "u1");
+					lookup(o->json, "metadata.ownerReferences[0].uid"), "u1");
 			/* YAML 1.1 has no escaped slash. */
 			assert_null(strstr(render_text(o->json), "\\/"));
 		}
@@ -402,7 +403,7 @@ static void test_objects(void **state)
 	resource_free(m);
 }
 
-static json_object *changed(const json_object *from, const char *path, const char *json)
+static json_object *modified_copy(const json_object *from, const char *path, const char *json)
 {
 	json_object *copy = NULL, *o;
 	_cleanup_free_ char *head = xstrdup(path);
@@ -442,23 +443,25 @@ static void test_drift(void **state)
 		{"spec/template/spec/containers/0/args/-", "\"--x\"", DRIFT_FIELDS},
 		{"metadata/annotations", "{}", DRIFT_FIELDS},
 		{"spec/template/spec/containers/0/env/-", "{\"name\":\"X\",\"value\":\"y\"}",
-		 DRIFT_MORE},
-		{"spec/template/spec/containers/-", "{\"name\":\"X\",\"image\":\"y\"}", DRIFT_MORE},
-		{"spec/template/spec/volumes/-", "{\"name\":\"X\",\"emptyDir\":{}}", DRIFT_MORE},
+		 DRIFT_EXTRA_ENTRIES},
+		{"spec/template/spec/containers/-", "{\"name\":\"X\",\"image\":\"y\"}",
+		 DRIFT_EXTRA_ENTRIES},
+		{"spec/template/spec/volumes/-", "{\"name\":\"X\",\"emptyDir\":{}}",
+		 DRIFT_EXTRA_ENTRIES},
 		{"spec/template/spec/containers/0/resources/limits", "{\"memory\":\"300Mi\"}",
-		 DRIFT_MORE},
+		 DRIFT_EXTRA_ENTRIES},
 	};
 	struct metallb *m = resource("{}");
 	struct rendered r;
 
 	(void)state;
-	render_installation(m, &plain, &r);
+	render_installation(m, &default_env, &r);
 	const struct render_object *ds = &r.items[r.n - 1];
 
 	assert_int_equal(render_compare(ds, NULL), DRIFT_FIELDS);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *path = xasprintf("/%s", cases[i].path);
-		json_object *live = changed(ds->json, path, cases[i].json);
+		json_object *live = modified_copy(ds->json, path, cases[i].json);
 
 		if (render_compare(ds, live) != cases[i].want)
 			fail_msg("%s: %d", cases[i].path, (int)render_compare(ds, live));
@@ -468,11 +471,11 @@ static void test_drift(void **state)
 	struct rendered again;
 	struct metallb *other = resource("{\"logLevel\":\"debug\"}");
 
-	render_installation(m, &plain, &again);
-	assert_string_equal(again.items[again.n - 1].sum, ds->sum);
+	render_installation(m, &default_env, &again);
+	assert_string_equal(again.items[again.n - 1].checksum, ds->checksum);
 	rendered_fini(&again);
-	render_installation(other, &plain, &again);
-	assert_string_not_equal(again.items[again.n - 1].sum, ds->sum);
+	render_installation(other, &default_env, &again);
+	assert_string_not_equal(again.items[again.n - 1].checksum, ds->checksum);
 	rendered_fini(&again);
 	resource_free(other);
 	rendered_fini(&r);
@@ -488,12 +491,13 @@ static void test_replace(void **state)
 	struct rendered r;
 
 	(void)state;
-	render_installation(m, &plain, &r);
+	render_installation(m, &default_env, &r);
 	render_replace(&r.items[r.n - 1], live, &text);
 	patch = json_tokener_parse(buf_str(&text));
-	assert_string_equal(look(patch, "[0].value"), "7");
-	assert_string_equal(look(patch, "[1].path"), "/spec/template/spec");
-	assert_string_equal(look(patch, "[1].value.containers[speaker].image"), plain.image);
+	assert_string_equal(lookup(patch, "[0].value"), "7");
+	assert_string_equal(lookup(patch, "[1].path"), "/spec/template/spec");
+	assert_string_equal(lookup(patch, "[1].value.containers[speaker].image"),
+			    default_env.image);
 	json_object_put(patch);
 	json_object_put(live);
 	rendered_fini(&r);
@@ -531,16 +535,16 @@ static void test_controller(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct metallb *m = resource(cases[i].spec);
-		_cleanup_free_ char *text =
-			xasprintf("{\"metadata\":{\"annotations\":{\"" RENDER_SUM "\":\"%s\"}}}",
-				  cases[i].live);
+		_cleanup_free_ char *text = xasprintf(
+			"{\"metadata\":{\"annotations\":{\"" RENDER_CHECKSUM "\":\"%s\"}}}",
+			cases[i].live);
 		json_object *live = json_tokener_parse(text);
 		struct render_deployment d = {"ns", "controller", "controller", "", ""};
 		json_object *o = render_deployment(m, &d, live);
 
 		if (!cases[i].path)
 			assert_null(o);
-		else if (!o || strcmp(look(o, cases[i].path), cases[i].want) != 0)
+		else if (!o || strcmp(lookup(o, cases[i].path), cases[i].want) != 0)
 			fail_msg("%s: %s", cases[i].spec, json_object_to_json_string(o));
 		json_object_put(o);
 		json_object_put(live);
@@ -556,26 +560,27 @@ static void test_controller(void **state)
 #define RESOURCES "{\"controllerConfig\":{\"resources\":{\"limits\":{\"cpu\":\"1\"}}}}"
 
 /* Overridden values are saved, and restored when the override is removed. */
-static void test_overrides_are_given_back(void **state)
+static void test_original_values_are_restored(void **state)
 {
 	static const struct {
-		const char *spec, *live, *kept, *patch; /* patch: "" = nothing to do */
+		const char *spec, *live, *saved, *patch; /* patch: "" = nothing to do */
 	} cases[] = {
 		{RESOURCES, PODS("", ""), "{\"resources\":{\"requests\":{}}}", ""},
 		{"{\"controllerConfig\":{\"priorityClassName\":\"x\"}}", PODS("", ""),
 		 "{\"priorityClassName\":null}", ""},
 		/* A saved original value is never overwritten. */
 		{RESOURCES,
-		 PODS("\"" RENDER_SUM "\":\"1\",\"" RENDER_REPLACED "\":\"{\\\"resources\\\":1}\"",
+		 PODS("\"" RENDER_CHECKSUM "\":\"1\",\"" RENDER_ORIGINAL_VALUES
+		      "\":\"{\\\"resources\\\":1}\"",
 		      ""),
 		 "{\"resources\":1}", ""},
-		{"{}", PODS("\"" RENDER_REPLACED "\":\"{\\\"resources\\\":{}}\"", ""), NULL,
+		{"{}", PODS("\"" RENDER_ORIGINAL_VALUES "\":\"{\\\"resources\\\":{}}\"", ""), NULL,
 		 ",{\"op\":\"add\",\"path\":\"/spec/template/spec/containers/1/"
 		 "resources\",\"value\":{}}"
 		 ",{\"op\":\"remove\",\"path\":\"/metadata/annotations/"
 		 "metallb.io~1original-values\"}]"},
 		{RESOURCES,
-		 PODS("\"" RENDER_REPLACED
+		 PODS("\"" RENDER_ORIGINAL_VALUES
 		      "\":\"{\\\"priorityClassName\\\":null,\\\"resources\\\":{}}\"",
 		      ",\"priorityClassName\":\"x\""),
 		 "{\"resources\":{}}",
@@ -596,9 +601,10 @@ static void test_overrides_are_given_back(void **state)
 		_cleanup_(buf_fini) struct buf out = {0};
 
 		assert_non_null(live);
-		if (cases[i].kept)
-			assert_string_equal(render_annotation(o, RENDER_REPLACED), cases[i].kept);
-		assert_int_equal(render_give_back(m, &d, live, &out), *cases[i].patch != 0);
+		if (cases[i].saved)
+			assert_string_equal(render_annotation(o, RENDER_ORIGINAL_VALUES),
+					    cases[i].saved);
+		assert_int_equal(render_restore_patch(m, &d, live, &out), *cases[i].patch != 0);
 		if (*cases[i].patch)
 			assert_string_equal(buf_str(&out) + sizeof(head) - 1, cases[i].patch);
 		json_object_put(o);
@@ -614,7 +620,7 @@ static void test_webhooks_follow_the_operator(void **state)
 	json_object *live = json_object_new_object(), *o = render_deployment(NULL, &d, live);
 
 	(void)state;
-	assert_string_equal(look(o, "spec.template.spec"),
+	assert_string_equal(lookup(o, "spec.template.spec"),
 			    "{\"containers\":[{\"name\":\"webhook-server\",\"env\":["
 			    "{\"name\":\"METALLB_BGP_TYPE\",\"value\":\"frr\"}]}]}");
 	json_object_put(o);
@@ -626,8 +632,8 @@ static void test_webhooks_follow_the_operator(void **state)
 static void test_gossip_keys(void **state)
 {
 	static const struct {
-		const char *gossip, *kept;
-		bool forget;
+		const char *gossip, *saved;
+		bool prune;
 		const char *want; /* "": nothing to write */
 	} cases[] = {
 		{"{}", "{}", false, ""},
@@ -655,14 +661,14 @@ static void test_gossip_keys(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_free_ char *text = xasprintf("{'data':%s}", cases[i].gossip);
-		_cleanup_free_ char *beside = xasprintf("{'data':%s}", cases[i].kept);
+		_cleanup_free_ char *saved_json = xasprintf("{'data':%s}", cases[i].saved);
 		json_object *gossip = json_tokener_parse(text);
-		json_object *secret = json_tokener_parse(beside);
-		struct gossip_keys present = gossip_keys_present(gossip);
-		struct gossip_keys kept = gossip_keys_kept(secret);
+		json_object *secret = json_tokener_parse(saved_json);
+		struct gossip_keys present = gossip_keys_current(gossip);
+		struct gossip_keys saved = gossip_keys_ring(secret);
 		struct buf out = {0};
 
-		assert_int_equal(gossip_keys_patch(&kept, &present, cases[i].forget, &out),
+		assert_int_equal(gossip_keys_patch(&saved, &present, cases[i].prune, &out),
 				 *cases[i].want != '\0');
 		if (*cases[i].want) {
 			json_object *got = json_tokener_parse(buf_str(&out));
@@ -701,17 +707,17 @@ static void test_chart(void **state)
 		json_object *map = json_tokener_parse(text);
 		struct buf patch = {0};
 		struct err err = {0};
-		char sum[24];
-		json_object *got = render_chart(map, sum, &err);
+		char checksum[24];
+		json_object *got = render_chart(map, checksum, &err);
 
 		assert_int_equal(got != NULL, *cases[i].want != '\0');
 		if (got) {
 			json_object *want = json_tokener_parse(cases[i].want);
 
 			assert_true(json_object_equal(kube_json_get(got, "spec"), want));
-			assert_string_equal(look(got, "metadata.namespace"), "ns");
-			assert_string_equal(look(got, "metadata.ownerReferences[0].uid"), "u7");
-			assert_string_equal(render_annotation(got, RENDER_SUM), sum);
+			assert_string_equal(lookup(got, "metadata.namespace"), "ns");
+			assert_string_equal(lookup(got, "metadata.ownerReferences[0].uid"), "u7");
+			assert_string_equal(render_annotation(got, RENDER_CHECKSUM), checksum);
 			assert_false(render_chart_owner(map, got, &patch));
 			json_object_put(want);
 		} else {
@@ -737,7 +743,7 @@ int main(void)
 		cmocka_unit_test(test_drift),
 		cmocka_unit_test(test_replace),
 		cmocka_unit_test(test_controller),
-		cmocka_unit_test(test_overrides_are_given_back),
+		cmocka_unit_test(test_original_values_are_restored),
 		cmocka_unit_test(test_webhooks_follow_the_operator),
 		cmocka_unit_test(test_gossip_keys),
 		cmocka_unit_test(test_chart),

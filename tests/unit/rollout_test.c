@@ -20,8 +20,8 @@
 #define POD(status)                                                                                \
 	"{\"metadata\":{\"name\":\"p\",\"namespace\":\"n\"},\"spec\":{\"nodeName\":\"node-3\"},"   \
 	"\"status\":" status "}"
-#define BOX(state) "{\"containerStatuses\":[{\"image\":\"i:1\",\"state\":" state "}]}"
-#define READY      "{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}"
+#define CONTAINER(state) "{\"containerStatuses\":[{\"image\":\"i:1\",\"state\":" state "}]}"
+#define READY            "{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}"
 
 static void test_pods(void **state)
 {
@@ -30,19 +30,21 @@ static void test_pods(void **state)
 	} cases[] = {
 		{POD(READY), ""},
 		{POD("{}"), "pod is starting"},
-		{POD(BOX("{\"waiting\":{\"reason\":\"ImagePullBackOff\",\"message\":\"no\"}}")),
+		{POD(CONTAINER(
+			 "{\"waiting\":{\"reason\":\"ImagePullBackOff\",\"message\":\"no\"}}")),
 		 "image i:1 cannot be pulled (ImagePullBackOff: no)"},
-		{POD(BOX("{\"waiting\":{\"reason\":\"ErrImagePull\"}}")),
+		{POD(CONTAINER("{\"waiting\":{\"reason\":\"ErrImagePull\"}}")),
 		 "image i:1 cannot be pulled (ErrImagePull)"},
-		{POD(BOX("{\"waiting\":{\"reason\":\"CreateContainerConfigError\",\"message\":"
+		{POD(CONTAINER(
+			 "{\"waiting\":{\"reason\":\"CreateContainerConfigError\",\"message\":"
 			 "\"secret\"}}")),
 		 "container failed to start (CreateContainerConfigError: secret)"},
-		{POD(BOX("{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}},\"lastState\":{"
-			 "\"terminated\":{\"exitCode\":3}}")),
+		{POD(CONTAINER("{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}},\"lastState\":{"
+			       "\"terminated\":{\"exitCode\":3}}")),
 		 "container is in CrashLoopBackOff with exit code 3"},
-		{POD(BOX("{\"terminated\":{\"exitCode\":4}}")),
+		{POD(CONTAINER("{\"terminated\":{\"exitCode\":4}}")),
 		 "container terminated with exit code 4"},
-		{POD(BOX("{\"running\":{}}")),
+		{POD(CONTAINER("{\"running\":{}}")),
 		 "pod is running but not ready (see its log: kubectl logs -n n p)"},
 		{POD("{\"conditions\":[{\"type\":\"PodScheduled\",\"status\":\"False\","
 		     "\"message\":\"no room\"}]}"),
@@ -60,7 +62,7 @@ static void test_pods(void **state)
 		struct speaker_pod *p = speaker_pod_decode(o, &err);
 
 		assert_non_null(o);
-		assert_string_equal(p->problem, cases[i].problem);
+		assert_string_equal(p->not_ready_reason, cases[i].problem);
 		assert_int_equal(p->ready, !*cases[i].problem);
 		speaker_pod_free(p);
 		json_object_put(o);
@@ -87,16 +89,17 @@ static void test_pod_node(void **state)
 
 static const struct rollout done = {true, true, 3, 3, 3, 3}, half = {true, true, 3, 1, 2, 2};
 
-static void test_verdict(void **state)
+static void test_status(void **state)
 {
 	struct speaker_pod bad = {.node = (char *)(uintptr_t) "node-3",
 				  .name = (char *)(uintptr_t) "p",
-				  .problem = (char *)(uintptr_t) "image x cannot be pulled"};
-	struct speaker_pod good = {.node = bad.node, .problem = bad.name, .ready = true};
+				  .not_ready_reason =
+					  (char *)(uintptr_t) "image x cannot be pulled"};
+	struct speaker_pod good = {.node = bad.node, .not_ready_reason = bad.name, .ready = true};
 	const struct speaker_pod *const pods[] = {&good, &bad};
 	const struct speaker_pod *const many[] = {&bad, &bad, &bad, &bad, &bad};
 	const struct {
-		struct install_facts facts;
+		struct install_observed facts;
 		enum install_state state;
 		bool upgradeable;
 		const char *reason, *part; /* part is a substring of the message */
@@ -134,7 +137,7 @@ static void test_verdict(void **state)
 		 false,
 		 "RolledBack",
 		 "speaker broken did not become ready; the previous revision is running again"},
-		{{.rollout = done, .rollback_asked = true},
+		{{.rollout = done, .rollback_requested = true},
 		 INSTALL_AVAILABLE,
 		 false,
 		 "RolledBackOnRequest",
@@ -180,15 +183,15 @@ static void test_verdict(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct install_facts f = cases[i].facts;
-		struct install_verdict v;
+		struct install_observed f = cases[i].facts;
+		struct install_status v;
 
 		f.invalid = f.invalid ? f.invalid : "";
 		f.failure = f.failure ? f.failure : "";
 		f.note = f.note ? f.note : "";
 		f.image = "new";
 		f.failed_image = "broken";
-		install_judge(&f, &v);
+		install_evaluate(&f, &v);
 		assert_int_equal(v.state, cases[i].state);
 		assert_int_equal(v.upgradeable, cases[i].upgradeable);
 		assert_string_equal(v.reason, cases[i].reason);
@@ -215,20 +218,20 @@ static struct metallb *resource(const char *conditions)
 	return (struct metallb *)(void *)o;
 }
 
-static const struct install_notices none = {0};
+static const struct install_extra_conditions none = {0};
 
 /* Unchanged conditions are not rewritten, and lastTransitionTime changes only with the status. */
 static void test_conditions(void **state)
 {
 	const usec_t early = 1000 * USEC_PER_SEC, late = 2000 * USEC_PER_SEC;
-	struct install_facts f = {
+	struct install_observed f = {
 		.invalid = "", .failure = "", .note = "", .image = "i", .rollout = done};
-	struct install_verdict v;
+	struct install_status v;
 	struct metallb *m = resource("{}");
 	struct buf first = {0}, second = {0};
 
 	(void)state;
-	install_judge(&f, &v);
+	install_evaluate(&f, &v);
 	assert_true(install_patch(m, &v, &none, early, &first));
 	json_object *patch = json_tokener_parse(buf_str(&first));
 
@@ -250,14 +253,14 @@ static void test_conditions(void **state)
 	buf_clear(&second);
 
 	f.note = "new";
-	install_judge(&f, &v);
+	install_evaluate(&f, &v);
 	assert_true(install_patch(m, &v, &none, late, &second));
 	assert_null(strstr(buf_str(&second), "00:33:20"));
 	buf_fini(&v.message);
 	buf_clear(&second);
 
 	f.rollout = half;
-	install_judge(&f, &v);
+	install_evaluate(&f, &v);
 	assert_true(install_patch(m, &v, &none, late, &second));
 	assert_non_null(strstr(buf_str(&second), "00:33:20")); /* Available became False. */
 	assert_non_null(strstr(buf_str(&second), "00:16:40")); /* Degraded is still False. */
@@ -280,21 +283,22 @@ static struct metallb *patched(struct metallb *m, const struct buf *patch)
 }
 
 /* An extra condition exists alongside the standard ones only while its cause persists. */
-static void test_notices(void **state)
+static void test_extra_conditions(void **state)
 {
-	const struct install_notices one = {{{INSTALL_LAYER2, "R", "mend it"}}, 1};
-	struct install_facts f = {
+	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "mend it"}},
+						     1};
+	struct install_observed f = {
 		.invalid = "", .failure = "", .note = "", .image = "i", .rollout = done};
-	struct install_verdict v;
+	struct install_status v;
 	struct metallb *m = resource("{}");
 	_cleanup_(buf_fini) struct buf with = {0}, without = {0};
 
 	(void)state;
-	install_judge(&f, &v);
+	install_evaluate(&f, &v);
 	assert_true(install_patch(m, &v, &one, USEC_PER_SEC, &with));
 	m = patched(m, &with);
 	assert_int_equal(m->n_conditions, 5);
-	assert_string_equal(m->conditions[4].type, INSTALL_LAYER2);
+	assert_string_equal(m->conditions[4].type, INSTALL_LAYER2_DEGRADED);
 	assert_string_equal(m->conditions[4].status, "True");
 	assert_string_equal(m->conditions[4].message, "mend it");
 	buf_clear(&with);
@@ -307,10 +311,10 @@ static void test_notices(void **state)
 }
 
 /* Patching only the extra conditions preserves all others. */
-static void test_notices_alone(void **state)
+static void test_patch_preserves_other_conditions(void **state)
 {
-	const struct install_notices one = {{{INSTALL_STANDING_BACK, "R", "who"}}, 1},
-				     other = {{{INSTALL_STANDING_BACK, "R", "another"}}, 1};
+	const struct install_extra_conditions one = {{{INSTALL_STANDBY, "R", "who"}}, 1},
+					      other = {{{INSTALL_STANDBY, "R", "another"}}, 1};
 	static const char before[] =
 		"{\"conditions\":[{\"type\":\"Available\",\"status\":\"True\",\"reason\":\"a\","
 		"\"message\":\"b\",\"lastTransitionTime\":\"2001-02-03T04:05:06Z\","
@@ -319,17 +323,17 @@ static void test_notices_alone(void **state)
 	_cleanup_(buf_fini) struct buf first = {0}, again = {0}, last = {0};
 
 	(void)state;
-	assert_false(install_notices_patch(m, &none, USEC_PER_SEC, &again));
-	assert_true(install_notices_patch(m, &one, USEC_PER_SEC, &first));
+	assert_false(install_extra_conditions_patch(m, &none, USEC_PER_SEC, &again));
+	assert_true(install_extra_conditions_patch(m, &one, USEC_PER_SEC, &first));
 	assert_non_null(strstr(buf_str(&first), "\"resourceVersion\":"));
 	assert_non_null(strstr(buf_str(&first), "2001-02-03T04:05:06Z\",\"observedGeneration\":1"));
 	m = patched(m, &first);
 	assert_int_equal(m->n_conditions, 2);
 	buf_clear(&again);
-	assert_false(install_notices_patch(m, &one, 2 * USEC_PER_SEC, &again));
+	assert_false(install_extra_conditions_patch(m, &one, 2 * USEC_PER_SEC, &again));
 	buf_clear(&again);
-	assert_true(install_notices_patch(m, &other, 2 * USEC_PER_SEC, &again));
-	assert_true(install_notices_patch(m, &none, 2 * USEC_PER_SEC, &last));
+	assert_true(install_extra_conditions_patch(m, &other, 2 * USEC_PER_SEC, &again));
+	assert_true(install_extra_conditions_patch(m, &none, 2 * USEC_PER_SEC, &last));
 	m = patched(m, &last);
 	assert_int_equal(m->n_conditions, 1);
 	assert_string_equal(m->conditions[0].message, "b");
@@ -344,8 +348,8 @@ static void test_history(void **state)
 				    one = {{"s2", "{2}"}, {"", ""}};
 	static const struct {
 		const struct history *h;
-		struct history_question q;
-		const char *sum; /* NULL for no rollback */
+		struct rollback_inputs q;
+		const char *checksum; /* NULL for no rollback */
 	} cases[] = {
 		{&both, {"s3", "", false, false, false}, NULL},
 		{&both, {"s3", "", false, false, true}, NULL},
@@ -365,27 +369,27 @@ static void test_history(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		const struct history_entry *e = history_choose(cases[i].h, &cases[i].q);
+		const struct history_entry *e = history_rollback_target(cases[i].h, &cases[i].q);
 
-		if (cases[i].sum && (!e || strcmp(e->sum, cases[i].sum) != 0))
+		if (cases[i].checksum && (!e || strcmp(e->checksum, cases[i].checksum) != 0))
 			fail_msg("%zu", i);
-		if (!cases[i].sum && e)
-			fail_msg("%zu: %s", i, e->sum);
+		if (!cases[i].checksum && e)
+			fail_msg("%zu: %s", i, e->checksum);
 	}
 }
 
-static void test_history_kept(void **state)
+static void test_history_round_trip(void **state)
 {
 	struct history h;
 	json_object *ds = json_tokener_parse("{\"a\":1}"), *cm = NULL;
-	static const char *const sums[] = {"s1", "s2", "s2", "s3"};
+	static const char *const checksums[] = {"s1", "s2", "s2", "s3"};
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(sums); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(checksums); i++) {
 		struct buf text = {0};
 
 		history_read(cm, &h);
-		assert_int_equal(history_format(&h, "n", sums[i], ds, &text), i != 2);
+		assert_int_equal(history_format(&h, "n", checksums[i], ds, &text), i != 2);
 		if (i != 2) {
 			json_object_put(cm);
 			cm = json_tokener_parse(buf_str(&text));
@@ -393,8 +397,8 @@ static void test_history_kept(void **state)
 		buf_fini(&text);
 	}
 	history_read(cm, &h);
-	assert_string_equal(h.current.sum, "s3");
-	assert_string_equal(h.previous.sum, "s2");
+	assert_string_equal(h.current.checksum, "s3");
+	assert_string_equal(h.previous.checksum, "s2");
 	assert_string_equal(h.previous.daemonset, "{\"a\":1}");
 	json_object_put(cm);
 	json_object_put(ds);
@@ -461,7 +465,7 @@ static void test_crds(void **state)
 }
 
 /* Every embedded CRD has a schema version. */
-static void test_carried_crds(void **state)
+static void test_embedded_crds(void **state)
 {
 	(void)state;
 	assert_true(embedded_crds_n >= 10);
@@ -481,11 +485,16 @@ static void test_carried_crds(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_pods),    cmocka_unit_test(test_pod_node),
-		cmocka_unit_test(test_verdict), cmocka_unit_test(test_conditions),
-		cmocka_unit_test(test_notices), cmocka_unit_test(test_notices_alone),
-		cmocka_unit_test(test_history), cmocka_unit_test(test_history_kept),
-		cmocka_unit_test(test_crds),    cmocka_unit_test(test_carried_crds),
+		cmocka_unit_test(test_pods),
+		cmocka_unit_test(test_pod_node),
+		cmocka_unit_test(test_status),
+		cmocka_unit_test(test_conditions),
+		cmocka_unit_test(test_extra_conditions),
+		cmocka_unit_test(test_patch_preserves_other_conditions),
+		cmocka_unit_test(test_history),
+		cmocka_unit_test(test_history_round_trip),
+		cmocka_unit_test(test_crds),
+		cmocka_unit_test(test_embedded_crds),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

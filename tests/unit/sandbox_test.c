@@ -35,33 +35,33 @@ static int thread_runs(void)
 	       ran;
 }
 
-static int refused(long result, int error)
+static int denied(long result, int error)
 {
 	return result == -1 && errno == error;
 }
 
 /* Returns 0 or the number of the failed check. Call it in a child, as the filter is permanent. */
-static int check_inside(void)
+static int check_in_sandbox(void)
 {
 	char *const none[] = {NULL};
 
 	if (sandbox_filter() != 0)
 		return 1;
-	if (!refused(execve("/proc/self/exe", none, none), EPERM))
+	if (!denied(execve("/proc/self/exe", none, none), EPERM))
 		return 2;
-	if (!refused(fork(), EPERM))
+	if (!denied(fork(), EPERM))
 		return 3;
-	if (!refused(unshare(CLONE_NEWUSER), EPERM))
+	if (!denied(unshare(CLONE_NEWUSER), EPERM))
 		return 4;
-	if (!refused(ptrace(PTRACE_TRACEME, 0, 0, 0), EPERM))
+	if (!denied(ptrace(PTRACE_TRACEME, 0, 0, 0), EPERM))
 		return 5;
-	if (!refused(mount("none", "/", "tmpfs", 0, NULL), EPERM))
+	if (!denied(mount("none", "/", "tmpfs", 0, NULL), EPERM))
 		return 6;
-	if (!refused(syscall(SYS_bpf, 0, NULL, 0), EPERM))
+	if (!denied(syscall(SYS_bpf, 0, NULL, 0), EPERM))
 		return 7;
-	if (!refused(syscall(SYS_keyctl, 0, 0), EPERM))
+	if (!denied(syscall(SYS_keyctl, 0, 0), EPERM))
 		return 8;
-	if (!refused(socket(AF_ALG, SOCK_SEQPACKET, 0), EAFNOSUPPORT))
+	if (!denied(socket(AF_ALG, SOCK_SEQPACKET, 0), EAFNOSUPPORT))
 		return 9;
 	if (socket(AF_INET6, SOCK_DGRAM, 0) < 0 || socket(AF_NETLINK, SOCK_RAW, 0) < 0)
 		return 10;
@@ -78,7 +78,7 @@ static void test_filter(void **state)
 	(void)state;
 	assert_true(child >= 0);
 	if (child == 0)
-		_exit(check_inside());
+		_exit(check_in_sandbox());
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_true(WIFEXITED(status)); /* Denied calls do not kill the process. */
 	assert_int_equal(WEXITSTATUS(status), 0);

@@ -20,7 +20,7 @@
 
 /* Formats each issue as "Type field;", then each unknown field as "? field;". */
 static void check(enum api_kind kind, const char *text, const char *old_text, char *out,
-		  size_t room)
+		  size_t size)
 {
 	json_object *json = json_tokener_parse(text);
 	json_object *old = old_text ? json_tokener_parse(old_text) : NULL;
@@ -31,19 +31,19 @@ static void check(enum api_kind kind, const char *text, const char *old_text, ch
 	api_schema_check(kind, json, old, &r);
 	*out = '\0';
 	for (size_t i = 0; i < r.n_issues; i++) {
-		n += (size_t)snprintf(out + n, room - n, "%s %s;",
+		n += (size_t)snprintf(out + n, size - n, "%s %s;",
 				      schema_issue_type_name(r.issues[i].type) + 10,
 				      r.issues[i].field);
 		assert_true(strlen(r.issues[i].detail) > 5);
 	}
 	for (size_t i = 0; i < r.unknown.n; i++)
-		n += (size_t)snprintf(out + n, room - n, "? %s;", r.unknown.items[i]);
+		n += (size_t)snprintf(out + n, size - n, "? %s;", r.unknown.items[i]);
 	schema_report_fini(&r);
 	json_object_put(json);
 	json_object_put(old);
 }
 
-static void verdicts(void **state)
+static void validation_results(void **state)
 {
 	static const struct {
 		enum api_kind kind;
@@ -157,7 +157,7 @@ static void issues_are_bounded(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(verdicts),
+		cmocka_unit_test(validation_results),
 		cmocka_unit_test(issues_are_bounded),
 	};
 

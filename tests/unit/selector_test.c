@@ -80,7 +80,7 @@ static void selectors_match(void **state)
 	}
 }
 
-static void bad_selectors_are_refused(void **state)
+static void invalid_selectors_are_rejected(void **state)
 {
 	static const char *const cases[] = {
 		EXPR("a", "Equals", "[\"b\"]"),
@@ -139,7 +139,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(selectors_match),
-		cmocka_unit_test(bad_selectors_are_refused),
+		cmocka_unit_test(invalid_selectors_are_rejected),
 		cmocka_unit_test(lengths_of_keys_and_values),
 	};
 

@@ -29,7 +29,7 @@ struct client {
 };
 
 /* Connects and returns the server's certificate, or NULL. */
-static X509 *ask_certificate(uint16_t port)
+static X509 *fetch_certificate(uint16_t port)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port)};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -51,10 +51,10 @@ static void *client_main(void *user)
 {
 	struct client *c = user;
 
-	c->first = ask_certificate(c->port);
+	c->first = fetch_certificate(c->port);
 	for (int i = 0; i < 100 && !c->second; i++) {
 		usleep(RENEW / 2);
-		c->second = ask_certificate(c->port);
+		c->second = fetch_certificate(c->port);
 		if (c->first && c->second && X509_cmp(c->first, c->second) == 0) {
 			X509_free(c->second);
 			c->second = NULL;

@@ -13,51 +13,51 @@
 #define SECOND  USEC_PER_SEC
 #define MS      USEC_PER_MSEC
 
-static struct turn_source *source(struct turns *t, uint8_t last)
+static struct task_source *source(struct scheduler *t, uint8_t last)
 {
 	const struct ip ip = {IP_V4, {10, 0, 0, last}};
 
-	return turns_source_get(t, &ip, 0);
+	return scheduler_source_get(t, &ip, 0);
 }
 
 /* One IP continuously submits 30 ms jobs, while another occasionally submits a 1 ms job. */
 static void test_hostile_clients(void **state)
 {
-	struct turn turns[HOSTILE] = {0}, honest = {0};
-	struct turn_source *they, *we;
+	struct task jobs[HOSTILE] = {0}, honest = {0};
+	struct task_source *attacker, *client;
 	usec_t now = 0, busy = 0, worst = 0, since = 0, next = 123 * MS;
-	struct turns t;
+	struct scheduler t;
 	int served = 0;
 
 	(void)state;
-	turns_init(&t);
-	they = source(&t, 1);
-	we = source(&t, 2);
+	scheduler_init(&t);
+	attacker = source(&t, 1);
+	client = source(&t, 2);
 	for (int i = 0; i < HOSTILE; i++)
-		turns_add(&t, &turns[i], they, 0);
+		scheduler_add(&t, &jobs[i], attacker, 0);
 	while (now < 20 * SECOND) {
 		if (!honest.link.next && now >= next) {
-			turns_add(&t, &honest, we, 0);
+			scheduler_add(&t, &honest, client, 0);
 			since = next;
 		}
-		struct turn *turn = turns_next(&t, now);
-		usec_t took = turn == &honest ? MS : 30 * MS;
+		struct task *job = scheduler_next(&t, now);
+		usec_t elapsed = job == &honest ? MS : 30 * MS;
 
-		if (!turn) {
-			assert_true(turns_deadline(&t) > now);
-			now = turns_deadline(&t);
+		if (!job) {
+			assert_true(scheduler_deadline(&t) > now);
+			now = scheduler_deadline(&t);
 			if (!honest.link.next && next > now - MS && next < now)
 				now = next;
 			continue;
 		}
-		now += took;
-		busy += took;
-		turns_charge(&t, turn->source, now, took);
-		if (turn != &honest) {
-			turns_add(&t, turn, they, 0);
+		now += elapsed;
+		busy += elapsed;
+		scheduler_charge(&t, job->source, now, elapsed);
+		if (job != &honest) {
+			scheduler_add(&t, job, attacker, 0);
 			continue;
 		}
-		honest = (struct turn){0};
+		honest = (struct task){0};
 		next = now + 123 * MS;
 		worst = now - since > worst ? now - since : worst;
 		served++;
@@ -67,90 +67,90 @@ static void test_hostile_clients(void **state)
 	/* Worst-case latency is the running job, the pause after it, and the 1 ms job itself. */
 	assert_in_range(worst, 1, 62 * MS);
 	for (int i = 0; i < HOSTILE; i++)
-		turns_del(&turns[i]);
-	turns_del(&honest);
-	turns_source_put(they);
-	turns_source_put(we);
-	turns_fini(&t);
+		scheduler_del(&jobs[i]);
+	scheduler_del(&honest);
+	scheduler_source_put(attacker);
+	scheduler_source_put(client);
+	scheduler_fini(&t);
 }
 
 /* Short jobs run in FIFO order until the time slice is used up. */
 static void test_slice(void **state)
 {
-	struct turn turns[100] = {0};
-	struct turn_source *one;
-	struct turns t;
+	struct task jobs[100] = {0};
+	struct task_source *one;
+	struct scheduler t;
 	usec_t now = SECOND;
 	int n = 0;
 
 	(void)state;
-	turns_init(&t);
-	assert_int_equal(turns_deadline(&t), USEC_NEVER);
+	scheduler_init(&t);
+	assert_int_equal(scheduler_deadline(&t), USEC_NEVER);
 	one = source(&t, 1);
 	for (int i = 0; i < 100; i++)
-		turns_add(&t, &turns[i], one, 0);
-	for (struct turn *turn; (turn = turns_next(&t, now)); n++) {
-		assert_ptr_equal(turn, &turns[n]);
+		scheduler_add(&t, &jobs[i], one, 0);
+	for (struct task *job; (job = scheduler_next(&t, now)); n++) {
+		assert_ptr_equal(job, &jobs[n]);
 		now += 100;
-		turns_charge(&t, one, now, 100);
+		scheduler_charge(&t, one, now, 100);
 	}
 	assert_in_range(n, 50, 52);
-	assert_in_range(turns_deadline(&t) - now, 1, MS);
+	assert_in_range(scheduler_deadline(&t) - now, 1, MS);
 	/* The budget refills while idle. */
 	now += SECOND;
-	assert_non_null(turns_next(&t, now));
+	assert_non_null(scheduler_next(&t, now));
 	for (int i = 0; i < 100; i++)
-		turns_del(&turns[i]);
-	turns_source_put(one);
-	turns_fini(&t);
+		scheduler_del(&jobs[i]);
+	scheduler_source_put(one);
+	scheduler_fini(&t);
 }
 
-static void test_later(void **state)
+static void test_deferred_jobs(void **state)
 {
-	struct turn early = {0}, late = {0};
-	struct turn_source *one;
-	struct turns t;
+	struct task early = {0}, late = {0};
+	struct task_source *one;
+	struct scheduler t;
 
 	(void)state;
-	turns_init(&t);
+	scheduler_init(&t);
 	one = source(&t, 1);
-	turns_add(&t, &late, one, 5 * SECOND);
-	turns_add(&t, &early, one, 2 * SECOND);
-	assert_null(turns_next(&t, SECOND));
-	assert_int_equal(turns_deadline(&t), 2 * SECOND);
-	assert_ptr_equal(turns_next(&t, 2 * SECOND), &early);
-	assert_null(turns_next(&t, 2 * SECOND));
+	scheduler_add(&t, &late, one, 5 * SECOND);
+	scheduler_add(&t, &early, one, 2 * SECOND);
+	assert_null(scheduler_next(&t, SECOND));
+	assert_int_equal(scheduler_deadline(&t), 2 * SECOND);
+	assert_ptr_equal(scheduler_next(&t, 2 * SECOND), &early);
+	assert_null(scheduler_next(&t, 2 * SECOND));
 	late.not_before = 0;
-	assert_ptr_equal(turns_next(&t, 2 * SECOND), &late);
-	turns_source_put(one);
-	turns_fini(&t);
+	assert_ptr_equal(scheduler_next(&t, 2 * SECOND), &late);
+	scheduler_source_put(one);
+	scheduler_fini(&t);
 }
 
 /* An unused source is tracked only until its CPU debt expires. */
 static void test_sources(void **state)
 {
-	struct turn_source *a, *b;
-	struct turns t;
+	struct task_source *a, *b;
+	struct scheduler t;
 
 	(void)state;
-	turns_init(&t);
+	scheduler_init(&t);
 	a = source(&t, 1);
 	assert_ptr_equal(source(&t, 1), a);
 	b = source(&t, 2);
-	assert_ptr_equal(turns_source_greediest(&t, b), a);
-	assert_ptr_equal(turns_source_greediest(&t, a), a);
-	turns_source_put(a);
-	assert_ptr_equal(turns_source_greediest(&t, b), b); /* A tie selects the caller. */
-	turns_charge(&t, a, 100 * MS, 100 * MS);
-	turns_source_put(a);
-	turns_source_put(b);
+	assert_ptr_equal(scheduler_busiest_source(&t, b), a);
+	assert_ptr_equal(scheduler_busiest_source(&t, a), a);
+	scheduler_source_put(a);
+	assert_ptr_equal(scheduler_busiest_source(&t, b), b); /* A tie selects the caller. */
+	scheduler_charge(&t, a, 100 * MS, 100 * MS);
+	scheduler_source_put(a);
+	scheduler_source_put(b);
 	const struct ip c = {IP_V4, {10, 0, 0, 3}};
 
-	turns_source_put(turns_source_get(&t, &c, 900 * MS));
+	scheduler_source_put(scheduler_source_get(&t, &c, 900 * MS));
 	assert_ptr_equal(t.sources.next, &a->link); /* b had no debt. */
-	turns_source_put(turns_source_get(&t, &c, 1100 * MS));
+	scheduler_source_put(scheduler_source_get(&t, &c, 1100 * MS));
 	assert_ptr_equal(t.sources.next, t.sources.prev);
-	turns_fini(&t);
+	scheduler_fini(&t);
 }
 
 int main(void)
@@ -158,7 +158,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_hostile_clients),
 		cmocka_unit_test(test_slice),
-		cmocka_unit_test(test_later),
+		cmocka_unit_test(test_deferred_jobs),
 		cmocka_unit_test(test_sources),
 	};
 

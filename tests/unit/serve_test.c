@@ -42,7 +42,7 @@ static void on_echo(struct serve_request *r, void *user)
 	serve_reply(r, 200, "application/json", &body);
 }
 
-static void on_who(struct serve_request *r, void *user)
+static void on_authorization(struct serve_request *r, void *user)
 {
 	(void)user;
 	serve_reply_text(r, 200, serve_request_authorization(r));
@@ -81,8 +81,8 @@ static void on_again(struct serve_request *r, void *user)
 {
 	(void)user;
 	if (!serve_request_state(r)) {
-		serve_request_keep(r, xstrdup("kept"), free);
-		serve_later(r, 60 * USEC_PER_SEC);
+		serve_request_set_state(r, xstrdup("kept"), free);
+		serve_defer(r, 60 * USEC_PER_SEC);
 		return;
 	}
 	serve_reply_text(r, 200, serve_request_state(r));
@@ -108,7 +108,7 @@ static const struct serve_route routes[] = {
 	{SERVE_POST, "/echo", "application/json", on_echo, NULL},
 	{SERVE_POST, "/later", NULL, on_later, NULL},
 	{SERVE_GET, "/later-get", NULL, on_later, NULL},
-	{SERVE_GET, "/who", NULL, on_who, NULL},
+	{SERVE_GET, "/who", NULL, on_authorization, NULL},
 	{SERVE_GET, "/big", NULL, on_big, NULL},
 	{SERVE_GET, "/again", NULL, on_again, NULL},
 	{SERVE_GET, "/wake", NULL, on_wake, NULL},
@@ -172,22 +172,22 @@ static struct serve *start(const struct serve_options *extra, const char *tls_ve
 
 /* ---- client ---- */
 
-struct link {
+struct client_conn {
 	int fd;
 	SSL_CTX *ctx;
 	SSL *ssl; /* NULL without TLS */
 };
 
 /* Connects from the source address 127.0.0.`from`. */
-static void link_open_from(struct link *l, uint8_t from, uint16_t port, bool tls)
+static void conn_open_from(struct client_conn *l, uint8_t from, uint16_t port, bool tls)
 {
-	struct sockaddr_in mine = {.sin_family = AF_INET};
+	struct sockaddr_in local = {.sin_family = AF_INET};
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port)};
 
 	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	mine.sin_addr.s_addr = htonl(INADDR_LOOPBACK + from - 1);
-	*l = (struct link){.fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-	assert_int_equal(bind(l->fd, (struct sockaddr *)&mine, sizeof(mine)), 0);
+	local.sin_addr.s_addr = htonl(INADDR_LOOPBACK + from - 1);
+	*l = (struct client_conn){.fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+	assert_int_equal(bind(l->fd, (struct sockaddr *)&local, sizeof(local)), 0);
 	assert_int_equal(connect(l->fd, (struct sockaddr *)&a, sizeof(a)), 0);
 	if (!tls)
 		return;
@@ -196,19 +196,19 @@ static void link_open_from(struct link *l, uint8_t from, uint16_t port, bool tls
 	SSL_set_fd(l->ssl, l->fd);
 }
 
-static void link_open(struct link *l, uint16_t port, bool tls)
+static void conn_open(struct client_conn *l, uint16_t port, bool tls)
 {
-	link_open_from(l, 1, port, tls);
+	conn_open_from(l, 1, port, tls);
 }
 
-static void link_close(struct link *l)
+static void conn_close(struct client_conn *l)
 {
 	SSL_free(l->ssl);
 	SSL_CTX_free(l->ctx);
 	close(l->fd);
 }
 
-static bool link_connect(struct link *l)
+static bool conn_connect(struct client_conn *l)
 {
 	bool ok = !l->ssl || SSL_connect(l->ssl) == 1;
 
@@ -217,7 +217,7 @@ static bool link_connect(struct link *l)
 }
 
 /* Returns false if the server closed the connection. */
-static bool link_send(struct link *l, const void *data, size_t n)
+static bool conn_send(struct client_conn *l, const void *data, size_t n)
 {
 	const char *p = data;
 
@@ -236,7 +236,7 @@ static bool link_send(struct link *l, const void *data, size_t n)
 }
 
 /* Reads one response into `in`. Returns the body length, or -1 if the connection closes first. */
-static ssize_t link_answer(struct link *l, struct buf *in)
+static ssize_t conn_read_response(struct client_conn *l, struct buf *in)
 {
 	char chunk[16384];
 	size_t head = 0, body = 0;
@@ -266,7 +266,7 @@ static ssize_t link_answer(struct link *l, struct buf *in)
 	}
 }
 
-static int answer_status(const struct buf *in)
+static int response_status(const struct buf *in)
 {
 	int status = 0;
 
@@ -366,26 +366,26 @@ static void client_table(struct client *c)
 	_cleanup_(buf_fini) struct buf in = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(requests) && !c->failed; i++) {
-		struct link l;
+		struct client_conn l;
 		ssize_t n;
 
-		link_open(&l, serve_port(c->s), c->tls);
-		CHECK(c, link_connect(&l));
-		CHECK(c, link_send(&l, requests[i].request, strlen(requests[i].request)));
-		n = link_answer(&l, &in);
-		c->got = answer_status(&in);
+		conn_open(&l, serve_port(c->s), c->tls);
+		CHECK(c, conn_connect(&l));
+		CHECK(c, conn_send(&l, requests[i].request, strlen(requests[i].request)));
+		n = conn_read_response(&l, &in);
+		c->got = response_status(&in);
 		c->want = requests[i].status;
 		snprintf(c->text, sizeof(c->text), "%s", requests[i].request);
 		CHECK(c, c->got == c->want);
 		if (requests[i].body)
 			CHECK(c, n == (ssize_t)strlen(requests[i].body) &&
 					 strcmp(in.data + in.len - n, requests[i].body) == 0);
-		link_close(&l);
+		conn_close(&l);
 	}
 }
 
 /* Reads until the connection is closed. */
-static void link_read_all(struct link *l, char *all, size_t max)
+static void conn_read_all(struct client_conn *l, char *all, size_t max)
 {
 	size_t n = 0;
 
@@ -408,20 +408,20 @@ static void client_pipeline(struct client *c)
 
 	for (size_t i = 0; i < ARRAY_SIZE(firsts) * ARRAY_SIZE(seconds) && !c->failed; i++) {
 		char both[512], all[4096];
-		struct link l;
+		struct client_conn l;
 
 		snprintf(both, sizeof(both), "%s%s", requests[firsts[i / 4]].request,
 			 requests[seconds[i % 4]].request);
-		link_open(&l, serve_port(c->s), c->tls);
-		CHECK(c, link_connect(&l));
-		CHECK(c, link_send(&l, both, strlen(both)));
-		link_read_all(&l, all, sizeof(all));
+		conn_open(&l, serve_port(c->s), c->tls);
+		CHECK(c, conn_connect(&l));
+		CHECK(c, conn_send(&l, both, strlen(both)));
+		conn_read_all(&l, all, sizeof(all));
 		snprintf(c->text, sizeof(c->text), "%.200s", all);
 		char *first = strstr(all, "HTTP/1.1 200 OK");
 
 		CHECK(c, first && strcasestr(first, "connection: close"));
 		CHECK(c, first && !strstr(first + 1, "HTTP/1.1"));
-		link_close(&l);
+		conn_close(&l);
 	}
 }
 
@@ -437,20 +437,20 @@ static void client_limits(struct client *c)
 
 	memset(body, ' ', (size_t)12 << 20);
 	for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
-		struct link l;
+		struct client_conn l;
 
-		link_open(&l, serve_port(c->s), c->tls);
-		CHECK(c, link_connect(&l));
+		conn_open(&l, serve_port(c->s), c->tls);
+		CHECK(c, conn_connect(&l));
 		snprintf(head, sizeof(head),
 			 "POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: %zu\r\n\r\n",
 			 sizes[i].length);
-		CHECK(c, link_send(&l, head, strlen(head)));
-		CHECK(c, link_send(&l, body, sizes[i].length));
-		link_answer(&l, &in);
-		c->got = answer_status(&in);
+		CHECK(c, conn_send(&l, head, strlen(head)));
+		CHECK(c, conn_send(&l, body, sizes[i].length));
+		conn_read_response(&l, &in);
+		c->got = response_status(&in);
 		c->want = sizes[i].status;
 		CHECK(c, c->got == c->want);
-		link_close(&l);
+		conn_close(&l);
 	}
 }
 
@@ -458,18 +458,18 @@ static void client_big(struct client *c)
 {
 	static const char get[] = "GET /big HTTP/1.1\r\nHost: a\r\n\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
-	struct link l;
+	struct client_conn l;
 
-	link_open(&l, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&l));
-	CHECK(c, link_send(&l, get, strlen(get)));
+	conn_open(&l, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&l));
+	CHECK(c, conn_send(&l, get, strlen(get)));
 	usleep(50000); /* let the server fill the socket and wait */
-	CHECK(c, link_answer(&l, &in) == (ssize_t)BIG);
-	link_close(&l);
+	CHECK(c, conn_read_response(&l, &in) == (ssize_t)BIG);
+	conn_close(&l);
 }
 
 /* Reports whether the server closes the connection within two seconds. */
-static bool link_is_closed(struct link *l)
+static bool conn_is_closed(struct client_conn *l)
 {
 	struct pollfd p = {.fd = l->fd, .events = POLLIN};
 	char byte;
@@ -486,70 +486,70 @@ static void client_slow(struct client *c)
 	static const char head[] =
 		"POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: 99\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
-	struct link l;
+	struct client_conn l;
 
-	link_open(&l, serve_port(c->s), false);
-	CHECK(c, link_is_closed(&l));
-	link_close(&l);
+	conn_open(&l, serve_port(c->s), false);
+	CHECK(c, conn_is_closed(&l));
+	conn_close(&l);
 
-	link_open(&l, serve_port(c->s), false);
+	conn_open(&l, serve_port(c->s), false);
 	for (size_t i = 0; i < strlen(head); i++) {
-		if (!link_send(&l, c->tls ? &"\x16\x03\x01\x01\x00\x01"[i % 6] : head + i, 1))
+		if (!conn_send(&l, c->tls ? &"\x16\x03\x01\x01\x00\x01"[i % 6] : head + i, 1))
 			break;
 		usleep(10000);
 	}
-	CHECK(c, link_is_closed(&l));
-	link_close(&l);
+	CHECK(c, conn_is_closed(&l));
+	conn_close(&l);
 
-	link_open(&l, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&l));
-	CHECK(c, link_send(&l, head, strlen(head)));
-	CHECK(c, link_send(&l, "\r\n{", 3));
-	for (int i = 0; i < 40 && link_send(&l, " ", 1); i++)
+	conn_open(&l, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&l));
+	CHECK(c, conn_send(&l, head, strlen(head)));
+	CHECK(c, conn_send(&l, "\r\n{", 3));
+	for (int i = 0; i < 40 && conn_send(&l, " ", 1); i++)
 		usleep(10000);
-	link_answer(&l, &in);
-	c->got = answer_status(&in);
+	conn_read_response(&l, &in);
+	c->got = response_status(&in);
 	CHECK(c, c->got == 408);
-	link_close(&l);
+	conn_close(&l);
 }
 
 /* Never reads the response. */
 static void client_no_read(struct client *c)
 {
 	static const char get[] = "GET /big HTTP/1.1\r\nHost: a\r\n\r\n";
-	struct link l;
+	struct client_conn l;
 	int small = 4096;
 
-	link_open(&l, serve_port(c->s), false);
+	conn_open(&l, serve_port(c->s), false);
 	setsockopt(l.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
 	for (int i = 0; i < 8; i++)
-		link_send(&l, get, strlen(get));
+		conn_send(&l, get, strlen(get));
 	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
 		usleep(20000);
 	CHECK(c, serve_connections(c->s) == 0);
-	link_close(&l);
+	conn_close(&l);
 }
 
 /* Never reads the response and keeps sending after the request, which keeps the loop awake. */
-static void client_ahead(struct client *c)
+static void client_keeps_sending(struct client *c)
 {
 	_cleanup_free_ char *body = xcalloc(1, SERVE_BODY_MAX + 1);
 	int small = 4096;
 	char head[256];
-	struct link l;
+	struct client_conn l;
 
 	snprintf(head, sizeof(head),
 		 "POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: %zu\r\n\r\n",
 		 SERVE_BODY_MAX);
-	link_open(&l, serve_port(c->s), false);
+	conn_open(&l, serve_port(c->s), false);
 	setsockopt(l.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
-	CHECK(c, link_send(&l, head, strlen(head)) && link_send(&l, body, SERVE_BODY_MAX + 1));
+	CHECK(c, conn_send(&l, head, strlen(head)) && conn_send(&l, body, SERVE_BODY_MAX + 1));
 	for (int i = 0; i < 250 && serve_connections(c->s) > 0; i++) {
-		link_send(&l, "x", 1); /* Fails after the server has closed the connection. */
+		conn_send(&l, "x", 1); /* Fails after the server has closed the connection. */
 		usleep(20000);
 	}
 	CHECK(c, serve_connections(c->s) == 0);
-	link_close(&l);
+	conn_close(&l);
 }
 
 /* Idle connections do not lock out new clients. */
@@ -557,28 +557,28 @@ static void client_flood(struct client *c)
 {
 	static const char get[] = "GET /who HTTP/1.1\r\nHost: a\r\n\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
-	struct link held[40], l;
+	struct client_conn held[40], l;
 
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++)
-		link_open(&held[i], serve_port(c->s), false);
-	link_open(&l, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&l));
-	CHECK(c, link_send(&l, get, strlen(get)));
-	link_answer(&l, &in);
-	CHECK(c, answer_status(&in) == 200);
+		conn_open(&held[i], serve_port(c->s), false);
+	conn_open(&l, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&l));
+	CHECK(c, conn_send(&l, get, strlen(get)));
+	conn_read_response(&l, &in);
+	CHECK(c, response_status(&in) == 200);
 	CHECK(c, serve_connections(c->s) <= 8);
-	link_close(&l);
+	conn_close(&l);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++)
-		link_close(&held[i]);
+		conn_close(&held[i]);
 }
 
 /* The server still serves a valid request after receiving random bytes. */
-static void client_noise(struct client *c)
+static void client_garbage(struct client *c)
 {
 	static const char get[] = "GET /who HTTP/1.1\r\nHost: a\r\n\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
 	uint32_t state = 1;
-	struct link l;
+	struct client_conn l;
 
 	for (int i = 0; i < 100; i++) {
 		char noise[600];
@@ -586,25 +586,25 @@ static void client_noise(struct client *c)
 		for (size_t k = 0; k < sizeof(noise); k++)
 			noise[k] = (char)((state = state * 1664525 + 1013904223) >> 24);
 		/* With TLS, every other connection completes the handshake first. */
-		link_open(&l, serve_port(c->s), c->tls && i % 2);
-		CHECK(c, link_connect(&l));
-		link_send(&l, noise, sizeof(noise));
+		conn_open(&l, serve_port(c->s), c->tls && i % 2);
+		CHECK(c, conn_connect(&l));
+		conn_send(&l, noise, sizeof(noise));
 		if (i % 4 < 2)
 			shutdown(l.fd, SHUT_WR);
-		link_close(&l);
+		conn_close(&l);
 	}
-	link_open(&l, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&l));
-	CHECK(c, link_send(&l, get, strlen(get)));
-	link_answer(&l, &in);
-	CHECK(c, answer_status(&in) == 200);
-	link_close(&l);
+	conn_open(&l, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&l));
+	CHECK(c, conn_send(&l, get, strlen(get)));
+	conn_read_response(&l, &in);
+	CHECK(c, response_status(&in) == 200);
+	conn_close(&l);
 	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
 		usleep(20000);
 	CHECK(c, serve_connections(c->s) == 0);
 }
 
-static bool link_is_silent(struct link *l)
+static bool conn_is_silent(struct client_conn *l)
 {
 	struct pollfd p = {.fd = l->fd, .events = POLLIN};
 
@@ -617,29 +617,29 @@ static void client_busy(struct client *c)
 	static const char again[] = "GET /again HTTP/1.1\r\nHost: a\r\n\r\n";
 	static const char wake[] = "GET /wake HTTP/1.1\r\nHost: a\r\n\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
-	struct link held[10], l;
+	struct client_conn held[10], l;
 	size_t answered = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++) {
-		link_open(&held[i], serve_port(c->s), c->tls);
-		if (link_connect(&held[i]))
-			link_send(&held[i], again, strlen(again));
+		conn_open(&held[i], serve_port(c->s), c->tls);
+		if (conn_connect(&held[i]))
+			conn_send(&held[i], again, strlen(again));
 	}
-	while (serve_busy(c->s) < 8)
+	while (serve_active_requests(c->s) < 8)
 		usleep(1000);
-	link_open_from(&l, 2, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&l));
-	CHECK(c, link_send(&l, wake, strlen(wake)));
-	link_answer(&l, &in);
-	CHECK(c, answer_status(&in) == 200);
+	conn_open_from(&l, 2, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&l));
+	CHECK(c, conn_send(&l, wake, strlen(wake)));
+	conn_read_response(&l, &in);
+	CHECK(c, response_status(&in) == 200);
 	for (size_t i = 0; i < ARRAY_SIZE(held); i++) {
-		if (link_answer(&held[i], &in) == 4 && strstr(buf_str(&in), "kept"))
+		if (conn_read_response(&held[i], &in) == 4 && strstr(buf_str(&in), "kept"))
 			answered++;
-		link_close(&held[i]);
+		conn_close(&held[i]);
 	}
 	c->got = (int)answered;
 	CHECK(c, answered == 7); /* One of the 8 was evicted. */
-	link_close(&l);
+	conn_close(&l);
 }
 
 #define HALF (SERVE_BODY_SMALL)
@@ -649,65 +649,65 @@ static void client_large(struct client *c)
 {
 	_cleanup_free_ char *half = xmalloc(HALF);
 	_cleanup_(buf_fini) struct buf in = {0};
-	struct link first, second, small, other;
+	struct client_conn first, second, small, other;
 	char head[256];
 
 	memset(half, ' ', HALF);
 	snprintf(head, sizeof(head),
 		 "POST /echo HTTP/1.1\r\nHost: a\r\n" JSON "Content-Length: %zu\r\n\r\n", 2 * HALF);
-	link_open(&first, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&first) && link_send(&first, head, strlen(head)) &&
-			 link_send(&first, half, HALF));
+	conn_open(&first, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&first) && conn_send(&first, head, strlen(head)) &&
+			 conn_send(&first, half, HALF));
 	usleep(20000);
-	link_open(&second, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&second) && link_send(&second, head, strlen(head)) &&
-			 link_send(&second, half, HALF) && link_send(&second, half, HALF));
-	CHECK(c, link_is_silent(&second));
-	link_open(&small, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&small) &&
-			 link_send(&small, requests[0].request, strlen(requests[0].request)));
-	CHECK(c, link_answer(&small, &in) == 5);
-	link_open_from(&other, 3, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&other) && link_send(&other, head, strlen(head)) &&
-			 link_send(&other, half, HALF) && link_send(&other, half, HALF));
-	CHECK(c, link_answer(&other, &in) == 2 * (ssize_t)HALF);
-	CHECK(c, link_is_silent(&second));
-	CHECK(c, link_send(&first, half, HALF));
-	CHECK(c, link_answer(&first, &in) == 2 * (ssize_t)HALF);
-	CHECK(c, link_answer(&second, &in) == 2 * (ssize_t)HALF);
-	link_close(&first);
-	link_close(&second);
-	link_close(&small);
-	link_close(&other);
+	conn_open(&second, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&second) && conn_send(&second, head, strlen(head)) &&
+			 conn_send(&second, half, HALF) && conn_send(&second, half, HALF));
+	CHECK(c, conn_is_silent(&second));
+	conn_open(&small, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&small) &&
+			 conn_send(&small, requests[0].request, strlen(requests[0].request)));
+	CHECK(c, conn_read_response(&small, &in) == 5);
+	conn_open_from(&other, 3, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&other) && conn_send(&other, head, strlen(head)) &&
+			 conn_send(&other, half, HALF) && conn_send(&other, half, HALF));
+	CHECK(c, conn_read_response(&other, &in) == 2 * (ssize_t)HALF);
+	CHECK(c, conn_is_silent(&second));
+	CHECK(c, conn_send(&first, half, HALF));
+	CHECK(c, conn_read_response(&first, &in) == 2 * (ssize_t)HALF);
+	CHECK(c, conn_read_response(&second, &in) == 2 * (ssize_t)HALF);
+	conn_close(&first);
+	conn_close(&second);
+	conn_close(&small);
+	conn_close(&other);
 	while (serve_connections(c->s) > 0)
 		usleep(1000);
 	/* An aborted upload also releases its slot. */
-	link_open(&first, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&first) && link_send(&first, head, strlen(head)));
-	while (serve_busy(c->s) == 0)
+	conn_open(&first, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&first) && conn_send(&first, head, strlen(head)));
+	while (serve_active_requests(c->s) == 0)
 		usleep(1000);
-	link_open(&second, serve_port(c->s), c->tls);
-	CHECK(c, link_connect(&second) && link_send(&second, head, strlen(head)) &&
-			 link_send(&second, half, HALF) && link_send(&second, half, HALF));
-	CHECK(c, link_is_silent(&second));
-	link_close(&first);
-	CHECK(c, link_answer(&second, &in) == 2 * (ssize_t)HALF);
-	link_close(&second);
+	conn_open(&second, serve_port(c->s), c->tls);
+	CHECK(c, conn_connect(&second) && conn_send(&second, head, strlen(head)) &&
+			 conn_send(&second, half, HALF) && conn_send(&second, half, HALF));
+	CHECK(c, conn_is_silent(&second));
+	conn_close(&first);
+	CHECK(c, conn_read_response(&second, &in) == 2 * (ssize_t)HALF);
+	conn_close(&second);
 }
 
 /* Disconnects while the response is pending. */
-static void client_impatient(struct client *c)
+static void client_disconnects(struct client *c)
 {
 	static const char post[] = "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx";
 
 	for (int i = 0; i < 20; i++) {
-		struct link l;
+		struct client_conn l;
 
-		link_open(&l, serve_port(c->s), c->tls);
-		CHECK(c, link_connect(&l));
-		CHECK(c, link_send(&l, post, strlen(post)));
+		conn_open(&l, serve_port(c->s), c->tls);
+		CHECK(c, conn_connect(&l));
+		CHECK(c, conn_send(&l, post, strlen(post)));
 		usleep(2000);
-		link_close(&l);
+		conn_close(&l);
 	}
 	usleep(20000); /* Wait for the last connection to be accepted. */
 	for (int i = 0; i < 100 && serve_connections(c->s) > 0; i++)
@@ -715,7 +715,7 @@ static void client_impatient(struct client *c)
 	CHECK(c, serve_connections(c->s) == 0);
 }
 
-static void peer_name(struct link *l, char name[64])
+static void peer_name(struct client_conn *l, char name[64])
 {
 	X509 *x = SSL_get1_peer_certificate(l->ssl);
 
@@ -725,15 +725,15 @@ static void peer_name(struct link *l, char name[64])
 	X509_free(x);
 }
 
-static struct link old_link;
+static struct client_conn old_conn;
 
 static void client_before_reload(struct client *c)
 {
 	char name[64];
 
-	link_open(&old_link, serve_port(c->s), true);
-	CHECK(c, link_connect(&old_link));
-	peer_name(&old_link, name);
+	conn_open(&old_conn, serve_port(c->s), true);
+	CHECK(c, conn_connect(&old_conn));
+	peer_name(&old_conn, name);
 	CHECK(c, strcmp(name, "one") == 0);
 }
 
@@ -742,28 +742,28 @@ static void client_after_reload(struct client *c)
 	static const char get[] = "GET /who HTTP/1.1\r\nHost: a\r\n\r\n";
 	_cleanup_(buf_fini) struct buf in = {0};
 	char name[64];
-	struct link l;
+	struct client_conn l;
 
-	CHECK(c, link_send(&old_link, get, strlen(get)));
-	link_answer(&old_link, &in);
-	CHECK(c, answer_status(&in) == 200);
-	link_close(&old_link);
-	link_open(&l, serve_port(c->s), true);
-	CHECK(c, link_connect(&l));
+	CHECK(c, conn_send(&old_conn, get, strlen(get)));
+	conn_read_response(&old_conn, &in);
+	CHECK(c, response_status(&in) == 200);
+	conn_close(&old_conn);
+	conn_open(&l, serve_port(c->s), true);
+	CHECK(c, conn_connect(&l));
 	peer_name(&l, name);
 	CHECK(c, strcmp(name, "two") == 0);
 	CHECK(c, SSL_version(l.ssl) == TLS1_3_VERSION);
-	link_close(&l);
+	conn_close(&l);
 }
 
 static void client_old_tls(struct client *c)
 {
-	struct link l;
+	struct client_conn l;
 
-	link_open(&l, serve_port(c->s), true);
+	conn_open(&l, serve_port(c->s), true);
 	SSL_set_max_proto_version(l.ssl, TLS1_2_VERSION);
-	c->got = link_connect(&l);
-	link_close(&l);
+	c->got = conn_connect(&l);
+	conn_close(&l);
 }
 
 static const struct {
@@ -775,10 +775,10 @@ static const struct {
 	{"pipeline", client_pipeline, {0}},
 	{"limits", client_limits, {0}},
 	{"big", client_big, {0}},
-	{"slow", client_slow, {.head_timeout = SHORT, .body_timeout = SHORT}},
+	{"slow", client_slow, {.header_timeout = SHORT, .body_timeout = SHORT}},
 	{"flood", client_flood, {.max_connections = 8}},
-	{"noise", client_noise, {0}},
-	{"impatient", client_impatient, {0}},
+	{"noise", client_garbage, {0}},
+	{"impatient", client_disconnects, {0}},
 	{"busy", client_busy, {.max_connections = 8}},
 	{"large", client_large, {0}},
 };
@@ -791,7 +791,7 @@ static void run_scenarios(const char *tls)
 		to_wake = s;
 		print_message("%s\n", scenarios[i].name);
 		run(s, tls != NULL, scenarios[i].run);
-		assert_int_equal(serve_busy(s), 0);
+		assert_int_equal(serve_active_requests(s), 0);
 		serve_free(s);
 	}
 }
@@ -817,7 +817,7 @@ static void test_no_read(void **state)
 	run(s, false, client_no_read);
 	serve_free(s);
 	s = start(&(struct serve_options){0}, NULL);
-	run(s, false, client_ahead);
+	run(s, false, client_keeps_sending);
 	serve_free(s);
 }
 
@@ -871,17 +871,17 @@ static void client_http2(struct client *c)
 	unsigned n;
 
 	for (unsigned i = 0; i < 2; i++) {
-		struct link l;
+		struct client_conn l;
 
-		link_open(&l, serve_port(c->s), true);
+		conn_open(&l, serve_port(c->s), true);
 		SSL_set_alpn_protos(l.ssl, protocols[i], i ? 3 : 12);
-		if (link_connect(&l)) {
+		if (conn_connect(&l)) {
 			SSL_get0_alpn_selected(l.ssl, &chosen, &n);
 			CHECK(c, n != 2);
-			CHECK(c, link_send(&l, preface, strlen(preface)));
-			CHECK(c, link_is_closed(&l));
+			CHECK(c, conn_send(&l, preface, strlen(preface)));
+			CHECK(c, conn_is_closed(&l));
 		}
-		link_close(&l);
+		conn_close(&l);
 	}
 }
 
@@ -901,10 +901,10 @@ static void test_free_with_clients(void **state)
 	(void)state;
 	run(s, true, client_before_reload); /* leaves a connection open */
 	serve_free(s);
-	link_close(&old_link);
+	conn_close(&old_conn);
 }
 
-static void test_port_taken(void **state)
+static void test_port_in_use(void **state)
 {
 	struct serve *s = start(&(struct serve_options){0}, NULL), *t;
 	struct serve_options o = {.name = "test", .addresses = "127.0.0.1", .port = serve_port(s)};
@@ -916,7 +916,7 @@ static void test_port_taken(void **state)
 	serve_free(s);
 }
 
-static bool takes_connections(const char *address, uint16_t port)
+static bool accepts_connections(const char *address, uint16_t port)
 {
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(port)};
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -956,8 +956,8 @@ static void test_addresses(void **state)
 		assert_int_equal(serve_new(loop, &o, &s), cases[i].error);
 		if (cases[i].error)
 			continue;
-		assert_true(takes_connections("127.0.0.1", serve_port(s)));
-		assert_int_equal(takes_connections("127.0.0.9", serve_port(s)), cases[i].others);
+		assert_true(accepts_connections("127.0.0.1", serve_port(s)));
+		assert_int_equal(accepts_connections("127.0.0.9", serve_port(s)), cases[i].others);
 		serve_free(s);
 	}
 }
@@ -1020,7 +1020,7 @@ int main(void)
 		cmocka_unit_test(test_tls_versions),
 		cmocka_unit_test(test_no_http2),
 		cmocka_unit_test(test_free_with_clients),
-		cmocka_unit_test(test_port_taken),
+		cmocka_unit_test(test_port_in_use),
 		cmocka_unit_test(test_addresses),
 		cmocka_unit_test(test_tls_parse),
 	};

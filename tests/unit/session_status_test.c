@@ -22,9 +22,9 @@
 struct lab {
 	struct options opt;
 	struct bgp_router router;
-	struct world *world;
+	struct cache *cache;
 	struct session_status *status;
-	struct keep *keep;
+	struct writer_fsm *writer;
 	usec_t now;
 	struct buf sent; /* "VERB name body\n" */
 	unsigned writes, version;
@@ -37,13 +37,13 @@ static void zeros(void *user, void *buf, size_t n)
 	memset(buf, 0, n);
 }
 
-static const struct random_source no_chance = {zeros, NULL};
+static const struct random_source zero_random = {zeros, NULL};
 
-static void on_touch(void *user, const char *key)
+static void on_enqueue(void *user, const char *key)
 {
 	struct lab *lab = user;
 
-	keep_touch(lab->keep, key, lab->now);
+	writer_fsm_enqueue(lab->writer, key, lab->now);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
@@ -62,7 +62,7 @@ static void put_json(struct lab *lab, enum api_kind kind, struct json_object *js
 
 	if (!obj)
 		fail_msg("%s", err.msg);
-	world_put(lab->world, obj);
+	cache_put(lab->cache, obj);
 }
 
 /* Adds an object to the cache. `text` is JSON with single quotes. */
@@ -80,7 +80,8 @@ static void put(struct lab *lab, enum api_kind kind, const char *text)
 
 static struct lab *lab_new(void)
 {
-	static const struct world_want wants[] = {{API_BGPSESSION, .optional = true}};
+	static const struct cache_subscription subscriptions[] = {
+		{API_BGPSESSION, .optional = true}};
 	struct lab *lab = xcalloc(1, sizeof(*lab));
 
 	lab->opt.node_name = "node1";
@@ -88,23 +89,25 @@ static struct lab *lab_new(void)
 	lab->opt.ns = NS;
 	lab->now = S;
 	lab->accepts = true;
-	bgp_router_init(&lab->router, &no_chance, "node1", false);
-	lab->world = world_new(&(struct world_spec){
-		.wants = wants, .n_wants = 1, .on_change = on_change, .user = lab});
+	bgp_router_init(&lab->router, &zero_random, "node1", false);
+	lab->cache = cache_new(&(struct cache_spec){.subscriptions = subscriptions,
+						    .n_subscriptions = 1,
+						    .on_change = on_change,
+						    .user = lab});
 	lab->status = session_status_new(&(struct session_status_spec){
-		&lab->opt, lab->world, &lab->router, &no_chance, on_touch, lab});
-	struct keep_spec keep = session_status_keep_spec(lab->status);
+		&lab->opt, lab->cache, &lab->router, &zero_random, on_enqueue, lab});
+	struct writer_spec writer = session_status_writer_spec(lab->status);
 
-	lab->keep = keep_new(&keep, NULL);
+	lab->writer = writer_fsm_new(&writer, NULL);
 	put(lab, API_POD, "{'metadata':{'namespace':'" NS "','name':'speaker-1','uid':'u1'}}");
 	return lab;
 }
 
 static void lab_free(struct lab *lab)
 {
-	keep_free(lab->keep);
+	writer_fsm_free(lab->writer);
 	session_status_free(lab->status);
-	world_free(lab->world);
+	cache_free(lab->cache);
 	bgp_router_fini(&lab->router);
 	buf_fini(&lab->sent);
 	free(lab);
@@ -124,18 +127,18 @@ static void peers_set(struct lab *lab, size_t n)
 }
 
 /* Returns the object that an API server would store for the request. */
-static struct json_object *serve(struct lab *lab, const struct keep_step *step)
+static struct json_object *serve(struct lab *lab, const struct write_request *step)
 {
 	struct json_object *o = json_tokener_parse(buf_str(&step->body)), *meta;
 	char version[16];
 
-	if (step->verb == KEEP_MERGE) {
+	if (step->verb == WRITER_MERGE_PATCH) {
 		meta = json_object_new_object();
 		json_object_object_add(meta, "name", json_object_new_string(step->ref.name));
 		json_object_object_add(o, "metadata", meta);
 	}
 	meta = kube_json_get(o, "metadata");
-	if (step->verb == KEEP_CREATE)
+	if (step->verb == WRITER_CREATE)
 		json_object_object_add(meta, "name",
 				       json_object_new_string(kube_json_str(meta, "generateName")));
 	json_object_object_add(meta, "namespace", json_object_new_string(NS));
@@ -153,14 +156,15 @@ static struct json_object *serve(struct lab *lab, const struct keep_step *step)
 
 static void run(struct lab *lab, usec_t time)
 {
-	static const char *const verbs[] = {
-		[KEEP_CREATE] = "create", [KEEP_MERGE] = "merge", [KEEP_DELETE] = "delete"};
+	static const char *const verbs[] = {[WRITER_CREATE] = "create",
+					    [WRITER_MERGE_PATCH] = "merge",
+					    [WRITER_DELETE] = "delete"};
 
 	for (usec_t end = lab->now + time; lab->now < end; lab->now += S / 10) {
-		struct keep_step step;
+		struct write_request step;
 		const char *key;
 
-		while (keep_next(lab->keep, lab->now, &key, &step)) {
+		while (writer_fsm_next(lab->writer, lab->now, &key, &step)) {
 			struct kube_result result = {.ok = true, .status = 200, .message = ""};
 			_cleanup_free_ char *name =
 				step.ref.name ? kube_key(NS, step.ref.name) : NULL;
@@ -169,13 +173,13 @@ static void run(struct lab *lab, usec_t time)
 			lab->writes++;
 			buf_printf(&lab->sent, "%s %s %s\n", verbs[step.verb],
 				   step.ref.name ? step.ref.name : "", buf_str(&step.body));
-			result.body = step.verb != KEEP_DELETE ? serve(lab, &step) : NULL;
+			result.body = step.verb != WRITER_DELETE ? serve(lab, &step) : NULL;
 			if (result.body && lab->accepts)
 				put_json(lab, API_BGPSESSION, result.body);
-			keep_step_fini(&step);
-			keep_done(lab->keep, copy, &result, lab->now);
+			write_request_fini(&step);
+			writer_fsm_done(lab->writer, copy, &result, lab->now);
 			if (!result.body)
-				world_remove(lab->world, API_BGPSESSION, name);
+				cache_remove(lab->cache, API_BGPSESSION, name);
 			json_object_put(result.body);
 		}
 	}
@@ -188,7 +192,7 @@ static void expect(struct lab *lab, const char *text)
 }
 
 /* Fakes a session state change. bgp_peer_test.c covers real transitions. */
-static void turn(struct lab *lab, const char *peer, bool up, const char *why)
+static void set_session_state(struct lab *lab, const char *peer, bool up, const char *why)
 {
 	struct bgp_event ev = {.type = up ? BGP_EVENT_UP : BGP_EVENT_DOWN};
 	struct bgp_peer *p = bgp_router_find(&lab->router, peer);
@@ -197,13 +201,13 @@ static void turn(struct lab *lab, const char *peer, bool up, const char *why)
 	snprintf(ev.text, sizeof(ev.text), "%s", why);
 	snprintf(p->last_error, sizeof(p->last_error), "%s", why);
 	p->conn[0].fsm.state = up ? BGP_ST_ESTABLISHED : BGP_ST_IDLE;
-	p->turned = lab->now;
+	p->last_transition = lab->now;
 	session_status_event(lab->status, &ev, lab->now, WALL + lab->now);
 }
 
 static const struct bgp_session_status *session(struct lab *lab, const char *name)
 {
-	return world_find(lab->world, API_BGPSESSION, NS, name);
+	return cache_find(lab->cache, API_BGPSESSION, NS, name);
 }
 
 static void test_state_since_and_error(void **ctx)
@@ -214,21 +218,21 @@ static void test_state_since_and_error(void **ctx)
 	peers_set(lab, 1);
 	run(lab, 10 * S);
 	assert_int_equal(lab->writes, 0); /* The CRD is not installed yet. */
-	world_set_listed(lab->world, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
 	run(lab, 10 * S);
 	assert_int_equal(lab->writes, 1);
 	expect(lab, "\"generateName\":\"node1-tor-a-\"");
 	expect(lab, "\"uid\":\"u1\"");
 	expect(lab, "\"state\":\"Connecting\",\"since\":\"2026-01-02T03:04:06Z\","
 		    "\"address\":\"192.0.2.1\"}");
-	turn(lab, "tor-a", true, "");
+	set_session_state(lab, "tor-a", true, "");
 	run(lab, 10 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->state, BGP_SESSION_ESTABLISHED);
-	turn(lab, "tor-a", false, "hold timer expired");
+	set_session_state(lab, "tor-a", false, "hold timer expired");
 	run(lab, 10 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->state, BGP_SESSION_DOWN);
 	assert_string_equal(session(lab, "node1-tor-a-")->last_error, "hold timer expired");
-	turn(lab, "tor-a", true, "");
+	set_session_state(lab, "tor-a", true, "");
 	run(lab, 10 * S);
 	assert_string_equal(session(lab, "node1-tor-a-")->last_error, "hold timer expired");
 	assert_int_equal(lab->writes, 4);
@@ -237,15 +241,15 @@ static void test_state_since_and_error(void **ctx)
 	lab_free(lab);
 }
 
-static void test_flapping_is_written_seldom(void **ctx)
+static void test_flapping_is_rate_limited(void **ctx)
 {
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	world_set_listed(lab->world, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
 	peers_set(lab, 1);
 	for (int i = 0; i < 600; i++) {
-		turn(lab, "tor-a", i % 2, "connection refused");
+		set_session_state(lab, "tor-a", i % 2, "connection refused");
 		run(lab, S);
 	}
 	assert_in_range(lab->writes, 10, 30);
@@ -254,12 +258,12 @@ static void test_flapping_is_written_seldom(void **ctx)
 	lab_free(lab);
 }
 
-static void test_a_peer_that_is_gone(void **ctx)
+static void test_deleted_peer(void **ctx)
 {
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	world_set_listed(lab->world, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
 	/* Leftovers from a previous speaker and from a create whose response was lost. */
 	put(lab, API_BGPSESSION,
 	    "{'metadata':{'namespace':'" NS "','name':'old','uid':'o'},'status':{'peer':'old'}}");
@@ -280,14 +284,14 @@ static void test_a_peer_that_is_gone(void **ctx)
 }
 
 /* A running speaker overwrites the Unknown state that the operator sets for unready nodes. */
-static void test_what_others_write(void **ctx)
+static void test_external_change_is_reverted(void **ctx)
 {
 	struct lab *lab = lab_new();
 
 	(void)ctx;
-	world_set_listed(lab->world, API_BGPSESSION, lab->now);
+	cache_set_listed(lab->cache, API_BGPSESSION, lab->now);
 	peers_set(lab, 1);
-	turn(lab, "tor-a", true, "");
+	set_session_state(lab, "tor-a", true, "");
 	run(lab, 10 * S);
 	put(lab, API_BGPSESSION,
 	    "{'metadata':{'namespace':'" NS "','name':'node1-tor-a-','resourceVersion':'x'},"
@@ -301,9 +305,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_state_since_and_error),
-		cmocka_unit_test(test_flapping_is_written_seldom),
-		cmocka_unit_test(test_a_peer_that_is_gone),
-		cmocka_unit_test(test_what_others_write),
+		cmocka_unit_test(test_flapping_is_rate_limited),
+		cmocka_unit_test(test_deleted_peer),
+		cmocka_unit_test(test_external_change_is_reverted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,13 +35,13 @@ static char *text_load(const char *path)
 	return buf_steal(&out);
 }
 
-static void want_text(const char *where, const char *text, const char *want)
+static void expect_text(const char *where, const char *text, const char *want)
 {
 	if (!strstr(text, want))
 		fail_msg("%s lacks:\n%s", where, want);
 }
 
-static void test_described_alike(void **state)
+static void test_crd_and_docs_match_table(void **state)
 {
 	_cleanup_free_ char *crd = text_load("crds/metallb.io_metallbs.yaml");
 	_cleanup_free_ char *docs = text_load("docs/reference/settings.md");
@@ -50,15 +50,16 @@ static void test_described_alike(void **state)
 	for (size_t i = 0; i < SPEAKER_SETTINGS_N; i++) {
 		const struct speaker_setting *s = &speaker_settings[i];
 		_cleanup_(buf_fini) struct buf range = {0};
-		_cleanup_free_ char *help = xasprintf("%s. Default: %s.", s->help, s->fallback);
+		_cleanup_free_ char *help =
+			xasprintf("%s. Default: %s.", s->help, s->default_value);
 
 		speaker_setting_range(s, &range);
 		_cleanup_free_ char *row =
-			xasprintf("| `%s`, `--%s` | %s | %s | %s |", s->field, s->flag, s->fallback,
-				  buf_str(&range), s->help);
+			xasprintf("| `%s`, `--%s` | %s | %s | %s |", s->field, s->flag,
+				  s->default_value, buf_str(&range), s->help);
 
-		want_text("the CRD", crd, help + 1); /* The CRD capitalizes the first letter. */
-		want_text("docs/reference/settings.md", docs, row);
+		expect_text("the CRD", crd, help + 1); /* The CRD capitalizes the first letter. */
+		expect_text("docs/reference/settings.md", docs, row);
 	}
 }
 
@@ -98,7 +99,7 @@ static void test_values(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_described_alike),
+		cmocka_unit_test(test_crd_and_docs_match_table),
 		cmocka_unit_test(test_values),
 	};
 

@@ -18,7 +18,7 @@
 
 #define N_SERVICES 1000
 
-static const struct snapshot_id here = {"0b5f", "node1"};
+static const struct snapshot_id local_id = {"0b5f", "node1"};
 
 static void count_up(void *user, void *out, size_t n)
 {
@@ -57,7 +57,7 @@ static void write_all(const struct gsp_keyring *ring, struct buf *out)
 	struct snapshot_writer w;
 	char text[256];
 
-	snapshot_begin(&w, &here, ring, &counting, out);
+	snapshot_begin(&w, &local_id, ring, &counting, out);
 	for (int i = 0; i < N_SERVICES; i++) {
 		snprintf(text, sizeof(text),
 			 "{\"metadata\":{\"name\":\"s%d\",\"namespace\":\"d\"},\"spec\":{\"type\":"
@@ -82,7 +82,7 @@ static void write_all(const struct gsp_keyring *ring, struct buf *out)
 	snapshot_writer_fini(&w);
 }
 
-static void test_comes_back(void **state)
+static void test_round_trip(void **state)
 {
 	struct gsp_keyring ring = ring_of("gossip key");
 	struct buf file = {0};
@@ -94,9 +94,9 @@ static void test_comes_back(void **state)
 	assert_true(file.len > 2 * (64 << 10)); /* more than one block */
 	assert_null(memmem(file.data, file.len, "hunter2", 7));
 	assert_null(memmem(file.data, file.len, "aHVudGVy", 8));
-	assert_true(snapshot_read(file.data, file.len, &here, &ring, &s, &err));
+	assert_true(snapshot_read(file.data, file.len, &local_id, &ring, &s, &err));
 	assert_int_equal(s.n, N_SERVICES + 4);
-	assert_int_equal(s.n_unread, 0);
+	assert_int_equal(s.n_undecodable, 0);
 	const struct service *svc = (const void *)s.objects[7];
 	const struct endpointslice *slice = (const void *)s.objects[N_SERVICES];
 	const struct bgppeer *tor = (const void *)s.objects[N_SERVICES + 2];
@@ -124,15 +124,15 @@ static void test_without_key_no_password_is_written(void **state)
 
 	(void)state;
 	write_all(&no_keys, &file);
-	assert_true(snapshot_read(file.data, file.len, &here, &ring, &s, &err));
+	assert_true(snapshot_read(file.data, file.len, &local_id, &ring, &s, &err));
 	assert_int_equal(s.n, N_SERVICES + 2);
 	assert_string_equal(s.objects[N_SERVICES + 1]->meta.name, "open");
 	snapshot_fini(&s);
 	buf_fini(&file);
 }
 
-static void assert_refused(const struct buf *file, size_t len, const struct snapshot_id *id,
-			   const struct gsp_keyring *ring, const char *why)
+static void assert_rejected(const struct buf *file, size_t len, const struct snapshot_id *id,
+			    const struct gsp_keyring *ring, const char *why)
 {
 	struct snapshot s;
 	struct err err = {.msg = ""};
@@ -144,7 +144,7 @@ static void assert_refused(const struct buf *file, size_t len, const struct snap
 	snapshot_fini(&s);
 }
 
-static void test_of_elsewhere(void **state)
+static void test_foreign_snapshot(void **state)
 {
 	static const struct snapshot_id rebooted = {"0b60", "node1"}, other = {"0b5f", "node2"};
 	struct gsp_keyring ring = ring_of("gossip key"), changed = ring_of("another");
@@ -152,16 +152,16 @@ static void test_of_elsewhere(void **state)
 
 	(void)state;
 	write_all(&ring, &file);
-	assert_refused(&file, file.len, &rebooted, &ring, "written before the last boot");
-	assert_refused(&file, file.len, &other, &ring, "written on another node");
-	assert_refused(&file, file.len, &here, &changed, "another gossip key");
-	assert_refused(&file, file.len, &here, &no_keys, "another gossip key");
+	assert_rejected(&file, file.len, &rebooted, &ring, "written before the last boot");
+	assert_rejected(&file, file.len, &other, &ring, "written on another node");
+	assert_rejected(&file, file.len, &local_id, &changed, "another gossip key");
+	assert_rejected(&file, file.len, &local_id, &no_keys, "another gossip key");
 	file.data[strlen("metallb-c snapshot ")]++;
-	assert_refused(&file, file.len, &here, &ring, "unsupported format version");
+	assert_rejected(&file, file.len, &local_id, &ring, "unsupported format version");
 	buf_fini(&file);
 }
 
-static void test_cut_or_damaged_anywhere(void **state)
+static void test_truncated_or_corrupted(void **state)
 {
 	struct gsp_keyring ring = ring_of("gossip key");
 	struct buf file = {0};
@@ -169,18 +169,18 @@ static void test_cut_or_damaged_anywhere(void **state)
 	(void)state;
 	write_all(&ring, &file);
 	for (size_t len = 0; len < file.len; len += len < 200 ? 1 : 4999)
-		assert_refused(&file, len, &here, &ring, "");
-	assert_refused(&file, file.len - 1, &here, &ring, "truncated");
+		assert_rejected(&file, len, &local_id, &ring, "");
+	assert_rejected(&file, file.len - 1, &local_id, &ring, "truncated");
 	for (size_t at = 0; at < file.len; at += at < 200 ? 1 : 4999) {
 		file.data[at] ^= 1;
-		assert_refused(&file, file.len, &here, &ring, "");
+		assert_rejected(&file, file.len, &local_id, &ring, "");
 		file.data[at] ^= 1;
 	}
 	buf_fini(&file);
 }
 
 /* Undecodable objects, such as those from another version, are skipped. */
-static void test_objects_that_cannot_be_used(void **state)
+static void test_undecodable_objects(void **state)
 {
 	struct gsp_keyring ring = ring_of("gossip key");
 	struct snapshot_writer w;
@@ -189,16 +189,16 @@ static void test_objects_that_cannot_be_used(void **state)
 	struct err err;
 
 	(void)state;
-	snapshot_begin(&w, &here, &ring, &counting, &file);
+	snapshot_begin(&w, &local_id, &ring, &counting, &file);
 	buf_add_str(&w.block, "{\"apiVersion\":\"v7\",\"kind\":\"Service\"}\n[]\n");
 	buf_add_str(&w.block, "{\"apiVersion\":\"v1\",\"kind\":\"Service\",\"metadata\":{}}\n");
 	add(&w, &file, API_NODE, "{\"metadata\":{\"name\":\"n\"}}");
 	snapshot_end(&w, &file);
 	snapshot_writer_fini(&w);
-	assert_true(snapshot_read(file.data, file.len, &here, &ring, &s, &err));
+	assert_true(snapshot_read(file.data, file.len, &local_id, &ring, &s, &err));
 	assert_int_equal(s.n, 1);
-	assert_int_equal(s.n_unread, 3);
-	assert_string_equal(s.unread.msg, "unknown kind Service of v7");
+	assert_int_equal(s.n_undecodable, 3);
+	assert_string_equal(s.decode_error.msg, "unknown kind Service of v7");
 	snapshot_fini(&s);
 	buf_fini(&file);
 }
@@ -206,11 +206,11 @@ static void test_objects_that_cannot_be_used(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_comes_back),
+		cmocka_unit_test(test_round_trip),
 		cmocka_unit_test(test_without_key_no_password_is_written),
-		cmocka_unit_test(test_of_elsewhere),
-		cmocka_unit_test(test_cut_or_damaged_anywhere),
-		cmocka_unit_test(test_objects_that_cannot_be_used),
+		cmocka_unit_test(test_foreign_snapshot),
+		cmocka_unit_test(test_truncated_or_corrupted),
+		cmocka_unit_test(test_undecodable_objects),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,18 +54,18 @@ static void test_options(void **state)
 	assert_int_equal(o.health_port, 17472);
 	assert_string_equal(o.lb_class, "x");
 	assert_int_equal(o.backend, BACKEND_FRR);
-	assert_int_equal(o.refresh, 180 * USEC_PER_SEC);
-	assert_int_equal(o.drain_wait, 5 * USEC_PER_SEC);
-	assert_int_equal(o.liveness_port, 7947);
-	assert_int_equal(o.liveness_timeout, 600 * USEC_PER_MSEC);
+	assert_int_equal(o.refresh_interval, 180 * USEC_PER_SEC);
+	assert_int_equal(o.graceful_shutdown_time, 5 * USEC_PER_SEC);
+	assert_int_equal(o.heartbeat_port, 7947);
+	assert_int_equal(o.heartbeat_timeout, 600 * USEC_PER_MSEC);
 	assert_string_equal(o.daemonset, "speaker");
 	assert_true(parse(&o, no_env, &err, "--node-name=a", "--ignore-exclude-lb",
 			  "--l2-refresh-interval=0"));
 	assert_true(o.ignore_exclude_lb);
-	assert_int_equal(o.refresh, 0);
-	assert_int_equal(o.uplink, 0);
+	assert_int_equal(o.refresh_interval, 0);
+	assert_int_equal(o.uplink_timeout, 0);
 	assert_true(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s", NULL));
-	assert_int_equal(o.uplink, USEC_PER_SEC);
+	assert_int_equal(o.uplink_timeout, USEC_PER_SEC);
 	assert_false(parse(&o, no_env, &err, "--node-name=a", "--l2-uplink-timeout=1s",
 			   "--heartbeat-port=0"));
 	assert_non_null(strstr(err.msg, "--l2-uplink-timeout"));
@@ -77,19 +77,19 @@ static void test_options(void **state)
 }
 
 /* MetalLB's flags and unknown flags do not prevent the speaker from starting. */
-static void test_options_of_others(void **state)
+static void test_metallb_and_unknown_options(void **state)
 {
 	struct options o;
 	struct err err;
 
 	(void)state;
 	assert_true(parse(&o, pod_env, &err, "--gratuitous-arp-interval=60", NULL, NULL));
-	assert_int_equal(o.refresh, 60 * USEC_PER_SEC);
+	assert_int_equal(o.refresh_interval, 60 * USEC_PER_SEC);
 	assert_int_equal(o.n_unknown, 0);
 	assert_true(parse(&o, pod_env, &err, "--gratuitous-arp-interval", "1", NULL));
-	assert_int_equal(o.refresh, 1 * USEC_PER_SEC);
+	assert_int_equal(o.refresh_interval, 1 * USEC_PER_SEC);
 	assert_true(parse(&o, pod_env, &err, "--gratuitous-arp-interval=0", NULL, NULL));
-	assert_int_equal(o.refresh, 180 * USEC_PER_SEC);
+	assert_int_equal(o.refresh_interval, 180 * USEC_PER_SEC);
 	assert_true(parse(&o, pod_env, &err, "--anycast-gateway", "192.0.2.1", "--port=7"));
 	assert_int_equal(o.port, 7);
 	assert_int_equal(o.n_unknown, 1);
@@ -99,7 +99,7 @@ static void test_options_of_others(void **state)
 	assert_int_equal(o.n_unknown, 2);
 }
 
-static void test_options_refused(void **state)
+static void test_invalid_options(void **state)
 {
 	static const struct {
 		const char *arg, *names;
@@ -189,13 +189,13 @@ static void test_record(void **state)
 
 	(void)state;
 	assert_true(ip_parse("192.0.2.1", &ip));
-	struct announce_l2_ip where = {
+	struct announce_l2_ip l2_ip = {
 		.ip = ip, .interfaces = {eth0, 1}, .winner = "node1", .n_candidates = 3};
 	struct community_value c = {false, {1, 2}};
 	struct announce_route route = {prefix_of(&ip, 32), 5, &c, 1, {eth0, 1}, "adv"};
 	struct announce_decision d = {.ips = &ip,
 				      .n_ips = 1,
-				      .l2 = {.ips = &where, .n_ips = 1},
+				      .l2 = {.ips = &l2_ip, .n_ips = 1},
 				      .bgp = {.routes = &route, .n_routes = 1}};
 	struct record *r = record_new(&d);
 
@@ -204,10 +204,10 @@ static void test_record(void **state)
 	assert_true(record_same_bgp(&r->d, &d));
 	c.v[1] = 3;
 	assert_false(record_same_bgp(&r->d, &d));
-	where.n_candidates = 2;
+	l2_ip.n_candidates = 2;
 	assert_false(record_same_l2(&r->d, &d));
-	where.n_candidates = 3;
-	where.interfaces.items = eth1;
+	l2_ip.n_candidates = 3;
+	l2_ip.interfaces.items = eth1;
 	assert_false(record_same_l2(&r->d, &d));
 	d.n_ips = 0;
 	assert_false(record_same_ips(&r->d, &d));
@@ -239,10 +239,10 @@ static void test_readiness(void **state)
 		{{{"a", true, true}, {"c", true, true}}, NULL, NULL},
 	};
 	struct arena *a = arena_new();
-	struct readiness_past past = readiness_parse("2026-01-02T03:04:05Z a,b", STOPPED, a);
+	struct handover_note previous = readiness_parse("2026-01-02T03:04:05Z a,b", STOPPED, a);
 
 	(void)state;
-	assert_int_equal(past.peers.n, 2);
+	assert_int_equal(previous.peers.n, 2);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		size_t n = 0;
 
@@ -250,7 +250,7 @@ static void test_readiness(void **state)
 			n++;
 		for (int late = 0; late < 2; late++) {
 			const char *want = late ? cases[i].late : cases[i].early;
-			const char *got = readiness_wait_for(cases[i].s, n, &past, late);
+			const char *got = readiness_blocking_peer(cases[i].s, n, &previous, late);
 
 			assert_string_equal(got ? got : "-", want ? want : "-");
 		}
@@ -258,7 +258,7 @@ static void test_readiness(void **state)
 	arena_free(a);
 }
 
-static void test_readiness_is_handed_on(void **state)
+static void test_readiness_handover(void **state)
 {
 	static const struct readiness_session sessions[] = {{"a", true, false}, {"b"}, {"c"}};
 	static const struct {
@@ -276,7 +276,7 @@ static void test_readiness_is_handed_on(void **state)
 		{"", 2, 0},
 	};
 	struct arena *a = arena_new();
-	struct readiness_past past = {0};
+	struct handover_note previous = {0};
 	struct buf out = {0};
 
 	(void)state;
@@ -285,14 +285,14 @@ static void test_readiness_is_handed_on(void **state)
 			readiness_parse(cases[i].text, STOPPED + cases[i].created * USEC_PER_SEC, a)
 				.peers.n,
 			cases[i].n);
-	readiness_format(sessions + 1, 2, &past, STOPPED, &out);
+	readiness_format(sessions + 1, 2, &previous, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "");
-	readiness_format(sessions, 3, &past, STOPPED, &out);
+	readiness_format(sessions, 3, &previous, STOPPED, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a");
 	/* A speaker that stops before it is Ready passes on the peers that it was waiting for. */
-	past = readiness_parse("2026-01-02T03:04:05Z b", STOPPED, a);
+	previous = readiness_parse("2026-01-02T03:04:05Z b", STOPPED, a);
 	buf_clear(&out);
-	readiness_format(sessions, 3, &past, STOPPED + 900 * USEC_PER_SEC, &out);
+	readiness_format(sessions, 3, &previous, STOPPED + 900 * USEC_PER_SEC, &out);
 	assert_string_equal(buf_str(&out), "2026-01-02T03:04:05Z a,b");
 	buf_fini(&out);
 	arena_free(a);
@@ -302,10 +302,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_readiness),
-		cmocka_unit_test(test_readiness_is_handed_on),
+		cmocka_unit_test(test_readiness_handover),
 		cmocka_unit_test(test_options),
-		cmocka_unit_test(test_options_refused),
-		cmocka_unit_test(test_options_of_others),
+		cmocka_unit_test(test_invalid_options),
+		cmocka_unit_test(test_metallb_and_unknown_options),
 		cmocka_unit_test(test_exclude),
 		cmocka_unit_test(test_record),
 	};

@@ -8,11 +8,11 @@
 
 /* ---- buckets ---- */
 
-static void rows_count(size_t n, const size_t *rows, size_t *counts)
+static void count_buckets(size_t n, const size_t *buckets, size_t *counts)
 {
 	memset(counts, 0, n * sizeof(*counts));
-	for (size_t i = 0; i < SPREAD_ROWS; i++)
-		counts[rows[i]]++;
+	for (size_t i = 0; i < SPREAD_BUCKETS; i++)
+		counts[buckets[i]]++;
 }
 
 /* Each node's share of the buckets is within five percentage points of its share of the pods. */
@@ -32,17 +32,17 @@ static void test_fair(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		size_t rows[SPREAD_ROWS], counts[5], pods = 0;
+		size_t buckets[SPREAD_BUCKETS], counts[5], pods = 0;
 
-		spread_rows_build(cases[i].shares, cases[i].n, rows);
-		rows_count(cases[i].n, rows, counts);
+		spread_buckets_build(cases[i].shares, cases[i].n, buckets);
+		count_buckets(cases[i].n, buckets, counts);
 		for (size_t k = 0; k < cases[i].n; k++)
 			pods += cases[i].shares[k].pods;
 		for (size_t k = 0; k < cases[i].n; k++) {
-			size_t fair = SPREAD_ROWS * cases[i].shares[k].pods / pods;
+			size_t fair = SPREAD_BUCKETS * cases[i].shares[k].pods / pods;
 
-			assert_in_range(counts[k] + SPREAD_ROWS / 20, fair,
-					fair + SPREAD_ROWS / 10);
+			assert_in_range(counts[k] + SPREAD_BUCKETS / 20, fair,
+					fair + SPREAD_BUCKETS / 10);
 		}
 	}
 }
@@ -51,33 +51,33 @@ static void test_fair(void **state)
 static void test_least_movement(void **state)
 {
 	struct announce_share all[] = {{"node1", 1}, {"node2", 2}, {"node3", 1}, {"node4", 1}};
-	size_t before[SPREAD_ROWS], after[SPREAD_ROWS], n = ARRAY_SIZE(all);
+	size_t before[SPREAD_BUCKETS], after[SPREAD_BUCKETS], n = ARRAY_SIZE(all);
 
 	(void)state;
-	spread_rows_build(all, n, before);
-	for (size_t gone = 0; gone < n; gone++) {
+	spread_buckets_build(all, n, before);
+	for (size_t removed = 0; removed < n; removed++) {
 		struct announce_share left[ARRAY_SIZE(all)];
 		size_t n_left = 0;
 
 		for (size_t i = 0; i < n; i++)
-			if (i != gone)
+			if (i != removed)
 				left[n_left++] = all[i];
-		spread_rows_build(left, n_left, after);
-		for (size_t i = 0; i < SPREAD_ROWS; i++)
-			if (before[i] != gone)
+		spread_buckets_build(left, n_left, after);
+		for (size_t i = 0; i < SPREAD_BUCKETS; i++)
+			if (before[i] != removed)
 				assert_string_equal(left[after[i]].node, all[before[i]].node);
 	}
 	all[2].pods = 2; /* Buckets may move only to this node. */
-	spread_rows_build(all, n, after);
+	spread_buckets_build(all, n, after);
 	size_t gained = 0;
 
-	for (size_t i = 0; i < SPREAD_ROWS; i++) {
+	for (size_t i = 0; i < SPREAD_BUCKETS; i++) {
 		if (after[i] == before[i])
 			continue;
 		assert_int_equal(after[i], 2);
 		gained++;
 	}
-	assert_in_range(gained, SPREAD_ROWS / 20, SPREAD_ROWS / 4);
+	assert_in_range(gained, SPREAD_BUCKETS / 20, SPREAD_BUCKETS / 4);
 }
 
 /* ---- rules ---- */
@@ -101,32 +101,32 @@ static void test_rules(void **state)
 	};
 	struct dataplane_view v = {"node1", .peers = peers, .n_peers = 2, .vips = vips,
 				   .n_vips = 4};
-	size_t rows[SPREAD_ROWS], counts[3], skipped;
+	size_t buckets[SPREAD_BUCKETS], counts[3], skipped;
 	struct ruleset *r = NULL;
-	struct seen s = change(&r, spread_build(&v, &skipped));
+	struct nft_summary s = apply_ruleset(&r, spread_build(&v, &skipped));
 
 	(void)state;
-	assert_int_equal(seen_set(&s, "services4")->added, 2);
-	assert_int_equal(seen_set(&s, "services6")->added, 1);
-	assert_int_equal(seen_set(&s, "nodes")->added, 2);
+	assert_int_equal(set_changes(&s, "services4")->added, 2);
+	assert_int_equal(set_changes(&s, "services6")->added, 1);
+	assert_int_equal(set_changes(&s, "nodes")->added, 2);
 
 	/* Only the buckets of on-link peers have elements. */
-	spread_rows_build(shares, 3, rows);
-	rows_count(3, rows, counts);
-	assert_int_equal(seen_set(&s, "rows-0")->added, counts[1] + counts[2]);
-	spread_rows_build(shares, 2, rows);
-	rows_count(2, rows, counts);
-	assert_int_equal(seen_set(&s, "rows-1")->added, counts[1]);
+	spread_buckets_build(shares, 3, buckets);
+	count_buckets(3, buckets, counts);
+	assert_int_equal(set_changes(&s, "rows-0")->added, counts[1] + counts[2]);
+	spread_buckets_build(shares, 2, buckets);
+	count_buckets(2, buckets, counts);
+	assert_int_equal(set_changes(&s, "rows-1")->added, counts[1]);
 
-	assert_int_equal(change(&r, spread_build(&v, &skipped)).messages, 0);
+	assert_int_equal(apply_ruleset(&r, spread_build(&v, &skipped)).messages, 0);
 	v.n_peers = 1;
-	assert_true(change(&r, spread_build(&v, &skipped)).types[NFT_MSG_NEWRULE] > 0);
+	assert_true(apply_ruleset(&r, spread_build(&v, &skipped)).types[NFT_MSG_NEWRULE] > 0);
 	v.n_vips = 1;
-	assert_int_equal(change(&r, spread_build(&v, &skipped)).types[NFT_MSG_DELTABLE], 1);
+	assert_int_equal(apply_ruleset(&r, spread_build(&v, &skipped)).types[NFT_MSG_DELTABLE], 1);
 	assert_null(r);
 }
 
-static void test_too_many(void **state)
+static void test_group_limit(void **state)
 {
 	enum { N = SPREAD_GROUPS_MAX + 3 };
 	struct announce_share shares[N];
@@ -143,9 +143,9 @@ static void test_too_many(void **state)
 				       .shares = &shares[i],
 				       .n_shares = 1};
 	}
-	struct seen s = change(&r, spread_build(&v, &skipped));
+	struct nft_summary s = apply_ruleset(&r, spread_build(&v, &skipped));
 
-	assert_int_equal(seen_set(&s, "services4")->added, SPREAD_GROUPS_MAX);
+	assert_int_equal(set_changes(&s, "services4")->added, SPREAD_GROUPS_MAX);
 	assert_int_equal(skipped, 3);
 	ruleset_free(r);
 }
@@ -156,7 +156,7 @@ int main(void)
 		cmocka_unit_test(test_fair),
 		cmocka_unit_test(test_least_movement),
 		cmocka_unit_test(test_rules),
-		cmocka_unit_test(test_too_many),
+		cmocka_unit_test(test_group_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,7 +31,7 @@ enum { TENANT, OWNER, THIRD, SERVICES };
 static struct {
 	json_object *services[SERVICES];
 	const char *pool; /* spec of the pool "main"; NULL: deleted */
-	struct keep *keep;
+	struct writer_fsm *writer;
 	struct buf events; /* "key: message" of the last step */
 	usec_t wall;
 } cluster;
@@ -76,31 +76,31 @@ static void edit(int k, const char *text)
 	json_object_put(patch);
 }
 
-static void put(struct world *world, enum api_kind kind, json_object *o)
+static void put(struct cache *cache, enum api_kind kind, json_object *o)
 {
 	struct err err = {0};
 	struct api_object *obj = api_decode(kind, o, &err);
 
 	if (!obj)
 		fail_msg("%s", err.msg);
-	world_put(world, obj);
+	cache_put(cache, obj);
 }
 
-static void put_pool(struct world *world, const char *name, const char *spec)
+static void put_pool(struct cache *cache, const char *name, const char *spec)
 {
 	_cleanup_free_ char *text =
 		xasprintf("{'metadata':{'namespace':'n','name':'%s'},'spec':{%s}}", name, spec);
 	json_object *o = parse(text);
 
-	put(world, API_IPADDRESSPOOL, o);
+	put(cache, API_IPADDRESSPOOL, o);
 	json_object_put(o);
 }
 
-static void on_touch(void *user, enum reconcile_kept what, const char *key)
+static void on_enqueue(void *user, enum reconcile_target what, const char *key)
 {
 	(void)user;
 	if (what == RECONCILE_SERVICES)
-		keep_touch(cluster.keep, key, 1);
+		writer_fsm_enqueue(cluster.writer, key, 1);
 }
 
 static void on_change(void *user, enum api_kind kind, const char *key, void *before, void *after)
@@ -120,40 +120,40 @@ static unsigned run_operator(void)
 		&(struct reconcile_spec){.ns = "n",
 					 .pod_name = "",
 					 .services = {.explain = true, .lb_class = ""},
-					 .touch = on_touch});
-	struct keep_spec spec = reconcile_keep_spec(r, RECONCILE_SERVICES);
-	struct world_want wants[RECONCILE_WANTS_MAX];
-	size_t n = reconcile_wants(r, wants);
-	struct world *world =
-		world_new(&(struct world_spec){wants, n, false, on_change, on_synced, r});
+					 .enqueue = on_enqueue});
+	struct writer_spec spec = reconcile_writer_spec(r, RECONCILE_SERVICES);
+	struct cache_subscription subscriptions[RECONCILE_KINDS_MAX];
+	size_t n = reconcile_watched_kinds(r, subscriptions);
+	struct cache *cache =
+		cache_new(&(struct cache_spec){subscriptions, n, false, on_change, on_synced, r});
 	unsigned writes = 0;
-	struct keep_step write;
+	struct write_request write;
 	const char *key;
 
-	cluster.keep = keep_new(&spec, NULL);
-	reconcile_set_world(r, world);
-	put_pool(world, "spare", "'addresses':['192.0.2.99/32'],'autoAssign':false");
+	cluster.writer = writer_fsm_new(&spec, NULL);
+	reconcile_set_cache(r, cache);
+	put_pool(cache, "spare", "'addresses':['192.0.2.99/32'],'autoAssign':false");
 	if (cluster.pool)
-		put_pool(world, "main", cluster.pool);
+		put_pool(cache, "main", cluster.pool);
 	for (int k = 0; k < SERVICES; k++)
 		if (cluster.services[k])
-			put(world, API_SERVICE, cluster.services[k]);
+			put(cache, API_SERVICE, cluster.services[k]);
 	for (size_t i = 0; i < n; i++)
-		world_set_listed(world, wants[i].kind, 1);
-	for (; keep_next(cluster.keep, 1, &key, &write); writes++) {
+		cache_set_listed(cache, subscriptions[i].kind, 1);
+	for (; writer_fsm_next(cluster.writer, 1, &key, &write); writes++) {
 		edit(key[0] - '0', buf_str(&write.body));
-		keep_step_fini(&write);
+		write_request_fini(&write);
 	}
-	struct news news = reconcile_take_news(r);
+	struct outbox outbox = reconcile_take_outbox(r);
 
-	for (size_t i = 0; i < news.n; i++)
-		if (news.items[i].type == NEWS_EVENT)
-			buf_printf(&cluster.events, "%s: %s\n", news.items[i].object,
-				   news.items[i].text);
-	news_fini(&news);
-	keep_free(cluster.keep);
+	for (size_t i = 0; i < outbox.n; i++)
+		if (outbox.items[i].type == OUTBOX_EVENT)
+			buf_printf(&cluster.events, "%s: %s\n", outbox.items[i].object,
+				   outbox.items[i].text);
+	outbox_fini(&outbox);
+	writer_fsm_free(cluster.writer);
 	reconcile_free(r);
-	world_free(world);
+	cache_free(cache);
 	return writes;
 }
 
@@ -204,7 +204,7 @@ static int reset(void **state)
 
 /* Edits by which a Service gives up its IP, and their undo. */
 static const char *const mistakes[][2] = {
-	{ANNOTATE(ANNOTATION_POOL, "'typo','" ANNOTATION_FROM "':null"),
+	{ANNOTATE(ANNOTATION_POOL, "'typo','" ANNOTATION_FROM_POOL "':null"),
 	 ANNOTATE(ANNOTATION_POOL, "null")},
 	{LABEL("no"), LABEL("yes")},
 	{ANNOTATE(ANNOTATION_POOL, "'typo'"), ANNOTATE(ANNOTATION_POOL, "'main'")},
@@ -339,7 +339,7 @@ static void test_ips_from_two_pools_survive_an_invalid_pool(void **state)
 {
 	(void)state;
 	cluster.pool = "'addresses':['2001:db8::/typo']";
-	edit(OWNER, ANNOTATE(ANNOTATION_FROM, "'spare,main'"));
+	edit(OWNER, ANNOTATE(ANNOTATION_FROM_POOL, "'spare,main'"));
 	edit(OWNER, "{'spec':{'clusterIPs':['10.9.0.1','fd00::1'],'ipFamilies':['IPv4','IPv6'],"
 		    "'ipFamilyPolicy':'RequireDualStack'},'status':{'loadBalancer':{'ingress':["
 		    "{'ip':'192.0.2.99'},{'ip':'2001:db8::1'}]}}}");

@@ -94,7 +94,7 @@ static void test_cases(void **state)
 	}
 }
 
-static void assert_refused(const struct buf *text, const char *reason)
+static void assert_rejected(const struct buf *text, const char *reason)
 {
 	struct err err = {0};
 
@@ -116,10 +116,10 @@ static void test_bounds(void **state)
 			buf_printf(&bomb, "%s*a%d", k ? "," : "", i - 1);
 		buf_add_str(&bomb, "]\n");
 	}
-	assert_refused(&bomb, "too many values in one document");
+	assert_rejected(&bomb, "too many values in one document");
 	for (int i = 0; i < YAML_DEPTH_MAX + 2; i++)
 		buf_add_char(&deep, '[');
-	assert_refused(&deep, "nested too deeply");
+	assert_rejected(&deep, "nested too deeply");
 	assert_null(yaml_parse_one("", YAML_TEXT_MAX + 1, &err));
 	buf_fini(&bomb);
 	buf_fini(&deep);

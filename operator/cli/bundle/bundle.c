@@ -23,26 +23,26 @@
 #include "operator/cli/output/terminal.h"
 #include "operator/cli/status/status.h"
 
-#define LOG_LINES_MAX 5000
-#define LOG_LINES_ALL 500000             /* total for all pods, about 100 MB */
-#define SPEAKER_MAX   ((size_t)4 << 20)  /* bytes of status per speaker */
-#define SPEAKERS_MAX  ((size_t)64 << 20) /* bytes of status for all speakers */
-#define ASKED_AT_ONCE 16
+#define LOG_LINES_MAX        5000
+#define LOG_LINES_ALL        500000             /* total for all pods, about 100 MB */
+#define SPEAKER_MAX          ((size_t)4 << 20)  /* bytes of status per speaker */
+#define SPEAKERS_MAX         ((size_t)64 << 20) /* bytes of status for all speakers */
+#define MAX_CONCURRENT_EXECS 16
 
 struct bundle {
 	const struct cli_options *opt;
 	struct kube_client *client;
-	struct doctor_facts facts;
+	struct facts facts;
 	json_object *missing; /* file name -> error message */
 	struct mask mask;
 	struct buf tar;
-	size_t log_lines; /* tailLines per container */
-	size_t n_open;    /* requests in flight */
+	size_t log_lines;   /* tailLines per container */
+	size_t n_in_flight; /* requests in flight */
 	size_t next_pod, speakers_len;
 	bool forbidden; /* pods/exec was denied */
 };
 
-static void add(struct bundle *b, const char *name, const char *text, size_t len)
+static void add_file(struct bundle *b, const char *name, const char *text, size_t len)
 {
 	_cleanup_(buf_fini) struct buf masked = {0};
 
@@ -57,10 +57,10 @@ static void add_json(struct bundle *b, const char *name, json_object *v)
 	const char *text = json_object_to_json_string_ext(
 		v, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE);
 
-	add(b, name, text, strlen(text));
+	add_file(b, name, text, strlen(text));
 }
 
-static void miss(struct bundle *b, const char *name, const char *why)
+static void record_missing(struct bundle *b, const char *name, const char *why)
 {
 	json_set_str(b->missing, name, why);
 }
@@ -68,50 +68,50 @@ static void miss(struct bundle *b, const char *name, const char *why)
 static void add_facts(struct bundle *b)
 {
 	for (size_t i = 0; i < FACT_COUNT; i++) {
-		_cleanup_free_ char *name = bundle_file((enum doctor_fact)i);
-		json_object *v = bundle_fact(&b->facts, (enum doctor_fact)i);
+		_cleanup_free_ char *name = bundle_file((enum fact)i);
+		json_object *v = bundle_fact(&b->facts, (enum fact)i);
 
 		if (v)
 			add_json(b, name, v);
-		else if (b->facts.known[i].problem)
-			miss(b, name, b->facts.known[i].problem);
+		else if (b->facts.results[i].error)
+			record_missing(b, name, b->facts.results[i].error);
 		json_object_put(v);
 	}
 }
 
 static void add_status(struct bundle *b)
 {
-	struct status_look look = {.now = b->facts.now, .all = true};
-	json_object *status = status_model(&b->facts, NULL);
+	struct status_style look = {.now = b->facts.now, .all = true};
+	json_object *status = status_build(&b->facts, NULL);
 	_cleanup_(buf_fini) struct buf text = {0};
 
 	status_format(status, &look, &text);
-	add(b, "status.txt", buf_str(&text), text.len);
+	add_file(b, "status.txt", buf_str(&text), text.len);
 	json_object_put(status);
 }
 
 /* ---- speakers ---- */
 
-struct asked {
+struct file_request {
 	struct bundle *b;
 	char *name;
 };
 
-static void ask_speakers(struct bundle *b);
+static void fetch_speakers(struct bundle *b);
 
 static void on_speaker(void *user, const struct kube_result *r)
 {
-	struct asked *a = user;
+	struct file_request *a = user;
 	struct bundle *b = a->b;
 	json_object *v = r->ok ? json_tokener_parse(r->text) : NULL;
 
 	if (r->status == 403) {
 		b->forbidden = true;
-		miss(b, "speakers", r->message);
+		record_missing(b, "speakers", r->message);
 	} else if (!r->ok) {
-		miss(b, a->name, r->message);
+		record_missing(b, a->name, r->message);
 	} else if (!json_object_is_type(v, json_type_object)) {
-		miss(b, a->name, "this version of the speaker has no --print-status");
+		record_missing(b, a->name, "this version of the speaker has no --print-status");
 	} else {
 		b->speakers_len += r->text_len;
 		add_json(b, a->name, v);
@@ -119,9 +119,9 @@ static void on_speaker(void *user, const struct kube_result *r)
 	json_object_put(v);
 	free(a->name);
 	free(a);
-	b->n_open--;
-	ask_speakers(b);
-	if (b->n_open == 0)
+	b->n_in_flight--;
+	fetch_speakers(b);
+	if (b->n_in_flight == 0)
 		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
 }
 
@@ -142,44 +142,45 @@ static const char *port_argument(json_object *pod)
 }
 
 /* With --version, a speaker that lacks --print-status exits instead of starting to announce. */
-static void ask_speaker(struct bundle *b, json_object *pod)
+static void fetch_speaker(struct bundle *b, json_object *pod)
 {
 	const char *argv[] = {"/speaker", "--version", "--print-status", port_argument(pod), NULL};
-	struct kube_exec what = {.ns = b->facts.ns,
+	struct kube_exec exec = {.ns = b->facts.ns,
 				 .pod = kube_meta_str(pod, "name"),
 				 .container = "speaker",
 				 .argv = argv,
 				 .max = SPEAKER_MAX};
-	struct asked *a = xcalloc(1, sizeof(*a));
+	struct file_request *a = xcalloc(1, sizeof(*a));
 
 	a->b = b;
-	a->name = xasprintf("speakers/%s.json", what.pod);
-	b->n_open++;
-	kube_client_exec(b->client, &what, on_speaker, a);
+	a->name = xasprintf("speakers/%s.json", exec.pod);
+	b->n_in_flight++;
+	kube_client_exec(b->client, &exec, on_speaker, a);
 }
 
-static void ask_speakers(struct bundle *b)
+static void fetch_speakers(struct bundle *b)
 {
-	json_object *pods = b->facts.known[FACT_PODS].value;
+	json_object *pods = b->facts.results[FACT_PODS].value;
 
-	while (b->n_open < ASKED_AT_ONCE && b->next_pod < doctor_count(pods) && !b->forbidden) {
-		json_object *pod = doctor_item(pods, b->next_pod++);
+	while (b->n_in_flight < MAX_CONCURRENT_EXECS && b->next_pod < json_count(pods) &&
+	       !b->forbidden) {
+		json_object *pod = json_item(pods, b->next_pod++);
 
-		if (!doctor_is_speaker(pod))
+		if (!pod_is_speaker(pod))
 			continue;
 		if (b->speakers_len > SPEAKERS_MAX) {
-			miss(b, "speakers",
-			     "size limit reached; the remaining speakers were skipped");
+			record_missing(b, "speakers",
+				       "size limit reached; the remaining speakers were skipped");
 			return;
 		}
-		ask_speaker(b, pod);
+		fetch_speaker(b, pod);
 	}
 }
 
 static void add_speakers(struct bundle *b)
 {
-	ask_speakers(b);
-	if (b->n_open > 0)
+	fetch_speakers(b);
+	if (b->n_in_flight > 0)
 		ev_run(kube_client_loop(b->client), 0);
 }
 
@@ -187,25 +188,25 @@ static void add_speakers(struct bundle *b)
 
 static void on_log(void *user, const struct kube_result *r)
 {
-	struct asked *l = user;
+	struct file_request *l = user;
 	struct bundle *b = l->b;
 
 	if (r->ok)
-		add(b, l->name, r->text, r->text_len);
+		add_file(b, l->name, r->text, r->text_len);
 	else
-		miss(b, l->name, r->message);
+		record_missing(b, l->name, r->message);
 	free(l->name);
 	free(l);
-	if (--b->n_open == 0)
+	if (--b->n_in_flight == 0)
 		ev_break(kube_client_loop(b->client), EVBREAK_ALL);
 }
 
-static void ask_log(struct bundle *b, const char *pod, const char *container, bool previous)
+static void fetch_log(struct bundle *b, const char *pod, const char *container, bool previous)
 {
 	struct kube_ref ref = {
 		.resource = &kube_pods, .ns = b->facts.ns, .name = pod, .subresource = "log"};
 	_cleanup_(buf_fini) struct buf path = {0};
-	struct asked *l = xcalloc(1, sizeof(*l));
+	struct file_request *l = xcalloc(1, sizeof(*l));
 	char lines[24];
 
 	l->b = b;
@@ -216,15 +217,15 @@ static void ask_log(struct bundle *b, const char *pod, const char *container, bo
 	kube_path_query(&path, "tailLines", lines);
 	if (previous)
 		kube_path_query(&path, "previous", "true");
-	b->n_open++;
+	b->n_in_flight++;
 	kube_client_get_path(b->client, buf_str(&path), on_log, l);
 }
 
 static void add_logs(struct bundle *b)
 {
-	json_object *pods = b->facts.known[FACT_PODS].value;
+	json_object *pods = b->facts.results[FACT_PODS].value;
 
-	b->log_lines = LOG_LINES_ALL / (doctor_count(pods) + 1);
+	b->log_lines = LOG_LINES_ALL / (json_count(pods) + 1);
 	if (b->log_lines > LOG_LINES_MAX)
 		b->log_lines = LOG_LINES_MAX;
 	json_for_each (pods, pod) {
@@ -233,29 +234,29 @@ static void add_logs(struct bundle *b)
 		json_for_each (list, c) {
 			const char *name = kube_json_str(c, "name");
 
-			ask_log(b, kube_meta_str(pod, "name"), name, false);
+			fetch_log(b, kube_meta_str(pod, "name"), name, false);
 			if (json_object_get_int(kube_json_get(c, "restartCount")) > 0)
-				ask_log(b, kube_meta_str(pod, "name"), name, true);
+				fetch_log(b, kube_meta_str(pod, "name"), name, true);
 		}
 	}
-	if (b->n_open > 0)
+	if (b->n_in_flight > 0)
 		ev_run(kube_client_loop(b->client), 0);
 }
 
 /* ---- command ---- */
 
-static void add_about(struct bundle *b)
+static void add_metadata(struct bundle *b)
 {
-	json_object *about = json_object_new_object();
+	json_object *metadata = json_object_new_object();
 	char now[32];
 
-	json_set_str(about, "version", metallb_version);
-	json_set_str(about, "namespace", b->facts.ns);
-	json_set_str(about, "time", clock_format_rfc3339(b->facts.now, now));
-	json_set_bool(about, "masked", b->opt->mask);
-	json_object_object_add(about, "missing", json_object_get(b->missing));
-	add_json(b, "bundle.json", about);
-	json_object_put(about);
+	json_set_str(metadata, "version", metallb_version);
+	json_set_str(metadata, "namespace", b->facts.ns);
+	json_set_str(metadata, "time", clock_format_rfc3339(b->facts.now, now));
+	json_set_bool(metadata, "masked", b->opt->mask);
+	json_object_object_add(metadata, "missing", json_object_get(b->missing));
+	add_json(b, "bundle.json", metadata);
+	json_object_put(metadata);
 }
 
 static bool collect(struct bundle *b, struct err *err)
@@ -269,7 +270,7 @@ static bool collect(struct bundle *b, struct err *err)
 	add_facts(b);
 	add_speakers(b);
 	add_logs(b);
-	add_about(b);
+	add_metadata(b);
 	tar_end(&b->tar);
 	return true;
 }
@@ -299,11 +300,11 @@ static void report(const struct bundle *b, const char *path)
 			"cluster's names and addresses. Use --mask to anonymize the addresses.\n");
 }
 
-bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err)
+bool bundle_read(const char *path, struct facts *facts, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf data = {0};
 
-	return archive_read(path, &data, err) &&
+	return gzip_read(path, &data, err) &&
 	       (bundle_parse(buf_str(&data), data.len, facts, err) || err_wrap(err, "%s", path));
 }
 
@@ -318,7 +319,7 @@ int cli_bundle(const struct cli_options *opt)
 
 	if (ok) {
 		path = opt->n_paths ? xstrdup(opt->paths[0]) : default_name(b.facts.now);
-		ok = archive_write(path, buf_str(&b.tar), b.tar.len, &err);
+		ok = gzip_write(path, buf_str(&b.tar), b.tar.len, &err);
 	}
 	if (ok)
 		report(&b, path);
@@ -328,7 +329,7 @@ int cli_bundle(const struct cli_options *opt)
 	buf_fini(&b.tar);
 	mask_fini(&b.mask);
 	kube_client_free(b.client);
-	doctor_facts_fini(&b.facts);
+	facts_fini(&b.facts);
 	json_object_put(b.missing);
 	return ok ? 0 : 2;
 }

@@ -15,8 +15,8 @@
 
 /*
  * Loads the facts from a bundle. Rejects a masked bundle, because its addresses are not the real
- * ones. Call doctor_facts_fini() even on failure.
+ * ones. Call facts_fini() even on failure.
  */
-bool bundle_read(const char *path, struct doctor_facts *facts, struct err *err);
+bool bundle_read(const char *path, struct facts *facts, struct err *err);
 
 #endif

@@ -10,14 +10,14 @@
 
 #define REMOVED "removed"
 
-char *bundle_file(enum doctor_fact fact)
+char *bundle_file(enum fact fact)
 {
 	return xasprintf("resources/%s.json", fact_sources[fact].label);
 }
 
 /* ---- filtering ---- */
 
-static bool is_balancer(const struct table *services, const char *ns, const char *name)
+static bool is_load_balancer(const struct table *services, const char *ns, const char *name)
 {
 	_cleanup_free_ char *key = kube_key(ns, name);
 
@@ -31,22 +31,23 @@ static const char *slice_service(json_object *slice)
 	return kube_json_str(labels, "kubernetes.io/service-name");
 }
 
-static bool is_wanted(const struct doctor_facts *f, const struct table *services,
-		      enum doctor_fact fact, json_object *o)
+static bool is_relevant(const struct facts *f, const struct table *services, enum fact fact,
+			json_object *o)
 {
 	const char *ns = kube_meta_str(o, "namespace"), *image;
 
 	switch (fact) {
 	case FACT_SERVICES:
-		return strcmp(doctor_text(o, "spec", "type"), "LoadBalancer") == 0;
+		return strcmp(json_str_at(o, "spec", "type"), "LoadBalancer") == 0;
 	case FACT_SLICES:
-		return is_balancer(services, ns, slice_service(o));
-	case FACT_REASONS:
-		return is_balancer(services, doctor_text(o, "involvedObject", "namespace"),
-				   doctor_text(o, "involvedObject", "name"));
+		return is_load_balancer(services, ns, slice_service(o));
+	case FACT_SERVICE_EVENTS:
+		return is_load_balancer(services, json_str_at(o, "involvedObject", "namespace"),
+					json_str_at(o, "involvedObject", "name"));
 	case FACT_DEPLOYMENTS:
 	case FACT_DAEMONSETS:
-		return rival_of(o, &image) != RIVAL_NONE || doctor_is_webhook_server(f, o);
+		return workload_classify(o, &image) != WORKLOAD_UNRELATED ||
+		       workload_is_webhook_server(f, o);
 	default:
 		return true;
 	}
@@ -71,20 +72,20 @@ static json_object *own_annotations(json_object *all)
 }
 
 /* Environment variables may contain credentials, so only METALLB_* values are kept. */
-static void clean_environment(json_object *env)
+static void redact_env(json_object *env)
 {
-	json_for_each (env, one) {
-		if (strncmp(kube_json_str(one, "name"), "METALLB_", 8) != 0 &&
-		    kube_json_get(one, "value"))
-			json_set_str(one, "value", REMOVED);
+	json_for_each (env, variable) {
+		if (strncmp(kube_json_str(variable, "name"), "METALLB_", 8) != 0 &&
+		    kube_json_get(variable, "value"))
+			json_set_str(variable, "value", REMOVED);
 	}
 }
 
-static void clean(json_object *v)
+static void redact(json_object *v)
 {
 	if (json_object_is_type(v, json_type_array)) {
 		json_for_each (v, item)
-			clean(item);
+			redact(item);
 		return;
 	}
 	if (!json_object_is_type(v, json_type_object))
@@ -95,13 +96,13 @@ static void clean(json_object *v)
 	json_object_object_del(v, "kubeconfig.conf"); /* in the kube-proxy ConfigMap */
 	if (json_object_is_type(annotations, json_type_object))
 		json_object_object_add(v, "annotations", own_annotations(annotations));
-	clean_environment(kube_json_get(v, "env"));
+	redact_env(kube_json_get(v, "env"));
 	if (*kube_json_str(v, "password"))
 		json_set_str(v, "password", REMOVED);
 	json_object_object_foreach(v, key, value)
 	{
 		(void)key;
-		clean(value);
+		redact(value);
 	}
 }
 
@@ -133,17 +134,17 @@ static void alias_sharing_keys(json_object *items)
 	}
 }
 
-json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact)
+json_object *bundle_fact(const struct facts *f, enum fact fact)
 {
-	json_object *from = f->known[fact].value, *copy = NULL, *items;
+	json_object *from = f->results[fact].value, *copy = NULL, *items;
 	_cleanup_(table_fini) struct table services = {0};
 
 	if (!from || !kube_json_get(from, "items")) {
 		json_object_deep_copy(from, &copy, NULL);
-		clean(copy);
+		redact(copy);
 		return copy;
 	}
-	json_for_each (f->known[FACT_SERVICES].value, service) {
+	json_for_each (f->results[FACT_SERVICES].value, service) {
 		_cleanup_free_ char *key = kube_key(kube_meta_str(service, "namespace"),
 						    kube_meta_str(service, "name"));
 
@@ -154,10 +155,10 @@ json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact)
 	json_for_each (from, item) {
 		json_object *o = NULL;
 
-		if (!is_wanted(f, &services, fact, item))
+		if (!is_relevant(f, &services, fact, item))
 			continue;
 		json_object_deep_copy(item, &o, NULL);
-		clean(o);
+		redact(o);
 		json_object_array_add(items, o);
 	}
 	alias_sharing_keys(items);

@@ -11,10 +11,10 @@
 #include "operator/cli/model/facts.h"
 
 /* Returns the path of the fact within a bundle. The caller frees it. */
-char *bundle_file(enum doctor_fact fact);
+char *bundle_file(enum fact fact);
 /* Returns a redacted copy of the fact, owned by the caller, or NULL if the fact is unavailable. */
-struct json_object *bundle_fact(const struct doctor_facts *f, enum doctor_fact fact);
+struct json_object *bundle_fact(const struct facts *f, enum fact fact);
 /* Like bundle_read(), for a decompressed bundle in memory. `f` must be zero-initialized. */
-bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct err *err);
+bool bundle_parse(const char *data, size_t len, struct facts *f, struct err *err);
 
 #endif

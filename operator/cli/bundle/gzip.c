@@ -6,19 +6,19 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#define PART ((size_t)1 << 20)
+#define CHUNK_SIZE ((size_t)1 << 20)
 
 static bool write_all(gzFile f, const char *data, size_t len)
 {
 	for (size_t n; len > 0; data += n, len -= n) {
-		n = len < PART ? len : PART;
+		n = len < CHUNK_SIZE ? len : CHUNK_SIZE;
 		if (gzwrite(f, data, (unsigned)n) != (int)n)
 			return false;
 	}
 	return true;
 }
 
-bool archive_write(const char *path, const void *data, size_t len, struct err *err)
+bool gzip_write(const char *path, const void *data, size_t len, struct err *err)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
@@ -41,7 +41,7 @@ bool archive_write(const char *path, const void *data, size_t len, struct err *e
 	return err_set(err, "%s: %s", path, e ? strerror(e) : "could not be written");
 }
 
-bool archive_read(const char *path, struct buf *out, struct err *err)
+bool gzip_read(const char *path, struct buf *out, struct err *err)
 {
 	gzFile f = gzopen(path, "rb");
 	char part[16384];
@@ -49,9 +49,9 @@ bool archive_read(const char *path, struct buf *out, struct err *err)
 
 	if (!f)
 		return err_set(err, "%s: %s", path, strerror(errno));
-	while ((n = gzread(f, part, sizeof(part))) > 0 && out->len <= ARCHIVE_MAX)
+	while ((n = gzread(f, part, sizeof(part))) > 0 && out->len <= GZIP_MAX)
 		buf_add(out, part, (size_t)n);
-	const char *problem = n < 0 ? gzerror(f, &n) : out->len > ARCHIVE_MAX ? "too large" : NULL;
+	const char *problem = n < 0 ? gzerror(f, &n) : out->len > GZIP_MAX ? "too large" : NULL;
 	bool ok = !problem || err_set(err, "%s: %s", path, problem);
 
 	gzclose(f);

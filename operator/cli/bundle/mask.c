@@ -29,10 +29,10 @@ static unsigned number_of(struct mask *m, const char *address)
 }
 
 /*
- * Matches four octets separated by `between` and writes them to `out` in dotted form. Returns the
+ * Matches four octets separated by `separator` and writes them to `out` in dotted form. Returns the
  * length of the match, or 0.
  */
-static size_t match_v4(const char *text, size_t len, char between, char out[16])
+static size_t match_v4(const char *text, size_t len, char separator, char out[16])
 {
 	size_t at = 0, to = 0;
 
@@ -46,7 +46,7 @@ static size_t match_v4(const char *text, size_t len, char between, char out[16])
 		}
 		if (at == first || value > 255)
 			return 0;
-		if (part < 3 && (at == len || text[at++] != between))
+		if (part < 3 && (at == len || text[at++] != separator))
 			return 0;
 		out[to++] = part < 3 ? '.' : '\0';
 	}
@@ -55,11 +55,11 @@ static size_t match_v4(const char *text, size_t len, char between, char out[16])
 
 static size_t mask_v4(struct mask *m, const char *text, size_t len, struct buf *out)
 {
-	char address[16], between = '.';
-	size_t n = match_v4(text, len, between, address);
+	char address[16], separator = '.';
+	size_t n = match_v4(text, len, separator, address);
 
 	if (n == 0)
-		n = match_v4(text, len, between = '-', address);
+		n = match_v4(text, len, separator = '-', address);
 	if (n == 0 || (n < len && isalnum((unsigned char)text[n])))
 		return 0;
 	if (strncmp(address, "127.", 4) == 0 || strcmp(address, "0.0.0.0") == 0) {
@@ -68,8 +68,8 @@ static size_t mask_v4(struct mask *m, const char *text, size_t len, struct buf *
 	}
 	unsigned i = number_of(m, address);
 
-	buf_printf(out, "%u%c%u%c%u%c%u", 240 + (i >> 24 & 15), between, i >> 16 & 255, between,
-		   i >> 8 & 255, between, i & 255);
+	buf_printf(out, "%u%c%u%c%u%c%u", 240 + (i >> 24 & 15), separator, i >> 16 & 255, separator,
+		   i >> 8 & 255, separator, i & 255);
 	return n;
 }
 
@@ -116,7 +116,7 @@ static size_t mask_colons(struct mask *m, const char *text, size_t len, struct b
 }
 
 /* An address can start only at a word boundary or after a JSON escape sequence. */
-static bool is_begin(const char *text, size_t i)
+static bool is_word_start(const char *text, size_t i)
 {
 	return i == 0 || !isalnum((unsigned char)text[i - 1]) ||
 	       (i > 1 && text[i - 2] == '\\' && strchr("bfnrt", text[i - 1]));
@@ -125,7 +125,7 @@ static bool is_begin(const char *text, size_t i)
 void mask_text(struct mask *m, const char *text, size_t len, struct buf *out)
 {
 	for (size_t i = 0; i < len;) {
-		bool begins = is_begin(text, i);
+		bool begins = is_word_start(text, i);
 		size_t n = begins ? mask_colons(m, text + i, len - i, out) : 0;
 
 		if (n == 0 && begins)

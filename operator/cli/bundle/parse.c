@@ -5,41 +5,41 @@
 #include "operator/cli/bundle/contents.h"
 #include "operator/cli/bundle/tar.h"
 
-static bool parse_about(json_object *about, struct doctor_facts *f, struct err *err)
+static bool parse_metadata(json_object *metadata, struct facts *f, struct err *err)
 {
-	const char *ns = kube_json_str(about, "namespace");
+	const char *ns = kube_json_str(metadata, "namespace");
 	usec_t now;
 
-	if (json_flag(about, "masked"))
+	if (json_flag(metadata, "masked"))
 		return err_set(
 			err,
 			"the bundle is masked and cannot be evaluated; see its status.txt instead");
-	if (!*ns || !clock_parse_rfc3339(kube_json_str(about, "time"), &now))
+	if (!*ns || !clock_parse_rfc3339(kube_json_str(metadata, "time"), &now))
 		return err_set(err, "bundle.json has no namespace or time");
-	free(f->own_ns);
-	f->ns = f->own_ns = xstrdup(ns);
+	free(f->ns_storage);
+	f->ns = f->ns_storage = xstrdup(ns);
 	f->now = now;
 	for (size_t i = 0; i < FACT_COUNT; i++) {
-		_cleanup_free_ char *file = bundle_file((enum doctor_fact)i);
-		const char *why = kube_json_str(kube_json_get(about, "missing"), file);
+		_cleanup_free_ char *file = bundle_file((enum fact)i);
+		const char *why = kube_json_str(kube_json_get(metadata, "missing"), file);
 
-		if (*why && !f->known[i].problem)
-			f->known[i].problem = xstrdup(why);
+		if (*why && !f->results[i].error)
+			f->results[i].error = xstrdup(why);
 	}
 	return true;
 }
 
-static void keep_fact(const char *name, json_object *v, struct doctor_facts *f)
+static void store_fact(const char *name, json_object *v, struct facts *f)
 {
 	for (size_t i = 0; i < FACT_COUNT; i++) {
-		_cleanup_free_ char *file = bundle_file((enum doctor_fact)i);
+		_cleanup_free_ char *file = bundle_file((enum fact)i);
 
-		if (strcmp(file, name) == 0 && !f->known[i].value)
-			f->known[i].value = json_object_get(v);
+		if (strcmp(file, name) == 0 && !f->results[i].value)
+			f->results[i].value = json_object_get(v);
 	}
 }
 
-static bool parse_file(const struct tar_file *file, struct doctor_facts *f, struct err *err)
+static bool parse_file(const struct tar_file *file, struct facts *f, struct err *err)
 {
 	const char *dot = strrchr(file->name, '.');
 
@@ -51,14 +51,14 @@ static bool parse_file(const struct tar_file *file, struct doctor_facts *f, stru
 		  err_set(err, "%s is not a JSON object", file->name);
 
 	if (ok && strcmp(file->name, "bundle.json") == 0)
-		ok = parse_about(v, f, err);
+		ok = parse_metadata(v, f, err);
 	else if (ok)
-		keep_fact(file->name, v, f);
+		store_fact(file->name, v, f);
 	json_object_put(v);
 	return ok;
 }
 
-bool bundle_parse(const char *data, size_t len, struct doctor_facts *f, struct err *err)
+bool bundle_parse(const char *data, size_t len, struct facts *f, struct err *err)
 {
 	struct tar_file file;
 	size_t pos = 0;

@@ -17,7 +17,7 @@ struct header {
 _Static_assert(sizeof(struct header) == BLOCK, "a ustar header is one block");
 
 /* Sums all header bytes, counting the checksum field as spaces. */
-static unsigned sum_of(const struct header *h)
+static unsigned header_checksum(const struct header *h)
 {
 	const unsigned char *p = (const unsigned char *)h;
 	unsigned sum = 0;
@@ -47,7 +47,7 @@ void tar_add(struct buf *out, const char *name, const void *data, size_t len, us
 	snprintf(h.size, sizeof(h.size), "%011llo", (unsigned long long)len & 077777777777ULL);
 	snprintf(h.mtime, sizeof(h.mtime), "%011llo",
 		 (unsigned long long)(at / USEC_PER_SEC) & 077777777777ULL);
-	snprintf(h.checksum, sizeof(h.checksum), "%06o", sum_of(&h) & 0777777U);
+	snprintf(h.checksum, sizeof(h.checksum), "%06o", header_checksum(&h) & 0777777U);
 	h.checksum[7] = ' ';
 	buf_add(out, &h, sizeof(h));
 	buf_add(out, data, len);
@@ -96,7 +96,7 @@ int tar_next(const char *data, size_t len, size_t *pos, struct tar_file *out)
 			return -1;
 		memcpy(&h, data + *pos, BLOCK);
 		*pos += BLOCK;
-		if (sum != sum_of(&h) || size > len - *pos)
+		if (sum != header_checksum(&h) || size > len - *pos)
 			return -1;
 		out->data = data + *pos;
 		out->len = size;

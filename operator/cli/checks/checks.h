@@ -19,7 +19,7 @@ enum check_set {
  * is "ok", "bad", "warning" (needs attention, but is not an outage), "note" (informational) or
  * "unknown" (could not be checked).
  */
-json_object *checks_run(struct served *cluster, enum check_set set);
+json_object *checks_run(struct cluster *cluster, enum check_set set);
 /* Returns whether no finding is "bad". */
 bool checks_passed(json_object *findings);
 

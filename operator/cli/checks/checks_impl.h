@@ -16,11 +16,11 @@
 #define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
 #define FIX_MIGRATE "finish the migration by deleting MetalLB's controller and speakers"
 
-enum verdict { OK, BAD, WARN, NOTE, UNKNOWN };
+enum result { OK, BAD, WARN, NOTE, UNKNOWN };
 
-struct doctor {
-	const struct doctor_facts *f;
-	struct served *served;
+struct checker {
+	const struct facts *f;
+	struct cluster *cluster;
 	enum check_set set;
 	json_object *findings;
 	const char *check; /* name of the running check */
@@ -28,38 +28,38 @@ struct doctor {
 };
 
 /* Adds a finding for the running check. `fix` is the suggested remedy, or NULL. */
-void doctor_say(struct doctor *d, enum verdict verdict, const char *fix, const char *fmt, ...)
+void check_report(struct checker *d, enum result result, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Returns the fact. If it is unavailable, adds an "unknown" finding and returns NULL. */
-json_object *doctor_need(struct doctor *d, enum doctor_fact fact);
+json_object *check_require(struct checker *d, enum fact fact);
 
 /* checks/installation.c */
-void doctor_check_programs(struct doctor *d);
-void doctor_check_rollout(struct doctor *d);
-void doctor_check_leader(struct doctor *d);
-void doctor_check_webhook(struct doctor *d);
-void doctor_check_rights(struct doctor *d);
-void doctor_check_config(struct doctor *d);
+void check_workloads(struct checker *d);
+void check_rollout(struct checker *d);
+void check_leader(struct checker *d);
+void check_webhook(struct checker *d);
+void check_rbac(struct checker *d);
+void check_config(struct checker *d);
 
 /* checks/crds.c */
-void doctor_check_crds(struct doctor *d);
+void check_crds(struct checker *d);
 
 /* checks/nodes.c */
-void doctor_check_node_health(struct doctor *d);
-void doctor_check_ports(struct doctor *d);
-void doctor_check_rp_filter(struct doctor *d);
+void check_node_health(struct checker *d);
+void check_ports(struct checker *d);
+void check_rp_filter(struct checker *d);
 
 /* checks/services.c */
-void doctor_check_sessions(struct doctor *d);
-void doctor_check_announced(struct doctor *d);
-void doctor_check_services(struct doctor *d);
+void check_sessions(struct checker *d);
+void check_announced(struct checker *d);
+void check_services(struct checker *d);
 
 /* checks/environment.c */
-void doctor_check_kube_proxy(struct doctor *d);
-void doctor_check_metallb(struct doctor *d);
-void doctor_check_others(struct doctor *d);
-void doctor_check_shares(struct doctor *d);
-void doctor_check_nodes(struct doctor *d);
-void doctor_check_clocks(struct doctor *d);
+void check_kube_proxy(struct checker *d);
+void check_metallb(struct checker *d);
+void check_other_controllers(struct checker *d);
+void check_layer2_balance(struct checker *d);
+void check_node_addresses(struct checker *d);
+void check_clocks(struct checker *d);
 
 #endif

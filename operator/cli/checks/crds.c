@@ -13,21 +13,22 @@ static json_object *properties(json_object *version)
 }
 
 /*
- * Returns whether the installed schema (`theirs`) lacks a field, and appends the first such path.
+ * Returns whether the installed schema (`installed`) lacks a field, and appends the first such
+ * path.
  */
-static bool find_missing(json_object *ours, json_object *theirs, struct buf *path)
+static bool find_missing(json_object *expected, json_object *installed, struct buf *path)
 {
-	json_object *fields = kube_json_get(ours, "properties");
-	json_object *items = kube_json_get(ours, "items");
+	json_object *fields = kube_json_get(expected, "properties");
+	json_object *items = kube_json_get(expected, "items");
 	size_t before = path->len;
 
 	if (items)
-		return find_missing(items, kube_json_get(theirs, "items"), path);
+		return find_missing(items, kube_json_get(installed, "items"), path);
 	if (!json_object_is_type(fields, json_type_object))
 		return false;
 	json_object_object_foreach(fields, name, field)
 	{
-		json_object *other = json_at(theirs, "properties", name);
+		json_object *other = json_at(installed, "properties", name);
 
 		buf_printf(path, "%s%s", before ? "." : "", name);
 		if (!other || find_missing(field, other, path))
@@ -45,20 +46,20 @@ static json_object *find_version(json_object *crd, const char *name)
 	return NULL;
 }
 
-/* Appends the first problem with the installed CRD (`theirs`), if any, to `why`. */
-static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
+/* Appends the first problem with the installed CRD (`installed`), if any, to `why`. */
+static void validate_crd(json_object *expected, json_object *installed, struct buf *why)
 {
-	json_object *versions = json_at(ours, "spec", "versions");
+	json_object *versions = json_at(expected, "spec", "versions");
 	_cleanup_(buf_fini) struct buf path = {0};
 
-	if (!theirs)
+	if (!installed)
 		buf_add_str(why, "is not installed");
-	else if (!doctor_is_true(theirs, "Established"))
+	else if (!json_true_condition(installed, "Established"))
 		buf_add_str(why, "is not Established yet");
-	for (size_t i = 0; i < doctor_count(versions) && why->len == 0; i++) {
-		json_object *version = doctor_item(versions, i);
+	for (size_t i = 0; i < json_count(versions) && why->len == 0; i++) {
+		json_object *version = json_item(versions, i);
 		const char *v = kube_json_str(version, "name");
-		json_object *other = find_version(theirs, v);
+		json_object *other = find_version(installed, v);
 
 		buf_clear(&path);
 		if (!json_flag(other, "served"))
@@ -72,10 +73,10 @@ static void judge_crd(json_object *ours, json_object *theirs, struct buf *why)
 }
 
 /* If the CRDs were not fetched, infers missing CRDs from list requests that returned 404. */
-static void check_kinds(struct doctor *d)
+static void check_kinds(struct checker *d)
 {
 	static const struct {
-		enum doctor_fact fact;
+		enum fact fact;
 		const struct kube_resource *resource;
 	} kinds[] = {{FACT_POOLS, &kube_ipaddresspools},
 		     {FACT_L2ADVS, &kube_l2advertisements},
@@ -84,37 +85,37 @@ static void check_kinds(struct doctor *d)
 	_cleanup_(buf_fini) struct buf names = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (!d->f->known[kinds[i].fact].value && !d->f->known[kinds[i].fact].problem)
+		if (!d->f->results[kinds[i].fact].value && !d->f->results[kinds[i].fact].error)
 			buf_printf(&names, "%s%s.metallb.io", names.len ? ", " : "",
 				   kinds[i].resource->plural);
 	if (names.len > 0)
-		doctor_say(d, BAD, FIX_CRDS, "missing CRDs: %s", buf_str(&names));
+		check_report(d, BAD, FIX_CRDS, "missing CRDs: %s", buf_str(&names));
 }
 
-void doctor_check_crds(struct doctor *d)
+void check_crds(struct checker *d)
 {
-	const struct doctor_known *known = &d->f->known[FACT_CRDS];
-	size_t n = doctor_count(d->f->crds), bad = 0;
+	const struct fact_result *known = &d->f->results[FACT_CRDS];
+	size_t n = json_count(d->f->crds), bad = 0;
 
-	if (!known->value && !known->problem) {
+	if (!known->value && !known->error) {
 		check_kinds(d);
 		return;
 	}
-	json_object *have = doctor_need(d, FACT_CRDS);
+	json_object *installed = check_require(d, FACT_CRDS);
 
-	if (!have)
+	if (!installed)
 		return;
 	for (size_t i = 0; i < n; i++) {
-		json_object *ours = doctor_item(d->f->crds, i);
-		const char *name = kube_meta_str(ours, "name");
+		json_object *expected = json_item(d->f->crds, i);
+		const char *name = kube_meta_str(expected, "name");
 		_cleanup_(buf_fini) struct buf why = {0};
 
-		judge_crd(ours, doctor_find(have, name), &why);
+		validate_crd(expected, json_find_named(installed, name), &why);
 		if (why.len == 0)
 			continue;
 		bad++;
-		doctor_say(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
+		check_report(d, BAD, FIX_CRDS, "%s %s", name, buf_str(&why));
 	}
 	if (bad == 0)
-		doctor_say(d, OK, NULL, "all %zu CRDs match version %s", n, metallb_version);
+		check_report(d, OK, NULL, "all %zu CRDs match version %s", n, metallb_version);
 }

@@ -19,28 +19,28 @@
 
 /* ---- kube-proxy ---- */
 
-void doctor_check_kube_proxy(struct doctor *d)
+void check_kube_proxy(struct checker *d)
 {
-	const struct doctor_known *map = &d->f->known[FACT_KUBE_PROXY];
+	const struct fact_result *map = &d->f->results[FACT_KUBE_PROXY];
 	_cleanup_(buf_fini) struct buf mode = {0};
 
 	/* Many CNI plugins replace kube-proxy, so only the doctor mentions its absence. */
-	if ((d->set == CHECKS_STATUS && !map->value && !map->problem) ||
-	    !doctor_need(d, FACT_KUBE_PROXY))
+	if ((d->set == CHECKS_STATUS && !map->value && !map->error) ||
+	    !check_require(d, FACT_KUBE_PROXY))
 		return;
 	switch (kube_proxy_check(map->value, &mode)) {
-	case KUBE_PROXY_FINE:
-		doctor_say(d, OK, NULL, "mode %s is compatible", buf_str(&mode));
+	case KUBE_PROXY_OK:
+		check_report(d, OK, NULL, "mode %s is compatible", buf_str(&mode));
 		break;
-	case KUBE_PROXY_LOOSE:
-		doctor_say(d, BAD, "kubectl metallb doctor --fix strict-arp",
-			   "mode ipvs without strictARP: every node replies to ARP requests for "
-			   "every VIP");
+	case KUBE_PROXY_NO_STRICT_ARP:
+		check_report(d, BAD, "kubectl metallb doctor --fix strict-arp",
+			     "mode ipvs without strictARP: every node replies to ARP requests for "
+			     "every VIP");
 		break;
 	case KUBE_PROXY_UNKNOWN:
-		doctor_say(d, UNKNOWN, NULL,
-			   "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
-			   " contains no KubeProxyConfiguration");
+		check_report(d, UNKNOWN, NULL,
+			     "not checked: ConfigMap " KUBE_PROXY_NS "/" KUBE_PROXY_CONFIG
+			     " contains no KubeProxyConfiguration");
 		break;
 	}
 }
@@ -51,7 +51,7 @@ void doctor_check_kube_proxy(struct doctor *d)
  * Any tenant can run another load balancer's image, without the RBAC permissions to do harm. Such a
  * workload is therefore an error only in a namespace that belongs to the administrator.
  */
-static enum verdict workload_severity(const struct doctor *d, json_object *workload)
+static enum result workload_severity(const struct checker *d, json_object *workload)
 {
 	const char *ns = kube_meta_str(workload, "namespace");
 	bool trusted = strcmp(ns, d->f->ns) == 0 || strcmp(ns, "kube-system") == 0 ||
@@ -60,35 +60,35 @@ static enum verdict workload_severity(const struct doctor *d, json_object *workl
 	return trusted ? BAD : WARN;
 }
 
-static size_t say_metallb(struct doctor *d, enum doctor_fact fact)
+static size_t report_metallb(struct checker *d, enum fact fact)
 {
 	const char *image;
 	size_t n = 0;
 
-	json_for_each (d->f->known[fact].value, o) {
-		enum rival_kind kind = rival_of(o, &image);
+	json_for_each (d->f->results[fact].value, o) {
+		enum workload_kind kind = workload_classify(o, &image);
 
-		if (kind != RIVAL_METALLB_CONTROLLER && kind != RIVAL_METALLB_SPEAKER)
+		if (kind != WORKLOAD_METALLB_CONTROLLER && kind != WORKLOAD_METALLB_SPEAKER)
 			continue;
 		n++;
-		doctor_say(d, workload_severity(d, o), FIX_MIGRATE,
-			   "MetalLB's %s is also running: %s/%s with image %s",
-			   kind == RIVAL_METALLB_SPEAKER ? "speaker" : "controller",
-			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
+		check_report(d, workload_severity(d, o), FIX_MIGRATE,
+			     "MetalLB's %s is also running: %s/%s with image %s",
+			     kind == WORKLOAD_METALLB_SPEAKER ? "speaker" : "controller",
+			     kube_meta_str(o, "namespace"), kube_meta_str(o, "name"), image);
 	}
 	return n;
 }
 
-void doctor_check_metallb(struct doctor *d)
+void check_metallb(struct checker *d)
 {
-	if (!doctor_need(d, FACT_DEPLOYMENTS) || !doctor_need(d, FACT_DAEMONSETS))
+	if (!check_require(d, FACT_DEPLOYMENTS) || !check_require(d, FACT_DAEMONSETS))
 		return;
-	if (say_metallb(d, FACT_DEPLOYMENTS) + say_metallb(d, FACT_DAEMONSETS) == 0)
-		doctor_say(d, OK, NULL, "MetalLB is not running");
+	if (report_metallb(d, FACT_DEPLOYMENTS) + report_metallb(d, FACT_DAEMONSETS) == 0)
+		check_report(d, OK, NULL, "MetalLB is not running");
 }
 
 /* Identifies, by image name, other load balancers that claim Services without a class. */
-static const char *other_product(json_object *workload)
+static const char *load_balancer_name(json_object *workload)
 {
 	static const struct {
 		const char *image, *product;
@@ -105,21 +105,21 @@ static const char *other_product(json_object *workload)
 	return NULL;
 }
 
-static size_t say_products(struct doctor *d, enum doctor_fact fact)
+static size_t report_other_load_balancers(struct checker *d, enum fact fact)
 {
 	size_t n = 0;
 
-	json_for_each (d->f->known[fact].value, o) {
-		const char *product = other_product(o);
+	json_for_each (d->f->results[fact].value, o) {
+		const char *product = load_balancer_name(o);
 
 		if (!product)
 			continue;
 		n++;
-		doctor_say(d, workload_severity(d, o),
-			   "remove the other load balancer, or set spec.loadBalancerClass in the "
-			   "MetalLB resource and in your Services",
-			   "%s (%s/%s) also manages Services without a loadBalancerClass", product,
-			   kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
+		check_report(d, workload_severity(d, o),
+			     "remove the other load balancer, or set spec.loadBalancerClass in the "
+			     "MetalLB resource and in your Services",
+			     "%s (%s/%s) also manages Services without a loadBalancerClass",
+			     product, kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
 	}
 	return n;
 }
@@ -146,40 +146,41 @@ static const char *overlapping_pool(const struct config *config, const char *tex
 }
 
 /* Reports Services of our class whose IP is in none of our pools. Returns their number. */
-static size_t say_strangers(struct doctor *d)
+static size_t report_foreign_ips(struct checker *d)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < d->served->n_services; i++) {
-		const struct service *svc = d->served->services[i].svc;
+	for (size_t i = 0; i < d->cluster->n_services; i++) {
+		const struct service *svc = d->cluster->services[i].svc;
 		const char *ip = svc->ingress.n > 0 ? svc->ingress.items[0] : NULL;
 
-		if (!ip || overlapping_pool(d->served->config, ip))
+		if (!ip || overlapping_pool(d->cluster->config, ip))
 			continue;
 		n++;
-		doctor_say(d, BAD, NULL,
-			   "%s/%s has %s, which is in no IPAddressPool: another controller "
-			   "assigned it, or its pool was deleted",
-			   svc->obj.meta.namespace, svc->obj.meta.name,
-			   *ip ? ip : svc->ingress_hostnames.items[0]);
+		check_report(d, BAD, NULL,
+			     "%s/%s has %s, which is in no IPAddressPool: another controller "
+			     "assigned it, or its pool was deleted",
+			     svc->obj.meta.namespace, svc->obj.meta.name,
+			     *ip ? ip : svc->ingress_hostnames.items[0]);
 	}
 	return n;
 }
 
-void doctor_check_others(struct doctor *d)
+void check_other_controllers(struct checker *d)
 {
-	const char *class = doctor_class(d->f);
+	const char *class = facts_lb_class(d->f);
 	size_t n = 0;
 
-	if (!doctor_need(d, FACT_DEPLOYMENTS) || !doctor_need(d, FACT_DAEMONSETS) ||
-	    !doctor_need(d, FACT_SERVICES) || !doctor_need(d, FACT_POOLS))
+	if (!check_require(d, FACT_DEPLOYMENTS) || !check_require(d, FACT_DAEMONSETS) ||
+	    !check_require(d, FACT_SERVICES) || !check_require(d, FACT_POOLS))
 		return;
 	if (!*class)
-		n = say_products(d, FACT_DEPLOYMENTS) + say_products(d, FACT_DAEMONSETS);
-	n += say_strangers(d);
+		n = report_other_load_balancers(d, FACT_DEPLOYMENTS) +
+		    report_other_load_balancers(d, FACT_DAEMONSETS);
+	n += report_foreign_ips(d);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "no other controller manages Services with %s%s",
-			   *class ? "class " : "no class", class);
+		check_report(d, OK, NULL, "no other controller manages Services with %s%s",
+			     *class ? "class " : "no class", class);
 }
 
 /* ---- conditions that speakers report with recurring Events ---- */
@@ -188,7 +189,7 @@ void doctor_check_others(struct doctor *d)
  * Returns whether a later Event with reason `end` resolves `event`. Both must involve the same
  * object, and their messages must match up to `word`.
  */
-static bool is_over(json_object *events, json_object *event, const char *end, const char *word)
+static bool is_resolved(json_object *events, json_object *event, const char *end, const char *word)
 {
 	const char *text = kube_json_str(event, "message"), *at = strstr(text, word);
 	usec_t since, then;
@@ -198,15 +199,15 @@ static bool is_over(json_object *events, json_object *event, const char *end, co
 	json_for_each (events, e) {
 		if (json_is(e, "reason", end) &&
 		    strncmp(kube_json_str(e, "message"), text, (size_t)(at - text)) == 0 &&
-		    strcmp(doctor_text(e, "involvedObject", "name"),
-			   doctor_text(event, "involvedObject", "name")) == 0 &&
+		    strcmp(json_str_at(e, "involvedObject", "name"),
+			   json_str_at(event, "involvedObject", "name")) == 0 &&
 		    clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &then) && then >= since)
 			return true;
 	}
 	return false;
 }
 
-static bool is_of_late(const struct doctor *d, json_object *event)
+static bool is_recent(const struct checker *d, json_object *event)
 {
 	usec_t at;
 
@@ -214,29 +215,29 @@ static bool is_of_late(const struct doctor *d, json_object *event)
 	       (!d->f->now || d->f->now - at <= EVENT_AGE);
 }
 
-void doctor_check_shares(struct doctor *d)
+void check_layer2_balance(struct checker *d)
 {
-	json_object *events = doctor_need(d, FACT_EVENTS);
+	json_object *events = check_require(d, FACT_EVENTS);
 	size_t n = 0;
 
 	json_for_each (events, e) {
 		const char *text = kube_json_str(e, "message");
 
-		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_of_late(d, e) ||
-		    is_over(events, e, "VIPsBalanced", " has "))
+		if (!json_is(e, "reason", "VIPsUnbalanced") || !is_recent(d, e) ||
+		    is_resolved(events, e, "VIPsBalanced", " has "))
 			continue;
 		n++;
-		doctor_say(d, WARN,
-			   "kubectl metallb rebalance; moving a VIP drops its open connections",
-			   "%.*s", (int)strcspn(text, ";"), text);
+		check_report(d, WARN,
+			     "kubectl metallb rebalance; moving a VIP drops its open connections",
+			     "%.*s", (int)strcspn(text, ";"), text);
 	}
 	if (events && n == 0)
-		doctor_say(d, OK, NULL, "no node owns more than twice its share of the VIPs");
+		check_report(d, OK, NULL, "no node owns more than twice its share of the VIPs");
 }
 
 /* ---- nodes ---- */
 
-static size_t say_overlaps(struct doctor *d, json_object *node)
+static size_t report_overlaps(struct checker *d, json_object *node)
 {
 	json_object *addresses = json_at(node, "status", "addresses");
 	const char *name = kube_meta_str(node, "name"), *pool;
@@ -245,85 +246,88 @@ static size_t say_overlaps(struct doctor *d, json_object *node)
 	json_for_each (addresses, entry) {
 		const char *a = kube_json_str(entry, "address");
 
-		if (!(pool = overlapping_pool(d->served->config, a)))
+		if (!(pool = overlapping_pool(d->cluster->config, a)))
 			continue;
 		n++;
-		doctor_say(d, BAD, "remove the IP from the pool, or add it to spec.avoidAddresses",
-			   "address %s of node %s is in pool %s", a, name, pool);
+		check_report(d, BAD,
+			     "remove the IP from the pool, or add it to spec.avoidAddresses",
+			     "address %s of node %s is in pool %s", a, name, pool);
 	}
 	json_for_each (json_at(node, "spec", "podCIDRs"), cidr) {
 		const char *c = json_object_get_string(cidr);
 
-		if (!c || !(pool = overlapping_pool(d->served->config, c)))
+		if (!c || !(pool = overlapping_pool(d->cluster->config, c)))
 			continue;
 		n++;
-		doctor_say(d, BAD, "choose a range outside the pod CIDRs",
-			   "pool %s overlaps the pod CIDR of node %s (%s)", pool, name, c);
+		check_report(d, BAD, "choose a range outside the pod CIDRs",
+			     "pool %s overlaps the pod CIDR of node %s (%s)", pool, name, c);
 	}
 	return n;
 }
 
-void doctor_check_nodes(struct doctor *d)
+void check_node_addresses(struct checker *d)
 {
-	json_object *nodes = doctor_need(d, FACT_NODES);
+	json_object *nodes = check_require(d, FACT_NODES);
 	size_t n = 0;
 
-	if (!nodes || !doctor_need(d, FACT_POOLS))
+	if (!nodes || !check_require(d, FACT_POOLS))
 		return;
 	json_for_each (nodes, node)
-		n += say_overlaps(d, node);
+		n += report_overlaps(d, node);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "no pool overlaps the IPs or pod CIDRs of the %zu nodes",
-			   doctor_count(nodes));
+		check_report(d, OK, NULL, "no pool overlaps the IPs or pod CIDRs of the %zu nodes",
+			     json_count(nodes));
 }
 
 /* ---- clocks ---- */
 
 /* Detects clock skew from renewTime, which uses the writer's clock. Returns true if reported. */
-static bool say_clock(struct doctor *d, json_object *lease, const char *whose, bool alive)
+static bool report_clock_skew(struct checker *d, json_object *lease, const char *subject,
+			      bool alive)
 {
 	usec_t renewed;
 
-	if (!clock_parse_rfc3339(doctor_text(lease, "spec", "renewTime"), &renewed))
+	if (!clock_parse_rfc3339(json_str_at(lease, "spec", "renewTime"), &renewed))
 		return false;
 	int64_t ahead = renewed - d->f->now;
 
 	if (ahead > AHEAD_MAX)
-		doctor_say(d, BAD, "synchronize the clocks (NTP)",
-			   "the clock of %s is %lld s ahead of the API server's", whose,
-			   (long long)(ahead / USEC_PER_SEC));
+		check_report(d, BAD, "synchronize the clocks (NTP)",
+			     "the clock of %s is %lld s ahead of the API server's", subject,
+			     (long long)(ahead / USEC_PER_SEC));
 	else if (alive && -ahead > BEHIND_MAX)
-		doctor_say(d, BAD, "synchronize the clocks (NTP)",
-			   "the clock of %s seems to be %lld s behind the API server's: the node "
-			   "is Ready, but its Lease is that old",
-			   whose, (long long)(-ahead / USEC_PER_SEC));
+		check_report(d, BAD, "synchronize the clocks (NTP)",
+			     "the clock of %s seems to be %lld s behind the API server's: the node "
+			     "is Ready, but its Lease is that old",
+			     subject, (long long)(-ahead / USEC_PER_SEC));
 	else
 		return false;
 	return true;
 }
 
-void doctor_check_clocks(struct doctor *d)
+void check_clocks(struct checker *d)
 {
-	json_object *leases = doctor_need(d, FACT_NODE_LEASES);
-	json_object *own = d->f->known[FACT_LEASE].value;
+	json_object *leases = check_require(d, FACT_NODE_LEASES);
+	json_object *own = d->f->results[FACT_LEASE].value;
 	size_t n = 0;
 
 	if (!leases || d->f->now == 0) {
 		if (leases)
-			doctor_say(d, UNKNOWN, NULL,
-				   "not checked: the API server sent no Date header");
+			check_report(d, UNKNOWN, NULL,
+				     "not checked: the API server sent no Date header");
 		return;
 	}
 	json_for_each (leases, lease) {
 		const char *name = kube_meta_str(lease, "name");
-		_cleanup_free_ char *whose = xasprintf("node %s", name);
+		_cleanup_free_ char *subject = xasprintf("node %s", name);
 
-		n += say_clock(d, lease, whose,
-			       doctor_is_true(cluster_health_node(&d->served->health, name)->node,
-					      "Ready"));
+		n += report_clock_skew(
+			d, lease, subject,
+			json_true_condition(cluster_health_node(&d->cluster->health, name)->node,
+					    "Ready"));
 	}
-	n += own && say_clock(d, own, "the operator", false);
+	n += own && report_clock_skew(d, own, "the operator", false);
 	if (n == 0)
-		doctor_say(d, OK, NULL, "the clocks of %zu nodes agree with the API server's",
-			   doctor_count(leases));
+		check_report(d, OK, NULL, "the clocks of %zu nodes agree with the API server's",
+			     json_count(leases));
 }

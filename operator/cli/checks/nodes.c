@@ -7,7 +7,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 
-#define NAMED 4 /* items that a finding lists by name */
+#define MAX_NAMES 4 /* items that a finding lists by name */
 
 /* Appends the first keys of the table and the number of the remaining ones. */
 static void add_names(const struct table *names, struct buf *out)
@@ -15,10 +15,10 @@ static void add_names(const struct table *names, struct buf *out)
 	size_t n = 0;
 
 	table_for_each (names, e)
-		if (n++ < NAMED)
+		if (n++ < MAX_NAMES)
 			buf_printf(out, "%s%s", n > 1 ? ", " : "", e->key);
-	if (n > NAMED)
-		buf_printf(out, " and %zu more", n - NAMED);
+	if (n > MAX_NAMES)
+		buf_printf(out, " and %zu more", n - MAX_NAMES);
 }
 
 /* ---- node states ---- */
@@ -37,9 +37,8 @@ static const char *node_fix(const struct node_health *n)
 		{"DataPath",
 		 "check IP forwarding, the firewall, kube-proxy and the CNI on the node"},
 	};
-	json_object *faults = kube_json_get(n->seen, "faults");
-	const char *type =
-		doctor_count(faults) ? kube_json_str(doctor_item(faults, 0), "type") : "";
+	json_object *faults = kube_json_get(n->observed, "faults");
+	const char *type = json_count(faults) ? kube_json_str(json_item(faults, 0), "type") : "";
 
 	if (n->partitioned)
 		return "check the network between the nodes, and that they use the same gossip key";
@@ -52,30 +51,30 @@ static const char *node_fix(const struct node_health *n)
 	return "check the kubelet, the container runtime and the speaker pod on the node";
 }
 
-static void report_node(struct doctor *d, const struct node_health *n)
+static void report_node(struct checker *d, const struct node_health *n)
 {
 	_cleanup_(buf_fini) struct buf cause = {0};
 
 	node_health_cause(n, &cause);
-	if (n->node && !doctor_is_true(n->node, "Ready"))
+	if (n->node && !json_true_condition(n->node, "Ready"))
 		buf_printf(&cause, "; node %s is not Ready", n->name);
 	else if (n->node && node_health_is(n, "Down") && !n->partitioned)
 		buf_add_str(&cause,
 			    "; its pods still get traffic until Kubernetes marks it NotReady");
 	else if (node_health_is(n, "Restarting") && !n->partitioned)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
-	doctor_say(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
-		   kube_json_str(n->seen, "state"), buf_str(&cause));
-	json_set_str(doctor_item(d->findings, doctor_count(d->findings) - 1), "since",
-		     kube_json_str(n->seen, "since"));
+	check_report(d, BAD, node_fix(n), "node %s is %s: %s", n->name,
+		     kube_json_str(n->observed, "state"), buf_str(&cause));
+	json_set_str(json_item(d->findings, json_count(d->findings) - 1), "since",
+		     kube_json_str(n->observed, "since"));
 }
 
-void doctor_check_node_health(struct doctor *d)
+void check_node_health(struct checker *d)
 {
-	const struct cluster_health *h = &d->served->health;
+	const struct cluster_health *h = &d->cluster->health;
 	size_t n_failed = 0;
 
-	if (!doctor_need(d, FACT_STATES))
+	if (!check_require(d, FACT_CONFIG_STATES))
 		return;
 	table_for_each (&h->nodes, e) {
 		const struct node_health *n = e->value;
@@ -85,7 +84,7 @@ void doctor_check_node_health(struct doctor *d)
 			report_node(d, n);
 	}
 	if (n_failed == 0 && h->n_reports > 0)
-		doctor_say(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);
+		check_report(d, OK, NULL, "%zu speakers report no failed node", h->n_reports);
 }
 
 /* ---- blocked ports ---- */
@@ -120,9 +119,9 @@ static bool find_blocked(const struct cluster_health *h, const char *flag, struc
 	return found;
 }
 
-void doctor_check_ports(struct doctor *d)
+void check_ports(struct checker *d)
 {
-	const struct cluster_health *h = &d->served->health;
+	const struct cluster_health *h = &d->cluster->health;
 	_cleanup_(table_fini) struct table pairs = {0};
 	_cleanup_(buf_fini) struct buf names = {0};
 	bool heartbeats = find_blocked(h, "heartbeatPortBlocked", &pairs);
@@ -130,16 +129,16 @@ void doctor_check_ports(struct doctor *d)
 
 	add_names(&pairs, &names);
 	if (heartbeats || gossip)
-		doctor_say(d, BAD,
-			   "check the cluster network, and allow TCP and UDP port 7946 and UDP "
-			   "port 7947 between the nodes",
-			   "%s blocked between %s",
-			   !gossip       ? "the heartbeat port is"
-			   : !heartbeats ? "the gossip port is"
-					 : "the heartbeat and gossip ports are",
-			   buf_str(&names));
+		check_report(d, BAD,
+			     "check the cluster network, and allow TCP and UDP port 7946 and UDP "
+			     "port 7947 between the nodes",
+			     "%s blocked between %s",
+			     !gossip       ? "the heartbeat port is"
+			     : !heartbeats ? "the gossip port is"
+					   : "the heartbeat and gossip ports are",
+			     buf_str(&names));
 	else if (h->n_reports > 0)
-		doctor_say(d, OK, NULL, "no speaker reports a blocked port");
+		check_report(d, OK, NULL, "no speaker reports a blocked port");
 }
 
 /* ---- reverse path filtering ---- */
@@ -149,7 +148,7 @@ struct rp_group {
 	struct table nodes;
 };
 
-static void report_rp_filter(struct doctor *d, const struct rp_group *g)
+static void report_rp_filter(struct checker *d, const struct rp_group *g)
 {
 	const char *interface = kube_json_str(g->finding, "interface");
 	bool all = json_is(g->finding, "drops", "AllClients");
@@ -161,20 +160,20 @@ static void report_rp_filter(struct doctor *d, const struct rp_group *g)
 	_cleanup_(buf_fini) struct buf nodes = {0};
 
 	add_names(&g->nodes, &nodes);
-	doctor_say(d, all ? BAD : WARN, fix,
-		   "rp_filter=%d on interface %s of %s drops traffic for pool %s %s",
-		   json_object_get_int(kube_json_get(g->finding, "value")), interface,
-		   buf_str(&nodes), kube_json_str(g->finding, "pool"),
-		   all ? "because the interface has no IPv4 address"
-		       : "from clients behind a router, because the default route uses another "
-			 "interface");
+	check_report(d, all ? BAD : WARN, fix,
+		     "rp_filter=%d on interface %s of %s drops traffic for pool %s %s",
+		     json_object_get_int(kube_json_get(g->finding, "value")), interface,
+		     buf_str(&nodes), kube_json_str(g->finding, "pool"),
+		     all ? "because the interface has no IPv4 address"
+			 : "from clients behind a router, because the default route uses another "
+			   "interface");
 }
 
-void doctor_check_rp_filter(struct doctor *d)
+void check_rp_filter(struct checker *d)
 {
 	_cleanup_(table_fini) struct table groups = {0};
 
-	table_for_each (&d->served->health.nodes, e) {
+	table_for_each (&d->cluster->health.nodes, e) {
 		const struct node_health *n = e->value;
 		json_object *list = n->outdated ? NULL : kube_json_get(n->report, "rpFilter");
 
@@ -183,7 +182,7 @@ void doctor_check_rp_filter(struct doctor *d)
 			struct rp_group *g = table_find(&groups, key);
 
 			if (!g) {
-				g = arena_alloc(d->served->arena, sizeof(*g));
+				g = arena_alloc(d->cluster->arena, sizeof(*g));
 				g->finding = item;
 				table_set(&groups, key, g);
 			}
@@ -196,6 +195,6 @@ void doctor_check_rp_filter(struct doctor *d)
 		report_rp_filter(d, g);
 		table_fini(&g->nodes);
 	}
-	if (table_count(&groups) == 0 && d->served->health.n_reports > 0)
-		doctor_say(d, OK, NULL, "no speaker reports a setting that drops VIP traffic");
+	if (table_count(&groups) == 0 && d->cluster->health.n_reports > 0)
+		check_report(d, OK, NULL, "no speaker reports a setting that drops VIP traffic");
 }

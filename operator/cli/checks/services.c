@@ -7,7 +7,7 @@
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/ipam/request.h"
 
-#define NAMED 3 /* items that a finding lists by name */
+#define MAX_NAMES 3 /* items that a finding lists by name */
 
 #define FIX_EXTERNAL_IPS                                                                           \
 	"remove the IPs from spec.externalIPs; the DenyServiceExternalIPs admission plugin "       \
@@ -32,7 +32,7 @@ static void groups_add(struct table *g, const char *why, const char *fix, const 
 		group->fix = xstrdup(fix);
 		table_set(g, key, group);
 	}
-	if (group->n++ < NAMED)
+	if (group->n++ < MAX_NAMES)
 		buf_printf(&group->names, "%s%s", group->names.len ? ", " : "", name);
 }
 
@@ -40,19 +40,19 @@ static void groups_add(struct table *g, const char *why, const char *fix, const 
  * Adds one finding per group, such as "a, b, c and 4 more have no address: why", and frees the
  * groups. Returns the total number of members.
  */
-static size_t groups_say(struct table *g, struct doctor *d, enum verdict verdict, const char *one,
-			 const char *many)
+static size_t groups_report(struct table *g, struct checker *d, enum result result,
+			    const char *singular, const char *plural)
 {
 	size_t n = 0;
 
 	table_for_each (g, e) {
 		struct group *group = e->value;
-		_cleanup_free_ char *more = group->n > NAMED
-						    ? xasprintf(" and %zu more", group->n - NAMED)
-						    : xstrdup("");
+		_cleanup_free_ char *more =
+			group->n > MAX_NAMES ? xasprintf(" and %zu more", group->n - MAX_NAMES)
+					     : xstrdup("");
 
-		doctor_say(d, verdict, group->fix, "%s%s %s: %s", buf_str(&group->names), more,
-			   group->n > 1 ? many : one, group->why);
+		check_report(d, result, group->fix, "%s%s %s: %s", buf_str(&group->names), more,
+			     group->n > 1 ? plural : singular, group->why);
 		n += group->n;
 		buf_fini(&group->names);
 		free(group->why);
@@ -66,7 +66,7 @@ static size_t groups_say(struct table *g, struct doctor *d, enum verdict verdict
 /* ---- pending Services ---- */
 
 /* Prefers the Service's condition. Before Kubernetes 1.24, only the Event is available. */
-static const char *pending_reason(const struct served_service *service)
+static const char *pending_reason(const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
 	const char *reason = "";
@@ -76,7 +76,7 @@ static const char *pending_reason(const struct served_service *service)
 			return svc->conditions[i].message;
 	json_for_each (service->events, e) {
 		if (*svc->obj.meta.uid && json_is(e, "reason", "AllocationFailed") &&
-		    strcmp(doctor_text(e, "involvedObject", "uid"), svc->obj.meta.uid) == 0)
+		    strcmp(json_str_at(e, "involvedObject", "uid"), svc->obj.meta.uid) == 0)
 			reason = kube_json_str(e, "message");
 	}
 	return reason;
@@ -86,7 +86,7 @@ static const char *pending_reason(const struct served_service *service)
 static const char *pending_fix(const char *reason)
 {
 	static const struct {
-		const char *words, *fix;
+		const char *substring, *fix;
 	} known[] = {
 		{"there is no valid IPAddressPool", FIX_POOL},
 		{"there is no pool", FIX_POOL},
@@ -108,7 +108,7 @@ static const char *pending_fix(const char *reason)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (strstr(reason, known[i].words))
+		if (strstr(reason, known[i].substring))
 			return known[i].fix;
 	return "";
 }
@@ -118,7 +118,7 @@ static const char *pending_fix(const char *reason)
  * silent operator or missing or exhausted pools. The reason quotes an invalid request, so it is
  * only searched once the request is known to be valid.
  */
-static bool is_request_error(const struct served *s, const struct service *svc, const char *reason)
+static bool is_request_error(const struct cluster *s, const struct service *svc, const char *reason)
 {
 	const char *pool = request_annotation(svc, ANNOTATION_POOL);
 
@@ -131,22 +131,22 @@ static bool is_request_error(const struct served *s, const struct service *svc, 
 }
 
 /* Adds the pending Services of other load balancer classes. */
-static void foreign_add(const struct doctor *d, struct table *g)
+static void add_other_classes(const struct checker *d, struct table *g)
 {
-	const char *class = doctor_class(d->f);
+	const char *class = facts_lb_class(d->f);
 	_cleanup_free_ char *fix =
 		*class ? xasprintf("recreate the Service with spec.loadBalancerClass: %s", class)
 		       : xstrdup("recreate the Service without spec.loadBalancerClass, or install "
 				 "the controller of that class");
 
-	json_for_each (d->f->known[FACT_SERVICES].value, o) {
+	json_for_each (d->f->results[FACT_SERVICES].value, o) {
 		json_object *status = json_at(o, "status", "loadBalancer");
-		const char *own = doctor_text(o, "spec", "loadBalancerClass");
+		const char *own = json_str_at(o, "spec", "loadBalancerClass");
 		_cleanup_free_ char *key =
 			kube_key(kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
 
-		if (strcmp(doctor_text(o, "spec", "type"), "LoadBalancer") != 0 ||
-		    strcmp(own, class) == 0 || doctor_count(kube_json_get(status, "ingress")) > 0)
+		if (strcmp(json_str_at(o, "spec", "type"), "LoadBalancer") != 0 ||
+		    strcmp(own, class) == 0 || json_count(kube_json_get(status, "ingress")) > 0)
 			continue;
 		_cleanup_free_ char *why =
 			*own ? xasprintf("spec.loadBalancerClass is %s, which this installation "
@@ -160,12 +160,12 @@ static void foreign_add(const struct doctor *d, struct table *g)
 }
 
 /* Only a warning, because any tenant can cause it. Returns the number of affected Services. */
-static size_t report_claimants(struct doctor *d)
+static size_t report_claimants(struct checker *d)
 {
 	struct table g = {0};
 
-	for (size_t i = 0; i < d->served->n_services; i++) {
-		const struct served_service *service = &d->served->services[i];
+	for (size_t i = 0; i < d->cluster->n_services; i++) {
+		const struct cluster_service *service = &d->cluster->services[i];
 
 		if (!service->claimants)
 			continue;
@@ -175,100 +175,101 @@ static size_t report_claimants(struct doctor *d)
 
 		groups_add(&g, why, FIX_EXTERNAL_IPS, service->key);
 	}
-	return groups_say(&g, d, WARN, "has an IP conflict", "have an IP conflict");
+	return groups_report(&g, d, WARN, "has an IP conflict", "have an IP conflict");
 }
 
-void doctor_check_services(struct doctor *d)
+void check_services(struct checker *d)
 {
-	const struct served *s = d->served;
+	const struct cluster *s = d->cluster;
 	_cleanup_free_ char *logs = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
 	struct table g = {0}, requests = {0};
 
-	if (!doctor_need(d, FACT_SERVICES))
+	if (!check_require(d, FACT_SERVICES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct service *svc = s->services[i].svc;
 		const char *reason = pending_reason(&s->services[i]);
 
-		if (s->services[i].state == SERVED_PENDING)
+		if (s->services[i].state == SERVICE_STATE_PENDING)
 			groups_add(is_request_error(s, svc, reason) ? &requests : &g,
 				   *reason ? reason : "the operator has reported no reason",
 				   *reason ? pending_fix(reason) : logs, s->services[i].key);
 	}
-	foreign_add(d, &requests);
-	size_t n = groups_say(&g, d, BAD, "has no external IP", "have no external IP");
+	add_other_classes(d, &requests);
+	size_t n = groups_report(&g, d, BAD, "has no external IP", "have no external IP");
 
 	n += report_claimants(d);
-	if (n + groups_say(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
-		doctor_say(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",
-			   s->n_services);
+	if (n + groups_report(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
+		check_report(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",
+			     s->n_services);
 }
 
 /* ---- announcements ---- */
 
-#define TAKE_AWAY "remove the IP from the conflicting host or from the pool"
+#define FIX_ADDRESS_CONFLICT "remove the IP from the conflicting host or from the pool"
 
 struct announce_findings {
-	struct table silent, unreported, duplicates, conflicts, past_conflicts;
+	struct table unannounced, unreported, duplicates, conflicts, past_conflicts;
 };
 
-static void check_announcement(struct served *s, const struct served_service *service,
+static void check_announcement(struct cluster *s, const struct cluster_service *service,
 			       struct announce_findings *f)
 {
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
-	const char *unsent = service->state == SERVED_ANNOUNCED
-				     ? served_unsent_ip(s, service, &why, &fix)
+	const char *unsent = service->state == SERVICE_STATE_ANNOUNCED
+				     ? cluster_unsent_ip(s, service, &why, &fix)
 				     : NULL;
 	_cleanup_free_ char *name = xasprintf("%s (%s)", service->key,
 					      unsent ? unsent : service->svc->ingress.items[0]);
 
-	if (service->state == SERVED_UNANNOUNCED) {
-		bool failure = served_explain(s, service, &why, &fix);
+	if (service->state == SERVICE_STATE_UNANNOUNCED) {
+		bool failure = cluster_explain_unannounced(s, service, &why, &fix);
 
-		groups_add(failure ? &f->silent : &f->unreported, buf_str(&why), buf_str(&fix),
+		groups_add(failure ? &f->unannounced : &f->unreported, buf_str(&why), buf_str(&fix),
 			   name);
 	} else if (unsent) {
-		groups_add(&f->silent, buf_str(&why), buf_str(&fix), name);
-	} else if (served_has_duplicate_owner(s, service, &why)) {
+		groups_add(&f->unannounced, buf_str(&why), buf_str(&fix), name);
+	} else if (cluster_has_duplicate_owner(s, service, &why)) {
 		groups_add(&f->duplicates, buf_str(&why),
 			   "check that these nodes reach each other and the API server", name);
 	} else {
-		enum served_conflict conflict = served_conflict(s, service, &why);
+		enum cluster_conflict conflict = cluster_conflict(s, service, &why);
 
 		if (conflict == CONFLICT_ACTIVE)
-			groups_add(&f->conflicts, buf_str(&why), TAKE_AWAY, name);
+			groups_add(&f->conflicts, buf_str(&why), FIX_ADDRESS_CONFLICT, name);
 		else if (conflict == CONFLICT_PAST)
 			groups_add(&f->past_conflicts, buf_str(&why), "", name);
 	}
 }
 
-void doctor_check_announced(struct doctor *d)
+void check_announced(struct checker *d)
 {
-	struct served *s = d->served;
+	struct cluster *s = d->cluster;
 	struct announce_findings f = {0};
 	size_t n = 0, reachable = 0, bad_before = d->n_bad;
 
-	if (!doctor_need(d, FACT_SERVICES) || !doctor_need(d, FACT_SLICES) ||
-	    !doctor_need(d, FACT_L2STATUSES) || !doctor_need(d, FACT_BGPSTATUSES))
+	if (!check_require(d, FACT_SERVICES) || !check_require(d, FACT_SLICES) ||
+	    !check_require(d, FACT_L2STATUSES) || !check_require(d, FACT_BGPSTATUSES))
 		return;
 	for (size_t i = 0; i < s->n_services; i++) {
-		const struct served_service *service = &s->services[i];
+		const struct cluster_service *service = &s->services[i];
 
-		if (service->state != SERVED_UNANNOUNCED && service->state != SERVED_ANNOUNCED)
+		if (service->state != SERVICE_STATE_UNANNOUNCED &&
+		    service->state != SERVICE_STATE_ANNOUNCED)
 			continue;
 		check_announcement(s, service, &f);
-		n += service->state == SERVED_ANNOUNCED;
-		reachable += served_probe(s, service, NULL) == PROBE_REACHABLE;
+		n += service->state == SERVICE_STATE_ANNOUNCED;
+		reachable += cluster_probe(s, service, NULL) == PROBE_REACHABLE;
 	}
-	groups_say(&f.silent, d, BAD, "is not announced", "are not announced");
-	groups_say(&f.duplicates, d, BAD, "has duplicate owners", "have duplicate owners");
-	groups_say(&f.conflicts, d, BAD, "has an address conflict", "have an address conflict");
-	groups_say(&f.unreported, d, WARN, "has no reported owner", "have no reported owner");
+	groups_report(&f.unannounced, d, BAD, "is not announced", "are not announced");
+	groups_report(&f.duplicates, d, BAD, "has duplicate owners", "have duplicate owners");
+	groups_report(&f.conflicts, d, BAD, "has an address conflict", "have an address conflict");
+	groups_report(&f.unreported, d, WARN, "has no reported owner", "have no reported owner");
 	if (d->n_bad == bad_before)
-		doctor_say(d, OK, NULL, "%zu Services are announced, %zu probed and reachable", n,
-			   reachable);
-	groups_say(&f.past_conflicts, d, NOTE, "had an address conflict",
-		   "had an address conflict");
+		check_report(d, OK, NULL, "%zu Services are announced, %zu probed and reachable", n,
+			     reachable);
+	groups_report(&f.past_conflicts, d, NOTE, "had an address conflict",
+		      "had an address conflict");
 }
 
 /* ---- BGP sessions ---- */
@@ -277,7 +278,7 @@ void doctor_check_announced(struct doctor *d)
 static const char *session_fix(const char *error)
 {
 	static const struct {
-		const char *words, *fix;
+		const char *substring, *fix;
 	} known[] = {
 		{"does not expect AS", "set spec.myASN to the AS that the router expects"},
 		{"wrong AS", "set spec.peerASN to the router's AS number"},
@@ -302,63 +303,64 @@ static const char *session_fix(const char *error)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (strstr(error, known[i].words))
+		if (strstr(error, known[i].substring))
 			return known[i].fix;
 	return "compare the BGPPeer with the router's configuration and log";
 }
 
 /* Lists BGPPeers without graceful restart, because every upgrade restarts the speakers. */
-static void restarts_note(struct doctor *d)
+static void report_graceful_restart(struct checker *d)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
 
-	json_for_each (d->f->known[FACT_PEERS].value, peer) {
+	json_for_each (d->f->results[FACT_PEERS].value, peer) {
 		json_object *spec = kube_json_get(peer, "spec");
 
 		if (json_flag(spec, "enableGracefulRestart"))
 			continue;
-		if (n++ < NAMED)
+		if (n++ < MAX_NAMES)
 			buf_printf(&names, "%s%s", n > 1 ? ", " : "", kube_meta_str(peer, "name"));
 	}
-	if (n > NAMED)
-		buf_printf(&names, " and %zu more", n - NAMED);
+	if (n > MAX_NAMES)
+		buf_printf(&names, " and %zu more", n - MAX_NAMES);
 	if (n > 0)
-		doctor_say(d, NOTE,
-			   "recreate the BGPPeer with enableGracefulRestart: true, and add a "
-			   "bfdProfile so that node failures are still detected quickly",
-			   "BGPPeer %s: open connections may be dropped when a speaker restarts",
-			   buf_str(&names));
+		check_report(d, NOTE,
+			     "recreate the BGPPeer with enableGracefulRestart: true, and add a "
+			     "bfdProfile so that node failures are still detected quickly",
+			     "BGPPeer %s: open connections may be dropped when a speaker restarts",
+			     buf_str(&names));
 }
 
-void doctor_check_sessions(struct doctor *d)
+void check_sessions(struct checker *d)
 {
-	const struct served *s = d->served;
+	const struct cluster *s = d->cluster;
 
-	if (!doctor_need(d, FACT_PEERS) || !doctor_need(d, FACT_EVENTS))
+	if (!check_require(d, FACT_PEERS) || !check_require(d, FACT_EVENTS))
 		return;
 	for (size_t i = 0, n; i < s->n_sessions; i += n) {
-		const struct served_session *first = &s->sessions[i];
+		const struct down_session *first = &s->sessions[i];
 		_cleanup_(buf_fini) struct buf nodes = {0};
 
 		for (n = 0; i + n < s->n_sessions; n++) {
-			const struct served_session *next = &s->sessions[i + n];
+			const struct down_session *next = &s->sessions[i + n];
 
 			if (strcmp(next->peer, first->peer) != 0 ||
 			    strcmp(next->error, first->error) != 0)
 				break;
-			if (n < NAMED)
+			if (n < MAX_NAMES)
 				buf_printf(&nodes, "%s%s", n ? ", " : "", next->node);
 		}
-		if (n > NAMED)
-			buf_printf(&nodes, " and %zu more", n - NAMED);
-		doctor_say(d, BAD, session_fix(first->error), "BGPPeer %s: session down on %s: %s",
-			   first->peer, buf_str(&nodes), first->error);
+		if (n > MAX_NAMES)
+			buf_printf(&nodes, " and %zu more", n - MAX_NAMES);
+		check_report(d, BAD, session_fix(first->error),
+			     "BGPPeer %s: session down on %s: %s", first->peer, buf_str(&nodes),
+			     first->error);
 	}
-	restarts_note(d);
+	report_graceful_restart(d);
 	if (s->n_sessions == 0 && s->n_up > 0)
-		doctor_say(d, OK, NULL, "all %zu sessions are up", s->n_up);
+		check_report(d, OK, NULL, "all %zu sessions are up", s->n_up);
 	else if (s->n_sessions == 0)
-		doctor_say(d, OK, NULL, "%zu BGPPeers, no speaker reports a session that is down",
-			   doctor_count(d->f->known[FACT_PEERS].value));
+		check_report(d, OK, NULL, "%zu BGPPeers, no speaker reports a session that is down",
+			     json_count(d->f->results[FACT_PEERS].value));
 }

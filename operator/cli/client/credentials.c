@@ -17,7 +17,7 @@
 #include "metallb/kube_config.h"
 #include "metallb/xalloc.h"
 
-#define ANSWER_MAX ((size_t)1 << 20)
+#define OUTPUT_MAX ((size_t)1 << 20)
 
 /* Returns the value of KUBERNETES_EXEC_INFO for the plugin. The caller frees it. */
 static char *request_text(const struct kube_config *c, json_object *exec)
@@ -49,44 +49,45 @@ static void set_environment(const struct kube_config *c, json_object *exec)
 {
 	_cleanup_free_ char *request = request_text(c, exec);
 
-	json_for_each (kube_json_get(exec, "env"), one) {
-		if (*kube_json_str(one, "name"))
-			setenv(kube_json_str(one, "name"), kube_json_str(one, "value"), 1);
+	json_for_each (kube_json_get(exec, "env"), variable) {
+		if (*kube_json_str(variable, "name"))
+			setenv(kube_json_str(variable, "name"), kube_json_str(variable, "value"),
+			       1);
 	}
 	setenv("KUBERNETES_EXEC_INFO", request, 1);
 }
 
 /* Spawns the plugin and sets *output to a pipe from its stdout. Returns the PID or -errno. */
-static int start(const char *command, json_object *args, int *output)
+static int spawn_plugin(const char *command, json_object *args, int *output)
 {
-	size_t n = doctor_count(args);
+	size_t n = json_count(args);
 	_cleanup_free_ char **argv = xcalloc(n + 2, sizeof(*argv));
 	posix_spawn_file_actions_t actions;
-	int ends[2];
+	int fds[2];
 	pid_t pid;
 
 	argv[0] = xstrdup(command);
 	for (size_t i = 0; i < n; i++)
-		argv[i + 1] = xstrdup(json_object_get_string(doctor_item(args, i)));
-	if (pipe2(ends, O_CLOEXEC) < 0)
+		argv[i + 1] = xstrdup(json_object_get_string(json_item(args, i)));
+	if (pipe2(fds, O_CLOEXEC) < 0)
 		return -errno;
 	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+	posix_spawn_file_actions_adddup2(&actions, fds[1], STDOUT_FILENO);
 	int e = posix_spawnp(&pid, command, &actions, NULL, argv, environ);
 
 	posix_spawn_file_actions_destroy(&actions);
-	close(ends[1]);
+	close(fds[1]);
 	for (size_t i = 0; i <= n; i++)
 		free(argv[i]);
-	*output = ends[0];
+	*output = fds[0];
 	if (e == 0)
 		return pid;
-	close(ends[0]);
+	close(fds[0]);
 	return -e;
 }
 
 /* Reads the plugin's output. Returns its exit status, or 255 if it did not exit normally. */
-static int read_answer(pid_t pid, int output, struct buf *answer)
+static int read_output(pid_t pid, int output, struct buf *response)
 {
 	char part[4096];
 	int status;
@@ -94,9 +95,9 @@ static int read_answer(pid_t pid, int output, struct buf *answer)
 	for (ssize_t n; (n = read(output, part, sizeof(part))) != 0;) {
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0 || answer->len > ANSWER_MAX)
+		if (n < 0 || response->len > OUTPUT_MAX)
 			break;
-		buf_add(answer, part, (size_t)n);
+		buf_add(response, part, (size_t)n);
 	}
 	close(output);
 	while (waitpid(pid, &status, 0) < 0)
@@ -112,14 +113,14 @@ static char *field(json_object *status, const char *name)
 	return *text ? xstrdup(text) : NULL;
 }
 
-static bool take_answer(struct kube_config *c, const char *text, struct err *err)
+static bool parse_credential(struct kube_config *c, const char *text, struct err *err)
 {
-	json_object *answer = json_tokener_parse(text);
-	json_object *status = kube_json_get(answer, "status");
+	json_object *response = json_tokener_parse(text);
+	json_object *status = kube_json_get(response, "status");
 	char *token = field(status, "token"), *cert = field(status, "clientCertificateData"),
 	     *key = field(status, "clientKeyData");
 
-	json_object_put(answer);
+	json_object_put(response);
 	if (token) {
 		free(c->token);
 		c->token = token;
@@ -146,26 +147,26 @@ static bool run_plugin(struct kube_config *c, struct err *err)
 {
 	json_object *exec = json_tokener_parse(c->plugin_spec);
 	const char *hint = kube_json_str(exec, "installHint");
-	struct buf answer = {0};
+	struct buf response = {0};
 	int output = -1;
 	bool ok = false;
 
 	set_environment(c, exec);
-	int pid = start(c->plugin, kube_json_get(exec, "args"), &output);
+	int pid = spawn_plugin(c->plugin, kube_json_get(exec, "args"), &output);
 
 	if (pid < 0) {
 		(void)err_set(err, "credential plugin %s: %s%s%s", c->plugin, strerror(-pid),
 			      *hint ? ". " : "", hint);
 	} else {
-		int status = read_answer(pid, output, &answer);
+		int status = read_output(pid, output, &response);
 
-		ok = status == 0 ? take_answer(c, buf_str(&answer), err)
+		ok = status == 0 ? parse_credential(c, buf_str(&response), err)
 				 : err_set(err, "credential plugin %s: exit status %d", c->plugin,
 					   status);
 	}
-	if (answer.data)
-		explicit_bzero(answer.data, answer.len);
-	buf_fini(&answer);
+	if (response.data)
+		explicit_bzero(response.data, response.len);
+	buf_fini(&response);
 	json_object_put(exec);
 	free(c->plugin);
 	c->plugin = NULL;
@@ -173,9 +174,9 @@ static bool run_plugin(struct kube_config *c, struct err *err)
 }
 
 /* The path of the CA bundle varies by distribution, and libcurl has only one path compiled in. */
-static void find_authorities(struct kube_config *c)
+static void find_ca_bundle(struct kube_config *c)
 {
-	const char *const places[] = {
+	const char *const paths[] = {
 		getenv("SSL_CERT_FILE"),
 		"/etc/ssl/certs/ca-certificates.crt", /* Debian, Arch, Alpine */
 		"/etc/pki/tls/certs/ca-bundle.crt",   /* Fedora, RHEL */
@@ -183,9 +184,9 @@ static void find_authorities(struct kube_config *c)
 		"/etc/ssl/cert.pem",
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(places) && !c->ca_file && !c->ca_data; i++)
-		if (places[i] && access(places[i], R_OK) == 0)
-			c->ca_file = xstrdup(places[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(paths) && !c->ca_file && !c->ca_data; i++)
+		if (paths[i] && access(paths[i], R_OK) == 0)
+			c->ca_file = xstrdup(paths[i]);
 }
 
 static struct kube_config *load_config(const struct cli_options *opt, struct err *err)
@@ -202,7 +203,7 @@ struct kube_client *cli_connect(const struct cli_options *opt, struct err *err)
 	struct kube_client *client = NULL;
 
 	if (config && (!config->plugin || run_plugin(config, err))) {
-		find_authorities(config);
+		find_ca_bundle(config);
 		client = kube_client_new(ev_default_loop(0), config, "kubectl-metallb", err);
 	}
 	kube_config_free(config);

@@ -13,19 +13,19 @@
 
 /* Appends the namespaces within `scope` (NULL: all) that have a controller. Returns their number.
  */
-static size_t find_controllers(struct calls *c, const char *scope, struct buf *names)
+static size_t find_controllers(struct api_session *c, const char *scope, struct buf *names)
 {
 	const char *image, *last = "";
 	json_object *o;
 	size_t n = 0;
 
-	if (!calls_list(c, &kube_deployments, scope, NULL))
+	if (!api_session_list(c, &kube_deployments, scope, NULL))
 		return 0;
-	for (size_t i = 0; (o = doctor_item(c->body, i)); i++) {
-		enum rival_kind kind = rival_of(o, &image);
+	for (size_t i = 0; (o = json_item(c->body, i)); i++) {
+		enum workload_kind kind = workload_classify(o, &image);
 		const char *ns = kube_meta_str(o, "namespace");
 
-		if ((kind != RIVAL_OUR_OPERATOR && kind != RIVAL_METALLB_CONTROLLER) ||
+		if ((kind != WORKLOAD_OUR_OPERATOR && kind != WORKLOAD_METALLB_CONTROLLER) ||
 		    strcmp(ns, last) == 0)
 			continue;
 		buf_printf(names, "%s%s", n++ ? ", " : "", ns);
@@ -34,22 +34,23 @@ static size_t find_controllers(struct calls *c, const char *scope, struct buf *n
 	return n;
 }
 
-static bool find_webhook(struct calls *c, struct buf *name)
+static bool find_webhook(struct api_session *c, struct buf *name)
 {
 	const struct kube_list_options ours = {.field_selector =
 						       "metadata.name=" WEBHOOK_CONFIGURATION};
 
-	if (!calls_list(c, &kube_validating_webhooks, NULL, &ours))
+	if (!api_session_list(c, &kube_validating_webhooks, NULL, &ours))
 		return false;
-	json_object *hooks = kube_json_get(doctor_item(c->body, 0), "webhooks");
+	json_object *hooks = kube_json_get(json_item(c->body, 0), "webhooks");
 
-	if (doctor_count(hooks) > 0)
-		buf_add_str(name, doctor_text(kube_json_get(doctor_item(hooks, 0), "clientConfig"),
+	if (json_count(hooks) > 0)
+		buf_add_str(name, json_str_at(kube_json_get(json_item(hooks, 0), "clientConfig"),
 					      "service", "namespace"));
 	return name->len > 0;
 }
 
-static size_t find_candidates(struct calls *c, const struct cli_options *opt, struct buf *names)
+static size_t find_candidates(struct api_session *c, const struct cli_options *opt,
+			      struct buf *names)
 {
 	size_t n = find_controllers(c, opt->ns, names);
 
@@ -63,13 +64,13 @@ static size_t find_candidates(struct calls *c, const struct cli_options *opt, st
 	return context_ns ? find_controllers(c, context_ns, names) : n;
 }
 
-char *cli_locate(const struct cli_options *opt, struct err *err)
+char *cli_find_namespace(const struct cli_options *opt, struct err *err)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
-	struct calls c;
-	size_t n = calls_begin(&c, opt) ? find_candidates(&c, opt, &names) : 0;
+	struct api_session c;
+	size_t n = api_session_init(&c, opt) ? find_candidates(&c, opt, &names) : 0;
 
-	calls_end(&c);
+	api_session_fini(&c);
 	if (n <= 1)
 		return xstrdup(n ? buf_str(&names) : opt->ns);
 	(void)err_set(err,

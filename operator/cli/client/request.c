@@ -5,9 +5,9 @@
 
 #include "operator/cli/client/credentials.h"
 
-static void on_answer(void *user, const struct kube_result *r)
+static void on_response(void *user, const struct kube_result *r)
 {
-	struct calls *c = user;
+	struct api_session *c = user;
 
 	json_object_put(c->body);
 	c->body = r->ok ? json_object_get(r->body) : NULL;
@@ -18,54 +18,54 @@ static void on_answer(void *user, const struct kube_result *r)
 	ev_break(kube_client_loop(c->client), EVBREAK_ALL);
 }
 
-static bool answered(struct calls *c)
+static bool wait_for_response(struct api_session *c)
 {
 	ev_run(kube_client_loop(c->client), 0);
 	return c->ok;
 }
 
-bool calls_list(struct calls *c, const struct kube_resource *resource, const char *ns,
-		const struct kube_list_options *options)
+bool api_session_list(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		      const struct kube_list_options *options)
 {
 	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, NULL, NULL};
 
-	kube_client_list(c->client, &ref, options, on_answer, c);
-	return answered(c);
+	kube_client_list(c->client, &ref, options, on_response, c);
+	return wait_for_response(c);
 }
 
-bool calls_get(struct calls *c, const struct kube_resource *resource, const char *ns,
-	       const char *name)
+bool api_session_get(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		     const char *name)
 {
-	kube_client_get(c->client, &(struct kube_ref){resource, ns, name, NULL}, on_answer, c);
-	return answered(c) && c->body;
+	kube_client_get(c->client, &(struct kube_ref){resource, ns, name, NULL}, on_response, c);
+	return wait_for_response(c) && c->body;
 }
 
-bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
-		 const char *name, const char *body)
-{
-	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, name, NULL};
-
-	kube_client_patch(c->client, &ref, KUBE_PATCH_MERGE, body, NULL, on_answer, c);
-	return answered(c);
-}
-
-bool calls_delete(struct calls *c, const struct kube_resource *resource, const char *ns,
-		  const char *name)
+bool api_session_patch(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		       const char *name, const char *body)
 {
 	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, name, NULL};
 
-	kube_client_delete(c->client, &ref, NULL, on_answer, c);
-	return answered(c);
+	kube_client_patch(c->client, &ref, KUBE_PATCH_MERGE, body, NULL, on_response, c);
+	return wait_for_response(c);
 }
 
-bool calls_begin(struct calls *c, const struct cli_options *opt)
+bool api_session_delete(struct api_session *c, const struct kube_resource *resource, const char *ns,
+			const char *name)
 {
-	*c = (struct calls){0};
+	struct kube_ref ref = {resource, resource->namespaced ? ns : NULL, name, NULL};
+
+	kube_client_delete(c->client, &ref, NULL, on_response, c);
+	return wait_for_response(c);
+}
+
+bool api_session_init(struct api_session *c, const struct cli_options *opt)
+{
+	*c = (struct api_session){0};
 	c->client = cli_connect(opt, &c->err);
 	return c->client != NULL;
 }
 
-void calls_end(struct calls *c)
+void api_session_fini(struct api_session *c)
 {
 	json_object_put(c->body);
 	kube_client_free(c->client);

@@ -8,30 +8,30 @@
 #include "metallb/kube_client.h"
 #include "operator/cli/cli.h"
 
-struct calls {
+struct api_session {
 	struct kube_client *client;
 	struct json_object *body; /* of the last response; NULL after an error or a 404 */
 	bool ok, forbidden;
 	struct err err;
 };
 
-/* Creates a client from the kubeconfig. Call calls_end() even on failure. */
-bool calls_begin(struct calls *c, const struct cli_options *opt);
-void calls_end(struct calls *c);
+/* Creates a client from the kubeconfig. Call api_session_fini() even on failure. */
+bool api_session_init(struct api_session *c, const struct cli_options *opt);
+void api_session_fini(struct api_session *c);
 
 /*
  * Lists objects into c->body. `ns` is NULL for all namespaces, and is ignored for cluster-scoped
  * resources.
  */
-bool calls_list(struct calls *c, const struct kube_resource *resource, const char *ns,
-		const struct kube_list_options *options);
+bool api_session_list(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		      const struct kube_list_options *options);
 /* Reads one object into c->body. Unlike the other functions, fails on a 404. */
-bool calls_get(struct calls *c, const struct kube_resource *resource, const char *ns,
-	       const char *name);
+bool api_session_get(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		     const char *name);
 /* Applies a JSON merge patch (RFC 7386). */
-bool calls_patch(struct calls *c, const struct kube_resource *resource, const char *ns,
-		 const char *name, const char *body);
-bool calls_delete(struct calls *c, const struct kube_resource *resource, const char *ns,
-		  const char *name);
+bool api_session_patch(struct api_session *c, const struct kube_resource *resource, const char *ns,
+		       const char *name, const char *body);
+bool api_session_delete(struct api_session *c, const struct kube_resource *resource, const char *ns,
+			const char *name);
 
 #endif

@@ -19,9 +19,9 @@ struct convert {
 static bool convert_text(struct convert *c, json_object *text, struct err *err)
 {
 	c->n_found++;
-	return old_config_convert(json_object_get_string(text),
-				  (size_t)json_object_get_string_len(text), c->opt->ns, c->items,
-				  c->notes, err);
+	return legacy_config_convert(json_object_get_string(text),
+				     (size_t)json_object_get_string_len(text), c->opt->ns, c->items,
+				     c->notes, err);
 }
 
 /* Detects a legacy configuration that is not wrapped in a ConfigMap. */
@@ -54,7 +54,7 @@ static bool convert_doc(struct convert *c, const struct doc *doc, struct err *er
 
 static void print(const struct convert *c)
 {
-	size_t n = doctor_count(c->items);
+	size_t n = json_count(c->items);
 
 	json_for_each (c->notes, item)
 		terminal_printf(stderr, "note: %s\n", json_object_get_string(item));
@@ -71,7 +71,7 @@ static void print(const struct convert *c)
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0)
 			terminal_printf(stdout, "---\n");
-		cli_print(doctor_item(c->items, i), OUTPUT_YAML);
+		cli_print(json_item(c->items, i), OUTPUT_YAML);
 	}
 }
 

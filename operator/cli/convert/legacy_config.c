@@ -18,14 +18,14 @@
 #include "operator/cli/json.h"
 
 struct conv {
-	struct old_walk walk; /* must be first: callbacks cast it to struct conv */
+	struct legacy_reader reader; /* must be first: callbacks cast it to struct conv */
 	const char *ns;
 	json_object *items, *notes;
-	struct table pools;  /* old name -> new name (owned) */
-	struct table bfds;   /* old name -> new name (owned) */
-	struct table taken;  /* set of "Kind/name" in use */
-	json_object *alias;  /* bgp-communities (borrowed), or NULL */
-	json_object *layer2; /* names of the pools of protocol layer2 */
+	struct table pools;      /* old name -> new name (owned) */
+	struct table bfds;       /* old name -> new name (owned) */
+	struct table used_names; /* set of "Kind/name" in use */
+	json_object *alias;      /* bgp-communities (borrowed), or NULL */
+	json_object *layer2;     /* names of the pools of protocol layer2 */
 	size_t n_peers;
 };
 
@@ -45,7 +45,7 @@ static void note(struct conv *c, const char *fmt, ...)
 /* ---- names and objects ---- */
 
 /* Converts a name to a DNS subdomain name (RFC 1123). The result may be empty. */
-static char *clean_name(const char *old)
+static char *sanitize_name(const char *old)
 {
 	char *s = xstrndup(old, SUBDOMAIN_MAX);
 	size_t n = 0;
@@ -72,8 +72,8 @@ static char *new_name(struct conv *c, const char *kind, const char *wanted)
 			i == 1 ? xstrdup(wanted) : name_format(SUBDOMAIN_MAX, "%s-%u", wanted, i);
 		_cleanup_free_ char *key = xasprintf("%s/%s", kind, name);
 
-		if (!table_find(&c->taken, key)) {
-			table_set(&c->taken, key, c);
+		if (!table_find(&c->used_names, key)) {
+			table_set(&c->used_names, key, c);
 			return name;
 		}
 		free(name);
@@ -84,22 +84,23 @@ static char *new_name(struct conv *c, const char *kind, const char *wanted)
  * Returns the resource name for a legacy entry and records it in `names`. Returns NULL if the old
  * name is missing or a duplicate.
  */
-static const char *give_name(struct conv *c, const char *kind, struct table *names, json_object *in)
+static const char *assign_name(struct conv *c, const char *kind, struct table *names,
+			       json_object *in)
 {
 	const char *old = kube_json_str(in, "name");
 
 	if (!*old) {
-		old_fail(&c->walk, "has no name");
+		legacy_fail(&c->reader, "has no name");
 		return NULL;
 	}
-	size_t before = old_enter_key(&c->walk, "name");
+	size_t before = legacy_enter_key(&c->reader, "name");
 
 	if (table_find(names, old)) {
-		old_fail(&c->walk, "\"%.100s\" is defined twice", old);
+		legacy_fail(&c->reader, "\"%.100s\" is defined twice", old);
 		return NULL;
 	}
 	_cleanup_free_ char *clean =
-		label_check_subdomain(old, strlen(old)) ? xstrdup(old) : clean_name(old);
+		label_check_subdomain(old, strlen(old)) ? xstrdup(old) : sanitize_name(old);
 	char *name = new_name(c, kind, *clean ? clean : "unnamed");
 
 	table_set(names, old, name);
@@ -108,7 +109,7 @@ static const char *give_name(struct conv *c, const char *kind, struct table *nam
 		     strcmp(kind, "IPAddressPool") == 0
 			     ? ": Services that request it by annotation need the new name"
 			     : "");
-	old_leave(&c->walk, before);
+	legacy_leave(&c->reader, before);
 	return name;
 }
 
@@ -139,37 +140,38 @@ static json_object *add_spec(struct conv *c, const char *api, const char *kind, 
 
 /* ---- bfd-profiles, bgp-communities ---- */
 
-static bool convert_bfd(struct old_walk *w, json_object *in, void *user)
+static bool convert_bfd(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
-	static const struct old_field fields[] = {
-		{"name", OLD_ELSEWHERE, NULL, 0},
-		{"receive-interval", OLD_NUMBER, "receiveInterval", UINT32_MAX},
-		{"transmit-interval", OLD_NUMBER, "transmitInterval", UINT32_MAX},
-		{"detect-multiplier", OLD_NUMBER, "detectMultiplier", UINT32_MAX},
-		{"echo-interval", OLD_NUMBER, "echoInterval", UINT32_MAX},
-		{"echo-mode", OLD_BOOL, "echoMode", 0},
-		{"passive-mode", OLD_BOOL, "passiveMode", 0},
-		{"minimum-ttl", OLD_NUMBER, "minimumTtl", UINT32_MAX},
+	static const struct legacy_field fields[] = {
+		{"name", LEGACY_CUSTOM, NULL, 0},
+		{"receive-interval", LEGACY_NUMBER, "receiveInterval", UINT32_MAX},
+		{"transmit-interval", LEGACY_NUMBER, "transmitInterval", UINT32_MAX},
+		{"detect-multiplier", LEGACY_NUMBER, "detectMultiplier", UINT32_MAX},
+		{"echo-interval", LEGACY_NUMBER, "echoInterval", UINT32_MAX},
+		{"echo-mode", LEGACY_BOOL, "echoMode", 0},
+		{"passive-mode", LEGACY_BOOL, "passiveMode", 0},
+		{"minimum-ttl", LEGACY_NUMBER, "minimumTtl", UINT32_MAX},
 		{0},
 	};
 
 	(void)user;
 	if (!json_object_is_type(in, json_type_object))
-		return old_fail(&c->walk, "must be a map");
-	const char *name = give_name(c, "BFDProfile", &c->bfds, in);
+		return legacy_fail(&c->reader, "must be a map");
+	const char *name = assign_name(c, "BFDProfile", &c->bfds, in);
 
-	return name && old_read_fields(&c->walk, fields, in, add_spec(c, V1, "BFDProfile", name));
+	return name &&
+	       legacy_read_fields(&c->reader, fields, in, add_spec(c, V1, "BFDProfile", name));
 }
 
 static bool convert_communities(struct conv *c, json_object *root)
 {
-	size_t outer = old_enter_key(&c->walk, "bgp-communities");
+	size_t outer = legacy_enter_key(&c->reader, "bgp-communities");
 	struct community_value v;
 
 	c->alias = kube_json_get(root, "bgp-communities");
 	if (c->alias && !json_object_is_type(c->alias, json_type_object))
-		return old_fail(&c->walk, "must be a map");
+		return legacy_fail(&c->reader, "must be a map");
 	if (c->alias && json_object_object_length(c->alias) > 0) {
 		json_object *list = json_object_new_array();
 
@@ -178,20 +180,21 @@ static bool convert_communities(struct conv *c, json_object *root)
 		json_object_object_foreach(c->alias, name, value)
 		{
 			json_object *one = json_object_new_object();
-			size_t before = old_enter_key(&c->walk, name);
+			size_t before = legacy_enter_key(&c->reader, name);
 
 			json_object_array_add(list, one);
-			if (!old_need_text(&c->walk, value))
+			if (!legacy_require_string(&c->reader, value))
 				return false;
 			if (!config_parse_community(json_object_get_string(value), &v))
-				return old_fail(&c->walk, "\"%.100s\" is not a community (a:b)",
-						json_object_get_string(value));
+				return legacy_fail(&c->reader,
+						   "\"%.100s\" is not a community (a:b)",
+						   json_object_get_string(value));
 			json_set_str(one, "name", name);
 			json_object_object_add(one, "value", json_object_get(value));
-			old_leave(&c->walk, before);
+			legacy_leave(&c->reader, before);
 		}
 	}
-	old_leave(&c->walk, outer);
+	legacy_leave(&c->reader, outer);
 	return true;
 }
 
@@ -200,20 +203,20 @@ static bool convert_communities(struct conv *c, json_object *root)
 /* Checks that each item is a defined alias or a literal community. */
 static bool check_communities(struct conv *c, json_object *list)
 {
-	size_t outer = old_enter_key(&c->walk, "communities");
+	size_t outer = legacy_enter_key(&c->reader, "communities");
 	struct community_value v;
 
-	for (size_t i = 0; list && i < doctor_count(list); i++) {
-		const char *s = json_object_get_string(doctor_item(list, i));
-		size_t before = old_enter_item(&c->walk, i);
+	for (size_t i = 0; list && i < json_count(list); i++) {
+		const char *s = json_object_get_string(json_item(list, i));
+		size_t before = legacy_enter_item(&c->reader, i);
 
 		if (!(c->alias && kube_json_get(c->alias, s)) && !config_parse_community(s, &v))
-			return old_fail(&c->walk,
-					"\"%.100s\" is neither in bgp-communities nor a community",
-					s);
-		old_leave(&c->walk, before);
+			return legacy_fail(
+				&c->reader,
+				"\"%.100s\" is neither in bgp-communities nor a community", s);
+		legacy_leave(&c->reader, before);
 	}
-	old_leave(&c->walk, outer);
+	legacy_leave(&c->reader, outer);
 	return true;
 }
 
@@ -229,19 +232,19 @@ static json_object *add_bgpadv(struct conv *c, const char *pool)
 	return spec;
 }
 
-static bool convert_bgpadv(struct old_walk *w, json_object *in, void *user)
+static bool convert_bgpadv(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
-	static const struct old_field fields[] = {
-		{"aggregation-length", OLD_NUMBER, "aggregationLength", 32},
-		{"aggregation-length-v6", OLD_NUMBER, "aggregationLengthV6", 128},
-		{"localpref", OLD_NUMBER, "localPref", UINT32_MAX},
-		{"communities", OLD_TEXTS, "communities", 0},
+	static const struct legacy_field fields[] = {
+		{"aggregation-length", LEGACY_NUMBER, "aggregationLength", 32},
+		{"aggregation-length-v6", LEGACY_NUMBER, "aggregationLengthV6", 128},
+		{"localpref", LEGACY_NUMBER, "localPref", UINT32_MAX},
+		{"communities", LEGACY_STRINGS, "communities", 0},
 		{0},
 	};
 	json_object *spec = add_bgpadv(c, user);
 
-	return old_read_fields(&c->walk, fields, in, spec) &&
+	return legacy_read_fields(&c->reader, fields, in, spec) &&
 	       check_communities(c, kube_json_get(spec, "communities"));
 }
 
@@ -251,58 +254,58 @@ static bool convert_protocol(struct conv *c, json_object *in, char *pool)
 	json_object *adverts = kube_json_get(in, "bgp-advertisements");
 
 	if (!*protocol)
-		return old_fail(&c->walk, "has no protocol");
+		return legacy_fail(&c->reader, "has no protocol");
 	if (strcmp(protocol, "bgp") == 0) {
-		if (!old_each(&c->walk, in, "bgp-advertisements", convert_bgpadv, pool))
+		if (!legacy_each(&c->reader, in, "bgp-advertisements", convert_bgpadv, pool))
 			return false;
 		/* By default, MetalLB advertised a host route for each IP. */
-		if (!adverts || doctor_count(adverts) == 0)
+		if (!adverts || json_count(adverts) == 0)
 			add_bgpadv(c, pool);
 		return true;
 	}
 	if (strcmp(protocol, "layer2") != 0) {
-		old_enter_key(&c->walk, "protocol");
-		return old_fail(&c->walk, "\"%.100s\" is neither layer2 nor bgp", protocol);
+		legacy_enter_key(&c->reader, "protocol");
+		return legacy_fail(&c->reader, "\"%.100s\" is neither layer2 nor bgp", protocol);
 	}
 	if (adverts &&
-	    (!json_object_is_type(adverts, json_type_array) || doctor_count(adverts) > 0)) {
-		old_enter_key(&c->walk, "bgp-advertisements");
-		return old_fail(&c->walk, "not allowed in a layer2 pool");
+	    (!json_object_is_type(adverts, json_type_array) || json_count(adverts) > 0)) {
+		legacy_enter_key(&c->reader, "bgp-advertisements");
+		return legacy_fail(&c->reader, "not allowed in a layer2 pool");
 	}
 	json_append_str(c->layer2, pool);
 	return true;
 }
 
-static const struct old_field pool_fields[] = {
-	{"name", OLD_ELSEWHERE, NULL, 0},
-	{"protocol", OLD_ELSEWHERE, NULL, 0},
-	{"bgp-advertisements", OLD_ELSEWHERE, NULL, 0},
-	{"addresses", OLD_IPS, "addresses", 0},
-	{"auto-assign", OLD_BOOL, "autoAssign", 0},
-	{"avoid-buggy-ips", OLD_BOOL, "avoidBuggyIPs", 0},
+static const struct legacy_field pool_fields[] = {
+	{"name", LEGACY_CUSTOM, NULL, 0},
+	{"protocol", LEGACY_CUSTOM, NULL, 0},
+	{"bgp-advertisements", LEGACY_CUSTOM, NULL, 0},
+	{"addresses", LEGACY_IPS, "addresses", 0},
+	{"auto-assign", LEGACY_BOOL, "autoAssign", 0},
+	{"avoid-buggy-ips", LEGACY_BOOL, "avoidBuggyIPs", 0},
 	{0},
 };
 
-static bool convert_pool(struct old_walk *w, json_object *in, void *user)
+static bool convert_pool(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
 
 	(void)user;
 	if (!json_object_is_type(in, json_type_object))
-		return old_fail(&c->walk, "must be a map");
-	const char *name = give_name(c, "IPAddressPool", &c->pools, in);
+		return legacy_fail(&c->reader, "must be a map");
+	const char *name = assign_name(c, "IPAddressPool", &c->pools, in);
 
 	if (!name)
 		return false;
 	json_object *spec = add_spec(c, V1, "IPAddressPool", name);
 
-	if (!old_read_fields(&c->walk, pool_fields, in, spec))
+	if (!legacy_read_fields(&c->reader, pool_fields, in, spec))
 		return false;
-	return kube_json_get(spec, "addresses") || old_fail(&c->walk, "has no addresses");
+	return kube_json_get(spec, "addresses") || legacy_fail(&c->reader, "has no addresses");
 }
 
 /* Creates a pool's advertisements. Runs after all pools have been converted. */
-static bool convert_announcing(struct old_walk *w, json_object *in, void *user)
+static bool convert_advertisements(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
 
@@ -312,72 +315,72 @@ static bool convert_announcing(struct old_walk *w, json_object *in, void *user)
 
 /* ---- peers ---- */
 
-static bool convert_requirement(struct old_walk *w, json_object *in, void *user)
+static bool convert_requirement(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
-	static const struct old_field fields[] = {
-		{"key", OLD_TEXT, "key", 0},
-		{"operator", OLD_TEXT, "operator", 0},
-		{"values", OLD_TEXTS, "values", 0},
+	static const struct legacy_field fields[] = {
+		{"key", LEGACY_STRING, "key", 0},
+		{"operator", LEGACY_STRING, "operator", 0},
+		{"values", LEGACY_STRINGS, "values", 0},
 		{0},
 	};
 	json_object *list = user, *one = json_object_new_object();
 
 	json_object_array_add(list, one);
-	if (!old_read_fields(&c->walk, fields, in, one))
+	if (!legacy_read_fields(&c->reader, fields, in, one))
 		return false;
 	if (!kube_json_get(one, "key") || !kube_json_get(one, "operator"))
-		return old_fail(&c->walk, "needs a key and an operator");
+		return legacy_fail(&c->reader, "needs a key and an operator");
 	return true;
 }
 
 static bool convert_labels(struct conv *c, json_object *in, json_object *out)
 {
-	size_t outer = old_enter_key(&c->walk, "match-labels");
+	size_t outer = legacy_enter_key(&c->reader, "match-labels");
 	json_object *labels = kube_json_get(in, "match-labels");
 
 	if (labels && !json_object_is_type(labels, json_type_object))
-		return old_fail(&c->walk, "must be a map");
+		return legacy_fail(&c->reader, "must be a map");
 	if (labels) {
 		json_object *copy = json_object_new_object();
 
 		json_object_object_add(out, "matchLabels", copy);
 		json_object_object_foreach(labels, key, v)
 		{
-			size_t before = old_enter_key(&c->walk, key);
+			size_t before = legacy_enter_key(&c->reader, key);
 
-			if (v && !old_need_text(&c->walk, v))
+			if (v && !legacy_require_string(&c->reader, v))
 				return false;
 			json_object_object_add(copy, key,
 					       v ? json_object_get(v) : json_object_new_string(""));
-			old_leave(&c->walk, before);
+			legacy_leave(&c->reader, before);
 		}
 	}
-	old_leave(&c->walk, outer);
+	legacy_leave(&c->reader, outer);
 	return true;
 }
 
-static bool convert_selector(struct old_walk *w, json_object *in, void *user)
+static bool convert_selector(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
-	static const struct old_field fields[] = {
-		{"match-labels", OLD_ELSEWHERE, NULL, 0},
-		{"match-expressions", OLD_ELSEWHERE, NULL, 0},
+	static const struct legacy_field fields[] = {
+		{"match-labels", LEGACY_CUSTOM, NULL, 0},
+		{"match-expressions", LEGACY_CUSTOM, NULL, 0},
 		{0},
 	};
 	json_object *list = user, *one = json_object_new_object();
 
 	json_object_array_add(list, one);
-	if (!old_read_fields(&c->walk, fields, in, one) || !convert_labels(c, in, one))
+	if (!legacy_read_fields(&c->reader, fields, in, one) || !convert_labels(c, in, one))
 		return false;
 	if (!kube_json_get(in, "match-expressions"))
 		return true;
 	json_object *reqs = json_object_new_array();
 
 	json_object_object_add(one, "matchExpressions", reqs);
-	if (!old_each(&c->walk, in, "match-expressions", convert_requirement, reqs))
+	if (!legacy_each(&c->reader, in, "match-expressions", convert_requirement, reqs))
 		return false;
-	old_drop_duplicates(reqs);
+	legacy_drop_duplicates(reqs);
 	return true;
 }
 
@@ -406,7 +409,7 @@ static bool check_peer(struct conv *c, json_object *spec)
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (!kube_json_get(spec, needed[i][0]))
-			return old_fail(&c->walk, "has no %s", needed[i][1]);
+			return legacy_fail(&c->reader, "has no %s", needed[i][1]);
 	if (!*bfd) {
 		json_object_object_del(spec, "bfdProfile");
 		return true;
@@ -414,45 +417,45 @@ static bool check_peer(struct conv *c, json_object *spec)
 	const char *name = table_find(&c->bfds, bfd);
 
 	if (!name) {
-		old_enter_key(&c->walk, "bfd-profile");
-		return old_fail(&c->walk, "\"%.100s\" is not in bfd-profiles", bfd);
+		legacy_enter_key(&c->reader, "bfd-profile");
+		return legacy_fail(&c->reader, "\"%.100s\" is not in bfd-profiles", bfd);
 	}
 	json_set_str(spec, "bfdProfile", name);
 	return true;
 }
 
-static const struct old_field peer_fields[] = {
-	{"my-asn", OLD_NUMBER, "myASN", UINT32_MAX},
-	{"peer-asn", OLD_NUMBER, "peerASN", UINT32_MAX},
-	{"peer-address", OLD_IP, "peerAddress", 0},
-	{"source-address", OLD_IP, "sourceAddress", 0},
-	{"peer-port", OLD_NUMBER, "peerPort", 16384},
-	{"hold-time", OLD_DURATION, "holdTime", 0},
-	{"keepalive-time", OLD_DURATION, "keepaliveTime", 0},
-	{"router-id", OLD_IP, "routerID", 0},
-	{"node-selectors", OLD_ELSEWHERE, NULL, 0},
-	{"password", OLD_TEXT, "password", 0},
-	{"bfd-profile", OLD_TEXT, "bfdProfile", 0},
-	{"ebgp-multihop", OLD_BOOL, "ebgpMultiHop", 0},
+static const struct legacy_field peer_fields[] = {
+	{"my-asn", LEGACY_NUMBER, "myASN", UINT32_MAX},
+	{"peer-asn", LEGACY_NUMBER, "peerASN", UINT32_MAX},
+	{"peer-address", LEGACY_IP, "peerAddress", 0},
+	{"source-address", LEGACY_IP, "sourceAddress", 0},
+	{"peer-port", LEGACY_NUMBER, "peerPort", 16384},
+	{"hold-time", LEGACY_DURATION, "holdTime", 0},
+	{"keepalive-time", LEGACY_DURATION, "keepaliveTime", 0},
+	{"router-id", LEGACY_IP, "routerID", 0},
+	{"node-selectors", LEGACY_CUSTOM, NULL, 0},
+	{"password", LEGACY_STRING, "password", 0},
+	{"bfd-profile", LEGACY_STRING, "bfdProfile", 0},
+	{"ebgp-multihop", LEGACY_BOOL, "ebgpMultiHop", 0},
 	{0},
 };
 
-static bool convert_peer(struct old_walk *w, json_object *in, void *user)
+static bool convert_peer(struct legacy_reader *w, json_object *in, void *user)
 {
 	struct conv *c = (struct conv *)w;
 	json_object *spec = json_object_new_object();
 	_cleanup_free_ char *name = xasprintf("peer-%zu", ++c->n_peers);
 
 	(void)user;
-	if (!old_read_fields(&c->walk, peer_fields, in, spec) || !check_peer(c, spec))
+	if (!legacy_read_fields(&c->reader, peer_fields, in, spec) || !check_peer(c, spec))
 		goto bad;
 	if (kube_json_get(in, "node-selectors")) {
 		json_object *selectors = json_object_new_array();
 
 		json_object_object_add(spec, "nodeSelectors", selectors);
-		if (!old_each(&c->walk, in, "node-selectors", convert_selector, selectors))
+		if (!legacy_each(&c->reader, in, "node-selectors", convert_selector, selectors))
 			goto bad;
-		old_drop_duplicates(selectors);
+		legacy_drop_duplicates(selectors);
 	}
 	if (json_object_get_int(kube_json_get(spec, "peerPort")) == 0)
 		json_object_object_del(spec, "peerPort");
@@ -471,24 +474,24 @@ bad:
 
 static bool convert_root(struct conv *c, json_object *root)
 {
-	static const struct old_field fields[] = {
-		{"peers", OLD_ELSEWHERE, NULL, 0},
-		{"address-pools", OLD_ELSEWHERE, NULL, 0},
-		{"bgp-communities", OLD_ELSEWHERE, NULL, 0},
-		{"bfd-profiles", OLD_ELSEWHERE, NULL, 0},
+	static const struct legacy_field fields[] = {
+		{"peers", LEGACY_CUSTOM, NULL, 0},
+		{"address-pools", LEGACY_CUSTOM, NULL, 0},
+		{"bgp-communities", LEGACY_CUSTOM, NULL, 0},
+		{"bfd-profiles", LEGACY_CUSTOM, NULL, 0},
 		{0},
 	};
 
 	if (!root)
 		return true; /* an empty configuration is valid */
-	if (!old_read_fields(&c->walk, fields, root, NULL) ||
-	    !old_each(&c->walk, root, "address-pools", convert_pool, NULL) ||
-	    !old_each(&c->walk, root, "bfd-profiles", convert_bfd, NULL) ||
+	if (!legacy_read_fields(&c->reader, fields, root, NULL) ||
+	    !legacy_each(&c->reader, root, "address-pools", convert_pool, NULL) ||
+	    !legacy_each(&c->reader, root, "bfd-profiles", convert_bfd, NULL) ||
 	    !convert_communities(c, root) ||
-	    !old_each(&c->walk, root, "peers", convert_peer, NULL) ||
-	    !old_each(&c->walk, root, "address-pools", convert_announcing, NULL))
+	    !legacy_each(&c->reader, root, "peers", convert_peer, NULL) ||
+	    !legacy_each(&c->reader, root, "address-pools", convert_advertisements, NULL))
 		return false;
-	if (doctor_count(c->layer2) > 0)
+	if (json_count(c->layer2) > 0)
 		json_object_object_add(add_spec(c, V1, "L2Advertisement", "layer2"),
 				       "ipAddressPools", json_object_get(c->layer2));
 	return true;
@@ -501,22 +504,22 @@ static void free_names(struct table *names)
 	table_fini(names);
 }
 
-bool old_config_convert(const char *text, size_t len, const char *ns, json_object *items,
-			json_object *notes, struct err *err)
+bool legacy_config_convert(const char *text, size_t len, const char *ns, json_object *items,
+			   json_object *notes, struct err *err)
 {
-	struct conv c = {.walk = {.text = text, .len = len, .err = err},
+	struct conv c = {.reader = {.text = text, .len = len, .err = err},
 			 .ns = ns,
 			 .items = items,
 			 .notes = notes};
 	json_object *root = NULL;
 
-	if (len > OLD_CONFIG_MAX)
-		return err_set(err, "larger than %zu bytes", OLD_CONFIG_MAX);
+	if (len > LEGACY_CONFIG_MAX)
+		return err_set(err, "larger than %zu bytes", LEGACY_CONFIG_MAX);
 	if (!yaml_parse_text(text, len, &root, err))
 		return false;
 	table_init(&c.pools);
 	table_init(&c.bfds);
-	table_init(&c.taken);
+	table_init(&c.used_names);
 	c.layer2 = json_object_new_array();
 	bool ok = convert_root(&c, root);
 
@@ -524,7 +527,7 @@ bool old_config_convert(const char *text, size_t len, const char *ns, json_objec
 	json_object_put(root);
 	free_names(&c.pools);
 	free_names(&c.bfds);
-	table_fini(&c.taken);
-	buf_fini(&c.walk.path);
+	table_fini(&c.used_names);
+	buf_fini(&c.reader.path);
 	return ok;
 }

@@ -12,14 +12,14 @@
 
 struct json_object;
 
-#define OLD_CONFIG_MAX ((size_t)1 << 20) /* bytes; the size limit of a ConfigMap */
+#define LEGACY_CONFIG_MAX ((size_t)1 << 20) /* bytes; the size limit of a ConfigMap */
 
 /*
  * Appends resources for namespace `ns` to the array `items`, ordered so that each passes admission,
  * and messages about renamed objects to the array `notes`. On invalid input, returns false with the
  * line and key in `err`; the arrays may then hold partial results.
  */
-bool old_config_convert(const char *text, size_t len, const char *ns, struct json_object *items,
-			struct json_object *notes, struct err *err);
+bool legacy_config_convert(const char *text, size_t len, const char *ns, struct json_object *items,
+			   struct json_object *notes, struct err *err);
 
 #endif

@@ -13,7 +13,7 @@
 #include "metallb/yaml.h"
 #include "operator/cli/json.h"
 
-bool old_fail(struct old_walk *c, const char *fmt, ...)
+bool legacy_fail(struct legacy_reader *c, const char *fmt, ...)
 {
 	const char *path = buf_str(&c->path);
 	size_t line = *path ? yaml_line_of(c->text, c->len, path) : 1;
@@ -28,7 +28,7 @@ bool old_fail(struct old_walk *c, const char *fmt, ...)
 	return err_set(c->err, "line %zu: %s%s%s", line, path, *path ? ": " : "", why);
 }
 
-size_t old_enter_key(struct old_walk *c, const char *key)
+size_t legacy_enter_key(struct legacy_reader *c, const char *key)
 {
 	size_t before = c->path.len;
 
@@ -36,7 +36,7 @@ size_t old_enter_key(struct old_walk *c, const char *key)
 	return before;
 }
 
-size_t old_enter_item(struct old_walk *c, size_t i)
+size_t legacy_enter_item(struct legacy_reader *c, size_t i)
 {
 	size_t before = c->path.len;
 
@@ -44,7 +44,7 @@ size_t old_enter_item(struct old_walk *c, size_t i)
 	return before;
 }
 
-void old_leave(struct old_walk *c, size_t before)
+void legacy_leave(struct legacy_reader *c, size_t before)
 {
 	c->path.len = before;
 	if (c->path.data)
@@ -54,7 +54,7 @@ void old_leave(struct old_walk *c, size_t before)
 /* ---- values ---- */
 
 /* Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and 6.5e+4; fractions are dropped. */
-static bool read_number(struct old_walk *c, const char *s, uint64_t max, json_object **out)
+static bool read_number(struct legacy_reader *c, const char *s, uint64_t max, json_object **out)
 {
 	struct err err;
 	json_object *parsed = yaml_parse_one(s, strlen(s), &err);
@@ -64,15 +64,15 @@ static bool read_number(struct old_walk *c, const char *s, uint64_t max, json_ob
 
 	json_object_put(parsed);
 	if (!numeric || !(v >= 0))
-		return old_fail(c, "must be a non-negative number");
+		return legacy_fail(c, "must be a non-negative number");
 	if (v > (double)max)
-		return old_fail(c, "is larger than %llu", (unsigned long long)max);
+		return legacy_fail(c, "is larger than %llu", (unsigned long long)max);
 	*out = json_object_new_int64((int64_t)v);
 	return true;
 }
 
 /* Accepts all YAML 1.1 spellings of booleans. */
-static bool read_bool(struct old_walk *c, const char *s, json_object **out)
+static bool read_bool(struct legacy_reader *c, const char *s, json_object **out)
 {
 	static const char *const words[2][4] = {{"false", "no", "off", "n"},
 						{"true", "yes", "on", "y"}};
@@ -83,16 +83,16 @@ static bool read_bool(struct old_walk *c, const char *s, json_object **out)
 				*out = json_object_new_boolean(v == 1);
 				return true;
 			}
-	return old_fail(c, "\"%.100s\" is neither true nor false", s);
+	return legacy_fail(c, "\"%.100s\" is neither true nor false", s);
 }
 
-static bool read_duration(struct old_walk *c, const char *s, json_object **out)
+static bool read_duration(struct legacy_reader *c, const char *s, json_object **out)
 {
 	int64_t ns;
 	char text[40];
 
 	if (!duration_parse(s, &ns))
-		return old_fail(c, "\"%.100s\" is not a duration such as 90s", s);
+		return legacy_fail(c, "\"%.100s\" is not a duration such as 90s", s);
 	*out = json_object_new_string(duration_format(ns, text));
 	return true;
 }
@@ -102,11 +102,11 @@ static bool has_nul(json_object *v)
 	return strlen(json_object_get_string(v)) != (size_t)json_object_get_string_len(v);
 }
 
-bool old_need_text(struct old_walk *c, json_object *v)
+bool legacy_require_string(struct legacy_reader *c, json_object *v)
 {
 	if (!json_object_is_type(v, json_type_string))
-		return old_fail(c, "must be a string");
-	return !has_nul(v) || old_fail(c, "contains a NUL byte");
+		return legacy_fail(c, "must be a string");
+	return !has_nul(v) || legacy_fail(c, "contains a NUL byte");
 }
 
 /* Go before 1.17 read IPv4 octets with leading zeros as decimal; current parsers reject them. */
@@ -124,38 +124,38 @@ static json_object *normalize_ip(const char *s)
 	return json_object_new_string(buf_str(&out));
 }
 
-void old_drop_duplicates(json_object *list)
+void legacy_drop_duplicates(json_object *list)
 {
 	_cleanup_(table_fini) struct table seen = {0};
 
-	for (size_t i = 0; i < doctor_count(list);) {
-		if (table_set(&seen, json_object_to_json_string(doctor_item(list, i)), list))
+	for (size_t i = 0; i < json_count(list);) {
+		if (table_set(&seen, json_object_to_json_string(json_item(list, i)), list))
 			json_object_array_del_idx(list, i, 1);
 		else
 			i++;
 	}
 }
 
-static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object **out)
+static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json_object **out)
 {
 	bool ok = true;
 
 	if (!json_object_is_type(v, json_type_array))
-		return old_fail(c, "must be a list");
+		return legacy_fail(c, "must be a list");
 	json_object *list = json_object_new_array();
 
-	for (size_t i = 0; i < doctor_count(v) && ok; i++) {
-		json_object *item = doctor_item(v, i);
-		size_t before = old_enter_item(c, i);
+	for (size_t i = 0; i < json_count(v) && ok; i++) {
+		json_object *item = json_item(v, i);
+		size_t before = legacy_enter_item(c, i);
 
-		ok = old_need_text(c, item);
+		ok = legacy_require_string(c, item);
 		if (!ok)
 			break;
 		json_object_array_add(list, ips ? normalize_ip(json_object_get_string(item))
 						: json_object_get(item));
-		old_leave(c, before);
+		legacy_leave(c, before);
 	}
-	old_drop_duplicates(list);
+	legacy_drop_duplicates(list);
 	if (ok)
 		*out = list;
 	else
@@ -164,23 +164,23 @@ static bool read_texts(struct old_walk *c, json_object *v, bool ips, json_object
 }
 
 /* Leaves *out NULL for an empty string that MetalLB treated as unset. */
-static bool read_value(struct old_walk *c, const struct old_field *f, json_object *v,
+static bool read_value(struct legacy_reader *c, const struct legacy_field *f, json_object *v,
 		       json_object **out)
 {
-	if (f->type == OLD_TEXTS || f->type == OLD_IPS)
-		return read_texts(c, v, f->type == OLD_IPS, out);
-	if (!old_need_text(c, v))
+	if (f->type == LEGACY_STRINGS || f->type == LEGACY_IPS)
+		return read_strings(c, v, f->type == LEGACY_IPS, out);
+	if (!legacy_require_string(c, v))
 		return false;
 	const char *s = json_object_get_string(v);
 
 	switch (f->type) {
-	case OLD_NUMBER:
+	case LEGACY_NUMBER:
 		return read_number(c, s, f->max, out);
-	case OLD_BOOL:
+	case LEGACY_BOOL:
 		return read_bool(c, s, out);
-	case OLD_DURATION:
+	case LEGACY_DURATION:
 		return !*s || read_duration(c, s, out);
-	case OLD_IP:
+	case LEGACY_IP:
 		*out = *s ? normalize_ip(s) : NULL;
 		return true;
 	default:
@@ -189,7 +189,7 @@ static bool read_value(struct old_walk *c, const struct old_field *f, json_objec
 	}
 }
 
-static const struct old_field *find_field(const struct old_field *fields, const char *key)
+static const struct legacy_field *find_field(const struct legacy_field *fields, const char *key)
 {
 	for (; fields->key; fields++)
 		if (strcmp(fields->key, key) == 0)
@@ -197,47 +197,48 @@ static const struct old_field *find_field(const struct old_field *fields, const 
 	return NULL;
 }
 
-bool old_read_fields(struct old_walk *c, const struct old_field *fields, json_object *in,
-		     json_object *out)
+bool legacy_read_fields(struct legacy_reader *c, const struct legacy_field *fields, json_object *in,
+			json_object *out)
 {
 	if (!in)
 		return true; /* an empty list item has all the defaults */
 	if (!json_object_is_type(in, json_type_object))
-		return old_fail(c, "must be a map");
+		return legacy_fail(c, "must be a map");
 	json_object_object_foreach(in, key, v)
 	{
-		const struct old_field *f = find_field(fields, key);
-		size_t before = old_enter_key(c, key);
-		json_object *made = NULL;
+		const struct legacy_field *f = find_field(fields, key);
+		size_t before = legacy_enter_key(c, key);
+		json_object *converted = NULL;
 
 		if (!f)
-			return old_fail(c, "unknown key");
+			return legacy_fail(c, "unknown key");
 		/* A null value counts as absent. */
-		if (v && f->type != OLD_ELSEWHERE) {
-			if (!read_value(c, f, v, &made))
+		if (v && f->type != LEGACY_CUSTOM) {
+			if (!read_value(c, f, v, &converted))
 				return false;
-			if (made)
-				json_object_object_add(out, f->to, made);
+			if (converted)
+				json_object_object_add(out, f->to, converted);
 		}
-		old_leave(c, before);
+		legacy_leave(c, before);
 	}
 	return true;
 }
 
-bool old_each(struct old_walk *c, json_object *in, const char *key, old_item_fn fn, void *user)
+bool legacy_each(struct legacy_reader *c, json_object *in, const char *key, legacy_item_fn fn,
+		 void *user)
 {
 	json_object *list = kube_json_get(in, key);
-	size_t outer = old_enter_key(c, key);
+	size_t outer = legacy_enter_key(c, key);
 
 	if (list && !json_object_is_type(list, json_type_array))
-		return old_fail(c, "must be a list");
-	for (size_t i = 0; list && i < doctor_count(list); i++) {
-		size_t before = old_enter_item(c, i);
+		return legacy_fail(c, "must be a list");
+	for (size_t i = 0; list && i < json_count(list); i++) {
+		size_t before = legacy_enter_item(c, i);
 
-		if (!fn(c, doctor_item(list, i), user))
+		if (!fn(c, json_item(list, i), user))
 			return false;
-		old_leave(c, before);
+		legacy_leave(c, before);
 	}
-	old_leave(c, outer);
+	legacy_leave(c, outer);
 	return true;
 }

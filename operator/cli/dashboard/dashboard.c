@@ -21,11 +21,11 @@
 
 struct dashboard {
 	const struct cli_options *opt;
-	struct watched *watched;
+	struct fact_watch *fact_watch;
 	struct serve *server;
 	char token[DASHBOARD_TOKEN_LEN + 1];
-	struct moves *moves;
-	json_object *shown; /* the last status sent; NULL before the first */
+	struct move_history *moves;
+	json_object *last_sent; /* the last status sent; NULL before the first */
 };
 
 /* ---- deltas ---- */
@@ -47,7 +47,7 @@ static void index_services(json_object *list, struct table *out)
 
 static void compare_services(json_object *before, json_object *after, json_object *out)
 {
-	json_object *changed = json_object_new_array(), *gone = json_object_new_array();
+	json_object *changed = json_object_new_array(), *deleted = json_object_new_array();
 	struct table old;
 
 	index_services(before, &old);
@@ -58,14 +58,14 @@ static void compare_services(json_object *before, json_object *after, json_objec
 			json_object_array_add(changed, json_object_get(service));
 	}
 	table_for_each (&old, e)
-		json_append_str(gone, e->key);
+		json_append_str(deleted, e->key);
 	table_fini(&old);
 	json_object_object_add(out, "services", changed);
-	json_object_object_add(out, "deleted", gone);
+	json_object_object_add(out, "deleted", deleted);
 }
 
 /* Returns the delta, or NULL if nothing changed. */
-static json_object *changes(json_object *before, json_object *after)
+static json_object *compute_delta(json_object *before, json_object *after)
 {
 	json_object *out = json_object_new_object();
 
@@ -88,17 +88,17 @@ static json_object *changes(json_object *before, json_object *after)
 
 /* ---- the page ---- */
 
-static const char *plain(json_object *o)
+static const char *to_json(json_object *o)
 {
 	return json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
 }
 
-static json_object *model(struct dashboard *d)
+static json_object *build_status(struct dashboard *d)
 {
-	const char *problem = watched_problem(d->watched);
-	json_object *out = status_model(watched_facts(d->watched), d->moves);
+	const char *problem = fact_watch_error(d->fact_watch);
+	json_object *out = status_build(fact_watch_facts(d->fact_watch), d->moves);
 
-	json_set_str(out, "server", watched_server(d->watched));
+	json_set_str(out, "server", fact_watch_server(d->fact_watch));
 	json_object_object_add(out, "problem", problem ? json_object_new_string(problem) : NULL);
 	return out;
 }
@@ -106,17 +106,17 @@ static json_object *model(struct dashboard *d)
 static void on_change(void *user)
 {
 	struct dashboard *d = user;
-	json_object *now = model(d);
-	json_object *news = d->shown ? changes(d->shown, now) : json_object_get(now);
+	json_object *now = build_status(d);
+	json_object *delta = d->last_sent ? compute_delta(d->last_sent, now) : json_object_get(now);
 
-	if (news)
-		serve_broadcast(d->server, plain(news));
-	json_object_put(news);
-	json_object_put(d->shown);
-	d->shown = now;
+	if (delta)
+		serve_broadcast(d->server, to_json(delta));
+	json_object_put(delta);
+	json_object_put(d->last_sent);
+	d->last_sent = now;
 }
 
-static const char *type_of(const char *file)
+static const char *content_type(const char *file)
 {
 	const char *dot = strrchr(file, '.');
 
@@ -125,15 +125,15 @@ static const char *type_of(const char *file)
 					 : "text/html; charset=utf-8";
 }
 
-static void reply_explained(struct dashboard *d, struct serve_request *r)
+static void reply_why(struct dashboard *d, struct serve_request *r)
 {
 	_cleanup_free_ char *service = serve_request_header(r, SERVE_QUERY);
 	json_object *o = strchr(service, '/')
-				 ? explain_service(d->opt, watched_facts(d->watched), service)
+				 ? explain_service(d->opt, fact_watch_facts(d->fact_watch), service)
 				 : NULL;
 	struct buf body = {0};
 
-	buf_add_str(&body, o ? plain(o) : "null");
+	buf_add_str(&body, o ? to_json(o) : "null");
 	serve_reply(r, 200, "application/json", &body);
 	json_object_put(o);
 }
@@ -147,11 +147,11 @@ static void on_request(struct serve_request *r, void *user)
 	if (!path)
 		return;
 	if (strcmp(path, "events") == 0) {
-		serve_reply_stream(r, d->shown ? plain(d->shown) : "{}");
+		serve_reply_stream(r, d->last_sent ? to_json(d->last_sent) : "{}");
 		return;
 	}
 	if (strcmp(path, "why") == 0) {
-		reply_explained(d, r);
+		reply_why(d, r);
 		return;
 	}
 	for (size_t i = 0; i < embedded_page_n; i++) {
@@ -160,7 +160,7 @@ static void on_request(struct serve_request *r, void *user)
 		if (strcmp(*path ? path : "page.html", f->name) != 0)
 			continue;
 		buf_add(&body, f->text, f->len);
-		serve_reply(r, 200, type_of(f->name), &body);
+		serve_reply(r, 200, content_type(f->name), &body);
 		return;
 	}
 	serve_reply_text(r, 404, "not found\n");
@@ -168,7 +168,7 @@ static void on_request(struct serve_request *r, void *user)
 
 int cli_dashboard(const struct cli_options *opt)
 {
-	struct dashboard d = {.opt = opt, .moves = moves_new()};
+	struct dashboard d = {.opt = opt, .moves = move_history_new()};
 	struct serve_route route = {.method = SERVE_GET, .handle = on_request, .user = &d};
 	struct ev_loop *loop = ev_default_loop(0);
 	struct err err;
@@ -176,8 +176,8 @@ int cli_dashboard(const struct cli_options *opt)
 
 	dashboard_generate_token(d.token);
 	d.server = dashboard_listen(loop, opt->port, &route, &err);
-	d.watched = d.server ? watched_new(opt, on_change, &d, &err) : NULL;
-	if (d.watched) {
+	d.fact_watch = d.server ? fact_watch_new(opt, on_change, &d, &err) : NULL;
+	if (d.fact_watch) {
 		terminal_printf(stdout, "http://127.0.0.1:%u/%s/\n", serve_port(d.server), d.token);
 		terminal_printf(
 			stdout,
@@ -187,9 +187,9 @@ int cli_dashboard(const struct cli_options *opt)
 	} else {
 		rc = terminal_fail(err.msg);
 	}
-	watched_free(d.watched);
+	fact_watch_free(d.fact_watch);
 	serve_free(d.server);
-	moves_free(d.moves);
-	json_object_put(d.shown);
+	move_history_free(d.moves);
+	json_object_put(d.last_sent);
 	return rc;
 }

@@ -16,20 +16,20 @@
 /* ---- printing ---- */
 
 static const struct {
-	const char *verdict, *shown, *colour;
-} looks[] = {
+	const char *result, *label, *color;
+} styles[] = {
 	{"ok", "ok", "\033[32m"},     {"bad", "BAD", "\033[31m"},   {"warning", "WARN", "\033[33m"},
 	{"note", "note", "\033[33m"}, {"unknown", "?", "\033[33m"},
 };
 
-static void print_finding(json_object *f, bool coloured)
+static void print_finding(json_object *f, bool colored)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(looks); i++) {
-		if (strcmp(looks[i].verdict, kube_json_str(f, "result")) != 0)
+	for (size_t i = 0; i < ARRAY_SIZE(styles); i++) {
+		if (strcmp(styles[i].result, kube_json_str(f, "result")) != 0)
 			continue;
-		terminal_write_trusted(coloured ? looks[i].colour : "");
-		terminal_printf(stdout, "%-4s", looks[i].shown);
-		terminal_write_trusted(coloured ? "\033[0m" : "");
+		terminal_write_trusted(colored ? styles[i].color : "");
+		terminal_printf(stdout, "%-4s", styles[i].label);
+		terminal_write_trusted(colored ? "\033[0m" : "");
 		terminal_printf(stdout, "  %-17s  %s\n", kube_json_str(f, "check"),
 				kube_json_str(f, "message"));
 	}
@@ -37,14 +37,14 @@ static void print_finding(json_object *f, bool coloured)
 		terminal_printf(stdout, "%25s-> %s\n", "", kube_json_str(f, "fix"));
 }
 
-static int examine(const struct cli_options *opt, struct kube_client *client)
+static int run_checks(const struct cli_options *opt, struct kube_client *client)
 {
-	_cleanup_(doctor_facts_fini) struct doctor_facts facts = {0};
+	_cleanup_(facts_fini) struct facts facts = {0};
 	struct err err;
 
 	if (!facts_fetch(client, opt->ns, FACTS_STATUS | FACTS_PLAN | FACTS_DOCTOR, &facts, &err))
 		return terminal_fail(err.msg);
-	struct served *cluster = served_new(&facts);
+	struct cluster *cluster = cluster_new(&facts);
 	json_object *findings = checks_run(cluster, CHECKS_DOCTOR);
 
 	migration_check(cluster, findings);
@@ -56,20 +56,20 @@ static int examine(const struct cli_options *opt, struct kube_client *client)
 		json_for_each (findings, finding)
 			print_finding(finding, terminal_has_color());
 	json_object_put(findings);
-	served_free(cluster);
+	cluster_free(cluster);
 	return !passed;
 }
 
 /* ---- --fix ---- */
 
-static int fix_strict_arp(struct calls *c)
+static int fix_strict_arp(struct api_session *c)
 {
 	_cleanup_(buf_fini) struct buf mode = {0}, text = {0}, patch = {0};
 	const char *key;
 
-	if (!calls_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
+	if (!api_session_get(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG))
 		return terminal_fail(c->err.msg);
-	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_LOOSE) {
+	if (kube_proxy_check(c->body, &mode) != KUBE_PROXY_NO_STRICT_ARP) {
 		terminal_printf(
 			stdout,
 			"nothing to do: kube-proxy already has strictARP or is not in IPVS mode\n");
@@ -80,7 +80,8 @@ static int fix_strict_arp(struct calls *c)
 	/* The resourceVersion prevents overwriting a concurrent update. */
 	buf_json(&patch, "{'data':{%s:%s},'metadata':{'resourceVersion':%s}}", key, buf_str(&text),
 		 kube_meta_str(c->body, "resourceVersion"));
-	if (!calls_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG, buf_str(&patch)) ||
+	if (!api_session_patch(c, &kube_configmaps, KUBE_PROXY_NS, KUBE_PROXY_CONFIG,
+			       buf_str(&patch)) ||
 	    !c->body)
 		return terminal_fail(c->err.msg);
 	terminal_write_trusted("strictARP is set. Restart kube-proxy to apply it:\n"
@@ -90,12 +91,12 @@ static int fix_strict_arp(struct calls *c)
 
 int cli_doctor(const struct cli_options *opt)
 {
-	_cleanup_(calls_end) struct calls c = {0};
+	_cleanup_(api_session_fini) struct api_session c = {0};
 
-	if (!calls_begin(&c, opt))
+	if (!api_session_init(&c, opt))
 		return terminal_fail(c.err.msg);
 	if (!opt->fix)
-		return examine(opt, c.client);
+		return run_checks(opt, c.client);
 	if (strcmp(opt->fix, "strict-arp") == 0)
 		return fix_strict_arp(&c);
 	terminal_printf(stderr, "kubectl-metallb: unknown fix: %s (supported: strict-arp)\n",

@@ -13,7 +13,7 @@
 #include "operator/cli/plan/text.h"
 
 struct migration {
-	struct doctor *d;
+	struct checker *d;
 	struct docs docs;
 	json_object *old_speaker, *new_speaker; /* DaemonSets; NULL if not installed */
 	enum bgp_backend old_backend, new_backend;
@@ -36,39 +36,39 @@ static enum bgp_backend backend_of(json_object *speaker)
 
 static const char *configmap_value(const struct migration *m, const char *name, const char *key)
 {
-	json_object *maps = m->d->f->known[FACT_CONFIGMAPS].value;
+	json_object *maps = m->d->f->results[FACT_CONFIGMAPS].value;
 
-	return doctor_text(doctor_find(maps, name), "data", key);
+	return json_str_at(json_find_named(maps, name), "data", key);
 }
 
 /* Until the ConfigMap of v0.9 to v0.12 has been converted, evaluates what `convert` would write. */
 static void load_legacy_config(struct migration *m)
 {
-	const char *arg =
-		doctor_workload_arg(doctor_find_metallb(m->d->f, FACT_DEPLOYMENTS), "config");
+	const char *arg = workload_arg(workload_find_metallb(m->d->f, FACT_DEPLOYMENTS), "config");
 	const char *name = *arg ? arg : "config", *text = configmap_value(m, name, "config");
 	struct err err;
 
-	if (!*text || doctor_count(m->d->f->known[FACT_POOLS].value) > 0)
+	if (!*text || json_count(m->d->f->results[FACT_POOLS].value) > 0)
 		return;
 	json_object *items = json_object_new_array(), *notes = json_object_new_array();
 
-	if (old_config_convert(text, strlen(text), m->docs.ns, items, notes, &err))
-		doctor_say(m->d, BAD,
-			   "apply metallb-c-crds.yaml and the output of kubectl metallb convert "
-			   "before you install",
-			   "ConfigMap %s has not been converted to resources", name);
+	if (legacy_config_convert(text, strlen(text), m->docs.ns, items, notes, &err))
+		check_report(m->d, BAD,
+			     "apply metallb-c-crds.yaml and the output of kubectl metallb convert "
+			     "before you install",
+			     "ConfigMap %s has not been converted to resources", name);
 	else
-		doctor_say(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name, err.msg);
+		check_report(m->d, BAD, NULL, "ConfigMap %s cannot be converted: %s", name,
+			     err.msg);
 	json_for_each (notes, note)
-		doctor_say(m->d, WARN, NULL, "%s", json_object_get_string(note));
+		check_report(m->d, WARN, NULL, "%s", json_object_get_string(note));
 	json_for_each (items, item)
 		docs_add(&m->docs, json_object_get(item), "cluster", 0);
 	json_object_put(items);
 	json_object_put(notes);
 }
 
-static void check_objects(struct doctor *d, json_object *findings)
+static void check_objects(struct checker *d, json_object *findings)
 {
 	json_for_each (findings, f) {
 		const char *severity = kube_json_str(f, "severity"),
@@ -76,10 +76,10 @@ static void check_objects(struct doctor *d, json_object *findings)
 		bool rejected = strcmp(severity, "error") == 0;
 
 		if (strcmp(severity, "note") != 0)
-			doctor_say(d, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
-				   kube_json_str(f, "kind"), kube_json_str(f, "name"),
-				   rejected ? " would be rejected" : "", field, *field ? ": " : "",
-				   kube_json_str(f, "reason"));
+			check_report(d, rejected ? BAD : WARN, NULL, "%s %s%s: %s%s%s",
+				     kube_json_str(f, "kind"), kube_json_str(f, "name"),
+				     rejected ? " would be rejected" : "", field,
+				     *field ? ": " : "", kube_json_str(f, "reason"));
 	}
 }
 
@@ -89,34 +89,35 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 	bool leaves_frr = m->old_backend != BACKEND_NATIVE && m->new_backend != BACKEND_FRR_K8S;
 
 	if (m->old_backend == BACKEND_FRR && *configmap_value(m, "bgpextras", "extras"))
-		doctor_say(m->d, BAD,
-			   "move these settings to the router, or to an FRRConfiguration with the "
-			   "frr-k8s backend",
-			   "BGPPeer %s: the raw FRR configuration in ConfigMap bgpextras would not "
-			   "be applied",
-			   name);
+		check_report(
+			m->d, BAD,
+			"move these settings to the router, or to an FRRConfiguration with the "
+			"frr-k8s backend",
+			"BGPPeer %s: the raw FRR configuration in ConfigMap bgpextras would not "
+			"be applied",
+			name);
 	if (leaves_frr && m->new_backend == BACKEND_NATIVE)
-		doctor_say(m->d, WARN,
-			   "select the frr backend (spec.bgpBackend of the MetalLB resource)",
-			   "BGPPeer %s: the native backend has other defaults than FRR for the "
-			   "hold time, LOCAL_PREF and TTL",
-			   name);
+		check_report(m->d, WARN,
+			     "select the frr backend (spec.bgpBackend of the MetalLB resource)",
+			     "BGPPeer %s: the native backend has other defaults than FRR for the "
+			     "hold time, LOCAL_PREF and TTL",
+			     name);
 	if (leaves_frr && !*peer->router_id)
-		doctor_say(m->d, WARN, "set spec.routerID if the router depends on it",
-			   "BGPPeer %s: the router ID would be the session's local IPv4 address "
-			   "instead of the node's highest address",
-			   name);
+		check_report(m->d, WARN, "set spec.routerID if the router depends on it",
+			     "BGPPeer %s: the router ID would be the session's local IPv4 address "
+			     "instead of the node's highest address",
+			     name);
 	if (leaves_frr && *peer->bfd_profile)
-		doctor_say(m->d, WARN,
-			   "set echoMode in the BFDProfile if the router uses echo packets",
-			   "BGPPeer %s: BFD would stop whenever the speaker restarts, and accept "
-			   "echo packets only with echoMode on a single hop",
-			   name);
+		check_report(m->d, WARN,
+			     "set echoMode in the BFDProfile if the router uses echo packets",
+			     "BGPPeer %s: BFD would stop whenever the speaker restarts, and accept "
+			     "echo packets only with echoMode on a single hop",
+			     name);
 	if (m->old_backend == BACKEND_FRR_K8S && (*peer->source_address || peer->local_asn))
-		doctor_say(m->d, WARN, "remove the fields unless the router expects them",
-			   "BGPPeer %s: spec.sourceAddress and spec.localASN, which MetalLB "
-			   "ignores with frr-k8s, would take effect",
-			   name);
+		check_report(m->d, WARN, "remove the fields unless the router expects them",
+			     "BGPPeer %s: spec.sourceAddress and spec.localASN, which MetalLB "
+			     "ignores with frr-k8s, would take effect",
+			     name);
 }
 
 static bool same_ips(const struct strs *current, json_object *planned)
@@ -126,23 +127,23 @@ static bool same_ips(const struct strs *current, json_object *planned)
 	for (size_t i = 0; i < current->n; i++)
 		json_for_each (planned, item)
 			matches += strcmp(current->items[i], json_object_get_string(item)) == 0;
-	return matches == current->n && matches == doctor_count(planned);
+	return matches == current->n && matches == json_count(planned);
 }
 
 /* Existing Services keep a shared IP, but our rule for joining one is stricter than MetalLB's. */
-static void check_local_sharing(struct doctor *d, const struct service *svc, const char *key)
+static void check_local_sharing(struct checker *d, const struct service *svc, const char *key)
 {
 	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
 		return;
-	for (size_t i = 0; i < d->served->n_services; i++) {
-		const struct service *other = d->served->services[i].svc;
+	for (size_t i = 0; i < d->cluster->n_services; i++) {
+		const struct service *other = d->cluster->services[i].svc;
 		const struct meta *meta = &other->obj.meta;
 
 		if (other == svc || other->ingress.n == 0 ||
 		    strcmp(other->ingress.items[0], svc->ingress.items[0]) != 0 ||
 		    (svc->selector.n > 0 && strcmp(meta->namespace, svc->obj.meta.namespace) == 0))
 			continue;
-		doctor_say(
+		check_report(
 			d, WARN,
 			"use externalTrafficPolicy: Cluster, or one namespace and the same "
 			"nonempty selector",
@@ -157,17 +158,17 @@ static void check_service(const struct migration *m, json_object *planned)
 	_cleanup_free_ char *key =
 		kube_key(kube_json_str(planned, "namespace"), kube_json_str(planned, "name"));
 	_cleanup_free_ char *ips = plan_join(kube_json_get(planned, "addresses"));
-	_cleanup_free_ char *silent = plan_join(kube_json_get(planned, "unannounced"));
+	_cleanup_free_ char *unannounced = plan_join(kube_json_get(planned, "unannounced"));
 	_cleanup_free_ char *why = xasprintf("kubectl metallb why %s%s%s", key,
 					     *m->lb_class ? " --lb-class " : "", m->lb_class);
-	const struct served_service *now = table_find(&m->d->served->by_key, key);
+	const struct cluster_service *now = table_find(&m->d->cluster->by_key, key);
 
-	if (!now || strcmp(m->lb_class, doctor_workload_arg(m->new_speaker, "lb-class")) != 0)
-		doctor_say(m->d, WARN,
-			   "set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
-			   "--lb-class",
-			   "Service %s would only be served with load balancer class \"%s\"", key,
-			   m->lb_class);
+	if (!now || strcmp(m->lb_class, workload_arg(m->new_speaker, "lb-class")) != 0)
+		check_report(m->d, WARN,
+			     "set spec.loadBalancerClass of the MetalLB resource to MetalLB's "
+			     "--lb-class",
+			     "Service %s would only be served with load balancer class \"%s\"", key,
+			     m->lb_class);
 	if (!now)
 		return;
 	const struct strs *current = &now->svc->ingress;
@@ -175,25 +176,27 @@ static void check_service(const struct migration *m, json_object *planned)
 
 	check_local_sharing(m->d, now->svc, key);
 	if (!same && current->n == 0)
-		doctor_say(m->d, WARN, why, "Service %s is pending and would get %s", key, ips);
+		check_report(m->d, WARN, why, "Service %s is pending and would get %s", key, ips);
 	else if (!same && *ips)
-		doctor_say(m->d, BAD, why, "Service %s would change from %s to %s", key,
-			   current->items[0], ips);
+		check_report(m->d, BAD, why, "Service %s would change from %s to %s", key,
+			     current->items[0], ips);
 	else if (!same)
-		doctor_say(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
-			   kube_json_str(planned, "reason"));
-	else if (*silent && now->state != SERVED_NO_ENDPOINT)
+		check_report(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
+			     kube_json_str(planned, "reason"));
+	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT)
 		/* Older versions write no status objects, so the IP may be unreachable already. */
-		doctor_say(m->d,
-			   now->state == SERVED_ANNOUNCED && !plan_is_partial(planned) ? BAD : WARN,
-			   why, "Service %s: %s would not be announced", key, silent);
+		check_report(m->d,
+			     now->state == SERVICE_STATE_ANNOUNCED && !plan_is_partial(planned)
+				     ? BAD
+				     : WARN,
+			     why, "Service %s: %s would not be announced", key, unannounced);
 }
 
 static void compare(struct migration *m)
 {
 	const struct cli_options opt = {
 		.ns = m->docs.ns, .backend = m->new_backend, .lb_class = m->lb_class};
-	json_object *plan = plan_model(&opt, &m->docs), *services = kube_json_get(plan, "services");
+	json_object *plan = plan_build(&opt, &m->docs), *services = kube_json_get(plan, "services");
 
 	check_objects(m->d, kube_json_get(plan, "findings"));
 	for (size_t i = 0; i < m->docs.n; i++)
@@ -201,54 +204,53 @@ static void compare(struct migration *m)
 			check_peer(m, (const void *)m->docs.items[i].obj);
 	json_for_each (services, service)
 		check_service(m, service);
-	if (strcmp(doctor_workload_arg(m->old_speaker, "ignore-exclude-lb"), "true") == 0 &&
-	    !*doctor_workload_arg(m->new_speaker, "ignore-exclude-lb"))
-		doctor_say(m->d, WARN,
-			   "remove the label, or set spec.speakerConfig.ignoreExcludeLB of the "
-			   "MetalLB resource",
-			   "MetalLB runs with --ignore-exclude-lb; nodes with the "
-			   "label " ANNOUNCE_EXCLUDE_LABEL " would stop announcing");
+	if (strcmp(workload_arg(m->old_speaker, "ignore-exclude-lb"), "true") == 0 &&
+	    !*workload_arg(m->new_speaker, "ignore-exclude-lb"))
+		check_report(m->d, WARN,
+			     "remove the label, or set spec.speakerConfig.ignoreExcludeLB of the "
+			     "MetalLB resource",
+			     "MetalLB runs with --ignore-exclude-lb; nodes with the "
+			     "label " ANNOUNCE_EXCLUDE_LABEL " would stop announcing");
 	json_object_put(plan);
 }
 
 /* A missing CRD is normal for an older MetalLB, but a failed request would distort the result. */
-static bool has_facts(struct doctor *d)
+static bool has_facts(struct checker *d)
 {
-	static const enum doctor_fact needed[] = {FACT_SERVICES,    FACT_SLICES,    FACT_NODES,
-						  FACT_NAMESPACES,  FACT_POOLS,     FACT_L2ADVS,
-						  FACT_BGPADVS,     FACT_PEERS,     FACT_BFDS,
-						  FACT_COMMUNITIES, FACT_CONFIGMAPS};
+	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,    FACT_NODES,
+					   FACT_NAMESPACES,  FACT_POOLS,     FACT_L2ADVS,
+					   FACT_BGPADVS,     FACT_PEERS,     FACT_BFDS,
+					   FACT_COMMUNITIES, FACT_CONFIGMAPS};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		if (d->f->known[needed[i]].problem && !doctor_need(d, needed[i]))
+		if (d->f->results[needed[i]].error && !check_require(d, needed[i]))
 			return false;
-	(void)doctor_need(d, FACT_PASSWORDS); /* everything else can be checked without them */
+	(void)check_require(d, FACT_PASSWORDS); /* everything else can be checked without them */
 	return true;
 }
 
-void migration_check(struct served *cluster, json_object *findings)
+void migration_check(struct cluster *cluster, json_object *findings)
 {
-	const struct doctor_facts *f = cluster->f;
-	struct doctor d = {.f = f, .served = cluster, .findings = findings, .check = "migration"};
-	size_t before = doctor_count(findings);
+	const struct facts *f = cluster->f;
+	struct checker d = {.f = f, .cluster = cluster, .findings = findings, .check = "migration"};
+	size_t before = json_count(findings);
 	struct migration m = {
 		.d = &d,
-		.old_speaker = doctor_find_metallb(f, FACT_DAEMONSETS),
-		.new_speaker = doctor_find_ours(f, FACT_DAEMONSETS),
-		.lb_class =
-			doctor_workload_arg(doctor_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
+		.old_speaker = workload_find_metallb(f, FACT_DAEMONSETS),
+		.new_speaker = workload_find_ours(f, FACT_DAEMONSETS),
+		.lb_class = workload_arg(workload_find_metallb(f, FACT_DEPLOYMENTS), "lb-class"),
 	};
 
-	if (!doctor_has_metallb(f) || !has_facts(&d))
+	if (!facts_have_metallb(f) || !has_facts(&d))
 		return;
 	m.old_backend = backend_of(m.old_speaker);
 	m.new_backend = backend_of(m.new_speaker);
 	docs_init(&m.docs, f->ns);
 	docs_add_facts(&m.docs, f);
-	m.docs.knows_speakers = false; /* ours will run on every node */
+	m.docs.has_pod_list = false; /* ours will run on every node */
 	load_legacy_config(&m);
 	compare(&m);
-	if (doctor_count(findings) == before)
-		doctor_say(&d, OK, NULL, "no Service or BGPPeer would behave differently");
+	if (json_count(findings) == before)
+		check_report(&d, OK, NULL, "no Service or BGPPeer would behave differently");
 	docs_fini(&m.docs);
 }

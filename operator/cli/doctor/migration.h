@@ -11,6 +11,6 @@
  * Appends a finding (see checks_run()) for each Service and BGPPeer that would behave differently
  * after a migration, or nothing if MetalLB is not in the namespace.
  */
-void migration_check(struct served *cluster, struct json_object *findings);
+void migration_check(struct cluster *cluster, struct json_object *findings);
 
 #endif

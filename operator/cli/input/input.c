@@ -42,7 +42,7 @@ static bool is_list(json_object *json)
 }
 
 /* Items of a typed list carry no kind of their own. */
-static void give_kind(json_object *list, json_object *item)
+static void inherit_kind(json_object *list, json_object *item)
 {
 	const char *kind = kube_json_str(list, "kind");
 
@@ -57,14 +57,14 @@ static void give_kind(json_object *list, json_object *item)
 static void add_list(struct docs *d, json_object *list, const char *file, size_t line)
 {
 	json_for_each (kube_json_get(list, "items"), item) {
-		give_kind(list, item);
+		inherit_kind(list, item);
 		docs_add(d, json_object_get(item), file, line);
 	}
 	json_object_put(list);
 }
 
 /* Defaults the namespace to MetalLB's for its own resources, and to "default" for others. */
-static void give_namespace(const struct docs *d, struct doc *doc)
+static void default_namespace(const struct docs *d, struct doc *doc)
 {
 	json_object *meta = kube_json_get(doc->json, "metadata");
 
@@ -97,7 +97,7 @@ void docs_add(struct docs *d, json_object *json, const char *file, size_t line)
 	};
 
 	doc.known = api_kind_find(doc.api_version, doc.kind_name, &doc.kind);
-	give_namespace(d, &doc);
+	default_namespace(d, &doc);
 	if (doc.known && doc.kind == API_NAMESPACE && !d->stored)
 		api_label_namespace(json);
 	ARRAY_GROW(d->items, d->n, d->cap);

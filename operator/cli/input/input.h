@@ -29,10 +29,10 @@ struct doc {
 struct docs {
 	struct doc *items;
 	size_t n, cap;
-	const char *ns;      /* MetalLB's namespace, the default for its resources */
-	bool knows_speakers; /* the documents include all speaker pods */
-	bool lacks_secrets;  /* Secrets were not loaded; skip references to them */
-	bool stored;         /* new documents already have the API server's defaults */
+	const char *ns;     /* MetalLB's namespace, the default for its resources */
+	bool has_pod_list;  /* the documents include all speaker pods */
+	bool lacks_secrets; /* Secrets were not loaded; skip references to them */
+	bool stored;        /* new documents already have the API server's defaults */
 };
 
 void docs_init(struct docs *d, const char *ns);
@@ -45,12 +45,12 @@ bool docs_load(struct docs *d, const char *path, struct err *err);
 /* Adds one object, or each item of a List. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
 /* Adds the objects that a plan needs, shared with the facts, and adopts the facts' namespace. */
-void docs_add_facts(struct docs *d, const struct doctor_facts *f);
+void docs_add_facts(struct docs *d, const struct facts *f);
 /*
  * Like facts_load(), but also loads the input of a plan and fails if that is unreadable. In
  * MetalLB's namespace, kinds that are forbidden or not served are skipped with a message on stderr.
  */
-bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct doctor_facts *f,
+bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
 			 struct err *err);
 
 /*

@@ -9,11 +9,11 @@
 
 /* ---- decoding ---- */
 
-const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind kind, size_t *n)
+const void *cluster_decode(struct cluster *s, enum fact fact, enum api_kind kind, size_t *n)
 {
-	json_object *list = s->f->known[fact].value;
+	json_object *list = s->f->results[fact].value;
 	const struct api_object **items =
-		arena_calloc(s->arena, doctor_count(list) + 1, sizeof(*items));
+		arena_calloc(s->arena, json_count(list) + 1, sizeof(*items));
 
 	*n = 0;
 	json_for_each (list, item) {
@@ -29,16 +29,16 @@ const void *served_decode(struct served *s, enum doctor_fact fact, enum api_kind
 	return items;
 }
 
-static void build_config(struct served *s)
+static void build_config(struct cluster *s)
 {
 	struct config_options opt = {.ignore_references = true};
 	struct objects objs = {0};
 
-	objs.pools = served_decode(s, FACT_POOLS, API_IPADDRESSPOOL, &objs.n_pools);
-	objs.l2advs = served_decode(s, FACT_L2ADVS, API_L2ADVERTISEMENT, &objs.n_l2advs);
-	objs.bgpadvs = served_decode(s, FACT_BGPADVS, API_BGPADVERTISEMENT, &objs.n_bgpadvs);
-	objs.peers = served_decode(s, FACT_PEERS, API_BGPPEER, &objs.n_peers);
-	objs.nodes = served_decode(s, FACT_NODES, API_NODE, &objs.n_nodes);
+	objs.pools = cluster_decode(s, FACT_POOLS, API_IPADDRESSPOOL, &objs.n_pools);
+	objs.l2advs = cluster_decode(s, FACT_L2ADVS, API_L2ADVERTISEMENT, &objs.n_l2advs);
+	objs.bgpadvs = cluster_decode(s, FACT_BGPADVS, API_BGPADVERTISEMENT, &objs.n_bgpadvs);
+	objs.peers = cluster_decode(s, FACT_PEERS, API_BGPPEER, &objs.n_peers);
+	objs.nodes = cluster_decode(s, FACT_NODES, API_NODE, &objs.n_nodes);
 	s->nodes = objs.nodes;
 	s->n_nodes = objs.n_nodes;
 	for (size_t i = 0; i < s->n_nodes; i++)
@@ -52,40 +52,40 @@ static void build_config(struct served *s)
 static bool is_ready_speaker(json_object *pod)
 {
 	const char *image;
-	enum rival_kind kind = rival_of(pod, &image);
+	enum workload_kind kind = workload_classify(pod, &image);
 
-	return (kind == RIVAL_OUR_SPEAKER || kind == RIVAL_METALLB_SPEAKER) &&
-	       doctor_is_true(pod, "Ready");
+	return (kind == WORKLOAD_OUR_SPEAKER || kind == WORKLOAD_METALLB_SPEAKER) &&
+	       json_true_condition(pod, "Ready");
 }
 
-static void find_speakers(struct served *s)
+static void find_speakers(struct cluster *s)
 {
-	json_object *pods = s->f->known[FACT_PODS].value;
+	json_object *pods = s->f->results[FACT_PODS].value;
 	const char **names =
-		arena_calloc(s->arena, doctor_count(pods) + s->n_nodes + 1, sizeof(*names));
+		arena_calloc(s->arena, json_count(pods) + s->n_nodes + 1, sizeof(*names));
 	size_t n = 0;
 
-	s->knows_speakers = pods != NULL;
+	s->has_pod_list = pods != NULL;
 	json_for_each (pods, pod)
 		if (is_ready_speaker(pod))
-			names[n++] = doctor_text(pod, "spec", "nodeName");
+			names[n++] = json_str_at(pod, "spec", "nodeName");
 	for (size_t i = 0; i < s->n_nodes && !pods; i++)
 		names[n++] = s->nodes[i]->obj.meta.name;
 	s->speakers = strs_sorted(s->arena, &(struct strs){names, n});
 }
 
-bool served_has_speaker(const struct served *s, const char *node)
+bool cluster_has_speaker(const struct cluster *s, const char *node)
 {
-	return !s->knows_speakers || strs_bsearch(&s->speakers, node);
+	return !s->has_pod_list || strs_bsearch(&s->speakers, node);
 }
 
 /* ---- BGP sessions ---- */
 
-static bool sends_nothing(const struct served *s, const struct service *svc,
+static bool sends_nothing(const struct cluster *s, const struct service *svc,
 			  const struct service_status *status)
 {
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (served_peer_carries(s, svc, status->peers.items[i], status->node))
+		if (cluster_peer_carries(s, svc, status->peers.items[i], status->node))
 			return false;
 	return status->peers.n > 0;
 }
@@ -101,17 +101,17 @@ static bool is_ours(const struct service *svc, const char *class)
 
 static int service_cmp(const void *pa, const void *pb)
 {
-	const struct served_service *a = pa, *b = pb;
+	const struct cluster_service *a = pa, *b = pb;
 	int c = strcmp(a->svc->obj.meta.namespace, b->svc->obj.meta.namespace);
 
 	return c ? c : strcmp(a->svc->obj.meta.name, b->svc->obj.meta.name);
 }
 
-static void find_services(struct served *s)
+static void find_services(struct cluster *s)
 {
-	const char *class = doctor_class(s->f);
+	const char *class = facts_lb_class(s->f);
 	size_t n;
-	const struct service *const *all = served_decode(s, FACT_SERVICES, API_SERVICE, &n);
+	const struct service *const *all = cluster_decode(s, FACT_SERVICES, API_SERVICE, &n);
 
 	s->services = arena_calloc(s->arena, n + 1, sizeof(*s->services));
 	for (size_t i = 0; i < n; i++)
@@ -126,25 +126,26 @@ static void find_services(struct served *s)
 		s->services[i].key = arena_strdup(s->arena, key);
 		table_set(&s->by_key, key, &s->services[i]);
 	}
-	served_find_claimants(s, all, n);
+	cluster_find_claimants(s, all, n);
 }
 
-struct served_service *served_find_service(const struct served *s, const char *ns, const char *name)
+struct cluster_service *cluster_find_service(const struct cluster *s, const char *ns,
+					     const char *name)
 {
 	_cleanup_free_ char *key = kube_key(ns, name);
 
 	return table_find(&s->by_key, key);
 }
 
-static void add_slices(struct served *s)
+static void add_slices(struct cluster *s)
 {
 	size_t n;
 	const struct endpointslice *const *all =
-		served_decode(s, FACT_SLICES, API_ENDPOINTSLICE, &n);
+		cluster_decode(s, FACT_SLICES, API_ENDPOINTSLICE, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct served_service *service =
-			served_find_service(s, all[i]->obj.meta.namespace, all[i]->service_name);
+		struct cluster_service *service =
+			cluster_find_service(s, all[i]->obj.meta.namespace, all[i]->service_name);
 
 		if (!service)
 			continue;
@@ -153,12 +154,12 @@ static void add_slices(struct served *s)
 	}
 }
 
-static void add_events(struct served *s)
+static void add_events(struct cluster *s)
 {
-	json_for_each (s->f->known[FACT_REASONS].value, event) {
-		struct served_service *service =
-			served_find_service(s, doctor_text(event, "involvedObject", "namespace"),
-					    doctor_text(event, "involvedObject", "name"));
+	json_for_each (s->f->results[FACT_SERVICE_EVENTS].value, event) {
+		struct cluster_service *service =
+			cluster_find_service(s, json_str_at(event, "involvedObject", "namespace"),
+					     json_str_at(event, "involvedObject", "name"));
 
 		if (!service)
 			continue;
@@ -169,79 +170,82 @@ static void add_events(struct served *s)
 }
 
 /* Attaches status objects to their Services, skipping stale ones from stopped speakers. */
-static void add_statuses(struct served *s, enum doctor_fact fact, enum api_kind kind)
+static void add_statuses(struct cluster *s, enum fact fact, enum api_kind kind)
 {
 	size_t n;
-	const struct service_status *const *all = served_decode(s, fact, kind, &n);
+	const struct service_status *const *all = cluster_decode(s, fact, kind, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct served_service *service =
-			served_find_service(s, all[i]->service_namespace, all[i]->service_name);
+		struct cluster_service *service =
+			cluster_find_service(s, all[i]->service_namespace, all[i]->service_name);
 
-		if (!service || !served_status_is_live(s, all[i]))
+		if (!service || !cluster_status_is_live(s, all[i]))
 			continue;
-		ARRAY_GROW(service->by, service->n_by, service->cap_by);
-		service->by[service->n_by++] =
-			(struct served_by){all[i], kind == API_SERVICEBGPSTATUS &&
-							   sends_nothing(s, service->svc, all[i])};
+		ARRAY_GROW(service->announcements, service->n_announcements,
+			   service->cap_announcements);
+		service->announcements[service->n_announcements++] = (struct announcement){
+			all[i],
+			kind == API_SERVICEBGPSTATUS && sends_nothing(s, service->svc, all[i])};
 	}
 }
 
-static bool has_endpoint(const struct served_service *service)
+static bool has_endpoint(const struct cluster_service *service)
 {
 	for (size_t i = 0; i < service->n_slices; i++)
 		slice_for_each (service->slices[i], ep)
-			if (announce_endpoint_serves(&ep))
+			if (announce_endpoint_is_serving(&ep))
 				return true;
 	return false;
 }
 
-bool served_is_known(const struct served *s, enum doctor_fact fact)
+bool cluster_has_full_list(const struct cluster *s, enum fact fact)
 {
-	const struct doctor_known *k = &s->f->known[fact];
+	const struct fact_result *k = &s->f->results[fact];
 
 	return k->value && !json_flag(k->value, "truncated");
 }
 
-static enum served_state judge(const struct served *s, const struct served_service *service)
+static enum service_state evaluate_state(const struct cluster *s,
+					 const struct cluster_service *service)
 {
-	for (size_t i = 0; i < service->n_by; i++)
-		if (!service->by[i].down && service->svc->ingress.n > 0)
-			return SERVED_ANNOUNCED;
+	for (size_t i = 0; i < service->n_announcements; i++)
+		if (!service->announcements[i].down && service->svc->ingress.n > 0)
+			return SERVICE_STATE_ANNOUNCED;
 	if (service->svc->ingress.n == 0)
-		return SERVED_PENDING;
-	if (served_is_known(s, FACT_SLICES) && !has_endpoint(service))
-		return SERVED_NO_ENDPOINT;
-	return served_is_known(s, FACT_L2STATUSES) && served_is_known(s, FACT_BGPSTATUSES)
-		       ? SERVED_UNANNOUNCED
-		       : SERVED_UNKNOWN;
+		return SERVICE_STATE_PENDING;
+	if (cluster_has_full_list(s, FACT_SLICES) && !has_endpoint(service))
+		return SERVICE_STATE_NO_ENDPOINT;
+	return cluster_has_full_list(s, FACT_L2STATUSES) &&
+			       cluster_has_full_list(s, FACT_BGPSTATUSES)
+		       ? SERVICE_STATE_UNANNOUNCED
+		       : SERVICE_STATE_UNKNOWN;
 }
 
-struct served *served_new(const struct doctor_facts *f)
+struct cluster *cluster_new(const struct facts *f)
 {
 	struct arena *arena = arena_new();
-	struct served *s = arena_alloc(arena, sizeof(*s));
+	struct cluster *s = arena_alloc(arena, sizeof(*s));
 
 	s->f = f;
 	s->arena = arena;
 	build_config(s);
 	find_speakers(s);
 	cluster_health_init(&s->health, f);
-	served_find_sessions(s);
+	cluster_load_sessions(s);
 	find_services(s);
 	add_slices(s);
 	add_events(s);
 	add_statuses(s, FACT_L2STATUSES, API_SERVICEL2STATUS);
 	add_statuses(s, FACT_BGPSTATUSES, API_SERVICEBGPSTATUS);
 	for (size_t i = 0; i < s->n_services; i++) {
-		served_drop_superseded(s, &s->services[i]);
-		s->services[i].state = judge(s, &s->services[i]);
-		s->n_unannounced += s->services[i].state == SERVED_UNANNOUNCED;
+		cluster_drop_superseded(s, &s->services[i]);
+		s->services[i].state = evaluate_state(s, &s->services[i]);
+		s->n_unannounced += s->services[i].state == SERVICE_STATE_UNANNOUNCED;
 	}
 	return s;
 }
 
-struct served *served_free(struct served *s)
+struct cluster *cluster_free(struct cluster *s)
 {
 	if (!s)
 		return NULL;
@@ -250,7 +254,7 @@ struct served *served_free(struct served *s)
 	free(s->views);
 	for (size_t i = 0; i < s->n_services; i++) {
 		json_object_put(s->services[i].events);
-		free(s->services[i].by);
+		free(s->services[i].announcements);
 		free(s->services[i].slices);
 	}
 	cluster_health_fini(&s->health);

@@ -5,7 +5,7 @@
 #include "operator/cli/model/cluster.h"
 #include "operator/ipam/request.h"
 
-#define NAMED 3 /* claimants that are named per Service */
+#define MAX_NAMES 3 /* claimants that are named per Service */
 
 struct claimant {
 	const struct service *svc;
@@ -52,16 +52,16 @@ static const char *name_claimants(struct arena *arena, const struct table *by_ip
 			const struct meta *meta = &c->svc->obj.meta;
 			_cleanup_free_ char *key = xasprintf("%s/%s", meta->namespace, meta->name);
 
-			if (!table_set(&seen, key, &seen) && table_count(&seen) <= NAMED)
+			if (!table_set(&seen, key, &seen) && table_count(&seen) <= MAX_NAMES)
 				buf_printf(&names, "%s%s", names.len ? ", " : "", key);
 		}
 	}
-	if (table_count(&seen) > NAMED)
-		buf_printf(&names, " and %zu more", table_count(&seen) - NAMED);
+	if (table_count(&seen) > MAX_NAMES)
+		buf_printf(&names, " and %zu more", table_count(&seen) - MAX_NAMES);
 	return names.len ? arena_strdup(arena, buf_str(&names)) : NULL;
 }
 
-void served_find_claimants(struct served *s, const struct service *const *all, size_t n)
+void cluster_find_claimants(struct cluster *s, const struct service *const *all, size_t n)
 {
 	_cleanup_(table_fini) struct table by_ip = {0};
 

@@ -18,8 +18,8 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_NODES] = {"nodes", COMMON, &kube_nodes},
 	[FACT_SERVICES] = {"services", COMMON, &kube_services},
 	[FACT_EVENTS] = {"events", FACTS_STATUS, &kube_events, OURS},
-	[FACT_REASONS] = {"service-events", FACTS_STATUS, &kube_events, NULL, NULL,
-			  "involvedObject.kind=Service"},
+	[FACT_SERVICE_EVENTS] = {"service-events", FACTS_STATUS, &kube_events, NULL, NULL,
+				 "involvedObject.kind=Service"},
 	[FACT_POOLS] = {"pools", COMMON, &kube_ipaddresspools, OURS},
 	[FACT_L2ADVS] = {"l2advertisements", COMMON, &kube_l2advertisements, OURS},
 	[FACT_BGPADVS] = {"bgpadvertisements", COMMON, &kube_bgpadvertisements, OURS},
@@ -29,12 +29,13 @@ const struct fact_source fact_sources[FACT_COUNT] = {
 	[FACT_SESSIONS] = {"bgpsessions", FACTS_STATUS, &kube_bgpsessions, OURS},
 	[FACT_SLICES] = {"endpointslices", COMMON, &kube_endpointslices},
 	[FACT_METALLBS] = {"metallbs", COMMON, &kube_metallbs, OURS},
-	[FACT_STATES] = {"configurationstates", FACTS_STATUS, &kube_configurationstates, OURS},
+	[FACT_CONFIG_STATES] = {"configurationstates", FACTS_STATUS, &kube_configurationstates,
+				OURS},
 	[FACT_KUBE_PROXY] = {"kube-proxy", FACTS_STATUS, &kube_configmaps, KUBE_PROXY_NS,
 			     KUBE_PROXY_CONFIG},
 	[FACT_WEBHOOK] = {"webhook", FACTS_DOCTOR, &kube_validating_webhooks, NULL,
 			  WEBHOOK_CONFIGURATION},
-	[FACT_PROBE] = {"probe"},
+	[FACT_WEBHOOK_PROBE] = {"probe"},
 	[FACT_VIP] = {"control-plane-vip"},
 	[FACT_NAMESPACES] = {"namespaces", FACTS_PLAN, &kube_namespaces},
 	[FACT_BFDS] = {"bfdprofiles", FACTS_PLAN, &kube_bfdprofiles, OURS},
@@ -50,14 +51,14 @@ const char *fact_source_ns(const struct fact_source *source, const char *ours)
 	return source->ns && !*source->ns ? ours : source->ns;
 }
 
-void doctor_facts_fini(struct doctor_facts *f)
+void facts_fini(struct facts *f)
 {
 	for (size_t i = 0; i < FACT_COUNT; i++) {
-		json_object_put(f->known[i].value);
-		free(f->known[i].problem);
+		json_object_put(f->results[i].value);
+		free(f->results[i].error);
 	}
-	free(f->own_ns);
-	json_object_put(f->rights);
+	free(f->ns_storage);
+	json_object_put(f->permissions);
 	json_object_put(f->crds);
-	*f = (struct doctor_facts){0};
+	*f = (struct facts){0};
 }

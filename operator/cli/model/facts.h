@@ -8,7 +8,7 @@
 #include "operator/cli/json.h"
 
 /* Each fact is one object or a list, {"items": [...]}. */
-enum doctor_fact {
+enum fact {
 	FACT_VERSION,     /* of the API server */
 	FACT_CRDS,        /* cluster-wide */
 	FACT_DEPLOYMENTS, /* in all namespaces */
@@ -17,9 +17,9 @@ enum doctor_fact {
 	FACT_LEASE,       /* the operator's leader election Lease */
 	FACT_NODE_LEASES,
 	FACT_NODES,
-	FACT_SERVICES, /* in all namespaces */
-	FACT_EVENTS,   /* in our namespace */
-	FACT_REASONS,  /* Events about Services, in all namespaces */
+	FACT_SERVICES,       /* in all namespaces */
+	FACT_EVENTS,         /* in our namespace */
+	FACT_SERVICE_EVENTS, /* Events about Services, in all namespaces */
 	FACT_POOLS,
 	FACT_L2ADVS,
 	FACT_BGPADVS,
@@ -29,11 +29,11 @@ enum doctor_fact {
 	FACT_SESSIONS,    /* BGPSessions */
 	FACT_SLICES,      /* EndpointSlices in all namespaces */
 	FACT_METALLBS,
-	FACT_STATES, /* ConfigurationStates */
+	FACT_CONFIG_STATES, /* ConfigurationStates */
 	FACT_KUBE_PROXY,
-	FACT_WEBHOOK, /* the ValidatingWebhookConfiguration */
-	FACT_PROBE,   /* {status, message} from a dry run that creates an invalid pool */
-	FACT_VIP,     /* the control plane VIP; see vip/vip_poller.h */
+	FACT_WEBHOOK,       /* the ValidatingWebhookConfiguration */
+	FACT_WEBHOOK_PROBE, /* {status, message} from a dry run that creates an invalid pool */
+	FACT_VIP,           /* the control plane VIP; see vip/vip_poller.h */
 	FACT_NAMESPACES,
 	FACT_BFDS,
 	FACT_COMMUNITIES,
@@ -49,7 +49,8 @@ enum fact_set {
 	FACTS_STATUS = 1 << 0,
 	FACTS_PLAN = 1 << 1,
 	FACTS_SECRETS = 1 << 2,
-	FACTS_DOCTOR = 1 << 3, /* includes FACT_PROBE, the access reviews and the embedded CRDs */
+	FACTS_DOCTOR =
+		1 << 3, /* includes FACT_WEBHOOK_PROBE, the access reviews and the embedded CRDs */
 	FACTS_MIGRATION = 1 << 4,  /* implied by FACTS_DOCTOR if MetalLB is installed */
 	FACTS_ALL_FIELDS = 1 << 5, /* also fetch the fields that no check reads, which is slower */
 };
@@ -68,24 +69,24 @@ extern const struct fact_source fact_sources[FACT_COUNT];
 /* Returns the source's namespace, substituting `ours` for "". */
 const char *fact_source_ns(const struct fact_source *source, const char *ours);
 
-struct doctor_known {
+struct fact_result {
 	struct json_object *value; /* NULL if unavailable */
-	char *problem;             /* the read error; NULL on success or a 404 */
+	char *error;               /* the read error; NULL on success or a 404 */
 };
 
-struct doctor_facts {
+struct facts {
 	const char *ns;
-	char *own_ns; /* storage for `ns`; NULL if `ns` is borrowed */
-	int64_t now;  /* API server time in microseconds since the epoch; 0 if unknown */
-	struct doctor_known known[FACT_COUNT];
+	char *ns_storage; /* storage for `ns`; NULL if `ns` is borrowed */
+	int64_t now;      /* API server time in microseconds since the epoch; 0 if unknown */
+	struct fact_result results[FACT_COUNT];
 	/*
 	 * Access reviews: [{account, permission, allowed, problem}]. No account means the current
 	 * user.
 	 */
-	struct json_object *rights;
+	struct json_object *permissions;
 	struct json_object *crds; /* array of the CRDs embedded in this binary */
 };
 
-void doctor_facts_fini(struct doctor_facts *f);
+void facts_fini(struct facts *f);
 
 #endif

@@ -17,7 +17,7 @@
 #include "operator/cli/vip/vip_poller.h"
 #include "operator/install/manifests/embed.h"
 
-#define PAGE 500
+#define PAGE_LIMIT 500
 /*
  * There is one ServiceBGPStatus per Service and node, so the list is capped. Because the names are
  * random, the sample still covers nearly all Services.
@@ -37,77 +37,77 @@ static const struct kube_resource self_reviews = {
 	.kind = "SelfSubjectAccessReview",
 };
 
-struct gather {
+struct fetch {
 	struct kube_client *client;
 	struct ev_loop *loop;
-	struct doctor_facts *facts;
-	size_t n_open;
+	struct facts *facts;
+	size_t n_in_flight;
 	bool protobuf;
 };
 
-/* A request in flight, freed by finish(). */
-struct question {
-	struct gather *g;
-	enum doctor_fact fact;
+/* A request in flight, freed by request_finish(). */
+struct request {
+	struct fetch *g;
+	enum fact fact;
 	struct kube_ref ref;
 	struct json_object *list; /* items received so far; NULL unless listing */
-	struct json_object *right;
+	struct json_object *permission;
 };
 
-static void finish(struct question *q)
+static void request_finish(struct request *q)
 {
-	struct gather *g = q->g;
+	struct fetch *g = q->g;
 
 	json_object_put(q->list);
 	free(q);
-	if (--g->n_open == 0)
+	if (--g->n_in_flight == 0)
 		ev_break(g->loop, EVBREAK_ALL);
 }
 
-static struct question *begin(struct gather *g, enum doctor_fact fact)
+static struct request *request_new(struct fetch *g, enum fact fact)
 {
-	struct question *q = xcalloc(1, sizeof(*q));
+	struct request *q = xcalloc(1, sizeof(*q));
 
 	q->g = g;
 	q->fact = fact;
-	g->n_open++;
+	g->n_in_flight++;
 	return q;
 }
 
-static void note_date(struct gather *g, const struct kube_result *r)
+static void record_server_time(struct fetch *g, const struct kube_result *r)
 {
 	/* The Date header has a resolution of one second; assume the midpoint. */
 	if (r->date > 0)
 		g->facts->now = r->date * USEC_PER_SEC + USEC_PER_SEC / 2;
 }
 
-static void note_problem(struct question *q, const struct kube_result *r)
+static void record_error(struct request *q, const struct kube_result *r)
 {
-	struct doctor_known *k = &q->g->facts->known[q->fact];
+	struct fact_result *k = &q->g->facts->results[q->fact];
 
 	if (r->status != 404)
-		k->problem = xstrdup(r->message);
+		k->error = xstrdup(r->message);
 }
 
 /* ---- objects and lists ---- */
 
 static void on_object(void *user, const struct kube_result *r)
 {
-	struct question *q = user;
+	struct request *q = user;
 
-	note_date(q->g, r);
+	record_server_time(q->g, r);
 	if (r->ok)
-		q->g->facts->known[q->fact].value = json_object_get(r->body);
+		q->g->facts->results[q->fact].value = json_object_get(r->body);
 	else
-		note_problem(q, r);
-	finish(q);
+		record_error(q, r);
+	request_finish(q);
 }
 
 static void on_page(void *user, const struct kube_result *r);
 
-static void ask_page(struct question *q, const char *token)
+static void fetch_page(struct request *q, const char *token)
 {
-	struct kube_list_options opt = {.limit = PAGE,
+	struct kube_list_options opt = {.limit = PAGE_LIMIT,
 					.continue_token = token,
 					.field_selector = fact_sources[q->fact].selector,
 					.protobuf = q->g->protobuf};
@@ -117,60 +117,60 @@ static void ask_page(struct question *q, const char *token)
 
 static void on_page(void *user, const struct kube_result *r)
 {
-	struct question *q = user;
+	struct request *q = user;
 
-	note_date(q->g, r);
+	record_server_time(q->g, r);
 	if (r->status == 404 && q->ref.resource == &kube_endpointslices) { /* Kubernetes < 1.21 */
 		q->ref.resource = &kube_endpointslices_v1beta1;
-		ask_page(q, NULL);
+		fetch_page(q, NULL);
 		return;
 	}
 	if (!r->ok) {
-		note_problem(q, r);
-		finish(q);
+		record_error(q, r);
+		request_finish(q);
 		return;
 	}
 	const char *token = kube_json_str(kube_json_get(r->body, "metadata"), "continue");
 
 	json_for_each (kube_json_get(r->body, "items"), item)
 		json_object_array_add(q->list, json_object_get(item));
-	bool enough = q->fact == FACT_BGPSTATUSES && doctor_count(q->list) >= BGP_STATUSES_MAX;
+	bool at_limit = q->fact == FACT_BGPSTATUSES && json_count(q->list) >= BGP_STATUSES_MAX;
 
-	if (*token && !enough) {
-		ask_page(q, token);
+	if (*token && !at_limit) {
+		fetch_page(q, token);
 		return;
 	}
-	struct json_object *whole = json_object_new_object();
+	struct json_object *list = json_object_new_object();
 
-	json_set_bool(whole, "truncated", *token != '\0');
+	json_set_bool(list, "truncated", *token != '\0');
 
-	json_object_object_add(whole, "items", json_object_get(q->list));
-	q->g->facts->known[q->fact].value = whole;
-	finish(q);
+	json_object_object_add(list, "items", json_object_get(q->list));
+	q->g->facts->results[q->fact].value = list;
+	request_finish(q);
 }
 
 /* ---- RBAC permissions ---- */
 
 static void on_review(void *user, const struct kube_result *r)
 {
-	struct question *q = user;
+	struct request *q = user;
 	struct json_object *status = kube_json_get(r->body, "status");
 	bool allowed = r->ok && json_flag(status, "allowed");
 
-	json_set_bool(q->right, "allowed", allowed);
+	json_set_bool(q->permission, "allowed", allowed);
 	if (!r->ok)
-		json_set_str(q->right, "problem", r->message);
-	finish(q);
+		json_set_str(q->permission, "problem", r->message);
+	request_finish(q);
 }
 
-static void copy(struct json_object *to, const char *key, const char *value)
+static void set_if_nonempty(struct json_object *to, const char *key, const char *value)
 {
 	if (*value)
 		json_set_str(to, key, value);
 }
 
 /* Formats a permission, such as "patch services/status in kube-system". */
-static struct json_object *describe(struct json_object *r)
+static struct json_object *format_permission(struct json_object *r)
 {
 	const char *sub = kube_json_str(r, "subresource"), *name = kube_json_str(r, "name");
 	const char *ns = kube_json_str(r, "namespace");
@@ -188,43 +188,44 @@ static struct json_object *attributes_of(struct json_object *r)
 	struct json_object *attributes = json_object_new_object();
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-		copy(attributes, keys[i], kube_json_str(r, keys[i]));
+		set_if_nonempty(attributes, keys[i], kube_json_str(r, keys[i]));
 	return attributes;
 }
 
-static void ask_right(struct gather *g, struct json_object *r)
+static void review_permission(struct fetch *g, struct json_object *r)
 {
 	const char *account = kube_json_str(r, "account");
-	struct question *q = begin(g, FACT_COUNT);
+	struct request *q = request_new(g, FACT_COUNT);
 	struct json_object *review = json_object_new_object(), *spec = json_object_new_object();
 
 	q->ref = (struct kube_ref){.resource = *account ? &access_reviews : &self_reviews};
-	q->right = json_object_new_object();
-	copy(q->right, "account", account);
-	json_object_object_add(q->right, "permission", describe(r));
-	json_object_array_add(g->facts->rights, q->right);
+	q->permission = json_object_new_object();
+	set_if_nonempty(q->permission, "account", account);
+	json_object_object_add(q->permission, "permission", format_permission(r));
+	json_object_array_add(g->facts->permissions, q->permission);
 	if (*account) {
 		_cleanup_free_ char *user =
 			xasprintf("system:serviceaccount:%s:%s", g->facts->ns, account);
-		_cleanup_free_ char *of_ns = xasprintf("system:serviceaccounts:%s", g->facts->ns);
+		_cleanup_free_ char *ns_group =
+			xasprintf("system:serviceaccounts:%s", g->facts->ns);
 		struct json_object *groups = json_object_new_array();
 
 		json_append_str(groups, "system:serviceaccounts");
-		json_append_str(groups, of_ns);
+		json_append_str(groups, ns_group);
 		json_append_str(groups, "system:authenticated");
-		copy(spec, "user", user);
+		set_if_nonempty(spec, "user", user);
 		json_object_object_add(spec, "groups", groups);
 	}
 	json_object_object_add(spec, "resourceAttributes", attributes_of(r));
-	copy(review, "apiVersion", "authorization.k8s.io/v1");
-	copy(review, "kind", q->ref.resource->kind);
+	set_if_nonempty(review, "apiVersion", "authorization.k8s.io/v1");
+	set_if_nonempty(review, "kind", q->ref.resource->kind);
 	json_object_object_add(review, "spec", spec);
 	kube_client_create(g->client, &q->ref, json_object_to_json_string(review), on_review, q);
 	json_object_put(review);
 }
 
 /* Checks whether the current user has permission to configure MetalLB. */
-static void ask_own_rights(struct gather *g)
+static void review_user_permissions(struct fetch *g)
 {
 	static const char *const kinds[] = {"ipaddresspools", "l2advertisements",
 					    "bgpadvertisements", "bgppeers"};
@@ -234,31 +235,33 @@ static void ask_own_rights(struct gather *g)
 		for (size_t v = 0; v < ARRAY_SIZE(verbs); v++) {
 			struct json_object *r = json_object_new_object();
 
-			copy(r, "group", "metallb.io");
-			copy(r, "resource", kinds[k]);
-			copy(r, "verb", verbs[v]);
-			copy(r, "namespace", g->facts->ns);
-			ask_right(g, r);
+			set_if_nonempty(r, "group", "metallb.io");
+			set_if_nonempty(r, "resource", kinds[k]);
+			set_if_nonempty(r, "verb", verbs[v]);
+			set_if_nonempty(r, "namespace", g->facts->ns);
+			review_permission(g, r);
 			json_object_put(r);
 		}
 }
 
-static bool ask_rights(struct gather *g, struct err *err)
+static bool review_permissions(struct fetch *g, struct err *err)
 {
-	struct json_object *names = rights_names(doctor_find_ours(g->facts, FACT_DEPLOYMENTS));
+	struct json_object *names =
+		permissions_name_map(workload_find_ours(g->facts, FACT_DEPLOYMENTS));
 	_cleanup_(buf_fini) struct buf yaml = {0};
 
 	for (size_t i = 0; i < embedded_rbac_n; i++)
 		buf_printf(&yaml, "%s\n---\n", embedded_rbac[i].text);
-	struct json_object *rights = rights_of(buf_str(&yaml), g->facts->ns, names, err);
+	struct json_object *permissions =
+		permissions_from_rbac(buf_str(&yaml), g->facts->ns, names, err);
 
 	json_object_put(names);
-	if (!rights)
+	if (!permissions)
 		return false;
-	json_for_each (rights, right)
-		ask_right(g, right);
-	json_object_put(rights);
-	ask_own_rights(g);
+	json_for_each (permissions, permission)
+		review_permission(g, permission);
+	json_object_put(permissions);
+	review_user_permissions(g);
 	return true;
 }
 
@@ -266,22 +269,22 @@ static bool ask_rights(struct gather *g, struct err *err)
 
 static void on_probe(void *user, const struct kube_result *r)
 {
-	struct question *q = user;
-	struct doctor_known *k = &q->g->facts->known[FACT_PROBE];
+	struct request *q = user;
+	struct fact_result *k = &q->g->facts->results[FACT_WEBHOOK_PROBE];
 
 	if (r->status == 0) {
-		k->problem = xstrdup(r->message);
+		k->error = xstrdup(r->message);
 	} else {
 		k->value = json_object_new_object();
 		json_set_int(k->value, "status", r->status);
 		json_set_str(k->value, "message", r->message);
 	}
-	finish(q);
+	request_finish(q);
 }
 
-static void ask_probe(struct gather *g)
+static void probe_webhook(struct fetch *g)
 {
-	struct question *q = begin(g, FACT_PROBE);
+	struct request *q = request_new(g, FACT_WEBHOOK_PROBE);
 	_cleanup_(buf_fini) struct buf body = {0};
 
 	q->ref = (struct kube_ref){.resource = &kube_ipaddresspools, .ns = g->facts->ns};
@@ -289,20 +292,20 @@ static void ask_probe(struct gather *g)
 			   "\"metadata\":{\"name\":\"doctor-probe\",\"namespace\":");
 	buf_add_json_str(&body, g->facts->ns, strlen(g->facts->ns));
 	buf_add_str(&body, "},\"spec\":{\"addresses\":[\"invalid\"]}}");
-	kube_client_try(g->client, &q->ref, buf_str(&body), on_probe, q);
+	kube_client_create_dry_run(g->client, &q->ref, buf_str(&body), on_probe, q);
 }
 
 /* ---- entry points ---- */
 
 /* Fetches the facts concurrently, and waits for all requests in flight. */
-static void fetch_sets(struct gather *g, unsigned sets)
+static void fetch_sets(struct fetch *g, unsigned sets)
 {
-	for (enum doctor_fact fact = 0; fact < FACT_COUNT; fact++) {
+	for (enum fact fact = 0; fact < FACT_COUNT; fact++) {
 		const struct fact_source *source = &fact_sources[fact];
 
 		if (!(source->sets & sets))
 			continue;
-		struct question *q = begin(g, fact);
+		struct request *q = request_new(g, fact);
 
 		q->ref = (struct kube_ref){source->resource, fact_source_ns(source, g->facts->ns),
 					   source->name, NULL};
@@ -310,10 +313,10 @@ static void fetch_sets(struct gather *g, unsigned sets)
 			kube_client_get(g->client, &q->ref, on_object, q);
 		} else {
 			q->list = json_object_new_array();
-			ask_page(q, NULL);
+			fetch_page(q, NULL);
 		}
 	}
-	if (g->n_open > 0)
+	if (g->n_in_flight > 0)
 		ev_run(g->loop, 0);
 }
 
@@ -330,38 +333,37 @@ static bool parse_crds(struct json_object *list, struct err *err)
 	return true;
 }
 
-bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
-		 struct doctor_facts *facts, struct err *err)
+bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
+		 struct err *err)
 {
-	struct gather g = {.client = client,
-			   .loop = kube_client_loop(client),
-			   .facts = facts,
-			   .protobuf = !(sets & FACTS_ALL_FIELDS)};
-	const struct doctor_known *version = &facts->known[FACT_VERSION];
+	struct fetch g = {.client = client,
+			  .loop = kube_client_loop(client),
+			  .facts = facts,
+			  .protobuf = !(sets & FACTS_ALL_FIELDS)};
+	const struct fact_result *version = &facts->results[FACT_VERSION];
 
 	facts->ns = ns;
-	kube_client_get_path(client, "/version", on_object, begin(&g, FACT_VERSION));
+	kube_client_get_path(client, "/version", on_object, request_new(&g, FACT_VERSION));
 	ev_run(g.loop, 0);
 	if (!version->value)
 		return err_set(err, "%s",
-			       version->problem ? version->problem
-						: "the server is not a Kubernetes API server");
+			       version->error ? version->error
+					      : "the server is not a Kubernetes API server");
 	fetch_sets(&g, sets);
 	if (sets & FACTS_STATUS)
-		facts->known[FACT_VIP].value = vip_poll_once(client);
+		facts->results[FACT_VIP].value = vip_poll_once(client);
 	if (!(sets & FACTS_DOCTOR))
 		return true;
-	facts->rights = json_object_new_array();
+	facts->permissions = json_object_new_array();
 	facts->crds = json_object_new_array();
-	if (!parse_crds(facts->crds, err) || !ask_rights(&g, err))
+	if (!parse_crds(facts->crds, err) || !review_permissions(&g, err))
 		return false;
-	ask_probe(&g);
-	fetch_sets(&g, doctor_has_metallb(facts) ? FACTS_MIGRATION : 0);
+	probe_webhook(&g);
+	fetch_sets(&g, facts_have_metallb(facts) ? FACTS_MIGRATION : 0);
 	return true;
 }
 
-bool facts_load(const struct cli_options *opt, unsigned sets, struct doctor_facts *facts,
-		struct err *err)
+bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err)
 {
 	if (opt->bundle)
 		return bundle_read(opt->bundle, facts, err);

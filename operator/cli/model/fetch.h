@@ -1,5 +1,5 @@
 /*
- * Fetches facts (model/facts.h). The functions block. Call doctor_facts_fini() even on failure.
+ * Fetches facts (model/facts.h). The functions block. Call facts_fini() even on failure.
  */
 #ifndef CLI_MODEL_FETCH_H
 #define CLI_MODEL_FETCH_H
@@ -12,10 +12,9 @@
  * Fetches the facts in `sets` (enum fact_set) and records read errors per fact. Returns false and
  * sets `err` if the API server cannot be queried at all. `ns` must outlive the facts.
  */
-bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets,
-		 struct doctor_facts *facts, struct err *err);
+bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, struct facts *facts,
+		 struct err *err);
 /* Like facts_fetch(), for the cluster or bundle that the options select. */
-bool facts_load(const struct cli_options *opt, unsigned sets, struct doctor_facts *facts,
-		struct err *err);
+bool facts_load(const struct cli_options *opt, unsigned sets, struct facts *facts, struct err *err);
 
 #endif

@@ -15,17 +15,17 @@ bool event_is_l2_assignment(json_object *event)
 }
 
 /* The message ends in: ; moved from node "NODE": REASON */
-bool served_parse_move(json_object *event, struct served_move *out)
+bool event_parse_move(json_object *event, struct owner_change *out)
 {
-	static const char *const words[] = {"; moved from node \"", "; reclaimed from node \""};
+	static const char *const markers[] = {"; moved from node \"", "; reclaimed from node \""};
 	const char *text = kube_json_str(event, "message");
 
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-		const char *from = strstr(text, words[i]), *end;
+	for (size_t i = 0; i < ARRAY_SIZE(markers); i++) {
+		const char *from = strstr(text, markers[i]), *end;
 
 		if (!from)
 			continue;
-		from += strlen(words[i]);
+		from += strlen(markers[i]);
 		end = strstr(from, "\": ");
 		if (!end || (size_t)(end - from) >= sizeof(out->from))
 			return false;
@@ -37,8 +37,8 @@ bool served_parse_move(json_object *event, struct served_move *out)
 	return false;
 }
 
-bool served_last_move(const struct served_service *service, const char *to, usec_t since,
-		      struct served_move *out)
+bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
+		       struct owner_change *out)
 {
 	/* Event timestamps are truncated to seconds, and Events are written asynchronously. */
 	usec_t at, earliest = since - MOVE_SLACK + 1;
@@ -46,12 +46,12 @@ bool served_last_move(const struct served_service *service, const char *to, usec
 
 	json_for_each (service ? service->events : NULL, event) {
 		if (!event_is_l2_assignment(event) ||
-		    strcmp(doctor_text(event, "source", "host"), to) != 0 ||
+		    strcmp(json_str_at(event, "source", "host"), to) != 0 ||
 		    !clock_parse_rfc3339(kube_json_str(event, "lastTimestamp"), &at) ||
 		    at < earliest)
 			continue;
 		latest = event;
 		earliest = at;
 	}
-	return served_parse_move(latest, out);
+	return event_parse_move(latest, out);
 }

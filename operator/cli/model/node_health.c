@@ -59,18 +59,17 @@ static struct node_health *get_node(struct cluster_health *h, const char *name)
 	return n;
 }
 
-static void add_nodes(struct cluster_health *h, const struct doctor_facts *f)
+static void add_nodes(struct cluster_health *h, const struct facts *f)
 {
-	json_object *nodes = f->known[FACT_NODES].value, *pods = f->known[FACT_PODS].value;
+	json_object *nodes = f->results[FACT_NODES].value, *pods = f->results[FACT_PODS].value;
 	const char *image;
 
-	for (size_t i = 0; i < doctor_count(nodes); i++)
-		get_node(h, kube_meta_str(doctor_item(nodes, i), "name"))->node =
-			doctor_item(nodes, i);
+	for (size_t i = 0; i < json_count(nodes); i++)
+		get_node(h, kube_meta_str(json_item(nodes, i), "name"))->node = json_item(nodes, i);
 	json_for_each (pods, pod) {
-		if (rival_of(pod, &image) != RIVAL_OUR_SPEAKER)
+		if (workload_classify(pod, &image) != WORKLOAD_OUR_SPEAKER)
 			continue;
-		struct node_health *n = get_node(h, doctor_text(pod, "spec", "nodeName"));
+		struct node_health *n = get_node(h, json_str_at(pod, "spec", "nodeName"));
 
 		if (!n->pod || *kube_meta_str(n->pod, "deletionTimestamp"))
 			n->pod = pod;
@@ -83,13 +82,13 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
 	json_object *report = json_at(state, "status", "health");
 	struct node_health *n = table_find(&h->nodes, kube_json_str(report, "node"));
 
-	if (!report || !n || !doctor_is_true(n->pod, "Ready"))
+	if (!report || !n || !json_true_condition(n->pod, "Ready"))
 		return NULL;
 	n->report = report;
 	n->version = strtoull(kube_meta_str(state, "resourceVersion"), NULL, 10);
 	json_for_each (kube_json_get(report, "peers"), peer)
 		if (is_out_of_contact(peer))
-			get_node(h, kube_json_str(peer, "node"))->n_doubts++;
+			get_node(h, kube_json_str(peer, "node"))->n_lost_reports++;
 	return n;
 }
 
@@ -101,8 +100,8 @@ static int credibility_cmp(const void *pa, const void *pb)
 	const struct node_health *a = *(struct node_health *const *)pa;
 	const struct node_health *b = *(struct node_health *const *)pb;
 
-	if (a->n_doubts != b->n_doubts)
-		return a->n_doubts < b->n_doubts ? -1 : 1;
+	if (a->n_lost_reports != b->n_lost_reports)
+		return a->n_lost_reports < b->n_lost_reports ? -1 : 1;
 	if (a->version != b->version)
 		return a->version > b->version ? -1 : 1;
 	return strcmp(a->name, b->name);
@@ -112,9 +111,9 @@ static void observe(struct node_health *n, json_object *entry)
 {
 	usec_t since = parse_time(kube_json_str(entry, "since"));
 
-	if (has_state(entry, "Unknown") || (n->seen && since <= n->since))
+	if (has_state(entry, "Unknown") || (n->observed && since <= n->since))
 		return;
-	n->seen = entry;
+	n->observed = entry;
 	n->since = since;
 	n->outdated = is_out_of_contact(entry);
 }
@@ -157,8 +156,8 @@ static bool is_partitioned(const struct cluster_health *h, const struct node_hea
 {
 	json_object *peers = kube_json_get(n->report, "peers");
 
-	for (size_t i = 0; is_silent(n->seen) && i < doctor_count(peers); i++) {
-		json_object *peer = doctor_item(peers, i);
+	for (size_t i = 0; is_silent(n->observed) && i < json_count(peers); i++) {
+		json_object *peer = json_item(peers, i);
 		const struct node_health *other =
 			cluster_health_node(h, kube_json_str(peer, "node"));
 		usec_t lost = parse_time(kube_json_str(peer, "since"));
@@ -174,7 +173,7 @@ static bool starts_normally(json_object *pod)
 {
 	json_for_each (json_at(pod, "status", "containerStatuses"), container) {
 		const char *waiting =
-			doctor_text(kube_json_get(container, "state"), "waiting", "reason");
+			json_str_at(kube_json_get(container, "state"), "waiting", "reason");
 
 		if (json_object_get_int64(kube_json_get(container, "restartCount")) > 0 ||
 		    (*waiting && strcmp(waiting, "ContainerCreating") != 0 &&
@@ -189,7 +188,7 @@ static bool is_replacing(const struct node_health *n, usec_t now)
 	usec_t created = parse_time(kube_meta_str(n->pod, "creationTimestamp"));
 	usec_t deleted = parse_time(kube_meta_str(n->pod, "deletionTimestamp"));
 
-	if (!n->seen || node_health_is(n, "Down"))
+	if (!n->observed || node_health_is(n, "Down"))
 		return false;
 	if (!n->pod)
 		return !node_health_is(n, "GossipOnly") &&
@@ -198,28 +197,28 @@ static bool is_replacing(const struct node_health *n, usec_t now)
 		return now - deleted < REPORT_LAG;
 	if (now - created > REPLACEMENT_MAX || !starts_normally(n->pod))
 		return false;
-	if (!doctor_is_true(n->pod, "Ready"))
+	if (!json_true_condition(n->pod, "Ready"))
 		return true;
 	/* The new pod is Ready, but the peers' reports or the DaemonSet's status may lag behind. */
-	return is_silent(n->seen) ? n->since <= created + USEC_PER_SEC
-				  : now - n->since < REPORT_LAG;
+	return is_silent(n->observed) ? n->since <= created + USEC_PER_SEC
+				      : now - n->since < REPORT_LAG;
 }
 
 static bool has_failed(const struct node_health *n)
 {
 	if (!n->pod) /* the node was removed, or is not meant to run a speaker */
 		return false;
-	if (is_silent(n->seen))
+	if (is_silent(n->observed))
 		return !n->replacing;
 	return node_health_is(n, "Degraded") ||
-	       (!n->replacing && doctor_count(kube_json_get(n->seen, "faults")) > 0);
+	       (!n->replacing && json_count(kube_json_get(n->observed, "faults")) > 0);
 }
 
-void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f)
+void cluster_health_init(struct cluster_health *h, const struct facts *f)
 {
-	json_object *states = f->known[FACT_STATES].value;
+	json_object *states = f->results[FACT_CONFIG_STATES].value;
 	struct node_health **authors =
-		xcalloc(doctor_count(states) + 1, sizeof(struct node_health *));
+		xcalloc(json_count(states) + 1, sizeof(struct node_health *));
 
 	*h = (struct cluster_health){0};
 	add_nodes(h, f);
@@ -284,14 +283,14 @@ const char *probe_result_name(enum probe_result result)
 
 bool node_health_is(const struct node_health *n, const char *state)
 {
-	return has_state(n->seen, state);
+	return has_state(n->observed, state);
 }
 
 void node_health_cause(const struct node_health *n, struct buf *out)
 {
 	/* A peer's reason includes the faults. A node's report on itself has no reason. */
-	const char *reason = kube_json_str(n->seen, "reason");
-	json_object *faults = *reason ? NULL : kube_json_get(n->seen, "faults");
+	const char *reason = kube_json_str(n->observed, "reason");
+	json_object *faults = *reason ? NULL : kube_json_get(n->observed, "faults");
 	size_t start = out->len;
 
 	if (n->partitioned) {
@@ -308,8 +307,9 @@ void node_health_cause(const struct node_health *n, struct buf *out)
 bool node_health_has_finding(const struct node_health *n)
 {
 	/* If the kubelet knows why the speaker is not running, the pod's status is more precise. */
-	bool pod_explains = is_silent(n->seen) && !node_health_is(n, "Down") &&
-			    !doctor_is_true(n->pod, "Ready") && doctor_is_true(n->node, "Ready");
+	bool pod_explains = is_silent(n->observed) && !node_health_is(n, "Down") &&
+			    !json_true_condition(n->pod, "Ready") &&
+			    json_true_condition(n->node, "Ready");
 
 	return n->failed && !pod_explains;
 }

@@ -15,10 +15,10 @@ struct node_health {
 	const char *name;
 	json_object *node, *pod; /* the Node and its speaker pod; either may be NULL */
 	json_object *report;     /* written by this node's Ready speaker, or NULL */
-	json_object *seen;       /* the newest valid {state, reason, faults, since}, or NULL */
-	usec_t since;            /* of `seen`, in wall-clock time */
+	json_object *observed;   /* the newest valid {state, reason, faults, since}, or NULL */
+	usec_t since;            /* of `observed`, in wall-clock time */
 	uint64_t version;        /* resourceVersion of `report` */
-	size_t n_doubts;         /* reports according to which this node is out of contact */
+	size_t n_lost_reports;   /* reports according to which this node is out of contact */
 	bool outdated;           /* the node's report and status objects are unreliable */
 	bool partitioned;        /* Down for its peers, but still writing to the API server */
 	bool replacing;          /* its speaker pod is being replaced normally */
@@ -36,7 +36,7 @@ struct cluster_health {
 };
 
 /* Merges the reports in the facts, which must outlive `h`. */
-void cluster_health_init(struct cluster_health *h, const struct doctor_facts *f);
+void cluster_health_init(struct cluster_health *h, const struct facts *f);
 void cluster_health_fini(struct cluster_health *h);
 /* Never returns NULL: an unknown node has an all-zero entry. */
 const struct node_health *cluster_health_node(const struct cluster_health *h, const char *name);

@@ -11,26 +11,26 @@ static bool is_layer2(const struct service_status *status)
 	return status->obj.kind == API_SERVICEL2STATUS;
 }
 
-bool served_status_is_live(const struct served *s, const struct service_status *status)
+bool cluster_status_is_live(const struct cluster *s, const struct service_status *status)
 {
 	const struct node_health *n = cluster_health_node(&s->health, status->node);
 
-	if (!n->seen || n->partitioned)
-		return served_has_speaker(s, status->node);
+	if (!n->observed || n->partitioned)
+		return cluster_has_speaker(s, status->node);
 	if (node_health_is(n, "Restarting")) /* a peer does proxy ARP */
 		return is_layer2(status) || n->replacing;
 	return !node_health_is(n, "Down") && !node_health_is(n, "Stopped");
 }
 
-static bool is_superseded(const struct served *s, const struct served_service *service,
+static bool is_superseded(const struct cluster *s, const struct cluster_service *service,
 			  const struct service_status *status)
 {
 	const struct node_health *n = cluster_health_node(&s->health, status->node);
 
 	if (!is_layer2(status) || !n->outdated || n->partitioned)
 		return false;
-	for (size_t i = 0; i < service->n_by; i++) {
-		const struct service_status *other = service->by[i].status;
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *other = service->announcements[i].status;
 
 		if (other != status && is_layer2(other) &&
 		    other->obj.meta.created >= status->obj.meta.created)
@@ -39,21 +39,22 @@ static bool is_superseded(const struct served *s, const struct served_service *s
 	return false;
 }
 
-void served_drop_superseded(const struct served *s, struct served_service *service)
+void cluster_drop_superseded(const struct cluster *s, struct cluster_service *service)
 {
-	for (size_t i = service->n_by; i-- > 0;)
-		if (is_superseded(s, service, service->by[i].status))
-			service->by[i] = service->by[--service->n_by];
+	for (size_t i = service->n_announcements; i-- > 0;)
+		if (is_superseded(s, service, service->announcements[i].status))
+			service->announcements[i] =
+				service->announcements[--service->n_announcements];
 }
 
-bool served_has_duplicate_owner(const struct served *s, const struct served_service *service,
-				struct buf *why)
+bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_service *service,
+				 struct buf *why)
 {
 	_cleanup_(table_fini) struct table owners = {0};
 	const char *separator = "announced in layer 2 by ";
 
-	for (size_t i = 0; i < service->n_by; i++) {
-		const struct service_status *status = service->by[i].status;
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
 
 		/* Both objects exist briefly during a move. A partition has its own finding. */
 		if (is_layer2(status) && s->f->now - status->obj.meta.created > MOVE_SLACK &&
@@ -71,8 +72,8 @@ bool served_has_duplicate_owner(const struct served *s, const struct served_serv
 	return true;
 }
 
-enum probe_result served_probe(const struct served *s, const struct served_service *service,
-			       const char *node)
+enum probe_result cluster_probe(const struct cluster *s, const struct cluster_service *service,
+				const char *node)
 {
 	enum probe_result lowest = PROBE_REACHABLE;
 	const struct strs *vips = &service->svc->ingress;
@@ -80,9 +81,9 @@ enum probe_result served_probe(const struct served *s, const struct served_servi
 	for (size_t v = 0; v < vips->n; v++) {
 		enum probe_result highest = PROBE_NONE;
 
-		for (size_t i = 0; i < (node ? 1 : service->n_by); i++) {
+		for (size_t i = 0; i < (node ? 1 : service->n_announcements); i++) {
 			enum probe_result r = cluster_health_probe(
-				&s->health, node ? node : service->by[i].status->node,
+				&s->health, node ? node : service->announcements[i].status->node,
 				vips->items[v]);
 
 			highest = r > highest ? r : highest;
@@ -94,24 +95,24 @@ enum probe_result served_probe(const struct served *s, const struct served_servi
 	return vips->n > 0 ? lowest : PROBE_NONE;
 }
 
-static bool is_owner(const struct served_service *service, const char *node)
+static bool is_owner(const struct cluster_service *service, const char *node)
 {
-	for (size_t i = 0; i < service->n_by; i++)
-		if (is_layer2(service->by[i].status) &&
-		    strcmp(service->by[i].status->node, node) == 0)
+	for (size_t i = 0; i < service->n_announcements; i++)
+		if (is_layer2(service->announcements[i].status) &&
+		    strcmp(service->announcements[i].status->node, node) == 0)
 			return true;
 	return false;
 }
 
-void served_confirm_owners(const struct served *s, const struct served_service *service,
-			   json_object *planned)
+void cluster_confirm_owners(const struct cluster *s, const struct cluster_service *service,
+			    json_object *planned)
 {
 	json_object *list = kube_json_get(planned, "layer2");
 
-	if (!served_is_known(s, FACT_L2STATUSES))
+	if (!cluster_has_full_list(s, FACT_L2STATUSES))
 		return;
-	for (size_t i = doctor_count(list); i-- > 0;) {
-		if (is_owner(service, kube_json_str(doctor_item(list, i), "node")))
+	for (size_t i = json_count(list); i-- > 0;) {
+		if (is_owner(service, kube_json_str(json_item(list, i), "node")))
 			continue;
 		json_object_array_del_idx(list, i, 1);
 		/* The reasons of the other nodes refer to the predicted owner. */

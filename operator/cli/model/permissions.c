@@ -5,14 +5,14 @@
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 
-#define WRITTEN_NS "metallb-system" /* the namespace in the manifests */
+#define MANIFEST_NS "metallb-system" /* the namespace in the manifests */
 
-struct rights {
+struct expansion {
 	json_object *docs, *out, *names;
 	const char *ns;
 };
 
-static const char *real_name(const struct rights *r, const char *resource, const char *name)
+static const char *installed_name(const struct expansion *r, const char *resource, const char *name)
 {
 	_cleanup_free_ char *key = xasprintf("%s/%s", resource, name);
 	const char *other = kube_json_str(r->names, key);
@@ -20,7 +20,7 @@ static const char *real_name(const struct rights *r, const char *resource, const
 	return *other ? other : name;
 }
 
-static bool keep(void *user, struct json_object *value, size_t line, struct err *err)
+static bool collect_document(void *user, struct json_object *value, size_t line, struct err *err)
 {
 	(void)line;
 	(void)err;
@@ -30,15 +30,15 @@ static bool keep(void *user, struct json_object *value, size_t line, struct err 
 
 static const char *text_at(json_object *list, size_t i)
 {
-	return i < doctor_count(list) ? json_object_get_string(doctor_item(list, i)) : "";
+	return i < json_count(list) ? json_object_get_string(json_item(list, i)) : "";
 }
 
-static const char *real_ns(const struct rights *r, const char *ns)
+static const char *installed_ns(const struct expansion *r, const char *ns)
 {
-	return strcmp(ns, WRITTEN_NS) == 0 ? r->ns : ns;
+	return strcmp(ns, MANIFEST_NS) == 0 ? r->ns : ns;
 }
 
-static json_object *find_role(const struct rights *r, const char *kind, const char *ns,
+static json_object *find_role(const struct expansion *r, const char *kind, const char *ns,
 			      const char *name)
 {
 	json_for_each (r->docs, o) {
@@ -50,41 +50,42 @@ static json_object *find_role(const struct rights *r, const char *kind, const ch
 	return NULL;
 }
 
-static void add_right(struct rights *r, const char *account, const char *ns, const char *group,
-		      const char *resource, const char *verb, const char *name)
+static void add_permission(struct expansion *r, const char *account, const char *ns,
+			   const char *group, const char *resource, const char *verb,
+			   const char *name)
 {
 	const char *slash = strchr(resource, '/');
 	_cleanup_free_ char *plain = xstrndup(resource, strcspn(resource, "/"));
 	json_object *o = json_object_new_object();
 
-	json_set_str(o, "account", real_name(r, "serviceaccounts", account));
+	json_set_str(o, "account", installed_name(r, "serviceaccounts", account));
 	json_set_str(o, "verb", verb);
 	json_set_str(o, "group", group);
 	json_set_str(o, "resource", plain);
 	json_set_str(o, "subresource", slash ? slash + 1 : "");
-	json_set_str(o, "name", real_name(r, plain, name));
+	json_set_str(o, "name", installed_name(r, plain, name));
 	json_set_str(o, "namespace", ns);
 	json_object_array_add(r->out, o);
 }
 
-static void add_rule(struct rights *r, const char *account, const char *ns, json_object *rule)
+static void add_rule(struct expansion *r, const char *account, const char *ns, json_object *rule)
 {
 	json_object *groups = kube_json_get(rule, "apiGroups");
 	json_object *resources = kube_json_get(rule, "resources");
 	json_object *verbs = kube_json_get(rule, "verbs");
 	json_object *names = kube_json_get(rule, "resourceNames");
-	size_t n_names = doctor_count(names) ? doctor_count(names) : 1;
+	size_t n_names = json_count(names) ? json_count(names) : 1;
 
-	for (size_t g = 0; g < doctor_count(groups); g++)
-		for (size_t i = 0; i < doctor_count(resources); i++)
-			for (size_t v = 0; v < doctor_count(verbs); v++)
+	for (size_t g = 0; g < json_count(groups); g++)
+		for (size_t i = 0; i < json_count(resources); i++)
+			for (size_t v = 0; v < json_count(verbs); v++)
 				for (size_t n = 0; n < n_names; n++)
-					add_right(r, account, ns, text_at(groups, g),
-						  text_at(resources, i), text_at(verbs, v),
-						  text_at(names, n));
+					add_permission(r, account, ns, text_at(groups, g),
+						       text_at(resources, i), text_at(verbs, v),
+						       text_at(names, n));
 }
 
-static void add_binding(struct rights *r, json_object *binding)
+static void add_binding(struct expansion *r, json_object *binding)
 {
 	json_object *ref = kube_json_get(binding, "roleRef");
 	const char *ns = kube_meta_str(binding, "namespace");
@@ -93,49 +94,49 @@ static void add_binding(struct rights *r, json_object *binding)
 
 	json_for_each (kube_json_get(binding, "subjects"), subject)
 		json_for_each (kube_json_get(role, "rules"), rule)
-			add_rule(r, kube_json_str(subject, "name"), real_ns(r, ns), rule);
+			add_rule(r, kube_json_str(subject, "name"), installed_ns(r, ns), rule);
 }
 
-static const char *variable(json_object *box, const char *name)
+static const char *env_value(json_object *container, const char *name)
 {
-	json_for_each (kube_json_get(box, "env"), item) {
+	json_for_each (kube_json_get(container, "env"), item) {
 		if (json_is(item, "name", name))
 			return kube_json_str(item, "value");
 	}
 	return "";
 }
 
-json_object *rights_names(json_object *deployment)
+json_object *permissions_name_map(json_object *deployment)
 {
 	json_object *template = json_at(deployment, "spec", "template");
 	json_object *pod = kube_json_get(template, "spec"),
 		    *list = kube_json_get(pod, "containers");
-	json_object *box = doctor_count(list) ? doctor_item(list, 0) : NULL, *names;
-	const char *secret = variable(box, "METALLB_ML_SECRET_NAME");
-	const char *webhooks = variable(box, "METALLB_WEBHOOK_DEPLOYMENT");
+	json_object *container = json_count(list) ? json_item(list, 0) : NULL, *names;
+	const char *secret = env_value(container, "METALLB_ML_SECRET_NAME");
+	const char *webhooks = env_value(container, "METALLB_WEBHOOK_DEPLOYMENT");
 	_cleanup_free_ char *keys = *secret ? xasprintf("%s-keys", secret) : xstrdup("");
 
-	if (!box)
+	if (!container)
 		return NULL;
 	names = json_object_new_object();
 	json_set_str(names, "serviceaccounts/controller", kube_json_str(pod, "serviceAccountName"));
 	json_set_str(names, "serviceaccounts/node-speaker",
-		     variable(box, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
+		     env_value(container, "METALLB_SPEAKER_SERVICE_ACCOUNT"));
 	json_set_str(names, "serviceaccounts/webhook-server", webhooks);
 	json_set_str(names, "deployments/controller", kube_meta_str(deployment, "name"));
 	json_set_str(names, "deployments/webhook-server", webhooks);
-	json_set_str(names, "daemonsets/speaker", variable(box, "METALLB_DAEMONSET"));
+	json_set_str(names, "daemonsets/speaker", env_value(container, "METALLB_DAEMONSET"));
 	json_set_str(names, "secrets/memberlist", secret);
 	json_set_str(names, "secrets/memberlist-keys", keys);
 	return names;
 }
 
-struct json_object *rights_of(const char *yaml, const char *ns, struct json_object *names,
-			      struct err *err)
+struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
+					  struct json_object *names, struct err *err)
 {
-	struct rights r = {json_object_new_array(), json_object_new_array(), names, ns};
+	struct expansion r = {json_object_new_array(), json_object_new_array(), names, ns};
 
-	if (!yaml_parse_stream(yaml, strlen(yaml), keep, r.docs, err)) {
+	if (!yaml_parse_stream(yaml, strlen(yaml), collect_document, r.docs, err)) {
 		json_object_put(r.docs);
 		json_object_put(r.out);
 		return NULL;

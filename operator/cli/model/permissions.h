@@ -12,13 +12,13 @@
  * {"secrets/memberlist": "metallb-memberlist", ...}. Takes the operator's Deployment, and returns
  * NULL if that is NULL. The caller owns the result.
  */
-struct json_object *rights_names(struct json_object *deployment);
+struct json_object *permissions_name_map(struct json_object *deployment);
 /*
  * Expands RBAC manifests into [{account, verb, group, resource, subresource, name, namespace}],
- * owned by the caller. An empty namespace means cluster-wide. `names` comes from rights_names().
- * Returns NULL and sets `err` if the YAML is invalid.
+ * owned by the caller. An empty namespace means cluster-wide. `names` comes from
+ * permissions_name_map(). Returns NULL and sets `err` if the YAML is invalid.
  */
-struct json_object *rights_of(const char *yaml, const char *ns, struct json_object *names,
-			      struct err *err);
+struct json_object *permissions_from_rbac(const char *yaml, const char *ns,
+					  struct json_object *names, struct err *err);
 
 #endif

@@ -7,58 +7,58 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
-struct obstacle {
+struct blocker {
 	const char *why; /* NULL: the route is sent */
 	const char *fix; /* NULL: the session check reports it */
 };
 
-static struct obstacle find_obstacle(const struct served *s, const char *peer, const char *node,
-				     const struct ip *ip)
+static struct blocker find_blocker(const struct cluster *s, const char *peer, const char *node,
+				   const struct ip *ip)
 {
 	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
 	const struct bgp_session_status *up = table_find(&s->established, key);
-	const struct served_session *down = up ? NULL : served_find_session(s, peer, node);
+	const struct down_session *down = up ? NULL : cluster_find_down_session(s, peer, node);
 	const struct config_peer *config = config_find_peer(s->config, peer);
 	const char *error = !up ? "" : ip->family == IP_V6 ? up->ipv6_error : up->ipv4_error;
 
-	if (config && !config_peer_carries(config, ip))
-		return (struct obstacle){
+	if (config && !config_peer_has_family(config, ip))
+		return (struct blocker){
 			"the session carries only the address family of spec.peerAddress",
 			"set spec.dualStackAddressFamily: true in the BGPPeer, or add a BGPPeer of "
 			"the other family"};
 	if (*error)
-		return (struct obstacle){
+		return (struct blocker){
 			error,
 			"enable the address family on the router and on the nodes' interfaces"};
-	return (struct obstacle){down ? down->error : NULL, NULL};
+	return (struct blocker){down ? down->error : NULL, NULL};
 }
 
-bool served_peer_carries(const struct served *s, const struct service *svc, const char *peer,
-			 const char *node)
+bool cluster_peer_carries(const struct cluster *s, const struct service *svc, const char *peer,
+			  const char *node)
 {
 	struct ip ip;
 
 	for (size_t i = 0; i < svc->ingress.n; i++)
-		if (ip_parse(svc->ingress.items[i], &ip) && !find_obstacle(s, peer, node, &ip).why)
+		if (ip_parse(svc->ingress.items[i], &ip) && !find_blocker(s, peer, node, &ip).why)
 			return true;
 	return false;
 }
 
-static bool explain_unsent(const struct served *s, const struct served_service *service,
+static bool explain_unsent(const struct cluster *s, const struct cluster_service *service,
 			   const struct ip *ip, struct buf *why, struct buf *fix)
 {
 	const struct config_pool *pool = config_pool_of(s->config, ip);
-	struct obstacle found = {0};
+	struct blocker found = {0};
 	const char *peer = NULL;
 
-	for (size_t i = 0; pool && i < service->n_by; i++) {
-		const struct service_status *status = service->by[i].status;
+	for (size_t i = 0; pool && i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
 
 		if (status->obj.kind == API_SERVICEL2STATUS && pool->n_l2advs > 0)
 			return false;
 		for (size_t k = 0; k < status->peers.n; k++) {
 			peer = status->peers.items[k];
-			found = find_obstacle(s, peer, status->node, ip);
+			found = find_blocker(s, peer, status->node, ip);
 			if (!found.fix)
 				return false;
 		}
@@ -71,22 +71,22 @@ static bool explain_unsent(const struct served *s, const struct served_service *
 	return true;
 }
 
-const char *served_unsent_ip(const struct served *s, const struct served_service *service,
-			     struct buf *why, struct buf *fix)
+const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
+			      struct buf *why, struct buf *fix)
 {
 	const struct strs *ips = &service->svc->ingress;
 	struct ip ip;
 
-	for (size_t i = 0; i < ips->n && served_is_known(s, FACT_BGPSTATUSES); i++)
+	for (size_t i = 0; i < ips->n && cluster_has_full_list(s, FACT_BGPSTATUSES); i++)
 		if (ip_parse(ips->items[i], &ip) && explain_unsent(s, service, &ip, why, fix))
 			return ips->items[i];
 	return NULL;
 }
 
-static bool is_reported(const struct served_service *service, const char *peer, const char *node)
+static bool is_reported(const struct cluster_service *service, const char *peer, const char *node)
 {
-	for (size_t i = 0; i < service->n_by; i++) {
-		const struct service_status *status = service->by[i].status;
+	for (size_t i = 0; i < service->n_announcements; i++) {
+		const struct service_status *status = service->announcements[i].status;
 
 		if (strcmp(status->node, node) == 0 && strs_contains(&status->peers, peer))
 			return true;
@@ -95,7 +95,7 @@ static bool is_reported(const struct served_service *service, const char *peer, 
 }
 
 /* Moves the nodes that do not send the route to `reasons`. Returns whether any node is left. */
-static bool confirm_route(const struct served *s, const struct served_service *service,
+static bool confirm_route(const struct cluster *s, const struct cluster_service *service,
 			  json_object *route, json_object *reasons)
 {
 	const char *peer = kube_json_str(route, "peer"), *text = kube_json_str(route, "prefix");
@@ -104,11 +104,11 @@ static bool confirm_route(const struct served *s, const struct served_service *s
 
 	if (!prefix_parse(text, &prefix))
 		return false;
-	for (size_t i = 0; i < doctor_count(nodes);) {
-		const char *node = json_object_get_string(doctor_item(nodes, i));
-		const char *why = find_obstacle(s, peer, node, &prefix.ip).why;
+	for (size_t i = 0; i < json_count(nodes);) {
+		const char *node = json_object_get_string(json_item(nodes, i));
+		const char *why = find_blocker(s, peer, node, &prefix.ip).why;
 
-		if (!why && served_is_known(s, FACT_BGPSTATUSES) &&
+		if (!why && cluster_has_full_list(s, FACT_BGPSTATUSES) &&
 		    !is_reported(service, peer, node))
 			why = "the speaker does not report the route";
 		if (!why) {
@@ -123,16 +123,16 @@ static bool confirm_route(const struct served *s, const struct served_service *s
 		json_append_str(kube_json_get(reasons, reason), node);
 		json_object_array_del_idx(nodes, i, 1);
 	}
-	return doctor_count(nodes) > 0;
+	return json_count(nodes) > 0;
 }
 
-void served_confirm_routes(const struct served *s, const struct served_service *service,
-			   json_object *planned)
+void cluster_confirm_routes(const struct cluster *s, const struct cluster_service *service,
+			    json_object *planned)
 {
 	json_object *routes = kube_json_get(planned, "bgp"),
 		    *reasons = kube_json_get(planned, "bgpReasons");
 
-	for (size_t i = doctor_count(routes); i-- > 0;)
-		if (!confirm_route(s, service, doctor_item(routes, i), reasons))
+	for (size_t i = json_count(routes); i-- > 0;)
+		if (!confirm_route(s, service, json_item(routes, i), reasons))
 			json_object_array_del_idx(routes, i, 1);
 }

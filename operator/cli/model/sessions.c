@@ -20,18 +20,18 @@ static bool is_later(json_object *a, usec_t at_a, json_object *b, usec_t at_b)
 	return strlen(x) != strlen(y) ? strlen(x) > strlen(y) : strcmp(x, y) > 0;
 }
 
-bool served_peer_runs(const struct served *s, const char *name, const char *node)
+bool cluster_peer_runs(const struct cluster *s, const char *name, const char *node)
 {
 	const struct config_peer *peer = config_find_peer(s->config, name);
 	const struct node *found = table_find(&s->node_by_name, node);
 
-	return peer && served_has_speaker(s, node) &&
-	       announce_peer_runs(peer, found ? &found->obj.meta.labels : NULL);
+	return peer && cluster_has_speaker(s, node) &&
+	       announce_peer_selects_node(peer, found ? &found->obj.meta.labels : NULL);
 }
 
 static int session_cmp(const void *pa, const void *pb)
 {
-	const struct served_session *a = pa, *b = pb;
+	const struct down_session *a = pa, *b = pb;
 	int c = strcmp(a->peer, b->peer);
 
 	c = c ? c : strcmp(a->error, b->error);
@@ -46,24 +46,24 @@ static const char *error_of(json_object *event)
 	return after ? after + 3 : text;
 }
 
-static void session_add(struct served *s, const char *peer, const char *node, const char *error)
+static void session_add(struct cluster *s, const char *peer, const char *node, const char *error)
 {
 	ARRAY_GROW(s->sessions, s->n_sessions, s->cap_sessions);
-	s->sessions[s->n_sessions++] = (struct served_session){peer, node, error};
+	s->sessions[s->n_sessions++] = (struct down_session){peer, node, error};
 }
 
 /* Reads the BGPSessions and adds their "PEER NODE" keys to `known`. */
-static void objects_read(struct served *s, struct table *known)
+static void read_session_objects(struct cluster *s, struct table *known)
 {
 	size_t n;
 	const struct bgp_session_status *const *all =
-		served_decode(s, FACT_SESSIONS, API_BGPSESSION, &n);
+		cluster_decode(s, FACT_SESSIONS, API_BGPSESSION, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		const struct bgp_session_status *o = all[i];
 		_cleanup_free_ char *key = xasprintf("%s %s", o->peer, o->node);
 
-		if (!served_peer_runs(s, o->peer, o->node))
+		if (!cluster_peer_runs(s, o->peer, o->node))
 			continue;
 		table_set(known, key, s);
 		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0)
@@ -75,20 +75,20 @@ static void objects_read(struct served *s, struct table *known)
 }
 
 /* Collects the latest Event of each session that has no BGPSession. */
-static void events_read(struct served *s, const struct table *known, struct table *last)
+static void read_session_events(struct cluster *s, const struct table *known, struct table *last)
 {
-	json_for_each (s->f->known[FACT_EVENTS].value, e) {
+	json_for_each (s->f->results[FACT_EVENTS].value, e) {
 		json_object *other;
 		const char *reason = kube_json_str(e, "reason");
-		const char *peer = doctor_text(e, "involvedObject", "name");
-		const char *node = doctor_text(e, "source", "host");
+		const char *peer = json_str_at(e, "involvedObject", "name");
+		const char *node = json_str_at(e, "source", "host");
 		_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
 		usec_t at, before;
 
 		if ((strcmp(reason, "BGPSessionDown") != 0 &&
 		     strcmp(reason, "BGPSessionUp") != 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) ||
-		    table_find(known, key) || !served_peer_runs(s, peer, node))
+		    table_find(known, key) || !cluster_peer_runs(s, peer, node))
 			continue;
 		other = table_find(last, key);
 		if (!other ||
@@ -98,18 +98,18 @@ static void events_read(struct served *s, const struct table *known, struct tabl
 	}
 }
 
-void served_find_sessions(struct served *s)
+void cluster_load_sessions(struct cluster *s)
 {
 	_cleanup_(table_fini) struct table known = {0}, last = {0};
 
-	objects_read(s, &known);
-	events_read(s, &known, &last);
+	read_session_objects(s, &known);
+	read_session_events(s, &known, &last);
 	table_for_each (&last, entry) {
 		json_object *e = entry->value;
 
 		if (json_is(e, "reason", "BGPSessionDown"))
-			session_add(s, doctor_text(e, "involvedObject", "name"),
-				    doctor_text(e, "source", "host"), error_of(e));
+			session_add(s, json_str_at(e, "involvedObject", "name"),
+				    json_str_at(e, "source", "host"), error_of(e));
 	}
 	if (s->n_sessions > 1)
 		qsort(s->sessions, s->n_sessions, sizeof(*s->sessions), session_cmp);
@@ -119,8 +119,8 @@ void served_find_sessions(struct served *s)
 			  &s->sessions[i]);
 }
 
-const struct served_session *served_find_session(const struct served *s, const char *peer,
-						 const char *node)
+const struct down_session *cluster_find_down_session(const struct cluster *s, const char *peer,
+						     const char *node)
 {
 	_cleanup_free_ char *key = xasprintf("%s %s", peer, node);
 

@@ -16,7 +16,7 @@
 static const struct reason {
 	enum announce_reason reason;
 	const char *why, *fix;
-	const char *rest; /* if set, the advice is `fix`, a node name, and `rest` */
+	const char *fix_suffix; /* if set, the advice is `fix`, a node name, and `fix_suffix` */
 } reasons[] = {
 	{ANNOUNCE_NODE_EXCLUDED, "its nodes have the label " ANNOUNCE_EXCLUDE_LABEL,
 	 "kubectl label node ", " " ANNOUNCE_EXCLUDE_LABEL "-"},
@@ -37,35 +37,35 @@ static const struct reason {
 
 /* Returns the cluster as one speaker sees it. Each view takes time proportional to the node count.
  */
-static const struct announce_view *speaker_view(struct served *s, size_t speaker)
+static const struct announce_view *speaker_view(struct cluster *s, size_t speaker)
 {
 	if (!s->views)
 		s->views = xcalloc(s->speakers.n, sizeof(struct announce_view *));
 	if (s->views[speaker])
 		return s->views[speaker];
-	struct announce_world world = {.cfg = s->config,
-				       .nodes = s->nodes,
-				       .n_nodes = s->n_nodes,
-				       .speakers = &s->speakers};
-	const char *ignore = doctor_arg(s->f, FACT_DAEMONSETS, "ignore-exclude-lb");
+	struct announce_inputs cache = {.cfg = s->config,
+					.nodes = s->nodes,
+					.n_nodes = s->n_nodes,
+					.speakers = &s->speakers};
+	const char *ignore = facts_workload_arg(s->f, FACT_DAEMONSETS, "ignore-exclude-lb");
 	struct announce_options opt = {.node = s->speakers.items[speaker],
 				       .ignore_exclude_lb = strcmp(ignore, "true") == 0,
-				       .lb_class = doctor_class(s->f),
-				       .several_pools = true};
+				       .lb_class = facts_lb_class(s->f),
+				       .multiple_pools = true};
 
-	return s->views[speaker] = announce_view_new(&opt, &world);
+	return s->views[speaker] = announce_view_new(&opt, &cache);
 }
 
 /* Returns how many speakers to evaluate per Service in order to stay near DECISIONS_MAX. */
-static size_t speakers_asked(const struct served *s)
+static size_t speakers_to_evaluate(const struct cluster *s)
 {
-	size_t each = s->n_unannounced ? DECISIONS_MAX / s->n_unannounced : 0;
+	size_t per_service = s->n_unannounced ? DECISIONS_MAX / s->n_unannounced : 0;
 
-	each = each < NODES_MIN ? NODES_MIN : each;
-	return each < s->speakers.n ? each : s->speakers.n;
+	per_service = per_service < NODES_MIN ? NODES_MIN : per_service;
+	return per_service < s->speakers.n ? per_service : s->speakers.n;
 }
 
-struct outcome {
+struct evaluation {
 	size_t rank; /* index into `reasons`, or its size if none applies */
 	const char *node, *pool;
 	bool l2, bgp;    /* some node should announce with this protocol */
@@ -73,7 +73,7 @@ struct outcome {
 	bool unselected; /* no advertisement selects the pool */
 };
 
-static void note(struct outcome *v, enum announce_reason reason, const char *node)
+static void record_reason(struct evaluation *v, enum announce_reason reason, const char *node)
 {
 	for (size_t i = 0; i < v->rank && i < ARRAY_SIZE(reasons); i++) {
 		if (reasons[i].reason != reason)
@@ -83,18 +83,18 @@ static void note(struct outcome *v, enum announce_reason reason, const char *nod
 	}
 }
 
-static bool has_peer(const struct served *s, const struct announce_bgp *bgp, const char *node)
+static bool has_peer(const struct cluster *s, const struct announce_bgp *bgp, const char *node)
 {
 	for (size_t i = 0; i < bgp->n_routes; i++)
 		for (size_t k = 0; k < s->config->n_peers; k++)
 			if (announce_route_is_for(&bgp->routes[i], s->config->peers[k].name) &&
-			    served_peer_runs(s, s->config->peers[k].name, node))
+			    cluster_peer_runs(s, s->config->peers[k].name, node))
 				return true;
 	return false;
 }
 
-static void ask(struct served *s, size_t speaker, const struct announce_service *in,
-		struct outcome *v)
+static void evaluate_speaker(struct cluster *s, size_t speaker, const struct announce_service *in,
+			     struct evaluation *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	const char *node = s->speakers.items[speaker];
@@ -102,7 +102,7 @@ static void ask(struct served *s, size_t speaker, const struct announce_service 
 
 	announce_decide(speaker_view(s, speaker), in, a, &d);
 	if (d.gate != ANNOUNCE_YES) {
-		note(v, d.gate, node);
+		record_reason(v, d.gate, node);
 		return;
 	}
 	v->has_peer = v->has_peer || has_peer(s, &d.bgp, node);
@@ -115,14 +115,17 @@ static void ask(struct served *s, size_t speaker, const struct announce_service 
 		}
 		v->l2 |= l2->winner != NULL;
 		v->bgp |= d.bgp.reasons[i] == ANNOUNCE_YES;
-		note(v, l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->objection : l2->reason,
-		     node);
-		note(v, d.bgp.reasons[i], node);
+		record_reason(v,
+			      l2->detail == ANNOUNCE_DETAIL_NO_CANDIDATES ? l2->ineligible_reason
+									  : l2->reason,
+			      node);
+		record_reason(v, d.bgp.reasons[i], node);
 	}
 }
 
 /* Returns the message of the Service's latest Event with `reason` at or after `since`, or NULL. */
-static const char *event_of(const struct served_service *service, const char *reason, usec_t since)
+static const char *latest_event_message(const struct cluster_service *service, const char *reason,
+					usec_t since)
 {
 	const char *found = NULL;
 
@@ -138,10 +141,11 @@ static const char *event_of(const struct served_service *service, const char *re
 	return found;
 }
 
-enum served_conflict served_conflict(const struct served *s, const struct served_service *service,
-				     struct buf *why)
+enum cluster_conflict cluster_conflict(const struct cluster *s,
+				       const struct cluster_service *service, struct buf *why)
 {
-	const char *text = event_of(service, "AddressConflict", s->f->now - HISTORY_AGE);
+	const char *text =
+		latest_event_message(service, "AddressConflict", s->f->now - HISTORY_AGE);
 
 	if (!text)
 		return CONFLICT_NONE;
@@ -151,17 +155,17 @@ enum served_conflict served_conflict(const struct served *s, const struct served
 	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));
 	/* While a conflict between speakers lasts, it is reported as a duplicate owner. */
 	if (strstr(text, "the speaker of node") ||
-	    !event_of(service, "AddressConflict", s->f->now - CONFLICT_AGE))
+	    !latest_event_message(service, "AddressConflict", s->f->now - CONFLICT_AGE))
 		return CONFLICT_PAST;
 	return CONFLICT_ACTIVE;
 }
 
 /* Explains a Service that should be announced but that no speaker reports as announced. */
-static bool explain_silence(const struct served *s, const struct served_service *service,
-			    const struct outcome *v, struct buf *why, struct buf *fix)
+static bool explain_unreported(const struct cluster *s, const struct cluster_service *service,
+			       const struct evaluation *v, struct buf *why, struct buf *fix)
 {
-	const char *in_use = event_of(service, "AddressInUse", 0);
-	const char *failed = event_of(service, "announceFailed", 0);
+	const char *in_use = latest_event_message(service, "AddressInUse", 0);
+	const char *failed = latest_event_message(service, "announceFailed", 0);
 
 	if (in_use) {
 		buf_printf(why, "address in use: %s", in_use);
@@ -169,8 +173,8 @@ static bool explain_silence(const struct served *s, const struct served_service 
 	} else if (failed) {
 		buf_add_str(why, failed);
 		buf_add_str(fix, "correct spec.interfaces of the L2Advertisement");
-	} else if (service->n_by > 0) {
-		if (served_unsent_ip(s, service, why, fix))
+	} else if (service->n_announcements > 0) {
+		if (cluster_unsent_ip(s, service, why, fix))
 			return true;
 		buf_add_str(why, "it is announced by BGP only, and all sessions are down");
 		buf_add_str(fix, "bring up the BGP sessions");
@@ -192,17 +196,17 @@ static bool explain_silence(const struct served *s, const struct served_service 
 	return true;
 }
 
-bool served_explain(struct served *s, const struct served_service *service, struct buf *why,
-		    struct buf *fix)
+bool cluster_explain_unannounced(struct cluster *s, const struct cluster_service *service,
+				 struct buf *why, struct buf *fix)
 {
 	struct announce_service in = {
 		.svc = service->svc, .slices = service->slices, .n_slices = service->n_slices};
-	struct outcome v = {.rank = ARRAY_SIZE(reasons)};
-	size_t n = speakers_asked(s);
+	struct evaluation v = {.rank = ARRAY_SIZE(reasons)};
+	size_t n = speakers_to_evaluate(s);
 
-	if (s->knows_speakers && s->speakers.n == 0) {
-		json_object *speakers = doctor_find_ours(s->f, FACT_DAEMONSETS);
-		const char *failure = doctor_create_failure(s->f, speakers, fix);
+	if (s->has_pod_list && s->speakers.n == 0) {
+		json_object *speakers = workload_find_ours(s->f, FACT_DAEMONSETS);
+		const char *failure = workload_create_failure(s->f, speakers, fix);
 
 		buf_add_str(why, "no speaker is Ready");
 		if (failure)
@@ -212,27 +216,28 @@ bool served_explain(struct served *s, const struct served_service *service, stru
 		return true;
 	}
 	for (size_t i = 0; i < n; i++)
-		ask(s, i, &in, &v);
+		evaluate_speaker(s, i, &in, &v);
 	if (v.unselected) {
 		buf_printf(why, "no L2Advertisement or BGPAdvertisement selects pool %s", v.pool);
 		buf_printf(fix, "create an L2Advertisement with spec.ipAddressPools: [%s]", v.pool);
 	} else if (v.l2 || v.bgp || v.rank == ARRAY_SIZE(reasons)) {
-		return explain_silence(s, service, &v, why, fix);
+		return explain_unreported(s, service, &v, why, fix);
 	} else {
 		const struct reason *r = &reasons[v.rank];
 
 		buf_add_str(why, r->why);
-		buf_printf(fix, "%s%s%s", r->fix, r->rest ? v.node : "", r->rest ? r->rest : "");
+		buf_printf(fix, "%s%s%s", r->fix, r->fix_suffix ? v.node : "",
+			   r->fix_suffix ? r->fix_suffix : "");
 	}
 	return true;
 }
 
-void served_explain_move(const struct served *s, const char *from, struct buf *why)
+void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why)
 {
 	const struct node_health *n = cluster_health_node(&s->health, from);
 
 	if (n->failed)
 		node_health_cause(n, why);
-	else if (n->name && !served_has_speaker(s, from))
+	else if (n->name && !cluster_has_speaker(s, from))
 		buf_printf(why, "the speaker on %s is not Ready", from);
 }

@@ -5,45 +5,45 @@
 #include "metallb/xalloc.h"
 #include "operator/coexist/rival.h"
 
-static json_object *find_workload(const struct doctor_facts *f, enum doctor_fact fact,
-				  enum rival_kind kind)
+static json_object *find_workload(const struct facts *f, enum fact fact, enum workload_kind kind)
 {
 	const char *image;
 
-	json_for_each (f->known[fact].value, o) {
+	json_for_each (f->results[fact].value, o) {
 		if (strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
-		    rival_of(o, &image) == kind)
+		    workload_classify(o, &image) == kind)
 			return o;
 	}
 	return NULL;
 }
 
-json_object *doctor_find_ours(const struct doctor_facts *f, enum doctor_fact fact)
+json_object *workload_find_ours(const struct facts *f, enum fact fact)
+{
+	return find_workload(
+		f, fact, fact == FACT_DAEMONSETS ? WORKLOAD_OUR_SPEAKER : WORKLOAD_OUR_OPERATOR);
+}
+
+json_object *workload_find_metallb(const struct facts *f, enum fact fact)
 {
 	return find_workload(f, fact,
-			     fact == FACT_DAEMONSETS ? RIVAL_OUR_SPEAKER : RIVAL_OUR_OPERATOR);
+			     fact == FACT_DAEMONSETS ? WORKLOAD_METALLB_SPEAKER
+						     : WORKLOAD_METALLB_CONTROLLER);
 }
 
-json_object *doctor_find_metallb(const struct doctor_facts *f, enum doctor_fact fact)
+bool facts_have_metallb(const struct facts *f)
 {
-	return find_workload(f, fact,
-			     fact == FACT_DAEMONSETS ? RIVAL_METALLB_SPEAKER
-						     : RIVAL_METALLB_CONTROLLER);
+	return workload_find_metallb(f, FACT_DEPLOYMENTS) ||
+	       workload_find_metallb(f, FACT_DAEMONSETS);
 }
 
-bool doctor_has_metallb(const struct doctor_facts *f)
+const char *facts_workload_arg(const struct facts *f, enum fact fact, const char *name)
 {
-	return doctor_find_metallb(f, FACT_DEPLOYMENTS) || doctor_find_metallb(f, FACT_DAEMONSETS);
+	json_object *ours = workload_find_ours(f, fact);
+
+	return workload_arg(ours ? ours : workload_find_metallb(f, fact), name);
 }
 
-const char *doctor_arg(const struct doctor_facts *f, enum doctor_fact fact, const char *name)
-{
-	json_object *ours = doctor_find_ours(f, fact);
-
-	return doctor_workload_arg(ours ? ours : doctor_find_metallb(f, fact), name);
-}
-
-const char *doctor_workload_arg(json_object *o, const char *name)
+const char *workload_arg(json_object *o, const char *name)
 {
 	size_t len = strlen(name);
 
@@ -61,18 +61,18 @@ const char *doctor_workload_arg(json_object *o, const char *name)
 	return "";
 }
 
-const char *doctor_class(const struct doctor_facts *f)
+const char *facts_lb_class(const struct facts *f)
 {
-	json_for_each (f->known[FACT_METALLBS].value, item) {
-		const char *class = doctor_text(item, "spec", "loadBalancerClass");
+	json_for_each (f->results[FACT_METALLBS].value, item) {
+		const char *class = json_str_at(item, "spec", "loadBalancerClass");
 
 		if (*class)
 			return class;
 	}
-	return doctor_arg(f, FACT_DEPLOYMENTS, "lb-class");
+	return facts_workload_arg(f, FACT_DEPLOYMENTS, "lb-class");
 }
 
-const char *doctor_component(json_object *o)
+const char *workload_component(json_object *o)
 {
 	json_object *template = json_at(o, "spec", "template");
 	json_object *meta = kube_json_get(template ? template : o, "metadata");
@@ -83,30 +83,29 @@ const char *doctor_component(json_object *o)
 /* A Deployment's pods are created by a ReplicaSet named DEPLOYMENT-HASH. */
 static bool is_about_workload(json_object *event, json_object *workload)
 {
-	const char *about = doctor_text(event, "involvedObject", "name");
+	const char *about = json_str_at(event, "involvedObject", "name");
 	const char *name = kube_meta_str(workload, "name"), *dash = strrchr(about, '-');
-	bool replica_set = strcmp(doctor_text(event, "involvedObject", "kind"), "ReplicaSet") == 0;
+	bool replica_set = strcmp(json_str_at(event, "involvedObject", "kind"), "ReplicaSet") == 0;
 	size_t len = replica_set && dash ? (size_t)(dash - about) : strlen(about);
 
 	return len == strlen(name) && strncmp(about, name, len) == 0;
 }
 
-const char *doctor_create_failure(const struct doctor_facts *f, json_object *workload,
-				  struct buf *fix)
+const char *workload_create_failure(const struct facts *f, json_object *workload, struct buf *fix)
 {
-	json_object *events = f->known[FACT_EVENTS].value, *pods = f->known[FACT_PODS].value;
+	json_object *events = f->results[FACT_EVENTS].value, *pods = f->results[FACT_PODS].value;
 	/* Timestamps are RFC 3339 in UTC and compare as strings. */
 	const char *since = kube_meta_str(workload, "creationTimestamp"), *message = NULL;
 
 	json_for_each (pods, pod) {
 		const char *created = kube_meta_str(pod, "creationTimestamp");
 
-		if (strcmp(doctor_component(pod), doctor_component(workload)) == 0 &&
+		if (strcmp(workload_component(pod), workload_component(workload)) == 0 &&
 		    strcmp(created, since) > 0)
 			since = created;
 	}
-	for (size_t i = 0; workload && i < doctor_count(events); i++) {
-		json_object *e = doctor_item(events, i);
+	for (size_t i = 0; workload && i < json_count(events); i++) {
+		json_object *e = json_item(events, i);
 
 		if (!json_is(e, "reason", "FailedCreate") || !is_about_workload(e, workload) ||
 		    strcmp(kube_json_str(e, "lastTimestamp"), since) < 0)
@@ -127,22 +126,22 @@ const char *doctor_create_failure(const struct doctor_facts *f, json_object *wor
 	return message;
 }
 
-bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o)
+bool workload_is_webhook_server(const struct facts *f, json_object *o)
 {
 	return strcmp(kube_meta_str(o, "namespace"), f->ns) == 0 &&
-	       strcmp(doctor_component(o), "webhook-server") == 0;
+	       strcmp(workload_component(o), "webhook-server") == 0;
 }
 
-char *doctor_leader(const struct doctor_facts *f)
+char *facts_leader(const struct facts *f)
 {
-	const char *holder = doctor_text(f->known[FACT_LEASE].value, "spec", "holderIdentity");
+	const char *holder = json_str_at(f->results[FACT_LEASE].value, "spec", "holderIdentity");
 
 	return xstrndup(holder, strcspn(holder, "_")); /* POD_UID_RANDOM */
 }
 
-bool doctor_is_speaker(json_object *pod)
+bool pod_is_speaker(json_object *pod)
 {
-	return strcmp(doctor_component(pod), "speaker") == 0;
+	return strcmp(workload_component(pod), "speaker") == 0;
 }
 
 json_object *workload_containers(json_object *workload)

@@ -10,34 +10,33 @@
 /*
  * Returns our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) workload, or NULL.
  */
-json_object *doctor_find_ours(const struct doctor_facts *f, enum doctor_fact fact);
+json_object *workload_find_ours(const struct facts *f, enum fact fact);
 /* Returns whether `o` is the standalone webhook server's Deployment or one of its pods. */
-bool doctor_is_webhook_server(const struct doctor_facts *f, json_object *o);
+bool workload_is_webhook_server(const struct facts *f, json_object *o);
 /* Returns the component label of a pod or of a workload's pod template, or "". */
-const char *doctor_component(json_object *o);
-bool doctor_is_speaker(json_object *pod);
+const char *workload_component(json_object *o);
+bool pod_is_speaker(json_object *pod);
 /* Returns the name of the pod that holds the operator's Lease, or "". The caller frees it. */
-char *doctor_leader(const struct doctor_facts *f);
+char *facts_leader(const struct facts *f);
 /*
  * Returns a flag of our operator (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS): VALUE for
  * --NAME=VALUE, "true" for --NAME, and "" if absent. Before a migration, uses MetalLB's workload.
  */
-const char *doctor_arg(const struct doctor_facts *f, enum doctor_fact fact, const char *name);
-/* Like doctor_arg(), for any Deployment or DaemonSet, which may be NULL. */
-const char *doctor_workload_arg(json_object *o, const char *name);
+const char *facts_workload_arg(const struct facts *f, enum fact fact, const char *name);
+/* Like facts_workload_arg(), for any Deployment or DaemonSet, which may be NULL. */
+const char *workload_arg(json_object *o, const char *name);
 /* Returns MetalLB's controller (FACT_DEPLOYMENTS) or speaker (FACT_DAEMONSETS) in our namespace, or
  * NULL. */
-json_object *doctor_find_metallb(const struct doctor_facts *f, enum doctor_fact fact);
-bool doctor_has_metallb(const struct doctor_facts *f);
+json_object *workload_find_metallb(const struct facts *f, enum fact fact);
+bool facts_have_metallb(const struct facts *f);
 /* Returns the loadBalancerClass that we serve; "" means Services without a class. */
-const char *doctor_class(const struct doctor_facts *f);
+const char *facts_lb_class(const struct facts *f);
 
 /*
  * Returns why the API server rejects the pods of a workload (borrowed) and appends advice to `fix`.
  * Returns NULL if the workload is NULL or has no FailedCreate event since its newest pod.
  */
-const char *doctor_create_failure(const struct doctor_facts *f, json_object *workload,
-				  struct buf *fix);
+const char *workload_create_failure(const struct facts *f, json_object *workload, struct buf *fix);
 
 /* Returns the containers of a Deployment or DaemonSet, or NULL. */
 json_object *workload_containers(json_object *workload);

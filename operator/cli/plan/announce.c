@@ -7,7 +7,7 @@
 #include "operator/cli/plan/plan_impl.h"
 
 /* Manifests do not list interfaces, so assume that nodes have all that an L2Advertisement names. */
-static struct strs named_interfaces(struct model *m)
+static struct strs named_interfaces(struct planner *m)
 {
 	_cleanup_(table_fini) struct table seen = {0};
 	const char **names;
@@ -24,7 +24,7 @@ static struct strs named_interfaces(struct model *m)
 }
 
 /* Leaves m->speakers unset unless the speaker pods were loaded from a cluster or a bundle. */
-void plan_find_speakers(struct model *m)
+void plan_find_speakers(struct planner *m)
 {
 	size_t n_pods = m->lists.n[API_POD], n = 0;
 	const char **names = arena_calloc(m->arena, n_pods + 1, sizeof(*names));
@@ -35,18 +35,18 @@ void plan_find_speakers(struct model *m)
 		if (pod->ready && !pod->obj.meta.deleting)
 			names[n++] = pod->node_name;
 	}
-	if (m->docs->knows_speakers)
+	if (m->docs->has_pod_list)
 		m->speakers = (struct strs){names, n};
 }
 
-static bool has_speaker(const struct model *m, const char *node)
+static bool has_speaker(const struct planner *m, const char *node)
 {
 	return !m->speakers.items || strs_contains(&m->speakers, node);
 }
 
-void plan_start_views(struct model *m)
+void plan_build_views(struct planner *m)
 {
-	struct announce_world world = {
+	struct announce_inputs cache = {
 		.cfg = m->cfg,
 		.nodes = m->nodes,
 		.n_nodes = m->n_nodes,
@@ -58,9 +58,9 @@ void plan_start_views(struct model *m)
 	for (size_t i = 0; i < m->n_nodes; i++) {
 		struct announce_options opt = {.node = m->nodes[i]->obj.meta.name,
 					       .lb_class = m->opt->lb_class,
-					       .several_pools = true};
+					       .multiple_pools = true};
 
-		m->views[i] = announce_view_new(&opt, &world);
+		m->views[i] = announce_view_new(&opt, &cache);
 	}
 }
 
@@ -77,16 +77,16 @@ static void add_reason(json_object *reasons, const char *why, const char *node)
 }
 
 static void add_l2(const struct announce_decision *d, const char *node, json_object *list,
-		   bool *served)
+		   bool *announced)
 {
 	char buf[IP_STR_MAX];
 
 	for (size_t i = 0; i < d->l2.n_ips; i++) {
 		const struct announce_l2_ip *ip = &d->l2.ips[i];
 
-		if (!announce_l2_answers(ip))
+		if (!announce_l2_responds(ip))
 			continue;
-		served[i] = true;
+		announced[i] = true;
 		json_object *o = json_object_new_object();
 
 		json_set_str(o, "address", ip_format(&ip->ip, buf));
@@ -145,8 +145,8 @@ static void add_family_reason(json_object *reasons, const struct prefix *prefix,
 }
 
 /* Adds the node's routes to `list`, and sets served[i] for each IP that a route covers. */
-static void add_bgp(struct model *m, const struct announce_decision *d, const struct node *node,
-		    json_object *list, json_object *reasons, bool *served)
+static void add_bgp(struct planner *m, const struct announce_decision *d, const struct node *node,
+		    json_object *list, json_object *reasons, bool *announced)
 {
 	bool has_peer = false;
 	const struct announce_route **routes =
@@ -159,19 +159,19 @@ static void add_bgp(struct model *m, const struct announce_decision *d, const st
 		const struct announce_path *paths;
 		size_t n;
 
-		if (!announce_peer_runs(peer, &node->obj.meta.labels))
+		if (!announce_peer_selects_node(peer, &node->obj.meta.labels))
 			continue;
 		paths = announce_paths_build(routes, d->bgp.n_routes, peer->name, m->arena, &n);
 		has_peer |= n > 0;
 		for (size_t j = 0; j < n; j++) {
-			if (!config_peer_carries(peer, &paths[j].prefix.ip)) {
+			if (!config_peer_has_family(peer, &paths[j].prefix.ip)) {
 				add_family_reason(reasons, &paths[j].prefix, peer->name,
 						  node->obj.meta.name);
 				continue;
 			}
 			add_route(list, path_json(&paths[j], peer->name), node->obj.meta.name);
 			for (size_t k = 0; k < d->n_ips; k++)
-				served[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
+				announced[k] |= prefix_contains(&paths[j].prefix, &d->ips[k]);
 		}
 	}
 	if (d->bgp.n_routes > 0 && !has_peer)
@@ -193,7 +193,7 @@ static int item_cmp(const void *pa, const void *pb)
 				 announce_assigned_at(b->in.svc), b->key);
 }
 
-void plan_share_all(struct model *m)
+void plan_index_shared_ips(struct planner *m)
 {
 	const struct item **sorted = arena_calloc(m->arena, m->n_items, sizeof(struct item *));
 
@@ -206,7 +206,7 @@ void plan_share_all(struct model *m)
 }
 
 /* Returns the keys of the other Services that have one of the item's IPs. */
-static struct strs sharers_of(struct model *m, const struct item *item)
+static struct strs sharers_of(struct planner *m, const struct item *item)
 {
 	const struct strs *ingress = &item->in.svc->ingress;
 	struct table keys = {0};
@@ -228,13 +228,13 @@ static struct strs sharers_of(struct model *m, const struct item *item)
 }
 
 /* Elects one owner for a shared IP. Returns false if no node can serve all of its Services. */
-static bool shared_elect(struct model *m, size_t node, struct multimap_list sharers,
+static bool shared_elect(struct planner *m, size_t node, struct multimap_list sharers,
 			 struct announce_l2_ip *ip)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
 	const char *self = m->nodes[node]->obj.meta.name, *tenant = "";
 	struct announce_l2_ip shared = {0};
-	bool together = true;
+	bool has_common_node = true;
 
 	for (size_t i = 0; i < sharers.n; i++) {
 		const struct item *item = sharers.items[i];
@@ -245,18 +245,18 @@ static bool shared_elect(struct model *m, size_t node, struct multimap_list shar
 		tenant = shared.n_candidates > 0 ? tenant : ns;
 		for (size_t j = 0; j < d.l2.n_ips; j++)
 			if (ip_eq(&d.ips[j], &ip->ip))
-				together &= announce_l2_share(&shared, &d.l2.ips[j],
-							      strcmp(ns, tenant) == 0, self, a);
+				has_common_node &= announce_l2_share(
+					&shared, &d.l2.ips[j], strcmp(ns, tenant) == 0, self, a);
 	}
 	announce_l2_set_winner(ip, shared.winner, self);
-	return together;
+	return has_common_node;
 }
 
 /* Decides as the speaker on that node would in a healthy cluster without previous owners. */
-static bool decide(struct model *m, size_t node, const struct item *item,
+static bool decide(struct planner *m, size_t node, const struct item *item,
 		   struct announce_decision *out)
 {
-	bool together = true;
+	bool has_common_node = true;
 
 	announce_decide(m->views[node], &item->in, m->arena, out);
 	for (size_t i = 0; i < out->l2.n_ips; i++) {
@@ -268,11 +268,11 @@ static bool decide(struct model *m, size_t node, const struct item *item,
 		struct announce_l2_ip *ips =
 			arena_memdup(m->arena, out->l2.ips, out->l2.n_ips * sizeof(*ips));
 
-		together &= shared_elect(m, node, sharers, &ips[i]);
+		has_common_node &= shared_elect(m, node, sharers, &ips[i]);
 		out->l2.ips = ips;
-		out->l2.reason = announce_l2_sum(&out->l2);
+		out->l2.reason = announce_l2_combined_reason(&out->l2);
 	}
-	return together;
+	return has_common_node;
 }
 
 /* ---- one Service on all nodes ---- */
@@ -296,47 +296,48 @@ static void add_reasons(const struct announce_decision *d, const char *node, str
 }
 
 /* Returns the IPs that no node announces. */
-static json_object *unserved_json(const struct strs *ingress, const bool *served)
+static json_object *unannounced_json(const struct strs *ingress, const bool *announced)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < ingress->n; i++)
-		if (!served[i] && *ingress->items[i])
+		if (!announced[i] && *ingress->items[i])
 			json_append_str(list, ingress->items[i]);
 	return list;
 }
 
-void plan_announce(struct model *m, const struct item *item)
+void plan_announce(struct planner *m, const struct item *item)
 {
 	static const char no_speaker[] = "the node has no Ready speaker";
 	struct strs others = sharers_of(m, item);
 	json_object *l2 = json_object_new_array(), *bgp = json_object_new_array();
-	struct reasons no = {json_object_new_object(), json_object_new_object()};
+	struct reasons reasons = {json_object_new_object(), json_object_new_object()};
 	const struct strs *ingress = &item->in.svc->ingress;
-	bool together = true, *served = arena_calloc(m->arena, ingress->n, sizeof(*served));
+	bool has_common_node = true,
+	     *announced = arena_calloc(m->arena, ingress->n, sizeof(*announced));
 
 	for (size_t i = 0; i < m->n_nodes; i++) {
 		const char *node = m->nodes[i]->obj.meta.name;
 		struct announce_decision d;
 
 		if (!has_speaker(m, node)) {
-			add_reason(no.l2, no_speaker, node);
-			add_reason(no.bgp, no_speaker, node);
+			add_reason(reasons.l2, no_speaker, node);
+			add_reason(reasons.bgp, no_speaker, node);
 			continue;
 		}
-		together &= decide(m, i, item, &d);
+		has_common_node &= decide(m, i, item, &d);
 		plan_keep_owners(m, item, node, &d);
-		add_l2(&d, node, l2, served);
-		add_bgp(m, &d, m->nodes[i], bgp, no.bgp, served);
-		add_reasons(&d, node, &no);
+		add_l2(&d, node, l2, announced);
+		add_bgp(m, &d, m->nodes[i], bgp, reasons.bgp, announced);
+		add_reasons(&d, node, &reasons);
 	}
 	json_object_object_add(item->out, "layer2", l2);
-	json_object_object_add(item->out, "layer2Reasons", no.l2);
+	json_object_object_add(item->out, "layer2Reasons", reasons.l2);
 	json_object_object_add(item->out, "bgp", bgp);
-	json_object_object_add(item->out, "bgpReasons", no.bgp);
-	json_object_object_add(item->out, "unannounced", unserved_json(ingress, served));
+	json_object_object_add(item->out, "bgpReasons", reasons.bgp);
+	json_object_object_add(item->out, "unannounced", unannounced_json(ingress, announced));
 	if (others.n == 0)
 		return;
 	json_object_object_add(item->out, "sharesWith", json_from_strs(&others));
-	json_set_bool(item->out, "electedTogether", together);
+	json_set_bool(item->out, "electedTogether", has_common_node);
 }

@@ -5,7 +5,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/plan/plan_impl.h"
 
-void plan_find_owners(struct model *m)
+void plan_find_owners(struct planner *m)
 {
 	for (size_t i = 0; i < m->lists.n[API_SERVICEL2STATUS]; i++) {
 		const struct service_status *status = m->lists.items[API_SERVICEL2STATUS][i];
@@ -34,7 +34,7 @@ static bool is_candidate(const struct announce_l2_ip *ip, const char *node)
 	return false;
 }
 
-void plan_keep_owners(struct model *m, const struct item *item, const char *node,
+void plan_keep_owners(struct planner *m, const struct item *item, const char *node,
 		      struct announce_decision *d)
 {
 	if (!item->owners || d->l2.n_ips == 0)
@@ -50,5 +50,5 @@ void plan_keep_owners(struct model *m, const struct item *item, const char *node
 			announce_l2_set_winner(&ips[i], owner->status->node, node);
 	}
 	d->l2.ips = ips;
-	d->l2.reason = announce_l2_sum(&d->l2);
+	d->l2.reason = announce_l2_combined_reason(&d->l2);
 }

@@ -17,8 +17,8 @@ static char *bgp_text(json_object *svc)
 	json_object *list = kube_json_get(svc, "bgp");
 	struct buf b = {0};
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		_cleanup_free_ char *route = plan_route_text(doctor_item(list, i));
+	for (size_t i = 0; i < json_count(list); i++) {
+		_cleanup_free_ char *route = plan_route_text(json_item(list, i));
 
 		buf_printf(&b, "%s%s", i ? "; " : "", route);
 	}
@@ -48,9 +48,9 @@ static void print_service(json_object *svc)
 	}
 	plan_print_group(svc);
 	plan_print_partial(svc);
-	if (doctor_count(l2) == 0 || plan_is_partial(svc))
+	if (json_count(l2) == 0 || plan_is_partial(svc))
 		plan_print_reasons("no layer 2", kube_json_get(svc, "layer2Reasons"));
-	if (doctor_count(routes) == 0 || plan_is_partial(svc))
+	if (json_count(routes) == 0 || plan_is_partial(svc))
 		plan_print_reasons("no bgp", kube_json_get(svc, "bgpReasons"));
 }
 
@@ -141,7 +141,7 @@ static json_object *changes_of(json_object *before, json_object *after)
 
 static void print_changes(json_object *list)
 {
-	if (doctor_count(list) == 0)
+	if (json_count(list) == 0)
 		terminal_printf(stdout, "no change\n");
 	json_for_each (list, c) {
 		const char *before = kube_json_str(c, "before"), *after = kube_json_str(c, "after");
@@ -158,7 +158,7 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 			 bool current)
 {
 	struct cli_options own = *options, *opt = &own;
-	struct doctor_facts facts = {0};
+	struct facts facts = {0};
 	json_object *plan = NULL;
 	struct docs docs;
 	struct err err;
@@ -169,18 +169,18 @@ static json_object *load(const struct cli_options *options, char *const *paths, 
 		ok = facts_load_for_plan(opt, 0, &facts, &err);
 		docs_add_facts(&docs, &facts);
 		if (opt->bundle && ok)
-			opt->lb_class = doctor_class(&facts);
+			opt->lb_class = facts_lb_class(&facts);
 	}
 	for (size_t i = 0; i < n && ok; i++)
 		ok = docs_load(&docs, paths[i], &err);
 	if (ok && !*opt->lb_class)
 		opt->lb_class = docs_class(&docs);
 	if (ok)
-		plan = plan_model(opt, &docs);
+		plan = plan_build(opt, &docs);
 	else
 		terminal_fail(err.msg);
 	docs_fini(&docs);
-	doctor_facts_fini(&facts);
+	facts_fini(&facts);
 	return plan;
 }
 
@@ -192,7 +192,7 @@ static int show_changes(const struct cli_options *opt, json_object *plan)
 	if (!before)
 		return 2;
 	json_object *changes = changes_of(before, plan);
-	bool any = doctor_count(changes) > 0;
+	bool any = json_count(changes) > 0;
 
 	if (opt->output == OUTPUT_TEXT) {
 		plan_print_findings(kube_json_get(plan, "findings"), false);

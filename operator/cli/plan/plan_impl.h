@@ -24,7 +24,7 @@ struct item {
 	struct reported_owner *owners; /* newest first */
 };
 
-struct model {
+struct planner {
 	const struct cli_options *opt;
 	struct docs *docs;
 	struct doc_lists lists;
@@ -52,15 +52,15 @@ struct slice_list {
 };
 
 /* plan/announce.c; call in this order: */
-void plan_find_speakers(struct model *m);
-void plan_start_views(struct model *m);
-void plan_share_all(struct model *m); /* after all IPs are allocated */
-void plan_announce(struct model *m, const struct item *item);
+void plan_find_speakers(struct planner *m);
+void plan_build_views(struct planner *m);
+void plan_index_shared_ips(struct planner *m); /* after all IPs are allocated */
+void plan_announce(struct planner *m, const struct item *item);
 
 /* plan/owners.c: */
-void plan_find_owners(struct model *m); /* sets item.owners, once all items exist */
+void plan_find_owners(struct planner *m); /* sets item.owners, once all items exist */
 /* Replaces the election result in the decision of `node` with the reported owners. */
-void plan_keep_owners(struct model *m, const struct item *item, const char *node,
+void plan_keep_owners(struct planner *m, const struct item *item, const char *node,
 		      struct announce_decision *d);
 
 #endif

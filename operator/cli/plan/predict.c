@@ -12,7 +12,7 @@
 
 /* ---- decoding and the configuration ---- */
 
-static void add_finding(struct model *m, const char *severity, const char *kind, const char *ns,
+static void add_finding(struct planner *m, const char *severity, const char *kind, const char *ns,
 			const char *name, const char *field, const char *reason)
 {
 	json_object *f = json_object_new_object();
@@ -43,8 +43,8 @@ static void assume_cluster_ips(json_object *service)
 	if (json_object_object_get_ex(spec, "ipFamilyPolicy", &v) && json_object_get_string(v))
 		policy = json_object_get_string(v);
 	if (json_object_object_get_ex(spec, "ipFamilies", &v) &&
-	    json_object_is_type(v, json_type_array) && doctor_count(v) > 0)
-		first = json_object_get_string(doctor_item(v, 0));
+	    json_object_is_type(v, json_type_array) && json_count(v) > 0)
+		first = json_object_get_string(json_item(v, 0));
 	bool v6 = first && strcmp(first, "IPv6") == 0, dual = strstr(policy, "DualStack") != NULL;
 
 	ips = json_object_new_array();
@@ -54,7 +54,7 @@ static void assume_cluster_ips(json_object *service)
 	json_object_object_add(spec, "clusterIPs", ips);
 }
 
-static void decode_all(struct model *m)
+static void decode_all(struct planner *m)
 {
 	for (size_t i = 0; i < m->docs->n; i++) {
 		struct doc *doc = &m->docs->items[i];
@@ -75,7 +75,7 @@ static void decode_all(struct model *m)
 	doc_lists_init(&m->lists, m->docs, m->docs->n, NULL);
 }
 
-static void build(struct model *m)
+static void build_config(struct planner *m)
 {
 	struct config_options opt = {.backend = m->opt->backend,
 				     .secret_passthrough = m->docs->lacks_secrets};
@@ -98,7 +98,7 @@ static void add_note(void *user, const struct doc *doc, const char *field, const
 /* ---- assumptions for incomplete input ---- */
 
 /* Input from a cluster is complete, whereas files may omit Nodes and EndpointSlices. */
-static bool is_from_cluster(const struct model *m)
+static bool is_from_cluster(const struct planner *m)
 {
 	for (size_t i = 0; i < m->docs->n; i++)
 		if (strcmp(m->docs->items[i].file, "cluster") == 0)
@@ -106,7 +106,7 @@ static bool is_from_cluster(const struct model *m)
 	return false;
 }
 
-static void assume_pods(struct model *m)
+static void assume_pods(struct planner *m)
 {
 	_cleanup_(buf_fini) struct buf ready = {0};
 	struct endpointslice *slice = arena_alloc(m->arena, sizeof(*slice));
@@ -123,7 +123,7 @@ static void assume_pods(struct model *m)
 	m->assumed = slice;
 }
 
-static void complete(struct model *m)
+static void assume_missing_input(struct planner *m)
 {
 	if (m->lists.n[API_SERVICE] == 0 || is_from_cluster(m))
 		return;
@@ -139,7 +139,7 @@ static void complete(struct model *m)
 	}
 }
 
-static void note_class(struct model *m, const struct service *svc)
+static void note_class(struct planner *m, const struct service *svc)
 {
 	const char *ours = m->opt->lb_class;
 
@@ -161,7 +161,7 @@ static int object_cmp(const void *x, const void *y)
 	return c ? c : strcmp((*a)->meta.name, (*b)->meta.name);
 }
 
-static void index_slices(struct model *m)
+static void index_slices(struct planner *m)
 {
 	for (size_t i = 0; i < m->lists.n[API_ENDPOINTSLICE]; i++) {
 		const struct endpointslice *s = m->lists.items[API_ENDPOINTSLICE][i];
@@ -181,7 +181,7 @@ static void index_slices(struct model *m)
 /* ---- allocation ---- */
 
 /* Returns the names of invalid pools. Services keep the IPs that they have from these pools. */
-static struct strs broken_pools(struct model *m)
+static struct strs invalid_pools(struct planner *m)
 {
 	const struct objects *o = &m->lists.objs;
 	const char **names = arena_calloc(m->arena, o->n_pools, sizeof(*names));
@@ -193,7 +193,7 @@ static struct strs broken_pools(struct model *m)
 	return (struct strs){names, n};
 }
 
-static void set_node_addresses(struct model *m)
+static void set_node_addresses(struct planner *m)
 {
 	struct ip *ips = NULL;
 	const char **names = NULL;
@@ -216,7 +216,7 @@ static void set_node_addresses(struct model *m)
 }
 
 /* Sorts Services by creation time, then by document order, as the operator would receive them. */
-static const struct service **services_in_order(struct model *m)
+static const struct service **services_in_order(struct planner *m)
 {
 	size_t n = m->lists.n[API_SERVICE];
 	const struct service **order = arena_calloc(m->arena, n, sizeof(*order));
@@ -246,7 +246,7 @@ static int ranked_cmp(const void *a, const void *b)
 	return (x->index > y->index) - (x->index < y->index);
 }
 
-static void start_services(struct model *m)
+static void init_allocator(struct planner *m)
 {
 	struct balancers_options opt = {
 		.alloc = {.two_pools = true,
@@ -257,7 +257,7 @@ static void start_services(struct model *m)
 		.explain = true,
 		.lb_class = m->opt->lb_class,
 	};
-	struct strs broken = broken_pools(m);
+	struct strs invalid = invalid_pools(m);
 	const struct service **order = services_in_order(m);
 	size_t n = m->lists.n[API_SERVICE];
 	struct ranked *ranked = arena_calloc(m->arena, n + 1, sizeof(*ranked));
@@ -265,7 +265,7 @@ static void start_services(struct model *m)
 	m->wall = clock_wall();
 	m->services = balancers_new(&opt);
 	set_node_addresses(m);
-	balancers_set_config(m->services, m->cfg, &broken);
+	balancers_set_config(m->services, m->cfg, &invalid);
 	for (size_t i = 0; i < n; i++)
 		balancers_observe(m->services, order[i], m->wall);
 	for (size_t i = 0; i < n; i++)
@@ -287,7 +287,7 @@ static const char *failure(const struct balancers_result *r)
 }
 
 /* Returns a copy of the Service with its allocated IPs, and describes the allocation in `out`. */
-static struct service *as_allocated(struct model *m, const struct service *svc,
+static struct service *as_allocated(struct planner *m, const struct service *svc,
 				    const struct balancers_result *r, json_object *out)
 {
 	struct service *next = arena_memdup(m->arena, svc, sizeof(*svc));
@@ -295,7 +295,7 @@ static struct service *as_allocated(struct model *m, const struct service *svc,
 	const char **hosts = arena_calloc(m->arena, ALLOC_IPS_MAX, sizeof(*hosts));
 	char buf[IP_STR_MAX];
 
-	if (!r->keep) {
+	if (!r->keep_ips) {
 		for (size_t i = 0; i < r->ips.n; i++) {
 			ips[i] = arena_strdup(m->arena, ip_format(&r->ips.ip[i], buf));
 			hosts[i] = "";
@@ -313,12 +313,12 @@ static struct service *as_allocated(struct model *m, const struct service *svc,
 	return next;
 }
 
-static void plan_service(struct model *m, const struct service *svc)
+static void plan_service(struct planner *m, const struct service *svc)
 {
 	struct balancers_result r;
 
-	balancers_converge(m->services, svc, m->wall, &r);
-	if (r.ours && strcmp(svc->type, "LoadBalancer") == 0) {
+	balancers_reconcile(m->services, svc, m->wall, &r);
+	if (r.managed && strcmp(svc->type, "LoadBalancer") == 0) {
 		struct item *item = &m->items[m->n_items++];
 		const struct slice_list *slices;
 
@@ -335,7 +335,7 @@ static void plan_service(struct model *m, const struct service *svc)
 		};
 		balancers_observe(m->services, item->in.svc, m->wall);
 		table_set(&m->by_key, item->key, item);
-	} else if (!r.ours) {
+	} else if (!r.managed) {
 		note_class(m, svc);
 	}
 	balancers_result_fini(&r);
@@ -350,7 +350,7 @@ static int by_name(const void *x, const void *y)
 }
 
 /* Allocates all IPs first, because announcements depend on which Services share an IP. */
-static json_object *plan_services(struct model *m)
+static json_object *plan_services(struct planner *m)
 {
 	const struct service **order = services_in_order(m);
 	json_object *list = json_object_new_array();
@@ -358,10 +358,10 @@ static json_object *plan_services(struct model *m)
 	m->items = arena_calloc(m->arena, m->lists.n[API_SERVICE], sizeof(*m->items));
 	for (size_t i = 0; i < m->lists.n[API_SERVICE]; i++)
 		plan_service(m, order[i]);
-	plan_share_all(m);
+	plan_index_shared_ips(m);
 	plan_find_owners(m);
 	for (size_t i = 0; i < m->n_items; i++) {
-		if (m->opt->only && strcmp(m->opt->only, m->items[i].key) != 0) {
+		if (m->opt->only_service && strcmp(m->opt->only_service, m->items[i].key) != 0) {
 			json_object_put(m->items[i].out);
 			continue;
 		}
@@ -372,7 +372,7 @@ static json_object *plan_services(struct model *m)
 	return list;
 }
 
-static void model_fini(struct model *m)
+static void planner_fini(struct planner *m)
 {
 	for (size_t i = 0; i < m->n_nodes; i++)
 		announce_view_free(m->views[i]);
@@ -392,29 +392,29 @@ static void model_fini(struct model *m)
 	arena_free(m->arena);
 }
 
-json_object *plan_model(const struct cli_options *opt, struct docs *docs)
+json_object *plan_build(const struct cli_options *opt, struct docs *docs)
 {
-	struct model m = {.opt = opt, .docs = docs, .arena = arena_new()};
+	struct planner m = {.opt = opt, .docs = docs, .arena = arena_new()};
 
 	m.out = json_object_new_object();
 	m.findings = json_object_new_array();
 	table_init(&m.slices);
 	table_init(&m.by_key);
 	decode_all(&m);
-	build(&m);
+	build_config(&m);
 	m.nodes = m.lists.objs.nodes;
 	m.n_nodes = m.lists.objs.n_nodes;
 	if (m.n_nodes > 1)
 		qsort(m.lists.items[API_NODE], m.n_nodes, sizeof(void *), object_cmp);
 	index_slices(&m);
-	if (!opt->only)
+	if (!opt->only_service)
 		notes_find(docs, m.cfg, add_note, &m);
-	complete(&m);
-	start_services(&m);
+	assume_missing_input(&m);
+	init_allocator(&m);
 	plan_find_speakers(&m);
-	plan_start_views(&m);
+	plan_build_views(&m);
 	json_object_object_add(m.out, "services", plan_services(&m));
 	json_object_object_add(m.out, "findings", m.findings);
-	model_fini(&m);
+	planner_fini(&m);
 	return m.out;
 }

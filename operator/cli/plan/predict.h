@@ -16,6 +16,6 @@
 #include "operator/cli/cli.h"
 
 /* Decodes `docs` in place and returns the plan, owned by the caller. Errors become findings. */
-json_object *plan_model(const struct cli_options *opt, struct docs *docs);
+json_object *plan_build(const struct cli_options *opt, struct docs *docs);
 
 #endif

@@ -15,8 +15,8 @@ char *plan_join(json_object *list)
 {
 	struct buf b = {0};
 
-	for (size_t i = 0; i < doctor_count(list); i++)
-		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(doctor_item(list, i)));
+	for (size_t i = 0; i < json_count(list); i++)
+		buf_printf(&b, "%s%s", i ? ", " : "", json_object_get_string(json_item(list, i)));
 	return buf_steal(&b);
 }
 
@@ -25,8 +25,8 @@ char *plan_layer2_text(json_object *svc)
 	json_object *list = kube_json_get(svc, "layer2");
 	struct buf b = {0};
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		json_object *o = doctor_item(list, i);
+	for (size_t i = 0; i < json_count(list); i++) {
+		json_object *o = json_item(list, i);
 		json_object *on = kube_json_get(o, "interfaces");
 		_cleanup_free_ char *names =
 			json_object_is_type(on, json_type_array) ? plan_join(on) : xstrdup("all");
@@ -59,12 +59,12 @@ void plan_print_reasons(const char *what, json_object *reasons)
 {
 	json_object_object_foreach(reasons, why, nodes)
 	{
-		size_t n = doctor_count(nodes);
+		size_t n = json_count(nodes);
 
 		terminal_printf(stdout, "    %s: %s (", what, why);
 		for (size_t i = 0; i < n && i < NODES_SHOWN; i++)
 			terminal_printf(stdout, "%s%s", i ? ", " : "",
-					json_object_get_string(doctor_item(nodes, i)));
+					json_object_get_string(json_item(nodes, i)));
 		if (n > NODES_SHOWN)
 			terminal_printf(stdout, " and %zu more", n - NODES_SHOWN);
 		terminal_printf(stdout, ")\n");
@@ -73,9 +73,9 @@ void plan_print_reasons(const char *what, json_object *reasons)
 
 bool plan_is_partial(json_object *svc)
 {
-	size_t n = doctor_count(kube_json_get(svc, "unannounced"));
+	size_t n = json_count(kube_json_get(svc, "unannounced"));
 
-	return n > 0 && n < doctor_count(kube_json_get(svc, "addresses"));
+	return n > 0 && n < json_count(kube_json_get(svc, "addresses"));
 }
 
 void plan_print_partial(json_object *svc)

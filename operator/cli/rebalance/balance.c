@@ -4,7 +4,7 @@
 
 #include "metallb/announce.h"
 
-static size_t count_of(const struct held *all, size_t n, const char *node)
+static size_t count_vips(const struct owned_service *all, size_t n, const char *node)
 {
 	size_t sum = 0;
 
@@ -14,7 +14,7 @@ static size_t count_of(const struct held *all, size_t n, const char *node)
 }
 
 /* Returns whether `node` wins the hash election for the IP among `nodes`. */
-static bool is_best(const char *node, const struct ip *ip, const struct strs *nodes)
+static bool wins_election(const char *node, const struct ip *ip, const struct strs *nodes)
 {
 	uint8_t hash[ANNOUNCE_HASH_SIZE], other[ANNOUNCE_HASH_SIZE];
 
@@ -27,16 +27,16 @@ static bool is_best(const char *node, const struct ip *ip, const struct strs *no
 	return true;
 }
 
-static bool may_move(const struct held *h, const struct strs *nodes)
+static bool may_move(const struct owned_service *h, const struct strs *nodes)
 {
 	for (size_t i = 0; i < h->n && !h->tried; i++)
-		if (!is_best(h->node, &h->ips[i], nodes))
+		if (!wins_election(h->node, &h->ips[i], nodes))
 			return true;
 	return false;
 }
 
-static struct held *movable_from(struct held *all, size_t n, const char *node,
-				 const struct strs *nodes)
+static struct owned_service *movable_from(struct owned_service *all, size_t n, const char *node,
+					  const struct strs *nodes)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(all[i].node, node) == 0 && may_move(&all[i], nodes))
@@ -44,22 +44,22 @@ static struct held *movable_from(struct held *all, size_t n, const char *node,
 	return NULL;
 }
 
-struct held *evenness_next(struct held *all, size_t n, const struct strs *nodes)
+struct owned_service *rebalance_next(struct owned_service *all, size_t n, const struct strs *nodes)
 {
 	size_t sum = 0, most = 0, share;
-	struct held *next = NULL;
+	struct owned_service *next = NULL;
 
 	for (size_t i = 0; i < nodes->n; i++)
-		sum += count_of(all, n, nodes->items[i]);
+		sum += count_vips(all, n, nodes->items[i]);
 	share = nodes->n ? (sum + nodes->n - 1) / nodes->n : 0;
 	for (size_t i = 0; i < nodes->n; i++) {
-		size_t has = count_of(all, n, nodes->items[i]);
-		struct held *first;
+		size_t count = count_vips(all, n, nodes->items[i]);
+		struct owned_service *first;
 
-		if (has <= share || has <= most ||
+		if (count <= share || count <= most ||
 		    !(first = movable_from(all, n, nodes->items[i], nodes)))
 			continue;
-		most = has;
+		most = count;
 		next = first;
 	}
 	return next;

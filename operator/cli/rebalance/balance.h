@@ -10,7 +10,7 @@
 #include "metallb/api.h"
 
 /* A Service, its VIPs, and the node that owns them. */
-struct held {
+struct owned_service {
 	const char *ns, *name, *node;
 	const struct ip *ips;
 	size_t n;
@@ -21,6 +21,6 @@ struct held {
  * Returns the next untried Service to re-elect, preferring the node with the most VIPs. Returns
  * NULL if no node exceeds its fair share or if no election would move a VIP off such a node.
  */
-struct held *evenness_next(struct held *all, size_t n, const struct strs *nodes);
+struct owned_service *rebalance_next(struct owned_service *all, size_t n, const struct strs *nodes);
 
 #endif

@@ -13,21 +13,21 @@
 #include "operator/install/render.h"
 #include "operator/webhook/webhook_rules.h"
 
-#define WAIT_TIME (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
-#define LOOK_US   500000
+#define REMOVE_TIMEOUT   (40 * USEC_PER_SEC) /* speakers have 20 s to withdraw */
+#define POLL_INTERVAL_US 500000
 
 /* Scales the standalone webhook server Deployments to zero. */
-static bool stop_webhooks(struct calls *c, const char *ns)
+static bool stop_webhooks(struct api_session *c, const char *ns)
 {
 	static const struct kube_list_options servers = {
 		.label_selector = "app=metallb,component=" RENDER_WEBHOOKS};
-	struct json_object *found, *each;
-	bool ok = calls_list(c, &kube_deployments, ns, &servers);
+	struct json_object *found, *item;
+	bool ok = api_session_list(c, &kube_deployments, ns, &servers);
 
 	found = json_object_get(c->body);
-	for (size_t i = 0; ok && (each = doctor_item(found, i)); i++)
-		ok = calls_patch(c, &kube_deployments, ns, kube_meta_str(each, "name"),
-				 "{\"spec\":{\"replicas\":0}}");
+	for (size_t i = 0; ok && (item = json_item(found, i)); i++)
+		ok = api_session_patch(c, &kube_deployments, ns, kube_meta_str(item, "name"),
+				       "{\"spec\":{\"replicas\":0}}");
 	json_object_put(found);
 	return ok;
 }
@@ -36,57 +36,59 @@ static bool stop_webhooks(struct calls *c, const char *ns)
  * Checks whether our DaemonSet and webhook configuration still exist. MetalLB uses the same names,
  * so ours are recognized by the operator's annotation and by an owner reference, respectively.
  */
-static bool look(struct calls *c, const char *ns, struct buf *speakers, bool *webhooks)
+static bool find_remaining(struct api_session *c, const char *ns, struct buf *speakers,
+			   bool *webhooks)
 {
 	static const struct kube_list_options daemonset = {.label_selector = RENDER_SELECTOR};
 	static const struct kube_list_options registration = {
 		.field_selector = "metadata.name=" WEBHOOK_CONFIGURATION};
 
-	if (!calls_list(c, &kube_daemonsets, ns, &daemonset))
+	if (!api_session_list(c, &kube_daemonsets, ns, &daemonset))
 		return false;
 	buf_clear(speakers);
-	if (*render_annotation(doctor_item(c->body, 0), RENDER_SUM))
-		buf_add_str(speakers, kube_meta_str(doctor_item(c->body, 0), "name"));
-	if (!calls_list(c, &kube_validating_webhooks, ns, &registration))
+	if (*render_annotation(json_item(c->body, 0), RENDER_CHECKSUM))
+		buf_add_str(speakers, kube_meta_str(json_item(c->body, 0), "name"));
+	if (!api_session_list(c, &kube_validating_webhooks, ns, &registration))
 		return false;
-	*webhooks = json_at(doctor_item(c->body, 0), "metadata", "ownerReferences");
+	*webhooks = json_at(json_item(c->body, 0), "metadata", "ownerReferences");
 	return true;
 }
 
-static bool remove_rest(struct calls *c, const char *ns, const char *speakers, bool webhooks)
+static bool delete_remaining(struct api_session *c, const char *ns, const char *speakers,
+			     bool webhooks)
 {
 	terminal_printf(stderr,
 			"kubectl-metallb: not removed by the operator in time, deleting:%s%s%s\n",
 			*speakers ? " DaemonSet " : "", speakers,
 			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
-	return (!*speakers || calls_delete(c, &kube_daemonsets, ns, speakers)) &&
+	return (!*speakers || api_session_delete(c, &kube_daemonsets, ns, speakers)) &&
 	       (!webhooks ||
-		(calls_patch(c, &kube_crds, ns, WEBHOOK_CRD, webhook_conversion_none) &&
-		 calls_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
+		(api_session_patch(c, &kube_crds, ns, WEBHOOK_CRD, webhook_conversion_none) &&
+		 api_session_delete(c, &kube_validating_webhooks, ns, WEBHOOK_CONFIGURATION)));
 }
 
-static bool remove_all(struct calls *c, const char *ns)
+static bool remove_all(struct api_session *c, const char *ns)
 {
-	usec_t end = clock_now() + WAIT_TIME;
+	usec_t end = clock_now() + REMOVE_TIMEOUT;
 	_cleanup_(buf_fini) struct buf speakers = {0}; /* name of the DaemonSet */
 	bool webhooks;
 
-	if (!calls_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
+	if (!api_session_delete(c, &kube_metallbs, ns, RENDER_NAME) || !stop_webhooks(c, ns))
 		return false;
-	while (look(c, ns, &speakers, &webhooks)) {
+	while (find_remaining(c, ns, &speakers, &webhooks)) {
 		if (speakers.len == 0 && !webhooks)
 			return true;
 		if (clock_now() >= end)
-			return remove_rest(c, ns, buf_str(&speakers), webhooks);
-		usleep(LOOK_US);
+			return delete_remaining(c, ns, buf_str(&speakers), webhooks);
+		usleep(POLL_INTERVAL_US);
 	}
 	return false;
 }
 
 int cli_remove(const struct cli_options *opt)
 {
-	struct calls c;
-	bool ok = calls_begin(&c, opt) && remove_all(&c, opt->ns);
+	struct api_session c;
+	bool ok = api_session_init(&c, opt) && remove_all(&c, opt->ns);
 
 	if (ok)
 		terminal_printf(
@@ -95,6 +97,6 @@ int cli_remove(const struct cli_options *opt)
 			opt->ns);
 	else
 		terminal_fail(c.err.msg);
-	calls_end(&c);
+	api_session_fini(&c);
 	return ok ? 0 : 2;
 }

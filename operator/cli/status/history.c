@@ -9,71 +9,71 @@
 #define REASON_WAIT (30 * USEC_PER_SEC)
 
 /* The layer 2 ownership of one Service. */
-struct holder {
-	char *nodes;  /* the last known owners, such as "n1" or "n1, n2" */
-	usec_t since; /* when the Service lost its owner; 0 while it has one */
-	bool told;    /* the loss has been recorded */
+struct ownership {
+	char *nodes;        /* the last known owners, such as "n1" or "n1, n2" */
+	usec_t since;       /* when the Service lost its owner; 0 while it has one */
+	bool loss_recorded; /* the loss has been recorded */
 	bool seen;
 };
 
-struct moves {
+struct move_history {
 	json_object *list;
-	struct table holders; /* "namespace/name" -> struct holder */
-	struct table down;    /* set of "PEER NODE" sessions */
-	bool begun;
+	struct table owners; /* "namespace/name" -> struct ownership */
+	struct table down;   /* set of "PEER NODE" sessions */
+	bool initialized;
 };
 
-struct moves *moves_new(void)
+struct move_history *move_history_new(void)
 {
-	struct moves *m = xcalloc(1, sizeof(*m));
+	struct move_history *m = xcalloc(1, sizeof(*m));
 
 	m->list = json_object_new_array();
 	return m;
 }
 
-static void holder_free(struct holder *h)
+static void ownership_free(struct ownership *h)
 {
 	free(h->nodes);
 	free(h);
 }
 
-struct moves *moves_free(struct moves *m)
+struct move_history *move_history_free(struct move_history *m)
 {
 	if (!m)
 		return NULL;
-	table_for_each (&m->holders, e)
-		holder_free(e->value);
-	table_fini(&m->holders);
+	table_for_each (&m->owners, e)
+		ownership_free(e->value);
+	table_fini(&m->owners);
 	table_fini(&m->down);
 	json_object_put(m->list);
 	free(m);
 	return NULL;
 }
 
-json_object *moves_list(const struct moves *m)
+json_object *move_history_list(const struct move_history *m)
 {
 	return m->list;
 }
 
 /* ---- recording ---- */
 
-static json_object *note(struct moves *m, usec_t at, const char *why)
+static json_object *add_entry(struct move_history *m, usec_t at, const char *why)
 {
 	json_object *o = json_object_new_object();
 	char text[40];
 
 	json_set_str(o, "at", clock_format_rfc3339_micro(at, text));
 	json_set_str(o, "why", why);
-	if (doctor_count(m->list) >= MOVES_MAX)
+	if (json_count(m->list) >= MOVES_MAX)
 		json_object_array_del_idx(m->list, 0, 1);
 	json_object_array_add(m->list, o);
 	return o;
 }
 
-static void note_service(struct moves *m, usec_t at, const struct meta *meta, const char *from,
-			 const char *to, const char *why)
+static void record_move(struct move_history *m, usec_t at, const struct meta *meta,
+			const char *from, const char *to, const char *why)
 {
-	json_object *o = note(m, at, why);
+	json_object *o = add_entry(m, at, why);
 
 	json_set_str(o, "namespace", meta->namespace);
 	json_set_str(o, "name", meta->name);
@@ -82,20 +82,20 @@ static void note_service(struct moves *m, usec_t at, const struct meta *meta, co
 }
 
 /* Fills in the reasons for recent moves from the speakers' Events, which arrive slightly later. */
-static void take_reasons(struct moves *m, const struct served *s)
+static void fill_reasons(struct move_history *m, const struct cluster *s)
 {
-	for (size_t i = doctor_count(m->list); i-- > 0;) {
-		json_object *o = doctor_item(m->list, i);
-		const struct served_service *service = served_find_service(
+	for (size_t i = json_count(m->list); i-- > 0;) {
+		json_object *o = json_item(m->list, i);
+		const struct cluster_service *service = cluster_find_service(
 			s, kube_json_str(o, "namespace"), kube_json_str(o, "name"));
-		struct served_move move;
+		struct owner_change move;
 		usec_t at;
 
 		if (!clock_parse_rfc3339(kube_json_str(o, "at"), &at) ||
 		    s->f->now - at > REASON_WAIT)
 			return;
 		if (*kube_json_str(o, "from") &&
-		    served_last_move(service, kube_json_str(o, "to"), at, &move) &&
+		    cluster_last_move(service, kube_json_str(o, "to"), at, &move) &&
 		    strcmp(move.from, kube_json_str(o, "from")) == 0)
 			json_set_str(o, "why", move.why);
 	}
@@ -110,9 +110,10 @@ static int by_time(const void *a, const void *b)
 	return strcmp(kube_json_str(x, "lastTimestamp"), kube_json_str(y, "lastTimestamp"));
 }
 
-static json_object *assignments(const struct served *s)
+static json_object *assignments(const struct cluster *s)
 {
-	json_object *events = s->f->known[FACT_REASONS].value, *list = json_object_new_array();
+	json_object *events = s->f->results[FACT_SERVICE_EVENTS].value,
+		    *list = json_object_new_array();
 
 	json_for_each (events, e) {
 		if (event_is_l2_assignment(e))
@@ -122,29 +123,30 @@ static json_object *assignments(const struct served *s)
 	return list;
 }
 
-static void recall(struct moves *m, const struct served *s)
+static void load_from_events(struct move_history *m, const struct cluster *s)
 {
 	json_object *list = assignments(s);
 	_cleanup_(table_fini) struct table last = {0};
 
 	json_for_each (list, e) {
-		const char *node = doctor_text(e, "source", "host");
-		struct meta about = {.namespace = doctor_text(e, "involvedObject", "namespace"),
-				     .name = doctor_text(e, "involvedObject", "name")};
-		_cleanup_free_ char *key = kube_key(about.namespace, about.name);
+		const char *node = json_str_at(e, "source", "host");
+		struct meta involved = {.namespace = json_str_at(e, "involvedObject", "namespace"),
+					.name = json_str_at(e, "involvedObject", "name")};
+		_cleanup_free_ char *key = kube_key(involved.namespace, involved.name);
 		const char *from = table_find(&last, key);
-		struct served_move move;
-		bool told = served_parse_move(e, &move);
+		struct owner_change move;
+		bool has_reason = event_parse_move(e, &move);
 		usec_t at;
 
-		if (!table_find(&s->by_key, key) || (!told && from && strcmp(from, node) == 0) ||
+		if (!table_find(&s->by_key, key) ||
+		    (!has_reason && from && strcmp(from, node) == 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at))
 			continue;
-		note_service(m, at, &about,
-			     told   ? move.from
-			     : from ? from
-				    : "",
-			     node, told ? move.why : "");
+		record_move(m, at, &involved,
+			    has_reason ? move.from
+			    : from     ? from
+				       : "",
+			    node, has_reason ? move.why : "");
 		table_set(&last, key, (void *)(uintptr_t)node);
 	}
 	json_object_put(list);
@@ -152,15 +154,15 @@ static void recall(struct moves *m, const struct served *s)
 
 /* ---- Services ---- */
 
-static char *nodes_of(const struct served_service *service)
+static char *nodes_of(const struct cluster_service *service)
 {
-	const char **names = xcalloc(service->n_by + 1, sizeof(*names));
+	const char **names = xcalloc(service->n_announcements + 1, sizeof(*names));
 	struct buf out = {0};
 	size_t n = 0;
 
-	for (size_t i = 0; i < service->n_by; i++)
-		if (service->by[i].status->obj.kind == API_SERVICEL2STATUS)
-			names[n++] = service->by[i].status->node;
+	for (size_t i = 0; i < service->n_announcements; i++)
+		if (service->announcements[i].status->obj.kind == API_SERVICEL2STATUS)
+			names[n++] = service->announcements[i].status->node;
 	if (n > 1)
 		qsort(names, n, sizeof(*names), strs_item_cmp);
 	for (size_t i = 0; i < n; i++)
@@ -171,64 +173,65 @@ static char *nodes_of(const struct served_service *service)
 }
 
 /* Records that a Service has had no owner for GAP_MAX. Shorter gaps are a normal part of a move. */
-static void look_at_gap(struct moves *m, struct served *s, const struct served_service *service,
-			struct holder *h)
+static void update_gap(struct move_history *m, struct cluster *s,
+		       const struct cluster_service *service, struct ownership *h)
 {
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0};
 	usec_t now = s->f->now;
 
-	if (!h->nodes || h->told)
+	if (!h->nodes || h->loss_recorded)
 		return;
 	if (h->since == 0)
 		h->since = now;
 	if (now - h->since < GAP_MAX)
 		return;
-	if (service->state == SERVED_UNANNOUNCED)
-		served_explain(s, service, &why, &fix);
-	else if (service->state == SERVED_NO_ENDPOINT)
+	if (service->state == SERVICE_STATE_UNANNOUNCED)
+		cluster_explain_unannounced(s, service, &why, &fix);
+	else if (service->state == SERVICE_STATE_NO_ENDPOINT)
 		buf_add_str(&why, "no pod is ready");
-	h->told = true;
-	note_service(m, h->since, &service->svc->obj.meta, h->nodes, "", buf_str(&why));
+	h->loss_recorded = true;
+	record_move(m, h->since, &service->svc->obj.meta, h->nodes, "", buf_str(&why));
 }
 
-static void look_at_service(struct moves *m, struct served *s, const struct served_service *service)
+static void update_service(struct move_history *m, struct cluster *s,
+			   const struct cluster_service *service)
 {
 	const struct meta *meta = &service->svc->obj.meta;
 	_cleanup_free_ char *nodes = nodes_of(service);
 	_cleanup_(buf_fini) struct buf why = {0};
-	struct holder *h = table_find(&m->holders, service->key);
+	struct ownership *h = table_find(&m->owners, service->key);
 
 	if (!h) {
 		h = xcalloc(1, sizeof(*h));
-		table_set(&m->holders, service->key, h);
+		table_set(&m->owners, service->key, h);
 	}
 	h->seen = true;
 	if (!*nodes) {
-		look_at_gap(m, s, service, h);
+		update_gap(m, s, service, h);
 		return;
 	}
-	bool moved = !h->nodes || h->told || strcmp(h->nodes, nodes) != 0;
-	const char *from = h->nodes && !h->told ? h->nodes : "";
+	bool moved = !h->nodes || h->loss_recorded || strcmp(h->nodes, nodes) != 0;
+	const char *from = h->nodes && !h->loss_recorded ? h->nodes : "";
 
 	if (moved && *from)
-		served_explain_move(s, from, &why);
-	if (moved && m->begun)
-		note_service(m, s->f->now, meta, from, nodes, buf_str(&why));
+		cluster_explain_move(s, from, &why);
+	if (moved && m->initialized)
+		record_move(m, s->f->now, meta, from, nodes, buf_str(&why));
 	free(h->nodes);
 	h->nodes = nodes;
 	nodes = NULL; /* now owned by `h` */
-	h->told = false;
+	h->loss_recorded = false;
 	h->since = 0;
 }
 
-static void forget_gone(struct moves *m)
+static void prune_deleted(struct move_history *m)
 {
-	table_for_each (&m->holders, e) {
-		struct holder *h = e->value;
+	table_for_each (&m->owners, e) {
+		struct ownership *h = e->value;
 
 		if (!h->seen) {
-			table_del(&m->holders, e->key);
-			holder_free(h);
+			table_del(&m->owners, e->key);
+			ownership_free(h);
 			continue;
 		}
 		h->seen = false;
@@ -237,9 +240,10 @@ static void forget_gone(struct moves *m)
 
 /* ---- sessions ---- */
 
-static void note_session(struct moves *m, usec_t at, const char *key, bool up, const char *why)
+static void record_session(struct move_history *m, usec_t at, const char *key, bool up,
+			   const char *why)
 {
-	json_object *o = note(m, at, why);
+	json_object *o = add_entry(m, at, why);
 	const char *space = strchr(key, ' ');
 	_cleanup_free_ char *peer = xstrndup(key, (size_t)(space - key));
 
@@ -248,30 +252,30 @@ static void note_session(struct moves *m, usec_t at, const char *key, bool up, c
 	json_set_bool(o, "up", up);
 }
 
-static void look_at_sessions(struct moves *m, const struct served *s)
+static void update_sessions(struct move_history *m, const struct cluster *s)
 {
 	table_for_each (&s->down, e) {
-		const struct served_session *session = e->value;
+		const struct down_session *session = e->value;
 
-		if (!table_set(&m->down, e->key, m) && m->begun)
-			note_session(m, s->f->now, e->key, false, session->error);
+		if (!table_set(&m->down, e->key, m) && m->initialized)
+			record_session(m, s->f->now, e->key, false, session->error);
 	}
 	table_for_each (&m->down, e) {
 		if (table_find(&s->down, e->key))
 			continue;
-		note_session(m, s->f->now, e->key, true, "");
+		record_session(m, s->f->now, e->key, true, "");
 		table_del(&m->down, e->key);
 	}
 }
 
-void moves_look(struct moves *m, struct served *s)
+void move_history_update(struct move_history *m, struct cluster *s)
 {
-	if (!m->begun)
-		recall(m, s);
+	if (!m->initialized)
+		load_from_events(m, s);
 	for (size_t i = 0; i < s->n_services; i++)
-		look_at_service(m, s, &s->services[i]);
-	forget_gone(m);
-	look_at_sessions(m, s);
-	take_reasons(m, s);
-	m->begun = true;
+		update_service(m, s, &s->services[i]);
+	prune_deleted(m);
+	update_sessions(m, s);
+	fill_reasons(m, s);
+	m->initialized = true;
 }

@@ -10,16 +10,16 @@
 
 #define MOVES_MAX 300 /* the oldest entries are dropped */
 
-struct moves;
+struct move_history;
 
-struct moves *moves_new(void);
-struct moves *moves_free(struct moves *m); /* Accepts and returns NULL. */
+struct move_history *move_history_new(void);
+struct move_history *move_history_free(struct move_history *m); /* Accepts and returns NULL. */
 /* Records the changes since the previous call. */
-void moves_look(struct moves *m, struct served *s);
+void move_history_update(struct move_history *m, struct cluster *s);
 /*
  * Returns the history (borrowed), oldest first. Entries are {at, namespace, name, from, to, why}
  * for Services, where "" means no owner, and {at, peer, node, up, why} for BGP sessions.
  */
-json_object *moves_list(const struct moves *m);
+json_object *move_history_list(const struct move_history *m);
 
 #endif

@@ -16,24 +16,24 @@
 #include "operator/cli/output/escape.h"
 #include "operator/cli/output/terminal.h"
 
-static struct status_look look_of(const struct cli_options *opt, const struct doctor_facts *facts)
+static struct status_style style_of(const struct cli_options *opt, const struct facts *facts)
 {
-	return (struct status_look){
+	return (struct status_style){
 		.now = facts->now,
 		.all = opt->all,
-		.coloured = terminal_has_color(),
+		.colored = terminal_has_color(),
 	};
 }
 
-static int show(const struct cli_options *opt, const struct doctor_facts *facts)
+static int show(const struct cli_options *opt, const struct facts *facts)
 {
-	struct status_look look = look_of(opt, facts);
-	json_object *status = status_model(facts, NULL);
+	struct status_style style = style_of(opt, facts);
+	json_object *status = status_build(facts, NULL);
 	_cleanup_(buf_fini) struct buf text = {0};
 	int rc = status_exit(status);
 
 	if (opt->output == OUTPUT_TEXT) {
-		status_format(status, &look, &text);
+		status_format(status, &style, &text);
 		terminal_write_trusted(buf_str(&text));
 	} else {
 		cli_print(status, opt->output);
@@ -46,8 +46,8 @@ static int show(const struct cli_options *opt, const struct doctor_facts *facts)
 
 struct screen {
 	const struct cli_options *opt;
-	struct watched *watched;
-	struct buf shown;
+	struct fact_watch *fact_watch;
+	struct buf last_output;
 };
 
 /* On a terminal, overwrites the previous output in place to avoid flicker. */
@@ -74,10 +74,10 @@ static void screen_draw(const struct buf *text)
 static void screen_update(void *user)
 {
 	struct screen *s = user;
-	const struct doctor_facts *facts = watched_facts(s->watched);
-	const char *problem = watched_problem(s->watched);
-	struct status_look look = look_of(s->opt, facts);
-	json_object *status = status_model(facts, NULL);
+	const struct facts *facts = fact_watch_facts(s->fact_watch);
+	const char *problem = fact_watch_error(s->fact_watch);
+	struct status_style style = style_of(s->opt, facts);
+	json_object *status = status_build(facts, NULL);
 	struct buf text = {0};
 
 	if (s->opt->output != OUTPUT_TEXT) { /* one JSON document per line */
@@ -91,14 +91,14 @@ static void screen_update(void *user)
 			buf_add_str(&text, "\n\n");
 		}
 		if (!isatty(STDOUT_FILENO))
-			look.now = 0; /* omit ages, which would cause constant reprinting */
-		status_format(status, &look, &text);
+			style.now = 0; /* omit ages, which would cause constant reprinting */
+		status_format(status, &style, &text);
 	}
 	json_object_put(status);
-	if (strcmp(buf_str(&text), buf_str(&s->shown)) != 0)
+	if (strcmp(buf_str(&text), buf_str(&s->last_output)) != 0)
 		screen_draw(&text);
-	buf_fini(&s->shown);
-	s->shown = text;
+	buf_fini(&s->last_output);
+	s->last_output = text;
 }
 
 static int watch(const struct cli_options *opt)
@@ -106,14 +106,14 @@ static int watch(const struct cli_options *opt)
 	struct screen s = {.opt = opt};
 	struct err err;
 
-	s.watched = watched_new(opt, screen_update, &s, &err);
-	if (!s.watched)
+	s.fact_watch = fact_watch_new(opt, screen_update, &s, &err);
+	if (!s.fact_watch)
 		return terminal_fail(err.msg);
 	if (isatty(STDOUT_FILENO))
 		terminal_write_trusted("\033[2J");
 	ev_run(ev_default_loop(0), 0);
-	watched_free(s.watched);
-	buf_fini(&s.shown);
+	fact_watch_free(s.fact_watch);
+	buf_fini(&s.last_output);
 	return 0;
 }
 
@@ -121,7 +121,7 @@ int cli_status(const struct cli_options *opt)
 {
 	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
 		return watch(opt);
-	struct doctor_facts facts = {0};
+	struct facts facts = {0};
 	struct err err;
 	int rc = 2;
 
@@ -132,6 +132,6 @@ int cli_status(const struct cli_options *opt)
 		terminal_printf(stderr, "Fix: check that the API server is running, or select "
 					"another cluster with --kubeconfig or --context\n");
 	}
-	doctor_facts_fini(&facts);
+	facts_fini(&facts);
 	return rc;
 }

@@ -24,28 +24,28 @@
 #include "metallb/clock.h"
 #include "operator/cli/model/cluster.h"
 
-struct moves;
+struct move_history;
 
 /*
  * Returns the summary, owned by the caller. Unless `moves` is NULL, also updates that history and
  * includes it as "moves".
  */
-struct json_object *status_model(const struct doctor_facts *f, struct moves *moves);
+struct json_object *status_build(const struct facts *f, struct move_history *moves);
 /*
  * Returns the Service's entry of "services", owned by the caller. If an IP is not announced, "why"
  * and "fix" explain it. "nodeProblems" lists failed nodes, and "duplicateOwners" describes a split
  * brain.
  */
-struct json_object *status_service(struct served *s, const struct served_service *service);
+struct json_object *status_service(struct cluster *s, const struct cluster_service *service);
 /* Returns the exit status: 0 if healthy, 1 if there are problems, 2 if the data is incomplete. */
 int status_exit(struct json_object *status);
 
-struct status_look {
+struct status_style {
 	usec_t now; /* wall-clock time; 0 omits ages */
 	bool all;   /* list everything instead of summarizing */
-	bool coloured;
+	bool colored;
 };
-/* Appends the result of status_model() as text, with its control characters escaped. */
-void status_format(struct json_object *model, const struct status_look *look, struct buf *out);
+/* Appends the result of status_build() as text, with its control characters escaped. */
+void status_format(struct json_object *model, const struct status_style *style, struct buf *out);
 
 #endif

@@ -12,7 +12,7 @@
 /* ---- findings ---- */
 
 /* `check` selects the findings of one check; NULL selects all. */
-static json_object *pick(json_object *findings, const char *verdict, const char *check)
+static json_object *filter_findings(json_object *findings, const char *verdict, const char *check)
 {
 	json_object *list = json_object_new_array();
 
@@ -33,24 +33,24 @@ static json_object *pick(json_object *findings, const char *verdict, const char 
 	return list;
 }
 
-static bool is_complete(const struct doctor_facts *f)
+static bool is_complete(const struct facts *f)
 {
-	static const enum doctor_fact needed[] = {FACT_SERVICES,    FACT_SLICES, FACT_L2STATUSES,
-						  FACT_BGPSTATUSES, FACT_PODS,   FACT_STATES};
+	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES, FACT_L2STATUSES,
+					   FACT_BGPSTATUSES, FACT_PODS,   FACT_CONFIG_STATES};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		if (!f->known[needed[i]].value)
+		if (!f->results[needed[i]].value)
 			return false;
 	return true;
 }
 
 /* Returns the names of the facts that the user lacks RBAC permissions to read. */
-static json_object *forbidden_json(const struct doctor_facts *f)
+static json_object *forbidden_json(const struct facts *f)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < FACT_COUNT; i++)
-		if (f->known[i].problem && strstr(f->known[i].problem, "orbidden"))
+		if (f->results[i].error && strstr(f->results[i].error, "orbidden"))
 			json_append_str(list, fact_sources[i].label);
 	return list;
 }
@@ -58,36 +58,36 @@ static json_object *forbidden_json(const struct doctor_facts *f)
 /* ---- workloads, pools and sessions ---- */
 
 /* Returns {ready, total}, or NULL if the DaemonSet was not found. */
-static json_object *speakers_json(const struct served *s)
+static json_object *speakers_json(const struct cluster *s)
 {
-	json_object *set_of = doctor_find_ours(s->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
 	json_object *o;
 
-	if (!set_of)
+	if (!daemonset)
 		return NULL;
 	o = json_object_new_object();
-	json_set_int(o, "ready", doctor_int(set_of, "status", "numberReady"));
-	json_set_int(o, "total", doctor_int(set_of, "status", "desiredNumberScheduled"));
+	json_set_int(o, "ready", json_int_at(daemonset, "status", "numberReady"));
+	json_set_int(o, "total", json_int_at(daemonset, "status", "desiredNumberScheduled"));
 	return o;
 }
 
 /* The operator records its version in an annotation on the DaemonSet. */
-static const char *version_of(const struct served *s)
+static const char *version_of(const struct cluster *s)
 {
-	json_object *set_of = doctor_find_ours(s->f, FACT_DAEMONSETS);
+	json_object *daemonset = workload_find_ours(s->f, FACT_DAEMONSETS);
 
-	return kube_json_str(json_at(set_of, "metadata", "annotations"), RENDER_VERSION);
+	return kube_json_str(json_at(daemonset, "metadata", "annotations"), RENDER_VERSION);
 }
 
-static json_object *pools_json(const struct served *s)
+static json_object *pools_json(const struct cluster *s)
 {
 	static const struct {
-		const char *ours, *field;
+		const char *key, *field;
 	} counts[] = {{"freeIPv4", "availableIPv4"},
 		      {"freeIPv6", "availableIPv6"},
 		      {"usedIPv4", "assignedIPv4"},
 		      {"usedIPv6", "assignedIPv6"}};
-	json_object *from = s->f->known[FACT_POOLS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_POOLS].value, *list = json_object_new_array();
 
 	json_for_each (from, pool) {
 		json_object *o;
@@ -97,19 +97,19 @@ static json_object *pools_json(const struct served *s)
 		o = json_object_new_object();
 		json_set_str(o, "name", kube_meta_str(pool, "name"));
 		for (size_t k = 0; k < ARRAY_SIZE(counts); k++)
-			json_set_int(o, counts[k].ours,
-				     doctor_int(pool, "status", counts[k].field));
+			json_set_int(o, counts[k].key,
+				     json_int_at(pool, "status", counts[k].field));
 		json_object_array_add(list, o);
 	}
 	return list;
 }
 
 /* Lists the BGPSessions. The state is Unknown if the node has no Ready speaker to update it. */
-static json_object *sessions_json(const struct served *s)
+static json_object *sessions_json(const struct cluster *s)
 {
 	static const char *const members[] = {"peer",  "node",  "address",  "vrf",
 					      "state", "since", "lastError"};
-	json_object *from = s->f->known[FACT_SESSIONS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_SESSIONS].value, *list = json_object_new_array();
 
 	json_for_each (from, item) {
 		json_object *status = kube_json_get(item, "status");
@@ -118,7 +118,7 @@ static json_object *sessions_json(const struct served *s)
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			if (*kube_json_str(status, members[k]))
 				json_set_str(o, members[k], kube_json_str(status, members[k]));
-		if (!served_has_speaker(s, kube_json_str(status, "node")))
+		if (!cluster_has_speaker(s, kube_json_str(status, "node")))
 			json_set_str(o, "state", "Unknown");
 		json_object_array_add(list, o);
 	}
@@ -134,16 +134,16 @@ static json_object *health_json(const struct node_health *n)
 
 	if (n->failed || !node_health_is(n, "Up"))
 		node_health_cause(n, &cause);
-	json_set_str(o, "state", kube_json_str(n->seen, "state"));
-	json_set_str(o, "since", kube_json_str(n->seen, "since"));
+	json_set_str(o, "state", kube_json_str(n->observed, "state"));
+	json_set_str(o, "since", kube_json_str(n->observed, "since"));
 	json_set_str(o, "cause", buf_str(&cause));
 	json_set_bool(o, "failed", n->failed);
 	return o;
 }
 
-static json_object *nodes_json(const struct served *s)
+static json_object *nodes_json(const struct cluster *s)
 {
-	json_object *from = s->f->known[FACT_NODES].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_NODES].value, *list = json_object_new_array();
 
 	json_for_each (from, node) {
 		json_object *o = json_object_new_object();
@@ -151,9 +151,9 @@ static json_object *nodes_json(const struct served *s)
 		const struct node_health *health = cluster_health_node(&s->health, name);
 
 		json_set_str(o, "name", name);
-		json_set_bool(o, "ready", doctor_is_true(node, "Ready"));
-		json_set_bool(o, "speaker", served_has_speaker(s, name));
-		if (health->seen)
+		json_set_bool(o, "ready", json_true_condition(node, "Ready"));
+		json_set_bool(o, "speaker", cluster_has_speaker(s, name));
+		if (health->observed)
 			json_object_object_add(o, "health", health_json(health));
 		json_object_array_add(list, o);
 	}
@@ -161,19 +161,20 @@ static json_object *nodes_json(const struct served *s)
 }
 
 /* Returns [{node, up, error}] for the nodes that should have a session with the peer. */
-static json_object *peer_sessions_json(const struct served *s, const struct config_peer *peer)
+static json_object *peer_sessions_json(const struct cluster *s, const struct config_peer *peer)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < s->n_nodes; i++) {
 		const struct meta *node = &s->nodes[i]->obj.meta;
-		const struct served_session *down;
+		const struct down_session *down;
 
-		if (!served_has_speaker(s, node->name) || !announce_peer_runs(peer, &node->labels))
+		if (!cluster_has_speaker(s, node->name) ||
+		    !announce_peer_selects_node(peer, &node->labels))
 			continue;
 		json_object *o = json_object_new_object();
 
-		down = served_find_session(s, peer->name, node->name);
+		down = cluster_find_down_session(s, peer->name, node->name);
 		json_set_str(o, "node", node->name);
 		json_set_bool(o, "up", !down);
 		if (down)
@@ -183,9 +184,9 @@ static json_object *peer_sessions_json(const struct served *s, const struct conf
 	return list;
 }
 
-static json_object *bgp_peers_json(const struct served *s)
+static json_object *bgp_peers_json(const struct cluster *s)
 {
-	json_object *from = s->f->known[FACT_PEERS].value, *list = json_object_new_array();
+	json_object *from = s->f->results[FACT_PEERS].value, *list = json_object_new_array();
 
 	json_for_each (from, peer) {
 		json_object *o;
@@ -196,8 +197,8 @@ static json_object *bgp_peers_json(const struct served *s)
 			continue; /* the configuration check reports invalid peers */
 		o = json_object_new_object();
 		json_set_str(o, "name", name);
-		json_set_str(o, "address", doctor_text(peer, "spec", "peerAddress"));
-		json_set_int(o, "asn", doctor_int(peer, "spec", "peerASN"));
+		json_set_str(o, "address", json_str_at(peer, "spec", "peerAddress"));
+		json_set_int(o, "asn", json_int_at(peer, "spec", "peerASN"));
 		json_object_object_add(o, "sessions", peer_sessions_json(s, valid));
 		json_object_array_add(list, o);
 	}
@@ -207,31 +208,33 @@ static json_object *bgp_peers_json(const struct served *s)
 /* ---- Services ---- */
 
 /* Lists the peers whose session is down, or else those that receive a route for the Service. */
-static json_object *peers_json(const struct served *s, const struct service *svc,
+static json_object *peers_json(const struct cluster *s, const struct service *svc,
 			       const struct service_status *status, bool down)
 {
 	json_object *list = json_object_new_array();
 
 	for (size_t i = 0; i < status->peers.n; i++)
-		if (down ? served_find_session(s, status->peers.items[i], status->node) != NULL
-			 : served_peer_carries(s, svc, status->peers.items[i], status->node))
+		if (down ? cluster_find_down_session(s, status->peers.items[i], status->node) !=
+				    NULL
+			 : cluster_peer_carries(s, svc, status->peers.items[i], status->node))
 			json_append_str(list, status->peers.items[i]);
 	return list;
 }
 
-static json_object *by_json(const struct served *s, const struct served_service *service,
-			    const struct service_status *status)
+static json_object *announcement_json(const struct cluster *s,
+				      const struct cluster_service *service,
+				      const struct service_status *status)
 {
 	const struct service *svc = service->svc;
 	bool bgp = status->obj.kind == API_SERVICEBGPSTATUS;
 	usec_t created = status->obj.meta.created;
-	struct served_move move;
+	struct owner_change move;
 	json_object *o = json_object_new_object();
 	char since[32];
 
 	json_set_str(o, "node", status->node);
 	json_set_str(o, "protocol", bgp ? "bgp" : "layer2");
-	json_set_str(o, "probe", probe_result_name(served_probe(s, service, status->node)));
+	json_set_str(o, "probe", probe_result_name(cluster_probe(s, service, status->node)));
 	if (created)
 		json_set_str(o, "since", clock_format_rfc3339(created, since));
 	if (bgp) {
@@ -239,7 +242,7 @@ static json_object *by_json(const struct served *s, const struct served_service 
 		json_object_object_add(o, "peersDown", peers_json(s, svc, status, true));
 	} else {
 		json_object_object_add(o, "interfaces", json_from_strs(&status->interfaces));
-		if (served_last_move(service, status->node, created, &move)) {
+		if (cluster_last_move(service, status->node, created, &move)) {
 			json_set_str(o, "from", move.from);
 			json_set_str(o, "why", move.why);
 		}
@@ -247,12 +250,14 @@ static json_object *by_json(const struct served *s, const struct served_service 
 	return o;
 }
 
-static json_object *service_json(const struct served *s, const struct served_service *service)
+static json_object *service_json(const struct cluster *s, const struct cluster_service *service)
 {
 	static const char *const states[] = {
-		[SERVED_ANNOUNCED] = "announced",     [SERVED_PENDING] = "pending",
-		[SERVED_UNANNOUNCED] = "unannounced", [SERVED_NO_ENDPOINT] = "noReadyPod",
-		[SERVED_UNKNOWN] = "unknown",
+		[SERVICE_STATE_ANNOUNCED] = "announced",
+		[SERVICE_STATE_PENDING] = "pending",
+		[SERVICE_STATE_UNANNOUNCED] = "unannounced",
+		[SERVICE_STATE_NO_ENDPOINT] = "noReadyPod",
+		[SERVICE_STATE_UNKNOWN] = "unknown",
 	};
 	json_object *o = json_object_new_object(), *by = json_object_new_array();
 
@@ -262,32 +267,33 @@ static json_object *service_json(const struct served *s, const struct served_ser
 	json_set_str(o, "state", states[service->state]);
 	if (service->claimants)
 		json_set_str(o, "externalIPConflict", service->claimants);
-	for (size_t i = 0; i < service->n_by; i++)
-		json_object_array_add(by, by_json(s, service, service->by[i].status));
+	for (size_t i = 0; i < service->n_announcements; i++)
+		json_object_array_add(
+			by, announcement_json(s, service, service->announcements[i].status));
 	json_object_object_add(o, "announcedBy", by);
-	if (service->state == SERVED_ANNOUNCED && s->health.n_reports > 0)
-		json_set_str(o, "probe", probe_result_name(served_probe(s, service, NULL)));
+	if (service->state == SERVICE_STATE_ANNOUNCED && s->health.n_reports > 0)
+		json_set_str(o, "probe", probe_result_name(cluster_probe(s, service, NULL)));
 	return o;
 }
 
 /* ---- entry points ---- */
 
-json_object *status_model(const struct doctor_facts *f, struct moves *moves)
+json_object *status_build(const struct facts *f, struct move_history *moves)
 {
 	json_object *out = json_object_new_object(), *services = json_object_new_array();
-	struct served *s = served_new(f);
+	struct cluster *s = cluster_new(f);
 	json_object *findings = checks_run(s, CHECKS_STATUS), *copy = NULL;
-	_cleanup_free_ char *leader = doctor_leader(f);
+	_cleanup_free_ char *leader = facts_leader(f);
 
 	json_set_bool(out, "complete", is_complete(f));
-	json_object_object_add(out, "problems", pick(findings, "bad", NULL));
-	json_object_object_add(out, "warnings", pick(findings, "warning", NULL));
-	json_object_object_add(out, "history", pick(findings, "note", "announced"));
-	json_object_object_add(out, "notChecked", pick(findings, "unknown", NULL));
+	json_object_object_add(out, "problems", filter_findings(findings, "bad", NULL));
+	json_object_object_add(out, "warnings", filter_findings(findings, "warning", NULL));
+	json_object_object_add(out, "history", filter_findings(findings, "note", "announced"));
+	json_object_object_add(out, "notChecked", filter_findings(findings, "unknown", NULL));
 	json_object_object_add(out, "forbidden", forbidden_json(f));
 	json_object_object_add(out, "speakers", speakers_json(s));
 	json_object_object_add(out, "leader",
-			       f->known[FACT_LEASE].problem ? NULL
+			       f->results[FACT_LEASE].error ? NULL
 							    : json_object_new_string(leader));
 	json_set_str(out, "version", version_of(s));
 	json_object_object_add(out, "pools", pools_json(s));
@@ -298,31 +304,31 @@ json_object *status_model(const struct doctor_facts *f, struct moves *moves)
 	json_object_object_add(out, "nodes", nodes_json(s));
 	json_set_bool(out, "probesTruncated", s->health.probes_truncated);
 	json_object_object_add(out, "peers", bgp_peers_json(s));
-	vip_status_add(out, s->f->known[FACT_VIP].value);
+	vip_status_add(out, s->f->results[FACT_VIP].value);
 	if (moves) {
-		moves_look(moves, s);
+		move_history_update(moves, s);
 		/* the original changes later */
-		json_object_deep_copy(moves_list(moves), &copy, NULL);
+		json_object_deep_copy(move_history_list(moves), &copy, NULL);
 		json_object_object_add(out, "moves", copy);
 	}
-	served_free(s);
+	cluster_free(s);
 	json_object_put(findings);
 	return out;
 }
 
-json_object *status_service(struct served *s, const struct served_service *service)
+json_object *status_service(struct cluster *s, const struct cluster_service *service)
 {
 	_cleanup_(buf_fini) struct buf why = {0}, fix = {0}, owners = {0};
 	json_object *out = service_json(s, service), *findings = checks_run(s, CHECKS_WHY);
 
-	json_object_object_add(out, "nodeProblems", pick(findings, "bad", NULL));
+	json_object_object_add(out, "nodeProblems", filter_findings(findings, "bad", NULL));
 	json_object_put(findings);
-	if (served_has_duplicate_owner(s, service, &owners))
+	if (cluster_has_duplicate_owner(s, service, &owners))
 		json_set_str(out, "duplicateOwners", buf_str(&owners));
-	if (service->state == SERVED_UNANNOUNCED)
-		served_explain(s, service, &why, &fix);
+	if (service->state == SERVICE_STATE_UNANNOUNCED)
+		cluster_explain_unannounced(s, service, &why, &fix);
 	else
-		served_unsent_ip(s, service, &why, &fix);
+		cluster_unsent_ip(s, service, &why, &fix);
 	if (why.len > 0) {
 		json_set_str(out, "why", buf_str(&why));
 		json_set_str(out, "fix", buf_str(&fix));
@@ -332,7 +338,7 @@ json_object *status_service(struct served *s, const struct served_service *servi
 
 int status_exit(json_object *status)
 {
-	if (doctor_count(kube_json_get(status, "problems")) > 0)
+	if (json_count(kube_json_get(status, "problems")) > 0)
 		return 1;
 	return json_flag(status, "complete") ? 0 : 2;
 }

@@ -13,9 +13,9 @@
 #define WIDTH        80
 #define SERVICES_MAX 20 /* above this, only totals are shown */
 #define POOLS_MAX    5
-#define NAMED        5
+#define MAX_NAMES    5
 #define PROBLEMS_MAX 20
-#define MOVE_TOLD    (3600 * USEC_PER_SEC)
+#define MOVE_MAX_AGE (3600 * USEC_PER_SEC)
 
 static size_t number(json_object *o, const char *key)
 {
@@ -25,7 +25,7 @@ static size_t number(json_object *o, const char *key)
 static void add_age(const char *since, usec_t now, struct buf *out)
 {
 	static const struct {
-		usec_t each, below;
+		usec_t seconds, below;
 		char unit;
 	} units[] = {{1, 120, 's'}, {60, 7200, 'm'}, {3600, 172800, 'h'}, {86400, USEC_NEVER, 'd'}};
 	usec_t at, age;
@@ -36,7 +36,7 @@ static void add_age(const char *since, usec_t now, struct buf *out)
 	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
 		if (age >= units[i].below)
 			continue;
-		buf_printf(out, "%lld%c", (long long)(age / units[i].each), units[i].unit);
+		buf_printf(out, "%lld%c", (long long)(age / units[i].seconds), units[i].unit);
 		return;
 	}
 }
@@ -83,16 +83,16 @@ static void add_fix(const char *fix, struct buf *out)
 		add_wrapped(fix, 10, out);
 }
 
-static void add_problems(json_object *list, const char *tag, const struct status_look *look,
+static void add_problems(json_object *list, const char *tag, const struct status_style *style,
 			 struct buf *out)
 {
-	size_t n = doctor_count(list), shown = look->all || n <= PROBLEMS_MAX ? n : PROBLEMS_MAX;
+	size_t n = json_count(list), n_shown = style->all || n <= PROBLEMS_MAX ? n : PROBLEMS_MAX;
 
-	for (size_t i = 0; i < shown; i++) {
-		json_object *p = doctor_item(list, i);
+	for (size_t i = 0; i < n_shown; i++) {
+		json_object *p = json_item(list, i);
 		_cleanup_(buf_fini) struct buf line = {0}, age = {0};
 
-		add_age(kube_json_str(p, "since"), look->now, &age);
+		add_age(kube_json_str(p, "since"), style->now, &age);
 		buf_add_str(&line, kube_json_str(p, "message"));
 		if (age.len > 0)
 			buf_printf(&line, " (for %s)", buf_str(&age));
@@ -100,8 +100,8 @@ static void add_problems(json_object *list, const char *tag, const struct status
 		add_wrapped(buf_str(&line), 5, out);
 		add_fix(kube_json_str(p, "fix"), out);
 	}
-	if (shown < n)
-		buf_printf(out, "     and %zu more problems (--all)\n", n - shown);
+	if (n_shown < n)
+		buf_printf(out, "     and %zu more problems (--all)\n", n - n_shown);
 	if (n > 0)
 		buf_add_char(out, '\n');
 }
@@ -110,13 +110,13 @@ static void add_forbidden(json_object *list, struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf line = {0};
 
-	if (doctor_count(list) == 0)
+	if (json_count(list) == 0)
 		return;
-	for (size_t i = 0; i < doctor_count(list) && i < NAMED; i++)
+	for (size_t i = 0; i < json_count(list) && i < MAX_NAMES; i++)
 		buf_printf(&line, "%s%s", i ? ", " : "no permission to read ",
-			   json_object_get_string(doctor_item(list, i)));
-	if (doctor_count(list) > NAMED)
-		buf_printf(&line, " and %zu more kinds", doctor_count(list) - NAMED);
+			   json_object_get_string(json_item(list, i)));
+	if (json_count(list) > MAX_NAMES)
+		buf_printf(&line, " and %zu more kinds", json_count(list) - MAX_NAMES);
 	buf_add_str(out, "?    ");
 	add_wrapped(buf_str(&line), 5, out);
 	add_fix("ask an administrator for get and list permissions, or use another --context", out);
@@ -137,7 +137,7 @@ static void add_unchecked(json_object *list, struct buf *out)
 
 /* ---- component summary ---- */
 
-static size_t free_of(json_object *pool)
+static size_t free_ips(json_object *pool)
 {
 	size_t v4 = number(pool, "freeIPv4"), v6 = number(pool, "freeIPv6");
 
@@ -146,7 +146,7 @@ static size_t free_of(json_object *pool)
 
 static int pool_cmp(const void *a, const void *b)
 {
-	size_t x = free_of(*(json_object *const *)a), y = free_of(*(json_object *const *)b);
+	size_t x = free_ips(*(json_object *const *)a), y = free_ips(*(json_object *const *)b);
 
 	return x < y ? -1 : x > y;
 }
@@ -160,13 +160,13 @@ static void add_free(size_t n, const char *family, struct buf *out)
 }
 
 /* Lists the pools with the fewest free IPs first. */
-static void add_pools(json_object *list, const struct status_look *look, struct buf *out)
+static void add_pools(json_object *list, const struct status_style *style, struct buf *out)
 {
-	size_t n = doctor_count(list), shown = look->all || n <= POOLS_MAX ? n : POOLS_MAX;
+	size_t n = json_count(list), n_shown = style->all || n <= POOLS_MAX ? n : POOLS_MAX;
 
 	json_object_array_sort(list, pool_cmp);
-	for (size_t i = 0; i < shown; i++) {
-		json_object *pool = doctor_item(list, i);
+	for (size_t i = 0; i < n_shown; i++) {
+		json_object *pool = json_item(list, i);
 
 		buf_printf(out, "pool      %s: ", kube_json_str(pool, "name"));
 		add_free(number(pool, "freeIPv4"), "IPv4", out);
@@ -174,25 +174,25 @@ static void add_pools(json_object *list, const struct status_look *look, struct 
 		add_free(number(pool, "freeIPv6"), "IPv6", out);
 		buf_add_str(out, " addresses free\n");
 	}
-	if (shown < n)
+	if (n_shown < n)
 		buf_printf(out, "          and %zu pools with more free addresses (--all)\n",
-			   n - shown);
+			   n - n_shown);
 }
 
 /* Appends only totals. Sessions that are down are listed as problems. */
 static void add_sessions(json_object *list, struct buf *out)
 {
-	size_t n = doctor_count(list), up = 0;
+	size_t n = json_count(list), up = 0;
 
 	for (size_t i = 0; i < n; i++)
-		up += json_is(doctor_item(list, i), "state", "Established");
+		up += json_is(json_item(list, i), "state", "Established");
 	if (n > 0)
 		buf_printf(out, "BGP       %zu of %zu sessions up\n", up, n);
 }
 
 static const char *node_state(json_object *node)
 {
-	return doctor_text(node, "health", "state");
+	return json_str_at(node, "health", "state");
 }
 
 static const char *probe_text(json_object *service)
@@ -208,14 +208,14 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 	_cleanup_(table_fini) struct table seen = {0};
 	_cleanup_(buf_fini) struct buf line = {0};
 
-	for (size_t i = 0; i < doctor_count(list); i++) {
-		const char *name = label(doctor_item(list, i));
+	for (size_t i = 0; i < json_count(list); i++) {
+		const char *name = label(json_item(list, i));
 		size_t n = 0;
 
 		if (!*name || table_set(&seen, name, &seen))
 			continue;
-		for (size_t k = i; k < doctor_count(list); k++)
-			n += strcmp(label(doctor_item(list, k)), name) == 0;
+		for (size_t k = i; k < json_count(list); k++)
+			n += strcmp(label(json_item(list, k)), name) == 0;
 		add_comma(&line);
 		buf_printf(&line, "%zu %s", n, name);
 	}
@@ -225,7 +225,7 @@ static void add_counts(const char *title, json_object *list, const char *(*label
 	add_wrapped(buf_str(&line), 10, out);
 }
 
-static void add_parts(json_object *status, const struct status_look *look, struct buf *out)
+static void add_components(json_object *status, const struct status_style *style, struct buf *out)
 {
 	json_object *speakers = kube_json_get(status, "speakers");
 	const char *leader = kube_json_str(status, "leader");
@@ -247,7 +247,7 @@ static void add_parts(json_object *status, const struct status_look *look, struc
 	if (*kube_json_str(status, "version"))
 		buf_printf(out, "version   %s\n", kube_json_str(status, "version"));
 	add_sessions(kube_json_get(status, "sessions"), out);
-	add_pools(kube_json_get(status, "pools"), look, out);
+	add_pools(kube_json_get(status, "pools"), style, out);
 }
 
 /* ---- Services ---- */
@@ -262,11 +262,11 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 	json_for_each (list, o) {
 		json_object *peers = kube_json_get(o, "peers");
 
-		if (doctor_count(peers) == 0)
+		if (json_count(peers) == 0)
 			continue;
 		n++;
 		node = kube_json_str(o, "node");
-		to = doctor_count(peers) > doctor_count(to) ? peers : to;
+		to = json_count(peers) > json_count(to) ? peers : to;
 		if (!*since || strcmp(kube_json_str(o, "since"), since) < 0)
 			since = kube_json_str(o, "since");
 	}
@@ -277,10 +277,10 @@ static const char *describe_bgp(json_object *list, struct buf *out)
 		buf_printf(out, "%s to ", node);
 	else
 		buf_printf(out, "%zu nodes to ", n);
-	if (doctor_count(to) == 1)
-		buf_add_str(out, json_object_get_string(doctor_item(to, 0)));
+	if (json_count(to) == 1)
+		buf_add_str(out, json_object_get_string(json_item(to, 0)));
 	else
-		buf_printf(out, "%zu peers", doctor_count(to));
+		buf_printf(out, "%zu peers", json_count(to));
 	return since;
 }
 
@@ -300,7 +300,7 @@ static const char *describe_layer2(json_object *list, struct buf *out)
 	return since;
 }
 
-static void describe_by(json_object *service, usec_t now, struct buf *by, struct buf *age)
+static void describe_announcers(json_object *service, usec_t now, struct buf *by, struct buf *age)
 {
 	json_object *list = kube_json_get(service, "announcedBy");
 	const char *layer2 = describe_layer2(list, by), *bgp = describe_bgp(list, by);
@@ -317,7 +317,7 @@ static void describe_move(json_object *service, usec_t now, struct buf *out)
 		usec_t at;
 
 		if (*kube_json_str(by, "from") &&
-		    clock_parse_rfc3339(kube_json_str(by, "since"), &at) && now - at < MOVE_TOLD)
+		    clock_parse_rfc3339(kube_json_str(by, "since"), &at) && now - at < MOVE_MAX_AGE)
 			buf_printf(out, "%sfrom %s: %s", out->len ? "; " : "",
 				   kube_json_str(by, "from"), kube_json_str(by, "why"));
 	}
@@ -339,12 +339,12 @@ static void make_row(json_object *service, usec_t now, struct row *r)
 
 	buf_printf(&r->cells[0], "%s/%s", kube_json_str(service, "namespace"),
 		   kube_json_str(service, "name"));
-	for (size_t i = 0; i < doctor_count(addresses); i++)
+	for (size_t i = 0; i < json_count(addresses); i++)
 		buf_printf(&r->cells[1], "%s%s", i ? "," : "",
-			   json_object_get_string(doctor_item(addresses, i)));
+			   json_object_get_string(json_item(addresses, i)));
 	describe_move(service, now, &r->move);
 	if (strcmp(state, "announced") == 0)
-		describe_by(service, now, &r->cells[2], &r->cells[3]);
+		describe_announcers(service, now, &r->cells[2], &r->cells[3]);
 	else
 		buf_add_str(&r->cells[2], strcmp(state, "unannounced") == 0 ? "NOT ANNOUNCED"
 					  : strcmp(state, "pending") == 0   ? "PENDING"
@@ -410,7 +410,7 @@ static void add_rows(struct row *rows, size_t n, struct buf *out)
 	free(rows);
 }
 
-static bool is_in(json_object *service, const char *state)
+static bool has_state(json_object *service, const char *state)
 {
 	return json_is(service, "state", state);
 }
@@ -418,7 +418,7 @@ static bool is_in(json_object *service, const char *state)
 /* Lists unannounced Services first. Services without a ready pod are listed separately. */
 static void add_table(json_object *services, usec_t now, struct buf *out)
 {
-	size_t n = 1, max = doctor_count(services) + 1;
+	size_t n = 1, max = json_count(services) + 1;
 	struct row *rows = xcalloc(max, sizeof(*rows));
 	static const char *const titles[] = {"SERVICE", "ADDRESS", "ANNOUNCED BY", "SINCE"};
 
@@ -426,10 +426,10 @@ static void add_table(json_object *services, usec_t now, struct buf *out)
 		buf_add_str(&rows[0].cells[i], titles[i]);
 	for (int announced = 0; announced < 2; announced++)
 		for (size_t i = 0; i + 1 < max; i++) {
-			json_object *service = doctor_item(services, i);
+			json_object *service = json_item(services, i);
 
-			if (!is_in(service, "noReadyPod") &&
-			    is_in(service, "announced") == announced)
+			if (!has_state(service, "noReadyPod") &&
+			    has_state(service, "announced") == announced)
 				make_row(service, now, &rows[n++]);
 		}
 	add_rows(rows, n, out);
@@ -440,11 +440,12 @@ static size_t count(json_object *services, const char *state)
 	size_t n = 0;
 
 	json_for_each (services, service)
-		n += is_in(service, state);
+		n += has_state(service, state);
 	return n;
 }
 
-static void add_without_pod(json_object *services, const struct status_look *look, struct buf *out)
+static void add_without_pod(json_object *services, const struct status_style *style,
+			    struct buf *out)
 {
 	_cleanup_(buf_fini) struct buf line = {0};
 	size_t total = count(services, "noReadyPod"), n = 0;
@@ -452,42 +453,42 @@ static void add_without_pod(json_object *services, const struct status_look *loo
 	if (total == 0)
 		return;
 	json_for_each (services, s) {
-		if (is_in(s, "noReadyPod") && (n++ < NAMED || look->all))
+		if (has_state(s, "noReadyPod") && (n++ < MAX_NAMES || style->all))
 			buf_printf(&line, "%s%s/%s", line.len ? ", " : "",
 				   kube_json_str(s, "namespace"), kube_json_str(s, "name"));
 	}
-	if (total > NAMED && !look->all)
-		buf_printf(&line, " and %zu more (--all)", total - NAMED);
+	if (total > MAX_NAMES && !style->all)
+		buf_printf(&line, " and %zu more (--all)", total - MAX_NAMES);
 	buf_add_str(out, "\nnot announced because no pod is ready:\n  ");
 	add_wrapped(buf_str(&line), 2, out);
 }
 
-static void add_services(json_object *services, const struct status_look *look, struct buf *out)
+static void add_services(json_object *services, const struct status_style *style, struct buf *out)
 {
-	size_t n = doctor_count(services);
+	size_t n = json_count(services);
 
-	if (n <= SERVICES_MAX || look->all)
-		add_table(services, look->now, out);
+	if (n <= SERVICES_MAX || style->all)
+		add_table(services, style->now, out);
 	else
 		buf_printf(
 			out,
 			"\n%zu Services: %zu announced, %zu not announced, %zu pending (--all)\n",
 			n, count(services, "announced"), count(services, "unannounced"),
 			count(services, "pending"));
-	add_without_pod(services, look, out);
+	add_without_pod(services, style, out);
 }
 
 static void add_session_table(json_object *list, usec_t now, struct buf *out)
 {
 	static const char *const titles[] = {"BGPPEER", "NODE", "SESSION", "SINCE"};
 	static const char *const members[] = {"peer", "node", "state"};
-	size_t n = doctor_count(list);
+	size_t n = json_count(list);
 	struct row *rows = xcalloc(n + 1, sizeof(*rows));
 
 	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
 		buf_add_str(&rows[0].cells[i], titles[i]);
 	for (size_t i = 0; i < n; i++) {
-		json_object *session = doctor_item(list, i);
+		json_object *session = json_item(list, i);
 
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			buf_add_str(&rows[i + 1].cells[k], kube_json_str(session, members[k]));
@@ -499,7 +500,7 @@ static void add_session_table(json_object *list, usec_t now, struct buf *out)
 static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 {
 	static const char *const titles[] = {"NODE", "STATE", "SINCE"};
-	struct row *rows = xcalloc(doctor_count(nodes) + 1, sizeof(*rows));
+	struct row *rows = xcalloc(json_count(nodes) + 1, sizeof(*rows));
 	size_t n = 1;
 
 	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
@@ -509,30 +510,30 @@ static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 			continue;
 		buf_add_str(&rows[n].cells[0], kube_json_str(node, "name"));
 		buf_add_str(&rows[n].cells[1], node_state(node));
-		add_age(doctor_text(node, "health", "since"), now, &rows[n++].cells[2]);
+		add_age(json_str_at(node, "health", "since"), now, &rows[n++].cells[2]);
 	}
 	add_rows(rows, n, out);
 }
 
-void status_format(json_object *model, const struct status_look *look, struct buf *out)
+void status_format(json_object *model, const struct status_style *style, struct buf *out)
 {
 	json_object *status = escape_values(model);
 
 	add_problems(kube_json_get(status, "problems"),
-		     look->coloured ? "\033[31mBAD\033[0m  " : "BAD  ", look, out);
+		     style->colored ? "\033[31mBAD\033[0m  " : "BAD  ", style, out);
 	add_problems(kube_json_get(status, "warnings"),
-		     look->coloured ? "\033[33mWARN\033[0m " : "WARN ", look, out);
+		     style->colored ? "\033[33mWARN\033[0m " : "WARN ", style, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
-	add_parts(status, look, out);
+	add_components(status, style, out);
 	vip_status_format(status, out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);
-	add_services(kube_json_get(status, "services"), look, out);
-	if (look->all) {
-		add_node_table(kube_json_get(status, "nodes"), look->now, out);
-		add_session_table(kube_json_get(status, "sessions"), look->now, out);
+	add_services(kube_json_get(status, "services"), style, out);
+	if (style->all) {
+		add_node_table(kube_json_get(status, "nodes"), style->now, out);
+		add_session_table(kube_json_get(status, "sessions"), style->now, out);
 	}
-	if (doctor_count(kube_json_get(status, "history")) > 0)
+	if (json_count(kube_json_get(status, "history")) > 0)
 		buf_add_char(out, '\n');
-	add_problems(kube_json_get(status, "history"), "PAST ", look, out);
+	add_problems(kube_json_get(status, "history"), "PAST ", style, out);
 	json_object_put(status);
 }

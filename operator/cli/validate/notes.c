@@ -14,7 +14,7 @@ struct notes {
 	void *user;
 };
 
-static bool is_silent(const struct notes *n, const struct doc *doc)
+static bool is_unadvertised(const struct notes *n, const struct doc *doc)
 {
 	const struct config_pool *pool = NULL;
 
@@ -36,7 +36,7 @@ static void note_pools(const struct notes *n)
 	for (size_t i = 0; i < n->docs->n; i++) {
 		const struct doc *doc = &n->docs->items[i];
 
-		if (!is_silent(n, doc))
+		if (!is_unadvertised(n, doc))
 			continue;
 		more += first != NULL;
 		first = first ? first : doc;
@@ -86,7 +86,7 @@ static void note_annotation(const struct notes *n, const struct doc *doc, const 
 					    "ip-allocated-from-pool", "re-elect"};
 	static const char *const groups[] = {"metallb.io/", "metallb.universe.tf/"};
 	_cleanup_(buf_fini) struct buf text = {0};
-	const char *name = NULL, *meant = NULL;
+	const char *name = NULL, *suggestion = NULL;
 
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
 		if (strncmp(key, groups[i], strlen(groups[i])) == 0)
@@ -95,13 +95,13 @@ static void note_annotation(const struct notes *n, const struct doc *doc, const 
 		if (strcmp(name, known[i]) == 0)
 			return;
 		if (typo_of(name, strlen(name), known[i]))
-			meant = known[i];
+			suggestion = known[i];
 	}
 	if (!name)
 		return;
 	buf_printf(&text, "unknown annotation %s", key);
-	if (meant)
-		buf_printf(&text, ": did you mean metallb.io/%s?", meant);
+	if (suggestion)
+		buf_printf(&text, ": did you mean metallb.io/%s?", suggestion);
 	n->add(n->user, doc, "metadata.annotations", buf_str(&text));
 }
 

@@ -20,10 +20,10 @@ struct validate {
 	struct docs docs;
 	json_object *findings; /* array */
 	size_t n_errors;
-	bool at_once; /* validate all objects in one config_build() */
+	bool batch; /* validate all objects in one config_build() */
 };
 
-#define AT_ONCE 300 /* document count above which `at_once` may be used */
+#define BATCH_THRESHOLD 300 /* document count above which `batch` may be used */
 
 enum severity { NOTE, WARNING, ERROR };
 static const char *const severities[] = {"note", "warning", "error"};
@@ -94,8 +94,8 @@ static bool check_schema(struct validate *v, const struct doc *doc, const struct
 		add(v, doc, ERROR, report.issues[i].field, "%s", report.issues[i].detail);
 	for (size_t i = 0; i < report.unknown.n; i++)
 		add(v, doc, ERROR, report.unknown.items[i], "unknown field%s%s%s",
-		    *report.meant.items[i] ? ": did you mean " : "", report.meant.items[i],
-		    *report.meant.items[i] ? "?" : "");
+		    *report.suggestions.items[i] ? ": did you mean " : "",
+		    report.suggestions.items[i], *report.suggestions.items[i] ? "?" : "");
 	bool ok = report.n_issues == 0;
 
 	schema_report_fini(&report);
@@ -132,41 +132,41 @@ static size_t add_findings(struct validate *v, const struct doc *doc, const stru
 /* Returns whether the decoded `doc` would be admitted after the documents that precede it. */
 static bool check_admission(struct validate *v, const struct doc *doc, const struct doc *old)
 {
-	size_t place = (size_t)(doc - v->docs.items);
+	size_t position = (size_t)(doc - v->docs.items);
 	struct doc_lists before, now;
-	struct admit_verdict verdict;
+	struct admit_result result;
 
-	doc_lists_init(&before, &v->docs, place, NULL);
+	doc_lists_init(&before, &v->docs, position, NULL);
 	struct admit_snapshot s = {.ns = v->opt->ns, .backend = v->opt->backend};
 
 	s.objs = before.objs;
 	admit_snapshot_build(&s);
 	admit_object(&s, old ? ADMIT_UPDATE : ADMIT_CREATE, doc->obj, old ? old->obj : NULL,
-		     &verdict);
-	if (!verdict.allowed) {
+		     &result);
+	if (!result.allowed) {
 		size_t n = 0;
 
 		if (strcmp(doc->ns, v->opt->ns) == 0) {
-			doc_lists_init(&now, &v->docs, place + 1, NULL);
+			doc_lists_init(&now, &v->docs, position + 1, NULL);
 			n = add_findings(v, doc, &now, true);
 			if (n == 0)
 				n = add_findings(v, doc, &now, false);
 			doc_lists_fini(&now);
 		}
 		if (n == 0)
-			add_reason(v, doc, ERROR, buf_str(&verdict.message));
+			add_reason(v, doc, ERROR, buf_str(&result.message));
 	}
-	bool ok = verdict.allowed;
+	bool ok = result.allowed;
 
 	admit_snapshot_fini(&s);
-	admit_verdict_fini(&verdict);
+	admit_result_fini(&result);
 	doc_lists_fini(&before);
 	return ok;
 }
 
 static void check_doc(struct validate *v, struct doc *doc)
 {
-	const struct doc *old = v->at_once ? NULL : find_old(v, doc);
+	const struct doc *old = v->batch ? NULL : find_old(v, doc);
 	struct err err;
 
 	_cleanup_(buf_fini) struct buf why = {0};
@@ -190,13 +190,13 @@ static void check_doc(struct validate *v, struct doc *doc)
 		add_reason(v, doc, ours ? ERROR : WARNING, err.msg);
 		return;
 	}
-	bool judged = doc->kind <= API_COMMUNITY || doc->kind == API_METALLB;
+	bool has_webhook = doc->kind <= API_COMMUNITY || doc->kind == API_METALLB;
 
 	/* The older object wins a conflict, so use document order as the creation time. */
 	doc->obj->meta.created = doc - v->docs.items + 1;
-	if (judged && !v->at_once && !check_admission(v, doc, old))
+	if (has_webhook && !v->batch && !check_admission(v, doc, old))
 		doc->obj = api_object_free(doc->obj);
-	else if (judged && v->at_once && strcmp(doc->ns, v->opt->ns) != 0)
+	else if (has_webhook && v->batch && strcmp(doc->ns, v->opt->ns) != 0)
 		add(v, doc, ERROR, "metadata.namespace", "must be created in the namespace %s",
 		    v->opt->ns);
 }
@@ -205,21 +205,21 @@ static void check_doc(struct validate *v, struct doc *doc)
  * Admission rebuilds the configuration for every object, which is too slow for large inputs. A
  * single build gives the same result unless an object appears twice.
  */
-static bool takes_one_build(const struct validate *v)
+static bool can_batch(const struct validate *v)
 {
 	_cleanup_(table_fini) struct table seen = {0};
-	bool twice = false;
+	bool duplicate = false;
 
-	if (v->docs.n <= AT_ONCE)
+	if (v->docs.n <= BATCH_THRESHOLD)
 		return false;
-	for (size_t i = 0; i < v->docs.n && !twice; i++) {
+	for (size_t i = 0; i < v->docs.n && !duplicate; i++) {
 		const struct doc *doc = &v->docs.items[i];
 		_cleanup_free_ char *key =
 			xasprintf("%s/%s/%s", doc->kind_name, doc->ns, doc->name);
 
-		twice = table_set(&seen, key, (void *)(uintptr_t)doc);
+		duplicate = table_set(&seen, key, (void *)(uintptr_t)doc);
 	}
-	return !twice;
+	return !duplicate;
 }
 
 static const struct doc *doc_of(const struct validate *v, const struct api_object *obj)
@@ -233,7 +233,7 @@ static void add_note(void *user, const struct doc *doc, const char *field, const
 }
 
 /* Checks the complete input for unresolved references, warnings and notes. */
-static void check_whole(struct validate *v)
+static void check_all(struct validate *v)
 {
 	struct config_options opt = {.backend = v->opt->backend};
 	struct doc_lists lists;
@@ -279,10 +279,10 @@ int cli_validate(const struct cli_options *opt)
 	for (size_t i = 0; i < opt->n_paths && ok; i++)
 		ok = docs_load(&v.docs, opt->paths[i], &err);
 	if (ok) {
-		v.at_once = takes_one_build(&v);
+		v.batch = can_batch(&v);
 		for (size_t i = 0; i < v.docs.n; i++)
 			check_doc(&v, &v.docs.items[i]);
-		check_whole(&v);
+		check_all(&v);
 		if (opt->output == OUTPUT_TEXT)
 			print_text(&v);
 		else

@@ -15,15 +15,16 @@
 #define PROGRESS_DEADLINE (300 * USEC_PER_SEC)
 
 /* Appends the latest reason why the DaemonSet could not create a pod, such as Pod Security. */
-static bool add_create_failure(struct calls *c, const char *ns, const char *uid, struct buf *out)
+static bool add_create_failure(struct api_session *c, const char *ns, const char *uid,
+			       struct buf *out)
 {
 	_cleanup_free_ char *selector = xasprintf("reason=FailedCreate,involvedObject.uid=%s", uid);
 	struct json_object *event, *latest = NULL;
 
-	if (!calls_list(c, &kube_events, ns,
-			&(struct kube_list_options){.field_selector = selector}))
+	if (!api_session_list(c, &kube_events, ns,
+			      &(struct kube_list_options){.field_selector = selector}))
 		return false;
-	for (size_t i = 0; (event = doctor_item(c->body, i)); i++)
+	for (size_t i = 0; (event = json_item(c->body, i)); i++)
 		latest = event;
 	if (latest)
 		buf_printf(out, "; last FailedCreate event: %s", kube_json_str(latest, "message"));
@@ -31,15 +32,15 @@ static bool add_create_failure(struct calls *c, const char *ns, const char *uid,
 }
 
 /* Appends the messages of the true conditions of the MetalLB resource. */
-static bool add_conditions(struct calls *c, const char *ns, struct buf *out)
+static bool add_conditions(struct api_session *c, const char *ns, struct buf *out)
 {
 	static const struct kube_list_options named = {.field_selector =
 							       "metadata.name=" RENDER_NAME};
 	struct json_object *list;
 
-	if (!calls_list(c, &kube_metallbs, ns, &named))
+	if (!api_session_list(c, &kube_metallbs, ns, &named))
 		return false;
-	list = json_at(doctor_item(c->body, 0), "status", "conditions");
+	list = json_at(json_item(c->body, 0), "status", "conditions");
 	if (!json_object_is_type(list, json_type_array)) {
 		buf_add_str(out, "; MetalLB " RENDER_NAME " is missing or has no status");
 		return true;
@@ -52,23 +53,25 @@ static bool add_conditions(struct calls *c, const char *ns, struct buf *out)
 }
 
 /* Reads the rollout of the chart's current settings, and describes it unless it is complete. */
-static bool poll_rollout(struct calls *c, const char *ns, struct rollout *r, struct buf *state)
+static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *r,
+			 struct buf *state)
 {
 	static const struct kube_list_options chart = {.field_selector =
 							       "metadata.name=" RENDER_CHART};
 	static const struct kube_list_options speakers = {.label_selector = RENDER_SELECTOR};
 
-	if (!calls_list(c, &kube_configmaps, ns, &chart))
+	if (!api_session_list(c, &kube_configmaps, ns, &chart))
 		return false;
 	_cleanup_free_ char *wanted =
-		xstrdup(render_annotation(doctor_item(c->body, 0), RENDER_CHART_SUM));
+		xstrdup(render_annotation(json_item(c->body, 0), RENDER_CHART_CHECKSUM));
 
-	if (!calls_list(c, &kube_daemonsets, ns, &speakers))
+	if (!api_session_list(c, &kube_daemonsets, ns, &speakers))
 		return false;
-	struct json_object *live = doctor_item(c->body, 0);
+	struct json_object *live = json_item(c->body, 0);
 	_cleanup_free_ char *uid = xstrdup(kube_meta_str(live, "uid"));
 
-	rollout_read(strcmp(render_annotation(live, RENDER_CHART_SUM), wanted) == 0 ? live : NULL,
+	rollout_read(strcmp(render_annotation(live, RENDER_CHART_CHECKSUM), wanted) == 0 ? live
+											 : NULL,
 		     r);
 	if (rollout_is_done(r))
 		return true;
@@ -79,7 +82,7 @@ static bool poll_rollout(struct calls *c, const char *ns, struct rollout *r, str
 }
 
 /* Failed requests are reported like any other obstacle: the API server may be restarting. */
-static bool wait_ready(struct calls *c, const char *ns)
+static bool wait_ready(struct api_session *c, const char *ns)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
 	_cleanup_free_ char *printed = xstrdup("");
@@ -106,13 +109,13 @@ static bool wait_ready(struct calls *c, const char *ns)
 
 int cli_wait(const struct cli_options *opt)
 {
-	struct calls c;
-	int status = !calls_begin(&c, opt) ? 2 : !wait_ready(&c, opt->ns);
+	struct api_session c;
+	int status = !api_session_init(&c, opt) ? 2 : !wait_ready(&c, opt->ns);
 
 	if (status == 0)
 		terminal_printf(stdout, "all speakers in %s are up to date and ready\n", opt->ns);
 	else
 		terminal_fail(c.err.msg);
-	calls_end(&c);
+	api_session_fini(&c);
 	return status;
 }

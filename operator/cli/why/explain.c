@@ -16,7 +16,7 @@ static int latest_first(const void *a, const void *b)
 	return strcmp(kube_json_str(y, "at"), kube_json_str(x, "at"));
 }
 
-static json_object *events_of(const struct served_service *service)
+static json_object *events_of(const struct cluster_service *service)
 {
 	json_object *list = json_object_new_array();
 
@@ -30,8 +30,8 @@ static json_object *events_of(const struct served_service *service)
 		json_object_array_add(list, o);
 	}
 	json_object_array_sort(list, latest_first);
-	if (doctor_count(list) > EVENTS_MAX)
-		json_object_array_del_idx(list, EVENTS_MAX, doctor_count(list) - EVENTS_MAX);
+	if (json_count(list) > EVENTS_MAX)
+		json_object_array_del_idx(list, EVENTS_MAX, json_count(list) - EVENTS_MAX);
 	return list;
 }
 
@@ -58,32 +58,32 @@ static json_object *statuses(const struct docs *docs, json_object *planned, enum
 	return list;
 }
 
-static void add_reported(const struct doctor_facts *f, const char *key, json_object *planned)
+static void add_reported(const struct facts *f, const char *key, json_object *planned)
 {
-	struct served *cluster = served_new(f);
-	const struct served_service *service = table_find(&cluster->by_key, key);
+	struct cluster *cluster = cluster_new(f);
+	const struct cluster_service *service = table_find(&cluster->by_key, key);
 
 	if (service) {
-		served_confirm_owners(cluster, service, planned);
-		served_confirm_routes(cluster, service, planned);
+		cluster_confirm_owners(cluster, service, planned);
+		cluster_confirm_routes(cluster, service, planned);
 		json_object_object_add(planned, "reported", status_service(cluster, service));
 		json_object_object_add(planned, "events", events_of(service));
 	}
-	served_free(cluster);
+	cluster_free(cluster);
 }
 
-json_object *explain_service(const struct cli_options *opt, const struct doctor_facts *f,
+json_object *explain_service(const struct cli_options *opt, const struct facts *f,
 			     const char *service)
 {
 	_cleanup_(docs_fini) struct docs docs = {0};
 	struct cli_options own = *opt;
 
-	own.only = service;
+	own.only_service = service;
 	if (!*own.lb_class)
-		own.lb_class = doctor_class(f);
+		own.lb_class = facts_lb_class(f);
 	docs_add_facts(&docs, f);
-	json_object *plan = plan_model(&own, &docs);
-	json_object *out = json_object_get(doctor_item(kube_json_get(plan, "services"), 0));
+	json_object *plan = plan_build(&own, &docs);
+	json_object *out = json_object_get(json_item(kube_json_get(plan, "services"), 0));
 
 	if (out) {
 		json_object_object_add(out, "layer2Status",

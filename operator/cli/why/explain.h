@@ -13,7 +13,7 @@
  * Explains the Service "namespace/name". The caller owns the result. Returns NULL if the Service
  * does not exist or we do not serve it.
  */
-json_object *explain_service(const struct cli_options *opt, const struct doctor_facts *f,
+json_object *explain_service(const struct cli_options *opt, const struct facts *f,
 			     const char *service);
 
 #endif

@@ -14,17 +14,18 @@
 
 /* ---- reported state ---- */
 
-static void print_statuses(const char *what, json_object *list, const char *of)
+static void print_statuses(const char *protocol, json_object *list, const char *field)
 {
 	json_for_each (list, o) {
-		if (!kube_json_get(o, of) ||
-		    (strcmp(of, "peers") == 0 && doctor_count(kube_json_get(o, of)) == 0))
+		if (!kube_json_get(o, field) ||
+		    (strcmp(field, "peers") == 0 && json_count(kube_json_get(o, field)) == 0))
 			continue;
-		_cleanup_free_ char *names = plan_join(kube_json_get(o, of));
+		_cleanup_free_ char *names = plan_join(kube_json_get(o, field));
 
-		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", what,
+		terminal_printf(stdout, "    %s: node %s reports announcing%s%s\n", protocol,
 				kube_json_str(o, "node"),
-				*names ? (strcmp(of, "peers") == 0 ? " to " : " on ") : "", names);
+				*names ? (strcmp(field, "peers") == 0 ? " to " : " on ") : "",
+				names);
 	}
 }
 
@@ -33,8 +34,8 @@ static bool is_announced(json_object *svc, json_object *state)
 	const char *s = state ? kube_json_str(state, "state") : "unknown";
 
 	if (strcmp(s, "unknown") == 0) /* fall back to the plan */
-		return doctor_count(kube_json_get(svc, "addresses")) > 0 &&
-		       doctor_count(kube_json_get(svc, "unannounced")) == 0;
+		return json_count(kube_json_get(svc, "addresses")) > 0 &&
+		       json_count(kube_json_get(svc, "unannounced")) == 0;
 	return strcmp(s, "announced") == 0 && !*kube_json_str(state, "why") &&
 	       !kube_json_get(state, "duplicateOwners") && !json_is(state, "probe", "unreachable");
 }
@@ -62,7 +63,7 @@ static void print_health(json_object *state)
 		terminal_printf(stdout, "    health: %s\n", kube_json_str(problem, "message"));
 }
 
-static void print_answer(json_object *svc, json_object *state, const char *key)
+static void print_explanation(json_object *svc, json_object *state, const char *key)
 {
 	_cleanup_free_ char *addresses = plan_join(kube_json_get(svc, "addresses"));
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
@@ -105,18 +106,18 @@ static void print_answer(json_object *svc, json_object *state, const char *key)
 		terminal_printf(stdout, "    bgp: %s\n", route);
 	}
 	print_statuses("bgp", kube_json_get(state, "announcedBy"), "peers");
-	plan_print_reasons(doctor_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
+	plan_print_reasons(json_count(routes) == 0 ? "no bgp" : "no bgp on other nodes",
 			   kube_json_get(svc, "bgpReasons"));
 	print_health(state);
 }
 
 /* Prints why the Service is not in the plan, and returns the exit status. */
-static int not_ours(const struct cli_options *opt, const struct doctor_facts *f, const char *key)
+static int explain_unmanaged(const struct cli_options *opt, const struct facts *f, const char *key)
 {
-	json_for_each (f->known[FACT_SERVICES].value, svc) {
+	json_for_each (f->results[FACT_SERVICES].value, svc) {
 		_cleanup_free_ char *other =
 			kube_key(kube_meta_str(svc, "namespace"), kube_meta_str(svc, "name"));
-		const char *type = doctor_text(svc, "spec", "type");
+		const char *type = json_str_at(svc, "spec", "type");
 
 		if (strcmp(other, key) != 0)
 			continue;
@@ -129,8 +130,8 @@ static int not_ours(const struct cli_options *opt, const struct doctor_facts *f,
 			terminal_printf(stdout,
 					"%s has the loadBalancerClass \"%s\", but this "
 					"installation manages \"%s\" (--lb-class)\n",
-					key, doctor_text(svc, "spec", "loadBalancerClass"),
-					*opt->lb_class ? opt->lb_class : doctor_class(f));
+					key, json_str_at(svc, "spec", "loadBalancerClass"),
+					*opt->lb_class ? opt->lb_class : facts_lb_class(f));
 		return 1;
 	}
 	terminal_printf(stderr, "kubectl-metallb: there is no Service %s\n", key);
@@ -142,15 +143,15 @@ static char *service_key(const struct cli_options *opt, struct err *err)
 {
 	if (strchr(opt->paths[0], '/'))
 		return xstrdup(opt->paths[0]);
-	_cleanup_free_ char *ns =
-		opt->given_ns ? xstrdup(opt->given_ns) : cli_context_namespace(opt, err);
+	_cleanup_free_ char *ns = opt->namespace_flag ? xstrdup(opt->namespace_flag)
+						      : cli_context_namespace(opt, err);
 
 	return ns ? kube_key(ns, opt->paths[0]) : NULL;
 }
 
 int cli_why(const struct cli_options *opt)
 {
-	_cleanup_(doctor_facts_fini) struct doctor_facts facts = {0};
+	_cleanup_(facts_fini) struct facts facts = {0};
 	struct err err;
 	_cleanup_free_ char *key = service_key(opt, &err);
 
@@ -160,12 +161,12 @@ int cli_why(const struct cli_options *opt)
 		    *state = kube_json_get(svc, "reported");
 
 	if (!svc)
-		return not_ours(opt, &facts, key);
+		return explain_unmanaged(opt, &facts, key);
 	bool announced = is_announced(svc, state);
 
 	if (opt->output == OUTPUT_TEXT) {
 		plan_print_findings(kube_json_get(svc, "findings"), false);
-		print_answer(svc, state, key);
+		print_explanation(svc, state, key);
 	} else {
 		cli_print(svc, opt->output);
 	}

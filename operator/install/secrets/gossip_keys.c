@@ -20,7 +20,7 @@ static void add(struct gossip_keys *keys, const char *value)
 	keys->items[keys->n++][n] = '\0';
 }
 
-struct gossip_keys gossip_keys_present(struct json_object *secret)
+struct gossip_keys gossip_keys_current(struct json_object *secret)
 {
 	struct gossip_keys keys = {0};
 
@@ -28,7 +28,7 @@ struct gossip_keys gossip_keys_present(struct json_object *secret)
 	return keys;
 }
 
-struct gossip_keys gossip_keys_kept(struct json_object *secret)
+struct gossip_keys gossip_keys_ring(struct json_object *secret)
 {
 	struct gossip_keys keys = {0};
 	char name[16];
@@ -40,21 +40,21 @@ struct gossip_keys gossip_keys_kept(struct json_object *secret)
 	return keys;
 }
 
-bool gossip_keys_patch(const struct gossip_keys *kept, const struct gossip_keys *present,
-		       bool forget, struct buf *out)
+bool gossip_keys_patch(const struct gossip_keys *ring, const struct gossip_keys *current,
+		       bool prune, struct buf *out)
 {
-	struct gossip_keys next = *present;
+	struct gossip_keys next = *current;
 
-	if (present->n == 0)
+	if (current->n == 0)
 		return false;
-	for (size_t i = 0; i < kept->n && !forget; i++)
-		if (strcmp(kept->items[i], present->items[0]) != 0)
-			add(&next, kept->items[i]);
-	if (next.n == kept->n && memcmp(next.items, kept->items, sizeof(next.items)) == 0)
+	for (size_t i = 0; i < ring->n && !prune; i++)
+		if (strcmp(ring->items[i], current->items[0]) != 0)
+			add(&next, ring->items[i]);
+	if (next.n == ring->n && memcmp(next.items, ring->items, sizeof(next.items)) == 0)
 		return false;
 	buf_add_str(out, "{");
 	for (size_t i = 0; i < GOSSIP_KEYS_MAX; i++) {
-		if (i >= next.n && i >= kept->n)
+		if (i >= next.n && i >= ring->n)
 			break;
 		buf_printf(out, "%s\"key%zu\":", i ? "," : "", i + 1);
 		if (i < next.n)

@@ -22,14 +22,14 @@ struct gossip_keys {
 };
 
 /* Returns the secretkey of the gossip Secret; n is 0 if it is missing. */
-struct gossip_keys gossip_keys_present(struct json_object *secret);
+struct gossip_keys gossip_keys_current(struct json_object *secret);
 /* Returns key1, key2, ... of the key ring Secret. */
-struct gossip_keys gossip_keys_kept(struct json_object *secret);
+struct gossip_keys gossip_keys_ring(struct json_object *secret);
 /*
  * Appends the `data` object of a patch that puts the current key first in the key ring. `prune`
  * drops all previous keys. Returns false if the key ring is up to date or there is no current key.
  */
-bool gossip_keys_patch(const struct gossip_keys *kept, const struct gossip_keys *present,
-		       bool forget, struct buf *out);
+bool gossip_keys_patch(const struct gossip_keys *ring, const struct gossip_keys *current,
+		       bool prune, struct buf *out);
 
 #endif

@@ -11,11 +11,11 @@
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 
-struct password_keeper {
-	struct password_keeper_spec spec;
+struct password_sync {
+	struct password_sync_spec spec;
 	struct kube_informer *peers, *secrets; /* `secrets` includes the speakers' Secret */
-	struct keeper *keeper;
-	char *problem; /* the last error, or NULL */
+	struct writer *writer;
+	char *error; /* the last error, or NULL */
 	bool done;
 };
 
@@ -32,11 +32,11 @@ static void *decode_secret(struct json_object *o, struct err *err)
 
 	if (!s || strcmp(s->obj.meta.name, PASSWORDS_SECRET) == 0)
 		return s;
-	bool is_login = strcmp(s->type, PASSWORDS_TYPE) == 0;
+	bool is_basic_auth = strcmp(s->type, PASSWORDS_TYPE) == 0;
 	struct secret_item *items = (struct secret_item *)(uintptr_t)s->items;
 
 	for (size_t i = 0; i < s->n_items; i++) {
-		if (is_login && strcmp(items[i].key, PASSWORDS_KEY) == 0)
+		if (is_basic_auth && strcmp(items[i].key, PASSWORDS_KEY) == 0)
 			items[n++] = items[i];
 		else if (items[i].len > 0)
 			explicit_bzero((void *)(uintptr_t)items[i].value, items[i].len);
@@ -50,12 +50,12 @@ static void free_value(void *value)
 	api_object_free(value);
 }
 
-static void set_state(struct password_keeper *k, const char *problem, bool done)
+static void set_state(struct password_sync *k, const char *error, bool done)
 {
-	bool changed = done != k->done || !problem != !k->problem;
+	bool changed = done != k->done || !error != !k->error;
 
-	free(k->problem);
-	k->problem = problem ? xstrdup(problem) : NULL;
+	free(k->error);
+	k->error = error ? xstrdup(error) : NULL;
 	k->done = done;
 	if (changed)
 		k->spec.on_change(k->spec.user);
@@ -73,7 +73,7 @@ static const void **list_of(const struct kube_informer *informer, size_t *n)
 	return list;
 }
 
-static bool make_patch(const struct password_keeper *k, const struct secret *copy, struct buf *out)
+static bool make_patch(const struct password_sync *k, const struct secret *copy, struct buf *out)
 {
 	struct objects objs = {0};
 	_cleanup_free_ const void **peers = list_of(k->peers, &objs.n_peers);
@@ -84,28 +84,29 @@ static bool make_patch(const struct password_keeper *k, const struct secret *cop
 	return passwords_patch(&objs, copy, out);
 }
 
-static const struct secret *copy_of(const struct password_keeper *k)
+static const struct secret *find_speaker_secret(const struct password_sync *k)
 {
 	return kube_store_find_ns(kube_informer_store(k->secrets), k->spec.ns, PASSWORDS_SECRET);
 }
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct password_keeper *k = user;
+	struct password_sync *k = user;
 
 	(void)now;
 	if (!kube_informer_is_synced(k->peers) || !kube_informer_is_synced(k->secrets))
 		return;
-	if (!make_patch(k, copy_of(k), &step->body)) {
+	if (!make_patch(k, find_speaker_secret(k), &step->body)) {
 		set_state(k, NULL, true);
 		return;
 	}
-	step->why = "syncing BGP passwords to the speakers' Secret";
-	step->verb = copy_of(k) ? KEEP_MERGE : KEEP_CREATE_NAMED;
+	step->log_message = "syncing BGP passwords to the speakers' Secret";
+	step->verb = find_speaker_secret(k) ? WRITER_MERGE_PATCH : WRITER_CREATE_NAMED;
 	step->ref = (struct kube_ref){&kube_secrets, k->spec.ns, key, NULL};
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
 	(void)key;
 	(void)verb;
@@ -115,26 +116,26 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 
 static const char *version(void *user, const char *key)
 {
-	const struct secret *copy = copy_of(user);
+	const struct secret *copy = find_speaker_secret(user);
 
 	(void)key;
 	return copy ? copy->obj.meta.resource_version : "";
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	keeper_touch(((struct password_keeper *)user)->keeper, PASSWORDS_SECRET);
+	writer_enqueue(((struct password_sync *)user)->writer, PASSWORDS_SECRET);
 }
 
 static void on_state(void *user, const char *error)
 {
-	struct password_keeper *k = user;
+	struct password_sync *k = user;
 
 	if (error)
 		set_state(k, error, k->done);
 }
 
-static struct kube_informer *watch(struct password_keeper *k, const struct kube_resource *resource,
+static struct kube_informer *watch(struct password_sync *k, const struct kube_resource *resource,
 				   kube_decode_fn decode)
 {
 	struct kube_informer_spec spec = {
@@ -143,19 +144,19 @@ static struct kube_informer *watch(struct password_keeper *k, const struct kube_
 		.ns = k->spec.ns,
 		.free_value = free_value,
 		.on_state = on_state,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = k,
 	};
 
 	return kube_informer_new(k->spec.client, &spec);
 }
 
-struct password_keeper *password_keeper_new(const struct password_keeper_spec *spec)
+struct password_sync *password_sync_new(const struct password_sync_spec *spec)
 {
-	struct password_keeper *k = xcalloc(1, sizeof(*k));
-	struct keep_spec keep = {
-		.problem = "failed to sync BGP passwords to the speakers' Secret",
-		.next = next,
+	struct password_sync *k = xcalloc(1, sizeof(*k));
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to sync BGP passwords to the speakers' Secret",
+		.next = next_request,
 		.done = done,
 		.version = version,
 		.user = k,
@@ -164,30 +165,30 @@ struct password_keeper *password_keeper_new(const struct password_keeper_spec *s
 	};
 
 	k->spec = *spec;
-	k->keeper = keeper_new(spec->client, &keep);
+	k->writer = writer_new(spec->client, &writer_spec);
 	k->peers = watch(k, &kube_bgppeers, decode_peer);
 	k->secrets = watch(k, &kube_secrets, decode_secret);
 	return k;
 }
 
-struct password_keeper *password_keeper_free(struct password_keeper *k)
+struct password_sync *password_sync_free(struct password_sync *k)
 {
 	if (!k)
 		return NULL;
-	keeper_free(k->keeper);
+	writer_free(k->writer);
 	kube_informer_free(k->peers);
 	kube_informer_free(k->secrets);
-	free(k->problem);
+	free(k->error);
 	free(k);
 	return NULL;
 }
 
-bool password_keeper_is_done(const struct password_keeper *k)
+bool password_sync_is_done(const struct password_sync *k)
 {
 	return k->done;
 }
 
-const char *password_keeper_problem(const struct password_keeper *k)
+const char *password_sync_error(const struct password_sync *k)
 {
-	return k->problem ? k->problem : "";
+	return k->error ? k->error : "";
 }

@@ -8,9 +8,9 @@
 #include <stdbool.h>
 
 struct kube_client;
-struct password_keeper;
+struct password_sync;
 
-struct password_keeper_spec {
+struct password_sync_spec {
 	struct kube_client *client;
 	const char *ns;
 	bool (*may_write)(void *user); /* checked before each write */
@@ -19,11 +19,11 @@ struct password_keeper_spec {
 };
 
 /* Starts watching BGPPeers and Secrets. Everything that spec points to is borrowed. */
-struct password_keeper *password_keeper_new(const struct password_keeper_spec *spec);
-struct password_keeper *password_keeper_free(struct password_keeper *k);
+struct password_sync *password_sync_new(const struct password_sync_spec *spec);
+struct password_sync *password_sync_free(struct password_sync *k);
 /* Reports whether the speakers' Secret has been synced. */
-bool password_keeper_is_done(const struct password_keeper *k);
+bool password_sync_is_done(const struct password_sync *k);
 /* Returns the last watch or write error (borrowed), or "". */
-const char *password_keeper_problem(const struct password_keeper *k);
+const char *password_sync_error(const struct password_sync *k);
 
 #endif

@@ -16,30 +16,30 @@
 #include "operator/coexist/rival.h"
 #include "operator/install/secrets/gossip_keys.h"
 
-#define KEY_BYTES  16
-#define KEY_TEXT   22                    /* length of the key in unpadded base64 */
-#define MAKE_AGAIN (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
-#define KEEP       (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
-#define LOOK       (300 * USEC_PER_SEC)  /* interval for checking whether they are in use */
+#define KEY_BYTES      16
+#define KEY_TEXT       22                    /* length of the key in unpadded base64 */
+#define RECREATE_DELAY (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
+#define KEY_RETENTION  (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
+#define PRUNE_INTERVAL (300 * USEC_PER_SEC)  /* interval for checking whether they are in use */
 
 /* A cached Secret. */
-struct seen {
+struct cached_secret {
 	struct gossip_keys keys;
 	char version[32];
 };
 
-struct secret_maker {
-	struct secret_maker_spec spec;
+struct gossip_secret {
+	struct gossip_secret_spec spec;
 	char *keys_name, *selectors[2];
 	struct kube_informer *gossip, *keys; /* store struct cached_secret */
-	struct keeper *keeper;               /* keyed by Secret name */
+	struct writer *writer;               /* keyed by Secret name */
 	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
-	usec_t make_at;   /* earliest time to create a missing gossip Secret */
-	usec_t forget_at; /* when to check whether previous keys are in use; 0 = unscheduled */
+	usec_t create_at; /* earliest time to create a missing gossip Secret */
+	usec_t prune_at;  /* when to check whether previous keys are in use; 0 = unscheduled */
 	bool unused;      /* No speaker uses the previous keys. */
 };
 
-static const struct seen *find(const struct secret_maker *m, const char *name)
+static const struct cached_secret *find(const struct gossip_secret *m, const char *name)
 {
 	const struct kube_informer *informer =
 		strcmp(name, m->keys_name) == 0 ? m->keys : m->gossip;
@@ -49,7 +49,7 @@ static const struct seen *find(const struct secret_maker *m, const char *name)
 
 /* ---- the gossip Secret ---- */
 
-static void create(struct secret_maker *m, struct keep_step *step)
+static void create(struct gossip_secret *m, struct write_request *step)
 {
 	_cleanup_(buf_fini) struct buf text = {0}, data = {0};
 	uint8_t key[KEY_BYTES];
@@ -57,7 +57,7 @@ static void create(struct secret_maker *m, struct keep_step *step)
 	random_system.fill(random_system.user, key, sizeof(key));
 	base64_encode(&text, key, sizeof(key));
 	base64_encode(&data, text.data, KEY_TEXT);
-	step->verb = KEEP_CREATE_NAMED;
+	step->verb = WRITER_CREATE_NAMED;
 	buf_json(&step->body, "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s",
 		 m->spec.name);
 	if (m->owner && *m->owner)
@@ -71,16 +71,16 @@ static void create(struct secret_maker *m, struct keep_step *step)
 	explicit_bzero(data.data, data.len);
 }
 
-static void next_gossip(struct secret_maker *m, usec_t now, struct keep_step *step)
+static void next_gossip(struct gossip_secret *m, usec_t now, struct write_request *step)
 {
 	if (find(m, m->spec.name)) {
-		m->make_at = now + MAKE_AGAIN;
-	} else if (now < m->make_at) {
-		step->again = m->make_at;
+		m->create_at = now + RECREATE_DELAY;
+	} else if (now < m->create_at) {
+		step->requeue_at = m->create_at;
 	} else if (!m->spec.may_create(m->spec.user)) {
-		return; /* secret_maker_look() is called when this changes. */
+		return; /* gossip_secret_enqueue() is called when this changes. */
 	} else if (*m->spec.deployment && !m->owner) {
-		step->verb = KEEP_GET;
+		step->verb = WRITER_GET;
 		step->ref.resource = &kube_deployments;
 		step->ref.name = m->spec.deployment;
 	} else {
@@ -90,19 +90,19 @@ static void next_gossip(struct secret_maker *m, usec_t now, struct keep_step *st
 
 /* ---- the key ring Secret ---- */
 
-static void next_keys(struct secret_maker *m, usec_t now, struct keep_step *step)
+static void next_keys(struct gossip_secret *m, usec_t now, struct write_request *step)
 {
 	static const struct gossip_keys none;
-	const struct seen *present = find(m, m->spec.name), *kept = find(m, m->keys_name);
+	const struct cached_secret *current = find(m, m->spec.name), *ring = find(m, m->keys_name);
 	_cleanup_(buf_fini) struct buf data = {0};
-	bool forget = m->unused;
+	bool prune = m->unused;
 
 	m->unused = false;
-	if (!present)
+	if (!current)
 		return;
-	if (gossip_keys_patch(kept ? &kept->keys : &none, &present->keys, forget, &data)) {
-		step->why = "updating gossip key ring";
-		step->verb = kept ? KEEP_MERGE : KEEP_APPLY;
+	if (gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune, &data)) {
+		step->log_message = "updating gossip key ring";
+		step->verb = ring ? WRITER_MERGE_PATCH : WRITER_APPLY;
 		step->manager = "metallb-operator";
 		step->force = true;
 		buf_json(&step->body,
@@ -111,25 +111,25 @@ static void next_keys(struct secret_maker *m, usec_t now, struct keep_step *step
 		buf_add(&step->body, data.data, data.len);
 		buf_add_char(&step->body, '}');
 		explicit_bzero(data.data, data.len);
-		m->forget_at = 0;
-	} else if (!kept || kept->keys.n < 2) {
-		m->forget_at = 0;
-	} else if (m->forget_at > 0 && now >= m->forget_at) {
-		step->verb = KEEP_LIST;
+		m->prune_at = 0;
+	} else if (!ring || ring->keys.n < 2) {
+		m->prune_at = 0;
+	} else if (m->prune_at > 0 && now >= m->prune_at) {
+		step->verb = WRITER_LIST;
 		step->ref = (struct kube_ref){.resource = &kube_pods, .ns = m->spec.ns};
-		m->forget_at = now + LOOK;
+		m->prune_at = now + PRUNE_INTERVAL;
 	} else {
-		if (m->forget_at == 0)
-			m->forget_at = now + KEEP;
-		step->again = m->forget_at;
+		if (m->prune_at == 0)
+			m->prune_at = now + KEY_RETENTION;
+		step->requeue_at = m->prune_at;
 	}
 }
 
 /* ---- reconciliation ---- */
 
-static void next(void *user, const char *key, usec_t now, struct keep_step *step)
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
-	struct secret_maker *m = user;
+	struct gossip_secret *m = user;
 
 	if (!kube_informer_is_synced(m->gossip) || !kube_informer_is_synced(m->keys))
 		return;
@@ -140,17 +140,18 @@ static void next(void *user, const char *key, usec_t now, struct keep_step *step
 		next_gossip(m, now, step);
 }
 
-static void done(void *user, const char *key, enum keep_verb verb, const struct kube_result *result)
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
 {
-	struct secret_maker *m = user;
+	struct gossip_secret *m = user;
 
-	if (verb == KEEP_LIST) {
+	if (verb == WRITER_LIST) {
 		/* MetalLB's speakers use the key that they started with for as long as they run. */
-		m->unused = result->ok && !rival_has_speaker(result->body);
-	} else if (verb == KEEP_GET) {
+		m->unused = result->ok && !pods_include_metallb_speaker(result->body);
+	} else if (verb == WRITER_GET) {
 		if (result->ok || result->status == 404)
 			m->owner = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
-	} else if (verb == KEEP_CREATE_NAMED) {
+	} else if (verb == WRITER_CREATE_NAMED) {
 		if (result->ok)
 			log_info("gossip Secret created", "secret", key, NULL);
 		free(m->owner); /* The Deployment may be re-created with a new UID. */
@@ -160,44 +161,44 @@ static void done(void *user, const char *key, enum keep_verb verb, const struct 
 
 static const char *version(void *user, const char *key)
 {
-	const struct seen *seen = find(user, key);
+	const struct cached_secret *cached_secret = find(user, key);
 
-	return seen ? seen->version : "";
+	return cached_secret ? cached_secret->version : "";
 }
 
-void secret_maker_look(struct secret_maker *m)
+void gossip_secret_enqueue(struct gossip_secret *m)
 {
-	keeper_touch(m->keeper, m->spec.name);
-	keeper_touch(m->keeper, m->keys_name);
+	writer_enqueue(m->writer, m->spec.name);
+	writer_enqueue(m->writer, m->keys_name);
 }
 
-static void on_any(void *user)
+static void on_cache_event(void *user)
 {
-	secret_maker_look(user);
+	gossip_secret_enqueue(user);
 }
 
-static void *seen_new(struct json_object *o, struct gossip_keys keys)
+static void *cached_secret_new(struct json_object *o, struct gossip_keys keys)
 {
-	struct seen *s = xcalloc(1, sizeof(*s));
+	struct cached_secret *s = xcalloc(1, sizeof(*s));
 
 	s->keys = keys;
 	snprintf(s->version, sizeof(s->version), "%s", kube_meta_str(o, "resourceVersion"));
 	return s;
 }
 
-static void *decode_present(struct json_object *o, struct err *err)
+static void *decode_current(struct json_object *o, struct err *err)
 {
 	(void)err;
-	return seen_new(o, gossip_keys_present(o));
+	return cached_secret_new(o, gossip_keys_current(o));
 }
 
-static void *decode_kept(struct json_object *o, struct err *err)
+static void *decode_ring(struct json_object *o, struct err *err)
 {
 	(void)err;
-	return seen_new(o, gossip_keys_kept(o));
+	return cached_secret_new(o, gossip_keys_ring(o));
 }
 
-static struct kube_informer *watch(struct secret_maker *m, const char *selector,
+static struct kube_informer *watch(struct gossip_secret *m, const char *selector,
 				   kube_decode_fn decode)
 {
 	struct kube_informer_spec spec = {
@@ -206,19 +207,19 @@ static struct kube_informer *watch(struct secret_maker *m, const char *selector,
 		.ns = m->spec.ns,
 		.field_selector = selector,
 		.free_value = free,
-		.on_any = on_any,
+		.on_any = on_cache_event,
 		.user = m,
 	};
 
 	return kube_informer_new(m->spec.client, &spec);
 }
 
-struct secret_maker *secret_maker_new(const struct secret_maker_spec *spec)
+struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec)
 {
-	struct secret_maker *m = xcalloc(1, sizeof(*m));
-	struct keep_spec keep = {
-		.problem = "failed to reconcile gossip Secrets",
-		.next = next,
+	struct gossip_secret *m = xcalloc(1, sizeof(*m));
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to reconcile gossip Secrets",
+		.next = next_request,
 		.done = done,
 		.version = version,
 		.user = m,
@@ -230,17 +231,17 @@ struct secret_maker *secret_maker_new(const struct secret_maker_spec *spec)
 	m->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
 	m->selectors[0] = xasprintf("metadata.name=%s", spec->name);
 	m->selectors[1] = xasprintf("metadata.name=%s", m->keys_name);
-	m->keeper = keeper_new(spec->client, &keep);
-	m->gossip = watch(m, m->selectors[0], decode_present);
-	m->keys = watch(m, m->selectors[1], decode_kept);
+	m->writer = writer_new(spec->client, &writer_spec);
+	m->gossip = watch(m, m->selectors[0], decode_current);
+	m->keys = watch(m, m->selectors[1], decode_ring);
 	return m;
 }
 
-struct secret_maker *secret_maker_free(struct secret_maker *m)
+struct gossip_secret *gossip_secret_free(struct gossip_secret *m)
 {
 	if (!m)
 		return NULL;
-	keeper_free(m->keeper);
+	writer_free(m->writer);
 	kube_informer_free(m->gossip);
 	kube_informer_free(m->keys);
 	free(m->keys_name);

@@ -7,10 +7,10 @@
 
 #include "metallb/kube_client.h"
 
-struct secret_maker;
+struct gossip_secret;
 
 /* Strings are borrowed. */
-struct secret_maker_spec {
+struct gossip_secret_spec {
 	struct kube_client *client;
 	const char *ns, *name;          /* of the gossip Secret */
 	const char *deployment;         /* the Deployment that owns the Secret, or "" */
@@ -20,9 +20,9 @@ struct secret_maker_spec {
 };
 
 /* Starts watching and reconciling both Secrets. */
-struct secret_maker *secret_maker_new(const struct secret_maker_spec *spec);
+struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec);
 /* Schedules a reconciliation. Call this when the result of may_create() changes. */
-void secret_maker_look(struct secret_maker *m);
-struct secret_maker *secret_maker_free(struct secret_maker *m);
+void gossip_secret_enqueue(struct gossip_secret *m);
+struct gossip_secret *gossip_secret_free(struct gossip_secret *m);
 
 #endif

@@ -14,7 +14,7 @@
 #define GROUP "admission.k8s.io"
 #define KIND  "AdmissionReview"
 
-void admit_verdict_fini(struct admit_verdict *v)
+void admit_result_fini(struct admit_result *v)
 {
 	buf_fini(&v->message);
 	for (size_t i = 0; i < v->n_warnings; i++)
@@ -23,7 +23,7 @@ void admit_verdict_fini(struct admit_verdict *v)
 }
 
 /* Truncates a message, which can quote arbitrarily long values from the object. */
-static void cut(struct buf *text, size_t start)
+static void truncate_message(struct buf *text, size_t start)
 {
 	if (text->len - start <= ADMIT_REASON_MAX)
 		return;
@@ -31,7 +31,7 @@ static void cut(struct buf *text, size_t start)
 	buf_add_str(text, "...");
 }
 
-bool verdict_refuse(struct admit_verdict *v, int code, const char *fmt, ...)
+bool admit_deny(struct admit_result *v, int code, const char *fmt, ...)
 {
 	size_t start;
 	va_list ap;
@@ -48,11 +48,11 @@ bool verdict_refuse(struct admit_verdict *v, int code, const char *fmt, ...)
 	va_start(ap, fmt);
 	buf_vprintf(&v->message, fmt, ap);
 	va_end(ap);
-	cut(&v->message, start);
+	truncate_message(&v->message, start);
 	return false;
 }
 
-void verdict_warn(struct admit_verdict *v, const char *fmt, ...)
+void admit_warn(struct admit_result *v, const char *fmt, ...)
 {
 	struct buf text = {0};
 	va_list ap;
@@ -62,12 +62,12 @@ void verdict_warn(struct admit_verdict *v, const char *fmt, ...)
 	va_start(ap, fmt);
 	buf_vprintf(&text, fmt, ap);
 	va_end(ap);
-	cut(&text, 0);
+	truncate_message(&text, 0);
 	v->warnings[v->n_warnings++] = buf_steal(&text);
 }
 
 static void admit_delete(const struct admit_snapshot *s, const struct api_object *old,
-			 struct admit_verdict *v)
+			 struct admit_result *v)
 {
 	if (old->kind == API_IPADDRESSPOOL)
 		admit_warn_pool_use(s, NULL, (const void *)old, v);
@@ -77,9 +77,9 @@ static void admit_delete(const struct admit_snapshot *s, const struct api_object
 
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
-		  struct admit_verdict *v)
+		  struct admit_result *v)
 {
-	*v = (struct admit_verdict){.allowed = true, .code = 200};
+	*v = (struct admit_result){.allowed = true, .code = 200};
 	if (op == ADMIT_DELETE) {
 		/* Objects in other namespaces are not part of the configuration. */
 		if (strcmp(old->meta.namespace, s->ns) == 0)
@@ -90,11 +90,11 @@ void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		return; /* Do not block finalizer removal. */
 	if (strcmp(object->meta.namespace, s->ns) != 0) {
 		if (op == ADMIT_CREATE)
-			verdict_refuse(v, 403,
-				       "%s %s/%s: metadata.namespace: must be created in "
-				       "the namespace %s",
-				       api_kind_info(object->kind)->kind, object->meta.namespace,
-				       object->meta.name, s->ns);
+			admit_deny(v, 403,
+				   "%s %s/%s: metadata.namespace: must be created in "
+				   "the namespace %s",
+				   api_kind_info(object->kind)->kind, object->meta.namespace,
+				   object->meta.name, s->ns);
 		return;
 	}
 	if (object->kind == API_METALLB) {
@@ -127,7 +127,7 @@ static bool parse_operation(const char *text, enum admit_operation *op)
 
 /* Decodes request.object or request.oldObject. On error, denies the request and returns NULL. */
 static struct api_object *decode(struct json_object *request, const char *member,
-				 enum api_kind kind, struct admit_verdict *v)
+				 enum api_kind kind, struct admit_result *v)
 {
 	struct json_object *json = review_get(request, member, json_type_object);
 	struct api_object *object;
@@ -135,53 +135,53 @@ static struct api_object *decode(struct json_object *request, const char *member
 	struct err err = {0};
 
 	if (!json) {
-		verdict_refuse(v, 400, "request.%s is missing", member);
+		admit_deny(v, 400, "request.%s is missing", member);
 		return NULL;
 	}
 	if (!api_kind_find(review_str(json, "apiVersion"), review_str(json, "kind"), &found) ||
 	    found != kind) {
-		verdict_refuse(v, 400, "request.%s is a %.100s of %.100s, not a %s", member,
-			       review_str(json, "kind"), review_str(json, "apiVersion"),
-			       api_kind_info(kind)->kind);
+		admit_deny(v, 400, "request.%s is a %.100s of %.100s, not a %s", member,
+			   review_str(json, "kind"), review_str(json, "apiVersion"),
+			   api_kind_info(kind)->kind);
 		return NULL;
 	}
 	object = api_decode(kind, json, &err);
 	if (!object)
-		verdict_refuse(v, 400, "%s", err.msg);
+		admit_deny(v, 400, "%s", err.msg);
 	return object;
 }
 
 /* Enforces MetalLB's immutable field, which is checked only if the old and new objects set it. */
-static void check_fixed(struct json_object *request, enum api_kind kind, struct admit_verdict *v)
+static void check_immutable(struct json_object *request, enum api_kind kind, struct admit_result *v)
 {
 	static const char name[] = "enableGracefulRestart";
 	struct json_object *object = review_get(request, "object", json_type_object);
 	struct json_object *old = review_get(request, "oldObject", json_type_object);
-	struct json_object *is =
+	struct json_object *new_value =
 		review_get(review_get(object, "spec", json_type_object), name, json_type_boolean);
-	struct json_object *was =
+	struct json_object *old_value =
 		review_get(review_get(old, "spec", json_type_object), name, json_type_boolean);
 	struct json_object *meta = review_get(object, "metadata", json_type_object);
 
-	if (kind == API_BGPPEER && is && was &&
-	    json_object_get_boolean(is) != json_object_get_boolean(was))
-		verdict_refuse(v, 403, "BGPPeer %s/%s: spec.%s: cannot be changed once it is set",
-			       review_str(meta, "namespace"), review_str(meta, "name"), name);
+	if (kind == API_BGPPEER && new_value && old_value &&
+	    json_object_get_boolean(new_value) != json_object_get_boolean(old_value))
+		admit_deny(v, 403, "BGPPeer %s/%s: spec.%s: cannot be changed once it is set",
+			   review_str(meta, "namespace"), review_str(meta, "name"), name);
 }
 
-static void judge(const struct admit_snapshot *s, enum api_kind kind, struct json_object *request,
-		  struct admit_verdict *v)
+static void evaluate(const struct admit_snapshot *s, enum api_kind kind,
+		     struct json_object *request, struct admit_result *v)
 {
 	_cleanup_(object_freep) struct api_object *object = NULL;
 	_cleanup_(object_freep) struct api_object *old = NULL;
 	const char *operation = review_str(request, "operation");
 	enum admit_operation op;
 
-	*v = (struct admit_verdict){.allowed = true, .code = 200};
+	*v = (struct admit_result){.allowed = true, .code = 200};
 	if (*review_str(request, "subResource"))
 		return;
 	if (!parse_operation(operation, &op)) {
-		verdict_refuse(v, 400, "request.operation: \"%.20s\" is not supported", operation);
+		admit_deny(v, 400, "request.operation: \"%.20s\" is not supported", operation);
 		return;
 	}
 	if (op != ADMIT_DELETE && !(object = decode(request, "object", kind, v)))
@@ -192,18 +192,18 @@ static void judge(const struct admit_snapshot *s, enum api_kind kind, struct jso
 		if (!old && !review_get(request, "oldObject", json_type_object))
 			return;
 		if (!old) {
-			admit_verdict_fini(v);
-			*v = (struct admit_verdict){.allowed = true, .code = 200};
+			admit_result_fini(v);
+			*v = (struct admit_result){.allowed = true, .code = 200};
 			if (op == ADMIT_DELETE)
 				return;
 		}
 	}
 	admit_object(s, op, object, old, v);
 	if (op == ADMIT_UPDATE)
-		check_fixed(request, kind, v);
+		check_immutable(request, kind, v);
 }
 
-static void add_verdict(const struct admit_verdict *v, struct buf *out)
+static void format_result(const struct admit_result *v, struct buf *out)
 {
 	buf_printf(out, ",\"allowed\":%s", v->allowed ? "true" : "false");
 	if (!v->allowed) {
@@ -239,12 +239,12 @@ static bool changes(struct json_object *request)
 }
 
 /* Denies an oversized request, parsing only the envelope and not the objects. */
-static int refuse_heavy(enum api_kind kind, const char *body, size_t len, struct buf *out,
-			struct admit_outcome *outcome)
+static int reject_oversized(enum api_kind kind, const char *body, size_t len, struct buf *out,
+			    struct admit_outcome *outcome)
 {
 	static const char *const members[] = {"object", "oldObject"};
 	static const char reason[] = "too many elements to validate: split it into several objects";
-	struct admit_verdict v = {.allowed = true};
+	struct admit_result v = {.allowed = true};
 	_cleanup_(buf_fini) struct buf rest = {0};
 	struct err err = {0};
 	struct review r;
@@ -259,17 +259,17 @@ static int refuse_heavy(enum api_kind kind, const char *body, size_t len, struct
 		memmove(rest.data + start + 1, rest.data + end, rest.len - end + 1);
 		rest.len -= end - start - 1;
 	}
-	if (review_weight(buf_str(&rest), rest.len) > REVIEW_WEIGHT_MAX ||
+	if (review_cost(buf_str(&rest), rest.len) > REVIEW_COST_MAX ||
 	    !review_decode(&r, buf_str(&rest), rest.len, GROUP, KIND, &err)) {
 		buf_printf(out, "%s\n", reason);
 		return 413;
 	}
-	verdict_refuse(&v, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
-		       review_str(r.request, "namespace"), review_str(r.request, "name"), reason);
+	admit_deny(&v, 403, "%s %s/%s: %s", api_kind_info(kind)->kind,
+		   review_str(r.request, "namespace"), review_str(r.request, "name"), reason);
 	review_begin(&r, KIND, out);
-	add_verdict(&v, out);
+	format_result(&v, out);
 	*outcome = (struct admit_outcome){0};
-	admit_verdict_fini(&v);
+	admit_result_fini(&v);
 	review_fini(&r);
 	return 200;
 }
@@ -279,23 +279,23 @@ int admit_review(const struct admit_snapshot *s, enum api_kind kind, const char 
 {
 	struct review r;
 	struct err err = {0};
-	struct admit_verdict v;
+	struct admit_result v;
 
-	if (review_weight(body, len) > REVIEW_WEIGHT_MAX)
-		return refuse_heavy(kind, body, len, out, outcome);
+	if (review_cost(body, len) > REVIEW_COST_MAX)
+		return reject_oversized(kind, body, len, out, outcome);
 	if (!review_decode(&r, body, len, GROUP, KIND, &err)) {
 		buf_printf(out, "%s\n", err.msg);
 		return 400;
 	}
-	judge(s, kind, r.request, &v);
+	evaluate(s, kind, r.request, &v);
 	review_begin(&r, KIND, out);
-	add_verdict(&v, out);
+	format_result(&v, out);
 	*outcome = (struct admit_outcome){
 		.allowed = v.allowed,
-		.by_others = !v.allowed && v.by_others,
+		.conflict_only = !v.allowed && v.conflict_only,
 		.changes = v.allowed && changes(r.request),
 	};
-	admit_verdict_fini(&v);
+	admit_result_fini(&v);
 	review_fini(&r);
 	return 200;
 }

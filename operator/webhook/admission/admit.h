@@ -44,9 +44,9 @@ void admit_snapshot_fini(struct admit_snapshot *s); /* Frees only `current` and 
 
 enum admit_operation { ADMIT_CREATE, ADMIT_UPDATE, ADMIT_DELETE };
 
-struct admit_verdict {
+struct admit_result {
 	bool allowed;
-	bool by_others;     /* denied only because of other objects */
+	bool conflict_only; /* denied only because of other objects */
 	int code;           /* HTTP status of a denial: 400 or 403 */
 	struct buf message; /* the reasons for a denial */
 	size_t n_reasons;   /* number of reasons in `message` */
@@ -54,20 +54,20 @@ struct admit_verdict {
 	size_t n_warnings;
 };
 
-void admit_verdict_fini(struct admit_verdict *v);
+void admit_result_fini(struct admit_result *v);
 
 /*
  * Validates an operation on decoded objects. `object` is NULL for a deletion, and `old` is NULL for
- * a creation. Initializes `v`; release it with admit_verdict_fini().
+ * a creation. Initializes `v`; release it with admit_result_fini().
  */
 void admit_object(const struct admit_snapshot *s, enum admit_operation op,
 		  const struct api_object *object, const struct api_object *old,
-		  struct admit_verdict *v);
+		  struct admit_result *v);
 
 struct admit_outcome {
 	bool allowed;
-	bool by_others; /* denied only because of other objects */
-	bool changes;   /* allowed, and neither a dry run nor a no-op for spec and labels */
+	bool conflict_only; /* denied only because of other objects */
+	bool changes;       /* allowed, and neither a dry run nor a no-op for spec and labels */
 };
 
 /*

@@ -51,35 +51,36 @@ static struct list_of list_of(struct objects *o, enum api_kind kind)
 }
 
 /* The snapshot's objects with one object added or replaced. */
-struct next {
+struct proposed {
 	struct objects objs;
 	const void **items; /* the modified list; owned */
 };
 
-static void next_init(struct next *next, const struct objects *now, const struct api_object *object)
+static void proposed_init(struct proposed *proposed, const struct objects *current,
+			  const struct api_object *object)
 {
-	next->objs = *now;
-	struct list_of list = list_of(&next->objs, object->kind);
+	proposed->objs = *current;
+	struct list_of list = list_of(&proposed->objs, object->kind);
 	size_t n = 0, n_now;
 
 	assert(list.n);
 	n_now = object->kind == API_IPADDRESSPOOL ? 0 : *list.n;
-	next->items = xmalloc((n_now + 1) * sizeof(*next->items));
+	proposed->items = xmalloc((n_now + 1) * sizeof(*proposed->items));
 	for (size_t i = 0; i < n_now; i++) {
 		const struct api_object *o = (*list.items)[i];
 
 		if (strcmp(o->meta.name, object->meta.name) != 0 ||
 		    strcmp(o->meta.namespace, object->meta.namespace) != 0)
-			next->items[n++] = o;
+			proposed->items[n++] = o;
 	}
-	next->items[n++] = object;
-	*list.items = next->items;
+	proposed->items[n++] = object;
+	*list.items = proposed->items;
 	*list.n = n;
 }
 
-static void next_fini(struct next *next)
+static void proposed_fini(struct proposed *proposed)
 {
-	free(next->items);
+	free(proposed->items);
 }
 
 /* cfg may be NULL. */
@@ -123,29 +124,29 @@ static bool has_error(const struct config_report *r, const struct config_finding
 	return false;
 }
 
-static void add_finding(struct admit_verdict *v, const char *prefix, const struct config_finding *f)
+static void add_finding(struct admit_result *v, const char *prefix, const struct config_finding *f)
 {
-	verdict_refuse(v, 403, "%s%s %s/%s: %s%s%s", prefix, api_kind_info(f->obj->kind)->kind,
-		       f->obj->meta.namespace, f->obj->meta.name, f->field, *f->field ? ": " : "",
-		       f->message);
+	admit_deny(v, 403, "%s%s %s/%s: %s%s%s", prefix, api_kind_info(f->obj->kind)->kind,
+		   f->obj->meta.namespace, f->obj->meta.name, f->field, *f->field ? ": " : "",
+		   f->message);
 }
 
 /* Reports whether the object is invalid regardless of other objects. */
-static bool is_bad_alone(const struct admit_snapshot *s, const struct api_object *object)
+static bool is_invalid_in_isolation(const struct admit_snapshot *s, const struct api_object *object)
 {
 	struct objects none = {.bgp_extras = ""};
-	_cleanup_(next_fini) struct next next = {0};
+	_cleanup_(proposed_fini) struct proposed proposed = {0};
 
-	next_init(&next, &none, object);
+	proposed_init(&proposed, &none, object);
 	_cleanup_(report_freep) struct config_report *report =
-		build(s, &next.objs, object, true, NULL);
+		build(s, &proposed.objs, object, true, NULL);
 
 	return report->n_errors > 0;
 }
 
 /* Denies the request for errors in the object, and for new errors in other objects. */
 static void check_errors(const struct admit_snapshot *s, const struct api_object *object,
-			 const struct config_report *report, struct admit_verdict *v)
+			 const struct config_report *report, struct admit_result *v)
 {
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
@@ -153,17 +154,17 @@ static void check_errors(const struct admit_snapshot *s, const struct api_object
 		if (f->severity == FINDING_ERROR && (f->obj == object || !has_error(s->report, f)))
 			add_finding(v, f->obj == object ? "" : "would break ", f);
 	}
-	v->by_others = !v->allowed && !is_bad_alone(s, object);
+	v->conflict_only = !v->allowed && !is_invalid_in_isolation(s, object);
 }
 
 static void add_warnings(const struct api_object *object, const struct config_report *report,
-			 struct admit_verdict *v)
+			 struct admit_result *v)
 {
 	for (size_t i = 0; i < report->n_findings; i++) {
 		const struct config_finding *f = &report->findings[i];
 
 		if (f->obj == object && f->severity != FINDING_ERROR)
-			verdict_warn(v, "%s%s%s", f->field, *f->field ? ": " : "", f->message);
+			admit_warn(v, "%s%s%s", f->field, *f->field ? ": " : "", f->message);
 	}
 }
 
@@ -179,7 +180,7 @@ static bool has_references(const struct api_object *o)
 
 /* Checks the new pool, the only one in `cfg`, against the current pools. */
 static void check_overlap(const struct admit_snapshot *s, const struct api_object *object,
-			  const struct config *cfg, struct admit_verdict *v)
+			  const struct config *cfg, struct admit_result *v)
 {
 	const struct config_pool *pool = cfg->n_pools > 0 ? &cfg->pools[0] : NULL;
 
@@ -189,19 +190,18 @@ static void check_overlap(const struct admit_snapshot *s, const struct api_objec
 
 		if (!other)
 			continue;
-		v->by_others = true;
-		verdict_refuse(
-			v, 403,
-			"IPAddressPool %s/%s: spec.addresses[%zu]: \"%s\" overlaps \"%s\" of "
-			"IPAddressPool %s",
-			object->meta.namespace, pool->name, i, pool->ranges[i].text, other->text,
-			other->pool->name);
+		v->conflict_only = true;
+		admit_deny(v, 403,
+			   "IPAddressPool %s/%s: spec.addresses[%zu]: \"%s\" overlaps \"%s\" of "
+			   "IPAddressPool %s",
+			   object->meta.namespace, pool->name, i, pool->ranges[i].text, other->text,
+			   other->pool->name);
 		return;
 	}
 }
 
 static void check_references(const struct admit_snapshot *s, const struct objects *objs,
-			     const struct api_object *object, struct admit_verdict *v)
+			     const struct api_object *object, struct admit_result *v)
 {
 	_cleanup_(report_freep) struct config_report *report = build(s, objs, object, false, NULL);
 
@@ -214,30 +214,30 @@ static void check_references(const struct admit_snapshot *s, const struct object
 }
 
 /* Only admission enforces this limit, so larger pools that already exist keep working. */
-static bool check_size(const struct api_object *object, struct admit_verdict *v)
+static bool check_size(const struct api_object *object, struct admit_result *v)
 {
 	const struct ipaddresspool *p = (const void *)object;
 
 	if (object->kind != API_IPADDRESSPOOL || p->addresses.n <= ADMIT_RANGES_MAX)
 		return true;
-	return verdict_refuse(v, 403,
-			      "IPAddressPool %s/%s: spec.addresses: %zu entries exceed the limit "
-			      "of %u: split it into several pools",
-			      object->meta.namespace, object->meta.name, p->addresses.n,
-			      ADMIT_RANGES_MAX);
+	return admit_deny(v, 403,
+			  "IPAddressPool %s/%s: spec.addresses: %zu entries exceed the limit "
+			  "of %u: split it into several pools",
+			  object->meta.namespace, object->meta.name, p->addresses.n,
+			  ADMIT_RANGES_MAX);
 }
 
 void admit_check_config(const struct admit_snapshot *s, const struct api_object *object,
-			struct admit_verdict *v)
+			struct admit_result *v)
 {
 	_cleanup_(report_freep) struct config_report *report = NULL;
 	_cleanup_(config_freep) struct config *cfg = NULL;
-	_cleanup_(next_fini) struct next next = {0};
+	_cleanup_(proposed_fini) struct proposed proposed = {0};
 
 	if (!check_size(object, v))
 		return;
-	next_init(&next, &s->objs, object);
-	report = build(s, &next.objs, object, true, &cfg);
+	proposed_init(&proposed, &s->objs, object);
+	report = build(s, &proposed.objs, object, true, &cfg);
 	if (object->kind == API_IPADDRESSPOOL)
 		check_overlap(s, object, cfg, v);
 	if (v->allowed)
@@ -245,7 +245,7 @@ void admit_check_config(const struct admit_snapshot *s, const struct api_object 
 	if (!v->allowed)
 		return;
 	if (has_references(object))
-		check_references(s, &next.objs, object, v);
+		check_references(s, &proposed.objs, object, v);
 	else
 		add_warnings(object, report, v);
 }

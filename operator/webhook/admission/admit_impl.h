@@ -7,26 +7,25 @@
 #include "operator/webhook/admission/admit.h"
 
 /* Denies the request and appends a reason, separated by "; ". Returns false. */
-bool verdict_refuse(struct admit_verdict *v, int code, const char *fmt, ...)
+bool admit_deny(struct admit_result *v, int code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Adds an admission warning. Warnings beyond ADMIT_WARNINGS_MAX are dropped. */
-void verdict_warn(struct admit_verdict *v, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+void admit_warn(struct admit_result *v, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* Validates the configuration that would result from storing `object`. */
 void admit_check_config(const struct admit_snapshot *s, const struct api_object *object,
-			struct admit_verdict *v);
+			struct admit_result *v);
 /*
  * Warns about Services that a pool change would leave without their IPs. `object` is NULL for a
  * deletion.
  */
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
-			 const struct ipaddresspool *old, struct admit_verdict *v);
+			 const struct ipaddresspool *old, struct admit_result *v);
 /* Denies the deletion of a BFDProfile that a BGPPeer references. */
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
-			 struct admit_verdict *v);
+			 struct admit_result *v);
 /* Validates the MetalLB resource beyond its CRD schema. */
 void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
-			 struct admit_verdict *v);
+			 struct admit_result *v);
 
 #endif

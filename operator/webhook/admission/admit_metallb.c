@@ -17,15 +17,15 @@ static void json_putp(struct json_object **o)
 	json_object_put(*o);
 }
 
-static bool refuse(struct admit_verdict *v, const struct metallb *m, const char *field,
-		   const char *what)
+static bool reject(struct admit_result *v, const struct metallb *m, const char *field,
+		   const char *message)
 {
-	return verdict_refuse(v, 403, "MetalLB %s/%s: %s: %s", m->obj.meta.namespace,
-			      m->obj.meta.name, field, what);
+	return admit_deny(v, 403, "MetalLB %s/%s: %s: %s", m->obj.meta.namespace, m->obj.meta.name,
+			  field, message);
 }
 
 static void check_tolerations(const struct metallb *m, const char *field, const char *text,
-			      struct admit_verdict *v)
+			      struct admit_result *v)
 {
 	_cleanup_(json_putp) struct json_object *list = *text ? json_tokener_parse(text) : NULL;
 
@@ -34,18 +34,18 @@ static void check_tolerations(const struct metallb *m, const char *field, const 
 	for (size_t i = 0; i < json_object_array_length(list); i++) {
 		struct json_object *t = json_object_array_get_idx(list, i);
 		struct json_object *seconds = review_get(t, "tolerationSeconds", json_type_int);
-		_cleanup_free_ char *where = NULL;
+		_cleanup_free_ char *field_path = NULL;
 
 		if (!seconds || json_object_get_int64(seconds) <= 0 ||
 		    strcmp(review_str(t, "effect"), "NoExecute") == 0)
 			continue;
-		where = xasprintf("spec.%s[%zu].tolerationSeconds", field, i);
-		refuse(v, m, where, "requires effect NoExecute");
+		field_path = xasprintf("spec.%s[%zu].tolerationSeconds", field, i);
+		reject(v, m, field_path, "requires effect NoExecute");
 	}
 }
 
 static void check_weights(const struct metallb *m, const char *config, const char *kind,
-			  struct json_object *affinity, struct admit_verdict *v)
+			  struct json_object *affinity, struct admit_result *v)
 {
 	struct json_object *list = review_get(review_get(affinity, kind, json_type_object),
 					      PREFERRED, json_type_array);
@@ -54,19 +54,20 @@ static void check_weights(const struct metallb *m, const char *config, const cha
 		struct json_object *w =
 			review_get(json_object_array_get_idx(list, i), "weight", json_type_int);
 		int64_t weight = json_object_get_int64(w);
-		_cleanup_free_ char *where = NULL;
+		_cleanup_free_ char *field_path = NULL;
 
 		if (!w || (weight >= 1 && weight <= 100))
 			continue;
-		where = xasprintf("spec.%s.affinity.%s." PREFERRED "[%zu].weight", config, kind, i);
-		_cleanup_free_ char *what = xasprintf("%" PRId64 " is not in 1..100", weight);
+		field_path =
+			xasprintf("spec.%s.affinity.%s." PREFERRED "[%zu].weight", config, kind, i);
+		_cleanup_free_ char *message = xasprintf("%" PRId64 " is not in 1..100", weight);
 
-		refuse(v, m, where, what);
+		reject(v, m, field_path, message);
 	}
 }
 
 static void check_affinity(const struct metallb *m, const char *config, const char *text,
-			   struct admit_verdict *v)
+			   struct admit_result *v)
 {
 	static const char *const kinds[] = {"nodeAffinity", "podAffinity", "podAntiAffinity"};
 	_cleanup_(json_putp) struct json_object *affinity = *text ? json_tokener_parse(text) : NULL;
@@ -76,23 +77,23 @@ static void check_affinity(const struct metallb *m, const char *config, const ch
 }
 
 static void check_backend(const struct admit_snapshot *s, const struct metallb *m,
-			  struct admit_verdict *v)
+			  struct admit_result *v)
 {
 	enum bgp_backend backend;
 
 	if (!config_parse_backend(m->bgp_backend, &backend)) {
-		_cleanup_free_ char *what =
+		_cleanup_free_ char *message =
 			xasprintf("\"%.100s\" is not one of " CONFIG_BACKENDS, m->bgp_backend);
 
-		refuse(v, m, "spec.bgpBackend", what);
+		reject(v, m, "spec.bgpBackend", message);
 	}
 	if (strcmp(m->bgp_backend, "frr-k8s-external") == 0 && !*m->frrk8s_namespace &&
 	    !s->frrk8s_namespace_known)
-		refuse(v, m, "spec.frrk8sConfig.namespace",
+		reject(v, m, "spec.frrk8sConfig.namespace",
 		       "is required for the backend frr-k8s-external");
 }
 
-static void check_always_block(const struct metallb *m, struct admit_verdict *v)
+static void check_always_block(const struct metallb *m, struct admit_result *v)
 {
 	for (size_t i = 0; i < m->always_block.n; i++) {
 		const char *text = m->always_block.items[i];
@@ -104,23 +105,24 @@ static void check_always_block(const struct metallb *m, struct admit_verdict *v)
 			;
 		if (prefix_parse_n(text, n, &p))
 			continue;
-		_cleanup_free_ char *where = xasprintf("spec.frrk8sConfig.alwaysBlock[%zu]", i);
-		_cleanup_free_ char *what = xasprintf("\"%.100s\" is not a valid CIDR", text);
+		_cleanup_free_ char *field_path =
+			xasprintf("spec.frrk8sConfig.alwaysBlock[%zu]", i);
+		_cleanup_free_ char *message = xasprintf("\"%.100s\" is not a valid CIDR", text);
 
-		refuse(v, m, where, what);
+		reject(v, m, field_path, message);
 	}
 }
 
-static void refuse_setting(const struct metallb *m, enum speaker_setting_id id,
-			   const struct err *why, struct admit_verdict *v)
+static void reject_setting(const struct metallb *m, enum speaker_setting_id id,
+			   const struct err *reason, struct admit_result *v)
 {
-	_cleanup_free_ char *where = xasprintf("spec.%s", speaker_settings[id].field);
+	_cleanup_free_ char *field_path = xasprintf("spec.%s", speaker_settings[id].field);
 
-	refuse(v, m, where, why->msg);
+	reject(v, m, field_path, reason->msg);
 }
 
 /* Runs the speaker's own validation, because a speaker with an invalid setting fails to start. */
-static void check_settings(const struct metallb *m, struct admit_verdict *v)
+static void check_settings(const struct metallb *m, struct admit_result *v)
 {
 	int64_t values[SPEAKER_SETTINGS_N];
 	enum speaker_setting_id bad;
@@ -130,25 +132,25 @@ static void check_settings(const struct metallb *m, struct admit_verdict *v)
 	for (unsigned i = 0; i < SPEAKER_SETTINGS_N; i++) {
 		const struct speaker_setting *s = &speaker_settings[i];
 		_cleanup_free_ char *text =
-			speaker_setting_text(*m->settings[i] ? m->settings[i] : s->fallback);
+			speaker_setting_text(*m->settings[i] ? m->settings[i] : s->default_value);
 
 		if (speaker_setting_parse(s, text, &values[i], &err))
 			continue;
-		refuse_setting(m, (enum speaker_setting_id)i, &err, v);
+		reject_setting(m, (enum speaker_setting_id)i, &err, v);
 		ok = false;
 	}
 	if (ok && !speaker_settings_check(values, &bad, &err))
-		refuse_setting(m, bad, &err, v);
+		reject_setting(m, bad, &err, v);
 	for (size_t i = 0; i < m->exclude_interfaces.n; i++)
 		if (!api_pattern_check(m->exclude_interfaces.items[i], &err))
-			refuse(v, m, "spec.speakerConfig.excludeInterfaces", err.msg);
+			reject(v, m, "spec.speakerConfig.excludeInterfaces", err.msg);
 }
 
 void admit_check_metallb(const struct admit_snapshot *s, const struct metallb *m, bool create,
-			 struct admit_verdict *v)
+			 struct admit_result *v)
 {
 	if (create && strcmp(m->obj.meta.name, NAME) != 0)
-		refuse(v, m, "metadata.name", "the MetalLB resource must be named " NAME);
+		reject(v, m, "metadata.name", "the MetalLB resource must be named " NAME);
 	check_tolerations(m, "controllerTolerations", m->controller_tolerations, v);
 	check_tolerations(m, "speakerTolerations", m->speaker_tolerations, v);
 	check_affinity(m, "controllerConfig", m->controller.affinity, v);

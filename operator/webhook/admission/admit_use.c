@@ -39,8 +39,9 @@ static bool may_revoke(const struct ipaddresspool *object, const struct ipaddres
 }
 
 /* Builds all pools, with `old` replaced by `object`, or removed if `object` is NULL. */
-static struct config *build_rest(const struct admit_snapshot *s, const struct ipaddresspool *object,
-				 const struct ipaddresspool *old)
+static struct config *build_updated_pools(const struct admit_snapshot *s,
+					  const struct ipaddresspool *object,
+					  const struct ipaddresspool *old)
 {
 	_cleanup_free_ const struct ipaddresspool **pools =
 		xmalloc((s->objs.n_pools + 1) * sizeof(struct ipaddresspool *));
@@ -74,44 +75,44 @@ static bool allows(const struct config *cfg, const struct admit_service *svc, co
 }
 
 /* Reports whether the Service has an IP that `before` allows and `after` does not. */
-static bool loses(const struct admit_service *svc, const struct config *had,
-		  const struct config *has)
+static bool loses_ip(const struct admit_service *svc, const struct config *before,
+		     const struct config *after)
 {
 	for (size_t i = 0; i < svc->n_ips; i++)
-		if (allows(had, svc, &svc->ips[i]) && !allows(has, svc, &svc->ips[i]))
+		if (allows(before, svc, &svc->ips[i]) && !allows(after, svc, &svc->ips[i]))
 			return true;
 	return false;
 }
 
 void admit_warn_pool_use(const struct admit_snapshot *s, const struct ipaddresspool *object,
-			 const struct ipaddresspool *old, struct admit_verdict *v)
+			 const struct ipaddresspool *old, struct admit_result *v)
 {
-	_cleanup_(config_freep) struct config *had = NULL;
-	_cleanup_(config_freep) struct config *has = NULL;
+	_cleanup_(config_freep) struct config *before = NULL;
+	_cleanup_(config_freep) struct config *after = NULL;
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
 
 	if (!old || s->n_services == 0 || !may_revoke(object, old) || !is_stored(s, &old->obj.meta))
 		return;
-	had = build_pools_of(s, &old, 1);
-	has = build_rest(s, object, old);
+	before = build_pools_of(s, &old, 1);
+	after = build_updated_pools(s, object, old);
 	for (size_t i = 0; i < s->n_services; i++) {
 		const struct admit_service *svc = s->services[i];
 
-		if (!loses(svc, had, has))
+		if (!loses_ip(svc, before, after))
 			continue;
 		if (n++ < ADMIT_NAMES_MAX)
 			buf_printf(&names, "%s%s/%s", n > 1 ? ", " : "", svc->namespace, svc->name);
 	}
 	if (n > 0)
-		verdict_warn(v, "IPAddressPool %s: %zu Service%s lose%s %s address%s: %s%s",
-			     old->obj.meta.name, n, n > 1 ? "s" : "", n > 1 ? "" : "s",
-			     n > 1 ? "their" : "its", n > 1 ? "es" : "", buf_str(&names),
-			     n > ADMIT_NAMES_MAX ? ", ..." : "");
+		admit_warn(v, "IPAddressPool %s: %zu Service%s lose%s %s address%s: %s%s",
+			   old->obj.meta.name, n, n > 1 ? "s" : "", n > 1 ? "" : "s",
+			   n > 1 ? "their" : "its", n > 1 ? "es" : "", buf_str(&names),
+			   n > ADMIT_NAMES_MAX ? ", ..." : "");
 }
 
 void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile *old,
-			 struct admit_verdict *v)
+			 struct admit_result *v)
 {
 	_cleanup_(buf_fini) struct buf names = {0};
 	size_t n = 0;
@@ -124,9 +125,9 @@ void admit_check_bfd_use(const struct admit_snapshot *s, const struct bfdprofile
 		if (n++ < ADMIT_NAMES_MAX)
 			buf_printf(&names, "%s%s", n > 1 ? ", " : "", p->obj.meta.name);
 	}
-	v->by_others = n > 0;
+	v->conflict_only = n > 0;
 	if (n > 0)
-		verdict_refuse(v, 403, "BFDProfile %s/%s: used by BGPPeer%s %s%s",
-			       old->obj.meta.namespace, old->obj.meta.name, n > 1 ? "s" : "",
-			       buf_str(&names), n > ADMIT_NAMES_MAX ? ", ..." : "");
+		admit_deny(v, 403, "BFDProfile %s/%s: used by BGPPeer%s %s%s",
+			   old->obj.meta.namespace, old->obj.meta.name, n > 1 ? "s" : "",
+			   buf_str(&names), n > ADMIT_NAMES_MAX ? ", ..." : "");
 }

@@ -8,15 +8,15 @@
 
 #include "metallb/xalloc.h"
 
-size_t review_weight(const char *body, size_t len)
+size_t review_cost(const char *body, size_t len)
 {
-	static const uint16_t more[256] = {['{'] = 600, ['['] = 150, [','] = 150, ['"'] = 60,
-					   ['\\'] = 8,  [' '] = 1,   ['\n'] = 1};
-	size_t weight = len;
+	static const uint16_t penalty[256] = {['{'] = 600, ['['] = 150, [','] = 150, ['"'] = 60,
+					      ['\\'] = 8,  [' '] = 1,   ['\n'] = 1};
+	size_t cost = len;
 
 	for (size_t i = 0; i < len; i++)
-		weight += more[(uint8_t)body[i]];
-	return weight;
+		cost += penalty[(uint8_t)body[i]];
+	return cost;
 }
 
 size_t review_skip(const char *s, size_t len, size_t i)

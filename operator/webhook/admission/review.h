@@ -15,12 +15,12 @@
 #define REVIEW_UID_MAX   256 /* bytes */
 
 /*
- * review_weight() estimates a review's processing cost before parsing: its length in bytes, plus a
+ * review_cost() estimates a review's processing cost before parsing: its length in bytes, plus a
  * penalty for each object, array, element and string. tests/bench/admit_bench.c measures the worst
  * cases.
  */
-#define REVIEW_WEIGHT_MAX ((size_t)8 << 20)
-size_t review_weight(const char *body, size_t len);
+#define REVIEW_COST_MAX ((size_t)8 << 20)
+size_t review_cost(const char *body, size_t len);
 
 /*
  * Locates the value of request.<name> at byte offsets [*start, *end). Scans only brackets and

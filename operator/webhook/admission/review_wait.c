@@ -5,13 +5,13 @@
 
 #include <string.h>
 
-void review_world_changed(struct review_world *w)
+void review_cache_changed(struct review_cache_state *w)
 {
 	w->n_changes++;
 	memset(w->writes, 0, sizeof(w->writes));
 }
 
-void review_world_expect(struct review_world *w, const struct ip *source, usec_t now)
+void review_cache_expect(struct review_cache_state *w, const struct ip *source, usec_t now)
 {
 	struct review_write *at = &w->writes[0];
 
@@ -19,10 +19,10 @@ void review_world_expect(struct review_world *w, const struct ip *source, usec_t
 		if (ip_eq(&w->writes[i].source, source) ||
 		    w->writes[i].expected_until < at->expected_until)
 			at = &w->writes[i];
-	*at = (struct review_write){*source, now + REVIEW_SEEN_TIME};
+	*at = (struct review_write){*source, now + REVIEW_CACHE_LAG_MAX};
 }
 
-static usec_t expected_until(const struct review_world *w, const struct ip *source)
+static usec_t expected_until(const struct review_cache_state *w, const struct ip *source)
 {
 	for (size_t i = 0; i < REVIEW_WRITES_MAX; i++)
 		if (ip_eq(&w->writes[i].source, source))
@@ -36,29 +36,29 @@ static enum review_next wait_until(usec_t until, usec_t now, usec_t *delay)
 	return REVIEW_WAIT;
 }
 
-enum review_next review_wait_next(const struct review_wait *r, const struct review_world *w,
+enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *w,
 				  const struct ip *source, usec_t now, usec_t *delay)
 {
-	usec_t seen = expected_until(w, source), latest = r->arrived + REVIEW_SEEN_TIME;
+	usec_t deadline = expected_until(w, source), latest = r->arrived + REVIEW_CACHE_LAG_MAX;
 
-	if (!r->refused) {
-		seen = seen < latest ? seen : latest;
-		return seen > now ? wait_until(seen, now, delay) : REVIEW_JUDGE;
+	if (!r->denied_at) {
+		deadline = deadline < latest ? deadline : latest;
+		return deadline > now ? wait_until(deadline, now, delay) : REVIEW_EVALUATE;
 	}
 	if (r->n_changes != w->n_changes)
-		return now < r->judged + REVIEW_DOUBT_STEP
-			       ? wait_until(r->judged + REVIEW_DOUBT_STEP, now, delay)
-			       : REVIEW_JUDGE;
-	return now < r->refused + REVIEW_DOUBT_TIME
-		       ? wait_until(r->refused + REVIEW_DOUBT_TIME, now, delay)
-		       : REVIEW_REFUSE;
+		return now < r->evaluated_at + REVIEW_RETRY_INTERVAL
+			       ? wait_until(r->evaluated_at + REVIEW_RETRY_INTERVAL, now, delay)
+			       : REVIEW_EVALUATE;
+	return now < r->denied_at + REVIEW_DENIAL_DELAY
+		       ? wait_until(r->denied_at + REVIEW_DENIAL_DELAY, now, delay)
+		       : REVIEW_DENY;
 }
 
-bool review_wait_refused(struct review_wait *r, const struct review_world *w, usec_t now)
+bool review_wait_denied(struct review_wait *r, const struct review_cache_state *w, usec_t now)
 {
-	if (!r->refused)
-		r->refused = now;
-	r->judged = now;
+	if (!r->denied_at)
+		r->denied_at = now;
+	r->evaluated_at = now;
 	r->n_changes = w->n_changes;
-	return now < r->refused + REVIEW_DOUBT_TIME;
+	return now < r->denied_at + REVIEW_DENIAL_DELAY;
 }

@@ -16,14 +16,14 @@
 #include "metallb/ip.h"
 
 /* Maximum wait for an allowed write to reach the cache. The write may have failed elsewhere. */
-#define REVIEW_SEEN_TIME (500 * USEC_PER_MSEC)
+#define REVIEW_CACHE_LAG_MAX (500 * USEC_PER_MSEC)
 /* Maximum wait for a change that could reverse a denial, and minimum time between evaluations. */
-#define REVIEW_DOUBT_TIME (250 * USEC_PER_MSEC)
-#define REVIEW_DOUBT_STEP (50 * USEC_PER_MSEC)
-#define REVIEW_WRITES_MAX 8 /* source IPs tracked with pending writes */
+#define REVIEW_DENIAL_DELAY   (250 * USEC_PER_MSEC)
+#define REVIEW_RETRY_INTERVAL (50 * USEC_PER_MSEC)
+#define REVIEW_WRITES_MAX     8 /* source IPs tracked with pending writes */
 
 /* Tracks cache updates and the writes that the cache does not reflect yet. */
-struct review_world {
+struct review_cache_state {
 	uint64_t n_changes; /* cache updates so far */
 	struct review_write {
 		struct ip source;
@@ -32,27 +32,27 @@ struct review_world {
 };
 
 /* Records a cache update and clears all pending writes. */
-void review_world_changed(struct review_world *w);
+void review_cache_changed(struct review_cache_state *w);
 /* Records an allowed write from `source`. Evicts the oldest entry if the table is full. */
-void review_world_expect(struct review_world *w, const struct ip *source, usec_t now);
+void review_cache_expect(struct review_cache_state *w, const struct ip *source, usec_t now);
 
 /* The wait state of one request. */
 struct review_wait {
 	usec_t arrived;
-	usec_t refused, judged; /* times of the first and last provisional denial, or 0 */
-	uint64_t n_changes;     /* review_world.n_changes at the last evaluation */
+	usec_t denied_at, evaluated_at; /* times of the first and last provisional denial, or 0 */
+	uint64_t n_changes;             /* review_cache_state.n_changes at the last evaluation */
 };
 
 enum review_next {
-	REVIEW_JUDGE,
-	REVIEW_WAIT,   /* Wait for a cache update, at most for *delay. */
-	REVIEW_REFUSE, /* Send the earlier denial; the cache has not changed. */
+	REVIEW_EVALUATE,
+	REVIEW_WAIT, /* Wait for a cache update, at most for *delay. */
+	REVIEW_DENY, /* Send the earlier denial; the cache has not changed. */
 };
 
 /* Returns whether to evaluate, delay or deny the request. Sets *delay only for REVIEW_WAIT. */
-enum review_next review_wait_next(const struct review_wait *r, const struct review_world *w,
+enum review_next review_wait_next(const struct review_wait *r, const struct review_cache_state *w,
 				  const struct ip *source, usec_t now, usec_t *delay);
 /* Records a denial caused by other objects. Returns true if the denial is still provisional. */
-bool review_wait_refused(struct review_wait *r, const struct review_world *w, usec_t now);
+bool review_wait_denied(struct review_wait *r, const struct review_cache_state *w, usec_t now);
 
 #endif
