@@ -1,16 +1,16 @@
 # IP allocation. The *_core libraries do no I/O.
-add_library(operator_core STATIC ipam/allocator.c ipam/books.c ipam/choose.c ipam/claims.c ipam/explain.c
-  ipam/control_plane.c ipam/ip_history.c ipam/memory.c ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c
-  services/outcome.c services/ownership.c services/patch.c services/restore.c)
+add_library(operator_core STATIC ipam/allocator.c ipam/reconfigure.c ipam/choose.c ipam/claims.c ipam/explain.c
+  ipam/control_plane.c ipam/ip_history.c ipam/released_ips.c ipam/pool.c ipam/request.c ipam/runs.c services/balancers.c
+  services/assign.c services/ownership.c services/patch.c services/restore.c)
 target_link_libraries(operator_core PUBLIC config api base)
 # The reconciler for Service and IPAddressPool status.
-add_library(reconcile_core STATIC services/gather.c services/pool_status.c services/reconcile.c
-  services/remember.c services/writes.c)
+add_library(reconcile_core STATIC services/config_loader.c services/pool_status.c services/reconcile.c
+  services/released_store.c services/writes.c)
 target_link_libraries(reconcile_core PUBLIC operator_core cache_core PkgConfig::JSONC)
 add_library(operator_options STATIC options.c)
 target_link_libraries(operator_options PUBLIC base_shell config)
 # Detection of conflicts with kube-proxy and with an existing MetalLB installation.
-add_library(coexist_core STATIC coexist/kube_proxy.c coexist/rival.c)
+add_library(coexist_core STATIC coexist/kube_proxy.c coexist/workload.c)
 target_link_libraries(coexist_core PUBLIC yaml kube_core base PkgConfig::JSONC)
 # Aggregation of BGPSessions into BGPPeer status.
 add_library(peers_core STATIC peers/peer_status.c)
@@ -19,9 +19,9 @@ add_subdirectory(webhook)
 add_subdirectory(install)
 if(TARGET config AND TARGET serve_metrics)
   # Everything except main().
-  add_library(operator_program STATIC addresses.c lead.c metrics.c settings.c coexist/keep_watch.c coexist/proxy_watch.c
-    coexist/stand_back.c
-    install/crds.c install/notice.c install/speakers.c install/secrets/passwords.c install/secrets/secret.c)
+  add_library(operator_program STATIC ipam_controller.c leader.c metrics.c settings.c coexist/dataplane_watch.c coexist/proxy_watch.c
+    coexist/standby.c
+    install/crds.c install/condition_writer.c install/speakers.c install/secrets/passwords.c install/secrets/gossip_secret.c)
   target_link_libraries(operator_program PUBLIC reconcile_core operator_options operator_webhook render_core
     peers_core coexist_core cache version serve_metrics PkgConfig::JSONC ev)
   add_executable(operator main.c)

@@ -19,12 +19,12 @@
 #include "metallb/version.h"
 #include "metallb/xalloc.h"
 #include "operator/install/render.h"
-#include "operator/lead.h"
+#include "operator/leader.h"
 #include "operator/metrics.h"
 #include "operator/options.h"
 #include "operator/settings.h"
 #include "operator/webhook/webhook.h"
-#include "operator/webhook/webhook_keeper.h"
+#include "operator/webhook/webhook_manager.h"
 
 #define STOP_DEADLINE 4. /* graceful shutdown limit in seconds, mostly spent serving webhooks */
 

@@ -8,7 +8,7 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "metallb/keep.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 
 #define NOTE_ANNOTATION "metallb.io/bgp-sessions-up"

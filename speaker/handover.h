@@ -5,8 +5,8 @@
 #ifndef METALLB_SPEAKER_HANDOVER_H
 #define METALLB_SPEAKER_HANDOVER_H
 
+#include "metallb/cache.h"
 #include "metallb/kube_client.h"
-#include "metallb/world.h"
 #include "speaker/options.h"
 #include "speaker/plan/readiness.h"
 

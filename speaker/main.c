@@ -16,10 +16,10 @@
 #include "metallb/xalloc.h"
 #include "speaker/net/exclude.h"
 #include "speaker/options.h"
-#include "speaker/print_status.h"
-#include "speaker/servers.h"
 #include "speaker/speaker.h"
 #include "speaker/static/static.h"
+#include "speaker/status/print_status.h"
+#include "speaker/status/servers.h"
 
 #define SHUTDOWN_TIMEOUT_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
 #define DRAIN_TIMEOUT_S    25. /* Our manifests set 30 s. */

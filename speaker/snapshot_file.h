@@ -5,7 +5,7 @@
 #ifndef METALLB_SPEAKER_SNAPSHOT_FILE_H
 #define METALLB_SPEAKER_SNAPSHOT_FILE_H
 
-#include "metallb/world_watch.h"
+#include "metallb/cache_watch.h"
 #include "speaker/options.h"
 #include "speaker/plan/members.h"
 

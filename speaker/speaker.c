@@ -7,31 +7,31 @@
 #include <net/if.h>
 #include <string.h>
 
+#include "metallb/cache_watch.h"
 #include "metallb/config_state.h"
 #include "metallb/kube_event.h"
 #include "metallb/log.h"
 #include "metallb/loop.h"
 #include "metallb/name.h"
 #include "metallb/trim.h"
-#include "metallb/world_watch.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/bfd.h"
 #include "speaker/bgp/bgp.h"
 #include "speaker/dataplane/dataplane.h"
-#include "speaker/frrk8s.h"
+#include "speaker/frrk8s/frrk8s.h"
 #include "speaker/handover.h"
 #include "speaker/health/kube_proxy.h"
 #include "speaker/layer2/io.h"
 #include "speaker/members_io.h"
 #include "speaker/net/netlink.h"
 #include "speaker/plan/plan.h"
-#include "speaker/plan/session_status.h"
 #include "speaker/plan/sessions.h"
 #include "speaker/plan/uplink.h"
-#include "speaker/report.h"
 #include "speaker/snapshot_file.h"
-#include "speaker/speaker_metrics.h"
 #include "speaker/status/publisher.h"
+#include "speaker/status/report.h"
+#include "speaker/status/session_status.h"
+#include "speaker/status/speaker_metrics.h"
 
 #define GATEWAY_POLL_INTERVAL_S 5. /* seconds between default gateway lookups */
 

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "metallb/keep.h"
+#include "metallb/writer.h"
 
 struct config_state;
 

@@ -67,7 +67,8 @@ struct http_request {
 	/* Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
 	 * never complete. */
 	bool large_reply;
-	/* Batch socket reads under high load (see lib/kube/pace.h). Requires on_data. */
+	/* Batch socket reads under high load (see lib/kube/client/read_batch.h). Requires on_data.
+	 */
 	bool batch_reads;
 	/*
 	 * The subprotocol for a WebSocket upgrade, or NULL. On success, the status is 101 and

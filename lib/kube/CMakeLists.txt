@@ -1,14 +1,14 @@
 # API client state machines and parsers. No I/O.
 add_library(kube_core STATIC
-  apply.c config_state.c correlate.c elect.c exec.c frame.c keep.c kube.c kubeconfig.c pace.c page.c parse.c protobuf.c queue.c status.c store.c watch.c)
+  cache/apply.c write/config_state.c write/correlate.c write/elect.c client/exec.c cache/frame.c write/writer_fsm.c client/kube.c client/kubeconfig.c client/read_batch.c cache/page.c client/parse.c cache/protobuf.c write/queue.c client/status.c cache/store.c cache/watch.c)
 target_link_libraries(kube_core PUBLIC base PkgConfig::JSONC)
 
 # API client I/O: sockets, clock and files.
-add_library(kube STATIC http.c client.c config.c credfile.c event.c exec_call.c informer.c keeper.c lease.c)
+add_library(kube STATIC client/http.c client/client.c client/config.c client/credfile.c write/event.c client/exec_call.c cache/informer.c write/writer.c write/lease.c)
 target_link_libraries(kube PUBLIC kube_core base_shell ev PRIVATE version yaml PkgConfig::CURL)
 
 # The cluster cache (no I/O) and the informers that fill it.
-add_library(cache_core STATIC news.c node_labels.c world.c)
+add_library(cache_core STATIC write/outbox.c cache/node_labels.c cache/cache.c)
 target_link_libraries(cache_core PUBLIC kube_core api config)
-add_library(cache STATIC tell.c world_watch.c)
+add_library(cache STATIC write/outbox_flush.c cache/cache_watch.c)
 target_link_libraries(cache PUBLIC cache_core kube)

@@ -1,6 +1,6 @@
 # HTTP servers; nothing else links libwebsockets. Its libev plugin (package libwebsockets-evlib-ev)
 # is loaded at run time.
-add_library(serve_scheduler STATIC turns.c)
+add_library(serve_scheduler STATIC scheduler.c)
 target_link_libraries(serve_scheduler PUBLIC base)
 
 add_library(serve STATIC https.c poll.c request.c tls.c)

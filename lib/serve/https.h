@@ -9,8 +9,8 @@
 
 #include "metallb/list.h"
 #include "metallb/serve.h"
+#include "scheduler.h"
 #include "tls.h"
-#include "turns.h"
 
 struct serve {
 	struct ev_loop *loop;

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "metallb/arena.h"
-#include "metallb/keep.h"
 #include "metallb/log.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
 #include "operator/install/crd_plan.h"

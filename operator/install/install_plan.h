@@ -6,7 +6,7 @@
 #ifndef OPERATOR_INSTALL_PLAN_H
 #define OPERATOR_INSTALL_PLAN_H
 
-#include "metallb/keep.h"
+#include "metallb/writer.h"
 #include "operator/install/render.h"
 #include "operator/install/rollout.h"
 #include "operator/options.h"

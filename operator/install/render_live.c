@@ -6,7 +6,7 @@
 
 #include "metallb/xalloc.h"
 #include "operator/install/render_impl.h"
-#include "operator/webhook/covers.h"
+#include "operator/webhook/json_superset.h"
 
 const char *render_annotation(struct json_object *o, const char *key)
 {

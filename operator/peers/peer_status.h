@@ -1,13 +1,13 @@
 /*
  * Aggregates the speakers' BGPSessions into BGPPeer.status.sessions as established/total, such as
  * "2/3". Also sets the sessions of a NotReady node to Unknown, which a failed speaker cannot do
- * itself. No I/O; an API writer (keep.h) sends the requests.
+ * itself. No I/O; an API writer (writer.h) sends the requests.
  */
 #ifndef OPERATOR_PEER_STATUS_H
 #define OPERATOR_PEER_STATUS_H
 
-#include "metallb/keep.h"
-#include "metallb/world.h"
+#include "metallb/cache.h"
+#include "metallb/writer.h"
 
 struct peer_status;
 

@@ -10,7 +10,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
-#include "operator/ipam/memory.h"
+#include "operator/ipam/released_ips.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 

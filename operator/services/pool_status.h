@@ -5,7 +5,7 @@
 #ifndef OPERATOR_POOL_STATUS_H
 #define OPERATOR_POOL_STATUS_H
 
-#include "operator/services/parts.h"
+#include "operator/services/context.h"
 
 /* Schedules a check of all pools. Call this when an allocation or a pool's status changes. */
 void pool_status_enqueue(const struct reconcile_context *p);

@@ -13,9 +13,9 @@
 #include "metallb/xalloc.h"
 #include "operator/ipam/control_plane.h"
 #include "operator/ipam/request.h"
-#include "operator/services/gather.h"
+#include "operator/services/config_loader.h"
 #include "operator/services/pool_status.h"
-#include "operator/services/remember.h"
+#include "operator/services/released_store.h"
 #include "operator/services/writes.h"
 
 #define WRITES_MAX 64u /* concurrent Service status writes */

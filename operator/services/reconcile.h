@@ -8,9 +8,9 @@
 #ifndef OPERATOR_RECONCILE_H
 #define OPERATOR_RECONCILE_H
 
-#include "metallb/keep.h"
-#include "metallb/news.h"
-#include "metallb/world.h"
+#include "metallb/cache.h"
+#include "metallb/outbox.h"
+#include "metallb/writer.h"
 #include "operator/services/balancers.h"
 
 struct reconcile;
@@ -18,7 +18,7 @@ struct reconcile;
 #define RECONCILE_HISTORY_NAME "metallb-allocation-history"
 #define RECONCILE_KINDS_MAX    7
 
-/* The objects that the reconciler writes. Each kind has its own API writer (keep.h). */
+/* The objects that the reconciler writes. Each kind has its own API writer (writer.h). */
 enum reconcile_target {
 	RECONCILE_SERVICES, /* Service status */
 	RECONCILE_POOLS,    /* IPAddressPool status */

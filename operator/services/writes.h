@@ -5,7 +5,7 @@
 #ifndef OPERATOR_WRITES_H
 #define OPERATOR_WRITES_H
 
-#include "operator/services/parts.h"
+#include "operator/services/context.h"
 
 struct writes;
 

@@ -2,13 +2,13 @@
 add_library(operator_certs STATIC certs.c)
 target_link_libraries(operator_certs PUBLIC x509 base PkgConfig::CRYPTO)
 
-add_library(admit_core STATIC covers.c convert.c admission/admit.c admission/admit_config.c
+add_library(admit_core STATIC json_superset.c convert.c admission/admit.c admission/admit_config.c
   admission/admit_metallb.c admission/admit_use.c admission/review.c admission/review_wait.c)
 target_link_libraries(admit_core PUBLIC config api base PkgConfig::JSONC)
 
 add_library(webhook_rules STATIC webhook_rules.c)
 target_link_libraries(webhook_rules PUBLIC admit_core operator_certs)
 
-add_library(operator_webhook STATIC webhook.c webhook_certs.c webhook_keeper.c
+add_library(operator_webhook STATIC webhook.c webhook_certs.c webhook_manager.c
   webhook_register.c webhook_store.c)
 target_link_libraries(operator_webhook PUBLIC webhook_rules serve_metrics serve cache kube PRIVATE ev)

@@ -17,7 +17,7 @@
 #include "operator/webhook/admission/admit.h"
 #include "operator/webhook/admission/review_wait.h"
 #include "operator/webhook/convert.h"
-#include "operator/webhook/webhook_keeper.h"
+#include "operator/webhook/webhook_manager.h"
 #include "operator/webhook/webhook_rules.h"
 #include "operator/webhook/webhook_store.h"
 

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "metallb/keep.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/serve_metrics.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 #include "operator/webhook/certs.h"
 

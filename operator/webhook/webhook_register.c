@@ -9,11 +9,11 @@
 #include <json-c/json.h>
 #include <string.h>
 
-#include "metallb/keep.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
-#include "operator/webhook/covers.h"
+#include "operator/webhook/json_superset.h"
 #include "operator/webhook/webhook_rules.h"
 
 #define RESYNC_INTERVAL (1 * USEC_PER_SEC)

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "metallb/arena.h"
-#include "metallb/world_watch.h"
+#include "metallb/cache_watch.h"
 #include "metallb/xalloc.h"
 
 #define SERVICE_IPS_MAX 16 /* per Service; further IPs are ignored */

@@ -11,7 +11,7 @@
 #include "metallb/sockaddr.h"
 #include "metallb/xalloc.h"
 #include "speaker/bfd/io.h"
-#include "speaker/net/netlink_ask.h"
+#include "speaker/net/netlink_request.h"
 
 #define RETRY 1.0 /* seconds between attempts to open a socket */
 

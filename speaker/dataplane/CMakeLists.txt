@@ -1,5 +1,5 @@
 # The desired nftables rules and the netlink messages that install them. No I/O.
-add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c rows.c ruleset.c spread.c tunnel.c vips.c)
+add_library(dataplane_core STATIC bypass.c conntrack.c flows.c mark.c nft.c buckets.c ruleset.c spread.c tunnel.c vips.c)
 target_link_libraries(dataplane_core PUBLIC base api PRIVATE PkgConfig::NFTNL PkgConfig::MNL m warnings)
 
 add_library(dataplane_view_core STATIC members.c view.c)

@@ -16,8 +16,8 @@
 
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
+#include "speaker/dataplane/buckets.h"
 #include "speaker/dataplane/mark.h"
-#include "speaker/dataplane/rows.h"
 
 #define NAME_MAX_ 64
 

@@ -3,7 +3,7 @@
  *
  *   swim.c        lifecycle, timers, outputs, packet handling
  *   swim_keys.c   per-peer key selection
- *   swim_rules.c  member list, state transitions, refutation, suspicion timers
+ *   swim_state.c  member list, state transitions, refutation, suspicion timers
  *   swim_probe.c  failure detection: direct, indirect and TCP pings
  *   swim_queue.c  the broadcast queue and gossip
  *   swim_stream.c push/pull and other TCP messages
@@ -150,7 +150,7 @@ size_t swim_stream_key(const struct swim *s, const struct ip *to);
 void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 			const struct buf *plain);
 
-/* swim_rules.c */
+/* swim_state.c */
 struct member *swim_find(const struct swim *s, struct gsp_bytes name);
 /* Apply an alive, suspect or dead message. `own` marks this node's initial announcement. */
 void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);

@@ -8,7 +8,7 @@
 
 #include "speaker/layer2/arp.h"
 #include "speaker/layer2/ndp.h"
-#include "speaker/layer2/question.h"
+#include "speaker/layer2/request.h"
 #include "speaker/layer2/responder_impl.h"
 
 #define BATCH_WINDOW (100 * USEC_PER_MSEC)

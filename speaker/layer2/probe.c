@@ -10,7 +10,7 @@
 #include "metallb/deadlines.h"
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
-#include "speaker/layer2/question.h"
+#include "speaker/layer2/request.h"
 
 #define CLASSIFY_ROUNDS   2
 #define CLASSIFY_INTERVAL (100 * USEC_PER_MSEC)

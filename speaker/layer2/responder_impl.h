@@ -1,5 +1,5 @@
 /*
- * The responder's private state, shared by responder.c (VIPs and links), answer.c (replies),
+ * The responder's private state, shared by responder.c (VIPs and links), reply.c (replies),
  * burst.c (unsolicited announcements) and groups.c (multicast groups).
  */
 #ifndef METALLB_LAYER2_RESPONDER_IMPL_H

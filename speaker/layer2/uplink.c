@@ -1,7 +1,7 @@
 #include "speaker/layer2/uplink.h"
 
 #include "metallb/xalloc.h"
-#include "speaker/layer2/question.h"
+#include "speaker/layer2/request.h"
 
 #define UNICAST_TRIES 2 /* unicast requests before broadcasting, in case the MAC changed (VRRP) */
 

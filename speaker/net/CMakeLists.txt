@@ -2,7 +2,7 @@
 add_library(links_core STATIC links.c netlink_parse.c)
 target_link_libraries(links_core PUBLIC base api)
 
-add_library(netlink_request STATIC netlink_ask.c)
+add_library(netlink_request STATIC netlink_request.c)
 target_link_libraries(netlink_request PUBLIC links_core PRIVATE PkgConfig::MNL)
 
 # Interfaces excluded by name; the only user of PCRE2.

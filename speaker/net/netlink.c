@@ -14,7 +14,7 @@
 
 #include "metallb/log.h"
 #include "metallb/xalloc.h"
-#include "speaker/net/netlink_ask.h"
+#include "speaker/net/netlink_request.h"
 
 #define NETLINK_BUFFER   ((size_t)64 << 10)
 #define NETLINK_RCVBUF   (4 << 20)

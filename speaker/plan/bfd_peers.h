@@ -7,7 +7,7 @@
 #define SPEAKER_PLAN_BFD_PEERS_H
 
 #include "speaker/bfd/bfd.h"
-#include "speaker/plan/parts.h"
+#include "speaker/plan/context.h"
 #include "speaker/plan/sessions.h"
 
 struct bfd_peers;

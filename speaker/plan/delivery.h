@@ -6,7 +6,7 @@
 #define SPEAKER_PLAN_DELIVERY_H
 
 #include "speaker/owner/elect.h"
-#include "speaker/plan/parts.h"
+#include "speaker/plan/context.h"
 
 /* One VIP of a Service while it is being planned. All pointers are borrowed. */
 struct service_vip {

@@ -6,7 +6,7 @@
 #ifndef SPEAKER_PLAN_LABEL_KEYS_H
 #define SPEAKER_PLAN_LABEL_KEYS_H
 
-#include "metallb/world.h"
+#include "metallb/cache.h"
 
 #define LABEL_KEYS_MAX (CACHE_LABELS_MAX / 2) /* Old and new keys are watched concurrently. */
 

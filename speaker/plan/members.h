@@ -5,8 +5,8 @@
 #ifndef SPEAKER_PLAN_MEMBERS_H
 #define SPEAKER_PLAN_MEMBERS_H
 
-#include "metallb/news.h"
-#include "metallb/world.h"
+#include "metallb/cache.h"
+#include "metallb/outbox.h"
 #include "speaker/gossip/swim.h"
 #include "speaker/health/health.h"
 

@@ -6,7 +6,7 @@
 #define SPEAKER_PLAN_NODE_HEALTH_H
 
 #include "speaker/health/local.h"
-#include "speaker/plan/parts.h"
+#include "speaker/plan/context.h"
 
 struct node_health {
 	struct plan_context *p;

@@ -10,24 +10,25 @@
 
 #include "metallb/xalloc.h"
 #include "speaker/health/report.h"
-#include "speaker/plan/balance.h"
-#include "speaker/plan/ending.h"
-#include "speaker/plan/findings.h"
 #include "speaker/plan/label_keys.h"
 #include "speaker/plan/node_detail.h"
 #include "speaker/plan/node_health.h"
 #include "speaker/plan/services.h"
+#include "speaker/plan/termination.h"
 #include "speaker/plan/vips.h"
+#include "speaker/status/balance.h"
+#include "speaker/status/findings.h"
 
 #define SERVICES_PER_TICK             100
 #define REANNOUNCE_JITTER_MAX         (1 * USEC_PER_SEC) /* maximum jitter of reannouncements */
 #define REANNOUNCE_JITTER_PER_SERVICE (1 * USEC_PER_MSEC)
 #define BGP_CONVERGE_TIMEOUT                                                                       \
 	(10 * USEC_PER_SEC) /* An unreachable router must not block a rollout. */
-#define FAILOVER_MAX         (5 * USEC_PER_SEC)
-#define RETRY_INTERVAL       (20 * USEC_PER_MSEC)
-#define POD_DELETION_TIMEOUT (500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event.   \
-						    */
+#define FAILOVER_MAX   (5 * USEC_PER_SEC)
+#define RETRY_INTERVAL (20 * USEC_PER_MSEC)
+#define POD_DELETION_TIMEOUT                                                                       \
+	(500 * USEC_PER_MSEC) /* SIGTERM can precede the pod's watch event.                        \
+			       */
 #define PASSWORDS_TIMEOUT (1 * USEC_PER_SEC)
 #define STATUSES_TIMEOUT  (3 * USEC_PER_SEC) /* wait at startup for the list of previous owners */
 #define LABELS_TIMEOUT    (10 * USEC_PER_SEC)

@@ -9,8 +9,8 @@
 #ifndef SPEAKER_PLAN_PLAN_H
 #define SPEAKER_PLAN_PLAN_H
 
-#include "metallb/keep.h"
-#include "metallb/news.h"
+#include "metallb/outbox.h"
+#include "metallb/writer.h"
 #include "speaker/health/local.h"
 #include "speaker/plan/bfd_peers.h"
 #include "speaker/plan/members.h"

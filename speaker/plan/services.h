@@ -6,8 +6,8 @@
 #define SPEAKER_PLAN_SERVICES_H
 
 #include "speaker/plan/sessions.h"
-#include "speaker/plan/statuses.h"
 #include "speaker/plan/uplink.h"
+#include "speaker/status/statuses.h"
 
 struct services;
 

@@ -7,7 +7,7 @@
 
 #include "speaker/bfd/bfd.h"
 #include "speaker/bgp/router.h"
-#include "speaker/plan/parts.h"
+#include "speaker/plan/context.h"
 #include "speaker/plan/readiness.h"
 #include "speaker/plan/record.h"
 

@@ -6,7 +6,7 @@
 #ifndef SPEAKER_PLAN_UPLINK_H
 #define SPEAKER_PLAN_UPLINK_H
 
-#include "speaker/plan/parts.h"
+#include "speaker/plan/context.h"
 
 #define UPLINK_GATEWAYS_MAX 64
 

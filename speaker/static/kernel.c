@@ -15,7 +15,7 @@
 #include "metallb/xalloc.h"
 #include "speaker/dataplane/nfnetlink.h"
 #include "speaker/health/tcp.h"
-#include "speaker/net/netlink_ask.h"
+#include "speaker/net/netlink_request.h"
 
 #define LOOPBACK_IFINDEX 1
 #define REQUEST_MAX      256

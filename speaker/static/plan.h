@@ -7,7 +7,7 @@
 #ifndef SPEAKER_STATIC_PLAN_H
 #define SPEAKER_STATIC_PLAN_H
 
-#include "metallb/news.h"
+#include "metallb/outbox.h"
 #include "metallb/static_config.h"
 #include "speaker/bgp/router.h"
 #include "speaker/net/links.h"

@@ -3,7 +3,7 @@
 #include "metallb/metrics.h"
 #include "metallb/serve.h"
 #include "metallb/xalloc.h"
-#include "speaker/speaker_metrics.h"
+#include "speaker/status/speaker_metrics.h"
 
 enum { OWNER, TAKEOVERS, MEMBER_STATE, API_SERVER_STATE, PROBLEMS, FAMILIES };
 

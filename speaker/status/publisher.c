@@ -8,7 +8,7 @@
 #include "metallb/loop.h"
 #include "metallb/metrics.h"
 #include "metallb/xalloc.h"
-#include "speaker/net/netlink_ask.h"
+#include "speaker/net/netlink_request.h"
 #include "speaker/status/health_status.h"
 #include "speaker/status/rp_filter.h"
 

@@ -104,7 +104,7 @@ PLURALS = {"crds": "customresourcedefinitions", "validating_webhooks": "validati
 
 def cached_resources(text):
     """Returns the resources that the cache watches for the kinds named in `text`."""
-    table = dict(re.findall(r"\[(API_\w+)\] = \{(\{&.*?\})\},", (ROOT / "lib/kube/world.c").read_text(), re.DOTALL))
+    table = dict(re.findall(r"\[(API_\w+)\] = \{(\{&.*?\})\},", (ROOT / "lib/kube/cache/cache.c").read_text(), re.DOTALL))
     names = re.findall(r"&kube_(\w+)", "".join(table.get(kind, "") for kind in re.findall(r"API_[A-Z0-9]+", text)))
     return {PLURALS.get(name, name) for name in names}
 

@@ -3,7 +3,7 @@
  */
 #include <stdint.h>
 
-#include "lib/kube/exec.h"
+#include "lib/kube/client/exec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

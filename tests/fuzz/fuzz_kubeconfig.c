@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/kube/kubeconfig.h"
+#include "lib/kube/client/kubeconfig.h"
 #include "metallb/yaml.h"
 
 static bool on_document(void *user, struct json_object *value, size_t line, struct err *err)

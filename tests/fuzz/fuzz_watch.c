@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/kube/watch.h"
+#include "lib/kube/cache/watch.h"
 #include "metallb/xalloc.h"
 
 #define CHECK(cond)                                                                                \

@@ -9,8 +9,8 @@
 #include <json-c/json.h>
 #include <stdbool.h>
 
-#include "metallb/keep.h"
 #include "metallb/list.h"
+#include "metallb/writer.h"
 #include "speaker/plan/plan.h"
 #include "speaker/plan/record.h"
 #include "tests/sim/system_network.h"

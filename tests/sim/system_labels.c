@@ -1,7 +1,7 @@
 /*
  * A speaker's Node watches by label key, as lib/kube/cache_watch.c runs them.
  */
-#include "lib/kube/store.h"
+#include "lib/kube/cache/store.h"
 #include "tests/sim/system.h"
 
 static void labels_arrive(struct sim *s, struct event *e);

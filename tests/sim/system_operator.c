@@ -3,14 +3,14 @@
  */
 #include <stdio.h>
 
-#include "lib/kube/elect.h"
+#include "lib/kube/write/elect.h"
 #include "metallb/kube_lease.h"
 #include "metallb/xalloc.h"
 #include "operator/services/reconcile.h"
 #include "tests/sim/system.h"
 
 #define DAY       (24 * 3600 * S) /* initial wall clock time */
-#define FLUSH_MAX (250 * MS)      /* as in operator/lead.c */
+#define FLUSH_MAX (250 * MS)      /* as in operator/leader.c */
 #define STOP_MAX  (4 * S)         /* as in operator/main.c */
 
 struct operator_sim {

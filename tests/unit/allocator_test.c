@@ -12,7 +12,7 @@
 #include "metallb/buf.h"
 #include "metallb/xalloc.h"
 #include "operator/ipam/allocator.h"
-#include "operator/ipam/memory.h"
+#include "operator/ipam/released_ips.h"
 #include "operator/ipam/request.h"
 #include "operator/ipam/runs.h"
 #include "tests/unit/helpers.h"

@@ -9,7 +9,7 @@
 #include <linux/netfilter/nfnetlink_conntrack.h>
 
 #include "speaker/dataplane/conntrack.h"
-#include "tests/unit/nft_seen.h"
+#include "tests/unit/nft_summary.h"
 
 #define WEB   "'ports':[{'name':'web','port':80}]"
 #define SCTP  "'ports':[{'name':'web','port':80,'protocol':'SCTP'}]"

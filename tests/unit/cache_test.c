@@ -2,7 +2,7 @@
  * The cache's watch requests and responses at each level of detail. The Table rows are shortened
  * captures from kube-apiserver 1.20.
  */
-#include "metallb/world.h"
+#include "metallb/cache.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/watch.h"
+#include "lib/kube/cache/watch.h"
 #include "metallb/xalloc.h"
 
 #define COLUMN(name) "{\"name\":\"" name "\"}"

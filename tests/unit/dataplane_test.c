@@ -6,7 +6,7 @@
 
 #include "speaker/dataplane/tables.h"
 #include "speaker/dataplane/tunnel.h"
-#include "tests/unit/nft_seen.h"
+#include "tests/unit/nft_summary.h"
 
 static const struct service_port ports[] = {{"http", SVC_TCP, 80}, {"dns", SVC_UDP, 53}};
 static const struct service service = {.ports = ports, .n_ports = 2};

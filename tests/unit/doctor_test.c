@@ -21,7 +21,7 @@
 #include "operator/cli/status/history.h"
 #include "operator/cli/status/status.h"
 #include "operator/coexist/kube_proxy.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 static json_object *read_cases(const char *name)
 {

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/credfile.h"
+#include "lib/kube/client/credfile.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"
 

@@ -1,7 +1,7 @@
 /*
  * Event correlation: deduplication, aggregation and rate limiting.
  */
-#include "lib/kube/correlate.h"
+#include "lib/kube/write/correlate.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /*
  * Leader election with a fake Lease, competing candidates and lost responses.
  */
-#include "lib/kube/elect.h"
+#include "lib/kube/write/elect.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/parse.h"
-#include "lib/kube/status.h"
+#include "lib/kube/client/parse.h"
+#include "lib/kube/client/status.h"
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 

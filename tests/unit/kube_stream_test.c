@@ -10,10 +10,10 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/exec.h"
-#include "lib/kube/frame.h"
-#include "lib/kube/pace.h"
-#include "lib/kube/page.h"
+#include "lib/kube/cache/frame.h"
+#include "lib/kube/cache/page.h"
+#include "lib/kube/client/exec.h"
+#include "lib/kube/client/read_batch.h"
 #include "metallb/xalloc.h"
 
 static bool collect_line(void *user, const char *line, size_t len, struct err *err)

@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/parse.h"
-#include "lib/kube/status.h"
+#include "lib/kube/client/parse.h"
+#include "lib/kube/client/status.h"
 #include "metallb/xalloc.h"
 
 static void test_paths(void **state)

@@ -1,7 +1,7 @@
 /*
  * The list/watch state machine: every request outcome, with a fake clock.
  */
-#include "lib/kube/watch.h"
+#include "lib/kube/cache/watch.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /*
  * kubeconfig files: contexts, merging, file and inline credentials, and errors.
  */
-#include "lib/kube/kubeconfig.h"
+#include "lib/kube/client/kubeconfig.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>

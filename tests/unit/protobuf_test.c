@@ -3,7 +3,7 @@
  * protobuf and JSON, at any chunk size. tests/kube/record_protobuf.py records
  * tests/vectors/protobuf.
  */
-#include "lib/kube/protobuf.h"
+#include "lib/kube/cache/protobuf.h"
 
 #include <json-c/json.h>
 #include <setjmp.h>
@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "lib/kube/watch.h"
+#include "lib/kube/cache/watch.h"
 #include "metallb/api.h"
 #include "metallb/file.h"
 #include "metallb/xalloc.h"

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "lib/serve/turns.h"
+#include "lib/serve/scheduler.h"
 
 #define HOSTILE 40
 #define SECOND  USEC_PER_SEC

@@ -13,7 +13,7 @@
 
 #include "metallb/kube_client.h"
 #include "metallb/xalloc.h"
-#include "speaker/plan/session_status.h"
+#include "speaker/status/session_status.h"
 
 #define NS   "metallb-system"
 #define S    USEC_PER_SEC

@@ -2,9 +2,9 @@
  * Connection spreading: assignment of hash buckets to nodes, and the resulting nftables updates.
  * The end-to-end tests cover the rules' behavior in the kernel.
  */
-#include "speaker/dataplane/rows.h"
+#include "speaker/dataplane/buckets.h"
 #include "speaker/dataplane/tables.h"
-#include "tests/unit/nft_seen.h"
+#include "tests/unit/nft_summary.h"
 
 /* ---- buckets ---- */
 

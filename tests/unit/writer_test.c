@@ -1,7 +1,7 @@
 /*
  * The API writer's state machine, with a fake clock, scripted responses and a lagging watch.
  */
-#include "metallb/keep.h"
+#include "metallb/writer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 #include "metallb/table.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/model/workloads.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 #define REMOVED "removed"
 

@@ -11,7 +11,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
 #include "operator/coexist/kube_proxy.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 #define AHEAD_MAX  (5 * USEC_PER_SEC)  /* tolerated clock skew */
 #define BEHIND_MAX (60 * USEC_PER_SEC) /* leases are renewed every 10 s */

@@ -9,7 +9,7 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks_impl.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 #define MAX_NAMES 5 /* maximum number of items listed by name */
 

@@ -8,7 +8,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/client/credentials.h"
 #include "operator/cli/client/request.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 #include "operator/webhook/webhook_rules.h"
 
 /* Appends the namespaces within `scope` (NULL: all) that have a controller. Returns their number.

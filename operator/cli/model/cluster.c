@@ -5,7 +5,7 @@
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 /* ---- decoding ---- */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 #define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
 #define REPORT_LAG      (5 * USEC_PER_SEC)   /* between reports of one event by different writers */

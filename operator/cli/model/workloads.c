@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
-#include "operator/coexist/rival.h"
+#include "operator/coexist/workload.h"
 
 static json_object *find_workload(const struct facts *f, enum fact fact, enum workload_kind kind)
 {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "metallb/announce.h"
-#include "metallb/world.h"
+#include "metallb/cache.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/client/request.h"
 #include "operator/cli/output/terminal.h"

@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-#include "metallb/keep.h"
 #include "metallb/kube_informer.h"
 #include "metallb/log.h"
 #include "metallb/passwords.h"
+#include "metallb/writer.h"
 #include "metallb/xalloc.h"
 
 struct password_sync {

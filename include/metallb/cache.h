@@ -1,0 +1,145 @@
+/*
+ * The cluster cache: decoded objects by kind and key. It is filled by informers (cache_watch.h),
+ * from a snapshot file, or directly by the caller. Readers work the same way in each case. No I/O.
+ */
+#ifndef METALLB_CACHE_H
+#define METALLB_CACHE_H
+
+#include "metallb/config.h"
+#include "metallb/kube_informer.h"
+#include "metallb/multimap.h"
+
+struct cache;
+
+/*
+ * A subscription: which objects of a kind to cache, and in how much detail. A kind may appear
+ * twice, for one object (`only`) and for the rest (`except`). Strings must outlive the cache.
+ */
+struct cache_subscription {
+	enum api_kind kind;
+	const char *ns;             /* NULL: all namespaces */
+	const char *label_selector; /* or NULL */
+	const char *only, *except;  /* an object name to select or exclude, or NULL */
+	/* An optional field selector, dropped if an older server rejects it. */
+	const char *field_selector;
+	/*
+	 * Watch Nodes in Table format, about a tenth of the full size: metadata, readiness and the
+	 * first address of each type. cache_watch_set_table(false) switches to full objects.
+	 */
+	bool as_table;
+	/*
+	 * Like `as_table`, but without metadata other than the name, about a fortieth of the full
+	 * size. To get all addresses, call cache_watch_set_table(false) and
+	 * cache_watch_relist().
+	 */
+	bool no_metadata;
+	/* Fetch full Nodes only in lists, and keep watching in Table format. */
+	bool full_lists;
+	kube_decode_fn decode; /* NULL selects api_decode() */
+	/* A substring prefilter, or NULL; see struct kube_source. */
+	const char *const *prefilter;
+	bool optional;      /* not required for the cache to be synced */
+	bool allow_missing; /* as in kube_informer_spec */
+	uint32_t page_size; /* as in kube_informer_spec */
+};
+/* A kube_decode_fn that keeps only Services of type LoadBalancer. */
+void *cache_decode_load_balancer(struct json_object *json, struct err *err);
+extern const char *const cache_load_balancer_prefilter[];
+
+struct cache_spec {
+	const struct cache_subscription *subscriptions;
+	size_t n_subscriptions;
+	/* The only cached Secret is the operator's copy of the BGP passwords (passwords.h). */
+	bool has_password_copies;
+	/* Called after each cache update, as in kube_informer_spec. `before` is freed afterward. */
+	void (*on_change)(void *user, enum api_kind kind, const char *key, void *before,
+			  void *after);
+	/* Called after a snapshot is restored, and when all required kinds have been listed. */
+	void (*on_synced)(void *user);
+	void *user;
+	/* Called when a kind has been listed. May be NULL. */
+	void (*on_listed)(void *user, enum api_kind kind);
+};
+
+struct cache *cache_new(const struct cache_spec *spec);
+struct cache *cache_free(struct cache *c); /* Accepts and returns NULL. */
+
+/* ---- updates ---- */
+
+/* Adds or replaces an object and takes ownership of it. */
+void cache_put(struct cache *c, struct api_object *obj);
+void cache_remove(struct cache *c, enum api_kind kind, const char *key);
+/* Records that one of the kind's subscriptions has completed its initial list. */
+void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now);
+/* Marks the current content as a complete snapshot from a previous run. */
+void cache_set_restored(struct cache *c);
+
+/* ---- queries ---- */
+
+/* Returns the kind's store, which is empty for a kind that is not cached. */
+const struct kube_store *cache_store(const struct cache *c, enum api_kind kind);
+/* Returns an object, borrowed until it changes, or NULL. */
+void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, const char *name);
+/* Reports whether all required kinds have been listed or restored. */
+bool cache_is_synced(const struct cache *c);
+bool cache_is_listed(const struct cache *c, enum api_kind kind);     /* or restored */
+bool cache_has_live_list(const struct cache *c, enum api_kind kind); /* from the API server */
+/* Reports whether any required kind still comes from the snapshot. */
+bool cache_is_stale(const struct cache *c);
+/* Returns true while the cache mixes snapshot and live data, up to 5 s after the first list. */
+bool cache_is_mixed(const struct cache *c, usec_t now);
+
+/*
+ * Returns the EndpointSlices, ServiceL2Statuses or ServiceBGPStatuses of the Service
+ * "namespace/name". The list is valid until the cache changes.
+ */
+struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
+					   const char *service);
+/* Returns the key of the Service that the object belongs to, or NULL. The caller frees it. */
+char *cache_service_key(const struct api_object *obj);
+
+/* Collects the input for config_build(). The arrays are in `a`; the objects are borrowed. */
+void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out);
+/* Reports whether a BGPPeer references a Secret that the operator has not copied yet. */
+bool cache_awaits_passwords(const struct cache *c);
+bool cache_has_password_copies(const struct cache *c);
+
+const struct kube_resource *cache_resource(enum api_kind kind);
+/* Returns a hash of the UID and resourceVersion, or 0 if there is no resourceVersion. */
+uint64_t cache_object_version(const struct meta *meta);
+
+/* Reports whether Node labels with this key are available; see cache_watch_set_label_keys(). */
+bool cache_has_labels(const struct cache *c, const char *key);
+
+/* ---- for cache_watch.c ---- */
+
+#define CACHE_LABELS_MAX 8 /* concurrent label watches */
+
+/*
+ * Registers a watch for Nodes with this label key, or all Nodes for "", and fills in its informer
+ * spec. Returns the watch's index, or SIZE_MAX if the limit is reached.
+ */
+size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out);
+void cache_labels_remove(struct cache *c, size_t i);           /* free the informer first */
+const char *cache_labels_key(const struct cache *c, size_t i); /* NULL: none */
+/* Handlers for a label watch's on_change and on_synced. */
+void cache_labels_changed(struct cache *c, const char *name);
+void cache_labels_listed(struct cache *c, size_t i);
+
+/* Fills in the informer spec for subscription i, except callbacks. Returns false past the end. */
+bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
+			 struct kube_informer_spec *out);
+/* Returns the index of the subscription that covers the object, or SIZE_MAX. */
+size_t cache_find_subscription(const struct cache *c, const struct api_object *obj);
+bool cache_subscription_is_table(const struct cache *c, size_t i);
+/* Returns the kube_informer_prefer() index for Table rows or full objects. */
+size_t cache_source_index(bool as_table);
+/* Updates the indexes and calls on_change after the kind's store has changed. */
+void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after);
+
+/* MetalLB's labels on ServiceL2Status and ServiceBGPStatus. */
+#define CACHE_LABEL_NODE      "metallb.io/node"
+#define CACHE_LABEL_SERVICE   "metallb.io/service-name"
+#define CACHE_LABEL_NAMESPACE "metallb.io/service-namespace"
+
+#endif

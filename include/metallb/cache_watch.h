@@ -1,0 +1,36 @@
+/*
+ * Keeps the cluster cache in sync with the API server, with one informer per subscription.
+ */
+#ifndef METALLB_CACHE_WATCH_H
+#define METALLB_CACHE_WATCH_H
+
+#include "metallb/cache.h"
+#include "metallb/kube_client.h"
+
+struct cache_watch;
+
+/* Starts the informers. The client and the cache must outlive the result. */
+struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache);
+struct cache_watch *cache_watch_free(struct cache_watch *w); /* Accepts and returns NULL. */
+/* Reports whether any informer has synced or is receiving its list. */
+bool cache_watch_has_connected(const struct cache_watch *w);
+/* Returns the resourceVersion up to which a kind has been received, or 0 if unknown. */
+uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind);
+/* Ends the backoff of all watches that are waiting to retry. */
+void cache_watch_retry(struct cache_watch *w);
+/* Calls kube_informer_reconnect() for the watches of one kind. */
+void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind);
+/*
+ * Switches the kind's as_table and no_metadata subscriptions between Table format, the default, and
+ * full objects. Affects only future updates.
+ */
+void cache_watch_set_table(struct cache_watch *w, enum api_kind kind, bool as_table);
+/* Relists those subscriptions, so that the format also applies to cached objects. */
+void cache_watch_relist(struct cache_watch *w, enum api_kind kind);
+/* Sets the label keys to watch for no_metadata Nodes. Nodes with none of the keys appear unlabeled.
+ */
+void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys);
+/* Adds a snapshot object and takes ownership of it. The kind's first list supersedes it. */
+void cache_watch_restore(struct cache_watch *w, struct api_object *obj);
+
+#endif

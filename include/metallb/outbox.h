@@ -1,0 +1,81 @@
+/*
+ * An ordered outbox of log lines, Events and metric updates. Planning code appends to it without
+ * I/O, and the caller emits the items with outbox_flush().
+ */
+#ifndef METALLB_OUTBOX_H
+#define METALLB_OUTBOX_H
+
+#include "metallb/api.h"
+#include "metallb/log.h"
+
+enum outbox_type { OUTBOX_LOG, OUTBOX_EVENT, OUTBOX_METRIC };
+
+/* Queues a metric update. The label is copied. */
+enum outbox_metric {
+	OUTBOX_PEERS_DOWN, /* nodes found dead; label unused */
+	OUTBOX_CONFLICTS,  /* VIP conflicts; label: the VIP */
+	OUTBOX_FAILOVER,   /* duration of a failover stage in seconds; label: the stage */
+};
+
+struct outbox_item {
+	enum outbox_type type;
+	const char *text; /* the log or Event message */
+	/* OUTBOX_LOG */
+	enum log_level level;
+	const char *file;
+	int line;
+	const char *const *pairs; /* key, value, ..., NULL */
+	bool rate_limited;        /* rate-limited, because packets can trigger it */
+	/* OUTBOX_EVENT */
+	enum api_kind kind;
+	const char *object; /* "namespace/name" */
+	const char *reason;
+	bool warning;
+	/* OUTBOX_METRIC */
+	enum outbox_metric metric;
+	const char *label;
+	double value;
+};
+
+/* A zeroed struct is an empty outbox. */
+struct outbox {
+	struct arena *arena;
+	struct outbox_item *items;
+	size_t n, cap;
+};
+
+void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, const char *file,
+		    int line, const char *msg, ...) __attribute__((sentinel));
+/* Queues a log line, as for log_write(). The message is borrowed; up to 8 pairs are copied. */
+#define outbox_log(n, level, ...)                                                                  \
+	outbox_add_log((n), (level), false, __FILE__, __LINE__, __VA_ARGS__)
+#define outbox_log_limited(n, level, ...)                                                          \
+	outbox_add_log((n), (level), true, __FILE__, __LINE__, __VA_ARGS__)
+
+/*
+ * Queues an Event, which is dropped if its object is not cached when it is emitted. All strings
+ * except `reason` are copied.
+ */
+void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
+		  const char *reason, const char *text);
+void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value);
+/* Moves all items into the result. Release it with outbox_fini() or outbox_flush(). */
+struct outbox outbox_take(struct outbox *n);
+void outbox_fini(struct outbox *n);
+
+/* ---- output ---- */
+
+struct cache;
+struct kube_recorder;
+
+struct outbox_sink {
+	const struct cache *cache;
+	struct kube_recorder *recorder;
+	const char *pod_name; /* this pod, which gets Events even if not cached; "" if unknown */
+	void (*on_metric)(enum outbox_metric metric, const char *label, double value); /* or NULL */
+};
+
+/* Emits and frees all items. */
+void outbox_flush(struct outbox *n, const struct outbox_sink *t);
+
+#endif

@@ -1,0 +1,600 @@
+/*
+ * The cluster cache: one store per kind, an index by Service, and the sync state.
+ */
+#include "metallb/cache.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <json-c/json.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/kube/cache/node_labels.h"
+#include "lib/kube/cache/store.h"
+#include "metallb/hash.h"
+#include "metallb/passwords.h"
+#include "metallb/xalloc.h"
+
+/* How long after the first list to expect the other kinds. Slower lists are presumed to fail. */
+#define MIXED_MAX (5 * USEC_PER_SEC)
+
+struct kind {
+	struct kube_store *store;
+	struct multimap by_service; /* objects indexed by Service key */
+	bool required, listed;
+	unsigned n_subscriptions, n_listed;
+};
+
+struct cache {
+	struct cache_spec spec;
+	struct cache_subscription subscriptions[API_KIND_COUNT];
+	char *selectors[API_KIND_COUNT]; /* field selectors for `only` and `except` */
+	struct kind kinds[API_KIND_COUNT];
+	bool needs_label_watches;
+	struct node_labels labels; /* labels for no_metadata Nodes */
+	bool restored, complete;   /* all required kinds were restored; were listed */
+	usec_t first_listed;
+};
+
+/* ---- the table of kinds ---- */
+
+#define DECODER(name, kind)                                                                        \
+	static void *decode_##name(struct json_object *json, struct err *err)                      \
+	{                                                                                          \
+		return api_decode(kind, json, err);                                                \
+	}
+
+DECODER(service, API_SERVICE)
+DECODER(slice, API_ENDPOINTSLICE)
+DECODER(node, API_NODE)
+DECODER(namespace, API_NAMESPACE)
+DECODER(pod, API_POD)
+DECODER(pool, API_IPADDRESSPOOL)
+DECODER(l2adv, API_L2ADVERTISEMENT)
+DECODER(bgpadv, API_BGPADVERTISEMENT)
+DECODER(peer, API_BGPPEER)
+DECODER(bfd, API_BFDPROFILE)
+DECODER(community, API_COMMUNITY)
+DECODER(secret, API_SECRET)
+DECODER(configmap, API_CONFIGMAP)
+DECODER(daemonset, API_DAEMONSET)
+DECODER(l2status, API_SERVICEL2STATUS)
+DECODER(bgpstatus, API_SERVICEBGPSTATUS)
+DECODER(state, API_CONFIGURATIONSTATE)
+DECODER(session, API_BGPSESSION)
+DECODER(metallb, API_METALLB)
+
+/* In order of preference, with fallbacks for older API servers. */
+static const struct kube_source sources[API_KIND_COUNT][3] = {
+	[API_SERVICE] = {{&kube_services, decode_service, .protobuf = true}},
+	[API_ENDPOINTSLICE] = {{&kube_endpointslices, decode_slice, .protobuf = true},
+			       {&kube_endpointslices_v1beta1, decode_slice, .protobuf = true},
+			       {&kube_endpoints, decode_slice}},
+	[API_NODE] = {{&kube_nodes, decode_node, .protobuf = true}},
+	[API_NAMESPACE] = {{&kube_namespaces, decode_namespace}},
+	[API_POD] = {{&kube_pods, decode_pod}},
+	[API_IPADDRESSPOOL] = {{&kube_ipaddresspools, decode_pool}},
+	[API_L2ADVERTISEMENT] = {{&kube_l2advertisements, decode_l2adv}},
+	[API_BGPADVERTISEMENT] = {{&kube_bgpadvertisements, decode_bgpadv}},
+	[API_BGPPEER] = {{&kube_bgppeers, decode_peer}},
+	[API_BFDPROFILE] = {{&kube_bfdprofiles, decode_bfd}},
+	[API_COMMUNITY] = {{&kube_communities, decode_community}},
+	[API_SECRET] = {{&kube_secrets, decode_secret}},
+	[API_CONFIGMAP] = {{&kube_configmaps, decode_configmap}},
+	[API_DAEMONSET] = {{&kube_daemonsets, decode_daemonset}},
+	[API_SERVICEL2STATUS] = {{&kube_servicel2statuses, decode_l2status}},
+	[API_SERVICEBGPSTATUS] = {{&kube_servicebgpstatuses, decode_bgpstatus}},
+	[API_CONFIGURATIONSTATE] = {{&kube_configurationstates, decode_state}},
+	[API_BGPSESSION] = {{&kube_bgpsessions, decode_session}},
+	[API_METALLB] = {{&kube_metallbs, decode_metallb}},
+};
+
+/* A row without metadata gets a version that changes with its content, not with heartbeats. */
+static struct json_object *metadata_of_row(struct json_object *row, struct json_object *status)
+{
+	struct json_object *metadata = kube_json_get(kube_json_get(row, "object"), "metadata");
+	struct json_object *name;
+	char version[20];
+	uint64_t hash;
+
+	if (metadata)
+		return json_object_get(metadata);
+	name = kube_json_get(kube_json_get(row, "cells"), "Name");
+	hash = hash_text(HASH_START,
+			 json_object_to_json_string_ext(status, JSON_C_TO_STRING_PLAIN));
+	snprintf(version, sizeof(version), "%" PRIx64, hash);
+	metadata = json_object_new_object();
+	json_object_object_add(metadata, "name", json_object_get(name));
+	json_object_object_add(metadata, "resourceVersion", json_object_new_string(version));
+	return metadata;
+}
+
+static void entry_add(struct json_object *list, const char *type, const char *key,
+		      const char *value)
+{
+	struct json_object *entry = json_object_new_object();
+
+	json_object_object_add(entry, "type", json_object_new_string(type));
+	json_object_object_add(entry, key, json_object_new_string(value));
+	json_object_array_add(list, entry);
+}
+
+static void address_add(struct json_object *addresses, const char *type, const char *cell)
+{
+	struct ip ip;
+
+	if (ip_parse(cell, &ip)) /* otherwise "<none>" */
+		entry_add(addresses, type, "address", cell);
+}
+
+/* Converts a Table row to a Node with metadata, the Ready condition and addresses. */
+static struct json_object *node_of_row(struct json_object *row, struct json_object *cells)
+{
+	struct json_object *node = json_object_new_object(), *status = json_object_new_object();
+	struct json_object *addresses = json_object_new_array(), *ready = json_object_new_array();
+	const char *state = kube_json_str(cells, "Status"); /* such as "Ready,SchedulingDisabled" */
+
+	if (strcmp(state, "Ready") == 0 || strncmp(state, "Ready,", strlen("Ready,")) == 0)
+		entry_add(ready, "Ready", "status", "True");
+	address_add(addresses, "InternalIP", kube_json_str(cells, "Internal-IP"));
+	address_add(addresses, "ExternalIP", kube_json_str(cells, "External-IP"));
+	json_object_object_add(status, "conditions", ready);
+	json_object_object_add(status, "addresses", addresses);
+	json_object_object_add(node, "status", status);
+	json_object_object_add(node, "metadata", metadata_of_row(row, status));
+	return node;
+}
+
+static struct json_object *node_of_item(struct json_object *item)
+{
+	struct json_object *cells = kube_json_get(item, "cells");
+
+	return json_object_is_type(cells, json_type_object) ? node_of_row(item, cells)
+							    : json_object_get(item);
+}
+
+/* A row has only the first address of each type. If those are known, keep the cached list. */
+static void merge_addresses(void *user, const void *known)
+{
+	const struct strs *old = &((const struct node *)known)->addresses;
+	struct node *after = user;
+
+	for (size_t i = 0; i < after->addresses.n; i++)
+		if (!strs_contains(old, after->addresses.items[i]))
+			return;
+	after->addresses = strs_copy(after->obj.arena, old);
+}
+
+const struct kube_resource *cache_resource(enum api_kind kind)
+{
+	assert(kind < API_KIND_COUNT);
+	return sources[kind][0].resource;
+}
+
+uint64_t cache_object_version(const struct meta *meta)
+{
+	return kube_store_version(meta->uid, meta->resource_version);
+}
+
+/* A prefilter that avoids parsing most other Services. */
+const char *const cache_load_balancer_prefilter[] = {"LoadBalancer", NULL};
+
+void *cache_decode_load_balancer(struct json_object *json, struct err *err)
+{
+	const char *type = kube_json_str(kube_json_get(json, "spec"), "type");
+
+	err->msg[0] = '\0';
+	return strcmp(type, "LoadBalancer") == 0 ? api_decode(API_SERVICE, json, err) : NULL;
+}
+
+/* ---- index by Service ---- */
+
+static char *service_from_labels(const struct api_object *obj)
+{
+	const char *name = labels_get(&obj->meta.labels, CACHE_LABEL_SERVICE);
+	const char *ns = labels_get(&obj->meta.labels, CACHE_LABEL_NAMESPACE);
+
+	return name && ns && labels_get(&obj->meta.labels, CACHE_LABEL_NODE) ? kube_key(ns, name)
+									     : NULL;
+}
+
+char *cache_service_key(const struct api_object *obj)
+{
+	switch (obj->kind) {
+	case API_ENDPOINTSLICE:
+		return kube_key(obj->meta.namespace,
+				((const struct endpointslice *)obj)->service_name);
+	case API_SERVICEL2STATUS:
+	case API_SERVICEBGPSTATUS:
+		return service_from_labels(obj);
+	default:
+		return NULL;
+	}
+}
+
+struct multimap_list cache_find_by_service(const struct cache *c, enum api_kind kind,
+					   const char *service)
+{
+	return multimap_find(&c->kinds[kind].by_service, service);
+}
+
+/* ---- updates ---- */
+
+void cache_changed(struct cache *c, enum api_kind kind, const char *key, void *before, void *after)
+{
+	struct kind *k = &c->kinds[kind];
+	struct node *node = after;
+
+	if (c->needs_label_watches && kind == API_NODE && node && !*node->obj.meta.uid)
+		node_labels_set(&c->labels, node, before);
+	_cleanup_free_ char *old_service = before ? cache_service_key(before) : NULL;
+	_cleanup_free_ char *new_service = after ? cache_service_key(after) : NULL;
+
+	if (old_service)
+		multimap_del(&k->by_service, old_service, before);
+	if (new_service)
+		multimap_add(&k->by_service, new_service, after);
+	if (c->spec.on_change)
+		c->spec.on_change(c->spec.user, kind, key, before, after);
+}
+
+void cache_put(struct cache *c, struct api_object *obj)
+{
+	struct kind *k = &c->kinds[obj->kind];
+	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
+	void *before = kube_store_put(k->store, 0, key, obj, cache_object_version(&obj->meta));
+
+	cache_changed(c, obj->kind, key, before, obj);
+	kube_store_free_value(k->store, before);
+}
+
+void cache_remove(struct cache *c, enum api_kind kind, const char *key)
+{
+	struct kind *k = &c->kinds[kind];
+	void *before = kube_store_take(k->store, key);
+
+	if (!before)
+		return;
+	cache_changed(c, kind, key, before, NULL);
+	kube_store_free_value(k->store, before);
+}
+
+void cache_set_listed(struct cache *c, enum api_kind kind, usec_t now)
+{
+	struct kind *k = &c->kinds[kind];
+
+	k->listed = ++k->n_listed >= k->n_subscriptions;
+	if (k->listed && c->spec.on_listed)
+		c->spec.on_listed(c->spec.user, kind);
+	if (c->complete)
+		return;
+	if (c->first_listed == 0)
+		c->first_listed = now;
+	for (size_t i = 0; i < API_KIND_COUNT; i++)
+		if (c->kinds[i].required && !c->kinds[i].listed)
+			return;
+	c->complete = true;
+	if (c->spec.on_synced)
+		c->spec.on_synced(c->spec.user);
+}
+
+void cache_set_restored(struct cache *c)
+{
+	c->restored = true;
+	if (c->spec.on_synced)
+		c->spec.on_synced(c->spec.user);
+}
+
+/* ---- labels of no_metadata Nodes ---- */
+
+size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out)
+{
+	size_t i = node_labels_add(&c->labels, key), sub = 0;
+
+	if (i == SIZE_MAX)
+		return i;
+	while (!c->subscriptions[sub].no_metadata)
+		sub++;
+	*out = (struct kube_informer_spec){
+		.label_selector = *key ? c->labels.keys[i] : NULL,
+		.field_selector = c->selectors[sub],
+		.store = c->labels.nodes[i],
+		.n_sources = 2,
+		.sources = {{.resource = &kube_nodes,
+			     .decode = decode_node,
+			     .as_table = true,
+			     .to_object = node_of_item,
+			     .allow_stale = true},
+			    {.resource = &kube_nodes,
+			     .decode = decode_node,
+			     .protobuf = true,
+			     .allow_stale = true}},
+	};
+	return i;
+}
+
+void cache_labels_changed(struct cache *c, const char *name)
+{
+	struct kind *k = &c->kinds[API_NODE];
+	const struct node *known = kube_store_find(k->store, name);
+	struct node *node =
+		known && !*known->obj.meta.uid ? node_labels_refresh(&c->labels, known) : NULL;
+	void *before;
+
+	if (!node)
+		return;
+	before = kube_store_replace(k->store, name, node);
+	cache_changed(c, API_NODE, name, before, node);
+	kube_store_free_value(k->store, before);
+}
+
+/* Refreshes every Node, including Nodes that no longer match a label watch. */
+static void labels_refresh_all(struct cache *c)
+{
+	const struct kube_store *store = c->kinds[API_NODE].store;
+	const char *name;
+
+	for (size_t pos = 0; kube_store_next(store, &pos, &name);)
+		cache_labels_changed(c, name);
+}
+
+void cache_labels_listed(struct cache *c, size_t i)
+{
+	c->labels.listed[i] = true;
+	labels_refresh_all(c);
+}
+
+void cache_labels_remove(struct cache *c, size_t i)
+{
+	node_labels_remove(&c->labels, i);
+	labels_refresh_all(c);
+}
+
+const char *cache_labels_key(const struct cache *c, size_t i)
+{
+	return c->labels.keys[i];
+}
+
+bool cache_has_labels(const struct cache *c, const char *key)
+{
+	size_t i = node_labels_find(&c->labels, key), all = node_labels_find(&c->labels, "");
+
+	return !c->needs_label_watches || cache_is_stale(c) ||
+	       (i != SIZE_MAX && c->labels.listed[i]) || (all != SIZE_MAX && c->labels.listed[all]);
+}
+
+/* ---- subscriptions ---- */
+
+static bool uses_table(const struct cache_subscription *sub)
+{
+	return sub->as_table || sub->no_metadata;
+}
+
+static void source_add(struct kube_informer_spec *spec, const struct kube_source *source)
+{
+	assert(spec->n_sources < KUBE_SOURCES_MAX);
+	spec->sources[spec->n_sources++] = *source;
+}
+
+bool cache_informer_spec(const struct cache *c, size_t i, enum api_kind *kind,
+			 struct kube_informer_spec *out)
+{
+	const struct cache_subscription *sub = &c->spec.subscriptions[i];
+
+	if (i >= c->spec.n_subscriptions)
+		return false;
+	*kind = sub->kind;
+	*out = (struct kube_informer_spec){
+		.ns = sub->ns,
+		.label_selector = sub->label_selector,
+		.field_selector = c->selectors[i],
+		.allow_missing = sub->allow_missing,
+		.page_size = sub->page_size,
+		.store = c->kinds[sub->kind].store,
+		.partition = sub->except != NULL,
+	};
+	if (uses_table(sub))
+		source_add(out, &(struct kube_source){
+					.resource = &kube_nodes,
+					.decode = decode_node,
+					.as_table = true,
+					.no_metadata = sub->no_metadata,
+					.to_object = node_of_item,
+					.merge_cached = sub->no_metadata ? merge_addresses : NULL,
+					.allow_stale = true,
+				});
+	for (size_t j = 0; j < ARRAY_SIZE(sources[0]) && sources[sub->kind][j].resource; j++) {
+		struct kube_source s = sources[sub->kind][j];
+
+		s.decode = sub->decode ? sub->decode : s.decode;
+		s.prefilter = sub->prefilter;
+		s.field_selector = sub->field_selector;
+		if (sub->field_selector)
+			source_add(out, &s);
+		s.field_selector = NULL;
+		s.allow_stale = uses_table(sub);
+		s.list_only = sub->full_lists;
+		source_add(out, &s);
+	}
+	return true;
+}
+
+bool cache_subscription_is_table(const struct cache *c, size_t i)
+{
+	return uses_table(&c->subscriptions[i]);
+}
+
+size_t cache_source_index(bool as_table)
+{
+	return as_table ? 0 : 1;
+}
+
+size_t cache_find_subscription(const struct cache *c, const struct api_object *obj)
+{
+	for (size_t i = 0; i < c->spec.n_subscriptions; i++) {
+		const struct cache_subscription *sub = &c->subscriptions[i];
+
+		if (sub->kind == obj->kind &&
+		    (!sub->only || strcmp(sub->only, obj->meta.name) == 0) &&
+		    (!sub->except || strcmp(sub->except, obj->meta.name) != 0))
+			return i;
+	}
+	return SIZE_MAX;
+}
+
+/* ---- queries ---- */
+
+const struct kube_store *cache_store(const struct cache *c, enum api_kind kind)
+{
+	assert(kind < API_KIND_COUNT);
+	return c->kinds[kind].store;
+}
+
+void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, const char *name)
+{
+	return kube_store_find_ns(cache_store(c, kind), ns, name);
+}
+
+bool cache_is_synced(const struct cache *c)
+{
+	return c->complete || c->restored;
+}
+
+bool cache_is_listed(const struct cache *c, enum api_kind kind)
+{
+	return c->kinds[kind].listed || c->restored;
+}
+
+bool cache_has_live_list(const struct cache *c, enum api_kind kind)
+{
+	return c->kinds[kind].listed;
+}
+
+bool cache_is_stale(const struct cache *c)
+{
+	return c->restored && !c->complete;
+}
+
+bool cache_is_mixed(const struct cache *c, usec_t now)
+{
+	return cache_is_stale(c) && c->first_listed > 0 && now - c->first_listed < MIXED_MAX;
+}
+
+static const void *list_of(const struct cache *c, enum api_kind kind, struct arena *a, size_t *n)
+{
+	const struct kube_store *store = cache_store(c, kind);
+	const void **list = arena_calloc(a, kube_store_count(store), sizeof(*list));
+	size_t pos = 0;
+
+	*n = 0;
+	for (const void *obj; (obj = kube_store_next(store, &pos, NULL));)
+		list[(*n)++] = obj;
+	return list;
+}
+
+static const char *bgp_extras(const struct cache *c)
+{
+	const struct kube_store *store = cache_store(c, API_CONFIGMAP);
+	const struct configmap *map;
+	size_t pos = 0;
+
+	while ((map = kube_store_next(store, &pos, NULL))) {
+		const char *extras = strcmp(map->obj.meta.name, "bgpextras") == 0
+					     ? labels_get(&map->data, "extras")
+					     : NULL;
+
+		if (extras)
+			return extras;
+	}
+	return "";
+}
+
+static const struct secret *password_copy(const struct objects *objs)
+{
+	return objs->n_secrets > 0 ? objs->secrets[0] : NULL;
+}
+
+void cache_config_objects(const struct cache *c, struct arena *a, struct objects *out)
+{
+	*out = (struct objects){.bgp_extras = bgp_extras(c)};
+	out->pools = list_of(c, API_IPADDRESSPOOL, a, &out->n_pools);
+	out->l2advs = list_of(c, API_L2ADVERTISEMENT, a, &out->n_l2advs);
+	out->bgpadvs = list_of(c, API_BGPADVERTISEMENT, a, &out->n_bgpadvs);
+	out->peers = list_of(c, API_BGPPEER, a, &out->n_peers);
+	out->bfds = list_of(c, API_BFDPROFILE, a, &out->n_bfds);
+	out->communities = list_of(c, API_COMMUNITY, a, &out->n_communities);
+	out->nodes = list_of(c, API_NODE, a, &out->n_nodes);
+	out->namespaces = list_of(c, API_NAMESPACE, a, &out->n_namespaces);
+	out->secrets = list_of(c, API_SECRET, a, &out->n_secrets);
+	if (c->spec.has_password_copies)
+		passwords_unpack(password_copy(out), a, out);
+}
+
+bool cache_has_password_copies(const struct cache *c)
+{
+	return c->spec.has_password_copies;
+}
+
+bool cache_awaits_passwords(const struct cache *c)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct objects objs = {0};
+
+	if (!c->spec.has_password_copies)
+		return false;
+	objs.peers = list_of(c, API_BGPPEER, a, &objs.n_peers);
+	objs.secrets = list_of(c, API_SECRET, a, &objs.n_secrets);
+	return !passwords_are_copied(&objs, password_copy(&objs));
+}
+
+/* ---- lifecycle ---- */
+
+static void object_free(void *value)
+{
+	api_object_free(value);
+}
+
+static void subscription_add(struct cache *c, size_t i, const struct cache_subscription *sub)
+{
+	struct kind *k = &c->kinds[sub->kind];
+
+	assert(!uses_table(sub) || sub->kind == API_NODE);
+	c->subscriptions[i] = *sub;
+	if (sub->only || sub->except)
+		c->selectors[i] =
+			xasprintf("metadata.name%s%s",
+				  sub->only ? "=" : "!=", sub->only ? sub->only : sub->except);
+	c->needs_label_watches |= sub->no_metadata;
+	k->required = !sub->optional;
+	k->n_subscriptions++;
+}
+
+struct cache *cache_new(const struct cache_spec *spec)
+{
+	struct cache *c = xcalloc(1, sizeof(*c));
+
+	c->spec = *spec;
+	for (size_t i = 0; i < API_KIND_COUNT; i++) {
+		c->kinds[i].store = kube_store_new(object_free);
+		multimap_init(&c->kinds[i].by_service);
+	}
+	assert(spec->n_subscriptions <= API_KIND_COUNT);
+	c->spec.subscriptions = c->subscriptions;
+	for (size_t i = 0; i < spec->n_subscriptions; i++)
+		subscription_add(c, i, &spec->subscriptions[i]);
+	return c;
+}
+
+struct cache *cache_free(struct cache *c)
+{
+	if (!c)
+		return NULL;
+	node_labels_fini(&c->labels);
+	for (size_t i = 0; i < API_KIND_COUNT; i++) {
+		multimap_fini(&c->kinds[i].by_service);
+		kube_store_free(c->kinds[i].store);
+		free(c->selectors[i]);
+	}
+	free(c);
+	return NULL;
+}

@@ -1,0 +1,190 @@
+#include "metallb/cache_watch.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "metallb/xalloc.h"
+
+struct watch {
+	struct cache *cache;
+	enum api_kind kind;
+	struct kube_informer *informer;
+};
+
+/* A watch for the Nodes that have one label key. */
+struct label_watch {
+	struct cache *cache;
+	size_t i;
+	struct kube_informer *informer;
+};
+
+/* `watches` has one entry per subscription. */
+struct cache_watch {
+	struct kube_client *client;
+	struct cache *cache;
+	struct label_watch labels[CACHE_LABELS_MAX];
+	struct watch watches[API_KIND_COUNT];
+	size_t n;
+};
+
+static void on_change(void *user, const char *key, void *before, void *after)
+{
+	const struct watch *k = user;
+
+	cache_changed(k->cache, k->kind, key, before, after);
+}
+
+static void on_synced(void *user)
+{
+	const struct watch *k = user;
+
+	cache_set_listed(k->cache, k->kind, clock_now());
+}
+
+struct cache_watch *cache_watch_new(struct kube_client *client, struct cache *cache)
+{
+	struct cache_watch *w = xcalloc(1, sizeof(*w));
+	struct kube_informer_spec spec;
+	enum api_kind kind;
+
+	w->client = client;
+	w->cache = cache;
+	for (; cache_informer_spec(cache, w->n, &kind, &spec); w->n++) {
+		struct watch *k = &w->watches[w->n];
+
+		k->cache = cache;
+		k->kind = kind;
+		spec.on_change = on_change;
+		spec.on_synced = on_synced;
+		spec.user = k;
+		k->informer = kube_informer_new(client, &spec);
+	}
+	return w;
+}
+
+struct cache_watch *cache_watch_free(struct cache_watch *w)
+{
+	if (!w)
+		return NULL;
+	for (size_t i = 0; i < w->n; i++)
+		kube_informer_free(w->watches[i].informer);
+	for (size_t i = 0; i < CACHE_LABELS_MAX; i++)
+		kube_informer_free(w->labels[i].informer);
+	free(w);
+	return NULL;
+}
+
+/* ---- labels ---- */
+
+static void on_label(void *user, const char *key, void *before, void *after)
+{
+	const struct label_watch *l = user;
+
+	(void)before;
+	(void)after;
+	cache_labels_changed(l->cache, key);
+}
+
+static void on_labels_listed(void *user)
+{
+	const struct label_watch *l = user;
+
+	cache_labels_listed(l->cache, l->i);
+}
+
+static void start_label_watch(struct cache_watch *w, const char *key)
+{
+	struct kube_informer_spec spec;
+	size_t i = cache_labels_add(w->cache, key, &spec);
+	struct label_watch *l = i < CACHE_LABELS_MAX ? &w->labels[i] : NULL;
+
+	if (!l)
+		return; /* The caller must stay within CACHE_LABELS_MAX. */
+	*l = (struct label_watch){.cache = w->cache, .i = i};
+	spec.on_change = on_label;
+	spec.on_synced = on_labels_listed;
+	spec.user = l;
+	l->informer = kube_informer_new(w->client, &spec);
+}
+
+void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys)
+{
+	struct strs known = {0};
+	const char *items[CACHE_LABELS_MAX];
+
+	for (size_t i = 0; i < CACHE_LABELS_MAX; i++) {
+		const char *key = cache_labels_key(w->cache, i);
+
+		if (!key)
+			continue;
+		if (strs_contains(keys, key)) {
+			items[known.n++] = key;
+			continue;
+		}
+		w->labels[i].informer = kube_informer_free(w->labels[i].informer);
+		cache_labels_remove(w->cache, i);
+	}
+	known.items = items;
+	for (size_t i = 0; i < keys->n; i++)
+		if (!strs_contains(&known, keys->items[i]))
+			start_label_watch(w, keys->items[i]);
+}
+
+bool cache_watch_has_connected(const struct cache_watch *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (kube_informer_is_synced(w->watches[i].informer) ||
+		    kube_informer_is_connected(w->watches[i].informer))
+			return true;
+	return false;
+}
+
+void cache_watch_set_table(struct cache_watch *w, enum api_kind kind, bool as_table)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind && cache_subscription_is_table(w->cache, i))
+			kube_informer_prefer(w->watches[i].informer, cache_source_index(as_table));
+}
+
+void cache_watch_relist(struct cache_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind && cache_subscription_is_table(w->cache, i))
+			kube_informer_relist(w->watches[i].informer);
+}
+
+uint64_t cache_watch_position(const struct cache_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind)
+			return kube_informer_position(w->watches[i].informer);
+	return 0;
+}
+
+void cache_watch_retry(struct cache_watch *w)
+{
+	for (size_t i = 0; i < w->n; i++)
+		kube_informer_retry(w->watches[i].informer);
+}
+
+void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind)
+{
+	for (size_t i = 0; i < w->n; i++)
+		if (w->watches[i].kind == kind)
+			kube_informer_reconnect(w->watches[i].informer);
+}
+
+void cache_watch_restore(struct cache_watch *w, struct api_object *obj)
+{
+	_cleanup_free_ char *key = kube_key(obj->meta.namespace, obj->meta.name);
+	size_t i = cache_find_subscription(w->cache, obj);
+
+	if (i == SIZE_MAX) {
+		api_object_free(obj);
+		return;
+	}
+	/* A snapshot object may come from a Table row. Omit its version to force decoding. */
+	kube_informer_restore(
+		w->watches[i].informer, key, obj, obj->meta.uid,
+		cache_subscription_is_table(w->cache, i) ? "" : obj->meta.resource_version);
+}

@@ -1,0 +1,34 @@
+/*
+ * Detects rotation of token and certificate files. Private to lib/kube.
+ */
+#ifndef LIB_KUBE_CLIENT_CREDFILE_H
+#define LIB_KUBE_CLIENT_CREDFILE_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+#include <time.h>
+
+#include "metallb/buf.h"
+#include "metallb/clock.h"
+
+#define CREDFILE_MAX     ((size_t)1 << 20)
+#define CREDFILE_RECHECK (3 * USEC_PER_SEC)
+
+struct credfile {
+	char *path; /* NULL: no file, never changes */
+	struct timespec mtime;
+	off_t size;
+	ino_t inode;
+	usec_t checked;
+	bool known; /* mtime, size and inode are valid */
+};
+
+void credfile_init(struct credfile *f, const char *path); /* copies; path may be NULL */
+void credfile_fini(struct credfile *f);
+/*
+ * Reports whether the file has changed or is seen for the first time. Checks a known file at most
+ * once per CREDFILE_RECHECK unless `force` is set.
+ */
+bool credfile_changed(struct credfile *f, usec_t now, bool force);
+
+#endif

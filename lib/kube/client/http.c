@@ -1,0 +1,953 @@
+/*
+ * HTTP client on libcurl's multi interface, with libev watching its sockets and timers.
+ *
+ * There are two connection pools (multi handles). Ordinary requests share an HTTP/2 connection.
+ * Each stream or list uses its own HTTP/1.1 connection, because a multiplexed stream can starve:
+ * libcurl 7.88 buffers data read for another transfer until the socket is readable again. When a
+ * connection hangs or a certificate file changes, the pools are drained and new requests use new
+ * pools.
+ *
+ * libcurl forbids adding or removing transfers from its callbacks. `callback_depth` tracks the
+ * callback depth, and such operations are deferred to run_deferred().
+ *
+ * Redirects, response decompression and cookies are not supported.
+ */
+#include "metallb/http.h"
+
+#include <assert.h>
+#include <curl/curl.h>
+#include <ev.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "lib/kube/client/credfile.h"
+#include "lib/kube/client/read_batch.h"
+#include "metallb/base64.h"
+#include "metallb/buf.h"
+#include "metallb/file.h"
+#include "metallb/list.h"
+#include "metallb/log.h"
+#include "metallb/xalloc.h"
+
+/*
+ * Detects a dead peer within 30 s. TCP keepalives start after KEEPALIVE_S of idle time, and the
+ * connection fails at the first keepalive after USER_TIMEOUT_MS without a reply.
+ */
+#define KEEPALIVE_S          15
+#define KEEPALIVE_INTERVAL_S 5
+#define USER_TIMEOUT_MS      25000 /* also applies to unacknowledged data */
+#define CONNECTIONS_CACHED                                                                         \
+	(2 * HTTP_IN_FLIGHT_MAX) /* enough for HTTP/1.1 requests plus streams                      \
+				  */
+#define SPARE_HANDLES 4          /* 37 kB each */
+/*
+ * libcurl 7.88 copies a whole HTTP/2 frame, up to 16 KB, into the receive buffer without checking
+ * its size. Streams use HTTP/1.1 and never share handles, so their buffer can be smaller.
+ */
+#define RECV_BUFFER   (16 << 10)
+#define STREAM_BUFFER (4 << 10)
+
+enum pool_kind { POOL_REQUESTS, POOL_STREAMS, POOL_KINDS };
+
+struct pool {
+	struct list in_http; /* in http.pools */
+	struct http *http;
+	enum pool_kind kind;
+	CURLM *multi;
+	ev_timer timer;
+	size_t n_calls;
+};
+
+struct sock {
+	ev_io io;
+	struct pool *pool;
+	struct list in_http; /* in http.batched, or none */
+	bool batch_reads;
+};
+
+enum call_state { CALL_QUEUED, CALL_STARTED, CALL_DONE };
+
+struct http_call {
+	struct list in_http; /* in http.queued, .low_priority, .started or .done */
+	struct http *http;
+	struct pool *pool;       /* while STARTED */
+	struct http_request req; /* its strings are copies */
+	CURL *easy;              /* while STARTED */
+	struct curl_slist *headers, *connect_to;
+	struct buf body;
+	char *warning;
+	char error[CURL_ERROR_SIZE];
+	const char *abort_reason; /* the error for on_done, or NULL */
+	usec_t retry_after;
+	int64_t date; /* Date header in Unix seconds; 0 when absent */
+	int status;
+	enum call_state call_state;
+	bool canceled; /* canceled from a callback; run_deferred() frees the call */
+};
+
+struct http {
+	struct ev_loop *loop;
+	struct list pools, queued, low_priority, started, done;
+	struct pool *current[POOL_KINDS]; /* the pools for new requests */
+	size_t n_in_flight;               /* started, not streaming */
+	int callback_depth;
+	ev_timer work;                /* runs run_deferred() from the event loop */
+	struct read_batch read_batch; /* read batching for `batch_reads` streams */
+	struct list batched;          /* sockets that are read once per batch interval */
+	ev_timer batch_timer;
+	CURL *spare[SPARE_HANDLES];
+	size_t n_spare;
+
+	char *user_agent, *tls_server_name, *proxy_url, *username, *password, *headers;
+	char *ca_data, *cert_data, *key_data;
+	struct credfile ca_file, cert_file, key_file, token_file;
+	struct buf token;
+	bool insecure, token_rejected, has_canceled;
+};
+
+static void run_deferred(struct http *h);
+
+static struct http_call *call_of(CURL *easy)
+{
+	char *private = NULL;
+
+	curl_easy_getinfo(easy, CURLINFO_PRIVATE, &private);
+	return (struct http_call *)(void *)private;
+}
+
+/* ---- pools, sockets and timers ---- */
+
+static void sock_batch(struct sock *s)
+{
+	struct http *h = s->pool->http;
+
+	ev_io_stop(h->loop, &s->io);
+	if (list_is_empty(&h->batched))
+		ev_timer_again(h->loop, &h->batch_timer);
+	list_add_tail(&h->batched, &s->in_http);
+}
+
+static void on_batch_timer(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct http *h = t->data;
+	struct list *pos, *tmp;
+
+	(void)revents;
+	read_batch_end_interval(&h->read_batch, clock_now());
+	if (!h->read_batch.batching)
+		ev_timer_stop(loop, t);
+	list_for_each_safe (pos, tmp, &h->batched) {
+		struct sock *s = container_of(pos, struct sock, in_http);
+
+		if (h->read_batch.batching) {
+			ev_feed_event(loop, &s->io, EV_READ);
+		} else {
+			list_del(&s->in_http);
+			ev_io_start(loop, &s->io);
+		}
+	}
+}
+
+static void on_socket(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct sock *s = io->data;
+	struct pool *p = s->pool;
+	struct http *h = p->http;
+	int running;
+
+	(void)loop;
+	if (s->batch_reads && h->read_batch.batching && list_is_empty(&s->in_http))
+		sock_batch(s);
+	h->callback_depth++;
+	curl_multi_socket_action(p->multi, io->fd,
+				 (revents & EV_READ ? CURL_CSELECT_IN : 0) |
+					 (revents & EV_WRITE ? CURL_CSELECT_OUT : 0),
+				 &running);
+	h->callback_depth--;
+	run_deferred(h);
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct pool *p = t->data;
+	struct http *h = p->http;
+	int running;
+
+	(void)loop;
+	(void)revents;
+	h->callback_depth++;
+	curl_multi_socket_action(p->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+	h->callback_depth--;
+	run_deferred(h);
+}
+
+static int on_curl_socket(CURL *easy, curl_socket_t fd, int message, void *user, void *assigned)
+{
+	struct pool *p = user;
+	struct sock *s = assigned;
+
+	/* curl may close the descriptor as soon as this returns: stop watching now. */
+	if (s) {
+		ev_io_stop(p->http->loop, &s->io);
+		list_del(&s->in_http);
+	}
+	if (message == CURL_POLL_REMOVE) {
+		free(s);
+		curl_multi_assign(p->multi, fd, NULL);
+		return 0;
+	}
+	if (!s) {
+		s = xcalloc(1, sizeof(*s));
+		s->pool = p;
+		list_init(&s->in_http);
+		curl_multi_assign(p->multi, fd, s);
+	}
+	/* May be NULL: newer libcurl versions close connections with an internal handle. */
+	const struct http_call *c = call_of(easy);
+
+	s->batch_reads = message == CURL_POLL_IN && c && c->req.batch_reads;
+	ev_io_init(&s->io, on_socket, fd,
+		   (message & CURL_POLL_IN ? EV_READ : 0) |
+			   (message & CURL_POLL_OUT ? EV_WRITE : 0));
+	s->io.data = s;
+	ev_io_start(p->http->loop, &s->io);
+	return 0;
+}
+
+static int on_curl_timer(CURLM *multi, long ms, void *user)
+{
+	struct pool *p = user;
+
+	(void)multi;
+	ev_timer_stop(p->http->loop, &p->timer);
+	if (ms < 0)
+		return 0;
+	ev_timer_set(&p->timer, (double)ms / 1000., 0.);
+	ev_timer_start(p->http->loop, &p->timer);
+	return 0;
+}
+
+static void pool_new(struct http *h, enum pool_kind kind)
+{
+	struct pool *p = xcalloc(1, sizeof(*p));
+
+	p->http = h;
+	p->kind = kind;
+	p->multi = curl_multi_init();
+	if (!p->multi)
+		abort();
+	ev_timer_init(&p->timer, on_timer, 0., 0.);
+	p->timer.data = p;
+	curl_multi_setopt(p->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
+	curl_multi_setopt(p->multi, CURLMOPT_SOCKETDATA, p);
+	curl_multi_setopt(p->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
+	curl_multi_setopt(p->multi, CURLMOPT_TIMERDATA, p);
+	curl_multi_setopt(p->multi, CURLMOPT_PIPELINING,
+			  kind == POOL_STREAMS ? CURLPIPE_NOTHING : CURLPIPE_MULTIPLEX);
+	curl_multi_setopt(p->multi, CURLMOPT_MAXCONNECTS, (long)CONNECTIONS_CACHED);
+	list_add_head(&h->pools, &p->in_http);
+	h->current[kind] = p;
+}
+
+static void pool_free(struct pool *p)
+{
+	list_del(&p->in_http);
+	curl_multi_cleanup(p->multi);
+	ev_timer_stop(p->http->loop, &p->timer);
+	free(p);
+}
+
+static bool pool_is_current(const struct pool *p)
+{
+	return p == p->http->current[p->kind];
+}
+
+/* Replaces the pools to force new connections. An old pool is freed after its last call. */
+static void pools_renew(struct http *h)
+{
+	for (int kind = 0; kind < POOL_KINDS; kind++)
+		pool_new(h, (enum pool_kind)kind);
+}
+
+static void pools_sweep(struct http *h)
+{
+	struct list *pos, *tmp;
+
+	list_for_each_safe (pos, tmp, &h->pools) {
+		struct pool *p = container_of(pos, struct pool, in_http);
+
+		if (p->n_calls == 0 && !pool_is_current(p))
+			pool_free(p);
+	}
+}
+
+/* ---- calls ---- */
+
+/* Warning: 299 - "text" (RFC 7234, 5.5) */
+static void parse_warning(struct http_call *c, const char *line, size_t len)
+{
+	const char *start = memchr(line, '"', len);
+	const char *end = start ? memchr(start + 1, '"', (size_t)(line + len - start - 1)) : NULL;
+
+	if (end && !c->warning)
+		c->warning = xstrndup(start + 1, (size_t)(end - start - 1));
+}
+
+static void parse_date(struct http_call *c, const char *text, size_t len)
+{
+	_cleanup_free_ char *date = xstrndup(text, len);
+	time_t t = curl_getdate(date, NULL);
+
+	c->date = t > 0 ? t : 0;
+}
+
+static size_t on_header(char *line, size_t size, size_t n, void *user)
+{
+	struct http_call *c = user;
+	size_t len = size * n;
+	long status = 0;
+	curl_off_t retry_after = 0;
+
+	if (c->canceled)
+		return 0;
+	if (len >= 8 && strncasecmp(line, "warning:", 8) == 0)
+		parse_warning(c, line, len);
+	if (len >= 5 && strncasecmp(line, "date:", 5) == 0)
+		parse_date(c, line + 5, len - 5);
+	if (len > 2 || (len > 0 && line[0] != '\r' && line[0] != '\n'))
+		return len;
+	curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_getinfo(c->easy, CURLINFO_RETRY_AFTER, &retry_after);
+	if ((status < 200 && !(c->req.websocket && status == 101)) || c->status != 0)
+		return len;
+	c->status = (int)status;
+	if (retry_after > 0 && retry_after < INT32_MAX)
+		c->retry_after = retry_after * USEC_PER_SEC;
+	if (c->req.on_head)
+		c->req.on_head(c->req.user, &(struct http_head){
+						    .status = c->status,
+						    .retry_after = c->retry_after,
+						    .warning = c->warning,
+					    });
+	return len;
+}
+
+static size_t on_body(char *data, size_t size, size_t n, void *user)
+{
+	struct http_call *c = user;
+	size_t len = size * n;
+
+	if (c->canceled)
+		return CURL_WRITEFUNC_ERROR;
+	if (c->req.batch_reads)
+		read_batch_count(&c->http->read_batch, clock_now());
+	if (c->req.on_data) {
+		if (c->req.on_data(c->req.user, data, len))
+			return len;
+		c->abort_reason = "the response handler aborted the request";
+		return CURL_WRITEFUNC_ERROR;
+	}
+	if (c->body.len + len > HTTP_BODY_MAX) {
+		c->abort_reason = "the response is larger than 64 MiB";
+		return CURL_WRITEFUNC_ERROR;
+	}
+	buf_add(&c->body, data, len);
+	return len;
+}
+
+static int on_new_socket(void *user, curl_socket_t fd, curlsocktype purpose)
+{
+	unsigned int ms = USER_TIMEOUT_MS;
+
+	(void)user;
+	(void)purpose;
+	if (setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms)) < 0)
+		log_debug("http: cannot set TCP_USER_TIMEOUT", NULL);
+	return CURL_SOCKOPT_OK;
+}
+
+static void set_blob(CURL *easy, CURLoption option, const char *data)
+{
+	struct curl_blob blob = {
+		.data = (void *)(uintptr_t)data, .len = strlen(data), .flags = CURL_BLOB_NOCOPY};
+
+	curl_easy_setopt(easy, option, &blob);
+}
+
+static void set_tls(const struct http *h, CURL *easy)
+{
+	curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, h->insecure ? 0L : 1L);
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, h->insecure ? 0L : 2L);
+	/* A configured CA replaces the system trust store. */
+	if (h->ca_file.path || h->ca_data)
+		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+	if (h->ca_file.path)
+		curl_easy_setopt(easy, CURLOPT_CAINFO, h->ca_file.path);
+	else if (h->ca_data)
+		set_blob(easy, CURLOPT_CAINFO_BLOB, h->ca_data);
+	if (h->cert_file.path)
+		curl_easy_setopt(easy, CURLOPT_SSLCERT, h->cert_file.path);
+	else if (h->cert_data)
+		set_blob(easy, CURLOPT_SSLCERT_BLOB, h->cert_data);
+	if (h->key_file.path)
+		curl_easy_setopt(easy, CURLOPT_SSLKEY, h->key_file.path);
+	else if (h->key_data)
+		set_blob(easy, CURLOPT_SSLKEY_BLOB, h->key_data);
+}
+
+static enum pool_kind kind_of(const struct http_call *c)
+{
+	return c->req.on_data || c->req.large_reply ? POOL_STREAMS : POOL_REQUESTS;
+}
+
+static void set_transport(struct http_call *c)
+{
+	CURL *easy = c->easy;
+	const struct http *h = c->http;
+
+	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+	bool multiplexed = kind_of(c) == POOL_REQUESTS;
+
+	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION,
+			 (long)(multiplexed ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
+	/* Wait for ALPN to show whether multiplexing is possible. Without TLS, it never is. */
+	curl_easy_setopt(easy, CURLOPT_PIPEWAIT,
+			 multiplexed && strncmp(c->req.url, "https:", 6) == 0 ? 1L : 0L);
+	curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
+			 (long)(HTTP_CONNECT_TIMEOUT / USEC_PER_MSEC));
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
+	curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_INTERVAL_S);
+	curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket);
+	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
+			 multiplexed ? (long)RECV_BUFFER : (long)STREAM_BUFFER);
+	curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, 16384L);
+	if (h->proxy_url)
+		curl_easy_setopt(easy, CURLOPT_PROXY, h->proxy_url);
+	if (h->user_agent)
+		curl_easy_setopt(easy, CURLOPT_USERAGENT, h->user_agent);
+	if (h->username && !h->token.len) {
+		curl_easy_setopt(easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
+		curl_easy_setopt(easy, CURLOPT_USERNAME, h->username);
+		curl_easy_setopt(easy, CURLOPT_PASSWORD, h->password ? h->password : "");
+	}
+	set_tls(h, easy);
+}
+
+static void add_header(struct http_call *c, const char *name, const char *value)
+{
+	char *line = xasprintf("%s: %s", name, value);
+	struct curl_slist *l = curl_slist_append(c->headers, line);
+
+	if (!l)
+		abort();
+	c->headers = l;
+	explicit_bzero(line, strlen(line));
+	free(line);
+}
+
+/* Upgrades manually. After a 101 that it did not request, libcurl passes raw data through. */
+static void add_websocket_headers(struct http_call *c)
+{
+	_cleanup_(buf_fini) struct buf key = {0};
+	char nonce[16];
+
+	random_system.fill(random_system.user, nonce, sizeof(nonce));
+	base64_encode(&key, nonce, sizeof(nonce));
+	add_header(c, "Connection", "Upgrade");
+	add_header(c, "Upgrade", "websocket");
+	add_header(c, "Sec-WebSocket-Version", "13");
+	add_header(c, "Sec-WebSocket-Key", buf_str(&key));
+	add_header(c, "Sec-WebSocket-Protocol", c->req.websocket);
+}
+
+static void add_extra_headers(struct http_call *c)
+{
+	for (const char *s = c->http->headers; s && *s; s += strcspn(s, "\n") + 1) {
+		_cleanup_free_ char *line = xstrndup(s, strcspn(s, "\n"));
+		struct curl_slist *l = curl_slist_append(c->headers, line);
+
+		if (!l)
+			abort();
+		c->headers = l;
+	}
+}
+
+static void set_headers(struct http_call *c)
+{
+	const struct http_request *r = &c->req;
+
+	add_extra_headers(c);
+	if (r->websocket)
+		add_websocket_headers(c);
+	add_header(c, "Accept", r->accept ? r->accept : "application/json");
+	if (r->body)
+		add_header(c, "Content-Type",
+			   r->content_type ? r->content_type : "application/json");
+	if (c->http->token.len) {
+		_cleanup_free_ char *bearer = xasprintf("Bearer %s", buf_str(&c->http->token));
+
+		add_header(c, "Authorization", bearer);
+		explicit_bzero(bearer, strlen(bearer));
+	}
+	curl_easy_setopt(c->easy, CURLOPT_HTTPHEADER, c->headers);
+}
+
+/*
+ * libcurl takes the name for SNI and verification from the URL. To override it, put the TLS server
+ * name in the URL, and the real host in CURLOPT_CONNECT_TO and the Host header.
+ */
+static bool set_url(struct http_call *c, const char *url)
+{
+	const char *name = c->http->tls_server_name;
+	char *host = NULL, *port = NULL, *scheme = NULL, *renamed = NULL;
+	CURLU *u;
+	bool ok;
+
+	if (!name)
+		return curl_easy_setopt(c->easy, CURLOPT_URL, url) == CURLE_OK;
+	u = curl_url();
+	ok = u && !curl_url_set(u, CURLUPART_URL, url, 0) &&
+	     !curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) &&
+	     !curl_url_get(u, CURLUPART_HOST, &host, 0) &&
+	     !curl_url_get(u, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) &&
+	     !curl_url_set(u, CURLUPART_HOST, name, 0) &&
+	     !curl_url_get(u, CURLUPART_URL, &renamed, 0);
+	if (ok) {
+		_cleanup_free_ char *to = xasprintf("::%s:%s", host, port);
+		_cleanup_free_ char *authority = xasprintf("%s:%s", host, port);
+
+		c->connect_to = curl_slist_append(NULL, to);
+		curl_easy_setopt(c->easy, CURLOPT_CONNECT_TO, c->connect_to);
+		add_header(c, "Host", authority);
+		ok = curl_easy_setopt(c->easy, CURLOPT_URL, renamed) == CURLE_OK;
+	}
+	curl_free(host);
+	curl_free(port);
+	curl_free(scheme);
+	curl_free(renamed);
+	curl_url_cleanup(u);
+	return ok;
+}
+
+static void set_request(struct http_call *c)
+{
+	const struct http_request *r = &c->req;
+	CURL *easy = c->easy;
+
+	curl_easy_setopt(easy, CURLOPT_PRIVATE, c);
+	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, c->error);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERDATA, c);
+	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+	curl_easy_setopt(easy, CURLOPT_WRITEDATA, c);
+	if (r->body) {
+		curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body_len);
+		curl_easy_setopt(easy, CURLOPT_POSTFIELDS, r->body);
+	}
+	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, r->method);
+	if (r->total_timeout > 0)
+		curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS,
+				 (long)(r->total_timeout / USEC_PER_MSEC));
+}
+
+static void copy_request(struct http_call *c, const struct http_request *r)
+{
+	c->req = *r;
+	c->req.method = xstrdup(r->method);
+	c->req.url = xstrdup(r->url);
+	c->req.content_type = r->content_type ? xstrdup(r->content_type) : NULL;
+	c->req.accept = r->accept ? xstrdup(r->accept) : NULL;
+	c->req.websocket = r->websocket ? xstrdup(r->websocket) : NULL;
+	c->req.body = r->body ? xmemdup(r->body, r->body_len) : NULL;
+}
+
+static void free_text(const char *s)
+{
+	free((void *)(uintptr_t)s);
+}
+
+static void easy_release(struct http *h, CURL *easy, enum pool_kind kind)
+{
+	if (kind == POOL_STREAMS || h->n_spare == SPARE_HANDLES) {
+		curl_easy_cleanup(easy);
+		return;
+	}
+	curl_easy_reset(easy);
+	h->spare[h->n_spare++] = easy;
+}
+
+/* Releases the call's libcurl transfer without freeing the call. */
+static void call_detach(struct http_call *c)
+{
+	if (!c->easy)
+		return;
+	if (c->pool) {
+		curl_multi_remove_handle(c->pool->multi, c->easy);
+		c->pool->n_calls--;
+		c->http->n_in_flight -= !c->req.on_data;
+		c->pool = NULL;
+	}
+	easy_release(c->http, c->easy, kind_of(c));
+	c->easy = NULL;
+	curl_slist_free_all(c->headers);
+	curl_slist_free_all(c->connect_to);
+	c->headers = c->connect_to = NULL;
+}
+
+static void call_free(struct http_call *c)
+{
+	call_detach(c);
+	list_del(&c->in_http);
+	free_text(c->req.method);
+	free_text(c->req.url);
+	free_text(c->req.content_type);
+	free_text(c->req.accept);
+	free_text(c->req.websocket);
+	free_text(c->req.body);
+	buf_fini(&c->body);
+	free(c->warning);
+	free(c);
+}
+
+static void call_move(struct http_call *c, enum call_state call_state)
+{
+	struct http *h = c->http;
+
+	list_del(&c->in_http);
+	list_add_tail(call_state == CALL_STARTED ? &h->started : &h->done, &c->in_http);
+	c->call_state = call_state;
+}
+
+/* ---- credentials ---- */
+
+static void read_token(struct http *h)
+{
+	int e = file_read(h->token_file.path, CREDFILE_MAX, &h->token);
+
+	if (e < 0) {
+		buf_clear(&h->token);
+		log_warn("http: cannot read the token file", "file", h->token_file.path, "error",
+			 strerror(-e), NULL);
+	}
+	while (h->token.len > 0 && strchr(" \t\r\n", h->token.data[h->token.len - 1]))
+		h->token.data[--h->token.len] = '\0';
+}
+
+static void refresh_credentials(struct http *h)
+{
+	usec_t now = clock_now();
+
+	if (credfile_changed(&h->token_file, now, h->token_rejected))
+		read_token(h);
+	h->token_rejected = false;
+	bool ca = credfile_changed(&h->ca_file, now, false);
+	bool cert = credfile_changed(&h->cert_file, now, false);
+	bool key = credfile_changed(&h->key_file, now, false);
+	if (ca || cert || key)
+		pools_renew(h);
+}
+
+/* ---- dispatch and completion ---- */
+
+static void call_fail(struct http_call *c, const char *reason)
+{
+	call_detach(c);
+	c->abort_reason = reason;
+	call_move(c, CALL_DONE);
+	ev_timer_start(c->http->loop, &c->http->work);
+}
+
+static void call_launch(struct http_call *c)
+{
+	struct http *h = c->http;
+	struct pool *p;
+
+	refresh_credentials(h);
+	p = h->current[kind_of(c)];
+	c->easy = kind_of(c) == POOL_REQUESTS && h->n_spare > 0 ? h->spare[--h->n_spare]
+								: curl_easy_init();
+	if (!c->easy)
+		abort();
+	set_transport(c);
+	set_request(c);
+	if (!set_url(c, c->req.url)) {
+		call_fail(c, "invalid URL");
+		return;
+	}
+	set_headers(c);
+	if (curl_multi_add_handle(p->multi, c->easy) != CURLM_OK) {
+		call_fail(c, "libcurl failed to start the request");
+		return;
+	}
+	c->pool = p;
+	p->n_calls++;
+	h->n_in_flight += !c->req.on_data;
+	call_move(c, CALL_STARTED);
+}
+
+static bool bypasses_queue(const struct http_call *c)
+{
+	return c->req.on_data || c->req.urgent;
+}
+
+/* Starts queued calls. Streams and urgent calls are at the head and bypass the limit. */
+static void launch_queued(struct http *h)
+{
+	struct list *pos, *tmp;
+
+	list_for_each_safe (pos, tmp, &h->queued) {
+		struct http_call *c = container_of(pos, struct http_call, in_http);
+
+		if (h->n_in_flight >= HTTP_IN_FLIGHT_MAX && !bypasses_queue(c))
+			return;
+		call_launch(c);
+	}
+	while (h->n_in_flight < HTTP_LOW_PRIORITY_MAX && !list_is_empty(&h->low_priority))
+		call_launch(container_of(h->low_priority.next, struct http_call, in_http));
+}
+
+/* Moves completed transfers to the done list. */
+static void reap(struct http *h, struct pool *p)
+{
+	CURLMsg *m;
+	int left;
+
+	while ((m = curl_multi_info_read(p->multi, &left))) {
+		CURLcode result = m->data.result;
+		struct http_call *c = call_of(m->easy_handle);
+
+		if (result == CURLE_OPERATION_TIMEDOUT && pool_is_current(p))
+			pools_renew(h);
+		if (result != CURLE_OK && !c->abort_reason) {
+			if (!c->error[0])
+				snprintf(c->error, sizeof(c->error), "%s",
+					 curl_easy_strerror(result));
+			c->abort_reason = c->error;
+		}
+		if (result == CURLE_OK && c->status == 401)
+			h->token_rejected = true;
+		call_detach(c);
+		call_move(c, CALL_DONE);
+	}
+}
+
+static void drop_canceled(struct http *h)
+{
+	struct list *pos, *tmp;
+
+	if (!h->has_canceled)
+		return;
+	h->has_canceled = false;
+	list_for_each_safe (pos, tmp, &h->started) {
+		struct http_call *c = container_of(pos, struct http_call, in_http);
+
+		if (c->canceled)
+			call_free(c);
+	}
+}
+
+static void call_complete(struct http_call *c)
+{
+	list_del(&c->in_http);
+	if (!c->canceled)
+		c->req.on_done(c->req.user,
+			       &(struct http_result){
+				       .status = c->status,
+				       .error = c->abort_reason,
+				       .retry_after = c->retry_after,
+				       .warning = c->warning,
+				       .date = c->date,
+				       .body = c->req.on_data ? NULL : buf_str(&c->body),
+				       .body_len = c->body.len,
+			       });
+	call_free(c);
+}
+
+/* Starts queued calls and runs on_done callbacks, which may start or cancel calls. */
+static void run_deferred(struct http *h)
+{
+	struct list *pos, *tmp;
+
+	if (h->callback_depth > 0)
+		return;
+	ev_timer_stop(h->loop, &h->work);
+	list_for_each_safe (pos, tmp, &h->pools)
+		reap(h, container_of(pos, struct pool, in_http));
+	drop_canceled(h);
+	launch_queued(h);
+	/* A callback may cancel any call, so always restart from the list head. */
+	while (!list_is_empty(&h->done))
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_complete unlinks what it frees
+		 */
+		call_complete(container_of(h->done.next, struct http_call, in_http));
+	pools_sweep(h);
+}
+
+static void on_work(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	(void)loop;
+	(void)revents;
+	run_deferred(t->data);
+}
+
+struct http_call *http_start(struct http *h, const struct http_request *request)
+{
+	struct http_call *c = xcalloc(1, sizeof(*c));
+
+	c->http = h;
+	list_init(&c->in_http);
+	copy_request(c, request);
+	if (bypasses_queue(c))
+		list_add_head(&h->queued, &c->in_http);
+	else
+		list_add_tail(request->low_priority ? &h->low_priority : &h->queued, &c->in_http);
+	if (h->callback_depth == 0)
+		launch_queued(h);
+	return c;
+}
+
+struct http_call *http_cancel(struct http_call *c)
+{
+	if (!c)
+		return NULL;
+	if (c->call_state == CALL_STARTED && c->http->callback_depth > 0) {
+		c->canceled = c->http->has_canceled = true;
+		return NULL;
+	}
+	/* A slot may become free, so have the event loop start queued calls. */
+	if (!list_is_empty(&c->http->queued) || !list_is_empty(&c->http->low_priority))
+		ev_timer_start(c->http->loop, &c->http->work);
+	call_free(c);
+	return NULL;
+}
+
+struct http_call *http_abandon(struct http_call *c)
+{
+	if (c && c->pool && pool_is_current(c->pool))
+		pools_renew(c->http);
+	return http_cancel(c);
+}
+
+/* ---- client lifecycle ---- */
+
+static char *copy(const char *s)
+{
+	return s ? xstrdup(s) : NULL;
+}
+
+static char *wipe(char *s)
+{
+	if (s)
+		explicit_bzero(s, strlen(s));
+	free(s);
+	return NULL;
+}
+
+static bool check_files(const struct http *h, struct err *err)
+{
+	const char *const paths[] = {h->ca_file.path, h->cert_file.path, h->key_file.path,
+				     h->token_file.path};
+	struct buf text = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+		int e = paths[i] ? file_read(paths[i], CREDFILE_MAX, &text) : 0;
+
+		if (text.data)
+			explicit_bzero(text.data, text.len);
+		buf_fini(&text);
+		if (e < 0)
+			return err_set(err, "cannot read %s: %s", paths[i], strerror(-e));
+	}
+	return true;
+}
+
+struct http *http_new(struct ev_loop *loop, const struct http_options *o, struct err *err)
+{
+	struct http *h;
+
+	/* Writing to a closed connection must not kill the process. */
+	signal(SIGPIPE, SIG_IGN);
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+		(void)err_set(err, "failed to initialize libcurl");
+		return NULL;
+	}
+	h = xcalloc(1, sizeof(*h));
+	h->loop = loop;
+	list_init(&h->pools);
+	list_init(&h->queued);
+	list_init(&h->low_priority);
+	list_init(&h->started);
+	list_init(&h->done);
+	ev_timer_init(&h->work, on_work, 0., 0.);
+	h->work.data = h;
+	list_init(&h->batched);
+	ev_timer_init(&h->batch_timer, on_batch_timer, 0., (double)READ_BATCH_INTERVAL / 1e6);
+	h->batch_timer.data = h;
+	h->user_agent = copy(o->user_agent);
+	h->tls_server_name = copy(o->tls_server_name);
+	h->proxy_url = copy(o->proxy_url);
+	h->username = copy(o->username);
+	h->password = copy(o->password);
+	h->headers = copy(o->headers);
+	h->ca_data = copy(o->ca_data);
+	h->cert_data = copy(o->cert_data);
+	h->key_data = copy(o->key_data);
+	h->insecure = o->insecure;
+	credfile_init(&h->ca_file, o->ca_file);
+	credfile_init(&h->cert_file, o->cert_file);
+	credfile_init(&h->key_file, o->key_file);
+	credfile_init(&h->token_file, o->token_file);
+	if (o->token)
+		buf_add_str(&h->token, o->token);
+	pools_renew(h);
+	if (!check_files(h, err))
+		return http_free(h);
+	refresh_credentials(h);
+	return h;
+}
+
+struct http *http_free(struct http *h)
+{
+	if (!h)
+		return NULL;
+	assert(h->callback_depth == 0);
+	struct list *const lists[] = {&h->queued, &h->low_priority, &h->started, &h->done};
+	struct list *pos, *tmp;
+
+	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
+		list_for_each_safe (pos, tmp, lists[i])
+			call_free(container_of(pos, struct http_call, in_http));
+	list_for_each_safe (pos, tmp, &h->pools)
+		pool_free(container_of(pos, struct pool, in_http));
+	while (h->n_spare > 0)
+		curl_easy_cleanup(h->spare[--h->n_spare]);
+	ev_timer_stop(h->loop, &h->work);
+	ev_timer_stop(h->loop, &h->batch_timer);
+	free(h->user_agent);
+	free(h->tls_server_name);
+	free(h->proxy_url);
+	free(h->username);
+	free(h->headers);
+	free(h->ca_data);
+	free(h->cert_data);
+	wipe(h->password);
+	wipe(h->key_data);
+	credfile_fini(&h->ca_file);
+	credfile_fini(&h->cert_file);
+	credfile_fini(&h->key_file);
+	credfile_fini(&h->token_file);
+	if (h->token.data)
+		explicit_bzero(h->token.data, h->token.len);
+	buf_fini(&h->token);
+	free(h);
+	curl_global_cleanup();
+	return NULL;
+}

@@ -1,0 +1,223 @@
+/*
+ * Drives the leader election state machine (elect.c) with a client and a timer, and runs the
+ * callbacks.
+ */
+#include "metallb/kube_lease.h"
+
+#include <ev.h>
+#include <json-c/json.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/kube/client/client_impl.h"
+#include "lib/kube/write/elect.h"
+#include "metallb/kube_informer.h"
+#include "metallb/log.h"
+#include "metallb/loop.h"
+#include "metallb/xalloc.h"
+
+struct kube_lease {
+	struct kube_client *client;
+	struct kube_elect *elect;
+	struct kube_lease_spec spec; /* ns and name are copies */
+	struct kube_call *call;
+	struct kube_informer *informer; /* NULL unless spec.watch is set */
+	char *selector;
+	ev_timer timer;
+	bool notified_leader; /* on_started was called, on_stopped not yet */
+	char *notified_holder;
+	char *last_error; /* to log a failure once */
+	void (*released)(void *user);
+	void *released_user;
+};
+
+static void flush(struct kube_lease *l);
+
+static void log_error_once(struct kube_lease *l, const char *error)
+{
+	if (strcmp(error, l->last_error ? l->last_error : "") == 0)
+		return;
+	if (error[0])
+		log_warn("kube: lease request failed", "lease", l->spec.name, "error", error, NULL);
+	free(l->last_error);
+	l->last_error = xstrdup(error);
+}
+
+static void on_response(void *user, const struct kube_result *r)
+{
+	struct kube_lease *l = user;
+	/* A missing Lease or a lost race is not an error. */
+	bool expected = r->ok || r->status == 404 || r->status == 409;
+
+	l->call = NULL;
+	log_error_once(l, expected ? "" : r->message);
+	kube_elect_recv(l->elect, clock_now(), r->status, r->ok ? r->body : NULL);
+	flush(l);
+}
+
+static void send_request(struct kube_lease *l, enum kube_elect_action action, const char *body)
+{
+	struct kube_ref ref = {.resource = &kube_leases, .ns = l->spec.ns, .name = l->spec.name};
+
+	if (action == KUBE_ELECT_GET)
+		l->call = kube_client_get(l->client, &ref, on_response, l);
+	else if (action == KUBE_ELECT_CREATE)
+		l->call = kube_client_create(l->client, &ref, body, on_response, l);
+	else
+		l->call = kube_client_update(l->client, &ref, body, on_response, l);
+}
+
+static void notify_holder(struct kube_lease *l)
+{
+	const char *holder = kube_elect_holder(l->elect);
+
+	if (strcmp(holder, l->notified_holder) == 0)
+		return;
+	free(l->notified_holder);
+	l->notified_holder = xstrdup(holder);
+	log_info("kube: lease holder changed", "lease", l->spec.name, "holder", holder, NULL);
+	if (l->spec.on_leader)
+		l->spec.on_leader(l->spec.user, l->notified_holder);
+}
+
+/* Runs the callbacks. Call it last, so that they see consistent state. */
+static void notify(struct kube_lease *l)
+{
+	bool leader = kube_elect_is_leader(l->elect);
+
+	notify_holder(l);
+	if (leader != l->notified_leader) {
+		l->notified_leader = leader;
+		if (leader)
+			l->spec.on_started(l->spec.user);
+		else
+			l->spec.on_stopped(l->spec.user);
+	}
+	if (l->released && kube_elect_is_released(l->elect)) {
+		void (*released)(void *user) = l->released;
+
+		l->released = NULL;
+		released(l->released_user);
+	}
+}
+
+static void flush(struct kube_lease *l)
+{
+	usec_t now = clock_now();
+	enum kube_elect_action action;
+	const char *body = NULL;
+
+	while ((action = kube_elect_output(l->elect, now, clock_wall(), &body)) !=
+	       KUBE_ELECT_NONE) {
+		if (action == KUBE_ELECT_STOP)
+			l->call = kube_client_abandon(l->call);
+		else
+			send_request(l, action, body);
+	}
+	loop_timer_at(kube_client_loop(l->client), &l->timer, kube_elect_deadline(l->elect));
+	notify(l);
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct kube_lease *l = t->data;
+
+	(void)loop;
+	(void)revents;
+	kube_elect_tick(l->elect, clock_now());
+	flush(l);
+}
+
+/* ---- the watch ---- */
+
+static void on_change(void *user, const char *key, void *before, void *after)
+{
+	struct kube_lease *l = user;
+
+	(void)key;
+	(void)before;
+	if (after && kube_json_str(kube_json_get(after, "spec"), "holderIdentity")[0])
+		return;
+	kube_elect_notify_released(l->elect, clock_now(), after);
+	flush(l);
+}
+
+static void watch(struct kube_lease *l)
+{
+	struct kube_informer_spec spec = {
+		.sources = {{&kube_leases, kube_decode_json}},
+		.n_sources = 1,
+		.ns = l->spec.ns,
+		.free_value = kube_free_json,
+		.on_change = on_change,
+		.user = l,
+	};
+
+	l->selector = xasprintf("metadata.name=%s", l->spec.name);
+	spec.field_selector = l->selector;
+	l->informer = kube_informer_new(l->client, &spec);
+}
+
+struct kube_lease *kube_lease_new(struct kube_client *c, const struct kube_lease_spec *spec,
+				  struct err *err)
+{
+	struct kube_elect_spec elect = {
+		.ns = spec->ns,
+		.name = spec->name,
+		.identity = spec->identity,
+		.predecessor_prefix = spec->predecessor_prefix,
+		.duration = spec->duration > 0 ? spec->duration : KUBE_LEASE_DURATION,
+		.renew = spec->renew > 0 ? spec->renew : KUBE_LEASE_RENEW,
+		.retry = spec->retry > 0 ? spec->retry : KUBE_LEASE_RETRY,
+	};
+	struct kube_elect *machine = kube_elect_new(&elect, &random_system, err);
+	struct kube_lease *l;
+
+	if (!machine)
+		return NULL;
+	l = xcalloc(1, sizeof(*l));
+	l->client = c;
+	l->elect = machine;
+	l->spec = *spec;
+	l->spec.ns = xstrdup(spec->ns);
+	l->spec.name = xstrdup(spec->name);
+	l->spec.identity = l->spec.predecessor_prefix = NULL;
+	l->notified_holder = xstrdup("");
+	ev_timer_init(&l->timer, on_timer, 0., 0.);
+	l->timer.data = l;
+	ev_timer_start(kube_client_loop(c), &l->timer);
+	if (spec->watch)
+		watch(l);
+	return l;
+}
+
+void kube_lease_release(struct kube_lease *l, void (*done)(void *user), void *user)
+{
+	l->released = done;
+	l->released_user = user;
+	kube_elect_release(l->elect, clock_now());
+	flush(l);
+}
+
+struct kube_lease *kube_lease_free(struct kube_lease *l)
+{
+	if (!l)
+		return NULL;
+	kube_informer_free(l->informer);
+	free(l->selector);
+	kube_client_cancel(l->call);
+	ev_timer_stop(kube_client_loop(l->client), &l->timer);
+	kube_elect_free(l->elect);
+	free((void *)(uintptr_t)l->spec.ns);
+	free((void *)(uintptr_t)l->spec.name);
+	free(l->notified_holder);
+	free(l->last_error);
+	free(l);
+	return NULL;
+}
+
+bool kube_lease_is_held(const struct kube_lease *l, usec_t now)
+{
+	return kube_elect_is_held(l->elect, now);
+}

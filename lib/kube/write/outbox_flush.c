@@ -1,0 +1,50 @@
+/*
+ * Emits the log lines, Events and metrics of an outbox (outbox.h).
+ */
+#include "metallb/cache.h"
+#include "metallb/kube_event.h"
+#include "metallb/outbox.h"
+#include "metallb/xalloc.h"
+
+static void event_write(const struct outbox_sink *t, const struct outbox_item *item)
+{
+	const struct api_object *obj =
+		kube_store_find(cache_store(t->cache, item->kind), item->object);
+	_cleanup_free_ char *key = xstrdup(item->object);
+	struct kube_event_object involved = {.resource = cache_resource(item->kind), .uid = ""};
+
+	if (obj) {
+		involved.uid = obj->meta.uid;
+		involved.resource_version = obj->meta.resource_version;
+	} else if (item->kind != API_POD || !t->pod_name[0]) {
+		return; /* The object was deleted. This pod is exempt: it may not be cached yet. */
+	}
+	kube_key_split(key, &involved.ns, &involved.name);
+	kube_recorder_event(t->recorder, &involved, item->warning ? "Warning" : "Normal",
+			    item->reason, item->text);
+}
+
+static void line_write(const struct outbox_item *item)
+{
+	static struct log_limit limit;
+	unsigned suppressed;
+
+	if (!item->rate_limited ||
+	    log_limit_ok(&limit, clock_now(), 10 * USEC_PER_SEC, 20, &suppressed))
+		log_write_list(item->level, item->file, item->line, item->text, item->pairs);
+}
+
+void outbox_flush(struct outbox *n, const struct outbox_sink *t)
+{
+	for (size_t i = 0; i < n->n; i++) {
+		const struct outbox_item *item = &n->items[i];
+
+		if (item->type == OUTBOX_LOG)
+			line_write(item);
+		else if (item->type == OUTBOX_EVENT)
+			event_write(t, item);
+		else if (t->on_metric)
+			t->on_metric(item->metric, item->label, item->value);
+	}
+	outbox_fini(n);
+}

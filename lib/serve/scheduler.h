@@ -1,0 +1,63 @@
+/*
+ * A fair scheduler that protects the event loop from overload and abusive clients. The source IP
+ * that has recently used the least time goes first. Work is followed by an equally long pause,
+ * which leaves half of the time to the rest of the program. No I/O.
+ */
+#ifndef LIB_SERVE_SCHEDULER_H
+#define LIB_SERVE_SCHEDULER_H
+
+#include <stdbool.h>
+
+#include "metallb/clock.h"
+#include "metallb/ip.h"
+#include "metallb/list.h"
+
+/* A task lowers its source's priority for this multiple of its run time. */
+#define SCHEDULER_PENALTY_FACTOR 10
+/* The pause time that may accumulate before tasks are throttled. */
+#define SCHEDULER_SLICE (5 * USEC_PER_MSEC)
+
+struct task_source {
+	struct list link;
+	struct ip ip;
+	unsigned refcount;
+	usec_t penalty_until; /* The source with the lowest value goes first. */
+	bool has_large_slot;  /* The source holds a large-body slot; set by the server. */
+};
+
+/* A queued task. */
+struct task {
+	struct list link;
+	struct task_source *source;
+	usec_t not_before;
+	/* Runs the task. Returns the estimated time of any follow-up work. */
+	usec_t (*run)(struct task *task);
+};
+
+struct scheduler {
+	struct list sources, waiting; /* `waiting` is in arrival order */
+	usec_t pause_until;           /* when the accumulated pauses end */
+};
+
+void scheduler_init(struct scheduler *t);
+void scheduler_fini(struct scheduler *t); /* requires an empty queue */
+
+/* Returns a reference to the source for `ip`. Release it with scheduler_source_put(). */
+struct task_source *scheduler_source_get(struct scheduler *t, const struct ip *ip, usec_t now);
+void scheduler_source_put(struct task_source *source);
+/* Returns the source with the most references. `requester` wins a tie. */
+struct task_source *scheduler_busiest_source(struct scheduler *t, struct task_source *requester);
+
+void scheduler_add(struct scheduler *t, struct task *task, struct task_source *source,
+		   usec_t not_before);
+void scheduler_del(struct task *task); /* safe if the task is not queued */
+/* Dequeues the next task. Returns NULL if none may run now. */
+struct task *scheduler_next(struct scheduler *t, usec_t now);
+/* Charges the source for a task that ran for `elapsed` and ended at `now`. */
+void scheduler_charge(struct scheduler *t, struct task_source *source, usec_t now, usec_t elapsed);
+/* Charges the source for holding a shared resource from `since` for `duration`. */
+void scheduler_penalize(struct task_source *source, usec_t since, usec_t duration);
+/* Returns when the next task may run, or USEC_NEVER if the queue is empty. */
+usec_t scheduler_deadline(const struct scheduler *t);
+
+#endif

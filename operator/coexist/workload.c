@@ -1,0 +1,159 @@
+/*
+ * Matches the image name first (quay.io/metallb/controller, bitnami/metallb-speaker and their
+ * mirrors). Any other image, such as openshift4/metallb-rhel9, counts as MetalLB if the container
+ * has MetalLB's environment variables and its command is not ours.
+ */
+#include "operator/coexist/workload.h"
+
+#include <json-c/json.h>
+#include <string.h>
+
+#include "metallb/kube.h"
+#include "metallb/xalloc.h"
+
+/* The image without registry host, tag and digest: "metallb/controller". */
+static char *image_path(const char *image)
+{
+	const char *slash = strchr(image, '/');
+	size_t host = slash ? (size_t)(slash - image) : 0;
+	const char *path = image;
+
+	if (slash && (memchr(image, '.', host) || memchr(image, ':', host) ||
+		      strncmp(image, "localhost/", 10) == 0))
+		path = slash + 1;
+	return xstrndup(path, strcspn(path, ":@"));
+}
+
+static bool ends_with(const char *s, const char *end)
+{
+	size_t n = strlen(s), m = strlen(end);
+
+	return n >= m && strcmp(s + n - m, end) == 0;
+}
+
+static enum workload_kind classify_image(const char *image)
+{
+	_cleanup_free_ char *path = image_path(image);
+
+	if (ends_with(path, "metallb/controller") || ends_with(path, "metallb-controller"))
+		return WORKLOAD_METALLB_CONTROLLER;
+	if (ends_with(path, "metallb/speaker") || ends_with(path, "metallb-speaker"))
+		return WORKLOAD_METALLB_SPEAKER;
+	return WORKLOAD_UNRELATED;
+}
+
+static bool has_env(json_object *container, const char *name)
+{
+	json_object *env = kube_json_get(container, "env");
+
+	if (!json_object_is_type(env, json_type_array))
+		return false;
+	for (size_t i = 0; i < json_object_array_length(env); i++)
+		if (strcmp(kube_json_str(json_object_array_get_idx(env, i), "name"), name) == 0)
+			return true;
+	return false;
+}
+
+/* Returns the basename of command[0], or "" if the container uses the image's entrypoint. */
+static const char *program(json_object *container)
+{
+	json_object *command = kube_json_get(container, "command");
+
+	if (!json_object_is_type(command, json_type_array) ||
+	    json_object_array_length(command) == 0)
+		return "";
+	json_object *word = json_object_array_get_idx(command, 0);
+
+	if (!json_object_is_type(word, json_type_string))
+		return "";
+	const char *s = json_object_get_string(word), *slash = strrchr(s, '/');
+
+	return slash ? slash + 1 : s;
+}
+
+static enum workload_kind classify_container(json_object *container)
+{
+	enum workload_kind kind = classify_image(kube_json_str(container, "image"));
+
+	if (kind != WORKLOAD_UNRELATED)
+		return kind;
+	if (has_env(container, "METALLB_NODE_NAME"))
+		return strcmp(program(container), "speaker") == 0 ? WORKLOAD_OUR_SPEAKER
+								  : WORKLOAD_METALLB_SPEAKER;
+	if (has_env(container, "METALLB_ML_SECRET_NAME") || has_env(container, "METALLB_POD_NAME"))
+		return strcmp(program(container), "operator") == 0 ? WORKLOAD_OUR_OPERATOR
+								   : WORKLOAD_METALLB_CONTROLLER;
+	return WORKLOAD_UNRELATED;
+}
+
+static json_object *pod_spec(json_object *workload)
+{
+	json_object *spec = kube_json_get(workload, "spec");
+	json_object *template = kube_json_get(spec, "template");
+
+	return template ? kube_json_get(template, "spec") : spec;
+}
+
+enum workload_kind workload_classify(struct json_object *workload, const char **image)
+{
+	json_object *list = kube_json_get(pod_spec(workload), "containers");
+
+	*image = "";
+	if (!json_object_is_type(list, json_type_array))
+		return WORKLOAD_UNRELATED;
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		json_object *container = json_object_array_get_idx(list, i);
+		enum workload_kind kind = classify_container(container);
+
+		if (kind == WORKLOAD_UNRELATED)
+			continue;
+		*image = kube_json_str(container, "image");
+		return kind;
+	}
+	return WORKLOAD_UNRELATED;
+}
+
+bool pods_include_metallb_speaker(struct json_object *pods)
+{
+	json_object *list = kube_json_get(pods, "items");
+	const char *image;
+
+	if (!json_object_is_type(list, json_type_array))
+		return false;
+	for (size_t i = 0; i < json_object_array_length(list); i++)
+		if (workload_classify(json_object_array_get_idx(list, i), &image) ==
+		    WORKLOAD_METALLB_SPEAKER)
+			return true;
+	return false;
+}
+
+static int64_t number(json_object *o, const char *outer, const char *inner, int64_t absent)
+{
+	json_object *v = kube_json_get(kube_json_get(o, outer), inner);
+
+	return v ? json_object_get_int64(v) : absent;
+}
+
+const char *foreign_controller_active(struct foreign_controller *w, struct json_object *deployments,
+				      usec_t now)
+{
+	json_object *list = kube_json_get(deployments, "items");
+	const char *image;
+
+	if (w->last_ready == 0)
+		w->last_ready = now;
+	if (!json_object_is_type(list, json_type_array))
+		return NULL;
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		json_object *d = json_object_array_get_idx(list, i);
+
+		if (workload_classify(d, &image) != WORKLOAD_METALLB_CONTROLLER ||
+		    number(d, "spec", "replicas", 1) == 0)
+			continue;
+		if (number(d, "status", "readyReplicas", 0) > 0)
+			w->last_ready = now;
+		if (now - w->last_ready < FOREIGN_CONTROLLER_TIMEOUT)
+			return kube_meta_str(d, "name");
+	}
+	return NULL;
+}

@@ -1,0 +1,253 @@
+/*
+ * The gossip Secret is owned by the operator's Deployment. Its only entry, secretkey, holds 16
+ * random bytes as unpadded base64. The key ring Secret has no owner, because it must survive when
+ * the Deployment, and with it the gossip Secret, is deleted and re-created.
+ */
+#include "operator/install/secrets/gossip_secret.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/base64.h"
+#include "metallb/kube_informer.h"
+#include "metallb/log.h"
+#include "metallb/writer.h"
+#include "metallb/xalloc.h"
+#include "operator/coexist/workload.h"
+#include "operator/install/secrets/gossip_keys.h"
+
+#define KEY_BYTES      16
+#define KEY_TEXT       22                    /* length of the key in unpadded base64 */
+#define RECREATE_DELAY (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
+#define KEY_RETENTION  (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
+#define PRUNE_INTERVAL (300 * USEC_PER_SEC)  /* interval for checking whether they are in use */
+
+/* A cached Secret. */
+struct cached_secret {
+	struct gossip_keys keys;
+	char version[32];
+};
+
+struct gossip_secret {
+	struct gossip_secret_spec spec;
+	char *keys_name, *selectors[2];
+	struct kube_informer *gossip, *keys; /* store struct cached_secret */
+	struct writer *writer;               /* keyed by Secret name */
+	char *owner;      /* the Deployment's UID; "" = not found, NULL = not fetched yet */
+	usec_t create_at; /* earliest time to create a missing gossip Secret */
+	usec_t prune_at;  /* when to check whether previous keys are in use; 0 = unscheduled */
+	bool unused;      /* No speaker uses the previous keys. */
+};
+
+static const struct cached_secret *find(const struct gossip_secret *m, const char *name)
+{
+	const struct kube_informer *informer =
+		strcmp(name, m->keys_name) == 0 ? m->keys : m->gossip;
+
+	return kube_store_find_ns(kube_informer_store(informer), m->spec.ns, name);
+}
+
+/* ---- the gossip Secret ---- */
+
+static void create(struct gossip_secret *m, struct write_request *step)
+{
+	_cleanup_(buf_fini) struct buf text = {0}, data = {0};
+	uint8_t key[KEY_BYTES];
+
+	random_system.fill(random_system.user, key, sizeof(key));
+	base64_encode(&text, key, sizeof(key));
+	base64_encode(&data, text.data, KEY_TEXT);
+	step->verb = WRITER_CREATE_NAMED;
+	buf_json(&step->body, "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s",
+		 m->spec.name);
+	if (m->owner && *m->owner)
+		buf_json(&step->body,
+			 ",'ownerReferences':[{'apiVersion':'apps/v1','kind':'Deployment',"
+			 "'name':%s,'uid':%s}]",
+			 m->spec.deployment, m->owner);
+	buf_json(&step->body, "},'data':{'secretkey':%s}}", buf_str(&data));
+	explicit_bzero(key, sizeof(key));
+	explicit_bzero(text.data, text.len);
+	explicit_bzero(data.data, data.len);
+}
+
+static void next_gossip(struct gossip_secret *m, usec_t now, struct write_request *step)
+{
+	if (find(m, m->spec.name)) {
+		m->create_at = now + RECREATE_DELAY;
+	} else if (now < m->create_at) {
+		step->requeue_at = m->create_at;
+	} else if (!m->spec.may_create(m->spec.user)) {
+		return; /* gossip_secret_enqueue() is called when this changes. */
+	} else if (*m->spec.deployment && !m->owner) {
+		step->verb = WRITER_GET;
+		step->ref.resource = &kube_deployments;
+		step->ref.name = m->spec.deployment;
+	} else {
+		create(m, step);
+	}
+}
+
+/* ---- the key ring Secret ---- */
+
+static void next_keys(struct gossip_secret *m, usec_t now, struct write_request *step)
+{
+	static const struct gossip_keys none;
+	const struct cached_secret *current = find(m, m->spec.name), *ring = find(m, m->keys_name);
+	_cleanup_(buf_fini) struct buf data = {0};
+	bool prune = m->unused;
+
+	m->unused = false;
+	if (!current)
+		return;
+	if (gossip_keys_patch(ring ? &ring->keys : &none, &current->keys, prune, &data)) {
+		step->log_message = "updating gossip key ring";
+		step->verb = ring ? WRITER_MERGE_PATCH : WRITER_APPLY;
+		step->manager = "metallb-operator";
+		step->force = true;
+		buf_json(&step->body,
+			 "{'apiVersion':'v1','kind':'Secret','metadata':{'name':%s},'data':",
+			 m->keys_name);
+		buf_add(&step->body, data.data, data.len);
+		buf_add_char(&step->body, '}');
+		explicit_bzero(data.data, data.len);
+		m->prune_at = 0;
+	} else if (!ring || ring->keys.n < 2) {
+		m->prune_at = 0;
+	} else if (m->prune_at > 0 && now >= m->prune_at) {
+		step->verb = WRITER_LIST;
+		step->ref = (struct kube_ref){.resource = &kube_pods, .ns = m->spec.ns};
+		m->prune_at = now + PRUNE_INTERVAL;
+	} else {
+		if (m->prune_at == 0)
+			m->prune_at = now + KEY_RETENTION;
+		step->requeue_at = m->prune_at;
+	}
+}
+
+/* ---- reconciliation ---- */
+
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
+{
+	struct gossip_secret *m = user;
+
+	if (!kube_informer_is_synced(m->gossip) || !kube_informer_is_synced(m->keys))
+		return;
+	step->ref = (struct kube_ref){&kube_secrets, m->spec.ns, key, NULL};
+	if (strcmp(key, m->keys_name) == 0)
+		next_keys(m, now, step);
+	else
+		next_gossip(m, now, step);
+}
+
+static void done(void *user, const char *key, enum write_verb verb,
+		 const struct kube_result *result)
+{
+	struct gossip_secret *m = user;
+
+	if (verb == WRITER_LIST) {
+		/* MetalLB's speakers use the key that they started with for as long as they run. */
+		m->unused = result->ok && !pods_include_metallb_speaker(result->body);
+	} else if (verb == WRITER_GET) {
+		if (result->ok || result->status == 404)
+			m->owner = xstrdup(result->ok ? kube_meta_str(result->body, "uid") : "");
+	} else if (verb == WRITER_CREATE_NAMED) {
+		if (result->ok)
+			log_info("gossip Secret created", "secret", key, NULL);
+		free(m->owner); /* The Deployment may be re-created with a new UID. */
+		m->owner = NULL;
+	}
+}
+
+static const char *version(void *user, const char *key)
+{
+	const struct cached_secret *cached_secret = find(user, key);
+
+	return cached_secret ? cached_secret->version : "";
+}
+
+void gossip_secret_enqueue(struct gossip_secret *m)
+{
+	writer_enqueue(m->writer, m->spec.name);
+	writer_enqueue(m->writer, m->keys_name);
+}
+
+static void on_cache_event(void *user)
+{
+	gossip_secret_enqueue(user);
+}
+
+static void *cached_secret_new(struct json_object *o, struct gossip_keys keys)
+{
+	struct cached_secret *s = xcalloc(1, sizeof(*s));
+
+	s->keys = keys;
+	snprintf(s->version, sizeof(s->version), "%s", kube_meta_str(o, "resourceVersion"));
+	return s;
+}
+
+static void *decode_current(struct json_object *o, struct err *err)
+{
+	(void)err;
+	return cached_secret_new(o, gossip_keys_current(o));
+}
+
+static void *decode_ring(struct json_object *o, struct err *err)
+{
+	(void)err;
+	return cached_secret_new(o, gossip_keys_ring(o));
+}
+
+static struct kube_informer *watch(struct gossip_secret *m, const char *selector,
+				   kube_decode_fn decode)
+{
+	struct kube_informer_spec spec = {
+		.sources = {{&kube_secrets, decode}},
+		.n_sources = 1,
+		.ns = m->spec.ns,
+		.field_selector = selector,
+		.free_value = free,
+		.on_any = on_cache_event,
+		.user = m,
+	};
+
+	return kube_informer_new(m->spec.client, &spec);
+}
+
+struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec)
+{
+	struct gossip_secret *m = xcalloc(1, sizeof(*m));
+	struct writer_spec writer_spec = {
+		.failure_message = "failed to reconcile gossip Secrets",
+		.next = next_request,
+		.done = done,
+		.version = version,
+		.user = m,
+		.may_write = spec->may_write,
+		.may_write_user = spec->user,
+	};
+
+	m->spec = *spec;
+	m->keys_name = xasprintf("%s" GOSSIP_KEYS_SUFFIX, spec->name);
+	m->selectors[0] = xasprintf("metadata.name=%s", spec->name);
+	m->selectors[1] = xasprintf("metadata.name=%s", m->keys_name);
+	m->writer = writer_new(spec->client, &writer_spec);
+	m->gossip = watch(m, m->selectors[0], decode_current);
+	m->keys = watch(m, m->selectors[1], decode_ring);
+	return m;
+}
+
+struct gossip_secret *gossip_secret_free(struct gossip_secret *m)
+{
+	if (!m)
+		return NULL;
+	writer_free(m->writer);
+	kube_informer_free(m->gossip);
+	kube_informer_free(m->keys);
+	free(m->keys_name);
+	free(m->selectors[0]);
+	free(m->selectors[1]);
+	free(m->owner);
+	free(m);
+	return NULL;
+}

@@ -1,0 +1,28 @@
+/*
+ * Creates the Secret with the speakers' gossip (memberlist) key if it is missing, and maintains the
+ * key ring Secret with the keys that speakers may still use (gossip_keys.h).
+ */
+#ifndef OPERATOR_INSTALL_SECRETS_GOSSIP_SECRET_H
+#define OPERATOR_INSTALL_SECRETS_GOSSIP_SECRET_H
+
+#include "metallb/kube_client.h"
+
+struct gossip_secret;
+
+/* Strings are borrowed. */
+struct gossip_secret_spec {
+	struct kube_client *client;
+	const char *ns, *name;          /* of the gossip Secret */
+	const char *deployment;         /* the Deployment that owns the Secret, or "" */
+	bool (*may_write)(void *user);  /* checked before each write */
+	bool (*may_create)(void *user); /* false while MetalLB's controller manages the Secret */
+	void *user;
+};
+
+/* Starts watching and reconciling both Secrets. */
+struct gossip_secret *gossip_secret_new(const struct gossip_secret_spec *spec);
+/* Schedules a reconciliation. Call this when the result of may_create() changes. */
+void gossip_secret_enqueue(struct gossip_secret *m);
+struct gossip_secret *gossip_secret_free(struct gossip_secret *m);
+
+#endif

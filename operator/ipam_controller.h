@@ -1,0 +1,44 @@
+/*
+ * The I/O layer of the Service reconciler (services/reconcile.h): runs its watches, sends its
+ * writes and emits its Events and logs. Runs only in the leader. BGP peer status
+ * (peers/peer_status.h) shares the cache to avoid duplicate watches.
+ */
+#ifndef OPERATOR_IPAM_CONTROLLER_H
+#define OPERATOR_IPAM_CONTROLLER_H
+
+#include "operator/services/reconcile.h"
+
+struct ipam_controller;
+struct kube_recorder;
+
+/* Strings are borrowed. */
+struct ipam_controller_spec {
+	struct kube_client *client;
+	struct kube_recorder *recorder;
+	const char *ns;
+	enum bgp_backend backend;
+	const char *pod_name; /* owner of the ConfigurationState, or "" */
+	struct balancers_options services;
+	bool (*may_write)(void *user); /* checked before each write */
+	void *user;
+};
+
+/* Starts the watches. Allocation begins once they have synced. */
+struct ipam_controller *ipam_controller_new(const struct ipam_controller_spec *spec);
+/* Cancels in-flight requests; the API server may still apply them. */
+struct ipam_controller *
+ipam_controller_free(struct ipam_controller *a); /* Accepts and returns NULL. */
+/*
+ * Stops allocating and flushes Service status and the IPs of deleted Services. Calls done() once,
+ * possibly synchronously, when those writes have completed.
+ */
+void ipam_controller_drain(struct ipam_controller *a, void (*done)(void *user), void *user);
+/*
+ * After ipam_controller_drain(), reports whether all Service writes have completed. Hold the Lease
+ * until then, or the next leader could allocate an IP that an in-flight write assigns.
+ */
+bool ipam_controller_is_drained(const struct ipam_controller *a);
+/* Updates the reconciler and pool metrics. */
+void ipam_controller_sync_metrics(struct ipam_controller *a);
+
+#endif

@@ -1,0 +1,247 @@
+/*
+ * The second half of a reconcile pass: allocates IPs and reports the result in Events and in the
+ * Allocated condition.
+ */
+#include <assert.h>
+#include <stdarg.h>
+
+#include "metallb/buf.h"
+#include "metallb/hash.h"
+#include "metallb/xalloc.h"
+#include "operator/ipam/released_ips.h"
+#include "operator/ipam/request.h"
+#include "operator/services/balancers_impl.h"
+
+#define EVENT_TEXT_MAX     900u /* The API server limits an Event message to 1024 bytes. */
+#define CONDITION_TEXT_MAX 16384u
+
+const char *balancers_reason_text(enum balancers_reason reason)
+{
+	static const char *const text[BALANCERS_REASON_COUNT] = {
+		[BALANCERS_ALLOCATED] = "Allocated",
+		[BALANCERS_PARTIALLY_ALLOCATED] = "PartiallyAllocated",
+		[BALANCERS_IP_ALLOCATED] = "IPAllocated",
+		[BALANCERS_ALLOCATION_FAILED] = "AllocationFailed",
+		[BALANCERS_ADDITIONAL_FAILED] = "AdditionalAssignFailed",
+		[BALANCERS_CLEARED] = "ClearAssignment",
+		[BALANCERS_NODE_ADDRESS] = "NodeAddress",
+		[BALANCERS_NO_POOLS] = "NoPools",
+		[BALANCERS_NO_CLUSTER_IP] = "NoClusterIP",
+		[BALANCERS_FEW_CLUSTER_IPS] = "NotEnoughClusterIPs",
+		[BALANCERS_FEW_CLUSTER_IPS_EVENT] = "not enough clusterips",
+		[BALANCERS_INVALID_REQUEST] = "InvalidRequest",
+		[BALANCERS_INVALID_REQUEST_EVENT] = "LoadBalancerFailed",
+		[BALANCERS_STATUS_FAMILY] = "nolbIPsIPFamily",
+		[BALANCERS_SERVICE_FAMILY] = "noclusterIPsIPFamily",
+		[BALANCERS_DEPRECATED] = "deprecatedAnnotation",
+		[BALANCERS_IP_CONFLICT] = "IPConflict",
+	};
+
+	return text[reason];
+}
+
+void pass_event(struct pass *p, bool warning, enum balancers_reason reason, const char *fmt, ...)
+{
+	_cleanup_free_ char *message = NULL;
+	va_list ap;
+
+	assert(p->out->n_events < BALANCERS_EVENTS_MAX);
+	va_start(ap, fmt);
+	message = xvasprintf(fmt, ap);
+	va_end(ap);
+	p->out->events[p->out->n_events++] = (struct balancers_event){
+		.warning = warning,
+		.reason = reason,
+		.message = arena_strdup(p->out->arena, message),
+	};
+}
+
+/* Never returns 0, which marks an empty slot. */
+uint64_t pass_event_hash(const struct balancers_event *e)
+{
+	uint64_t h = hash_text(hash_text(HASH_START, balancers_reason_text(e->reason)), e->message);
+
+	for (const struct balancers_related *r = e->related; r; r = r->next)
+		h = hash_text(h, r->message);
+	return h ? h : 1;
+}
+
+void pass_event_allocated(struct pass *p)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	char ip[IP_STR_MAX];
+
+	for (size_t i = 0; i < p->current.n; i++)
+		buf_printf(&text, "%s\"%s\"", i ? " " : "", ip_format(&p->current.ip[i], ip));
+	pass_event(p, false, BALANCERS_IP_ALLOCATED, "Assigned IP [%s]", buf_str(&text));
+}
+
+const char *pass_identity(const struct pass *p, const struct alloc_info *b)
+{
+	return arena_printf(p->out->arena, "%s%s", b->backend_key, b->sharing_key);
+}
+
+/* The annotation names one pool, or two separated by a comma. */
+static bool names_invalid_pool(const struct pass *p, const char *pools)
+{
+	size_t n = strcspn(pools, ",");
+
+	return table_find_n(&p->s->invalid_pools, pools, n) ||
+	       (pools[n] && table_find(&p->s->invalid_pools, pools + n + 1));
+}
+
+bool pass_has_invalid_pool(const struct pass *p)
+{
+	const struct service *svc = p->svc;
+	const char *pools = labels_get(&svc->obj.meta.annotations, ANNOTATION_FROM_POOL);
+	struct ip ip;
+
+	if (!pools || !names_invalid_pool(p, pools))
+		return false;
+	for (size_t i = 0; i < svc->ingress.n; i++)
+		if (ip_parse(svc->ingress.items[i], &ip) && !allocator_pool_of(p->s->alloc, &ip))
+			return true;
+	return false;
+}
+
+void pass_sort_as_text(struct alloc_ips *ips)
+{
+	char a[IP_STR_MAX], b[IP_STR_MAX];
+
+	if (strcmp(ip_format(&ips->ip[0], a), ip_format(&ips->ip[1], b)) > 0) {
+		struct ip first = ips->ip[0];
+
+		ips->ip[0] = ips->ip[1];
+		ips->ip[1] = first;
+	}
+}
+
+/* ---- allocation ---- */
+
+static bool assign_requested(struct pass *p, struct err *err)
+{
+	bool fam[FAM_COUNT];
+
+	(void)request_families_of(&p->request, fam, NULL); /* validated by request_ips() */
+	if (fam[FAM_V4] != p->constraints.fam[FAM_V4] || fam[FAM_V6] != p->constraints.fam[FAM_V6])
+		return err_set(err, "the requested IPs are %s, but the Service is %s",
+			       p->request.n == 2 ? "IPv4 and IPv6" : fam_name(fam[FAM_V6]),
+			       p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6]
+				       ? "IPv4 and IPv6"
+				       : fam_name(p->constraints.fam[FAM_V6]));
+	for (size_t i = 0; i < p->request.n && p->constraints.pool[0]; i++) {
+		const char *pool = allocator_pool_of(p->s->alloc, &p->request.ip[i]);
+
+		if (pool && strcmp(pool, p->constraints.pool) != 0)
+			return err_set(err,
+				       "the requested IP is in pool %s, but annotation %s requests "
+				       "pool %s",
+				       pool, ANNOTATION_POOL, p->constraints.pool);
+	}
+	p->pools_searched = true;
+	if (!allocator_assign(p->s->alloc, &p->requester, &p->request, ALLOC_REQUESTED, err))
+		return false;
+	p->current = p->request;
+	return true;
+}
+
+static void warn_about_node_ips(struct pass *p)
+{
+	char text[IP_STR_MAX];
+
+	for (size_t i = 0; i < p->request.n; i++) {
+		const char *node = allocator_node_of(p->s->alloc, &p->request.ip[i]);
+
+		if (node)
+			pass_event(p, true, BALANCERS_NODE_ADDRESS,
+				   "%s was allocated as requested, but is also an IP of node %s",
+				   ip_format(&p->request.ip[i], text), node);
+	}
+}
+
+bool pass_assign_ips(struct pass *p, struct err *err)
+{
+	struct alloc_ips old;
+
+	if (!p->request_ok)
+		return err_set(err, "%s", p->request_error.msg);
+	if (!p->families_known)
+		return err_set(err, "%s", p->families_error.msg);
+	if (p->request.n > 0) {
+		if (!assign_requested(p, err))
+			return false;
+		pass_event_allocated(p);
+		warn_about_node_ips(p);
+		return true;
+	}
+	if (p->s->opt.reuse_released_ips &&
+	    released_ips_find(p->s->released_ips, p->requester.key, p->wall, &old)) {
+		p->constraints.prefer = old.ip;
+		p->constraints.n_prefer = old.n;
+	}
+	p->pools_searched = !(p->constraints.fam[FAM_V4] && p->constraints.fam[FAM_V6] &&
+			      p->constraints.policy == ALLOC_SINGLE);
+	bool ok = allocator_allocate(p->s->alloc, &p->requester, &p->constraints, &p->current, err);
+
+	p->constraints.prefer = NULL;
+	p->constraints.n_prefer = 0;
+	if (ok) {
+		released_ips_del(p->s->released_ips, p->requester.key);
+		pass_event_allocated(p);
+	}
+	return ok;
+}
+
+/* ---- Event and condition messages ---- */
+
+static void explain_pools(struct pass *p, size_t max, struct buf *out)
+{
+	allocator_explain(p->s->alloc, &p->requester, &p->constraints, &p->request,
+			  p->constraints.fam, max, out);
+}
+
+void pass_explain_failure(struct pass *p, const struct err *err)
+{
+	_cleanup_(buf_fini) struct buf event = {0}, condition = {0};
+
+	buf_printf(&condition, "%.*s", (int)EVENT_TEXT_MAX / 2, err->msg);
+	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
+		   buf_str(&condition));
+	if (p->s->opt.explain && p->pools_searched) {
+		buf_add_str(&event, ": ");
+		explain_pools(p, event.len < EVENT_TEXT_MAX ? EVENT_TEXT_MAX - event.len : 0,
+			      &event);
+		buf_add_str(&condition, ": ");
+		explain_pools(p, CONDITION_TEXT_MAX, &condition);
+	}
+	pass_event(p, true, BALANCERS_ALLOCATION_FAILED, "%s", buf_str(&event));
+	p->out->condition = (struct balancers_condition){
+		.wanted = p->s->opt.explain,
+		.reason = BALANCERS_ALLOCATION_FAILED,
+		.message = arena_strdup(p->out->arena, buf_str(&condition)),
+	};
+}
+
+void pass_explain_allocated(struct pass *p, const struct alloc_info *b)
+{
+	_cleanup_(buf_fini) struct buf text = {0};
+	char ip[IP_STR_MAX];
+
+	for (size_t i = 0; i < b->ips.n; i++)
+		buf_printf(&text, "%s%s from pool %s", i ? ", " : "", ip_format(&b->ips.ip[i], ip),
+			   b->pool[i]);
+	if (p->partial) {
+		unsigned missing = 1 - fam_of(&b->ips.ip[0]);
+		bool fam[FAM_COUNT] = {missing == FAM_V4, missing == FAM_V6};
+
+		buf_printf(&text, "; no %s address: ", fam_name(missing));
+		allocator_explain(p->s->alloc, &p->requester, &p->constraints, NULL, fam,
+				  CONDITION_TEXT_MAX, &text);
+	}
+	p->out->condition = (struct balancers_condition){
+		.wanted = true,
+		.status = true,
+		.reason = p->partial ? BALANCERS_PARTIALLY_ALLOCATED : BALANCERS_ALLOCATED,
+		.message = arena_strdup(p->out->arena, buf_str(&text)),
+	};
+}

@@ -1,0 +1,235 @@
+/*
+ * An invalid pool is replaced by its last valid version, if this process has seen one since it
+ * became the leader.
+ */
+#include "operator/services/config_loader.h"
+
+#include <string.h>
+
+#include "metallb/table.h"
+#include "metallb/xalloc.h"
+
+struct config_loader {
+	enum bgp_backend backend;
+	struct outbox *outbox;
+	struct table
+		last_valid; /* name -> struct ipaddresspool: last valid version of an edited pool */
+	struct config *config;
+	struct strs invalid_pools;
+	struct arena *invalid_pools_arena;
+	struct buf errors;
+};
+
+struct config_loader *config_loader_new(enum bgp_backend backend, struct outbox *outbox)
+{
+	struct config_loader *g = xcalloc(1, sizeof(*g));
+
+	g->backend = backend;
+	g->outbox = outbox;
+	table_init(&g->last_valid);
+	return g;
+}
+
+static void drop_last_valid(struct config_loader *g, const char *name)
+{
+	struct ipaddresspool *old = table_del(&g->last_valid, name);
+
+	if (old)
+		arena_free(old->obj.arena);
+}
+
+struct config_loader *config_loader_free(struct config_loader *g)
+{
+	if (!g)
+		return NULL;
+	table_for_each (&g->last_valid, e)
+		arena_free(((struct ipaddresspool *)e->value)->obj.arena);
+	table_fini(&g->last_valid);
+	config_free(g->config);
+	arena_free(g->invalid_pools_arena);
+	buf_fini(&g->errors);
+	free(g);
+	return NULL;
+}
+
+const struct config *config_loader_config(const struct config_loader *g)
+{
+	return g->config;
+}
+
+const struct strs *config_loader_invalid_pools(const struct config_loader *g)
+{
+	return &g->invalid_pools;
+}
+
+const char *config_loader_errors(const struct config_loader *g)
+{
+	return buf_str(&g->errors);
+}
+
+/* ---- changes ---- */
+
+/* Reports whether the pool's cached version passed validation in the last build. */
+static bool was_valid(const struct config_loader *g, const char *pool)
+{
+	return g->config && config_find_pool(g->config, pool) && !table_find(&g->last_valid, pool);
+}
+
+static bool pool_changed(struct config_loader *g, const struct api_object *before,
+			 const struct api_object *after)
+{
+	if (before && after && before->meta.generation == after->meta.generation &&
+	    before->meta.generation != 0 && strcmp(before->meta.uid, after->meta.uid) == 0)
+		return false; /* The spec is unchanged. */
+	if (before && after && was_valid(g, before->meta.name)) {
+		arena_ref(before->arena); /* The cache is about to release the object. */
+		table_set(&g->last_valid, before->meta.name, (void *)(uintptr_t)before);
+	}
+	if (!after)
+		drop_last_valid(g, before->meta.name);
+	return true;
+}
+
+bool config_loader_changed(struct config_loader *g, const struct api_object *before,
+			   const struct api_object *after)
+{
+	switch ((before ? before : after)->kind) {
+	case API_IPADDRESSPOOL:
+		return pool_changed(g, before, after);
+	case API_COMMUNITY:
+		return true;
+	case API_NAMESPACE:
+		return !before || !after ||
+		       !labels_equal(&before->meta.labels, &after->meta.labels);
+	default:
+		return false;
+	}
+}
+
+/* ---- building ---- */
+
+static bool has_error(const struct config_report *r, const struct api_object *obj)
+{
+	for (size_t i = 0; i < r->n_findings; i++)
+		if (r->findings[i].obj == obj && r->findings[i].severity == FINDING_ERROR)
+			return true;
+	return false;
+}
+
+/* Replaces each invalid pool with its last valid version. Returns true if any was replaced. */
+static bool use_last_valid(struct config_loader *g, const struct config_report *report,
+			   const struct ipaddresspool **pools, size_t n)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < n && report->n_errors > 0; i++) {
+		struct ipaddresspool *old = table_find(&g->last_valid, pools[i]->obj.meta.name);
+
+		if (!old || !has_error(report, &pools[i]->obj))
+			continue;
+		pools[i] = old;
+		any = true;
+	}
+	return any;
+}
+
+/* Drops the saved versions of pools that are valid again. */
+static void prune_last_valid(struct config_loader *g, const struct objects *in)
+{
+	struct table used;
+
+	table_init(&used);
+	for (size_t i = 0; i < in->n_pools; i++)
+		if (table_find(&g->last_valid, in->pools[i]->obj.meta.name) == in->pools[i])
+			table_set(&used, in->pools[i]->obj.meta.name, g);
+	table_for_each (&g->last_valid, e) {
+		if (!table_find(&used, e->key)) {
+			_cleanup_free_ char *name = xstrdup(e->key);
+
+			drop_last_valid(g, name);
+		}
+	}
+	table_fini(&used);
+}
+
+static void record_errors(struct config_loader *g, const struct config_report *report)
+{
+	_cleanup_(buf_fini) struct buf before = g->errors;
+
+	g->errors = (struct buf){0};
+	for (size_t i = 0; i < report->n_findings; i++) {
+		const struct config_finding *f = &report->findings[i];
+
+		if (f->severity != FINDING_ERROR)
+			continue;
+		buf_printf(&g->errors, "%s%s %s: %s%s%s", g->errors.len ? "\n" : "",
+			   f->obj ? api_kind_info(f->obj->kind)->kind : "",
+			   f->obj ? f->obj->meta.name : "configuration", f->field,
+			   f->field[0] ? ": " : "", f->message);
+	}
+	if (g->errors.len && strcmp(buf_str(&before), buf_str(&g->errors)) != 0)
+		outbox_log(g->outbox, LOG_ERROR,
+			   "failed to parse the configuration; invalid objects are ignored or keep "
+			   "their last valid version",
+			   "error", buf_str(&g->errors), NULL);
+}
+
+/* Records the pools that were left out of the configuration. Returns true if the list changed. */
+static bool record_invalid_pools(struct config_loader *g, const struct objects *in)
+{
+	struct arena *a = arena_new();
+	const char **names = arena_calloc(a, in->n_pools + 1, sizeof(*names));
+	struct strs invalid_pools = {names, 0};
+
+	for (size_t i = 0; i < in->n_pools; i++)
+		if (!config_find_pool(g->config, in->pools[i]->obj.meta.name))
+			names[invalid_pools.n++] = arena_strdup(a, in->pools[i]->obj.meta.name);
+	bool changed = !strs_equal(&invalid_pools, &g->invalid_pools);
+
+	arena_free(g->invalid_pools_arena);
+	g->invalid_pools_arena = a;
+	g->invalid_pools = invalid_pools;
+	return changed;
+}
+
+static struct config *build(struct config_loader *g, struct objects *in, struct arena *a)
+{
+	struct config_options opt = {.backend = g->backend};
+	const struct ipaddresspool **pools =
+		arena_memdup(a, in->pools, in->n_pools * sizeof(*pools));
+	struct config_report *report;
+	struct config *config;
+
+	config_build(in, &opt, &config, &report);
+	record_errors(g, report);
+	bool replaced = use_last_valid(g, report, pools, in->n_pools);
+
+	config_report_free(report);
+	if (!replaced)
+		return config;
+	config_free(config);
+	in->pools = pools;
+	config_build(in, &opt, &config, &report);
+	config_report_free(report);
+	return config;
+}
+
+bool config_loader_build(struct config_loader *g, const struct cache *cache, struct config **old)
+{
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct objects in;
+
+	cache_config_objects(cache, a, &in);
+	in.n_nodes = in.n_peers = 0; /* cached for other modules */
+
+	struct config *config = build(g, &in, a);
+	bool same = g->config && config_equal(g->config, config);
+
+	prune_last_valid(g, &in);
+	*old = same ? NULL : g->config;
+	if (same)
+		config_free(config);
+	else
+		g->config = config;
+	return record_invalid_pools(g, &in) || !same;
+}

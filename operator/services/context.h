@@ -1,0 +1,29 @@
+/*
+ * State shared by the reconciler's components. All pointers are borrowed and outlive the
+ * components.
+ */
+#ifndef OPERATOR_SERVICES_CONTEXT_H
+#define OPERATOR_SERVICES_CONTEXT_H
+
+#include "metallb/cache.h"
+#include "metallb/outbox.h"
+#include "operator/services/balancers.h"
+#include "operator/services/reconcile.h"
+
+struct reconcile_context {
+	const struct reconcile_spec *spec;
+	const struct cache *cache;
+	struct balancers *balancers;
+	struct outbox *outbox;
+	usec_t wall_offset;   /* wall-clock time minus monotonic time */
+	usec_t pool_check_at; /* earliest monotonic time of the next pool status check */
+};
+
+/* Enqueues `key` in the API writer for `target`. */
+static inline void reconcile_enqueue(const struct reconcile_context *p,
+				     enum reconcile_target target, const char *key)
+{
+	p->spec->enqueue(p->spec->user, target, key);
+}
+
+#endif

@@ -1,0 +1,319 @@
+/*
+ * Sends the API requests for the FRRConfiguration. speaker/frrk8s/sync.c selects the next request.
+ */
+#include "speaker/frrk8s/frrk8s.h"
+
+#include <json-c/json.h>
+#include <string.h>
+
+#include "metallb/kube_informer.h"
+#include "metallb/log.h"
+#include "metallb/writer.h"
+#include "metallb/xalloc.h"
+#include "speaker/frrk8s/sync.h"
+
+#define DEBOUNCE     (100 * USEC_PER_MSEC) /* debounces writes */
+#define KEY_OBJECT   "object"
+#define KEY_OBSOLETE "leftovers"
+#define CRD_MISSING_MESSAGE                                                                        \
+	"no BGP session: the API server has no FRRConfiguration (frrk8s.metallb.io/v1beta1); "     \
+	"install frr-k8s, or use the native or frr backend"
+
+static const struct kube_resource resource = {
+	.group = "frrk8s.metallb.io",
+	.version = "v1beta1",
+	.plural = "frrconfigurations",
+	.kind = "FRRConfiguration",
+	.namespaced = true,
+};
+
+struct frrk8s {
+	struct frrk8s_options o;
+	bool active; /* the backend is frr-k8s */
+	const char *ns;
+	char *name, *selector;
+	struct frr_sync sync;
+	struct kube_informer *informer; /* NULL when not active */
+	struct writer *writer;  /* API writer for the FRRConfiguration and for obsolete ones */
+	json_object *in_flight; /* the spec of the request in flight */
+	json_object *obsolete;  /* the next obsolete object to delete, or NULL */
+	const char *problem_reason;
+	char *problem; /* the current write error, or NULL */
+	bool clean;    /* No objects remain from a previous backend or namespace. */
+};
+
+/* ---- problems ---- */
+
+static void problem_set(struct frrk8s *f, const char *reason, const char *text)
+{
+	if (text && f->problem && strcmp(f->problem, text) == 0)
+		return;
+	free(f->problem);
+	f->problem = text ? xstrdup(text) : NULL;
+	f->problem_reason = reason;
+	if (!text)
+		return;
+	log_error("failed to write FRRConfiguration", "name", f->name, "namespace", f->ns, "error",
+		  text, NULL);
+	f->o.on_problem(f->o.user, reason, text);
+}
+
+static void on_state(void *user, const char *error)
+{
+	struct frrk8s *f = user;
+
+	/* The informer logs all other errors, which are not specific to this resource. */
+	if (error && kube_informer_is_not_served(f->informer))
+		problem_set(f, "FRRConfigurationMissing", CRD_MISSING_MESSAGE);
+	else if (!error)
+		problem_set(f, NULL, NULL);
+}
+
+/* ---- the FRRConfiguration ---- */
+
+static void on_written(struct frrk8s *f, enum write_verb verb, const struct kube_result *result)
+{
+	bool deleted = verb == WRITER_DELETE && result->status == 404;
+	json_object *in_flight = f->in_flight;
+
+	f->in_flight = NULL;
+	if (result->ok || deleted) {
+		frr_sync_done(&f->sync, in_flight, verb == WRITER_DELETE ? NULL : result->body);
+		log_info("FRRConfiguration written", "step",
+			 verb == WRITER_CREATE   ? "create"
+			 : verb == WRITER_UPDATE ? "update"
+						 : "delete",
+			 "name", f->name, "namespace", f->ns, NULL);
+		problem_set(f, NULL, NULL);
+	} else if (result->status == 409 || (verb == WRITER_UPDATE && result->status == 404)) {
+		log_debug("FRRConfiguration was modified concurrently", "name", f->name, NULL);
+	} else if (result->status >= 400 && result->status < 429) {
+		problem_set(f, "FRRConfigurationRejected", result->message);
+	} else {
+		log_warn("failed to write FRRConfiguration, retrying", "name", f->name, "error",
+			 result->message, NULL);
+	}
+	json_object_put(in_flight);
+}
+
+static void spec_log(json_object *spec)
+{
+	json_object *masked = spec ? frr_configuration_redacted(spec) : NULL;
+
+	log_debug("FRRConfiguration", "spec",
+		  masked ? json_object_to_json_string_ext(masked, JSON_C_TO_STRING_PLAIN) : "",
+		  NULL);
+	json_object_put(masked);
+}
+
+static void next_object(struct frrk8s *f, struct write_request *step)
+{
+	enum frr_step desired = frr_sync_next(&f->sync);
+	json_object *body;
+
+	if (!f->informer || !kube_informer_is_synced(f->informer) || desired == FRR_NOTHING)
+		return;
+	step->ref = (struct kube_ref){&resource, f->ns, f->name, NULL};
+	if (desired == FRR_DELETE) {
+		step->verb = WRITER_DELETE;
+		step->uid = kube_meta_str(f->sync.observed, "uid");
+		return;
+	}
+	spec_log(f->sync.desired);
+	step->verb = desired == FRR_CREATE ? WRITER_CREATE : WRITER_UPDATE;
+	body = frr_sync_body(&f->sync, desired);
+	buf_add_str(&step->body, json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN));
+	json_object_put(body);
+	f->in_flight = json_object_get(f->sync.desired);
+}
+
+void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
+		const struct config_peer *const *peers, size_t n_peers,
+		const struct announce_route *const *routes, size_t n_routes)
+{
+	struct frr_input in = {
+		.cfg = cfg,
+		.peers = peers,
+		.n_peers = n_peers,
+		.routes = routes,
+		.n_routes = n_routes,
+		.node = f->o.opt->node_name,
+		.node_labels = node ? &node->obj.meta.labels : NULL,
+		.pass_secrets = f->o.opt->frrk8s_passthrough || strcmp(f->ns, f->o.opt->ns) == 0,
+	};
+	json_object *spec = frr_configuration_spec(&in);
+
+	if (f->problem && n_peers > 0)
+		f->o.on_problem(f->o.user, f->problem_reason, f->problem);
+	if (frr_sync_set_desired(&f->sync, spec))
+		writer_enqueue(f->writer, KEY_OBJECT);
+	json_object_put(spec);
+}
+
+bool frrk8s_is_deleted(const struct frrk8s *f)
+{
+	return !f->sync.observed;
+}
+
+bool frrk8s_is_clean(const struct frrk8s *f)
+{
+	return f->clean;
+}
+
+/* ---- obsolete objects ---- */
+
+/*
+ * Returns an FRRConfiguration that an earlier speaker created and this one does not use, or NULL.
+ */
+static json_object *obsolete_find(const struct frrk8s *f, json_object *list)
+{
+	json_object *items = kube_json_get(list, "items");
+
+	for (size_t i = 0; items && i < json_object_array_length(items); i++) {
+		json_object *o = json_object_array_get_idx(items, i);
+
+		if (frr_object_is_ours(o) && !kube_meta_str(o, "deletionTimestamp")[0] &&
+		    (!f->active || strcmp(kube_meta_str(o, "namespace"), f->ns) != 0))
+			return o;
+	}
+	return NULL;
+}
+
+static void next_obsolete(const struct frrk8s *f, struct write_request *step)
+{
+	if (f->clean)
+		return;
+	step->verb = WRITER_LIST;
+	step->ref = (struct kube_ref){&resource, NULL, f->name, NULL};
+	if (!f->obsolete)
+		return;
+	step->verb = WRITER_DELETE;
+	step->ref.ns = kube_meta_str(f->obsolete, "namespace");
+	step->uid = kube_meta_str(f->obsolete, "uid");
+	step->log_message = "deleting obsolete FRRConfiguration";
+}
+
+static void on_obsolete_done(struct frrk8s *f, enum write_verb verb,
+			     const struct kube_result *result)
+{
+	/* 404: frr-k8s is not installed. 403: RBAC grants access only with the frr-k8s backend. */
+	bool finished = result->ok || result->status == 404 || result->status == 403;
+
+	json_object_put(f->obsolete);
+	f->obsolete = NULL;
+	if (!finished || (f->active && result->status == 403))
+		log_warn("failed to delete obsolete FRRConfigurations", "error", result->message,
+			 NULL);
+	if (verb != WRITER_LIST)
+		return; /* The next step lists the objects again. */
+	if (result->ok)
+		f->obsolete = json_object_get(obsolete_find(f, result->body));
+	f->clean = finished && !f->obsolete;
+}
+
+/* ---- lifecycle ---- */
+
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
+{
+	struct frrk8s *f = user;
+
+	(void)now;
+	if (strcmp(key, KEY_OBSOLETE) == 0)
+		next_obsolete(f, step);
+	else
+		next_object(f, step);
+}
+
+static void on_response(void *user, const char *key, enum write_verb verb,
+			const struct kube_result *result)
+{
+	if (strcmp(key, KEY_OBSOLETE) == 0)
+		on_obsolete_done(user, verb, result);
+	else
+		on_written(user, verb, result);
+}
+
+static const char *observed_version(void *user, const char *key)
+{
+	const struct frrk8s *f = user;
+
+	return strcmp(key, KEY_OBJECT) == 0 ? kube_meta_str(f->sync.observed, "resourceVersion")
+					    : NULL;
+}
+
+static void on_change(void *user, const char *key, void *before, void *after)
+{
+	struct frrk8s *f = user;
+
+	(void)key;
+	(void)before;
+	frr_sync_set_observed(&f->sync, after);
+	if (!after)
+		f->o.on_deleted(f->o.user);
+}
+
+static void on_any(void *user)
+{
+	struct frrk8s *f = user;
+
+	writer_enqueue(f->writer, KEY_OBJECT);
+}
+
+static void informer_start(struct frrk8s *f)
+{
+	struct kube_informer_spec spec = {
+		.sources = {{&resource, kube_decode_json}},
+		.n_sources = 1,
+		.ns = f->ns,
+		.field_selector = f->selector,
+		.free_value = kube_free_json,
+		.on_change = on_change,
+		.on_state = on_state,
+		.on_any = on_any,
+		.user = f,
+	};
+
+	f->informer = kube_informer_new(f->o.client, &spec);
+}
+
+struct frrk8s *frrk8s_new(const struct frrk8s_options *options)
+{
+	const struct options *opt = options->opt;
+	struct frrk8s *f = xcalloc(1, sizeof(*f));
+	struct writer_spec writer_spec = {
+		.next = next_request,
+		.done = on_response,
+		.version = observed_version,
+		.user = f,
+		.debounce = DEBOUNCE,
+	};
+
+	f->o = *options;
+	f->active = opt->backend == BACKEND_FRR_K8S;
+	f->ns = opt->frrk8s_namespace[0] ? opt->frrk8s_namespace : opt->ns;
+	f->name = frr_configuration_name(opt->node_name);
+	f->selector = xasprintf("metadata.name=%s", f->name);
+	f->sync.ns = f->ns;
+	f->sync.name = f->name;
+	f->writer = writer_new(options->client, &writer_spec);
+	if (f->active)
+		informer_start(f);
+	writer_enqueue(f->writer, KEY_OBSOLETE);
+	return f;
+}
+
+struct frrk8s *frrk8s_free(struct frrk8s *f)
+{
+	if (!f)
+		return NULL;
+	writer_free(f->writer);
+	kube_informer_free(f->informer);
+	frr_sync_fini(&f->sync);
+	json_object_put(f->in_flight);
+	json_object_put(f->obsolete);
+	free(f->problem);
+	free(f->name);
+	free(f->selector);
+	free(f);
+	return NULL;
+}

@@ -1,0 +1,44 @@
+/*
+ * The frr-k8s backend. Writes this node's peers and routes to an FRRConfiguration, from which
+ * frr-k8s configures FRR, and reverts external edits. With any other backend, the module only
+ * deletes the objects of an earlier run.
+ */
+#ifndef SPEAKER_FRRK8S_FRRK8S_H
+#define SPEAKER_FRRK8S_FRRK8S_H
+
+#include "metallb/kube_client.h"
+#include "speaker/frrk8s/configuration.h"
+#include "speaker/options.h"
+
+struct frrk8s;
+
+struct frrk8s_options {
+	struct kube_client *client;
+	const struct options *opt;
+	/*
+	 * Reports an Event reason and message if the FRRConfiguration cannot be written. Called
+	 * when the error occurs or changes, and from each frrk8s_set() with peers while it
+	 * persists.
+	 */
+	void (*on_problem)(void *user, const char *reason, const char *text);
+	void (*on_deleted)(void *user); /* The FRRConfiguration was deleted. */
+	void *user;
+};
+
+/* The pointers in `options` are borrowed and must outlive the result. */
+struct frrk8s *frrk8s_new(const struct frrk8s_options *options);
+struct frrk8s *frrk8s_free(struct frrk8s *f);
+/*
+ * Sets this node's peers and the routes of all Services that it advertises. Without peers, the
+ * FRRConfiguration is deleted. `node` is this Node, or NULL if unknown. Requires the frr-k8s
+ * backend.
+ */
+void frrk8s_set(struct frrk8s *f, const struct node *node, const struct config *cfg,
+		const struct config_peer *const *peers, size_t n_peers,
+		const struct announce_route *const *routes, size_t n_routes);
+/* Reports whether the cache has no FRRConfiguration for this node. */
+bool frrk8s_is_deleted(const struct frrk8s *f);
+/* Reports whether the objects of a previous backend or namespace have been deleted. */
+bool frrk8s_is_clean(const struct frrk8s *f);
+
+#endif

@@ -1,0 +1,71 @@
+#include "speaker/status/balance.h"
+
+#include <string.h>
+
+#include "metallb/xalloc.h"
+#include "speaker/plan/record.h"
+
+#define BALANCE_CHECK_INTERVAL (10 * USEC_PER_SEC)
+#define EVENT_REPEAT_INTERVAL                                                                      \
+	(120 * USEC_PER_SEC) /* `kubectl metallb status` uses only recent Events. */
+
+struct balance balance_of(const struct table *records, const char *node)
+{
+	struct balance b = {0};
+
+	table_for_each (records, e) {
+		const struct announce_l2 *l2 = &((const struct record *)e->value)->d.l2;
+
+		for (size_t i = 0; i < l2->n_ips; i++) {
+			const struct announce_l2_ip *ip = &l2->ips[i];
+
+			if (!ip->winner || !ip->is_candidate)
+				continue;
+			b.fair_share += 1. / (double)ip->n_candidates;
+			if (strcmp(ip->winner, node) != 0)
+				continue;
+			b.owned++;
+			b.movable += ip->best && strcmp(ip->best, node) != 0;
+		}
+	}
+	return b;
+}
+
+bool balance_is_skewed(const struct balance *b)
+{
+	return b->movable > 0 &&
+	       (double)b->owned > 2 * b->fair_share + 1; /* + 1 tolerates small counts */
+}
+
+static void event_emit(const struct plan_context *p, const struct balance *b, bool unbalanced)
+{
+	_cleanup_free_ char *pod = kube_key(p->opt->ns, p->opt->pod_name);
+	_cleanup_free_ char *text =
+		xasprintf("node %s has %zu layer 2 VIPs, its fair share is %.1f%s",
+			  p->opt->node_name, b->owned, b->fair_share,
+			  unbalanced ? "; run kubectl metallb rebalance to redistribute them" : "");
+
+	outbox_event(p->outbox, API_POD, pod, unbalanced,
+		     unbalanced ? "VIPsUnbalanced" : "VIPsBalanced", text);
+}
+
+void balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now)
+{
+	struct balance b;
+	bool unbalanced;
+
+	if (now < w->due)
+		return;
+	w->due = now + BALANCE_CHECK_INTERVAL;
+	b = balance_of(&p->records, p->opt->node_name);
+	unbalanced = balance_is_skewed(&b);
+	if (unbalanced !=
+	    w->unbalanced) { /* Wait for a second check, in case the change is transient. */
+		w->unbalanced = unbalanced;
+		return;
+	}
+	if (unbalanced ? now < w->event_at : w->event_at == 0)
+		return;
+	event_emit(p, &b, unbalanced);
+	w->event_at = unbalanced ? now + EVENT_REPEAT_INTERVAL : 0;
+}

@@ -1,0 +1,30 @@
+/*
+ * Compares the number of layer 2 VIPs that this node owns with its fair share. There is no
+ * preemption, so a node that stayed up while others were down can end up with most VIPs. No I/O.
+ */
+#ifndef SPEAKER_STATUS_BALANCE_H
+#define SPEAKER_STATUS_BALANCE_H
+
+#include "speaker/plan/context.h"
+
+struct balance {
+	size_t owned;
+	size_t movable; /* owned VIPs for which another node ranks first */
+	double fair_share;
+};
+
+/* Counts the VIPs of this node, whose name is `node`, in plan_records(). */
+struct balance balance_of(const struct table *records, const char *node);
+/* Reports whether the node owns over twice its share, plus one, and a re-election would help. */
+bool balance_is_skewed(const struct balance *b);
+
+struct balance_monitor {
+	usec_t due;
+	bool unbalanced; /* the result of the last check */
+	usec_t event_at; /* when to repeat the warning Event; 0 if there is no warning */
+};
+
+/* Emits Events on the speaker pod while the node owns too many VIPs. Call it at w->due. */
+void balance_tick(struct balance_monitor *w, const struct plan_context *p, usec_t now);
+
+#endif

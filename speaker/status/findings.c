@@ -1,0 +1,96 @@
+#include "speaker/status/findings.h"
+
+#include <string.h>
+
+#include "metallb/xalloc.h"
+
+struct findings {
+	const struct plan_context *p;
+	char *logged; /* all findings, as last logged */
+	char *errors; /* NULL before the first update */
+};
+
+static const char *kind_of(const struct config_finding *f)
+{
+	return f->obj ? api_kind_info(f->obj->kind)->kind : "";
+}
+
+static const char *name_of(const struct config_finding *f)
+{
+	return f->obj ? f->obj->meta.name : "";
+}
+
+/* Moves the content of `b` into *text. Returns whether the text changed. */
+static bool text_replace(char **text, struct buf *b)
+{
+	char *new = buf_steal(b);
+	bool same = *text && strcmp(*text, new) == 0;
+
+	free(*text);
+	*text = new;
+	return !same;
+}
+
+/* Emits an Event on the BGPPeer that explains why it has no session. */
+static void peer_event_emit(const struct findings *f, const struct config_finding *finding)
+{
+	_cleanup_free_ char *key = kube_key(f->p->opt->ns, finding->obj->meta.name);
+	_cleanup_free_ char *text = xasprintf("node \"%s\": %s: %s", f->p->opt->node_name,
+					      finding->field, finding->message);
+
+	outbox_event(f->p->outbox, API_BGPPEER, key, true, "ConfigurationError", text);
+}
+
+static void finding_report(const struct findings *f, const struct config_finding *finding)
+{
+	enum log_level level = finding->severity == FINDING_ERROR ? LOG_ERROR : LOG_WARN;
+
+	outbox_log(f->p->outbox, level, "failed to parse the configuration", "kind",
+		   kind_of(finding), "name", name_of(finding), "field", finding->field, "error",
+		   finding->message, NULL);
+	if (finding->obj && finding->obj->kind == API_BGPPEER &&
+	    finding->severity != FINDING_WARNING)
+		peer_event_emit(f, finding);
+}
+
+bool findings_update(struct findings *f, const struct config_report *report)
+{
+	struct buf all = {0}, errors = {0};
+
+	for (size_t i = 0; i < report->n_findings; i++) {
+		const struct config_finding *c = &report->findings[i];
+
+		buf_printf(&all, "%s/%s: %s: %s\n", kind_of(c), name_of(c), c->field, c->message);
+		/* Include unresolved references, because the referring object is not applied. */
+		if (c->severity != FINDING_WARNING)
+			buf_printf(&errors, "%s%s %s: %s: %s", errors.len ? "\n" : "", kind_of(c),
+				   name_of(c), c->field, c->message);
+	}
+	if (text_replace(&f->logged, &all))
+		for (size_t i = 0; i < report->n_findings; i++)
+			finding_report(f, &report->findings[i]);
+	return text_replace(&f->errors, &errors);
+}
+
+const char *findings_errors(const struct findings *f)
+{
+	return f->errors ? f->errors : "";
+}
+
+struct findings *findings_new(const struct plan_context *p)
+{
+	struct findings *f = xcalloc(1, sizeof(*f));
+
+	f->p = p;
+	return f;
+}
+
+struct findings *findings_free(struct findings *f)
+{
+	if (!f)
+		return NULL;
+	free(f->logged);
+	free(f->errors);
+	free(f);
+	return NULL;
+}

@@ -1,0 +1,24 @@
+/*
+ * Formats the response to GET /status: what this node announces and why, for troubleshooting.
+ */
+#ifndef SPEAKER_STATUS_REPORT_H
+#define SPEAKER_STATUS_REPORT_H
+
+#include "speaker/bfd/bfd.h"
+#include "speaker/bgp/router.h"
+#include "speaker/plan/plan.h"
+
+struct report {
+	const struct options *opt;
+	struct plan *plan;
+	const struct links *links;
+	const struct responder *responder;
+	const struct bgp_router *router; /* or NULL */
+	const struct bfd *bfd;           /* or NULL */
+	bool stale; /* The cache contains objects restored from the snapshot. */
+};
+
+/* Appends the report to `out` as indented JSON. */
+void report_format(const struct report *r, usec_t now, struct buf *out);
+
+#endif

@@ -1,0 +1,342 @@
+#include "speaker/status/session_status.h"
+
+#include <string.h>
+
+#include "metallb/name.h"
+#include "metallb/xalloc.h"
+
+#define DEBOUNCE       (1 * USEC_PER_SEC) /* Most new sessions are established by then. */
+#define RETRY_INTERVAL (5 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
+/* The minimum interval between writes of an object. It doubles while the session flaps. */
+#define WRITE_BACKOFF_MIN (2 * USEC_PER_SEC)
+#define WRITE_BACKOFF_MAX (30 * USEC_PER_SEC)
+#define JITTER_PER_NODE   (5 * USEC_PER_MSEC) /* write jitter per cluster node */
+
+/* Per-peer state. */
+struct peer_state {
+	usec_t last_transition; /* monotonic time of the last transition; `since` is its wall-clock
+				   time */
+	usec_t since;
+	char down_reason[BGP_TEXT_MAX]; /* why the session last went down */
+	bool written;
+	usec_t written_at, backoff, due; /* `due` is 0 if no write is scheduled. */
+};
+
+struct session_status {
+	struct session_status_spec spec;
+	struct table peers; /* name of the BGPPeer -> struct peer_state */
+	bool started;       /* the peers are known */
+};
+
+/* The desired status of a BGPSession. */
+struct desired {
+	const char *address, *vrf, *state, *last_error, *ipv4_error, *ipv6_error; /* "" if unset */
+	usec_t since;
+};
+
+/* ---- inputs ---- */
+
+static struct peer_state *peer_state_get(struct session_status *s, const char *peer)
+{
+	struct peer_state *n = table_find(&s->peers, peer);
+
+	if (!n) {
+		n = xcalloc(1, sizeof(*n));
+		table_set(&s->peers, peer, n);
+	}
+	return n;
+}
+
+static void peer_state_update(struct session_status *s, const struct bgp_peer *peer, usec_t now,
+			      usec_t wall)
+{
+	struct peer_state *n = peer_state_get(s, peer->cfg.name);
+
+	if (n->since == 0 || n->last_transition != peer->last_transition) {
+		usec_t since = wall - (now - peer->last_transition);
+
+		n->last_transition = peer->last_transition;
+		n->since = since - since % USEC_PER_SEC;
+	}
+	s->spec.enqueue(s->spec.user, peer->cfg.name);
+}
+
+void session_status_set_peers(struct session_status *s, usec_t now, usec_t wall)
+{
+	const struct bgp_router *r = s->spec.router;
+
+	s->started = true;
+	for (size_t i = 0; i < r->n_peers; i++)
+		peer_state_update(s, r->peers[i], now, wall);
+	table_for_each (&s->peers, e) {
+		if (bgp_router_find(r, e->key))
+			continue;
+		s->spec.enqueue(s->spec.user, e->key);
+		free(e->value);
+		table_del(&s->peers, e->key);
+	}
+}
+
+void session_status_event(struct session_status *s, const struct bgp_event *ev, usec_t now,
+			  usec_t wall)
+{
+	const struct bgp_peer *peer = bgp_router_find(s->spec.router, ev->peer);
+
+	if (!peer || ev->type == BGP_EVENT_NOTICE)
+		return;
+	if (ev->type == BGP_EVENT_DOWN)
+		strcpy(peer_state_get(s, ev->peer)->down_reason, ev->text);
+	peer_state_update(s, peer, now, wall);
+}
+
+void session_status_changed(struct session_status *s, const struct bgp_session_status *before,
+			    const struct bgp_session_status *after)
+{
+	if (before)
+		s->spec.enqueue(s->spec.user, before->peer);
+	if (after)
+		s->spec.enqueue(s->spec.user, after->peer);
+}
+
+/* ---- desired state ---- */
+
+static const char *address_format(const struct bgp_peer_status *st, struct arena *a)
+{
+	bool found = st->address.family != IP_NONE;
+	char text[IP_STR_MAX];
+
+	if (!found)
+		return arena_strdup(a, st->interface);
+	ip_format(&st->address, text);
+	return ip_is_link_local(&st->address) && st->interface[0]
+		       ? arena_printf(a, "%s%%%s", text, st->interface)
+		       : arena_strdup(a, text);
+}
+
+static const char *error_find(const struct bgp_peer_status *st, const struct peer_state *n,
+			      struct arena *a)
+{
+	if (st->state == BGP_ST_ESTABLISHED)
+		return n->down_reason;
+	if (st->address.family == IP_NONE)
+		return arena_printf(a, "no router found on interface %s", st->interface);
+	return st->last_error;
+}
+
+static struct desired desired_status(const struct bgp_peer *peer, const struct peer_state *n,
+				     struct arena *a)
+{
+	struct bgp_peer_status st;
+
+	bgp_peer_get_status(peer, &st);
+
+	const char *error = error_find(&st, n, a);
+
+	return (struct desired){
+		.address = address_format(&st, a),
+		.vrf = st.vrf,
+		.state = st.state == BGP_ST_ESTABLISHED ? BGP_SESSION_ESTABLISHED
+			 : error[0]                     ? BGP_SESSION_DOWN
+							: BGP_SESSION_CONNECTING,
+		.last_error = error,
+		.ipv4_error = st.ipv4_error,
+		.ipv6_error = st.ipv6_error,
+		.since = n->since,
+	};
+}
+
+static bool status_matches(const struct bgp_session_status *current, const struct desired *want)
+{
+	return current && strcmp(current->state, want->state) == 0 &&
+	       current->since == want->since &&
+	       strcmp(current->last_error, want->last_error) == 0 &&
+	       strcmp(current->ipv4_error, want->ipv4_error) == 0 &&
+	       strcmp(current->ipv6_error, want->ipv6_error) == 0 &&
+	       strcmp(current->address, want->address) == 0 && strcmp(current->vrf, want->vrf) == 0;
+}
+
+/* Returns the peer's BGPSession or NULL. *extra gets a duplicate from a retried create, if any. */
+static const struct bgp_session_status *object_find(const struct session_status *s,
+						    const char *peer,
+						    const struct bgp_session_status **extra)
+{
+	const struct kube_store *store = cache_store(s->spec.cache, API_BGPSESSION);
+	const struct bgp_session_status *found = NULL, *o;
+	size_t pos = 0;
+
+	*extra = NULL;
+	while ((o = kube_store_next(store, &pos, NULL))) {
+		if (strcmp(o->peer, peer) != 0 || o->obj.meta.deleting)
+			continue;
+		if (found)
+			*extra = o;
+		else
+			found = o;
+	}
+	return found;
+}
+
+/* ---- requests ---- */
+
+static bool is_due(const struct session_status *s, struct peer_state *n, usec_t now,
+		   struct write_request *step)
+{
+	size_t nodes = kube_store_count(cache_store(s->spec.cache, API_NODE));
+
+	if (n->due == 0) {
+		usec_t from = n->written && n->written_at + n->backoff > now
+				      ? n->written_at + n->backoff
+				      : now;
+
+		n->due = from +
+			 random_below(s->spec.random, (uint32_t)(nodes * JITTER_PER_NODE) + 1);
+	}
+	if (now < n->due) {
+		step->requeue_at = n->due;
+		return false;
+	}
+	if (!n->written || now - n->written_at > 2 * n->backoff)
+		n->backoff = WRITE_BACKOFF_MIN;
+	else if (n->backoff < WRITE_BACKOFF_MAX)
+		n->backoff =
+			2 * n->backoff < WRITE_BACKOFF_MAX ? 2 * n->backoff : WRITE_BACKOFF_MAX;
+	n->written = true;
+	n->written_at = now;
+	n->due = 0;
+	return true;
+}
+
+/* API servers before 1.21 reject an empty string. In a merge patch, null removes the field. */
+static void text_add(struct buf *out, const char *name, const char *text, bool patch)
+{
+	if (text[0] || patch)
+		buf_json(out, ",%s:%s", name, text[0] ? text : NULL);
+}
+
+static void status_format(const struct session_status *s, const char *peer,
+			  const struct desired *want, bool patch, struct buf *out)
+{
+	char since[32];
+
+	buf_json(out, "'status':{'node':%s,'peer':%s,'state':%s,'since':%s", s->spec.opt->node_name,
+		 peer, want->state, clock_format_rfc3339(want->since, since));
+	text_add(out, "address", want->address, patch);
+	text_add(out, "vrf", want->vrf, patch);
+	text_add(out, "ipv4Error", want->ipv4_error, patch);
+	text_add(out, "ipv6Error", want->ipv6_error, patch);
+	text_add(out, "lastError", want->last_error, patch);
+	buf_add_char(out, '}');
+}
+
+static void create(const struct session_status *s, const char *peer, const struct pod *pod,
+		   const struct desired *want, struct write_request *step)
+{
+	const char *node = s->spec.opt->node_name;
+	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", node);
+	_cleanup_free_ char *name = name_format(SUBDOMAIN_MAX, "%s-%s-", node, peer);
+
+	step->verb = WRITER_CREATE;
+	buf_json(&step->body,
+		 "{'apiVersion':'metallb.io/v1beta1','kind':'BGPSession','metadata':{"
+		 "'generateName':%s,'labels':{'" CACHE_LABEL_NODE "':%s},'ownerReferences':[{"
+		 "'apiVersion':'v1','kind':'Pod','name':%s,'uid':%s}]},",
+		 name, label, pod->obj.meta.name, pod->obj.meta.uid);
+	status_format(s, peer, want, false, &step->body);
+	buf_add_char(&step->body, '}');
+}
+
+static void write_status(const struct session_status *s, const char *key,
+			 const struct bgp_peer *peer, const struct bgp_session_status *found,
+			 usec_t now, struct write_request *step)
+{
+	struct peer_state *n = table_find(&s->peers, key);
+	struct desired want = desired_status(peer, n, step->arena);
+	const struct pod *pod =
+		cache_find(s->spec.cache, API_POD, s->spec.opt->ns, s->spec.opt->pod_name);
+
+	if (status_matches(found, &want)) {
+		n->due = 0;
+		return;
+	}
+	if (!pod) { /* An object without an owner would never be garbage-collected. */
+		step->requeue_at = now + RETRY_INTERVAL;
+		return;
+	}
+	if (!is_due(s, n, now, step))
+		return;
+	if (!found) {
+		create(s, key, pod, &want, step);
+		return;
+	}
+	step->verb = WRITER_MERGE_PATCH;
+	step->ref.name = arena_strdup(step->arena, found->obj.meta.name);
+	buf_add_char(&step->body, '{');
+	status_format(s, key, &want, true, &step->body);
+	buf_add_char(&step->body, '}');
+}
+
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
+{
+	const struct session_status *s = user;
+	const struct bgp_peer *peer = bgp_router_find(s->spec.router, key);
+	const struct bgp_session_status *extra, *found = object_find(s, key, &extra);
+
+	if (!s->started)
+		return; /* session_status_set_peers() enqueues the peers. */
+	if (!cache_has_live_list(s->spec.cache, API_BGPSESSION)) {
+		step->requeue_at = now + RETRY_INTERVAL;
+		return;
+	}
+	if (!peer && !extra)
+		extra = found;
+	step->ref = (struct kube_ref){&kube_bgpsessions, s->spec.opt->ns, NULL, NULL};
+	if (extra) {
+		step->verb = WRITER_DELETE;
+		step->ref.name = arena_strdup(step->arena, extra->obj.meta.name);
+		step->uid = arena_strdup(step->arena, extra->obj.meta.uid);
+	} else if (peer) {
+		write_status(s, key, peer, found, now, step);
+	}
+}
+
+static const char *observed_version(void *user, const char *key)
+{
+	const struct bgp_session_status *extra, *found = object_find(user, key, &extra);
+
+	return extra   ? extra->obj.meta.resource_version
+	       : found ? found->obj.meta.resource_version
+		       : "";
+}
+
+struct writer_spec session_status_writer_spec(struct session_status *s)
+{
+	return (struct writer_spec){
+		.failure_message = "failed to write BGPSession, retrying",
+		.next = next_request,
+		.version = observed_version,
+		.debounce = DEBOUNCE,
+		.user = s,
+	};
+}
+
+/* ---- lifecycle ---- */
+
+struct session_status *session_status_new(const struct session_status_spec *spec)
+{
+	struct session_status *s = xcalloc(1, sizeof(*s));
+
+	s->spec = *spec;
+	table_init(&s->peers);
+	return s;
+}
+
+struct session_status *session_status_free(struct session_status *s)
+{
+	if (!s)
+		return NULL;
+	table_for_each (&s->peers, e)
+		free(e->value);
+	table_fini(&s->peers);
+	free(s);
+	return NULL;
+}

@@ -1,0 +1,42 @@
+/*
+ * Maintains a BGPSession object, owned by the speaker pod, for each of this node's sessions. An
+ * object is updated when the session's state or error changes. Writes back off while a session
+ * flaps, and are jittered so that a router failure does not make all nodes write at once. No I/O;
+ * an API writer (writer.h) sends the requests.
+ */
+#ifndef SPEAKER_STATUS_SESSION_STATUS_H
+#define SPEAKER_STATUS_SESSION_STATUS_H
+
+#include "metallb/cache.h"
+#include "metallb/writer.h"
+#include "speaker/bgp/router.h"
+#include "speaker/options.h"
+
+struct session_status;
+
+/* All pointers are borrowed. */
+struct session_status_spec {
+	const struct options *opt;
+	const struct cache *cache; /* must cache this node's BGPSessions */
+	const struct bgp_router *router;
+	const struct random_source *random;
+	void (*enqueue)(void *user, const char *key); /* Enqueues a key in the API writer. */
+	void *user;
+};
+
+struct session_status *session_status_new(const struct session_status_spec *spec);
+struct session_status *session_status_free(struct session_status *s); /* Returns NULL. */
+/* Returns the API writer spec. Its keys are BGPPeer names. */
+struct writer_spec session_status_writer_spec(struct session_status *s);
+
+/*
+ * Handle a new set of peers and a session event. `now` is monotonic, and `wall` is wall-clock time.
+ */
+void session_status_set_peers(struct session_status *s, usec_t now, usec_t wall);
+void session_status_event(struct session_status *s, const struct bgp_event *ev, usec_t now,
+			  usec_t wall);
+/* Handles a changed BGPSession. `before` or `after` may be NULL. */
+void session_status_changed(struct session_status *s, const struct bgp_session_status *before,
+			    const struct bgp_session_status *after);
+
+#endif

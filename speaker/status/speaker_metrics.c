@@ -1,0 +1,187 @@
+#include "speaker/status/speaker_metrics.h"
+
+#include "metallb/metrics.h"
+#include "metallb/xalloc.h"
+#include "speaker/plan/record.h"
+#include "speaker/status/balance.h"
+
+static struct metric *announced, *announceable, *updates, *update_errors, *loaded, *config_stale,
+	*stale;
+static struct metric *failover, *peers_down;
+static struct metric *requests, *responses, *gratuitous, *dropped, *overruns, *conflicts,
+	*suppressed;
+static struct metric *uplink, *owned, *fair_share;
+
+void speaker_metrics_init(void)
+{
+	static const char *const service_labels[] = {"service", "protocol", "node", "ip", NULL};
+	static const char *const stage_labels[] = {"stage", NULL};
+	static const char *const stages[] = {"detect", "decide", "announce"};
+	static const double failover_buckets[] = {.001, .0025, .005, .01, .025, .05, .1,
+						  .25,  .5,    .75,  1.,  2.5,  5.,  10.};
+	static const char *const ip_labels[] = {"ip", NULL};
+	static const char *const reason_labels[] = {"reason", NULL};
+
+	announced = metric_new(METRIC_GAUGE, "metallb_speaker_announced",
+			       "Services announced from this node", service_labels, NULL, 0);
+	announceable = metric_new(METRIC_GAUGE, "metallb_speaker_announceable_services",
+				  "Services that have a load balancer IP and a serving endpoint",
+				  NULL, NULL, 0);
+	updates = metric_new(METRIC_COUNTER, "metallb_k8s_client_updates_total",
+			     "Kubernetes object updates processed", NULL, NULL, 0);
+	update_errors = metric_new(METRIC_COUNTER, "metallb_k8s_client_update_errors_total",
+				   "Kubernetes object updates that failed", NULL, NULL, 0);
+	loaded = metric_new(METRIC_GAUGE, "metallb_k8s_client_config_loaded_bool",
+			    "1 once a configuration was loaded", NULL, NULL, 0);
+	config_stale =
+		metric_new(METRIC_GAUGE, "metallb_k8s_client_config_stale_bool",
+			   "1 if any configuration object is invalid or stale", NULL, NULL, 0);
+	stale = metric_new(
+		METRIC_GAUGE, "metallb_k8s_client_cache_stale",
+		"1 while the cache holds snapshot data because the API server is unreachable", NULL,
+		NULL, 0);
+	requests = metric_new(METRIC_COUNTER, "metallb_layer2_requests_received",
+			      "ARP requests and neighbor solicitations received for announced VIPs",
+			      ip_labels, NULL, 0);
+	responses = metric_new(METRIC_COUNTER, "metallb_layer2_responses_sent",
+			       "ARP replies and solicited neighbor advertisements sent", ip_labels,
+			       NULL, 0);
+	gratuitous =
+		metric_new(METRIC_COUNTER, "metallb_layer2_gratuitous_sent",
+			   "Gratuitous ARP packets and unsolicited neighbor advertisements sent",
+			   ip_labels, NULL, 0);
+	dropped = metric_new(METRIC_COUNTER, "metallb_layer2_dropped_total",
+			     "ARP and NDP frames ignored, by reason", reason_labels, NULL, 0);
+	overruns = metric_new(METRIC_COUNTER, "metallb_layer2_overruns_total",
+			      "ARP and NDP frames dropped because a socket buffer was full", NULL,
+			      NULL, 0);
+	conflicts =
+		metric_new(METRIC_COUNTER, "metallb_layer2_conflicts_total",
+			   "Address conflicts detected for an announced VIP", ip_labels, NULL, 0);
+	suppressed = metric_new(METRIC_GAUGE, "metallb_layer2_conflict_suppressed",
+				"1 if the VIP is not announced because another host uses it",
+				ip_labels, NULL, 0);
+	uplink = metric_new(METRIC_GAUGE, "metallb_layer2_uplink_up",
+			    "1 if a default gateway on the interface replies to ARP or NDP",
+			    (const char *const[]){"interface", NULL}, NULL, 0);
+	owned = metric_new(METRIC_GAUGE, "metallb_layer2_addresses",
+			   "Layer 2 VIPs that this node owns", NULL, NULL, 0);
+	fair_share =
+		metric_new(METRIC_GAUGE, "metallb_layer2_fair_share",
+			   "Layer 2 VIPs that this node would own if they were evenly distributed",
+			   NULL, NULL, 0);
+	failover = metric_new(METRIC_HISTOGRAM, "metallb_layer2_failover_seconds",
+			      "Failover duration, by stage", stage_labels, failover_buckets,
+			      ARRAY_SIZE(failover_buckets));
+	peers_down = metric_new(METRIC_COUNTER, "metallb_heartbeat_peer_down_total",
+				"Peers declared down after missed heartbeats", NULL, NULL, 0);
+	metric_add(peers_down, NULL, 0);
+	for (size_t i = 0; i < ARRAY_SIZE(stages);
+	     i++) /* PromQL's increase() needs an initial zero sample. */
+		metric_add(failover, METRIC_VALUES(stages[i]), 0);
+	metric_set(loaded, NULL, 0);
+	metric_set(config_stale, NULL, 0);
+	metric_set(stale, NULL, 0);
+	metric_add(updates, NULL, 0);
+	metric_add(update_errors, NULL, 0);
+}
+
+void speaker_metrics_add(enum outbox_metric metric, const char *label, double value)
+{
+	switch (metric) {
+	case OUTBOX_PEERS_DOWN:
+		metric_add(peers_down, NULL, value);
+		return;
+	case OUTBOX_CONFLICTS:
+		metric_add(conflicts, METRIC_VALUES(label), value);
+		return;
+	case OUTBOX_FAILOVER:
+		metric_observe(failover, METRIC_VALUES(label), value);
+		return;
+	}
+}
+
+/* ---- from the plan ---- */
+
+static void suppressed_export(void *user, const struct ip *ip)
+{
+	char text[IP_STR_MAX];
+
+	(void)user;
+	metric_set(suppressed, METRIC_VALUES(ip_format(ip, text)), 1);
+}
+
+static void record_export(const char *service, const struct record *r, const char *node)
+{
+	static const char *const protocols[] = {"layer2", "bgp"};
+	char text[IP_STR_MAX];
+
+	for (size_t i = 0; i < r->d.n_ips; i++)
+		for (size_t p = 0; p < ARRAY_SIZE(protocols); p++)
+			if (announce_reason_of(&r->d, (enum announce_protocol)p, i) == ANNOUNCE_YES)
+				metric_set(announced,
+					   METRIC_VALUES(service, protocols[p], node,
+							 ip_format(&r->d.ips[i], text)),
+					   1);
+}
+
+void speaker_metrics_sync(const struct plan *plan, const char *node, bool is_stale)
+{
+	struct plan_stats f = plan_stats(plan);
+	struct balance b = balance_of(plan_records(plan), node);
+	size_t n = 0;
+
+	metric_clear(announced);
+	table_for_each (plan_records(plan), e) {
+		const struct record *r = e->value;
+
+		record_export(e->key, r, node);
+		n += record_is_announceable(&r->d);
+	}
+	metric_set(announceable, NULL, (double)n);
+	metric_clear(suppressed);
+	plan_for_each_conflict(plan, suppressed_export, NULL);
+	metric_set(owned, NULL, (double)b.owned);
+	metric_set(fair_share, NULL, b.fair_share);
+	metric_set(updates, NULL, (double)f.updates);
+	metric_set(loaded, NULL, f.loaded);
+	metric_set(config_stale, NULL, f.config_stale);
+	metric_set(stale, NULL, is_stale);
+}
+
+/* ---- from the responder ---- */
+
+static void uplinks_sync(const struct responder *r, const struct links *links)
+{
+	struct responder_link link;
+
+	metric_clear(uplink);
+	for (size_t pos = 0; links_usable_next(links, &pos, &link);) {
+		enum responder_uplink state = responder_uplink(r, link.ifindex);
+
+		if (state != RESPONDER_UPLINK_UNKNOWN)
+			metric_set(uplink, METRIC_VALUES(link.name),
+				   state != RESPONDER_UPLINK_DEAD);
+	}
+}
+
+void layer2_metrics_sync(const struct responder *r, uint64_t lost, const struct links *links)
+{
+	const struct responder_counts *c;
+	size_t pos = 0;
+
+	while ((c = responder_counts_next(r, &pos))) {
+		char text[IP_STR_MAX];
+		const char *const ip[] = {ip_format(&c->ip, text), NULL};
+
+		metric_set(requests, ip, (double)c->requests);
+		metric_set(responses, ip, (double)c->responses);
+		metric_set(gratuitous, ip, (double)c->gratuitous);
+	}
+	for (unsigned v = 0; v < RESPONDER_RESULT_COUNT; v++)
+		if (v != RESPONDER_REPLY)
+			metric_set(dropped, METRIC_VALUES(responder_result_text(v)),
+				   (double)responder_result_count(r, v));
+	metric_set(overruns, NULL, (double)lost);
+	uplinks_sync(r, links);
+}

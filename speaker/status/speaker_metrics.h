@@ -1,0 +1,22 @@
+/*
+ * The speaker's Prometheus metrics. Names and labels match or extend MetalLB's. The sync functions
+ * collect most values from the engines and the plan on each scrape.
+ */
+#ifndef SPEAKER_STATUS_SPEAKER_METRICS_H
+#define SPEAKER_STATUS_SPEAKER_METRICS_H
+
+#include "speaker/bfd/bfd.h"
+#include "speaker/bgp/router.h"
+#include "speaker/plan/plan.h"
+
+/* Registers the metrics. Call it once, before the other functions. */
+void speaker_metrics_init(void);
+/* Increments a counter or, for OUTBOX_FAILOVER, observes a duration in seconds. */
+void speaker_metrics_add(enum outbox_metric metric, const char *label, double value);
+/* `stale` means that the cache contains objects restored from the snapshot. */
+void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
+void layer2_metrics_sync(const struct responder *r, uint64_t overruns, const struct links *links);
+void bgp_metrics_sync(const struct bgp_router *router); /* `router` may be NULL. */
+void bfd_metrics_sync(const struct bfd *bfd);
+
+#endif

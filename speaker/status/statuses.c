@@ -1,0 +1,365 @@
+#include "speaker/status/statuses.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "metallb/name.h"
+#include "metallb/xalloc.h"
+#include "speaker/plan/record.h"
+
+#define DEBOUNCE               (100 * USEC_PER_MSEC) /* debounces writes */
+#define STARTUP_RETRY_INTERVAL (100 * USEC_PER_MSEC)
+#define RETRY_INTERVAL         (2 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
+#define CONFLICT_RECHECK_INTERVAL                                                                  \
+	(10 * USEC_PER_SEC) /* between checks of a conflicting owner's pod */
+
+struct proto {
+	const char *prefix; /* of keys and of generated names */
+	enum api_kind kind;
+	bool is_layer2; /* Only elected nodes should have a status object. */
+};
+
+static const struct proto protos[] = {
+	{"l2", API_SERVICEL2STATUS, true},
+	{"bgp", API_SERVICEBGPSTATUS, false},
+};
+
+struct statuses {
+	const struct plan_context *p;
+	const struct sessions *sessions;
+	statuses_enqueue_fn *enqueue;
+	void *user;
+	bool started;
+	char version[24];
+};
+
+/* The desired status, for this node or for the restarting owner that it proxies. */
+struct desired {
+	const char *node; /* NULL if no object should exist */
+	struct strs list; /* interface or peer names */
+};
+
+static void proto_enqueue(struct statuses *st, const struct proto *proto, const char *service)
+{
+	_cleanup_free_ char *key = xasprintf("%s %s", proto->prefix, service);
+
+	st->enqueue(st->user, key);
+}
+
+void statuses_enqueue(struct statuses *st, const char *service)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(protos); i++)
+		proto_enqueue(st, &protos[i], service);
+}
+
+void statuses_enqueue_all(struct statuses *st)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(protos); i++) {
+		const struct kube_store *store = cache_store(st->p->cache, protos[i].kind);
+		const struct api_object *obj;
+
+		for (size_t pos = 0; (obj = kube_store_next(store, &pos, NULL));) {
+			_cleanup_free_ char *service = cache_service_key(obj);
+
+			if (service)
+				proto_enqueue(st, &protos[i], service);
+		}
+	}
+}
+
+/* ---- objects ---- */
+
+const char *statuses_node_of(const struct api_object *status)
+{
+	const char *full = labels_get(&status->meta.annotations, CACHE_LABEL_NODE);
+
+	return full ? full : labels_get(&status->meta.labels, CACHE_LABEL_NODE);
+}
+
+static bool belongs_to(const struct service_status *s, const char *node)
+{
+	return node && strcmp(statuses_node_of(&s->obj), node) == 0;
+}
+
+/* Reports whether the node owns one of the Service's VIPs. */
+static bool is_elected(const struct announce_l2 *l2, const char *node)
+{
+	for (size_t i = 0; i < l2->n_ips; i++)
+		if (l2->ips[i].winner && strcmp(l2->ips[i].winner, node) == 0)
+			return true;
+	return false;
+}
+
+struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a)
+{
+	struct multimap_list list =
+		cache_find_by_service(st->p->cache, API_SERVICEL2STATUS, service);
+	const char **names = arena_calloc(a, list.n, sizeof(*names));
+	size_t n = 0;
+
+	/* Use the metadata, because a new object has no status yet. */
+	for (size_t i = 0; i < list.n; i++)
+		if ((names[n] = statuses_node_of(list.items[i])))
+			n++;
+	return (struct strs){names, n};
+}
+
+void statuses_start(struct statuses *st)
+{
+	st->started = true;
+}
+
+/* ---- desired state ---- */
+
+/* Collects the interfaces of the VIPs that this node replies for. An empty list means all. */
+static struct desired desired_l2_status(const struct record *r, const char *own, struct arena *a)
+{
+	struct desired want = {0};
+	const char **names;
+	size_t max = 0;
+	bool all = false, replies = false;
+
+	for (size_t i = 0; r && i < r->d.l2.n_ips; i++)
+		max += r->d.l2.ips[i].interfaces.n;
+	names = arena_calloc(a, max, sizeof(*names));
+	want.list.items = names;
+	for (size_t i = 0; r && i < r->d.l2.n_ips; i++) {
+		const struct announce_l2_ip *ip = &r->d.l2.ips[i];
+
+		if (!announce_l2_responds(ip) && !ip->proxied)
+			continue;
+		replies |= announce_l2_responds(ip);
+		want.node = replies ? own : ip->winner;
+		all |= ip->all_interfaces;
+		for (size_t j = 0; j < ip->interfaces.n; j++)
+			if (!strs_contains(&want.list, ip->interfaces.items[j]))
+				names[want.list.n++] = ip->interfaces.items[j];
+	}
+	if (all)
+		want.list.n = 0;
+	return want;
+}
+
+static struct desired desired_status(const struct statuses *st, const struct proto *proto,
+				     const char *service, struct arena *a)
+{
+	const struct record *r = table_find(&st->p->records, service);
+	struct desired want = {0};
+
+	if (proto->is_layer2)
+		return desired_l2_status(r, st->p->opt->node_name, a);
+	if (record_announces_bgp(r))
+		want.list = sessions_peers_of(st->sessions, r, a);
+	want.node = want.list.n > 0 ? st->p->opt->node_name : NULL;
+	return want;
+}
+
+/* A parsed queue key: the protocol and the Service. */
+struct target {
+	const struct proto *proto;
+	const char *service, *ns, *name;
+};
+
+static struct target key_split(const char *key, struct arena *a)
+{
+	size_t i = strncmp(key, protos[0].prefix, strlen(protos[0].prefix)) == 0 ? 0 : 1;
+	struct target target = {.proto = &protos[i], .service = strchr(key, ' ') + 1};
+
+	kube_key_split(arena_strdup(a, target.service), &target.ns, &target.name);
+	return target;
+}
+
+static bool status_matches(const struct service_status *s, const struct desired *want,
+			   const struct target *target)
+{
+	const struct strs *current = target->proto->is_layer2 ? &s->interfaces : &s->peers;
+
+	if (strcmp(s->node, want->node) != 0 || strcmp(s->service_name, target->name) != 0 ||
+	    strcmp(s->service_namespace, target->ns) != 0 || current->n != want->list.n)
+		return false;
+	for (size_t i = 0; i < current->n; i++)
+		if (!strs_contains(&want->list, current->items[i]))
+			return false;
+	return true;
+}
+
+/* ---- requests ---- */
+
+static void status_format(const struct desired *want, const struct target *target, struct buf *out)
+{
+	bool l2 = target->proto->is_layer2;
+
+	buf_json(out, "'status':{'node':%s,'serviceName':%s,'serviceNamespace':%s", want->node,
+		 target->name, target->ns);
+	buf_json(out, l2 ? ",'interfaces':[" : ",'peers':[");
+	for (size_t i = 0; i < want->list.n; i++) {
+		buf_add_str(out, i ? "," : "");
+		buf_json(out, l2 ? "{'name':%s}" : "%s", want->list.items[i]);
+	}
+	buf_add_str(out, "]}");
+}
+
+/*
+ * Reports whether the object belongs to a conflicting owner with a Ready pod. In a split brain both
+ * objects are accurate, and the two nodes would otherwise delete each other's object forever.
+ */
+static bool is_conflicting_owner(const struct statuses *st, const struct record *r,
+				 const struct service_status *s)
+{
+	const struct kube_store *pods = cache_store(st->p->cache, API_POD);
+	const struct pod *pod;
+
+	if (!r || !r->conflicting_owner || !belongs_to(s, r->conflicting_owner))
+		return false;
+	for (size_t pos = 0; (pod = kube_store_next(pods, &pos, NULL));)
+		if (pod->ready && strcmp(pod->node_name, r->conflicting_owner) == 0)
+			return true;
+	return false;
+}
+
+/* Returns a duplicate or obsolete object to delete, or NULL. Sets *found to the object to keep. */
+static const struct service_status *obsolete_find(const struct statuses *st,
+						  const struct target *target,
+						  const struct desired *want,
+						  const struct service_status **found)
+{
+	const char *own = st->p->opt->node_name;
+	struct multimap_list list =
+		cache_find_by_service(st->p->cache, target->proto->kind, target->service);
+	const struct record *r = table_find(&st->p->records, target->service);
+
+	*found = NULL;
+	for (size_t i = 0; i < list.n; i++) {
+		const struct service_status *s = list.items[i];
+
+		if (s->obj.meta.deleting)
+			continue;
+		if (belongs_to(s, want->node)) {
+			if (*found)
+				return s;
+			*found = s;
+		} else if (belongs_to(s, own) ||
+			   (target->proto->is_layer2 && want->node &&
+			    !is_elected(&r->d.l2, statuses_node_of(&s->obj)) &&
+			    !is_conflicting_owner(st, r, s))) {
+			return s;
+		}
+	}
+	return NULL;
+}
+
+static void create(const struct statuses *st, const struct desired *want,
+		   const struct target *target, usec_t now, struct write_request *step)
+{
+	const struct options *opt = st->p->opt;
+	const struct pod *pod = cache_find(st->p->cache, API_POD, opt->ns, opt->pod_name);
+	_cleanup_free_ char *label = name_format(LABEL_NAME_MAX, "%s", want->node);
+
+	if (!pod) { /* An object without an owner would never be garbage-collected. */
+		step->requeue_at = now + RETRY_INTERVAL;
+		return;
+	}
+	step->verb = WRITER_CREATE;
+	buf_json(&step->body,
+		 "{'apiVersion':'metallb.io/v1beta1','kind':%s,'metadata':{'generateName':",
+		 step->ref.resource->kind);
+	buf_printf(&step->body, "\"%s-\"", target->proto->prefix);
+	if (strcmp(label, want->node) != 0)
+		buf_json(&step->body, ",'annotations':{'" CACHE_LABEL_NODE "':%s}", want->node);
+	buf_json(&step->body,
+		 ",'labels':{'" CACHE_LABEL_NODE "':%s,'" CACHE_LABEL_SERVICE
+		 "':%s,'" CACHE_LABEL_NAMESPACE "':%s},'ownerReferences':[{'apiVersion':'v1',"
+		 "'kind':'Pod','name':%s,'uid':%s}]},",
+		 label, target->name, target->ns, pod->obj.meta.name, pod->obj.meta.uid);
+	status_format(want, target, &step->body);
+	buf_add_char(&step->body, '}');
+}
+
+static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
+{
+	const struct statuses *st = user;
+	struct target target = key_split(key, step->arena);
+	struct desired want = desired_status(st, target.proto, target.service, step->arena);
+	const struct record *record = table_find(&st->p->records, target.service);
+	const struct service_status *found, *extra;
+
+	if (!st->started || !cache_is_listed(st->p->cache, target.proto->kind)) {
+		step->requeue_at = now + (st->started ? RETRY_INTERVAL : STARTUP_RETRY_INTERVAL);
+		return;
+	}
+	if (!target.proto->is_layer2 && !want.node && sessions_is_draining(st->sessions))
+		return; /* The key is enqueued again when the drain is complete. */
+	extra = obsolete_find(st, &target, &want, &found);
+	if (record && record->conflicting_owner && target.proto->is_layer2)
+		step->requeue_at = now + CONFLICT_RECHECK_INTERVAL;
+	step->ref =
+		(struct kube_ref){cache_resource(target.proto->kind), st->p->opt->ns, NULL, NULL};
+	if (extra) {
+		step->verb = WRITER_DELETE;
+		step->ref.name = arena_strdup(step->arena, extra->obj.meta.name);
+		step->uid = arena_strdup(step->arena, extra->obj.meta.uid);
+	} else if (want.node && !found) {
+		create(st, &want, &target, now, step);
+	} else if (want.node && !status_matches(found, &want, &target)) {
+		step->verb = WRITER_MERGE_PATCH;
+		step->ref.name = arena_strdup(step->arena, found->obj.meta.name);
+		step->ref.subresource = "status";
+		buf_add_char(&step->body, '{');
+		status_format(&want, &target, &step->body);
+		buf_add_char(&step->body, '}');
+	}
+}
+
+/* Returns a combined version of all objects for the key, since any of them may be written next. */
+static const char *version(void *user, const char *key)
+{
+	struct statuses *st = user;
+	_cleanup_(arena_freep) struct arena *a = arena_new();
+	struct target target = key_split(key, a);
+	struct multimap_list list =
+		cache_find_by_service(st->p->cache, target.proto->kind, target.service);
+	uint64_t sum = list.n;
+
+	for (size_t i = 0; i < list.n; i++) {
+		const struct meta *m = &((const struct api_object *)list.items[i])->meta;
+
+		sum += cache_object_version(m); /* independent of order */
+	}
+	snprintf(st->version, sizeof(st->version), "%llx", (unsigned long long)sum);
+	return st->version;
+}
+
+struct writer_spec statuses_writer_spec(struct statuses *st)
+{
+	return (struct writer_spec){
+		.failure_message = "failed to write Service status object, retrying",
+		.next = next_request,
+		.version = version,
+		.debounce = DEBOUNCE,
+		.user = st,
+	};
+}
+
+void statuses_set_enqueue(struct statuses *st, statuses_enqueue_fn *enqueue, void *user)
+{
+	st->enqueue = enqueue;
+	st->user = user;
+}
+
+struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions)
+{
+	struct statuses *st = xcalloc(1, sizeof(*st));
+
+	st->p = p;
+	st->sessions = sessions;
+	if (!p->opt->pod_name[0])
+		outbox_log(p->outbox, LOG_WARN, "no --pod-name: service statuses are not written",
+			   NULL);
+	return st;
+}
+
+struct statuses *statuses_free(struct statuses *st)
+{
+	free(st);
+	return NULL;
+}
