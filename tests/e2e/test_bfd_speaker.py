@@ -85,7 +85,7 @@ def log_entries(lab, event, peer_name="tor"):
 def other_session_downs(lab):
     """Counts BGP sessions that went down for any reason other than a Cease/BFD Down from the router."""
     cease = "the peer sent NOTIFICATION Cease/BFD Down"
-    return sum(line["error"] != cease for line in log_entries(lab, "BGPSessionDown"))
+    return sum(line["error"] != cease for line in log_entries(lab, "sessionDown"))
 
 
 def drop_packets(ns, rule):
@@ -103,7 +103,7 @@ def test_path_failure_removes_routes_immediately(lab, router):
     try:
         # Far below the hold time of 90 s. The session may be reestablished between two polls.
         lab.wait(lambda: len(paths(frr, host_prefix(address))) == 2 or established(frr, node) > before, 10, "removal of the path")
-        line = lab.wait(lambda: log_entries(lab, "BFDSessionDown"), 5, "the reason in the log")[-1]
+        line = lab.wait(lambda: log_entries(lab, "bfdDown"), 5, "the reason in the log")[-1]
         assert line["reason"] == "detection time expired"
         assert "control detection time expired" in line["diagnostic"]
         lab.wait(
@@ -120,7 +120,7 @@ def test_path_failure_removes_routes_immediately(lab, router):
         assert bfd["address"] == bgp["address"] == frr.machine.ip4 and bfd["timesDown"] >= 1
         assert bfd["state"] != "up" and bfd["lastDiagnostic"] == line["diagnostic"]
         # Check the log and not the status, because the router reconnects within a second.
-        assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in log_entries(lab, "BGPSessionDown"))
+        assert bgp["peer"] == "tor" and any("BFD" in entry["error"] for entry in log_entries(lab, "sessionDown"))
     finally:
         restore()
     wait_all(lab, frr)
@@ -149,7 +149,7 @@ def test_bird(lab):
         restore = drop_packets(machine.ns, f"ip saddr {node.plan.ip4} udp dport 3784")
         try:
             bird.wait_no_route(host_prefix(address))
-            lab.wait(lambda: log_entries(lab, "BFDSessionDown", "bird"), 5, "the reason in the log")
+            lab.wait(lambda: log_entries(lab, "bfdDown", "bird"), 5, "the reason in the log")
         finally:
             restore()
         bird.wait_route(host_prefix(address))
@@ -176,7 +176,7 @@ def test_unnumbered(lab):
         before = frr.neighbor("eth0")["connectionsEstablished"]
         restore = drop_packets(machine.ns, f"ip6 saddr {local} udp dport 3784")
         try:
-            line = lab.wait(lambda: log_entries(lab, "BFDSessionDown", "link"), 5, "the reason in the log")[-1]
+            line = lab.wait(lambda: log_entries(lab, "bfdDown", "link"), 5, "the reason in the log")[-1]
             assert line["address"] == remote
             # TCP is not blocked, so the BGP session is reestablished.
             lab.wait(lambda: frr.neighbor("eth0")["connectionsEstablished"] > before, 10, "another session")
@@ -191,7 +191,7 @@ def test_unnumbered(lab):
 def test_changes_without_a_flap(lab, router):
     """Profile and Service changes cause no flap. The speaker does not treat removal of the profile as a failure."""
     frr, address = establish(lab, router)
-    before, earlier = [established(frr, n) for n in lab.cluster.nodes], len(log_entries(lab, "BFDSessionDown"))
+    before, earlier = [established(frr, n) for n in lab.cluster.nodes], len(log_entries(lab, "bfdDown"))
     downs = other_session_downs(lab)
     ups = [frr.bfd_session(n.plan.ip4)["session-up"] for n in lab.cluster.nodes]
     lab.api.patch("BFDProfile", "fast", {"spec": {"transmitInterval": 250, "detectMultiplier": 5}}, SYSTEM)
@@ -210,7 +210,7 @@ def test_changes_without_a_flap(lab, router):
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": None}}, SYSTEM)
     lab.wait(lambda: has("status", "down"), 10, "BFD down")
     # FRR treats AdminDown as a failure, but the speakers must not close any session themselves.
-    assert len(log_entries(lab, "BFDSessionDown")) == earlier
+    assert len(log_entries(lab, "bfdDown")) == earlier
     assert other_session_downs(lab) == downs
     lab.api.patch("BGPPeer", "tor", {"spec": {"bfdProfile": "fast"}}, SYSTEM)
     wait_all(lab, frr)
@@ -244,7 +244,7 @@ def test_no_false_alarm_under_load(lab, router):
     frr, _ = establish(lab, router)
     count, seconds = (1000, 600) if SOAK else (12, 3)
     downs = [frr.bfd_session(n.plan.ip4)["session-down"] for n in lab.cluster.nodes]
-    earlier = len(log_entries(lab, "BFDSessionDown"))
+    earlier = len(log_entries(lab, "bfdDown"))
     cpu_hogs = [subprocess.Popen(["/usr/bin/python3", "-c", "while True: pass"]) for _ in range(os.cpu_count())]
     try:
         start = time.monotonic()
@@ -258,4 +258,4 @@ def test_no_false_alarm_under_load(lab, router):
             hog.kill()
             hog.wait()
     assert [frr.bfd_session(n.plan.ip4)["session-down"] for n in lab.cluster.nodes] == downs
-    assert len(log_entries(lab, "BFDSessionDown")) == earlier
+    assert len(log_entries(lab, "bfdDown")) == earlier
