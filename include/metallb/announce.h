@@ -110,7 +110,7 @@ struct announce_share {
 /* The layer 2 decision for one VIP on this node. */
 struct announce_l2_ip {
 	struct ip ip;
-	/* The interfaces on which to answer ARP and NDP requests. */
+	/* The interfaces on which to reply to ARP and NDP requests. */
 	bool all_interfaces;
 	struct strs interfaces; /* from the advertisements; sorted, unique; may not exist */
 	enum announce_reason reason;

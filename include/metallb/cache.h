@@ -82,8 +82,10 @@ const struct kube_store *cache_store(const struct cache *c, enum api_kind kind);
 void *cache_find(const struct cache *c, enum api_kind kind, const char *ns, const char *name);
 /* Reports whether all required kinds have been listed or restored. */
 bool cache_is_synced(const struct cache *c);
-bool cache_is_listed(const struct cache *c, enum api_kind kind);     /* or restored */
-bool cache_has_live_list(const struct cache *c, enum api_kind kind); /* from the API server */
+/* Reports whether a kind has been listed or restored from the snapshot. */
+bool cache_is_listed(const struct cache *c, enum api_kind kind);
+/* Reports whether a kind has been listed from the API server. */
+bool cache_has_live_list(const struct cache *c, enum api_kind kind);
 /* Reports whether any required kind still comes from the snapshot. */
 bool cache_is_stale(const struct cache *c);
 /* Returns true while the cache mixes snapshot and live data, up to 5 s after the first list. */
@@ -120,8 +122,10 @@ bool cache_has_labels(const struct cache *c, const char *key);
  * spec. Returns the watch's index, or SIZE_MAX if the limit is reached.
  */
 size_t cache_labels_add(struct cache *c, const char *key, struct kube_informer_spec *out);
-void cache_labels_remove(struct cache *c, size_t i);           /* free the informer first */
-const char *cache_labels_key(const struct cache *c, size_t i); /* NULL: none */
+/* Removes label watch `i`. Free its informer first. */
+void cache_labels_remove(struct cache *c, size_t i);
+/* Returns the label key of watch `i` (borrowed), or NULL if that slot is unused. */
+const char *cache_labels_key(const struct cache *c, size_t i);
 /* Handlers for a label watch's on_change and on_synced. */
 void cache_labels_changed(struct cache *c, const char *name);
 void cache_labels_listed(struct cache *c, size_t i);

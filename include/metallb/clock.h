@@ -25,6 +25,7 @@ struct random_source {
 /* Backed by getrandom(2). For I/O code only. */
 extern const struct random_source random_system;
 
+/* Returns 32 random bits from the source. */
 static inline uint32_t random_u32(const struct random_source *r)
 {
 	uint32_t v;

@@ -53,7 +53,7 @@ void kube_path(const struct kube_ref *ref, struct buf *out);
 void kube_path_query(struct buf *out, const char *name, const char *value);
 
 /* Returns "namespace/name", or "name" for a cluster-scoped object. */
-char *kube_key(const char *ns, const char *name); /* the caller frees */
+char *kube_key(const char *ns, const char *name); /* Returns the cache key; the caller frees it. */
 /* Splits a key in place. *ns is "" if the key has no namespace. */
 void kube_key_split(char *key, const char **ns, const char **name);
 

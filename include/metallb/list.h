@@ -13,6 +13,7 @@ struct list {
 
 #define container_of(p, type, member) ((type *)(void *)((char *)(p)-offsetof(type, member)))
 
+/* Initializes an empty list or an unlinked node. */
 static inline void list_init(struct list *l)
 {
 	l->prev = l->next = l;

@@ -128,7 +128,7 @@ char *serve_request_header(const struct serve_request *r, const char *name);
 const struct ip *serve_request_source(const struct serve_request *r);
 /* Attaches handler state that survives serve_defer() and is freed with the request. */
 void serve_request_set_state(struct serve_request *r, void *state, void (*free_state)(void *state));
-void *serve_request_state(const struct serve_request *r); /* NULL: none yet */
+void *serve_request_state(const struct serve_request *r); /* NULL until the state is set */
 /*
  * Returns the request to the server, which calls the handler again after `delay` or serve_wake().
  * If the client has disconnected, the request is freed instead.

@@ -10,6 +10,7 @@
 
 #define TRIM_INTERVAL 10. /* seconds; a trim takes less than 1 ms */
 
+/* Timer callback that returns free heap memory to the kernel. */
 static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	(void)loop;

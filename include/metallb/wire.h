@@ -17,6 +17,7 @@ struct rd {
 	bool bad;
 };
 
+/* Returns a reader over `len` borrowed bytes. */
 static inline struct rd rd_init(const void *data, size_t len)
 {
 	const uint8_t *p = data;
@@ -24,6 +25,7 @@ static inline struct rd rd_init(const void *data, size_t len)
 	return (struct rd){p, p ? p + len : p, false};
 }
 
+/* Returns the number of unread bytes. */
 static inline size_t rd_left(const struct rd *r)
 {
 	return r->bad ? 0 : (size_t)(r->end - r->p);
@@ -50,6 +52,7 @@ static inline struct rd rd_sub(struct rd *r, size_t n)
 	return p ? (struct rd){p, p + n, false} : (struct rd){.bad = true};
 }
 
+/* rd_u8() to rd_u64() consume an integer in network byte order. */
 static inline uint8_t rd_u8(struct rd *r)
 {
 	const uint8_t *p = rd_take(r, 1);
@@ -94,6 +97,7 @@ struct wr {
 	bool bad; /* a write exceeded the capacity */
 };
 
+/* Returns a writer into the caller's buffer. */
 static inline struct wr wr_init(void *buf, size_t cap)
 {
 	uint8_t *p = buf;
@@ -101,11 +105,13 @@ static inline struct wr wr_init(void *buf, size_t cap)
 	return (struct wr){p, p, p + cap, false};
 }
 
+/* Returns the number of bytes written. */
 static inline size_t wr_len(const struct wr *w)
 {
 	return (size_t)(w->p - w->start);
 }
 
+/* Returns the remaining capacity in bytes. */
 static inline size_t wr_left(const struct wr *w)
 {
 	return w->bad ? 0 : (size_t)(w->end - w->p);
@@ -127,6 +133,7 @@ static __attribute__((noinline, unused)) uint8_t *wr_reserve(struct wr *w, size_
 	return p;
 }
 
+/* wr_u8() to wr_u64() append an integer in network byte order. */
 static inline void wr_u8(struct wr *w, uint8_t v)
 {
 	uint8_t *p = wr_reserve(w, 1);

@@ -91,6 +91,7 @@ struct alloc_counters {
 	int64_t capacity[FAM_COUNT], in_use[FAM_COUNT], available[FAM_COUNT];
 };
 
+/* Creates an allocator without pools. Free it with allocator_free(). */
 struct allocator *allocator_new(const struct allocator_options *opt);
 struct allocator *allocator_free(struct allocator *a);
 

@@ -54,7 +54,7 @@ struct pool_list {
 struct allocator {
 	struct allocator_options opt;
 	struct pool *pools;     /* sorted by name */
-	struct pool *unclaimed; /* parallel to pools; USAGE_LAST_RESORT also counts as taken */
+	struct pool *unclaimed; /* like `pools`, but Services' previous IPs also count as used */
 	size_t n_pools;
 	struct range_entry *range_index;
 	size_t n_ranges;

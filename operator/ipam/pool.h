@@ -11,6 +11,7 @@
 /* Index into per-family arrays. */
 enum { FAM_V4, FAM_V6, FAM_COUNT };
 
+/* Returns the IP's index into per-family arrays. */
 static inline unsigned fam_of(const struct ip *ip)
 {
 	return ip->family == IP_V4 ? FAM_V4 : FAM_V6;

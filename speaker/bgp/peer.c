@@ -389,7 +389,7 @@ static void format_connect_error(const struct bgp_peer *p, const struct bgp_conn
 			 *p->cfg.interface ? p->cfg.interface : p->cfg.vrf);
 		return;
 	case ETIMEDOUT:
-		snprintf(out, BGP_TEXT_MAX, "no answer from %s port %u: down, filtered%s%s", a,
+		snprintf(out, BGP_TEXT_MAX, "no reply from %s port %u: down, filtered%s%s", a,
 			 p->cfg.port, password_hint(p->cfg.password), ttl_hint(p));
 		return;
 	case 0:

@@ -81,7 +81,7 @@ static const char *error_text(int error)
 	}
 }
 
-/* Returns why a table must not exist, or NULL. */
+/* Returns the reason why a table cannot be installed, or NULL. */
 static const char *unavailable_reason(const struct dataplane *d, enum table_id id)
 {
 	if (id == BYPASS || id == VIPS)
@@ -379,7 +379,7 @@ void dataplane_changed(struct dataplane *d, enum dataplane_input input)
 	usec_t soon = clock_now() + DEBOUNCE;
 
 	mark_dirty(d, input);
-	/* Shares change in a failover, and are as urgent. */
+	/* A failover changes the nodes' traffic shares, so apply them without delay. */
 	schedule(d, input == DATAPLANE_SHARES || soon > d->pause_until ? soon : d->pause_until);
 }
 

@@ -65,7 +65,7 @@ static const char *const flow_counter_names[FLOW_COUNTERS] = {
 };
 
 struct layout {
-	uint32_t type, len;           /* of an address */
+	uint32_t type, len;           /* IP address length */
 	uint32_t source, destination; /* offsets in the IP header */
 	uint32_t port, to, to_port;   /* registers; the source is in 00 */
 	uint32_t connection, service; /* key lengths */

@@ -15,7 +15,7 @@
 #define DATAGRAM_MAX ((size_t)64 << 10)
 #define REQUEST_MAX  256
 
-/* libmnl takes a length above INT_MAX for a small one. */
+/* libmnl does not reject lengths above INT_MAX. */
 static bool lengths_fit(const uint8_t *p, size_t len)
 {
 	struct nlmsghdr head;

@@ -22,7 +22,7 @@ void nfnetlink_close(struct nfnetlink *nl);
 
 /* Sends a transaction or independent requests, and returns the first error. */
 int nfnetlink_send(struct nfnetlink *nl, const struct buf *requests);
-/* The same for links, routes and neighbors, on a temporary socket. */
+/* Sends rtnetlink requests (links, routes and neighbors) on a temporary socket. */
 int rtnetlink_send(const struct buf *requests);
 
 /* Returns whether the chain exists, or the table if `chain` is NULL. False on errors. */

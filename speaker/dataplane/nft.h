@@ -41,7 +41,7 @@ enum {
 
 struct nft_family {
 	uint8_t nfproto, ip, icmp;    /* NFPROTO_*, enum ip_family, IPPROTO_* */
-	uint32_t type, len;           /* of an address; bytes */
+	uint32_t type, len;           /* IP address length in bytes */
 	uint32_t source, destination; /* offsets in the IP header */
 };
 #define NFT_FAMILIES 2
@@ -49,7 +49,7 @@ extern const struct nft_family nft_families[NFT_FAMILIES]; /* IPv4, IPv6 */
 
 /* ---- messages ---- */
 
-/* The kernel applies the messages between these two atomically. Without the end, it checks them. */
+/* Begin and end an atomic transaction. Without the end message, the kernel only validates it. */
 void nft_batch_begin(struct buf *out);
 void nft_batch_end(struct buf *out);
 /* Writes the pending set elements. Every other message does that first. */
@@ -89,6 +89,7 @@ void nft_delete_element(struct nft *n, const char *set, struct nft_element eleme
 
 /* ---- rules: the kernel evaluates expressions in order until one does not match ---- */
 
+/* Begin and end a rule in `chain`. The calls in between append its expressions. */
 void nft_rule_begin(struct nft *n, const char *chain);
 void nft_rule_end(struct nft *n);
 

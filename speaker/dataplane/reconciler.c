@@ -72,7 +72,7 @@ int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now)
 	bool incremental = r->synced && r->installed;
 	int result = transact(r, rules, now);
 
-	/* A difference does not apply to a table that another program has edited: replace it. */
+	/* An incremental update fails if another program edited the table, so replace it. */
 	if (result < 0 && incremental)
 		result = transact(r, rules, now);
 	ruleset_free(r->installed);

@@ -46,7 +46,7 @@ struct family {
 	uint8_t nfproto, family;             /* NFPROTO_*, IP_V* */
 	uint16_t ethertype;                  /* EtherType */
 	uint8_t icmp;                        /* IPPROTO_ICMP or IPPROTO_ICMPV6 */
-	uint32_t type, len;                  /* of an address */
+	uint32_t type, len;                  /* IP address length */
 	const char *services;                /* the map: address . protocol . port -> group */
 	struct offsets to, from;             /* the Service and the client */
 	struct offsets inner_to, inner_from; /* the same in the packet that an ICMP error embeds */

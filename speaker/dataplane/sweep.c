@@ -9,7 +9,7 @@
 #include "speaker/dataplane/conntrack.h"
 #include "speaker/dataplane/nfnetlink.h"
 
-/* If the node is alive after all, the exchanges that began before the bypass finish meanwhile. */
+/* Delays the sweep so that in-flight requests can complete if the node was wrongly marked dead. */
 #define DELAY (USEC_PER_SEC / 10)
 
 struct sweep {
@@ -20,7 +20,7 @@ struct sweep {
 	ev_io readable;
 	bool again; /* requested during a pass */
 	long long deleted;
-	int error; /* of a deletion in this pass */
+	int error; /* error from a deletion in this pass */
 };
 
 static int on_entry(const struct nlmsghdr *entry, void *user)
@@ -34,7 +34,7 @@ static int on_entry(const struct nlmsghdr *entry, void *user)
 
 	if (r == 0)
 		s->deleted++;
-	else if (r != -ENOENT) /* ENOENT: it has expired */
+	else if (r != -ENOENT) /* ENOENT: the entry has expired */
 		s->error = r;
 	return MNL_CB_OK;
 }

@@ -50,6 +50,7 @@ struct dataplane_view {
 	size_t n_vips;
 };
 
+/* Reports whether the Service has sessionAffinity: ClientIP. */
 static inline bool has_affinity(const struct service *service)
 {
 	return strcmp(service->session_affinity, "ClientIP") == 0;

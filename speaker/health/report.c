@@ -9,7 +9,7 @@ static const struct fault_info {
 	enum node_fault fault;
 	const char *type, *message;
 } fault_infos[] = {
-	{FAULT_NODE_IP, "NodeIPLost", "the node IP is gone or its link is down"},
+	{FAULT_NODE_IP, "NodeIPLost", "the node IP was removed or its link is down"},
 	{FAULT_ISOLATED, "Isolated", "no other node is reachable over the cluster network"},
 	{FAULT_LINK, "LinkDown", "a link that carries VIPs is down"},
 	{FAULT_STALE_CACHE, "StaleCache",

@@ -21,6 +21,7 @@
 
 struct probes;
 
+/* Creates an empty set of address conflict probes. */
 struct probes *probes_new(const struct random_source *random);
 struct probes *probes_free(struct probes *p);
 

@@ -45,6 +45,7 @@ struct responder_options {
 	const struct random_source *random;
 };
 
+/* Creates an ARP and NDP responder without links or VIPs. */
 struct responder *responder_new(const struct responder_options *opt);
 struct responder *responder_free(struct responder *r);
 

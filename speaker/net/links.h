@@ -18,6 +18,7 @@ struct links;
 /* Reports whether an interface is excluded by name. See exclude.h. */
 typedef bool (*links_excluded_fn)(void *user, const char *name);
 
+/* Creates an empty link table. `user` is passed to `excluded`. */
 struct links *links_new(links_excluded_fn excluded, void *user);
 struct links *links_free(struct links *l);
 

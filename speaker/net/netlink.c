@@ -106,7 +106,7 @@ static bool datagram_handle(struct netlink *nl, const uint8_t *p, size_t len)
 		changed |= event_handle(nl, &event);
 	}
 	if (reason)
-		log_warn("netlink: rest of a datagram ignored", "reason", reason, NULL);
+		log_warn("netlink: failed to parse datagram", "reason", reason, NULL);
 	return changed;
 }
 

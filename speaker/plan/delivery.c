@@ -77,7 +77,7 @@ static enum impairment bgp_impairment(const struct service_vip *v, const struct 
 {
 	enum impairment impairment = delivery_impairment(v, node);
 
-	/* Only the node itself can withdraw, and it does not know which changes it has missed. */
+	/* A node withdraws its own routes, but cannot know which API changes it missed. */
 	if (impairment == IMPAIRED_AT_RISK &&
 	    node->status.faults & (FAULT_STALE_CACHE | FAULT_PROXY_NOT_READY))
 		return IMPAIRED_OUTDATED;

@@ -21,6 +21,7 @@ struct record {
 struct record *record_new(const struct announce_decision *d);
 struct record *record_free(struct record *r);
 
+/* Reports whether this node announces the Service in layer 2. `r` may be NULL. */
 static inline bool record_announces_l2(const struct record *r)
 {
 	return r && r->d.l2.reason == ANNOUNCE_YES;

@@ -395,7 +395,7 @@ void sessions_format_handover_note(const struct sessions *s, usec_t wall, struct
 	size_t n;
 	const struct readiness_session *list = states_list(s, a, &n);
 
-	if (s->mode != SESSIONS_CLOSE) /* With SESSIONS_CLOSE, no speaker follows. */
+	if (s->mode != SESSIONS_CLOSE) /* With SESSIONS_CLOSE, no replacement speaker will start. */
 		readiness_format(list, n, &s->previous, wall, out);
 }
 

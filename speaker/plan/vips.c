@@ -103,7 +103,7 @@ static enum presence presence_of(const struct context *c, const struct health_no
 		return PRESENCE_ACTIVE;
 	if (node->state != NODE_RESTARTING || c->v->p->hash_election)
 		return PRESENCE_NONE;
-	/* A restarting owner for which no node can reply is only given a short time. */
+	/* A restarting owner gets only a short grace period if no node can proxy ARP for it. */
 	return c->e->vip.n_claims > 0 || c->now - node->since < FAULT_DELAY ||
 			       c->now - c->v->p->ready_since < HOLD_DOWN || can_proxy(c->v, node)
 		       ? PRESENCE_RESTARTING

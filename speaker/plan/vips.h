@@ -18,7 +18,7 @@ void vips_remove_service(struct vips *t, const struct ip *ip, const char *key);
 /* Returns the keys of the VIP's Services, primary first, borrowed until the next change. */
 struct strs vips_services(const struct vips *t, const struct ip *ip);
 
-/* What the Services contribute to an election, besides struct service_vip. */
+/* Election inputs from the VIP's Services, in addition to struct service_vip. */
 struct vip_request {
 	const char *follow;   /* the owner of the Service's first VIP, or NULL */
 	struct strs reported; /* the nodes that have a ServiceL2Status for the Service */

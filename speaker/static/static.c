@@ -168,9 +168,10 @@ static void problems_update(struct daemon *d, usec_t now)
 	static_problems(d->plan, d->config_error.msg, now, &d->problems);
 	table_for_each (&d->problems, e)
 		if (!table_del(&old, e->key))
-			log_error("problem detected", "type", e->value, "error", e->key, NULL);
+			log_error("static mode check failed", "type", e->value, "error", e->key,
+				  NULL);
 	table_for_each (&old, e)
-		log_info("problem resolved", "type", e->value, "error", e->key, NULL);
+		log_info("static mode check recovered", "type", e->value, "error", e->key, NULL);
 	table_fini(&old);
 }
 

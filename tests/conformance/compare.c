@@ -61,7 +61,7 @@ void conf_mismatch(struct conf_result *r, const char *aspect, const char *reason
 
 	va_end(ap);
 	if (*r->cause.msg) {
-		char *with_cause = xasprintf("%s\n      after we refused %s", text, r->cause.msg);
+		char *with_cause = xasprintf("%s\n      after we rejected %s", text, r->cause.msg);
 
 		free(text);
 		text = with_cause;

@@ -1,6 +1,6 @@
 """HTTP traffic through a router during configuration changes: no request fails and no session is reset.
 
-A few requests that find no route at all are tolerated (see beyond_routing). The changes are Service churn (50 Services;
+A few requests that find no route at all are tolerated. The changes are Service churn (50 Services;
 500 with METALLB_SOAK), attribute and prefix changes, adding and removing a second router, and a graceful restart of
 each speaker.
 """

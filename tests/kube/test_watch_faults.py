@@ -96,9 +96,9 @@ def test_retry_after_is_honored(api, probe):
 
 def test_server_errors_back_off(api, probe):
 	for _ in range(4):
-		api.script.append(Step(lambda r: r.respond(500, status(500, "InternalError", "etcd is away"))))
+		api.script.append(Step(lambda r: r.respond(500, status(500, "InternalError", "etcd is down"))))
 	p = probe(api.url, "watch", "services")
-	p.wait("state list services: 500 Internal Error: etcd is away")
+	p.wait("state list services: 500 Internal Error: etcd is down")
 	p.wait("synced 0")
 	times = [when for when, *_ in api.requests[:5]]
 	assert times[4] - times[3] > times[1] - times[0]

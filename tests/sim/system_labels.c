@@ -1,5 +1,5 @@
 /*
- * A speaker's Node watches by label key, as lib/kube/cache_watch.c runs them.
+ * A speaker's Node watches by label key, as lib/kube/cache/cache_watch.c runs them.
  */
 #include "lib/kube/cache/store.h"
 #include "tests/sim/system.h"

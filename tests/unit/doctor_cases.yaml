@@ -1,5 +1,5 @@
 # Cluster states and the expected output of `kubectl metallb doctor`. Each case overrides inputs of
-# `base`: null removes an input, and a string is the error from reading it. `says` lists every finding
+# `base`: null removes an input, and a string is the error from reading it. `findings` lists every finding
 # that is not ok, in order, as "result check: message prefix".
 base:
   deployments:
@@ -55,15 +55,15 @@ base:
 
 cases:
   - id: healthy
-    says: []
+    findings: []
   - id: data-plane-disabled
     facts: {metallbs: {items: [{metadata: {name: metallb}, status: {conditions: [{type: Available, status: "True"}]}}]}}
-    says: ["note rollout: the data plane is disabled"]
+    findings: ["note rollout: the data plane is disabled"]
 
   # workloads
   - id: not-installed
     facts: {deployments: {items: []}, daemonsets: {items: []}, lease: null}
-    says:
+    findings:
       - "bad workloads: the operator is not installed in namespace ns"
       - "bad workloads: the speaker is not installed in namespace ns"
       - "unknown leader: not checked: resource not found"
@@ -85,7 +85,7 @@ cases:
           - metadata: {name: speaker-y}
             spec: {nodeName: n2, containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}
             status: {conditions: [{type: Ready, status: "True"}]}
-    says:
+    findings:
       - "bad workloads: pod speaker-x on node n3 is not Ready: ErrImagePull: no such image"
       - "note workloads: 2 of 3 speaker pods are Ready"
   - id: no-node-selected
@@ -95,10 +95,10 @@ cases:
           - metadata: {name: speaker, namespace: ns}
             spec: {template: {spec: {containers: [{image: i, command: [/speaker], env: [{name: METALLB_NODE_NAME}]}]}}}
             status: {desiredNumberScheduled: 0, numberReady: 0}
-    says: ["bad workloads: the speaker is not scheduled on any node"]
+    findings: ["bad workloads: the speaker is not scheduled on any node"]
   - id: list-forbidden
     facts: {deployments: you may not list deployments}
-    says:
+    findings:
       - "unknown metallb: not checked: you may not list deployments"
       - "unknown workloads: not checked: you may not list deployments"
       - "unknown other-controllers: not checked: you may not list deployments"
@@ -113,93 +113,93 @@ cases:
           - metadata: {name: other}
             spec: {dataPlane: {enabled: true}}
             status: {conditions: [{type: Degraded, status: "False"}, {type: Progressing, status: "True", message: "1 of 3"}]}
-    says:
+    findings:
       - "bad rollout: MetalLB metallb is Degraded: speaker not ready on n3"
       - "note rollout: MetalLB other is Progressing: 1 of 3"
   - id: no-metallb-resource
     facts: {metallbs: {items: []}}
-    says: ["note rollout: there is no MetalLB resource"]
+    findings: ["note rollout: there is no MetalLB resource"]
 
   # leader election and clock skew
   - id: lease-expired
     facts:
       lease: {spec: {holderIdentity: controller-1, leaseDurationSeconds: 15, renewTime: "2025-12-31T23:59:00.000000Z"}}
-    says: ["bad leader: the Lease of controller-1 expired 45 s ago"]
+    findings: ["bad leader: the Lease of controller-1 expired 45 s ago"]
   - id: no-leader
     facts: {lease: {spec: {holderIdentity: "", leaseDurationSeconds: 1}}}
-    says: ["bad leader: the operator has no leader"]
+    findings: ["bad leader: the operator has no leader"]
   - id: operator-clock-ahead
     facts:
       lease: {spec: {holderIdentity: c, leaseDurationSeconds: 15, renewTime: "2026-01-01T00:01:00.000000Z"}}
-    says: ["bad clocks: the clock of the operator is 60 s ahead"]
+    findings: ["bad clocks: the clock of the operator is 60 s ahead"]
   - id: node-clock-ahead
     facts: {node-leases: {items: [{metadata: {name: n1}, spec: {renewTime: "2026-01-01T00:00:09.000000Z"}}]}}
-    says: ["bad clocks: the clock of node n1 is 9 s ahead"]
+    findings: ["bad clocks: the clock of node n1 is 9 s ahead"]
   - id: node-clock-behind
     facts: {node-leases: {items: [{metadata: {name: n1}, spec: {renewTime: "2025-12-31T23:58:00.000000Z"}}]}}
-    says: ["bad clocks: the clock of node n1 seems to be 120 s behind"]
+    findings: ["bad clocks: the clock of node n1 seems to be 120 s behind"]
   - id: dead-node-is-not-clock-skew
     facts:
       node-leases: {items: [{metadata: {name: n2}, spec: {renewTime: "2025-12-31T23:58:00.000000Z"}}]}
-    says: []
+    findings: []
   - id: server-time-unknown
     now: 0
-    says:
+    findings:
       - "unknown leader: not checked: the age of the Lease is unknown"
       - "unknown clocks: not checked: the API server sent no Date header"
 
   # webhook
   - id: webhook-not-registered
     facts: {webhook: null, probe: {status: 201, message: ""}}
-    says: ["bad webhook: no webhook is registered"]
+    findings: ["bad webhook: no webhook is registered"]
   - id: webhook-not-called
     facts: {probe: {status: 201, message: ""}}
-    says: ["bad webhook: an invalid test pool was accepted"]
+    findings: ["bad webhook: an invalid test pool was accepted"]
   - id: webhook-unreachable
     facts: {probe: {status: 500, message: 'failed calling webhook "x": timeout'}}
-    says: ["bad webhook: the API server cannot reach the webhook: failed calling webhook"]
+    findings: ["bad webhook: the API server cannot reach the webhook: failed calling webhook"]
   - id: webhook-test-forbidden
     facts: {probe: {status: 403, message: 'ipaddresspools is forbidden: User "u" cannot create'}}
-    says: ["unknown webhook: not checked: ipaddresspools is forbidden"]
+    findings: ["unknown webhook: not checked: ipaddresspools is forbidden"]
 
   # RBAC permissions
   - id: permission-missing
-    rights:
+    permissions:
       - {account: controller, permission: patch services/status, allowed: false}
       - {account: speaker, permission: list nodes, allowed: true}
-    says: ["bad rbac: controller cannot patch services/status"]
+    findings: ["bad rbac: controller cannot patch services/status"]
   - id: six-permissions-missing
-    rights:
+    permissions:
       - {account: speaker, permission: a, allowed: false}
       - {account: speaker, permission: b, allowed: false}
       - {account: speaker, permission: c, allowed: false}
       - {account: speaker, permission: d, allowed: false}
       - {account: speaker, permission: e, allowed: false}
       - {account: speaker, permission: f, allowed: false}
-    says: ["bad rbac: speaker cannot a, speaker cannot b, speaker cannot c, speaker cannot d, speaker cannot e and more"]
+    findings: ["bad rbac: speaker cannot a, speaker cannot b, speaker cannot c, speaker cannot d, speaker cannot e and more"]
   - id: own-permission-missing
-    rights: [{account: "", permission: create ipaddresspools, allowed: false}]
-    says: ["note rbac: the current user cannot create ipaddresspools"]
+    permissions: [{account: "", permission: create ipaddresspools, allowed: false}]
+    findings: ["note rbac: the current user cannot create ipaddresspools"]
   - id: reviews-not-allowed
-    rights: [{account: controller, permission: a, allowed: false, problem: you may not ask}]
-    says: ["unknown rbac: not checked: you may not ask"]
+    permissions: [{account: controller, permission: a, allowed: false, problem: you may not ask}]
+    findings: ["unknown rbac: not checked: you may not ask"]
 
   # kube-proxy
   - id: ipvs-without-strict-arp
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\n"}}}
-    says: ["bad kube-proxy: mode ipvs without strictARP"]
+    findings: ["bad kube-proxy: mode ipvs without strictARP"]
   - id: ipvs-strict
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: true}\n"}}}
-    says: []
+    findings: []
   - id: default-mode
     facts: {kube-proxy: {data: {config.conf: "kind: KubeProxyConfiguration\n"}}}
-    says: []
+    findings: []
   - id: no-proxy-config
     facts: {kube-proxy: null}
-    says: ["unknown kube-proxy: not checked"]
+    findings: ["unknown kube-proxy: not checked"]
   - id: other-content
     facts: {kube-proxy: {data: {config.conf: "kind: Other", kubeconfig: "a: ["}}}
-    says: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy contains no KubeProxyConfiguration"]
+    findings: ["unknown kube-proxy: not checked: ConfigMap kube-system/kube-proxy contains no KubeProxyConfiguration"]
 
   # other load balancers
   - id: metallb-also-installed
@@ -220,7 +220,7 @@ cases:
             status: {desiredNumberScheduled: 1, numberReady: 1}
           - metadata: {name: metallb-speaker, namespace: metallb-system}
             spec: {template: {spec: {containers: [{image: "docker.io/bitnami/metallb-speaker@sha256:00"}]}}}
-    says:
+    findings:
       - "warning metallb: MetalLB's controller is also running: other/metallb-controller with image quay.io/metallb/controller:v0.14.9"
       - "bad metallb: MetalLB's speaker is also running: metallb-system/metallb-speaker"
   - id: metallb-under-another-name
@@ -232,7 +232,7 @@ cases:
               template:
                 spec:
                   containers: [{image: "registry:5000/lb:1", env: [{name: METALLB_ML_SECRET_NAME}], command: [/controller]}]
-    says:
+    findings:
       - "bad metallb: MetalLB's controller is also running: ns/controller"
       - "bad workloads: the operator is not installed in namespace ns"
   - id: k3s
@@ -246,7 +246,7 @@ cases:
             spec: {template: {spec: {containers: [{image: "rancher/klipper-lb:v0.4.9"}]}}}
           - metadata: {name: x, namespace: tenant}
             spec: {template: {spec: {containers: [{image: openelb}]}}}
-    says: ["bad other-controllers: k3s ServiceLB (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
+    findings: ["bad other-controllers: k3s ServiceLB (kube-system/svclb-web)", "warning other-controllers: OpenELB (tenant/x)"]
   - id: load-balancer-class-avoids-conflicts
     facts:
       deployments:
@@ -264,7 +264,7 @@ cases:
         items:
           - {metadata: {name: theirs, namespace: a}, spec: {type: LoadBalancer}, status: {loadBalancer: {ingress: [{ip: 203.0.113.9}]}}}
           - {metadata: {name: ours, namespace: a}, spec: {type: LoadBalancer, loadBalancerClass: x.y/z}}
-    says: ["bad services: a/ours has no external IP: the operator has reported no reason"]
+    findings: ["bad services: a/ours has no external IP: the operator has reported no reason"]
   - id: foreign-ip
     facts:
       services:
@@ -275,7 +275,7 @@ cases:
           - metadata: {name: t, namespace: a}
             spec: {type: LoadBalancer}
             status: {loadBalancer: {ingress: [{hostname: lb.example.org}]}}
-    says:
+    findings:
       - "bad other-controllers: a/s has 203.0.113.9, which is in no IPAddressPool"
       - "bad other-controllers: a/t has lb.example.org, which is in no IPAddressPool"
 
@@ -290,7 +290,7 @@ cases:
              message: node n2 has 9 layer 2 addresses; and more}
           - {reason: VIPsBalanced, lastTimestamp: "2025-12-31T23:59:40Z", involvedObject: {name: s2},
              message: node n2 has 3 layer 2 addresses}
-    says: ["warning layer2-balance: node n1 has 7 layer 2 addresses"]
+    findings: ["warning layer2-balance: node n1 has 7 layer 2 addresses"]
 
   # nodes
   - id: node-in-pool
@@ -299,7 +299,7 @@ cases:
         items:
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: p, namespace: ns},
              spec: {addresses: [192.0.2.0-192.0.2.9]}}
-    says: ["bad node-addresses: address 192.0.2.1 of node n1 is in pool p"]
+    findings: ["bad node-addresses: address 192.0.2.1 of node n1 is in pool p"]
   - id: pods-in-pool
     facts:
       pools:
@@ -308,14 +308,14 @@ cases:
              spec: {addresses: [10.244.0.5/32]}}
           - {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: six, namespace: ns},
              spec: {addresses: ["fd00:244::/48"]}}
-    says:
+    findings:
       - "bad node-addresses: pool p overlaps the pod CIDR of node n1 (10.244.0.0/24)"
       - "bad node-addresses: pool six overlaps the pod CIDR of node n1 (fd00:244::/64)"
 
   # configuration and Services
   - id: no-pools
     facts: {pools: {items: []}}
-    says: ["note configuration: there is no IPAddressPool"]
+    findings: ["note configuration: there is no IPAddressPool"]
 
   # BGP
   - id: restarts-drop-connections
@@ -324,10 +324,10 @@ cases:
         items:
           - {metadata: {name: tor1, namespace: ns}, spec: {enableGracefulRestart: true}}
           - {metadata: {name: tor2, namespace: ns}, spec: {}}
-    says: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
+    findings: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
   - id: invalid
     facts: {configurationstates: {items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: pool p is bad}}]}}
-    says: ["bad configuration: controller: pool p is bad"]
+    findings: ["bad configuration: controller: pool p is bad"]
   - id: pending-by-condition
     facts:
       services:
@@ -335,7 +335,7 @@ cases:
           - metadata: {name: s, namespace: a}
             spec: {type: LoadBalancer}
             status: {conditions: [{type: metallb.io/Allocated, status: "False", message: "pool p: 16 of 16 in use"}]}
-    says: ["bad services: a/s has no external IP: pool p: 16 of 16 in use"]
+    findings: ["bad services: a/s has no external IP: pool p: 16 of 16 in use"]
   - id: pending-by-event
     facts:
       services: {items: [{metadata: {name: s, namespace: a, uid: u1}, spec: {type: LoadBalancer}}]}
@@ -344,7 +344,7 @@ cases:
           - {reason: AllocationFailed, involvedObject: {namespace: a, name: s, uid: u1}, message: no pool}
           - {reason: Other, involvedObject: {namespace: a, name: s, uid: u1}, message: other}
           - {involvedObject: {namespace: a, name: s, uid: u2}, message: other}
-    says: ["warning services: a/s has no external IP: no pool"]
+    findings: ["warning services: a/s has no external IP: no pool"]
   - id: seven-pending
     facts:
       services:
@@ -357,17 +357,17 @@ cases:
           - *s
           - *s
           - {metadata: {name: c, namespace: a}, spec: {type: ClusterIP}}
-    says: ["bad services: a/s, a/s, a/s and 4 more have no external IP: the operator has reported no reason"]
+    findings: ["bad services: a/s, a/s, a/s and 4 more have no external IP: the operator has reported no reason"]
 
   # CRDs: `wanted` lists the CRDs that this version expects
   - id: crd-missing
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}]}}]
     facts: {crds: {items: []}}
-    says: ["bad crds: a.metallb.io is not installed"]
+    findings: ["bad crds: a.metallb.io is not installed"]
   - id: crd-not-established
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}]}}]
     facts: {crds: {items: [{metadata: {name: a.metallb.io}}]}}
-    says: ["bad crds: a.metallb.io is not Established yet"]
+    findings: ["bad crds: a.metallb.io is not Established yet"]
   - id: crd-version-not-served
     wanted: [{metadata: {name: a.metallb.io}, spec: {versions: [{name: v1}, {name: v2}]}}]
     facts:
@@ -376,7 +376,7 @@ cases:
           - metadata: {name: a.metallb.io}
             spec: {versions: [{name: v1, served: true}, {name: v2, served: false}]}
             status: {conditions: [{type: Established, status: "True"}]}
-    says: ["bad crds: a.metallb.io does not serve v2"]
+    findings: ["bad crds: a.metallb.io does not serve v2"]
   - id: crd-of-metallb
     wanted:
       - metadata: {name: a.metallb.io}
@@ -394,4 +394,4 @@ cases:
                   served: true
                   schema: {openAPIV3Schema: {properties: {spec: {properties: {list: {items: {properties: {x: {}}}}}}}}}
             status: {conditions: [{type: Established, status: "True"}]}
-    says: ["bad crds: a.metallb.io lacks field spec.list.z of v1: the CRD is from MetalLB or from an older release"]
+    findings: ["bad crds: a.metallb.io lacks field spec.list.z of v1: the CRD is from MetalLB or from an older release"]

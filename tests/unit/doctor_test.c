@@ -59,7 +59,7 @@ static void set_fact(struct fact_result *k, json_object *base, json_object *fact
 
 static void check_findings(json_object *row, json_object *findings)
 {
-	json_object *expected = kube_json_get(row, "says");
+	json_object *expected = kube_json_get(row, "findings");
 	size_t n = 0;
 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
@@ -101,7 +101,7 @@ static void run_case(json_object *base, json_object *row)
 
 	if (!f.results[FACT_CRDS].value)
 		f.results[FACT_CRDS].value = json_object_new_object();
-	f.permissions = json_object_get(kube_json_get(row, "rights"));
+	f.permissions = json_object_get(kube_json_get(row, "permissions"));
 	f.crds = json_object_get(kube_json_get(row, "wanted"));
 	struct cluster *cluster = cluster_new(&f);
 	json_object *findings = checks_run(cluster, CHECKS_DOCTOR);

@@ -117,7 +117,7 @@ static void test_events(void **state)
 	assert_true(usable(links, "br0").arp);
 	assert_true(section_apply(&r, "eth0 leaves br0", links));
 	assert_true(usable(links, "eth0").arp);
-	assert_true(section_apply(&r, "eth0 gets another hardware address", links));
+	assert_true(section_apply(&r, "eth0 gets another MAC address", links));
 	assert_int_equal(usable(links, "eth0").mac.b[5], 0x11);
 	assert_true(section_apply(&r, "eth1 down: eth0 loses its carrier", links));
 	assert_int_equal(usable(links, "eth0").ifindex, 0);

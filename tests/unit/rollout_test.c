@@ -285,8 +285,7 @@ static struct metallb *patched(struct metallb *m, const struct buf *patch)
 /* An extra condition exists alongside the standard ones only while its cause persists. */
 static void test_extra_conditions(void **state)
 {
-	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "mend it"}},
-						     1};
+	const struct install_extra_conditions one = {{{INSTALL_LAYER2_DEGRADED, "R", "fix it"}}, 1};
 	struct install_observed f = {
 		.invalid = "", .failure = "", .note = "", .image = "i", .rollout = done};
 	struct install_status v;
@@ -300,7 +299,7 @@ static void test_extra_conditions(void **state)
 	assert_int_equal(m->n_conditions, 5);
 	assert_string_equal(m->conditions[4].type, INSTALL_LAYER2_DEGRADED);
 	assert_string_equal(m->conditions[4].status, "True");
-	assert_string_equal(m->conditions[4].message, "mend it");
+	assert_string_equal(m->conditions[4].message, "fix it");
 	buf_clear(&with);
 	assert_false(install_patch(m, &v, &one, 2 * USEC_PER_SEC, &with));
 	assert_true(install_patch(m, &v, &none, 2 * USEC_PER_SEC, &without));

@@ -8,6 +8,7 @@
 
 #include "metallb/kube_store.h"
 
+/* Creates an empty store that frees its values with `free_value`. */
 struct kube_store *kube_store_new(void (*free_value)(void *value));
 struct kube_store *kube_store_free(struct kube_store *s);
 

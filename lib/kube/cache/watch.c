@@ -368,7 +368,7 @@ static bool is_streaming(const struct kube_watch *w)
 	return w->state == KUBE_WATCH_STREAM && w->status == 200;
 }
 
-/* Aborts the request with the error in w->refusal. A watch resumes without a relist. */
+/* Aborts the request with the error already stored in `w`. A watch resumes without a relist. */
 static void abort_request(struct kube_watch *w, usec_t now)
 {
 	w->resumable = true;

@@ -291,7 +291,7 @@ static const char *session_fix(const char *error)
 		{"the TTL is 1",
 		 "set spec.ebgpMultiHop if the peer is not directly connected; otherwise check "
 		 "spec.peerAddress, the link, firewalls and the password"},
-		{"no answer",
+		{"no reply from",
 		 "check the link, firewalls, and that both sides use the same password"},
 		{"no route", "correct spec.peerAddress, or the nodes' route to it"},
 		{"closed the connection",

@@ -56,7 +56,7 @@ static void add_wrapped(const char *text, size_t indent, struct buf *out)
 	while (*text) {
 		size_t len = strcspn(text, " ");
 
-		/* A padded annotation must not wrap into a line that looks like our advice. */
+		/* Never wrap before "Fix:", or untrusted text could forge a suggested fix. */
 		if (column > indent && column + 1 + len > WIDTH && strncmp(text, "Fix:", 4) != 0) {
 			buf_printf(out, "\n%*s", (int)indent, "");
 			column = indent;

@@ -194,7 +194,7 @@ class Store:
         return self._put(resource, obj, None)
 
     def change(self, resource, namespace, name, function, status=False):
-        """Updates an object to function(copy): only the status if `status` is set, else everything but the status."""
+        """Calls `function` on a copy of the object and stores the result. `status` selects the status subresource."""
         old = self.get(resource, namespace, name)
         new = function(copy.deepcopy(old))
         for key in ("resourceVersion", "uid"):
