@@ -42,7 +42,7 @@ bool request_families_of(const struct alloc_ips *ips, bool fam[FAM_COUNT], struc
 			return err_set(err, "more than one %s address", fam_name(f));
 		fam[f] = true;
 	}
-	return ips->n > 0 || err_set(err, "no address");
+	return ips->n > 0 || err_set(err, "at least one IP is required");
 }
 
 static bool parse_list(const char *text, struct alloc_ips *out, struct err *err)

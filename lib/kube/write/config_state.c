@@ -16,7 +16,7 @@ struct config_state {
 	struct config_state_spec spec;
 	char *errors;  /* NULL until first set */
 	usec_t since;  /* wall-clock time of the last change to `errors` */
-	char *pod_uid; /* "" when there is no pod to own it; NULL: not known yet */
+	char *pod_uid; /* for the owner reference; "" without a pod, NULL if not known yet */
 	char *health;  /* JSON, or NULL */
 	bool created, dirty;
 	bool was_deleted;
