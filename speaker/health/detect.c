@@ -132,7 +132,8 @@ static void poll_send(struct health *h, struct peer *p)
 	const struct poll *poll = &p->poll;
 	bool expired = poll->silence >= h->cfg.timeout;
 	bool late = poll->silence > POLL_AFTER(h->cfg.timeout);
-	/* After a vote every node polls this peer, so only its neighbors use the costly methods. */
+	/* All nodes poll a peer that was reported down, so only its ring neighbors use broadcasts
+	 * and indirect pings. */
 	bool thorough = late && (!expired || poll->sent % BROADCAST_EVERY == 0) &&
 			(p->node.watched || health_count(h, RECORD_VOTE, p->node.name) == 0);
 
@@ -154,7 +155,7 @@ static void poll_send(struct health *h, struct peer *p)
 	p->poll.ping_pending = true;
 }
 
-/* A distant peer fails only if another node or gossip also misses it. */
+/* A peer that is not a ring neighbor times out only if another node or gossip also suspects it. */
 static bool may_time_out(const struct health *h, const struct peer *p)
 {
 	return p->node.watched || p->node.state == NODE_UNKNOWN || p->node.gossip != GOSSIP_ALIVE ||

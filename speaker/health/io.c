@@ -303,8 +303,8 @@ struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_con
 	io->cfg.ethertype = cfg->ethertype ? cfg->ethertype : HEARTBEAT_ETHERTYPE;
 	table_init(&io->probe_sockets);
 	if (echo_new(loop, &cfg->addr, on_echo, io, &io->echo, &err) < 0)
-		log_error("a restarting speaker will look like a dead node", "error", err.msg,
-			  NULL);
+		log_error("failed to open ICMP socket, treating restarting peers as down", "error",
+			  err.msg, NULL);
 	ev_timer_init(&io->timer, on_timer, 0., 0.);
 	io->timer.data = io;
 	return io;

@@ -144,7 +144,7 @@ static void message_accept(struct health *h, struct peer *p, struct heartbeat *m
 		peer_timer(h, p, now);
 	else if (m->flags & HEARTBEAT_REPLY)
 		session_send(h, p, 0, false);
-	/* Neighbors fall into step, so that a node wakes up once per interval. */
+	/* Neighbors synchronize their heartbeats, so that a node wakes up once per interval. */
 	if (h->heartbeat_at - now < interval / 4)
 		h->heartbeat_at = now;
 }

@@ -167,7 +167,7 @@ static bool take_tlv(struct heartbeat *m, uint8_t type, struct rd value)
 	case TLV_RECORD:
 		return take_record(value, &record);
 	default:
-		return true; /* added by a later version */
+		return true; /* ignore TLVs from newer versions */
 	}
 }
 
