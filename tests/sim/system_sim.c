@@ -81,9 +81,13 @@ static unsigned number_of(unsigned a)
 static bool can_serve(const struct testbed *t, unsigned i, unsigned k)
 {
 	const struct host *n = &t->s.nodes[i];
+	bool has_endpoints = !t->partial;
 
-	return node_has_planned(&t->s, i) && !t->excluded[i] && n->nics[1] == NIC_UP &&
-	       (k != t->local || (t->pods[i] && !n->not_ready));
+	/* Endpoints follow Node readiness only in runs with partial failures. */
+	for (unsigned j = 0; j < t->s.n; j++)
+		has_endpoints |= !t->s.nodes[j].not_ready;
+	return has_endpoints && node_has_planned(&t->s, i) && !t->excluded[i] &&
+	       n->nics[1] == NIC_UP && (k != t->local || (t->pods[i] && !n->not_ready));
 }
 
 unsigned vip_owners(const struct sim *s, unsigned side, unsigned k)
