@@ -165,7 +165,7 @@ def test_empty_dir_survives_container_restart(cluster):
     cluster.wait_for(lambda: len(text()) >= 4, 20, "a restart")
     boot = cluster.get("Node", "node1")["status"]["nodeInfo"]["bootID"]
     assert text()[:4] == ["1", boot, "2", boot]
-    workloads.remove(cluster, "kept")
+    workloads.remove(cluster, "outlives")
 
 
 def test_failing_liveness_restarts_and_failing_readiness_does_not(cluster):
