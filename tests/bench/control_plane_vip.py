@@ -1,14 +1,14 @@
 """Compares the control plane VIP with keepalived on a kubeadm cluster.
 
 Three VIPs front the same three API servers and start on the same node, so all contenders face each fault together.
-A client polls each VIP 20 times per second; an outage of about 0.05 s therefore means none. keepalived runs with its
-default timers, and tuned as closely to ours as it allows. Values are medians. METALLB_BENCH=full repeats the faults.
+A client polls each VIP 10 times per second; an outage of about 0.1 s therefore means none. keepalived runs with its
+default timers, and tuned as closely to ours as it allows. Each fault runs once, because the kubelet's backoff doubles
+with every restart of an API server.
 """
 
 import collections
 import contextlib
 import json
-import os
 import re
 import shutil
 import signal
@@ -125,7 +125,7 @@ def power_off(_, owner):
     return owner.power_on
 
 
-REPEATED = [("graceful shutdown", shut_down), ("API server hung", hang), ("API server killed", kill), ("power-off", power_off)]
+FAILOVERS = [("graceful shutdown", shut_down), ("API server hung", hang), ("API server killed", kill), ("power-off", power_off)]
 
 
 def measure(cluster, name, fault, path=ETCD_READ):
@@ -161,7 +161,7 @@ def measure_all(cluster):
     yield from measure(cluster, "upgrade", upgrade)
     yield from measure(cluster, "etcd paused for 30 s", pause_etcd, "/version")  # served without etcd
     yield from memory(cluster)
-    for name, fault in REPEATED * (3 if os.environ.get("METALLB_BENCH") == "full" else 1):
+    for name, fault in FAILOVERS:
         yield from measure(cluster, name, fault)
 
 

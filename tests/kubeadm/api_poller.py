@@ -9,7 +9,7 @@ import ssl
 import threading
 import time
 
-INTERVAL = 0.05  # seconds between requests
+INTERVAL = 0.1  # seconds between requests
 ETCD_READ = "/api/v1/namespaces/default"
 
 

@@ -79,6 +79,7 @@ class HaCluster(KubeadmCluster):
             oom_score_adj=int(pathlib.Path("/proc/self/oom_score_adj").read_text()))
         config, *others = yaml.safe_load_all(text)
         config.update(yaml.safe_load(docs.yaml_example(GUIDE, "Initialize the first node")))
+        config["encryptionAlgorithm"] = "ECDSA-P256"  # With RSA, the pollers' handshakes saturate a small machine.
         config["etcd"]["external"]["endpoints"] = [etcd_url]
         for component in config["controllerManager"], config["scheduler"]:
             component["extraArgs"] = [arg for arg in component["extraArgs"] if arg["name"] != "leader-elect"]
@@ -122,6 +123,7 @@ class HaCluster(KubeadmCluster):
     def upgrade_speaker(self, node):
         """Upgrades a node's static speaker to the administrator's current release."""
         generate, install = docs.commands(GUIDE, "Upgrade")
+        node.shell("cp /etc/metallb-vip/config.yaml .", cwd=self.admin.directory)
         self.admin.run(generate)
         old = set(pids(node, STATIC_SPEAKER))
         node.shell(install, cwd=self.admin.directory)
