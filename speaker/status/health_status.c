@@ -79,19 +79,19 @@ static void set_peer_transitions(json_object *report, json_object *published, us
 static void truncate_probes(json_object *report)
 {
 	static const char *const results[] = {"unreachable", "inconclusive", "reachable"};
-	size_t room = HEALTH_STATUS_VIPS_MAX, omitted = 0;
+	size_t slots_left = HEALTH_STATUS_VIPS_MAX, omitted = 0;
 	json_object *probe;
 
 	for (size_t r = 0; r < ARRAY_SIZE(results); r++) {
 		for (size_t i = 0; (probe = health_status_item(report, "probes", i)); i++) {
 			json_object *vips = kube_json_get(probe, results[r]);
 			size_t n = vips ? json_object_array_length(vips) : 0;
-			size_t kept = n < room ? n : room;
+			size_t kept = n < slots_left ? n : slots_left;
 
 			if (kept < n)
 				json_object_array_del_idx(vips, kept, n - kept);
 			omitted += n - kept;
-			room -= kept;
+			slots_left -= kept;
 		}
 	}
 	json_object_object_add(report, "probesOmitted", json_object_new_int64((int64_t)omitted));

@@ -69,7 +69,7 @@ static const struct admit_snapshot *snapshot(void)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
-	struct json_object *reply_json, *response, *verdict;
+	struct json_object *reply_json, *response, *allowed_json;
 	struct admit_outcome outcome;
 
 	if (len == 0)
@@ -79,9 +79,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		return 0;
 	reply_json = json_tokener_parse(buf_str(&out));
 	response = review_get(reply_json, "response", json_type_object);
-	verdict = review_get(response, "allowed", json_type_boolean);
-	if (!*review_str(response, "uid") || !verdict ||
-	    (bool)json_object_get_boolean(verdict) != outcome.allowed ||
+	allowed_json = review_get(response, "allowed", json_type_boolean);
+	if (!*review_str(response, "uid") || !allowed_json ||
+	    (bool)json_object_get_boolean(allowed_json) != outcome.allowed ||
 	    (!outcome.allowed &&
 	     !*review_str(review_get(response, "status", json_type_object), "message")))
 		__builtin_trap();

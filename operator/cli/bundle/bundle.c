@@ -81,11 +81,11 @@ static void add_facts(struct bundle *b)
 
 static void add_status(struct bundle *b)
 {
-	struct status_style look = {.now = b->facts.now, .all = true};
+	struct status_style style = {.now = b->facts.now, .all = true};
 	json_object *status = status_build(&b->facts, NULL);
 	_cleanup_(buf_fini) struct buf text = {0};
 
-	status_format(status, &look, &text);
+	status_format(status, &style, &text);
 	add_file(b, "status.txt", buf_str(&text), text.len);
 	json_object_put(status);
 }

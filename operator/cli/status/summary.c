@@ -12,14 +12,16 @@
 /* ---- findings ---- */
 
 /* `check` selects the findings of one check; NULL selects all. */
-static json_object *filter_findings(json_object *findings, const char *verdict, const char *check)
+static json_object *filter_findings(json_object *findings, const char *wanted_result,
+				    const char *check)
 {
 	json_object *list = json_object_new_array();
 
 	json_for_each (findings, from) {
 		json_object *to;
 
-		if (!json_is(from, "result", verdict) || (check && !json_is(from, "check", check)))
+		if (!json_is(from, "result", wanted_result) ||
+		    (check && !json_is(from, "check", check)))
 			continue;
 		to = json_object_new_object();
 		json_set_str(to, "check", kube_json_str(from, "check"));
