@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/kube/cache/protobuf.h"
 #include "lib/kube/cache/watch.h"
 #include "metallb/xalloc.h"
 
@@ -149,8 +150,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		const uint8_t *stop = memchr(data, 0xff, len);
 		size_t n = stop ? (size_t)(stop - data) : len;
 
-		if (n > 0)
+		if (n > 0) {
 			step(&x, data, n);
+			json_object_put(
+				pb_list_parse(pb_message_of(&kube_services), data + 1, n - 1));
+		}
 		n += stop != NULL;
 		data += n;
 		len -= n;
