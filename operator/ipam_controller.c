@@ -10,7 +10,7 @@
 #include "operator/peers/peer_status.h"
 
 #define WATCHED_KINDS_MAX (RECONCILE_KINDS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
-/* Relist delay in seconds per Node, so that API server load does not grow with cluster size. */
+/* Node relist delay in seconds per Node, which keeps the API server load constant. */
 #define RELIST_DELAY_PER_NODE 0.1
 
 struct ipam_controller {

@@ -140,7 +140,7 @@ void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out);
 
-/* Reports whether this node answers ARP or NDP requests for the VIP. */
+/* Reports whether this node replies to ARP or NDP requests for the VIP. */
 static inline bool announce_l2_responds(const struct announce_l2_ip *ip)
 {
 	return ip->reason == ANNOUNCE_YES && ip->detail == ANNOUNCE_DETAIL_NONE;

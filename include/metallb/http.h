@@ -63,7 +63,7 @@ struct http_request {
 	size_t body_len;
 	usec_t total_timeout; /* 0 = none */
 	bool urgent;          /* bypasses the queue (Lease renewals) */
-	bool low_priority;    /* low priority (Events) */
+	bool low_priority;    /* yields to other requests; for Events */
 	/* Use HTTP/1.1. With libcurl 7.88, large replies that share an HTTP/2 connection sometimes
 	 * never complete. */
 	bool large_reply;

@@ -32,7 +32,7 @@ struct kube_source {
 	kube_decode_fn decode;
 	/*
 	 * Prefer protobuf for Services, EndpointSlices and Nodes. decode() still receives JSON,
-	 * limited to the fields that the kind's struct condition.
+	 * limited to the fields that the kind's struct contains.
 	 */
 	bool protobuf;
 	/* Added to the spec's field selector. If the server rejects it, the next source is used. */

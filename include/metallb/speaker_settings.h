@@ -60,7 +60,7 @@ struct speaker_setting {
 	const char *field; /* path under spec, such as "speakerConfig.heartbeatPort" */
 	const char *flag, *env, *default_value, *help;
 	enum setting_type type;
-	int64_t min_ms, max_ms; /* ms */
+	int64_t min_ms, max_ms; /* bounds of a duration */
 };
 extern const struct speaker_setting speaker_settings[SPEAKER_SETTINGS_N];
 

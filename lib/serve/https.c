@@ -131,7 +131,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
 	case LWS_CALLBACK_OPENSSL_LOAD_EXTRA_SERVER_VERIFY_CERTS: {
 		struct serve *s = lws_context_user(lws_get_context(wsi));
 
-		/* here user is the SSL_CTX */
+		/* For this callback, `user` is the SSL_CTX. */
 		return tls_setup(user, &s->tls, &s->identity) ? 0 : -1;
 	}
 	case LWS_CALLBACK_HTTP:

@@ -65,7 +65,7 @@ enum stage {
 
 struct serve_request {
 	struct serve *serve; /* NULL once the connection is closed */
-	struct conn *conn;   /* likewise */
+	struct conn *conn;   /* NULL once the connection is closed */
 	struct lws *wsi;     /* likewise */
 	struct task task;
 	const struct serve_route *route;

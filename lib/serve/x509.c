@@ -77,7 +77,7 @@ static void set_serial(X509 *x)
 
 	if (RAND_bytes(bytes, sizeof(bytes)) != 1)
 		abort();
-	bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive, of full length */
+	bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive, no leading zero */
 	BIGNUM *n = BN_bin2bn(bytes, sizeof(bytes), NULL);
 
 	if (!n || !BN_to_ASN1_INTEGER(n, X509_get_serialNumber(x)))

@@ -18,7 +18,7 @@ static void set_owner(struct json_object *o, struct json_object *map)
 
 struct json_object *render_chart_speaker(struct json_object *map)
 {
-	/* Everything that rendering modifies. */
+	/* Checks for the fields that rendering modifies. */
 	static const struct {
 		const char *pointer;
 		json_type type;

@@ -202,10 +202,8 @@ static bool is_successor(struct ip_tenure later, struct ip_tenure earlier)
 	return later.since >= earlier.until && later.until > earlier.until;
 }
 
-/*
- * Decides between two Services that both want an IP back. The more recent owner wins. If they
- * shared the IP but no longer can, the Service that had it first wins.
- */
+/* Resolves competing claims to restore an IP. The more recent owner wins. If the Services shared
+ * the IP but no longer can, the first to acquire it wins. */
 static bool outranks(const struct allocator *a, const struct claim *claim,
 		     const struct alloc_service *svc)
 {

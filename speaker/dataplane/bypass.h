@@ -1,5 +1,5 @@
 /*
- * Sends new connections past the endpoints on dead nodes, by DNAT ahead of kube-proxy. No I/O.
+ * Steers new connections around endpoints on dead nodes, by DNAT ahead of kube-proxy. No I/O.
  *
  * A Service port is bypassed if it has ready endpoints both on a dead node and elsewhere. Services
  * with session affinity or externalTrafficPolicy: Local are left to kube-proxy.

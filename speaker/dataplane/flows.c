@@ -208,7 +208,7 @@ static void add_prerouting(struct nft *n)
 	nft_rule_end(n);
 }
 
-/* By then, DNAT and IPVS have diverted the traffic of Services that use the tunnel's port. */
+/* This hook runs after DNAT and IPVS have diverted Service traffic on the tunnel's port. */
 #define PRIORITY_AFTER_IPVS 200
 
 /* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */

@@ -1,5 +1,5 @@
 /*
- * The tables that depend only on the view; bypass.h has the fourth. Each function returns a ruleset
+ * The tables that depend only on the view; see also bypass.h. Each function returns a ruleset
  * that the caller owns, or NULL if no rules are needed. No I/O.
  */
 #ifndef SPEAKER_DATAPLANE_TABLES_H

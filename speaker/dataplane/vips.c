@@ -1,5 +1,5 @@
 /*
- * Handles the traffic to a VIP that kube-proxy leaves alone. The NAT chains run after kube-proxy's
+ * Handles the traffic to a VIP that kube-proxy ignores. The NAT chains run after kube-proxy's
  * and see only the first packet of a connection that it did not translate.
  */
 #include <linux/rtnetlink.h>

@@ -9,7 +9,7 @@
 
 /* A starting speaker replies to gossip before its first heartbeat, so one ack proves nothing. */
 #define GOSSIP_ACKS_MIN 4
-#define BROADCAST_EVERY 8 /* requests, once a poll has timed out */
+#define BROADCAST_EVERY 8 /* after a poll times out, broadcast only every Nth request */
 
 bool peer_expects_heartbeats(const struct health *h, const struct peer *p)
 {

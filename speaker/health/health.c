@@ -155,7 +155,8 @@ static size_t ring_reach(const struct health *h, bool forward)
 	return n;
 }
 
-/* A vote asks all nodes to poll the peer. Its value changes when the kernel goes silent, too. */
+/* A vote reports a silent peer, so that all nodes poll it. Its value changes when the peer
+ * also stops replying to ICMP echo requests. */
 static void vote_update(struct health *h, const struct peer *p)
 {
 	enum node_state state = p->node.state;
@@ -240,7 +241,7 @@ static void heartbeats_send(struct health *h, usec_t now)
 			output_add(h, HEALTH_OUT_ECHO)->addr = p->node.addr;
 	}
 	flag_set(h, &h->isolated, no_ip && (h->isolated || h->peer_has_ip));
-	/* Without an active peer, there is no traffic that could be missing. */
+	/* Isolation cannot be detected without an active peer. */
 	if (h->n_in_state[NODE_UP] + h->n_in_state[NODE_DEGRADED] > 0 && !no_ip)
 		h->intervals_without_ip++;
 	h->peer_has_ip = false;

@@ -100,7 +100,7 @@ static void heartbeats_read(struct health_io *io, const ev_io *w)
 	}
 }
 
-/* Reads before it handles timers: a reply that waited in a socket arrived in time. */
+/* Drains the sockets before running timers, so that queued replies cause no false timeout. */
 static void engine_run(struct health_io *io, bool ethernet)
 {
 	heartbeats_read(io, &io->udp);

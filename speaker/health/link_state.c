@@ -223,7 +223,7 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
 	const struct health_node *reference = health_self(h);
 	bool on_link_elsewhere = false;
 
-	/* A link can lose its addresses with its carrier. Other nodes still show which it was. */
+	/* Carrier loss can remove a link's IPs, so identify the link from other nodes' subnets. */
 	for (size_t pos = 0; state == VIP_LINK_MISSING && reference && pos <= HEALTH_NEIGHBORS;
 	     reference = health_next_peer(h, &pos)) {
 		state = best_in_subnet(node, reference, vip, allowed, name);

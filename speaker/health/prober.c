@@ -9,13 +9,13 @@
 
 #define SWEEP_MAX     32 /* routine probes per round while a failure is being confirmed */
 #define FIRST_BATCH   16 /* probes per node in the first round of a comparison */
-#define LOSSY_BATCH   4  /* the same for a path whose losses were not the node's fault before */
-#define LOSSY_AFTER   2  /* such comparisons in a row */
+#define LOSSY_BATCH   4  /* replaces FIRST_BATCH on a path that is known to be lossy */
+#define LOSSY_AFTER   2  /* passed comparisons after which a path counts as lossy */
 #define BATCH         48
 #define SAMPLES_MAX   256
 #define SIGNIFICANCE  4 /* standard deviations */
 #define CONFIRMATIONS 2 /* consecutive comparisons that change a path to or from failed */
-#define GROUP_SAMPLE  3 /* failed paths that stand for their whole group */
+#define GROUP_SAMPLE  3 /* failed paths after which their whole group counts as failed */
 
 /* The paths through one node for one tenant and IP family. Groups share the budget equally. */
 struct group {

@@ -39,7 +39,7 @@ struct port_socket {
 				      size_t len, usec_t now, struct l2_frame *reply);
 };
 
-/* One interface. */
+/* The ARP and NDP sockets of one interface. */
 struct port {
 	struct l2_io *io;
 	struct responder_link link;

@@ -9,7 +9,7 @@ struct best {
 
 bool impairment_justifies_move(enum impairment node, enum impairment other)
 {
-	/* A node at risk may be just as outdated. */
+	/* An IMPAIRED_AT_RISK node may have equally stale endpoints. */
 	if (node == IMPAIRED_OUTDATED)
 		return other == IMPAIRED_NOT;
 	return node > IMPAIRED_OUTDATED && other < node;
@@ -62,8 +62,7 @@ struct choice elect(const struct election *e, const char *owner)
 
 	if (!choice.node)
 		return (struct choice){NULL, MOVE_NO_CANDIDATE};
-	/* Reuniting related VIPs is not worth dropping connections, so only a moving VIP follows.
-	 */
+	/* Colocate related VIPs only when one moves anyway, because a move drops connections. */
 	if (choice.reason == MOVE_NONE || !e->follow)
 		return choice;
 	struct choice followed = defend(e, e->follow, best);

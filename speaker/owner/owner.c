@@ -7,7 +7,7 @@
 /* A takeover in a minority lowers the epoch, so it loses when the partition heals. */
 #define EPOCH_INITIAL  ((uint64_t)1 << 62)
 #define EPOCH_TAKEOVER ((uint64_t)1 << 16)
-#define CONTESTS_MAX   8 /* The hold-down doubles this many times. */
+#define CONTESTS_MAX   8 /* maximum number of hold-down doublings */
 
 struct step {
 	enum vip_event event;
@@ -265,7 +265,7 @@ static struct step step_unclaimed(struct vip *v, const struct vip_input *in, str
 	return (struct step){VIP_EV_ELECTED, {in->self, MOVE_UNCLAIMED}};
 }
 
-/* ---- applying it ---- */
+/* ---- state transitions ---- */
 
 static void take(struct vip *v, const struct vip_input *in, bool from_active_peer)
 {
@@ -317,8 +317,7 @@ bool vip_update(struct vip *v, const struct vip_input *in, usec_t now)
 		step = step_as_owner(v, in, choose(v, in), now);
 	else
 		step = step_unclaimed(v, in, choose(v, in), waiting_since, now);
-	/* Under the hash election epochs decide nothing, so two owners must not outbid each other.
-	 */
+	/* The hash election ignores epochs, so duplicate owners must not keep incrementing them. */
 	if (step.event == VIP_EV_ELECTED && (!is_claiming(v->state) || (top && !in->hash_only)))
 		take(v, in, top != NULL);
 	else if (step.event == VIP_EV_ELECTED)

@@ -126,7 +126,7 @@ void delivery_add_ports(struct service_vip *v, const struct announce_service *in
 
 	for (size_t i = 0; i < in->n_slices; i++)
 		endpoints += in->slices[i]->n_endpoints;
-	/* With affinity, each node would pin the prober to another pod. */
+	/* With session affinity, each node could pin the probes to a different pod. */
 	if (v->l2->n_shares > 0 ||
 	    (strcmp(svc->session_affinity, "ClientIP") == 0 && endpoints > svc->ingress.n))
 		return;

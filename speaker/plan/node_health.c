@@ -34,7 +34,7 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	n->report_changed = n->status_dirty = true;
 }
 
-/* Pod interfaces come and go all the time, and no election depends on them. */
+/* Pod interfaces change frequently and do not affect elections. */
 static bool link_matters(const struct node_health *n, const struct health_node *node,
 			 const char *name)
 {

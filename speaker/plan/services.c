@@ -22,7 +22,7 @@ struct services {
 	struct plan_context *p;
 	struct services_deps deps;
 	const struct announce_view *view;
-	struct table states; /* Service key -> struct note */
+	struct table states; /* Service key -> per-Service state */
 	size_t n_acquired;
 	bool frozen;
 };

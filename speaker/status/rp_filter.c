@@ -7,7 +7,7 @@
 
 enum { RP_OFF, RP_STRICT, RP_LOOSE };
 
-/* Stands for a client behind the default route. No network uses this prefix (RFC 7526). */
+/* A sample client IP behind the default route. The prefix is deprecated (RFC 7526). */
 static const struct ip remote_client = {.family = IP_V4, .b = {192, 88, 99, 1}};
 
 struct check {

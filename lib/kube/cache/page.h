@@ -18,7 +18,7 @@ struct pb_message;
 #define KUBE_OBJECT_MAX    ((size_t)64 << 20) /* bytes per item */
 #define KUBE_LIST_META_MAX ((size_t)1 << 20)  /* bytes per value outside the items */
 
-/* Borrowed item; NULL is JSON's null. */
+/* Receives a borrowed item; NULL is a JSON null. */
 typedef void (*kube_item_fn)(void *user, struct json_object *item);
 
 struct kube_page {

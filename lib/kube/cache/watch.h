@@ -12,7 +12,7 @@
 
 #define KUBE_LIST_LIMIT            500
 #define KUBE_BACKOFF_BASE          (100 * USEC_PER_MSEC)
-#define KUBE_BACKOFF_MAX           (15 * USEC_PER_SEC) /* by default */
+#define KUBE_BACKOFF_MAX           (15 * USEC_PER_SEC) /* default maximum backoff */
 #define KUBE_RECONNECT_BACKOFF_MAX (1 * USEC_PER_SEC)  /* after a watch that got status 200 */
 #define KUBE_RETRY_AFTER_MAX       (300 * USEC_PER_SEC)
 #define KUBE_NOT_SERVED_BASE       (1 * USEC_PER_SEC) /* initial backoff for a missing CRD */

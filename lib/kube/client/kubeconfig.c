@@ -23,7 +23,7 @@
 /* A named entry and where it was found. */
 struct entry {
 	struct json_object *value; /* NULL: none */
-	const char *path;          /* of its file */
+	const char *path;          /* path of the kubeconfig file */
 	const char *list;          /* "clusters" */
 	const char *name;
 };
@@ -221,7 +221,7 @@ static bool read_provider(struct kube_config *c, const struct entry *e, struct e
 
 /* ---- impersonation ---- */
 
-/* Appends a header line. suffix is a suffix for the name and is percent-encoded as needed. */
+/* Appends a header line. `suffix` is percent-encoded and appended to the name. */
 static bool add_header(struct buf *out, const struct entry *e, const char *field, const char *name,
 		       const char *suffix, struct json_object *value, struct err *err)
 {

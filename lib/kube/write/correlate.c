@@ -68,7 +68,7 @@ static void node_free(struct lru *c, struct node *n)
 	free(n);
 }
 
-/* Find and mark as used. */
+/* Looks up an entry and marks it as recently used. */
 static void *lru_find(struct lru *c, uint64_t key)
 {
 	struct node *n = table_find_n(&c->by_key, &key, sizeof(key));

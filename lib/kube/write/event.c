@@ -18,7 +18,7 @@
 #define WRITES_MAX  8    /* concurrent writes */
 #define WAITING_MAX 2048 /* queued Events */
 #define TRIES_MAX   5
-#define RETRY_DELAY (2 * USEC_PER_SEC) /* doubles */
+#define RETRY_DELAY (2 * USEC_PER_SEC) /* doubles with each retry */
 
 /* A pending Event. The job ends when the latest count is written or the write is abandoned. */
 struct job {

@@ -100,7 +100,7 @@ static void schedule(struct writer *w)
 	loop_timer_at(kube_client_loop(w->client), &w->timer, due);
 }
 
-/* Sends all due requests. The flush callback may free `timer`. */
+/* Sends all due requests. The flush callback may free `w`. */
 static void run(struct writer *w)
 {
 	usec_t now = clock_now();

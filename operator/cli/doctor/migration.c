@@ -17,7 +17,7 @@ struct migration {
 	struct docs docs;
 	json_object *old_speaker, *new_speaker; /* DaemonSets; NULL if not installed */
 	enum bgp_backend old_backend, new_backend;
-	const char *lb_class; /* MetalLB's */
+	const char *lb_class; /* MetalLB's loadBalancerClass */
 };
 
 static enum bgp_backend backend_of(json_object *speaker)
@@ -247,7 +247,7 @@ void migration_check(struct cluster *cluster, json_object *findings)
 	m.new_backend = backend_of(m.new_speaker);
 	docs_init(&m.docs, f->ns);
 	docs_add_facts(&m.docs, f);
-	m.docs.has_pod_list = false; /* ours will run on every node */
+	m.docs.has_pod_list = false; /* our speakers will run on every node */
 	load_legacy_config(&m);
 	compare(&m);
 	if (json_count(findings) == before)

@@ -94,7 +94,7 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
 
 /* ---- merging ---- */
 
-/* The most credible author comes first: the least doubted, then the last to write. */
+/* Sorts reporters by how few peers have lost contact with them, then by newest report. */
 static int credibility_cmp(const void *pa, const void *pb)
 {
 	const struct node_health *a = *(struct node_health *const *)pa;

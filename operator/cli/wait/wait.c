@@ -81,7 +81,7 @@ static bool poll_rollout(struct api_session *c, const char *ns, struct rollout *
 	       (!r->exists || add_create_failure(c, ns, uid, state));
 }
 
-/* Failed requests are reported like any other obstacle: the API server may be restarting. */
+/* Reports a failed request and keeps waiting, because the API server may be restarting. */
 static bool wait_ready(struct api_session *c, const char *ns)
 {
 	usec_t deadline = clock_now() + PROGRESS_DEADLINE;
