@@ -20,7 +20,7 @@ enum flag_type { FLAG_STRING, FLAG_NUMBER, FLAG_BOOL, FLAG_CUSTOM, FLAG_CUSTOM_B
 
 struct flag {
 	const char *name, *env,
-		*default_value; /* `env` may be NULL; `default_value` is the default */
+		*default_value; /* `env` is the name of an environment variable, or NULL */
 	enum flag_type type;
 	size_t offset; /* of the value in the caller's struct */
 	const char *help;

@@ -109,7 +109,7 @@ static void cmd_peers(struct probe *p, struct json_object *o)
 struct routes {
 	struct bgp_route *items;
 	size_t n;
-	struct community_value **communities; /* per route */
+	struct community_value **communities; /* one community list per route */
 };
 
 static void routes_free(struct routes *r)

@@ -321,7 +321,7 @@ class Exabgp(Router):
         )
         receive.chmod(0o755)
         (self.dir / "updates.json").touch()
-        os.chmod(self.dir, 0o755)  # it drops root
+        os.chmod(self.dir, 0o755)  # ExaBGP drops root privileges
         os.chmod(self.dir / "updates.json", 0o666)
         lines = [f"process sink {{ run {receive}; encoder json; }}"]
         for n in self.neighbors:

@@ -149,7 +149,7 @@ def keep_alive(sock, rogue):
 
 
 def md5_socket(address, peer, password):
-    """A TCP socket bound to address that signs what it sends to peer (RFC 2385)."""
+    """Returns a TCP socket bound to `address`, with a TCP MD5 key for `peer` (RFC 2385)."""
     sock = socket.socket()
     sock.bind((address, 0))
     name = struct.pack("=H", socket.AF_INET) + struct.pack("!H", 0) + socket.inet_aton(peer)

@@ -37,7 +37,7 @@ class Client:
         return result.stdout if result.returncode == 0 else None
 
     def arping(self, address, timeout=1.0):
-        """The MAC addresses that answered one ARP request within `timeout` seconds, duplicates kept."""
+        """Returns the source MAC address of each reply to one ARP request within `timeout` seconds."""
         result = self.run(["arping", "-c", "1", "-w", str(timeout), "-I", "eth0", address], check=False)
         return re.findall(r"from ([0-9a-f:]{17})", result.stdout)
 

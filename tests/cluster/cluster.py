@@ -40,7 +40,7 @@ class Faults:
         self._socket = socket
 
     def set(self, *rules):
-        """Replaces all rules, and cuts every connection so that they apply at once."""
+        """Replaces all rules and closes every connection, so that the rules apply immediately."""
         node.unix_request(self._socket, "PUT", "/rules", list(rules))
 
     def clear(self):
@@ -346,7 +346,7 @@ class Cluster:
         return logs
 
     def save_logs(self, directory):
-        """Copies the logs of everything into a directory that outlives the cluster."""
+        """Copies all logs into a directory that outlives the cluster."""
         directory = pathlib.Path(directory)
         directory.mkdir(parents=True, exist_ok=True)
         for path in self.state.rglob("*.log"):

@@ -217,7 +217,7 @@ class Node:
         )
 
     def freeze(self):
-        """Stops all its processes as a hung machine would; the network stays up."""
+        """Simulates a hung node: suspends all of its processes, while its network stays up."""
         self._frozen = [container["pid"] for container in self.containers() if container["pid"]]
         self._signal_daemons(signal.SIGSTOP)
         for pid in self._frozen:

@@ -212,7 +212,7 @@ class RealControlPlane:
         for name in order:
             self._processes[name].start()
             if name == "kube-apiserver":
-                self.wait_ready()  # the others give up after ten seconds
+                self.wait_ready()  # the scheduler and controller manager exit after 10 s without the API server
 
     def check(self):
         for process in self._processes.values():

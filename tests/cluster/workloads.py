@@ -32,7 +32,7 @@ def service(name, **spec):
 
 
 def pod(name, script, node=None, **spec):
-    """A Pod that runs a shell script on this machine's programs."""
+    """Returns a Pod that runs a shell script with the host's binaries."""
     container = {"name": "main", "image": "machine", "command": ["/bin/sh", "-c", script]}
     container.update(spec.pop("container", {}))
     desired = {"containers": [container], "terminationGracePeriodSeconds": 1, "restartPolicy": "Never", **spec}
@@ -65,7 +65,7 @@ def wait_phase(cluster, name, phase, timeout=20):
 
 
 def run_script(cluster, name, script, **spec):
-    """Runs a script in a Pod to its end; returns what it printed."""
+    """Runs a script in a Pod to completion and returns its output."""
     cluster.api.create(pod(name, script, **spec))
     try:
         node = wait_phase(cluster, name, "Succeeded")["spec"]["nodeName"]

@@ -29,9 +29,9 @@ struct run {
 	struct speaker *speakers;
 	size_t n_speakers;
 	json_object *alive; /* names, or NULL */
-	json_object *step;  /* expected */
+	json_object *step;  /* the step's expected result */
 	size_t number;
-	bool slice_deleted; /* by an operation so far */
+	bool slice_deleted; /* an operation has deleted an EndpointSlice */
 	struct api_object **services, **slices;
 	size_t n_services, n_slices;
 	struct conf_objects objects;

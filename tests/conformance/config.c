@@ -19,7 +19,7 @@ struct run {
 	struct conf_result *r;
 	struct conf_store *applied; /* admitted objects */
 	struct conf_store *all;     /* the latest version of every object */
-	const char *ns, *reason;    /* of the record */
+	const char *ns, *reason;    /* from the recorded case */
 	struct buf why;             /* our first rejection */
 	bool diverged;              /* We rejected an object that MetalLB accepted. */
 };

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from tests.e2e.lab import SYSTEM, wait_installed
 from tests.e2e.test_bgp_speaker import speakers_on
 
-OBSERVE_S = 10  # the slowest failover; a wrong one would have happened by then
+OBSERVE_S = 10  # covers the slowest failover, so that a spurious one is detected
 LOSS_S = 600 if os.environ.get("METALLB_SOAK") else 15
 
 

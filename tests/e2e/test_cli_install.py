@@ -98,7 +98,7 @@ def test_credential_plugin_failure_is_reported(cluster, cli_env, tmp_path, scrip
 
 
 def test_static_binary_runs_in_an_empty_root(cluster, tmp_path):
-    """It needs no C library or shell, and resolves names with /etc/hosts and DNS."""
+    """The static binary needs no C library or shell, and resolves names with /etc/hosts and DNS."""
     root = tmp_path / "root"
     (root / "etc").mkdir(parents=True)
     release.build().extract_cli(root)

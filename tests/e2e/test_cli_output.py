@@ -1,4 +1,4 @@
-"""What kubectl-metallb prints for unusual input. No cluster is needed."""
+"""Output of kubectl-metallb for unusual input. No cluster is needed."""
 
 import json
 import re

@@ -106,7 +106,7 @@ def test_path_mtu_discovery(lab):
 
 
 def test_node_wrongly_declared_dead(lab):
-    """Neither its speaker nor its kernel replies to the other nodes, but it still forwards to its pod."""
+    """A node's speaker and kernel stop replying to its peers, but the node still forwards to its pod."""
     owner, other, victim = lab.cluster.nodes
     for node, neighbor in (owner, victim), (victim, owner):
         for ip in neighbor.plan.ip4, neighbor.plan.ip6:

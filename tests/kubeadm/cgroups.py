@@ -9,7 +9,7 @@ from tests.cluster.procs import wait_until
 ROOT = pathlib.Path("/sys/fs/cgroup")
 KUBELET_CONTROLLERS = {"cpu", "cpuset", "memory", "pids"}
 UNIFIED = "unified"
-# With the default weight, the whole cluster would get as much CPU time as one compiler that runs beside it.
+# With the default CPU weight, a single concurrent compiler would get as much CPU time as the whole cluster.
 WEIGHTS = {"cpu.shares": "4096", "cpu.weight": "400"}
 
 

@@ -79,7 +79,7 @@ class Node:
         self.ns = self.port = self._init = None
 
     def prefix(self):
-        """Returns the words that run a command on this node, in the caller's working directory."""
+        """Returns the command prefix that enters this node and keeps the caller's working directory."""
         pid = self._init.pid
         return ["nsenter", f"--target={pid}", "--mount", "--net", "--uts", "--ipc",
                 f"--pid=/proc/{pid}/ns/pid_for_children", "--wd=.", "--"]

@@ -255,7 +255,7 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
 
 @pytest.mark.full
 def test_node_loss(admin):
-    """Must be last: the control plane node stays off. Only the first loss lasts until Kubernetes catches up."""
+    """Must be last: the control plane node stays off. Only the first loss lasts until Kubernetes marks the node NotReady."""
     with node_loss.prepared(admin, data_plane=True) as router:
         for role in node_loss.ROLES:
             with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, timeout=1) as blocked:

@@ -8,7 +8,7 @@
 #define REPLAY_INTERVAL (10 * MS)
 
 struct mesh_packet {
-	enum health_output_type type; /* An echo or a ping stands for its reply. */
+	enum health_output_type type; /* Echo requests and pings are delivered as replies. */
 	struct mesh_node *from, *to;
 	struct buf data;
 };

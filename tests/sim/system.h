@@ -99,7 +99,7 @@ struct host {
 	bool switch_version; /* The next speaker toggles heartbeat support. */
 	struct buf snapshot; /* the speaker's snapshot file */
 	usec_t start_at;     /* the next restart; USEC_NEVER: running */
-	/* its kubelet */
+	/* kubelet state */
 	struct gsp_keyring mounted;
 	usec_t mount_at;
 	bool ready;
@@ -110,7 +110,7 @@ struct host {
 	bool kubelet_dead;
 	bool not_ready; /* The Node's condition. */
 	usec_t lease_renewed;
-	/* its data path */
+	/* data path state */
 	enum nic_state nics[NETWORKS_MAX];
 	bool ip_lost;
 	enum pod_network pod_network;

@@ -12,7 +12,7 @@
 #include "tests/sim/system.h"
 
 #define CLIENT_HOST 250
-#define NODE_HOSTS  211 /* First last octet of the addresses that are not node IPs. */
+#define NODE_HOSTS  211 /* Lowest host number of addresses other than node IPs. */
 
 /* Offsets in a frame with IPv4 (RFC 791, no options) and TCP (RFC 9293). */
 enum { AT_TYPE = 12, AT_IP = 14, AT_PROTOCOL = 23, AT_SRC = 26, AT_DST = 30, AT_TCP = 34 };

@@ -460,7 +460,7 @@ static void setup_plan(struct sim *s, struct host *n, struct speaker_sim *p)
 	p->plan = plan_new(&plan);
 	p->cache = cache_new(&cache);
 	plan_set_cache(p->plan, p->cache);
-	/* The BGP sessions are not simulated. This peer's counts as established if it exists. */
+	/* BGP sessions are not simulated: a configured peer counts as established. */
 	plan_bgp_event(p->plan, &(struct bgp_event){.type = BGP_EVENT_UP, .peer = "router"});
 	plan_set_frrk8s(p->plan, true, true);
 	struct writer_spec statuses = plan_status_spec(p->plan);

@@ -93,7 +93,7 @@ static void pod_network_remote(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
 
-/* The owner still reaches its own pod, so only success rates tell it from the other nodes. */
+/* The owner still reaches its local pod, so only its probe success rate reveals the fault. */
 static void pod_network_partial(struct trial *t)
 {
 	for (unsigned k = 0; k < SVC_COUNT; k++) {
@@ -114,7 +114,7 @@ static void rules_flushed(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, 30 * S);
 }
 
-/* Frozen rules do no harm until the pods change, so nothing may move before. */
+/* Stale kube-proxy rules are harmless until the pods change, so no VIP may move earlier. */
 static void pods_replace(struct trial *t)
 {
 	t->may_withdraw = 1u << t->victim;

@@ -131,7 +131,7 @@ static void test_contested_port(void **state)
 	assert_int_equal(bypassed(&lab, 1), 1);
 }
 
-/* Unusable ranges must admit nobody instead of everybody. */
+/* Invalid source ranges must fail closed. */
 static void test_source_ranges(void **state)
 {
 	_cleanup_(lab_fini) struct lab lab = {0};

@@ -1,5 +1,5 @@
 /*
- * The netlink messages that each change takes. tests/e2e/test_data_plane.py and
+ * The netlink messages for each rule change. tests/e2e/test_data_plane.py and
  * test_keep_connections.py cover what the rules do in the kernel.
  */
 #include <linux/rtnetlink.h>

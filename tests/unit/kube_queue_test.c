@@ -75,8 +75,8 @@ static void test_delays(void **state)
 	kube_queue_add_after(q, "late", 300);
 	kube_queue_add_after(q, "soon", 100);
 	kube_queue_add_after(q, "mid", 200);
-	kube_queue_add_after(q, "late", 150); /* earlier wins */
-	kube_queue_add_after(q, "soon", 900); /* later does not */
+	kube_queue_add_after(q, "late", 150); /* the earlier deadline wins */
+	kube_queue_add_after(q, "soon", 900); /* a later deadline is ignored */
 	assert_true(kube_queue_deadline(q) == 100);
 	assert_pop(q, 99, NULL);
 	assert_pop(q, 200, "soon");

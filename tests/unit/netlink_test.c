@@ -430,7 +430,7 @@ static void test_bond(void **state)
 	assert_true(device_update(links, &two));
 	assert_true(usable(links, "bond0").arp);
 	assert_int_equal(usable(links, "eth0").ifindex + usable(links, "eth1").ifindex, 0);
-	one.flags &= ~(unsigned)CARRIER; /* one cable pulled: nothing changes for the bond */
+	one.flags &= ~(unsigned)CARRIER; /* one member loses carrier; the bond is unaffected */
 	device_update(links, &one);
 	assert_true(usable(links, "bond0").arp);
 	two.flags &= ~(unsigned)CARRIER;

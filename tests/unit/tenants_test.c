@@ -1,5 +1,5 @@
 /*
- * Scripted contests for an IP between Services of different namespaces. The operator restarts
+ * Scripted IP conflicts between Services of different namespaces. The operator restarts
  * before every step, so the outcome can depend only on what is stored in the Services.
  */
 #include <setjmp.h>
@@ -202,7 +202,7 @@ static int reset(void **state)
 	return 0;
 }
 
-/* Edits by which a Service gives up its IP, and their undo. */
+/* Edits that make a Service release its IP, and the edits that revert them. */
 static const char *const mistakes[][2] = {
 	{ANNOTATE(ANNOTATION_POOL, "'typo','" ANNOTATION_FROM_POOL "':null"),
 	 ANNOTATE(ANNOTATION_POOL, "null")},
