@@ -8,12 +8,13 @@ target_link_libraries(legacy_config_core PUBLIC cli_json_core config yaml base P
 
 # The cluster model, the checks and the status.
 add_library(cli_model_core STATIC
-  checks/checks.c checks/crds.c checks/environment.c checks/installation.c checks/nodes.c
-  checks/services.c model/cluster.c model/external_ips.c model/facts.c model/last_move.c
+  checks/checks.c checks/control_plane.c checks/crds.c checks/environment.c checks/installation.c
+  checks/nodes.c checks/services.c model/cluster.c model/control_plane.c
+  model/external_ips.c model/facts.c model/last_move.c
   model/node_health.c model/owners.c model/permissions.c model/routes.c model/sessions.c
   model/unannounced.c model/workloads.c output/escape.c rebalance/balance.c status/history.c
   status/summary.c status/text.c)
-target_link_libraries(cli_model_core PUBLIC cli_vip_core cli_json_core operator_core coexist_core announce config api yaml kube_core base version
+target_link_libraries(cli_model_core PUBLIC cli_json_core operator_core coexist_core announce config api yaml kube_core base version
   PkgConfig::JSONC)
 
 # The RBAC permissions that the doctor verifies; the CRDs come with render_core.
@@ -41,7 +42,7 @@ add_executable(kubectl-metallb
   plan/announce.c plan/owners.c plan/plan.c plan/predict.c plan/text.c rebalance/rebalance.c
   remove/remove.c status/status.c validate/notes.c validate/validate.c wait/wait.c why/explain.c
   why/why.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_page.c ${CMAKE_CURRENT_BINARY_DIR}/embedded_rbac.c)
-target_link_libraries(kubectl-metallb PRIVATE bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core webhook_rules admit_core operator_core
+target_link_libraries(kubectl-metallb PRIVATE cli_vip_core bundle_core dashboard_access cli_options_core cli_model_core legacy_config_core render_core webhook_rules admit_core operator_core
   announce config api yaml kube PkgConfig::JSONC PkgConfig::ZLIB ev)
 if(METALLB_STATIC)
   target_sources(kubectl-metallb PRIVATE static_resolver.c)

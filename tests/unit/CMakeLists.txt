@@ -99,4 +99,4 @@ unit_test(operator_options_test operator_options)
 
 unit_test(programs_test render_core)
 target_link_libraries(programs_test PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,speaker_program,operator_program>")
-unit_test(cli_vip_test cli_vip_core yaml)
+unit_test(cli_vip_test cli_vip_core cli_model_core yaml)

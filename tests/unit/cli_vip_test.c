@@ -13,8 +13,9 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 #include "metallb/yaml.h"
+#include "operator/cli/checks/checks.h"
+#include "operator/cli/status/status.h"
 #include "operator/cli/vip/vip_manifest.h"
-#include "operator/cli/vip/vip_status.h"
 
 static json_object *parse(const char *text)
 {
@@ -51,7 +52,7 @@ static void test_pod_manifest(void **state)
 #define OWNER(ip, node) "{reserved: " ip ", status: {vips: [{ip: " ip ", owner: '" node "'}]}},"
 
 static const struct {
-	const char *reports, *expected;
+	const char *reports, *findings, *text;
 } status_cases[] = {
 	{"", ""},
 	{"{status: {vips: 1, members: {}, problems: x}}", ""},
@@ -59,29 +60,37 @@ static const struct {
 		 "10.0.0.1",
 		 "a") "{status: {node: b, members: [{name: a, state: Suspect}]}},"
 		      "{status: {node: a, members: [{name: a, state: Up, apiServer: Ready}]}}",
-	 "API VIP   10.0.0.1 on a\n          a: Up, API server Ready\n"},
+	 "ok: 10.0.0.1 is on a\n", "API VIP   10.0.0.1 on a\n          a: Up, API server Ready\n"},
 	{"{node: a, error: timeout}, {status: {members: [{name: a, state: Down, apiServer: "
 	 "Unknown}]}}",
-	 "warnings: control plane member a is Down, and its API server is Unknown\n"
-	 "notChecked: no status from a: timeout\n"
+	 "unknown: no status from a: timeout\n"
+	 "warning: control plane member a is Down, and its API server is Unknown\n",
 	 "          a: Down, API server Unknown\n"},
-	{OWNER("10.0.0.1", ""), "problems: control plane VIP 10.0.0.1 has no owner\n"},
+	{OWNER("10.0.0.1", ""), "bad: control plane VIP 10.0.0.1 has no owner\n"},
 	{OWNER("10.0.0.1", "a") OWNER("10.0.0.1", "b"),
-	 "problems: members disagree about the owner of control plane VIP 10.0.0.1\n"},
-	{OWNER("10.0.0.9", "a"), "problems: Service d/web uses control plane VIP 10.0.0.9\n"},
+	 "bad: members disagree about the owner of control plane VIP 10.0.0.1\n"},
+	{OWNER("10.0.0.9", "a"),
+	 "ok: 10.0.0.9 is on a\nbad: Service d/web uses control plane VIP 10.0.0.9\n"},
 	{"{node: a, reserved: 10.0.0.11, status: {vips: [{ip: 10.0.0.1, owner: a}]}}",
-	 "warnings: the static Pod on a does not reserve control plane VIP 10.0.0.1\n"},
+	 "warning: the static Pod on a does not reserve control plane VIP 10.0.0.1\n"
+	 "ok: 10.0.0.1 is on a\n"},
 	{"{node: a, status: {problems: [{type: KeyMismatch, message: text}]}}",
-	 "problems: control plane VIP on a: KeyMismatch: text\n"},
+	 "bad: control plane VIP on a: KeyMismatch: text\n"},
 };
 
-static void add_findings(json_object *status, const char *list, struct buf *out)
+static void assert_findings(const struct facts *facts, enum check_set set, const char *expected)
 {
-	json_object *finding;
+	_cleanup_(buf_fini) struct buf out = {0};
+	struct cluster *cluster = cluster_new(facts);
+	json_object *findings = checks_run(cluster, set);
 
-	for (size_t i = 0; (finding = json_object_array_get_idx(kube_json_get(status, list), i));
-	     i++)
-		buf_printf(out, "%s: %s\n", list, kube_json_str(finding, "message"));
+	json_for_each (findings, f)
+		if (json_is(f, "check", "control-plane-vip"))
+			buf_printf(&out, "%s: %s\n", kube_json_str(f, "result"),
+				   kube_json_str(f, "message"));
+	assert_string_equal(buf_str(&out), expected);
+	json_object_put(findings);
+	cluster_free(cluster);
 }
 
 static void test_status(void **state)
@@ -89,19 +98,20 @@ static void test_status(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_SIZE(status_cases); i++) {
 		_cleanup_free_ char *text = xasprintf("reports: [%s]", status_cases[i].reports);
+		_cleanup_(facts_fini) struct facts facts = {.ns = "metallb-system"};
 		_cleanup_(buf_fini) struct buf out = {0};
-		json_object *polled = parse(text);
-		json_object *status =
-			parse("{problems: [], warnings: [], notChecked: [], services: "
-			      "[{namespace: d, name: web, addresses: [10.0.0.9]}]}");
 
-		vip_status_add(status, polled);
-		add_findings(status, "problems", &out);
-		add_findings(status, "warnings", &out);
-		add_findings(status, "notChecked", &out);
-		vip_status_format(status, &out);
-		assert_string_equal(buf_str(&out), status_cases[i].expected);
-		json_object_put(polled);
+		facts.results[FACT_VIP].value = parse(text);
+		facts.results[FACT_SERVICES].value = parse(
+			"items: [{metadata: {namespace: d, name: web}, spec: {type: LoadBalancer}, "
+			"status: {loadBalancer: {ingress: [{ip: 10.0.0.9}]}}}]");
+		assert_findings(&facts, CHECKS_STATUS, status_cases[i].findings);
+		assert_findings(&facts, CHECKS_DOCTOR, status_cases[i].findings);
+		json_object *status = status_build(&facts, NULL);
+
+		status_format(status, &(struct status_style){0}, &out);
+		if (status_cases[i].text)
+			assert_non_null(strstr(buf_str(&out), status_cases[i].text));
 		json_object_put(status);
 	}
 }

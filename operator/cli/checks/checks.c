@@ -11,6 +11,7 @@ static const struct {
 	void (*run)(struct checker *d);
 	unsigned sets; /* enum check_set, in addition to CHECKS_DOCTOR */
 } checks[] = {
+	{"control-plane-vip", check_control_plane, CHECKS_STATUS | CHECKS_PREFLIGHT},
 	{"crds", check_crds, CHECKS_STATUS},
 	{"metallb", check_metallb, CHECKS_STATUS},
 	{"node-health", check_node_health, CHECKS_STATUS | CHECKS_WHY},

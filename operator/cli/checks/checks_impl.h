@@ -41,6 +41,9 @@ void check_webhook(struct checker *d);
 void check_rbac(struct checker *d);
 void check_config(struct checker *d);
 
+/* checks/control_plane.c */
+void check_control_plane(struct checker *d);
+
 /* checks/crds.c */
 void check_crds(struct checker *d);
 

@@ -1,11 +1,11 @@
 #include "operator/cli/status/status.h"
-#include "operator/cli/vip/vip_status.h"
 
 #include <string.h>
 
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 #include "operator/cli/checks/checks.h"
+#include "operator/cli/model/control_plane.h"
 #include "operator/cli/status/history.h"
 #include "operator/install/render.h"
 
@@ -285,6 +285,7 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 	json_object *out = json_object_new_object(), *services = json_object_new_array();
 	struct cluster *s = cluster_new(f);
 	json_object *findings = checks_run(s, CHECKS_STATUS), *copy = NULL;
+	json_object *control_plane = control_plane_summary(f);
 	_cleanup_free_ char *leader = facts_leader(f);
 
 	json_set_bool(out, "complete", is_complete(f));
@@ -306,7 +307,8 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 	json_object_object_add(out, "nodes", nodes_json(s));
 	json_set_bool(out, "probesTruncated", s->health.probes_truncated);
 	json_object_object_add(out, "peers", bgp_peers_json(s));
-	vip_status_add(out, s->f->results[FACT_VIP].value);
+	if (control_plane)
+		json_object_object_add(out, "controlPlane", control_plane);
 	if (moves) {
 		move_history_update(moves, s);
 		/* the original changes later */

@@ -8,7 +8,6 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/output/escape.h"
 #include "operator/cli/status/status.h"
-#include "operator/cli/vip/vip_status.h"
 
 #define WIDTH        80
 #define SERVICES_MAX 20 /* above this, only totals are shown */
@@ -515,6 +514,22 @@ static void add_node_table(json_object *nodes, usec_t now, struct buf *out)
 	add_rows(rows, n, out);
 }
 
+static void add_control_plane(json_object *summary, struct buf *out)
+{
+	json_for_each (kube_json_get(summary, "vips"), vip) {
+		json_object *owners = kube_json_get(vip, "owners");
+
+		buf_printf(out, "API VIP   %s", kube_json_str(vip, "ip"));
+		for (size_t i = 0; i < json_count(owners); i++)
+			buf_printf(out, "%s%s", i ? ", " : " on ",
+				   json_object_get_string(json_item(owners, i)));
+		buf_add_str(out, json_count(owners) ? "\n" : " has no owner\n");
+	}
+	json_for_each (kube_json_get(summary, "members"), member)
+		buf_printf(out, "          %s: %s, API server %s\n", kube_json_str(member, "name"),
+			   kube_json_str(member, "state"), kube_json_str(member, "apiServer"));
+}
+
 void status_format(json_object *model, const struct status_style *style, struct buf *out)
 {
 	json_object *status = escape_values(model);
@@ -525,7 +540,7 @@ void status_format(json_object *model, const struct status_style *style, struct 
 		     style->colored ? "\033[33mWARN\033[0m " : "WARN ", style, out);
 	add_forbidden(kube_json_get(status, "forbidden"), out);
 	add_components(status, style, out);
-	vip_status_format(status, out);
+	add_control_plane(kube_json_get(status, "controlPlane"), out);
 	add_unchecked(kube_json_get(status, "notChecked"), out);
 	add_services(kube_json_get(status, "services"), style, out);
 	if (style->all) {

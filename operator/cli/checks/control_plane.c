@@ -1,0 +1,75 @@
+/*
+ * Checks the control plane VIP. A cluster without one produces no findings.
+ */
+#include <string.h>
+
+#include "metallb/strs.h"
+#include "metallb/xalloc.h"
+#include "operator/cli/checks/checks_impl.h"
+#include "operator/cli/model/control_plane.h"
+
+#define FIX_LOGS "kubectl -n kube-system logs -l component=metallb-vip --prefix"
+
+static void check_pod(struct checker *d, json_object *report)
+{
+	_cleanup_free_ char *reserved = xasprintf(",%s,", kube_json_str(report, "reserved"));
+	json_object *view = kube_json_get(report, "status");
+	const char *node = kube_json_str(report, "node");
+
+	if (!view)
+		check_report(d, UNKNOWN, NULL, "no status from %s: %s", node,
+			     kube_json_str(report, "error"));
+	json_for_each (kube_json_get(view, "problems"), problem)
+		check_report(d, BAD, FIX_LOGS, "control plane VIP on %s: %s: %s", node,
+			     kube_json_str(problem, "type"), kube_json_str(problem, "message"));
+	json_for_each (kube_json_get(view, "vips"), vip) {
+		_cleanup_free_ char *wanted = xasprintf(",%s,", kube_json_str(vip, "ip"));
+
+		if (!strstr(reserved, wanted))
+			check_report(d, WARN,
+				     "regenerate the manifest with kubectl metallb vip pod",
+				     "the static Pod on %s does not reserve control plane VIP %s",
+				     node, kube_json_str(vip, "ip"));
+	}
+}
+
+static void check_vip(struct checker *d, json_object *vip)
+{
+	json_object *owners = kube_json_get(vip, "owners");
+	const char *ip = kube_json_str(vip, "ip");
+
+	if (json_count(owners) == 0)
+		check_report(d, BAD, FIX_LOGS, "control plane VIP %s has no owner", ip);
+	else if (json_count(owners) > 1)
+		check_report(d, BAD, FIX_LOGS,
+			     "members disagree about the owner of control plane VIP %s", ip);
+	else
+		check_report(d, OK, NULL, "%s is on %s", ip,
+			     json_object_get_string(json_item(owners, 0)));
+	for (size_t i = 0; i < d->cluster->n_services; i++) {
+		const struct cluster_service *service = &d->cluster->services[i];
+
+		if (strs_contains(&service->svc->ingress, ip))
+			check_report(d, BAD, "remove the VIP from the IPAddressPool",
+				     "Service %s uses control plane VIP %s", service->key, ip);
+	}
+}
+
+void check_control_plane(struct checker *d)
+{
+	json_object *polled = d->f->results[FACT_VIP].value, *summary = control_plane_summary(d->f);
+
+	if (kube_json_get(polled, "error"))
+		check_report(d, UNKNOWN, NULL, "not checked: %s", kube_json_str(polled, "error"));
+	json_for_each (kube_json_get(polled, "reports"), report)
+		check_pod(d, report);
+	json_for_each (kube_json_get(summary, "vips"), vip)
+		check_vip(d, vip);
+	json_for_each (kube_json_get(summary, "members"), member)
+		if (!json_is(member, "state", "Up") || !json_is(member, "apiServer", "Ready"))
+			check_report(d, WARN, NULL,
+				     "control plane member %s is %s, and its API server is %s",
+				     kube_json_str(member, "name"), kube_json_str(member, "state"),
+				     kube_json_str(member, "apiServer"));
+	json_object_put(summary);
+}

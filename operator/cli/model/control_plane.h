@@ -1,0 +1,15 @@
+/*
+ * Merges the members' views of the control plane VIP. No I/O.
+ */
+#ifndef CLI_MODEL_CONTROL_PLANE_H
+#define CLI_MODEL_CONTROL_PLANE_H
+
+#include "operator/cli/model/facts.h"
+
+/*
+ * Returns {vips: [{ip, owners: [NODE]}], members: [{name, address, state, apiServer}]}, owned by
+ * the caller, or NULL if no member replied.
+ */
+json_object *control_plane_summary(const struct facts *f);
+
+#endif
