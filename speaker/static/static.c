@@ -3,6 +3,8 @@
  */
 #include "speaker/static/static.h"
 
+#include <sys/stat.h>
+
 #include "metallb/file.h"
 #include "metallb/loop.h"
 #include "metallb/xalloc.h"
@@ -110,6 +112,11 @@ static void host_tickle(void *user, const struct ip *vip, const struct static_cl
 
 static bool text_read(const char *path, struct buf *out, struct err *err)
 {
+	struct stat st;
+
+	/* Reading a FIFO or a device could block the event loop. */
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return err_set(err, "not a regular file");
 	int r = file_read(path, STATIC_FILE_MAX, out);
 
 	return r == 0 || err_set(err, "%s", strerror(-r));
