@@ -31,6 +31,7 @@ struct static_config {
 	uint16_t port;         /* UDP for heartbeats, TCP for status and metrics */
 	uint16_t api_port;
 	usec_t restart_grace; /* a whole number of seconds */
+	usec_t drain;         /* for requests in flight when an API server shuts down */
 };
 
 /*

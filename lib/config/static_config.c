@@ -62,8 +62,8 @@ static struct field required(struct field f, const char *key)
 	return child;
 }
 
-/* `cached_result` is NULL-terminated. */
-static void check_mapping(struct field f, const char *const *cached_result)
+/* `fields` is NULL-terminated. */
+static void check_mapping(struct field f, const char *const *fields)
 {
 	if (!json_object_is_type(f.value, json_type_object)) {
 		reject(f, "must be a mapping");
@@ -71,7 +71,7 @@ static void check_mapping(struct field f, const char *const *cached_result)
 	}
 	json_object_object_foreach(f.value, key, value)
 	{
-		const char *const *name = cached_result, *similar = NULL;
+		const char *const *name = fields, *similar = NULL;
 
 		(void)value;
 		for (; *name && strcmp(*name, key) != 0; name++)
@@ -231,8 +231,8 @@ static void parse_document(struct field f)
 	struct static_config *cfg = f.parser->cfg;
 
 	check_mapping(f, (const char *const[]){"vips", "members", "keyFile", "interface", "port",
-					       "apiServerPort", "restartGracePeriod", "bgpPeers",
-					       NULL});
+					       "apiServerPort", "restartGracePeriod", "drainPeriod",
+					       "bgpPeers", NULL});
 	parse_list(required(f, "vips"), parse_vip);
 	parse_list(required(f, "members"), parse_member);
 	parse_list(optional(f, "bgpPeers"), parse_bgp_peer);
@@ -242,6 +242,7 @@ static void parse_document(struct field f)
 	cfg->api_port = (uint16_t)get_number(optional(f, "apiServerPort"), 6443, UINT16_MAX);
 	cfg->restart_grace =
 		get_seconds(optional(f, "restartGracePeriod"), "30s", 2, 60) * USEC_PER_SEC;
+	cfg->drain = get_seconds(optional(f, "drainPeriod"), "1s", 1, 15) * USEC_PER_SEC;
 	if (cfg->key_file[0] != '/')
 		reject(optional(f, "keyFile"), "\"%s\" is not an absolute path", cfg->key_file);
 	if (strlen(cfg->interface) >= IF_NAMESIZE || strpbrk(cfg->interface, "/: \t\n"))

@@ -16,8 +16,7 @@
 
 #define STATIC_HEARTBEAT_TIMEOUT (600 * USEC_PER_MSEC)
 #define STATIC_RENEW_INTERVAL    (1 * USEC_PER_SEC)
-#define STATIC_DRAIN_TIME        (1 * USEC_PER_SEC) /* for requests in flight during a handover */
-#define STATIC_CLIENTS_MAX       2048               /* published connections per VIP */
+#define STATIC_CLIENTS_MAX       2048 /* published connections per VIP */
 
 /* The client's end of a TCP connection to the API server. */
 struct static_client {
@@ -53,6 +52,7 @@ struct static_vip {
 	bool leased; /* This process or its predecessor made the VIP local. */
 	int lease_error;
 	usec_t lease_error_until, drain_until, tickle_at;
+	usec_t announce_until; /* The previous owner's kernel replies to ARP while it drains. */
 	unsigned tickles, takeovers;
 	struct check_history bgp;
 	struct mac conflict_mac;

@@ -263,11 +263,13 @@ static void takeover_begin(struct static_plan *p, struct static_vip *v, usec_t n
 	rd_u8(&record); /* the impairment */
 	struct ip next_hop = wire_take_ip(record);
 
-	if (static_report_of(previous).api == APISERVER_SHUTTING_DOWN &&
-	    next_hop.family == v->vip.ip.family &&
+	if (static_report_of(previous).api != APISERVER_SHUTTING_DOWN)
+		return;
+	v->announce_until = now + p->cfg->drain + FAULT_MARGIN;
+	if (next_hop.family == v->vip.ip.family &&
 	    links_find_by_subnet(p->engines.links, &next_hop))
 		p->engines.host.forward(p->engines.host.user, &v->vip.ip, &next_hop,
-					STATIC_DRAIN_TIME - SETTLE_TIME);
+					p->cfg->drain - SETTLE_TIME);
 }
 
 /* ---- applying the state ---- */
@@ -289,7 +291,7 @@ static void transition_apply(struct static_plan *p, struct static_vip *v, enum v
 	if (serving)
 		takeover_begin(p, v, now);
 	else if (p->report.api == APISERVER_SHUTTING_DOWN)
-		v->drain_until = now + STATIC_DRAIN_TIME;
+		v->drain_until = now + p->cfg->drain;
 }
 
 static void lease_update(struct static_plan *p, struct static_vip *v, bool renew, usec_t now)
@@ -350,7 +352,8 @@ static void responder_update(struct static_plan *p, struct static_vip *v, bool r
 		responder_stop_announcing(r, &vip->ip);
 	else
 		responder_remove(r, &vip->ip);
-	if (renew && vip->state == VIP_OWNER && has_stale_lease(node_find(p, vip->previous), now))
+	if (renew && vip->state == VIP_OWNER &&
+	    (now < v->announce_until || has_stale_lease(node_find(p, vip->previous), now)))
 		responder_burst(r, &vip->ip, now);
 }
 

@@ -153,15 +153,20 @@ class StaticLab:
         for member in self.members:
             member.configure(self.config)
 
-    def start(self, **fields):
-        """Starts cp1, which takes the VIPs alone, and then the others. Returns the members."""
+    def start(self, only_first_ready=False, **fields):
+        """Starts cp1, which takes the VIPs alone, and then the others. Returns the members.
+
+        With `only_first_ready`, a health check that times out on a busy machine cannot move the VIPs.
+        """
         self.configure(**fields)
         self.members[0].speaker.start()
         self.members[0].wait_status("vips", "state", ["Owner"] * len(self.config["vips"]))
         for member in self.members[1:]:
+            member.failed_check = "ping" if only_first_ready else None
             member.speaker.start()
+        states = ["NotReady" if only_first_ready else "Ready"] * 2 + ["Ready"]
         for member in self.members:
-            member.wait_status("members", "apiServer", ["Ready"] * 3)
+            wait_until(lambda: sorted(member.status("members", "apiServer")) == states, TIMEOUT, f"states {states}")
         return self.members
 
     def wait_served(self, member, ns=None):

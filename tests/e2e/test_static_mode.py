@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import time
 
 import pytest
@@ -31,7 +32,7 @@ def assert_reset(connections):
 
 
 def test_vip_is_not_a_node_address(net):
-    cp1, cp2, _ = net.start()
+    cp1, cp2, _ = net.start(only_first_ready=True)
     for ns in net.client, cp1.ns, cp2.ns:
         net.wait_served(cp1, ns)
     links = json.loads(cp1.ns.run(["ip", "-j", "address"]).stdout)
@@ -39,21 +40,24 @@ def test_vip_is_not_a_node_address(net):
     for destination in cp2.addresses + VIPS:
         with contextlib.closing(connect(cp1.ns, destination)) as connection:
             assert connection.sock.getsockname()[0] in cp1.addresses + ["127.0.0.1"]
-    metrics = cp2.fetch("/metrics")
-    assert 'metallb_static_vip_owner{ip="192.0.2.10",node="cp1"} 1' in metrics
-    assert 'metallb_static_api_server_state{node="cp3",state="Ready"} 1' in metrics
+    for sample in 'vip_owner{ip="192.0.2.10",node="cp1"} 1', 'api_server_state{node="cp1",state="Ready"} 1':
+        wait_until(lambda: f"metallb_static_{sample}" in cp2.fetch("/metrics"), TIMEOUT, sample)
 
 
 def test_clients_are_reset_after_a_move(net):
-    cp1, cp2, cp3 = net.start()
+    cp1, cp2, cp3 = net.start(only_first_ready=True)
     connections = open_idle_connections([net.client, cp1.ns, cp2.ns], cp1)
-    cp1.failed_check = "ping"
+    cp1.failed_check, cp2.failed_check = "ping", None
     assert_reset(connections)
     net.wait_served(cp2)
     net.wait_served(cp2, cp1.ns)
 
     connections = open_idle_connections([net.client, cp1.ns, cp3.ns], cp2)
-    time.sleep(3)  # The owner publishes its connections once per second.
+    # The owner publishes its connections at least once during a reload, so they arrive before the mismatch.
+    cp2.configure({**net.config, "vips": [*VIPS, "192.0.2.11"]})
+    cp3.wait_problem("cp2 has a different value for vips")
+    cp1.stop_api()
+    wait_until(lambda: "Down" in cp3.status("members", "apiServer"), TIMEOUT, "cp3 as the only successor")
     net.bridge.port_block(cp2.port, True)
     assert_reset(connections)
     net.wait_served(cp3)
@@ -61,13 +65,13 @@ def test_clients_are_reset_after_a_move(net):
 
 @pytest.mark.full
 def test_shutdown_lets_open_connections_finish(net):
-    cp1, cp2, _ = net.start()
+    cp1, cp2, _ = net.start(only_first_ready=True, drainPeriod="15s")
     connections = open_idle_connections([net.client], cp1)
     cp1.failed_check = "shutdown"
-    cp2.wait_status("vips", "state", ["Owner", "Owner"])
-    assert [get(connection) for connection in connections] == ["cp1", "cp1"]
     net.wait_served(cp2)
+    assert [get(connection) for connection in connections] == ["cp1", "cp1"]
     assert_reset(connections)
+    net.wait_served(cp2)
     wait_until(lambda: not cp2.ns.run(["nft", "list", "tables"]).stdout, TIMEOUT, "rules deleted")
 
 
@@ -148,6 +152,10 @@ def test_reload(net):
     assert served_by(net.client, VIPS[0]) == "cp1"
     rejected = cp1.ns.run([*cp1.speaker.argv, "--log-format=json"], check=False)
     assert rejected.returncode == 1 and error in json.loads(rejected.stdout.splitlines()[-1])["error"]
+    cp1.config_file.unlink()
+    os.mkfifo(cp1.config_file)
+    cp1.wait_problem("cp1.yaml: not a regular file")
+    cp1.config_file.unlink()
     cp1.configure({**net.config, "port": 7000})
     cp1.wait_problem("port: restart the speaker")
     cp1.configure({**net.config, "vips": [*VIPS, "192.0.2.11"]})

@@ -49,6 +49,7 @@ static void test_errors_name_line_and_field(void **state)
 		{BASE "interface: abcdefghijklmnop", "is not an interface name"},
 		{BASE "port: 65536", "line 5: port: \"65536\" is not a number from 1 to 65535"},
 		{BASE "port: 6443", "line 5: port: must differ"},
+		{BASE "drainPeriod: 0s", "line 5: drainPeriod: "},
 		{BASE "restartGracePeriod: 2500ms", "line 5: restartGracePeriod: "},
 		{BASE "bgpPeers:\n" PEER "  holdTime: 2s", "line 9: bgpPeers[0].holdTime: "},
 		{BASE "bgpPeers:\n" PEER PEER, "line 9: bgpPeers[1].peerAddress: is already used"},
