@@ -127,8 +127,8 @@ def used_permissions(program):
             plurals |= cached_resources(text)
         verbs = {verb for verb, pattern in VERBS.items() if re.search(pattern, text)}
         used |= set(itertools.product(plurals, verbs))
-        for wants in re.findall(r"struct cache_subscription \w+\[\w*\] = \{(.*?)\n\t\};", text, re.DOTALL):
-            used |= set(itertools.product(cached_resources(wants), ("list", "watch")))
+        for kinds in re.findall(r"struct cache_subscription(?: \w+\[\w*\] = |\))\{(.*?)\};", text, re.DOTALL):
+            used |= set(itertools.product(cached_resources(kinds), ("list", "watch")))
     return used
 
 
