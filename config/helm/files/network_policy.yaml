@@ -1,5 +1,5 @@
-# Who may call the operator and the webhooks' pods: Prometheus (metrics) and, where they are served, the API
-# server (webhooks). Speakers are on the host network, where policies do not reach.
+# Restricts ingress to the operator and webhook pods to the metrics and webhook ports.
+# NetworkPolicies do not apply to speakers, which use the host network.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# The speakers as they are without a word in the MetalLB resource. The operator fills in the namespace,
-# the image, arguments, and what the resource overrides.
+# The default speaker DaemonSet. The operator adds the namespace, image and arguments, and applies the
+# overrides from the MetalLB resource.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -9,7 +9,7 @@ metadata:
     component: speaker
 spec:
   revisionHistoryLimit: 3
-  # One node after the other, and on only when the new speaker is Ready: see /readyz.
+  # Update one node at a time, and continue only after the new speaker is Ready (/readyz).
   minReadySeconds: 1
   updateStrategy:
     type: RollingUpdate
@@ -28,7 +28,7 @@ spec:
         app: metallb
         component: speaker
     spec:
-      # The node's addresses go with its speaker: it is the last to be evicted or killed for memory.
+      # The node's VIPs depend on the speaker, so it must be evicted or OOM-killed last.
       priorityClassName: system-node-critical
       hostNetwork: true
       terminationGracePeriodSeconds: 30
@@ -111,7 +111,7 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 3
           securityContext:
-            # another user would not get the capability
+            # Added capabilities are not effective for a non-root user.
             runAsUser: 0
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -131,7 +131,7 @@ spec:
             - name: state
               mountPath: /run/metallb
       volumes:
-        # The gossip key, and those that others may still use.
+        # The current gossip key, and previous keys that other speakers may still use.
         - name: memberlist
           projected:
             defaultMode: 420
@@ -150,7 +150,7 @@ spec:
           configMap:
             name: metallb-memberlist-config
             optional: true
-        # What the speaker knows, for when its container starts again while the API server is away.
+        # A cache snapshot, so that the container can restart while the API server is unreachable.
         - name: state
           emptyDir:
             medium: Memory
