@@ -229,6 +229,14 @@ static bool alternative_select(struct path *path)
 	return path->silent < controls * path->spec.n_ports;
 }
 
+/* After an endpoint change, the two nodes' kube-proxies briefly have different rules. */
+static unsigned confirmations(const struct path *path, usec_t now)
+{
+	bool recent = path->spec.changed_at && now - path->spec.changed_at < FAULT_MARGIN;
+
+	return recent ? 2 * CONFIRMATIONS : CONFIRMATIONS;
+}
+
 static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 {
 	enum path_result result = compare(p, path);
@@ -245,7 +253,7 @@ static void comparison_evaluate(struct prober *p, struct path *path, usec_t now)
 	else if (alternative_select(path))
 		return;
 	if ((result == PATH_FAILED) != (path->result == PATH_FAILED) &&
-	    ++path->streak < CONFIRMATIONS) {
+	    ++path->streak < confirmations(path, now)) {
 		path->due = now + HOLD_DOWN;
 		p->sweep_until = now + RETEST_AFTER;
 		return;

@@ -26,6 +26,7 @@ struct path_spec {
 	unsigned ifindex;
 	struct mac source_mac, node_mac, controls[PROBER_CONTROLS_MAX];
 	size_t n_controls;
+	usec_t changed_at; /* when the endpoints last changed; 0 if unknown */
 	bool in_use; /* The node attracts the VIP's traffic. Unused paths are probed until they
 			work. */
 };

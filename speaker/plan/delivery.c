@@ -188,7 +188,8 @@ void delivery_probe(const struct service_vip *v, usec_t now)
 
 	for (size_t i = 0; i < targets.n; i++) {
 		const struct health_node *node = health_find(p->health, targets.items[i]);
-		struct path_spec spec = {.vip = v->l2->ip, .n_ports = v->n_ports};
+		struct path_spec spec = {
+			.vip = v->l2->ip, .n_ports = v->n_ports, .changed_at = v->changed_at};
 		bool owner = node && v->l2->winner && strcmp(v->l2->winner, node->name) == 0;
 
 		if (owner && needs_resolution(p, node))
