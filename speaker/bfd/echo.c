@@ -181,7 +181,7 @@ const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet
 
 	*pkt = (struct bfd_echo_packet){0};
 	if (len < (size_t)(v6 ? IPV6_HEADER : IPV4_HEADER) + UDP_LEN)
-		return "short echo";
+		return "truncated echo packet";
 	if (!(v6 ? ipv6_header_parse(&r, pkt) : ipv4_header_parse(&r, pkt)))
 		return "unrecognized echo packet";
 	uint16_t port = (rd_u16(&r), rd_u16(&r));

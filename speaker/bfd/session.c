@@ -211,7 +211,7 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 	bool was_periodic = is_periodic(s);
 
 	if (pkt->your_discr != 0 && pkt->your_discr != s->local_discr)
-		return "discriminator of another session";
+		return "Your Discriminator mismatch";
 	if (pkt->auth)
 		return "authentication is not in use";
 	s->remote_discr = pkt->my_discr;

@@ -120,8 +120,8 @@ bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 	if (!config_peer_check(&peer, &fault))
 		return err_set(err, "%s: %s", fault.field, fault.message);
 	if (c->families == 0)
-		return err_set(err, "no address family");
+		return err_set(err, "no address family is enabled");
 	if (c->restart_s > BGP_RESTART_MAX)
-		return err_set(err, "restart time above %d s", BGP_RESTART_MAX);
+		return err_set(err, "graceful restart time exceeds %d s", BGP_RESTART_MAX);
 	return true;
 }

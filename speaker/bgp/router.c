@@ -202,7 +202,7 @@ bool bgp_router_set_routes(struct bgp_router *r, const char *peer, const struct 
 	bool ok = true;
 
 	if (!p)
-		return err_set(err, "BGPPeer %s: unknown", peer);
+		return err_set(err, "BGPPeer %s: unknown peer", peer);
 	if (p->drain != BGP_DRAIN_NONE)
 		return true;
 	if (n > BGP_ROUTES_MAX)

@@ -378,7 +378,7 @@ static enum swim_stream_action serve(struct swim *s, usec_t now, const struct bu
 		swim_drop(s, "user message");
 		return SWIM_STREAM_CLOSE;
 	default:
-		swim_drop(s, "stream with an unknown message");
+		swim_drop(s, "unknown stream message type");
 		return SWIM_STREAM_CLOSE;
 	}
 }

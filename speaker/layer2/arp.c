@@ -42,9 +42,9 @@ const char *arp_decode(struct arp_packet *pkt, const void *frame, size_t len)
 	if (r.bad)
 		return "short frame";
 	if (hw != HW_ETHERNET || hw_len != MAC_LEN)
-		return "not Ethernet addresses";
+		return "hardware type is not Ethernet";
 	if (proto != ETHERTYPE_IPV4 || proto_len != sizeof(spa))
-		return "not IPv4 addresses";
+		return "protocol type is not IPv4";
 	if (p.op != ARP_OP_REQUEST && p.op != ARP_OP_REPLY)
 		return "unknown operation";
 	if (!mac_is_unicast(&p.sender_mac))

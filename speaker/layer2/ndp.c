@@ -104,7 +104,7 @@ static const char *addresses_check(const struct ndp_packet *p)
 		struct ip group = ndp_solicited_node(&p->target);
 
 		if (p->has_lla || !ip_eq(&p->dst, &group))
-			return "bad duplicate address probe";
+			return "invalid DAD solicitation";
 	} else if (ip_is_multicast(&p->src) || ip_is_unspecified(&p->src)) {
 		return "bad source";
 	}

@@ -97,7 +97,7 @@ static void join_check(struct members *m, bool join, usec_t now)
 			swim_join(m->swim, now, &((struct speaker_pod *)e->value)->ip, m->port);
 	}
 	if (!missing)
-		join_finished(m, "all pods are members");
+		join_finished(m, "all speaker pods have joined");
 }
 
 void members_set_pods(struct members *m, const struct cache *w, usec_t now)

@@ -69,8 +69,8 @@ static bool health_start(struct servers *s, struct err *err)
 	s->routes[2] = (struct serve_route){SERVE_GET, "/status", NULL, on_status, s};
 	int r = serve_new(s->loop, &options, &s->health);
 
-	return r == 0 || err_set(err, "cannot serve health on port %d: %s", s->opt->health_port,
-				 strerror(-r));
+	return r == 0 || err_set(err, "cannot serve health probes on port %d: %s",
+				 s->opt->health_port, strerror(-r));
 }
 
 static bool metrics_start(struct servers *s, struct err *err)

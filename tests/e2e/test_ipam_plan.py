@@ -44,7 +44,7 @@ def test_plan_overlays_files_on_the_cluster(lab):
 
 
 def test_services_that_share_an_address_are_elected_together():
-    """A shared IP has one owner. If no node can serve all of its Services, the oldest Service decides."""
+    """A shared IP has one owner. If no node can serve all of its Services, the oldest Service takes precedence."""
     ready = {"a": ["node1", "node2"], "b": ["node2", "node3"]}
     assert owners(ready) == {"a": ("node2", True), "b": ("node2", True)}
     disjoint = {"a": ["node1"], "b": ["node3"]}
@@ -54,7 +54,7 @@ def test_services_that_share_an_address_are_elected_together():
     result = offline(manifests(ready))
     assert "    layer 2: elected together with default/b\n" in result.stdout
     result = offline(manifests(disjoint))
-    assert "    layer 2: no node can also serve default/b; the oldest Service decides\n" in result.stdout
+    assert "    layer 2: no node can also serve default/b; the oldest Service takes precedence\n" in result.stdout
 
 
 def test_ips_from_two_pools():

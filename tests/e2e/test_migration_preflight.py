@@ -95,7 +95,7 @@ def test_doctor_lists_what_would_change(old):
     expect(old, 1,
            "bad BGPPeer tor would be rejected: spec.holdTime",
            "bad BGPPeer tor: the raw FRR configuration",
-           "warning BGPPeer tor: the native backend has other defaults",
+           "warning BGPPeer tor: the native backend has different defaults",
            "warning BGPPeer tor: the router ID",
            "warning Service default/a could not share",
            "warning Service default/b could not share",

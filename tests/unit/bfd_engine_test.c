@@ -427,8 +427,8 @@ static void echo_check(bool v6)
 	assert_null(bfd_engine_recv_echo(&e, echo, len, now));
 	assert_string_equal(bfd_engine_recv_echo(&e, echo, len, now), "stale echo packet");
 	assert_string_equal(bfd_engine_recv_echo(&e, older, len, now), "stale echo packet");
-	assert_string_equal(bfd_engine_recv_echo(&e, echo, len - 1, now), "short echo");
-	assert_string_equal(bfd_engine_recv_echo(&e, echo, 0, now), "short echo");
+	assert_string_equal(bfd_engine_recv_echo(&e, echo, len - 1, now), "truncated echo packet");
+	assert_string_equal(bfd_engine_recv_echo(&e, echo, 0, now), "truncated echo packet");
 	for (size_t i = 0; i < n; i++) {
 		memcpy(echo, copy, sizeof(echo));
 		echo[corrupt_at[i]] ^= 1;

@@ -232,7 +232,7 @@ static void test_drops_and_rate_limit(void **ctx)
 	(void)ctx;
 	start(&s, false, 100);
 	assert_string_equal(bfd_session_recv(&s, &p, 0, &max_random),
-			    "discriminator of another session");
+			    "Your Discriminator mismatch");
 	p = packet(BFD_DOWN, 42);
 	p.auth = true;
 	assert_string_equal(bfd_session_recv(&s, &p, 0, &max_random),

@@ -42,10 +42,10 @@ static void test_arp_decode(void **state)
 		{"short frame", 0, 0xff, 13},
 		{"short frame", 0, 0xff, 0},
 		{"not ARP", 13, 0x00, 42},
-		{"not Ethernet addresses", 15, 6, 42},
-		{"not Ethernet addresses", 18, 8, 42},
-		{"not IPv4 addresses", 17, 1, 42},
-		{"not IPv4 addresses", 19, 16, 42},
+		{"hardware type is not Ethernet", 15, 6, 42},
+		{"hardware type is not Ethernet", 18, 8, 42},
+		{"protocol type is not IPv4", 17, 1, 42},
+		{"protocol type is not IPv4", 19, 16, 42},
 		{"unknown operation", 21, 3, 42},
 		{"bad sender MAC address", 22, 0x03, 42},
 	};
@@ -162,9 +162,9 @@ static void test_ndp_rules(void **state)
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", NULL);
 	assert_null(ndp_decode(&p, f, n));
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1:ff00:5", "fd00::5", &peer_mac);
-	assert_string_equal(ndp_decode(&p, f, n), "bad duplicate address probe");
+	assert_string_equal(ndp_decode(&p, f, n), "invalid DAD solicitation");
 	n = ndp_make(f, NDP_SOLICIT, 0, "::", "ff02::1", "fd00::5", NULL);
-	assert_string_equal(ndp_decode(&p, f, n), "bad duplicate address probe");
+	assert_string_equal(ndp_decode(&p, f, n), "invalid DAD solicitation");
 	n = ndp_make(f, NDP_ADVERTISE, 0, "ff02::1", "ff02::1", "fd00::5", &peer_mac);
 	assert_string_equal(ndp_decode(&p, f, n), "bad source");
 	n = ndp_make(f, NDP_ADVERTISE, NDP_FLAG_SOLICITED, "fe80::1", "ff02::1", "fd00::5",

@@ -97,11 +97,12 @@ static void check_peer(const struct migration *m, const struct bgppeer *peer)
 			"be applied",
 			name);
 	if (leaves_frr && m->new_backend == BACKEND_NATIVE)
-		check_report(m->d, WARN,
-			     "select the frr backend (spec.bgpBackend of the MetalLB resource)",
-			     "BGPPeer %s: the native backend has other defaults than FRR for the "
-			     "hold time, LOCAL_PREF and TTL",
-			     name);
+		check_report(
+			m->d, WARN,
+			"select the frr backend (spec.bgpBackend of the MetalLB resource)",
+			"BGPPeer %s: the native backend has different defaults from FRR for the "
+			"hold time, LOCAL_PREF and TTL",
+			name);
 	if (leaves_frr && !*peer->router_id)
 		check_report(m->d, WARN, "set spec.routerID if the router depends on it",
 			     "BGPPeer %s: the router ID would be the session's local IPv4 address "

@@ -116,8 +116,8 @@ void plan_print_group(json_object *svc)
 	if (json_flag(svc, "electedTogether"))
 		terminal_printf(stdout, "    layer 2: elected together with %s\n", names);
 	else
-		terminal_printf(
-			stdout,
-			"    layer 2: no node can also serve %s; the oldest Service decides\n",
-			names);
+		terminal_printf(stdout,
+				"    layer 2: no node can also serve %s; the oldest Service takes "
+				"precedence\n",
+				names);
 }
