@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "metallb/xalloc.h"
+#include "speaker/health/timers.h"
 #include "tests/sim/system.h"
 
 #define SERVICES        5
@@ -188,6 +189,16 @@ static void starts_check(struct sim *s)
 	}
 }
 
+static usec_t violation_max(const struct testbed *t)
+{
+	/* On a second network, a new speaker cannot be the proxy for a dead one and waits for it.
+	 */
+	for (unsigned i = 0; t->s.n_networks > 1 && i < t->s.n; i++)
+		if (t->s.nodes[i].kubelet_dead && !t->s.nodes[i].speaker && !t->s.nodes[i].off)
+			return VIOLATION_MAX + FAULT_DELAY;
+	return (t->mixed ? 8 : 1) * VIOLATION_MAX;
+}
+
 static void check(struct sim *s)
 {
 	struct testbed *t = container_of(s, struct testbed, s);
@@ -210,7 +221,7 @@ static void check(struct sim *s)
 
 		if (s->now - since > t->longest)
 			t->longest = s->now - since;
-		if (s->now - since <= (t->mixed ? 8 : 1) * VIOLATION_MAX)
+		if (s->now - since <= violation_max(t))
 			continue;
 		log_owners(s, a);
 		fail(s, "%.1f s without exactly one owner for address %u of s%u",
