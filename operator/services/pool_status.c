@@ -3,8 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define DEBOUNCE_DELAY (50 * USEC_PER_MSEC) /* delay before the check and again before the write   \
-					     */
+#define DEBOUNCE_DELAY (50 * USEC_PER_MSEC) /* before the check and before the write */
 #define CHECK_INTERVAL (2 * USEC_PER_SEC)   /* rate limit: every speaker watches the pools */
 #define ALL_POOLS      ""                   /* the queue key for checking all pools */
 

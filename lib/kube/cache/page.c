@@ -13,6 +13,7 @@
 #include "metallb/kube.h"
 #include "metallb/xalloc.h"
 
+/* The comments give the input that the parser expects next. */
 enum state {
 	ST_START,      /* '{' */
 	ST_FIRST_KEY,  /* '"' or '}' */
