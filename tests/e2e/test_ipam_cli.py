@@ -231,7 +231,7 @@ def test_unserved_api_version_is_reported(good, version):
     bad = {**good, "apiVersion": version}
     _, found = plan(bad)
     assert [(f["severity"], f["kind"], f["name"]) for f in found] == [("error", good["kind"], good["metadata"]["name"])]
-    assert found[0]["reason"] == f"there is no kind {good['kind']} in {version}: write apiVersion: {good['apiVersion']}"
+    assert found[0]["reason"] == f"there is no kind {good['kind']} in {version}: use apiVersion: {good['apiVersion']}"
     assert findings(bad)[0] == 1
 
 
