@@ -97,7 +97,7 @@ def test_invalid_peer_affects_only_its_own_session(lab, router, tor_secret):  # 
 
     # An invalid password closes only this session.
     secret(lab, "x" * 81)
-    wait_reported(lab, "guarded", "spec.passwordSecret", "80 octets")
+    wait_reported(lab, "guarded", "spec.passwordSecret", "80 bytes")
     for node in lab.cluster.nodes:
         lab.wait(lambda target=node: state(with_md5, target) != ESTABLISHED, 10, f"no session with {node.name}")
     lab.wait(lambda: all(item["status"]["peers"] == ["good"] for item in statuses(lab).values()), 10, "one peer left")
