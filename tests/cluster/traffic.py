@@ -82,12 +82,16 @@ class Request:
 def unserved(requests):
     """Returns the failed requests, ignoring a few resets of connections that were open during a path change.
 
-    Conntrack state is per node, so a connection that moves to another node is reset. Requests take milliseconds, so at
-    most 1% should be affected; further resets count as failures.
+    Conntrack state is per node, so a connection that moves to another node is reset. Connections that were open at
+    the same instant count once, because their number depends on the machine's speed. Resets beyond 1% are failures.
     """
-    failed = [request for request in requests if not request.ok]
-    resets = [request for request in failed if request.error.startswith("ConnectionResetError")]
-    return [request for request in failed if request not in resets] + resets[1 + len(requests) // 100 :]
+    failed, resets = [], []
+    for request in sorted((request for request in requests if not request.ok), key=lambda request: request.at):
+        if not request.error.startswith("ConnectionResetError"):
+            failed.append(request)
+        elif not resets or request.at > resets[-1].at + resets[-1].seconds:
+            resets.append(request)
+    return failed + resets[1 + len(requests) // 100 :]
 
 
 class Load(Worker):
