@@ -62,8 +62,8 @@ def test_crashed_leader_serves_again(ha_lab):
     seconds = time.monotonic() - start
     print(f"an address {seconds:.1f} s after the crash")
     assert ha_lab.holder() != old and ha_lab.leader()["pod"] == leader["pod"]
-    # The node agent restarts a container after 1 s.
-    assert seconds < 4
+    # A candidate would first have to observe the Lease for its whole duration.
+    assert seconds < LEASE_S
 
 
 def resource_versions(lab, count):

@@ -1,7 +1,6 @@
 """The metrics endpoint: HTTPS, authorization through the API server, and the Prometheus exposition format."""
 
 import subprocess
-import time
 
 import pytest
 
@@ -49,6 +48,12 @@ def bearer(lab, account):
     return ("-H", "Authorization: Bearer " + lab.cluster.kubectl("create", "token", account, "-n", lab.namespace).strip())
 
 
+def token_reviews(cluster):
+    """Returns the number of TokenReviews that the API server has served."""
+    lines = cluster.kubectl("get", "--raw", "/metrics").splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith("apiserver_request_total") and '"tokenreviews"' in line)
+
+
 @pytest.mark.parametrize("component", ["controller", "speaker", "webhook-server"])
 def test_only_with_permission(accounts, component):
     cluster = accounts.cluster
@@ -65,9 +70,9 @@ def test_only_with_permission(accounts, component):
     assert checked.returncode in (0, 3), checked.stderr
     assert "metallb_k8s_client_updates_total" in body
     # Authorization results are cached, so scrapes do not each call the API server.
-    start = time.monotonic()
+    before = token_reviews(cluster)
     assert all(scrape(cluster, address, *auth)[0] == 200 for _ in range(20))
-    assert time.monotonic() - start < 5
+    assert before > 0 and token_reviews(cluster) - before <= 2
 
 
 def test_speakers_listen_only_on_pod_ips_and_loopback(lab):
