@@ -26,7 +26,7 @@
 #include "operator/webhook/webhook.h"
 #include "operator/webhook/webhook_manager.h"
 
-#define STOP_DEADLINE 4. /* graceful shutdown limit in seconds, mostly spent serving webhooks */
+#define STOP_DEADLINE 4. /* graceful shutdown limit in seconds, plus the webhook drain time */
 
 struct program {
 	struct options options;
@@ -93,6 +93,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *w, int events)
 	if (ev_is_active(&p->deadline))
 		return;
 	log_info("shutdown", "signal", strsignal(w->signum), NULL);
+	ev_timer_set(&p->deadline, STOP_DEADLINE + (p->webhook ? WEBHOOK_DRAIN_S : 0.), 0.);
 	ev_timer_start(loop, &p->deadline);
 	p->n_stopping = 1u + (p->leader != NULL) + (p->webhook || p->webhook_manager);
 	if (p->webhook)
@@ -109,7 +110,7 @@ static void watch_signals(struct program *p)
 	signal(SIGPIPE, SIG_IGN);
 	ev_signal_init(&p->term, on_signal, SIGTERM);
 	ev_signal_init(&p->interrupt, on_signal, SIGINT);
-	ev_timer_init(&p->deadline, on_deadline, STOP_DEADLINE, 0.);
+	ev_init(&p->deadline, on_deadline);
 	p->term.data = p->interrupt.data = p;
 	ev_signal_start(p->loop, &p->term);
 	ev_signal_start(p->loop, &p->interrupt);

@@ -24,7 +24,7 @@ spec:
     spec:
       serviceAccountName: controller
       priorityClassName: system-cluster-critical
-      terminationGracePeriodSeconds: 5
+      terminationGracePeriodSeconds: 15
       nodeSelector:
         kubernetes.io/os: linux
       affinity:

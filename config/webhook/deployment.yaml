@@ -25,7 +25,7 @@ spec:
     spec:
       serviceAccountName: webhook-server
       priorityClassName: system-cluster-critical
-      terminationGracePeriodSeconds: 5
+      terminationGracePeriodSeconds: 15
       nodeSelector:
         kubernetes.io/os: linux
       affinity:

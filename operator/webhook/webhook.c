@@ -21,8 +21,6 @@
 #include "operator/webhook/webhook_rules.h"
 #include "operator/webhook/webhook_store.h"
 
-/* Seconds for the endpoint removal to propagate. Must fit in the termination grace period. */
-#define DRAIN_S    2.5
 #define ROUTES_MAX 16
 #define LOGGED_MAX 1000 /* bytes of a denial that are logged */
 #define JSON       "application/json"
@@ -294,7 +292,7 @@ struct webhook *webhook_new(struct ev_loop *loop, const struct webhook_options *
 	w->options = *options;
 	make_routes(w);
 	serve.n_routes = w->n_routes;
-	ev_timer_init(&w->drain, on_drained, DRAIN_S, 0.);
+	ev_timer_init(&w->drain, on_drained, WEBHOOK_DRAIN_S, 0.);
 	w->drain.data = w;
 	r = serve_new(loop, &serve, &w->serve);
 	if (r < 0) {

@@ -56,7 +56,13 @@ void webhook_set_backend(struct webhook *w, enum bgp_backend backend);
 /* Call when this replica gains or loses leadership. */
 void webhook_set_leader(struct webhook *w, bool is_leader);
 /*
- * Starts a graceful shutdown. Keeps serving for about three seconds while the endpoint is removed,
+ * Seconds for an endpoint removal to reach kube-proxy and the API servers in a busy cluster. Must
+ * fit in the pod's termination grace period.
+ */
+#define WEBHOOK_DRAIN_S 10.
+
+/*
+ * Starts a graceful shutdown. Keeps serving for WEBHOOK_DRAIN_S while the endpoint is removed,
  * and unregisters the webhooks if this pod's Deployment is deleted or scaled to 0. Then calls
  * `done` once.
  */

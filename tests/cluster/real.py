@@ -195,6 +195,10 @@ class RealControlPlane:
         for name in ("kube-scheduler", "kube-controller-manager"):
             self._processes.pop(name).kill()
 
+    def signal(self, name, number):
+        """Sends a signal to a component, such as kube-controller-manager."""
+        self._processes[name].signal(number)
+
     def back_up(self, directory):
         """Copies etcd's data. The control plane is down meanwhile."""
         self._copy_offline(self._data, directory)

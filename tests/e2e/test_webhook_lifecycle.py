@@ -7,6 +7,7 @@ import datetime
 import json
 import os
 import pathlib
+import signal
 import time
 
 import pytest
@@ -221,6 +222,22 @@ def test_rolling_update(registered, name):
     for pod in registered.pods(SYSTEM, app="metallb", component="controller") if name == "controller" else ():
         for text in registered.log(SYSTEM, pod["metadata"]["name"]).values():
             assert "webhook: registering" not in text
+
+
+def test_slow_endpoint_removal(registered):
+    """A terminating replica keeps serving while a busy controller manager leaves it in the EndpointSlice for 5 s."""
+    name = registered.pods(SYSTEM, app="metallb", component="webhook-server")[0]["metadata"]["name"]
+    with ApplyLoop(registered) as loop:
+        registered.control_plane.signal("kube-controller-manager", signal.SIGSTOP)
+        try:
+            registered.api.delete("Pod", name, SYSTEM)
+            time.sleep(5)
+        finally:
+            registered.control_plane.signal("kube-controller-manager", signal.SIGCONT)
+        registered.wait_for(lambda: not registered.get("Pod", name, SYSTEM), 60, "deletion of the pod")
+        loop.run_for(3)
+    wait_installed(registered)
+    assert not loop.failures, loop.failures
 
 
 @pytest.mark.parametrize("name", ["controller", "webhook-server"])

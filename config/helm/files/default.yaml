@@ -4037,7 +4037,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: controller
-      terminationGracePeriodSeconds: 5
+      terminationGracePeriodSeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -4130,4 +4130,4 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       serviceAccountName: webhook-server
-      terminationGracePeriodSeconds: 5
+      terminationGracePeriodSeconds: 15
