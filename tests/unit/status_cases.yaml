@@ -338,7 +338,7 @@ cases:
           - *by1
           - metadata: {name: l2-2, namespace: ns, creationTimestamp: "2025-12-31T23:59:40Z"}
             status: {node: n2, serviceName: web, serviceNamespace: a}
-      configurationstates:
+      configurationstates: &n1-down
         items:
           - *n1-healthy
           - metadata: {resourceVersion: "10"}
@@ -346,6 +346,19 @@ cases:
               peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
     names: ["node n1 is Down: no reply; its pods still get traffic", "(for 20s)"]
     contains: "1  n2 (not probed)"
+  # The dead node's pod is still Ready, and its BGPSession still says Established.
+  - id: power-off-with-bgp
+    exit: 1
+    problems: 1
+    facts:
+      <<: *bgp
+      bgpsessions:
+        items:
+          - {metadata: {name: n1-tor-x, namespace: ns}, status: {node: n1, peer: tor, state: Established}}
+          - {metadata: {name: n2-tor-x, namespace: ns}, status: {node: n2, peer: tor, state: Established}}
+      configurationstates: *n1-down
+    names: ["node n1 is Down"]
+    contains: "1 of 2 sessions up"
   - id: power-off-and-not-ready
     exit: 1
     problems: 1

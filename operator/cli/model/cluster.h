@@ -102,6 +102,11 @@ bool cluster_has_full_list(const struct cluster *s, enum fact fact);
 bool cluster_has_speaker(const struct cluster *s, const char *node);
 /* Returns whether the BGPPeer is valid and selects the node, and the node has a Ready speaker. */
 bool cluster_peer_runs(const struct cluster *s, const char *name, const char *node);
+/*
+ * Returns whether the node's reported BGP session states are current. A failed node cannot update
+ * them, and its pod stays Ready for Kubernetes' node grace period.
+ */
+bool cluster_reports_sessions(const struct cluster *s, const char *node);
 /* Returns the BGP session if it is reported as down, or NULL. */
 const struct down_session *cluster_find_down_session(const struct cluster *s, const char *peer,
 						     const char *node);

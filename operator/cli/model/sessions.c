@@ -29,6 +29,13 @@ bool cluster_peer_runs(const struct cluster *s, const char *name, const char *no
 	       announce_peer_selects_node(peer, found ? &found->obj.meta.labels : NULL);
 }
 
+bool cluster_reports_sessions(const struct cluster *s, const char *node)
+{
+	const struct node_health *n = cluster_health_node(&s->health, node);
+
+	return cluster_has_speaker(s, node) && (n->partitioned || !node_health_is(n, "Down"));
+}
+
 static int session_cmp(const void *pa, const void *pb)
 {
 	const struct down_session *a = pa, *b = pb;
@@ -63,7 +70,8 @@ static void read_session_objects(struct cluster *s, struct table *known)
 		const struct bgp_session_status *o = all[i];
 		_cleanup_free_ char *key = xasprintf("%s %s", o->peer, o->node);
 
-		if (!cluster_peer_runs(s, o->peer, o->node))
+		if (!cluster_peer_runs(s, o->peer, o->node) ||
+		    !cluster_reports_sessions(s, o->node))
 			continue;
 		table_set(known, key, s);
 		if (strcmp(o->state, BGP_SESSION_ESTABLISHED) == 0)
@@ -88,7 +96,8 @@ static void read_session_events(struct cluster *s, const struct table *known, st
 		if ((strcmp(reason, "BGPSessionDown") != 0 &&
 		     strcmp(reason, "BGPSessionUp") != 0) ||
 		    !clock_parse_rfc3339(kube_json_str(e, "lastTimestamp"), &at) ||
-		    table_find(known, key) || !cluster_peer_runs(s, peer, node))
+		    table_find(known, key) || !cluster_peer_runs(s, peer, node) ||
+		    !cluster_reports_sessions(s, node))
 			continue;
 		other = table_find(last, key);
 		if (!other ||

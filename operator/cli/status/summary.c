@@ -120,7 +120,7 @@ static json_object *sessions_json(const struct cluster *s)
 		for (size_t k = 0; k < ARRAY_SIZE(members); k++)
 			if (*kube_json_str(status, members[k]))
 				json_set_str(o, members[k], kube_json_str(status, members[k]));
-		if (!cluster_has_speaker(s, kube_json_str(status, "node")))
+		if (!cluster_reports_sessions(s, kube_json_str(status, "node")))
 			json_set_str(o, "state", "Unknown");
 		json_object_array_add(list, o);
 	}
@@ -171,7 +171,7 @@ static json_object *peer_sessions_json(const struct cluster *s, const struct con
 		const struct meta *node = &s->nodes[i]->obj.meta;
 		const struct down_session *down;
 
-		if (!cluster_has_speaker(s, node->name) ||
+		if (!cluster_reports_sessions(s, node->name) ||
 		    !announce_peer_selects_node(peer, &node->labels))
 			continue;
 		json_object *o = json_object_new_object();
