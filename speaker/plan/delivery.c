@@ -49,7 +49,7 @@ void delivery_resolve_mac(const struct service_vip *v, const struct health_node 
 {
 	const struct plan_context *p = v->p;
 	const struct api_object *svc = &v->in->svc->obj;
-	_cleanup_free_ char *key = xasprintf("%s/%s", svc->meta.namespace, svc->meta.name);
+	_cleanup_free_ char *key = kube_key(svc->meta.namespace, svc->meta.name);
 
 	responder_send_request(p->responder, &(struct responder_request){
 						     links_find_by_subnet(p->links, &node->addr),

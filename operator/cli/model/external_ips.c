@@ -50,7 +50,7 @@ static const char *name_claimants(struct arena *arena, const struct table *by_ip
 		for (const struct claimant *c = table_find_n(by_ip, &ip, sizeof(ip)); c;
 		     c = c->next) {
 			const struct meta *meta = &c->svc->obj.meta;
-			_cleanup_free_ char *key = xasprintf("%s/%s", meta->namespace, meta->name);
+			_cleanup_free_ char *key = kube_key(meta->namespace, meta->name);
 
 			if (!table_set(&seen, key, &seen) && table_count(&seen) <= MAX_NAMES)
 				buf_printf(&names, "%s%s", names.len ? ", " : "", key);

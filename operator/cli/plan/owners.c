@@ -10,7 +10,7 @@ void plan_find_owners(struct planner *m)
 	for (size_t i = 0; i < m->lists.n[API_SERVICEL2STATUS]; i++) {
 		const struct service_status *status = m->lists.items[API_SERVICEL2STATUS][i];
 		_cleanup_free_ char *key =
-			xasprintf("%s/%s", status->service_namespace, status->service_name);
+			kube_key(status->service_namespace, status->service_name);
 		struct item *item = table_find(&m->by_key, key);
 
 		if (!item)

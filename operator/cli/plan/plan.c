@@ -31,7 +31,7 @@ static void print_service(json_object *svc)
 	json_object *routes = kube_json_get(svc, "bgp"), *l2 = kube_json_get(svc, "layer2");
 	_cleanup_free_ char *layer2 = plan_layer2_text(svc);
 	_cleanup_free_ char *name =
-		xasprintf("%s/%s", kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
+		kube_key(kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
 
 	terminal_printf(stdout, "%-40s %-40s %s\n", name, *addresses ? addresses : "<none>",
 			*kube_json_str(svc, "pool") ? kube_json_str(svc, "pool") : "-");
@@ -115,8 +115,8 @@ static void index_services(json_object *plan, struct table *out)
 {
 	table_init(out);
 	json_for_each (kube_json_get(plan, "services"), svc) {
-		_cleanup_free_ char *key = xasprintf("%s/%s", kube_json_str(svc, "namespace"),
-						     kube_json_str(svc, "name"));
+		_cleanup_free_ char *key =
+			kube_key(kube_json_str(svc, "namespace"), kube_json_str(svc, "name"));
 
 		table_set(out, key, svc);
 	}
