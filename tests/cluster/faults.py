@@ -158,7 +158,7 @@ class FaultProxy:
         url = f"https://{host}:{port}{request.raw_path}"
         body = self._strip_status_field(await request.read(), action.get("without"))
         async with self._session.request(
-            request.method, url, data=body, headers=headers, allow_redirects=False
+            request.method, url, data=body, headers=headers, allow_redirects=False, skip_auto_headers=["Content-Type"]
         ) as upstream:
             response_headers = {k: v for k, v in upstream.headers.items() if k.lower() not in HOP_HEADERS}
             response = web.StreamResponse(status=upstream.status, reason=upstream.reason, headers=response_headers)
