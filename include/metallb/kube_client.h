@@ -30,8 +30,9 @@ struct kube_result {
 	struct json_object *body;
 	const char *text; /* the raw body, NUL-terminated; may be NULL */
 	size_t text_len;
-	const char *warning; /* the server's Warning header, or NULL */
-	int64_t date;        /* Date header in Unix seconds; 0 when absent */
+	const char *warning;        /* the server's Warning header, or NULL */
+	int64_t date;               /* Date header in Unix seconds; 0 when absent */
+	const char *continue_token; /* of a list with on_item: "" on the last page; else NULL */
 };
 
 typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
@@ -61,7 +62,17 @@ struct kube_list_options {
 	const char *label_selector, *field_selector; /* or NULL */
 	unsigned limit;                              /* 0 disables pagination */
 	const char *continue_token;                  /* or NULL */
-	/* Prefer protobuf where possible. The body is then limited to the fields in api.h. */
+	/*
+	 * List from the API server's watch cache (resourceVersion=0), which may be stale and
+	 * ignores `limit`. Has no effect with a continue token.
+	 */
+	bool allow_stale;
+	/*
+	 * If set, receives each item (borrowed) on arrival, and the response may have any size. A
+	 * successful result has a continue_token instead of a body. Must not start or cancel calls.
+	 */
+	void (*on_item)(void *user, struct json_object *item);
+	/* Prefer protobuf, which limits the items to the fields in api.h. Requires on_item. */
 	bool protobuf;
 };
 struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref *ref,

@@ -1,11 +1,14 @@
 """The operator and the speakers keep running during API server faults and catch up afterward."""
 
+import json
+import pathlib
 import time
 
 import pytest
 
 from tests.cluster import traffic
 from tests.e2e.lab import SYSTEM, wait_installed
+from tests.e2e.test_ipam_cli import run
 
 
 @pytest.fixture(autouse=True)
@@ -184,3 +187,42 @@ def test_missing_permission_is_logged(lab):
     finally:
         lab.api.patch("ClusterRole", "metallb-system:controller", {"rules": role["rules"]})
     allocate(lab, "allowed", 60)
+
+
+@pytest.fixture
+def status_via_proxy(lab, tmp_path):
+    """Returns a function that runs `status` with a fault rule for its Service lists, and returns the parsed output."""
+    cluster, path = lab.cluster, tmp_path / "kubeconfig"
+    cluster.kubectl("create", "serviceaccount", "cli", "-n", lab.namespace)
+    cluster.kubectl("create", "clusterrolebinding", lab.namespace, "--clusterrole=cluster-admin", f"--serviceaccount={lab.namespace}:cli")
+    config = json.loads(pathlib.Path(cluster.kubeconfig).read_text())
+    config["clusters"][0]["cluster"]["server"] = f"https://{cluster.plan.control4}:{cluster.pod_api_port}"
+    config["users"][0]["user"] = {"token": cluster.kubectl("create", "token", "cli", "-n", lab.namespace).strip()}
+    path.write_text(json.dumps(config))
+
+    def status(query, **action):
+        cluster.faults.set({"match": {"user_agent": "kubectl-metallb", "path": rf"/api/v1/services\?.*{query}"}, **action})
+        _, out, err = run("status", "-o", "json", "--kubeconfig", path)
+        assert out, err
+        return json.loads(out)
+
+    yield status
+    cluster.kubectl("delete", "clusterrolebinding", lab.namespace)
+
+
+def test_status_with_broken_lists(lab, status_via_proxy):
+    """An interrupted list from the watch cache is repeated with pagination. A partial list never counts as complete."""
+    allocate(lab, "real", 30)
+    item = {"metadata": {"name": "partial", "namespace": lab.namespace}, "spec": {"type": "LoadBalancer"}}
+    truncated = '{"metadata": {"resourceVersion": "1"}, "items": [' + json.dumps(item) + ","
+    status = status_via_proxy("resourceVersion=0", garbage=truncated)
+    assert lab.cluster.faults.state()["applied"] == [1]
+    assert status["complete"] and [service["name"] for service in status["services"]] == ["real"]
+
+    for action, error in (
+        ({"garbage": truncated}, "the list is truncated after 1 items"),
+        ({"garbage": "{}"}, "the response is not a list"),
+        ({"answer": {"status": 500}}, "injected by the fault proxy"),
+    ):
+        status = status_via_proxy("", **action)
+        assert not status["complete"] and not status["services"] and error in json.dumps(status["notChecked"])

@@ -152,8 +152,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 		if (n > 0) {
 			step(&x, data, n);
-			json_object_put(
-				pb_list_parse(pb_message_of(&kube_services), data + 1, n - 1));
+			json_object_put(pb_status_parse(data + 1, n - 1));
 		}
 		n += stop != NULL;
 		data += n;

@@ -284,30 +284,9 @@ static void test_malformed(void **state)
 	}
 }
 
-static void test_list_parse(void **state)
-{
-	const struct pb_message *schema = pb_message_of(&kube_services);
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
-		_cleanup_(buf_fini) struct buf pb = load(versions[i], "services", "pb");
-		_cleanup_(buf_fini) struct buf json = load(versions[i], "services", "json");
-		json_object *got = pb_list_parse(schema, pb.data, pb.len);
-		json_object *want = json_tokener_parse(buf_str(&json));
-
-		assert_string_not_equal(kube_meta_str(got, "continue"), "");
-		assert_int_equal(json_object_array_length(kube_json_get(got, "items")),
-				 json_object_array_length(kube_json_get(want, "items")));
-		assert_null(pb_list_parse(schema, pb.data, pb.len / 2));
-		json_object_put(got);
-		json_object_put(want);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_list_parse),
 		cmocka_unit_test(test_same_as_json),
 		cmocka_unit_test(test_error_response),
 		cmocka_unit_test(test_expired_resource_version),

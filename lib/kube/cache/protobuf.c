@@ -387,16 +387,6 @@ static struct json_object *object_parse(const struct pb_message *m, const uint8_
 	return pb_message_parse(m, fields[1].body, fields[1].value);
 }
 
-struct json_object *pb_list_parse(const struct pb_message *m, const void *data, size_t len)
-{
-	const struct member list[] = {
-		{1, PB_MESSAGE, false, "metadata", &pb_list_meta},
-		{2, PB_MESSAGE, true, "items", m},
-	};
-
-	return object_parse(&(struct pb_message)MESSAGE(list), data, len);
-}
-
 struct json_object *pb_status_parse(const void *data, size_t len)
 {
 	return object_parse(&status_message, data, len);

@@ -32,7 +32,6 @@ bool pb_is_event(const void *data, size_t len);  /* a watch event */
 /* Each returns a new reference, or NULL for malformed input. */
 struct json_object *pb_message_parse(const struct pb_message *m, const void *data, size_t len);
 struct json_object *pb_event_parse(const struct pb_message *m, const void *data, size_t len);
-struct json_object *pb_list_parse(const struct pb_message *m, const void *data, size_t len);
 struct json_object *pb_status_parse(const void *data, size_t len); /* an error Status */
 
 /*

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/kube/cache/page.h"
 #include "lib/kube/cache/protobuf.h"
 #include "lib/kube/client/client_impl.h"
 #include "lib/kube/client/parse.h"
@@ -27,6 +28,17 @@ struct kube_client {
 	size_t replicas;
 };
 
+#define ERROR_BODY_MAX ((size_t)64 << 10) /* bytes kept of a streamed list's error response */
+
+/* A list response that is parsed as it arrives. */
+struct list_stream {
+	struct kube_page page;
+	kube_item_fn on_item;
+	int status; /* HTTP status code */
+	struct buf error_body;
+	struct err parse_error;
+};
+
 struct kube_call {
 	struct list in_client;
 	struct kube_client *client;
@@ -36,8 +48,8 @@ struct kube_call {
 	char *ns, *name; /* for messages; or NULL */
 	kube_done_fn done;
 	void *user;
-	const struct pb_message *schema; /* of the items, if protobuf is accepted */
-	bool any_body;                   /* accept a non-JSON body */
+	struct list_stream *stream; /* NULL if the response is buffered */
+	bool any_body;              /* accept a non-JSON body */
 };
 
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
@@ -88,6 +100,11 @@ struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_conf
 static void call_free(struct kube_call *call)
 {
 	list_del(&call->in_client);
+	if (call->stream) {
+		kube_page_fini(&call->stream->page);
+		buf_fini(&call->stream->error_body);
+		free(call->stream);
+	}
 	free(call->ns);
 	free(call->name);
 	free(call);
@@ -164,7 +181,7 @@ static void format_error(const struct kube_call *call, const struct http_result 
 	bool success = end->status >= 200 && end->status < 300;
 	const char *error = end->error;
 
-	if (!error && success && !body && !call->any_body)
+	if (!error && success && !body && !call->any_body && !call->stream)
 		error = "the response is not JSON";
 	if (!error && success)
 		return;
@@ -180,12 +197,10 @@ static void format_error(const struct kube_call *call, const struct http_result 
 			    out);
 }
 
-static struct json_object *parse_body(const struct kube_call *call, const struct http_result *end)
+static struct json_object *parse_body(const struct http_result *end)
 {
-	if (!call->schema || !pb_is_object(end->body, end->body_len))
-		return kube_json_parse(end->body, end->body_len);
-	return end->status == 200 ? pb_list_parse(call->schema, end->body, end->body_len)
-				  : pb_status_parse(end->body, end->body_len);
+	return pb_is_object(end->body, end->body_len) ? pb_status_parse(end->body, end->body_len)
+						      : kube_json_parse(end->body, end->body_len);
 }
 
 static void on_done(void *user, const struct http_result *end)
@@ -196,7 +211,7 @@ static void on_done(void *user, const struct http_result *end)
 
 	kube_client_count_request(call->client, call->method, end->error ? 0 : end->status);
 	if (!end->error && end->body_len > 0)
-		body = parse_body(call, end);
+		body = parse_body(end);
 	format_error(call, end, body, &message);
 	struct kube_result result = {
 		.ok = message.len == 0,
@@ -209,17 +224,49 @@ static void on_done(void *user, const struct http_result *end)
 		.text_len = end->body_len,
 		.warning = end->warning,
 		.date = end->date,
+		.continue_token = call->stream ? call->stream->page.continue_token : NULL,
 	};
-	kube_done_fn done = call->done;
-	void *done_user = call->user;
 
-	call_free(call);
-	if (done)
-		done(done_user, &result);
+	if (call->done)
+		call->done(call->user, &result);
 	else if (!result.ok)
 		log_warn("kube: request failed", "error", result.message, NULL);
 	json_object_put(body);
 	buf_fini(&message);
+	call_free(call);
+}
+
+static void on_stream_head(void *user, const struct http_head *head)
+{
+	struct kube_call *call = user;
+
+	call->stream->status = head->status;
+}
+
+static bool on_stream_data(void *user, const void *data, size_t len)
+{
+	struct kube_call *call = user;
+	struct list_stream *s = call->stream;
+
+	if (s->status / 100 == 2)
+		return kube_page_recv(&s->page, data, len, s->on_item, call->user, &s->parse_error);
+	if (s->error_body.len < ERROR_BODY_MAX)
+		buf_add(&s->error_body, data, len);
+	return true;
+}
+
+static void on_stream_done(void *user, const struct http_result *end)
+{
+	struct kube_call *call = user;
+	struct list_stream *s = call->stream;
+	struct http_result result = *end;
+
+	if (s->parse_error.msg[0] ||
+	    (!end->error && end->status / 100 == 2 && !kube_page_end(&s->page, &s->parse_error)))
+		result.error = s->parse_error.msg;
+	result.body = buf_str(&s->error_body);
+	result.body_len = s->error_body.len;
+	on_done(call, &result);
 }
 
 struct request {
@@ -229,7 +276,8 @@ struct request {
 	const char *body, *content_type;
 	kube_done_fn done;
 	void *user;
-	const struct pb_message *schema; /* of the items, if protobuf is accepted */
+	struct list_stream *stream; /* or NULL; the call takes ownership */
+	const char *accept;         /* NULL for JSON */
 	bool any_body;
 };
 
@@ -244,7 +292,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 	call->done = r->done;
 	call->user = r->user;
 	call->any_body = r->any_body;
-	call->schema = r->schema;
+	call->stream = r->stream;
 	if (r->ref) {
 		call->resource = r->ref->resource;
 		call->ns = r->ref->ns ? xstrdup(r->ref->ns) : NULL;
@@ -255,9 +303,7 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 .method = r->method,
 						 .url = url,
 						 .content_type = r->content_type,
-						 .accept = r->any_body ? "*/*"
-							   : r->schema ? PB_ACCEPT
-								       : NULL,
+						 .accept = r->any_body ? "*/*" : r->accept,
 						 .body = r->body,
 						 .body_len = r->body ? strlen(r->body) : 0,
 						 .total_timeout = KUBE_REQUEST_TIMEOUT,
@@ -266,7 +312,9 @@ static struct kube_call *start(struct kube_client *c, const struct request *r)
 						 .urgent = call->resource == &kube_leases,
 						 /* Events are not time-critical. */
 						 .low_priority = call->resource == &kube_events,
-						 .on_done = on_done,
+						 .on_head = r->stream ? on_stream_head : NULL,
+						 .on_data = r->stream ? on_stream_data : NULL,
+						 .on_done = r->stream ? on_stream_done : on_done,
 						 .user = call,
 					 });
 	return call;
@@ -304,8 +352,13 @@ struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref 
 	char limit[16];
 
 	kube_path(&collection, &path);
-	if (options && options->protobuf)
-		r.schema = pb_message_of(ref->resource);
+	if (options && options->on_item) {
+		r.stream = xcalloc(1, sizeof(*r.stream));
+		kube_page_init(&r.stream->page);
+		r.stream->on_item = options->on_item;
+		r.stream->page.message = options->protobuf ? pb_message_of(ref->resource) : NULL;
+		r.accept = r.stream->page.message ? PB_ACCEPT : NULL;
+	}
 	if (options && options->label_selector)
 		kube_path_query(&path, "labelSelector", options->label_selector);
 	if (options && options->field_selector)
@@ -316,6 +369,8 @@ struct kube_call *kube_client_list(struct kube_client *c, const struct kube_ref 
 	}
 	if (options && options->continue_token)
 		kube_path_query(&path, "continue", options->continue_token);
+	else if (options && options->allow_stale)
+		kube_path_query(&path, "resourceVersion", "0");
 	return start_ref(c, &r, &path);
 }
 

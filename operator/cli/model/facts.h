@@ -51,8 +51,9 @@ enum fact_set {
 	FACTS_SECRETS = 1 << 2,
 	FACTS_DOCTOR =
 		1 << 3, /* includes FACT_WEBHOOK_PROBE, the access reviews and the embedded CRDs */
-	FACTS_MIGRATION = 1 << 4,  /* implied by FACTS_DOCTOR if MetalLB is installed */
-	FACTS_ALL_FIELDS = 1 << 5, /* also fetch the fields that no check reads, which is slower */
+	FACTS_MIGRATION = 1 << 4,   /* implied by FACTS_DOCTOR if MetalLB is installed */
+	FACTS_ALL_FIELDS = 1 << 5,  /* also fetch the fields that no check reads, which is slower */
+	FACTS_ALLOW_STALE = 1 << 6, /* list from the API server's watch cache instead of etcd */
 };
 
 /* Where a fact comes from. */

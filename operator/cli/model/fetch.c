@@ -42,7 +42,7 @@ struct fetch {
 	struct ev_loop *loop;
 	struct facts *facts;
 	size_t n_in_flight;
-	bool protobuf;
+	unsigned options; /* enum fact_set */
 };
 
 /* A request in flight, freed by request_finish(). */
@@ -52,6 +52,7 @@ struct request {
 	struct kube_ref ref;
 	struct json_object *list; /* items received so far; NULL unless listing */
 	struct json_object *permission;
+	bool allow_stale;
 };
 
 static void request_finish(struct request *q)
@@ -105,12 +106,21 @@ static void on_object(void *user, const struct kube_result *r)
 
 static void on_page(void *user, const struct kube_result *r);
 
+static void on_item(void *user, struct json_object *item)
+{
+	struct request *q = user;
+
+	json_object_array_add(q->list, json_object_get(item));
+}
+
 static void fetch_page(struct request *q, const char *token)
 {
 	struct kube_list_options opt = {.limit = PAGE_LIMIT,
 					.continue_token = token,
 					.field_selector = fact_sources[q->fact].selector,
-					.protobuf = q->g->protobuf};
+					.allow_stale = q->allow_stale,
+					.on_item = on_item,
+					.protobuf = !(q->g->options & FACTS_ALL_FIELDS)};
 
 	kube_client_list(q->g->client, &q->ref, &opt, on_page, q);
 }
@@ -125,15 +135,20 @@ static void on_page(void *user, const struct kube_result *r)
 		fetch_page(q, NULL);
 		return;
 	}
+	/* The watch cache does not paginate, so a large list can time out on a slow link. */
+	if (!r->ok && q->allow_stale && json_count(q->list) > 0) {
+		json_object_put(q->list);
+		q->list = json_object_new_array();
+		q->allow_stale = false;
+		fetch_page(q, NULL);
+		return;
+	}
 	if (!r->ok) {
 		record_error(q, r);
 		request_finish(q);
 		return;
 	}
-	const char *token = kube_json_str(kube_json_get(r->body, "metadata"), "continue");
-
-	json_for_each (kube_json_get(r->body, "items"), item)
-		json_object_array_add(q->list, json_object_get(item));
+	const char *token = r->continue_token;
 	bool at_limit = q->fact == FACT_BGPSTATUSES && json_count(q->list) >= BGP_STATUSES_MAX;
 
 	if (*token && !at_limit) {
@@ -313,6 +328,9 @@ static void fetch_sets(struct fetch *g, unsigned sets)
 			kube_client_get(g->client, &q->ref, on_object, q);
 		} else {
 			q->list = json_object_new_array();
+			/* BGP_STATUSES_MAX requires pagination. */
+			q->allow_stale =
+				(g->options & FACTS_ALLOW_STALE) && fact != FACT_BGPSTATUSES;
 			fetch_page(q, NULL);
 		}
 	}
@@ -339,7 +357,7 @@ bool facts_fetch(struct kube_client *client, const char *ns, unsigned sets, stru
 	struct fetch g = {.client = client,
 			  .loop = kube_client_loop(client),
 			  .facts = facts,
-			  .protobuf = !(sets & FACTS_ALL_FIELDS)};
+			  .options = sets};
 	const struct fact_result *version = &facts->results[FACT_VERSION];
 
 	facts->ns = ns;

@@ -121,17 +121,17 @@ int cli_status(const struct cli_options *opt)
 {
 	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
 		return watch(opt);
-	struct facts facts = {0};
+	/* Left for process exit, because freeing a large cluster's objects is slow. */
+	static struct facts facts;
 	struct err err;
 	int rc = 2;
 
-	if (facts_load(opt, FACTS_STATUS, &facts, &err)) {
+	if (facts_load(opt, FACTS_STATUS | FACTS_ALLOW_STALE, &facts, &err)) {
 		rc = show(opt, &facts);
 	} else {
 		terminal_fail(err.msg);
 		terminal_printf(stderr, "Fix: check that the API server is running, or select "
 					"another cluster with --kubeconfig or --context\n");
 	}
-	facts_fini(&facts);
 	return rc;
 }
