@@ -130,8 +130,22 @@ static bool is_request_error(const struct cluster *s, const struct service *svc,
 	return !strstr(reason, " in use");
 }
 
-/* Adds the pending Services of other load balancer classes. */
-static void add_other_classes(const struct checker *d, struct table *g)
+static bool has_pool_ip(const struct config *config, json_object *ingress)
+{
+	struct ip ip;
+
+	json_for_each (ingress, entry)
+		if (ip_parse(kube_json_str(entry, "ip"), &ip) && config_pool_of(config, &ip))
+			return true;
+	return false;
+}
+
+/*
+ * Adds the Services of other load balancer classes that are pending, or orphaned: they still have
+ * a VIP from our pools, as happens when the installation's class changes.
+ */
+static void add_other_classes(const struct checker *d, struct table *pending,
+			      struct table *orphaned)
 {
 	const char *class = facts_lb_class(d->f);
 	_cleanup_free_ char *fix =
@@ -140,13 +154,14 @@ static void add_other_classes(const struct checker *d, struct table *g)
 				 "the controller of that class");
 
 	json_for_each (d->f->results[FACT_SERVICES].value, o) {
-		json_object *status = json_at(o, "status", "loadBalancer");
+		json_object *ingress =
+			kube_json_get(json_at(o, "status", "loadBalancer"), "ingress");
 		const char *own = json_str_at(o, "spec", "loadBalancerClass");
 		_cleanup_free_ char *key =
 			kube_key(kube_meta_str(o, "namespace"), kube_meta_str(o, "name"));
 
 		if (strcmp(json_str_at(o, "spec", "type"), "LoadBalancer") != 0 ||
-		    strcmp(own, class) == 0 || json_count(kube_json_get(status, "ingress")) > 0)
+		    strcmp(own, class) == 0)
 			continue;
 		_cleanup_free_ char *why =
 			*own ? xasprintf("spec.loadBalancerClass is %s, which this installation "
@@ -155,7 +170,10 @@ static void add_other_classes(const struct checker *d, struct table *g)
 			     : xasprintf("this installation manages only loadBalancerClass %s",
 					 class);
 
-		groups_add(g, why, fix, key);
+		if (json_count(ingress) == 0)
+			groups_add(pending, why, fix, key);
+		else if (has_pool_ip(d->cluster->config, ingress))
+			groups_add(orphaned, why, fix, key);
 	}
 }
 
@@ -182,7 +200,7 @@ void check_services(struct checker *d)
 {
 	const struct cluster *s = d->cluster;
 	_cleanup_free_ char *logs = xasprintf("kubectl -n %s get pods,lease", d->f->ns);
-	struct table g = {0}, requests = {0};
+	struct table g = {0}, requests = {0}, orphaned = {0};
 
 	if (!check_require(d, FACT_SERVICES))
 		return;
@@ -195,10 +213,11 @@ void check_services(struct checker *d)
 				   *reason ? reason : "the operator has reported no reason",
 				   *reason ? pending_fix(reason) : logs, s->services[i].key);
 	}
-	add_other_classes(d, &requests);
+	add_other_classes(d, &requests, &orphaned);
 	size_t n = groups_report(&g, d, BAD, "has no external IP", "have no external IP");
 
 	n += report_claimants(d);
+	n += groups_report(&orphaned, d, WARN, "has an unannounced VIP", "have unannounced VIPs");
 	if (n + groups_report(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
 		check_report(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",
 			     s->n_services);
