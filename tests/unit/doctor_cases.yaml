@@ -327,7 +327,7 @@ cases:
     findings: ["note bgp-sessions: BGPPeer tor2: open connections may be dropped"]
   - id: invalid
     facts: {configurationstates: {items: [{metadata: {name: controller}, status: {result: Invalid, errorSummary: pool p is bad}}]}}
-    findings: ["bad configuration: controller: pool p is bad"]
+    findings: ["bad configuration: controller reports: pool p is bad"]
   - id: pending-by-condition
     facts:
       services:

@@ -39,7 +39,6 @@ void check_rollout(struct checker *d);
 void check_leader(struct checker *d);
 void check_webhook(struct checker *d);
 void check_rbac(struct checker *d);
-void check_config(struct checker *d);
 
 /* checks/control_plane.c */
 void check_control_plane(struct checker *d);
@@ -53,6 +52,7 @@ void check_ports(struct checker *d);
 void check_rp_filter(struct checker *d);
 
 /* checks/services.c */
+void check_config(struct checker *d);
 void check_sessions(struct checker *d);
 void check_announced(struct checker *d);
 void check_services(struct checker *d);

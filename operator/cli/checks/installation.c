@@ -366,24 +366,3 @@ void check_rbac(struct checker *d)
 	if (*problem)
 		check_report(d, UNKNOWN, NULL, "not checked: %s", problem);
 }
-
-/* ---- configuration ---- */
-
-void check_config(struct checker *d)
-{
-	json_object *states = check_require(d, FACT_CONFIG_STATES);
-	size_t bad = 0;
-
-	json_for_each (states, o) {
-		if (strcmp(json_str_at(o, "status", "result"), "Invalid") != 0)
-			continue;
-		bad++;
-		check_report(d, BAD, NULL, "%s: %s", kube_meta_str(o, "name"),
-			     json_str_at(o, "status", "errorSummary"));
-	}
-	if (states && bad == 0)
-		check_report(d, OK, NULL, "no configuration errors are reported");
-	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0)
-		check_report(d, NOTE, FIX_POOL,
-			     "there is no IPAddressPool: no IPs can be allocated");
-}

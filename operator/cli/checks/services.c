@@ -1,5 +1,6 @@
 /*
- * Checks Services and BGP sessions. Problems with the same cause become one finding. No I/O.
+ * Checks Services, BGP sessions and the configuration. Problems with the same cause become one
+ * finding. No I/O.
  */
 #include <string.h>
 
@@ -382,4 +383,30 @@ void check_sessions(struct checker *d)
 	else if (s->n_sessions == 0)
 		check_report(d, OK, NULL, "%zu BGPPeers, no speaker reports a session that is down",
 			     json_count(d->f->results[FACT_PEERS].value));
+}
+
+/* ---- configuration ---- */
+
+void check_config(struct checker *d)
+{
+	json_object *states = check_require(d, FACT_CONFIG_STATES);
+	struct table g = {0};
+
+	json_for_each (states, o) {
+		if (strcmp(json_str_at(o, "status", "result"), "Invalid") != 0)
+			continue;
+		_cleanup_free_ char *errors = xstrdup(json_str_at(o, "status", "errorSummary"));
+		char *rest = errors;
+
+		do
+			groups_add(&g, strsep(&rest, "\n"),
+				   "correct the resource that the error names",
+				   kube_meta_str(o, "name"));
+		while (rest && *rest);
+	}
+	if (states && groups_report(&g, d, BAD, "reports", "report") == 0)
+		check_report(d, OK, NULL, "no configuration errors are reported");
+	if (d->f->results[FACT_POOLS].value && json_count(d->f->results[FACT_POOLS].value) == 0)
+		check_report(d, NOTE, FIX_POOL,
+			     "there is no IPAddressPool: no IPs can be allocated");
 }
