@@ -692,6 +692,33 @@ cases:
       - "WARN a/web has no external IP: spec.loadBalancerClass is x.y/z, which this installation does not manage"
       - "Fix: recreate the Service without spec.loadBalancerClass"
 
+  - id: class-set-after-allocation
+    exit: 0
+    facts: {metallbs: {items: [{metadata: {name: metallb}, spec: {loadBalancerClass: x.y/z}}]}}
+    names: ["WARN a/web has an unannounced VIP: this installation manages only loadBalancerClass x.y/z"]
+
+  - id: same-errors-on-all-nodes
+    exit: 1
+    problems: 2
+    facts:
+      configurationstates:
+        items:
+          - {metadata: {name: speaker-n1}, status: {result: Invalid, errorSummary: "BGPPeer a: bad\nBGPPeer b: bad"}}
+          - {metadata: {name: speaker-n2}, status: {result: Invalid, errorSummary: "BGPPeer a: bad\nBGPPeer b: bad"}}
+    names: ["BAD speaker-n1, speaker-n2 report: BGPPeer a: bad Fix:", "report: BGPPeer b: bad Fix:"]
+
+  - id: speaker-has-just-exited
+    exit: 0
+    facts:
+      daemonsets: {items: [{<<: *speakers, status: {desiredNumberScheduled: 2, numberReady: 1}}]}
+      pods:
+        items:
+          - *speaker1
+          - <<: *speaker2
+            metadata: {name: speaker-2, deletionTimestamp: "2026-01-01T00:00:00Z"}
+            status: {phase: Succeeded}
+    names: [speakers 1 of 2 Ready]
+
   - id: only-a-class-is-served
     exit: 0
     facts:
