@@ -66,10 +66,12 @@ static void format_l2_reason(const struct announce_l2_ip *ip, struct buf *out)
 				   ip->winner);
 			return;
 		}
-		if (ip->reason == ANNOUNCE_NOT_OWNER)
-			buf_printf(out, "node %s is elected", ip->winner);
-		else
+		if (ip->reason != ANNOUNCE_NOT_OWNER)
 			buf_add_str(out, reason_message(ip->reason));
+		else if (ip->ineligible_reason != ANNOUNCE_YES)
+			buf_add_str(out, reason_message(ip->ineligible_reason));
+		else
+			buf_printf(out, "node %s is elected", ip->winner);
 		return;
 	}
 }

@@ -282,7 +282,7 @@ static struct announce_l2_ip pool_group_evaluate(const struct announce_view *vie
 						 const struct announce_service *in,
 						 const struct pool_group *p, struct arena *a)
 {
-	struct announce_l2_ip out = {0};
+	struct announce_l2_ip out = {.ineligible_reason = view->node_reason};
 
 	if (!p)
 		return (struct announce_l2_ip){.reason = ANNOUNCE_IP_NOT_ALLOWED};

@@ -647,8 +647,8 @@ static void test_explain(void **state)
 	cluster_free(w);
 }
 
-/* If there are no candidates, each node explains why it is ineligible. */
-static void test_explain_no_candidates(void **state)
+/* Each node explains why it is ineligible. */
+static void test_explain_ineligible(void **state)
 {
 #define EXCLUDED ", node.kubernetes.io/exclude-from-external-load-balancers: \"\""
 	struct cluster *w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", EXCLUDED)
@@ -656,6 +656,11 @@ static void test_explain_no_candidates(void **state)
 							SLICE("s", READY("node1")));
 
 	(void)state;
+	expect_l2(w, "node1",
+		  "the node has the label node.kubernetes.io/exclude-from-external-load-balancers");
+	cluster_free(w);
+	w = cluster_new(NODE("node1", EXCLUDED) NODE("node2", "") POOL L2 SERVICE(
+		"s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
 	expect_l2(w, "node1",
 		  "the node has the label node.kubernetes.io/exclude-from-external-load-balancers");
 	cluster_free(w);
@@ -684,7 +689,7 @@ int main(void)
 		cmocka_unit_test(test_two_pools_gate),
 		cmocka_unit_test(test_two_pools_routes),
 		cmocka_unit_test(test_explain),
-		cmocka_unit_test(test_explain_no_candidates),
+		cmocka_unit_test(test_explain_ineligible),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
