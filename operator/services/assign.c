@@ -194,10 +194,15 @@ bool pass_assign_ips(struct pass *p, struct err *err)
 
 /* ---- Event and condition messages ---- */
 
+/* Appends ": " and the reason for each pool that was tried, in at most `max` bytes. */
 static void explain_pools(struct pass *p, size_t max, struct buf *out)
 {
+	_cleanup_(buf_fini) struct buf pools = {0};
+
 	allocator_explain(p->s->alloc, &p->requester, &p->constraints, &p->request,
-			  p->constraints.fam, max, out);
+			  p->constraints.fam, max > 2 ? max - 2 : 0, &pools);
+	if (pools.len > 0)
+		buf_printf(out, ": %s", buf_str(&pools));
 }
 
 void pass_explain_failure(struct pass *p, const struct err *err)
@@ -208,10 +213,8 @@ void pass_explain_failure(struct pass *p, const struct err *err)
 	buf_printf(&event, "Failed to allocate IP for \"%s\": %s", p->requester.key,
 		   buf_str(&condition));
 	if (p->s->opt.explain && p->pools_searched) {
-		buf_add_str(&event, ": ");
 		explain_pools(p, event.len < EVENT_TEXT_MAX ? EVENT_TEXT_MAX - event.len : 0,
 			      &event);
-		buf_add_str(&condition, ": ");
 		explain_pools(p, CONDITION_TEXT_MAX, &condition);
 	}
 	pass_event(p, true, BALANCERS_ALLOCATION_FAILED, "%s", buf_str(&event));
