@@ -203,7 +203,7 @@ OUTAGES = {
     no_such_interface: (WEB + "the interfaces specified by", "Fix: correct spec.interfaces of the L2Advertisement"),
     local_policy: (WEB + "externalTrafficPolicy is Local", "Fix: run a pod on such a node"),
     pool_exhausted: ("{ns}/late has no external IP: ", "small", "1 of 1", "Fix: add addresses to the pool"),
-    no_such_pool: ("WARN {ns}/late has no external IP: ", "publik", "does not exist", "Fix: correct metallb.io/address-pool"),
+    no_such_pool: ("WARN {ns}/late has no external IP: ", "publik", "does not exist Fix: correct metallb.io/address-pool"),
     address_taken: ("WARN {ns}/late has no external IP: ", "{ns}/web", "Fix: choose another IP"),
     foreign_class: ("WARN {ns}/late has no external IP: this installation manages only loadBalancerClass example.org/metallb",
                     "Fix: recreate the Service with spec.loadBalancerClass: example.org/metallb"),
@@ -245,6 +245,18 @@ def test_cause_and_fix_are_reported(lab, outage):
             argv = [PROGRAM, "why", f"{lab.namespace}/web", "--kubeconfig", lab.cluster.kubeconfig]
             result = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
             assert result.returncode == 1 and "NOT announced: " in result.stdout, result.stdout + result.stderr
+
+
+def test_why_does_not_present_a_predicted_ip_as_allocated(lab):
+    lab.pool()
+    lab.l2()
+    with operator_down(lab):
+        lab.wait(lambda: not lab.cluster.pods(SYSTEM, component="controller"), 60, "deletion of the operator pods")
+        lab.service("late")
+        argv = [PROGRAM, "why", f"{lab.namespace}/late", "--kubeconfig", lab.cluster.kubeconfig]
+        result = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
+    assert result.returncode == 1
+    assert "address: none\n    pending: the operator has not allocated an IP" in result.stdout
 
 
 def test_as_mismatch(lab, router):  # noqa: F811

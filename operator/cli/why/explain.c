@@ -5,6 +5,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/facts.h"
 #include "operator/cli/plan/predict.h"
+#include "operator/cli/plan/text.h"
 #include "operator/cli/status/status.h"
 
 #define EVENTS_MAX 8
@@ -58,12 +59,31 @@ static json_object *statuses(const struct docs *docs, json_object *planned, enum
 	return list;
 }
 
+/* Keeps the plan's prediction for a pending Service from being shown as an allocation. */
+static void mark_pending(json_object *planned)
+{
+	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced"};
+	_cleanup_free_ char *ips = plan_join(kube_json_get(planned, "addresses"));
+	_cleanup_free_ char *reason = xasprintf("the operator has not allocated an IP, although %s "
+						"is available; run kubectl metallb status",
+						ips);
+
+	if (!*ips)
+		return; /* the plan has its own reason */
+	json_set_str(planned, "reason", reason);
+	json_object_object_del(planned, "pool");
+	for (size_t i = 0; i < ARRAY_SIZE(predicted); i++)
+		json_object_object_add(planned, predicted[i], json_object_new_array());
+}
+
 static void add_reported(const struct facts *f, const char *key, json_object *planned)
 {
 	struct cluster *cluster = cluster_new(f);
 	const struct cluster_service *service = table_find(&cluster->by_key, key);
 
 	if (service) {
+		if (service->state == SERVICE_STATE_PENDING)
+			mark_pending(planned);
 		cluster_confirm_owners(cluster, service, planned);
 		cluster_confirm_routes(cluster, service, planned);
 		json_object_object_add(planned, "reported", status_service(cluster, service));
