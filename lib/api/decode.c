@@ -306,7 +306,7 @@ static bool decode_duration(struct decoder *d, json_object *value, int64_t *out)
 	if (!s)
 		return false;
 	if (!duration_parse(s, out))
-		return decode_fail(d, "\"%.100s\" is not a duration", s);
+		return decode_fail(d, "\"%.100s\" is not a duration such as 90s", s);
 	return true;
 }
 

@@ -76,13 +76,14 @@ const struct cli_flag cli_flags[] = {
 	 "namespace",
 	 {"NAME", ""},
 	 "",
-	 "MetalLB's namespace (default: detected, or metallb-system); for why, the Service's "
+	 "the installation's namespace (default: detected, or metallb-system); for why, the "
+	 "Service's "
 	 "namespace"},
 	{OPT_SYSTEM_NAMESPACE,
 	 "system-namespace",
 	 {"NAME", ""},
 	 "",
-	 "MetalLB's namespace, for any command"},
+	 "the installation's namespace, for any command"},
 	{OPT_BACKEND,
 	 "backend",
 	 {"NAME", "native frr frr-k8s"},
@@ -170,7 +171,8 @@ static void add_usage(const struct cli_command *c, struct buf *out)
 {
 	buf_add_str(out, c->name);
 	if (c->operand.name)
-		buf_printf(out, " %s%s", c->operand.name, c->max > 1 ? "..." : "");
+		buf_printf(out, c->min > 0 ? " %s%s" : " [%s%s]", c->operand.name,
+			   c->max > 1 ? "..." : "");
 }
 
 static void add_flag(const struct cli_flag *f, struct buf *out)
@@ -268,7 +270,8 @@ void cli_manual(struct buf *out)
 	buf_printf(out, ".TH KUBECTL\\-METALLB 1 \"\" \"metallb\\-c %s\"\n", metallb_version);
 	buf_add_str(
 		out,
-		".SH NAME\nkubectl\\-metallb \\- check, plan and explain MetalLB's configuration\n"
+		".SH NAME\nkubectl\\-metallb \\- inspect metallb\\-c and validate its "
+		"configuration\n"
 		".SH SYNOPSIS\n.B kubectl metallb\nCOMMAND [OPTION...] [FILE|DIRECTORY|\\-]...\n"
 		".SH COMMANDS\n");
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {

@@ -327,7 +327,7 @@ static void errors_name_object_and_field(void **state)
 		{API_BGPADVERTISEMENT, "{" META ",\"spec\":{\"localPref\":1.5}}",
 		 "BGPAdvertisement n/x: spec.localPref: must be a 64-bit integer, not double"},
 		{API_BGPPEER, "{" META ",\"spec\":{\"myASN\":1,\"holdTime\":\"90\"}}",
-		 "BGPPeer n/x: spec.holdTime: \"90\" is not a duration"},
+		 "BGPPeer n/x: spec.holdTime: \"90\" is not a duration such as 90s"},
 		{API_SERVICE, "{" META ",\"spec\":{\"ports\":[{\"port\":70000}]}}",
 		 "Service n/x: spec.ports[0].port: 70000 is not a valid port"},
 		{API_SERVICE, "{" META ",\"spec\":{\"selector\":{\"a\":1}}}",

@@ -344,7 +344,7 @@ cases:
           - metadata: {resourceVersion: "10"}
             status: {health: {node: n2, state: Up, since: "2025-12-31T23:00:00Z",
               peers: [{node: n1, state: Down, since: "2025-12-31T23:59:40Z", reason: no reply}]}}
-    names: ["node n1 is Down: no reply; its pods still get traffic", "(for 20s)"]
+    names: ["node n1 is Down: no reply; its pods remain endpoints", "(detected 20s ago)"]
     contains: "1  n2 (not probed)"
   # The dead node's pod is still Ready, and its BGPSession still says Established.
   - id: power-off-with-bgp

@@ -60,7 +60,7 @@ static void report_node(struct checker *d, const struct node_health *n)
 		buf_printf(&cause, "; node %s is not Ready", n->name);
 	else if (n->node && node_health_is(n, "Down") && !n->partitioned)
 		buf_add_str(&cause,
-			    "; its pods still get traffic until Kubernetes marks it NotReady");
+			    "; its pods remain endpoints until Kubernetes marks it NotReady");
 	else if (node_health_is(n, "Restarting") && !n->partitioned)
 		buf_add_str(&cause, "; its speaker pod is not being replaced");
 	check_report(d, BAD, node_fix(n), "node %s is %s: %s", n->name,

@@ -28,8 +28,9 @@ char *plan_layer2_text(json_object *svc)
 	for (size_t i = 0; i < json_count(list); i++) {
 		json_object *o = json_item(list, i);
 		json_object *on = kube_json_get(o, "interfaces");
-		_cleanup_free_ char *names =
-			json_object_is_type(on, json_type_array) ? plan_join(on) : xstrdup("all");
+		_cleanup_free_ char *names = json_object_is_type(on, json_type_array)
+						     ? plan_join(on)
+						     : xstrdup("all interfaces");
 
 		buf_printf(&b, "%s%s by %s on %s", i ? "; " : "", kube_json_str(o, "address"),
 			   kube_json_str(o, "node"), names);

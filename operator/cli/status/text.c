@@ -94,7 +94,7 @@ static void add_problems(json_object *list, const char *tag, const struct status
 		add_age(kube_json_str(p, "since"), style->now, &age);
 		buf_add_str(&line, kube_json_str(p, "message"));
 		if (age.len > 0)
-			buf_printf(&line, " (for %s)", buf_str(&age));
+			buf_printf(&line, " (detected %s ago)", buf_str(&age));
 		buf_add_str(out, tag);
 		add_wrapped(buf_str(&line), 5, out);
 		add_fix(kube_json_str(p, "fix"), out);

@@ -165,7 +165,9 @@ static void check_immutable(struct json_object *request, enum api_kind kind, str
 
 	if (kind == API_BGPPEER && new_value && old_value &&
 	    json_object_get_boolean(new_value) != json_object_get_boolean(old_value))
-		admit_deny(v, 403, "BGPPeer %s/%s: spec.%s: cannot be changed once it is set",
+		admit_deny(v, 403,
+			   "BGPPeer %s/%s: spec.%s: cannot be changed once it is set; delete and "
+			   "recreate the BGPPeer",
 			   review_str(meta, "namespace"), review_str(meta, "name"), name);
 }
 

@@ -39,7 +39,7 @@ function reportedLine(by) {
 }
 
 function body(key, why) {
-  if (!why) return [element("p", {}, "This Service was deleted or is not managed by MetalLB.")];
+  if (!why) return [element("p", {}, "This Service was deleted or is not managed by metallb-c.")];
   const { addresses, pool, reason, reported, bgp = [], events = [] } = why;
   const announced = reported?.announcedBy ?? [];
   return [

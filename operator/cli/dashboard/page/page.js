@@ -32,7 +32,7 @@ function drawFacts() {
 function drawProblems() {
   const problems = state.problems ?? [], warnings = state.warnings ?? [], notChecked = state.notChecked ?? [];
   const fix = (text) => text && element("div", {}, "Fix: ", text.startsWith("kubectl ") ? element("code", {}, text) : text);
-  const duration = (finding) => (finding.since ? ` (for ${age(finding.since, Date.now())})` : "");
+  const duration = (finding) => (finding.since ? ` (detected ${age(finding.since, Date.now())} ago)` : "");
   const rows = (list, style) => list.map((finding) => element("div", { class: style }, finding.message, duration(finding), fix(finding.fix)));
   const groups = [[problems, "problem", "problem"], [warnings, "warning", "problem warning"], [state.history ?? [], "past problem", "problem past"]]
     .filter(([list]) => list.length > 0);
@@ -60,7 +60,7 @@ function scheduleRender() {
     draw(state, { onService: open, onQuery: search });
     drawMoves(state, open);
     refresh(state);
-    document.title = state.problems?.length ? `(${state.problems.length}) MetalLB` : "MetalLB";
+    document.title = state.problems?.length ? `(${state.problems.length}) metallb-c` : "metallb-c";
   });
 }
 
