@@ -54,14 +54,6 @@ def _guest(lab):
         yield guest
 
 
-@pytest.fixture(autouse=True)
-def _logs(guest):
-    """pytest shows this output if the test fails."""
-    yield
-    for path in (guest.cluster.state / "console.log", *guest.state.glob("*.log")):
-        print(f"--- {path.name}", *path.read_text(errors="replace").splitlines()[-40:], sep="\n")
-
-
 def only(node):
     return [{"matchLabels": {"kubernetes.io/hostname": node.name}}]
 
