@@ -321,7 +321,7 @@ static void reconcile_table(struct dataplane *d, enum table_id id, struct datapl
 static void reconcile(struct dataplane *d, usec_t now)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();
-	struct dataplane_view v = {d->o.opt->node_name, d->ipvs};
+	struct dataplane_view v = {d->o.opt->node_name, d->ipvs, d->o.opt->heartbeat_timeout};
 	struct feature *flows = &d->features[FLOWS];
 
 	if (d->peers_deadline == USEC_NEVER)

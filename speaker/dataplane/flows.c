@@ -37,11 +37,11 @@
 #define STATE_UNTRACKED 64u
 
 /* A client retransmits after 0.2, 0.6 and 1.4 s. Without a peer's reply, the third gets a reset. */
-#define REPLY_TIMEOUT_MS 700
-#define FLOODED_MS       4000
-#define CONFIRMED_MS     500 /* After this time, the peer must confirm the connection again. */
-#define KNOWN_MS         60000
-#define CONNECTIONS_MAX  131072 /* capacity of each dynamic set */
+#define REPLY_TIMEOUT_MIN_MS 700
+#define CLIENT_RTO_MAX_MS    2600 /* Slower clients may time out without a reset. */
+#define CONFIRMED_MS         500  /* After this time, the peer must confirm the connection again. */
+#define KNOWN_MS             60000
+#define CONNECTIONS_MAX      131072 /* capacity of each dynamic set */
 
 /* Rate limits per second: copies to all peers together, and flooded segments. */
 #define COPY_RATE_MAX  20000
@@ -160,7 +160,7 @@ static void add_sets(struct nft *n)
 		 CONNECTIONS_MAX},
 		/* connections that a peer confirmed within CONFIRMED_MS */
 		{"confirmed", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
-		/* connections without a reply: until the reply timeout, and for FLOODED_MS */
+		/* connections without a reply: until the reply timeout, and until the reset */
 		{"awaiting-reply", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 		{"flooded", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 	};
@@ -328,14 +328,23 @@ static void add_reset(struct nft *n, bool invalid)
 	nft_rule_end(n);
 }
 
-/* Starts the reply timeout, unless it is already running. */
-static void await_reply(struct nft *n)
+/*
+ * Starts the reply timeout, unless it is already running. A stalled peer may reply for as long as
+ * failure detection considers it alive. The element of "flooded" must last until the client's next
+ * retransmission, whose interval doubles each time (RFC 6298, section 5.5).
+ */
+static void await_reply(struct nft *n, const struct dataplane_view *v)
 {
-	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, FLOODED_MS);
-	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, REPLY_TIMEOUT_MS);
+	uint64_t timeout_ms = (uint64_t)v->heartbeat_timeout / 1000;
+
+	if (timeout_ms < REPLY_TIMEOUT_MIN_MS)
+		timeout_ms = REPLY_TIMEOUT_MIN_MS;
+	nft_dynset(n, "flooded", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0,
+		   2 * timeout_ms + CLIENT_RTO_MAX_MS);
+	nft_dynset(n, "awaiting-reply", NFT_DYNSET_OP_ADD, NFT_REG32_00, 0, timeout_ms);
 }
 
-static void add_misdirected(struct nft *n)
+static void add_misdirected(struct nft *n, const struct dataplane_view *v)
 {
 	add_returns(n, "misdirected");
 	nft_rule_begin(n, "misdirected");
@@ -364,7 +373,7 @@ static void add_misdirected(struct nft *n)
 			nft_lookup(n, "confirmed", true, NFT_REG32_00, 0);
 		nft_lookup(n, "known", true, NFT_REG32_00, ADDRESS);
 		if (!confirmed)
-			await_reply(n);
+			await_reply(n, v);
 		mark_send_copy(n, confirmed ? MARK_FORWARD : MARK_QUERY, ADDRESS);
 		nft_count(n, flow_counter_names[FLOW_FORWARDED]);
 		rule_end(n, NF_DROP);
@@ -386,12 +395,12 @@ static bool is_reachable(const struct nft *n, const struct flow_peer *peer)
 	return peer_ip(n, peer)->family != IP_NONE && peer->n_macs > 0;
 }
 
-static void add_flood(struct nft *n, const struct flow_peer *peers, size_t n_peers)
+static void add_flood(struct nft *n, const struct dataplane_view *v)
 {
 	uint32_t reachable = 0, rate;
 
-	for (size_t i = 0; i < n_peers; i++)
-		reachable += is_reachable(n, &peers[i]);
+	for (size_t i = 0; i < v->n_peers; i++)
+		reachable += is_reachable(n, &v->peers[i]);
 	rate = COPY_RATE_MAX / (reachable ? reachable : 1);
 	rate = rate > FLOOD_RATE_MAX ? FLOOD_RATE_MAX : rate;
 	nft_rule_begin(n, "flood");
@@ -402,14 +411,14 @@ static void add_flood(struct nft *n, const struct flow_peer *peers, size_t n_pee
 	nft_rule_begin(n, "flood");
 	nft_count(n, flow_counter_names[FLOW_FLOODED]);
 	load_connection(n);
-	await_reply(n);
+	await_reply(n, v);
 	nft_rule_end(n);
 
-	for (size_t i = 0; i < n_peers; i++) {
-		if (!is_reachable(n, &peers[i]))
+	for (size_t i = 0; i < v->n_peers; i++) {
+		if (!is_reachable(n, &v->peers[i]))
 			continue;
 		nft_rule_begin(n, "flood");
-		nft_value(n, ADDRESS, peer_ip(n, &peers[i])->b, layout(n)->len);
+		nft_value(n, ADDRESS, peer_ip(n, &v->peers[i])->b, layout(n)->len);
 		mark_send_copy(n, MARK_QUERY, ADDRESS);
 		nft_rule_end(n);
 	}
@@ -514,8 +523,8 @@ static void add_rules(struct nft *n, const struct dataplane_view *v)
 	add_prerouting(n);
 	add_mine(n);
 	add_marked(n);
-	add_misdirected(n);
-	add_flood(n, v->peers, v->n_peers);
+	add_misdirected(n, v);
+	add_flood(n, v);
 	add_peers(n, v->peers, v->n_peers);
 }
 

@@ -38,7 +38,8 @@ struct flow_peer {
 
 struct dataplane_view {
 	const char *self;
-	bool ipvs; /* kube-proxy's mode */
+	bool ipvs;                /* kube-proxy's mode */
+	usec_t heartbeat_timeout; /* constant, so not part of view_hash_nodes() */
 
 	struct ip self4, self6;        /* node IPs; IP_NONE if unknown */
 	struct strs interfaces;        /* usable for layer 2; only with spreadConnections */

@@ -25,6 +25,7 @@ class GuestNode:
     def __init__(self, cluster, vm):
         self.cluster = cluster
         self.run = vm.run
+        self.stall = vm.stall
         self.plan = cluster.plan.node(len(cluster.nodes) + 1)
         self.name = self.plan.name
         self.mac = f"{cluster.plan.mac_prefix}:ff:01"

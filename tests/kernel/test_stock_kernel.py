@@ -83,10 +83,15 @@ def streams(lab, count=8):
     return traffic.Streams(lab.cluster.client(), targets, count=count, timeout=60, interval=0.3, size=4000)
 
 
+def wait_flow_rules(lab, guest):
+    native = lab.cluster.nodes[0]
+    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows flood || true"), "rules on both nodes")
+
+
 def assert_keeps_connections(lab, guest):
     """Each kernel forwards marked copies to the other."""
     native = lab.cluster.nodes[0]
-    guest.wait(lambda: peers(native) and "dup to" in guest.run("nft list chain ip metallb-flows flood || true"), "rules on both nodes")
+    wait_flow_rules(lab, guest)
     announce_from(lab, guest, native)
     for successor in (guest, native):
         with streams(lab) as connections:
@@ -97,6 +102,17 @@ def assert_keeps_connections(lab, guest):
 def test_keep_connections(lab, guest):
     guest.use_proxy("nftables")
     assert_keeps_connections(lab, guest)
+
+
+def test_keep_connections_during_stall(lab, guest):
+    """Forwarded connections survive if the node that tracks them stalls for less than heartbeatTimeout."""
+    wait_flow_rules(lab, guest)
+    announce_from(lab, guest, guest)
+    with streams(lab) as connections:
+        announce_from(lab, guest, lab.cluster.nodes[0])
+        assert not connections.verify(), "before the stall"
+        guest.stall(3)
+    assert not connections.broken
 
 
 def test_bond(lab, guest):

@@ -7,9 +7,11 @@ import pathlib
 import platform
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
+import time
 
 from tests.cluster import procs, traffic
 from tests.cluster.images import PROJECT
@@ -97,6 +99,14 @@ class VirtualMachine:
         if int(status) != 0:
             raise procs.ProcessError(f"{line}: exit {int(status)}: {output}")
         return output
+
+    def stall(self, seconds):
+        """Suspends the guest, including its kernel, as an overloaded hypervisor does. Returns after it resumes."""
+        self._qemu.signal(signal.SIGSTOP)
+        try:
+            time.sleep(seconds)
+        finally:
+            self._qemu.signal(signal.SIGCONT)
 
 
 @contextlib.contextmanager
