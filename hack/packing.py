@@ -76,7 +76,7 @@ def sysroot(arch):
 
 @contextlib.contextmanager
 def build_lock():
-    """Serializes the users of build/cross, whose programs carry the version that was built last."""
+    """Locks build/cross, so that a concurrent build cannot replace its programs with those of another version."""
     (ROOT / "build/cross").mkdir(parents=True, exist_ok=True)
     with open(ROOT / "build/cross/lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -10,7 +10,10 @@
 #include "operator/peers/peer_status.h"
 
 #define WATCHED_KINDS_MAX (RECONCILE_KINDS_MAX + 3) /* plus BGPPeers, BGPSessions and Nodes */
-/* Node relist delay in seconds per Node, which keeps the API server load constant. */
+/*
+ * Seconds to wait before listing the Nodes again, multiplied by the number of Nodes. This keeps the
+ * API server load independent of the cluster size.
+ */
 #define RELIST_DELAY_PER_NODE 0.1
 
 struct ipam_controller {

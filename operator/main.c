@@ -63,7 +63,10 @@ static void on_readyz(struct serve_request *r, void *user)
 	else if (p->webhook && !webhook_is_ready(p->webhook))
 		serve_reply_text(r, 503, "the webhooks are not ready\n");
 	else if (p->webhook_manager && !webhook_manager_server_was_ready(p->webhook_manager))
-		/* Scripts for MetalLB create pools as soon as the controller is ready. */
+		/*
+		 * Stay unready until the webhooks work, because scripts written for MetalLB create
+		 * pools as soon as the controller is ready.
+		 */
 		serve_reply_text(r, 503, "the webhook Deployment has no ready pod yet\n");
 	else
 		serve_reply_text(r, 200, "ok\n");
@@ -168,7 +171,10 @@ static bool may_write(void *user)
 	return p->leader && leader_may_write(p->leader);
 }
 
-/* A follower only serves webhooks. The operator's leader manages its certificate. */
+/*
+ * Returns whether this process only serves webhooks and leaves certificate management to the
+ * operator's leader.
+ */
 static bool is_follower(const struct options *o)
 {
 	return o->webhook_mode == WEBHOOK_ONLY && *o->webhook_deployment;

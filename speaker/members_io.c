@@ -63,7 +63,10 @@ static bool is_configured(const struct options *opt)
 	return opt->ml_labels[0] && opt->ml_bind_address[0];
 }
 
-/* The Secret volume is optional, so the key file appears only after the Secret is created. */
+/*
+ * Reports whether the gossip key file is still missing. The Secret volume is optional, so the key
+ * file appears only after the Secret is created.
+ */
 static bool key_is_missing(const struct options *opt)
 {
 	struct gsp_keyring keys;

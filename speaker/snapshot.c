@@ -25,7 +25,10 @@ static const char *const header_errors[] = {
 	"written on another node",
 };
 
-/* Used without a gossip key. This key is public, so it only detects corruption. */
+/*
+ * The all-zero key that encrypts the snapshot if there is no gossip key. Anyone can decrypt such a
+ * snapshot, so the encryption serves only to detect corruption.
+ */
 static const struct gsp_key fallback_key = {.len = GSP_KEY_MAX};
 
 static void aad_set_block(struct buf *aad, size_t header_len, uint32_t n)

@@ -105,7 +105,10 @@ static void write_stop(struct snapshot_file *f)
 	snapshot_writer_fini(&f->writer);
 }
 
-/* Also deletes the old snapshot, which would otherwise grow increasingly stale. */
+/*
+ * Handles a failed write. Also deletes the old snapshot, which would otherwise grow increasingly
+ * stale.
+ */
 static void write_fail(struct snapshot_file *f, const char *reason)
 {
 	if (!f->failed)

@@ -188,7 +188,10 @@ static void flush(struct speaker *s)
 	schedule(s);
 }
 
-/* The table format lists only one IP per Node, but flow forwarding needs one of each family. */
+/*
+ * Chooses between watching Nodes in table format and as full objects. The table format lists only
+ * one IP per Node, but flow forwarding needs one of each family.
+ */
 static void nodes_detail_set(struct speaker *s)
 {
 	cache_watch_set_table(s->watch, API_NODE,

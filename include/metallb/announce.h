@@ -120,7 +120,10 @@ struct announce_l2_ip {
 	const char *best;                       /* the top-ranked candidate */
 	bool proxied;          /* This node replies for the winner, whose speaker is restarting. */
 	bool lacks_interfaces; /* None of `interfaces` exists on this node. */
-	/* The advertisements that apply and the ranked candidates. Copies do not keep them. */
+	/*
+	 * The advertisements that apply to the VIP and the ranked candidate nodes. Copies of the
+	 * decision do not keep these two lists.
+	 */
 	const struct config_l2adv *const *advs;
 	size_t n_advs;
 	const struct announce_candidate *candidates;
@@ -128,7 +131,8 @@ struct announce_l2_ip {
 	bool is_candidate;      /* This node is a candidate. */
 	bool yield_on_conflict; /* an advertisement has conflictPolicy: Yield */
 	/*
-	 * The serving nodes, sorted by name. Set with spreadConnections and traffic policy Local.
+	 * The nodes that run ready pods of the Service, sorted by name. Set only with
+	 * spreadConnections and externalTrafficPolicy Local.
 	 */
 	const struct announce_share *shares;
 	size_t n_shares;
@@ -136,7 +140,10 @@ struct announce_l2_ip {
 
 /* Replaces the result of the election, if there was one. `winner` may be NULL. */
 void announce_l2_set_winner(struct announce_l2_ip *ip, const char *winner, const char *self);
-/* Returns true if the node may announce on all interfaces, and otherwise lists them in `a`. */
+/*
+ * Returns true if `node` may announce the VIP on all interfaces. Otherwise, returns false and
+ * stores the allowed interface names in *out, allocated in `a`.
+ */
 bool announce_l2_interfaces(const struct announce_l2_ip *ip, const char *node, struct arena *a,
 			    struct strs *out);
 
@@ -196,15 +203,19 @@ void announce_decide(const struct announce_view *view, const struct announce_ser
 		     struct arena *a, struct announce_decision *out);
 
 /*
- * A shared IP has one owner, which is elected for its first Service. This adds another Service's
- * advertisements to that election and, with `narrow`, drops the candidates that cannot serve it.
- * Returns false, and keeps the candidates, if none can.
+ * Merges `other`, another Service's decision for the same shared VIP, into `ip`. A shared VIP has
+ * one owner, which is elected for the first Service that uses it. Adds the other Service's
+ * advertisements and, if `narrow` is set, drops the candidate nodes that cannot serve the other
+ * Service. If no candidate would remain, keeps all candidates and returns false.
  */
 bool announce_l2_share(struct announce_l2_ip *ip, const struct announce_l2_ip *other, bool narrow,
 		       const char *self, struct arena *a);
 /* Returns when the operator assigned the Service its IPs or, if unknown, the creation time. */
 usec_t announce_assigned_at(const struct service *svc);
-/* Orders Services by that time, then by "namespace/name". */
+/*
+ * Reports whether the Service `key` sorts before the Service `other_key`: by IP assignment time
+ * (see announce_assigned_at()), then by "namespace/name".
+ */
 bool announce_precedes(usec_t assigned, const char *key, usec_t other_assigned,
 		       const char *other_key);
 

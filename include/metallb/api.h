@@ -360,8 +360,9 @@ struct configmap {
 /* ---- decoding ---- */
 
 /*
- * Bounds on the content of our own kinds and of Secrets. They do not apply to metadata and to other
- * built-in kinds: whatever the API server accepts there is decoded, with U+FFFD in place of NUL.
+ * Size limits for decoding metallb.io objects and Secrets. Metadata and the other built-in kinds
+ * have no limits: any value that the API server accepts is decoded, and NUL characters are replaced
+ * with U+FFFD.
  */
 #define API_STRING_MAX (2u << 20) /* bytes of one string */
 #define API_LIST_MAX   100000u    /* elements of one list */

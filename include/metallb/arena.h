@@ -14,7 +14,10 @@ struct arena *arena_new(void);
 struct arena *arena_new_sized(size_t expected);
 struct arena *arena_free(struct arena *a); /* Accepts and returns NULL. */
 void arena_freep(struct arena **a);
-/* Takes a reference. arena_free() drops one and frees the arena with the last. */
+/*
+ * Increments the reference count. arena_free() decrements the count and frees the arena when it
+ * reaches zero.
+ */
 void arena_ref(struct arena *a);
 void *arena_alloc(struct arena *a, size_t size);
 void *arena_calloc(struct arena *a, size_t n, size_t size); /* aborts on overflow */

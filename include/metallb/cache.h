@@ -36,7 +36,10 @@ struct cache_subscription {
 	/* Fetch full Nodes only in lists, and keep watching in Table format. */
 	bool full_lists;
 	kube_decode_fn decode; /* NULL selects api_decode() */
-	/* A substring prefilter, or NULL; see struct kube_source. */
+	/*
+	 * Substrings of which a JSON list item must contain at least one to be parsed, or NULL to
+	 * parse all items. See struct kube_source.
+	 */
 	const char *const *prefilter;
 	bool optional;      /* not required for the cache to be synced */
 	bool allow_missing; /* as in kube_informer_spec */
@@ -49,7 +52,10 @@ extern const char *const cache_load_balancer_prefilter[];
 struct cache_spec {
 	const struct cache_subscription *subscriptions;
 	size_t n_subscriptions;
-	/* The only cached Secret is the operator's copy of the BGP passwords (passwords.h). */
+	/*
+	 * True if BGP passwords come from the single Secret into which the operator copies them
+	 * (passwords.h). No other Secret is cached then.
+	 */
 	bool has_password_copies;
 	/* Called after each cache update, as in kube_informer_spec. `before` is freed afterward. */
 	void (*on_change)(void *user, enum api_kind kind, const char *key, void *before,
@@ -88,7 +94,10 @@ bool cache_is_listed(const struct cache *c, enum api_kind kind);
 bool cache_has_live_list(const struct cache *c, enum api_kind kind);
 /* Reports whether any required kind still comes from the snapshot. */
 bool cache_is_stale(const struct cache *c);
-/* Returns true while the cache mixes snapshot and live data, up to 5 s after the first list. */
+/*
+ * Reports whether some kinds have been listed from the API server while others still come from the
+ * snapshot. Returns false once 5 s have passed since the first list.
+ */
 bool cache_is_mixed(const struct cache *c, usec_t now);
 
 /*

@@ -25,12 +25,18 @@ void cache_watch_reconnect(struct cache_watch *w, enum api_kind kind);
  * full objects. Affects only future updates.
  */
 void cache_watch_set_table(struct cache_watch *w, enum api_kind kind, bool as_table);
-/* Relists those subscriptions, so that the format also applies to cached objects. */
+/*
+ * Relists the kind's as_table and no_metadata subscriptions, so that the format chosen with
+ * cache_watch_set_table() also applies to objects that are already cached.
+ */
 void cache_watch_relist(struct cache_watch *w, enum api_kind kind);
 /* Sets the label keys to watch for no_metadata Nodes. Nodes with none of the keys appear unlabeled.
  */
 void cache_watch_set_label_keys(struct cache_watch *w, const struct strs *keys);
-/* Adds a snapshot object and takes ownership of it. The kind's first list supersedes it. */
+/*
+ * Adds an object from a snapshot to the cache and takes ownership of it. The first list from the
+ * API server updates or deletes the object.
+ */
 void cache_watch_restore(struct cache_watch *w, struct api_object *obj);
 
 #endif

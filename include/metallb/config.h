@@ -31,7 +31,10 @@ struct config_l2adv {
 	struct strs interfaces;
 	struct strs nodes;                  /* names of the nodes it applies to, sorted */
 	struct selectors service_selectors; /* empty: all services */
-	/* preference scores per node, only those > 0; parallel arrays */
+	/*
+	 * The nodes that preferredNodeSelectors give a score above 0. scores[i] is the score of
+	 * node i.
+	 */
 	struct strs scored_nodes;
 	const int64_t *scores;
 	bool yield_on_conflict;  /* conflictPolicy: Yield */
@@ -197,7 +200,10 @@ struct config_options {
 	/* Omit peers and BGP advertisements that do not select this node. "" keeps all. */
 	const char *node;
 	bool secret_passthrough; /* frr-k8s: do not resolve password secrets */
-	/* An object that loses every conflict regardless of its age, or NULL. */
+	/*
+	 * An object to treat as the newest regardless of its creation time, so that it is the one
+	 * rejected in any conflict. May be NULL.
+	 */
 	const struct api_object *newest;
 };
 

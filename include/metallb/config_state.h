@@ -14,7 +14,10 @@ struct config_state;
 
 #define CONFIG_STATE_NODE "metallb.io/node-name" /* label */
 
-/* Starts a line of a speaker's ConfigurationState that explains why it installs no rules. */
+/*
+ * The prefix of the line in a speaker's ConfigurationState that explains why the speaker installs
+ * no data plane rules.
+ */
 #define CONFIG_STATE_NO_DATA_PLANE "the data plane is unavailable: "
 /* Starts the line that explains why keepConnections is enabled but not in effect. */
 #define CONFIG_STATE_NO_KEEP_CONNECTIONS "connections are not preserved when a VIP moves: "
@@ -39,11 +42,14 @@ struct config_state *config_state_free(struct config_state *s); /* Accepts and r
  * the wall-clock time. Returns true on a change; then enqueue the object's name with the writer.
  */
 bool config_state_set(struct config_state *s, const char *errors, usec_t wall);
-/* Sets status.health to a copy of the JSON merge patch. Enqueue the key afterward. */
+/*
+ * Stores a copy of `json`, a merge patch for status.health. To write it, pass the
+ * ConfigurationState's name to writer_enqueue() afterward.
+ */
 void config_state_set_health(struct config_state *s, const char *json);
 /*
- * Schedules the deleted object to be recreated unless its pod is terminating. Enqueue the key
- * afterward.
+ * Records that the ConfigurationState was deleted, so that it is recreated unless its pod is
+ * terminating. Pass the object's name to writer_enqueue() afterward.
  */
 void config_state_deleted(struct config_state *s);
 /* Returns the spec for the API writer, which borrows `s`. */

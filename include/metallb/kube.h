@@ -52,8 +52,11 @@ void kube_path(const struct kube_ref *ref, struct buf *out);
 /* Appends a percent-encoded query parameter, preceded by '?' or '&' as needed. */
 void kube_path_query(struct buf *out, const char *name, const char *value);
 
-/* Returns "namespace/name", or "name" for a cluster-scoped object. */
-char *kube_key(const char *ns, const char *name); /* Returns the cache key; the caller frees it. */
+/*
+ * Returns an object's cache key: "namespace/name", or "name" for a cluster-scoped object. The
+ * caller frees the key.
+ */
+char *kube_key(const char *ns, const char *name);
 /* Splits a key in place. *ns is "" if the key has no namespace. */
 void kube_key_split(char *key, const char **ns, const char **name);
 

@@ -55,7 +55,10 @@ const char *kube_client_server(const struct kube_client *c); /* base URL */
  */
 void kube_client_set_replicas(struct kube_client *c, size_t n);
 
-/* For the requests below, a NULL `done` only logs failures. Bodies are JSON and are copied. */
+/*
+ * The functions below each start one request and copy its JSON body, if any. If `done` is NULL, the
+ * result is discarded and failures are logged.
+ */
 struct kube_call *kube_client_get(struct kube_client *c, const struct kube_ref *ref,
 				  kube_done_fn done, void *user);
 struct kube_list_options {
@@ -83,7 +86,10 @@ struct kube_call *kube_client_create(struct kube_client *c, const struct kube_re
 /* Like kube_client_create(), with dryRun=All: runs admission but persists nothing. */
 struct kube_call *kube_client_create_dry_run(struct kube_client *c, const struct kube_ref *ref,
 					     const char *body, kube_done_fn done, void *user);
-/* PUT; body carries metadata.resourceVersion for optimistic concurrency (409 on a conflict). */
+/*
+ * Replaces an object with a PUT request. Fails with 409 Conflict if metadata.resourceVersion in
+ * `body` is outdated.
+ */
 struct kube_call *kube_client_update(struct kube_client *c, const struct kube_ref *ref,
 				     const char *body, kube_done_fn done, void *user);
 
@@ -92,7 +98,7 @@ struct kube_patch_options {
 	const char *field_manager; /* required for APPLY */
 	bool force;                /* APPLY only */
 };
-/* options may be NULL. */
+/* Patches an object. `options` may be NULL. */
 struct kube_call *kube_client_patch(struct kube_client *c, const struct kube_ref *ref,
 				    enum kube_patch type, const char *body,
 				    const struct kube_patch_options *options, kube_done_fn done,

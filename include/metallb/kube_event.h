@@ -22,7 +22,7 @@ struct kube_event_object {
  */
 struct kube_recorder *kube_recorder_new(struct kube_client *c, const char *component,
 					const char *host);
-/* Events not yet written are dropped. */
+/* Frees the recorder and drops the Events that have not been written yet. */
 struct kube_recorder *kube_recorder_free(struct kube_recorder *r);
 /* Queues an Event of type "Normal" or "Warning". All strings are copied. */
 void kube_recorder_event(struct kube_recorder *r, const struct kube_event_object *object,

@@ -60,8 +60,9 @@ struct kube_source {
 
 struct kube_informer_spec {
 	/*
-	 * In order of preference, such as EndpointSlice v1, v1beta1, Endpoints. If none is served,
-	 * the informer reports an error and retries with a backoff of up to about 30 s.
+	 * The resources to try, in order of preference, such as EndpointSlice v1, v1beta1,
+	 * Endpoints. If the API server serves none of them, the informer reports an error and
+	 * retries with a backoff of up to about 30 s.
 	 */
 	struct kube_source sources[KUBE_SOURCES_MAX];
 	size_t n_sources;
@@ -111,7 +112,7 @@ void kube_informer_relist(struct kube_informer *i);
 void kube_informer_retry(struct kube_informer *i);
 /* Resumes the watch on a new connection. Do not call it from an informer callback. */
 void kube_informer_reconnect(struct kube_informer *i);
-/* Returns the resourceVersion up to which it has received changes, or 0 if unknown. */
+/* Returns the resourceVersion up to which the informer has received changes, or 0 if unknown. */
 uint64_t kube_informer_position(const struct kube_informer *i);
 /* Reports whether the current list or watch request has received status 200. */
 bool kube_informer_is_connected(const struct kube_informer *i);

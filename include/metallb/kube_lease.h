@@ -19,13 +19,14 @@ struct kube_lease_spec {
 	const char *ns, *name;
 	const char *identity; /* unique to this process: "hostname_uuid" */
 	/*
-	 * The identity prefix of this process's predecessors. They have exited, so their Lease is
-	 * taken over without waiting for expiry. NULL or "" if unknown.
+	 * The prefix of the holder identities that earlier instances of this process used. Those
+	 * instances have exited, so a Lease that one of them holds is taken over without waiting
+	 * for expiry. NULL or "" if unknown.
 	 */
 	const char *predecessor_prefix;
 	/*
-	 * 0 selects the default. Requires duration > renew > 1.2 * retry, with duration in whole
-	 * seconds.
+	 * The lease duration, renew deadline and retry period; 0 selects the default. Requires
+	 * duration > renew > 1.2 * retry, with duration in whole seconds.
 	 */
 	usec_t duration, renew, retry;
 	bool watch; /* Watch the Lease to acquire it as soon as it is released. */

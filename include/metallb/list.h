@@ -46,7 +46,7 @@ static inline void list_del(struct list *item)
 }
 
 #define list_for_each(pos, head) for (pos = (head)->next; pos != (head); pos = pos->next)
-/* Allows removing the current element, but no other. */
+/* Iterates over a list. The loop body may remove the current element, but no other element. */
 #define list_for_each_safe(pos, tmp, head)                                                         \
 	for (pos = (head)->next, tmp = pos->next; pos != (head); pos = tmp, tmp = pos->next)
 

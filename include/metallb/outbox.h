@@ -10,7 +10,7 @@
 
 enum outbox_type { OUTBOX_LOG, OUTBOX_EVENT, OUTBOX_METRIC };
 
-/* Queues a metric update. The label is copied. */
+/* The metrics that outbox_metric() can update. */
 enum outbox_metric {
 	OUTBOX_PEERS_DOWN, /* nodes found dead; label unused */
 	OUTBOX_CONFLICTS,  /* VIP conflicts; label: the VIP */
@@ -58,6 +58,7 @@ void outbox_add_log(struct outbox *n, enum log_level level, bool rate_limited, c
  */
 void outbox_event(struct outbox *n, enum api_kind kind, const char *object, bool warning,
 		  const char *reason, const char *text);
+/* Queues a metric update. The label is copied. */
 void outbox_metric(struct outbox *n, enum outbox_metric metric, const char *label, double value);
 /* Moves all items into the result. Release it with outbox_fini() or outbox_flush(). */
 struct outbox outbox_take(struct outbox *n);
@@ -71,7 +72,8 @@ struct kube_recorder;
 struct outbox_sink {
 	const struct cache *cache;
 	struct kube_recorder *recorder;
-	const char *pod_name; /* this pod, which gets Events even if not cached; "" if unknown */
+	/* This process's pod, or "" if unknown. If set, Pod Events need no cached Pod. */
+	const char *pod_name;
 	void (*on_metric)(enum outbox_metric metric, const char *label, double value); /* or NULL */
 };
 

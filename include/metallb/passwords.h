@@ -20,7 +20,10 @@
  */
 bool passwords_patch(const struct objects *objs, const struct secret *copy, struct buf *out);
 
-/* Reports whether `copy` accounts for the Secrets of all objs->peers, even if as missing. */
+/*
+ * Reports whether `copy` has an entry for every Secret that objs->peers reference. An entry that
+ * marks a Secret as missing also counts.
+ */
 bool passwords_are_copied(const struct objects *objs, const struct secret *copy);
 
 /* Reconstructs the original Secrets in objs->secrets. They point into `a` and `copy`. */

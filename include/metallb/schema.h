@@ -25,7 +25,7 @@ struct schema_issue {
 	const char *field, *detail;
 };
 
-/* Further issues are not reported. */
+/* The maximum number of validation errors reported for one object. */
 #define SCHEMA_ISSUES_MAX 100u
 
 struct schema_report {

@@ -86,7 +86,10 @@ struct serve_options {
 	unsigned max_connections;    /* 0: SERVE_CONNECTIONS_MAX */
 	/* Added to every response. Borrowed and terminated by a zeroed entry; may be NULL. */
 	const struct serve_header *headers;
-	/* For static programs, which cannot load libwebsockets' libev plugin. Plain HTTP only. */
+	/*
+	 * Run without libwebsockets' libev plugin, which statically linked programs cannot load.
+	 * Supports only plain HTTP.
+	 */
 	bool no_plugin;
 	/* 0 selects the SERVE_* default. */
 	uint16_t max_header;

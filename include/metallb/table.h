@@ -50,7 +50,10 @@ static inline size_t table_count(const struct table *t)
 /* Returns the next entry, or NULL. Start with *pos = 0, and do not add keys while iterating. */
 struct table_entry *table_next(const struct table *t, size_t *pos);
 
-/* Declares e. The outer loop only holds the position; break leaves both. */
+/*
+ * Iterates over the entries of table `t` and declares `e` as the current entry. The outer loop only
+ * declares the position variable, so `break` works as usual.
+ */
 #define table_for_each(t, e)                                                                       \
 	for (size_t _pos_##e = 0; _pos_##e != SIZE_MAX; _pos_##e = SIZE_MAX)                       \
 		for (struct table_entry * e; (e = table_next((t), &_pos_##e));)

@@ -1,6 +1,7 @@
 /*
- * Periodically returns free heap memory to the kernel, which matters after bursts such as the
- * initial lists. By itself, malloc trims only the top of the heap.
+ * Calls malloc_trim() periodically to return freed heap memory to the kernel. Without this call,
+ * glibc releases memory only from the end of the heap, so memory usage would stay high after a
+ * peak, such as listing all Kubernetes objects at startup.
  */
 #ifndef METALLB_TRIM_H
 #define METALLB_TRIM_H
@@ -22,8 +23,9 @@ static inline void trim_on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 static inline void trim_start(struct ev_loop *loop, ev_timer *w)
 {
 	/*
-	 * Disable fastbins so that chunks coalesce on free. Otherwise every large allocation
-	 * consolidates them, and OpenSSL makes one per TLS record.
+	 * Disable glibc's fastbins (lists of small freed chunks), so that free() merges adjacent
+	 * chunks immediately. Otherwise, every large allocation must merge them first, and OpenSSL
+	 * makes a large allocation for each TLS record.
 	 */
 	mallopt(M_MXFAST, 0);
 	ev_timer_init(w, trim_on_timer, TRIM_INTERVAL, TRIM_INTERVAL);

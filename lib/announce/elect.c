@@ -10,7 +10,10 @@
 
 #include "metallb/xalloc.h"
 
-/* Cached, because fetching the algorithm takes longer than hashing a node name. */
+/*
+ * Returns OpenSSL's SHA-256 algorithm. The result is cached, because fetching the algorithm takes
+ * longer than hashing a node name.
+ */
 static const EVP_MD *sha256(void)
 {
 	static EVP_MD *md;

@@ -169,7 +169,10 @@ static size_t candidates_intersect(struct announce_candidate *all, size_t n,
 	return n_out;
 }
 
-/* Ranks the nodes that are candidates for all pools or, if there are none, each pool's own. */
+/*
+ * Ranks the nodes that are candidates for all of the Service's pools. If there is no such node,
+ * ranks the candidates of each pool separately.
+ */
 static void pool_groups_rank(const struct pool_groups *pool_groups, struct arena *a)
 {
 	struct announce_candidate *common = NULL;

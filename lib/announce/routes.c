@@ -189,7 +189,7 @@ static size_t routes_add(const struct pool_result *v, const struct ip *ip,
 	return v->n;
 }
 
-/* Each VIP uses the advertisements of its own pool. */
+/* Computes the Service's BGP routes. Each VIP uses the advertisements of its own pool. */
 void bgp_decide(const struct announce_view *view, const struct announce_service *in,
 		struct arena *a, struct announce_decision *d)
 {

@@ -83,7 +83,10 @@ static const struct field *shape_find(const struct shape *shape, const char *nam
 	return NULL;
 }
 
-/* `top` marks the root object, whose apiVersion, kind and metadata are validated elsewhere. */
+/*
+ * Validates a JSON object against a schema table. `top` marks the root object, whose apiVersion,
+ * kind and metadata are validated elsewhere.
+ */
 static void check_shape(struct check *c, const struct shape *shape, json_object *json, bool top)
 {
 	if (!json_object_is_type(json, json_type_object)) {

@@ -36,7 +36,7 @@ static void check_name(struct check *c, json_object *meta)
 			     s, SUBDOMAIN_MAX);
 }
 
-/* RFC 1123 label. */
+/* Reports whether `s` is a valid DNS label (RFC 1123). */
 static bool is_dns_label(const char *s)
 {
 	return strlen(s) <= LABEL_NAME_MAX && !strchr(s, '.') &&

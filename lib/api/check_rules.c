@@ -48,7 +48,10 @@ static void check_connect_time(struct check *c, json_object *json)
 			     json_object_get_string(v));
 }
 
-/* Like a CEL transition rule, applies only if both the old and the new object have the field. */
+/*
+ * Records an error if an update changes the field `outer`.`name`. Like a CEL transition rule, the
+ * check applies only if both the old and the new object have the field.
+ */
 static void check_immutable(struct check *c, json_object *json, json_object *old, const char *outer,
 			    const char *name)
 {

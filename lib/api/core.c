@@ -94,7 +94,10 @@ static const struct field port_fields[] = {
 };
 static const struct shape port_shape = SHAPE(port_fields, struct service_port);
 
-/* The API server does not check the range of an EndpointSlice's port. */
+/*
+ * Decodes an EndpointSlice's port number. The API server does not check its range, so an
+ * out-of-range port decodes to 0 instead of failing.
+ */
 static bool slice_port_number(struct decoder *d, json_object *value, void *base)
 {
 	int64_t v;
@@ -410,7 +413,10 @@ static bool secret_value(struct decoder *d, json_object *value, bool plain,
 	return base64_decode(text, "\r\n", bytes, &item->len) || decode_fail(d, "not base64");
 }
 
-/* Prepends the entries, so that stringData takes precedence over data. */
+/*
+ * Decodes a Secret's data or stringData. The entries are placed before any that are already
+ * decoded, so that stringData takes precedence over data.
+ */
 static bool secret_entries(struct decoder *d, json_object *value, bool plain, struct secret *secret)
 {
 	if (!json_object_is_type(value, json_type_object))

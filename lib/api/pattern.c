@@ -20,8 +20,8 @@ bool api_pattern_check(const char *pattern, struct err *err)
 	if (p)
 		return true;
 	pcre2_get_error_message(code, (PCRE2_UCHAR *)reason, sizeof(reason));
-	return err_set(err, "\"%.100s\" is not a regular expression: %s at %zu", pattern, reason,
-		       at);
+	return err_set(err, "\"%.100s\" is not a regular expression: %s at byte offset %zu",
+		       pattern, reason, at);
 }
 
 bool pattern_matches(const char *pattern, const char *text)

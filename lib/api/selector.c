@@ -107,7 +107,10 @@ static bool is_name_char(char c)
 	return is_alnum(c) || c == '-' || c == '_' || c == '.';
 }
 
-/* Letters, digits, '-', '_', '.'; the first and last a letter or digit. */
+/*
+ * Reports whether `s` is a valid label name: 1 to 63 letters, digits, '-', '_' or '.', with a
+ * letter or digit at both ends.
+ */
 static bool is_label_name(const char *s, size_t n)
 {
 	if (n == 0 || n > LABEL_NAME_MAX || !is_alnum(s[0]) || !is_alnum(s[n - 1]))

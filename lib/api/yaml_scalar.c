@@ -105,7 +105,10 @@ static bool resolve_int(const char *s, struct number *n)
 	return !negative && s[0] != '+';
 }
 
-/* [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)? */
+/*
+ * Reports whether `s` has the syntax of a YAML float:
+ * [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?
+ */
 static bool is_float(const char *s)
 {
 	size_t whole, fraction = 0;

@@ -42,7 +42,7 @@ char *clock_format_rfc3339_micro(usec_t wall, char buf[40])
 	return buf;
 }
 
-/* Exactly n digits at *s. */
+/* Parses exactly n decimal digits into *v and advances *s past them. */
 static bool digits(const char **s, int n, int *v)
 {
 	*v = 0;

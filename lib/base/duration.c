@@ -1,5 +1,6 @@
 /*
- * Go duration syntax. Arithmetic in 128 bits, so that no input overflows. No I/O.
+ * Parses and formats durations in Go's syntax. Uses 128-bit arithmetic to avoid overflow while
+ * parsing. No I/O.
  */
 #include "metallb/duration.h"
 
@@ -69,7 +70,7 @@ bool duration_parse(const char *s, int64_t *ns)
 	return true;
 }
 
-/* Formats value / one without trailing zeros. `one` is a power of ten. */
+/* Formats `value` divided by `one`, a power of ten, as a decimal number without trailing zeros. */
 static int format_fraction(char *out, size_t capacity, uint64_t value, uint64_t one,
 			   const char *unit)
 {

@@ -1,5 +1,6 @@
 /*
- * Addresses, prefixes, ranges. Text rules are Go's (net.ParseIP, net.IP.String). No I/O.
+ * Parses, formats and compares IP addresses, prefixes and ranges. The text form follows Go's
+ * net.ParseIP and net.IP.String. No I/O.
  */
 #include "metallb/ip.h"
 
@@ -61,7 +62,10 @@ struct ip ip_from_v6(const void *sixteen)
 	return ip;
 }
 
-/* Dotted quad of exactly len characters: 1..3 digits each, no leading zero. */
+/*
+ * Parses exactly `len` characters as an IPv4 address. Each octet has 1 to 3 digits and no leading
+ * zero.
+ */
 static bool parse_v4(const char *s, size_t len, uint8_t out[4])
 {
 	size_t i = 0;
@@ -94,7 +98,9 @@ static int hex_digit(char c)
 	return -1;
 }
 
-/* One group of 1..4 hex digits at s[*i]; -1 when there is none. */
+/*
+ * Parses one IPv6 group of 1 to 4 hex digits at s[*i]. Returns its value, or -1 if it is invalid.
+ */
 static int parse_group(const char *s, size_t len, size_t *i)
 {
 	size_t start = *i;
@@ -292,7 +298,10 @@ bool prefix_parse_n(const char *s, size_t len, struct prefix *p)
 			return false;
 		bits = bits * 10 + (unsigned)(slash[1 + i] - '0');
 	}
-	/* "::ffff:10.0.0.0/104" has an IPv4 address but an IPv6 length */
+	/*
+	 * Reject IPv4-mapped prefixes such as "::ffff:10.0.0.0/104", which combine an IPv4 address
+	 * with an IPv6 prefix length.
+	 */
 	if (ip.family == IP_V4 && memchr(s, ':', (size_t)(slash - s)))
 		return false;
 	if (bits > IP_BITS(ip.family))

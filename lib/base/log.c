@@ -214,7 +214,10 @@ static void wait_written(void)
 		(void)poll(NULL, 0, 1);
 }
 
-/* SA_RESETHAND has restored the default action, so the re-raised signal kills the process. */
+/*
+ * Flushes the log on a fatal signal, then raises the signal again. SA_RESETHAND has restored the
+ * default action, so the signal kills the process.
+ */
 static void on_fatal(int sig)
 {
 	wait_written();
@@ -227,7 +230,7 @@ static void watch_fatal_signals(void)
 	struct sigaction action = {.sa_handler = on_fatal, .sa_flags = (int)SA_RESETHAND}, old;
 
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
-		/* keep sanitizer handlers */
+		/* Do not replace an existing signal handler, such as a sanitizer's. */
 		if (sigaction(signals[i], NULL, &old) == 0 && old.sa_handler == SIG_DFL)
 			(void)sigaction(signals[i], &action, NULL);
 }

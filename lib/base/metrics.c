@@ -56,7 +56,7 @@ struct metric *metric_new(enum metric_type type, const char *name, const char *h
 	return m;
 }
 
-/* Label values joined, each followed by NUL. */
+/* Builds the lookup key of a series: its label values, each followed by a NUL. */
 static void make_key(const struct metric *m, const char *const *values, struct buf *key)
 {
 	for (size_t i = 0; i < m->n_labels; i++) {

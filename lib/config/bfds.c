@@ -1,5 +1,5 @@
 /*
- * BFD profiles, and the check that no peer with echo mode gets IPv6 routes.
+ * Validates BFDProfiles, and rejects BGPPeers that use BFD echo mode and would receive IPv6 routes.
  */
 #include <inttypes.h>
 #include <stdlib.h>

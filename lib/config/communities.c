@@ -58,7 +58,10 @@ bool config_parse_community(const char *s, struct community_value *out)
 	return true;
 }
 
-/* Runs before any alias is registered, so that one invalid alias rejects the whole object. */
+/*
+ * Validates all aliases of a Community. Runs before any of them is registered, so that one invalid
+ * alias rejects the whole object.
+ */
 static bool check_aliases(struct build *b, const struct community *c)
 {
 	struct table seen;

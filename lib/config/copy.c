@@ -1,6 +1,6 @@
 /*
- * Deep copies into the configuration's arena, and the processing order of objects: oldest first, so
- * that the older object wins a conflict.
+ * Copies data into the configuration's arena, and sorts objects for processing. The oldest object
+ * comes first, so that it wins any conflict.
  */
 #include <stdlib.h>
 #include <string.h>

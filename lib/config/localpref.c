@@ -34,7 +34,10 @@ static bool peers_intersect(const struct adv_work *x, const struct adv_work *y)
 	return false;
 }
 
-/* Local manifests may lack Nodes. An advertisement for all nodes then overlaps every other. */
+/*
+ * Reports whether two advertisements select a common node. If no Nodes are known, as with local
+ * manifests, returns true if either advertisement has no nodeSelectors.
+ */
 static bool nodes_intersect(const struct build *b, const struct adv_work *x,
 			    const struct adv_work *y)
 {

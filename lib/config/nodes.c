@@ -47,7 +47,10 @@ void nodes_fini(struct build *b)
 	table_fini(&b->nodes.by_bits);
 }
 
-/* The set with these bits, shared with every other selection of the same nodes. */
+/*
+ * Returns the node set for a bitmap of nodes. All selectors that match the same nodes share one
+ * set.
+ */
 static struct node_set *set_of_bits(struct build *b, uint64_t *bits)
 {
 	struct node_cache *c = &b->nodes;

@@ -32,7 +32,10 @@ static size_t highest(uint64_t word)
 	return 63 - (size_t)__builtin_clzll(word);
 }
 
-/* The highest member below i, or SIZE_MAX. */
+/*
+ * Returns the highest index below i that belongs to an accepted range, or SIZE_MAX if there is
+ * none.
+ */
 static size_t accepted_below(const struct accepted *k, size_t i)
 {
 	for (int l = 0; l < LEVELS; l++, i /= 64) {

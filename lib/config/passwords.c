@@ -11,7 +11,10 @@
 #include "metallb/arena.h"
 #include "metallb/base64.h"
 
-/* Truncation limit in bytes. Exceeds TCP MD5's 80, so overlong passwords are still rejected. */
+/*
+ * Copied values are truncated to this many bytes. The limit is above TCP MD5's maximum of 80 bytes,
+ * so an overlong password is still rejected after truncation.
+ */
 #define LEN_MAX 128
 
 static const struct secret_item *find_item(const struct secret *s, const char *key)

@@ -62,7 +62,7 @@ static struct field required(struct field f, const char *key)
 	return child;
 }
 
-/* `fields` is NULL-terminated. */
+/* Checks that `f` is a YAML mapping whose keys are all in the NULL-terminated list `fields`. */
 static void check_mapping(struct field f, const char *const *fields)
 {
 	if (!json_object_is_type(f.value, json_type_object)) {
@@ -147,7 +147,10 @@ static bool is_global_unicast(const struct ip *ip)
 	       !ip_eq(ip, &loopback);
 }
 
-/* Also rejects the VIPs parsed so far, because no other field may contain one. */
+/*
+ * Parses a field as a global unicast IP address. Rejects an address that is already listed in
+ * `vips`.
+ */
 static struct ip get_ip(struct field f)
 {
 	const struct static_config *cfg = f.parser->cfg;

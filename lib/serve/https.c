@@ -40,7 +40,10 @@
 #define LISTEN_BACKLOG 512
 #define FDS_SPARE      16    /* descriptors reserved for libwebsockets */
 #define READ_MAX       16384 /* bytes per read: one TLS record */
-/* A backstop for our own deadlines. */
+/*
+ * libwebsockets' own timeout in seconds. It is only a fallback, because this file enforces shorter
+ * deadlines.
+ */
 #define LWS_TIMEOUT_S 300
 /* The time allowed for the response if the client sent data beyond its request. */
 #define PIPELINED_TIMEOUT (1 * USEC_PER_SEC)
@@ -109,8 +112,10 @@ static int on_writable(struct serve_request *r)
 	return -1;
 }
 
-/* libwebsockets calls this in a busy loop while excess input is pending; PIPELINED_TIMEOUT bounds
- * that. */
+/*
+ * Handles the end of a request body. If the client sends data beyond its request, libwebsockets
+ * calls this function in a busy loop, so the connection is closed after PIPELINED_TIMEOUT.
+ */
 static int on_body_end(struct serve_request *r)
 {
 	if (r && r->stage == STAGE_REPLY)
@@ -165,9 +170,9 @@ static const struct lws_protocols protocols[] = {
 };
 
 /*
- * Picks a connection to evict from the source IP that has the most. Prefers the oldest unused
- * connection, then the longest idle. If all are busy, returns the newest, or NULL if that source is
- * `requester`.
+ * Picks a connection to evict from the source IP with the most connections. Prefers the oldest
+ * unused connection, then the one that has been idle longest. If all are busy, returns the newest
+ * connection, or NULL if that source IP is `requester`.
  */
 static struct conn *conn_find_victim(struct serve *s, struct task_source *requester)
 {

@@ -1,5 +1,6 @@
 /*
- * Linear scans suffice, because there are only a few hundred connections.
+ * Schedules the HTTP server's work fairly among source IPs (see scheduler.h). Uses linear scans,
+ * because there are only a few hundred connections.
  */
 #include "scheduler.h"
 

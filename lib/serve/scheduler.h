@@ -12,7 +12,10 @@
 #include "metallb/ip.h"
 #include "metallb/list.h"
 
-/* A task lowers its source's priority for this multiple of its run time. */
+/*
+ * After a task runs, its source IP has a lower priority for the task's run time multiplied by this
+ * factor.
+ */
 #define SCHEDULER_PENALTY_FACTOR 10
 /* The pause time that may accumulate before tasks are throttled. */
 #define SCHEDULER_SLICE (5 * USEC_PER_MSEC)

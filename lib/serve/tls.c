@@ -68,7 +68,10 @@ static bool curves_add(struct buf *list, const char *text, struct err *err)
 	long id = strtol(text, &end, 10);
 
 	if (*text < '0' || *text > '9' || *end)
-		return err_set(err, "--tls-curve-preferences: \"%s\" is not a number", text);
+		return err_set(err,
+			       "--tls-curve-preferences: \"%s\" is not a number; use an IANA group "
+			       "ID, such as 29 for X25519",
+			       text);
 	for (size_t i = 0; i < ARRAY_SIZE(curves_known); i++) {
 		if (curves_known[i].id != id)
 			continue;
@@ -220,7 +223,7 @@ struct tls_identity *tls_identity_new(const char *cert_pem, size_t cert_len, con
 		abort();
 	id->key = PEM_read_bio_PrivateKey(bio, NULL, no_password, NULL);
 	if (!id->key) {
-		err_set(err, "the key is not unencrypted PEM");
+		err_set(err, "the private key must be unencrypted and in PEM format");
 		ERR_clear_error();
 		return NULL;
 	}

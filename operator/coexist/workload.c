@@ -1,7 +1,8 @@
 /*
- * Matches the image name first (quay.io/metallb/controller, bitnami/metallb-speaker and their
- * mirrors). Any other image, such as openshift4/metallb-rhel9, counts as MetalLB if the container
- * has MetalLB's environment variables and its command is not ours.
+ * Recognizes MetalLB's workloads. Matches the image name first (quay.io/metallb/controller,
+ * bitnami/metallb-speaker and their mirrors). Any other image, such as openshift4/metallb-rhel9,
+ * counts as MetalLB if the container has MetalLB's environment variables and its command is not
+ * ours.
  */
 #include "operator/coexist/workload.h"
 

@@ -10,7 +10,10 @@ struct condition_writer {
 	struct writer *writer;
 };
 
-/* Preserves all conditions except the extra ones. */
+/*
+ * Builds the status patch for the extra conditions (rollout.h), such as Standby. Preserves all
+ * other conditions.
+ */
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
 	const struct condition_writer *n = user;

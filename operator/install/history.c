@@ -26,7 +26,10 @@ static const struct history_entry *usable(const struct history_entry *e, const c
 	return *e->checksum && *e->daemonset && strcmp(e->checksum, wanted) != 0 ? e : NULL;
 }
 
-/* The choice is stable during a rollback, because only the desired revision is ever recorded. */
+/*
+ * The rollback target does not change during a rollback, because the history records only completed
+ * rollouts of the desired revision.
+ */
 const struct history_entry *history_rollback_target(const struct history *h,
 						    const struct rollback_inputs *q)
 {

@@ -113,7 +113,7 @@ bool install_handle_missing_resource(struct install_plan *p, usec_t now, struct 
 
 /* ---- obsolete monitors: checked sequentially, once per leader ---- */
 
-/* Monitors that an operator with different settings may have created. */
+/* Prometheus monitoring objects that the operator may have created under earlier settings. */
 static const struct monitor_object {
 	const struct kube_resource *resource;
 	const char *name;

@@ -196,7 +196,10 @@ static bool is_as_applied(const struct install_object *o, const char *checksum)
 	       (o->generation > 0 && json_object_get_int64(generation) == o->generation);
 }
 
-/* The object matched and we have not written it since: this is a manual change. */
+/*
+ * Records a manual change if the object matched the same desired state earlier and the operator has
+ * not written it since.
+ */
 static void record_drift(struct install_plan *p, struct install_object *o,
 			 const struct render_object *desired)
 {
@@ -323,9 +326,10 @@ static bool reconcile_deployment(struct install_plan *p, struct write_request *s
 }
 
 /*
- * Upgrades the webhook server after `kubectl set image` on the operator. Only an upgraded operator
- * does so, and only if the image differs: owning the field would make the next server-side apply of
- * the manifests conflict.
+ * Sets the webhook server's image to the operator's, for example after `kubectl set image`. Only an
+ * operator pod that already runs the new image does this. The patch is sent only if the images
+ * differ, because it makes the operator the field manager of the image, which can conflict with the
+ * next server-side apply of the manifests.
  */
 static bool reconcile_webhook_image(struct install_plan *p, struct write_request *step)
 {

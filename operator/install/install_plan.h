@@ -131,7 +131,7 @@ bool install_reconcile_owner(struct install_plan *p, struct write_request *step)
  */
 bool install_handle_missing_resource(struct install_plan *p, usec_t now,
 				     struct write_request *step);
-/* Deletes monitors that the current settings no longer ask for. */
+/* Deletes Prometheus monitoring objects that the current settings no longer enable. */
 bool install_prune_monitors(struct install_plan *p, struct write_request *step);
 
 #endif

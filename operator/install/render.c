@@ -228,7 +228,10 @@ static void remove_named(struct json_object *list, const char *name)
 			json_object_array_del_idx(list, i, 1);
 }
 
-/* Port 0 disables a listener and is not a valid containerPort. */
+/*
+ * Sets the named container port, or removes it if `port` is 0. Port 0 disables a listener and is
+ * not a valid containerPort.
+ */
 static void set_port(struct json_object *ports, const char *name, int64_t port)
 {
 	if (!render_named(ports, name))
@@ -239,7 +242,10 @@ static void set_port(struct json_object *ports, const char *name, int64_t port)
 		remove_named(ports, name);
 }
 
-/* Heartbeats use another port if gossip is configured with their default one. */
+/*
+ * Sets the speaker's heartbeat port. If none is configured and gossip uses the default heartbeat
+ * port, selects HEARTBEAT_ALTERNATE_PORT.
+ */
 static void set_heartbeat_port(struct json_object *container_spec, const struct metallb *m,
 			       int64_t gossip)
 {
@@ -311,7 +317,10 @@ static void restart_for_interfaces(const struct metallb *m, struct json_object *
 	render_set(render_at(template, "metadata.annotations"), RENDER_EXCLUDE, list_checksum);
 }
 
-/* The annotation tells a terminating speaker that its successor will take over its rules. */
+/*
+ * Grants the speaker NET_ADMIN and sets the RENDER_DATA_PLANE annotation. The annotation tells a
+ * terminating speaker that the next speaker pod will take over its data plane rules.
+ */
 static void enable_data_plane(struct json_object *o, struct json_object *container_spec)
 {
 	struct json_object *caps = render_at(container_spec, "securityContext.capabilities");
@@ -396,8 +405,8 @@ void render_set_owner(struct json_object *o, const char *version, const char *ki
 }
 
 /*
- * `owner` is NULL for the DaemonSet: the garbage collector would otherwise delete the speakers
- * before they have withdrawn their announcements.
+ * Adds a rendered object to `out`. `owner` is NULL for the DaemonSet: the garbage collector would
+ * otherwise delete the speakers before they have withdrawn their announcements.
  */
 static void add(struct rendered *out, const struct kube_resource *resource, const char *ns,
 		const struct meta *owner, struct json_object *json)

@@ -18,7 +18,10 @@ static void set_owner(struct json_object *o, struct json_object *map)
 
 struct json_object *render_chart_speaker(struct json_object *map)
 {
-	/* Checks for the fields that rendering modifies. */
+	/*
+	 * The fields of the chart's DaemonSet that rendering modifies, and the JSON types that they
+	 * must have.
+	 */
 	static const struct {
 		const char *pointer;
 		json_type type;

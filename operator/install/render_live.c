@@ -18,7 +18,10 @@ bool render_is_unmanaged(struct json_object *live)
 	return strcmp(render_annotation(live, RENDER_UNMANAGED), "true") == 0;
 }
 
-/* Ignores apiVersion and kind, which the items of a list response can lack. */
+/*
+ * Returns whether `live` contains every field of `desired`. Ignores apiVersion and kind, which the
+ * items of a list response can lack.
+ */
 static bool covers(struct json_object *live, struct json_object *desired)
 {
 	json_object_object_foreach(desired, key, value)

@@ -152,7 +152,10 @@ static bool check_synced(struct speakers *s, const struct kube_informer *informe
 	return false;
 }
 
-/* New speakers need the copied BGP passwords, or they would drop their sessions. */
+/*
+ * Returns whether the BGP passwords have been copied to the speakers' Secret. Speakers that start
+ * without the passwords would drop their BGP sessions.
+ */
 static bool has_passwords(struct speakers *s)
 {
 	const char *problem = password_sync_error(s->spec.passwords);
@@ -164,7 +167,10 @@ static bool has_passwords(struct speakers *s)
 	return false;
 }
 
-/* The PodMonitor and ServiceMonitor CRDs may be missing, which must not block other objects. */
+/*
+ * Returns whether the required informers have synced. The PodMonitor and ServiceMonitor CRDs may be
+ * missing, which must not block other objects.
+ */
 static bool is_synced(struct speakers *s)
 {
 	const char *missing;

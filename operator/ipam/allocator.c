@@ -289,7 +289,8 @@ static bool check_ports(const struct alloc_service *svc, const struct allocation
 }
 
 /*
- * Under policy Local a Service attracts all traffic for its IP to the nodes of its own endpoints.
+ * Returns whether sharing an IP could send one Service's traffic to nodes without its pods. With
+ * externalTrafficPolicy Local, all traffic for the IP goes to the nodes of one Service's endpoints.
  * Equal selectors imply equal endpoints only if they are not empty and in the same namespace.
  */
 static bool may_divert_traffic(const struct alloc_service *svc, const struct allocation *other)
@@ -299,7 +300,10 @@ static bool may_divert_traffic(const struct alloc_service *svc, const struct all
 	return (svc->local || other->local) && (!same_namespace || !svc->backend_key[0]);
 }
 
-/* Services that already share an IP, for example after a migration, continue to do so. */
+/*
+ * Returns whether svc would newly share ip with `other`. Services that already share an IP, for
+ * example after a migration, continue to do so.
+ */
 static bool is_joining(const struct allocator *a, const struct alloc_service *svc,
 		       const struct allocation *other, const struct ip *ip,
 		       enum alloc_source source)

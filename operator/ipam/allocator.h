@@ -54,7 +54,7 @@ struct alloc_ips {
 };
 
 bool alloc_ips_contain(const struct alloc_ips *ips, const struct ip *ip);
-/* Compares as sets. */
+/* Returns whether a and b contain the same IPs, in any order. */
 bool alloc_ips_equal(const struct alloc_ips *a, const struct alloc_ips *b);
 /* Appends "a, b" to out. */
 void alloc_ips_format(const struct alloc_ips *ips, struct buf *out);
@@ -68,8 +68,8 @@ struct alloc_info {
 
 /* Where the IPs of an assignment come from; this decides which checks apply. */
 enum alloc_source {
-	ALLOC_ADOPTED,   /* the status, when a configuration is loaded */
-	ALLOC_CURRENT,   /* the status, at any later time */
+	ALLOC_ADOPTED,   /* from the Service's status, while a configuration is loaded */
+	ALLOC_CURRENT,   /* from the Service's status, at any later time */
 	ALLOC_RESTORED,  /* the allocation history */
 	ALLOC_REQUESTED, /* new to the Service */
 };

@@ -202,8 +202,11 @@ static bool is_successor(struct ip_tenure later, struct ip_tenure earlier)
 	return later.since >= earlier.until && later.until > earlier.until;
 }
 
-/* Resolves competing claims to restore an IP. The more recent owner wins. If the Services shared
- * the IP but no longer can, the first to acquire it wins. */
+/*
+ * Returns whether `claim` takes precedence when its Service and svc both want the same previous IP
+ * back. The more recent owner wins. If the Services shared the IP but no longer can, the first to
+ * acquire it wins.
+ */
 static bool outranks(const struct allocator *a, const struct claim *claim,
 		     const struct alloc_service *svc)
 {
@@ -230,7 +233,10 @@ static bool blocks(const struct allocator *a, const struct claim *claim,
 	if (set->kind == CLAIM_STATUS || set->kind == CLAIM_UNCONFIRMED ||
 	    set->kind == CLAIM_CONTROL_PLANE)
 		return true;
-	/* Any tenant can set spec.externalIPs, so that field cannot prevent a restoration. */
+	/*
+	 * Any tenant can set spec.externalIPs, so that field must not keep a Service from getting
+	 * its previous IP back.
+	 */
 	if (set->kind == CLAIM_FORMER || source == ALLOC_RESTORED)
 		return false;
 	return !set->sharing_key || strcmp(set->sharing_key, svc->sharing_key) != 0;

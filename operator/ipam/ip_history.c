@@ -16,7 +16,10 @@ static bool parse_time(const char **text, char end, usec_t *out)
 	       strcmp(clock_format_rfc3339(*out, canonical), given) == 0;
 }
 
-/* Consumes the optional tenure at the end of an entry. */
+/*
+ * Parses the optional " (SINCE/UNTIL)" at the end of an entry: the period in which the Service had
+ * the IPs.
+ */
 static bool parse_tenure(const char **text, struct ip_tenure *out)
 {
 	*out = (struct ip_tenure){0};

@@ -30,7 +30,10 @@ bool ip_history_parse(const char *text, struct ip_history *out);
 void ip_history_format(const struct ip_history *h, struct buf *out);
 /* Returns the index of the entry with exactly these IPs, or h->n. */
 size_t ip_history_find(const struct ip_history *h, const struct alloc_ips *ips);
-/* Sets the tenure of ips, appending them unless empty. A full history drops its middle entry. */
+/*
+ * Records when the Service had `ips`, adding an entry if the set is new and not empty. A full
+ * history drops its middle entry.
+ */
 void ip_history_set(struct ip_history *h, const struct alloc_ips *ips, struct ip_tenure tenure);
 /* Returns the most recent tenure among the entries that contain ip. h may be NULL. */
 struct ip_tenure ip_history_tenure(const struct ip_history *h, const struct ip *ip);

@@ -230,7 +230,10 @@ void pool_release(struct pool *p, const struct ip *ip, size_t range)
 	p->in_use[fam]--;
 	if (range < p->first_free_range[fam])
 		p->first_free_range[fam] = range;
-	/* An excluded IP that was requested explicitly may already have been pruned, as below. */
+	/*
+	 * An excluded IP that a Service requested explicitly may be missing from p->used, because
+	 * the code below removes runs of only excluded IPs.
+	 */
 	if (!runs_find(&p->used, ip, &run))
 		return;
 	runs_del(&p->used, ip);

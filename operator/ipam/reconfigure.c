@@ -113,7 +113,8 @@ static void build_pools(struct allocator *a, const struct config *cfg)
 }
 
 /*
- * Reports whether an allocation's IPs are still in a pool: the same one, unless two_pools is set.
+ * Reports whether every IP of the allocation is still in a pool. Unless two_pools is set, both IPs
+ * must be in the same pool.
  */
 static bool is_covered(const struct allocator *a, const struct allocation *b)
 {
@@ -197,7 +198,7 @@ void allocator_set_nodes(struct allocator *a, const struct ip *ips, const char *
 		}
 	}
 	free(sorted);
-	/* The exclusions have changed, so rebuild the runs. */
+	/* The excluded node IPs have changed, so rebuild each pool's set of used IPs. */
 	for (size_t i = 0; i < a->n_pools; i++) {
 		const struct config_pool *cfg = a->pools[i].cfg;
 

@@ -17,8 +17,9 @@ struct peer_status {
 	struct peer_status_spec spec;
 	const struct cache *cache;
 	/*
-	 * The sessions that were set to Unknown since their node was last Ready. Each is set only
-	 * once: if the speaker overwrites the state, only the kubelet is down.
+	 * The sessions that were set to Unknown since their node was last Ready. Each session is
+	 * set only once: a speaker that overwrites Unknown is still running, so its report is
+	 * correct even though the kubelet is down.
 	 */
 	struct table marked;
 };

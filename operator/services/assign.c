@@ -81,7 +81,10 @@ const char *pass_identity(const struct pass *p, const struct alloc_info *b)
 	return arena_printf(p->out->arena, "%s%s", b->backend_key, b->sharing_key);
 }
 
-/* The annotation names one pool, or two separated by a comma. */
+/*
+ * Returns whether the pool annotation names an invalid pool. `pools` is its value: one name, or two
+ * separated by a comma.
+ */
 static bool names_invalid_pool(const struct pass *p, const char *pools)
 {
 	size_t n = strcspn(pools, ",");

@@ -438,7 +438,10 @@ void balancers_observe(struct balancers *s, const struct service *svc, usec_t wa
 	(void)pass_claim_history(&p, &p.status);
 }
 
-/* Completes the result under opt.protect. Returns true if the Service waits for a previous IP. */
+/*
+ * Applies the opt.protect extensions to the result, such as keeping another controller's status and
+ * reporting IP conflicts. Returns true if the Service is waiting to get a previous IP back.
+ */
 static bool pass_protect(struct pass *p, const struct alloc_ips *allocated)
 {
 	struct balancers_result *out = p->out;

@@ -20,8 +20,11 @@ struct balancers_options {
 	/* A Service re-created within a day gets its previous IPs if they are free. */
 	bool reuse_released_ips;
 	bool explain; /* Write the Allocated condition and add per-pool reasons to Events. */
-	/* Honor claims, restore IPs and preserve foreign status. False gives MetalLB's behavior,
-	 * for comparison with its recorded results. */
+	/*
+	 * Avoid IPs that other Services claim (enum alloc_claim), give Services their previous IPs
+	 * back, and preserve status written by other controllers. False gives MetalLB's behavior,
+	 * for comparison with its recorded results.
+	 */
 	bool protect;
 	const char *lb_class; /* "" = Services without a class; borrowed */
 };
@@ -110,8 +113,8 @@ void balancers_set_config(struct balancers *s, const struct config *cfg,
  */
 void balancers_adopt(struct balancers *s, const struct service *svc);
 /*
- * Returns the rank of svc in the order of adoption, which decides between duplicates; lower goes
- * first. The order is: IPs that we assigned, earliest first; IPs from MetalLB; IPs from another
+ * Returns the rank of svc for balancers_adopt(); lower goes first and keeps the IP if two Services
+ * conflict. The order is: IPs that we assigned, earliest first; IPs from MetalLB; IPs from another
  * controller; no IPs. Within a rank, the older Service goes first.
  */
 int64_t balancers_precedence(const struct service *svc);

@@ -35,7 +35,7 @@ struct pass {
 	struct alloc_ips status; /* empty unless status_ok */
 	struct ip_history history;
 	bool status_ok;
-	bool duplicate; /* the pools allow its IPs, but another Service owns one */
+	bool duplicate; /* an IP in the status is valid, but another Service owns it */
 	bool request_ok, families_known, partial;
 	bool pools_searched; /* The pools were consulted, so a failure is explained per pool. */
 	struct err request_error, families_error, status_error;
@@ -92,9 +92,15 @@ void pass_report_conflicts(struct pass *p, const struct alloc_ips *allocated);
 bool pass_allows(const struct pass *p, const struct alloc_ips *ips);
 /* Reads the history and adds IPs that are about to be lost. */
 void pass_load_history(struct pass *p);
-/* Claims the IPs in the history. Returns true if an allowed one is preferred over `current`. */
+/*
+ * Claims the IPs in the Service's allocation history. Returns true if the history has allowed IPs
+ * that the Service prefers over `current`.
+ */
 bool pass_claim_history(struct pass *p, const struct alloc_ips *current);
-/* Allocates the first available entry that is preferred over p->current; false if there is none. */
+/*
+ * Allocates the first available IPs in the allocation history that are preferred over p->current.
+ * Returns false if there are none.
+ */
 bool pass_restore(struct pass *p);
 /* Sets p->out->condition.since. Call this before pass_store_history(). */
 void pass_store_since(struct pass *p);

@@ -38,7 +38,10 @@ static bool condition_lists(const struct api_condition *c, const char *ip)
 	return strstr(message, item) != NULL;
 }
 
-/* Without our condition, the annotation that MetalLB also writes is the only evidence. */
+/*
+ * Returns whether this operator or MetalLB assigned the IPs in the Service's status. Uses the
+ * Allocated condition or, if that is absent, the pool annotation that both write.
+ */
 static bool status_is_ours(const struct service *svc)
 {
 	const struct api_condition *c = balancers_find_condition(svc, SERVICE_CONDITION_ALLOCATED);
@@ -86,7 +89,10 @@ void pass_keep_foreign_status(struct pass *p, const struct alloc_ips *allocated)
 
 /* ---- conflicts ---- */
 
-/* Emits one Event per IP on its owner, and one summary on the Service that lists the IPs. */
+/*
+ * Reports the IPs in `field` that are allocated to other Services. Emits one Event per IP on the
+ * Service that owns it, and one summary Event on the Service that lists the IPs.
+ */
 static void report_field(struct pass *p, const char *name, const struct strs *field,
 			 const struct alloc_ips *allocated)
 {

@@ -36,7 +36,10 @@ const struct api_condition *balancers_find_condition(const struct service *svc, 
 	return NULL;
 }
 
-/* Compares as JSON: a message may quote invalid or truncated UTF-8, which is stored as U+FFFD. */
+/*
+ * Returns whether two condition messages differ. Compares as JSON: a message may quote invalid or
+ * truncated UTF-8, which is stored as U+FFFD.
+ */
 static bool message_differs(const char *stored, const char *wanted)
 {
 	_cleanup_(buf_fini) struct buf a = {0}, b = {0};

@@ -71,7 +71,10 @@ size_t reconcile_watched_kinds(const struct reconcile *r,
 			       struct cache_subscription out[RECONCILE_KINDS_MAX])
 {
 	const struct cache_subscription kinds[RECONCILE_KINDS_MAX] = {
-		/* Node IPs are not allocated. Startup waits for one IP of each type only. */
+		/*
+		 * Nodes are watched to keep their IPs from being allocated. Startup waits only for
+		 * each Node's first IP of each address type.
+		 */
 		{API_NODE, .no_metadata = true, .full_lists = true},
 		{API_IPADDRESSPOOL, r->spec.ns},
 		{API_COMMUNITY, r->spec.ns},

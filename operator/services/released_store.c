@@ -11,7 +11,7 @@
 struct released_store {
 	const struct reconcile_context *p;
 	bool loaded, exists, dirty;
-	bool read_failed; /* A write would discard the stored records. */
+	bool read_failed; /* The ConfigMap could not be read, so a write would lose its records. */
 	usec_t read_at;   /* wall-clock time of the last retry */
 };
 

@@ -1,13 +1,16 @@
 /*
- * Restores IPs that an edit of a pool or Service took away. The allocation history is stored in a
- * status condition: the write that removes an IP also records it, so a crash cannot lose the
- * record, and a tenant cannot forge it as it could an annotation.
+ * Gives a Service back the IPs that it lost when a pool or the Service was edited. The allocation
+ * history is stored in a status condition. One write both removes an IP and records it, so a crash
+ * cannot lose the record. Unlike an annotation, the condition cannot be forged by a tenant.
  */
 #include "metallb/xalloc.h"
 #include "operator/ipam/request.h"
 #include "operator/services/balancers_impl.h"
 
-/* After this time a replacement IP is presumed to be in DNS, and is kept while it is allowed. */
+/*
+ * Once a Service has had a replacement IP for this long, DNS probably points to it. The Service
+ * then keeps that IP for as long as the pools allow it.
+ */
 #define REPLACEMENT_FINAL_AFTER (24 * 3600 * USEC_PER_SEC)
 
 static bool is_allowed(const struct pass *p, const struct ip *ip)
@@ -31,7 +34,10 @@ static bool matches_spec(const struct pass *p, const struct alloc_ips *ips)
 	       (p->request.n == 0 || alloc_ips_equal(ips, &p->request));
 }
 
-/* A tenant can forge the result, so it may affect only the order of its own history. */
+/*
+ * Returns whether the Service requests a pool other than its current one. A tenant can edit both
+ * annotations, so the result must affect only the order of this Service's own allocation history.
+ */
 static bool requests_other_pool(const struct pass *p)
 {
 	const char *current = request_annotation(p->svc, ANNOTATION_FROM_POOL);
@@ -118,7 +124,10 @@ bool pass_restore(struct pass *p)
 	return false;
 }
 
-/* A restoration continues the previous tenure, unless another Service acquired the IP since. */
+/*
+ * Returns when the Service acquired ip. A restored IP keeps its original time, unless another
+ * Service acquired the IP in between.
+ */
 static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 {
 	if (p->requester.since && alloc_ips_contain(&p->status, ip))
@@ -129,7 +138,10 @@ static usec_t acquired_at(const struct pass *p, const struct ip *ip)
 
 	if (other < previous.until)
 		return previous.since;
-	/* A Service that joins within the same second still ranks behind the owner. */
+	/*
+	 * If another Service acquired the IP in the same second, add a second so that this Service
+	 * ranks behind it.
+	 */
 	return other >= now ? now + USEC_PER_SEC : now;
 }
 
@@ -153,7 +165,10 @@ void pass_store_history(struct pass *p)
 	const struct alloc_ips *ips = &p->out->ips;
 	struct ip_history *h = &p->history;
 
-	/* A changed request supersedes the previous IPs only once it has been granted. */
+	/*
+	 * Drop history entries that no longer match the Service's request, but only once the
+	 * Service has IPs.
+	 */
 	for (size_t i = h->n; ips->n > 0 && i-- > 0;)
 		if (!matches_spec(p, &h->entries[i]))
 			ip_history_remove(h, i);

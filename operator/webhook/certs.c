@@ -118,7 +118,7 @@ static void bundle_add(struct bundle *b, X509 *x)
 	b->items[b->n++] = x;
 }
 
-/* `at` is Unix time in seconds. */
+/* Returns whether the certificate is valid at time `at`. `at` is Unix time in seconds. */
 static bool is_valid_at(const X509 *x, int64_t at)
 {
 	time_t t = (time_t)at;
@@ -218,7 +218,7 @@ static bool read_ca(struct state *s, const struct certs *c, int64_t now, struct 
 	if (s->cas.n == 0)
 		return err_set(err, "ca.crt is missing or unreadable");
 	if (c->ca_key_exposed)
-		return err_set(err, "the Secret contains ca.key");
+		return err_set(err, "the Secret exposes ca.key, so the CA must be replaced");
 	if (X509_check_ca(s->cas.items[0]) != 1)
 		return err_set(err, "ca.crt is not a CA");
 	if (!is_valid_at(s->cas.items[0], now))
@@ -287,7 +287,10 @@ static bool overlap_has_ended(const struct state *s, int64_t now)
 	return X509_cmp_time(X509_get0_notBefore(s->tls), &t) < 0;
 }
 
-/* certs_next() for a valid CA and serving certificate. The CA key is present if must_sign(). */
+/*
+ * Computes the next rotation step when both the CA and the serving certificate are valid. s->ca_key
+ * is set whenever must_sign() is true.
+ */
 static bool rotate_valid(struct state *s, const struct certs *actual, const struct certs_spec *spec,
 			 struct certs *next, struct err *reason)
 {

@@ -13,7 +13,7 @@ struct webhook_manager;
 
 struct webhook_manager_spec {
 	const struct webhook_options *options; /* borrowed */
-	struct serve *serve; /* receives the certificate; NULL if options->server serves */
+	struct serve *serve; /* gets the certificate; NULL if another pod serves webhooks */
 	/*
 	 * Reports whether `serve` is ready, which registration waits for. Unused without `serve`.
 	 */

@@ -22,8 +22,10 @@
 #define CA_PROPAGATION_TIME (10 * USEC_PER_SEC)
 /* Delay before unregistering after the webhook Deployment is deleted or scaled to 0. */
 #define UNREGISTER_DELAY (5 * USEC_PER_SEC)
-/* Delay before a deleted registration is restored. An uninstallation deletes it shortly before the
- * operator, and a restored one would be left behind. */
+/*
+ * Delay before re-creating a deleted ValidatingWebhookConfiguration. Uninstalling deletes that
+ * object shortly before it deletes the operator, so re-creating it at once would leave it behind.
+ */
 #define RESTORE_DELAY (10 * USEC_PER_SEC)
 #define FIELD_MANAGER "metallb-operator"
 
@@ -36,7 +38,10 @@ struct webhook_register {
 	struct writer *writer; /* writes WEBHOOK_CONFIGURATION and WEBHOOK_CRD */
 	bool is_leader;
 	char *ns_uid;
-	/* Desired state of both objects. If neither flag is set, the CRD is left unchanged. */
+	/*
+	 * Desired state of the ValidatingWebhookConfiguration and the BGPPeer CRD. If neither flag
+	 * is set, the CRD is left unchanged.
+	 */
 	bool unregistering,
 		fail_closed; /* fail_closed: served long enough for failurePolicy Fail */
 	bool has_endpoint, server_was_ready;
@@ -49,7 +54,10 @@ struct webhook_register {
 	usec_t candidate_since;
 	char *trusted;
 	const struct kube_resource *last_fetched; /* the resource of the last GET */
-	/* Shutdown state: started, own Deployment fetched, found deleted or scaled to 0. */
+	/*
+	 * Shutdown progress: shutdown has begun; this pod's Deployment has been fetched; that
+	 * Deployment is deleted or scaled to 0.
+	 */
 	bool stopping, deployment_fetched, uninstalling;
 };
 
@@ -127,7 +135,10 @@ static bool has_ready_address(struct json_object *endpoints)
 	return false;
 }
 
-/* MetalLB's configuration has the same name as ours, but no owner reference. */
+/*
+ * Returns whether the ValidatingWebhookConfiguration is ours or absent. MetalLB's has the same
+ * name, but no owner reference.
+ */
 static bool is_ours(struct json_object *configuration)
 {
 	struct json_object *owners =

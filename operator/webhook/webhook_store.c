@@ -49,7 +49,7 @@ static const char *pack_text(char **at, const char *text)
 	return copy;
 }
 
-/* Returns a single allocation: the struct, its labels, its IPs, its strings. */
+/* Copies the Service's name, labels and IPs into a single block of memory. */
 static struct admit_service *pack_service(const struct meta *meta, const struct ip *ips, size_t n)
 {
 	const struct labels *from = &meta->labels;

@@ -75,7 +75,7 @@ struct bfd_session_status {
 struct bfd_event {
 	struct bfd_path path;
 	bool up;
-	enum bfd_reason reason; /* when down */
+	enum bfd_reason reason; /* why the session went down; set only in down events */
 	uint8_t diag;
 };
 

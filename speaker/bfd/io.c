@@ -54,7 +54,10 @@ void bfd_io_flush(struct bfd *b)
 
 /* ---- sockets ---- */
 
-/* One packet socket for each family in which any session sends echoes. */
+/*
+ * Opens the family's echo socket if any session of that family sends echo packets, and otherwise
+ * closes it. Returns false if the socket cannot be opened.
+ */
 static bool echo_update(struct bfd *b, enum ip_family family)
 {
 	bool desired = false;

@@ -222,7 +222,8 @@ const char *bfd_session_recv(struct bfd_session *s, const struct bfd_packet *pkt
 	s->remote_min_tx = pkt->min_tx;
 	s->remote_min_echo_rx = pkt->min_echo_rx;
 	s->remote_mult = pkt->mult;
-	s->last_rx = now; /* Also in AdminDown, or the remote state would never expire. */
+	/* Record the time even in AdminDown; otherwise the remote state would never expire. */
+	s->last_rx = now;
 	if (s->polling && pkt->final)
 		poll_end(s, now);
 	if (s->state == BFD_ADMIN_DOWN)

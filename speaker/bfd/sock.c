@@ -78,9 +78,9 @@ static int port_share(const struct bfd_rx *rx, int fd, bool share)
 }
 
 /*
- * The default VRF's socket is bound to no device, so it conflicts with the socket of any other VRF
- * unless both allow reuse. Reuse is allowed only during the bind: otherwise another process could
- * bind the port as well and take our packets.
+ * Binds a receive socket to its BFD port. The default VRF's socket is bound to no device, so it
+ * conflicts with the socket of any other VRF unless both allow reuse. Reuse is allowed only during
+ * the bind: otherwise another process could bind the port as well and take our packets.
  */
 static int rx_bind(const struct bfd_rx *rx, int fd, int family)
 {

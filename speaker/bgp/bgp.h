@@ -59,13 +59,13 @@ struct bgp_peer_config {
 	enum bgp_dynamic dynamic;
 	uint32_t router_id;           /* 0: the local IPv4 address, or a hash of the node name */
 	unsigned families;            /* BGP_FAMILY_* bits to offer */
-	uint16_t hold_s, keepalive_s; /* 0, 0: no keepalives */
+	uint16_t hold_s, keepalive_s; /* seconds; if both are 0, no keepalives are sent */
 	uint16_t connect_s;           /* maximum backoff between connection attempts */
 	uint8_t ttl;                  /* outgoing TTL; 0: the kernel's default */
 	bool graceful_restart;
 	uint16_t restart_s;          /* RFC 4724 restart time, at most 4095 */
 	uint32_t llgr_s;             /* RFC 9494 stale time; 0: off */
-	uint32_t default_local_pref; /* iBGP, for routes that set none */
+	uint32_t default_local_pref; /* LOCAL_PREF for iBGP routes that do not set their own */
 	/* Omit the N bit (RFC 8538), so that the peer drops the routes when its hold timer expires.
 	 */
 	bool no_graceful_notification;

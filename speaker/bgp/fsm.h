@@ -76,7 +76,7 @@ struct bgp_fsm {
 	usec_t timer[BGP_TIMER_COUNT];
 	unsigned failures;            /* ConnectRetryCounter; determines the backoff */
 	uint16_t hold_s, keepalive_s; /* negotiated */
-	struct bgp_error notify;      /* with BGP_ACT_NOTIFY */
+	struct bgp_error notify;      /* the NOTIFICATION to send for BGP_ACT_NOTIFY */
 };
 
 /* Event arguments; see enum bgp_fsm_event. */

@@ -156,7 +156,11 @@ struct bgp_attrs {
 struct bgp_encoding {
 	bool ibgp, as4, gshut;
 	uint32_t local_asn, default_local_pref;
-	struct ip next_hop[2]; /* for IPv4 (may be IPv6: RFC 8950) and for IPv6; IP_NONE: none */
+	/*
+	 * [0] is for IPv4 routes and may be an IPv6 address (RFC 8950); [1] is for IPv6 routes.
+	 * IP_NONE means that the family has no next hop.
+	 */
+	struct ip next_hop[2];
 };
 
 /* Builds one UPDATE that announces or withdraws prefixes of one address family. */

@@ -313,7 +313,7 @@ bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o, struct
 				     "OPEN: AS number 0 is reserved");
 	if (got.hold_s == 1 || got.hold_s == 2)
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_HOLD, NULL, 0,
-				     "OPEN: hold time %u s is neither 0 nor at least 3",
+				     "OPEN: unacceptable hold time %u s; must be 0 or at least 3 s",
 				     got.hold_s);
 	if (got.id == 0)
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_ID, NULL, 0,

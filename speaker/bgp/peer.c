@@ -460,7 +460,10 @@ int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t no
 	return -1;
 }
 
-/* Messages may exceed 4096 octets once both sides have advertised support (RFC 8654). */
+/*
+ * Returns the maximum message length. Messages may exceed 4096 octets once both sides have
+ * advertised support (RFC 8654).
+ */
 static size_t max_len(const struct bgp_conn *c)
 {
 	return c->fsm.state == BGP_ST_ESTABLISHED && c->peer_open.caps.extended_message

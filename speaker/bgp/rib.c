@@ -306,8 +306,8 @@ void bgp_rib_resend(struct bgp_rib *rib, unsigned families)
 }
 
 /*
- * Only attribute changes to an advertised route are rate-limited. Delaying a new route or a
- * withdrawal would drop traffic.
+ * Reports whether the entry's pending change is subject to the rate limit. Only attribute changes
+ * to an advertised route are rate-limited. Delaying a new route or a withdrawal would drop traffic.
  */
 static bool is_paced(const struct bgp_entry *e)
 {

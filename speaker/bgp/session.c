@@ -103,12 +103,14 @@ static bool check_open(const struct bgp_peer *p, const struct bgp_conn *c, const
 	if (!check_asn(p, o, e))
 		return false;
 	if (o->id == c->my_id && o->asn == p->cfg.local_asn)
-		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_ID, NULL, 0,
-				     "the peer uses the same BGP identifier %u.%u.%u.%u",
-				     o->id >> 24, o->id >> 16 & 255, o->id >> 8 & 255, o->id & 255);
+		return bgp_error_set(
+			e, BGP_ERR_OPEN, BGP_OPEN_ID, NULL, 0,
+			"the peer uses the same BGP identifier %u.%u.%u.%u as this node",
+			o->id >> 24, o->id >> 16 & 255, o->id >> 8 & 255, o->id & 255);
 	if (!(o->caps.families & p->cfg.families))
 		return bgp_error_set(e, BGP_ERR_OPEN, BGP_OPEN_CAPABILITY, NULL, 0,
-				     "the peer offers none of the address families%s%s",
+				     "the peer offers none of the address families enabled for "
+				     "this session (enabled:%s%s)",
 				     p->cfg.families & BGP_FAMILY_V4 ? " IPv4" : "",
 				     p->cfg.families & BGP_FAMILY_V6 ? " IPv6" : "");
 	return true;

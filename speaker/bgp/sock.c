@@ -97,8 +97,9 @@ static void on_linger(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 /*
- * Closing a socket with unread input sends an RST, which can make the peer miss the NOTIFICATION.
- * Half-close the socket instead and wait briefly for the peer's FIN.
+ * Closes a connection gracefully. Closing a socket with unread input sends an RST, which can make
+ * the peer miss the NOTIFICATION. Half-close the socket instead and wait briefly for the peer's
+ * FIN.
  */
 void bgp_sock_close(struct bgp_sock *s)
 {

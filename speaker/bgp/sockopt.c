@@ -52,7 +52,7 @@ int bgp_sockopt_set(int fd, const struct bgp_peer_config *cfg, int family)
 	return r;
 }
 
-/* The first usable address of each family on the interface. */
+/* Stores the interface's first usable address of each IP family in `out`. */
 static void add_interface(const struct ifaddrs *list, const char *name, struct bgp_local *out)
 {
 	for (const struct ifaddrs *i = list; i; i = i->ifa_next) {

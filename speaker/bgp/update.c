@@ -57,7 +57,10 @@ static void put_as_path(struct wr *w, const struct bgp_encoding *enc)
 		wr_u16(w, as_short(enc->local_asn));
 }
 
-/* RFC 6793 section 4.2.2: only when the path has an AS that two octets cannot hold. */
+/*
+ * Writes AS4_PATH if the local ASN needs four octets and the eBGP peer supports only two-octet ASNs
+ * (RFC 6793 section 4.2.2).
+ */
 static void put_as4_path(struct wr *w, const struct bgp_encoding *enc)
 {
 	if (enc->ibgp || enc->as4 || enc->local_asn <= 0xFFFF)
@@ -101,7 +104,10 @@ static void put_communities(struct wr *w, const struct bgp_attrs *a, bool gshut)
 		wr_u32(w, BGP_GSHUT_COMMUNITY);
 }
 
-/* The community is non-transitive for iBGP. It is transitive for eBGP, or peers would drop it. */
+/*
+ * Writes the link bandwidth extended community. It is non-transitive for iBGP, but transitive for
+ * eBGP, because eBGP peers would otherwise drop it.
+ */
 static void put_link_bandwidth(struct wr *w, const struct bgp_encoding *enc, uint32_t bandwidth)
 {
 	float value = (float)bandwidth;
@@ -132,7 +138,10 @@ static void put_large_communities(struct wr *w, const struct bgp_attrs *a)
 			wr_u32(w, a->communities[i].v[k]);
 }
 
-/* All attributes but MP_REACH_NLRI. next_hop: IP_NONE when MP_REACH_NLRI carries it. */
+/*
+ * Writes all path attributes except MP_REACH_NLRI. `next_hop` is IP_NONE if MP_REACH_NLRI carries
+ * the next hop.
+ */
 static void put_attrs(struct wr *w, const struct bgp_encoding *enc, const struct bgp_attrs *a,
 		      const struct ip *next_hop)
 {

@@ -84,7 +84,10 @@ static bool count_nlri(struct rd r, unsigned bits, uint32_t *n)
 	return true;
 }
 
-/* Segments of 1..255 AS numbers of `size` octets, types 1..4 (RFC 5065 has 3 and 4). */
+/*
+ * Validates an AS path. Each segment must have a type from 1 to 4 (RFC 5065 defines 3 and 4) and 1
+ * to 255 AS numbers of `size` octets each.
+ */
 static bool as_path_is_valid(struct rd v, size_t size)
 {
 	while (rd_left(&v) > 0) {

@@ -68,7 +68,10 @@ static void add_hook(struct nft *n, const char *chain, uint32_t hook)
 	nft_rule_end(n);
 }
 
-/* Reached only if kube-proxy has a nondefault masqueradeBit. */
+/*
+ * Adds the chain that masquerades bypassed connections. Packets reach its rule only if kube-proxy
+ * has a nondefault masqueradeBit; otherwise kube-proxy masquerades them first.
+ */
 static void add_masquerade(struct nft *n)
 {
 	static const uint32_t mark = MASQUERADE_MARK, zero = 0;
@@ -211,7 +214,7 @@ static void add_dispatch(struct nft *n, const struct nft_family *f, const struct
 	}
 }
 
-/* `ports` must be sorted by the number of targets. */
+/* Adds the bypass table of one IP family. `ports` must be sorted by the number of targets. */
 static void add_family(struct ruleset *rules, const struct nft_family *f, const struct port *ports,
 		       size_t count)
 {
@@ -287,7 +290,11 @@ struct selection {
 	struct bypass *next;
 	const struct bypass *previous;
 	const struct strs *dead;
-	struct table owners; /* port key -> its struct vip, or the table itself if it has several */
+	/*
+	 * Maps a port key to its struct vip. If several Services claim the port, the value is a
+	 * pointer to this table instead.
+	 */
+	struct table owners;
 	usec_t now;
 };
 
@@ -308,7 +315,10 @@ static bool is_ready(const struct vip *vip, const struct endpointslice *slice,
 	       strcmp(slice->address_type, vip->ip.family == IP_V4 ? "IPv4" : "IPv6") == 0;
 }
 
-/* Returns 0 if the slice does not serve the port. A named port may differ from slice to slice. */
+/*
+ * Returns the endpoints' port number for a Service port, or 0 if the EndpointSlice does not serve
+ * that port. A named port may differ from slice to slice.
+ */
 static uint16_t target_port(const struct endpointslice *slice, const struct service_port *port)
 {
 	for (size_t i = 0; i < slice->n_ports; i++)
@@ -318,7 +328,10 @@ static uint16_t target_port(const struct endpointslice *slice, const struct serv
 	return 0;
 }
 
-/* Writes IP . port of the ready endpoints on dead (or other) nodes, sorted. Returns their count. */
+/*
+ * Writes the sorted keys (IP . port) of ready endpoints to `out` and returns their count. Selects
+ * the endpoints on dead nodes if `dead` is set, and otherwise those on all other nodes.
+ */
 static uint32_t list_endpoints(const struct selection *s, const struct vip *vip,
 			       const struct service_port *port, bool dead, struct set_key *out)
 {

@@ -19,7 +19,7 @@
 
 extern const struct table_spec bypass_table;
 
-/* The result of the last bypass_build(). Zero it before the first. */
+/* The result of the last bypass_build(). Zero-initialize it before the first call. */
 struct bypass {
 	struct arena *arena;
 	struct table ports; /* private */

@@ -240,7 +240,10 @@ static const struct {
 	[SPREAD] = {&spread_table, update_spread, COMMON_INPUTS | DATAPLANE_SHARES},
 };
 
-/* The only cleanup path: for disabled and unsupported features, after errors, and on exit. */
+/*
+ * Removes a feature's table. This is the only cleanup path: it runs for disabled and unsupported
+ * features, after errors, and on exit.
+ */
 static void uninstall(struct dataplane *d, enum table_id id, usec_t now)
 {
 	struct feature *f = &d->features[id];
@@ -287,7 +290,10 @@ static void poll_kernel(struct dataplane *d, usec_t now)
 	d->poll_at = now + POLL_INTERVAL;
 }
 
-/* The previous speaker's rules stay in effect until this one knows enough to replace them. */
+/*
+ * Reports whether this speaker knows enough to build the table. Until then, the previous speaker's
+ * rules stay in effect.
+ */
 static bool has_inputs(const struct dataplane *d, enum table_id id, usec_t now)
 {
 	if (id == VIPS || (id == BYPASS && d->any_dead))

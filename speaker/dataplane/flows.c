@@ -2,8 +2,8 @@
  * Flow forwarding (docs/design/dataplane.md). Chains:
  *
  *	prerouting	after conntrack, before kube-proxy; dispatches to the others
- *	marked		copies from a peer, marked WHOSE or YOURS
- *	mine, peer-N	copies marked MINE: the sender owns the connection
+ *	marked		copies from a peer, marked MARK_QUERY or MARK_FORWARD
+ *	mine, peer-N	copies marked MARK_REPLY: the sender owns the connection
  *	misdirected	segments of a connection that this node does not track
  *	flood		sends a copy to every peer
  *	tunnel		admits only copies from the VXLAN interface
@@ -36,7 +36,10 @@
 #define STATE_NEW       8u
 #define STATE_UNTRACKED 64u
 
-/* A client retransmits after 0.2, 0.6 and 1.4 s. Without a peer's reply, the third gets a reset. */
+/*
+ * Minimum time to wait for a peer to claim a connection. A client retransmits after 0.2, 0.6 and
+ * 1.4 s, so if no peer replies, the third retransmission gets a TCP reset.
+ */
 #define REPLY_TIMEOUT_MIN_MS 700
 #define CLIENT_RTO_MAX_MS    2600 /* Slower clients may time out without a reset. */
 #define CONFIRMED_MS         500  /* After this time, the peer must confirm the connection again. */
@@ -160,7 +163,10 @@ static void add_sets(struct nft *n)
 		 CONNECTIONS_MAX},
 		/* connections that a peer confirmed within CONFIRMED_MS */
 		{"confirmed", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
-		/* connections without a reply: until the reply timeout, and until the reset */
+		/*
+		 * Connections that no peer has claimed yet. They stay in "awaiting-reply" until the
+		 * reply timeout, and in "flooded" long enough to be reset.
+		 */
 		{"awaiting-reply", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 		{"flooded", dynamic, connection, l->connection, 0, 0, CONNECTIONS_MAX},
 	};
@@ -243,7 +249,10 @@ static void add_tunnel(struct nft *n, const struct flow_peer *peers, size_t n_pe
 	rule_end(n, NF_DROP);
 }
 
-/* Uses a chain per peer, because nft(8) cannot list a rule that stores a map's result in a map. */
+/*
+ * Adds the rules that handle a peer's reply that it owns a connection. Uses a chain per peer,
+ * because nft(8) cannot list a rule that stores a map's result in a map.
+ */
 static void add_mine(struct nft *n)
 {
 	nft_rule_begin(n, "mine");
@@ -486,8 +495,9 @@ static void add_peers(struct nft *n, const struct flow_peer *peers, size_t n_pee
 #define OUTPUT_AFTER_IPVS  (-97)
 
 /*
- * IPVS would deliver an outgoing copy to the pod if it recognized the connection. One such chain
- * inverts the copy's destination port before IPVS sees it, and a second one restores it.
+ * Adds a chain that inverts the destination port of outgoing copies. One such chain runs before
+ * IPVS, and a second one restores the port afterward. Otherwise IPVS could recognize the connection
+ * and deliver the copy to the pod.
  */
 static void add_port_inversion(struct nft *n, const char *chain, int32_t priority)
 {

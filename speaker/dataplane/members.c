@@ -4,7 +4,11 @@
 #include "speaker/health/link_state.h"
 #include "speaker/plan/plan.h"
 
-/* A node's rules outlive its speaker. This plus the default restart grace is within their lease. */
+/*
+ * How long a node still counts as forwarding flows after its speaker has stopped. Its nftables
+ * rules keep working until their lease expires, and this time plus the default restart grace period
+ * fits within that lease.
+ */
 #define STOPPED_GRACE (80 * USEC_PER_SEC)
 
 static bool forwards_flows(const struct health_node *peer, usec_t now)

@@ -71,7 +71,10 @@ int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user)
 	return nfnetlink_parse(data, (size_t)n, each, user);
 }
 
-/* The kernel queues its replies during the system calls, so an empty queue is the end. */
+/*
+ * Sends a request and passes each reply to `each`. The kernel queues its replies during the system
+ * calls, so an empty receive queue means that all replies have been read.
+ */
 static int exchange(struct nfnetlink *nl, int bus, const void *request, size_t len,
 		    nfnetlink_fn *each, void *user)
 {

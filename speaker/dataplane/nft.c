@@ -117,7 +117,7 @@ void nft_add_counter(struct nft *n, const char *name)
 	message_end(n, &m);
 }
 
-/* Frees the chain. */
+/* Appends the netlink message that adds `chain`, and frees `chain`. */
 static void chain_message(struct nft *n, const char *name, struct nftnl_chain *chain)
 {
 	union message m;

@@ -12,7 +12,9 @@ void reconciler_read(struct reconciler *r)
 	uint64_t packets[TABLE_COUNTERS_MAX];
 	struct nfnetlink_totals totals = {spec->counters, spec->n_counters, packets};
 
-	/* Another program's transaction can interrupt the dump. The next one catches up. */
+	/*
+	 * Another program's transaction can interrupt the counter dump. The next dump catches up.
+	 */
 	if (!r->installed || !r->synced || nfnetlink_counters(r->netlink, spec->name, &totals) < 0)
 		return;
 	if (totals.found < spec->n_counters * ruleset_family_count(r->installed)) {

@@ -4,7 +4,7 @@
 
 #include "metallb/xalloc.h"
 
-/* Holds the table's own family, with a timeout. */
+/* The set that implements the lease. Its only element is the table's family, with a timeout. */
 #define SET_LEASE "lease"
 
 struct member {

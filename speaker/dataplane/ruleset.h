@@ -33,7 +33,7 @@ struct set_key key_of_ip(const struct ip *ip);
 struct set_key key_of_port(const struct ip *ip, const struct service_port *port);
 #define PORT_KEY_TYPE(family) TYPE_CONCAT(TYPE_CONCAT((family)->type, TYPE_PROTOCOL), TYPE_PORT)
 #define PORT_KEY_LEN(family)  ((family)->len + 8)
-/* Loads that key for the packet's destination, starting at NFT_REG32_00. */
+/* Loads the packet's destination IP . protocol . port into the registers from NFT_REG32_00 on. */
 void key_load_port(struct nft *n, const struct nft_family *f);
 
 struct ruleset;

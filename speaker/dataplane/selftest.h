@@ -27,7 +27,7 @@ struct selftest_result {
 	int flows; /* -ENOMSG: no marked copy arrived */
 };
 
-/* Starts the test, which borrows `netlink`. `flows` includes flow forwarding. */
+/* Starts the test, which borrows `netlink`. If `flows` is set, flow forwarding is tested too. */
 struct selftest *selftest_new(struct nfnetlink *netlink, bool flows, usec_t now);
 
 /* Closes the sockets and deletes the table. Returns NULL. */

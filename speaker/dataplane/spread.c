@@ -364,7 +364,10 @@ static bool is_spread(const struct vip *vip)
 	return vip->n_shares > 0;
 }
 
-/* Returns the number of VIPs that exceed SPREAD_GROUPS_MAX. */
+/*
+ * Maps the ports of each VIP with spreadConnections to the chain of the VIP's group. Returns the
+ * number of VIPs that were skipped because SPREAD_GROUPS_MAX groups already exist.
+ */
 static size_t add_vips(struct nft *n, const struct dataplane_view *v)
 {
 	_cleanup_(arena_freep) struct arena *a = arena_new();

@@ -8,7 +8,7 @@
 #include "speaker/dataplane/ruleset.h"
 #include "speaker/dataplane/view.h"
 
-/* Long enough to replace a speaker, including an image pull. */
+/* The lease of rules that must survive a speaker replacement, including an image pull. */
 #define RESTART_LEASE (300 * USEC_PER_SEC)
 
 extern const struct table_spec vips_table, flows_table, spread_table;

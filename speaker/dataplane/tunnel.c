@@ -150,7 +150,10 @@ static void link_up(struct buf *out, unsigned ifindex)
 	buf_add(out, message, head->nlmsg_len);
 }
 
-/* With rp_filter enabled, the kernel drops all packets from a device that has no IPv4 address. */
+/*
+ * Adds an IPv4 address to the VXLAN device. With rp_filter enabled, the kernel drops all packets
+ * from a device that has no IPv4 address.
+ */
 static void add_address(struct buf *out, unsigned ifindex)
 {
 	static const struct ip ip = {IP_V4, {127, 77, 0, 1}};

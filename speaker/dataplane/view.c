@@ -144,7 +144,10 @@ uint64_t view_hash_nodes(const struct dataplane_view *v)
 
 /* ---- VIPs ---- */
 
-/* kube-proxy ignores Services of another proxy, and IPs with ipMode: Proxy. */
+/*
+ * Reports whether kube-proxy handles the Service. kube-proxy ignores Services of another proxy, and
+ * IPs with ipMode: Proxy.
+ */
 static bool uses_kube_proxy(const struct service *s)
 {
 	for (size_t i = 0; i < s->ingress_json.n; i++)

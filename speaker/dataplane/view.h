@@ -32,13 +32,14 @@ struct flow_peer {
 	struct ip v4, v6;            /* next hops, on-link or in the tunnel; IP_NONE: unreachable */
 	unsigned ifindex4, ifindex6; /* 0 unless that next hop is on-link */
 	struct ip local, remote;     /* tunnel endpoints; IP_NONE if no tunnel is needed */
-	struct mac macs[FLOW_MACS_MAX]; /* with `remote`, the first is the tunnel's */
+	/* If `remote` is set, macs[0] is the peer's MAC address in the tunnel. */
+	struct mac macs[FLOW_MACS_MAX];
 	size_t n_macs;
 };
 
 struct dataplane_view {
 	const char *self;
-	bool ipvs;                /* kube-proxy's mode */
+	bool ipvs;                /* kube-proxy runs in IPVS mode. */
 	usec_t heartbeat_timeout; /* constant, so not part of view_hash_nodes() */
 
 	struct ip self4, self6;        /* node IPs; IP_NONE if unknown */
@@ -57,7 +58,10 @@ static inline bool has_affinity(const struct service *service)
 	return strcmp(service->session_affinity, "ClientIP") == 0;
 }
 
-/* Fills in the second group of fields. The caller sets the first. */
+/*
+ * Fills in this node's IPs and interfaces, the dead nodes and the peers. The caller sets `self`,
+ * `ipvs` and `heartbeat_timeout`.
+ */
 void view_add_nodes(struct dataplane_view *v, const struct plan *plan, const struct links *links,
 		    struct arena *a, usec_t now);
 /* Fills in the VIPs. Omits those that kube-proxy does not handle. */

@@ -38,7 +38,10 @@ static void rule_begin(struct nft *n, const struct nft_family *f, const char *ch
 	ruleset_match_lease(n, true);
 }
 
-/* Prefers the node IP, because a redirect needs an address on the incoming interface. */
+/*
+ * Adds the rule that delivers pings for a VIP to this node. Uses DNAT to the node IP if that is
+ * known, because a redirect works only if the incoming interface has an address.
+ */
 static void add_ping(struct nft *n, const struct nft_family *f, const char *chain,
 		     const struct ip *self)
 {
@@ -58,7 +61,10 @@ static void add_ping(struct nft *n, const struct nft_family *f, const char *chai
 	nft_rule_end(n);
 }
 
-/* A VIP that is a local address, as with IPVS, cannot loop and may have other listeners. */
+/*
+ * Adds the rules that reject traffic to unused ports of announced VIPs. They skip a VIP that is a
+ * local address, as with IPVS: its packets cannot loop, and other programs may listen on it.
+ */
 static void add_reject(struct nft *n, const struct nft_family *f)
 {
 	static const uint32_t local = RTN_LOCAL;

@@ -175,7 +175,10 @@ static void add_unless_empty(json_object *o, const char *name, json_object *list
 		json_object_put(list);
 }
 
-/* Dual-stack and unnumbered sessions carry both families; others only that of the peer address. */
+/*
+ * Reports whether the session carries the prefix's IP family. Dual-stack and unnumbered sessions
+ * carry both families; other sessions carry only the family of the peer address.
+ */
 static bool peer_has_family(const struct config_peer *p, const struct prefix *prefix)
 {
 	return p->dual_stack || p->address.family == IP_NONE ||
@@ -350,7 +353,8 @@ static json_object *bfd_json(const struct config_bfd *b)
 /* ---- spec ---- */
 
 /*
- * MetalLB assumes that the hostname label equals the node name, but long names do not fit a label.
+ * Returns the hostname label value that selects this node. As in MetalLB, this is the node name. If
+ * the name is too long for a label, the Node's actual hostname label is used.
  */
 static const char *hostname_of(const struct frr_input *in)
 {

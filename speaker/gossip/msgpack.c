@@ -129,7 +129,10 @@ static uint8_t *array_bytes(const msgpack_object_array *a)
 	return bytes;
 }
 
-/* *scratch is set to memory that the value points into, if any; the caller frees it. */
+/*
+ * Converts a msgpack-c object to a struct mpack_value. *scratch is set to memory that the value
+ * points into, if any; the caller frees it.
+ */
 static struct mpack_value value_of(const msgpack_object *o, uint8_t **scratch)
 {
 	static const uint8_t empty;

@@ -70,7 +70,8 @@ static bool parse_count(const struct setting *s, struct json_object *v, struct s
 		return err_set(err, "%s: not a number from %lld to %d", s->name, (long long)s->min,
 			       COUNT_MAX);
 	if (s->kind == SIZE && n > 65507)
-		return err_set(err, "%s: larger than a UDP datagram", s->name);
+		return err_set(err, "%s: larger than a UDP datagram; must be at most 65507 bytes",
+			       s->name);
 	if (s->kind == COUNT)
 		memcpy((char *)cfg + s->off, &u, sizeof(u));
 	else if (s->kind == SIZE)

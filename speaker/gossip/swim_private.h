@@ -33,7 +33,8 @@ struct member {
 	struct list suspects; /* in swim.suspects */
 	usec_t suspect_since, suspect_min, suspect_max, suspect_deadline;
 	unsigned suspect_k, n_confirmed;
-	char *accusers[SUSPICION_CONFIRM_MAX + 1]; /* [0] raised the suspicion */
+	/* accusers[0] is the member that raised the suspicion. */
+	char *accusers[SUSPICION_CONFIRM_MAX + 1];
 	size_t n_accusers;
 	char name[];
 };

@@ -28,7 +28,7 @@ void swim_describe(const struct member *m, struct gsp_msg *out)
 	};
 }
 
-/* Either may be NULL when empty. */
+/* Reports whether two byte strings are equal. The pointer of an empty string may be NULL. */
 static bool same_bytes(const void *a, size_t n, const void *b, size_t m)
 {
 	return n == m && (n == 0 || memcmp(a, b, n) == 0);

@@ -155,7 +155,10 @@ static void poll_send(struct health *h, struct peer *p)
 	p->poll.ping_pending = true;
 }
 
-/* A peer that is not a ring neighbor times out only if another node or gossip also suspects it. */
+/*
+ * Reports whether the poll of this peer may time out. A peer that is not a ring neighbor times out
+ * only if another node or gossip also suspects it.
+ */
 static bool may_time_out(const struct health *h, const struct peer *p)
 {
 	return p->node.watched || p->node.state == NODE_UNKNOWN || p->node.gossip != GOSSIP_ALIVE ||
@@ -173,7 +176,10 @@ static usec_t initial_silence(const struct health *h, const struct peer *p, usec
 	return now - since < limit ? now - since : limit;
 }
 
-/* Returns whether the peer entered a state that the replies to this poll confirm. */
+/*
+ * Handles a poll timeout. Returns true if gossip acks or replies from the peer's kernel confirm the
+ * peer's resulting state.
+ */
 static bool poll_expire(struct health *h, struct peer *p, usec_t now)
 {
 	if (p->node.state != NODE_GOSSIP_ONLY && p->gossip_acks >= GOSSIP_ACKS_MIN) {

@@ -142,7 +142,10 @@ void health_set_members(struct health *h, const struct health_member *members, s
 
 /* ---- the ring ---- */
 
-/* Returns how many peers to watch in one direction: all up to the last responsive neighbor. */
+/*
+ * Returns how many consecutive peers to watch in one direction of the ring: as many as it takes to
+ * include HEALTH_NEIGHBORS peers that are Up, Degraded or not contacted yet.
+ */
 static size_t ring_reach(const struct health *h, bool forward)
 {
 	size_t n = 0;
@@ -155,8 +158,11 @@ static size_t ring_reach(const struct health *h, bool forward)
 	return n;
 }
 
-/* A vote reports a silent peer, so that all nodes poll it. Its value changes when the peer
- * also stops replying to ICMP echo requests. */
+/*
+ * Publishes or deletes this node's vote on a peer. A vote is a record that reports the peer as
+ * silent, so that all nodes poll that peer. The value changes when the peer also stops replying to
+ * ICMP echo requests.
+ */
 static void vote_update(struct health *h, const struct peer *p)
 {
 	enum node_state state = p->node.state;

@@ -58,9 +58,9 @@ struct health_node {
 	usec_t frozen_since; /* when one of FAULTS_FROZEN was first reported */
 	enum gossip_state gossip;
 	bool watched;     /* a ring neighbor of this node */
-	bool udp_blocked; /* Its heartbeats do not arrive over UDP. */
+	bool udp_blocked; /* The node's heartbeats do not arrive over UDP. */
 	bool gossip_blocked;
-	bool ip_unreachable; /* It replies over Ethernet only. */
+	bool ip_unreachable; /* The node replies only over raw Ethernet, not over IP. */
 };
 
 /* Callbacks may query the engine but must not pass input to it. The last three are optional. */

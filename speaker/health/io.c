@@ -212,7 +212,10 @@ static void on_probe_reply(struct ev_loop *loop, ev_io *w, int revents)
 	io->cfg.on_input(io->cfg.user);
 }
 
-/* A packet socket also sees replies that IP input drops because IPVS makes the VIP local. */
+/*
+ * Opens the packet socket for data path probes. A packet socket also sees replies that IP input
+ * drops because IPVS makes the VIP local.
+ */
 static int probe_socket_open(struct health_io *io, ev_io *w, const struct l2_frame *f)
 {
 	bool v4 = f->ethertype == ETHERTYPE_IPV4_VALUE;

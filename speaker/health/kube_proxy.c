@@ -33,7 +33,10 @@ static void check_finish(struct kube_proxy_check *c, bool healthy)
 	c->on_result(c->user, healthy ? KUBE_PROXY_HEALTHY : KUBE_PROXY_UNHEALTHY);
 }
 
-/* Fails open, because the metrics port is often moved or disabled. */
+/*
+ * Finishes the health check with kube-proxy's /metrics response. A failed request counts as
+ * healthy, because the metrics port is often moved or disabled.
+ */
 static void on_metrics(void *user, const struct http_result *end)
 {
 	check_finish(user, end->error || !end->body || !kube_proxy_awaits_sync(end->body));

@@ -105,7 +105,10 @@ static bool is_present(const struct links *links, const char *name)
 	return false;
 }
 
-/* A deleted link stays published as down while a neighbor has a subnet on a link of that name. */
+/*
+ * Keeps publishing a deleted local link as down, for as long as a ring neighbor has a subnet on a
+ * link with the same name.
+ */
 static void deleted_publish(struct health *h, const struct links *links)
 {
 	static const uint8_t down[MAC_LEN + 1];
@@ -182,7 +185,10 @@ static enum vip_link best_of(const struct health_node *node, const struct strs *
 	return best;
 }
 
-/* Evaluates the links of `node` that have the names of the links of `reference` in the subnet. */
+/*
+ * Finds the links that the node `reference` has in the VIP's subnet, and returns the best state
+ * among the links with the same names on `node`.
+ */
 static enum vip_link best_in_subnet(const struct health_node *node,
 				    const struct health_node *reference, const struct ip *vip,
 				    const struct strs *allowed, const char **best_name)

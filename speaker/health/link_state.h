@@ -21,7 +21,10 @@ struct link_state {
 	unsigned flags;
 };
 
-/* Replaces the published links. `settled` clears LINK_RECOVERING; returns whether any is set. */
+/*
+ * Replaces this node's published links. If `settled` is set, LINK_RECOVERING is cleared. Returns
+ * whether any link still has that flag.
+ */
 bool link_state_publish(struct health *h, const struct links *links, bool settled);
 /* Iterates over a node's links. Returns the borrowed name, or NULL at the end. */
 const char *link_state_next(const struct health_node *node, size_t *pos, struct link_state *out);

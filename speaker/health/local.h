@@ -19,7 +19,8 @@ struct local_health {
 	bool proxy_was_healthy;
 	usec_t proxy_since;
 	struct cache_lag {
-		uint64_t target; /* a peer's position that this node has not reached; 0 if none */
+		/* a resourceVersion that a peer has received and this node has not; 0 if none */
+		uint64_t target;
 		usec_t since, confirmed;
 	} lag[CACHE_KINDS];
 };

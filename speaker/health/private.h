@@ -25,7 +25,7 @@ struct session {
 	uint64_t challenge,
 		response; /* ours for the peer's next session, and the peer's for ours */
 	uint64_t applied; /* We have the peer's records up to this sequence number. */
-	uint64_t acked;   /* The peer has ours up to this one. */
+	uint64_t acked;   /* The peer has our records up to this sequence number. */
 	bool complete;    /* All records of this session have arrived at least once. */
 	struct gsp_peer_keys keys;
 	struct link_peer link;
@@ -35,8 +35,12 @@ struct session {
 
 /* A series of requests that ends with a reply or a timeout. */
 struct poll {
-	unsigned sent;  /* 0 if no poll is running */
-	usec_t silence; /* Grows per request, so a stall of this process does not count. */
+	unsigned sent; /* 0 if no poll is running */
+	/*
+	 * Time without a reply. It grows with each request, so a stall of this process does not
+	 * count.
+	 */
+	usec_t silence;
 	bool kernel_replied, ping_pending;
 };
 

@@ -169,8 +169,10 @@ static bool has_remote_control(const struct prober *p, const struct path *path)
 }
 
 /*
- * A node without proxy rules routes the probe to another node, which replies. With direct server
- * return the same is normal, so such replies count unless the node is known to use kube-proxy.
+ * Returns the number of successful probes in the path's current sample. A node without proxy rules
+ * routes the probe to another node, which replies. Replies from another node are also normal with
+ * direct server return, so they count unless the probed node uses kube-proxy and has replied itself
+ * before.
  */
 static unsigned successes(const struct prober *p, const struct path *path)
 {
@@ -217,8 +219,9 @@ static void comparing_set(struct prober *p, struct path *path, bool comparing)
 }
 
 /*
- * The control node may be broken too, or the port closed. Moves on to the next combination and
- * returns whether it has not been tried yet.
+ * Selects the next combination of control node and port after an inconclusive comparison, because
+ * the control node may be broken too or the port may be closed. Returns false once all combinations
+ * have been tried.
  */
 static bool alternative_select(struct path *path)
 {
@@ -229,7 +232,11 @@ static bool alternative_select(struct path *path)
 	return path->silent < controls * path->spec.n_ports;
 }
 
-/* After an endpoint change, the two nodes' kube-proxies briefly have different rules. */
+/*
+ * Returns how many consecutive comparisons must agree to change the path's result. The number
+ * doubles after an endpoint change, when kube-proxy's rules on the probed node and the control node
+ * briefly differ.
+ */
 static unsigned confirmations(const struct path *path, usec_t now)
 {
 	bool recent = path->spec.changed_at && now - path->spec.changed_at < FAULT_MARGIN;

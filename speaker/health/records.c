@@ -28,7 +28,10 @@ static uint8_t type_of(const struct stored_record *r)
 	return (uint8_t)r->id[0];
 }
 
-/* Link records are scanned for each VIP, so they are stored apart from the many claims. */
+/*
+ * Returns the table that stores records of this type. Link records are scanned for each VIP, so
+ * they are stored apart from the many claims.
+ */
 static struct table *table_of(const struct health_node *node, enum record_type type)
 {
 	struct peer *p = container_of(node, struct peer, node);

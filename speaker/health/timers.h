@@ -18,9 +18,10 @@
 #define HOLD_DOWN      (2 * USEC_PER_SEC)  /* minimum time before a decision is reversed */
 #define CHECK_INTERVAL (1 * USEC_PER_SEC)  /* kube-proxy health checks and routine probes */
 #define PROBE_ROUND    (500 * USEC_PER_MSEC)
-#define RETEST_AFTER   (5 * USEC_PER_SEC) /* a failed path or a VIP that another host uses */
-#define STARTUP_WAIT   (500 * USEC_PER_MSEC)
-#define RELEASE_V4     (1 * USEC_PER_SEC)
+/* delay before retesting a failed path or a VIP that another host uses */
+#define RETEST_AFTER (5 * USEC_PER_SEC)
+#define STARTUP_WAIT (500 * USEC_PER_MSEC)
+#define RELEASE_V4   (1 * USEC_PER_SEC)
 /* Covers duplicate address detection on a link that has just come up (RFC 4862, section 5.4). */
 #define RELEASE_V6 (3 * USEC_PER_SEC)
 

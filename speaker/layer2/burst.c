@@ -69,7 +69,10 @@ usec_t responder_deadline(const struct responder *r)
 	return d && d->due < due ? d->due : due;
 }
 
-/* Rounds the time down to batch the announcements of many VIPs, since each wakes every node. */
+/*
+ * Rounds the time down to batch the announcements of many VIPs, because each announcement wakes up
+ * every node.
+ */
 static usec_t align_to_batch(usec_t at)
 {
 	return at - at % BATCH_WINDOW;

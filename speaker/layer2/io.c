@@ -230,8 +230,9 @@ static void socket_overruns_add(struct port_socket *s)
 }
 
 /*
- * Closing a packet socket blocks for an RCU grace period, about 15 ms. When a trunk with many VLANs
- * loses carrier, closing all their sockets at once would delay the failover by seconds.
+ * Closes one unused socket per timer tick. Closing a packet socket blocks for an RCU grace period,
+ * about 15 ms. When a trunk with many VLANs loses carrier, closing all their sockets at once would
+ * delay the failover by seconds.
  */
 static void on_close(struct ev_loop *loop, ev_timer *w, int revents)
 {

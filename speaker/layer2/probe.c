@@ -314,8 +314,9 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 /* ---- requests ---- */
 
 /*
- * Node IPs are solicited from the link-local address, because a probe from :: could make the node's
- * own duplicate address detection fail.
+ * Builds an ARP request or neighbor solicitation for `ip`. Node IPs are solicited from the
+ * link-local address, because a probe from :: could make the node's own duplicate address detection
+ * fail.
  */
 static void request_build(const struct responder_link *link, const struct ip *ip, bool is_probe,
 			  struct l2_frame *out)

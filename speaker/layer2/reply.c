@@ -86,7 +86,11 @@ static void arp_reply(const struct responder_link *link, const struct arp_packet
 {
 	struct arp_packet a = {
 		.eth_dst = q->sender_mac,
-		.eth_src = link->mac, /* Even as a proxy, because switches learn the source MAC. */
+		/*
+		 * Use this node's MAC address even as a proxy, because switches learn the source
+		 * MAC address.
+		 */
+		.eth_src = link->mac,
 		.op = ARP_OP_REPLY,
 		.sender_mac = *mac,
 		.sender_ip = q->target_ip,
@@ -149,9 +153,10 @@ enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, 
 /* ---- NDP ---- */
 
 /*
- * The reply to a duplicate address detection probe (source ::) goes to the all-nodes group. Other
- * replies use the VIP as their source, as a host would, because tools such as ndisc6 ignore a reply
- * for a global address that comes from a link-local one.
+ * Builds the neighbor advertisement that replies to a solicitation. The reply to a duplicate
+ * address detection probe (source ::) goes to the all-nodes group. Other replies use the VIP as
+ * their source, as a host would, because tools such as ndisc6 ignore a reply for a global address
+ * that comes from a link-local one.
  */
 static void ndp_reply(const struct responder_link *link, const struct ndp_packet *q,
 		      const struct mac *mac, struct l2_frame *reply)

@@ -62,7 +62,8 @@ static bool pattern_add(struct exclude *x, const char *text, struct err *err)
 		char reason[128] = "";
 
 		pcre2_get_error_message(code, (PCRE2_UCHAR *)reason, sizeof(reason));
-		return err_set(err, KEY ": pattern \"%s\": %s at %zu", text, reason, at);
+		return err_set(err, KEY ": pattern \"%s\": %s at byte offset %zu", text, reason,
+			       at);
 	}
 	ARRAY_GROW(x->patterns, x->n, x->cap);
 	x->patterns[x->n++] = p;

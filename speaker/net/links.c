@@ -338,7 +338,11 @@ static unsigned segment_of(const struct link_ *link)
 							      : link->info.ifindex;
 }
 
-/* Prefers the link with addresses of more IP families, since routes use it, then the parent. */
+/*
+ * Ranks links that share a broadcast domain; the highest rank replies to ARP and NDP. A link with
+ * addresses of more IP families ranks higher, because routes use that link. On a tie, the parent
+ * outranks its macvlan and ipvlan devices.
+ */
 static int segment_rank(const struct link_ *link)
 {
 	bool v4 = false, v6 = false;
@@ -352,7 +356,10 @@ static int segment_rank(const struct link_ *link)
 	return 2 * (v4 + v6) + !link->info.shares_segment;
 }
 
-/* A link and its macvlan and ipvlan devices receive the same requests, so only one may reply. */
+/*
+ * Reports whether another link replies in place of this one. A link and its macvlan and ipvlan
+ * devices receive the same requests, so only one may reply.
+ */
 static bool link_is_redundant(const struct links *l, const struct link_ *link)
 {
 	for (const struct link_ *other = l->items; other < l->items + l->n; other++) {

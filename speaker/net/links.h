@@ -47,7 +47,10 @@ struct link_info {
 	enum responder_uplink uplink;
 };
 
-/* Iterate over these links, or over a link's global addresses. Set *pos to 0 first. */
+/*
+ * Iterate over the links that layer 2 can use, or over one link's global addresses. Set *pos to 0
+ * first.
+ */
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
 bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
 			struct prefix *subnet);

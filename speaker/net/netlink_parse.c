@@ -117,7 +117,10 @@ static const char *link_parse(const uint8_t *p, size_t len, struct nl_event *e)
 	return e->name[0] ? NULL : "link without a name";
 }
 
-/* Uses IFA_LOCAL if present, because IFA_ADDRESS is the peer's on a point-to-point link. */
+/*
+ * Parses an address message. Uses IFA_LOCAL if present, because IFA_ADDRESS is the peer's on a
+ * point-to-point link.
+ */
 static const char *addr_parse(const uint8_t *p, size_t len, struct nl_event *e)
 {
 	struct ifaddrmsg info;

@@ -29,7 +29,10 @@ static struct best best_active(const struct election *e)
 	return best;
 }
 
-/* Returns the node if it may keep the VIP, and otherwise the best node and the reason. */
+/*
+ * Decides whether `node` keeps the VIP. Returns `node` if so, and otherwise the best candidate and
+ * the reason for the move.
+ */
 static struct choice defend(const struct election *e, const char *node, struct best best)
 {
 	struct choice lost = {best.candidate ? best.candidate->node : NULL, MOVE_UNOWNED};

@@ -12,7 +12,11 @@
 /* How badly a node would serve one VIP, from best to worst. */
 enum impairment {
 	IMPAIRED_NOT,
-	IMPAIRED_AT_RISK, /* No evidence of harm: the node keeps the VIP but does not attract it. */
+	/*
+	 * Not known to drop traffic. The node keeps a VIP that it owns, but healthy nodes are
+	 * preferred as new owners.
+	 */
+	IMPAIRED_AT_RISK,
 	IMPAIRED_OUTDATED, /* The node has missed a backend change or lost its gateway. */
 	IMPAIRED_FORWARDING,
 	IMPAIRED_LINK,
@@ -37,7 +41,8 @@ struct candidate {
 struct election {
 	const struct candidate *candidates; /* best first */
 	size_t n_candidates;
-	const char *follow; /* the owner of a related VIP, which gets this one if it can; or NULL */
+	/* the owner of a related VIP, which is preferred when this VIP moves; or NULL */
+	const char *follow;
 	struct fitness (*assess)(void *user, const char *node);
 	void *user;
 };
@@ -65,7 +70,10 @@ struct choice {
 	enum move_reason reason;
 };
 
-/* `owner` may be NULL. The reason is MOVE_NONE if the owner stays. */
+/*
+ * Returns the node that should own the VIP. `owner` is the current owner or NULL. The reason is
+ * MOVE_NONE if the owner stays.
+ */
 struct choice elect(const struct election *e, const char *owner);
 /* Reports whether `other` is so much healthier than `node` that traffic should move to it. */
 bool impairment_justifies_move(enum impairment node, enum impairment other);

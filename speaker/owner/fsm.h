@@ -18,7 +18,7 @@ enum vip_state {
 enum vip_event {
 	VIP_EV_ELECTED,
 	VIP_EV_ELECTED_UNVERIFIED, /* The conflict policy requires a probe first. */
-	VIP_EV_ELECTED_IN_USE,     /* That probe found another host. */
+	VIP_EV_ELECTED_IN_USE,     /* The conflict probe found another host that uses the VIP. */
 	VIP_EV_RESIGN,             /* Another node should take over. */
 	VIP_EV_PROXY_NEEDED,
 	VIP_EV_NOT_ELECTED,

@@ -4,7 +4,10 @@
 #include "metallb/xalloc.h"
 #include "speaker/health/timers.h"
 
-/* A takeover in a minority lowers the epoch, so it loses when the partition heals. */
+/*
+ * The epoch starts high because it can also decrease: a takeover in a minority partition lowers the
+ * epoch, so that the minority's claim loses when the partition heals.
+ */
 #define EPOCH_INITIAL  ((uint64_t)1 << 62)
 #define EPOCH_TAKEOVER ((uint64_t)1 << 16)
 #define CONTESTS_MAX   8 /* maximum number of hold-down doublings */
@@ -32,7 +35,7 @@ static bool is_claiming(enum vip_state state)
 	return state != VIP_BACKUP && state != VIP_PROXY;
 }
 
-/* Reports whether `due` has passed, and otherwise makes it the deadline. */
+/* Reports whether the time `due` has passed. If not, ensures that v->deadline is no later. */
 static bool has_passed(struct vip *v, usec_t due, usec_t now)
 {
 	if (now < due && due < v->deadline)
@@ -170,7 +173,7 @@ static struct choice choose(const struct vip *v, const struct vip_input *in)
 	return c;
 }
 
-/* This node has the strongest claim. */
+/* Chooses the next state machine event when this node has the strongest claim to the VIP. */
 static struct step step_as_owner(struct vip *v, const struct vip_input *in, struct choice c,
 				 usec_t now)
 {
@@ -190,7 +193,7 @@ static struct step step_as_owner(struct vip *v, const struct vip_input *in, stru
 	return (struct step){VIP_EV_RESIGN, c};
 }
 
-/* A peer has the strongest claim. */
+/* Chooses the next state machine event when a peer has the strongest claim to the VIP. */
 static struct step step_as_backup(struct vip *v, const struct vip_input *in,
 				  const struct vip_claim *top, struct choice c, usec_t now)
 {
@@ -237,7 +240,7 @@ static usec_t takeover_time(const struct vip *v, const struct vip_input *in, con
 	return found ? due : USEC_NEVER;
 }
 
-/* No active node claims the VIP. */
+/* Chooses the next state machine event when no active node claims the VIP. */
 static struct step step_unclaimed(struct vip *v, const struct vip_input *in, struct choice c,
 				  usec_t waiting_since, usec_t now)
 {

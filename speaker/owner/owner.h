@@ -34,7 +34,11 @@ struct vip {
 	char *previous; /* the node from which this node took the VIP, or NULL */
 	char *elected;  /* the node that owns the VIP or is about to; NULL if there is none */
 	uint64_t epoch;
-	bool provisional; /* Taken with exactly half of the nodes, and not confirmed yet. */
+	/*
+	 * This node took the VIP while it reached exactly half of the nodes, and the takeover is
+	 * not confirmed yet.
+	 */
+	bool provisional;
 
 	struct vip_claim *claims;
 	size_t n_claims;

@@ -31,7 +31,7 @@ struct plan_context {
 	bool first_pass_done;
 	bool hash_election;  /* node_health_use_hash_election(), as of the current view */
 	bool labels_missing; /* The configuration was built without the labels of other Nodes. */
-	bool shares_changed; /* announce_l2_ip.shares of any Service */
+	bool shares_changed; /* announce_l2_ip.shares has changed for some Service. */
 	bool records_changed;
 };
 

@@ -19,7 +19,10 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 	if (faults & (FAULT_NODE_IP | FAULT_ISOLATED) ||
 	    path_has_failed(h, node->name, v->in->svc->obj.meta.namespace, &v->l2->ip))
 		return IMPAIRED_FORWARDING;
-	/* Two nodes cannot tell which of them is isolated, but Kubernetes eventually can. */
+	/*
+	 * Two nodes that cannot reach each other cannot tell which of them is isolated, so use the
+	 * Ready conditions of their Nodes.
+	 */
 	if (node->ip_unreachable && !is_ready(v->p, node) && is_ready(v->p, health_self(h)))
 		return IMPAIRED_FORWARDING;
 	if (faults & FAULTS_FROZEN && v->changed_at &&
@@ -77,7 +80,10 @@ static enum impairment bgp_impairment(const struct service_vip *v, const struct 
 {
 	enum impairment impairment = delivery_impairment(v, node);
 
-	/* A node withdraws its own routes, but cannot know which API changes it missed. */
+	/*
+	 * In BGP, each node decides itself whether to withdraw its routes. It cannot know which API
+	 * changes it missed, so it must assume that it is outdated.
+	 */
 	if (impairment == IMPAIRED_AT_RISK &&
 	    node->status.faults & (FAULT_STALE_CACHE | FAULT_PROXY_NOT_READY))
 		return IMPAIRED_OUTDATED;

@@ -34,7 +34,10 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 	n->report_changed = n->status_dirty = true;
 }
 
-/* Pod interfaces change frequently and do not affect elections. */
+/*
+ * Reports whether a link can affect elections: an L2Advertisement names it, or it has a subnet.
+ * This excludes pod interfaces, which change frequently.
+ */
 static bool link_matters(const struct node_health *n, const struct health_node *node,
 			 const char *name)
 {
@@ -151,7 +154,10 @@ static void blocked_ports_log(struct node_health *n)
 	n->blocked_ports = text;
 }
 
-/* A node that is already Degraded makes no transition when its faults change. */
+/*
+ * Logs changes to this node's faults. A node that is already Degraded makes no transition when its
+ * faults change.
+ */
 static void faults_log(struct node_health *n, const struct health_node *self)
 {
 	unsigned faults = health_faults(n->p->health, self);

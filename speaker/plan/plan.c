@@ -160,7 +160,10 @@ static void reannounce_all(struct plan *p)
 			    jitter < REANNOUNCE_JITTER_MAX ? jitter : REANNOUNCE_JITTER_MAX);
 }
 
-/* A reply from a cluster node is not an address conflict. */
+/*
+ * Passes the node IPs to the responder, because a reply from a cluster node is not an address
+ * conflict.
+ */
 static void node_ips_set(struct plan *p, const struct objects *objects)
 {
 	_cleanup_free_ struct ip *ips = NULL;
@@ -420,7 +423,7 @@ usec_t plan_deadline(const struct plan *p)
 
 /* ---- inputs ---- */
 
-/* Ignores updates that do not affect the plan, such as kubelet heartbeats. */
+/* Reports whether a Node update affects the plan. Kubelet heartbeats, for example, do not. */
 static bool node_changed(const struct node *before, const struct node *after)
 {
 	return !before || !after || before->ready != after->ready ||
@@ -499,7 +502,7 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 	return l2;
 }
 
-/* Ignores status-only updates. */
+/* Reports whether an object's spec or labels may have changed. Ignores status-only updates. */
 static bool spec_changed(const struct api_object *before, const struct api_object *after)
 {
 	return !before || !after || after->meta.generation == 0 ||

@@ -60,7 +60,10 @@ void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
 struct members *plan_members(struct plan *p);
 struct health *plan_health(const struct plan *p);
 struct prober *plan_prober(const struct plan *p);
-/* Sets the result of the last health check. Nothing is announced while it is pending. */
+/*
+ * Sets the result of the last kube-proxy health check. Nothing is announced while the first check
+ * is pending.
+ */
 void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now);
 /* Publishes whether this node has the flow forwarding rules. */
 void plan_set_flow_forwarding(struct plan *p, bool enabled);
@@ -107,7 +110,8 @@ const char *plan_errors(const struct plan *p);
 struct bfd_session_config *plan_bfd_sessions(struct plan *p, bfd_route_fn *find_route, void *user,
 					     size_t *n);
 /*
- * After a failover to this node, returns once when the failure was detected. Otherwise returns 0.
+ * After a failover to this node, returns the time at which the failure was detected, and clears
+ * that time. Otherwise returns 0.
  */
 usec_t plan_take_failover(struct plan *p);
 

@@ -384,7 +384,10 @@ static void vips_sync(struct services *s, const char *key, const struct service 
 		vips_add_service(s->p->vips, &d->ips[i], key, announce_assigned_at(svc));
 }
 
-/* Adds a Service to the election of a shared VIP. Only the primary's namespace can move the VIP. */
+/*
+ * Adds a Service to the election of a shared VIP. Only Services in the same namespace as the VIP's
+ * primary Service (see vips.h) can make the VIP move.
+ */
 static void sharer_add(struct services *s, const char *key, struct service_vip *v)
 {
 	struct announce_service *in = arena_alloc(v->arena, sizeof(*in));

@@ -71,7 +71,10 @@ enum sessions_change {
 };
 /* Returns and clears the enum sessions_change bits. */
 unsigned sessions_take_changes(struct sessions *s);
-/* Records whether this node's FRRConfiguration is deleted, and whether obsolete objects are. */
+/*
+ * Records whether this node's FRRConfiguration has been deleted (`deleted`), and whether those of a
+ * previous backend or namespace have been deleted (`clean`).
+ */
 void sessions_set_frrk8s(struct sessions *s, bool deleted, bool clean);
 /* Emits a warning Event on each of this node's BGPPeers. */
 void sessions_failed(struct sessions *s, const char *reason, const char *text);

@@ -1,6 +1,9 @@
 #include "speaker/plan/termination.h"
 
-/* A force-deleted pod disappears immediately, while its Node stays Ready. */
+/*
+ * Reports whether this speaker's pod is being deleted. A force-deleted pod disappears immediately,
+ * so a missing pod counts as deleted if its Node is still Ready.
+ */
 static bool pod_is_deleted(const struct plan_context *p)
 {
 	const struct options *opt = p->opt;

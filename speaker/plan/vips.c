@@ -131,7 +131,10 @@ static struct fitness assess(void *user, const char *name)
 	return f;
 }
 
-/* The proxy needs no endpoint, so it is the healthiest of all nodes that may announce the VIP. */
+/*
+ * Reports whether this node should proxy ARP and NDP for a restarting owner. The proxy needs no
+ * local endpoint, so it is the healthiest of all nodes that may announce the VIP.
+ */
 static bool is_proxy(struct context *c)
 {
 	const struct announce_l2_ip *l2 = c->v->l2;
@@ -263,7 +266,10 @@ static void responder_update(const struct context *c, bool probe)
 		responder_burst(r, &vip->ip, c->now);
 }
 
-/* A proxy that does not know the owner's MAC address yet must not displace one that does. */
+/*
+ * Publishes this node's claim to the VIP, or deletes the claim unless `effective` is set. A proxy
+ * that does not know the owner's MAC address yet must not displace one that does.
+ */
 static void claim_publish(const struct vips *t, const struct vip *vip, bool effective)
 {
 	uint8_t claim[VIP_CLAIM_MAX];
@@ -300,7 +306,10 @@ static struct vip_input input_of(struct context *c, const struct vip_request *re
 		bool own = strcmp(node, in.self) == 0;
 
 		in.confirmed |= own;
-		/* With two status objects, the other node took over while this one was down. */
+		/*
+		 * If this node and another both have a ServiceL2Status, the other node took over
+		 * while this one was down.
+		 */
 		if (!p->first_pass_done && (!in.last_owner || !own))
 			in.last_owner = node;
 	}

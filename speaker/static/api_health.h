@@ -22,7 +22,10 @@ struct check_history {
 	enum impairment impairment; /* IMPAIRED_NOT, IMPAIRED_AT_RISK or IMPAIRED_OUTDATED */
 };
 
-/* Adds a result. After a change, the node is at risk until the result has lasted for `delay`. */
+/*
+ * Adds a check result. After a change between success and failure, the impairment is
+ * IMPAIRED_AT_RISK until the new result has lasted for `delay`.
+ */
 void check_history_add(struct check_history *h, bool ok, usec_t delay, usec_t now);
 
 enum readyz_result {

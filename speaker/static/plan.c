@@ -57,7 +57,10 @@ static void status_publish(struct static_plan *p, usec_t now)
 	health_set_status(p->health, status, now);
 }
 
-/* Also removes unlisted peers that have stopped since the last call. */
+/*
+ * Passes the configured members to the health engine. Also removes unlisted peers that have stopped
+ * since the last call.
+ */
 static void members_set(struct static_plan *p, usec_t now)
 {
 	struct health_member members[STATIC_LIST_MAX] = {0};
@@ -104,7 +107,10 @@ static void bgp_routes_set(struct static_plan *p, const struct config_peer *peer
 
 /* ---- running ---- */
 
-/* An owner without a speaker cannot report that its API server has died, so its peers check it. */
+/*
+ * Selects the restarting VIP owner whose API server this node checks. An owner without a running
+ * speaker cannot report that its API server has died.
+ */
 static void watched_update(struct static_plan *p)
 {
 	struct ip address = {0};
@@ -226,7 +232,10 @@ void static_plan_probed(struct static_plan *p, const struct responder_probe *res
 
 /* ---- configuration ---- */
 
-/* The digests do not depend on the order of the lists. */
+/*
+ * Hashes the settings that all members should share. The digests do not depend on the order of the
+ * lists.
+ */
 static void digests_compute(const struct static_config *cfg, uint64_t out[SHARED_COUNT])
 {
 	char text[IP_STR_MAX];
@@ -234,7 +243,10 @@ static void digests_compute(const struct static_config *cfg, uint64_t out[SHARED
 	out[SHARED_VIPS] = out[SHARED_MEMBERS] = 0;
 	for (size_t i = 0; i < cfg->n_vips; i++) {
 		ip_format(&cfg->vips[i], text);
-		/* One pass is nearly linear in the last byte, so different sums would collide. */
+		/*
+		 * Hash the text twice. A single pass is nearly linear in the last byte, so
+		 * different sets of VIPs could have the same sum.
+		 */
 		out[SHARED_VIPS] += hash_text(hash_text(HASH_START, text), text);
 	}
 	for (size_t i = 0; i < cfg->n_members; i++) {

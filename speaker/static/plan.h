@@ -81,7 +81,7 @@ struct static_plan {
 	struct static_report report;
 	struct conflicts *conflicts;
 	struct ip watched;         /* a restarting owner whose API server to check, or IP_NONE */
-	unsigned watched_failures; /* consecutive */
+	unsigned watched_failures; /* consecutive failed checks of `watched` */
 	bool ready, stopping, routes_changed;
 	usec_t ready_since, renew_at, links_settle_at;
 };

@@ -14,7 +14,8 @@
 struct readyz {
 	struct ev_loop *loop;
 	struct http *http;
-	bool with_etcd; /* Also selects the interval and the timeout. */
+	/* Include the etcd checks. This also selects the interval and the timeout. */
+	bool with_etcd;
 	void (*on_result)(void *user, enum readyz_result result);
 	void *user;
 

@@ -22,7 +22,7 @@
 #define STOP_TIMEOUT     (500 * USEC_PER_MSEC)
 
 struct files {
-	struct buf text; /* of the configuration */
+	struct buf text; /* the content of the configuration file */
 	struct static_keys keys;
 };
 
@@ -72,7 +72,11 @@ static int host_lease(void *user, const struct ip *vip, usec_t lifetime)
 	return kernel_lease(vip, lifetime);
 }
 
-/* A RST needs the route, but local clients must not reconnect until the route is gone. */
+/*
+ * Removes the VIP's local route and resets its connections. Remote clients are reset first, because
+ * sending a RST needs the route. Local clients are reset last, so that they cannot reconnect to
+ * this node.
+ */
 static void host_release(void *user, const struct ip *vip)
 {
 	(void)user;
@@ -145,7 +149,10 @@ static bool files_equal(const struct files *a, const struct files *b)
 	       memcmp(a->keys.keys, b->keys.keys, sizeof(a->keys.keys)) == 0;
 }
 
-/* Applies a change after two identical reads, because a partly written file can be valid. */
+/*
+ * Reloads the configuration. Applies a change only after two identical reads, because a partly
+ * written file can be valid.
+ */
 static void reload(struct daemon *d, usec_t now)
 {
 	struct files files = {0}, *slot = &d->pending;

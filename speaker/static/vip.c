@@ -73,7 +73,10 @@ static struct ip next_hop_of(const struct static_plan *p, const struct ip *vip)
 	return health_self(p->health)->addr;
 }
 
-/* Each member publishes its own eligibility, so members with different files still agree. */
+/*
+ * Publishes this node's impairment and next hop for the VIP. Each member evaluates only itself, so
+ * members with different configuration files still agree on the owner.
+ */
 static void candidacy_publish(struct static_plan *p, struct static_vip *v, enum vip_link link,
 			      usec_t now)
 {
@@ -123,7 +126,10 @@ static bool ranks_before(struct context *c, const char *a, const char *b)
 	return x != y ? x < y : strcmp(a, b) < 0;
 }
 
-/* A new ranking ends the hold-down, so ranking by health keeps repeated failovers fast. */
+/*
+ * Writes the VIP's candidates to `out`, best first, and returns their count. They are ranked by
+ * health, because a changed ranking ends the hold-down and so keeps repeated failovers fast.
+ */
 static size_t candidates_list(struct context *c, struct candidate *out)
 {
 	const struct health_node *node = health_self(c->p->health);
@@ -321,7 +327,10 @@ static unsigned usable_link(const struct static_plan *p, const struct static_vip
 	return 0;
 }
 
-/* A former owner without a speaker replies to ARP from its kernel until its lease expires. */
+/*
+ * Reports whether a former owner may still have the VIP's local route. While its speaker is not
+ * running, its kernel replies to ARP until that route expires.
+ */
 static bool has_stale_lease(const struct health_node *node, usec_t now)
 {
 	return node && (node->state == NODE_RESTARTING ||

@@ -34,7 +34,10 @@ static bool same_condition(json_object *a, json_object *b)
 	}
 }
 
-/* `old` is the published entry for the same node, or NULL. */
+/*
+ * Sets entry.since to the time of the node's last transition. `old` is the published entry for the
+ * same node, or NULL.
+ */
 static void set_transition(json_object *entry, json_object *old, usec_t wall)
 {
 	char text[32];
@@ -61,7 +64,10 @@ static void set_peer_transitions(json_object *report, json_object *published, us
 	for (size_t i = 0; (peer = health_status_item(report, "peers", i)); i++) {
 		json_object *old = find_peer(published, peer);
 
-		/* Suspect ends within the detection timeout. Packet loss must not cause writes. */
+		/*
+		 * Keep the published entry while a peer is Suspect. That state ends within the
+		 * detection timeout, and packet loss must not cause API writes.
+		 */
 		if (old && strcmp(kube_json_str(peer, "state"), "Suspect") == 0) {
 			json_object_array_put_idx(kube_json_get(report, "peers"), i,
 						  json_object_get(old));

@@ -48,7 +48,10 @@ static json_object *check_link(const struct check *c, const struct responder_lin
 	return o;
 }
 
-/* Traffic arrives on the link in the VIP's subnet or, without such a link, on any named link. */
+/*
+ * Checks rp_filter on the links that receive the VIP's traffic: the link in the VIP's subnet or, if
+ * there is none, the links that the L2Advertisement names.
+ */
 static void check_vip(struct check *c, const struct config_l2adv *adv, const char *pool,
 		      const struct ip *vip)
 {

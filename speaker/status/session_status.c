@@ -5,7 +5,8 @@
 #include "metallb/name.h"
 #include "metallb/xalloc.h"
 
-#define DEBOUNCE       (1 * USEC_PER_SEC) /* Most new sessions are established by then. */
+/* Delays writes long enough for most new sessions to become established. */
+#define DEBOUNCE       (1 * USEC_PER_SEC)
 #define RETRY_INTERVAL (5 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
 /* The minimum interval between writes of an object. It doubles while the session flaps. */
 #define WRITE_BACKOFF_MIN (2 * USEC_PER_SEC)

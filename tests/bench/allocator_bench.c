@@ -15,7 +15,7 @@
 #include "operator/ipam/allocator_impl.h"
 #include "operator/ipam/choose.h"
 
-#define OPS  20000u /* per measurement */
+#define OPS  20000u /* operations per measurement */
 #define RUNS 5u
 #define LIVE 4096u /* Services whose IPs are released and reallocated */
 
@@ -120,7 +120,10 @@ static void print_result(const char *metric, const char *unit, const double *v, 
 	fflush(stdout);
 }
 
-/* Marks the first n IPs, or n random ones, as allocated. Above 50%, draws the free IPs instead. */
+/*
+ * Marks the first n IPs, or n random IPs, as allocated. Above 50% utilization, it randomly picks
+ * the IPs that stay free instead.
+ */
 static void fill(struct fixture *f, uint64_t n, bool scattered)
 {
 	struct pool *p = &f->a->pools[0];

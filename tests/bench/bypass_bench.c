@@ -1,6 +1,7 @@
 /*
- * Measures how long it takes to compute the bypass for 2,000 affected Services and to commit it to
- * the kernel, in a network namespace of its own. Requires root.
+ * Measures how long it takes to compute the rules that bypass a dead node's endpoints for 2,000
+ * Services, and to commit the rules to the kernel. Runs in its own network namespace and requires
+ * root.
  */
 #include <errno.h>
 #include <sched.h>

@@ -69,7 +69,8 @@ class Keepalived:
 
 KEEPALIVED = (
     Keepalived("keepalived", "192.168.1.101"),
-    # Our heartbeat interval. The weight makes health relative. The script's default interval of 1 s is its minimum.
+    # advert_int equals our heartbeat interval. With a weight, a failed health check only lowers the node's VRRP
+    # priority. The health script keeps its default interval of 1 s, which is the minimum.
     Keepalived("keepalived tuned", "192.168.1.102", "version 3\nadvert_int 0.2", "weight -50"),
 )
 VIPS = {OURS: VIP, **{each.name: each.vip for each in KEEPALIVED}}
@@ -95,7 +96,7 @@ def signal_api_server(node, name):
 
 
 def upgrade(cluster, owner):
-    """keepalived is only restarted."""
+    """Upgrades the speaker on the VIP owner, and restarts keepalived there to simulate its upgrade."""
     cluster.upgrade_speaker(owner)
     for each in KEEPALIVED:
         each.restart(owner, preferred=True)

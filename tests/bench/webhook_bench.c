@@ -105,7 +105,7 @@ static uint16_t port;
 static char request[4096];
 static size_t request_len;
 static SSL_CTX *ctx;
-static uint32_t *samples; /* microseconds, of all clients */
+static uint32_t *samples; /* latencies of all clients, in microseconds */
 static size_t n_samples, wanted;
 static usec_t end;
 

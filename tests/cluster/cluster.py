@@ -88,7 +88,7 @@ class Cluster:
 
     def start(self):
         remove_stale_states()
-        # The prefix keeps unix sockets in it shorter than the kernel's 108 bytes.
+        # A short directory name keeps the paths of Unix sockets within the kernel's limit of 108 bytes.
         self.state = pathlib.Path(tempfile.mkdtemp(prefix=f"{STATE_PREFIX}{os.getpid()}-"))
         self._undo.append(lambda: shutil.rmtree(self.state))
         self.pki = pki.Pki(self.state / "pki")

@@ -279,7 +279,9 @@ class Container:
                 process.kill()
 
     async def execute(self, argv):
-        """kubectl exec: runs a command as run_inside does, with the container's environment; exit code, stdout, stderr."""
+        """Implements kubectl exec: runs a command with the container's namespaces and environment. Returns (exit code,
+        stdout, stderr).
+        """
         process = await asyncio.create_subprocess_exec(
             *["nsenter", "-t", str(self.pid), "-m", "-n", "--root", "--wd", "--", *argv],
             stdin=asyncio.subprocess.DEVNULL,

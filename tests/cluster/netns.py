@@ -101,7 +101,7 @@ class Netns:
         return result
 
     def ip(self, *commands):
-        """Runs ip(8) commands, one string each, as one batch; then those that begin with -6 as another."""
+        """Runs ip(8) commands, one per string, in batch mode. Commands that begin with -6 run last, in a second batch."""
         plain = [command for command in commands if not command.startswith("-6 ")]
         ipv6 = [command[3:] for command in commands if command.startswith("-6 ")]
         for options, lines in ([], plain), (["-6"], ipv6):

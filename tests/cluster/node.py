@@ -69,7 +69,7 @@ class Node:
         self._processes = [process for process in (self.agent, self.proxy) if process]
 
     def _set_sysctls(self):
-        """Must run before interfaces are created, so that they inherit the defaults."""
+        """Sets the node's sysctls. Must run before interfaces are created, so that they inherit the defaults."""
         self.ns.sysctls(
             {
                 "net.ipv4.ip_forward": 1,
@@ -92,7 +92,7 @@ class Node:
 
     @property
     def _socket(self):
-        # Short: the path of a unix socket has at most 107 bytes.
+        # Keep the name short: the path of a Unix socket is limited to 107 bytes.
         return pathlib.Path(self.cluster.state, f"node{self.plan.index}.sock")
 
     def agent_config(self):
@@ -137,7 +137,7 @@ class Node:
         self._flush_pod_links()
 
     def set_not_ready(self):
-        """Marks the Node and its Pods as the node lifecycle controller does after its grace period of 50 s.
+        """Marks the Node and its Pods not ready, as the node lifecycle controller does after its grace period of 50 s.
 
         For tests that need a NotReady node and do not measure the outage. The node must be down or unreachable.
         """

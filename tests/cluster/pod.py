@@ -27,7 +27,7 @@ def subset(desired, actual):
 
 
 class Pod:
-    """Lives from the Pod's binding to this node until its containers are gone and the object deleted."""
+    """Manages a Pod from its binding to this node until its containers have exited and the Pod object is deleted."""
 
     def __init__(self, agent, pod):
         self.agent = agent

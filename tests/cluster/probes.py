@@ -76,7 +76,8 @@ async def watch(prober, probe, on_result, initial, fast_probes=0):
             healthy = True
             on_result(True, "")
         if reason is not None and failures >= (probe.get("failureThreshold") or 3):
-            # Reported again on each further failure: a liveness probe's container may have been restarted.
+            # Report every time the failure threshold is reached, because a container that was restarted after a failed
+            # liveness probe may fail again.
             healthy, failures = False, 0
             on_result(False, reason)
         fast_probes = 0 if healthy else max(0, fast_probes - 1)

@@ -177,7 +177,8 @@ class Streams(Worker):
     conclusive only after verify(), which runs when the `with` block ends.
     """
 
-    # Flow forwarding resets an unclaimed connection only after a retransmission, so one round trip proves too little.
+    # Flow forwarding resets a connection that no node tracks only after a retransmission, so one round trip does not
+    # prove that a connection has survived.
     VERIFY_S = 2.0
 
     def __init__(self, client, targets, count=60, timeout=10.0, interval=0.1, size=0):

@@ -161,7 +161,7 @@ class Volumes:
     async def _update_one(self, volume):
         directory = self.root / volume["name"]
         if "emptyDir" in volume:
-            # Medium Memory is also stored on disk, so unlike a real one it survives a reboot.
+            # An emptyDir with `medium: Memory` is also stored on disk, so it survives a reboot, unlike on a real node.
             directory.mkdir(parents=True, exist_ok=True)
             directory.chmod(0o777)
         elif "hostPath" not in volume:

@@ -219,7 +219,7 @@ static void add_ingress_text(json_object *entry, struct buf *out)
 	buf_printf(out, "%s%s", out->len ? " " : "", *ip ? ip : conf_text(entry, "hostname"));
 }
 
-/* "address address (pool)" */
+/* Formats a Service's IPs and pool as "address address (pool)". */
 static void service_text(json_object *ingress, const char *pool, struct buf *out)
 {
 	for (size_t i = 0; ingress && i < json_object_array_length(ingress); i++)
@@ -227,7 +227,7 @@ static void service_text(json_object *ingress, const char *pool, struct buf *out
 	buf_printf(out, " (%s)", pool);
 }
 
-/* Returns whether this step expects a Service to move from the address to another. */
+/* Returns whether this step expects a Service to change its IP from `address` to another IP. */
 static bool was_moved_from(const struct run *r, json_object *want, const char *address)
 {
 	json_object *before = r->before ? conf_get(r->before, "services") : NULL;
@@ -248,7 +248,7 @@ static bool was_moved_from(const struct run *r, json_object *want, const char *a
 	return false;
 }
 
-/* The address lies in a pool whose namespaceSelectors select no namespace. */
+/* Returns whether the address lies in a pool whose namespaceSelectors select no namespace. */
 static bool is_unselected(const struct run *r, const char *address)
 {
 	const struct config_pool *pool = NULL;
@@ -310,7 +310,11 @@ static int64_t member_int(json_object *o, const char *name)
 	return v ? json_object_get_int64(v) : 0;
 }
 
-/* MetalLB subtracts two for a /32 that ends in .0 or .255, and its sum overflows at 2^63. */
+/*
+ * Returns the mismatch category for a pool's counters. Two MetalLB bugs have their own categories:
+ * with avoidBuggyIPs it subtracts two IPs for a /32 that ends in .0 or .255, and its IP count
+ * overflows at 2^63.
+ */
 static const char *counters_aspect(const struct run *r, const char *name, int64_t want)
 {
 	const struct config_pool *pool = r->config ? config_find_pool(r->config, name) : NULL;

@@ -28,7 +28,7 @@ struct run {
 	struct conf_store *store;
 	struct speaker *speakers;
 	size_t n_speakers;
-	json_object *alive; /* names, or NULL */
+	json_object *alive; /* names of the live nodes, or NULL */
 	json_object *step;  /* the step's expected result */
 	size_t number;
 	bool slice_deleted; /* an operation has deleted an EndpointSlice */
@@ -99,7 +99,10 @@ static void config_step(struct run *run, struct speaker *sp, json_object *want)
 		conf_mismatch(run->r, "config", error,
 			      "step %zu node %s: want %s (%s), got %s (%s)", run->number, sp->node,
 			      verdict, error, ok ? "accept" : "reject", err.msg);
-	/* If only MetalLB rejects it, keep the old one too, so that later steps are comparable. */
+	/*
+	 * Keep the old configuration even if only MetalLB rejects the new one, so that later steps
+	 * are comparable.
+	 */
 	if (!ok || strcmp(verdict, "accept") != 0) {
 		config_free(cfg);
 		return;
@@ -287,7 +290,7 @@ static void compare_parameters(struct run *run, const struct config_peer *p, con
 
 /* ---- routes ---- */
 
-/* {prefix: {"localPref": n, "communities": [...]}} from the entries of a record. */
+/* Converts recorded routes to {prefix: {"localPref": n, "communities": [...]}}. */
 static json_object *want_paths(json_object *list)
 {
 	json_object *out = json_object_new_object();
@@ -409,7 +412,7 @@ static bool drop_extra_fields(json_object *spec)
 	return any;
 }
 
-/* List order is significant here. */
+/* Compares our FRRConfiguration with the recorded one, including the order of lists. */
 static void compare_frr_configuration(struct run *run, const struct speaker *sp,
 				      const struct labels *labels,
 				      const struct announce_route *const *routes, size_t n_routes,

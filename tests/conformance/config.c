@@ -104,7 +104,9 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 	bool want_ok = want_schema && strcmp(conf_text(want, "admission"), "denied") != 0;
 	bool schema = schema_ok(run, kind, obj, unknown);
 	bool ok = schema && (!has_webhook(kind) || admitted(run, kind, obj));
-	/* MetalLB rejects it later, when parsing the whole set. */
+	/*
+	 * MetalLB may admit the object and reject it later, when parsing the whole configuration.
+	 */
 	bool later = want_ok && strcmp(conf_text(run->test, "expected.stage"), "parse") == 0;
 
 	if (ok && !want_schema)
@@ -126,12 +128,17 @@ static void apply(struct run *run, enum api_kind kind, json_object *obj, json_ob
 		json_object_put(none);
 	}
 	json_object_put(unknown);
-	/* MetalLB validated later objects without the ones that it denied. */
+	/*
+	 * Do not store an object that MetalLB denied: MetalLB validated later objects without it.
+	 */
 	if (ok && want_ok)
 		conf_store_put(run->applied, obj);
 }
 
-/* Rejects a kind or version that is not served. Returns true if `want` is the entry for it. */
+/*
+ * Rejects an object whose kind or version is not served. Returns true if `want` is the recorded
+ * result for this object.
+ */
 static bool reject_unserved(struct run *run, json_object *obj, json_object *want)
 {
 	_cleanup_free_ char *ref =

@@ -151,7 +151,7 @@ static json_object *bgpadv_json(const struct config_bgpadv *a)
 	return o;
 }
 
-/* The recorded cases contain no duplicates. */
+/* Appends `v` unless the list already has it, because the recorded cases contain no duplicates. */
 static void add_once(json_object *list, json_object *v)
 {
 	for (size_t i = 0; i < json_object_array_length(list); i++)

@@ -22,7 +22,7 @@ struct conf_mismatch {
 	char *text; /* the expected and actual values */
 };
 
-/* Filled by a part; owned by the runner. */
+/* The result of one case. The config, allocate or announce part fills it in; the runner owns it. */
 struct conf_result {
 	struct conf_mismatch *mismatches;
 	size_t n, cap;
@@ -54,7 +54,8 @@ json_object *conf_get(json_object *obj, const char *path);
 const char *conf_text(json_object *obj, const char *path);
 /* Returns the named message, or all alternatives as JSON if MetalLB is nondeterministic. */
 const char *conf_message(json_object *verdict, const char *name);
-enum bgp_backend conf_backend(json_object *test); /* the case's mode */
+/* Returns the BGP backend that the case's "mode" selects. */
+enum bgp_backend conf_backend(json_object *test);
 
 /* A cluster's objects, keyed by kind, namespace and name. */
 struct conf_store;
@@ -95,8 +96,8 @@ struct api_object **conf_store_decode(const struct conf_store *s, enum api_kind 
 
 /*
  * Builds a configuration with MetalLB's all-or-nothing semantics. If MetalLB would reject it,
- * returns false, sets *out to NULL and fills in why. Otherwise why receives the first object that
- * only we reject, if any.
+ * returns false, sets *out to NULL and fills in `why`. Otherwise `why` describes the first object
+ * that only we reject, if any.
  */
 bool conf_build(const struct conf_objects *o, const struct config_options *opt, struct config **out,
 		struct err *why);

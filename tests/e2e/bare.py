@@ -40,7 +40,7 @@ def workload(cluster, name, replicas=2):
 
 
 def service(cluster, name, address=None, app="web"):
-    """Creates a Service in the default namespace. `address` is written as MetalLB's controller would write it."""
+    """Creates a Service in the default namespace. Writes `address` to its status, as MetalLB's controller would."""
     spec = {"type": "LoadBalancer", "selector": {"app": app}, "ports": [{"port": 80, "targetPort": 8080}]}
     meta = {"name": name, "namespace": "default"}
     cluster.api.create({"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec})

@@ -31,7 +31,9 @@ LONG = [f"test_{name}.py" for name in """
 
 
 def _start_order(item):
-    """Tests without the shared cluster come first, so that it does not idle beside them."""
+    """Returns a sort key. Tests that do not use the shared cluster come first, so that the cluster does not sit idle
+    while they run.
+    """
     shared = "cluster" in item.fixturenames and "bare" not in item.fixturenames
     return shared, LONG.index(item.path.name) if item.path.name in LONG else len(LONG)
 

@@ -4,7 +4,7 @@
     node2   a bystander
     node3   runs the backend and the operator
 
-Every node has strictARP's sysctls and two networks: the cluster's on eth0 and a second one on eth1.
+Every node has the sysctls of kube-proxy's strictARP mode, the cluster network on eth0, and a second network on eth1.
 """
 
 import concurrent.futures
@@ -24,7 +24,7 @@ from tests.e2e.test_bgp_speaker import MY_ASN, peer
 
 BGP_VIP = "198.51.100.1"
 RATE = 10  # requests per second on each path
-STABLE_S = 2.5  # 25 requests miss one bad next hop of three with a probability of 0.004 %
+STABLE_S = 2.5  # 25 requests: if one of three next hops is broken, the chance that all avoid it is 0.004%
 RECOVERY_TIMEOUT_S = 25  # half of the time until Kubernetes marks a node NotReady
 
 
@@ -69,7 +69,8 @@ class Bed:
         self._service("bgp", [f"{BGP_VIP}/32"])
         self.lab.custom("BGPAdvertisement", "bgp", {"ipAddressPools": ["bgp"]})
         self.lab.custom("BFDProfile", "bfd", {})
-        # Without BFD, a router keeps a dead node for the hold time. Without graceful restart, it drops a restarting one.
+        # Without BFD, a router keeps a dead node's routes until the hold timer expires. Without graceful restart, it
+        # drops the routes of a restarting speaker.
         self.bfd = self._bgp_path(stack, "bfd", {"bfd": ""}, bfdProfile="bfd")
         self.graceful = self._bgp_path(stack, "graceful", {}, enableGracefulRestart=True)
 
@@ -192,7 +193,7 @@ class Bed:
         """Asserts that no layer 2 VIP leaves node1 and that open connections on these paths survive."""
         with self._watch_owners() as owners, contextlib.ExitStack() as stack:
             streams = {path: traffic.Streams(path.client, [(path.vip, 80)], 10, timeout=30, interval=0.3) for path in paths}
-            # Closing verifies the connections for two seconds, so all paths close in parallel.
+            # Each path's connections are verified for two seconds before they close, so close all paths in parallel.
             pool, closed = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(paths))), []
             for item in streams.values():
                 stack.callback(lambda opened: closed.append(pool.submit(opened.__exit__, None)), item.__enter__())
@@ -226,7 +227,7 @@ class Bed:
 
 
 def _wait_stable(loads, seconds, when):
-    """Waits until every path has served all new requests for this long."""
+    """Waits until every path has served all new requests for `seconds`."""
     start, count = time.monotonic(), int(seconds * RATE)
 
     def stable(load):

@@ -29,7 +29,7 @@ def firewall(ns, hook, rule, family="inet"):
 @contextlib.contextmanager
 def power_loss(bed, node):
     try:
-        bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # or it would report the carrier loss
+        bed.cluster.signal_container(bed.lab.speaker(node.name), signal.SIGSTOP)  # so that it cannot report the carrier loss
         with carrier_loss(bed, node):
             node.kill()
             yield
@@ -47,7 +47,7 @@ def runtime_dead(bed, node, flush=False):
             node.ns.run(["nft", "flush", "ruleset"])
             node.ns.ip("neighbor flush all")  # or the node would route the traffic to a previous owner
         else:
-            bed.expire_neighbors(6)  # a client that knows the MAC address would not notice
+            bed.expire_neighbors(6)  # a client with a cached MAC address would not notice the fault
         yield
     finally:
         node.start()
@@ -120,9 +120,10 @@ def ip_change(bed, node):
         yield
     finally:
         node.ns.ip(f"address add {old}")
-        time.sleep(1)  # the speaker sees both addresses
+        time.sleep(1)  # let the speaker see the old and the new node IP together
         node.ns.ip(f"address delete {new}")
-    # The bystander must stop probing from the deleted address, which only the owner fails to resolve.
+    # The bystander must stop using the deleted IP as the source of its probes. Otherwise the VIP owner, whose neighbor
+    # cache is flushed here, could not reply to them and would appear to have failed.
     with bed.undisturbed(bed.layer2):
         bed.owner.ns.ip("neighbor flush all")
         time.sleep(4)
@@ -225,7 +226,9 @@ def proxy_restart(bed, down_s=2, health_port=10256):
 
 
 def kubelet_restart(bed):
-    """The node agent cannot adopt containers, so it pauses instead. A new kubelet first reports its Pods as not ready."""
+    """Simulates a kubelet restart on each node: the speaker Pod is reported as not ready for 2 s. The node agent (our
+    kubelet substitute) is only paused, because its containers would not survive a real restart.
+    """
     for node in bed.cluster.nodes:
         (pod,) = speakers_on(bed.cluster, node)
         conditions = pod["status"]["conditions"]
@@ -259,12 +262,12 @@ def application_down(bed, verdict="reject with tcp reset"):
 
 
 def network_policy(bed):
-    """The cluster has no policy engine; this is the rule that a deny-all NetworkPolicy results in."""
+    """Simulates a deny-all NetworkPolicy with a firewall rule, because the test cluster does not enforce policies."""
     application_down(bed, "drop")
 
 
 def source_ranges(bed):
-    """Allows the clients and blocks the nodes."""
+    """Sets loadBalancerSourceRanges that include the clients but not the nodes."""
     def allow(ranges):
         for name in "lan", "second", "bgp":
             bed.cluster.api.patch("Service", name, {"spec": {"loadBalancerSourceRanges": ranges}}, bed.lab.namespace)
@@ -275,7 +278,7 @@ def source_ranges(bed):
 
 
 def no_health_port(bed):
-    """The port disappears under running speakers, then new speakers start without it."""
+    """Moves kube-proxy's health endpoint off its default port while the speakers run, and then restarts the speakers."""
     try:
         proxy_restart(bed, 0, health_port=10999)
         speaker_restart(bed)

@@ -88,8 +88,8 @@ def clean_up(cluster, lab):
 
 
 def _delete(cluster, kind, name):
-    """Returns False if the webhook denies the deletion. Its cache may still hold a deleted object that refers to this
-    one.
+    """Deletes an object. Returns False if the webhook denies that: its cache may still hold a deleted object that
+    refers to this one.
     """
     try:
         cluster.api.delete(kind, name, SYSTEM)

@@ -27,7 +27,7 @@ def allocate(lab, name, timeout):
 
 def test_watch_cut_every_second(lab):
     """Services are created and deleted throughout, and each gets a unique IP."""
-    # Only the watches needed for allocation, because the proxy also has to reconnect each one.
+    # Cut only the watches that allocation needs, because every reconnection adds load on the fault proxy.
     needed = r"/(services|namespaces|ipaddresspools)\?"
     lab.cluster.faults.set({"match": {"watch": True, "path": needed}, "cut_after": 1})
     assigned = {}
@@ -66,7 +66,7 @@ def test_too_many_requests_with_retry_after(lab):
     allocate(lab, "patient", 40)
     assert time.monotonic() - start >= 1.9
     requests = lab.cluster.faults.state()["requests"] - before
-    # Seven processes with about a dozen watches each, and only a few retries.
+    # The limit allows for seven processes with about a dozen watches each, plus a few retries.
     assert requests < 300, "too many retries"
 
 

@@ -145,7 +145,7 @@ def degraded(lab):
 
 
 def test_one_frrconfiguration_per_node(crd_installed, lab):
-    """Each object lists its node's prefixes, is restored after drift, and is deleted with the last peer."""
+    """Each FRRConfiguration lists its node's prefixes, is restored after drift, and is deleted with the last peer."""
     peer(lab, "192.0.2.1", dualStackAddressFamily=True, holdTime="90s", connectTime="10s", sourceAddress="192.0.2.9")
     addresses = serve(lab, communities=["65000:77", "large:65000:1:7"], localPref=150)
     prefixes = sorted(map(host_prefix, addresses))
@@ -220,7 +220,7 @@ def test_withdraw_annotation_deletes_the_objects(crd_installed, lab):
 
 
 def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
-    """FRR runs on each node, configured from that node's object. The router receives the expected routes."""
+    """FRR runs on each node, configured from that node's FRRConfiguration. The router receives the expected routes."""
     tor = router()
     peer(lab, tor.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
     addresses = serve(lab, (POOL4, POOL6), communities=["65000:77", "large:65000:1:7"])
@@ -247,7 +247,7 @@ def test_frr_advertises_the_configured_routes(crd_installed, lab, router):
 
 
 def test_external_namespace_and_another_backend(crd_installed, lab, router):
-    """Changing the frr-k8s namespace moves the objects. Changing the backend deletes them."""
+    """Changing the frr-k8s namespace moves the FRRConfigurations. Changing the backend deletes them."""
     tor = router(families="4", password="open-sesame")  # native speakers need their sessions to become Ready
     secret = {"name": "md5", "namespace": SYSTEM}
     data = {"password": base64.b64encode(b"open-sesame").decode()}

@@ -51,7 +51,7 @@ def secret(lab, password):
 
 @pytest.fixture
 def tor_secret(lab):
-    """Password "right" in the Secret `tor`."""
+    """Creates the Secret `tor` with the BGP password "right"."""
     secret(lab, "right")
     yield
     lab.api.delete("Secret", "tor", SYSTEM)
@@ -138,7 +138,7 @@ def no_new_sessions(frr):
 
 
 def test_rollout_pauses_for_a_session_that_was_up(lab, router):  # noqa: F811
-    """The session is not reestablished on the first node, so the other speakers are not replaced until it is."""
+    """The rollout pauses after the first node until that node's new speaker has reestablished its BGP session."""
     frr = router(families="4")
     peer(lab, frr.machine.ip4, connectTime="1s")
     wait_sessions(lab, frr)

@@ -160,7 +160,9 @@ def test_frr_backend_defaults(frr_backend, lab, router):
 
 
 def test_three_speakers_one_router(frr_backend, lab, router):
-    """Both families over one session each: attributes, ECMP, HTTP, status, metric, withdrawal."""
+    """Each speaker advertises IPv4 and IPv6 over one session. Checks path attributes, ECMP, HTTP traffic, status,
+    metrics and withdrawal.
+    """
     frr = router()
     peer(lab, frr.machine.ip4, dualStackAddressFamily=True, connectTime="1s")
     addresses = serve(lab, communities=["65000:77", "large:65000:1:7"])
@@ -273,7 +275,7 @@ def test_speaker_restart_keeps_routes(frr_backend, lab, router):
 
 
 def test_as_mismatch_reports_both_numbers(frr_backend, lab, router):
-    """The mismatch appears in the log and in an Event on the BGPPeer. Fixing the peer brings the sessions up."""
+    """An ASN mismatch appears in the log and in an Event on the BGPPeer. Fixing the peer brings the sessions up."""
     frr = router(my_asn=MY_ASN)
     peer(lab, frr.machine.ip4, peerASN=64999, connectTime="1s")
 

@@ -62,7 +62,7 @@ def test_weights_follow_ready_pods(lab, router):  # noqa: F811
     lab.wait(lambda: bandwidths(frr, prefix) == expected, 15, "three pods on the first node")
 
     def weighted():
-        """The kernel route is updated shortly after the BGP table."""
+        """Checks the weights of the kernel route, which FRR updates shortly after its BGP table."""
         first, second, third = (weights(frr, address).get(node, 0) for node in nodes)
         return second and second == third and 2.8 < first / second < 3.2
 

@@ -112,7 +112,7 @@ def test_problems_are_reported_and_strict_arp_is_fixed(lab, cluster, proxy_confi
     finally:
         cluster.api.delete("DaemonSet", "svclb-web", lab.namespace)
 
-    # The operator detects the problem independently.
+    # The operator also reports the problem, independently of doctor.
     lab.wait(
         lambda: any(e["reason"] == "KubeProxyStrictARP" for e in cluster.api.list("Event", SYSTEM)), 10, "the operator's Event")
     condition = lab.wait(lambda: conditions(cluster).get("Layer2Degraded"), 10, "the condition")

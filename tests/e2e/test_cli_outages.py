@@ -220,7 +220,7 @@ OUTAGES = {
 
 
 def check(lab, templates, found=None):
-    """Waits up to 30 s until the first lines contain all the texts."""
+    """Waits up to 30 s until the first five lines of `status` contain every text in `templates`."""
     address = (lab.addresses("web") if lab.get("web") else None) or [""]
     texts = [text.format(ns=lab.namespace, address=address[0], found=found) for text in templates]
 
@@ -266,7 +266,7 @@ def test_as_mismatch(lab, router):  # noqa: F811
 
 
 def test_speaker_crash_loop(lab):
-    """The cause is an invalid environment variable in the DaemonSet."""
+    """An invalid environment variable in the DaemonSet makes the speaker crash repeatedly."""
     set_speaker_env(lab.cluster, "true", {"METALLB_HEARTBEAT_PORT": "none"}, wait=False)
     try:
         check(lab, ("pod speaker-", "is not Ready: CrashLoopBackOff", "Fix: kubectl -n metallb-system logs speaker-", "--previous"))

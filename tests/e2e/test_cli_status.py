@@ -75,7 +75,9 @@ def test_outages_and_their_fixes(lab):
 
 
 def test_node_that_cannot_forward(lab):
-    """One entry names the node. After the repair, all commands name the new owner, which keeps the VIP."""
+    """`status` reports a node with IP forwarding disabled in one BAD entry. After the repair, the VIP stays with its
+    new owner, and `why` and `plan` name that owner.
+    """
     config, service = lab.cluster.kubeconfig, f"{lab.namespace}/web"
     lab.pool(addresses=[str(lab.cluster.plan.pool4())])
     lab.l2()

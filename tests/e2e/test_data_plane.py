@@ -148,7 +148,9 @@ def udp_pods(udp_flows):
 
 
 def assert_access_is_unchanged(lab):
-    """A forward filter stands in for NetworkPolicy, which CNIs enforce in that hook."""
+    """Asserts that access restrictions still apply. A rule in netfilter's forward hook simulates a NetworkPolicy,
+    because CNI plugins enforce policies there.
+    """
     owner, client = lab.cluster.nodes[0], lab.cluster.client()
     for vip in lab.vips:
         assert backends(client, vip, RESTRICTED, 40) == lab.survivors
@@ -177,13 +179,13 @@ def mark_endpoints_unready(lab, node):
 
 
 def test_power_off(lab):
-    """Must be last: the node stays off."""
+    """Traffic bypasses the pod on a powered-off node. This test must run last, because the node stays off."""
     (owner, _, victim), client = lab.cluster.nodes, lab.cluster.client()
     with contextlib.ExitStack() as stack:
         blocked = stack.enter_context(traffic.Load(lab.cluster.client("outsider"), targets(lab, RESTRICTED), rate=10, timeout=1))
         flows = [stack.enter_context(contextlib.closing(UdpFlows(client, vip, 40))) for vip in lab.vips]
         before = [udp_flows.pods() for udp_flows in flows]
-        # The SYNs that precede the bypass succeed when they are retransmitted.
+        # Connections opened before the dead endpoint is bypassed succeed when their SYN is retransmitted.
         victim.isolate()
         with traffic.Load(client, targets(lab), timeout=20) as first:
             victim.kill()

@@ -66,7 +66,7 @@ def test_different_nodes(lab):
     time.sleep(3)
     assert {item["metadata"]["uid"] for item in statuses(lab)} == uids
     assert status_nodes(lab) == sorted([one.name, other.name])
-    # From now on one node may announce both.
+    # From now on one node may announce both VIPs.
     lab.api.patch("L2Advertisement", "six", {"spec": {"nodeSelectors": only_on(one, two)}}, SYSTEM)
     lab.wait(lambda: lab.owner(v6) == one, 10, "both addresses on one node")
     lab.wait(lambda: status_nodes(lab) == [one.name], 5, "one status object")

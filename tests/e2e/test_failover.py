@@ -32,7 +32,7 @@ def case(fault):
 @pytest.mark.parametrize("fault", map(case, FAULTS))
 def test_recovers(bed, fault):
     def names_cause(code, output):
-        output = re.sub(r"\n +(?! |Fix:)", " ", output)  # unwraps the findings
+        output = re.sub(r"\n +(?! |Fix:)", " ", output)  # joins the wrapped lines of each finding
         return code == 1 and re.search(rf"^BAD +node {bed.victim(fault).name} is .*({fault.cause})", output, re.M | re.I)
 
     with bed.suffer(fault) as outages:

@@ -39,7 +39,9 @@ def test_contents(rootfs):
 
 
 def test_packages_have_version_and_license(rootfs):
-    """Vulnerability scanners rely on these files, which follow the status.d convention of distroless images."""
+    """Vulnerability scanners rely on the image's package metadata, which follows the status.d convention of distroless
+    images.
+    """
     found = {path.name: path.read_text() for path in (rootfs / "var/lib/dpkg/status.d").iterdir()}
     assert {"libc6", "libssl3", "libcurl4", "libwebsockets17", "ca-certificates"} <= set(found)
     for name, text in found.items():

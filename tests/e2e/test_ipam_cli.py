@@ -227,7 +227,7 @@ def test_plan_skips_invalid_objects():
 
 @pytest.mark.parametrize("good, version", [(pool("p", "192.0.2.0/28"), "metallb.io/v1"), (service("web"), "v2")])
 def test_unserved_api_version_is_reported(good, version):
-    """The object is ignored, which changes the plan."""
+    """An object with an unsupported apiVersion is reported as an error, because `plan` has to ignore it."""
     bad = {**good, "apiVersion": version}
     _, found = plan(bad)
     assert [(f["severity"], f["kind"], f["name"]) for f in found] == [("error", good["kind"], good["metadata"]["name"])]

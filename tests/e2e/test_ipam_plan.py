@@ -85,7 +85,9 @@ def test_excluded_nodes_are_named():
 
 
 def test_namespaces_have_their_name_as_label():
-    """The API server adds this label and pools select on it, but manifests rarely contain it."""
+    """`plan` adds the label kubernetes.io/metadata.name to Namespaces, as the API server does. Pools select on this
+    label, but manifests rarely contain it.
+    """
     objects = [item for item in manifests({"a": ["node1"]}) if item["kind"] != "IPAddressPool"]
     objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default"}})
     selectors = [{"matchLabels": {"kubernetes.io/metadata.name": "default"}}]
@@ -167,7 +169,7 @@ def test_why_for_an_announced_service(lab):
 
 
 def test_a_node_without_a_speaker_is_no_candidate(lab):
-    """Both plan and why give the missing speaker as the reason."""
+    """The `plan` and `why` commands both report that the node cannot announce because it has no speaker."""
     lab.pool()
     lab.l2()
     lab.backend("web")

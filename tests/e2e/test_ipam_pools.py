@@ -57,7 +57,7 @@ def test_partial_dual_stack_allocation_is_reported(lab):
 
 
 def test_node_ips_are_not_allocated(lab):
-    """Covers both families, although the table format of a Node shows only one IP."""
+    """Neither IPv4 nor IPv6 node IPs are allocated, although the API's Table format shows only one IP per Node."""
     node_ips = {entry["address"] for entry in lab.api.get("Node", "node1")["status"]["addresses"] if entry["type"] == "InternalIP"}
     ip4, ip6 = sorted(node_ips, key=lambda text: ":" in text)
     lab.pool("own", [f"{ip4}/32", f"{ip6}/128"])

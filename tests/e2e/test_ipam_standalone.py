@@ -113,8 +113,8 @@ def check_overlap(cluster):
 
 
 def test_stalled_watch_is_restarted(control, operator):
-    """The connection stays open, as with Kubernetes 1.20.2. The operator reconnects when the watch misses one of its
-    own writes.
+    """A watch stays open but delivers nothing, as on Kubernetes 1.20.2. The operator reconnects when the watch misses
+    one of its own writes.
     """
     assert operator.process.poll() is None
     pool(control, "10.208.0.0/30")
@@ -130,7 +130,9 @@ def test_stalled_watch_is_restarted(control, operator):
 
 
 def test_restored_etcd(control, operator, tmp_path):
-    """The last write before the restore is an IP assignment that no watch delivered and that the backup lacks."""
+    """The operator assigns an IP again after an etcd restore has undone the assignment, even if its watch never
+    delivered the first assignment.
+    """
     check_restored(control, tmp_path / "backup")
     assert operator.process.poll() is None
 

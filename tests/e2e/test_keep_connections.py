@@ -85,7 +85,9 @@ def withdraw_route(lab, router, until_ready):  # noqa: F811
 
 
 def test_move_drops_connections_by_default(lab):
-    """The baseline. Must run before all tests that enable keepConnections."""
+    """Without keepConnections, moving a VIP drops most connections. Must run before all tests that enable
+    keepConnections.
+    """
     address = serve_layer2(lab)[0]
     with streams(lab.cluster.client(), [address]) as connections:
         node = move(lab, address)
@@ -97,7 +99,9 @@ def test_move_drops_connections_by_default(lab):
 
 @pytest.mark.full
 def test_spread_requires_keep_connections(lab):
-    """Without keepConnections the field has no effect, and a condition reports that."""
+    """An L2Advertisement's spreadConnections has no effect without keepConnections. The MetalLB resource reports this
+    in the SpreadConnectionsUnavailable condition.
+    """
     lab.l2(spreadConnections=True)
     condition = lab.wait(lambda: conditions(lab.cluster).get("SpreadConnectionsUnavailable"), 20, "the condition")
     print(condition["message"])
@@ -136,7 +140,9 @@ def test_connections_survive_moves(lab, addresses):
 @pytest.mark.parametrize("spread", (False, True), ids=("moved", "spread"))
 @pytest.mark.full
 def test_urgent_data(lab, keep_connections, spread):
-    """The mark shares a field with the urgent pointer: the pod must skip exactly the out-of-band byte."""
+    """TCP urgent data still works, although flow forwarding marks packets in the urgent pointer field. The pod must
+    echo everything except the out-of-band byte.
+    """
     address = next(found for found in serve_spread(lab, spread) if ":" not in found)
     wait_vip_in_rules(lab, address)
     if spread:
@@ -153,7 +159,7 @@ def test_urgent_data(lab, keep_connections, spread):
             stack.callback(set_label, lab, move(lab, address), None)
         for size in (10, 20000, 40000):
             for sock, reader in connections:
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 17)  # a partial send has its own urgent byte
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 17)  # each partial send would add an urgent byte
                 sock.sendall(bytes(size) + b"!", socket.MSG_OOB)
                 sock.sendall(b"\n")
                 assert reader.readline() == bytes(size) + b"\n"
@@ -161,7 +167,7 @@ def test_urgent_data(lab, keep_connections, spread):
 
 @pytest.mark.full
 def test_connections_survive_speaker_restarts_after_a_move(lab, addresses):
-    """The rules keep working without a speaker, and the next speaker adopts them."""
+    """The flow forwarding rules keep working without a speaker, and the next speaker adopts them."""
     with streams(lab.cluster.client(), addresses) as connections:
         node = move(lab, addresses[0])
         for other in lab.cluster.nodes:
@@ -271,7 +277,7 @@ def test_route_withdrawn_behind_a_router(lab, racks, router):  # noqa: F811
     assert_survived("nodes behind a router, one of three BGP routes withdrawn and back", connections)
 
 
-QUERY, FORWARD, REPLY = 0xC000, 0x8000, 0x4000  # in the urgent pointer, see speaker/dataplane/mark.h
+QUERY, FORWARD, REPLY = 0xC000, 0x8000, 0x4000  # marks in the TCP urgent pointer; see speaker/dataplane/mark.h
 
 
 def ip_packet(source, target, protocol, data):
@@ -317,7 +323,7 @@ def test_flood(lab, addresses):
         set_label(lab, previous, None)
     counted = {name: counters(node)[name] - old for name, old in before.items()}
     print(f"{sent} forged packets: {counted}; {len(load.failed())} of {len(load.requests)} requests failed")
-    # Unknown flows are copied for 0.7 s, at 10,000 packets/s after a burst of 10,000.
+    # Packets of unknown flows are copied to peers for 0.7 s, at 10,000 packets/s after a burst of 10,000.
     assert 0 < counted["flooded"] < 20000
     assert load.failed() == []
     assert_survived("flood", connections)
@@ -390,7 +396,7 @@ def echo_replies(client):
 
 @pytest.mark.full
 def test_forged_vxlan_packets_are_dropped(lab, racks):
-    """The packets come from a client, with its own source IP or with a node's."""
+    """VXLAN packets from a client are dropped, whether they have its own source IP or a spoofed node IP."""
     client, (node, other, _) = lab.cluster.client(), lab.cluster.nodes
     echo = struct.pack(">BBHHH", 8, 0, checksum(struct.pack(">BBHHH", 8, 0, 0, 7, 7)), 7, 7)
     inner = mac_bytes(node, TUNNEL) + mac_bytes(other, TUNNEL) + b"\x08\x00" + ip_packet(client.ip4, node.plan.ip4, 1, echo)
@@ -436,7 +442,9 @@ def test_service_on_the_tunnel_port(lab, racks):
 
 @pytest.mark.full
 def test_tunnel_port_in_use(lab, racks):
-    """The node disables flow forwarding, reports the cause, and recovers when the port is free."""
+    """If the VXLAN port is in use, the node disables flow forwarding, reports the cause, and recovers when the port is
+    free.
+    """
     node = lab.cluster.nodes[0]
     with node.ns.call(lambda: socket.socket(socket.AF_INET, socket.SOCK_DGRAM)) as blocker:
         node.ns.run(["ip", "link", "delete", TUNNEL])
@@ -453,7 +461,7 @@ def test_tunnel_port_in_use(lab, racks):
 
 @pytest.mark.full
 def test_deleted_tunnel_is_recreated(lab, racks):
-    """Only the interface is deleted; the rules remain."""
+    """The speaker recreates a deleted VXLAN interface, even if its nftables rules are intact."""
     node = lab.cluster.nodes[0]
     node.ns.run(["ip", "link", "delete", TUNNEL])
     lab.wait(lambda: node in tunnels(lab.cluster), 5, "the interface to be recreated")
@@ -560,7 +568,9 @@ def wait_recovered(lab):
 
 @pytest.mark.parametrize("family", ("ip", pytest.param("ip6", marks=pytest.mark.full)))
 def test_self_test_fails(lab, keep_connections, family):
-    """A node on which copies lose their mark disables the feature until the self-test passes."""
+    """A firewall rule clears the TCP urgent pointer, which marks forwarded packets. The node disables flow forwarding
+    until its self-test passes.
+    """
     node = lab.cluster.nodes[0]
     chain = "chain out { type filter hook postrouting priority 0; tcp urgptr set 0; }"
     node.ns.run(["nft", "-f", "-"], input=f"table {family} scrub {{ {chain}; }}")
@@ -575,7 +585,7 @@ def test_self_test_fails(lab, keep_connections, family):
 
 
 def test_ebpf_proxy_appears(lab, keep_connections):
-    """A running speaker removes all of its rules and reports why."""
+    """When Calico's eBPF data plane appears on a node, the speaker removes its nftables rules and reports why."""
     serve_spread(lab)
     wait_spread(lab)
     node = lab.cluster.nodes[0]
@@ -592,7 +602,7 @@ def test_ebpf_proxy_appears(lab, keep_connections):
 
 @pytest.mark.full
 def test_deleted_rules_are_restored(lab, keep_connections):
-    """Many hosts reload their firewall with `nft flush ruleset`."""
+    """The speaker restores its deleted nftables rules. Many hosts reload their firewall with `nft flush ruleset`."""
     node = lab.cluster.nodes[0]
     for family in ("ip", "ip6"):
         node.ns.run(["nft", "delete", "table", family, "metallb-flows"])
@@ -601,7 +611,7 @@ def test_deleted_rules_are_restored(lab, keep_connections):
 
 @pytest.mark.full
 def test_missing_net_admin_is_reported(lab, keep_connections):
-    """The capability is removed by editing the DaemonSet."""
+    """Removes the NET_ADMIN capability from the speaker DaemonSet and checks that its absence is reported."""
     name = "metallb.io/unmanaged"
     without = {"name": "speaker", "securityContext": {"capabilities": {"add": ["NET_RAW"], "drop": ["ALL"]}}}
     change = {"spec": {"template": {"spec": {"containers": [without]}}}}

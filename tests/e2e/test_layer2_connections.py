@@ -129,7 +129,7 @@ def test_all_speakers_killed(lab, addresses):
 
 
 def test_speaker_hangs(lab, addresses):
-    """The node's kernel keeps forwarding."""
+    """Connections survive a speaker that hangs for 4 s, because the node's kernel keeps forwarding."""
     item = lab.speaker(lab.owner(addresses[0]).name)
     with Monitor(lab, addresses) as monitor:
         lab.cluster.signal_container(item, signal.SIGSTOP)

@@ -198,7 +198,7 @@ def test_exclude_label_set_and_removed(lab, addresses):
 
 
 def test_network_unavailable_and_back(lab, addresses):
-    """Each speaker reads this condition for its own node only and reports it to its peers."""
+    """Each speaker reads the NetworkUnavailable condition for its own node only and reports it to its peers."""
     gaps = measure(
         lab,
         addresses,

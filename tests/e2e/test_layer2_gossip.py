@@ -110,7 +110,7 @@ time.sleep(60)
 
 @contextlib.contextmanager
 def stalled_connections(net, *args):
-    """Holds idle or incomplete connections to own1 open."""
+    """Holds idle or incomplete connections open to own1, the member that runs our gossip engine."""
     argv = ["ip", "netns", "exec", net.name, "/usr/bin/python3", "-c", IDLE, *args]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
         try:
@@ -211,7 +211,7 @@ def replies(engine, name, to, expected):
 
 
 def test_ping_on_demand(net):
-    """memberlist acknowledges a non-member over UDP or TCP; a hung or absent speaker does not."""
+    """Go memberlist acknowledges a ping from a non-member over UDP or TCP. A hung or absent peer sends no reply."""
     go, engine = net.go("go1", "127.0.0.2"), net.native("own1", "127.0.0.1")
     assert "ack" in replies(engine, "go1", "127.0.0.2", {"ack"})
     assert replies(engine, "go1", "127.0.0.3", set()) == set()
@@ -238,7 +238,7 @@ def test_frozen_process_refutes(net):
 
 
 def test_loss_without_false_death(net):
-    """5 % loss on every packet; no member may be declared dead."""
+    """No member is declared dead under 5% packet loss."""
     n_own, n_go, seconds = (5, 15, 300) if SOAK else (3, 5, 20)
     net.run(
         "nft",

@@ -75,7 +75,7 @@ def connected(lab, node):
 
 
 def restart_speaker(lab, node):
-    """Replaces the pod. A new pod mounts the current Secrets without delay."""
+    """Replaces the node's speaker pod. A new pod mounts the current Secrets without delay."""
     pods = lab.cluster.pods(SYSTEM, component="speaker")
     (name,) = [pod["metadata"]["name"] for pod in pods if pod["spec"].get("nodeName") == node.name]
     lab.api.delete("Pod", name, SYSTEM)

@@ -52,7 +52,7 @@ def environment(cluster):
 
 
 def is_stable(lab, node):
-    """Reports whether the node's gateway has replied for long enough that the node attracts VIPs."""
+    """Reports whether the node's gateway has replied for long enough that VIPs may move to the node."""
     return any(item["uplink"] == "alive" for item in lab.speaker_status(node)["interfaces"])
 
 

@@ -62,7 +62,7 @@ def test_crashed_leader_serves_again(ha_lab):
     seconds = time.monotonic() - start
     print(f"an address {seconds:.1f} s after the crash")
     assert ha_lab.holder() != old and ha_lab.leader()["pod"] == leader["pod"]
-    # A candidate would first have to observe the Lease for its whole duration.
+    # Any other replica would have to wait a full lease duration before taking over.
     assert seconds < LEASE_S
 
 

@@ -98,7 +98,9 @@ class OwnerMonitor:
         self.check_discovery(step)
 
     def check_discovery(self, step):
-        """Every speaker's peer selector matches all speakers. A speaker that starts without peers announces every VIP."""
+        """Asserts that every speaker's peer selector (METALLB_ML_LABELS) matches all speaker pods. A speaker that found
+        no peers would announce every VIP.
+        """
         pods = self.cluster.pods(SYSTEM, component="speaker")
         variables = [item for pod in pods for item in pod["spec"]["containers"][0]["env"]]
         for selector in {item["value"] for item in variables if item["name"] == "METALLB_ML_LABELS"}:
@@ -145,7 +147,9 @@ def standby_condition(cluster):
 
 
 def change_key(cluster, monitor, node):
-    """MetalLB's speakers keep using the old key. Migrated speakers must too, even if they start after the change."""
+    """Changes the gossip key. MetalLB's speakers keep using the old key, so migrated speakers must too, even if they
+    start after the change.
+    """
     old = cluster.get("Secret", "memberlist", SYSTEM)["data"]["secretkey"]
     cluster.api.patch("Secret", "memberlist", {"stringData": {"secretkey": "another key"}}, SYSTEM)
 

@@ -75,7 +75,7 @@ def test_default_manifests_install_everything(installed):
     for kind, name in (("ConfigMap", "metallb-excludel2"), ("NetworkPolicy", "controller")):
         (owner,) = installed.get(kind, name, SYSTEM)["metadata"]["ownerReferences"]
         assert (owner["kind"], owner["uid"]) == ("MetalLB", uid)
-    # The garbage collector must not delete the speakers before they have withdrawn.
+    # The garbage collector must not delete the speakers before they have withdrawn their VIPs.
     assert "ownerReferences" not in speaker_daemonset(installed)["metadata"]
     image = installed.get("Deployment", "controller", SYSTEM)["spec"]["template"]["spec"]["containers"][0]["image"]
     assert speaker_spec(installed)["containers"][0]["image"] == image
@@ -146,7 +146,7 @@ def test_unmanaged_objects_are_not_reconciled(installed):
 
 
 def test_overrides_are_applied_and_removed(installed):
-    """Each field reaches the pod templates, and unsetting it restores the original."""
+    """Each override in the MetalLB resource reaches the pod templates, and unsetting it restores the original."""
     before = speaker_spec(installed), operator_spec(installed)
     limits = {"limits": {"memory": "0.25Gi"}, "requests": {"cpu": "0.01"}}
     patch(
@@ -269,7 +269,9 @@ def may_patch_daemonsets(cluster):
 
 
 def test_missing_permission_is_reported(installed):
-    """The condition names the verb and the resource, and the operator recovers when the permission is restored."""
+    """A status condition names the denied RBAC verb and resource, and the operator recovers when the permission is
+    restored.
+    """
     role = installed.get("Role", "controller", SYSTEM)
     rules = [
         {**rule, "verbs": [verb for verb in rule["verbs"] if verb != "patch"]}

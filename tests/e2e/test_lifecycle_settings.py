@@ -64,7 +64,7 @@ def test_reverted_edit_names_the_field_to_use(installed, args, field):  # noqa: 
 
 
 def test_exclude_interfaces(lab, installed):  # noqa: F811
-    """A changed list is rolled out to the speakers."""
+    """A change to the list of excluded interfaces is rolled out to the speakers."""
     patch(installed, {"speakerConfig": {"excludeInterfaces": ["^eth0$"]}})
     installed.wait_for(lambda: "^eth0$" in str(installed.get("ConfigMap", "metallb-excludel2", SYSTEM)["data"]), 10, "the list")
 

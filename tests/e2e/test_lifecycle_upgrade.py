@@ -181,7 +181,7 @@ def test_stalled_rollout_and_automatic_rollback(lab, monitors, upgradable, loads
 
 
 def test_disabled_monitors_are_deleted(monitors, upgradable):
-    """Their Services are deleted too. Monitors marked as unmanaged remain."""
+    """Disabled Prometheus monitors are deleted together with their Services. Monitors marked as unmanaged remain."""
     cluster = upgradable
     set_operator(cluster, ORIGINAL, DEPLOY_SERVICEMONITORS="true")
     both = ["controller-monitor", "speaker-monitor"]

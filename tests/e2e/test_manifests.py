@@ -110,8 +110,8 @@ def cached_resources(text):
 
 
 def used_permissions(program):
-    """Estimates {(resource, verb)}: for each group of files with a common name prefix, the resources named times the
-    verbs called.
+    """Estimates the RBAC permissions that a program uses, as {(resource, verb)}. Within each group of source files with
+    a common name prefix, every resource that is mentioned is paired with all verbs called.
     """
     units = collections.defaultdict(str)
     for path in sorted(set(ROOT.glob(f"{program}/**/*.c")) - set(ROOT.glob("operator/cli/**/*.c"))):
@@ -162,7 +162,7 @@ def test_no_unused_permissions(account, program):
 
 
 def test_all_objects_are_in_one_namespace():
-    """Otherwise an overlay that sets the namespace would move objects out of another namespace."""
+    """The manifests must use a single namespace, because a kustomize overlay that sets `namespace` moves every object."""
     found = {o["metadata"].get("namespace") for o in kustomize(CONFIG / "default")}
     assert found == {"metallb-system", None}
 

@@ -35,7 +35,7 @@ def _lab():
 
 
 def test_traffic(lab):
-    """Only the policy Local preserves the client IP."""
+    """Only externalTrafficPolicy Local preserves the client IP."""
     for node in lab.cluster.nodes:
         assert "table ip kube-proxy" in node.ns.run(["nft", "list", "tables"]).stdout
     client = lab.cluster.client()
@@ -58,7 +58,7 @@ def test_keep_connections(lab, name):
 
 
 def test_failover(lab):
-    """Must be last: the node stays powered off."""
+    """This test must run last, because it leaves a node powered off."""
     client, addresses = lab.cluster.client(), lab.addresses("local")
     lab.cluster.control_plane.stop_controllers()  # The dead pod stays ready.
     lab.wait_answering(addresses[0]).kill()

@@ -83,7 +83,9 @@ def test_one_speaker(lab):
 
 
 def test_one_resource_cannot_be_listed(lab):
-    """This happens with a missing RBAC permission or a broken conversion webhook."""
+    """The speaker cannot list one resource type, as happens with a missing RBAC permission or a broken conversion
+    webhook.
+    """
     (address,) = serve_l2(lab, "web")
     node = lab.cluster.nodes[0]
     lab.cluster.faults.set({"match": {"path": "/bfdprofiles"}, "answer": {"status": 500}})

@@ -25,7 +25,9 @@ def open_idle_connections(namespaces, owner):
 
 
 def assert_reset(connections):
-    """The clients only read, as a watch does, so a missing reset is a timeout."""
+    """Asserts that each connection is reset or closed. The clients only read, like a Kubernetes watch, so the read
+    times out if no reset arrives.
+    """
     for connection in connections:
         with contextlib.closing(connection), contextlib.suppress(ConnectionError):
             assert connection.sock.recv(1) == b""
@@ -53,7 +55,8 @@ def test_clients_are_reset_after_a_move(net):
     net.wait_served(cp2, cp1.ns)
 
     connections = open_idle_connections([net.client, cp1.ns, cp3.ns], cp2)
-    # The owner publishes its connections at least once during a reload, so they arrive before the mismatch.
+    # Wait until cp3 knows the open connections of the owner, cp2. The owner sends them at least once during a
+    # configuration reload, so cp3 has them by the time it reports the mismatch in `vips`.
     cp2.configure({**net.config, "vips": [*VIPS, "192.0.2.11"]})
     cp3.wait_problem("cp2 has a different value for vips")
     cp1.stop_api()
@@ -97,7 +100,7 @@ def test_restart_moves_nothing(net):
 def test_vip_expires_after_kill(net):
     cp1, cp2, _ = net.start(restartGracePeriod="2s")
     connections = open_idle_connections([net.client], cp1)
-    time.sleep(5)  # Outlast the first lease.
+    time.sleep(5)  # Longer than the VIPs' initial address lifetime, so the speaker must have renewed it.
     assert all(map(cp1.is_local, VIPS))
     cp1.speaker.kill()
     wait_until(lambda: not any(map(cp1.is_local, VIPS)), TIMEOUT, "lease expiry")
@@ -130,7 +133,7 @@ def test_conflict_and_wrong_key(net):
 
 @pytest.mark.full
 def test_member_that_has_the_address_becomes_the_owner(net):
-    """This is the state during a migration from keepalived or kube-vip."""
+    """A member already has the VIP on its interface, as during a migration from keepalived or kube-vip."""
     cp1, cp2, _ = net.members
     cp2.ns.ip(f"address add {VIPS[0]}/32 dev eth0", f"address add {VIPS[1]}/128 dev eth0 nodad")
     connections = open_idle_connections([net.client], cp2)

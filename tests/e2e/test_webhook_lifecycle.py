@@ -59,7 +59,9 @@ def rejects_invalid_pool(cluster):
 
 
 def test_registration(registered):
-    """Writes fail closed and deletions fail open. The namespace owns the configuration, for garbage collection."""
+    """Writes fail closed and deletions fail open. The Namespace owns the ValidatingWebhookConfiguration, so that both
+    are deleted together.
+    """
     configuration = registered.get("ValidatingWebhookConfiguration", CONFIGURATION)
     (owner,) = configuration["metadata"]["ownerReferences"]
     assert (owner["kind"], owner["name"]) == ("Namespace", SYSTEM)
@@ -191,7 +193,7 @@ def test_configuration_is_restored(registered):
     """The operator restores a deleted or edited ValidatingWebhookConfiguration."""
     registered.kubectl("delete", "validatingwebhookconfiguration", CONFIGURATION)
     wait_registered(registered, 30)
-    # The same applies to the CA bundle.
+    # The operator also restores a cleared CA bundle.
     patch = [{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": ""}]
     registered.kubectl(
         "patch", "validatingwebhookconfiguration", CONFIGURATION, "--type=json", "-p", json.dumps(patch), check=False
@@ -315,7 +317,7 @@ def test_killed_and_namespace_deleted(scratch_cluster):
     scratch_cluster.kubectl("apply", "-f", "-", stdin=POOL % ("left", "198.18.1.0/24"))
 
     def kill_all():
-        """Also kills restarted containers, so that none can clean up."""
+        """Kills all replicas, including restarted containers, so that none can unregister the webhooks."""
         for item in scratch_cluster.containers(SYSTEM):
             if not item["pid"]:
                 continue

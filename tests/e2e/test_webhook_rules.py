@@ -52,7 +52,7 @@ def row_object(row, which, meta):
 
 
 def create(cluster, created, objects):
-    """Creates a row's prerequisites and gives the webhook's cache time to see them."""
+    """Creates the objects that a test case depends on, and gives the webhook's cache time to see them."""
     objects = list(objects)
     for obj in objects:
         cluster.apply(obj)
@@ -75,7 +75,9 @@ def apply(cluster, row, obj):
 
 
 def written_rows():
-    """tests/unit/admit_cases_test.c checks the rules. The default run sends one row of each shape through the API server."""
+    """Yields the create and update cases of webhook_cases.yaml. The default run includes only one case per combination
+    of kind, version and keys, because tests/unit/admit_cases_test.c already checks every rule.
+    """
     seen = set()
     for row in TABLE:
         if not row.get("delete"):

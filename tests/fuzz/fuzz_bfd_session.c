@@ -36,7 +36,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		if (!drop && (pkt.my_discr == 0 || pkt.mult == 0 || pkt.auth))
 			abort();
 		while (bfd_session_output(&s, now, &pkt))
-			if (++sent > 2) /* one periodic or urgent, one Final */
+			/*
+			 * At most two packets are due: one periodic or urgent packet, and one
+			 * Final.
+			 */
+			if (++sent > 2)
 				abort();
 		if (s.state == BFD_UP && s.last_rx == USEC_NEVER)
 			abort();

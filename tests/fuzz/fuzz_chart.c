@@ -1,5 +1,6 @@
 /*
- * The DaemonSet in the Helm chart's ConfigMap: any accepted input must render, with overrides.
+ * Fuzzes the speaker DaemonSet in the Helm chart's ConfigMap. Any accepted DaemonSet must render
+ * with the overrides of a MetalLB resource applied.
  */
 #include <assert.h>
 #include <json-c/json.h>

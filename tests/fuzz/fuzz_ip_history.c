@@ -1,6 +1,4 @@
-/*
- * The text of an allocation history: whatever parses must survive a round trip.
- */
+/* Fuzzes the allocation history parser. A parsed history must survive a round trip. */
 #include <assert.h>
 
 #include "metallb/xalloc.h"

@@ -1,6 +1,4 @@
-/*
- * Arbitrary text as kube-proxy's /metrics response.
- */
+/* Fuzzes the parser for kube-proxy's /metrics response. */
 #include "metallb/xalloc.h"
 #include "speaker/health/local.h"
 

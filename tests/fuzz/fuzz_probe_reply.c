@@ -1,6 +1,6 @@
 /*
- * Replies to probes: a decoded TCP segment survives re-encoding, and no short ICMP reply is
- * accepted.
+ * Fuzzes the decoders for probe replies. A decoded TCP segment must survive re-encoding, and a
+ * truncated ICMP reply must be rejected.
  */
 #include <stdlib.h>
 

@@ -1,6 +1,4 @@
-/*
- * Arbitrary text as the static mode's configuration file and as its key file.
- */
+/* Fuzzes the parsers for the static mode's configuration file and key file. */
 #include "metallb/static_config.h"
 #include "metallb/xalloc.h"
 

@@ -41,7 +41,8 @@ DIFFERENCES = [
     ("Role controller", "rules*", "names of this release, and permissions for the hooks"),
     ("Role node-speaker", "rules.*.resourceNames.*", "names of this release"),
 ]
-# Only in the chart. The hook Jobs must be absent, because kubectl would run them.
+# Objects that the chart has and config/default lacks. `helm template` must not render the hook Jobs, because `kubectl
+# apply` would run them.
 ADDED = {
     ("ConfigMap", "metallb-settings"),
     ("NetworkPolicy", "controller"),

@@ -89,7 +89,7 @@ def wait_flow_rules(lab, guest):
 
 
 def assert_keeps_connections(lab, guest):
-    """Each kernel forwards marked copies to the other."""
+    """Asserts that connections survive a VIP move to the guest and back, which tests flow forwarding on both kernels."""
     native = lab.cluster.nodes[0]
     wait_flow_rules(lab, guest)
     announce_from(lab, guest, native)
@@ -116,7 +116,7 @@ def test_keep_connections_during_stall(lab, guest):
 
 
 def test_bond(lab, guest):
-    """Open and new connections work after the active member fails."""
+    """Open and new connections work after the bond's active interface fails."""
     announce_from(lab, guest, guest)
     active = guest.run("cat /sys/class/net/bond0/bonding/active_slave").strip()
     with streams(lab) as connections:
@@ -139,7 +139,7 @@ def test_no_duplicate_replies(lab, guest, kind):
     guest.run(f"ip link add {kind}0 link bond0 up type {kind} mode {'l2' if kind == 'ipvlan' else 'bridge'}")
     guest.wait(lambda: f"{kind}0" in (guest.state / "speaker.log").read_text(), "the speaker using the device")
     with traffic.ArpProbe(client, [address], interval=3) as probe:
-        time.sleep(1)  # one request
+        time.sleep(1)  # long enough for exactly one ARP request
     guest.run(f"ip link delete {kind}0")
     assert [mac for _, mac in probe.answers[address]] == [guest.mac]
 
@@ -236,7 +236,9 @@ def test_ipvs_keep_connections(lab, guest):
 
 @pytest.fixture(name="guest_pod", scope="module")
 def _guest_pod(lab, guest):
-    """Adds an endpoint on the guest to the Service "lan", and returns its name. The server runs natively, behind the guest."""
+    """Adds an endpoint on the guest to the Service "lan", and returns its name. The server runs on the host and routes
+    its replies through the guest.
+    """
     pod, client = lab.cluster.client("pod"), lab.cluster.client()
     for kind, ip, peer_ip, gateway in ("IPv4", pod.ip4, client.ip4, guest.plan.ip4), ("IPv6", pod.ip6, client.ip6, guest.plan.ip6):
         pod.run(["ip", "route", "add", peer_ip, "via", gateway])
@@ -280,7 +282,7 @@ def test_ipvs_spread_connections(lab, guest, guest_pod):
 
 
 def test_ipvs_ping_and_bypass(lab, guest, guest_pod):
-    """Must be last: the other node, which runs the operator, stays off."""
+    """This test must run last, because it leaves the node that runs the operator powered off."""
     guest.use_proxy("ipvs")
     client, addresses = lab.cluster.client(), lab.addresses("lan")
     lab.api.patch("Service", "lan", {"spec": {"externalTrafficPolicy": "Cluster"}}, lab.namespace)

@@ -18,7 +18,7 @@ from tests.cluster.images import PROJECT
 
 QEMU = "qemu-system-x86_64"
 BOOT_MODULES = "virtio_pci", "virtio_net", "virtio_console", "9pnet_virtio", "9p", "overlay"
-# The second line only saves time under emulation.
+# The options from mitigations=off onward only speed up the emulated guest.
 KERNEL_OPTIONS = (
     "console=ttyS0 loglevel=4 panic=-1 "
     "mitigations=off tsc=reliable no_timer_check cryptomgr.notests init_on_alloc=0"
@@ -41,7 +41,9 @@ def _output(*argv, **options):
 
 
 def _accelerator():
-    """KVM needs hardware support: a paravirtualized /dev/kvm (PVM) creates a machine but cannot boot a stock kernel."""
+    """Selects QEMU's accelerator. KVM needs hardware support: a paravirtualized /dev/kvm (PVM) creates a machine but
+    cannot boot a stock kernel.
+    """
     hardware = {"vmx", "svm"} & set(pathlib.Path("/proc/cpuinfo").read_text().split())
     return [*(["-accel", "kvm"] if hardware else []), "-accel", "tcg", "-cpu", "Westmere"]
 

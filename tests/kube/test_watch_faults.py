@@ -166,7 +166,7 @@ def wakeups(process):
 
 
 def test_event_reads_are_batched(api, probe):
-	"""After a disconnect, the watch resumes after the last event."""
+	"""1,000 watch events cause fewer than 500 wakeups. After a disconnect, the watch resumes from the last event."""
 	def act(request):
 		request.begin_stream()
 		start = time.monotonic()

@@ -61,7 +61,7 @@ def unavailable():
         return f"missing cgroup controllers: {', '.join(sorted(missing))}"
     if not all(os.access(group, os.W_OK) for group in groups.values()):
         return f"{ROOT} is not writable"
-    # Only the host's root cgroup, which has no cgroup.type, is exempt from that rule.
+    # Only the host's root cgroup, which has no cgroup.type, may both contain processes and delegate controllers.
     if unified and (unified / "cgroup.type").exists() and _words(unified / "cgroup.procs"):
         return "the container's root cgroup contains processes; run it in the host's cgroup namespace"
     return None

@@ -46,7 +46,7 @@ def in_parallel(function, items):
 
 
 class ClientAddresses:
-    """Assigns the addresses below the nodes' to clients."""
+    """Assigns the host numbers 1 to 10 on the LAN to clients. The nodes start at 11."""
 
     def __init__(self):
         self._free = list(range(1, 11))

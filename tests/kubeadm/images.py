@@ -35,7 +35,8 @@ def _programs(*names):
 
 def _libraries(files):
     binaries = [source for path, source in files.items() if path.startswith(BIN) or path.endswith(".so")]
-    # ldd fails on a static program, yet some Go programs that it calls static need the loader: /bin/true adds it.
+    # ldd fails on a static program, yet some Go programs that it calls static need the dynamic loader. Passing
+    # /bin/true as well ensures that the loader is listed.
     return {path: path for path in re.findall(r"(/\S+) \(0x", _output("ldd", "/bin/true", *binaries, check=False))}
 
 

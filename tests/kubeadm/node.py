@@ -9,7 +9,7 @@ from tests.cluster import netns, procs
 from . import cgroups
 
 INIT = pathlib.Path(__file__).with_name("init.sh")
-# Joins the cgroups before "--" and runs the rest.
+# A shell script that joins the cgroups listed before "--" and then runs the command after it.
 JOIN = 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"'
 
 

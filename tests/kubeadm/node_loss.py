@@ -23,7 +23,8 @@ from .cluster import KubeadmCluster, unavailable
 BGP_VIP = "203.0.113.1"
 ROLES = "VIP owner", "other worker", "control plane"
 
-# Covers the requests that started after the loss. last_failure is the start of the last failed one, in seconds.
+# Covers the requests that started after the loss. last_failure is the time in seconds from the loss to the start of the
+# last failed request.
 Result = collections.namedtuple("Result", "requests failed last_failure")
 
 WEB = """
@@ -103,7 +104,10 @@ def wait_healthy(admin):
 
 
 def power_off(admin, router, role, until_caught_up=False, seconds=5):
-    """Returns a Result per path. The load runs for `seconds`, counted from the catch-up if requested. Restarts a worker."""
+    """Powers off the node with this role under HTTP load, and returns a Result per path. The load continues for
+    `seconds` after the power-off or, with `until_caught_up`, after Kubernetes has marked the dead pod unready and the
+    speakers have stopped bypassing it. A worker node is then powered on again.
+    """
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes
     admin.wait(lambda: all(router.bfd_session(node.bgp_ip4).get("status") == "up" for node in workers), "the BFD sessions")

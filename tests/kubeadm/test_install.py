@@ -130,7 +130,8 @@ def test_helm_lifecycle(admin, frr, helm):
         admin.follow("how-to/upgrade", "Roll back with Helm")
         assert admin.speakers_run(first)
 
-    # runc cannot start a speaker within this limit. Nothing else changes, because --timeout also bounds the rollback.
+    # runc cannot start a speaker with a memory limit of 1Mi. The upgrade changes nothing else, because the rollback
+    # must also finish within --timeout.
     admin.use_release(release.FIRST)
     broken = "--set speaker.resources.limits.memory=1Mi,speaker.resources.requests.memory=1Mi"
     with pytest.raises(CommandError, match="has been rolled back.*post-upgrade"):
@@ -228,7 +229,9 @@ def assert_reinstall_adopts_existing_objects(admin):
 
 @pytest.mark.full
 def test_control_plane_node_alone_and_power_cycle(admin, request):
-    """Without its taint and label, the control plane node runs the operator and serves the VIP by itself."""
+    """Without its NoSchedule taint and its exclude-from-external-load-balancers label, the control plane node runs the
+    operator and serves the VIP by itself.
+    """
     cluster = admin.cluster
     control_plane, *workers = cluster.nodes
     request.addfinalizer(lambda: admin.run(
@@ -255,7 +258,9 @@ def test_control_plane_node_alone_and_power_cycle(admin, request):
 
 @pytest.mark.full
 def test_node_loss(admin):
-    """Must be last: the control plane node stays off. Only the first loss lasts until Kubernetes marks the node NotReady."""
+    """This test must run last, because it leaves the control plane node powered off. Only the first power-off lasts
+    until Kubernetes marks the node NotReady.
+    """
     with node_loss.prepared(admin, data_plane=True) as router:
         for role in node_loss.ROLES:
             with traffic.Load(admin.cluster.client("outsider"), [(L2_VIP, 80)], rate=5, timeout=1) as blocked:

@@ -18,7 +18,11 @@
 /* ---- the cluster ---- */
 
 struct test_cluster {
-	size_t n; /* pools; half as many nodes, a tenth of the rest, twice as many Services */
+	/*
+	 * Number of pools. There are also n / 2 Nodes, 2 * n Services and n / 10 objects of each
+	 * other kind.
+	 */
+	size_t n;
 	struct admit_snapshot snapshot;
 	void **objects;
 	size_t n_objects, cap_objects;
@@ -142,13 +146,13 @@ struct worst_case {
 	 * two IPv6 groups derived from it.
 	 */
 	const char *head, *item, *tail;
-	size_t max; /* items; 0: up to the weight limit */
+	size_t max; /* maximum number of items; 0: as many as the weight limit allows */
 };
 
 #define SELECT_LABEL "{\"matchLabels\":{\"name\":\"x#\"}}"
 #define SELECT_EXPR(op)                                                                            \
 	"{\"matchExpressions\":[{\"key\":\"zone\",\"operator\":\"" op "\",\"values\":[\"x#\"]}]}"
-/* Matches nothing, but fails only at the last requirement. */
+/* A selector that matches nothing, but fails only at its last requirement. */
 #define SELECT_LATE                                                                                \
 	"{\"matchExpressions\":[{\"key\":\"zone\",\"operator\":\"NotIn\",\"values\":[\"x#\"]},{"   \
 	"\"key\":\"all\",\"operator\":\"Exists\"},{\"key\":\"none\",\"operator\":\"Exists\"}]}"
@@ -264,7 +268,9 @@ static inline void worst_add_object(struct buf *b, const struct worst_case *w, s
 	buf_printf(b, "%s}", w->tail);
 }
 
-/* Creates an object with n items, or updates one that had one less. */
+/*
+ * Formats a review that creates an object with n list items, or updates it from n - 1 to n items.
+ */
 static inline void worst_format(const struct worst_case *w, size_t n, bool update, struct buf *out)
 {
 	buf_printf(out,
@@ -280,7 +286,7 @@ static inline void worst_format(const struct worst_case *w, size_t n, bool updat
 	buf_add_str(out, "}}");
 }
 
-/* Deletes the first pool, which all Services use. */
+/* Formats a review that deletes the first pool, which all Services use. */
 static inline void worst_format_delete(struct buf *out)
 {
 	buf_add_str(out, "{\"apiVersion\":\"admission.k8s.io/v1\",\"kind\":\"AdmissionReview\","
@@ -290,7 +296,7 @@ static inline void worst_format_delete(struct buf *out)
 			 "\"spec\":{\"addresses\":[\"10.0.0.0/24\"]}}}}");
 }
 
-/* Converts as many BGPPeers as fit in `size` bytes. */
+/* Formats a conversion request with as many BGPPeers as fit in `size` bytes. */
 static inline void worst_format_conversion(size_t size, struct buf *out)
 {
 	buf_add_str(out,

@@ -26,7 +26,7 @@
 #define SETTLE_MAX     2000u
 #define SEEDS_PER_RUN  8u
 #define STEPS_PER_SEED 400u
-#define SOAK_SEEDS     4u /* one runs without our extensions */
+#define SOAK_SEEDS     4u /* One of these seeds runs without our extensions. */
 #define SOAK_STEPS     250000u
 
 /* A Service as stored in the API server. */
@@ -37,7 +37,7 @@ struct slot {
 	char request[2 * IP_STR_MAX], pool[8]; /* "" = none */
 	struct alloc_ips ips;
 	char from[24]; /* pool annotation */
-	int condition; /* -1 none, 0 false, 1 true */
+	int condition; /* The Allocated condition: -1 = absent, 0 = False, 1 = True. */
 };
 
 struct sim {
@@ -50,7 +50,7 @@ struct sim {
 	uint64_t random, seed, step;
 	usec_t wall;
 	const char *op;
-	bool modified[N_SLOTS]; /* in the current step */
+	bool modified[N_SLOTS]; /* Whether the current step modified each Service. */
 	bool pools_changed;
 };
 
@@ -168,7 +168,7 @@ static bool ips_equal(const struct alloc_ips *a, const struct alloc_ips *b)
 	return a->n == b->n && memcmp(a->ip, b->ip, a->n * sizeof(a->ip[0])) == 0;
 }
 
-/* Applies the result. Returns true if the Service changed. */
+/* Applies an allocation result to the stored Service. Returns true if the Service changed. */
 static bool apply(struct slot *s, const struct balancers_result *r)
 {
 	struct slot old = *s;

@@ -60,14 +60,15 @@ struct sim {
 	unsigned seed;
 	uint64_t state;
 	usec_t now, next_fault;
-	bool quiet, cut[2]; /* towards side i */
-	uint32_t loss;      /* percent */
+	bool quiet, cut[2]; /* cut[i]: the link drops all packets toward side i. */
+	uint32_t loss;      /* packet loss in percent */
 	struct random_source random;
 	struct side side[2];
 	struct packet in_flight[IN_FLIGHT_MAX]; /* unordered */
 	size_t n_in_flight;
 	size_t downs, ups, echoes;
-	uint64_t seen[BFD_STATE_COUNT][EV_COUNT]; /* over all seeds */
+	/* How often each event occurred in each state, summed over all seeds. */
+	uint64_t seen[BFD_STATE_COUNT][EV_COUNT];
 };
 
 static uint32_t rnd(struct sim *sim, uint32_t n)
@@ -84,7 +85,7 @@ static void fill_random(void *user, void *buf, size_t n)
 		p[i] = (uint8_t)rnd(user, 256);
 }
 
-/* Even seeds use IPv6. */
+/* Returns the IP of side s. Runs with an even seed use IPv6. */
 static struct ip addr_of(const struct sim *sim, int s)
 {
 	return sim->seed % 2 ? (struct ip){.family = IP_V4, .b = {192, 0, 2, (uint8_t)(s + 1)}}
@@ -191,7 +192,10 @@ static void check_state(struct sim *sim, int s)
 	}
 }
 
-/* The limit is the fastest profile's rate plus jitter, urgent packets and Final replies. */
+/*
+ * Checks the transmit rate of side s. The limit is the fastest profile's rate, plus an allowance
+ * for jitter, urgent packets and Final replies.
+ */
 static void check_tx_rate(struct sim *sim, int s, bool multihop)
 {
 	struct side *me = &sim->side[s];

@@ -32,13 +32,13 @@
 		}                                                                                  \
 	} while (0)
 
-/* One connection; end 0 opened it. */
+/* A TCP connection. The arrays are indexed by its two ends; end 0 opened the connection. */
 struct link {
 	bool used, connecting;
 	usec_t due; /* when the handshake completes */
 	int side[2], conn[2];
-	bool closed[2];           /* by end i */
-	struct buf in_flight[2];  /* toward end i */
+	bool closed[2];           /* whether end i has closed */
+	struct buf in_flight[2];  /* bytes in transit to end i */
 	struct buf rx[2];         /* received by end i, not yet parsed */
 	bool rib_in[2][PREFIXES]; /* prefixes that end i has learned */
 };

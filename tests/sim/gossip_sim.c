@@ -53,7 +53,7 @@ struct node {
 	struct swim *swim;
 	bool up;
 	unsigned partition;
-	bool metallb;   /* reads its key once */
+	bool metallb;   /* A MetalLB speaker, which reads its key only at startup. */
 	usec_t new_key; /* when the kubelet mounts the new key */
 	bool has_new_key;
 };
@@ -289,7 +289,8 @@ static void start(struct sim *s, unsigned i)
 
 	snprintf(cfg.name, sizeof(cfg.name), "node-%u", i);
 	cfg.addr = addr_of(i);
-	cfg.compression = false; /* ten times faster, same behavior */
+	/* Without compression, the simulation runs ten times faster and behaves the same. */
+	cfg.compression = false;
 	cfg.keyring = keys_of(s, i, s->key_changed);
 	s->nodes[i].has_new_key = s->key_changed;
 	s->nodes[i].swim = swim_new(&cfg, &s->random, s->now);
@@ -384,12 +385,12 @@ static unsigned scenario(struct sim *s)
 	}
 	wrong += settle(s, 90 * USEC_PER_SEC + push_pull_bound(s), "after start");
 
-	for (unsigned i = 0; i < k; i++) /* crashes */
+	for (unsigned i = 0; i < k; i++) /* Crash some nodes. */
 		if (s->nodes[1 + i * 7 % (s->n - 1)].up)
 			stop(s, 1 + i * 7 % (s->n - 1));
 	wrong += settle(s, crash_bound(s) + push_pull_bound(s), "after crashes");
 
-	for (unsigned i = 0; i < s->n; i++) /* restarts with the same IP */
+	for (unsigned i = 0; i < s->n; i++) /* Restart the crashed nodes with the same IPs. */
 		if (!s->nodes[i].up)
 			start(s, i);
 	wrong += settle(s, 60 * USEC_PER_SEC + push_pull_bound(s), "after restarts");
@@ -401,7 +402,8 @@ static unsigned scenario(struct sim *s)
 	stop(s, leaver);
 	wrong += settle(s, 30 * USEC_PER_SEC + push_pull_bound(s), "after a leave");
 
-	for (unsigned i = 0; i < s->n; i++) /* a partition, healed by the periodic join */
+	/* Partition the network. The periodic join later merges the two sides. */
+	for (unsigned i = 0; i < s->n; i++)
 		s->nodes[i].partition = i % 2;
 	partitioned_at = s->now;
 	wrong += settle(s, partition_bound(s) + push_pull_bound(s), "in a partition");
@@ -552,7 +554,8 @@ int main(int argc, char **argv)
 	for (unsigned i = 0; i < seeds; i++) {
 		bool good = run_seed(nodes, first + i, loss, scenario, &slowest) == 0;
 
-		for (unsigned n = 3; n <= 12; n += 3) /* few nodes for indirect probes */
+		/* Rotate the key in small clusters, where few nodes can relay indirect probes. */
+		for (unsigned n = 3; n <= 12; n += 3)
 			good &= run_seed(n, first + i, loss, key_scenario, &slowest) == 0;
 		bad += !good;
 	}

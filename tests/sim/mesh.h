@@ -27,7 +27,7 @@ struct mesh_node {
 
 	size_t sent, broadcasts, dropped;
 	bool timed;
-	double cpu_seconds; /* spent in the engine while `timed` is set */
+	double cpu_seconds; /* CPU time spent in the engine while `timed` is set */
 };
 
 struct mesh_packets {
@@ -42,15 +42,17 @@ struct mesh {
 	usec_t now;
 	unsigned loss_percent, reorder_percent;
 	bool record, replay; /* An attacker records heartbeats, or resends one every 10 ms. */
-	size_t entered[NODE_STATE_COUNT]; /* transitions of peers, summed over all observers */
+	/* How often a peer entered each state, summed over all observing nodes. */
+	size_t entered[NODE_STATE_COUNT];
 	struct random_source random;
 	uint64_t seed;
 	struct mesh_packets in_flight, recorded;
 };
 
 /*
- * Returns a mesh in which all nodes are Up and the counters are zero. Nodes from `n_active` on only
- * reply, which makes large clusters affordable. Names are `name_len` bytes long.
+ * Returns a mesh of `n` nodes in which all nodes are Up and the counters are zero. Nodes with an
+ * index of `n_active` or higher only reply to packets, which keeps large clusters fast to simulate.
+ * Node names are `name_len` bytes long.
  */
 struct mesh *mesh_new(size_t n, size_t n_active, int name_len);
 void mesh_free(struct mesh *m);

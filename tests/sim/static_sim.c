@@ -1,6 +1,7 @@
 /*
- * Three static plans with their real engines on the simulated mesh, with models of the API servers,
- * etcd, the kernel's lease and a client's ARP cache. The seed sets the phases of all timers.
+ * Runs three static-mode speakers with their real engines on the simulated mesh, with models of the
+ * API servers, etcd, the kernel's lease and a client's ARP cache. The seed sets the phases of all
+ * timers.
  *
  * Usage: static_sim [SEEDS]
  */
@@ -30,7 +31,7 @@ struct host {
 	struct bgp_router router;
 	struct mac mac;
 	struct static_keys keys;
-	int n_listed; /* members in this node's file */
+	int n_listed; /* number of members in this node's configuration file */
 	enum server server;
 	usec_t etcd_from, etcd_until; /* when this node's etcd check fails */
 	usec_t lease_until, deadline;
@@ -48,7 +49,11 @@ struct sim {
 	unsigned seed;
 	int arp_cache; /* the node to which the client sends */
 	unsigned moves;
-	usec_t outage, overlap; /* without service; with several leases in the client's partition */
+	/*
+	 * `outage` is the time for which the VIP was not served. `overlap` is the time for which
+	 * several nodes in the client's partition had a lease on the VIP.
+	 */
+	usec_t outage, overlap;
 };
 
 static void check(const struct sim *s, bool ok, const char *text, int line)
@@ -218,7 +223,10 @@ static void check_run(struct sim *s, struct host *n, int type, usec_t now)
 		(etcd ? api_health_add_etcd : api_health_add)(&n->plan->api, results[server], now);
 }
 
-/* An announcement updates the client's cache, and each kernel with a lease replies to a probe. */
+/*
+ * Delivers a frame. A gratuitous ARP updates the client's ARP cache, and each kernel with a lease
+ * on the VIP replies to an ARP probe.
+ */
 static void frame_deliver(struct sim *s, struct host *from, struct l2_frame *frame, usec_t now)
 {
 	struct l2_frame ignored;
@@ -260,7 +268,8 @@ static void speaker_run(struct sim *s, struct host *n, usec_t now)
 	for (; responder_probe_next(n->responder, &result); n->deadline = 0)
 		static_plan_probed(n->plan, &result, now);
 	if (s->mesh->in_flight.n > 0 || health_deadline(n->plan->health) <= now)
-		n->deadline = 0; /* The next step of the mesh is an input. */
+		/* Run the plan again after the next mesh step, which may change node health. */
+		n->deadline = 0;
 }
 
 static void sim_run(struct sim *s, usec_t duration)
@@ -358,7 +367,7 @@ static void server_shutdown(struct sim *s)
 	CHECK(s->outage == 0 && s->overlap >= SEC && s->overlap <= 1010 * MS);
 }
 
-/* The owner is the first to notice the pause and the last to recover. */
+/* Pauses etcd. The VIP's owner is the first node to notice the pause and the last to recover. */
 static void etcd_paused(struct sim *s)
 {
 	for (int i = 0; i < NODES; i++) {
@@ -380,7 +389,7 @@ static void etcd_lost_by_owner(struct sim *s)
 
 static void speaker_restarts(struct sim *s)
 {
-	power_loss(s); /* so that the owner is not the first candidate */
+	power_loss(s); /* Force a failover first, so that the owner is not the first candidate. */
 	s->outage = s->moves = 0;
 	for (int i = 0; i < 4 * NODES; i++) {
 		if (i % 2)
@@ -470,7 +479,7 @@ static void wrong_key(struct sim *s)
 
 static void different_members(struct sim *s)
 {
-	s->nodes[B].n_listed = 2; /* omits the owner */
+	s->nodes[B].n_listed = 2; /* B's member list omits the VIP's owner. */
 	speaker_reload(s, &s->nodes[B]);
 	sim_run(s, 5 * SEC);
 	speaker_start(s, B);

@@ -15,7 +15,7 @@
 #include "speaker/plan/record.h"
 #include "tests/sim/system_network.h"
 
-#define OPERATORS 2 /* Their hosts follow the nodes in sim.nodes. */
+#define OPERATORS 2 /* In sim.nodes, the operators' hosts come after the speakers' nodes. */
 #define HOSTS     (NODES_MAX + OPERATORS)
 #define NS        "metallb-system"
 #define LINES_MAX 80 /* Log lines printed on failure. */
@@ -35,17 +35,22 @@ struct event {
 	usec_t at;
 	uint64_t order;
 	void (*handler)(struct sim *s, struct event *e);
-	unsigned from, to;    /* nodes */
-	unsigned incarnation; /* of the target process; 0: any */
+	unsigned from, to; /* node indexes */
+	/* The target process must have this host.incarnation; 0 matches any process. */
+	unsigned incarnation;
 	enum port port;
 	uint32_t id;
 	bool delayed;
 	struct buf data;
 	unsigned ifindex, ethertype; /* of a frame in `data` */
-	/* from the API server */
-	unsigned term; /* of the target operator */
+	/* Fields for events from the API server: */
+	unsigned term; /* host.term of the target operator */
 	enum api_kind kind;
-	unsigned version; /* The cache is complete up to this resourceVersion; 0: a list item. */
+	/*
+	 * After this event, the cache is complete up to this resourceVersion. 0 for an item of a
+	 * list.
+	 */
+	unsigned version;
 	char *key;
 	struct json_object *json;
 	struct call *call;
@@ -60,7 +65,7 @@ struct speaker_sim {
 	struct bgp_router router;
 	struct swim *swim;
 	const struct host *host;
-	usec_t kube_proxy_at; /* the next health check */
+	usec_t kube_proxy_at; /* time of the next kube-proxy health check */
 	struct plan *plan;
 	struct writer_fsm *status_writer;
 	usec_t keys_at;       /* the next poll of the mounted keys */
@@ -108,7 +113,7 @@ struct host {
 	/* The resourceVersion of the last watch event or complete list; 0: none yet. */
 	unsigned delivered[API_KIND_COUNT];
 	bool kubelet_dead;
-	bool not_ready; /* The Node's condition. */
+	bool not_ready; /* The Node's Ready condition is not True. */
 	usec_t lease_renewed;
 	/* data path state */
 	enum nic_state nics[NETWORKS_MAX];
@@ -131,18 +136,19 @@ struct sim {
 	size_t n_heap, cap_heap;
 	unsigned n;
 	struct host nodes[HOSTS];
-	bool closed[PORTS][NODES_MAX][NODES_MAX]; /* from, to */
-	struct gsp_keyring secret;                /* the current gossip Secret */
-	struct table objects;                     /* "kind key" -> struct json_object */
+	/* Blocked ports, indexed by port, source node and destination node. */
+	bool closed[PORTS][NODES_MAX][NODES_MAX];
+	struct gsp_keyring secret; /* the current gossip Secret */
+	struct table objects;      /* "kind key" -> struct json_object */
 	struct json_object *lease;
 	unsigned version;
 	unsigned n_networks;
 	bool strict_arp;
-	bool api_down;            /* No controller runs. */
+	bool api_down;            /* The API server is down, so no Kubernetes controller runs. */
 	bool labels_throttled;    /* Node lists with a label selector get status 429. */
 	struct proxy_rules rules; /* Derived from `objects` on demand. */
 	bool rules_valid;
-	struct application apps[256]; /* By the last octet of the VIP. */
+	struct application apps[256]; /* Indexed by the last octet of the VIP. */
 	struct client_entry client[VIPS_MAX];
 	size_t n_client;
 	char arguments[64]; /* Extra command line arguments that replay this run. */
@@ -150,7 +156,7 @@ struct sim {
 	void (*on_node_readiness)(struct sim *s, unsigned node);
 	char *lines[LINES_MAX];
 	size_t n_lines;
-	void (*check)(struct sim *s); /* after every event */
+	void (*check)(struct sim *s); /* Called after every event to check the invariants. */
 	/* Called when a speaker emits an Event. */
 	void (*on_event)(struct sim *s, unsigned node, const struct outbox_item *item);
 	/* Called before an object changes. `now` is NULL for a deletion. */
@@ -185,12 +191,13 @@ struct event *packet_add(struct sim *s, unsigned from, unsigned to, usec_t after
 /* Creates or replaces an object. Takes ownership of json. */
 void api_put(struct sim *s, enum api_kind kind, struct json_object *json);
 void api_putf(struct sim *s, enum api_kind kind, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4))); /* as buf_json() */
+	__attribute__((format(printf, 3, 4))); /* formats the object like buf_json() */
 void api_del(struct sim *s, enum api_kind kind, const char *key);
 struct json_object *api_get(const struct sim *s, enum api_kind kind, const char *key);
 /* Sends the initial list of every kind to a new process. */
 void api_list(struct sim *s, unsigned node);
-void api_relist(struct sim *s, unsigned node); /* after reconnecting */
+/* Lists all objects again after a process has reconnected. */
+void api_relist(struct sim *s, unsigned node);
 void api_relist_nodes(struct sim *s, unsigned node);
 /* Disconnects a node from the API server, or reconnects it. */
 void api_set_unreachable(struct sim *s, unsigned node, bool cut);
@@ -199,7 +206,10 @@ usec_t watch_delay(struct sim *s);
 /* Applies a merge patch on behalf of a user. */
 void api_mergef(struct sim *s, enum api_kind kind, const char *key, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* An etcd backup. Restored objects keep their resourceVersions; the counter is not reset. */
+/*
+ * An etcd backup. Restored objects keep their resourceVersions, and a restore does not reset the
+ * API server's resourceVersion counter.
+ */
 struct backup {
 	struct table objects;
 	struct json_object *lease;
@@ -216,22 +226,25 @@ void call_free(struct call *c);
 
 /* Starts and stops watches so that the speaker of node i has one for each key. */
 void label_watches_set(struct sim *s, unsigned i, const struct strs *keys);
-/* Schedules the delivery of the current labels. */
+/* Schedules the delivery of the current Node labels to the speaker of node i. */
 void label_watches_notify(struct sim *s, unsigned i);
 
 /* ---- kubelets and controllers (system_kubelet.c) ---- */
 
-/* labels: "" or ",'name':'value'". */
+/* Writes the Node object of node i. `labels` is "" or extra labels as ",'name':'value'". */
 void node_put(struct sim *s, unsigned i, const char *labels, bool has_network);
 void node_power(struct sim *s, unsigned i, bool on);
-void nodes_tick(struct sim *s); /* kubelets */
+void nodes_tick(struct sim *s); /* Runs the work that is due on each node. */
 usec_t nodes_deadline(const struct sim *s);
 /* Makes each kubelet mount the changed gossip Secret at a random time within `spread`. */
 void secret_change(struct sim *s, usec_t spread);
 void speaker_pod_put(struct sim *s, unsigned i);
-/* Writes the slice of Service "s<k>", with a pod on each given node. generation selects pod IPs. */
+/*
+ * Writes the EndpointSlice of Service "s<k>", with one pod on each node in the bitmask `nodes`.
+ * `generation` is the third octet of the pod IPs, so changing it simulates replaced pods.
+ */
 void slice_put(struct sim *s, const char *ns, unsigned k, unsigned nodes, unsigned generation);
-/* A dead kubelet reports no status and starts no speaker. */
+/* Stops or starts the kubelet of node i. A dead kubelet reports no status and starts no speaker. */
 void kubelet_set_dead(struct sim *s, unsigned i, bool dead);
 /* Restores power, links, the API connection, the kubelet, kube-proxy and the pod network. */
 void node_repair(struct sim *s, unsigned i);
@@ -239,15 +252,15 @@ void node_repair(struct sim *s, unsigned i);
 /* ---- nodes (system_node.c) ---- */
 
 void node_init(struct sim *s, unsigned i, bool heartbeats);
-void node_start(struct sim *s, unsigned i); /* its speaker */
+void node_start(struct sim *s, unsigned i); /* Starts the speaker of node i. */
 void node_crash(struct sim *s, unsigned i);
 void process_stall(struct sim *s, unsigned i, usec_t at_most);
-/* Sends SIGTERM. If `deleted` is set, also deletes the Pod. */
+/* Sends SIGTERM to the speaker of node i. If `deleted` is set, also deletes its Pod. */
 void node_terminate(struct sim *s, unsigned i, bool deleted);
 bool node_is_running(const struct sim *s, unsigned i);
 void node_wake(struct sim *s, unsigned i); /* Runs the speaker's event loop until idle. */
 struct ip node_ip(unsigned i);
-/* Event handlers: a frame has arrived; netlink reports a change. */
+/* Event handlers that pass a received frame or a netlink link change to a speaker. */
 void node_frame_arrives(struct sim *s, struct event *e);
 void node_links_changed(struct sim *s, struct event *e);
 /* Passes an ARP frame to a running speaker. Returns true if it has filled in a reply. */
@@ -258,14 +271,18 @@ bool node_has_route(const struct sim *s, unsigned i, const struct ip *vip);
 /* Returns whether the speaker runs, is not terminating, and has planned every Service once. */
 bool node_has_planned(const struct sim *s, unsigned i);
 
-/* Returns the set of nodes that 192.0.2.(k+1) resolves to on one side of a partition. */
+/*
+ * Resolves the VIP 192.0.2.(k+1) with ARP in network partition `side`. Returns a bitmask of the
+ * nodes whose MAC addresses appear in the replies.
+ */
 unsigned vip_owners(const struct sim *s, unsigned side, unsigned k);
 
 /* ---- operators (system_operator.c); i is the host index ---- */
 
 void operator_start(struct sim *s, unsigned i);
-void operator_crash(struct sim *s, unsigned i);     /* The kubelet restarts it. */
-void operator_terminate(struct sim *s, unsigned i); /* SIGTERM */
+/* Kills the operator. The kubelet restarts it. */
+void operator_crash(struct sim *s, unsigned i);
+void operator_terminate(struct sim *s, unsigned i); /* Sends SIGTERM to the operator. */
 bool operator_is_leader(const struct sim *s, unsigned i);
 void operator_wake(struct sim *s, unsigned i);
 void operators_tick(struct sim *s);

@@ -20,7 +20,7 @@
 #define FAULTS               12
 #define CONVERGENCE_MAX      (25 * S) /* the Lease duration plus a margin */
 #define POOL_PROPAGATION_MAX (5 * S)  /* watch latency plus a delayed write */
-#define RELIST_MAX           (10 * S) /* after an etcd restore */
+#define RELIST_MAX           (10 * S) /* Time allowed for relisting after an etcd restore. */
 
 struct testbed {
 	struct sim s;
@@ -112,7 +112,10 @@ static bool is_free(const struct testbed *t, unsigned address)
 	return address <= t->pool_size;
 }
 
-/* Returns a pending Service for which an IP is available, or SERVICES. */
+/*
+ * Returns the index of a pending Service for which an IP is available, or SERVICES if there is
+ * none.
+ */
 static unsigned find_pending_service(const struct testbed *t)
 {
 	for (unsigned k = 0; k < SERVICES; k++) {
@@ -346,7 +349,9 @@ static void settle(struct testbed *t, usec_t since)
 	buf_fini(&why);
 }
 
-/* Returns a Service with an automatically assigned IP, or SERVICES. */
+/*
+ * Returns the index of a Service with an automatically assigned IP, or SERVICES if there is none.
+ */
 static unsigned find_auto_assigned(const struct testbed *t, unsigned except)
 {
 	for (unsigned k = 0; k < SERVICES; k++)

@@ -10,7 +10,7 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
-#define TIMEOUT (5 * S) /* of a request that does not reach the server */
+#define TIMEOUT (5 * S) /* A request that does not reach the API server fails after this time. */
 
 /* A writer's request and its response. */
 struct call {
@@ -373,7 +373,8 @@ static void create(struct sim *s, struct call *c)
 		json_object_object_add(meta, "name", json_object_new_string(name));
 	}
 	json_object_object_add(meta, "namespace", json_object_new_string(c->ns));
-	json_object_object_del(copy, "status"); /* a subresource */
+	/* The status is written only through its subresource. */
+	json_object_object_del(copy, "status");
 	api_put(s, c->kind, copy);
 	respond_ok(c, copy);
 }

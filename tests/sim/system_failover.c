@@ -5,9 +5,10 @@
 
 #include "metallb/xalloc.h"
 
-#define SAMPLE     (50 * MS)
-#define GAP_MAX    S         /* A client repeats an ARP request or a SYN after this time. */
-#define REPAIR_MAX (300 * S) /* Allows for a hold-down. */
+#define SAMPLE  (50 * MS)
+#define GAP_MAX S /* A client repeats an ARP request or a SYN after this time. */
+/* Time allowed for recovery after a repair. It is long enough for hold-down timers to expire. */
+#define REPAIR_MAX (300 * S)
 
 /* ---- objects ---- */
 
@@ -244,7 +245,7 @@ static void cluster_start(struct trial *t, const struct failover_scenario *scena
 	sim_log(s, "the scenario starts: %u networks, strictARP %d", s->n_networks, s->strict_arp);
 }
 
-/* After the repair, all BGP routes return and the pinned VIPs still stay. */
+/* Repairs all faults. All BGP routes must return, and pinned VIPs must not move. */
 static void cluster_repair(struct trial *t)
 {
 	struct sim *s = &t->s;

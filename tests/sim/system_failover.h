@@ -3,8 +3,8 @@
  * and checks expectations; system_scenarios.c injects the faults. Sets of nodes are bit sets.
  *
  * A VIP is served if a new ARP request and the client's ARP cache lead to the same working node,
- * and all BGP next hops work. Every VIP is pinned to its owner until a scenario releases it. Every
- * node must keep its BGP routes, except for a victim whose VIPs have been released.
+ * and all BGP next hops work. Every VIP is pinned to its owner until a scenario unpins it. Every
+ * node must keep its BGP routes, except for a victim whose VIPs have been unpinned.
  */
 #ifndef SIM_SYSTEM_FAILOVER_H
 #define SIM_SYSTEM_FAILOVER_H
@@ -19,18 +19,18 @@ struct trial_service {
 	struct ip vip;
 	unsigned port;
 	bool local;
-	unsigned pods;       /* Nodes with a pod. */
-	unsigned generation; /* Part of the pod IPs. */
-	bool unservable;     /* No choice of owner can serve the client. */
-	unsigned pinned;     /* The only permitted owner, as a set; 0: any. */
-	unsigned next_hops;  /* Before the fault. */
+	unsigned pods;       /* Nodes that run a pod of this Service. */
+	unsigned generation; /* Third octet of the pod IPs. */
+	bool unservable;     /* The client cannot be served, whichever node owns the VIP. */
+	unsigned pinned;     /* Bitmask with the only permitted owner; 0 permits any node. */
+	unsigned next_hops;  /* The BGP next hops before the fault. */
 	usec_t replied_at;   /* Time of the last ARP reply. */
 };
 
 struct trial {
 	struct sim s;
 	struct trial_service services[SVC_COUNT];
-	unsigned victim;       /* Initially the owner of SVC_MAIN. */
+	unsigned victim;       /* The node that gets the fault; initially the owner of SVC_MAIN. */
 	unsigned may_withdraw; /* Nodes that may withdraw BGP routes. */
 	unsigned forbidden;    /* Nodes that must attract no traffic at all. */
 };
@@ -38,13 +38,18 @@ struct trial {
 struct failover_scenario {
 	const char *name;
 	void (*run)(struct trial *t);
-	unsigned networks;   /* 0: one or two, by the seed. */
-	unsigned min_nodes;  /* 0: two. */
-	unsigned every;      /* An expensive scenario runs for one of this many seeds; 0: all. */
-	bool strict_arp;     /* false: by the seed. */
-	bool no_health_port; /* of kube-proxy */
+	unsigned networks;  /* Number of networks; 0 picks one or two at random. */
+	unsigned min_nodes; /* Minimum cluster size; 0 means two nodes. */
+	/* Divides the number of seeds for a slow scenario; 0 runs all seeds. */
+	unsigned every;
+	bool strict_arp;     /* Forces strictARP on; otherwise it is set at random. */
+	bool no_health_port; /* kube-proxy serves no health port. */
 	bool off_subnet;     /* No node has an address in the subnet of the VIPs. */
-	bool hash_owners;    /* false: odd seeds start with owners that are not the hash winners. */
+	/*
+	 * Always start with the hash winners as owners. Otherwise, runs with an odd seed first move
+	 * VIPs with trial_displace().
+	 */
+	bool hash_owners;
 };
 
 /* Terminated by an entry without a name. */
@@ -56,16 +61,25 @@ void trial_put_service(struct trial *t, unsigned k, const char *annotations, con
 void trial_put_endpoints(struct trial *t, unsigned k);
 /* Returns the owner of the VIP of Service k. Fails unless there is exactly one. */
 unsigned trial_owner(struct trial *t, unsigned k);
-/* Pins every VIP to its current owner, or releases all VIPs. */
+/*
+ * trial_pin() makes the test fail if any VIP leaves its current owner. trial_unpin() allows all
+ * VIPs to move again.
+ */
 void trial_pin(struct trial *t);
 void trial_unpin(struct trial *t);
-/* Moves the VIPs off the owner of SVC_MAIN with a temporary exclude label. Releases all VIPs. */
+/* Moves the VIPs off the owner of SVC_MAIN with a temporary exclude label. Unpins all VIPs. */
 void trial_displace(struct trial *t);
 /* Runs the simulation and checks only the pinned VIPs, the BGP routes and the forbidden nodes. */
 void trial_observe(struct trial *t, usec_t time);
-/* Also requires that all VIPs are served now, and for all but 1 s of the given time. */
+/*
+ * Runs like trial_observe(), and also requires that every VIP is served at the start and is
+ * unserved for at most 1 s in total during `time`.
+ */
 void expect_served(struct trial *t, usec_t time);
-/* Releases the victim's VIPs and routes. All VIPs must be served after `goal`, for `time`. */
+/*
+ * Allows the victim to give up its VIPs and BGP routes, and runs for the failover time `goal`. All
+ * VIPs must then be served for the duration `time`.
+ */
 void expect_recovery(struct trial *t, usec_t goal, usec_t time);
 
 #endif

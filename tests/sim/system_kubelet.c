@@ -21,8 +21,9 @@ void speaker_pod_put(struct sim *s, unsigned i)
 }
 
 /*
- * A ready speaker passes the next probe. The Pod becomes unready about 1 s after an exit, three
- * probes after a stall, and 50 s after a power loss.
+ * Updates the readiness of the speaker's Pod. The Pod becomes ready at the first readiness probe
+ * after the speaker is ready. It becomes unready about 1 s after an exit, three probes after a
+ * stall, and 50 s after a power loss.
  */
 static void readiness_tick(struct sim *s, unsigned i)
 {
@@ -81,7 +82,10 @@ static void node_condition_put(struct sim *s, unsigned i)
 	api_put(s, API_NODE, node);
 }
 
-/* The node lifecycle controller. The grace period starts again after an API server outage. */
+/*
+ * Simulates the node lifecycle controller. The Node's grace period starts again after an API server
+ * outage.
+ */
 static void lifecycle_tick(struct sim *s, unsigned i)
 {
 	struct host *n = &s->nodes[i];
@@ -119,7 +123,7 @@ void nodes_tick(struct sim *s)
 
 usec_t nodes_deadline(const struct sim *s)
 {
-	usec_t first = (s->now / (100 * MS) + 1) * 100 * MS; /* kubelets */
+	usec_t first = (s->now / (100 * MS) + 1) * 100 * MS; /* Kubelets run every 100 ms. */
 
 	for (unsigned i = 0; i < s->n; i++) {
 		const struct host *n = &s->nodes[i];

@@ -1,6 +1,4 @@
-/*
- * A speaker's Node watches by label key, as lib/kube/cache/cache_watch.c runs them.
- */
+/* Simulates a speaker's Node watches, one per label key, like lib/kube/cache/cache_watch.c. */
 #include "lib/kube/cache/store.h"
 #include "tests/sim/system.h"
 
@@ -61,7 +59,7 @@ void label_watches_notify(struct sim *s, unsigned i)
 void label_watches_set(struct sim *s, unsigned i, const struct strs *keys)
 {
 	struct speaker_sim *p = s->nodes[i].speaker;
-	unsigned running = 0; /* Indexes into keys. */
+	unsigned running = 0; /* Bit j is set if keys->items[j] already has a watch. */
 
 	for (size_t k = 0; k < CACHE_LABELS_MAX; k++) {
 		const char *key = cache_labels_key(p->cache, k);

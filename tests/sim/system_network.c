@@ -12,7 +12,8 @@
 #include "tests/sim/system.h"
 
 #define CLIENT_HOST 250
-#define NODE_HOSTS  211 /* Lowest host number of addresses other than node IPs. */
+/* Apart from its node IP, the addresses of node i have the last octet NODE_HOSTS + i. */
+#define NODE_HOSTS 211
 
 /* Offsets in a frame with IPv4 (RFC 791, no options) and TCP (RFC 9293). */
 enum { AT_TYPE = 12, AT_IP = 14, AT_PROTOCOL = 23, AT_SRC = 26, AT_DST = 30, AT_TCP = 34 };
@@ -159,7 +160,7 @@ static unsigned u16_at(const uint8_t *p)
 	return (unsigned)p[0] << 8 | p[1];
 }
 
-/* RFC 1071; len is even. */
+/* Returns the Internet checksum (RFC 1071). `len` must be even. */
 static uint16_t checksum(size_t sum, const uint8_t *data, size_t len)
 {
 	for (size_t i = 0; i < len; i += 2)
@@ -213,7 +214,10 @@ static void syn_reply(struct sim *s, unsigned i, unsigned network, const uint8_t
 	transmit(s, i, network, frame, sizeof(frame));
 }
 
-/* A node without a rule for the VIP routes the SYN to the owner, which replies directly. */
+/*
+ * Handles a TCP SYN. A node without a kube-proxy rule for the VIP routes the SYN to the VIP's
+ * owner, which replies directly.
+ */
 static void kernel_recv_syn(struct sim *s, unsigned i, unsigned network, const uint8_t *syn)
 {
 	struct ip vip = ip_from_v4(syn + AT_DST);

@@ -14,7 +14,7 @@
 
 #define NODES_MAX     6
 #define NETWORKS_MAX  102
-#define FIRST_IFINDEX 2 /* of network 0 */
+#define FIRST_IFINDEX 2 /* ifindex of the interface on network 0 */
 #define VIPS_MAX      16
 
 struct sim;
@@ -42,7 +42,10 @@ unsigned network_of(const struct sim *s, const struct ip *ip);
 /* Fills in the netlink messages that describe an interface of node i. */
 void nic_describe(const struct sim *s, unsigned i, unsigned network, struct nl_event *link,
 		  struct nl_event *address);
-/* Changes eth0 (with the API connection), or eth1 with all its VLANs. */
+/*
+ * cluster_nic_set() sets the state of eth0 on node i; the API server is reachable only while eth0
+ * is up. second_nic_set() sets the state of eth1 and all its VLANs.
+ */
 void cluster_nic_set(struct sim *s, unsigned i, enum nic_state state);
 void second_nic_set(struct sim *s, unsigned i, enum nic_state state);
 /* Replaces or restores the IP of eth0. The Node and the speaker's sockets keep the original IP. */
@@ -54,9 +57,15 @@ bool nodes_connected(const struct sim *s, unsigned a, unsigned b);
  * Kernels reply to ARP and TCP SYN; speakers receive every frame in node_frame_arrives().
  */
 void frame_send(struct sim *s, unsigned from, unsigned ifindex, const void *data, size_t len);
-/* Returns the nodes whose MAC addresses an ARP request on one side of a partition yields. */
+/*
+ * Sends an ARP request for `vip` to the speakers in network partition `side`. Returns a bitmask of
+ * the nodes whose MAC addresses appear in the replies.
+ */
 unsigned vip_resolve(const struct sim *s, unsigned side, const struct ip *vip);
-/* Returns the client's cache entry for a VIP, creating it if needed. The client is on side 0. */
+/*
+ * Returns the client's ARP cache entry for a VIP, creating it if needed. The client is in network
+ * partition 0.
+ */
 struct client_entry *client_entry(struct sim *s, const struct ip *vip);
 /* Returns the nodes that reach the router and whose plans have a BGP route for the VIP. */
 unsigned vip_next_hops(const struct sim *s, const struct ip *vip);
@@ -95,14 +104,26 @@ struct application {
 	unsigned drops_from; /* Drops traffic that enters the cluster through these nodes. */
 };
 
-/* Schedules a sync on each node within 1 s, after a Service or EndpointSlice has changed. */
+/*
+ * Schedules a kube-proxy sync on each node within 1 s. Called after a Service or EndpointSlice has
+ * changed.
+ */
 void proxies_notify(struct sim *s);
-/* Syncs the rules if that is due and kube-proxy runs and reaches the API server. */
+/*
+ * Syncs the rules of node i if a sync is due and its kube-proxy is running and can reach the API
+ * server.
+ */
 void proxy_tick(struct sim *s, unsigned i);
-/* Starts kube-proxy, which writes its rules after the delay. Stopping it leaves the rules. */
+/*
+ * Starts kube-proxy, which writes its rules after `delay`. The rules stay in place when kube-proxy
+ * stops.
+ */
 void proxy_start(struct sim *s, unsigned i, usec_t delay);
 void proxy_stop(struct sim *s, unsigned i);
-/* Deletes the rules. A running kube-proxy stays healthy and restores them after 30 s. */
+/*
+ * Deletes the kube-proxy rules of node i. A running kube-proxy stays healthy and restores them
+ * after 30 s.
+ */
 void proxy_flush(struct sim *s, unsigned i);
 /* Returns the result of polling kube-proxy's health port on node i. */
 enum sim_proxy_health proxy_healthz(const struct sim *s, unsigned i);

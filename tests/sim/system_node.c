@@ -16,8 +16,10 @@
 #define ETHERNET_LEN       14
 #define PORT               7946
 #define SIM_HEARTBEAT_PORT 7947
-#define LEAVE_MAX          (1500 * MS) /* as in speaker/main.c */
-#define ITERATIONS_MAX     1000        /* of the event loop at one instant */
+/* Time limit for exiting after SIGTERM, as in speaker/main.c. */
+#define LEAVE_MAX (1500 * MS)
+/* Maximum event loop iterations without the clock advancing. */
+#define ITERATIONS_MAX 1000
 
 static unsigned node_of(const struct ip *ip)
 {
@@ -488,7 +490,8 @@ static void setup_gossip(struct sim *s, unsigned i, struct speaker_sim *p)
 
 /* ---- snapshots: like speaker/snapshot_file.c, but synchronous ---- */
 
-#define RESTORE_AFTER S /* without a list from the API server */
+/* A new speaker restores its snapshot if the API server has sent no list after this time. */
+#define RESTORE_AFTER S
 
 static void save_snapshot(struct sim *s, struct host *n)
 {

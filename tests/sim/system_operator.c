@@ -17,7 +17,7 @@ struct operator_sim {
 	struct sim *sim;
 	unsigned i;
 	struct kube_elect *elect;
-	uint32_t request_id; /* of the last Lease request */
+	uint32_t request_id; /* ID of the last Lease request */
 	usec_t sigterm_at;   /* 0: not terminating */
 	usec_t due;
 	/* leader only */
@@ -115,7 +115,7 @@ static void lease_request(struct sim *s, const struct operator_sim *op, const ch
 	struct event *e;
 
 	if (n->api_unreachable)
-		return; /* The elector times out. */
+		return; /* No response arrives, so the Lease request times out. */
 	e = event_add(s, s->now + rand_between(s, MS, 20 * MS), lease_arrives);
 	e->to = op->i;
 	e->from = n->incarnation;
@@ -254,7 +254,10 @@ static void drain_election(struct sim *s, struct operator_sim *op)
 		term_end(s, op);
 }
 
-/* Releases the Lease only after all allocations are written. The history is best effort. */
+/*
+ * Advances the shutdown. The Lease is released only after all allocations are written; saving the
+ * allocation history is best effort.
+ */
 static void shutdown_step(struct sim *s, struct operator_sim *op)
 {
 	usec_t since = s->now - op->sigterm_at;

@@ -8,7 +8,8 @@
 #include "metallb/xalloc.h"
 #include "tests/sim/system.h"
 
-#define LAG_MAX     (900 * MS) /* Plus up to 100 ms until the next tick. */
+/* Maximum delay before a sync is due. The sync runs at the next tick, up to 100 ms later. */
+#define LAG_MAX     (900 * MS)
 #define SYNC_PERIOD (30 * S)
 
 static void endpoints_read(struct proxy_rule *rule, struct json_object *slice)

@@ -223,7 +223,10 @@ static void peer_ip_change(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
 
-/* The isolated node cannot see the link return, so it has 4 s to release its VIPs. */
+/*
+ * An isolated node is reconnected. No carrier change signals this, so the node is allowed 4 s to
+ * release its VIPs.
+ */
 static void isolation_heals(struct trial *t)
 {
 	struct sim *s = &t->s;
@@ -325,7 +328,8 @@ static void application_down(struct trial *t)
 		struct application *app = &t->s.apps[t->services[k].vip.b[3]];
 
 		app->down = true;
-		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0; /* Timeouts or resets. */
+		/* Connections either time out or are reset. */
+		app->drops_from = rand_below(&t->s, 2) ? ~0u : 0;
 		t->services[k].unservable = true;
 	}
 	expect_served(t, 30 * S);
@@ -409,7 +413,10 @@ static void labels_throttled(struct trial *t)
 	speaker_await(t, t->victim, incarnation);
 }
 
-/* All Nodes match. A speaker that elects before it has their labels finds only its own Node. */
+/*
+ * Adds a node selector that matches all Nodes while their labels cannot be listed. Speakers must
+ * wait for the labels, or each would find only its own Node eligible and elect itself.
+ */
 static void labels_awaited(struct trial *t)
 {
 	t->s.labels_throttled = true;
@@ -481,7 +488,10 @@ static void annotation_without_proxy(struct trial *t)
 	expect_served(t, 8 * S);
 }
 
-/* With two nodes, the speaker dies before it can run the control probes. */
+/*
+ * The victim's pod network fails, and then its container runtime. In a two-node cluster, its
+ * speaker dies before it can run the control probes.
+ */
 static void pod_network_then_runtime(struct trial *t)
 {
 	t->s.nodes[t->victim].pod_network = PODS_UNREACHABLE;
@@ -490,7 +500,10 @@ static void pod_network_then_runtime(struct trial *t)
 	expect_recovery(t, DATA_PATH_GOAL, BRIEFLY);
 }
 
-/* No running speaker has received the owner's MAC address. */
+/*
+ * The owner's container runtime stops and all other speakers are replaced, so no running speaker
+ * has received the owner's MAC address.
+ */
 static void runtime_dead_during_upgrade(struct trial *t)
 {
 	runtime_stop(t);

@@ -33,21 +33,21 @@
 /* Bounds for a single fault, including network latency. */
 #define FAILOVER_MAX (650 * MS)
 #define HANDOVER_MAX (120 * MS)
-#define START_MAX    (8 * S) /* until a speaker has planned every Service */
+#define START_MAX    (8 * S) /* Time allowed for a new speaker to plan every Service. */
 
 /* The desired state and the active faults. */
 struct testbed {
 	struct sim s;
 	bool mixed;                 /* Some speakers send no heartbeats, like MetalLB's. */
-	usec_t restart_grace;       /* of the speakers; 0: the default */
+	usec_t restart_grace;       /* The speakers' restart grace period; 0 selects the default. */
 	bool restarts_only;         /* Speakers only restart or stall, so no VIP may move. */
 	unsigned owners[ADDRESSES]; /* with restarts_only: all owners seen, as a bit set */
-	bool partial;               /* with partial node failures */
+	bool partial;               /* The run includes partial node failures. */
 	bool excluded[NODES_MAX];
 	bool exists[SERVICES];
 	/*
-	 * 1 + the node of the last nodeAssigned Event; 0: none. An Event is confirmed once the node
-	 * has written its status object.
+	 * For each Service, the node index plus 1 from the last nodeAssigned Event, or 0 if there
+	 * was none. An Event counts as confirmed once that node has written its status object.
 	 */
 	unsigned confirmed_event_node[SERVICES], last_event_node[SERVICES];
 	unsigned local; /* the Service with policy Local; see `pods` */
@@ -56,7 +56,8 @@ struct testbed {
 	bool filtered, partitioned, was_cut;
 	usec_t sample_interval, next_sample;
 	usec_t last_fault;
-	usec_t violated_since[ADDRESSES]; /* 0: exactly one owner */
+	/* Since when each VIP has had no owner or several; 0 while it has exactly one. */
+	usec_t violated_since[ADDRESSES];
 	usec_t longest;
 };
 
@@ -161,7 +162,7 @@ static bool has_single_owner(const struct testbed *t, unsigned a)
 	return true;
 }
 
-/* Moving a VIP drops its open connections. */
+/* Fails if VIP `a` has changed its owner, because a move drops open connections. */
 static void moves_check(struct testbed *t, unsigned a)
 {
 	t->owners[a] |= vip_owners(&t->s, 0, number_of(a));
@@ -191,7 +192,9 @@ static void starts_check(struct sim *s)
 
 static usec_t violation_max(const struct testbed *t)
 {
-	/* On a second network, a new speaker cannot be the proxy for a dead one and waits for it.
+	/*
+	 * On a second network, a new speaker cannot do proxy ARP for a dead speaker. It waits for
+	 * that speaker to return, so allow more time.
 	 */
 	for (unsigned i = 0; t->s.n_networks > 1 && i < t->s.n; i++)
 		if (t->s.nodes[i].kubelet_dead && !t->s.nodes[i].speaker && !t->s.nodes[i].off)
@@ -468,14 +471,17 @@ static void partition_fault(struct testbed *t)
 		t->s.nodes[i].partition = t->partitioned ? rand_below(&t->s, 2) : 0;
 }
 
-/* Toggles a block of random ports, on one node or all, in one direction or both. */
+/* Blocks or unblocks a random set of ports, on one node or all, in one direction or both. */
 static void filter_fault(struct testbed *t)
 {
 	struct sim *s = &t->s;
 	unsigned ports = 1 + rand_below(s, (1 << PORTS) - 1), target = rand_below(s, s->n + 1);
 	unsigned directions = 1 + rand_below(s, 3);
 
-	/* With blocked ports, Pod readiness must be visible and must not wait for BGP sessions. */
+	/*
+	 * With blocked ports, speakers rely on Pod readiness. Skip this fault if a node may be
+	 * unable to see Pod readiness, or if BGP sessions could delay it.
+	 */
 	if (t->partitioned || t->n_cut > 0 || t->n_peers + t->n_invalid_peers > 0)
 		return;
 	t->filtered = !t->filtered;
@@ -583,7 +589,7 @@ static void object_fault(struct testbed *t)
 		"'peerAddress':'fe80::1'",
 		"'peerAddress':'10.1.0.77','sourceAddress':'2001:db8::1'",
 		"'peerAddress':'10.1.0.78','holdTime':'1s'",
-		"'peerAddress':'10.1.0.1'", /* duplicates good0 */
+		"'peerAddress':'10.1.0.1'", /* same address as the peer good0 */
 		"'peerAddress':'10.1.0.79','passwordSecret':{'name':'none'}",
 		"'peerAddress':'10.1.0.80','bfdProfile':'none'",
 		"'peerAddress':'nonsense'",
@@ -684,7 +690,7 @@ static void partial_fault(struct testbed *t, unsigned i)
 	}
 }
 
-/* Reports whether the VIP's owner cannot deliver although an eligible, healthy node can. */
+/* Reports whether the VIP's owner cannot deliver traffic although an eligible, healthy node can. */
 static bool is_misplaced(struct testbed *t, unsigned a)
 {
 	struct sim *s = &t->s;
@@ -699,8 +705,9 @@ static bool is_misplaced(struct testbed *t, unsigned a)
 }
 
 /*
- * Runs for twice the bound and fails if any VIP is misplaced for that long. Nodes break and recover
- * without further faults, because kube-proxy resyncs and Nodes become NotReady.
+ * Runs for twice `bound` and fails if is_misplaced() holds for a VIP for longer than `bound`. Even
+ * without new faults, a node's ability to deliver traffic changes as kube-proxy resyncs and Nodes
+ * become NotReady.
  */
 static void delivery_check(struct testbed *t, usec_t bound)
 {

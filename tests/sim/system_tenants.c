@@ -11,11 +11,13 @@
 #include "operator/ipam/request.h"
 #include "tests/sim/system.h"
 
-#define REGULAR  6 /* s0 and s1 share an IP under policy Local; s2 is dual-stack */
+/* Number of non-hostile Services. s0 and s1 share an IP under policy Local; s2 is dual-stack. */
+#define REGULAR  6
 #define SERVICES (REGULAR + 4)
 #define POOL_IPS 16
 #define EDITS    3
-#define SETTLE   (35 * S) /* the Lease, late writes and lost replies */
+/* Time to converge, allowing for Lease expiry, delayed writes and lost responses. */
+#define SETTLE (35 * S)
 
 #define SHARES "'" ANNOTATION_SHARING "':'key'"
 #define LOCAL  ",'externalTrafficPolicy':'Local','selector':{'app':'web'}"
@@ -23,8 +25,8 @@
 
 struct pool_config {
 	bool exists, renamed, ipv6;
-	bool hostile_only;    /* serviceAllocation selects the wrong namespace */
-	unsigned first, last; /* last octets */
+	bool hostile_only;    /* serviceAllocation selects only the hostile namespace */
+	unsigned first, last; /* last octets of the range's first and last IP */
 };
 
 struct scenario {
@@ -88,7 +90,10 @@ static void service_put(struct sim *s, unsigned k, const char *annotations, cons
 		 namespace_of(k), k, annotations, 80 + k, spec);
 }
 
-/* Requests for specific IPs are left out while the pool is dedicated to the hostile namespace. */
+/*
+ * Makes a random change to a hostile Service. `may_request` allows requests for specific IPs; it is
+ * false while the pool is dedicated to the hostile namespace.
+ */
 static void attack(struct sim *s, bool may_request)
 {
 	unsigned k = REGULAR + rand_below(s, SERVICES - REGULAR),

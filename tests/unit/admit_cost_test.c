@@ -15,7 +15,10 @@
 #define LARGE 400
 /* Divides the maximum object size, because sanitizer builds are slow. */
 #define SIZE_DIVISOR 4
-/* Limit at the reduced size. The full size then takes about 20 ms (tests/bench/admit_bench.c). */
+/*
+ * Maximum basic blocks per review at the reduced object size. At this limit, a full-size review
+ * takes about 20 ms (tests/bench/admit_bench.c).
+ */
 #define STEPS_MAX 8000000
 
 void __sanitizer_cov_trace_pc(void);

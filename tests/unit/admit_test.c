@@ -125,7 +125,7 @@ static const struct {
 			"addresses: " FIRST_TEN ", ...\"]")},
 	{API_IPADDRESSPOOL, REVIEW("v1", DELETE(POOL("b", "\"10.1.0.0/24\""))),
 	 RESPONSE("v1", "\"allowed\":true")},
-	/* serviceAllocation no longer selects the Services, or still does */
+	/* A serviceAllocation edit that excludes the Services, and one that still selects them. */
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(SELECTIVE("\"namespaces\":[\"typo\"]"), POOL("a", "\"10.0.0.0/24\""))),
 	 RESPONSE("v1", "\"allowed\":true,\"warnings\":[\"IPAddressPool a: 13 Services lose their "
@@ -144,7 +144,7 @@ static const struct {
 	{API_IPADDRESSPOOL,
 	 REVIEW("v1", UPDATE(POOL("a", "\"10.0.0.0-10.0.0.255\""), POOL("a", "\"10.0.0.0/24\""))),
 	 RESPONSE("v1", "\"allowed\":true")},
-	/* references */
+	/* References to other objects. */
 	{API_BGPPEER, REVIEW("v1", CREATE(PEER("q", ",\"bfdProfile\":\"late\""))),
 	 RESPONSE(
 		 "v1",

@@ -314,7 +314,7 @@ static void test_interfaces(void **state)
 	assert_int_equal(w->d[0].l2.ips[0].interfaces.n, 2);
 	assert_string_equal(w->d[0].l2.ips[0].interfaces.items[0], "eth1");
 	cluster_free(w);
-	/* elected with no interface to announce on */
+	/* A node is elected but has no interface to announce on. */
 	w = cluster_new(NODES POOL CUSTOM("L2Advertisement", "a", "{interfaces: [eth9]}")
 				SERVICE("s", "", "", "192.168.1.240") SLICE("s", READY("node1")));
 	cluster_decide(w, "node3", NULL);

@@ -402,7 +402,10 @@ static void echo_setup(struct bfd_engine *e, bool v6, bool echo)
 
 static void echo_check(bool v6)
 {
-	/* version, length, fragment, protocol, from, to, port, UDP length, content, nonce */
+	/*
+	 * Offsets of the fields to corrupt: version, length, fragment, protocol, source,
+	 * destination, port, UDP length, content and nonce.
+	 */
 	static const size_t offsets_v4[] = {0, 3, 7, 9, 15, 19, 23, 25, 28, 29, 35, 51};
 	static const size_t offsets_v6[] = {5, 6, 23, 39, 43, 45, 48, 49, 55, 71};
 	const size_t *corrupt_at = v6 ? offsets_v6 : offsets_v4;
@@ -553,7 +556,7 @@ static void test_reverse_path_check(void **ctx)
 				wrong, 0),
 			"reverse path check failed");
 	assert_int_equal(e.desired[0]->session.state, BFD_UP);
-	/* Only such packets trigger a new route lookup, which is rate limited. */
+	/* Only packets on the wrong interface trigger a new route lookup, which is rate limited. */
 	assert_null(bfd_engine_rpf_mismatch(&e, &right, 0));
 	s = bfd_engine_rpf_mismatch(&e, &wrong, 0);
 	assert_ptr_equal(s, e.desired[0]);

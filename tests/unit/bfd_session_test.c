@@ -170,7 +170,8 @@ static void test_discriminator_expires_in_admin_down(void **ctx)
 	assert_int_equal(s.remote_discr, 0);
 	assert_int_equal(s.state, BFD_DOWN);
 	assert_true(bfd_session_output(&s, 800 * MS, &out));
-	assert_int_equal(out.your_discr, 0); /* A restarted peer accepts this. */
+	/* A restarted peer accepts a Your Discriminator of 0. */
+	assert_int_equal(out.your_discr, 0);
 }
 
 static void test_poll(void **ctx)
@@ -185,7 +186,8 @@ static void test_poll(void **ctx)
 	bfd_session_set_params(&s, &slower, 101 * MS);
 	assert_true(bfd_session_output(&s, 101 * MS, &out));
 	assert_true(out.poll && out.min_tx == 400 * MS && out.min_rx == 20 * MS);
-	assert_int_equal(s.active_tx, 100 * MS); /* larger TX, smaller RX: after the Final */
+	/* A larger TX or smaller RX interval takes effect only after the peer's Final. */
+	assert_int_equal(s.active_tx, 100 * MS);
 	assert_int_equal(s.active_rx, 100 * MS);
 	p.final = true;
 	deliver(&s, p, 102 * MS);

@@ -547,7 +547,7 @@ static void test_peer_fields(void **state)
 	assert_string_equal(got.password, "secret");
 	assert_int_equal(got.ttl, 1);
 	peer.dynamic_asn = "";
-	peer.peer_asn = peer.my_asn; /* rules out ebgpMultiHop */
+	peer.peer_asn = peer.my_asn; /* iBGP, for which ebgpMultiHop cannot be set */
 	bgp_peer_config_build(&peer, BACKEND_FRR, &got);
 	assert_int_equal(got.ttl, 255);
 }

@@ -235,7 +235,7 @@ static void test_drain_keeps_the_session(void **state)
 	bgp_router_drain(&w->router, WAIT, false, "label", w->now);
 	sync_io(w);
 	expect(w, "gshut");
-	set_routes(w, 1); /* ignored */
+	set_routes(w, 1); /* Route changes are ignored during a drain. */
 	run_until(w, w->now + WAIT - 1);
 	expect(w, "");
 	assert_false(bgp_router_is_drained(&w->router));
@@ -263,7 +263,8 @@ static void test_drain_closes_the_session(void **state)
 	expect(w, "open keepalive update eor");
 	bgp_router_drain(&w->router, WAIT, true, "removed", w->now);
 	run_until(w, w->now + WAIT);
-	expect(w, "gshut withdraw 6/9"); /* Hard Reset: a helper must not keep the routes */
+	/* Hard Reset (6/9): a graceful restart helper must not keep the routes. */
+	expect(w, "gshut withdraw 6/9");
 	assert_null(w->peer->up);
 	run_until(w, w->now + 600 * USEC_PER_SEC);
 	expect(w, "");

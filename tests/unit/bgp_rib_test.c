@@ -60,7 +60,10 @@ static struct totals drain(struct bgp_rib *rib, usec_t now)
 	return t;
 }
 
-/* draft-ietf-idr-link-bandwidth: an IEEE float, transitive only towards another AS. */
+/*
+ * Link bandwidth is encoded as an IEEE float, and its community is transitive only toward another
+ * AS (draft-ietf-idr-link-bandwidth).
+ */
 static void test_link_bandwidth(void **state)
 {
 	static const uint8_t ebgp[] = {0xc0, 16, 8, 0x00, 0x04, 0xfc, 0x00, 0x48, 0xb7, 0x1b, 0x00};
@@ -101,7 +104,8 @@ static void test_incremental_updates(void **state)
 	(void)state;
 	bgp_rib_init(&rib);
 	bgp_rib_start(&rib, BGP_FAMILY_V4 | BGP_FAMILY_V6, true);
-	assert_int_equal(drain(&rib, T0).messages, 0); /* no End-of-RIB before the set is known */
+	/* No End-of-RIB is sent before the routes have been set. */
+	assert_int_equal(drain(&rib, T0).messages, 0);
 	bgp_rib_set(&rib, r, 3);
 	struct totals t = drain(&rib, T0);
 

@@ -1,5 +1,6 @@
 /*
- * Which ports, endpoints and conntrack entries the bypass selects, and for how long.
+ * The bypass of endpoints on dead nodes: which ports, endpoints and conntrack entries it selects,
+ * and for how long.
  */
 #include "speaker/dataplane/bypass.h"
 
@@ -26,7 +27,7 @@ struct lab {
 	struct bypass bypass;
 };
 
-/* Frees the text. json-c accepts single quotes. */
+/* Decodes an object from JSON, which may use single quotes. Frees `text`. */
 static struct api_object *decode(enum api_kind kind, char *text)
 {
 	struct json_object *json = json_tokener_parse(text);
@@ -86,7 +87,7 @@ static void test_selection(void **state)
 {
 	static const struct {
 		const char *name, *spec, *ports, *endpoints;
-		size_t bypassed; /* ports, each with one target */
+		size_t bypassed; /* expected number of bypassed ports, each with one target */
 	} cases[] = {
 		{"affected", WEB, WEB, ALIVE "," DEAD, 1},
 		{"TCP and UDP", BOTH, BOTH, ALIVE "," DEAD, 2},

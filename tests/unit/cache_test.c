@@ -197,7 +197,8 @@ static void test_detail_can_be_changed(void **state)
 	assert_request(&lab, 1, "fieldSelector=metadata.name%21%3Down&limit");
 	assert_non_null(node(&lab, "a"));
 	respond(&lab, 1, 200, LIST("21", NODE("a", "4", "True") "," NODE("b", "5", "False")));
-	assert_true(node(&lab, "a")->network_unavailable); /* despite the same resourceVersion */
+	/* The Node is updated although its resourceVersion is the same. */
+	assert_true(node(&lab, "a")->network_unavailable);
 	assert_false(node(&lab, "b")->network_unavailable);
 	assert_non_null(node(&lab, "own"));
 	kube_watch_prefer(lab.watches[1], cache_source_index(true));
@@ -220,7 +221,10 @@ static void test_detail_can_be_changed(void **state)
 	"\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}],\"addresses\":["    \
 	"{\"type\":\"InternalIP\",\"address\":\"10.0.0.7\"}" more "]}}"
 
-/* With rows without metadata, heartbeats cause no change and secondary IPs need a full list. */
+/*
+ * When Nodes are watched as Table rows without metadata, kubelet heartbeats do not change the
+ * cache. Secondary node IPs appear only after a list of full Node objects.
+ */
 static void test_nodes_without_metadata(void **state)
 {
 	static const struct cache_subscription want = {API_NODE, .no_metadata = true,

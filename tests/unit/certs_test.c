@@ -249,7 +249,8 @@ static void test_bounded(void **state)
 
 		c.ca_key_exposed = true;
 		expect_step(&c, trusted, T0 + i,
-			    i ? "the Secret contains ca.key" : "ca.crt is missing or unreadable");
+			    i ? "the Secret exposes ca.key, so the CA must be replaced"
+			      : "ca.crt is missing or unreadable");
 		assert_in_range(count_certs(c.ca_crt), 1, CERTS_BUNDLE_MAX);
 	}
 	certs_fini(&c);

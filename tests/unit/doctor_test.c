@@ -353,7 +353,10 @@ static void test_status_of_large_cluster(void **state)
 	facts_fini(&f);
 }
 
-/* With all VIPs on one node, rebalancing moves them to their hash winners until it is even. */
+/*
+ * With all VIPs on one node, rebalancing moves VIPs to their hash winners until they are evenly
+ * distributed.
+ */
 static void test_rebalance(void **state)
 {
 	static const char *const names[] = {"n1", "n2", "n3"};

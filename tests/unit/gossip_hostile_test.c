@@ -167,7 +167,7 @@ static void replays(void **state)
 	deliver_alive(s, &cfg, "b", 2, 2);
 	assert_true(swim_member_is_usable(s, "b"));
 	drain(s);
-	for (int i = 0; i < 100; i++) /* So is a replayed dead message. */
+	for (int i = 0; i < 100; i++) /* A replayed dead message is ignored. */
 		deliver(s, START, dead.data, dead.len);
 	assert_true(swim_member_is_usable(s, "b"));
 	struct seen seen = drain(s);

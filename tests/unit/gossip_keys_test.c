@@ -66,7 +66,10 @@ static void test_peer(void **state)
 		if (i == 2) /* Offer the new key early, as the peer may already have it. */
 			assert_int_equal(offers, 2);
 	}
-	assert_in_range(offers, 10, 25); /* Offers are rare because the peer may log each one. */
+	/*
+	 * The new key is rarely tried, because the peer may log each packet that it cannot decrypt.
+	 */
+	assert_in_range(offers, 10, 25);
 
 	gsp_peer_used(&p, 0);
 	gsp_peer_used(&p, 1); /* a reordered packet */

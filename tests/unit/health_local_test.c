@@ -1,6 +1,4 @@
-/*
- * The faults that a node finds itself: kube-proxy, a stale cache, and its links.
- */
+/* Faults that a node detects locally: an unhealthy kube-proxy, a stale cache and failed links. */
 #include <linux/if.h>
 #include <linux/if_arp.h>
 

@@ -9,7 +9,10 @@
 
 static void test_every_state_and_event(void **state)
 {
-	/* Unknown, startIng, Up, deGraded, Suspect, Restarting, sTopped, Down, gossip Only */
+	/*
+	 * One letter per node state, capitalized here: Unknown, startIng, Up, deGraded, Suspect,
+	 * Restarting, sTopped, Down, gossip Only.
+	 */
 	static const char states[] = "?IUGSRTDO";
 	/* clang-format off */
 	static const char *const next[NODE_EVENT_COUNT] = {
@@ -348,7 +351,11 @@ static void test_replay_neither_revives_nor_disturbs_a_node(void **state)
 	m->replay = m->nodes[1].off = true;
 	mesh_run(m, DETECTION);
 	assert_true(all_see(m, 1, NODE_DOWN));
-	mesh_restart(m, 0); /* A new process has no counters to compare with. */
+	/*
+	 * A new process must reject replayed heartbeats although it has no earlier counters to
+	 * compare with.
+	 */
+	mesh_restart(m, 0);
 	mesh_run(m, 20 * MS);
 	mesh_reset_counters(m);
 	mesh_run(m, 3 * SEC);

@@ -173,7 +173,10 @@ static bool advance(struct server *s)
 	return busy;
 }
 
-/* Runs until a step has a reason and returns its description, or "" if there is no drift. */
+/*
+ * Runs until the planner takes a corrective step. Returns that step as "why Kind name", or "" if
+ * there is no drift.
+ */
 static const char *next_action(struct server *s)
 {
 	while (advance(s))
@@ -182,7 +185,7 @@ static const char *next_action(struct server *s)
 	return s->last;
 }
 
-/* Runs until the planner is idle. Returns the number of steps with a reason. */
+/* Runs until the planner is idle. Returns the number of corrective steps. */
 static unsigned settle(struct server *s)
 {
 	unsigned steps = 0, reported = 0;
@@ -440,7 +443,10 @@ static void test_drift_correction(void **state)
 	}
 }
 
-/* Otherwise, uninstalling the chart would delete the DaemonSet. */
+/*
+ * An unmanaged DaemonSet gets no owner reference, because uninstalling the chart would then delete
+ * it.
+ */
 static void test_chart_does_not_own_unmanaged_daemonset(void **state)
 {
 	(void)state;

@@ -95,7 +95,10 @@ static void test_precedence(void **state)
 	assert_server(NULL, NULL, "https://one");
 	assert_server(NULL, "", "https://one");
 	assert_server(flag, NULL, "https://flag");
-	/* The second file's context, with the first file's cluster of that name. */
+	/*
+	 * The context comes from the second file, but the cluster that it names comes from the
+	 * first.
+	 */
 	assert_server(NULL, "t", "https://one");
 	unsetenv("KUBERNETES_SERVICE_HOST");
 	unsetenv("KUBECONFIG");

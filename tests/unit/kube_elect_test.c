@@ -195,7 +195,10 @@ static void test_release_hands_over(void **state)
 	json_object_put(s.lease);
 }
 
-/* A watch hint that the Lease is free skips the retry period, but is verified by the server. */
+/*
+ * When a watch reports that the Lease is free (a hint), the candidate skips the retry period. The
+ * API server still decides whether it gets the Lease.
+ */
 static void test_hint(void **state)
 {
 	struct server s = {0};

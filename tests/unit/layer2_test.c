@@ -432,7 +432,10 @@ static void test_released_vip_replies_without_announcing(void **state)
 	responder_free(r);
 }
 
-/* The frame's source stays the proxy's, or switches would learn the owner on the wrong port. */
+/*
+ * A proxy ARP reply has the owner's MAC address in its payload only. The Ethernet source is the
+ * proxy's MAC address, or switches would learn the owner's on the wrong port.
+ */
 static void test_proxy_replies_with_the_owners_mac(void **state)
 {
 	struct responder *r = responder_make(RESPONDER_REFRESH);
@@ -661,7 +664,7 @@ static void test_conflicts(void **state)
 	conflicts_clear(c, &claim.ip);
 	claim.when += CONFLICT_CONFIRM;
 	assert_false(conflicts_add(c, &claim));
-	claim.when += CONFLICT_EXPIRY + 1; /* too far apart */
+	claim.when += CONFLICT_EXPIRY + 1; /* The claims are too far apart to be a conflict. */
 	assert_false(conflicts_add(c, &claim));
 	for (uint32_t i = 0; i < 3 * CONFLICTS_MAX; i++) {
 		memcpy(&claim.mac.b[2], &i, sizeof(i));

@@ -157,7 +157,10 @@ static void log_flood(int report_fd)
 	dropped = log_dropped();
 	if (write(report_fd, &dropped, sizeof(dropped)) != sizeof(dropped))
 		_exit(98);
-	/* Block, so that the drop count must be logged without a further message. */
+	/*
+	 * Wait for the parent, so that the drop count must be logged without another message to
+	 * trigger it.
+	 */
 	if (read(STDIN_FILENO, &go, 1) != 1)
 		_exit(97);
 	log_info("after", NULL);

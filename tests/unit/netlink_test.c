@@ -482,7 +482,10 @@ static void test_one_link_per_segment(void **state)
 		{6, "eth0.1", "vlan", .flags = UP | CARRIER, .lower = 5},
 		{7, "guest", "macvlan", .flags = UP | CARRIER, .lower = 5, .lower_netns = 1},
 	};
-	/* The links get an address in this order, and each then becomes the one that replies. */
+	/*
+	 * The links with these ifindexes get an IP in this order. Each in turn becomes the link
+	 * that replies to ARP.
+	 */
 	static const unsigned order[] = {4, 3, 5};
 	struct links *links = links_new(NULL, NULL);
 	struct nl_event address = {.type = NL_ADDR_NEW, .prefix = 24};

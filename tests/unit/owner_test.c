@@ -14,7 +14,9 @@
 enum { A, B, C, NODES };
 
 static const char *const names[] = {"a", "b", "c"};
-/* Backup, Probing (verifying), Conflict, Owner, Releasing, Proxy */
+/*
+ * One letter per VIP state: Backup, Probing (V for verifying), Conflict, Owner, Releasing, Proxy.
+ */
 static const char letters[] = "-VCORP";
 
 static void test_every_state_and_event(void **state)
@@ -336,7 +338,7 @@ static void test_unclaimed_vip_goes_to_the_next_candidate(void **state)
 	struct lab *lab = lab_owned_by_a();
 
 	(void)state;
-	crash(&lab->nodes[A]); /* It remains active in the view of its peers. */
+	crash(&lab->nodes[A]); /* The peers still consider node A active. */
 	assert_string_equal(run(lab, HOLD_DOWN), "---");
 	assert_string_equal(run(lab, STEP), "-O-");
 	assert_string_equal(run(lab, 5 * SEC), "-O-");
@@ -442,7 +444,7 @@ static void test_hash_election_ignores_owner_and_health(void **state)
 	lab_free(lab);
 }
 
-/* The candidates change in quick succession, and each node learns of it at its own time. */
+/* The candidates change in quick succession, and each node sees the changes at a different time. */
 static void test_make_before_break(void **state)
 {
 	static const char *const rankings[] = {"abc", "a",  "b",   "c",  "ab",

@@ -1,5 +1,5 @@
 /*
- * Claims, foreign status, duplicates, sharing and restoration: Services in, status patches out.
+ * Checks the status patches for Services with claimed, foreign, duplicate, shared and restored IPs.
  */
 #include <setjmp.h>
 #include <stdarg.h>

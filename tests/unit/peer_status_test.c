@@ -158,7 +158,8 @@ static void test_sessions_are_counted(void **ctx)
 	put(lab, API_BGPPEER, PEER(",'status':{'sessions':'2/2'}"));
 	cache_remove(lab->cache, API_BGPSESSION, NS "/node1-tor");
 	cache_remove(lab->cache, API_BGPSESSION, NS "/node2-tor");
-	expect(lab, "tor/status {\"status\":{\"sessions\":null}}\n"); /* as with frr-k8s */
+	/* Without BGPSessions, as with the frr-k8s backend, status.sessions is removed. */
+	expect(lab, "tor/status {\"status\":{\"sessions\":null}}\n");
 	lab_free(lab);
 }
 

@@ -595,7 +595,10 @@ static void test_session_not_restored(void **ctx)
 	lab_free(lab);
 }
 
-/* Once Ready, a speaker hands over its own sessions and not those of its predecessor. */
+/*
+ * Once Ready, a speaker lists its own BGP sessions in the handover note for its successor, and no
+ * longer the sessions of its predecessor.
+ */
 static void test_handover_note_is_dropped_when_ready(void **ctx)
 {
 	const char *const names[] = {"good"};
@@ -741,7 +744,7 @@ static void test_sharers_without_a_common_node_do_not_spin(void **state)
 {
 	static const struct {
 		enum api_kind kind;
-		const char *text; /* # is replaced with 2 and 3 */
+		const char *text; /* JSON template; '#' stands for the node number, 2 or 3 */
 	} objects[] = {
 		{API_NODE, "{'metadata':{'name':'node#','labels':{'n':'#'}},'status':{'conditions':"
 			   "[{'type':'Ready','status':'True'}]}}"},

@@ -1,5 +1,6 @@
 /*
- * Data path probes. Node 0 probes node 1, and node 2 is the control if it exists.
+ * Data path probes. Node 0 probes node 1. Node 2, if present, is the control: the node whose
+ * results node 1 is compared with.
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/prober.h"
@@ -12,8 +13,8 @@ struct lab {
 	struct mesh *mesh;
 	struct prober *probers[2];
 	uint8_t family;
-	unsigned loss[3]; /* percent of the probes through each node */
-	unsigned broken;  /* Node 1 drops the VIPs below this number. */
+	unsigned loss[3]; /* percentage of probes lost through each node */
+	unsigned broken;  /* Node 1 drops probes for VIPs with an index below this number. */
 	bool rerouted;    /* Node 1 routes probes to node 2, which replies. */
 	bool closed_port; /* The Service lists port 79 first, which never replies. */
 	uint32_t ack_offset;
@@ -120,7 +121,7 @@ static void run(struct lab *lab, usec_t duration)
 	}
 }
 
-/* Returns the result as the probed node has received it. */
+/* Returns whether the probed node has received a report that its data path failed. */
 static bool has_failed(const struct lab *lab, const char *tenant, unsigned n)
 {
 	const struct mesh_node *node = &lab->mesh->nodes[1];

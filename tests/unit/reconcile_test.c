@@ -428,7 +428,8 @@ static void test_invalid_pool(void **ctx)
 	run(lab, 100 * MS);
 	expect(&lab->patches, "b: 192.0.2.2 Allocated; ");
 	put_pool(lab, 4, "198.51.100.1/32", 0);
-	run(lab, 6 * S); /* Time out waiting for the write of "a". */
+	/* The operator times out waiting for the watch to deliver its write to Service "a". */
+	run(lab, 6 * S);
 	assert_false(reconcile_metrics(lab->reconcile).has_errors);
 	assert_non_null(
 		strstr(buf_str(&lab->patches), "a: 198.51.100.1 ConfigurationChanged Allocated; "));

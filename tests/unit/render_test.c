@@ -79,7 +79,7 @@ static const char *lookup(json_object *o, const char *path)
 					o = item;
 			}
 			path += n + 1;
-		} else if (*path == '/') { /* the rest is one key */
+		} else if (*path == '/') { /* the rest of the path is one key */
 			o = kube_json_get(o, path + 1);
 			break;
 		} else {
@@ -197,7 +197,7 @@ static void test_speaker(void **state)
 		 "true"},
 		{"{}", SPEAKER ".env[METALLB_BGP_TYPE]", ""},
 		{"{}", SPEAKER ".env[METALLB_ML_BIND_PORT].value", "7946"},
-		/* the last to be evicted */
+		/* Resource requests make the speaker one of the last pods to be evicted. */
 		{"{}", SPEAKER ".resources.requests", "{\"cpu\":\"20m\",\"memory\":\"32Mi\"}"},
 		{"{}", "spec.template.spec.priorityClassName", "system-node-critical"},
 		/* The resource cannot override the image. */

@@ -430,7 +430,7 @@ static void test_crds(void **state)
 		 CRD_WRITE,
 		 "[{\"name\":\"v1\",\"storage\":true,\"schema\":1},{\"name\":\"v0\",\"storage\":"
 		 "false}]"},
-		/* Otherwise it is removed. */
+		/* An unknown version that is not in storedVersions is removed. */
 		{CRD(AT("1"), "{\"name\":\"v0\",\"storage\":true},{\"name\":\"v1\"}",
 		     "},\"status\":{\"storedVersions\":[\"v1\"]}"),
 		 CRD_WRITE, "[{\"name\":\"v1\",\"storage\":true,\"schema\":1}]"},

@@ -140,14 +140,16 @@ static void test_sources(void **state)
 	assert_ptr_equal(scheduler_busiest_source(&t, b), a);
 	assert_ptr_equal(scheduler_busiest_source(&t, a), a);
 	scheduler_source_put(a);
-	assert_ptr_equal(scheduler_busiest_source(&t, b), b); /* A tie selects the caller. */
+	/* A tie selects the source that is passed in. */
+	assert_ptr_equal(scheduler_busiest_source(&t, b), b);
 	scheduler_charge(&t, a, 100 * MS, 100 * MS);
 	scheduler_source_put(a);
 	scheduler_source_put(b);
 	const struct ip c = {IP_V4, {10, 0, 0, 3}};
 
 	scheduler_source_put(scheduler_source_get(&t, &c, 900 * MS));
-	assert_ptr_equal(t.sources.next, &a->link); /* b had no debt. */
+	/* Source b had no CPU debt, so it is no longer tracked. */
+	assert_ptr_equal(t.sources.next, &a->link);
 	scheduler_source_put(scheduler_source_get(&t, &c, 1100 * MS));
 	assert_ptr_equal(t.sources.next, t.sources.prev);
 	scheduler_fini(&t);

@@ -832,7 +832,7 @@ static void test_reload(void **state)
 	run(s, true, client_after_reload);
 	/* An invalid certificate or key leaves the current one in place. */
 	assert_false(serve_set_certificate(s, cert_pem, strlen(cert_pem), "nonsense", 8, &err));
-	assert_string_equal(err.msg, "the key is not unencrypted PEM");
+	assert_string_equal(err.msg, "the private key must be unencrypted and in PEM format");
 	assert_false(serve_set_certificate(s, "x", 1, key_pem, strlen(key_pem), &err));
 	assert_string_equal(err.msg, "the certificate is not PEM: no start line");
 	assert_true(serve_has_certificate(s));
@@ -983,10 +983,13 @@ static void test_tls_parse(void **state)
 		{"", "", "23,23", NULL, NULL, "--tls-curve-preferences: 23 is listed twice"},
 		{"", "", "7", NULL, NULL, "--tls-curve-preferences: unknown curve 7"},
 		{"", "", "X25519", NULL, NULL,
-		 "--tls-curve-preferences: \"X25519\" is not a number"},
+		 "--tls-curve-preferences: \"X25519\" is not a number; use an IANA group ID, such "
+		 "as 29 for X25519"},
 		{"", "", "4588", NULL, NULL,
 		 "--tls-curve-preferences: this build of OpenSSL has none of these curves"},
-		{"", "", "23,", NULL, NULL, "--tls-curve-preferences: \"\" is not a number"},
+		{"", "", "23,", NULL, NULL,
+		 "--tls-curve-preferences: \"\" is not a number; use an IANA group ID, such as 29 "
+		 "for X25519"},
 	};
 
 	(void)state;

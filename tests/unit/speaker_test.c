@@ -220,7 +220,8 @@ static void test_record(void **state)
 #define STOPPED ((usec_t)1767323045 * USEC_PER_SEC) /* 2026-01-02T03:04:05Z */
 
 /*
- * Which peer blocks readiness before and after the timeout, if a and b were up before the restart.
+ * Checks which BGP peer blocks readiness before and after the timeout. The sessions with peers a
+ * and b were established before the restart.
  */
 static void test_readiness(void **state)
 {
@@ -233,7 +234,7 @@ static void test_readiness(void **state)
 		/* A session that was already down blocks only until the timeout. */
 		{{{"a", true, true}, {"b", true, true}, {"c", false, false}}, "c", NULL},
 		{{{"a", true, true}, {"b", false, false}, {"c", false, false}}, "b", "b"},
-		/* So does a router that is slow to read the routes. */
+		/* A router that is slow to read the routes also blocks only until the timeout. */
 		{{{"a", true, false}, {"b", true, true}, {"c", true, true}}, "a", NULL},
 		/* A peer that is no longer configured on this node is ignored. */
 		{{{"a", true, true}, {"c", true, true}}, NULL, NULL},

@@ -110,7 +110,7 @@ static void test_rules(void **state)
 	assert_int_equal(set_changes(&s, "services6")->added, 1);
 	assert_int_equal(set_changes(&s, "nodes")->added, 2);
 
-	/* Only the buckets of on-link peers have elements. */
+	/* Only the buckets of on-link peers have nftables set elements. */
 	spread_buckets_build(shares, 3, buckets);
 	count_buckets(3, buckets, counts);
 	assert_int_equal(set_changes(&s, "rows-0")->added, counts[1] + counts[2]);

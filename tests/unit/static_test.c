@@ -87,8 +87,9 @@ static void test_keys(void **state)
 }
 
 /*
- * One result per second: ok, failed, shutdown, refused, or failed only with etcd. The states are
- * Ready, Unstable, NotReady, ShuttingDown and Down.
+ * Each case pairs health check results, one letter per second, with the expected states. Results: o
+ * = ok, f = failed, s = shutdown, r = refused, e = only etcd failed. States: R = Ready, U =
+ * Unstable, N = NotReady, S = ShuttingDown, D = Down.
  */
 static void test_api_server_states(void **state)
 {

@@ -44,7 +44,7 @@ static json_object *parse(const char *text)
 	return o;
 }
 
-/* RFC 7386 */
+/* Applies a JSON merge patch (RFC 7386). */
 static void merge(json_object *target, json_object *patch)
 {
 	json_object_object_foreach(patch, key, value)

@@ -15,7 +15,10 @@
 #include "metallb/passwords.h"
 #include "metallb/xalloc.h"
 
-/* How long after the first list to expect the other kinds. Slower lists are presumed to fail. */
+/*
+ * How long to wait for the remaining kinds after the first kind has been listed. A list that takes
+ * longer is presumed to be failing; see cache_is_mixed().
+ */
 #define MIXED_MAX (5 * USEC_PER_SEC)
 
 struct kind {
@@ -89,7 +92,10 @@ static const struct kube_source sources[API_KIND_COUNT][3] = {
 	[API_METALLB] = {{&kube_metallbs, decode_metallb}},
 };
 
-/* A row without metadata gets a version that changes with its content, not with heartbeats. */
+/*
+ * Returns the metadata of a Node's Table row. For a row without metadata, derives a resourceVersion
+ * from the row's content, so that kubelet heartbeats do not count as changes.
+ */
 static struct json_object *metadata_of_row(struct json_object *row, struct json_object *status)
 {
 	struct json_object *metadata = kube_json_get(kube_json_get(row, "object"), "metadata");
@@ -153,7 +159,10 @@ static struct json_object *node_of_item(struct json_object *item)
 							    : json_object_get(item);
 }
 
-/* A row has only the first address of each type. If those are known, keep the cached list. */
+/*
+ * Preserves a Node's cached addresses when it is updated from a Table row, which has only the first
+ * address of each type. The cached list is kept if it contains all of the row's addresses.
+ */
 static void merge_addresses(void *user, const void *known)
 {
 	const struct strs *old = &((const struct node *)known)->addresses;
@@ -176,7 +185,7 @@ uint64_t cache_object_version(const struct meta *meta)
 	return kube_store_version(meta->uid, meta->resource_version);
 }
 
-/* A prefilter that avoids parsing most other Services. */
+/* Skips parsing the Services whose JSON does not contain the text "LoadBalancer". */
 const char *const cache_load_balancer_prefilter[] = {"LoadBalancer", NULL};
 
 void *cache_decode_load_balancer(struct json_object *json, struct err *err)

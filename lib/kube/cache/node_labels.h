@@ -23,7 +23,10 @@ size_t node_labels_find(const struct node_labels *l, const char *key);
 /* Adds a copy of the key and returns its index, or SIZE_MAX if all slots are in use. */
 size_t node_labels_add(struct node_labels *l, const char *key);
 void node_labels_remove(struct node_labels *l, size_t i);
-/* Copies the watched labels to `node`. Falls back to `before` until all watches have synced. */
+/*
+ * Copies the watched labels to `node`. Until all label watches have synced, falls back to the
+ * labels of `before`, the previously cached Node.
+ */
 void node_labels_set(const struct node_labels *l, struct node *node, const struct node *before);
 /* Returns a caller-owned copy of the Node with current labels, or NULL if they are unchanged. */
 struct node *node_labels_refresh(const struct node_labels *l, const struct node *node);

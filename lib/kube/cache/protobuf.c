@@ -371,7 +371,10 @@ bool pb_is_object(const void *data, size_t len)
 	return len > 0 && memcmp(data, magic, len < sizeof(magic) ? len : sizeof(magic)) == 0;
 }
 
-/* The high byte of a valid length prefix is lower than any byte that can start JSON. */
+/*
+ * Distinguishes a protobuf watch event from JSON by its first byte. A protobuf event starts with a
+ * big-endian length, whose first byte is lower than any character that can start JSON.
+ */
 bool pb_is_event(const void *data, size_t len)
 {
 	return len > 0 && *(const uint8_t *)data < '\t';

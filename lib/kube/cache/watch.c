@@ -67,7 +67,10 @@ struct kube_watch *kube_watch_free(struct kube_watch *w)
 	return NULL;
 }
 
-/* An older installation may lack the CRD or the RBAC permission to read it. */
+/*
+ * Reports whether the request failed with a 403 or 404 that allow_missing tolerates. An older
+ * installation may lack the CRD or the RBAC permission to read it.
+ */
 static bool is_allowed_missing(const struct kube_watch *w)
 {
 	return w->spec.allow_missing && (w->status == 403 || w->status == 404);
@@ -253,7 +256,10 @@ static void list_page_done(struct kube_watch *w, usec_t now)
 	enter(w, KUBE_WATCH_STREAM, now);
 }
 
-/* Older servers cannot select by every field. */
+/*
+ * Reports whether the API server rejected the source's field selector. Older servers support fewer
+ * fields in selectors.
+ */
 static bool is_selector_rejected(const struct kube_watch *w)
 {
 	return w->status == 400 && w->spec.sources[w->source].field_selector;

@@ -74,7 +74,10 @@ void kube_watch_recv_probe(struct kube_watch *w, usec_t now,
 void kube_watch_probe(struct kube_watch *w, usec_t now);
 /* Sets the maximum backoff, before jitter. */
 void kube_watch_set_backoff_max(struct kube_watch *w, usec_t max);
-/* Resets the backoff and retries by `due`, except after Retry-After or for an unserved kind. */
+/*
+ * Resets the backoff and schedules the retry no later than `due`. Does not apply if the API server
+ * sent Retry-After or does not serve the kind.
+ */
 void kube_watch_expedite(struct kube_watch *w, usec_t due);
 /* See kube_informer_reconnect(). */
 void kube_watch_reconnect(struct kube_watch *w, usec_t now);
@@ -83,7 +86,7 @@ void kube_watch_restore(struct kube_watch *w, const char *key, void *value, uint
 /* See kube_informer_prefer() and kube_informer_relist(). Both make a tick due now. */
 void kube_watch_prefer(struct kube_watch *w, size_t source);
 void kube_watch_relist(struct kube_watch *w);
-/* Call at the deadline. */
+/* Handles timeouts and retries. Call it at the time that kube_watch_deadline() returns. */
 void kube_watch_tick(struct kube_watch *w, usec_t now);
 usec_t kube_watch_deadline(const struct kube_watch *w);
 /*

@@ -453,7 +453,10 @@ struct kube_call *kube_client_create_named(struct kube_client *c, const struct k
 	char manager[32];
 	struct kube_patch_options options = {.field_manager = manager};
 
-	/* Apply conflicts occur only between different field managers, so use a random name. */
+	/*
+	 * Use a random field manager name, so that applying different values to an existing object
+	 * fails. Server-side apply reports conflicts only between different field managers.
+	 */
 	snprintf(manager, sizeof(manager), "metallb-%08x", random_u32(&random_system));
 	return kube_client_patch(c, ref, KUBE_PATCH_APPLY, body, &options, done, user);
 }

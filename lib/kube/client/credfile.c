@@ -1,6 +1,6 @@
 /*
- * The kubelet replaces credential files by renaming, so compare the inode as well as mtime and
- * size.
+ * Detects changes to credential files. The kubelet replaces these files by renaming, so the inode
+ * is compared in addition to the modification time and size.
  */
 #include "lib/kube/client/credfile.h"
 

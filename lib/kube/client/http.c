@@ -287,7 +287,10 @@ static void pools_sweep(struct http *h)
 
 /* ---- calls ---- */
 
-/* Warning: 299 - "text" (RFC 7234, 5.5) */
+/*
+ * Stores the text of the first Warning header, which has the form `Warning: 299 - "text"` (RFC
+ * 7234, section 5.5).
+ */
 static void parse_warning(struct http_call *c, const char *line, size_t len)
 {
 	const char *start = memchr(line, '"', len);
@@ -453,7 +456,10 @@ static void add_header(struct http_call *c, const char *name, const char *value)
 	free(line);
 }
 
-/* Upgrades manually. After a 101 that it did not request, libcurl passes raw data through. */
+/*
+ * Adds the headers that request a WebSocket upgrade. libcurl is unaware of the upgrade, so after
+ * the 101 response it passes the raw frames through.
+ */
 static void add_websocket_headers(struct http_call *c)
 {
 	_cleanup_(buf_fini) struct buf key = {0};

@@ -1,5 +1,6 @@
 /*
- * Kinds, request paths, keys, and reading common fields of objects. No I/O.
+ * Defines the API resources, builds request paths and cache keys, and reads common fields of JSON
+ * objects. No I/O.
  */
 #include "metallb/kube.h"
 
@@ -75,7 +76,10 @@ static void add_escaped(struct buf *out, const char *s)
 static void add_segment(struct buf *out, const char *s)
 {
 	buf_add_char(out, '/');
-	/* A dot segment would be resolved away by clients and proxies. */
+	/*
+	 * Escape "." and "..", which HTTP clients and proxies would otherwise treat as relative
+	 * paths.
+	 */
 	if (strcmp(s, ".") == 0 || strcmp(s, "..") == 0) {
 		buf_add_str(out, s[1] ? "%2E%2E" : "%2E");
 		return;

@@ -143,7 +143,7 @@ static bool get_pem(const struct entry *e, const char *field, const char *data_f
 	return true;
 }
 
-/* The scheme defaults to http. Trailing slashes are removed. */
+/* Reads a cluster's server URL. The scheme defaults to http, and trailing slashes are removed. */
 static bool get_server(const struct entry *e, char **out, struct err *err)
 {
 	_cleanup_free_ char *text = NULL;

@@ -4,7 +4,10 @@
 #include <limits.h>
 #include <string.h>
 
-/* Cannot match inside a JSON string, where the quotes would be escaped. */
+/*
+ * The text that starts a managedFields array. It cannot occur inside a JSON string, where the
+ * quotes would be escaped.
+ */
 #define MANAGED_FIELDS "\"managedFields\":["
 
 size_t kube_json_scan(struct kube_json_scan *s, const char *text, size_t len, bool *ends)

@@ -236,7 +236,10 @@ static struct recorded *record_new(struct kube_correlate *k, usec_t wall, uint64
 				   const struct kube_event_object *object)
 {
 	struct recorded *s = xcalloc(1, sizeof(*s));
-	/* Nanoseconds, as in client-go. The serial number makes equal timestamps unique. */
+	/*
+	 * As in client-go, the Event's name ends in a timestamp in nanoseconds. The serial number
+	 * distinguishes Events from the same microsecond.
+	 */
 	unsigned long long stamp = (unsigned long long)wall * 1000 + k->serial++ % 1000;
 
 	recorded_trim(k);

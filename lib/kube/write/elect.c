@@ -51,7 +51,7 @@ struct kube_elect *kube_elect_new(const struct kube_elect_spec *spec,
 	    spec->duration > DURATION_MAX_S * USEC_PER_SEC) {
 		(void)err_set(err,
 			      "lease %s/%s: needs duration > renew deadline > 1.2 * retry period > "
-			      "0, in whole seconds up to an hour",
+			      "0; the duration must be whole seconds and at most one hour",
 			      spec->ns, spec->name);
 		return NULL;
 	}

@@ -78,7 +78,7 @@ static struct json_object *involved_object(const struct kube_event *e)
 	return o;
 }
 
-/* core/v1 Event, the fields that kubectl describe and get events show. */
+/* Builds a core/v1 Event with the fields that `kubectl describe` and `kubectl get events` show. */
 static struct json_object *event_json(const struct kube_recorder *r, const struct kube_event *e)
 {
 	struct json_object *o = json_object_new_object(), *meta = json_object_new_object();

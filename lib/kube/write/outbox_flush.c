@@ -17,7 +17,11 @@ static void event_write(const struct outbox_sink *t, const struct outbox_item *i
 		involved.uid = obj->meta.uid;
 		involved.resource_version = obj->meta.resource_version;
 	} else if (item->kind != API_POD || !t->pod_name[0]) {
-		return; /* The object was deleted. This pod is exempt: it may not be cached yet. */
+		/*
+		 * Drop the Event, because its object was deleted. Events about this process's own
+		 * Pod are still sent, because that Pod may not be in the cache yet.
+		 */
+		return;
 	}
 	kube_key_split(key, &involved.ns, &involved.name);
 	kube_recorder_event(t->recorder, &involved, item->warning ? "Warning" : "Normal",

@@ -206,7 +206,10 @@ static void on_success(struct writer_fsm *w, const char *key, struct item *item,
 	} else if (!item->base_version) {
 		kube_queue_add_after(w->queue, key, now + w->spec.debounce);
 	} else {
-		/* A fallback in case the watch event is lost. */
+		/*
+		 * Requeue the key after a timeout, in case the watch event for this write never
+		 * arrives.
+		 */
 		item->observe_deadline = now + WRITER_OBSERVE_TIMEOUT;
 		kube_queue_add_after(w->queue, key, item->observe_deadline);
 	}

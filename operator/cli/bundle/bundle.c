@@ -141,7 +141,10 @@ static const char *port_argument(json_object *pod)
 	return NULL;
 }
 
-/* With --version, a speaker that lacks --print-status exits instead of starting to announce. */
+/*
+ * Runs `speaker --print-status` in the pod. Also passes --version, so that an older speaker without
+ * --print-status exits instead of starting to announce.
+ */
 static void fetch_speaker(struct bundle *b, json_object *pod)
 {
 	const char *argv[] = {"/speaker", "--version", "--print-status", port_argument(pod), NULL};

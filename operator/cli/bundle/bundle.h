@@ -14,8 +14,8 @@
 #include "operator/cli/model/facts.h"
 
 /*
- * Loads the facts from a bundle. Rejects a masked bundle, because its addresses are not the real
- * ones. Call facts_fini() even on failure.
+ * Loads the saved API objects (model/facts.h) from a bundle. Rejects a bundle written with --mask,
+ * because its addresses are anonymized. Call facts_fini() even on failure.
  */
 bool bundle_read(const char *path, struct facts *facts, struct err *err);
 

@@ -106,7 +106,9 @@ static void redact(json_object *v)
 	}
 }
 
-/* A sharing key lets any Service join an IP. Equal keys get equal aliases, so `plan` still works.
+/*
+ * Replaces each sharing key with an alias, because anyone who knows the key can share the Service's
+ * IP. Equal keys get equal aliases, so `kubectl metallb plan` still works on the bundle.
  */
 static void alias_sharing_keys(json_object *items)
 {

@@ -115,7 +115,10 @@ static size_t mask_colons(struct mask *m, const char *text, size_t len, struct b
 	return n;
 }
 
-/* An address can start only at a word boundary or after a JSON escape sequence. */
+/*
+ * Returns whether an address can start at text[i]: at a word boundary or after a JSON escape
+ * sequence.
+ */
 static bool is_word_start(const char *text, size_t i)
 {
 	return i == 0 || !isalnum((unsigned char)text[i - 1]) ||

@@ -10,7 +10,7 @@
 #include "metallb/buf.h"
 #include "operator/cli/checks/checks.h"
 
-/* Advice must work without a source checkout. */
+/* Suggested fixes. They must work for users who have no source checkout. */
 #define FIX_INSTALL "apply metallb-c.yaml from the release, or run helm upgrade --install"
 #define FIX_CRDS    "apply metallb-c-crds.yaml from the release"
 #define FIX_POOL    "create an IPAddressPool; see kubectl explain ipaddresspool.spec"
@@ -30,7 +30,10 @@ struct checker {
 /* Adds a finding for the running check. `fix` is the suggested remedy, or NULL. */
 void check_report(struct checker *d, enum result result, const char *fix, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-/* Returns the fact. If it is unavailable, adds an "unknown" finding and returns NULL. */
+/*
+ * Returns the API object or list that `fact` identifies. If it is unavailable, adds an "unknown"
+ * finding and returns NULL.
+ */
 json_object *check_require(struct checker *d, enum fact fact);
 
 /* checks/installation.c */

@@ -13,8 +13,8 @@ static json_object *properties(json_object *version)
 }
 
 /*
- * Returns whether the installed schema (`installed`) lacks a field, and appends the first such
- * path.
+ * Returns whether the `installed` schema lacks a field of the `expected` schema. Appends the path
+ * of the first missing field to `path`.
  */
 static bool find_missing(json_object *expected, json_object *installed, struct buf *path)
 {

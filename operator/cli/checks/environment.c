@@ -48,8 +48,9 @@ void check_kube_proxy(struct checker *d)
 /* ---- other load balancers ---- */
 
 /*
- * Any tenant can run another load balancer's image, without the RBAC permissions to do harm. Such a
- * workload is therefore an error only in a namespace that belongs to the administrator.
+ * Returns the severity for a workload that runs another load balancer: an error in the
+ * administrator's namespaces, and a warning elsewhere. Any tenant can run such an image, but lacks
+ * the RBAC permissions to interfere with IP allocation.
  */
 static enum result workload_severity(const struct checker *d, json_object *workload)
 {
@@ -281,7 +282,10 @@ void check_node_addresses(struct checker *d)
 
 /* ---- clocks ---- */
 
-/* Detects clock skew from renewTime, which uses the writer's clock. Returns true if reported. */
+/*
+ * Detects clock skew from the Lease's renewTime, which the Lease holder sets from its own clock.
+ * Returns true if it added a finding.
+ */
 static bool report_clock_skew(struct checker *d, json_object *lease, const char *subject,
 			      bool alive)
 {
@@ -298,7 +302,7 @@ static bool report_clock_skew(struct checker *d, json_object *lease, const char 
 	else if (alive && -ahead > BEHIND_MAX)
 		check_report(d, BAD, "synchronize the clocks (NTP)",
 			     "the clock of %s seems to be %lld s behind the API server's: the node "
-			     "is Ready, but its Lease is that old",
+			     "is Ready, but the renewTime of its Lease is that far in the past",
 			     subject, (long long)(-ahead / USEC_PER_SEC));
 	else
 		return false;

@@ -162,7 +162,10 @@ static void check_workload(struct checker *d, json_object *o, enum workload_kind
 			     (long long)have, (long long)want);
 }
 
-/* Never advises a second installation when the wrong namespace was given. */
+/*
+ * Returns the suggested fix for a missing component; the caller frees it. If the operator runs in
+ * another namespace, suggests that namespace instead of a second installation.
+ */
 static char *missing_component_fix(const struct checker *d)
 {
 	const char *image;
@@ -191,7 +194,10 @@ static void check_component(struct checker *d, enum fact fact, enum workload_kin
 			     d->f->ns);
 }
 
-/* The Deployment is absent if the webhooks are disabled or served by the operator. */
+/*
+ * Checks the webhook server's Deployment. The Deployment is absent if the webhooks are disabled or
+ * served by the operator.
+ */
 static void check_webhook_server(struct checker *d)
 {
 	json_for_each (d->f->results[FACT_DEPLOYMENTS].value, item)
@@ -321,7 +327,8 @@ void check_webhook(struct checker *d)
 			     "webhook");
 	else if (strstr(message, "failed calling webhook") && failed_webhook_node(d))
 		check_report(d, NOTE, NULL,
-			     "a request failed; one replica is on the failed node %s",
+			     "a test request to the webhook failed; one replica is on the failed "
+			     "node %s",
 			     failed_webhook_node(d));
 	else if (strstr(message, "failed calling webhook"))
 		check_report(

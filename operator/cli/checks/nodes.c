@@ -94,7 +94,10 @@ static bool is_healthy(const struct node_health *n)
 	return n->pod && !n->failed && !n->outdated;
 }
 
-/* Adds "A and B" to `pairs` wherever the flag is set. Returns whether it is set anywhere. */
+/*
+ * Adds "A and B" to `pairs` for each pair of healthy nodes where one node's health report sets
+ * `flag` for the other. Returns whether there is such a pair.
+ */
 static bool find_blocked(const struct cluster_health *h, const char *flag, struct table *pairs)
 {
 	bool found = false;
@@ -153,7 +156,10 @@ static void report_rp_filter(struct checker *d, const struct rp_group *g)
 	const char *interface = kube_json_str(g->finding, "interface");
 	bool all = json_is(g->finding, "drops", "AllClients");
 	int suggested = json_object_get_int(kube_json_get(g->finding, "suggestedValue"));
-	/* The slash syntax also works for names with dots. The higher of both values applies. */
+	/*
+	 * sysctl's slash syntax also works for interface names with dots. The kernel uses the
+	 * higher of the interface's rp_filter and the one under "all".
+	 */
 	_cleanup_free_ char *fix =
 		xasprintf("sysctl -w net/ipv4/conf/%s/rp_filter=%d%s", interface, suggested,
 			  suggested ? "" : " net/ipv4/conf/all/rp_filter=0");

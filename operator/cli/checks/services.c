@@ -66,7 +66,10 @@ static size_t groups_report(struct table *g, struct checker *d, enum result resu
 
 /* ---- pending Services ---- */
 
-/* Prefers the Service's condition. Before Kubernetes 1.24, only the Event is available. */
+/*
+ * Returns why the Service has no IP, from its Allocated condition or else from an AllocationFailed
+ * Event. Before Kubernetes 1.24, only the Event is available.
+ */
 static const char *pending_reason(const struct cluster_service *service)
 {
 	const struct service *svc = service->svc;
@@ -115,9 +118,9 @@ static const char *pending_fix(const char *reason)
 }
 
 /*
- * Returns whether a Service is pending because of its own spec or annotations, as opposed to a
- * silent operator or missing or exhausted pools. The reason quotes an invalid request, so it is
- * only searched once the request is known to be valid.
+ * Returns whether a Service is pending because of its own spec or annotations. Returns false if the
+ * operator reported no reason, or if pools are missing or exhausted. `reason` can quote user input
+ * from an invalid request, so its text is searched only if the request is valid.
  */
 static bool is_request_error(const struct cluster *s, const struct service *svc, const char *reason)
 {
@@ -178,7 +181,10 @@ static void add_other_classes(const struct checker *d, struct table *pending,
 	}
 }
 
-/* Only a warning, because any tenant can cause it. Returns the number of affected Services. */
+/*
+ * Reports Services whose load balancer IP is also in another Service's spec.externalIPs, and
+ * returns their number. This is only a warning, because any tenant can set that field.
+ */
 static size_t report_claimants(struct checker *d)
 {
 	struct table g = {0};

@@ -173,7 +173,10 @@ static bool run_plugin(struct kube_config *c, struct err *err)
 	return ok;
 }
 
-/* The path of the CA bundle varies by distribution, and libcurl has only one path compiled in. */
+/*
+ * Selects the system's CA bundle if the kubeconfig specifies no CA. The path of the CA bundle
+ * varies by distribution, and libcurl has only one path compiled in.
+ */
 static void find_ca_bundle(struct kube_config *c)
 {
 	const char *const paths[] = {

@@ -53,7 +53,10 @@ void legacy_leave(struct legacy_reader *c, size_t before)
 
 /* ---- values ---- */
 
-/* Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and 6.5e+4; fractions are dropped. */
+/*
+ * Parses a number from 0 to `max`. Accepts every YAML 1.1 notation, such as 0x10, 0100, 64_512 and
+ * 6.5e+4; fractions are dropped.
+ */
 static bool read_number(struct legacy_reader *c, const char *s, uint64_t max, json_object **out)
 {
 	struct err err;
@@ -109,7 +112,10 @@ bool legacy_require_string(struct legacy_reader *c, json_object *v)
 	return !has_nul(v) || legacy_fail(c, "contains a NUL byte");
 }
 
-/* Go before 1.17 read IPv4 octets with leading zeros as decimal; current parsers reject them. */
+/*
+ * Removes leading zeros from an IPv4 address. Go before 1.17 read IPv4 octets with leading zeros as
+ * decimal; current parsers reject them.
+ */
 static json_object *normalize_ip(const char *s)
 {
 	_cleanup_(buf_fini) struct buf out = {0};
@@ -163,7 +169,10 @@ static bool read_strings(struct legacy_reader *c, json_object *v, bool ips, json
 	return ok;
 }
 
-/* Leaves *out NULL for an empty string that MetalLB treated as unset. */
+/*
+ * Converts `v` to the type of field `f`. Leaves *out NULL for an empty string that MetalLB treated
+ * as unset.
+ */
 static bool read_value(struct legacy_reader *c, const struct legacy_field *f, json_object *v,
 		       json_object **out)
 {

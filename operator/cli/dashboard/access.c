@@ -47,7 +47,10 @@ struct serve *dashboard_listen(struct ev_loop *loop, uint16_t port, const struct
 	return s;
 }
 
-/* Accepts any port, to allow port forwarding. */
+/*
+ * Returns whether the Host header names the loopback interface. Accepts any port, to allow port
+ * forwarding.
+ */
 static bool is_loopback(const char *host)
 {
 	static const char *const names[] = {"127.0.0.1", "localhost", "[::1]"};

@@ -1,6 +1,7 @@
 /*
- * Runs our allocator and announcer over MetalLB's configuration and compares the result with the
- * cluster's current state. Differences that a plan does not show come from docs/compatibility.md.
+ * Predicts the IP allocations and announcements for MetalLB's configuration (plan/predict.h) and
+ * compares them with the cluster's current state. Also checks for the differences in
+ * docs/compatibility.md that this prediction does not cover.
  */
 #include "operator/cli/doctor/migration.h"
 
@@ -41,7 +42,10 @@ static const char *configmap_value(const struct migration *m, const char *name, 
 	return json_str_at(json_find_named(maps, name), "data", key);
 }
 
-/* Until the ConfigMap of v0.9 to v0.12 has been converted, evaluates what `convert` would write. */
+/*
+ * If the cluster still uses the ConfigMap of MetalLB v0.9 to v0.12, loads the resources that
+ * `kubectl metallb convert` would generate from it.
+ */
 static void load_legacy_config(struct migration *m)
 {
 	const char *arg = workload_arg(workload_find_metallb(m->d->f, FACT_DEPLOYMENTS), "config");
@@ -131,7 +135,11 @@ static bool same_ips(const struct strs *current, json_object *planned)
 	return matches == current->n && matches == json_count(planned);
 }
 
-/* Existing Services keep a shared IP, but our rule for joining one is stricter than MetalLB's. */
+/*
+ * Reports a Service with externalTrafficPolicy Local that could not share its IP again if it were
+ * recreated. Our sharing rule is stricter than MetalLB's, but Services that already share an IP
+ * keep it.
+ */
 static void check_local_sharing(struct checker *d, const struct service *svc, const char *key)
 {
 	if (strcmp(svc->external_traffic_policy, "Local") != 0 || svc->ingress.n == 0)
@@ -185,7 +193,10 @@ static void check_service(const struct migration *m, json_object *planned)
 		check_report(m->d, BAD, why, "Service %s would lose %s: %s", key, current->items[0],
 			     kube_json_str(planned, "reason"));
 	else if (*unannounced && now->state != SERVICE_STATE_NO_ENDPOINT)
-		/* Older versions write no status objects, so the IP may be unreachable already. */
+		/*
+		 * Older MetalLB versions write no status objects, so we cannot tell whether the IP
+		 * is announced now. In that case, only warn.
+		 */
 		check_report(m->d,
 			     now->state == SERVICE_STATE_ANNOUNCED && !plan_is_partial(planned)
 				     ? BAD
@@ -215,7 +226,10 @@ static void compare(struct migration *m)
 	json_object_put(plan);
 }
 
-/* A missing CRD is normal for an older MetalLB, but a failed request would distort the result. */
+/*
+ * Returns whether the resources that the migration check needs could be read. A missing CRD is
+ * normal for an older MetalLB, but a failed request would distort the result.
+ */
 static bool has_facts(struct checker *d)
 {
 	static const enum fact needed[] = {FACT_SERVICES,    FACT_SLICES,    FACT_NODES,
@@ -226,7 +240,7 @@ static bool has_facts(struct checker *d)
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		if (d->f->results[needed[i]].error && !check_require(d, needed[i]))
 			return false;
-	(void)check_require(d, FACT_PASSWORDS); /* everything else can be checked without them */
+	(void)check_require(d, FACT_PASSWORDS); /* the other checks need no BGP passwords */
 	return true;
 }
 

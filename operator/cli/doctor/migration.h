@@ -1,6 +1,7 @@
 /*
- * The doctor's check for a cluster that still runs MetalLB. It is separate from checks/ because it
- * needs a plan as well as the cluster model.
+ * The check that `kubectl metallb doctor` runs on a cluster that still uses MetalLB. Unlike the
+ * checks in checks/, it also predicts which IPs metallb-c would allocate and announce
+ * (plan/predict.h).
  */
 #ifndef CLI_DOCTOR_MIGRATION_H
 #define CLI_DOCTOR_MIGRATION_H

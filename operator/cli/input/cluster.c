@@ -1,5 +1,6 @@
 /*
- * Converts facts to the input of a plan.
+ * Converts the API objects from a cluster or support bundle (model/facts.h) to the documents from
+ * which plan/predict.h predicts IP allocations and announcements.
  */
 #include <string.h>
 

@@ -41,7 +41,10 @@ static bool is_list(json_object *json)
 	       json_object_is_type(kube_json_get(json, "items"), json_type_array);
 }
 
-/* Items of a typed list carry no kind of their own. */
+/*
+ * Derives an item's kind from its list, because the items of a typed list, such as a ServiceList,
+ * have no kind field.
+ */
 static void inherit_kind(json_object *list, json_object *item)
 {
 	const char *kind = kube_json_str(list, "kind");

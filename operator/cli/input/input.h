@@ -44,11 +44,15 @@ void docs_fini(struct docs *d);
 bool docs_load(struct docs *d, const char *path, struct err *err);
 /* Adds one object, or each item of a List. Takes ownership of `json`. */
 void docs_add(struct docs *d, json_object *json, const char *file, size_t line);
-/* Adds the objects that a plan needs, shared with the facts, and adopts the facts' namespace. */
+/*
+ * Adds the API objects in `f` that plan_build() needs, without copying them, and sets d->ns to
+ * f->ns.
+ */
 void docs_add_facts(struct docs *d, const struct facts *f);
 /*
- * Like facts_load(), but also loads the input of a plan and fails if that is unreadable. In
- * MetalLB's namespace, kinds that are forbidden or not served are skipped with a message on stderr.
+ * Like facts_load(), but also loads the objects that plan_build() needs, and fails if they cannot
+ * be read. In MetalLB's namespace, kinds that are forbidden or not served are skipped with a
+ * message on stderr.
  */
 bool facts_load_for_plan(const struct cli_options *opt, unsigned sets, struct facts *f,
 			 struct err *err);
@@ -70,8 +74,9 @@ struct doc_lists {
 };
 
 /*
- * Groups those of the first `n_docs` documents that `use` accepts (NULL accepts all). Of duplicate
- * objects, the last wins. Skips metallb.io objects, Secrets and ConfigMaps outside d->ns.
+ * Groups the first `n_docs` documents by kind, skipping any that `use` rejects (NULL accepts all).
+ * If an object appears twice, the last copy wins. Skips metallb.io objects, Secrets and ConfigMaps
+ * outside d->ns.
  */
 void doc_lists_init(struct doc_lists *l, const struct docs *d, size_t n_docs,
 		    bool (*use)(const struct doc *doc));

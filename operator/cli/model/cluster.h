@@ -1,7 +1,7 @@
 /*
- * The cluster model, of which status, why, doctor, dashboard and bundle are views. It decodes and
- * indexes the facts, determines from the speakers' reports which nodes announce each Service, and
- * explains why other Services are not announced. No I/O.
+ * The cluster model that the status, why, doctor, dashboard and bundle commands share. It decodes
+ * and indexes the raw API responses (model/facts.h), determines from the speakers' reports which
+ * nodes announce each Service, and explains why other Services are not announced. No I/O.
  */
 #ifndef CLI_MODEL_CLUSTER_H
 #define CLI_MODEL_CLUSTER_H
@@ -126,7 +126,10 @@ bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_s
  */
 enum probe_result cluster_probe(const struct cluster *s, const struct cluster_service *service,
 				const char *node);
-/* Reduces "layer2" of a planned Service (plan/predict.h) to the owners that the speakers report. */
+/*
+ * Limits the "layer2" list in the Service's prediction (`planned`, see plan/predict.h) to the VIP
+ * owners that the speakers report.
+ */
 void cluster_confirm_owners(const struct cluster *s, const struct cluster_service *service,
 			    json_object *planned);
 
@@ -142,8 +145,8 @@ bool cluster_peer_carries(const struct cluster *s, const struct service *svc, co
 const char *cluster_unsent_ip(const struct cluster *s, const struct cluster_service *service,
 			      struct buf *why, struct buf *fix);
 /*
- * Reduces "bgp" of a planned Service (plan/predict.h) to the routes that the speakers send, and
- * explains the other routes in "bgpReasons".
+ * Limits the "bgp" list in the Service's prediction (`planned`, see plan/predict.h) to the routes
+ * that the speakers send, and explains the other routes in "bgpReasons".
  */
 void cluster_confirm_routes(const struct cluster *s, const struct cluster_service *service,
 			    json_object *planned);
@@ -166,7 +169,10 @@ bool event_parse_move(json_object *event, struct owner_change *out);
 bool cluster_last_move(const struct cluster_service *service, const char *to, usec_t since,
 		       struct owner_change *out);
 
-/* Appends the failure of node `from`, if any. Used until the new owner's Event gives the reason. */
+/*
+ * Explains why a VIP left node `from` by appending that node's failure, if any, to `why`. Used
+ * until the new owner's Event gives the reason.
+ */
 void cluster_explain_move(const struct cluster *s, const char *from, struct buf *why);
 
 enum cluster_conflict { CONFLICT_NONE, CONFLICT_PAST, CONFLICT_ACTIVE };

@@ -28,7 +28,10 @@ static void add_owner(json_object *vip, const char *name)
 		json_append_str(kube_json_get(vip, "owners"), name);
 }
 
-/* A member's view of itself takes precedence. */
+/*
+ * Merges the member list that one control plane node reports into `members`. A node's report about
+ * itself overrides the reports of other nodes.
+ */
 static void merge_members(json_object *members, json_object *view)
 {
 	static const char *const fields[] = {"address", "state", "apiServer"};

@@ -1,5 +1,6 @@
 /*
- * Merges the members' views of the control plane VIP. No I/O.
+ * Merges the status that each control plane node (member) reports for the control plane VIP. No
+ * I/O.
  */
 #ifndef CLI_MODEL_CONTROL_PLANE_H
 #define CLI_MODEL_CONTROL_PLANE_H

@@ -5,7 +5,7 @@
 #include "operator/cli/model/cluster.h"
 #include "operator/ipam/request.h"
 
-#define MAX_NAMES 3 /* claimants that are named per Service */
+#define MAX_NAMES 3 /* conflicting Services to list by name, per Service */
 
 struct claimant {
 	const struct service *svc;

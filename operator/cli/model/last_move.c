@@ -14,7 +14,7 @@ bool event_is_l2_assignment(json_object *event)
 	       strstr(kube_json_str(event, "message"), "\"layer2\"");
 }
 
-/* The message ends in: ; moved from node "NODE": REASON */
+/* Parses an Event message that ends in `; moved from node "NODE": REASON`. */
 bool event_parse_move(json_object *event, struct owner_change *out)
 {
 	static const char *const markers[] = {"; moved from node \"", "; reclaimed from node \""};

@@ -7,7 +7,7 @@
 #include "operator/coexist/workload.h"
 
 #define REPLACEMENT_MAX (120 * USEC_PER_SEC) /* the speakers' default graceful restart time */
-#define REPORT_LAG      (5 * USEC_PER_SEC)   /* between reports of one event by different writers */
+#define REPORT_LAG      (5 * USEC_PER_SEC)   /* maximum lag between reports of the same event */
 
 static bool has_state(json_object *entry, const char *state)
 {
@@ -94,7 +94,10 @@ static struct node_health *add_report(struct cluster_health *h, json_object *sta
 
 /* ---- merging ---- */
 
-/* Sorts reporters by how few peers have lost contact with them, then by newest report. */
+/*
+ * Orders nodes by the reliability of their health reports. The node that the fewest peers have lost
+ * contact with comes first; on a tie, the newer report wins.
+ */
 static int credibility_cmp(const void *pa, const void *pb)
 {
 	const struct node_health *a = *(struct node_health *const *)pa;
@@ -151,7 +154,11 @@ static void merge_report(struct cluster_health *h, struct node_health *author)
 
 /* ---- evaluating ---- */
 
-/* A dead node cannot report that it lost a healthy peer at the time of its own failure. */
+/*
+ * Returns whether a node that its peers cannot reach is partitioned rather than dead. The evidence
+ * is that the node reported losing a healthy peer when it became unreachable or later, which a dead
+ * node could not do.
+ */
 static bool is_partitioned(const struct cluster_health *h, const struct node_health *n)
 {
 	json_object *peers = kube_json_get(n->report, "peers");
@@ -288,7 +295,10 @@ bool node_health_is(const struct node_health *n, const char *state)
 
 void node_health_cause(const struct node_health *n, struct buf *out)
 {
-	/* A peer's reason includes the faults. A node's report on itself has no reason. */
+	/*
+	 * When a peer reports on this node, the "reason" field already lists the faults. A node's
+	 * report on itself has no "reason", so use "faults".
+	 */
 	const char *reason = kube_json_str(n->observed, "reason");
 	json_object *faults = *reason ? NULL : kube_json_get(n->observed, "faults");
 	size_t start = out->len;

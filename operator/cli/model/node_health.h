@@ -1,7 +1,8 @@
 /*
  * Merges the speakers' health reports (status.health of their ConfigurationStates) into one state
- * per node. Reports are only written on change, so their age says nothing. Instead, a report is
- * ignored if the peers of its author report that the author cannot update it. No I/O.
+ * per node. Speakers write a report only when it changes, so an old report can still be current. A
+ * node's report is ignored only if its peers' reports show that the node can no longer update it.
+ * No I/O.
  */
 #ifndef CLI_MODEL_NODE_HEALTH_H
 #define CLI_MODEL_NODE_HEALTH_H
@@ -50,7 +51,10 @@ const char *probe_result_name(enum probe_result result);
 bool node_health_is(const struct node_health *n, const char *state);
 /* Appends why the node is in its state. */
 void node_health_cause(const struct node_health *n, struct buf *out);
-/* Returns whether the check node-health reports the node, so that other checks need not. */
+/*
+ * Returns whether the "node-health" check reports this node as failed. Other checks use this to
+ * avoid duplicate findings.
+ */
 bool node_health_has_finding(const struct node_health *n);
 
 #endif

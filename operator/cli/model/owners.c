@@ -56,7 +56,10 @@ bool cluster_has_duplicate_owner(const struct cluster *s, const struct cluster_s
 	for (size_t i = 0; i < service->n_announcements; i++) {
 		const struct service_status *status = service->announcements[i].status;
 
-		/* Both objects exist briefly during a move. A partition has its own finding. */
+		/*
+		 * While a VIP moves, the old and new owners both have a ServiceL2Status, so skip
+		 * recent objects. Partitioned nodes are reported separately.
+		 */
 		if (is_layer2(status) && s->f->now - status->obj.meta.created > MOVE_SLACK &&
 		    !cluster_health_node(&s->health, status->node)->partitioned)
 			table_set(&owners, status->node, &owners);
@@ -115,7 +118,10 @@ void cluster_confirm_owners(const struct cluster *s, const struct cluster_servic
 		if (is_owner(service, kube_json_str(json_item(list, i), "node")))
 			continue;
 		json_object_array_del_idx(list, i, 1);
-		/* The reasons of the other nodes refer to the predicted owner. */
+		/*
+		 * Clear the reasons why other nodes do not announce, because they assume the
+		 * predicted owner.
+		 */
 		json_object_object_add(planned, "layer2Reasons", json_object_new_object());
 	}
 }

@@ -7,7 +7,7 @@
 #include "metallb/xalloc.h"
 #include "operator/cli/model/cluster.h"
 
-#define DECISIONS_MAX 20000 /* total for all Services; takes about a second */
+#define DECISIONS_MAX 20000 /* speaker decisions to replay in total; takes about a second */
 #define NODES_MIN     3
 #define CONFLICT_AGE  (330 * USEC_PER_SEC) /* the Event is repeated every 300 s */
 #define HISTORY_AGE   (900 * USEC_PER_SEC)
@@ -149,7 +149,10 @@ enum cluster_conflict cluster_conflict(const struct cluster *s,
 
 	if (!text)
 		return CONFLICT_NONE;
-	/* Without the VIP and the observer, all conflicts with one host have the same cause. */
+	/*
+	 * Cut the message before the VIP and the reporting node, so that all conflicts with the
+	 * same host are grouped into one finding.
+	 */
 	const char *details = strstr(text, " of node \"");
 
 	buf_add(why, text, details ? (size_t)(details - text) : strlen(text));

@@ -80,7 +80,10 @@ const char *workload_component(json_object *o)
 	return kube_json_str(kube_json_get(meta, "labels"), "component");
 }
 
-/* A Deployment's pods are created by a ReplicaSet named DEPLOYMENT-HASH. */
+/*
+ * Returns whether the Event is about the workload or its ReplicaSet. A Deployment's pods are
+ * created by a ReplicaSet named DEPLOYMENT-HASH.
+ */
 static bool is_about_workload(json_object *event, json_object *workload)
 {
 	const char *about = json_str_at(event, "involvedObject", "name");
@@ -136,7 +139,7 @@ char *facts_leader(const struct facts *f)
 {
 	const char *holder = json_str_at(f->results[FACT_LEASE].value, "spec", "holderIdentity");
 
-	return xstrndup(holder, strcspn(holder, "_")); /* POD_UID_RANDOM */
+	return xstrndup(holder, strcspn(holder, "_")); /* holder is <pod>_<UID>_<random> */
 }
 
 bool pod_is_speaker(json_object *pod)

@@ -55,7 +55,7 @@ static bool is_block(json_object *v)
 	       !is_empty(v);
 }
 
-/* The caller has already indented the first line. */
+/* Prints `v` as YAML. The caller has already indented the first line. */
 static void print_value(json_object *v, int indent)
 {
 	bool first = true;

@@ -1,12 +1,15 @@
 /*
- * Computes the announcements of a plan by running the speaker's decision logic for each node.
+ * Predicts which nodes announce each Service by running the speaker's decision logic for each node.
  */
 #include <string.h>
 
 #include "metallb/xalloc.h"
 #include "operator/cli/plan/plan_impl.h"
 
-/* Manifests do not list interfaces, so assume that nodes have all that an L2Advertisement names. */
+/*
+ * Returns the interfaces that the L2Advertisements name. Node objects do not list interfaces, so
+ * every node is assumed to have all of them.
+ */
 static struct strs named_interfaces(struct planner *m)
 {
 	_cleanup_(table_fini) struct table seen = {0};
@@ -23,7 +26,10 @@ static struct strs named_interfaces(struct planner *m)
 	return (struct strs){names, n};
 }
 
-/* Leaves m->speakers unset unless the speaker pods were loaded from a cluster or a bundle. */
+/*
+ * Finds the nodes that have a Ready speaker. Leaves m->speakers unset unless the speaker pods were
+ * loaded from a cluster or a bundle.
+ */
 void plan_find_speakers(struct planner *m)
 {
 	size_t n_pods = m->lists.n[API_POD], n = 0;
@@ -64,7 +70,7 @@ void plan_build_views(struct planner *m)
 	}
 }
 
-/* `reasons` maps each message to a list of nodes. */
+/* Records why `node` does not announce. `reasons` maps each message to a list of nodes. */
 static void add_reason(json_object *reasons, const char *why, const char *node)
 {
 	json_object *list = NULL;
@@ -113,7 +119,10 @@ static json_object *path_json(const struct announce_path *p, const char *peer)
 	return o;
 }
 
-/* Takes ownership of `route`. Identical routes from several nodes are merged into one entry. */
+/*
+ * Adds a route that `node` advertises to `list`. Takes ownership of `route`. Identical routes from
+ * several nodes are merged into one entry.
+ */
 static void add_route(json_object *list, json_object *route, const char *node)
 {
 	json_object *nodes = NULL;
@@ -144,7 +153,7 @@ static void add_family_reason(json_object *reasons, const struct prefix *prefix,
 	add_reason(reasons, why, node);
 }
 
-/* Adds the node's routes to `list`, and sets served[i] for each IP that a route covers. */
+/* Adds the node's routes to `list`, and sets announced[i] for each IP that a route covers. */
 static void add_bgp(struct planner *m, const struct announce_decision *d, const struct node *node,
 		    json_object *list, json_object *reasons, bool *announced)
 {
@@ -252,7 +261,10 @@ static bool shared_elect(struct planner *m, size_t node, struct multimap_list sh
 	return has_common_node;
 }
 
-/* Decides as the speaker on that node would in a healthy cluster without previous owners. */
+/*
+ * Computes what the speaker on `node` would announce for the Service, assuming that the cluster is
+ * healthy and the VIPs have no owner yet.
+ */
 static bool decide(struct planner *m, size_t node, const struct item *item,
 		   struct announce_decision *out)
 {

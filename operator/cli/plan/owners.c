@@ -1,6 +1,7 @@
 /*
- * Speakers do not preempt, so an election cannot tell which node owns a VIP in a running cluster.
- * The plan keeps the owner from the ServiceL2Status for as long as that node is eligible.
+ * Applies the current layer 2 owners to the prediction. Speakers do not preempt, so a VIP's owner
+ * in a running cluster can differ from the election winner. The prediction keeps the owner from the
+ * ServiceL2Status while that node is eligible.
  */
 #include "metallb/xalloc.h"
 #include "operator/cli/plan/plan_impl.h"

@@ -1,5 +1,6 @@
 /*
- * `kubectl metallb plan`: prints the plan, or its differences from the plan for --before.
+ * `kubectl metallb plan`: prints the predicted IP allocations and announcements. With --before DIR,
+ * prints how they differ from the prediction for the manifests in DIR.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * Internal state of a plan. plan/predict.c decodes the objects and allocates IPs; plan/announce.c
- * determines which nodes announce them.
+ * Internal state of plan_build(). plan/predict.c decodes the objects and allocates IPs;
+ * plan/announce.c determines which nodes announce the IPs.
  */
 #ifndef CLI_PLAN_PLAN_IMPL_H
 #define CLI_PLAN_PLAN_IMPL_H

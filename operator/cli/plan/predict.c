@@ -1,6 +1,6 @@
 /*
- * Builds a plan by running the operator's allocation logic and the speaker's announcement logic on
- * a set of objects.
+ * Predicts IP allocations and announcements by running the operator's and the speaker's own logic
+ * on a set of objects.
  */
 #include "operator/cli/plan/plan_impl.h"
 

@@ -1,5 +1,5 @@
 /*
- * Formats a plan as text.
+ * Formats predicted IP allocations and announcements as text.
  */
 #include "operator/cli/plan/text.h"
 

@@ -1,5 +1,6 @@
 /*
- * Formats a plan (plan/predict.h) as text. The plan_print_*() functions write to stdout.
+ * Formats predicted IP allocations and announcements (plan/predict.h) as text. The plan_print_*()
+ * functions write to stdout.
  */
 #ifndef CLI_PLAN_TEXT_H
 #define CLI_PLAN_TEXT_H

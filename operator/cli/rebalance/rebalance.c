@@ -32,7 +32,10 @@ static const char *label_of(struct json_object *obj, const char *label)
 	return kube_json_str(json_at(obj, "metadata", "labels"), label);
 }
 
-/* A node name that is too long for the label is in the annotation with the same key. */
+/*
+ * Returns the node of a ServiceL2Status. A node name that is too long for the label is in the
+ * annotation with the same key.
+ */
 static const char *node_of(struct json_object *status)
 {
 	struct json_object *meta = kube_json_get(status, "metadata");

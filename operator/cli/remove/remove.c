@@ -58,7 +58,8 @@ static bool delete_remaining(struct api_session *c, const char *ns, const char *
 			     bool webhooks)
 {
 	terminal_printf(stderr,
-			"kubectl-metallb: not removed by the operator in time, deleting:%s%s%s\n",
+			"kubectl-metallb: timed out waiting for the operator to clean up; "
+			"deleting:%s%s%s\n",
 			*speakers ? " DaemonSet " : "", speakers,
 			webhooks ? " ValidatingWebhookConfiguration " WEBHOOK_CONFIGURATION : "");
 	return (!*speakers || api_session_delete(c, &kube_daemonsets, ns, speakers)) &&

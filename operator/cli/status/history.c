@@ -5,7 +5,7 @@
 #include "metallb/clock.h"
 #include "metallb/xalloc.h"
 
-#define GAP_MAX     (1 * USEC_PER_SEC) /* ownerless periods above this are recorded */
+#define GAP_MAX     (1 * USEC_PER_SEC) /* a VIP without an owner for longer is recorded */
 #define REASON_WAIT (30 * USEC_PER_SEC)
 
 /* The layer 2 ownership of one Service. */

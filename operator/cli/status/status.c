@@ -121,7 +121,9 @@ int cli_status(const struct cli_options *opt)
 {
 	if (opt->watch && !opt->bundle) /* nothing changes in a bundle */
 		return watch(opt);
-	/* Left for process exit, because freeing a large cluster's objects is slow. */
+	/*
+	 * The facts are never freed: that is slow for a large cluster, and the process exits next.
+	 */
 	static struct facts facts;
 	struct err err;
 	int rc = 2;

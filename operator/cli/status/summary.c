@@ -11,7 +11,10 @@
 
 /* ---- findings ---- */
 
-/* `check` selects the findings of one check; NULL selects all. */
+/*
+ * Returns the findings whose result is `wanted_result`. `check` selects the findings of one check;
+ * NULL selects all.
+ */
 static json_object *filter_findings(json_object *findings, const char *wanted_result,
 				    const char *check)
 {
@@ -209,7 +212,10 @@ static json_object *bgp_peers_json(const struct cluster *s)
 
 /* ---- Services ---- */
 
-/* Lists the peers whose session is down, or else those that receive a route for the Service. */
+/*
+ * Lists the peers whose session is down if `down` is set. Otherwise, lists the peers that receive a
+ * route for the Service.
+ */
 static json_object *peers_json(const struct cluster *s, const struct service *svc,
 			       const struct service_status *status, bool down)
 {
@@ -311,7 +317,7 @@ json_object *status_build(const struct facts *f, struct move_history *moves)
 		json_object_object_add(out, "controlPlane", control_plane);
 	if (moves) {
 		move_history_update(moves, s);
-		/* the original changes later */
+		/* Copy the history, because later updates modify it. */
 		json_object_deep_copy(move_history_list(moves), &copy, NULL);
 		json_object_object_add(out, "moves", copy);
 	}

@@ -70,7 +70,7 @@ static void add_wrapped(const char *text, size_t indent, struct buf *out)
 	buf_add_char(out, '\n');
 }
 
-/* kubectl commands are not wrapped, so that they can be copied. */
+/* Appends a "Fix:" line. kubectl commands are not wrapped, so that they can be copied. */
 static void add_fix(const char *fix, struct buf *out)
 {
 	if (!*fix)
@@ -178,7 +178,9 @@ static void add_pools(json_object *list, const struct status_style *style, struc
 			   n - n_shown);
 }
 
-/* Appends only totals. Sessions that are down are listed as problems. */
+/*
+ * Appends how many BGP sessions are up. Sessions that are down are listed separately, as problems.
+ */
 static void add_sessions(json_object *list, struct buf *out)
 {
 	size_t n = json_count(list), up = 0;

@@ -8,7 +8,7 @@
 #define CONFIG_FLAG      "--static-config=" VIP_DIRECTORY "/config.yaml"
 #define IMAGE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/:@[]"
 
-/* Takes the VIPs, the image and the port. */
+/* The static Pod as a printf format. The arguments are the VIPs, the image and the status port. */
 static const char pod_format[] =
 	"apiVersion: v1\n"
 	"kind: Pod\n"

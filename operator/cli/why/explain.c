@@ -59,7 +59,10 @@ static json_object *statuses(const struct docs *docs, json_object *planned, enum
 	return list;
 }
 
-/* Keeps the plan's prediction for a pending Service from being shown as an allocation. */
+/*
+ * Removes the predicted IPs and announcements of a Service that is still pending, so that they are
+ * not mistaken for a real allocation.
+ */
 static void mark_pending(json_object *planned)
 {
 	static const char *const predicted[] = {"addresses", "layer2", "bgp", "unannounced"};

@@ -1,6 +1,6 @@
 /*
- * `kubectl metallb why`: explains one Service by showing its plan next to the state that the
- * speakers report.
+ * `kubectl metallb why`: explains one Service by showing its predicted IPs and announcements next
+ * to the state that the speakers report.
  */
 #include <stdio.h>
 #include <string.h>
@@ -111,7 +111,7 @@ static void print_explanation(json_object *svc, json_object *state, const char *
 	print_health(state);
 }
 
-/* Prints why the Service is not in the plan, and returns the exit status. */
+/* Prints why this installation does not manage the Service, and returns the exit status. */
 static int explain_unmanaged(const struct cli_options *opt, const struct facts *f, const char *key)
 {
 	json_for_each (f->results[FACT_SERVICES].value, svc) {

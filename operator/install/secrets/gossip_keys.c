@@ -7,7 +7,8 @@
 #include "metallb/kube.h"
 
 /*
- * Speakers use the first 32 bytes of a key. 44 characters cover those and are still valid base64.
+ * Adds a base64-encoded key, truncated to 44 characters. That is still valid base64 and includes
+ * the first 32 bytes of the key, which are all that speakers use.
  */
 static void add(struct gossip_keys *keys, const char *value)
 {

@@ -20,7 +20,7 @@
 #define KEY_TEXT       22                    /* length of the key in unpadded base64 */
 #define RECREATE_DELAY (10 * USEC_PER_SEC)   /* grace period for replacing a deleted Secret */
 #define KEY_RETENTION  (3600 * USEC_PER_SEC) /* minimum retention of previous keys */
-#define PRUNE_INTERVAL (300 * USEC_PER_SEC)  /* interval for checking whether they are in use */
+#define PRUNE_INTERVAL (300 * USEC_PER_SEC)  /* between checks for unused previous keys */
 
 /* A cached Secret. */
 struct cached_secret {

@@ -151,7 +151,10 @@ static struct api_object *decode(struct json_object *request, const char *member
 	return object;
 }
 
-/* Enforces MetalLB's immutable field, which is checked only if the old and new objects set it. */
+/*
+ * Denies a change to a BGPPeer's spec.enableGracefulRestart. As in MetalLB, this applies only if
+ * both the old and the new object set the field.
+ */
 static void check_immutable(struct json_object *request, enum api_kind kind, struct admit_result *v)
 {
 	static const char name[] = "enableGracefulRestart";

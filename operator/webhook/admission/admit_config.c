@@ -83,7 +83,10 @@ static void proposed_fini(struct proposed *proposed)
 	free(proposed->items);
 }
 
-/* cfg may be NULL. */
+/*
+ * Builds the configuration from `objs` and returns the validation report. Stores the configuration
+ * in *cfg unless cfg is NULL.
+ */
 static struct config_report *build(const struct admit_snapshot *s, const struct objects *objs,
 				   const struct api_object *newest, bool ignore_references,
 				   struct config **cfg)
@@ -213,7 +216,10 @@ static void check_references(const struct admit_snapshot *s, const struct object
 		add_warnings(object, report, v);
 }
 
-/* Only admission enforces this limit, so larger pools that already exist keep working. */
+/*
+ * Denies a pool with more than ADMIT_RANGES_MAX ranges. Only admission enforces this limit, so
+ * larger pools that already exist keep working.
+ */
 static bool check_size(const struct api_object *object, struct admit_result *v)
 {
 	const struct ipaddresspool *p = (const void *)object;

@@ -11,7 +11,7 @@ ATOMIC = ("rules", "subjects", "args", "command", "versions", "tolerations", "su
 
 
 def merge(old, patch):
-    """RFC 7396."""
+    """Applies a JSON merge patch (RFC 7396)."""
     if not isinstance(patch, dict):
         return patch
     new = dict(old) if isinstance(old, dict) else {}
@@ -56,7 +56,7 @@ def _step(document, part):
 
 
 def json_patch(old, operations):
-    """RFC 6902: add, remove, replace and test."""
+    """Applies a JSON patch (RFC 6902). Supports add, remove, replace and test."""
     new = {"": copy.deepcopy(old)}
     for operation in operations:
         *parents, last = [part.replace("~1", "/").replace("~0", "~") for part in operation["path"].split("/")]
