@@ -37,9 +37,9 @@ static const struct pod *own_pod(const struct handover *h)
 }
 
 /*
- * Reads the object with an empty patch, which needs only the RBAC permission to patch. If the new
- * owner is not in the cache, the owner reference is left unchanged so that the object is still
- * garbage-collected.
+ * Builds the patch that reads, clears or writes the handover note. The ConfigurationState is read
+ * with an empty patch, which needs only the RBAC permission to patch. If the new owner is not in
+ * the cache, the owner reference is left unchanged so that the object is still garbage-collected.
  */
 static void next_request(void *user, const char *key, usec_t now, struct write_request *step)
 {
@@ -122,7 +122,8 @@ void handover_ready(struct handover *h)
 void handover_write(struct handover *h, const char *note)
 {
 	/*
-	 * If this speaker did not need a note (without gossip, for example), neither will the next.
+	 * If this speaker never requested a handover note (without gossip, for example), the next
+	 * speaker will not need a note either.
 	 */
 	if (!*note || !h->read_requested)
 		return;

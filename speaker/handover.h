@@ -22,6 +22,7 @@ struct handover_options {
 	const struct cache *cache;
 };
 
+/* Creates the reader and writer of the handover note. Sends no request yet. */
 struct handover *handover_new(const struct handover_options *options);
 struct handover *handover_free(struct handover *h); /* Accepts and returns NULL. */
 /* Requests the previous speaker's note, which is passed to on_note. Later calls do nothing. */
@@ -30,6 +31,7 @@ void handover_read(struct handover *h);
 void handover_ready(struct handover *h);
 /* Writes the note (copied). Does nothing if it is empty or handover_read() was never called. */
 void handover_write(struct handover *h, const char *note);
+/* Reports whether the API request from handover_write() is still pending. */
 bool handover_is_writing(const struct handover *h);
 
 #endif

@@ -22,7 +22,7 @@
 #include "speaker/status/servers.h"
 
 #define SHUTDOWN_TIMEOUT_S 1.5 /* MetalLB's manifests set a termination grace period of 2 s. */
-#define DRAIN_TIMEOUT_S    25. /* Our manifests set 30 s. */
+#define DRAIN_TIMEOUT_S    25. /* Our manifests set a termination grace period of 30 s. */
 
 struct process {
 	struct ev_loop *loop;

@@ -28,10 +28,11 @@ struct members_io_options {
  */
 bool members_io_new(struct ev_loop *loop, const struct members_io_options *options,
 		    struct members_io **out, struct err *err);
-/* Must be called before plan_free(). Accepts and returns NULL. */
+/* Stops gossip and heartbeats. Call before plan_free(). Accepts and returns NULL. */
 struct members_io *members_io_free(struct members_io *io);
 /* Sends pending gossip and health packets. Call it after any input to the plan. */
 void members_io_flush(struct members_io *io);
+/* Updates the gossip and heartbeat metrics. Call before each scrape. */
 void members_io_sync_metrics(const struct members_io *io);
 
 #endif

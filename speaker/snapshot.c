@@ -122,8 +122,8 @@ static struct api_object *object_parse(const char *text, size_t len, struct err 
 		(void)err_set(err, "missing apiVersion or kind");
 	else if (!api_kind_find(json_object_get_string(version), json_object_get_string(name),
 				&kind))
-		(void)err_set(err, "unknown kind %.80s of %.80s", json_object_get_string(name),
-			      json_object_get_string(version));
+		(void)err_set(err, "unknown kind %.80s in apiVersion %.80s",
+			      json_object_get_string(name), json_object_get_string(version));
 	else
 		obj = api_decode(kind, json, err);
 	json_object_put(json);

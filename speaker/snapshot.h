@@ -31,12 +31,18 @@ struct snapshot_writer {
 	bool has_key;
 };
 
-/* Write a snapshot, appending the header and each completed block to `out`. `ring` may be empty. */
+/*
+ * Starts a snapshot and appends the file header to `out`. `ring` holds the gossip keys and may be
+ * empty.
+ */
 void snapshot_begin(struct snapshot_writer *w, const struct snapshot_id *id,
 		    const struct gsp_keyring *ring, const struct random_source *random,
 		    struct buf *out);
+/* Adds an object to the current block. Once full, the block is encrypted and appended to `out`. */
 void snapshot_add(struct snapshot_writer *w, const struct api_object *obj, struct buf *out);
+/* Appends the remaining objects and the empty block that ends the file to `out`. */
 void snapshot_end(struct snapshot_writer *w, struct buf *out);
+/* Frees the writer's buffers and erases its key. */
 void snapshot_writer_fini(struct snapshot_writer *w);
 
 struct snapshot {
@@ -52,6 +58,7 @@ struct snapshot {
  */
 bool snapshot_read(const void *data, size_t len, const struct snapshot_id *id,
 		   const struct gsp_keyring *ring, struct snapshot *out, struct err *err);
+/* Frees the decoded objects that the caller has not taken. */
 void snapshot_fini(struct snapshot *s);
 
 #endif

@@ -19,7 +19,10 @@
 
 #define BOOT_ID "/proc/sys/kernel/random/boot_id"
 
-/* Timeouts at startup for the first list response and for all of them. */
+/*
+ * Seconds to wait at startup for the API server's first list response, and for all list responses,
+ * before restoring the snapshot.
+ */
 #define FIRST_LIST_S 1.
 #define ALL_LISTS_S  10.
 

@@ -13,8 +13,8 @@ struct ev_loop;
 struct snapshot_file;
 
 /*
- * Borrows all arguments. Returns NULL if there is no writable state directory or no boot ID. The
- * other functions accept NULL and do nothing.
+ * Sets up saving and restoring the snapshot. Borrows all arguments. Returns NULL if there is no
+ * writable state directory or no boot ID. The other functions accept NULL and do nothing.
  */
 struct snapshot_file *snapshot_file_new(struct ev_loop *loop, const struct options *opt,
 					struct cache *cache, struct cache_watch *watch,

@@ -1,6 +1,7 @@
 /*
- * Passes each input to the plan, then flushes the engines' packets and the plan's logs and Events.
- * All decisions are made in the plan.
+ * Passes each input to the plan (the speaker's decision logic), then flushes the packets of the
+ * protocol engines (ARP/NDP, gossip, heartbeats, BGP) and the plan's logs and Events. All decisions
+ * are made in the plan.
  */
 #include "speaker/speaker.h"
 
@@ -169,7 +170,10 @@ static void schedule(struct speaker *s)
 	loop_timer_at(s->loop, &s->plan_timer, plan_deadline(s->plan));
 }
 
-/* Runs after each input. Engine output can feed the plan, so a nested call repeats the loop. */
+/*
+ * Applies the plan's changes and sends pending packets, logs and Events. Sending can invoke
+ * callbacks that call flush() again; such a nested call only makes the outer call repeat its loop.
+ */
 static void flush(struct speaker *s)
 {
 	if (s->flushing) {
@@ -198,7 +202,10 @@ static void nodes_detail_set(struct speaker *s)
 			      !s->opt->keep_connections && !plan_wants_full_nodes(s->plan));
 }
 
-/* Runs the plan and records the failover latency: detection to election to first announcement. */
+/*
+ * Runs the plan. After a failover, records two latencies: from failure detection to the election,
+ * and from the election to the first announcement.
+ */
 static void on_plan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct speaker *s = w->data;
@@ -428,7 +435,10 @@ void speaker_shutdown(struct speaker *s)
 	struct buf note = {0};
 
 	plan_shutdown(s->plan, clock_now());
-	/* A stalled watch would make an upgrade look like a node shutdown. */
+	/*
+	 * Reconnect the pod watch. A stalled watch would hide the deletion of this pod and make an
+	 * upgrade look like a node shutdown.
+	 */
 	if (plan_awaits_pod_deletion(s->plan))
 		cache_watch_reconnect(s->watch, API_POD);
 	sessions_format_handover_note(plan_sessions(s->plan), clock_wall(), &note);

@@ -1,6 +1,6 @@
 /*
- * Connects the plan (plan/plan.h) to the API server, the kernel and the other speakers. While the
- * API server is unreachable, the speaker continues from its cache.
+ * Connects the plan (the speaker's decision logic, plan/plan.h) to the API server, the kernel and
+ * the other speakers. While the API server is unreachable, the speaker continues from its cache.
  */
 #ifndef METALLB_SPEAKER_SPEAKER_H
 #define METALLB_SPEAKER_SPEAKER_H

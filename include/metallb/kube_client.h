@@ -43,7 +43,10 @@ typedef void (*kube_done_fn)(void *user, const struct kube_result *result);
  */
 struct kube_client *kube_client_new(struct ev_loop *loop, const struct kube_config *config,
 				    const char *program, struct err *err);
-/* Cancels all calls without running callbacks. Free informers, recorders and leases first. */
+/*
+ * Cancels all calls without running callbacks. Free informers, recorders and leases first. Must not
+ * be called from a callback.
+ */
 struct kube_client *kube_client_free(struct kube_client *c);
 struct ev_loop *kube_client_loop(const struct kube_client *c);
 struct http *kube_client_http(const struct kube_client *c);

@@ -37,7 +37,8 @@ struct adv_work {
 	struct config_bgpadv *out;
 	const struct node_set *nodes;
 	struct strs peers; /* sorted, unique; empty: all */
-	size_t class;      /* equivalence class for the localPref check; starts at 1 */
+	/* Equal for advertisements that the localPref conflict check treats alike; starts at 1. */
+	size_t class;
 	bool rejected;
 };
 
@@ -112,9 +113,11 @@ void build_warn(struct build *b, const struct api_object *obj, const char *field
  */
 const struct api_object **build_sort_by_age(struct build *b, const void *list, size_t n);
 
-/* The copy_*() functions return deep copies allocated in `a`. */
+/* Returns a copy of `s` allocated in `a`, or a static "" if `s` is empty. */
 const char *copy_str(struct arena *a, const char *s);
+/* Returns a deep copy of the labels, allocated in `a`. */
 struct labels copy_labels(struct arena *a, const struct labels *l);
+/* Returns a deep copy of the selectors, allocated in `a`. */
 struct selectors copy_selectors(struct arena *a, const struct selectors *s);
 
 /* ---- selectors (selectors.c) ---- */
@@ -132,8 +135,9 @@ bool check_duplicates(struct build *b, const struct api_object *obj, const char 
 const char *selectors_key(const struct selectors *s, struct arena *a);
 
 /*
- * Returns the equivalence class, starting at 1, of the advertisement that `key` and `list`
- * describe. Adds the class if it is new. Frees `key`.
+ * Returns a class number, starting at 1, that is shared by all advertisements with the same `key`
+ * (serialized settings) and `list` (peer or interface names). Records new classes in `classes`.
+ * Frees `key`.
  */
 size_t class_find(struct table *classes, struct buf *key, const struct strs *list);
 
@@ -141,6 +145,7 @@ size_t class_find(struct table *classes, struct buf *key, const struct strs *lis
 
 /* Initializes an index over n objects. `labels` is borrowed until label_index_fini(). */
 void label_index_init(struct label_index *x, const struct labels *const *labels, size_t n);
+/* Frees the memory that the label index owns. */
 void label_index_fini(struct label_index *x);
 /* Sets the bit of each object that matches any selector. An empty list matches all objects. */
 void label_index_match(struct build *b, struct label_index *x, const struct selectors *s,
@@ -150,6 +155,7 @@ void label_index_match(struct build *b, struct label_index *x, const struct sele
 
 /* Sorts and indexes the Nodes for nodes_select(). */
 void nodes_init(struct build *b);
+/* Frees the node index that nodes_init() built. */
 void nodes_fini(struct build *b);
 /*
  * Returns the nodes that match any selector, or all nodes for an empty list. The selectors must be
@@ -161,18 +167,25 @@ bool node_sets_intersect(const struct build *b, const struct node_set *x, const 
 
 /* ---- steps: each records its errors and omits the rejected objects ---- */
 
-void build_bfds(struct build *b);        /* bfds.c */
-void build_communities(struct build *b); /* communities.c */
+/* Validates the BFDProfiles and stores the valid profiles in b->cfg (bfds.c). */
+void build_bfds(struct build *b);
+/* Validates the Community objects and fills b->aliases (communities.c). */
+void build_communities(struct build *b);
 /* Resolves an advertisement's communities and aliases into `out`. Returns false on error. */
 bool build_communities_of(struct build *b, const struct bgpadvertisement *in,
 			  struct config_bgpadv *out);
-void build_peers(struct build *b);                       /* peers.c */
-void check_peer_pairs(struct build *b);                  /* peer_pairs.c: frr-k8s restrictions */
-void build_pools(struct build *b);                       /* pools.c */
-bool build_ranges(struct build *b, struct pool_work *p); /* ranges.c */
+/* Validates the BGPPeers and fills b->peers (peers.c). */
+void build_peers(struct build *b);
+/* With the frr-k8s backend, rejects peers that conflict with an older peer (peer_pairs.c). */
+void check_peer_pairs(struct build *b);
+/* Validates the IPAddressPools and fills b->pools (pools.c). */
+void build_pools(struct build *b);
+/* Parses a pool's address lists. Returns false if the pool is rejected (ranges.c). */
+bool build_ranges(struct build *b, struct pool_work *p);
 /* Rejects pools that overlap themselves or an older pool (overlap.c). */
 void check_overlaps(struct build *b);
-void build_l2advs(struct build *b); /* l2advs.c */
+/* Validates the L2Advertisements and attaches each to the pools it selects (l2advs.c). */
+void build_l2advs(struct build *b);
 /*
  * Calls `fn` once for each valid pool that is named or selected, or for all pools if both lists are
  * empty. Unknown names produce warnings on `obj`.
@@ -180,9 +193,13 @@ void build_l2advs(struct build *b); /* l2advs.c */
 void pools_select(struct build *b, const struct api_object *obj, const struct strs *names,
 		  const struct selectors *selectors,
 		  void (*fn)(struct build *b, struct pool_work *p, void *user), void *user);
-void build_bgpadvs(struct build *b);     /* bgpadvs.c */
-void check_local_prefs(struct build *b); /* localpref.c */
-void check_echo_mode(struct build *b);   /* bfds.c */
-void build_spans(struct build *b);       /* lookup.c */
+/* Validates the BGPAdvertisements and attaches each to the pools it selects (bgpadvs.c). */
+void build_bgpadvs(struct build *b);
+/* Rejects BGPAdvertisements whose localPref conflicts with an older one (localpref.c). */
+void check_local_prefs(struct build *b);
+/* Rejects peers that use BFD echo mode and would receive IPv6 routes (bfds.c). */
+void check_echo_mode(struct build *b);
+/* Builds the sorted list of all pools' address ranges, for lookups by IP (lookup.c). */
+void build_spans(struct build *b);
 
 #endif

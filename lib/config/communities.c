@@ -118,8 +118,8 @@ static int value_cmp(const void *x, const void *y)
 }
 
 /*
- * A malformed community value is an error. Any other string is a transient error, because it could
- * be an alias that is not defined yet.
+ * Rejects an advertisement because spec.communities[i] cannot be resolved. Returns false. If the
+ * entry could be an alias that is not defined yet, the error is marked as transient.
  */
 static bool reject_community(struct build *b, const struct bgpadvertisement *in, size_t i)
 {

@@ -40,7 +40,10 @@ static bool check_l2adv(struct build *b, const struct l2advertisement *in)
 	       check_preferred(b, in);
 }
 
-/* Sum up the weights of the terms that match each eligible node. */
+/*
+ * Scores each node in `nodes` by summing the weights of the preferredNodeSelectors that match the
+ * node. Stores the nonzero scores in `out`.
+ */
 static void score_nodes(struct build *b, const struct l2advertisement *in,
 			const struct node_set *nodes, struct config_l2adv *out)
 {

@@ -78,7 +78,10 @@ static bool conflict_cached(const struct build *b, struct conflict_cache *m,
 	return *cached_result == CONFLICT;
 }
 
-/* Collects the oldest valid advertisement of each class as its representative. */
+/*
+ * Stores in `out` the pool's oldest valid advertisement from each class of equivalent
+ * advertisements. Returns the number stored.
+ */
 static size_t pick_representatives(const struct pool_work *p, uint8_t *seen, size_t n_classes,
 				   struct adv_work **out)
 {
@@ -93,7 +96,10 @@ static size_t pick_representatives(const struct pool_work *p, uint8_t *seen, siz
 	return n;
 }
 
-/* Returns an older representative that conflicts with `adv`, or NULL. b->advs is sorted by age. */
+/*
+ * Returns an advertisement in `older` that predates `adv` and has a conflicting localPref, or NULL.
+ * Comparing pointers compares ages, because b->advs is sorted by age.
+ */
 static const struct adv_work *find_conflict(const struct build *b, struct conflict_cache *m,
 					    struct adv_work *const *older, size_t n,
 					    const struct adv_work *adv, enum families f)
@@ -125,7 +131,7 @@ static void check_pool(struct build *b, struct conflict_cache *m, struct pool_wo
 			     "IPAddressPool %s",
 			     adv->out->local_pref, other->out->local_pref, other->out->name,
 			     p->out->name);
-		/* The rejected advertisement may have represented its class. */
+		/* Pick again: the rejected advertisement may be in `representatives`. */
 		n = pick_representatives(p, seen, b->n_classes, representatives);
 	}
 }

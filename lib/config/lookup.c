@@ -35,7 +35,7 @@ void build_spans(struct build *b)
 	b->cfg->n_spans = n;
 }
 
-/* Counts the spans that start at or before `ip`. */
+/* Counts the pool address ranges that start at or before `ip`. */
 static size_t count_upto(const struct config *cfg, const struct ip *ip)
 {
 	size_t low = 0, high = cfg->n_spans;
@@ -67,7 +67,10 @@ bool config_pool_selects(const struct config_pool *pool, const char *ns,
 		return false;
 	if (pool->service_selectors.n > 0)
 		return selectors_match_any(&pool->service_selectors, labels);
-	/* If serviceAllocation is set but both lists are empty, no namespace was selected. */
+	/*
+	 * The pool has no Service selectors. If the pool has a serviceAllocation but no namespaces,
+	 * its namespace selectors matched nothing, so no Service qualifies.
+	 */
 	return pool->namespaces.n > 0 || !pool->has_allocation;
 }
 

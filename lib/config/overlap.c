@@ -58,7 +58,7 @@ static int span_cmp(const void *x, const void *y)
 	return ip_cmp(&a->first, &b->first);
 }
 
-/* Counts the spans that start at or before `ip`. */
+/* Counts the address ranges in the sorted array `spans` that start at or before `ip`. */
 static size_t count_upto(const struct span *spans, size_t n, const struct ip *ip)
 {
 	size_t low = 0;

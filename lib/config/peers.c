@@ -43,7 +43,11 @@ static bool check_values(struct build *b, const struct bgppeer *p, const struct 
 			     : build_reject_strict(b, &p->obj, fault.field, "%s", fault.message);
 }
 
-/* MetalLB's FRR mode writes the password to frr.conf, whose parser drops surrounding whitespace. */
+/*
+ * Returns a copy of a BGP password. For the FRR backend, trims surrounding whitespace, as FRR's
+ * configuration parser does under MetalLB. For the native backend, keeps such whitespace and
+ * records a warning.
+ */
 static const char *copy_password(struct build *b, const struct bgppeer *p, const char *field,
 				 const char *password)
 {
@@ -147,7 +151,10 @@ static bool build_peer(struct build *b, const struct bgppeer *p, struct config_p
 	return true;
 }
 
-/* Reports whether the peer applies to opt->node. Invalid selectors pass and are rejected later. */
+/*
+ * Reports whether the peer's nodeSelectors match the local node, opt->node. Also returns true if
+ * opt->node is empty, or if a selector is invalid so that build_peer() reports the error.
+ */
 static bool selects_local_node(struct build *b, const struct bgppeer *p)
 {
 	struct err err;

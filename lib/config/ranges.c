@@ -42,7 +42,10 @@ static bool parse_range(const char *text, struct ip_range *r, struct err *err)
 	return true;
 }
 
-/* Like Go's net.ParseCIDR, accepts leading zeros in the prefix length and clears host bits. */
+/*
+ * Parses a CIDR into an IP range. Like Go's net.ParseCIDR, accepts leading zeros in the prefix
+ * length and clears host bits.
+ */
 static bool parse_cidr(const char *text, struct ip_range *r, struct err *err)
 {
 	const char *slash = strchr(text, '/');
@@ -76,7 +79,7 @@ static bool parse_entry(const char *text, struct ip_range *r, struct err *err)
 	return strchr(text, '-') ? parse_range(text, r, err) : parse_cidr(text, r, err);
 }
 
-/* Unlike spec.addresses, spec.avoidAddresses also accepts single IPs. */
+/* Parses spec.avoidAddresses, which accepts single IPs as well as CIDRs and ranges. */
 static bool build_avoid(struct build *b, struct pool_work *p)
 {
 	const struct strs *in = &p->in->avoid_addresses;
@@ -96,7 +99,7 @@ static bool build_avoid(struct build *b, struct pool_work *p)
 	return true;
 }
 
-/* Compares across IP families as MetalLB does, treating IPv4 as IPv4-mapped IPv6. */
+/* Compares two IP addresses as MetalLB does, treating IPv4 as IPv4-mapped IPv6. */
 static int mapped_cmp(const struct ip *a, const struct ip *b)
 {
 	static const uint8_t head[12] = {[10] = 0xff, [11] = 0xff};

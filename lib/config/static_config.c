@@ -294,8 +294,9 @@ bool static_keys_parse(const char *text, size_t len, struct static_keys *out, st
 	for (size_t line = 1, n; rest; line++) {
 		if (!base64_decode(strsep(&rest, "\n"), " \t\r", key, &n) ||
 		    (n && n != STATIC_KEY_LEN))
-			return err_set(err, "line %zu: a key must be %d bytes in base64", line,
-				       STATIC_KEY_LEN);
+			return err_set(err,
+				       "line %zu: a key must be base64 that decodes to %d bytes",
+				       line, STATIC_KEY_LEN);
 		if (n && out->n == STATIC_KEYS_MAX)
 			return err_set(err, "line %zu: more than %d keys", line, STATIC_KEYS_MAX);
 		if (n)

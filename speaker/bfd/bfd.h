@@ -29,6 +29,7 @@ struct bfd_path {
 	char vrf[BFD_VRF_MAX]; /* "": the default VRF */
 	bool multihop;
 };
+/* Reports whether two paths are equal in every field. */
 bool bfd_path_eq(const struct bfd_path *a, const struct bfd_path *b);
 
 struct bfd_session_config {
@@ -63,7 +64,7 @@ struct bfd_counters {
 };
 
 struct bfd_session_status {
-	const struct bfd_path *path; /* valid until the next call */
+	const struct bfd_path *path; /* valid until the next call into the BFD engine */
 	enum bfd_state state, remote_state;
 	usec_t since; /* time of the last state change */
 	/* local or remote diagnostic code from when the session last went down */
@@ -102,6 +103,7 @@ bool bfd_is_connected(const struct ip *ip);
 /* Reports whether the IP forwarding sysctl is enabled for the family. */
 bool bfd_is_forwarding(enum ip_family family);
 
+/* Returns the number of configured sessions. */
 size_t bfd_session_count(const struct bfd *b);
 /* Gets the status of session `i`, in configuration order. Requires i < bfd_session_count(). */
 void bfd_session_status_at(const struct bfd *b, size_t i, struct bfd_session_status *out);

@@ -139,7 +139,10 @@ size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const st
 	return header + UDP_LEN;
 }
 
-/* Extracts the addresses. Returns false unless this is unfragmented UDP of the expected size. */
+/*
+ * Reads the source and destination addresses from an IPv4 header. Returns false unless the packet
+ * is unfragmented UDP with the size of an echo packet.
+ */
 static bool ipv4_header_parse(struct rd *r, struct bfd_echo_packet *pkt)
 {
 	uint8_t version = rd_u8(r);

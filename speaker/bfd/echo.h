@@ -32,7 +32,10 @@ void bfd_echo_sync(struct bfd_echo *e, const struct bfd_session *s, usec_t now);
 /* Runs the transmit timer. Returns true if Detect Mult consecutive packets were lost. */
 bool bfd_echo_tick(struct bfd_echo *e, const struct bfd_session *s, usec_t now,
 		   const struct random_source *rnd) __attribute__((warn_unused_result));
-/* Writes an echo packet, including its IP header. Returns its length, or 0 if none is due. */
+/*
+ * Writes an echo packet, including the IP header, to `out`. Returns the packet length in bytes, or
+ * 0 if no packet is due.
+ */
 size_t bfd_echo_output(struct bfd_echo *e, const struct bfd_session *s, const struct ip *local,
 		       uint8_t out[BFD_ECHO_MAX]);
 
@@ -45,7 +48,10 @@ struct bfd_echo_packet {
 /* Decodes an echo packet, starting at its IP header. Returns NULL or a static drop reason. */
 const char *bfd_echo_decode(const void *data, size_t len, struct bfd_echo_packet *pkt)
 	__attribute__((warn_unused_result));
-/* Handles a looped-back packet. Returns NULL, or a drop reason if it is foreign or outdated. */
+/*
+ * Handles an echo packet that the peer looped back. Returns NULL on success, or a drop reason if
+ * the packet has the wrong nonce or an unexpected sequence number.
+ */
 const char *bfd_echo_recv(struct bfd_echo *e, const struct bfd_echo_packet *pkt)
 	__attribute__((warn_unused_result));
 

@@ -32,16 +32,19 @@ struct bfd_datagram {
 };
 
 struct bfd_entry {
-	struct list ready; /* in bfd_engine.ready while it may have something to send */
+	struct list ready; /* in bfd_engine.ready while a packet may be pending */
 	struct deadline deadline;
 	struct bfd_entry *next_by_remote; /* next entry with the same by_remote key */
 	struct bfd_session_config cfg;
 	struct bfd_session session;
 	struct bfd_echo echo;
 	struct ip seen_local;  /* destination address of the peer's last packet */
-	unsigned seen_ifindex; /* ingress interface of that packet */
+	unsigned seen_ifindex; /* ingress interface of the peer's last packet */
 	struct bfd_counters counters;
-	/* last state change; end of lingering, or USEC_NEVER if configured */
+	/*
+	 * `since` is the time of the last state change. `linger_until` is when a removed session
+	 * stops sending AdminDown, or USEC_NEVER while the session is configured.
+	 */
 	usec_t since, linger_until;
 	usec_t rpf_checked_at; /* time of the last route lookup */
 	enum bfd_state previous_state;
@@ -67,7 +70,7 @@ struct bfd_engine {
 
 /* A packet to be sent. */
 struct bfd_send {
-	const struct bfd_path *path; /* valid until the next call */
+	const struct bfd_path *path; /* valid until the next call into the BFD engine */
 	bool echo; /* `data` is an IP packet to send to the peer's MAC address on `ifindex`. */
 	unsigned ifindex;
 	uint8_t data[BFD_ECHO_MAX];
@@ -76,6 +79,7 @@ struct bfd_send {
 
 /* Initializes an engine without sessions. `random` must outlive the engine. */
 void bfd_engine_init(struct bfd_engine *e, const struct random_source *random);
+/* Frees all sessions without notifying the peers. */
 void bfd_engine_fini(struct bfd_engine *e);
 /* Replaces the set of sessions; see bfd_set_sessions(). Ignores any beyond BFD_SESSIONS_MAX. */
 void bfd_engine_set(struct bfd_engine *e, const struct bfd_session_config *cfgs, size_t n,
@@ -93,6 +97,7 @@ const char *bfd_engine_recv(struct bfd_engine *e, const struct bfd_datagram *d, 
 const char *bfd_engine_recv_echo(struct bfd_engine *e, const void *data, size_t len, usec_t now);
 /* Runs expired timers. Call it at bfd_engine_deadline(). */
 void bfd_engine_tick(struct bfd_engine *e, usec_t now);
+/* Returns when the next timer expires, or USEC_NEVER if no timer is running. */
 usec_t bfd_engine_deadline(const struct bfd_engine *e);
 /* Gets the next packet to send. Returns false if there is none. */
 bool bfd_engine_output(struct bfd_engine *e, usec_t now, struct bfd_send *out);

@@ -102,7 +102,10 @@ static void net_use(struct bfd *b, const char *vrf)
 	n->used = true;
 }
 
-/* Keeps sockets open for exactly the VRFs that have a configured or lingering session. */
+/*
+ * Opens sockets for each VRF that has a session, and closes the sockets of all other VRFs. Removed
+ * sessions count for as long as they send AdminDown.
+ */
 static void nets_update(struct bfd *b)
 {
 	struct list *pos, *tmp;
@@ -173,7 +176,10 @@ unsigned bfd_rpf_ifindex(const struct bfd_path *path)
 
 /* ---- time ---- */
 
-/* Detaches the event queue before delivery, because callbacks may reenter the engine. */
+/*
+ * Passes queued events to the on_event callback. Detaches the queue first, because the callback may
+ * call into the engine and queue more events.
+ */
 static void deliver(struct bfd *b)
 {
 	struct bfd_event *events = b->engine.events;

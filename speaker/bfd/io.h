@@ -64,6 +64,7 @@ int bfd_neighbor(const struct ip *ip, unsigned ifindex, uint8_t mac[6]);
 /* ---- echo_io.c ---- */
 /* Opens the packet socket for a family, unless it is already open. */
 int bfd_echo_open(struct bfd *b, enum ip_family family);
+/* Closes the echo packet socket of an IP family, if open. */
 void bfd_echo_close(struct bfd *b, enum ip_family family);
 /* Passes queued echo packets to the engine, up to BFD_READ_BUDGET per socket. */
 void bfd_echo_read(struct bfd *b, usec_t now);
@@ -73,6 +74,7 @@ int bfd_echo_send(const struct bfd *b, const struct bfd_send *out);
 /* ---- sock.c ---- */
 /* Adds a VRF to b->nets without opening its sockets. */
 struct bfd_net *bfd_net_new(struct bfd *b, const char *vrf);
+/* Closes a VRF's sockets, then unlinks and frees `n`. */
 void bfd_net_free(struct bfd_net *n);
 /* Opens the missing sockets. Returns false if any of them failed to open. */
 bool bfd_net_open(struct bfd_net *n);

@@ -31,6 +31,7 @@ enum bfd_reason {
 	BFD_REASON_ECHO_FAILED,         /* Echo packets were lost. */
 	BFD_REASON_COUNT
 };
+/* Returns a static description of the reason for a state change. */
 const char *bfd_reason_format(enum bfd_reason reason);
 
 /* Session state, named after RFC 5880 section 6.8.1 where possible. Read-only for callers. */
@@ -44,9 +45,13 @@ struct bfd_session {
 	uint32_t remote_min_tx, remote_min_rx, remote_min_echo_rx;
 
 	uint32_t advertised_tx, advertised_rx; /* advertised intervals */
-	uint32_t active_tx, active_rx; /* effective intervals; may lag until the Final arrives */
-	bool polling;                  /* Set the Poll bit until a Final arrives. */
-	bool gap; /* Send one packet without Poll before the next Poll Sequence. */
+	/*
+	 * Intervals in use. During a Poll Sequence, the old values may apply until the peer replies
+	 * with the Final bit.
+	 */
+	uint32_t active_tx, active_rx;
+	bool polling; /* Set the Poll bit until a Final arrives. */
+	bool gap;     /* Send one packet without Poll before the next Poll Sequence. */
 
 	usec_t last_rx; /* time of the last valid packet; USEC_NEVER if none or expired */
 	usec_t tx_at;   /* time of the next periodic packet */

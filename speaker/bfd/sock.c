@@ -182,7 +182,7 @@ static bool packet_read(struct bfd_rx *rx, usec_t now)
 	cmsg_parse(&m, &d);
 	struct bfd_entry *mismatch = bfd_engine_rpf_mismatch(&b->engine, &d, now);
 
-	if (mismatch) /* Routes are not monitored, so look this one up again. */
+	if (mismatch) /* The route to the peer may have changed, so repeat the lookup. */
 		mismatch->cfg.rpf_ifindex = bfd_rpf_ifindex(&mismatch->cfg.path);
 	const char *reason = bfd_engine_recv(&b->engine, &d, now);
 

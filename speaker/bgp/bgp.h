@@ -93,14 +93,14 @@ struct bgp_counters {
 	uint64_t opens_sent, opens_received, notifications_sent, notifications_received;
 	uint64_t updates_sent, updates_received, keepalives_sent, keepalives_received;
 	uint64_t refresh_sent, refresh_received, total_sent, total_received;
-	uint64_t prefixes_received; /* routes in UPDATEs, all dropped */
+	uint64_t prefixes_received; /* received routes, which are counted but never installed */
 	uint64_t updates_malformed; /* RFC 7606: treated as withdraw, or attributes discarded */
 	uint64_t established;       /* transitions to Established */
 	uint64_t rejected;          /* rejected incoming connections */
 };
 
 struct bgp_peer_status {
-	const char *name, *vrf, *interface; /* valid until the next call */
+	const char *name, *vrf, *interface; /* valid until the next call into the BGP engine */
 	struct ip address;                  /* as configured or discovered */
 	uint16_t port;
 	enum bgp_state state;
@@ -115,7 +115,10 @@ struct bgp_peer_status {
 	struct ip local_address;       /* while up */
 	size_t announced, pending; /* prefixes advertised; prefixes yet to advertise or withdraw */
 	struct bgp_counters counters;
-	/* Why the established session cannot carry a configured family (static); "" otherwise. */
+	/*
+	 * Static strings that explain why the established session cannot advertise IPv4 or IPv6
+	 * routes although the family is configured; "" if there is no such problem.
+	 */
 	const char *ipv4_error, *ipv6_error;
 };
 

@@ -83,7 +83,8 @@ void bgp_peer_config_build(const struct config_peer *peer, enum bgp_backend back
 				 (uint32_t)id[2] << 8 | id[3];
 	set_timers(peer, d, out);
 	/*
-	 * ebgpMultiHop is invalid if peerASN equals myASN, even if localASN makes the session eBGP.
+	 * Use the iBGP TTL whenever peerASN equals myASN, even if localASN makes the session eBGP:
+	 * validation forbids ebgpMultiHop on such a peer, so the user could not raise the TTL.
 	 */
 	bool same_as = is_internal(out) || peer->peer_asn == peer->my_asn;
 

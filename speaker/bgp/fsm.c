@@ -263,7 +263,7 @@ static unsigned step_openconfirm(struct bgp_fsm *f, enum bgp_fsm_event ev,
 		return BGP_ACT_KEEPALIVE;
 	case BGP_EV_KEEPALIVE:
 		arm_hold(f, now);
-		/* A flapping session is retried about once per second. */
+		/* Cap the failure count at 1, so that a flapping session backs off about 1 s. */
 		f->failures = f->failures > 0;
 		set_state(f, BGP_ST_ESTABLISHED, now);
 		return BGP_ACT_UP;

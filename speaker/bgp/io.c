@@ -36,7 +36,10 @@ void bgp_io_sync(struct bgp *b)
 		      b->router.shared.events.n ? 0 : bgp_router_deadline(&b->router));
 }
 
-/* Detaches the event queue before delivery, because callbacks may reenter the engine. */
+/*
+ * Passes queued events to the on_event callback. Detaches the queue first, because the callback may
+ * call into the engine and queue more events.
+ */
 static void deliver(struct bgp *b)
 {
 	struct bgp_events q = b->router.shared.events;

@@ -23,7 +23,10 @@
 #define BGP_LINGER_TIME  2.0
 #define BGP_BACKLOG      128
 
-/* A TCP connection to a peer. `peer` is NULL while the socket is lingering. */
+/*
+ * A TCP connection to a peer. `peer` is NULL while the socket is lingering, that is, half-closed
+ * and waiting for the peer's FIN.
+ */
 struct bgp_sock {
 	struct list link; /* in bgp.lingering once closing */
 	struct bgp *bgp;
@@ -46,7 +49,7 @@ struct bgp_listener {
 	ev_timer pause;
 };
 
-/* Discovery on one interface; serves all unnumbered peers there. */
+/* Router advertisement state that discovers the unnumbered BGP neighbor on one interface. */
 struct bgp_discovery {
 	struct list link;
 	struct bgp *bgp;
@@ -85,11 +88,13 @@ void bgp_sock_close(struct bgp_sock *s);   /* Flushes, then waits for the peer's
 void bgp_sock_destroy(struct bgp_sock *s); /* Closes and frees the socket immediately. */
 /* Opens missing listeners and synchronizes their MD5 keys with the peers. Logs failures. */
 void bgp_listeners_update(struct bgp *b);
+/* Closes and frees all listening sockets. */
 void bgp_listeners_free(struct bgp *b);
 
 /* ---- discover.c ---- */
 /* Starts discovery on interfaces that have an unnumbered peer, and stops it on the others. */
 void bgp_discoveries_update(struct bgp *b);
+/* Stops unnumbered peer discovery on all interfaces. */
 void bgp_discoveries_free(struct bgp *b);
 
 /* ---- sockopt.c: all functions return 0 or -errno ---- */

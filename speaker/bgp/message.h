@@ -134,11 +134,16 @@ void bgp_open_encode(struct wr *w, const struct bgp_open *o);
 bool bgp_open_decode(const uint8_t *body, size_t len, struct bgp_open *o, struct bgp_error *e)
 	__attribute__((warn_unused_result));
 
+/* Writes a KEEPALIVE message. */
 void bgp_keepalive_encode(struct wr *w);
+/* Writes a NOTIFICATION message with the code, subcode and data in `e`. */
 void bgp_notification_encode(struct wr *w, const struct bgp_error *e);
 /* Decodes a NOTIFICATION body. A missing code or subcode reads as 0. */
 void bgp_notification_decode(const uint8_t *body, size_t len, struct bgp_error *e);
-/* Returns the requested BGP_FAMILY_*, or 0 for an unsupported family or an RFC 7313 subtype. */
+/*
+ * Decodes a ROUTE-REFRESH body. Returns the requested BGP_FAMILY_*, or 0 for an unsupported family
+ * or an enhanced route refresh marker (RFC 7313).
+ */
 unsigned bgp_refresh_decode(const uint8_t *body, size_t len);
 
 /* ---- UPDATE ---- */
@@ -181,7 +186,8 @@ void bgp_update_begin_withdraw(struct bgp_update *u, uint8_t out[BGP_MSG_MAX],
 /* Appends a prefix. Returns false, writing nothing, if the message is full. */
 bool bgp_update_add(struct bgp_update *u, const struct prefix *p)
 	__attribute__((warn_unused_result));
-size_t bgp_update_end(struct bgp_update *u); /* Completes the message and returns its length. */
+/* Completes the UPDATE and returns the message length in bytes. */
+size_t bgp_update_end(struct bgp_update *u);
 /* Writes an End-of-RIB marker (RFC 4724 section 2) and returns its length. */
 size_t bgp_update_encode_eor(uint8_t out[BGP_MSG_MAX], enum ip_family family);
 
@@ -190,9 +196,9 @@ enum bgp_update_action { BGP_UPDATE_OK, BGP_UPDATE_DISCARD, BGP_UPDATE_WITHDRAW,
 
 struct bgp_update_info {
 	enum bgp_update_action action; /* the most severe action required */
-	struct bgp_error error;        /* the first error of that severity */
+	struct bgp_error error;        /* the first error that required `action` */
 	uint32_t n_reach, n_withdrawn;
-	unsigned eor; /* BGP_FAMILY_* when it is an End-of-RIB */
+	unsigned eor; /* BGP_FAMILY_* if the UPDATE is an End-of-RIB marker */
 };
 /* Validates the body of a received UPDATE. `as4` and `ibgp` are the negotiated values. */
 void bgp_update_check(const uint8_t *body, size_t len, bool as4, bool ibgp,

@@ -89,7 +89,7 @@ struct bgp_peer {
 /* Creates a peer and schedules its first connection. Copies `cfg` and borrows `shared`. */
 struct bgp_peer *bgp_peer_new(struct bgp_shared_state *shared, const struct bgp_peer_config *cfg,
 			      usec_t now);
-/* Accepts and returns NULL. */
+/* Frees the peer and its routes. `p` may be NULL. Always returns NULL. */
 struct bgp_peer *bgp_peer_free(struct bgp_peer *p);
 
 /* ---- input from the I/O layer ---- */
@@ -99,7 +99,10 @@ void bgp_peer_connected(struct bgp_peer *p, size_t conn, const struct bgp_local 
 void bgp_peer_disconnected(struct bgp_peer *p, size_t conn, int error, usec_t now);
 /* Reports that the socket was closed, and frees the connection's buffers. */
 void bgp_peer_closed(struct bgp_peer *p, size_t conn);
-/* Offers an incoming connection. Returns its index, or -1 if it is rejected. */
+/*
+ * Assigns an incoming connection to a slot in p->conn and returns the slot's index. Returns -1 if
+ * the peer is disabled, connects too often, or has no free slot.
+ */
 int bgp_peer_accept(struct bgp_peer *p, const struct bgp_local *local, usec_t now);
 /* Handles received bytes. Incomplete messages are buffered. */
 void bgp_peer_recv(struct bgp_peer *p, size_t conn, const uint8_t *data, size_t len, usec_t now);
@@ -107,6 +110,7 @@ void bgp_peer_recv(struct bgp_peer *p, size_t conn, const uint8_t *data, size_t 
 void bgp_peer_sent(struct bgp_peer *p, size_t conn, size_t n, usec_t now);
 /* Runs expired timers. Call it at bgp_peer_deadline(). */
 void bgp_peer_tick(struct bgp_peer *p, usec_t now);
+/* Returns when to call bgp_peer_tick(), or USEC_NEVER if no timer is running. */
 usec_t bgp_peer_deadline(const struct bgp_peer *p);
 /* Sets the address of an unnumbered peer, or IP_NONE if lost. A change resets the session. */
 void bgp_peer_discovered(struct bgp_peer *p, const struct ip *addr, unsigned ifindex, usec_t now);
@@ -118,8 +122,9 @@ void bgp_peer_flush(struct bgp_peer *p, usec_t now);
 void bgp_peer_stop(struct bgp_peer *p, uint8_t subcode, const char *reason, usec_t now);
 /* Stops the peer for a process restart; see bgp_router_shutdown(). */
 void bgp_peer_shutdown(struct bgp_peer *p, const char *reason, usec_t now);
-/* Start and cancel the drain of one peer; see bgp_router_drain(). */
+/* Starts gracefully withdrawing all routes from one peer; see bgp_router_drain(). */
 void bgp_peer_drain(struct bgp_peer *p, usec_t wait, bool end, const char *reason, usec_t now);
+/* Cancels bgp_peer_drain(). The caller must set the routes again. */
 void bgp_peer_undrain(struct bgp_peer *p, usec_t now);
 /*
  * Reports a BFD state change. Down closes the session with Cease/BFD Down (RFC 9384); up resets the
@@ -140,9 +145,11 @@ void bgp_peer_step(struct bgp_peer *p, struct bgp_conn *c, enum bgp_fsm_event ev
 /* Handles one complete message; `body` excludes the header. */
 void bgp_peer_handle(struct bgp_peer *p, struct bgp_conn *c, uint8_t type, const uint8_t *body,
 		     size_t len, usec_t now);
+/* Queues this node's OPEN message on connection `c`. */
 void bgp_peer_send_open(struct bgp_peer *p, struct bgp_conn *c);
 /* Derives families, graceful restart and next hops for the session established on `c`. */
 void bgp_peer_negotiate(struct bgp_peer *p, struct bgp_conn *c);
+/* Queues an event about the peer, with printf-style text. */
 void bgp_peer_event(struct bgp_peer *p, enum bgp_event_type type, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Appends an encoded message to the connection's transmit buffer. */

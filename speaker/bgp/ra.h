@@ -26,8 +26,9 @@
 enum bgp_nd { BGP_ND_OTHER, BGP_ND_ADVERTISEMENT, BGP_ND_SOLICITATION };
 /* Validates and classifies an ICMPv6 message (RFC 4861 section 6.1); BGP_ND_OTHER if invalid. */
 enum bgp_nd bgp_ra_decode(const uint8_t *data, size_t len, const struct ip *src, int hop_limit);
-/* Encode a router advertisement or solicitation. The kernel fills in the checksum. */
+/* Encodes a router advertisement. The kernel fills in the checksum. */
 void bgp_ra_encode(uint8_t out[BGP_RA_LEN]);
+/* Encodes a router solicitation. The kernel fills in the checksum. */
 void bgp_rs_encode(uint8_t out[BGP_RS_LEN]);
 
 /* The discovery state of one interface. */
@@ -38,6 +39,7 @@ struct bgp_neighbor {
 	usec_t next_send;
 };
 
+/* Resets discovery: no neighbor is known, and a router advertisement is due at `now`. */
 void bgp_neighbor_init(struct bgp_neighbor *n, usec_t now);
 /* Handles a decoded message. Returns true if the neighbor's address changed. */
 bool bgp_neighbor_recv(struct bgp_neighbor *n, enum bgp_nd type, const struct ip *src, usec_t now);

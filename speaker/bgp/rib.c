@@ -90,7 +90,10 @@ static bool is_dirty(const struct bgp_entry *e)
 	return e->want != e->sent || (e->force && e->want);
 }
 
-/* Bracket every change to an entry with entry_uncount() and entry_count() to maintain counters. */
+/*
+ * Subtracts an entry from the RIB's counters. Call entry_uncount() before changing an entry and
+ * entry_count() afterward.
+ */
 static void entry_uncount(struct bgp_rib *rib, const struct bgp_entry *e)
 {
 	size_t f = family_index(&e->prefix);
@@ -314,7 +317,10 @@ static bool is_paced(const struct bgp_entry *e)
 	return e->want && e->sent && !e->force;
 }
 
-/* Reports whether the entry has a change to send now. A rate-limited entry lowers *due. */
+/*
+ * Reports whether the entry has a change to send now. If the rate limit delays the change, lowers
+ * *due to the time at which the change may be sent.
+ */
 static bool is_sendable(const struct bgp_rib *rib, struct bgp_entry *e, usec_t now, usec_t *due)
 {
 	if (!is_dirty(e) || !(family_bit(&e->prefix) & rib->families))
@@ -340,8 +346,8 @@ static void consume_token(struct bgp_rib *rib, struct bgp_entry *e, usec_t now)
 }
 
 /*
- * Writes an UPDATE for entry `first` and later entries with the same attributes. Returns its
- * length, or 0 if the family has no next hop.
+ * Writes an UPDATE for entry `first` and later entries with the same attributes. Returns the
+ * message length in bytes, or 0 if the address family has no next hop.
  */
 static size_t put_announcements(struct bgp_rib *rib, size_t first, const struct bgp_encoding *enc,
 				usec_t now, uint8_t *out)

@@ -46,7 +46,9 @@ struct bgp_rib {
 	unsigned eor;     /* families with a pending End-of-RIB */
 };
 
+/* Initializes an empty RIB. */
 void bgp_rib_init(struct bgp_rib *rib);
+/* Frees all routes in the RIB. */
 void bgp_rib_fini(struct bgp_rib *rib);
 /* Moves all routes to the uninitialized RIB `to` and marks them as not advertised. */
 void bgp_rib_move(struct bgp_rib *to, struct bgp_rib *from);

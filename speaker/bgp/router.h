@@ -27,6 +27,7 @@ bool bgp_peer_config_check(const struct bgp_peer_config *c, struct err *err)
 /* Initializes a router without peers. Borrows `random`; see struct bgp_options for the rest. */
 void bgp_router_init(struct bgp_router *r, const struct random_source *random,
 		     const char *node_name, bool restarted);
+/* Frees all peers and queued events. */
 void bgp_router_fini(struct bgp_router *r);
 
 /*
@@ -74,6 +75,7 @@ struct bgp_peer *bgp_router_match(const struct bgp_router *r, const struct ip *a
 				  const char *ifname, const char *vrf);
 /* Runs expired timers. Call it at bgp_router_deadline(). */
 void bgp_router_tick(struct bgp_router *r, usec_t now);
+/* Returns the earliest timer expiry of any peer, or USEC_NEVER if no timer is running. */
 usec_t bgp_router_deadline(const struct bgp_router *r);
 /* Frees removed peers whose connections are all closed. */
 void bgp_router_reap(struct bgp_router *r);

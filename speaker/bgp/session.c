@@ -132,7 +132,10 @@ static bool resolve_collision(struct bgp_peer *p, struct bgp_conn *c, const stru
 		if (other == c || other->fsm.state < BGP_ST_OPENCONFIRM)
 			continue;
 		if (other->fsm.state == BGP_ST_ESTABLISHED && p->gr) {
-			/* The peer restarted undetected (RFC 4724 section 5). */
+			/*
+			 * With graceful restart, a new OPEN means that the peer restarted and the
+			 * old connection is dead (RFC 4724 section 5).
+			 */
 			bgp_peer_step(p, other, BGP_EV_TCP_FAILS, NULL,
 				      "the peer restarted and reconnected", now);
 			continue;

@@ -180,7 +180,7 @@ static void on_sock(struct ev_loop *loop, ev_io *w, int revents)
 		sock_connected(s);
 	else if (revents & EV_READ)
 		sock_read(s);
-	/* EV_WRITE: bgp_io_sync() flushes */
+	/* A writable socket needs no handling here: bgp_io_sync() sends pending data. */
 	bgp_io_sync(b);
 }
 
@@ -269,7 +269,10 @@ static bool accept_peer(struct bgp_listener *l, int fd, const struct sockaddr_st
 	return true;
 }
 
-/* Pauses the listener after an error such as EMFILE; its backlog would cause a busy loop. */
+/*
+ * Pauses the listener after an accept() error such as EMFILE. Otherwise, the pending connections
+ * would keep the socket readable and cause a busy loop.
+ */
 static void accept_failed(struct bgp_listener *l, int error)
 {
 	struct bgp *b = l->bgp;

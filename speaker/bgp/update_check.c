@@ -21,7 +21,10 @@ enum {
 	ATTR_KNOWN = 33, /* table size */
 };
 
-/* Validation rules for an attribute. Its length is a nonzero multiple of `mult`, or else `len`. */
+/*
+ * Validation rules for a path attribute. If `mult` is set, the attribute length must be a nonzero
+ * multiple of `mult`; otherwise the length must equal `len`.
+ */
 struct attr_rule {
 	const char *name; /* NULL: unrecognized attribute */
 	uint8_t flags;    /* optional and transitive bits */

@@ -13,7 +13,10 @@
 
 #define SPREAD_BUCKETS 512
 
-/* Stores each bucket's node as an index into `shares`: n > 0 distinct nodes that all have pods. */
+/*
+ * Stores each bucket's node as an index into `shares`. `shares` must list n > 0 distinct nodes that
+ * all have pods.
+ */
 void spread_buckets_build(const struct announce_share *shares, size_t n,
 			  size_t buckets[SPREAD_BUCKETS]);
 

@@ -23,7 +23,10 @@
 /* kube-proxy's default mark: it masquerades such packets and accepts them in the FORWARD chain. */
 #define MASQUERADE_MARK 0x4000u
 
-/* target_port() compares about this many ports in the time that one map element takes. */
+/*
+ * target_port() compares about this many ports in the time that it takes to install one map
+ * element.
+ */
 #define COMPARISONS_PER_COST 256
 
 #define SET_VIPS "vips"
@@ -39,7 +42,7 @@ const struct table_spec bypass_table = {
 	.help = "New connections that bypassed the endpoints on dead nodes",
 };
 
-/* A bypassed Service port. Later builds read only `until`. */
+/* A bypassed Service port. The next bypass_build() reads only the field `until`. */
 struct port {
 	const struct vip *vip;
 	struct set_key key;
@@ -124,7 +127,10 @@ static void add_pick(struct nft *n, const struct nft_family *f, const struct por
 	}
 }
 
-/* Admits one source range to one port. kube-proxy handles all other clients. */
+/*
+ * Lets the clients in one source range use the bypass of one Service port. kube-proxy handles all
+ * other clients.
+ */
 struct grant {
 	struct prefix range;
 	const struct port *port;
@@ -151,7 +157,7 @@ static size_t list_grants(const struct port *port, struct grant *out)
 	if (ranges->n == 0)
 		out[n++] = (struct grant){range, port};
 	for (size_t i = 0; i < ranges->n; i++) {
-		/* The API server allows padding. */
+		/* The API server allows spaces around a source range. */
 		const char *text = ranges->items[i] + strspn(ranges->items[i], " ");
 
 		if (prefix_parse_n(text, strcspn(text, " "), &range) &&
@@ -385,7 +391,7 @@ static void select_port(struct selection *s, const struct candidate *c,
 	}
 }
 
-/* Records the VIP's ports in `owners`. Returns true if any of them may need the bypass. */
+/* Records the VIP's ports in `owners`. Returns true if any of those ports may need the bypass. */
 static bool examine(struct selection *s, const struct vip *vip, struct candidate *out)
 {
 	const struct service *service = vip->service;

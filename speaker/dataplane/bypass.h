@@ -27,7 +27,7 @@ struct bypass {
 		stale; /* a set of VIP . protocol . port . dead endpoint IP, as struct set_key */
 	size_t n_bypassed; /* number of bypassed ports */
 	size_t n_skipped;  /* VIPs beyond the limits; the most expensive are skipped first */
-	usec_t deadline;   /* time of the next build; USEC_NEVER if nothing lingers */
+	usec_t deadline;   /* time of the next build; USEC_NEVER if none is due */
 };
 
 /* Returns a ruleset that the caller owns, or NULL if no port is bypassed. */

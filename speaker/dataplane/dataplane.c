@@ -23,11 +23,11 @@
 #define PAUSE_FACTOR   20 /* limits updates to about 5% of the time while objects keep changing */
 #define PEERS_TIMEOUT  (10 * USEC_PER_SEC)
 
-/* The operator sets these on the DaemonSet. */
+/* The operator sets these annotations on the speaker DaemonSet. */
 #define ENABLED_ANNOTATION  "metallb.io/data-plane"
 #define WITHDRAW_ANNOTATION "metallb.io/withdraw"
 
-/* In order of urgency. */
+/* The nftables tables in the order in which they are updated, most urgent first. */
 enum table_id { BYPASS, VIPS, FLOWS, SPREAD, TABLES };
 
 struct feature {
@@ -254,7 +254,9 @@ static void uninstall(struct dataplane *d, enum table_id id, usec_t now)
 		return;
 	if (id == BYPASS)
 		bypass_fini(&d->bypass);
-	/* The rules protect the tunnel, so the tunnel is deleted first. */
+	/*
+	 * Delete the VXLAN interface first, because the rules filter the packets that it receives.
+	 */
 	r = id == FLOWS ? tunnel_delete() : 0;
 	if (r == 0)
 		r = reconciler_apply(&f->table, NULL, now);

@@ -1,6 +1,6 @@
 /*
- * Owns all nftables rules of the speaker (docs/design/dataplane.md). Without --data-plane it never
- * touches the kernel, and only reports the options that depend on it.
+ * Owns all nftables rules of the speaker (docs/design/dataplane.md). Without --data-plane this
+ * module never touches the kernel, and only reports enabled features that need the data plane.
  */
 #ifndef SPEAKER_DATAPLANE_DATAPLANE_H
 #define SPEAKER_DATAPLANE_DATAPLANE_H
@@ -20,7 +20,10 @@ struct dataplane_options {
 };
 
 struct dataplane *dataplane_new(struct ev_loop *loop, const struct dataplane_options *options);
-/* Deletes the rules, unless the DaemonSet shows that a successor will adopt them. Returns NULL. */
+/*
+ * Frees `d` and deletes the nftables rules, unless the DaemonSet shows that the next speaker pod
+ * will adopt them. Returns NULL.
+ */
 struct dataplane *dataplane_free(struct dataplane *d);
 
 enum dataplane_input {
@@ -30,8 +33,9 @@ enum dataplane_input {
 	DATAPLANE_RECORDS = 8,   /* PLAN_RECORDS */
 	DATAPLANE_SHARES = 16,   /* PLAN_SHARES */
 };
-/* These schedule an update of the rules that depend on the input. */
+/* Schedules an update of the nftables rules that depend on `input`. */
 void dataplane_changed(struct dataplane *d, enum dataplane_input input);
+/* Schedules an update of the nftables rules that depend on objects of `kind`. */
 void dataplane_object_changed(struct dataplane *d, enum api_kind kind);
 
 /* Appends a line for each enabled feature that does not work: CONFIG_STATE_* and the reason. */

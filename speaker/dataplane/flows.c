@@ -42,7 +42,7 @@
  */
 #define REPLY_TIMEOUT_MIN_MS 700
 #define CLIENT_RTO_MAX_MS    2600 /* Slower clients may time out without a reset. */
-#define CONFIRMED_MS         500  /* After this time, the peer must confirm the connection again. */
+#define CONFIRMED_MS         500  /* how long a peer's claim to a connection is valid */
 #define KNOWN_MS             60000
 #define CONNECTIONS_MAX      131072 /* capacity of each dynamic set */
 
@@ -53,7 +53,7 @@
 #define SET_SERVICES "services" /* VIP . port */
 #define SET_NODE_IPS "node-ips"
 
-/* The next three are keyed by the peers' source MAC addresses. */
+/* The next three sets are keyed by the peers' source MAC addresses. */
 #define SET_NODES            "nodes"
 #define SET_ADDRESSES        "addresses"        /* maps to the peer's next hop */
 #define SET_CHAINS           "chains"           /* maps to the peer's chain */
@@ -132,7 +132,10 @@ static void rule_end(struct nft *n, int32_t code)
 	nft_rule_end(n);
 }
 
-/* Returns early if the packet is not for a Service port or the lease has expired. */
+/*
+ * Adds rules that return from `chain` if the packet is not for a Service port or the table's lease
+ * (see struct table_spec) has expired.
+ */
 static void add_returns(struct nft *n, const char *chain)
 {
 	nft_rule_begin(n, chain);
@@ -214,7 +217,7 @@ static void add_prerouting(struct nft *n)
 	nft_rule_end(n);
 }
 
-/* This hook runs after DNAT and IPVS have diverted Service traffic on the tunnel's port. */
+/* The input chain runs after DNAT and IPVS have diverted Service traffic on the tunnel's port. */
 #define PRIORITY_AFTER_IPVS 200
 
 /* Accepts only marked copies from the VXLAN interface, and VXLAN packets only from peers. */
@@ -314,7 +317,7 @@ static void add_marked(struct nft *n)
 	nft_count(n, flow_counter_names[FLOW_ACCEPTED]);
 	rule_end(n, NF_ACCEPT);
 
-	/* The mark could not be removed. */
+	/* Drop the segment if the rules above could not remove its mark. */
 	nft_rule_begin(n, "marked");
 	rule_end(n, NF_DROP);
 }
@@ -338,9 +341,10 @@ static void add_reset(struct nft *n, bool invalid)
 }
 
 /*
- * Starts the reply timeout, unless it is already running. A stalled peer may reply for as long as
- * failure detection considers it alive. The element of "flooded" must last until the client's next
- * retransmission, whose interval doubles each time (RFC 6298, section 5.5).
+ * Starts the timer within which a peer must claim the connection, unless that timer is already
+ * running. A stalled peer may reply for as long as failure detection considers it alive. The
+ * element of "flooded" must last until the client's next retransmission, whose interval doubles
+ * each time (RFC 6298, section 5.5).
  */
 static void await_reply(struct nft *n, const struct dataplane_view *v)
 {

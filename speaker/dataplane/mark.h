@@ -20,20 +20,24 @@ enum mark { MARK_NONE = 0, MARK_REPLY = 0x40, MARK_FORWARD = 0x80, MARK_QUERY = 
 /* Continues the rule only if the segment has (equal) or does not have (!equal) this mark. */
 void mark_match(struct nft *n, bool equal, enum mark mark);
 
-/* Removes this mark. The rule continues only if the segment had it and is now unmarked. */
+/*
+ * Removes `mark` from the TCP segment. The rule continues only if the segment had that mark and is
+ * now unmarked.
+ */
 void mark_remove(struct nft *n, enum mark mark);
 
 /*
  * Marks the segment and sends a copy to the next hop in register `address`. Use this instead of
- * nft_dup(): no copy is sent unless it is marked, because every peer would copy it again.
+ * nft_dup(): no copy is sent unless it is marked, because every peer would copy an unmarked segment
+ * again.
  */
 void mark_send_copy(struct nft *n, enum mark mark, uint32_t address);
 
 /*
  * Appends a rule to `chain` that limits a client's urgent pointer to 16383, so that a peer cannot
- * mistake it for a mark. It must precede every rule that passes client traffic to a peer. A clamped
- * pointer still points beyond its segment, and later segments advance it to the exact position
- * (the technique of RFC 2675, section 5.2).
+ * mistake it for a mark. The new rule must precede every rule that passes client traffic to a peer.
+ * A clamped pointer still points beyond its segment, and later segments advance it to the exact
+ * position (the technique of RFC 2675, section 5.2).
  */
 void mark_add_clamp_rule(struct nft *n, const char *chain);
 

@@ -5,9 +5,9 @@
 #include "speaker/plan/plan.h"
 
 /*
- * How long a node still counts as forwarding flows after its speaker has stopped. Its nftables
- * rules keep working until their lease expires, and this time plus the default restart grace period
- * fits within that lease.
+ * How long a node still counts as forwarding flows after its speaker has stopped. The node's
+ * nftables rules keep working until their lease expires, and this time plus the default restart
+ * grace period fits within that lease.
  */
 #define STOPPED_GRACE (80 * USEC_PER_SEC)
 

@@ -12,8 +12,8 @@ struct plan;
 
 struct member_info {
 	const char *name;
-	bool down;           /* neither its speaker nor its kernel replies */
-	bool forwards_flows; /* it has the flow forwarding rules, even while its speaker restarts */
+	bool down;           /* neither the node's speaker nor its kernel replies */
+	bool forwards_flows; /* the node has the flow forwarding rules installed */
 	const struct mac *macs;
 	size_t n_macs;
 };
@@ -24,9 +24,12 @@ struct member_list {
 	bool isolated; /* this node reaches only a minority, or its API cache is stale */
 };
 
-/* The result lives in `a` and borrows from the plan until its next input. */
+/*
+ * Lists the other nodes that are down or forward flows. The result lives in `a` and borrows from
+ * the plan until its next input.
+ */
 struct member_list member_list_read(const struct plan *plan, struct arena *a, usec_t now);
-/* Returns false after a start, until the state of every other node is known. */
+/* Reports whether this speaker has learned the state of every other node. */
 bool member_list_is_complete(struct plan *plan);
 /* Advertises to the other speakers whether this node has the flow forwarding rules. */
 void member_publish_flows(struct plan *plan, bool installed);

@@ -15,7 +15,10 @@
 #define DATAGRAM_MAX ((size_t)64 << 10)
 #define REQUEST_MAX  256
 
-/* libmnl does not reject lengths above INT_MAX. */
+/*
+ * Checks that each netlink message fits in the buffer. libmnl's own check does not reject lengths
+ * above INT_MAX.
+ */
 static bool lengths_fit(const uint8_t *p, size_t len)
 {
 	struct nlmsghdr head;
@@ -55,7 +58,7 @@ static int transmit(struct nfnetlink *nl, int bus, const void *request, size_t l
 		nl->socket = mnl_socket_open2(bus, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	if (!nl->socket)
 		return -errno;
-	/* If this is not permitted, an oversized request fails below. */
+	/* If enlarging the send buffer is not permitted, an oversized request fails below. */
 	(void)setsockopt(mnl_socket_get_fd(nl->socket), SOL_SOCKET, SO_SNDBUFFORCE, &size,
 			 sizeof(size));
 	return mnl_socket_sendto(nl->socket, request, len) < 0 ? -errno : 0;

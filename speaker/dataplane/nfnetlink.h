@@ -12,8 +12,8 @@
 struct nlmsghdr;
 
 /*
- * Zero it; the socket opens on first use. Keep it open: after a transaction that deleted rules,
- * close() blocks for an RCU grace period.
+ * A netlink socket that opens on first use; zero-initialize the struct. Keep the socket open: after
+ * a transaction that deleted rules, close() blocks for an RCU grace period.
  */
 struct nfnetlink {
 	struct mnl_socket *socket;
@@ -42,13 +42,16 @@ int nfnetlink_check_conntrack(struct nfnetlink *nl);
 /* Starts a dump for nfnetlink_receive(). Returns the file descriptor to poll, or -errno. */
 int nfnetlink_dump_conntrack(struct nfnetlink *nl);
 
-/*
- * These process one datagram, aligned as an nlmsghdr. They return 1 if more follow, 0 at the end of
- * a dump, or -errno (-ENODATA: nothing is queued). `each` returns MNL_CB_OK and may be NULL.
- */
+/* Callback for each message of a netlink datagram. Must return MNL_CB_OK. */
 typedef int nfnetlink_fn(const struct nlmsghdr *message, void *user);
+/*
+ * Reads one datagram and passes its messages to `each`, which may be NULL. Returns 1 if more
+ * datagrams follow, 0 at the end of a dump, or -errno (-ENODATA: nothing is queued).
+ */
 int nfnetlink_receive(struct nfnetlink *nl, nfnetlink_fn *each, void *user);
+/* Like nfnetlink_receive(), for a datagram in `data`, aligned as an nlmsghdr. */
 int nfnetlink_parse(const void *data, size_t len, nfnetlink_fn *each, void *user);
+/* Like nfnetlink_parse(), but adds the datagram's counter values to `totals`. */
 int nfnetlink_count(const void *data, size_t len, struct nfnetlink_totals *totals);
 
 /* Sends one request on a temporary socket of any netlink bus, and passes the replies to `each`. */

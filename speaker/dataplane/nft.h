@@ -49,10 +49,14 @@ extern const struct nft_family nft_families[NFT_FAMILIES]; /* IPv4, IPv6 */
 
 /* ---- messages ---- */
 
-/* Begin and end an atomic transaction. Without the end message, the kernel only validates it. */
+/* Appends the message that begins an atomic transaction. */
 void nft_batch_begin(struct buf *out);
+/* Appends the commit message, without which the kernel only validates the transaction. */
 void nft_batch_end(struct buf *out);
-/* Writes the pending set elements. Every other message does that first. */
+/*
+ * Writes the pending set elements. Appending any other message to `n` also writes those elements
+ * first.
+ */
 void nft_flush(struct nft *n);
 
 void nft_add_table(struct nft *n);
@@ -89,18 +93,24 @@ void nft_delete_element(struct nft *n, const char *set, struct nft_element eleme
 
 /* ---- rules: the kernel evaluates expressions in order until one does not match ---- */
 
-/* Begin and end a rule in `chain`. The calls in between append its expressions. */
+/* Opens a rule in `chain`. Calls up to nft_rule_end() append expressions to the rule. */
 void nft_rule_begin(struct nft *n, const char *chain);
 void nft_rule_end(struct nft *n);
 
-/* These load register `reg`. Offsets and lengths are in bytes. */
+/* Loads `len` packet bytes, at byte `offset` from the header `base`, into register `reg`. */
 void nft_payload(struct nft *n, enum nft_payload_bases base, uint32_t offset, uint32_t len,
 		 uint32_t reg);
+/* Loads the packet metadata `key` into register `reg`. */
 void nft_meta(struct nft *n, enum nft_meta_keys key, uint32_t reg);
+/* Loads the conntrack state bits into register `reg`. */
 void nft_ct_state(struct nft *n, uint32_t reg);
+/* Loads the destination IP before DNAT into register `reg`. */
 void nft_ct_original_destination(struct nft *n, uint32_t reg);
+/* Loads the route type of the destination IP into register `reg`. */
 void nft_destination_type(struct nft *n, uint32_t reg); /* RTN_* */
+/* Loads a constant into register `reg`. */
 void nft_value(struct nft *n, uint32_t reg, const void *value, size_t len);
+/* Loads a random number below `modulus` into register `reg`. */
 void nft_random(struct nft *n, uint32_t modulus, uint32_t reg);
 /* Hashes `len` bytes, starting at register `from`. All nodes get the same result. */
 void nft_jhash(struct nft *n, uint32_t from, uint32_t len, uint32_t modulus, uint32_t reg);
@@ -110,30 +120,44 @@ void nft_bitwise(struct nft *n, uint32_t reg, const void *mask, const void *flip
 void nft_cmp(struct nft *n, bool equal, uint32_t reg, const void *value, size_t len);
 /* Matches the transport protocol. Overwrites NFT_REG32_14. */
 void nft_match_protocol(struct nft *n, bool equal, uint8_t protocol);
-/* Matches if register `key` is (not) in the set. A map loads register `data`, unless that is 0. */
+/*
+ * Matches if the value of register `key` is in the set or, if `in` is false, is absent. For a map,
+ * loads the mapped value into register `data`, unless `data` is 0.
+ */
 void nft_lookup(struct nft *n, const char *set, bool in, uint32_t key, uint32_t data);
 /* Matches the packets that exceed `rate` per second. */
 void nft_limit_over(struct nft *n, uint64_t rate, uint32_t burst);
 
 /* Writes to the TCP header and updates its checksum. */
 void nft_payload_set(struct nft *n, uint32_t offset, uint32_t len, uint32_t reg);
+/* Sets the packet metadata `key` from register `reg`. */
 void nft_meta_set(struct nft *n, enum nft_meta_keys key, uint32_t reg);
-/* NFT_DYNSET_OP_UPDATE restarts the timeout of an existing element; NFT_DYNSET_OP_ADD does not. */
+/*
+ * Adds, updates or deletes the set element in register `key`. NFT_DYNSET_OP_UPDATE restarts the
+ * timeout of an existing element; NFT_DYNSET_OP_ADD does not.
+ */
 void nft_dynset(struct nft *n, const char *set, enum nft_dynset_ops op, uint32_t key, uint32_t data,
 		uint64_t timeout_ms);
+/* Counts the packet in the named counter. */
 void nft_count(struct nft *n, const char *counter);
-/* Sends a copy to the next hop in register `address`. */
+/* Sends a copy of the packet to the next hop in register `address`. */
 void nft_dup(struct nft *n, uint32_t address);
 
-/* These end the evaluation of the chain. `ifindex`, `address`, `port` and `key` are registers. */
+/* Forwards the packet to the interface and next hop in registers `ifindex` and `address`. */
 void nft_fwd(struct nft *n, uint32_t ifindex, uint32_t address, uint8_t family);
+/* Translates the destination to the values of registers `address` and `port`. */
 void nft_dnat(struct nft *n, uint32_t address, uint32_t port); /* port 0: unchanged */
+/* Translates the destination IP to an IP of this node. */
 void nft_redirect(struct nft *n);
+/* Translates the source IP to the IP of the outgoing interface. */
 void nft_masquerade(struct nft *n);
+/* Rejects the packet with a TCP reset. */
 void nft_tcp_reset(struct nft *n);
+/* Rejects the packet with an ICMP port unreachable error. */
 void nft_port_unreachable(struct nft *n);
+/* Goes to the chain that `map` lists for the value of register `key`, if any. */
 void nft_lookup_goto(struct nft *n, const char *map, uint32_t key);
-/* NF_ACCEPT, NF_DROP or NFT_RETURN without a chain; NFT_JUMP or NFT_GOTO with one. */
+/* Appends the verdict `code`. `chain` is the target of NFT_JUMP or NFT_GOTO, otherwise NULL. */
 void nft_verdict(struct nft *n, int32_t code, const char *chain);
 
 #endif

@@ -22,8 +22,8 @@ static bool file_has_line(const char *path, const char *line)
 }
 
 /*
- * Detects kube-proxy in any mode. Legacy iptables does not expose its chains here,
- * and Cilium has a legacy nat table even when it replaces kube-proxy.
+ * Detects kube-proxy in any mode. Legacy iptables does not expose its chains over netlink, and
+ * Cilium has a legacy nat table even when it replaces kube-proxy.
  */
 static bool has_kube_proxy(struct nfnetlink *netlink)
 {

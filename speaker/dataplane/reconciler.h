@@ -33,7 +33,10 @@ void reconciler_fini(struct reconciler *r);
 int reconciler_apply(struct reconciler *r, struct ruleset *rules, usec_t now);
 /* Reads the counters. Clears `synced` if the table is missing. */
 void reconciler_read(struct reconciler *r);
-/* Renews the lease when due. Clears `synced` if that fails. */
+/*
+ * Renews the table's lease (the timeout after which its rules stop matching) when due. Clears
+ * `synced` if the renewal fails.
+ */
 void reconciler_renew(struct reconciler *r, usec_t now);
 
 #endif

@@ -4,7 +4,10 @@
 
 #include "metallb/xalloc.h"
 
-/* The set that implements the lease. Its only element is the table's family, with a timeout. */
+/*
+ * The set that implements the lease (see struct table_spec). The set's only element is the table's
+ * family, with a timeout.
+ */
 #define SET_LEASE "lease"
 
 struct member {

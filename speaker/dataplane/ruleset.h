@@ -29,7 +29,7 @@ struct set_key {
 void key_add(struct set_key *key, const void *field, size_t len);
 void key_add_port(struct set_key *key, uint16_t port); /* host byte order */
 struct set_key key_of_ip(const struct ip *ip);
-/* Returns IP . protocol . port. */
+/* Returns the set key that concatenates the IP, protocol and port number. */
 struct set_key key_of_port(const struct ip *ip, const struct service_port *port);
 #define PORT_KEY_TYPE(family) TYPE_CONCAT(TYPE_CONCAT((family)->type, TYPE_PROTOCOL), TYPE_PORT)
 #define PORT_KEY_LEN(family)  ((family)->len + 8)
@@ -42,13 +42,24 @@ struct ruleset;
 
 struct ruleset *ruleset_new(const struct table_spec *spec); /* borrows the spec */
 struct ruleset *ruleset_free(struct ruleset *r);            /* accepts and returns NULL */
-/* Starts the table of a family (NFPROTO_*), with counters and lease. Returns its builder. */
+/*
+ * Starts the table of a family (NFPROTO_*), with counters and lease. Returns the builder for the
+ * table's rules.
+ */
 struct nft *ruleset_add_family(struct ruleset *r, uint8_t family);
-/* Adds to a set of the current family. `set` must be a static string. Duplicates are ignored. */
+/*
+ * Adds `key` to a set of the current family. `set` must be a static string. Duplicates are ignored.
+ */
 void ruleset_add_member(struct ruleset *r, const char *set, const struct set_key *key);
-/* Continues the open rule only if the lease is valid (or expired). Overwrites NFT_REG32_14. */
+/*
+ * Continues the open rule only if the table's lease is still valid or, if `valid` is false, has
+ * expired. Overwrites NFT_REG32_14.
+ */
 void ruleset_match_lease(struct nft *n, bool valid);
-/* Makes the ruleset immutable and returns it. Frees it and returns NULL if it has no family. */
+/*
+ * Makes the ruleset immutable and returns it. If no family was added, frees the ruleset and returns
+ * NULL.
+ */
 struct ruleset *ruleset_finish(struct ruleset *r);
 
 /* ---- applying ---- */
@@ -56,7 +67,8 @@ struct ruleset *ruleset_finish(struct ruleset *r);
 size_t ruleset_family_count(const struct ruleset *r);
 /*
  * Appends the messages that turn `from` into `to`, or nothing if they are equal. Returns true if
- * they create, replace or delete the table. A new table is inactive until its lease is renewed.
+ * the messages create, replace or delete the table. A new table is inactive until its lease is
+ * renewed.
  */
 bool ruleset_diff(const struct ruleset *from, const struct ruleset *to, struct buf *out);
 /* Appends the messages that renew the lease. */

@@ -152,7 +152,10 @@ static void add_fragments(struct nft *n)
 	rule_accept(n);
 }
 
-/* Dispatches to the group of the Service port. */
+/*
+ * Adds the rule that sends packets for a Service port to the VIP's group-N chain. If `error` is
+ * set, the rule matches ICMP errors about that port instead.
+ */
 static void add_dispatch(struct nft *n, const struct family *f, bool error)
 {
 	const struct offsets *p = error ? &f->inner_to : &f->to;

@@ -11,10 +11,16 @@ struct ev_loop;
 struct nfnetlink;
 struct sweep;
 
-/* Borrows all arguments. `stale` (see struct bypass) may change between events. */
+/*
+ * Creates an idle conntrack scanner. Borrows all arguments. `stale` (see struct bypass) may change
+ * between events.
+ */
 struct sweep *sweep_new(struct ev_loop *loop, struct nfnetlink *netlink, const struct table *stale);
 struct sweep *sweep_free(struct sweep *s); /* accepts and returns NULL */
-/* Schedules a full pass. Call it after the bypass rules have changed. Failures are logged. */
+/*
+ * Schedules a scan of the conntrack table for entries of dead endpoints. Call this function after
+ * the bypass rules have changed. Failures are logged.
+ */
 void sweep_request(struct sweep *s);
 
 #endif

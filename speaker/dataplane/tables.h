@@ -1,6 +1,6 @@
 /*
- * The tables that depend only on the view; see also bypass.h. Each function returns a ruleset
- * that the caller owns, or NULL if no rules are needed. No I/O.
+ * Builds the nftables tables that depend only on struct dataplane_view; see also bypass.h. Each
+ * function returns a ruleset that the caller owns, or NULL if no rules are needed. No I/O.
  */
 #ifndef SPEAKER_DATAPLANE_TABLES_H
 #define SPEAKER_DATAPLANE_TABLES_H
@@ -8,15 +8,24 @@
 #include "speaker/dataplane/ruleset.h"
 #include "speaker/dataplane/view.h"
 
-/* The lease of rules that must survive a speaker replacement, including an image pull. */
+/*
+ * How long rules keep working without renewal if they must survive a speaker replacement, including
+ * an image pull.
+ */
 #define RESTART_LEASE (300 * USEC_PER_SEC)
 
 extern const struct table_spec vips_table, flows_table, spread_table;
 
-/* Replies to ping on all VIPs, and rejects unused ports of those that this node announces. */
+/*
+ * Builds rules that reply to ping on all VIPs, and reject traffic to unused ports of the VIPs that
+ * this node announces.
+ */
 struct ruleset *vips_build(const struct dataplane_view *v);
 
-/* Forwards TCP segments to the node that tracks their connection (keepConnections). */
+/*
+ * Builds rules that forward TCP segments to the node that tracks their connection
+ * (keepConnections).
+ */
 struct ruleset *flows_build(const struct dataplane_view *v);
 
 /* Indexes of flows_table.counters. */
@@ -34,8 +43,8 @@ enum flow_counter {
 #define SPREAD_GROUPS_MAX 256 /* distinct distributions of pods over nodes */
 
 /*
- * Hashes connections to the nodes with ready pods (spreadConnections). Sets `skipped` to the number
- * of VIPs beyond SPREAD_GROUPS_MAX, which their owner serves alone.
+ * Builds rules that hash connections to the nodes with ready pods (spreadConnections). Sets
+ * `skipped` to the number of VIPs beyond SPREAD_GROUPS_MAX, which their owner serves alone.
  */
 struct ruleset *spread_build(const struct dataplane_view *v, size_t *skipped);
 

@@ -1,7 +1,7 @@
 /*
- * The device has no global address, which other programs could mistake for the node IP. Over IPv4,
- * oversized outer packets are fragmented. IPv6 routers do not fragment, so the client gets an ICMP
- * error that lowers its path MTU.
+ * The VXLAN interface (TUNNEL_NAME) has no global address, because other programs could mistake
+ * such an address for the node IP. Over IPv4, oversized outer packets are fragmented. IPv6 routers
+ * do not fragment, so the client gets an ICMP error that lowers its path MTU.
  */
 #include "speaker/dataplane/tunnel.h"
 
@@ -138,7 +138,7 @@ static void link_set(struct buf *out, unsigned ifindex, uint8_t family)
 	buf_add(out, message, head->nlmsg_len);
 }
 
-/* Sets NOARP, so that the speaker does not announce VIPs on the device. */
+/* Brings the VXLAN interface up with NOARP, so that the speaker announces no VIPs there. */
 static void link_up(struct buf *out, unsigned ifindex)
 {
 	_Alignas(struct nlmsghdr) uint8_t message[MESSAGE_MAX] = {0};

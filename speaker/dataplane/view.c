@@ -10,7 +10,7 @@
 
 /* ---- nodes ---- */
 
-/* Returns the first IP of a family. With `links`, it must be on-link. */
+/* Returns the node's first IP of `family`. If `links` is not NULL, only on-link IPs count. */
 static struct ip node_ip(const struct node *node, uint8_t family, const struct links *links)
 {
 	struct ip ip;

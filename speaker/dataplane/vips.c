@@ -1,6 +1,6 @@
 /*
- * Handles the traffic to a VIP that kube-proxy ignores. The NAT chains run after kube-proxy's
- * and see only the first packet of a connection that it did not translate.
+ * Handles the traffic to a VIP that kube-proxy ignores. The NAT chains run after kube-proxy's and
+ * see only the first packet of a connection that kube-proxy did not translate.
  */
 #include <linux/rtnetlink.h>
 #include <netinet/icmp6.h>
@@ -62,8 +62,8 @@ static void add_ping(struct nft *n, const struct nft_family *f, const char *chai
 }
 
 /*
- * Adds the rules that reject traffic to unused ports of announced VIPs. They skip a VIP that is a
- * local address, as with IPVS: its packets cannot loop, and other programs may listen on it.
+ * Adds the rules that reject traffic to unused ports of announced VIPs. The rules skip a VIP that
+ * is a local address, as with IPVS: its packets cannot loop, and other programs may listen on it.
  */
 static void add_reject(struct nft *n, const struct nft_family *f)
 {
@@ -104,7 +104,10 @@ static void add_rules(struct nft *n, const struct nft_family *f, const struct ip
 	add_ping(n, f, "output", self);
 	add_reject(n, f);
 
-	/* Invalid packets, and those for which kube-proxy has no rule yet, would loop. */
+	/*
+	 * Invalid packets, and those for which kube-proxy has no rule yet, would loop between this
+	 * node and the router, so drop them.
+	 */
 	nft_add_base_chain(n, "forward", "filter", NF_INET_FORWARD, AFTER_FILTER);
 	rule_begin(n, f, "forward", SET_ANNOUNCED);
 	nft_count(n, counters[DROPPED]);

@@ -25,7 +25,7 @@ struct frrk8s_options {
 	void *user;
 };
 
-/* The pointers in `options` are borrowed and must outlive the result. */
+/* Starts the backend. The pointers in `options` are borrowed and must outlive the backend. */
 struct frrk8s *frrk8s_new(const struct frrk8s_options *options);
 struct frrk8s *frrk8s_free(struct frrk8s *f);
 /*

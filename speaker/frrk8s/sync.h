@@ -13,13 +13,19 @@
 
 struct json_object;
 
-/* Marks our objects. Only these are deleted when another BGP backend is selected. */
+/*
+ * Marks the FRRConfigurations that metallb-c wrote. Only marked objects are deleted when another
+ * BGP backend is selected.
+ */
 #define FRR_WRITER_ANNOTATION "metallb.io/written-by"
 #define FRR_WRITER            "metallb-c"
 
 enum frr_step { FRR_NOTHING, FRR_CREATE, FRR_UPDATE, FRR_DELETE };
 
-/* Zero-initialize it and set `ns` and `name`. Nothing is written before frr_sync_set_desired(). */
+/*
+ * Zero-initialize the struct and set `ns` and `name`. Nothing is written before
+ * frr_sync_set_desired().
+ */
 struct frr_sync {
 	const char *ns, *name;        /* borrowed */
 	bool has_desired;             /* The desired state is known. */
@@ -31,7 +37,7 @@ struct frr_sync {
 
 /* Releases all JSON references. */
 void frr_sync_fini(struct frr_sync *s);
-/* Sets the desired spec, or NULL to delete the object. Returns true if it changed. */
+/* Sets the desired spec, or NULL to delete the object. Returns true if the desired spec changed. */
 bool frr_sync_set_desired(struct frr_sync *s, struct json_object *spec);
 /* Records the observed object, or NULL if it does not exist. */
 void frr_sync_set_observed(struct frr_sync *s, struct json_object *object);

@@ -17,7 +17,7 @@ static int64_t maps_of(uint8_t type)
 	}
 }
 
-/* Reads the counts from a complete push/pull header. Returns false if it is invalid. */
+/* Reads the counts from a complete push/pull header. Returns false if the header is invalid. */
 static bool parse_header(struct gsp_framing *f, const uint8_t *data, size_t end)
 {
 	struct rd r = rd_init(data + f->at, end - f->at);

@@ -8,7 +8,7 @@
 #include "speaker/gossip/msgpack.h"
 
 #define GSP_STREAM_MAX (20u << 20) /* bytes of one stream message */
-#define GSP_NODES_MAX  (1 << 20)   /* node states in one push/pull */
+#define GSP_NODES_MAX  (1 << 20)   /* members listed in one push/pull (full state sync) */
 
 /* Parser state. Zero-initialize it for each stream. */
 struct gsp_framing {
@@ -19,8 +19,8 @@ struct gsp_framing {
 };
 
 /*
- * Reports whether the message is complete, or malformed so that more data would not help. `data`
- * holds all bytes received so far, starting with the type byte.
+ * Returns true if the message is complete, or is malformed in a way that more data cannot fix.
+ * `data` holds all bytes received so far, starting with the type byte.
  */
 bool gsp_framing_is_done(struct gsp_framing *f, const void *data, size_t len);
 

@@ -172,7 +172,7 @@ static struct stream *stream_find_largest(const struct gossip *g)
 
 /*
  * Makes room for `n` more bytes by evicting the largest incoming connection if necessary. Returns
- * false if that is `st` itself or too little memory was freed.
+ * false if the largest connection is `st` itself or too little memory was freed.
  */
 static bool stream_reserve(struct stream *st, size_t n)
 {

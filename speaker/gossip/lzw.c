@@ -150,7 +150,8 @@ static void decoder_reset(struct decoder *d)
 }
 
 /*
- * Adds the entry `last` + `first`. Right after a clear code, `last` is NO_CODE and none is added.
+ * Adds a table entry: the string of code `last` followed by the byte `first`. Right after a clear
+ * code, `last` is NO_CODE and no entry is added.
  */
 static void decoder_advance(struct decoder *d, uint32_t last, uint8_t first)
 {

@@ -111,7 +111,8 @@ size_t mpack_scan(const struct rd *from)
 }
 
 /*
- * Converts an array of integers up to 255 to bytes, which the caller frees. Otherwise returns NULL.
+ * Converts an array of integers up to 255 to bytes, which the caller frees. Returns NULL if the
+ * array contains any other value.
  */
 static uint8_t *array_bytes(const msgpack_object_array *a)
 {

@@ -15,7 +15,7 @@
 
 #define MPACK_DEPTH_MAX 16
 
-/* The state of an incremental scan over one element. Zero-initialize it. */
+/* The state of an incremental scan over one element. Must be zeroed before the scan. */
 struct mpack_cursor {
 	uint64_t left[MPACK_DEPTH_MAX + 1]; /* remaining elements per nesting level */
 	unsigned depth;
@@ -61,11 +61,15 @@ typedef const char *(*mpack_on_pair)(void *user, const uint8_t *key, size_t key_
  */
 const char *mpack_read_map(struct rd *r, mpack_on_pair on_pair, void *user);
 
-/* These append one element to `out`. Strings use the legacy raw format, which all peers accept. */
+/* Appends a map header to `out`. The caller then appends `n_pairs` keys and values. */
 void mpack_add_map(struct buf *out, uint32_t n_pairs);
+/* Appends a byte string in MessagePack's legacy raw format, which all peers accept. */
 void mpack_add_bytes(struct buf *out, const void *p, size_t n);
+/* Appends a MessagePack nil to `out`. */
 void mpack_add_nil(struct buf *out);
+/* Appends a boolean to `out`. */
 void mpack_add_bool(struct buf *out, bool v);
+/* Appends an unsigned integer to `out`, in the shortest encoding. */
 void mpack_add_uint(struct buf *out, uint64_t v);
 /* Encodes a Go int like go-msgpack v2, which uses the signed formats for values above 127. */
 void mpack_add_int(struct buf *out, int64_t v);

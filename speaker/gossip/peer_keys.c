@@ -1,6 +1,10 @@
 #include "speaker/gossip/peer_keys.h"
 
-/* Maximum backoff, in messages. A peer without the primary key may log every attempt to use it. */
+/*
+ * Maximum number of packets sent to a peer with an older key between two attempts to use the
+ * primary (newest) key. The attempts back off because a peer that lacks the primary key may log
+ * every packet that it cannot decrypt.
+ */
 #define OFFER_WAIT_MAX 64
 
 void gsp_peer_used(struct gsp_peer_keys *p, size_t key)

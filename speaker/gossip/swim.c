@@ -303,7 +303,7 @@ void swim_tick(struct swim *s, usec_t now)
 		swim_push_pull(s, now);
 		s->next_push_pull = now + push_pull_interval(s);
 	}
-	for (size_t i = 0; i < s->n_dials; i++) /* Expire dials that were never reported. */
+	for (size_t i = 0; i < s->n_dials; i++) /* Fail overdue TCP exchanges. */
 		if (now > s->dials[i].deadline + USEC_PER_SEC) {
 			swim_stream_response(s, now, s->dials[i].id, NULL, 0, true);
 			break;

@@ -47,8 +47,9 @@ struct swim_config {
 	bool compression, verify_incoming, verify_outgoing, tcp_pings;
 };
 
-/* Return memberlist's LAN or WAN defaults. The caller must set the name and address. */
+/* Returns memberlist's LAN defaults. The caller must set the name and address. */
 struct swim_config swim_config_lan(void);
+/* Returns memberlist's WAN defaults. The caller must set the name and address. */
 struct swim_config swim_config_wan(void);
 
 struct swim;
@@ -56,29 +57,37 @@ struct swim;
 /* Creates an engine with this node as its only member. Copies `cfg` and borrows `random`. */
 struct swim *swim_new(const struct swim_config *cfg, const struct random_source *random,
 		      usec_t now);
-struct swim *swim_free(struct swim *s); /* Accepts and returns NULL. */
+/* Frees the engine `s`, which may be NULL. Returns NULL. */
+struct swim *swim_free(struct swim *s);
 
 /* ---- inputs ---- */
 
 /* Handles a UDP datagram. `from` and `port` are its source. */
 void swim_recv_packet(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
 		      const void *data, size_t len);
-/* Reports a UDP send error. A probe of that address proceeds to indirect pings immediately. */
+/*
+ * Reports a UDP send error. If the member at `to` is being probed, the probe proceeds to indirect
+ * pings immediately.
+ */
 void swim_send_failed(struct swim *s, usec_t now, const struct ip *to, uint16_t port);
-/* Runs expired timers. Calling it before swim_deadline() is harmless. */
+/* Runs expired timers. A call before swim_deadline() is harmless. */
 void swim_tick(struct swim *s, usec_t now);
+/* Returns the time at which swim_tick() must next be called. */
 usec_t swim_deadline(const struct swim *s);
-/* Joins a peer's cluster with a push/pull. The result is reported as SWIM_OUT_JOINED. */
+/*
+ * Joins a peer's cluster with a push/pull (an exchange of member lists over TCP). The result is
+ * reported as SWIM_OUT_JOINED.
+ */
 void swim_join(struct swim *s, usec_t now, const struct ip *addr, uint16_t port);
 /*
- * Pings a speaker, which need not be a member. With `indirect`, also pings indirectly and over TCP.
- * Replies are reported as SWIM_OUT_PINGED; a timeout is not reported.
+ * Pings a speaker, which need not be a member. With `indirect`, also pings through other members
+ * and over TCP. Replies are reported as SWIM_OUT_PINGED; a timeout is not reported.
  */
 void swim_ping(struct swim *s, usec_t now, const char *name, const struct ip *addr, uint16_t port,
 	       bool indirect);
 /* Marks a member as suspect and gossips the suspicion, which the member can refute. */
 void swim_suspect(struct swim *s, usec_t now, const char *name);
-/* Starts a graceful leave. */
+/* Starts a graceful leave by gossiping that this node is leaving the cluster. */
 void swim_leave(struct swim *s, usec_t now);
 /* Reports whether the leave message was fully retransmitted, or no live member remains. */
 bool swim_has_left(const struct swim *s);
@@ -102,7 +111,7 @@ enum swim_stream_action swim_stream_accepted(struct swim *s, usec_t now,
 					     size_t len, unsigned busy, struct buf *reply);
 /*
  * Handles the response to SWIM_OUT_DIAL `id`; `data` holds all bytes received so far. Set `eof` if
- * the connection failed, timed out or closed. Returns SWIM_STREAM_MORE to keep it open.
+ * the connection failed, timed out or closed. Returns SWIM_STREAM_MORE to keep the connection open.
  */
 enum swim_stream_action swim_stream_response(struct swim *s, usec_t now, uint32_t id,
 					     const void *data, size_t len, bool eof);
@@ -147,19 +156,33 @@ struct swim_member {
 };
 
 /*
- * Gets member `i`, in arbitrary order; false past the end. The name is valid until the next input.
+ * Stores the member at index `i` in *out; the order is arbitrary. Returns false if `i` is out of
+ * range. out->name is valid until the next input to the engine.
  */
 bool swim_member_at(const struct swim *s, size_t i, struct swim_member *out);
-/* Gets a member by name. Returns false if it is unknown. */
+/* Gets a member by name. Returns false if no member has that name. */
 bool swim_member_find(const struct swim *s, const char *name, struct swim_member *out);
 /* Reports whether a member is alive or suspect. MetalLB treats both as usable. */
 bool swim_member_is_usable(const struct swim *s, const char *name);
-unsigned swim_health_score(const struct swim *s); /* Lifeguard's awareness, 0 is healthy */
+/*
+ * Returns this node's health score (memberlist's "awareness"). 0 is healthy. The score rises when
+ * this node seems to be missing messages, which gives probes more time to complete.
+ */
+unsigned swim_health_score(const struct swim *s);
 
-/* memberlist's scaling formulas, exposed for tests. `n` is the number of members. */
+/*
+ * Returns the minimum time before a suspect member is declared dead in a cluster of `n` members.
+ * `interval` is the probe interval.
+ */
 usec_t swim_suspicion_min(unsigned mult, size_t n, usec_t interval);
+/*
+ * Returns the time before a suspect member is declared dead. The time falls from `max` to `min` as
+ * the number of confirmations from other members approaches `k`.
+ */
 usec_t swim_suspicion_timeout(usec_t min, usec_t max, unsigned confirmations, unsigned k);
+/* Returns how many times each broadcast is transmitted in a cluster of `n` members. */
 unsigned swim_retransmit_limit(unsigned mult, size_t n);
+/* Returns the multiplier for push_pull_interval in a cluster of `n` members. */
 unsigned swim_push_pull_scale(size_t n);
 
 #endif

@@ -29,7 +29,7 @@ struct member {
 	uint8_t vsn[GSP_VSN_LEN];
 	uint8_t *meta;  /* NULL is encoded as nil, which differs from empty */
 	usec_t changed; /* when the state last changed */
-	/* while suspect */
+	/* The suspicion timer, used only while the member is suspect. */
 	struct list suspects; /* in swim.suspects */
 	usec_t suspect_since, suspect_min, suspect_max, suspect_deadline;
 	unsigned suspect_k, n_confirmed;
@@ -121,20 +121,29 @@ struct swim {
 /* swim.c */
 /* Queues an output for the caller to fill in. Never returns NULL, even if the queue is full. */
 struct swim_output *swim_add_output(struct swim *s, enum swim_output_type type);
+/* Queues an event about the member `name`. */
 void swim_event(struct swim *s, enum swim_output_type type, const char *name);
+/* Queues a SWIM_OUT_DROP event. `reason` must be a static string. */
 void swim_drop(struct swim *s, const char *reason);
-/* Compresses, encrypts, labels and queues a packet. Adds a CRC if `to` is set and supports it. */
+/*
+ * Compresses, encrypts, labels and queues a packet. Adds a CRC if the recipient `to` is not NULL
+ * and supports CRCs.
+ */
 void swim_send(struct swim *s, const struct ip *addr, uint16_t port, const struct member *to,
 	       const struct buf *msg);
 /* Like swim_send(), but piggybacks as many broadcasts as fit. Adds no CRC, as in memberlist. */
 void swim_send_with_gossip(struct swim *s, const struct ip *addr, uint16_t port, struct buf *msg);
+/* Returns a byte string that points to the C string `s`. */
 struct gsp_bytes swim_text(const char *s);
-/* Converts a wire-format address. Returns false unless it has 4 or 16 bytes. */
+/* Converts a wire-format address. Returns false unless the address has 4 or 16 bytes. */
 bool swim_addr(const uint8_t *p, size_t n, struct ip *ip);
+/* Returns the member's IP address. */
 struct ip swim_member_addr(const struct member *m);
 /* Returns the highest protocol version that the member supports. */
 unsigned swim_pmax(const struct member *m);
+/* Returns a new sequence number for a ping. */
 uint32_t swim_next_seq(struct swim *s);
+/* Returns a random delay of less than `below` microseconds. */
 usec_t swim_random_delay(struct swim *s, usec_t below);
 /* Returns the bytes that the label and encryption add to a packet. */
 size_t swim_seal_overhead(const struct swim *s);
@@ -144,6 +153,7 @@ size_t swim_seal_overhead(const struct swim *s);
 void swim_record_key(struct swim *s, const struct ip *from, size_t key);
 /* Resets a peer's key state, because the peer may have restarted with different keys. */
 void swim_reset_keys(struct swim *s, const struct ip *peer);
+/* Clears the record of which encryption keys each peer has used. */
 void swim_reset_all_keys(struct swim *s);
 /* Returns the index of the key to use for a TCP connection to this address. */
 size_t swim_stream_key(const struct swim *s, const struct ip *to);
@@ -152,32 +162,53 @@ void swim_seal_and_send(struct swim *s, const struct ip *to, uint16_t port,
 			const struct buf *plain);
 
 /* swim_state.c */
+/* Returns the member called `name`, or NULL if there is none. */
 struct member *swim_find(const struct swim *s, struct gsp_bytes name);
-/* Apply an alive, suspect or dead message. `own` marks this node's initial announcement. */
+/* Applies an alive message to the member list. `own` marks this node's initial announcement. */
 void swim_apply_alive(struct swim *s, usec_t now, const struct gsp_msg *m, bool own);
+/* Applies a message in which the member `from` suspects that `node` has failed. */
 void swim_apply_suspect(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
 			struct gsp_bytes from);
+/*
+ * Applies a message in which the member `from` declares `node` dead. If both names are equal,
+ * `node` has left gracefully.
+ */
 void swim_apply_dead(struct swim *s, usec_t now, struct gsp_bytes node, uint32_t incarnation,
 		     struct gsp_bytes from);
+/* Adds this node to the member list and broadcasts its first alive message. */
 void swim_announce_self(struct swim *s, usec_t now);
+/* Declares dead every suspect member whose suspicion timer has expired. */
 void swim_check_suspects(struct swim *s, usec_t now);
 /* Removes expired dead and departed members, and shuffles the probe list. */
 void swim_reap(struct swim *s, usec_t now);
+/* Frees a member. The caller must remove the member from s->members. */
 void swim_member_free(struct swim *s, struct member *m);
-/* Fills in an alive message or node state. Its byte strings point into `m`. */
+/*
+ * Fills *out with the member's fields, for an alive message or a state sync. The byte strings in
+ * *out point into `m`.
+ */
 void swim_describe(const struct member *m, struct gsp_msg *out);
 
 /* swim_probe.c */
+/* Starts probing the next member, unless a probe is in progress. */
 void swim_probe_start(struct swim *s, usec_t now);
+/* Handles timeouts of the current probe and of pings relayed for other members. */
 void swim_probe_tick(struct swim *s, usec_t now);
+/* Returns the time at which swim_probe_tick() is next due, or USEC_NEVER. */
 usec_t swim_probe_deadline(const struct swim *s);
+/* Replies to a UDP ping with an ack, unless the ping names another node. */
 void swim_on_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
 		  const struct gsp_msg *m);
+/* Pings the target named in `m` on behalf of the member that sent `m`. */
 void swim_on_indirect_ping(struct swim *s, usec_t now, const struct ip *from, uint16_t port,
 			   const struct gsp_msg *m);
+/* Completes the relayed ping, probe or swim_ping() whose sequence number is `seq_no`. */
 void swim_on_ack(struct swim *s, usec_t now, uint32_t seq_no);
+/* Counts a nack: a relaying member's report that the probe target did not reply. */
 void swim_on_nack(struct swim *s, uint32_t seq_no);
+/* Records the result of a TCP ping. `ok` means that the target replied with an ack. */
 void swim_probe_tcp_done(struct swim *s, const struct dial *d, bool ok);
+/* Frees the state of all pending swim_ping() calls. */
 void swim_pings_free(struct swim *s);
 
 /* swim_queue.c */
@@ -185,20 +216,27 @@ void swim_pings_free(struct swim *s);
 void swim_broadcast(struct swim *s, const char *name, enum gsp_type type, const struct gsp_msg *m);
 /*
  * Selects up to `max` broadcasts that fit in `budget` bytes, at `overhead` extra bytes each, and
- * counts them as transmitted. Returns their number. `parts` point into `mem`.
+ * counts them as transmitted. Returns the number selected. `parts` point into `mem`.
  */
 size_t swim_take_broadcasts(struct swim *s, size_t budget, size_t overhead, struct gsp_bytes *parts,
 			    size_t max, struct buf *mem);
+/* Sends queued broadcasts to up to cfg.gossip_nodes random members. */
 void swim_gossip(struct swim *s, usec_t now);
+/* Frees the broadcast queue and its messages. */
 void swim_queue_free(struct swim *s);
+/* Reports whether a broadcast about the member `name` is queued. */
 bool swim_is_queued(const struct swim *s, const char *name);
 typedef bool (*swim_filter)(const struct swim *s, const struct member *m, const void *arg);
-/* Picks up to `k` distinct random members that pass the filter. Returns their number. */
+/* Picks up to `k` distinct random members that pass the filter. Returns the number picked. */
 size_t swim_pick(struct swim *s, size_t k, swim_filter ok, const void *arg, struct member **out);
 
 /* swim_stream.c */
+/* Starts an exchange of member lists over TCP with one random live member. */
 void swim_push_pull(struct swim *s, usec_t now);
-/* Requests a TCP exchange for the plaintext `msg`. Returns its ID, or 0 if too many are pending. */
+/*
+ * Requests a TCP exchange for the plaintext `msg`. Returns the ID of the exchange, or 0 if too many
+ * exchanges are pending.
+ */
 uint32_t swim_dial(struct swim *s, const struct ip *addr, uint16_t port, usec_t deadline,
 		   const struct dial *kind, const struct buf *msg);
 

@@ -30,7 +30,10 @@ static void ping_replied(struct swim *s, uint32_t seq_no)
 	}
 }
 
-/* Allows one TCP ping per node at a time, and reserves half of the dial slots for joins. */
+/*
+ * Reports whether a TCP ping to `addr` may start. Each node gets one TCP ping at a time, and half
+ * of the outgoing connections are reserved for joining the cluster.
+ */
 static bool may_dial(const struct swim *s, const struct ip *addr)
 {
 	size_t n = 0;

@@ -99,7 +99,8 @@ static void suspicion_start(struct swim *s, usec_t now, struct member *m, struct
 }
 
 /*
- * Counts a confirmation and shortens the timeout. Returns false if it is a duplicate or not needed.
+ * Records that the member `from` also suspects `m`, and shortens the suspicion timeout. Returns
+ * false if `from` was already counted or enough members have confirmed the suspicion.
  */
 static bool suspicion_confirm(struct swim *s, struct member *m, struct gsp_bytes from)
 {

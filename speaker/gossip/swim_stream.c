@@ -175,7 +175,7 @@ static const char *decrypt(const struct swim *s, struct rd *r, struct buf *plain
 	return reason;
 }
 
-/* Unwrap a compress message in place. */
+/* Decompresses `msg` in place if it is a GSP_COMPRESS message. Returns NULL or an error message. */
 static const char *unwrap(struct buf *msg)
 {
 	struct rd r = rd_init(msg->data, msg->len);
@@ -462,7 +462,10 @@ static void dial_done(struct swim *s, struct dial *d, const char *reason, const 
 	}
 }
 
-/* Retries a failed exchange if the peer turned out to use another key. Returns true if so. */
+/*
+ * Retries a failed exchange if the peer turned out to use another key. Returns true if a retry was
+ * started.
+ */
 static bool dial_retry(struct swim *s, usec_t now, struct dial *d)
 {
 	if (d->tries >= s->cfg.keyring.n || d->msg.len == 0 || now >= d->deadline ||

@@ -1,8 +1,7 @@
 /*
- * Turns replies and their absence into events of the node state machine.
- *
- * A silent peer is polled with heartbeats, gossip pings and ICMP echo requests. The poll ends with
- * the reply that confirms the peer's state, or with a timeout, which the other replies classify.
+ * Detects peer failures and raises the events of the node state machine. A silent peer is polled
+ * with heartbeats, gossip pings and ICMP echo requests. If the poll times out, replies to the pings
+ * and echo requests show whether only the speaker or the whole node has failed.
  */
 #include "metallb/xalloc.h"
 #include "speaker/health/private.h"
@@ -57,7 +56,10 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now)
 	status->flags = rd_u16(&r);
 	if (status->faults & FAULTS_FROZEN && !(old.faults & FAULTS_FROZEN))
 		p->node.frozen_since = now;
-	/* The record may have arrived in an earlier message than the last one of this transfer. */
+	/*
+	 * Notify the observer again: if the peer's records spanned several messages, the first
+	 * notification came before node.status was updated.
+	 */
 	if (status->faults != old.faults || status->flags != old.flags)
 		h->cfg.observer.on_record(h->cfg.observer.user, &p->node, RECORD_STATUS, "", value);
 	if (status->phase == PHASE_READY)

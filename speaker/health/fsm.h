@@ -36,8 +36,9 @@ enum node_event {
 /* Returns the state after the event, which is `state` if that state ignores the event. */
 enum node_state node_next_state(enum node_state state, enum node_event event);
 
-/* Return static strings for logs and status: "Up", "heartbeats are overdue". */
+/* Returns the name of the state as a static string, such as "Up". */
 const char *node_state_name(enum node_state state);
+/* Describes the event with a static string, such as "heartbeats are overdue". */
 const char *node_event_text(enum node_event event);
 
 /* Reports whether the node has a ready speaker whose records are current. */

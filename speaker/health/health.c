@@ -1,5 +1,6 @@
 /*
- * The set of peers, the ring that determines which of them this node watches, and periodic work.
+ * Maintains the set of peers and sends periodic heartbeats. Nodes form a ring, ordered by the hash
+ * of their names, and each node monitors its neighbors in the ring.
  */
 #include <assert.h>
 
@@ -38,7 +39,10 @@ uint64_t random_id(const struct health *h)
 
 /* ---- members ---- */
 
-/* Mixes the hash, so that consecutively named nodes (often one rack) are far apart. */
+/*
+ * Hashes a node name so that consecutively named nodes, which often share a rack, are far apart in
+ * the ring.
+ */
 static uint64_t ring_hash(const char *name)
 {
 	uint64_t x = hash_text(HASH_START, name);
@@ -101,7 +105,10 @@ static void member_update(struct health *h, struct peer *p, const struct health_
 		peer_gossip_changed(h, p, now);
 }
 
-/* Returns whether the peer was freed. */
+/*
+ * Handles a peer that is no longer in the member list, and frees the peer if it is Down or Stopped.
+ * Returns whether the peer was freed.
+ */
 static bool member_remove(struct health *h, struct peer *p, usec_t now)
 {
 	struct health_member gone = {.addr = p->node.addr, .no_heartbeats = p->no_heartbeats};

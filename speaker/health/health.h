@@ -120,7 +120,9 @@ void health_set_members(struct health *h, const struct health_member *members, s
  */
 bool health_recv(struct health *h, const void *data, size_t len, const struct link_peer *link,
 		 usec_t now);
+/* Handles an ICMP echo reply, which shows that a peer's kernel is alive. */
 void health_echo_reply(struct health *h, const struct ip *from, usec_t now);
+/* Handles a peer's reply to a gossip ping. */
 void health_gossip_ack(struct health *h, const char *name, usec_t now);
 /* Polls a peer now, because unauthenticated traffic suggests that its state is outdated. */
 void health_poll(struct health *h, const char *name, usec_t now);
@@ -131,8 +133,14 @@ void health_publish(struct health *h, enum record_type type, const char *key, co
 		    size_t len);
 /* Publishes or deletes a record that consists only of its key. */
 void health_publish_key(struct health *h, enum record_type type, const char *key, bool present);
-/* Replace all records of a type: those not published again between the two calls are deleted. */
+/*
+ * Starts replacing all of this node's records of one type. Publish the records to keep, then call
+ * health_replace_end().
+ */
 void health_replace_begin(struct health *h, enum record_type type);
+/*
+ * Deletes this node's records of `type` that have not been published since health_replace_begin().
+ */
 void health_replace_end(struct health *h, enum record_type type);
 
 void health_tick(struct health *h, usec_t now);

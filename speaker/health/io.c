@@ -30,7 +30,9 @@ struct health_io {
 	ev_timer timer;
 };
 
-/* Sets the socket up and starts its watcher. On failure, closes it and returns -errno. */
+/*
+ * Configures and binds `fd` and starts the watcher `w`. On failure, closes `fd` and returns -errno.
+ */
 static int socket_start(struct health_io *io, ev_io *w, int fd, struct sock_fprog filter,
 			const void *addr, socklen_t addr_len)
 {
@@ -237,7 +239,7 @@ static int probe_socket_open(struct health_io *io, ev_io *w, const struct l2_fra
 			    (struct sock_fprog){ARRAY_SIZE(code), code}, &addr, sizeof(addr));
 }
 
-/* Closes the probe sockets of deleted links, or all of them. */
+/* Closes the probe sockets of deleted links, or every probe socket if `all` is set. */
 static void probe_sockets_close(struct health_io *io, bool all)
 {
 	table_for_each (&io->probe_sockets, e) {

@@ -20,7 +20,10 @@ struct health_io_config {
 	uint16_t ethertype; /* 0: HEARTBEAT_ETHERTYPE */
 	/* Receives HEALTH_OUT_PING and HEALTH_OUT_DROP. */
 	void (*on_output)(void *user, const struct health_output *o);
-	/* Called after an engine has received input. It must lead to health_io_flush(). */
+	/*
+	 * Called after the health engine or the prober has received input. The callback must call
+	 * or schedule health_io_flush().
+	 */
 	void (*on_input)(void *user);
 	/* Receives the source of each UDP message that fails authentication. May be NULL. */
 	void (*on_bad_key)(void *user, const struct ip *from);
@@ -31,7 +34,10 @@ struct health_io *health_io_new(struct ev_loop *loop, const struct health_io_con
 struct health_io *health_io_free(struct health_io *io); /* Accepts and returns NULL. */
 /* Opens the heartbeat sockets unless they are open. Returns false and sets `err` on failure. */
 bool health_io_listen(struct health_io *io, uint16_t port, struct err *err);
-/* Sends the engines' output and sets the timer. */
+/*
+ * Sends the packets that the health engine and the prober have queued, and schedules the next
+ * health_tick().
+ */
 void health_io_flush(struct health_io *io);
 
 #endif

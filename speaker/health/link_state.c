@@ -238,7 +238,10 @@ enum vip_link link_state_for_vip(const struct health *h, const struct health_nod
 	if (state != VIP_LINK_MISSING)
 		return state;
 	state = best_of(node, allowed, name);
-	/* This node is probably not on the VIP's network, so it must not attract the VIP. */
+	/*
+	 * If only other nodes have an IP in the VIP's subnet, `node` is probably not on that
+	 * network and should not be preferred as the owner.
+	 */
 	return state == VIP_LINK_UP && on_link_elsewhere ? VIP_LINK_UNCERTAIN : state;
 }
 

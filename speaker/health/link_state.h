@@ -28,8 +28,12 @@ struct link_state {
 bool link_state_publish(struct health *h, const struct links *links, bool settled);
 /* Iterates over a node's links. Returns the borrowed name, or NULL at the end. */
 const char *link_state_next(const struct health_node *node, size_t *pos, struct link_state *out);
-/* Look a node's link up by name. */
+/*
+ * Reads the published state of the node's interface `name`. Returns false if the node has not
+ * published that interface.
+ */
 bool link_state_find(const struct health_node *node, const char *name, struct link_state *out);
+/* Reports whether the node has published a subnet for its interface `name`. */
 bool link_state_has_subnet(const struct health_node *node, const char *name);
 
 /* Ordered from best to worst. */

@@ -22,8 +22,11 @@ struct stored_record {
 
 struct session {
 	uint64_t id, counter; /* of the last accepted message */
-	uint64_t challenge,
-		response; /* ours for the peer's next session, and the peer's for ours */
+	/*
+	 * Replay protection: a new session of the peer must echo `challenge`. This node echoes the
+	 * peer's challenge as `response`.
+	 */
+	uint64_t challenge, response;
 	uint64_t applied; /* We have the peer's records up to this sequence number. */
 	uint64_t acked;   /* The peer has our records up to this sequence number. */
 	bool complete;    /* All records of this session have arrived at least once. */
@@ -94,7 +97,10 @@ void peer_apply_status(struct health *h, struct peer *p, usec_t now);
 void peer_replied(struct health *h, struct peer *p, usec_t now);
 /* Sets the timer of a peer that is not being polled. */
 void peer_schedule(struct health *h, struct peer *p, usec_t now);
-/* Polls the peer at the next tick. If others have `confirmed` its silence, the poll is short. */
+/*
+ * Polls the peer at the next tick. If `confirmed` is set, other nodes have reported the peer as
+ * silent, and the poll times out sooner.
+ */
 void peer_verify(struct health *h, struct peer *p, bool confirmed);
 void peer_timer(struct health *h, struct peer *p, usec_t now);
 void peer_gossip_changed(struct health *h, struct peer *p, usec_t now);
@@ -107,12 +113,19 @@ void session_send(struct health *h, struct peer *p, unsigned flags, bool broadca
 /* records.c */
 void records_store(struct health *h, struct peer *p, enum record_type type, const char *key,
 		   struct rd value);
-/* Marks or deletes obsolete records of one type, or of all types if `type` is 0. */
+/* Marks the node's records of `type` (0: all types) as obsolete until they are stored again. */
 void records_mark(struct peer *p, enum record_type type);
+/* Deletes the node's records of `type` (0: all types) that are still marked as obsolete. */
 void records_sweep(struct health *h, struct peer *p, enum record_type type);
-/* Reports all of a peer's records as added or removed. */
+/*
+ * Reports all of a peer's records to the observer: as added if `visible` is set, and otherwise as
+ * removed.
+ */
 void records_set_visible(struct health *h, struct peer *p, bool visible);
-/* Writes this node's records after `base`. Returns the sequence number that they reach. */
+/*
+ * Writes as many of this node's records with sequence numbers above `base` as fit into `w`. Returns
+ * the highest sequence number covered.
+ */
 uint64_t records_write(const struct health *h, uint64_t base, struct wr *w);
 void records_compact(struct health *h);
 void records_free(struct peer *p);

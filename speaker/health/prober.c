@@ -17,7 +17,10 @@
 #define CONFIRMATIONS 2 /* consecutive comparisons that change a path to or from failed */
 #define GROUP_SAMPLE  3 /* failed paths after which their whole group counts as failed */
 
-/* The paths through one node for one tenant and IP family. Groups share the budget equally. */
+/*
+ * The VIPs of one tenant (namespace) and IP family that are probed through one node. Groups take
+ * turns sending routine probes.
+ */
 struct group {
 	struct list in_rotation, paths;
 	char *key, *node;
@@ -38,8 +41,11 @@ struct path {
 	bool is_control; /* The node has asked us to probe this VIP through it. */
 	struct sample sample;
 	unsigned streak; /* consecutive comparisons that contradict the result */
-	unsigned false_alarms,
-		clean;   /* recent passed comparisons; routine successes since the last */
+	/*
+	 * `false_alarms` counts recent comparisons that found the path reachable. `clean` counts
+	 * successful routine probes since the last comparison.
+	 */
+	unsigned false_alarms, clean;
 	unsigned silent; /* consecutive inconclusive comparisons */
 	unsigned control, port, next_port;
 	usec_t due;
@@ -142,14 +148,22 @@ static void result_set(struct prober *p, struct path *path, enum path_result res
 	g->n_inconclusive += result == PATH_INCONCLUSIVE;
 	path->result = result;
 	health_publish_key(p->health, RECORD_PATH_FAILED, g->key, group_has_failed(g));
-	/* Without a third node, the probed node runs the control probes, through this node. */
+	/*
+	 * To distinguish a broken node from a broken application, the VIP is also probed through a
+	 * different node (the control node). If probes fail and no control node is available, as in
+	 * a two-node cluster, ask the probed node to probe the VIP through this node.
+	 */
 	health_publish_key(p->health, RECORD_CONTROL_REQUEST, path->key,
 			   silent && path->spec.n_controls == 0);
 	health_publish(p->health, RECORD_CONTROL_OK, path->key, port,
 		       path->is_control && result == PATH_REACHABLE ? sizeof(port) : 0);
 }
 
-/* Reports whether a path without a control node may be assumed to have a working application. */
+/*
+ * Reports whether the application behind the VIP can be assumed to work when no other node is
+ * available for comparison. The usual evidence is that the probed node has reached the VIP through
+ * this node.
+ */
 static bool has_remote_control(const struct prober *p, const struct path *path)
 {
 	const struct health_node *node = health_find(p->health, path->group->node);
@@ -159,7 +173,10 @@ static bool has_remote_control(const struct prober *p, const struct path *path)
 		return false;
 	if (path->result == PATH_FAILED)
 		return true;
-	/* The speaker may have died before it could report on the control probes. */
+	/*
+	 * The probed node's speaker may have died before reporting whether it reaches the VIP
+	 * through this node, so rely on whether the path worked recently.
+	 */
 	if (node->state == NODE_RESTARTING)
 		return path->result == PATH_REACHABLE ||
 		       (path->reachable_until && node->since < path->reachable_until + FAULT_DELAY);
@@ -183,7 +200,10 @@ static unsigned successes(const struct prober *p, const struct path *path)
 	return path->sample.direct + (kube_proxy && path->has_worked ? 0 : path->sample.indirect);
 }
 
-/* Compares the success rates with a two-proportion z-test. PATH_UNKNOWN: more samples needed. */
+/*
+ * Compares the probe success rates through the probed node and the control node with a
+ * two-proportion z-test. Returns PATH_UNKNOWN if more samples are needed.
+ */
 static enum path_result compare(const struct prober *p, const struct path *path)
 {
 	unsigned n = path->sample.sent, node = successes(p, path), control = path->sample.control;

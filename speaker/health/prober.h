@@ -1,8 +1,9 @@
 /*
  * Tests whether other nodes forward traffic for a VIP. A probe is a TCP SYN for the VIP, sent to
- * the node's MAC address. After a lost probe, the prober compares the node with a control node,
- * which separates a broken node from a broken application or a filter. Results are published as
- * health records. No I/O. See docs/design/failover.md.
+ * the node's MAC address. After a lost probe, the prober runs a comparison: it probes the VIP
+ * through both that node and a different node (the control node), to distinguish a broken node from
+ * a broken application or a packet filter. Results are published to peers. No I/O. See
+ * docs/design/failover.md.
  */
 #ifndef SPEAKER_HEALTH_PROBER_H
 #define SPEAKER_HEALTH_PROBER_H
@@ -27,26 +28,36 @@ struct path_spec {
 	struct mac source_mac, node_mac, controls[PROBER_CONTROLS_MAX];
 	size_t n_controls;
 	usec_t changed_at; /* when the endpoints last changed; 0 if unknown */
-	bool in_use; /* The node attracts the VIP's traffic. Unused paths are probed until they
-			work. */
+	/*
+	 * The node receives the VIP's traffic. If false, probing continues only for a suspect or
+	 * failed path, or at the node's request.
+	 */
+	bool in_use;
 };
 
 struct prober;
 
-/* Borrows both arguments. */
+/* Creates a prober that publishes its results through `health`. Borrows both arguments. */
 struct prober *prober_new(struct health *health, const struct random_source *random);
 struct prober *prober_free(struct prober *p); /* Accepts and returns NULL. */
 
 /* Sets the nodes to probe (copied), and removes the paths through all others. */
 void prober_set_targets(struct prober *p, const struct strs *nodes);
 struct strs prober_targets(const struct prober *p);
-/* Adds or updates a path. Its failure affects at most the VIPs of `tenant` (63 bytes at most). */
+/*
+ * Adds or updates the probing of a VIP through `node`. `tenant` is the Service's namespace (at most
+ * 63 bytes); failed probes never affect the VIPs of other tenants.
+ */
 void prober_set_path(struct prober *p, const char *node, const char *tenant,
 		     const struct path_spec *spec);
+/* Stops probing the VIP through `node`. */
 void prober_remove(struct prober *p, const char *node, const struct ip *vip);
 
 void prober_recv(struct prober *p, const void *frame, size_t len);
-/* Call every PROBE_ROUND. Returns whether any result has changed since the last call. */
+/*
+ * Evaluates the previous round of probes and queues the next round. Call every PROBE_ROUND. Returns
+ * whether any path's result has changed since the last call.
+ */
 bool prober_round(struct prober *p, usec_t now);
 bool prober_next_frame(struct prober *p, struct l2_frame *out);
 

@@ -202,7 +202,10 @@ uint64_t records_write(const struct health *h, uint64_t base, struct wr *w)
 	return h->head;
 }
 
-/* Drops the tombstones. A new session makes the peers fetch all records again. */
+/*
+ * Frees the markers of deleted records (tombstones) once TOMBSTONES_MAX have accumulated, and
+ * starts a new session so that peers fetch all records again.
+ */
 void records_compact(struct health *h)
 {
 	size_t pos[2] = {0};

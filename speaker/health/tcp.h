@@ -19,9 +19,12 @@ struct tcp_segment {
 	uint8_t flags;
 };
 
-/* Fills in all of `out` except ifindex. */
+/* Encodes the TCP segment as an Ethernet frame. The caller sets out->ifindex. */
 void tcp_encode(const struct tcp_segment *s, struct l2_frame *out);
-/* Returns false unless the frame holds TCP. Checksums are not verified: they may be offloaded. */
+/*
+ * Parses an Ethernet frame. Returns false unless the frame holds a TCP segment. Checksums are not
+ * verified because they may be offloaded.
+ */
 bool tcp_decode(const void *frame, size_t len, struct tcp_segment *out);
 /* Returns the Internet checksum (RFC 1071) of an even number of bytes plus `sum`. */
 uint16_t inet_checksum(const uint8_t *data, size_t len, uint32_t sum);

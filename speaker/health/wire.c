@@ -107,7 +107,10 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 
 	if (rd_u32(&r) != HEARTBEAT_MAGIC || len > HEARTBEAT_MAX)
 		return "not a heartbeat";
-	/* The seal's version is not authenticated, and version 0 would truncate the plaintext. */
+	/*
+	 * Accept only SEAL_VERSION: the encryption version byte is not authenticated, and version 0
+	 * would strip plaintext as padding.
+	 */
 	if (rd_u8(&r) != HEARTBEAT_VERSION || rd_left(&r) == 0 || *r.p != SEAL_VERSION)
 		return "unsupported version";
 	return gsp_open(ring, r.p, rd_left(&r), preamble, sizeof(preamble), plain, key);

@@ -82,8 +82,9 @@ const char *heartbeat_decrypt(const void *data, size_t len, const struct gsp_key
 /* Parses the plaintext, into which m->records then points. Returns false if it is malformed. */
 bool heartbeat_decode(const void *plain, size_t len, struct heartbeat *m);
 
-/* Writes an IP address as 4 or 16 bytes; reads one from the rest of `r` (IP_NONE if invalid). */
+/* Writes an IP address as 4 or 16 bytes. */
 void wire_put_ip(struct wr *w, const struct ip *ip);
+/* Reads the rest of `r` as an IP address. The family is IP_NONE unless 4 or 16 bytes remain. */
 struct ip wire_take_ip(struct rd r);
 /* Copies the rest of `r` as a string. Returns false if it is too long or contains NUL. */
 bool wire_take_string(struct rd r, char *out, size_t size);

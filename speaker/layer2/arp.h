@@ -23,6 +23,7 @@ struct arp_packet {
 
 /* Decodes an Ethernet frame. Returns NULL on success, or a static error message. */
 const char *arp_decode(struct arp_packet *pkt, const void *frame, size_t len);
+/* Encodes `pkt` as an Ethernet frame, padded with zeros to ARP_FRAME_LEN bytes. */
 void arp_encode(const struct arp_packet *pkt, uint8_t out[ARP_FRAME_LEN]);
 
 #endif

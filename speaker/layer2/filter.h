@@ -4,8 +4,9 @@
 #ifndef METALLB_LAYER2_FILTER_H
 #define METALLB_LAYER2_FILTER_H
 
-/* Attach the filter to a packet socket before it is bound. Return 0 or -errno. */
+/* Attaches the ARP filter to a packet socket. Call before bind(). Returns 0 or -errno. */
 int filter_attach_arp(int fd);
+/* Attaches the NDP filter to a packet socket. Call before bind(). Returns 0 or -errno. */
 int filter_attach_ndp(int fd);
 
 #endif

@@ -173,7 +173,7 @@ static void on_frames(struct ev_loop *loop, ev_io *w, int revents)
 	for (int i = 0; i < FRAMES_PER_WAKE; i++)
 		if (!receive_one(s, now))
 			break;
-	/* for example, after a probe reply */
+	/* A received frame, such as a probe reply, can make the responder's output due now. */
 	if (responder_deadline(s->port->io->responder) <= now)
 		l2_io_flush(s->port->io);
 }

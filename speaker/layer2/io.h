@@ -18,7 +18,10 @@ struct l2_callbacks {
 	void *user;
 };
 
-/* Borrows the responder, which must outlive the result, and copies the callbacks. */
+/*
+ * Creates the I/O layer. Copies the callbacks and borrows the responder, which must outlive the I/O
+ * layer.
+ */
 struct l2_io *l2_io_new(struct ev_loop *loop, struct responder *responder,
 			const struct l2_callbacks *cb);
 struct l2_io *l2_io_free(struct l2_io *io);

@@ -31,6 +31,7 @@ struct ndp_packet {
 
 /* Decodes and validates a frame (RFC 4861, section 7.1). Returns NULL or a static error message. */
 const char *ndp_decode(struct ndp_packet *pkt, const void *frame, size_t len);
+/* Encodes `pkt` as an Ethernet frame and stores the frame length in bytes in *len. */
 void ndp_encode(const struct ndp_packet *pkt, uint8_t out[NDP_FRAME_LEN], size_t *len);
 /* Returns the solicited-node multicast address, ff02::1:ffXX:XXXX (RFC 4291, section 2.7.1). */
 struct ip ndp_solicited_node(const struct ip *ip);

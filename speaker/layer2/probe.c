@@ -214,7 +214,10 @@ static struct neighbor *neighbor_slot(struct probes *p)
 	return best;
 }
 
-/* Returns the neighbor and classifies it unless the result is cached. NULL if the table is full. */
+/*
+ * Finds or adds the neighbor with this MAC address, and starts classifying the neighbor as a host,
+ * router or node unless a result is cached. Returns NULL if the neighbor table is full.
+ */
 static struct neighbor *neighbor_get(struct probes *p, const struct ip *ip, const struct mac *mac,
 				     unsigned ifindex, usec_t now)
 {
@@ -246,7 +249,9 @@ static bool is_proxy_arp(const struct neighbor *s)
 
 	for (size_t i = 0; i < NEARBY_IPS; i++)
 		near += s->replied[i];
-	/* A host may really own a nearby IPv4 address, so require replies for all of them. */
+	/*
+	 * A host may really own a nearby IPv4 address, so require replies for all nearby test IPs.
+	 */
 	return s->replied[NEARBY_IPS] || near >= (s->test_ips[0].family == IP_V6 ? 1 : NEARBY_IPS);
 }
 
@@ -337,7 +342,10 @@ static void result_add(struct probes *p, const struct probe *probe, bool in_use,
 		.ip = probe->ip, .in_use = in_use, .mac = *mac, .ifindex = ifindex};
 }
 
-/* Outputs the result after the last round, or waits until the claimants are classified. */
+/*
+ * Outputs the result after the last round, or waits until the neighbors that replied for the VIP
+ * are classified.
+ */
 static void probe_conclude(struct probes *p, struct probe *probe, usec_t now)
 {
 	usec_t wait = 0;

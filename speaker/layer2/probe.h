@@ -32,7 +32,7 @@ void probes_start(struct probes *p, const struct ip *ip, const unsigned *ifindex
 void probes_set_nodes(struct probes *p, const struct ip *nodes, size_t n);
 /* Reports whether the MAC address was the last one seen for any node IP. */
 bool probes_is_node_mac(const struct probes *p, const struct mac *mac);
-/* See responder_node_mac(). */
+/* Stores the MAC address last seen for a node IP in *out. Returns false if none is known. */
 bool probes_node_mac(const struct probes *p, const struct ip *ip, struct mac *out);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac, unsigned ifindex,
@@ -41,6 +41,7 @@ void probes_observe(struct probes *p, const struct ip *ip, const struct mac *mac
 /* Builds the next frame to send. Returns false if none is due. */
 bool probes_output(struct probes *p, const struct responder_link *links, size_t n_links, usec_t now,
 		   struct l2_frame *out);
+/* Returns when to call probes_output() next, or USEC_NEVER. */
 usec_t probes_deadline(const struct probes *p);
 /* Dequeues a probe result. Returns false if there is none. */
 bool probes_next(struct probes *p, struct responder_probe *out);

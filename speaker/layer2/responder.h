@@ -51,6 +51,7 @@ struct responder *responder_free(struct responder *r);
 
 /* Adds or updates a link, and reannounces its VIPs if neighbors may have stale entries. */
 void responder_link_set(struct responder *r, const struct responder_link *link, usec_t now);
+/* Stops replying and announcing on an interface. */
 void responder_link_del(struct responder *r, unsigned ifindex);
 
 /* A VIP that this node replies for. */
@@ -58,18 +59,28 @@ struct responder_entry {
 	struct ip ip;
 	bool all_interfaces;
 	struct strs interfaces;
-	/* A proxy replies with another node's MAC address, on the links where that is known. */
+	/*
+	 * A proxy replies with another node's MAC address, on the links where that MAC address is
+	 * known.
+	 */
 	bool proxy;
 	const struct link_peer *proxy_macs;
 	size_t n_proxy_macs;
 };
 
-/* Adds or replaces an entry (copied). Unless `proxy` is set, new interfaces trigger a burst. */
+/*
+ * Adds or replaces a VIP's entry (copied). Unless `proxy` is set, starts a burst of announcements
+ * if the VIP was not being announced or has gained an interface.
+ */
 void responder_set(struct responder *r, const struct responder_entry *entry, usec_t now);
 /* Keeps replying for the VIP, but sends no more unsolicited announcements. */
 void responder_stop_announcing(struct responder *r, const struct ip *ip);
+/* Stops replying for the VIP and cancels its announcements. */
 void responder_remove(struct responder *r, const struct ip *ip);
-/* Returns the MAC address last seen for one of the IPs of responder_set_nodes(). */
+/*
+ * Stores in *out the MAC address last seen for a node IP that was passed to responder_set_nodes().
+ * Returns false if no MAC address is known.
+ */
 bool responder_node_mac(const struct responder *r, const struct ip *node_ip, struct mac *out);
 /* Reannounces every owned VIP, each after a random delay of up to `jitter` (at most 60 s). */
 void responder_burst_all(struct responder *r, usec_t now, usec_t jitter);
@@ -89,17 +100,20 @@ enum responder_result {
 	RESPONDER_RESULT_COUNT
 };
 
-/* Handle a received frame. If the result is RESPONDER_REPLY, the caller sends *reply. */
+/* Handles a received ARP frame. If the result is RESPONDER_REPLY, the caller sends *reply. */
 enum responder_result responder_recv_arp(struct responder *r, unsigned ifindex, const void *frame,
 					 size_t len, usec_t now, struct l2_frame *reply);
+/* Handles a received NDP frame. If the result is RESPONDER_REPLY, the caller sends *reply. */
 enum responder_result responder_recv_ndp(struct responder *r, unsigned ifindex, const void *frame,
 					 size_t len, usec_t now, struct l2_frame *reply);
 /* Returns the drop reason as a metric label, such as "malformed", or "" for RESPONDER_REPLY. */
 const char *responder_result_text(enum responder_result v);
+/* Returns how many received frames have had the result `v`. */
 uint64_t responder_result_count(const struct responder *r, enum responder_result v);
 
 /* Builds the next announcement, probe or request to send. Returns false if none is due. */
 bool responder_output(struct responder *r, usec_t now, struct l2_frame *out);
+/* Returns when to call responder_output() next, or USEC_NEVER. */
 usec_t responder_deadline(const struct responder *r);
 
 /* A solicited-node multicast group to join or leave. */
@@ -140,6 +154,7 @@ struct responder_probe {
 	struct mac mac; /* the conflicting host, if `in_use` is set */
 	unsigned ifindex;
 };
+/* Dequeues the result of a conflict probe. Returns false if there is none. */
 bool responder_probe_next(struct responder *r, struct responder_probe *out);
 
 /* An ARP request or neighbor solicitation for `to`, with the source IP `from`. */
@@ -164,10 +179,14 @@ void responder_set_gateways(struct responder *r, const struct responder_gateway 
 enum responder_uplink {
 	RESPONDER_UPLINK_UNKNOWN, /* no gateway, or none that has ever replied */
 	RESPONDER_UPLINK_ALIVE,
-	/* Missing replies, or just recovered. Other nodes may consider the gateway dead. */
+	/*
+	 * The gateway missed replies or has just recovered. Other nodes may consider the gateway
+	 * dead.
+	 */
 	RESPONDER_UPLINK_SUSPECT,
 	RESPONDER_UPLINK_DEAD
 };
+/* Returns the best state among the interface's default gateways. */
 enum responder_uplink responder_uplink(const struct responder *r, unsigned ifindex);
 /* Reports whether responder_uplink() may have changed for any link since the last call. */
 bool responder_take_uplink_change(struct responder *r);

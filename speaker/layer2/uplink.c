@@ -83,7 +83,10 @@ void uplinks_observe(struct uplinks *u, const struct ip *ip, const struct mac *m
 	g->successes++;
 	if (g->successes == UPLINK_RISE && !g->alive)
 		g->alive = u->changed = true;
-	/* Nodes poll at different times. By now, all of them have seen the gateway recover. */
+	/*
+	 * Nodes poll at different times, so keep the gateway suspect for another UPLINK_RISE
+	 * replies, until all nodes have seen the recovery.
+	 */
 	if (g->successes == 2 * UPLINK_RISE) {
 		g->suspect = false;
 		u->changed = true;

@@ -15,11 +15,11 @@
 
 struct uplinks;
 
-/* `timeout` is the approximate time to detect a dead gateway. */
+/* Creates the uplink check. `timeout` is the approximate time to detect a dead gateway. */
 struct uplinks *uplinks_new(usec_t timeout, const struct random_source *random);
 struct uplinks *uplinks_free(struct uplinks *u);
 
-/* Replaces the gateways (copied). Those that remain keep their state. */
+/* Replaces the gateways (copied). Gateways that are still listed keep their state. */
 void uplinks_set(struct uplinks *u, const struct responder_gateway *gateways, size_t n, usec_t now);
 /* Handles an IP-to-MAC binding seen in an ARP or NDP frame. */
 void uplinks_observe(struct uplinks *u, const struct ip *ip, const struct mac *mac,
@@ -28,6 +28,7 @@ void uplinks_observe(struct uplinks *u, const struct ip *ip, const struct mac *m
 /* Builds the next request to send. Returns false if none is due. */
 bool uplinks_output(struct uplinks *u, const struct responder_link *links, size_t n_links,
 		    usec_t now, struct l2_frame *out);
+/* Returns when the next request is due, 0 if a state change is pending, or USEC_NEVER. */
 usec_t uplinks_deadline(const struct uplinks *u);
 
 /* Returns the best state among the interface's gateways. */

@@ -139,7 +139,10 @@ static bool link_apply(struct links *l, const struct nl_event *e)
 	return changed || e->failover;
 }
 
-/* An interface can have an address in several subnets, as while its prefix is changed. */
+/*
+ * Finds an address by IP and prefix length, because an interface can have the same IP with several
+ * prefix lengths.
+ */
 static struct link_address *address_find(struct link_ *link, const struct nl_event *e)
 {
 	for (size_t i = 0; i < link->n_addrs; i++)

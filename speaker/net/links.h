@@ -24,18 +24,18 @@ struct links *links_free(struct links *l);
 
 /* Applies a netlink event. Returns whether any tracked state changed. */
 bool links_apply(struct links *l, const struct nl_event *event);
-/*
- * Call these before and after a full dump. links_dump_end() removes the links and addresses that
- * were not in the dump, and returns whether there were any.
- */
+/* Marks all links and addresses as unseen. Call before a full netlink dump. */
 void links_dump_begin(struct links *l);
+/*
+ * Removes the links and addresses missing from the netlink dump. Returns true if any were removed.
+ */
 bool links_dump_end(struct links *l);
 
 /* Returns the names of all interfaces that are not excluded, up or down, allocated in `a`. */
 struct strs links_names(const struct links *l, struct arena *a);
 /* Iterates over the interfaces that can currently use ARP or NDP. Set *pos to 0 first. */
 bool links_usable_next(const struct links *l, size_t *pos, struct responder_link *out);
-/* Sets the state of an interface's gateways. Returns whether it changed. */
+/* Sets the state of an interface's gateways. Returns whether the state changed. */
 bool links_set_uplink(struct links *l, unsigned ifindex, enum responder_uplink state);
 
 /* A link that layer 2 uses while it is up. */
@@ -47,11 +47,9 @@ struct link_info {
 	enum responder_uplink uplink;
 };
 
-/*
- * Iterate over the links that layer 2 can use, or over one link's global addresses. Set *pos to 0
- * first.
- */
+/* Iterates over the links, up or down, that are eligible for layer 2. Set *pos to 0 first. */
 bool links_info_next(const struct links *l, size_t *pos, struct link_info *out);
+/* Iterates over a link's addresses, except link-local ones. Set *pos to 0 first. */
 bool links_address_next(const struct links *l, unsigned ifindex, size_t *pos, struct ip *ip,
 			struct prefix *subnet);
 /* Reports whether the address is configured on any link that has carrier. */

@@ -12,7 +12,10 @@
 
 #define NETLINK_REQUEST_MAX 4096
 
-/* Sends the request in `buf` and overwrites it with the reply. Returns its length or -errno. */
+/*
+ * Sends the request in `buf` and stores the reply in `buf`. Returns the length of the reply in
+ * bytes, or -errno.
+ */
 ssize_t netlink_request(uint8_t buf[NETLINK_REQUEST_MAX]);
 
 /*

@@ -9,7 +9,10 @@ struct best {
 
 bool impairment_justifies_move(enum impairment node, enum impairment other)
 {
-	/* An IMPAIRED_AT_RISK node may have equally stale endpoints. */
+	/*
+	 * Leave an outdated node only for a healthy node, because an IMPAIRED_AT_RISK node may have
+	 * equally stale endpoints.
+	 */
 	if (node == IMPAIRED_OUTDATED)
 		return other == IMPAIRED_NOT;
 	return node > IMPAIRED_OUTDATED && other < node;

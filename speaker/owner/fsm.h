@@ -6,7 +6,7 @@
 
 /* The values are part of the wire format. */
 enum vip_state {
-	VIP_BACKUP,    /* Not replying. */
+	VIP_BACKUP,    /* Not replying to ARP or NDP for the VIP. */
 	VIP_PROBING,   /* Elected, and checking that no other host uses the VIP (RFC 5227). */
 	VIP_CONFLICT,  /* Elected, but another host uses the VIP. */
 	VIP_OWNER,     /* Replying with this node's MAC address. */

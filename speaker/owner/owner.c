@@ -5,8 +5,9 @@
 #include "speaker/health/timers.h"
 
 /*
- * The epoch starts high because it can also decrease: a takeover in a minority partition lowers the
- * epoch, so that the minority's claim loses when the partition heals.
+ * When two nodes claim a VIP, the claim with the higher epoch wins. The epoch starts high because a
+ * takeover in a minority partition lowers it, so that the minority's claim loses when the partition
+ * heals.
  */
 #define EPOCH_INITIAL  ((uint64_t)1 << 62)
 #define EPOCH_TAKEOVER ((uint64_t)1 << 16)
@@ -215,7 +216,10 @@ static struct step step_as_backup(struct vip *v, const struct vip_input *in,
 	return (struct step){VIP_EV_NOT_ELECTED, {top->node, MOVE_SUPERSEDED}};
 }
 
-/* Returns when this node stops waiting for the elected node (compare RFC 5798's Skew_Time). */
+/*
+ * Returns when this node takes the VIP if the elected node has not claimed it, or USEC_NEVER.
+ * Lower-ranked candidates wait longer (compare Skew_Time in RFC 5798).
+ */
 static usec_t takeover_time(const struct vip *v, const struct vip_input *in, const char *elected,
 			    usec_t now)
 {
@@ -291,7 +295,10 @@ static void apply(struct vip *v, const struct vip_input *in, struct step step, u
 	enum vip_state next = vip_next_state(v->state, step.event);
 
 	name_set(&v->elected, step.choice.node);
-	/* MetalLB speakers publish no claims, and a node that has resigned must not resume. */
+	/*
+	 * Record the elected node as the owner without waiting for its claim: MetalLB speakers
+	 * publish no claims, and this node must not retake a VIP that it has just released.
+	 */
 	if (v->elected && !is_claiming(next) && (in->hash_only || is_claiming(v->state)))
 		name_set(&v->owner, v->elected);
 	if (in->hash_only && v->elected && next == VIP_BACKUP && !in->yield_on_conflict)

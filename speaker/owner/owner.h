@@ -63,7 +63,11 @@ struct vip_input {
 				 */
 	bool is_proxy;          /* This node replies for a restarting owner. */
 	enum quorum quorum;
-	bool confirmed;         /* A third party has recorded this node as the owner. */
+	/*
+	 * This node has a ServiceL2Status for the VIP, or similar outside confirmation of
+	 * ownership.
+	 */
+	bool confirmed;
 	const char *last_owner; /* the owner before this process started, or NULL */
 	usec_t ready_since;     /* when this speaker became ready */
 };
@@ -82,7 +86,7 @@ size_t vip_encode_claim(const struct vip *v, uint8_t out[VIP_CLAIM_MAX]);
 void vip_probe_finished(struct vip *v, bool in_use, usec_t now);
 /* Notes another host's ARP or NDP announcement, by which a MetalLB speaker confirms a takeover. */
 void vip_announcement_heard(struct vip *v, usec_t now);
-/* Returns to the initial state, keeping only the peers' claims. */
+/* Resets the VIP's state machine, keeping only the IP and the peers' claims. */
 void vip_reset(struct vip *v);
 void vip_fini(struct vip *v);
 

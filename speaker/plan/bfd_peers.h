@@ -15,7 +15,10 @@ struct bfd_peers;
 struct bfd_peers *bfd_peers_new(const struct plan_context *p, struct bgp_router *router);
 struct bfd_peers *bfd_peers_free(struct bfd_peers *b); /* Accepts and returns NULL. */
 
-/* Fills in the path to where->remote. Returns false if the peer's interface does not exist. */
+/*
+ * Fills in `route` with the path to route->remote. Returns false if the peer's interface does not
+ * exist.
+ */
 typedef bool bfd_route_fn(void *user, const struct config_peer *peer, struct bfd_route *route);
 /*
  * Returns the desired BFD sessions in an array of *n elements, which the caller frees. Peers whose

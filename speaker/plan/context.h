@@ -1,5 +1,6 @@
 /*
- * The state that the plan's modules share. They borrow it from the plan, which outlives them.
+ * The state that the modules in speaker/plan share. struct plan owns this state and outlives the
+ * modules.
  */
 #ifndef SPEAKER_PLAN_CONTEXT_H
 #define SPEAKER_PLAN_CONTEXT_H

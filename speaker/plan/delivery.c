@@ -31,7 +31,10 @@ enum impairment delivery_impairment(const struct service_vip *v, const struct he
 	return faults & (FAULTS_FROZEN | FAULT_PROXY_NOT_READY) ? IMPAIRED_AT_RISK : IMPAIRED_NOT;
 }
 
-/* Reports whether the Service's traffic policy lets the node forward. */
+/*
+ * Reports whether the Service has an endpoint that `node` may use under the Service's
+ * externalTrafficPolicy.
+ */
 static bool has_backend(const struct service_vip *v, const char *node)
 {
 	if (strcmp(v->in->svc->external_traffic_policy, "Local") != 0)
@@ -81,8 +84,9 @@ static enum impairment bgp_impairment(const struct service_vip *v, const struct 
 	enum impairment impairment = delivery_impairment(v, node);
 
 	/*
-	 * In BGP, each node decides itself whether to withdraw its routes. It cannot know which API
-	 * changes it missed, so it must assume that it is outdated.
+	 * In BGP mode, each node decides for itself whether to withdraw its routes. A node with a
+	 * stale cache or an unready kube-proxy cannot know which API changes it missed, so the node
+	 * counts as outdated.
 	 */
 	if (impairment == IMPAIRED_AT_RISK &&
 	    node->status.faults & (FAULT_STALE_CACHE | FAULT_PROXY_NOT_READY))

@@ -20,26 +20,40 @@ struct service_vip {
 	size_t n_ports;
 };
 
-/* Returns the node's impairment, disregarding the link to the VIP's network. */
+/*
+ * Returns how badly `node` would serve the VIP, disregarding the state of the node's link to the
+ * VIP's network.
+ */
 enum impairment delivery_impairment(const struct service_vip *v, const struct health_node *node);
 /* Reports whether this node should withdraw the VIP's routes in favor of a healthier node. */
 bool delivery_should_withdraw(const struct service_vip *v);
 
 /*
- * Finds the node's MAC address on the local interface `link`. Returns false if it is unknown.
- * A speaker that stopped before this one started has published none; for such a node,
- * delivery_resolve_mac() sends an ARP request or neighbor solicitation and requeues the Service.
+ * Finds the MAC address at which `node` is reachable from the local interface `link`. Returns false
+ * if the MAC address is unknown.
  */
 bool delivery_node_mac(const struct plan_context *p, const struct health_node *node,
 		       const char *link, struct mac *mac);
+/*
+ * Sends an ARP request or neighbor solicitation for the IP of `node`, and requeues the Service.
+ * Needed when the node's speaker stopped before it could send its MAC address to this speaker.
+ */
 void delivery_resolve_mac(const struct service_vip *v, const struct health_node *node, usec_t now);
 
 /* Selects the nodes to probe. Plan all Services afterwards. */
 void delivery_select_targets(const struct plan_context *p);
-/* Adds the ports of one of the VIP's Services, if probing them tests a particular node. */
+/*
+ * Adds the TCP ports of the Service `in` to the ports to probe. Adds none if spreadConnections or
+ * session affinity would make probes through different nodes incomparable.
+ */
 void delivery_add_ports(struct service_vip *v, const struct announce_service *in);
-/* Updates the probed paths of a VIP after its election, or removes them. */
+/*
+ * Configures the probes for the VIP through each probed node. Stops probing through a node if the
+ * VIP has no port to probe, the node has no usable endpoint, or no local interface reaches the
+ * node. Call after the VIP's election.
+ */
 void delivery_probe(const struct service_vip *v, usec_t now);
+/* Stops all data path probes for the VIP. */
 void delivery_stop_probing(const struct plan_context *p, const struct ip *vip);
 
 #endif

@@ -12,7 +12,10 @@
 
 struct members;
 
-/* Borrows the pointers. With `await_gossip`, the members are unsettled until gossip has joined. */
+/*
+ * Creates the peer discovery state, borrowing the pointers. With `await_gossip`,
+ * members_are_synced() returns false until the initial gossip join has finished or timed out.
+ */
 struct members *members_new(struct health *health, bool await_gossip, struct outbox *outbox);
 struct members *members_free(struct members *m); /* Accepts and returns NULL. */
 
@@ -25,8 +28,12 @@ void members_enable_heartbeats(struct members *m, usec_t now);
 bool members_set_keys(struct members *m, const struct gsp_keyring *keys, usec_t now);
 /* Reads the speaker pods from the cache and joins those that are not gossip members yet. */
 void members_set_pods(struct members *m, const struct cache *w, usec_t now);
-/* Handle the engines' outputs that are not packets. */
+/*
+ * Handles a gossip event, such as a join, a leave or a ping reply. Ignores requests to send
+ * packets.
+ */
 void members_gossip_output(struct members *m, const struct swim_output *o, usec_t now);
+/* Sends the gossip ping that the health engine requested in `o`. */
 void members_ping(struct members *m, const struct health_output *o, usec_t now);
 /* Passes a node's new state on to gossip, on which MetalLB speakers depend. */
 void members_node_changed(struct members *m, const struct health_node *node, usec_t now);
@@ -38,7 +45,7 @@ void members_leave(struct members *m, usec_t now);
 /* Reports whether the gossip leave is complete and peers have acknowledged all records. */
 bool members_has_left(const struct members *m);
 
-/* Reports whether the peers and their states are known. An earlier election would be wrong. */
+/* Reports whether the peers and their states are known. VIP elections must wait until then. */
 bool members_are_synced(const struct members *m);
 uint16_t members_port(const struct members *m); /* 0 without gossip */
 const struct gsp_keyring *members_keyring(const struct members *m);

@@ -15,15 +15,25 @@
 
 #include "metallb/clock.h"
 
-/* Gives a speaker that has just joined time to publish its status. */
+/*
+ * Delay before watching full Node objects. Gives a speaker that has just joined time to publish its
+ * status.
+ */
 #define NODE_DETAIL_FULL_AFTER (2 * USEC_PER_SEC)
-/* Prevents flapping during a rolling upgrade, when statuses are intermittently missing. */
+/*
+ * Delay before returning to table format. Prevents flapping during a rolling upgrade, when speaker
+ * statuses are intermittently missing.
+ */
 #define NODE_DETAIL_TABLE_AFTER (60 * USEC_PER_SEC)
 /*
- * Microseconds of jitter per Node and speaker, which limits all lists to about 200 MB/s in total.
+ * Multiplied by the square of the node count, gives the period in microseconds over which the
+ * speakers spread their Node list requests. Limits the combined traffic to about 200 MB/s.
  */
 #define NODE_DETAIL_LIST_JITTER 80
-/* Kubelets report at least every 5 minutes. */
+/*
+ * The Node list is skipped if its jitter could exceed this time, because kubelets update every Node
+ * at least every 5 minutes.
+ */
 #define NODE_DETAIL_LIST_MAX (300 * USEC_PER_SEC)
 
 struct node_detail {
@@ -38,10 +48,15 @@ enum node_detail_change {
 };
 
 void node_detail_init(struct node_detail *d, bool full);
-/* Schedules or cancels a switch. `all_publish` means that all live speakers publish their status.
+/*
+ * Schedules or cancels a switch between full Node objects and table format. `all_publish` means
+ * that all live speakers publish their status in heartbeats.
  */
 void node_detail_update(struct node_detail *d, bool all_publish, usec_t now);
-/* Returns enum node_detail_change bits. Call it at node_detail_deadline(). */
+/*
+ * Switches the watch format or requests a Node list if either is due. Returns enum
+ * node_detail_change bits. Call at node_detail_deadline().
+ */
 unsigned node_detail_tick(struct node_detail *d, size_t n_nodes, const struct random_source *random,
 			  usec_t now);
 usec_t node_detail_deadline(const struct node_detail *d);

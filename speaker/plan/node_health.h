@@ -43,7 +43,10 @@ void node_health_fini(struct node_health *n);
 void node_health_publish(struct node_health *n, usec_t now);
 /* Publishes this node's links after a change to an interface, address or gateway. */
 void node_health_links_changed(struct node_health *n, usec_t now);
-/* Accounts for a changed Service or EndpointSlice. Either object may be NULL. */
+/*
+ * Updates the cache version that heartbeats carry after a Service or EndpointSlice changes.
+ * `before` or `after` may be NULL.
+ */
 void node_health_cache_changed(struct node_health *n, enum api_kind kind,
 			       const struct api_object *before, const struct api_object *after);
 /* Runs probe rounds and refreshes this node's status. Call it at node_health_deadline(). */

@@ -1,6 +1,7 @@
 /*
- * Inputs set dirty flags. Each iteration rebuilds the configuration and the view if needed, and
- * then plans a bounded number of queued Services, so that ARP and NDP replies are not delayed.
+ * Inputs set dirty flags. Each iteration rebuilds the configuration and the view (struct
+ * announce_view: the configuration combined with the eligible nodes) if needed. The iteration then
+ * plans a bounded number of queued Services, so that ARP and NDP replies are not delayed.
  */
 #include "speaker/plan/plan.h"
 
@@ -495,7 +496,10 @@ static bool status_changed(struct plan *p, const struct api_object *before,
 		else if (l2 && !after)
 			services_l2_status_deleted(p->services, service, statuses_node_of(before),
 						   p->now);
-		/* Our own status object confirms a takeover that was made without a majority. */
+		/*
+		 * If this node took a VIP while it reached only half of the nodes, the creation of
+		 * its ServiceL2Status confirms the takeover.
+		 */
 		if (l2 && !before && strcmp(statuses_node_of(after), p->ctx.opt->node_name) == 0)
 			kube_queue_add(p->ctx.services, service);
 	}

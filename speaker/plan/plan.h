@@ -38,8 +38,9 @@ struct plan *plan_free(struct plan *p); /* Accepts and returns NULL. */
 
 /* ---- inputs ---- */
 
-/* Get and set the cache, which is borrowed. Set it before any other input. */
+/* Returns the cache of Kubernetes objects (borrowed). */
 const struct cache *plan_cache(const struct plan *p);
+/* Sets the cache of Kubernetes objects (borrowed). Call before any other input function. */
 void plan_set_cache(struct plan *p, const struct cache *cache);
 /* Handles a cache change; `before` or `after` may be NULL. Returns whether it affects the plan. */
 bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const void *before,
@@ -47,18 +48,24 @@ bool plan_changed(struct plan *p, enum api_kind kind, const char *key, const voi
 /* Starts planning once the cache has synced. */
 void plan_synced(struct plan *p);
 void plan_links_changed(struct plan *p, usec_t now);
-/* Handle the responder's results: another host's announcement of a VIP, and a conflict probe. */
+/* Handles another host's ARP or NDP announcement of a VIP. */
 void plan_handle_claim(struct plan *p, const struct responder_claim *claim, usec_t now);
+/* Handles the result of a probe that checked whether another host uses a VIP. */
 void plan_handle_probe(struct plan *p, const struct responder_probe *result, usec_t now);
 /* Sets the default gateways (copied) that the uplink check polls. */
 void plan_set_gateways(struct plan *p, const struct responder_gateway *gateways, size_t n,
 		       usec_t now);
+/* Publishes changes in gateway reachability to peers and schedules replanning. */
 void plan_uplink_changed(struct plan *p, usec_t now);
+/* Handles an event from a BGP session. */
 void plan_bgp_event(struct plan *p, const struct bgp_event *ev);
+/* Passes a BFD state change to the affected BGP sessions. */
 void plan_bfd_event(struct plan *p, const struct bfd_event *ev, usec_t now);
-/* Return the plan's engines (borrowed), to which the I/O layer passes input directly. */
+/* Returns the peer discovery state (borrowed). */
 struct members *plan_members(struct plan *p);
+/* Returns the node health engine (borrowed). */
 struct health *plan_health(const struct plan *p);
+/* Returns the data path prober (borrowed). */
 struct prober *plan_prober(const struct plan *p);
 /*
  * Sets the result of the last kube-proxy health check. Nothing is announced while the first check
@@ -67,11 +74,16 @@ struct prober *plan_prober(const struct plan *p);
 void plan_set_kube_proxy(struct plan *p, enum kube_proxy_state state, usec_t now);
 /* Publishes whether this node has the flow forwarding rules. */
 void plan_set_flow_forwarding(struct plan *p, bool enabled);
-/* See sessions_set_frrk8s() and sessions_failed(). */
+/* Records which FRRConfigurations have been deleted. See sessions_set_frrk8s(). */
 void plan_set_frrk8s(struct plan *p, bool deleted, bool clean);
+/* Reports an frr-k8s failure as a warning Event on each of this node's BGPPeers. */
 void plan_frrk8s_failed(struct plan *p, const char *reason, const char *text);
-/* See sessions_need_handover_note() and sessions_set_handover_note(). */
+/*
+ * Reports whether readiness depends on the handover note, which lists the BGP sessions that this
+ * node's previous speaker had established.
+ */
 bool plan_needs_handover_note(const struct plan *p);
+/* Stores a copy of the previous speaker's list of established BGP sessions. */
 void plan_set_handover_note(struct plan *p, const struct handover_note *previous);
 
 /* Does a bounded amount of pending work. Call it at plan_deadline(). */

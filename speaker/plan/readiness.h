@@ -15,7 +15,7 @@ struct readiness_session {
 	bool advertised; /* All routes have been advertised. */
 };
 
-/* The previous speaker's handover note. */
+/* The BGP sessions that were established when this node's previous speaker shut down. */
 struct handover_note {
 	usec_t at;         /* wall-clock time of the shutdown */
 	struct strs peers; /* peers with an established session at that time */

@@ -1,5 +1,5 @@
 /*
- * Deep copies and comparisons of decisions.
+ * Copies and compares struct announce_decision, which describes how this node announces a Service.
  */
 #include "speaker/plan/record.h"
 

@@ -45,8 +45,9 @@ bool record_find_ip(const struct announce_decision *d, const struct ip *ip, size
 bool record_same_ips(const struct announce_decision *a, const struct announce_decision *b);
 /* Reports whether any VIP spreads connections across nodes. `d` may be NULL. */
 bool record_has_shares(const struct announce_decision *d);
-/* Compare the layer 2 or BGP results, including reasons, of two decisions with the same VIPs. */
+/* Reports whether two decisions for the same VIPs have equal layer 2 results and reasons. */
 bool record_same_l2(const struct announce_decision *a, const struct announce_decision *b);
+/* Reports whether two decisions for the same VIPs have equal BGP routes and reasons. */
 bool record_same_bgp(const struct announce_decision *a, const struct announce_decision *b);
 
 #endif

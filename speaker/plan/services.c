@@ -215,7 +215,10 @@ static void report_uplink_down(const struct services *s, const char *key,
 
 /* ---- applying decisions ---- */
 
-/* Returns whether this node started to announce a VIP. */
+/*
+ * Reports changes to a Service's layer 2 announcements in the log and in Events. Returns whether
+ * this node started to announce a VIP.
+ */
 static bool l2_apply(struct services *s, const char *key, const struct announce_decision *old,
 		     const struct announce_decision *d)
 {

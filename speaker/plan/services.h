@@ -27,8 +27,15 @@ void services_set_view(struct services *s, const struct announce_view *view);
 void services_reconcile(struct services *s, const char *key, usec_t now);
 /* Enqueues all Services. */
 void services_enqueue_all(struct services *s);
-/* Handle the creation and deletion of a node's ServiceL2Status, to track conflicting owners. */
+/*
+ * Handles a new ServiceL2Status. Records `node` as a conflicting owner if this node announces the
+ * Service and `node` owns none of the Service's VIPs.
+ */
 void services_l2_status_added(struct services *s, const char *key, const char *node);
+/*
+ * Handles a deleted ServiceL2Status. If `node` was a conflicting owner, schedules a new
+ * nodeAssigned Event.
+ */
 void services_l2_status_deleted(struct services *s, const char *key, const char *node, usec_t now);
 /* Returns how many Services this node has started to announce in layer 2 since the last call. */
 size_t services_take_acquired(struct services *s);

@@ -63,7 +63,10 @@ static bool has_session(const struct sessions *s, const struct config_bgpadv *ad
 	return false;
 }
 
-/* Publishes the advertisements that this node can serve, so that a degraded peer may withdraw. */
+/*
+ * Publishes the BGPAdvertisements for which this node has a BGP session. A degraded node withdraws
+ * its routes only if another node can advertise them.
+ */
 static void advertisements_publish(const struct sessions *s)
 {
 	health_replace_begin(s->p->health, RECORD_BGP);
@@ -326,7 +329,10 @@ usec_t sessions_deadline(const struct sessions *s)
 
 /* ---- readiness ---- */
 
-/* Without gossip, peers use pod readiness as liveness, so BGP must not block readiness for long. */
+/*
+ * Without gossip, other speakers treat an unready pod as dead, so readiness must not wait for the
+ * previous speaker's BGP sessions to be restored.
+ */
 bool sessions_need_handover_note(const struct sessions *s)
 {
 	return s->router && s->n_peers > 0 && s->p->opt->ml_labels[0] &&

@@ -13,7 +13,10 @@
 
 struct sessions;
 
-/* Borrows the pointers. `router` is NULL with frr-k8s, or if BGP failed to start. */
+/*
+ * Creates the BGP planning state, borrowing the pointers. `router` is NULL with frr-k8s, or if BGP
+ * failed to start.
+ */
 struct sessions *sessions_new(const struct plan_context *p, struct bgp_router *router);
 struct sessions *sessions_free(struct sessions *s); /* Accepts and returns NULL. */
 
@@ -48,7 +51,10 @@ struct strs sessions_peers_of(const struct sessions *s, const struct record *r, 
 
 /* ---- readiness ---- */
 
-/* Reports whether readiness depends on the previous speaker's handover note. */
+/*
+ * Reports whether readiness depends on the handover note, which lists the BGP sessions that this
+ * node's previous speaker had established.
+ */
 bool sessions_need_handover_note(const struct sessions *s);
 /* Sets the previous speaker's handover note (copied). */
 void sessions_set_handover_note(struct sessions *s, const struct handover_note *previous);

@@ -12,8 +12,12 @@
 struct vips *vips_new(struct plan_context *p);
 struct vips *vips_free(struct vips *t); /* Accepts and returns NULL. */
 
-/* Record that a Service ("namespace/name") has a VIP, or no longer has it. */
+/* Records that the Service `key` ("namespace/name") was assigned the VIP at time `assigned`. */
 void vips_add_service(struct vips *t, const struct ip *ip, const char *key, usec_t assigned);
+/*
+ * Records that the Service `key` no longer uses the VIP. Stops announcing the VIP if no Service
+ * remains.
+ */
 void vips_remove_service(struct vips *t, const struct ip *ip, const char *key);
 /* Returns the keys of the VIP's Services, primary first, borrowed until the next change. */
 struct strs vips_services(const struct vips *t, const struct ip *ip);
@@ -27,7 +31,10 @@ struct vip_request {
 /* Runs the state machine with the primary Service's candidates and applies the result. */
 void vips_elect(struct vips *t, const struct service_vip *v, const struct vip_request *request,
 		usec_t now);
-/* Replaces the result of the hash election in `l2` with the state of the VIP. */
+/*
+ * Overwrites the winner and reason in `l2`, which come from MetalLB's hash election, with the
+ * result of the VIP's state machine.
+ */
 void vips_describe(const struct vips *t, struct announce_l2_ip *l2);
 /* Stops spreading connections to nodes that cannot deliver them, unless no node can. */
 void vips_filter_shares(const struct vips *t, const struct service_vip *v, usec_t now);
@@ -40,8 +47,9 @@ void vips_enqueue(struct vips *t, const struct ip *ip);
 void vips_reelect(struct vips *t, const struct ip *ip);
 /* Stores a peer's claim, or removes it if `value` is empty, and enqueues the VIP. */
 void vips_set_claim(struct vips *t, const struct ip *ip, const char *node, struct rd value);
-/* Handle another host's announcement of a VIP, and the result of a conflict probe. */
+/* Handles another host's ARP or NDP announcement of a VIP. */
 void vips_announcement(struct vips *t, const struct responder_claim *claim, usec_t now);
+/* Handles the result of a probe that checked whether another host uses a VIP. */
 void vips_probed(struct vips *t, const struct responder_probe *result, usec_t now);
 
 /* Iterates over the state machines. Set *pos to 0 first. */

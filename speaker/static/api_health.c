@@ -42,7 +42,10 @@ void api_health_add(struct api_health *a, enum readyz_result result, usec_t now)
 
 void api_health_add_etcd(struct api_health *a, enum readyz_result result, usec_t now)
 {
-	/* While the server itself fails, a failure says nothing about etcd. */
+	/*
+	 * While the check without etcd also fails, a failure of the etcd check says nothing about
+	 * etcd.
+	 */
 	if (result == READYZ_OK || (result == READYZ_FAILED && !a->server.failing))
 		check_history_add(&a->etcd, result == READYZ_OK, FAULT_DELAY, now);
 }

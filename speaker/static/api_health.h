@@ -1,8 +1,8 @@
 /*
  * Derives the state of an API server from the results of its /readyz checks. No I/O.
  *
- * etcd is checked separately and with longer delays. All API servers share it, and each of them
- * notices a stall at a different time.
+ * etcd is checked separately and with longer delays. All API servers share etcd, and each server
+ * notices an etcd stall at a different time.
  */
 #ifndef SPEAKER_STATIC_API_HEALTH_H
 #define SPEAKER_STATIC_API_HEALTH_H
@@ -18,7 +18,7 @@
 /* Hysteresis for a repeated check. Initialize with zeros. */
 struct check_history {
 	bool known, failing;
-	usec_t since;               /* the first result of the current run of equal results */
+	usec_t since;               /* when `failing` last changed */
 	enum impairment impairment; /* IMPAIRED_NOT, IMPAIRED_AT_RISK or IMPAIRED_OUTDATED */
 };
 
@@ -53,9 +53,11 @@ struct api_health {
 	bool down;
 };
 
-/* Add a result of /readyz without the etcd checks, or with them. */
+/* Records the result of a /readyz request that excludes the etcd checks. */
 void api_health_add(struct api_health *a, enum readyz_result result, usec_t now);
+/* Records the result of a /readyz request that includes the etcd checks. */
 void api_health_add_etcd(struct api_health *a, enum readyz_result result, usec_t now);
+/* Returns the API server's state, derived from the recorded results. */
 enum api_state api_health_state(const struct api_health *a);
 
 /* Returns how an API server in this state ranks in the election. */

@@ -75,7 +75,10 @@ static void route_put(struct nlmsghdr *head, const struct ip *vip, uint8_t table
 		mnl_attr_put_u32(head, RTA_EXPIRES, seconds);
 }
 
-/* A lifetime of 0 deletes the lease. `table` applies only to IPv6. */
+/*
+ * Adds or renews the VIP's lease: a local route that expires after `seconds`. If `seconds` is 0,
+ * deletes the route. The routing table `table` applies only to IPv6.
+ */
 static int lease_send(const struct ip *vip, uint8_t table, uint32_t seconds)
 {
 	_Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX] = {0};
@@ -98,7 +101,10 @@ int kernel_lease(const struct ip *vip, usec_t lifetime)
 
 	if (r < 0 || !invalidate)
 		return r;
-	/* IPv6 sockets keep their cached route to the previous owner until its table changes. */
+	/*
+	 * IPv6 sockets keep their cached route to the previous owner until the routing table with
+	 * that route changes. Add and delete a route in the main table to force a new lookup.
+	 */
 	r = lease_send(vip, RT_TABLE_MAIN, seconds);
 	return r < 0 ? r : lease_send(vip, RT_TABLE_MAIN, 0);
 }
@@ -159,7 +165,10 @@ static int on_socket(const struct nlmsghdr *head, void *user)
 	return MNL_CB_OK;
 }
 
-/* A dual-stack listener accepts IPv4 connections as IPv6 sockets. */
+/*
+ * Calls scan->visit for each matching TCP socket. Scans IPv6 sockets even for an IPv4 VIP, because
+ * a dual-stack listener accepts IPv4 connections as IPv6 sockets.
+ */
 static int sockets_scan(struct scan *scan)
 {
 	const struct inet_diag_sockid id = {.idiag_sport = htons(scan->port)};

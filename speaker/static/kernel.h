@@ -11,14 +11,15 @@
 bool kernel_is_local(const struct ip *ip);
 /* Adds or renews a local route, which the kernel removes after `lifetime` (whole seconds). */
 int kernel_lease(const struct ip *vip, usec_t lifetime);
-/* Removes the route. A missing route is not an error. */
+/* Removes the VIP's local route. A missing route is not an error. */
 int kernel_release(const struct ip *vip);
 
 /* Stores up to STATIC_CLIENTS_MAX clients that are connected to the VIP and port. */
 int kernel_list_clients(const struct ip *vip, uint16_t port, struct static_client *out, size_t *n);
 /*
- * Resets the connections accepted on the VIP and, if `local_clients` is set, those opened to it.
- * Returns -EOPNOTSUPP if the kernel lacks CONFIG_INET_DIAG_DESTROY.
+ * Resets the connections accepted on the VIP and, if `local_clients` is set, the connections that
+ * local processes opened to the VIP. Returns -EOPNOTSUPP if the kernel lacks
+ * CONFIG_INET_DIAG_DESTROY.
  */
 int kernel_reset_connections(const struct ip *vip, bool local_clients);
 /*

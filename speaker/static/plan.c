@@ -168,7 +168,10 @@ usec_t static_plan_run(struct static_plan *p, usec_t now)
 
 void static_plan_stop(struct static_plan *p, usec_t now)
 {
-	/* Renew the leases, but leave none behind for a VIP that has already moved. */
+	/*
+	 * Renew the expiring local routes of this node's VIPs, but remove the route of a VIP that
+	 * has already moved.
+	 */
 	for (size_t i = 0; i < p->cfg->n_vips; i++)
 		p->vips[i].drain_until = 0;
 	p->renew_at = now;
@@ -219,7 +222,10 @@ void static_plan_announcement(struct static_plan *p, const struct responder_clai
 	}
 }
 
-/* A member's reply is a conflict, too: it runs keepalived, or a speaker with another key. */
+/*
+ * Even a probe reply from another member is a conflict: that member runs keepalived, or a speaker
+ * with a different key.
+ */
 void static_plan_probed(struct static_plan *p, const struct responder_probe *result, usec_t now)
 {
 	struct static_vip *v = vip_find(p, &result->ip);
@@ -333,7 +339,10 @@ static void on_transition(void *user, const struct health_node *node, enum node_
 		   buf_str(&reason), NULL);
 }
 
-/* Removes a claim at once, because its peer may be freed before the next election. */
+/*
+ * Drops an inactive peer's claim to a VIP as soon as the claim record is deleted, because the peer
+ * may be freed before the next election.
+ */
 static void on_record(void *user, const struct health_node *node, enum record_type type,
 		      const char *key, struct rd value)
 {
@@ -364,7 +373,10 @@ struct static_plan *static_plan_new(const struct static_engines *engines, const 
 	});
 	configure(p, cfg, keys, now);
 	static_plan_links_changed(p, now);
-	/* The first heartbeat must carry the candidate records, or peers would take the VIPs. */
+	/*
+	 * The first heartbeat must list this node as a candidate for its VIPs, or peers would take
+	 * the VIPs.
+	 */
 	static_plan_run(p, now);
 	return p;
 }

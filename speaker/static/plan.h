@@ -86,13 +86,19 @@ struct static_plan {
 	usec_t ready_since, renew_at, links_settle_at;
 };
 
-/* Takes ownership of `cfg`, which must list the member `name`. */
+/* Creates the plan for the member `name`. Takes ownership of `cfg`, which must list that member. */
 struct static_plan *static_plan_new(const struct static_engines *engines, const char *name,
 				    struct static_config *cfg, const struct static_keys *keys,
 				    usec_t now);
-/* Leaves the kernel's leases in place for the next process. Accepts and returns NULL. */
+/*
+ * Frees the plan, but leaves the VIPs' local routes in the kernel for the next process. Accepts and
+ * returns NULL.
+ */
 struct static_plan *static_plan_free(struct static_plan *p);
-/* Takes ownership of `cfg`. Fails and changes nothing if the change requires a restart. */
+/*
+ * Applies a new configuration and takes ownership of `cfg`. Returns false, sets `err` and changes
+ * nothing if the change requires a restart.
+ */
 bool static_plan_reload(struct static_plan *p, struct static_config *cfg,
 			const struct static_keys *keys, usec_t now, struct err *err);
 
@@ -107,12 +113,16 @@ void static_plan_links_changed(struct static_plan *p, usec_t now);
 void static_plan_owner_checked(struct static_plan *p, enum readyz_result result);
 /* Notes the UDP source address of a heartbeat that failed authentication. */
 void static_plan_bad_key(struct static_plan *p, const struct ip *from, usec_t now);
-/* Handle another host's announcement of a VIP, and the result of a conflict probe. */
+/* Handles another host's ARP or NDP announcement of a VIP. */
 void static_plan_announcement(struct static_plan *p, const struct responder_claim *claim,
 			      usec_t now);
+/* Handles the result of an address conflict probe for a VIP. */
 void static_plan_probed(struct static_plan *p, const struct responder_probe *result, usec_t now);
 
-/* Returns what a member has published, or zeros if it is not active. */
+/*
+ * Returns the API server state and configuration digests that a member has published, or zeros if
+ * the member is not active.
+ */
 struct static_report static_report_of(const struct health_node *node);
 
 #endif

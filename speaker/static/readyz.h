@@ -14,7 +14,7 @@
 struct readyz {
 	struct ev_loop *loop;
 	struct http *http;
-	/* Include the etcd checks. This also selects the interval and the timeout. */
+	/* Whether to include the etcd checks. Also selects the polling interval and the timeout. */
 	bool with_etcd;
 	void (*on_result)(void *user, enum readyz_result result);
 	void *user;

@@ -16,7 +16,7 @@
 #include "speaker/static/readyz.h"
 #include "speaker/static/server.h"
 
-/* IEEE 802 local experimental EtherType 2. The regular speaker uses the first. */
+/* IEEE 802 local experimental EtherType 2. The regular speaker uses experimental EtherType 1. */
 #define STATIC_ETHERTYPE 0x88b6
 #define RELOAD_INTERVAL  (1 * USEC_PER_SEC)
 #define STOP_TIMEOUT     (500 * USEC_PER_MSEC)
@@ -303,7 +303,10 @@ static void on_owner_result(void *user, enum readyz_result result)
 	static_plan_owner_checked(plan_for_input(user), result);
 }
 
-/* The other output is a gossip ping, and the static mode has no gossip. */
+/*
+ * Logs dropped heartbeats. Ignores the health engine's requests for a gossip ping, because the
+ * static mode has no gossip.
+ */
 static void on_health_output(void *user, const struct health_output *o)
 {
 	(void)user;

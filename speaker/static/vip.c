@@ -74,8 +74,8 @@ static struct ip next_hop_of(const struct static_plan *p, const struct ip *vip)
 }
 
 /*
- * Publishes this node's impairment and next hop for the VIP. Each member evaluates only itself, so
- * members with different configuration files still agree on the owner.
+ * Publishes this node's impairment (how unfit the node is to own the VIP) and next hop. Each member
+ * evaluates only itself, so members with different configuration files still agree on the owner.
  */
 static void candidacy_publish(struct static_plan *p, struct static_vip *v, enum vip_link link,
 			      usec_t now)
@@ -127,8 +127,8 @@ static bool ranks_before(struct context *c, const char *a, const char *b)
 }
 
 /*
- * Writes the VIP's candidates to `out`, best first, and returns their count. They are ranked by
- * health, because a changed ranking ends the hold-down and so keeps repeated failovers fast.
+ * Writes the VIP's candidates to `out`, best first, and returns their count. Candidates are ranked
+ * by health, because a changed ranking ends the hold-down and so keeps repeated failovers fast.
  */
 static size_t candidates_list(struct context *c, struct candidate *out)
 {
@@ -175,7 +175,10 @@ static void claims_read(struct static_plan *p, struct static_vip *v, usec_t now)
 		if (vip_set_claim(&v->vip, peer->name, claim))
 			responder_burst(p->engines.responder, &v->vip.ip, now);
 	}
-	/* Yield to a verified claim, and probe before replacing an owner that may still be running.
+	/*
+	 * Reset the VIP's state in two cases. If a peer claims the VIP before this node has passed
+	 * its conflict probe, this node yields. If the owner may only appear stopped because of a
+	 * key mismatch, this node probes before taking over.
 	 */
 	if ((is_unverified(&v->vip) && v->vip.n_claims > 0) ||
 	    (hidden && owner && owner->state == NODE_STOPPED))
@@ -204,7 +207,10 @@ static void election_run(struct context *c, usec_t now)
 
 	claims_read(p, v, now);
 	v->probe_wanted |= vip_update(&v->vip, &in, now);
-	/* The conflicting host may be a member, which must not yield to this node's claim. */
+	/*
+	 * Publish no claim while probing or in conflict: the host that uses the VIP may be a
+	 * member, which must not yield to this node.
+	 */
 	health_publish(p->health, RECORD_CLAIM, v->text, claim,
 		       is_unverified(&v->vip) ? 0 : vip_encode_claim(&v->vip, claim));
 }
@@ -328,8 +334,8 @@ static unsigned usable_link(const struct static_plan *p, const struct static_vip
 }
 
 /*
- * Reports whether a former owner may still have the VIP's local route. While its speaker is not
- * running, its kernel replies to ARP until that route expires.
+ * Reports whether a former owner may still have the VIP's local route. While the former owner's
+ * speaker is not running, that node's kernel replies to ARP until that route expires.
  */
 static bool has_stale_lease(const struct health_node *node, usec_t now)
 {

@@ -6,7 +6,10 @@
 
 #include "speaker/static/plan.h"
 
-/* Initializes a VIP. If it is already local, this node resumes as its owner. */
+/*
+ * Initializes a VIP. If the kernel already has a local route for the VIP, this node resumes as its
+ * owner.
+ */
 void static_vip_init(struct static_plan *p, struct static_vip *v, const struct ip *ip);
 /* Withdraws a VIP that is no longer configured, and frees its contents. */
 void static_vip_remove(struct static_plan *p, struct static_vip *v);

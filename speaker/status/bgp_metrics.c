@@ -1,6 +1,6 @@
 /*
- * BGP session metrics, collected on each scrape. The names match MetalLB's FRR mode. Its native
- * mode exports four of them, without the vrf label.
+ * BGP session metrics, collected on each scrape. The names match MetalLB's FRR mode. MetalLB's
+ * native mode exports four of these metrics, without the vrf label.
  */
 #include <stddef.h>
 #include <stdio.h>

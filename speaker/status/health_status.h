@@ -21,8 +21,9 @@ struct health_status {
 
 /*
  * Takes ownership of `report` (see plan_health_report()), adds transition times from `wall` and
- * truncates the probe results. Returns whether s->published has changed and must be written.
- * A change of only the probe results is postponed, for longer in a cluster with more nodes.
+ * truncates the probe results. Returns whether s->published has changed and must be written. If
+ * only the probe results changed, the write is rate-limited, with an interval that grows with
+ * `n_nodes`.
  */
 bool health_status_update(struct health_status *s, json_object *report, size_t n_nodes, usec_t now,
 			  usec_t wall);

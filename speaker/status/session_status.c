@@ -8,7 +8,9 @@
 /* Delays writes long enough for most new sessions to become established. */
 #define DEBOUNCE       (1 * USEC_PER_SEC)
 #define RETRY_INTERVAL (5 * USEC_PER_SEC) /* retry interval while the cache is incomplete */
-/* The minimum interval between writes of an object. It doubles while the session flaps. */
+/*
+ * The minimum interval between writes of an object. The interval doubles while the session flaps.
+ */
 #define WRITE_BACKOFF_MIN (2 * USEC_PER_SEC)
 #define WRITE_BACKOFF_MAX (30 * USEC_PER_SEC)
 #define JITTER_PER_NODE   (5 * USEC_PER_MSEC) /* write jitter per cluster node */
@@ -207,7 +209,10 @@ static bool is_due(const struct session_status *s, struct peer_state *n, usec_t 
 	return true;
 }
 
-/* API servers before 1.21 reject an empty string. In a merge patch, null removes the field. */
+/*
+ * Appends a JSON string field. API servers before 1.21 reject empty strings, so an empty field is
+ * omitted or, in a merge patch, set to null to remove the field.
+ */
 static void text_add(struct buf *out, const char *name, const char *text, bool patch)
 {
 	if (text[0] || patch)

@@ -30,9 +30,11 @@ struct session_status *session_status_free(struct session_status *s); /* Returns
 struct writer_spec session_status_writer_spec(struct session_status *s);
 
 /*
- * Handle a new set of peers and a session event. `now` is monotonic, and `wall` is wall-clock time.
+ * Enqueues the BGPSessions of current and removed peers after the set of peers changed. `now` is
+ * monotonic, and `wall` is wall-clock time.
  */
 void session_status_set_peers(struct session_status *s, usec_t now, usec_t wall);
+/* Records a BGP session event and enqueues an update of the peer's BGPSession. */
 void session_status_event(struct session_status *s, const struct bgp_event *ev, usec_t now,
 			  usec_t wall);
 /* Handles a changed BGPSession. `before` or `after` may be NULL. */

@@ -13,10 +13,19 @@
 void speaker_metrics_init(void);
 /* Increments a counter or, for OUTBOX_FAILOVER, observes a duration in seconds. */
 void speaker_metrics_add(enum outbox_metric metric, const char *label, double value);
-/* `stale` means that the cache contains objects restored from the snapshot. */
+/*
+ * Updates the Service, VIP and configuration metrics. `stale` means that the cache contains objects
+ * restored from the snapshot.
+ */
 void speaker_metrics_sync(const struct plan *plan, const char *node, bool stale);
+/*
+ * Updates the ARP, NDP and uplink metrics. `overruns` counts the frames dropped because a socket
+ * buffer was full.
+ */
 void layer2_metrics_sync(const struct responder *r, uint64_t overruns, const struct links *links);
+/* Updates the BGP session metrics. */
 void bgp_metrics_sync(const struct bgp_router *router); /* `router` may be NULL. */
+/* Updates the BFD session metrics. */
 void bfd_metrics_sync(const struct bfd *bfd);
 
 #endif

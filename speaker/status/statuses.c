@@ -33,7 +33,10 @@ struct statuses {
 	char version[24];
 };
 
-/* The desired status, for this node or for the restarting owner that it proxies. */
+/*
+ * The desired status, for this node or for a restarting VIP owner on whose behalf this node replies
+ * to ARP and NDP.
+ */
 struct desired {
 	const char *node; /* NULL if no object should exist */
 	struct strs list; /* interface or peer names */
@@ -111,7 +114,10 @@ void statuses_start(struct statuses *st)
 
 /* ---- desired state ---- */
 
-/* Collects the interfaces of the VIPs that this node replies for. An empty list means all. */
+/*
+ * Collects the interfaces of the VIPs that this node replies for. An empty list means all
+ * interfaces.
+ */
 static struct desired desired_l2_status(const struct record *r, const char *own, struct arena *a)
 {
 	struct desired want = {0};

@@ -1,7 +1,7 @@
 /*
  * Maintains a ServiceL2Status or ServiceBGPStatus for each Service that this node announces. The
  * objects are in the speaker's namespace and are owned by its pod. During a graceful restart, the
- * proxy writes the object on behalf of the VIP's owner.
+ * node that acts as ARP and NDP proxy writes the object on behalf of the VIP's owner.
  *
  * A layer 2 owner also deletes other nodes' objects, unless those nodes own another VIP of the
  * Service or are conflicting owners. Other nodes delete only their own objects. No I/O; an API
@@ -19,13 +19,15 @@ struct statuses;
 struct statuses *statuses_new(const struct plan_context *p, const struct sessions *sessions);
 struct statuses *statuses_free(struct statuses *st); /* Accepts and returns NULL. */
 
-/* Returns the API writer spec. */
+/* Returns the callbacks and settings for the API writer that writes the status objects. */
 struct writer_spec statuses_writer_spec(struct statuses *st);
 typedef void statuses_enqueue_fn(void *user, const char *key);
 /* Sets the callback that enqueues a key in the API writer. Required before statuses_enqueue(). */
 void statuses_set_enqueue(struct statuses *st, statuses_enqueue_fn *enqueue, void *user);
 
-/* Enqueues a Service after a change to its record or to one of its status objects. */
+/*
+ * Enqueues a Service after a change to its announcement decision or to one of its status objects.
+ */
 void statuses_enqueue(struct statuses *st, const char *service);
 /* Enables writes once all Services have been planned. Until then, existing objects are kept. */
 void statuses_start(struct statuses *st);
@@ -39,9 +41,9 @@ void statuses_enqueue_all(struct statuses *st);
 struct strs statuses_l2_nodes(const struct statuses *st, const char *service, struct arena *a);
 
 /*
- * Returns the node of a ServiceL2Status or ServiceBGPStatus (borrowed), or NULL. It reads the
- * metadata because a new object has no status yet: the node label or, for a name that is too long
- * for a label, the annotation with the same key.
+ * Returns the node of a ServiceL2Status or ServiceBGPStatus (borrowed), or NULL. A new object has
+ * no status yet, so the name comes from the node label or, for a name that is too long for a label,
+ * the annotation with the same key.
  */
 const char *statuses_node_of(const struct api_object *status);
 

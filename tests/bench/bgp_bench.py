@@ -88,7 +88,7 @@ class KernelRoutes:
                 self._changed.notify()
 
     def wait_count(self, count, timeout=120):
-        """Waits for exactly `count` routes and returns when the last one was installed."""
+        """Waits for exactly `count` routes and returns the time at which the last route was installed."""
         with self._changed:
             if not self._changed.wait_for(lambda: len(self._added) == count, timeout):
                 raise TimeoutError(f"{len(self._added)} of {count} routes")

@@ -1,8 +1,9 @@
 """Compares the control plane VIP with keepalived on a kubeadm cluster.
 
 Three VIPs front the same three API servers and start on the same node, so all contenders face each fault together.
-A client polls each VIP 10 times per second; an outage of about 0.1 s therefore means none. keepalived runs with its
-default timers, and tuned as closely to ours as it allows. Each fault runs once, because the kubelet's backoff doubles
+A client polls each VIP 10 times per second; an outage of about 0.1 s means no outage. keepalived runs with its
+default timers, and tuned as closely to metallb-c's timers as keepalived allows.
+Each fault runs once, because the kubelet's backoff doubles
 with every restart of an API server.
 """
 
@@ -77,7 +78,7 @@ VIPS = {OURS: VIP, **{each.name: each.vip for each in KEEPALIVED}}
 
 
 def align_owners(cluster):
-    """Moves keepalived's VIPs to the node that owns ours, and returns that node."""
+    """Moves keepalived's VIPs to the node that owns metallb-c's VIP, and returns that node."""
     owner = cluster.wait_healthy()
     for each in KEEPALIVED:
         for node in cluster.nodes:
@@ -92,7 +93,7 @@ def signal_api_server(node, name):
     node.shell(f"kill -{name} {pid}")
 
 
-# Each fault returns a function that repairs it, or None.
+# Each function below injects a fault and returns a repair function, or None if no repair is needed.
 
 
 def upgrade(cluster, owner):
@@ -130,7 +131,7 @@ FAILOVERS = [("graceful shutdown", shut_down), ("API server hung", hang), ("API 
 
 
 def measure(cluster, name, fault, path=ETCD_READ):
-    """Yields (metric, unit, value) for each contender."""
+    """Yields (metric, unit, value) for the effect of `fault` on metallb-c and on each keepalived configuration."""
     owner = align_owners(cluster)
     with contextlib.ExitStack() as stack:
         pollers = {contender: stack.enter_context(ApiPoller(cluster, vip, path)) for contender, vip in VIPS.items()}
@@ -148,7 +149,7 @@ def measure(cluster, name, fault, path=ETCD_READ):
 
 
 def memory(cluster):
-    """Yields (metric, unit, value) per node, summed over a contender's daemons. The health script is not counted."""
+    """Yields (metric, unit, value) per node, summed over each implementation's daemons. The health script is not counted."""
     for contender, command in (OURS, STATIC_SPEAKER), *((each.name, each.command) for each in KEEPALIVED):
         for node in cluster.nodes:
             text = node.shell("cat " + " ".join(f"/proc/{pid}/status" for pid in pids(node, command)))

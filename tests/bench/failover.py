@@ -2,7 +2,7 @@
 
 The layer 2 value is the longest outage of four VIPs: IPv4 and IPv6 on two networks. The BGP router uses BFD.
 The first rows are power-offs on the kubeadm cluster, with and without the data plane: the failed requests within 70 s,
-and the start of the last one.
+and the start of the last failed request.
 """
 
 import json

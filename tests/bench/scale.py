@@ -65,7 +65,7 @@ def conditions():
 
 
 def images(number):
-    """Returns 50 images, the kubelet's reporting limit."""
+    """Returns 50 entries for a Node's status.images, which is the most that a kubelet reports."""
     entries = []
     for index in range(50):
         digest = f"{number % 7:02x}{index:02x}" * 16
@@ -259,7 +259,7 @@ class Program:
 
 @functools.cache
 def program_path(name):
-    """Returns a program's path. The image's programs include libcurl and use the host's other libraries."""
+    """Returns the path of the executable `name`: in $METALLB_BUILD if set, or else in the unpacked container image."""
     if "METALLB_BUILD" in os.environ:
         return find_program(os.environ["METALLB_BUILD"], name)
     return find_program(built_image()["rootfs"], name)
@@ -296,7 +296,7 @@ def make_speaker(cluster, number, keys):
 
 
 def observe(what, programs, work):
-    """Runs `work` and reports its cost for the operator and the speakers."""
+    """Runs `work` and reports each program's API traffic and CPU time. Returns the MB that each program received."""
     before = [(program.bytes_read(), program.cpu_s()) for program in programs.all]
     start = time.monotonic()
     work()

@@ -100,7 +100,7 @@ def test_restart_moves_nothing(net):
 def test_vip_expires_after_kill(net):
     cp1, cp2, _ = net.start(restartGracePeriod="2s")
     connections = open_idle_connections([net.client], cp1)
-    time.sleep(5)  # Longer than the VIPs' initial address lifetime, so the speaker must have renewed it.
+    time.sleep(5)  # Longer than the initial lifetime of the VIPs' local routes, so the speaker must have renewed it.
     assert all(map(cp1.is_local, VIPS))
     cp1.speaker.kill()
     wait_until(lambda: not any(map(cp1.is_local, VIPS)), TIMEOUT, "lease expiry")

@@ -198,7 +198,7 @@ static void test_undecodable_objects(void **state)
 	assert_true(snapshot_read(file.data, file.len, &local_id, &ring, &s, &err));
 	assert_int_equal(s.n, 1);
 	assert_int_equal(s.n_undecodable, 3);
-	assert_string_equal(s.decode_error.msg, "unknown kind Service of v7");
+	assert_string_equal(s.decode_error.msg, "unknown kind Service in apiVersion v7");
 	snapshot_fini(&s);
 	buf_fini(&file);
 }

@@ -69,8 +69,8 @@ static void test_keys(void **state)
 	static const char valid[] = KEY "\r\n" KEY;
 	static const char *const invalid[][2] = {
 		{"\n", "contains no key"},
-		{KEY "c2hvcnQ=", "line 2: a key must be 32 bytes in base64"},
-		{"password!", "line 1: a key must be 32 bytes in base64"},
+		{KEY "c2hvcnQ=", "line 2: a key must be base64 that decodes to 32 bytes"},
+		{"password!", "line 1: a key must be base64 that decodes to 32 bytes"},
 		{KEY KEY KEY KEY KEY, "line 5: more than 4 keys"},
 	};
 	struct static_keys keys;

@@ -695,7 +695,7 @@ cases:
   - id: class-set-after-allocation
     exit: 0
     facts: {metallbs: {items: [{metadata: {name: metallb}, spec: {loadBalancerClass: x.y/z}}]}}
-    names: ["WARN a/web has an unannounced VIP: this installation manages only loadBalancerClass x.y/z"]
+    names: ["WARN a/web has an unmanaged VIP: this installation manages only loadBalancerClass x.y/z"]
 
   - id: same-errors-on-all-nodes
     exit: 1

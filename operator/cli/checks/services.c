@@ -224,7 +224,7 @@ void check_services(struct checker *d)
 	size_t n = groups_report(&g, d, BAD, "has no external IP", "have no external IP");
 
 	n += report_claimants(d);
-	n += groups_report(&orphaned, d, WARN, "has an unannounced VIP", "have unannounced VIPs");
+	n += groups_report(&orphaned, d, WARN, "has an unmanaged VIP", "have unmanaged VIPs");
 	if (n + groups_report(&requests, d, WARN, "has no external IP", "have no external IP") == 0)
 		check_report(d, OK, NULL, "all %zu LoadBalancer Services have an external IP",
 			     s->n_services);
