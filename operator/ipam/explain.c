@@ -95,14 +95,14 @@ void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 {
 	_cleanup_(buf_fini) struct buf part = {0};
 	size_t start = out->len;
-	bool by_ip = requested && requested->n > 0;
+	bool by_ip = requested && requested->n > 0, by_name = !by_ip && constraints->pool[0];
 
 	if (a->n_pools == 0)
 		buf_add_str(out, "there is no pool");
 	for (size_t i = 0; i < a->n_pools; i++) {
 		struct pool *p = &a->pools[i];
 
-		if (!by_ip && constraints->pool[0] && strcmp(constraints->pool, p->cfg->name) != 0)
+		if (by_name && strcmp(constraints->pool, p->cfg->name) != 0)
 			continue;
 		buf_clear(&part);
 		buf_printf(&part, "%spool %s: ", out->len > start ? "; " : "", p->cfg->name);
@@ -111,8 +111,9 @@ void allocator_explain(struct allocator *a, const struct alloc_service *svc,
 		else
 			explain_pool(a, p, svc, constraints, fam, &part);
 		if (out->len - start + part.len + SUFFIX_MAX > max) {
-			buf_printf(out, "%s%zu more pools",
-				   out->len > start ? "; and " : "none of ", a->n_pools - i);
+			if (!by_name)
+				buf_printf(out, "%s%zu more pools", i ? "; and " : "none of ",
+					   a->n_pools - i);
 			return;
 		}
 		buf_add(out, part.data, part.len);
