@@ -719,6 +719,22 @@ cases:
             status: {phase: Succeeded}
     names: [speakers 1 of 2 Ready]
 
+  - id: replica-is-draining
+    exit: 0
+    facts:
+      deployments:
+        items:
+          - metadata: {name: controller, namespace: ns}
+            spec:
+              replicas: 2
+              template: {spec: &draining {nodeName: n1, containers: [{image: metallb-c, command: [/operator], env: [{name: METALLB_POD_NAME}]}]}}
+            status: {readyReplicas: 1}
+      pods:
+        items:
+          - *speaker1
+          - *speaker2
+          - {metadata: {name: controller-2, deletionTimestamp: "2026-01-01T00:00:10Z"}, spec: *draining, status: {phase: Running}}
+
   - id: only-a-class-is-served
     exit: 0
     facts:

@@ -73,7 +73,7 @@ static bool is_explained(const struct checker *d, json_object *pod)
 	const struct node_health *n = health_of(d, pod);
 
 	if (*kube_meta_str(pod, "deletionTimestamp") &&
-	    json_is(kube_json_get(pod, "status"), "phase", "Succeeded"))
+	    (!pod_is_speaker(pod) || json_is(kube_json_get(pod, "status"), "phase", "Succeeded")))
 		return true;
 	if (!*json_str_at(pod, "spec", "nodeName"))
 		return pod_is_speaker(pod) && d->cluster->health.n_replacing > 0;
